@@ -20,6 +20,8 @@ option(BUILD_TESTING "Build the tests, which need more libraries" ON)
 option(FLURM_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 
 add_compile_options(-Wall -Wextra -Wshadow -Wnon-virtual-dtor -Wno-missing-field-initializers)
+# Messages name files as the tree does, wherever it was built, and so checkouts can share what ccache has.
+add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 if(FLURM_WERROR)
   add_compile_options(-Werror)
 endif()
