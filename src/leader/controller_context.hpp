@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <memory>
 
-#include "auth/hosts.hpp"
 #include "auth/authenticator.hpp"
+#include "auth/hosts.hpp"
 #include "auth/users.hpp"
 #include "base/log.hpp"
 #include "conf/config.hpp"

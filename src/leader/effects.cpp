@@ -188,12 +188,13 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
     co_return Tried{.over = true};
   }
   const std::uint16_t version = node_version(*node);
-  auto work = io::on_worker(
-      context_.loop,
-      [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
-       made_at = credential_time(*state, refusals)]() -> Result<std::string> {
-        return signed_order(batch_launch(*state, *job, user_record(users, *job), made_at, version), authenticator, version);
-      });
+  auto work =
+      io::on_worker(context_.loop,
+                    [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
+                     made_at = credential_time(*state, refusals)]() -> Result<std::string> {
+                      return signed_order(batch_launch(*state, *job, user_record(users, *job), made_at, version),
+                                          authenticator, version);
+                    });
   Result<std::string> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   Result<Errc> answered = fail(Errc::error);
@@ -264,12 +265,13 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   // The node will speak to the client in the same version.
   if (job->request->x11 != 0 && job->request->client_version != 0)
     version = std::min(version, job->request->client_version);
-  auto work = io::on_worker(
-      context_.loop,
-      [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
-       made_at = credential_time(*state, refusals)]() -> Result<std::string> {
-        return signed_order(prolog_launch(*state, *job, user_record(users, *job), made_at, version), authenticator, version);
-      });
+  auto work =
+      io::on_worker(context_.loop,
+                    [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
+                     made_at = credential_time(*state, refusals)]() -> Result<std::string> {
+                      return signed_order(prolog_launch(*state, *job, user_record(users, *job), made_at, version),
+                                          authenticator, version);
+                    });
   Result<std::string> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   Result<Errc> answered = body ? Result<Errc>(Errc::success) : Result<Errc>(std::unexpected(body.error()));
@@ -453,7 +455,7 @@ io::Task<> Effects::send_mail(Effect effect) {
     auto turn = mail_gate_.enter();
     co_await turn;
     auto work = io::on_slow_worker(context_.loop, [config = context_.config, job, event = effect.mail_event,
-                                              now = io::now()] { return mail_user(*config, *job, event, now); });
+                                                   now = io::now()] { return mail_user(*config, *job, event, now); });
     const Result<void> sent = co_await work;
     mail_gate_.leave();
     if (!sent) log(Level::error, "mail.failed", {{"job_id", effect.job.v}, {"error", sent.error().text}});

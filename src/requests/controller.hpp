@@ -43,7 +43,7 @@ struct Controller : ControllerContext {
   InfoCache info_cache;
   Sluids sluids;
   SackdHosts sackd_hosts;
-  sched::Planner admission;  ///< whether a submitted job could ever run
+  sched::Planner admission;                   ///< whether a submitted job could ever run
   std::unique_ptr<jobsubmit::Judges> judges;  ///< run job_submit.lua, once there was something to ask
 
   /// What configless nodes get, or clients.
