@@ -9,6 +9,7 @@
 #include "cli/config_check.hpp"
 #include "cli/control.hpp"
 #include "cli/history.hpp"
+#include "cli/layout.hpp"
 #include "cli/local.hpp"
 #include "cli/recover.hpp"
 #include "cli/upgrade.hpp"
@@ -36,7 +37,8 @@ void local_commands(CLI::App& app, int& status) {
   };
   auto* up = add("up", "start what is not running; state is kept");
   up->add_option("--nodes", options.nodes, "number of nodes (default 3)")->check(CLI::Range(1, 1000));
-  up->add_option("--controllers", options.controllers, "number of controllers (default 1)")->check(CLI::Range(1, 7));
+  up->add_option("--controllers", options.controllers, "number of controllers (default 1)")
+      ->check(CLI::Range(1, kControllersMax));
   up->add_flag("--dbd", options.dbd, "with accounting: flurmdbd");
   up->add_option("--conf-extra", options.conf_extra,
                  "lines that replace or extend those of slurm.conf; 'Key=' drops one")
@@ -80,6 +82,8 @@ void cluster_commands(CLI::App& app, int& status) {
   static RecoverOptions recovery;
   auto* recover = cluster->add_subcommand("recover", "when most controllers are lost for good: go on with this one");
   recover->add_option("DIR", recovery.data_dir, "data directory of the controller that is left")->required();
+  recover->add_option("--with", recovery.with, "other controllers that are left and stay members")
+      ->type_name("NAME,…")->delimiter(',')->allow_extra_args(false);
   recover->add_flag("--yes", recovery.yes, "do it");
   recover->callback([&] { status = report(recover_cluster(recovery)); });
 

@@ -106,7 +106,7 @@ Result<Settings> load_settings(const Layout& layout) {
     const auto& [key, value] = line.pairs[0];
     if (key == "SlurmUser") settings.slurm_user = value;
     if (key == "Accounting") settings.dbd = value == "yes";
-    if (key == "Controllers") settings.controllers = static_cast<int>(conf::parse_number(value, 1, 7).value_or(0));
+    if (key == "Controllers") settings.controllers = static_cast<int>(conf::parse_number(value, 1, kControllersMax).value_or(0));
     if (key == "Nodes") settings.nodes = static_cast<int>(conf::parse_number(value, 1, 1000).value_or(0));
     if (key == "FirstPort")
       settings.first_port = static_cast<std::uint16_t>(conf::parse_number(value, 1, 65535).value_or(0));

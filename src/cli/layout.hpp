@@ -43,6 +43,7 @@ struct Settings {
   bool dbd = false;  ///< with an accounting daemon
 };
 
+inline constexpr int kControllersMax = 15;
 inline constexpr int kPortsPerCluster = 1024;  ///< the controllers', up to 1000 nodes', the link's, HTTP's, accounting's
 inline constexpr int kLinkPortOffset = 1001, kHttpPortOffset = 1002, kDbdPortOffset = 1003;
 

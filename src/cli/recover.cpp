@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cli/control.hpp"
+#include "conf/lines.hpp"
 #include "fmt/ranges.h"
 #include "replog/recovery.hpp"
 
@@ -14,6 +15,10 @@ namespace {
 
 /// "ctl1@10.0.0.1:9101" is ctl1.
 std::string name_of(const replog::Member& member) { return member.address.substr(0, member.address.find('@')); }
+
+bool is_among(const std::string& name, const std::vector<std::string>& names) {
+  return std::ranges::any_of(names, [&](const std::string& each) { return conf::same_word(each, name); });
+}
 
 /// Some controller says that one leads, and a majority is there.
 bool others_go_on(const Site& site) {
@@ -28,24 +33,31 @@ bool others_go_on(const Site& site) {
 
 Result<void> recover_cluster(const RecoverOptions& options) {
   FLURM_TRY(const replog::Survivor survivor, replog::look_at_survivor(options.data_dir));
+  std::vector<std::string> all, left, lost;
+  std::vector<std::uint64_t> kept;
   std::string own;
-  std::vector<std::string> others;
   for (const replog::Member& member : survivor.members) {
-    if (member.id == survivor.self)
-      own = name_of(member);
-    else
-      others.push_back(name_of(member));
+    const std::string& name = all.emplace_back(name_of(member));
+    if (member.id == survivor.self) own = name;
+    const bool stays = member.id == survivor.self || is_among(name, options.with);
+    (stays ? left : lost).push_back(name);
+    if (stays) kept.push_back(member.id);
   }
+  for (const std::string& name : options.with)
+    if (!is_among(name, all)) return fail(Errc::einval, "--with: '{}' is none of the controllers {}", name, fmt::join(all, ", "));
   fmt::print(
       "The log of {} ends with entry {}. Only this is left: what other controllers ({}) acknowledged and it\n"
       "never got is lost. Jobs may be missing or appear as they were earlier; nodes end what no job is known for.\n"
-      "Of several controllers that are left, choose the one whose log goes furthest (flurm log list --data DIR).\n"
-      "Afterwards {} is a cluster of its own. Never start another one with its old directory: they would be\n"
+      "Of several controllers that are left, choose the one whose log goes furthest (flurm log list --data DIR),\n"
+      "do this there alone, and name the others with --with.\n"
+      "Afterwards {} {} own. Never start another one with its old directory: they would be\n"
       "a second cluster for the same nodes. Empty those directories, then: flurm cluster add NAME.\n",
-      own, survivor.last, fmt::join(others, ", "), own);
+      own, survivor.last, fmt::join(lost, ", "), fmt::join(left, ", "),
+      left.size() > 1 ? "are a cluster of their" : "is a cluster of its");
   if (!options.yes) return fail(Errc::einval, "nothing was changed; --yes does it");
-  FLURM_TRY_VOID(replog::recover_alone(options.data_dir));
-  fmt::print("{} is the only controller now; start it.\n", own);
+  FLURM_TRY_VOID(replog::recover(options.data_dir, kept));
+  fmt::print("{} {}.\n", fmt::join(left, ", "),
+             left.size() > 1 ? "are the controllers now; start them" : "is the only controller now; start it");
   return {};
 }
 

@@ -2,6 +2,7 @@
 // when the others are lost for good, `flurm cluster rebuild` lets it get everything from the others.
 #pragma once
 #include <string>
+#include <vector>
 
 #include "base/result.hpp"
 
@@ -9,10 +10,11 @@ namespace flurm::cli {
 
 struct RecoverOptions {
   std::string data_dir;  ///< of the controller that is left
+  std::vector<std::string> with;  ///< names of others that are left
   bool yes = false;      ///< the warning was read
 };
 
-/// Says what may be lost, and with `yes` makes the log in the directory that of one controller. Errors: einval, io,
+/// Says what may be lost, and with `yes` makes the log in the directory that of those who are left. Errors: einval, io,
 /// corrupt.
 Result<void> recover_cluster(const RecoverOptions& options);
 

@@ -12,11 +12,13 @@ namespace {
 
 constexpr std::string_view kMagic = "FLCL";
 constexpr std::size_t kNonceBytes = 32;
-// hello: magic, u16 protocol, u8 purpose, u8 zero, u64 from, u64 to, digest of the cluster's name, nonce
+// hello: magic, u16 protocol, u8 purpose, u8 wire, u64 from, u64 to, digest of the cluster's name, nonce
 constexpr std::size_t kHelloPurpose = 6, kHelloFrom = 8, kHelloTo = 16, kHelloCluster = 24;
 constexpr std::size_t kHelloBytes = kHelloCluster + kDigestBytes + kNonceBytes;
-// challenge: magic, u16 protocol, u16 zero, nonce
+// challenge: magic, u16 protocol, u8 zero, u8 wire, nonce
 constexpr std::size_t kChallengeBytes = 8 + kNonceBytes;
+// In both; the first release writes a zero there and does not read it.
+constexpr std::size_t kWireAt = 7;
 // What makes the two proofs of a connection different.
 constexpr std::string_view kCaller = "flurm link, caller: ", kCalled = "flurm link, called: ";
 
@@ -29,6 +31,10 @@ std::string begin_message() {
 std::string make_proof(const Party& party, std::string_view side, const std::string& hello,
                        const std::string& challenge) {
   return proof(party.secret, std::string(side) + hello + challenge);
+}
+
+replog::Wire common_wire(const Party& party, std::string_view message) {
+  return std::min(party.wire, static_cast<replog::Wire>(get<std::uint8_t>(message, kWireAt)));
 }
 
 Result<void> check_beginning(std::string_view message) {
@@ -49,7 +55,7 @@ Result<Caller> check_hello(const Party& party, std::string_view hello) {
   const bool is_member = std::ranges::find(party.others, from) != party.others.end();
   if (from == party.self || (purpose == Purpose::log && !is_member))
     return fail(Errc::eperm, "member {} is not in this cluster's list", from);
-  return Caller{from, purpose};
+  return Caller{from, purpose, common_wire(party, hello)};
 }
 
 }  // namespace
@@ -59,34 +65,34 @@ Party make_party(std::uint64_t self, std::vector<std::uint64_t> others, const st
   return {self, std::move(others), digest(cluster_name), std::move(secret)};
 }
 
-io::Task<Result<void>> greet(std::shared_ptr<io::Stream> stream, std::shared_ptr<const Party> party, std::uint64_t to,
-                             Purpose purpose, io::Deadline deadline) {
+io::Task<Result<replog::Wire>> greet(std::shared_ptr<io::Stream> stream, std::shared_ptr<const Party> party, std::uint64_t to,
+                                     Purpose purpose, io::Deadline deadline) {
   std::string hello = begin_message();
   put(hello, static_cast<std::uint8_t>(purpose));
-  put<std::uint8_t>(hello, 0);
+  put(hello, static_cast<std::uint8_t>(party->wire));
   put(hello, party->self);
   put(hello, to);
   hello += party->cluster;
   hello += io::random_bytes(kNonceBytes);
   auto sending = stream->write_all(hello, deadline);
-  if (Result<void> sent = co_await sending; !sent) co_return sent;
+  if (Result<void> sent = co_await sending; !sent) co_return fail(sent.error());
 
   std::string challenge(kChallengeBytes, '\0');
   auto reading = stream->read_exactly(challenge, deadline);
-  if (Result<void> got = co_await reading; !got) co_return got;
-  if (Result<void> good = check_beginning(challenge); !good) co_return good;
+  if (Result<void> got = co_await reading; !got) co_return fail(got.error());
+  if (Result<void> good = check_beginning(challenge); !good) co_return fail(good.error());
 
   auto proving = stream->write_all(make_proof(*party, kCaller, hello, challenge), deadline);
-  if (Result<void> sent = co_await proving; !sent) co_return sent;
+  if (Result<void> sent = co_await proving; !sent) co_return fail(sent.error());
   std::string answer(kDigestBytes, '\0');
   auto answering = stream->read_exactly(answer, deadline);
   if (Result<void> got = co_await answering; !got) {
-    if (got.error().code != Errc::closed) co_return got;
+    if (got.error().code != Errc::closed) co_return fail(got.error());
     co_return fail(Errc::eperm, "{}: refused us: another secret, cluster or list of members there?", stream->peer());
   }
   if (!same_bytes(answer, make_proof(*party, kCalled, hello, challenge)))
     co_return fail(Errc::eperm, "{}: does not know the secret", stream->peer());
-  co_return Result<void>{};
+  co_return common_wire(*party, challenge);
 }
 
 io::Task<Result<Caller>> receive(std::shared_ptr<io::Stream> stream, std::shared_ptr<const Party> party,
@@ -100,7 +106,8 @@ io::Task<Result<Caller>> receive(std::shared_ptr<io::Stream> stream, std::shared
   if (!caller && caller.error().code != Errc::protocol_version) co_return caller;
 
   std::string challenge = begin_message();
-  put<std::uint16_t>(challenge, 0);
+  put<std::uint8_t>(challenge, 0);
+  put(challenge, static_cast<std::uint8_t>(party->wire));
   challenge += io::random_bytes(kNonceBytes);
   auto sending = stream->write_all(challenge, deadline);
   if (Result<void> sent = co_await sending; !sent) co_return fail(sent.error());

@@ -9,6 +9,7 @@
 #include "base/result.hpp"
 #include "io/stream.hpp"
 #include "io/task.hpp"
+#include "replog/transport.hpp"
 
 namespace flurm::cluster {
 
@@ -24,6 +25,7 @@ struct Party {
   std::vector<std::uint64_t> others;  ///< whose logs it talks to; calls may come from anybody who knows the secret
   std::string cluster;                ///< digest of the cluster's name
   std::string secret;
+  replog::Wire wire = replog::Wire::own;  ///< the newest form of the log's messages that it knows
 };
 
 Party make_party(std::uint64_t self, std::vector<std::uint64_t> others, const std::string& cluster_name,
@@ -32,12 +34,14 @@ Party make_party(std::uint64_t self, std::vector<std::uint64_t> others, const st
 struct Caller {
   std::uint64_t from = 0;
   Purpose purpose{};
+  replog::Wire wire{};  ///< the newest that both know
 };
 
 /// The caller's half, on a fresh connection to `to`. Nothing beyond the handshake is read. Errors: eperm (with the
 /// reason: what the other side is not), protocol_version, closed, timed_out, io.
-io::Task<Result<void>> greet(std::shared_ptr<io::Stream> stream, std::shared_ptr<const Party> party, std::uint64_t to,
-                             Purpose purpose, io::Deadline deadline);
+/// Returns the newest form of the log's messages that both know.
+io::Task<Result<replog::Wire>> greet(std::shared_ptr<io::Stream> stream, std::shared_ptr<const Party> party, std::uint64_t to,
+                                     Purpose purpose, io::Deadline deadline);
 
 /// The called side's half. received: what was read already, no more than a hello. Errors as above.
 io::Task<Result<Caller>> receive(std::shared_ptr<io::Stream> stream, std::shared_ptr<const Party> party,

@@ -34,7 +34,7 @@ constexpr std::size_t kGuestsMax = 16;
 constexpr std::uint64_t kRetryMinMs = 5, kRetryMaxMs = 500;
 constexpr std::uint64_t kConnectMs = 1000, kLookUpMs = 5000;
 /// The kernel gives up a connection whose bytes nobody confirms for so long: after a link was down its own patience
-/// grows to minutes, and all that time libraft would wait for the old connection.
+/// grows to minutes, and all that time the log would wait for the old connection.
 constexpr int kUnconfirmedMs = 2000;
 constexpr std::uint64_t kLogEveryMs = 1000;
 /// How long one that is no member any more may wait for what it has asked.
@@ -103,7 +103,7 @@ class LinkImpl final : public Link {
 
   void on_stream(OnStream fn) override { on_stream_ = std::move(fn); }
   void on_gone(std::function<void(std::uint64_t)> fn) override { gone_ = std::move(fn); }
-  io::Task<Result<io::Stream>> open_stream(std::uint64_t member) override;
+  io::Task<Result<replog::LogStream>> open_stream(std::uint64_t member) override;
 
  private:
   /// Another member, and the connections for calls with it: ours to it and its to us.
@@ -146,7 +146,7 @@ class LinkImpl final : public Link {
     return {
         .calls = calls, .version = options_.version, .ping_ms = options_.ping_ms, .silence_ms = options_.silence_ms};
   }
-  io::Task<Result<StreamPtr>> connect(OtherPtr other, Purpose purpose);
+  io::Task<Result<replog::LogStream>> connect(OtherPtr other, Purpose purpose);
   io::Task<> keep_connected(OtherPtr other);
   io::Task<> serve(StreamPtr wire);
   io::Task<Result<StreamPtr>> encrypt(StreamPtr wire, TlsSide side, std::string received, io::Deadline deadline);
@@ -233,7 +233,9 @@ void LinkImpl::set_members(std::vector<Member> members) {
       before.erase(known);
     }
   }
-  party_ = std::make_shared<const Party>(make_party(options_.self, ids, options_.cluster_name, options_.secret));
+  Party party = make_party(options_.self, ids, options_.cluster_name, options_.secret);
+  party.wire = options_.wire;
+  party_ = std::make_shared<const Party>(std::move(party));
   for (const OtherPtr& other : before) {
     leave(*other, {Errc::closed, "it is no member any more"});
     other->farewell.start(kFarewellMs);
@@ -292,7 +294,7 @@ io::Task<void> LinkImpl::stop() {
 
 // ---- to the others
 
-io::Task<Result<LinkImpl::StreamPtr>> LinkImpl::connect(OtherPtr other, Purpose purpose) {
+io::Task<Result<replog::LogStream>> LinkImpl::connect(OtherPtr other, Purpose purpose) {
   const Running running(*this);
   if (stopping_) co_return fail(Errc::closed, "stopping");
   if (other->address.empty())
@@ -311,7 +313,7 @@ io::Task<Result<LinkImpl::StreamPtr>> LinkImpl::connect(OtherPtr other, Purpose 
   set_patience(*stream);
   const auto deadline = io::Deadline::in_ms(options_.handshake_ms);
   const auto at = opening_.insert(opening_.end(), stream);
-  Result<void> greeted;
+  Result<replog::Wire> greeted;
   if (options_.tls != LinkTls::no) {
     auto encrypting = encrypt(stream, TlsSide::caller, {}, deadline);
     if (auto encrypted = co_await encrypting)
@@ -326,7 +328,7 @@ io::Task<Result<LinkImpl::StreamPtr>> LinkImpl::connect(OtherPtr other, Purpose 
   opening_.erase(at);
   if (!greeted) co_return fail(greeted.error());
   if (stopping_ || other->gone) co_return fail(Errc::closed, "stopping");
-  co_return stream;
+  co_return replog::LogStream{std::move(*stream), *greeted};
 }
 
 io::Task<> LinkImpl::keep_connected(OtherPtr other) {
@@ -336,11 +338,12 @@ io::Task<> LinkImpl::keep_connected(OtherPtr other) {
   bool was_there = false;
   while (!other->gone) {
     auto connecting = connect(other, Purpose::calls);
-    Result<StreamPtr> stream = co_await connecting;
+    Result<replog::LogStream> stream = co_await connecting;
     if (other->gone) break;
     if (stream) {
       const std::uint64_t since = io::monotonic_ms();
-      const auto channel = std::make_shared<Channel>(loop_, *stream, channel_options(true), nullptr);
+      const auto channel = std::make_shared<Channel>(loop_, std::make_shared<io::Stream>(std::move(stream->stream)),
+                                                     channel_options(true), nullptr);
       other->out = channel;
       channel->on_greeting([this, other, &logged, raw = channel.get()] {
         other->version = raw->version();
@@ -381,14 +384,12 @@ io::Task<> LinkImpl::keep_connected(OtherPtr other) {
   }
 }
 
-io::Task<Result<io::Stream>> LinkImpl::open_stream(std::uint64_t member) {
+io::Task<Result<replog::LogStream>> LinkImpl::open_stream(std::uint64_t member) {
   const Running running(*this);
   OtherPtr other = find(member);
   if (!other) co_return fail(Errc::einval, "no member {}", member);
   auto connecting = connect(std::move(other), Purpose::log);
-  Result<StreamPtr> stream = co_await connecting;
-  if (!stream) co_return fail(stream.error());
-  co_return std::move(**stream);
+  co_return co_await connecting;
 }
 
 io::Task<> LinkImpl::look_up_names() {
@@ -480,7 +481,7 @@ io::Task<> LinkImpl::serve(StreamPtr wire) {
   }
   OtherPtr other = find(caller->from);
   if (caller->purpose == Purpose::log) {
-    if (other && on_stream_) on_stream_(caller->from, std::move(*stream));
+    if (other && on_stream_) on_stream_(caller->from, {std::move(*stream), caller->wire});
     co_return;
   }
   if (!other) {

@@ -435,7 +435,7 @@ TEST_F(LinkTest, a_replayed_recording_is_refused) {
   const auto members = local_members(2);
   Link& a = start(link_options(members, 0));
   int streams = 0;
-  a.on_stream([&](std::uint64_t, io::Stream) { ++streams; });
+  a.on_stream([&](std::uint64_t, replog::LogStream) { ++streams; });
   const Party other = make_party(members[1].id, {a.self()}, "test", "a secret of some length");
   const Recording record = overhear(loop_, dial(a.port()), other, a.self());
   ASSERT_EQ(record.from_caller.size(), 88u + 32u);
@@ -491,7 +491,7 @@ TEST_F(LinkTest, purpose_and_ids_are_under_the_proof) {
   const auto members = local_members(3);
   Link& a = start(link_options(members, 0));
   int streams = 0;
-  a.on_stream([&](std::uint64_t, io::Stream) { ++streams; });
+  a.on_stream([&](std::uint64_t, replog::LogStream) { ++streams; });
   const std::string secret = "a secret of some length";
   // Who knows the secret, but says one thing and proves another: each single byte of the hello counts.
   for (std::size_t at : {6u, 15u}) {

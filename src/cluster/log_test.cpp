@@ -10,9 +10,6 @@
 #include "io/process.hpp"
 #include "replog/raft_log.hpp"
 
-// libraft leaks what it has read of a log that turns out to be damaged; the process ends then anyway.
-extern "C" const char* __lsan_default_suppressions() { return "leak:libraft.so"; }
-
 namespace flurm::cluster {
 namespace {
 

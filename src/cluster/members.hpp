@@ -18,7 +18,7 @@ struct Member {
   bool operator==(const Member&) const = default;
 };
 
-constexpr std::size_t kMembersMax = 7;
+constexpr std::size_t kMembersMax = 15;
 
 /// A member's number: a hash of its name, so that it stays the same when lines are added or change places. > 1.
 std::uint64_t member_id(std::string_view name);

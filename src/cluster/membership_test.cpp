@@ -1,4 +1,5 @@
 // cluster/membership_test.cpp — the log's members come and go while it is written: from one to three and back.
+#include <algorithm>
 #include <filesystem>
 
 #include "base/log.hpp"
@@ -75,9 +76,7 @@ class MembershipTest : public testing::Test {
     options.election_timeout_ms = 150;
     options.heartbeat_ms = 50;
     one.log = make_raft_log(loop_, one.machine, options);
-    std::vector<replog::Member> known;
-    for (std::size_t j = 0; j < kMost; ++j) known.push_back(log_member(j));
-    if (i > 0) one.log->join(std::move(known));
+    if (i > 0) one.log->join();
     const Result<void> started = result_of(loop_, one.log->start());
     ASSERT_TRUE(started) << started.error().text;
   }
@@ -119,7 +118,11 @@ class MembershipTest : public testing::Test {
     promote(i);
   }
   void promote(std::size_t i) {
-    const Result<void> promoted = result_of(loop_, leader().promote_member(members_[i].id));
+    Result<void> promoted = fail(Errc::eagain);  // until it has caught up
+    for (int tries = 0; tries < 1000 && !promoted && promoted.error().code == Errc::eagain; ++tries) {
+      io::run_task(loop_, [&] { return io::sleep(loop_, 10); });
+      promoted = result_of(loop_, leader().promote_member(members_[i].id));
+    }
     ASSERT_TRUE(promoted) << promoted.error().text;
   }
   std::size_t voters(std::size_t i) {
@@ -149,7 +152,7 @@ TEST_F(MembershipTest, one_grows_to_five_and_shrinks_and_the_first_one_goes) {
   }
   for (std::size_t i = 0; i < kMost; ++i) {
     EXPECT_TRUE(wait_for(loop_, [&] { return voters(i) == 5; })) << i;
-    EXPECT_EQ(ones_[i]->log->members()[1].address, "address ctl2");
+    EXPECT_EQ(std::ranges::count(ones_[i]->log->members(), "address ctl2", &replog::Member::address), 1);
   }
   // The leader dies; the others go on without it, and remove it.
   stop(0);
@@ -182,6 +185,7 @@ TEST_F(MembershipTest, changes_that_cannot_be_are_refused) {
   // One that is away is added, and counts for nothing until it is there.
   ASSERT_TRUE(result_of(loop_, leader().add_member(log_member(1))));
   EXPECT_EQ(voters(0), 1u);
+  EXPECT_EQ(result_of(loop_, leader().promote_member(members_[1].id)).error().code, Errc::eagain);
   commit(5);
   start(1);
   promote(1);

@@ -20,8 +20,8 @@ Result<void> election_timeout(std::string_view value, FlurmConf& out) {
 Result<void> controllers(std::string_view value, FlurmConf& out) {
   out.controllers.clear();
   for (std::string_view part : split_list(value)) out.controllers.emplace_back(part);
-  if (out.controllers.size() % 2 == 0 || out.controllers.size() > 7)
-    return fail(Errc::einval, "{} controllers; allowed: 1, 3, 5 or 7", out.controllers.size());
+  if (out.controllers.size() % 2 == 0 || out.controllers.size() > 15)
+    return fail(Errc::einval, "{} controllers; allowed: an odd number from 1 to 15", out.controllers.size());
   return {};
 }
 

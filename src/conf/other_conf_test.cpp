@@ -99,7 +99,7 @@ TEST(FlurmConf, file_then_environment) {
 
   auto bad = parse_flurm_conf("", "f", no_include, {{"FLURM_CLUSTER_NODES", "a,b"}}, out);
   ASSERT_FALSE(bad);
-  EXPECT_EQ(bad.error().text, "environment: error: FLURM_CLUSTER_NODES: 2 controllers; allowed: 1, 3, 5 or 7");
+  EXPECT_EQ(bad.error().text, "environment: error: FLURM_CLUSTER_NODES: 2 controllers; allowed: an odd number from 1 to 15");
   auto other = parse_flurm_conf("MaxJobCount=5\n", "f", no_include, {}, out);
   ASSERT_FALSE(other);
   EXPECT_EQ(other.error().text, "f:1: error: MaxJobCount: is set elsewhere; slurm.conf: MaxJobCount");

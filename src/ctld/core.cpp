@@ -36,6 +36,8 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
     : loop_(loop),
       flurm_conf_(std::move(setup.flurm_conf)),
       membership_(std::move(setup.membership)),
+      log_sizes_(std::move(setup.log)),
+      log_wire_(setup.log_wire),
       on_end_(std::move(on_end)),
       authenticator_(daemon::make_authenticator({.type = setup.loaded.config->authtype,
                                                  .info = setup.loaded.config->authinfo,
@@ -111,15 +113,16 @@ io::Task<> Core::close() {
 }
 
 replog::RaftOptions Core::raft_options() {
-  replog::RaftOptions raft;
+  replog::RaftOptions raft = log_sizes_;
   raft.directory = flurm_conf_.ra_data_dir;
   raft.self = membership_.own().id;
   raft.members = log_members(membership_);
   raft.transport = link_.get();
   raft.snapshot_threshold = flurm_conf_.raft_snapshot_interval;
-  // libraft draws each timeout between this and twice as much.
+  // The log draws each timeout between this and twice as much.
   raft.election_timeout_ms = flurm_conf_.raft_election_timeout_min_ms;
   raft.heartbeat_ms = flurm_conf_.raft_heartbeat_interval_ms;
+  raft.keeps_way_back = [this] { return replica_.format() == state::kOldestFormat; };
   return raft;
 }
 
@@ -127,7 +130,7 @@ replog::RaftOptions Core::raft_options() {
 Result<void> Core::open_link() {
   if (membership_.members.size() % 2 == 0)
     log(Level::warn, "cluster.even",
-        {{"controllers", membership_.members.size()}, {"effect", "one less would be as safe: use 1, 3, 5 or 7"}});
+        {{"controllers", membership_.members.size()}, {"effect", "one less would be as safe: use an odd number"}});
   if (membership_.members.size() == 1)
     if (const auto owner = replog::directory_owner(flurm_conf_.ra_data_dir)) membership_.members[0].id = *owner;
   link_ = cluster::Link::make(loop_, {.cluster_name = controller_.config->cluster_name,
@@ -136,7 +139,8 @@ Result<void> Core::open_link() {
                                       .secret = flurm_conf_.cookie,
                                       .tls = static_cast<cluster::LinkTls>(flurm_conf_.link_tls),
                                       .version = FLURM_VERSION,
-                                      .listen_host = membership_.link_host});
+                                      .listen_host = membership_.link_host,
+                                      .wire = log_wire_});
   link_->on_call(cluster::CallKind::reread, [this](std::uint64_t, std::string) { return reread_for_another(); });
   return link_->start();
 }
@@ -189,6 +193,7 @@ io::Task<Result<void>> Core::start() {
   auto starting = log_->start();
   const Result<void> started = co_await starting;
   if (!started) co_return std::unexpected(with_advice(started.error()));
+  if (stopping_) co_return Result<void>{};
   membership_tracker_->start();
   auto readying = become_ready();
   const Result<void> ready = co_await readying;

@@ -43,6 +43,9 @@ struct Setup {
   std::uint32_t slurm_user = 0;  ///< uid of SlurmUser
   std::uint32_t node_user = 0;   ///< uid that node daemons run as
   std::string host;              ///< this machine, without the domain
+  // What no site sets, and the simulation does.
+  replog::RaftOptions log;  ///< sizes of files and messages
+  replog::Wire log_wire = replog::Wire::own;
 };
 
 /// Loop thread only. stop() it before it is destroyed.
@@ -114,6 +117,8 @@ class Core final : private ControllerProcess {
   io::Loop& loop_;
   conf::FlurmConf flurm_conf_;
   Membership membership_;
+  const replog::RaftOptions log_sizes_;
+  const replog::Wire log_wire_;
   OnEnd on_end_;
   std::function<void(const conf::Config&)> on_reread_;
   mutable auth::Users users_;

@@ -92,7 +92,11 @@ void Disk::run(std::vector<Work> work, std::vector<Answer>& answers) {
       take(std::move(*piece), answers);
     } else if (auto* wanted = std::get_if<raft::SnapshotRead>(&*at)) {
       // Without an answer it is asked for again, and then perhaps a newer one.
-      if (read(*wanted)) answers.emplace_back(PieceRead{std::move(wanted->message)});
+      if (auto got = read(*wanted)) {
+        answers.emplace_back(PieceRead{std::move(wanted->message)});
+      } else if (got.error().code == Errc::corrupt) {
+        fail(std::move(got.error()), answers);
+      }
     } else if (auto* save = std::get_if<Save>(&*at)) {
       saving_ = Saving{.save = std::move(*save)};
     }

@@ -5,25 +5,8 @@
 #include <utility>
 
 namespace flurm::member {
-namespace {
 
-/// A snapshot's state ends with how many proposed entries are in it.
-constexpr std::size_t kCountBytes = 8;
-
-void put_count(std::uint64_t count, std::string& state) {
-  for (std::size_t i = 0; i < kCountBytes; ++i) state += static_cast<char>(count >> (8 * i) & 0xff);
-}
-
-std::uint64_t get_count(std::string_view state) {
-  std::uint64_t count = 0;
-  for (std::size_t i = 0; i < kCountBytes; ++i)
-    count |= std::uint64_t{static_cast<unsigned char>(state[state.size() - kCountBytes + i])} << (8 * i);
-  return count;
-}
-
-}  // namespace
-
-Result<std::unique_ptr<LogMember>> LogMember::open(const Options& options, Opened opened, replog::Machine& machine,
+Result<std::unique_ptr<LogMember>> LogMember::open(const Options& options, Opened opened, Machine& machine,
                                                    Surroundings& around) {
   const raft::SnapshotId snapshot = opened.stored.snapshot;
   FLURM_TRY(raft::Core core, raft::Core::open(options.core, std::move(opened.stored)));
@@ -34,12 +17,9 @@ Result<std::unique_ptr<LogMember>> LogMember::open(const Options& options, Opene
 }
 
 Result<void> LogMember::restore(const raft::SnapshotId& snapshot, std::string_view state) {
-  if (state.size() < kCountBytes)
-    return fail(Errc::corrupt, "the snapshot of entry {} has {} bytes", snapshot.index, state.size());
-  const std::uint64_t count = get_count(state);
-  FLURM_TRY_VOID(machine_.restore(count, state.substr(0, state.size() - kCountBytes)));
-  applied_ = snapshot.index;
-  count_ = count;
+  if (auto restored = machine_.restore(state); !restored)
+    return fail(Errc::corrupt, "{}: {}", wal::snapshot_name(snapshot.index), restored.error().text);
+  applied_ = snapshot_begun_ = snapshot.index;
   bytes_ = 0;
   return {};
 }
@@ -55,6 +35,16 @@ Result<void> LogMember::receive(raft::Message message) {
   auto received = core_.receive(std::move(message));
   go();
   return received;
+}
+
+void LogMember::gone(raft::MemberId member) {
+  core_.gone(member);
+  go();
+}
+
+void LogMember::tell_committed(raft::MemberId member) {
+  core_.tell_committed(member);
+  go();
 }
 
 Result<void> LogMember::take(Answer answer) {
@@ -99,15 +89,15 @@ void LogMember::go() {
     for (const raft::Entry& entry : ready.committed) apply(entry);
     for (const raft::Read& read : ready.reads) around_.answer(read);
   }
-  if (bytes_ >= options_.snapshot_bytes && !taking_) take_snapshot();
+  const bool is_due = bytes_ >= options_.snapshot_bytes || applied_ - snapshot_begun_ >= options_.snapshot_entries;
+  if (is_due && !taking_) take_snapshot();
 }
 
 void LogMember::apply(const raft::Entry& entry) {
   applied_ = entry.index;
   if (entry.kind != raft::EntryKind::data) return;
-  machine_.apply(++count_, *entry.bytes);
+  machine_.apply(*entry.bytes);
   bytes_ += entry.bytes->size();
-  around_.applied({entry.index, entry.term}, count_);
 }
 
 void LogMember::take_snapshot() {
@@ -115,11 +105,9 @@ void LogMember::take_snapshot() {
   if (!id) return;  // this member's own disk is behind; soon it is not
   taking_ = std::move(*id);
   bytes_ = 0;
-  around_.make_snapshot([id = *taking_, job = machine_.take_snapshot(), count = count_]() mutable {
-    std::string state = job();
-    put_count(count, state);
-    return Save{std::move(id), std::move(state)};
-  });
+  snapshot_begun_ = applied_;
+  around_.make_snapshot(
+      [id = *taking_, job = machine_.take_snapshot()]() mutable { return Save{std::move(id), job()}; });
 }
 
 void LogMember::snapshot_made(Save save) {

@@ -163,6 +163,8 @@ void Core::commit(Index index) {
 
 void Core::tick() {
   if (role_ == Role::failed) return;
+  // On a disk that is slower than an election, each new try would come before the vote of the last one is stored.
+  if (role_ == Role::candidate && !vote_is_stored()) return;
   ++silent_ticks_;
   if (role_ == Role::leader) return tick_leader();
   if (silent_ticks_ >= 2 * options_.election_ticks) leader_ = 0;

@@ -33,6 +33,12 @@ struct Options {
   unsigned election_ticks = 100;  ///< silence after which a leader is doubted; members stand after one to two of these
   unsigned heartbeat_ticks = 10;
   unsigned apart_ticks = 2;  ///< between two that stand because the leader is surely gone: time for a vote
+  /// False: members hear what is committed with the next entries or the next tick, or by tell_committed(). That halves
+  /// the messages of a busy log.
+  bool tells_at_once = true;
+  /// It began with an empty disk, and does not stand before it has caught up with a leader: on its way through the log
+  /// it may read that it is the only member, as it once was.
+  bool joins = false;
 
   std::size_t append_bytes_max = std::size_t{1} << 20;         ///< in one message, except for a single larger entry
   std::size_t append_entries_max = 4096;                       ///< in one message
@@ -126,6 +132,8 @@ class Core {
   /// handed out and has that term. Errors: not_leader, einval (too large), eagain (too much is not committed yet, or
   /// leadership is being handed over).
   Result<Place> propose(std::vector<Bytes> entries);
+  /// Of a leader: `member` waits to apply what is committed.
+  void tell_committed(MemberId member);
   /// Lets `to` lead, or the member that is furthest. Under way until leader() changes or hands_over() is false again,
   /// after election_ticks. Errors: not_leader; einval (nobody, or not one that votes).
   Result<void> hand_over(MemberId to = 0);
@@ -162,10 +170,16 @@ class Core {
   Role role() const { return role_; }
   MemberId leader() const { return leader_; }  ///< 0: none known
   Term term() const { return vote_.term; }
+  /// Options::joins, until it has caught up.
+  bool joins() const { return options_.joins; }
   const Members& members() const { return members_.now(); }
   /// The last change of the members is committed.
   bool has_settled() const { return members_.now().since <= committed_; }
   Index last() const { return entries_.last(); }
+  /// What is kept in memory.
+  const Entries& entries() const { return entries_; }
+  /// The last entry that is on this member's own disk.
+  Index durable() const { return stored_; }
   Index committed() const { return committed_; }
   /// Of a leader: its first entry. When that is applied, so is everything from before its election.
   Index first_of_term() const { return first_of_term_; }
@@ -268,8 +282,9 @@ class Core {
 
   // A follower's.
   MemberId last_leader_ = 0;
-  Index agreed_ = 0;          // up to here the log is the leader's
-  std::uint64_t number_ = 0;  // of the leader's last request; a leader's own count
+  std::optional<Index> joins_at_;  // what was committed when it first heard a leader
+  Index agreed_ = 0;               // up to here the log is the leader's
+  std::uint64_t number_ = 0;       // of the leader's last request; a leader's own count
   struct Incoming {
     Term term;
     std::uint64_t transfer;

@@ -32,7 +32,7 @@ unsigned Core::patience() {
 }
 
 bool Core::may_stand() const {
-  if (installs()) return false;
+  if (installs() || options_.joins) return false;
   if (votes(members_.now())) return true;
   // Whom the last change removes may still be needed: perhaps nobody else has that entry, and all who lack it cannot be
   // elected (dissertation, 4.2.2).

@@ -40,6 +40,14 @@ void Core::tick_leader() {
     heir_told_ = false;
     send_appends(true);
   }
+  for (const auto& [id, peer] : peers_) tell_committed(id);
+}
+
+void Core::tell_committed(MemberId member) {
+  const auto found = peers_.find(member);
+  if (found == peers_.end()) return;
+  Peer& peer = found->second;
+  if (peer.state == Peer::State::stream && peer.told_committed < committed_) send_to(peer, true);
 }
 
 void Core::send_appends(bool heartbeat) {
@@ -79,7 +87,8 @@ void Core::send_to(Peer& peer, bool heartbeat) {
          peer.bytes_in_flight < options_.bytes_in_flight_max) {
     send_append(peer, peer.next - 1, options_.append_entries_max);
   }
-  if (number_ == before && (heartbeat || peer.told_committed < committed_)) send_append(peer, peer.next - 1, 0);
+  if (number_ == before && (heartbeat || (options_.tells_at_once && peer.told_committed < committed_)))
+    send_append(peer, peer.next - 1, 0);
 }
 
 void Core::send_append(Peer& peer, Index previous, std::size_t entries_max) {
@@ -176,6 +185,7 @@ Result<void> Core::on(MemberId from, Term term, AppendRequest& request) {
   FLURM_TRY(const bool heeded, heed(from, term));
   if (!heeded) return {};
   number_ = std::max(number_, request.number);
+  if (!joins_at_) joins_at_ = request.committed;
   if (installs()) {
     // The log is about to be replaced. Whatever comes now comes again.
     reply();
@@ -212,9 +222,12 @@ Result<void> Core::on(MemberId from, Term term, AppendRequest& request) {
 
 /// Tells the leader how far this log is the leader's and on disk.
 void Core::reply() {
+  const Index has = std::min(agreed_, stored_);
+  // A new leader may not know yet what is committed; all of that lies before its own entries.
+  if (options_.joins && joins_at_ && has >= *joins_at_ && entries_.term_at(has) == vote_.term) options_.joins = false;
   // A member that forgot the term could follow an older leader again, and cut off what it acknowledged.
   owes_reply_ = !vote_is_stored() || stored_ < agreed_;
-  if (vote_is_stored() && leader_ != 0) send(leader_, AppendReply{true, number_, std::min(agreed_, stored_), 0});
+  if (vote_is_stored() && leader_ != 0) send(leader_, AppendReply{true, number_, has, 0});
 }
 
 }  // namespace flurm::raft

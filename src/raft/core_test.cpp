@@ -52,6 +52,37 @@ TEST(RaftCore, OptionsHaveBounds) {
   EXPECT_EQ(refusal(Core::open({.self = 1, .heartbeat_ticks = 51}, {})), "einval: heartbeat_ticks is 51; 1 to 50");
 }
 
+TEST(RaftCore, ADiskThatIsSlowerThanAnElectionStillLetsItEnd) {
+  Core core = *Core::open({.self = 1}, founding({kThree[0]}));
+  core.tick();
+  const Ready stood = core.take_ready();
+  for (int i = 0; i < 1000; ++i) core.tick();
+  core.stored(stood.write);
+  EXPECT_EQ(core.role(), Role::leader);
+}
+
+TEST(RaftCore, WhatIsCommittedCanWaitForWhoAsksOrForTheNextTick) {
+  Core core = leader({.self = 1, .tells_at_once = false});
+  for (const MemberId id : {2, 3}) ASSERT_TRUE(core.receive({id, 1, 2, AppendReply{true, 1, 2}}));
+  EXPECT_TRUE(run(core).empty());
+  core.tell_committed(2);
+  EXPECT_EQ(describe(run(core).at(0)), "1 > 2, term 2: heartbeat after 2 of term 2, committed 2");
+  core.tick();
+  EXPECT_EQ(describe(run(core).at(0)), "1 > 3, term 2: heartbeat after 2 of term 2, committed 2");
+}
+
+TEST(RaftCore, WhoJoinsDoesNotBelieveThatItIsStillTheOnlyMember) {
+  Core core = *Core::open({.self = 1, .joins = true}, {});
+  ASSERT_TRUE(core.receive({2, 1, 5, AppendRequest{0, 0, 2, 1, founding({kThree[0]}).entries}}));
+  for (int i = 0; i < 1000; ++i) core.tick(), run(core);
+  EXPECT_EQ(core.role(), Role::follower);
+  const Entry grown{2, 5, EntryKind::members, founding(kThree).entries[0].bytes};
+  ASSERT_TRUE(core.receive({2, 1, 5, AppendRequest{1, 1, 2, 2, {grown}}}));
+  EXPECT_TRUE(core.joins());
+  run(core);
+  EXPECT_FALSE(core.joins());
+}
+
 TEST(RaftCore, WhatIsStoredMustBeOneLog) {
   const auto opened = [](auto change) {
     Stored stored = founding(kThree);

@@ -49,6 +49,7 @@ class History {
 
   Options options(MemberId id, std::uint64_t seed) {
     Options out{.self = id, .seed = mix(seed, id)};
+    out.tells_at_once = seed % 2 == 0;
     out.election_ticks = 8;
     out.heartbeat_ticks = 2;
     out.apart_ticks = 1;

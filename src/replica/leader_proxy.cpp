@@ -266,6 +266,7 @@ io::Task<Result<std::string>> LeaderProxy::answer(std::uint64_t from, Ask ask, s
       auto committing = replica_.commit(std::move(*entry));
       const Result<Replica::Committed> committed = co_await committing;
       if (!committed) co_return fail(committed.error());
+      log_.tell_committed(from);
       if (proposed_) proposed_();
       co_return number_text(committed->index) + state::encode(committed->reply, replica_.format());
     }
@@ -275,6 +276,7 @@ io::Task<Result<std::string>> LeaderProxy::answer(std::uint64_t from, Ask ask, s
       const Result<void> fenced = co_await fencing;
       if (!fenced) co_return fail(fenced.error());
       if (!log_.leads()) co_return fail(Errc::not_leader);
+      log_.tell_committed(from);
       co_return number_text(log_.position().applied);
     }
     case Ask::confirm: {

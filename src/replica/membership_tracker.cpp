@@ -64,18 +64,18 @@ io::Task<bool> MembershipTracker::wait_to_begin(bool has_log) {
   for (std::uint64_t tell_at_ms = since_ms + kTellFirstMs; !stopping_;) {
     auto asking = ask_all();
     const std::map<std::uint64_t, LogFacts> told = co_await asking;
-    Beginning beginning = decide_beginning(self_, has_log, told, configured_.size());
-    is_stranger_ = beginning.is_stranger;
+    BootstrapDecision decision = decide_bootstrap(self_, has_log, told, configured_.size());
+    is_stranger_ = decision.is_stranger;
     const bool patient = has_log && told.empty() && io::monotonic_ms() - since_ms < kHearsayMs;
-    if (beginning.how != Beginning::How::wait && !patient) {
-      if (beginning.how == Beginning::How::join) log_.join(std::move(beginning.members));
+    if (decision.how != BootstrapDecision::How::wait && !patient) {
+      if (decision.how == BootstrapDecision::How::join) log_.join();
       co_return !stopping_;
     }
     learn(told);
     if (io::monotonic_ms() >= tell_at_ms) {
       tell_at_ms = io::monotonic_ms() + kTellAgainMs;
       log(Level::warn, "cluster.waiting",
-          {{"for", beginning.waits_for}, {"controllers", configured_.size()}, {"reached", told.size() + 1}});
+          {{"for", decision.waits_for}, {"controllers", configured_.size()}, {"reached", told.size() + 1}});
     }
     auto pause = io::sleep(loop_, patient ? 10 : 50);
     co_await pause;
@@ -154,6 +154,8 @@ void MembershipTracker::follow_log() {
 }
 
 io::Task<> MembershipTracker::look() {
+  // What learn() took from others is needed only until the log itself knows the leader.
+  if (votes(log_.leader()) && link_.members().size() > log_.members().size()) follow_log();
   if (log_.leads()) {
     auto promoting = promote();
     co_await promoting;
@@ -164,13 +166,15 @@ io::Task<> MembershipTracker::look() {
   looking_ = false;
 }
 
-/// Who is removed is told nothing more by the log, and would wait for ever.
+/// Who is removed, or has missed a change of the members, may be told nothing more by the log, and would wait for ever.
 io::Task<> MembershipTracker::look_whether_removed() {
   const std::uint64_t term = log_.position().term;
   auto asking = ask_all();
   const std::map<std::uint64_t, LogFacts> told = co_await asking;
   for (const auto& [id, facts] : told)
     if (facts.leads && facts.settled && facts.term >= term && log_.leader() == 0 && !facts.find(link_.self())) end();
+  // Who leads may have been added while this one was away, and would find no hearing.
+  if (!stopping_ && log_.leader() == 0) learn(told);
 }
 
 void MembershipTracker::end() {
@@ -189,11 +193,7 @@ io::Task<> MembershipTracker::promote() {
     auto waiting = done.wait(io::Deadline::in_ms(kAskMs + 100));
     Result<Result<LogFacts>> facts = co_await waiting;
     if (!facts || !*facts || stopping_) continue;
-    if (!(*facts)->find(member.id)) {
-      // A former leader may have fallen before it began to give it everything.
-      auto adding = log_.add_member(member);
-      (void)co_await adding;
-    } else if ((*facts)->applied >= goal) {
+    if ((*facts)->find(member.id) && (*facts)->applied >= goal) {
       auto promoting = log_.promote_member(member.id);
       const Result<void> promoted = co_await promoting;
       if (!promoted)

@@ -10,7 +10,7 @@
 #include "io/event.hpp"
 #include "io/task.hpp"
 #include "io/timer.hpp"
-#include "replica/beginning.hpp"
+#include "replica/bootstrap_decision.hpp"
 #include "replog/log.hpp"
 
 namespace flurm::ctld {

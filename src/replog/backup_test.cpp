@@ -38,7 +38,7 @@ TEST(Backup, every_wrong_byte_and_every_cut_is_found) {
   EXPECT_FALSE(open_backup(good + "x"));
 }
 
-struct Recorder final : Machine {
+struct FoundedState final : Machine {
   std::uint64_t begun_with = 0, last = 0;
   std::string state;
   void apply(std::uint64_t index, std::string_view entry) override {
@@ -71,7 +71,7 @@ class FoundingTest : public testing::Test {
     std::filesystem::remove_all(folder, ignored);
   }
   /// Starts the log, adds an entry, stops it.
-  void use(Recorder& machine, const std::string& entry) {
+  void use(FoundedState& machine, const std::string& entry) {
     io::Loop loop;
     io::run_task(loop, [&]() -> io::Task<void> {
       auto log = make_raft_log(loop, machine, options);
@@ -102,11 +102,11 @@ TEST_F(FoundingTest, a_log_goes_on_where_the_state_ends) {
   const auto founded = found_log(options, 41, "begin;");
   ASSERT_TRUE(founded) << founded.error().text;
   EXPECT_EQ(directory_owner(options.directory), 7u);
-  Recorder first;
+  FoundedState first;
   use(first, "a");
   EXPECT_EQ(first.begun_with, 41u);
   EXPECT_EQ(first.last, 42u);
-  Recorder second;
+  FoundedState second;
   use(second, "b");
   EXPECT_EQ(second.state, "begin;ab");
   EXPECT_EQ(second.last, 43u);

@@ -1,68 +1,52 @@
-// replog/directory.hpp — the log's directory: its lock, and the checks that libraft does not make.
+// replog/directory.hpp — the log's directory: whose it is, and in which release's form it holds the log.
 //
-// libraft cuts an open segment (the file being written) at the first thing in it that does not decode and goes on,
-// and its metadata files have no checksum. So before it sees them, the files are looked at here: the rest of a write
-// that a crash interrupted is wiped, with a line in the log; anything else stops the start.
+// A marker file says that a log was made here, so that one whose files are lost is not taken for a new one.
 #pragma once
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
+#include <string_view>
 
 #include "base/result.hpp"
+#include "replog/envelope.hpp"
+#include "wal/files.hpp"
+#include "wal/whole.hpp"
 
 namespace flurm::replog {
 
-/// Names of what is there, sorted, without what set_aside() put away; none when it cannot be read.
-std::vector<std::string> names_in(const std::string& directory);
-/// Moves everything into a new folder below, whose path it returns; the directory is as good as empty then. The caller
-/// holds the lock. Errors: io.
-Result<std::string> set_aside(const std::string& directory);
-/// libraft's names: "first-last", and "open-number" for the files being written.
-bool is_closed_segment(const std::string& name, std::uint64_t& first, std::uint64_t& last);
-bool is_open_segment(const std::string& name, std::uint64_t& number);
+inline const std::string kMarker = "flurm-log";
+/// With a number: folders in which damaged logs were put away.
+inline constexpr std::string_view kAside = "damaged-";
+inline constexpr std::size_t kSnapshotsKept = 2;
 
-/// Holds the directory for this process.
-class DirectoryLock {
- public:
-  DirectoryLock() = default;
-  ~DirectoryLock() { release(); }
-  DirectoryLock(const DirectoryLock&) = delete;
-  DirectoryLock& operator=(const DirectoryLock&) = delete;
-  /// Makes the directory if it is missing. Blocks, two seconds at most, while another process holds it. Errors: io;
-  /// einval when it goes on holding it.
-  Result<void> take(const std::string& directory);
-  void release();
-
- private:
-  int fd_ = -1;
+struct Mark {
+  std::uint64_t member = 1;
+  bool joining = false;  ///< the log may still be as good as empty
 };
+/// nullopt: no log is made. Errors: io.
+Result<std::optional<Mark>> read_mark(wal::Folder& folder);
+Result<void> write_mark(wal::Folder& folder, const Mark& mark);
 
-/// True when the log was made here before (a marker file says so). Clears what an interrupted making left.
-/// Errors: corrupt when the marker is there but the log is not, or the other way round; io.
-Result<bool> directory_is_made(const std::string& directory);
-/// Records that the log is made, and for which member, durably. joining: it may still be as good as empty.
-Result<void> mark_directory_made(const std::string& directory, std::uint64_t member, bool joining);
-/// The last mark said so.
-bool directory_is_joining(const std::string& directory);
-/// Whose log it is: 1 where the marker does not say, which is from before there could be several. nullopt: no log is
-/// made.
+/// Whose log it is. nullopt: no log is made, or the directory cannot be read.
 std::optional<std::uint64_t> directory_owner(const std::string& directory);
+bool directory_is_joining(const std::string& directory);
 
-/// Looks at metadata and open segments; wipes the rest of an interrupted write. Errors: corrupt (names the file), io.
-Result<void> check_directory(const std::string& directory);
+/// The log in either form, also beside a controller that writes it. Snapshots beyond `snapshots_max` may be left out.
+/// Errors: corrupt (names the file), io, einval (there is none).
+Result<wal::WholeLog> read_log(wal::Folder& folder, std::size_t snapshots_max);
+/// Follows the envelopes from the newest snapshot to the last entry. Errors: corrupt.
+Result<Link> end_of_chain(const wal::Folder& folder, const wal::WholeLog& whole);
 
-struct SnapshotName {
-  std::uint64_t term = 0, index = 0, stamp = 0;  ///< libraft's
-  std::string file;
-};
-/// The snapshots there, the newest first.
-std::vector<SnapshotName> snapshots_in(const std::string& directory);
+// The caller of the rest holds the folder's lock. After a crash in any of them the log is as it was before or after.
 
-/// Name of the newest snapshot, for messages; empty when there is none. `raft_index` receives libraft's index of it.
-std::string newest_snapshot(const std::string& directory, std::uint64_t* raft_index = nullptr);
-
-/// Errors: io when a file of `bytes` does not fit.
-Result<void> check_space(const std::string& directory, std::size_t bytes);
+/// Where there is no mark. An empty `first` makes the log of one that joins. Errors: corrupt (more is there than an
+/// interrupted making leaves), io.
+Result<Mark> make_log(wal::Folder& folder, const wal::Options& options, const wal::WholeLog& first);
+/// Where there is a mark: leaves a log that wal::Log opens. Errors: einval (another member's), corrupt (nothing was
+/// changed), io.
+Result<void> use_own_form(wal::Folder& folder, const wal::Options& options, const Mark& mark);
+/// Leaves a log that the first release opens. Errors: corrupt, io.
+Result<void> use_first_form(wal::Folder& folder);
 
 }  // namespace flurm::replog

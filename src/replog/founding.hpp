@@ -1,12 +1,20 @@
-// replog/founding.hpp — a log that does not begin with nothing but with a state: what a restored backup becomes.
+// replog/founding.hpp — what a log begins with: its members, or a state, which is what a restored backup becomes.
 #pragma once
 #include <cstdint>
 #include <string_view>
 
 #include "base/result.hpp"
 #include "replog/raft_log.hpp"
+#include "wal/whole.hpp"
 
 namespace flurm::replog {
+
+/// For a caller that holds the directory's lock.
+wal::Options wal_options(const RaftOptions& options);
+/// One without an address gets its id for it: the first release wants all to differ.
+Member with_address(Member member);
+/// The same for all of options.members. Errors: einval (they are no good list, or options.self is not in it).
+Result<wal::WholeLog> founded_log(const RaftOptions& options);
 
 /// Makes the directory of one member, as if it had taken a snapshot of `state` after entry `index` and dropped everything
 /// before. Uses options.directory, self and members. Every member of the cluster must be founded with the same state: logs that begin

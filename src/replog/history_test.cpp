@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 
@@ -109,9 +110,9 @@ TEST_F(HistoryTest, the_state_is_a_snapshot_and_what_follows) {
 TEST_F(HistoryTest, a_missing_or_damaged_file_is_told) {
   write(400, 300);
   std::vector<std::string> closed;
-  std::uint64_t first = 0, last = 0;
-  for (const std::string& name : names_in(directory))
-    if (is_closed_segment(name, first, last)) closed.push_back(directory + "/" + name);
+  for (const auto& file : fs::directory_iterator(directory))
+    if (wal::segment_number(file.path().filename().string())) closed.push_back(file.path());
+  std::ranges::sort(closed);
   ASSERT_GE(closed.size(), 3u);
   {
     std::fstream file(closed.front(), std::ios::in | std::ios::out | std::ios::binary);

@@ -11,6 +11,7 @@
 #include "base/result.hpp"
 #include "io/loop.hpp"
 #include "io/task.hpp"
+#include "raft/types.hpp"
 
 namespace flurm::replog {
 
@@ -32,12 +33,7 @@ class Machine {
 };
 
 /// One of the members as the log has them. Who is a member is an entry of the log, too.
-struct Member {
-  std::uint64_t id = 0;
-  std::string address{};  ///< for the transport's user; the log keeps it and does not look at it
-  bool votes = true;      ///< false: it gets everything, and neither votes nor counts for a majority
-  bool operator==(const Member&) const = default;
-};
+using Member = raft::Member;
 
 /// Where a log stands. Indexes count entries of propose(); 0 means none.
 struct Position {
@@ -45,7 +41,7 @@ struct Position {
   std::uint64_t proposed = 0;  ///< last index given to an entry by this member while it leads
   std::uint64_t applied = 0;   ///< last index applied here; all of these are committed
   std::uint64_t snapshot = 0;  ///< last index that the newest snapshot on disk contains
-  std::uint64_t stored = 0;    ///< entries here, committed or not, libraft's own counted; 1: no more than its founding
+  std::uint64_t stored = 0;    ///< entries here, committed or not, the log's own counted; 1: no more than its founding
 };
 
 class Log {
@@ -61,8 +57,8 @@ class Log {
   virtual ~Log() = default;
 
   /// Before start(), where others have a log and this member has none: it founds none, but is given theirs by a leader
-  /// that knows it. known: the members as their logs have them.
-  virtual void join(std::vector<Member> known) = 0;
+  /// that knows it.
+  virtual void join() = 0;
   /// Loads what is on disk, restores the newest snapshot and applies the entries after it that are known to be
   /// committed. Errors: corrupt (names the file), io, einval (locked by another process).
   virtual io::Task<Result<void>> start() = 0;
@@ -91,6 +87,9 @@ class Log {
   virtual void propose(std::vector<std::string> entries, Done done) = 0;
   /// As above, for coroutines.
   io::Task<Result<std::uint64_t>> commit(std::vector<std::string> entries);
+  /// Of a leader: `member` waits for what is committed. Otherwise it hears of that with the next entries, or within a
+  /// fifth of a heartbeat.
+  virtual void tell_committed(std::uint64_t member) = 0;
 
   /// True when this member leads and has applied everything that was in its log when it was elected.
   virtual bool leads() const = 0;

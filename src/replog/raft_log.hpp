@@ -1,7 +1,8 @@
-// replog/raft_log.hpp — Log over libraft. A single controller is a Raft cluster of one: the path is the same.
+// replog/raft_log.hpp — Log by Raft. A single controller is a Raft cluster of one: the path is the same.
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -22,6 +23,9 @@ struct RaftOptions {
   unsigned election_timeout_ms = 1'000;  ///< a follower waits so long, up to twice, before it stands for election
   unsigned heartbeat_ms = 100;
   std::size_t segment_bytes = std::size_t{8} << 20;  ///< size of a log file
+  std::uint32_t snapshot_piece_bytes = 1U << 20;     ///< of a snapshot in one message
+  /// Asked when the log is closed. True: its files are left in the form that the first release opens.
+  std::function<bool()> keeps_way_back;
 };
 
 /// Opens nothing yet; start() does. `machine` must outlive the log.

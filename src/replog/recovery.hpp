@@ -1,4 +1,4 @@
-// replog/recovery.hpp — by hand: a log whose majority is gone for good becomes that of one member again, at a price; a
+// replog/recovery.hpp — by hand: a log whose majority is gone for good goes on with those that are left, at a price; a
 // damaged one is put away.
 #pragma once
 #include <cstdint>
@@ -20,9 +20,10 @@ struct Survivor {
 /// Errors: einval (no log, in use, of a member that never counted), corrupt (names the file), io.
 Result<Survivor> look_at_survivor(const std::string& directory);
 
-/// Makes the member that the log belongs to its only one. Everything in it counts as committed from now on. Files keep
-/// the directory's owner. Errors: as above; einval when it is the only one already.
-Result<void> recover_alone(const std::string& directory);
+/// Makes the member that the log belongs to, and `others` of its members, the only ones. Everything in this log will count
+/// as committed; the others get it when they are started as they are. Files keep the directory's owner. Errors: as above;
+/// einval when these are a majority already.
+Result<void> recover(const std::string& directory, const std::vector<std::uint64_t>& others = {});
 
 /// The directory of a member that is to get everything from the others: what is there is kept in a folder below, whose
 /// path this returns. Errors: einval (no log, in use), io.

@@ -22,10 +22,9 @@
 #include "io/timer.hpp"
 #include "replog/directory.hpp"
 #include "replog/raft_log.hpp"
-#include "replog/segment.hpp"
+#include "replog/storage.hpp"
+#include "wal/replay.hpp"
 
-// libraft leaks what it has read of a log that turns out to be damaged; the process ends then anyway.
-extern "C" const char* __lsan_default_suppressions() { return "leak:libraft.so"; }
 // The tests fork children that run a log of their own.
 extern "C" const char* __tsan_default_options() { return "die_after_fork=0"; }
 
@@ -124,6 +123,11 @@ std::vector<fs::path> files_starting(const fs::path& directory, const std::strin
   return found;
 }
 
+wal::Scan scan_of(const Place& place) {
+  wal::Contents contents;
+  return wal::replay(*open_folder(place.path, wal::Access::read).value(), contents).value();
+}
+
 TEST(RaftLog, keeps_entries_over_a_restart) {
   Place place;
   {
@@ -163,9 +167,9 @@ TEST(RaftLog, concurrent_proposals_share_writes) {
   options.segment_bytes = 8 << 20;
   Session session(options);
   ASSERT_TRUE(session.started);
+  const std::uint64_t before = scan_of(place).batch;
   io::run_task(session.loop, [&] { return flood(session.loop, *session.log, 5000); });
-  std::size_t batches = 0;
-  for (const fs::path& path : files_starting(place.path, "open-")) batches += inspect_open_segment(path)->batches;
+  const std::uint64_t batches = scan_of(place).batch - before;
   EXPECT_GE(batches, 1u);
   EXPECT_LE(batches, 5u);
   ASSERT_EQ(session.machine.entries.size(), 5000u);
@@ -283,7 +287,7 @@ TEST(RaftLog, survives_kills_at_random_moments) {
   EXPECT_GT(acknowledged, 100u);
 }
 
-/// Commits `count` entries and leaves the directory as a killed process does, with open segments.
+/// Commits `count` entries and leaves the directory as a killed process does.
 void fill_and_crash(const RaftOptions& options, int count) {
   pid_t child = fork();
   if (child == 0) {
@@ -351,17 +355,10 @@ void flip_everywhere(const Place& place, const RaftOptions& options, const std::
   EXPECT_GT(refused, tried / 2) << prefix;
 }
 
-TEST(RaftLogDamage, open_segment) {
+TEST(RaftLogDamage, segment) {
   Place place;
   fill_and_crash(place.options(), 40);
-  flip_everywhere(place, place.options(), "open-", 40);
-}
-
-TEST(RaftLogDamage, closed_segment) {
-  Place place;
-  fill_and_crash(place.options(), 40);
-  { Session closes(place.options()); }
-  flip_everywhere(place, place.options(), "0000", 40);
+  flip_everywhere(place, place.options(), "segment-", 40);
 }
 
 TEST(RaftLogDamage, snapshot) {
@@ -381,31 +378,17 @@ TEST(RaftLogDamage, snapshot) {
   flip_everywhere(place, options, "snapshot-", 45);
 }
 
-TEST(RaftLogDamage, metadata) {
-  Place place;
-  fill_and_crash(place.options(), 5);
-  log_set_level(Level::fatal);
-  int refused = 0;
-  for (std::size_t at = 0; at < 16; ++at) {
-    flip_and_start(place, place.options(), "metadata1", at, 1, 5, refused);
-  }
-  log_set_level(Level::info);
-  EXPECT_GE(refused, 8);  // the format; there is one file only, so its version cannot contradict another
-}
-
 TEST(RaftLogDamage, missing_files_are_noticed) {
   Place place;
   fill_and_crash(place.options(), 5);
   { Session closes(place.options()); }
   Place copy;
   fs::copy(place.path, copy.path);
-  for (const fs::path& path : files_starting(copy.path, "0000")) fs::remove(path);
-  for (const fs::path& path : files_starting(copy.path, "open-")) fs::remove(path);
+  for (const fs::path& path : files_starting(copy.path, "segment-")) fs::remove(path);
   EXPECT_EQ(Session(copy.options()).started.error().code, Errc::corrupt);
   fs::remove_all(copy.path);
   fs::copy(place.path, copy.path);
-  fs::remove(copy.path / "metadata1");
-  fs::remove(copy.path / "metadata2");
+  fs::remove(copy.path / kMarker);
   EXPECT_EQ(Session(copy.options()).started.error().code, Errc::corrupt);
 }
 
@@ -414,7 +397,7 @@ TEST(RaftLogDamage, missing_files_are_noticed) {
 TEST(RaftLogDamage, torn_last_write_is_legal) {
   Place place;
   fill_and_crash(place.options(), 20);
-  // One more entry of several sectors; the restart made a new segment for it.
+  // One more entry of several sectors.
   pid_t child = fork();
   if (child == 0) {
     log_set_level(Level::fatal);
@@ -425,16 +408,12 @@ TEST(RaftLogDamage, torn_last_write_is_legal) {
   int status;
   waitpid(child, &status, 0);
   ASSERT_TRUE(WIFSIGNALED(status));
-  fs::path written;
-  for (const fs::path& path : files_starting(place.path, "open-")) {
-    if (slurp(path).find(std::string(5000, 'z')) != std::string::npos) written = path;
-  }
-  ASSERT_FALSE(written.empty());
-  std::string whole = slurp(written);
-  std::size_t end = whole.find_last_not_of('\0') + 1;
-  std::size_t sectors = (end + 511) / 512;
+  const wal::BatchPlace last = scan_of(place).last;
+  const fs::path written = place.path / wal::segment_name(last.segment);
+  const std::string whole = slurp(written);
+  ASSERT_GE(last.sectors, 10u);
   log_set_level(Level::fatal);
-  for (std::size_t missing = 0; missing < sectors; ++missing) {
+  for (std::size_t missing = last.sector; missing < last.sector + last.sectors; ++missing) {
     Place copy;
     fs::copy(place.path, copy.path);
     std::string torn = whole;

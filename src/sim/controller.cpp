@@ -54,15 +54,26 @@ void Controller::start() {
     setup.flurm_conf.cookie = "the secret of the simulation";
     setup.flurm_conf.ra_data_dir = "/sim/" + machine_.name;
     setup.flurm_conf.raft_snapshot_interval = snapshot_interval_;
+    setup.log.segment_bytes = 32 << 10;
+    setup.log.snapshot_trailing = snapshot_interval_ / 4;
+    setup.log.snapshot_piece_bytes = 16 << 10;
+    if (changes_releases_) {
+      setup.flurm_conf.state_format = state::kOldestFormat;
+      if (World::the().random().chance(0.5)) setup.log_wire = replog::Wire::libraft;
+    }
     auto members = ctld::membership(*setup.loaded.config, setup.flurm_conf, machine_.name);
     FLURM_CHECK(members.has_value(), "the members");
     setup.membership = std::move(*members);
     Process* process = process_;
     const auto ended = [this, process](Result<void> result) {
       ended_ = !result;
-      // Whoever finds no room when it starts says so and ends; it is started again.
-      if (!result && !machine_.disk.full && !may_be_removed_) failure_ = result.error();
       World::the().kill(*process, false);
+      if (result) return;
+      // As `flurm cluster rebuild` does it.
+      if (machine_.disk.rotten && result.error().code == Errc::corrupt) return World::the().give_disk(machine_);
+      // Whoever cannot write when it starts says so and ends; it is started again.
+      if (machine_.disk.may_fail && result.error().code != Errc::corrupt) return;
+      if (!may_be_removed_ || result.error().code == Errc::corrupt) failure_ = result.error();
     };
     core_ = new ctld::Core(*loop, std::move(setup), ended);
     if (Result<void> opened = core_->open(); !opened) return ended(std::move(opened));

@@ -20,9 +20,13 @@ std::string slurm_conf(const std::vector<Machine*>& controllers, const std::vect
 class Controller {
  public:
   Controller(Machine& machine, std::string slurm_conf, unsigned snapshot_interval)
-      : machine_(machine), slurm_conf_(std::move(slurm_conf)), snapshot_interval_(snapshot_interval) {}
+      : machine_(machine), slurm_conf_(std::move(slurm_conf)), snapshot_interval_(snapshot_interval) {
+    machine.is_controller = true;
+  }
 
   void start();
+  /// From now on it is of the first release in half of its starts, as far as messages and files of the log go.
+  void change_releases() { changes_releases_ = true; }
   /// SIGKILL, or with `power` the machine's.
   void kill(bool power) { World::the().kill(*process_, power); }
   /// SIGTERM.
@@ -47,7 +51,7 @@ class Controller {
   unsigned snapshot_interval_;
   Process* process_ = nullptr;
   ctld::Core* core_ = nullptr;
-  bool ended_ = false, may_be_removed_ = false;
+  bool ended_ = false, may_be_removed_ = false, changes_releases_ = false;
   std::optional<Error> failure_;
 };
 

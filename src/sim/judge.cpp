@@ -53,6 +53,7 @@ std::string Judge::look_at(const Controller& controller) {
   const replog::Log& log = controller.core().replicated_log();
   const replog::Position position = log.position();
   const std::string& name = controller.machine().name;
+  if (controller.machine().disk.rotten && position.stored != 0) return name + " has opened a log in which a bit flipped";
   if (log.leads()) {
     const auto [it, fresh] = leaders_.try_emplace(position.term, name);
     if (it->second != name) return fmt::format("{} and {} both lead in term {}", it->second, name, position.term);

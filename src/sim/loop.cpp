@@ -16,9 +16,7 @@ struct Loop::Impl {
   std::vector<Callback> deferred;
 
   void turn() {
-    for (;;) {
-      if (process->watch) process->watch();
-      if (deferred.empty()) return;
+    while (!deferred.empty()) {
       for (Callback& fn : std::exchange(deferred, {})) {
         fn();
         if (!process->alive) return;

@@ -1,6 +1,7 @@
 // sim/scenario.cpp — see scenario.hpp.
 #include "sim/scenario.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <functional>
 #include <memory>
@@ -19,7 +20,7 @@ namespace {
 
 class Scenario {
  public:
-  Scenario(std::uint64_t seed, bool trace) : world_(seed), trace_(trace) {}
+  Scenario(std::uint64_t seed, bool trace) : world_(seed), trace_(trace), faulty_disks_(seed % 2 == 0) {}
 
   Outcome run() {
     build();
@@ -64,8 +65,7 @@ class Scenario {
       nodes.push_back(&world_.add_machine(fmt::format("n{}", i + 1)));
     const std::string conf = slurm_conf(controllers, nodes);
     const auto snapshots = static_cast<unsigned>(random.between(20, 200));
-    world_.message_loss = random.chance(0.3) ? 0.02 : 0;
-    world_.message_doubling = random.chance(0.3) ? 0.02 : 0;
+    world_.link_breaks = random.chance(0.4) ? 0.005 : 0;
     world_.latency_max = random.chance(0.2) ? 20'000 : 400;
     for (Machine* machine : controllers)
       controllers_.push_back(std::make_unique<Controller>(*machine, conf, snapshots));
@@ -75,11 +75,14 @@ class Scenario {
       with.push_back(machine);
       controllers_.push_back(std::make_unique<Controller>(*machine, slurm_conf(with, nodes), snapshots));
     }
+    if (random.chance(0.25))
+      for (auto& controller : controllers_) controller->change_releases();
     for (Machine* machine : nodes) nodes_.push_back(std::make_unique<Node>(*machine, names, ledger_));
     for (std::size_t i = 0, n = random.between(1, 3); i < n; ++i)
       clients_.push_back(std::make_unique<Client>(world_.add_machine(fmt::format("user{}", i + 1)), names, promises_,
                                                   [this] { return world_.now() > calm_from_; }));
     world_.on_event([this] {
+      follow_disks();
       if (broken_.empty()) broken_ = judge_.look();
     });
     for (std::size_t i = 0; i < founders_; ++i)
@@ -167,6 +170,61 @@ class Scenario {
     });
   }
 
+  void disk_fault(Controller& victim, std::uint64_t for_ms) {
+    Random& random = world_.random();
+    Machine& machine = victim.machine();
+    const auto files = machine.disk.files;
+    switch (random.between(0, 4)) {
+      case 0:
+        say(fmt::format("the disk of {} is full for {} ms", machine.name, for_ms));
+        machine.disk.may_fail = true;
+        files->set_capacity(0);
+        later(for_ms, [files] { files->set_capacity(~std::uint64_t{0}); });
+        break;
+      case 1:
+      case 2:
+        say(fmt::format("one of the next writes of {} fails", machine.name));
+        machine.disk.may_fail = true;
+        files->plan(wal::testing::SimulatedDisk::Fault::error, random.between(0, 12));
+        break;
+      case 3:
+        say(fmt::format("{} loses power in one of its next writes", machine.name));
+        machine.disk.may_fail = true;
+        files->plan(wal::testing::SimulatedDisk::Fault::crash, random.between(0, 30));
+        break;
+      default:
+        rot(victim, for_ms);
+    }
+  }
+
+  /// Once in a history, and where the others are a majority that has a log: more than that nobody can survive.
+  void rot(Controller& victim, std::uint64_t for_ms) {
+    const auto works = [](const auto& each) { return each->running() && each->core().replicated_log().position().applied > 0; };
+    if (founders_ < 3 || !std::ranges::all_of(controllers_, works) || controllers_.size() != founders_) return;
+    if (std::exchange(has_rotted_, true)) return;
+    victim.kill(true);
+    Disk& disk = victim.machine().disk;
+    const std::vector<std::string> names = *disk.files->list();
+    const auto name = std::ranges::find_if(names, [](const std::string& each) { return each.starts_with("segment-"); });
+    if (name != names.end()) {
+      say(fmt::format("{} loses power, and a bit flips in its {}", victim.machine().name, *name));
+      disk.files->flip(*name, world_.random().between(0, disk.files->bytes(*name).find_last_not_of('\0') * 8));
+      disk.rotten = true;
+    }
+    later(for_ms, [this, &victim] { start_again(victim); });
+  }
+
+  /// Where a disk has stopped in the middle of a write, its machine has.
+  void follow_disks() {
+    for (auto& controller : controllers_) {
+      if (!controller->running() || !controller->machine().disk.files->is_down()) continue;
+      say(controller->machine().name + " loses power while it writes");
+      controller->kill(true);
+      disturb(1000);
+      later(1000, [this, &controller] { start_again(*controller); });
+    }
+  }
+
   void fault() {
     Random& random = world_.random();
     Controller& victim = any_controller();
@@ -174,6 +232,7 @@ class Scenario {
     const std::uint64_t for_ms = random.between(50, 4000);
     disturb(for_ms);
     if (random.chance(0.2)) change_members();
+    if (faulty_disks_ && random.chance(0.6)) disk_fault(any_controller(), for_ms);
     switch (random.between(0, 9)) {
       case 0:
       case 1:
@@ -215,15 +274,9 @@ class Scenario {
         break;
       }
       case 7:
-        if (random.chance(0.5)) {
-          say(fmt::format("the disk of {} is full for {} ms", machine.name, for_ms));
-          machine.disk.full = true;
-          later(for_ms, [&machine] { machine.disk.full = false; });
-        } else {
-          say(fmt::format("the disk of {} is slow for {} ms", machine.name, for_ms));
-          machine.disk.sync_us_max = 300 * kMilli;
-          later(for_ms, [&machine] { machine.disk.sync_us_max = 800; });
-        }
+        say(fmt::format("the disk of {} is slow for {} ms", machine.name, for_ms));
+        machine.disk.sync_us_max = 300 * kMilli;
+        later(for_ms, [&machine] { machine.disk.sync_us_max = 800; });
         break;
       case 8: {
         const std::int64_t jump_s = static_cast<std::int64_t>(random.between(0, 60)) - 30;
@@ -247,7 +300,8 @@ class Scenario {
     say("the faults are over");
     disturb(10'000);
     world_.join_all();
-    world_.message_loss = world_.message_doubling = 0;
+    world_.link_breaks = 0;
+    for (auto& controller : controllers_) controller->machine().disk.files->forget_plan();
     later(8000, [this] { start_members(); });
   }
 
@@ -277,7 +331,8 @@ class Scenario {
   }
 
   World world_;
-  const bool trace_;
+  const bool trace_, faulty_disks_;
+  bool has_rotted_ = false;
   Ledger ledger_;
   Promises promises_;
   std::vector<std::unique_ptr<Controller>> controllers_;

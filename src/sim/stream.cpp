@@ -57,6 +57,14 @@ struct Stream::Impl : std::enable_shared_from_this<Stream::Impl> {
     if (sent.empty() || !other) return;
     if (!World::the().connected(*process->machine, *other->process->machine))
       return carry(World::the().random().between(50, 250) * sim::kMilli);
+    if (process->machine->is_controller && other->process->machine->is_controller &&
+        World::the().random().chance(World::the().link_breaks)) {
+      for (Impl* end : {this, other.get()}) {
+        end->sent.clear();
+        end->take({Piece::reset, {}});
+      }
+      return;
+    }
     Sent piece = std::move(sent.front());
     sent.pop_front();
     other->take(std::move(piece));

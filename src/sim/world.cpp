@@ -21,7 +21,12 @@ Machine& World::add_machine(const std::string& name) {
   auto& machine = machines_.emplace_back(std::make_unique<Machine>());
   machine->name = name;
   machine->address = "10.0.0." + std::to_string(machines_.size());
+  give_disk(*machine);
   return *machine;
+}
+
+void World::give_disk(Machine& machine) {
+  machine.disk = {.files = std::make_shared<wal::testing::SimulatedDisk>(random_.next(), "/sim/" + machine.name)};
 }
 
 Machine* World::machine(const std::string& name_or_address) {
@@ -39,6 +44,7 @@ Process& World::start_process(Machine& machine) {
 void World::kill(Process& process, bool power) {
   if (!std::exchange(process.alive, false)) return;
   for (const auto& fn : process.on_kill) fn(power);
+  power ? process.machine->disk.files->power_cut() : process.machine->disk.files->restart();
 }
 
 void World::at(Micros when, Process* process, std::move_only_function<void()> fn) {

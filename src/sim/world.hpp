@@ -46,6 +46,7 @@ struct Machine {
   std::string name, address;
   std::int64_t clock_offset_us = 0;  ///< of its wall clock; may jump
   bool frozen = false;               ///< its processes get no time; what should happen to them waits
+  bool is_controller = false;
   Disk disk;
 };
 
@@ -53,8 +54,7 @@ struct Machine {
 struct Process {
   Machine* machine = nullptr;
   bool alive = true;
-  std::function<void()> turn;   ///< runs what the loop deferred; set by the process's loop
-  std::function<void()> watch;  ///< runs before that
+  std::function<void()> turn;  ///< runs what the loop deferred; set by the process's loop
   /// What becomes of its files and connections when it is killed.
   std::vector<std::function<void(bool power)>> on_kill;
 };
@@ -68,6 +68,8 @@ class World {
   Random& random() { return random_; }
 
   Machine& add_machine(const std::string& name);
+  /// An empty one, in place of what the machine had.
+  void give_disk(Machine& machine);
   /// By name or address; null: there is none.
   Machine* machine(const std::string& name_or_address);
   Process& start_process(Machine& machine);
@@ -95,7 +97,7 @@ class World {
   bool connected(const Machine& a, const Machine& b) const { return !cuts_.contains(std::minmax(&a, &b)); }
   /// Time on the way of one message.
   Micros latency();
-  double message_loss = 0, message_doubling = 0;  ///< of the log's messages
+  double link_breaks = 0;  ///< chance that a connection between controllers breaks in place of carrying a piece
   Micros latency_max = 400;
 
   /// A number that two runs of one seed have in common.

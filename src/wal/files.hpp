@@ -4,6 +4,7 @@
 #pragma once
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -54,5 +55,12 @@ class Folder {
   /// Keeps other processes out until the handle is gone. Errors: einval while another has it.
   virtual Result<std::shared_ptr<void>> lock() = 0;
 };
+
+/// All of a file.
+Result<std::string> read_file(Folder& folder, const std::string& name);
+/// Puts the file there whole or not at all; it is on disk when this returns.
+Result<void> replace_file(Folder& folder, const std::string& name, std::string_view bytes);
+/// Removes the files whose names are `meant`; they are gone from the disk when this returns.
+Result<void> remove_files(Folder& folder, const std::function<bool(const std::string& name)>& meant);
 
 }  // namespace flurm::wal

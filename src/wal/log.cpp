@@ -72,6 +72,11 @@ Result<void> Log::write(const Batch& batch) {
   return append(batch.vote, cut, batch.entries);
 }
 
+Result<void> Log::begin_after(raft::Index index, raft::Term term) {
+  if (last() != 0) return fail(Errc::einval, "{}: the log has entries up to {}", folder_.path(), last());
+  return append({}, Cut{index, term}, {});
+}
+
 Result<void> Log::use_next_segment() {
   while (!next_segment_.is_ready()) FLURM_TRY_VOID(next_segment_.go_on(folder_));
   FLURM_TRY(std::unique_ptr<File> file, folder_.open(segment_name(next_segment_.segment()), Access::change));
@@ -201,9 +206,9 @@ Result<bool> Log::tend() {
     FLURM_TRY_VOID(folder_.sync());
     folder_changed_ = false;
   }
-  if (!old_snapshots_.empty()) {
-    FLURM_TRY_VOID(folder_.remove(old_snapshots_.back()));
-    old_snapshots_.pop_back();
+  if (old_snapshots_.size() > options_.older_snapshots) {
+    FLURM_TRY_VOID(folder_.remove(old_snapshots_.front()));
+    old_snapshots_.erase(old_snapshots_.begin());
     folder_changed_ = true;
     return true;
   }

@@ -25,6 +25,8 @@ struct Options {
   std::size_t segment_bytes = 8 << 20;  ///< size of the files made ahead of time: 16 KiB to 1 GiB
   std::size_t memory_bytes = 32 << 20;  ///< the newest entries stay in memory up to this sum of their bytes
   raft::Index trailing = 10'000;        ///< entries before the newest snapshot that are kept for slow members
+  std::size_t older_snapshots = 0;      ///< kept beside the newest, for looking at the past
+  bool locks = true;                    ///< false: the caller holds the folder's lock
 };
 
 /// What one write stores, in this order. Either all of it is in the log after a crash, or nothing.
@@ -57,6 +59,9 @@ class Log {
   /// Stores the batch by one synchronous write. Errors: einval (a gap, a step back, too large; nothing happened); io:
   /// whether the batch is stored is open, and the log takes nothing more. Destroy it and open it again to find out.
   Result<void> write(const Batch& batch);
+  /// Lets a log without entries go on after this one. It opens again only when a snapshot that reaches so far is
+  /// stored. Errors: as write().
+  Result<void> begin_after(raft::Index index, raft::Term term);
   /// Why the log takes nothing more; empty while it does.
   const std::string& broken() const { return broken_; }
 

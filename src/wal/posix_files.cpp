@@ -191,14 +191,19 @@ class PosixFolder final : public Folder {
   const Descriptor fd_;
 };
 
-}  // namespace
-
-Result<std::unique_ptr<Folder>> open_posix_folder(const std::string& path) {
+Result<void> make_folder(const std::string& path) {
   const bool made = mkdir(path.c_str(), 0700) == 0;
   if (!made && errno != EEXIST) return failed(path, "make the folder");
   // Everything in it is lost if a power cut loses the folder. One that was there may be from a moment ago.
   const Descriptor parent(::open((path + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if ((!parent || fsync(parent.get()) != 0) && made) return failed(path, "sync the folder above");
+  return {};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Folder>> open_posix_folder(const std::string& path, Access access) {
+  if (access == Access::create) FLURM_TRY_VOID(make_folder(path));
   Descriptor fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!fd) return failed(path, "open");
   return std::make_unique<PosixFolder>(path, std::move(fd));

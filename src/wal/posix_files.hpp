@@ -8,7 +8,8 @@
 
 namespace flurm::wal {
 
-/// Makes the folder if it is missing (its parent has to be there), for its owner alone. Errors: io.
-Result<std::unique_ptr<Folder>> open_posix_folder(const std::string& path);
+/// With Access::create it makes the folder if it is missing (its parent has to be there), for its owner alone. Errors:
+/// io.
+Result<std::unique_ptr<Folder>> open_posix_folder(const std::string& path, Access access = Access::create);
 
 }  // namespace flurm::wal

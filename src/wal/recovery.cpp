@@ -20,7 +20,9 @@ Result<std::unique_ptr<Log>> Log::open(Folder& folder, const Options& options) {
     return fail(Errc::einval, "{}: segments of {} bytes; {} to {} are allowed, in multiples of {}", folder.path(),
                 options.segment_bytes, kSegmentBytesMin, kSegmentBytesMax, kSector);
   std::unique_ptr<Log> log(new Log(folder, options));
-  FLURM_TRY(log->lock_, folder.lock());
+  if (options.locks) {
+    FLURM_TRY(log->lock_, folder.lock());
+  }
   FLURM_TRY_VOID(log->recover());
   return log;
 }

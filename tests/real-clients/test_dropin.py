@@ -331,7 +331,7 @@ class DropIn(unittest.TestCase):
         self.assertIn("STATUS=serves cluster site on port 6817", systemd.wait("READY=1")[-1])
         self.assertEqual(self.config("ClusterName"), "site")
         # He can make no folder in /var/lib, nor in /var/log.
-        self.assertTrue(glob.glob("/var/spool/slurmctld/flurm.*/metadata1"))
+        self.assertTrue(glob.glob("/var/spool/slurmctld/flurm.*/flurm-log"))
         controller.send_signal(signal.SIGHUP)
         self.assertIn("MONOTONIC_USEC=", systemd.wait("RELOADING=1")[-1])
         systemd.wait("READY=1")

@@ -226,7 +226,7 @@ class Members(unittest.TestCase):
         directory = f"{self.cluster.dir}/state/ctl3"
         self.assertIn("in use", self.flurm("rebuild", directory, "--dir", self.cluster.dir).stderr)
         kill(self.cluster.pid("ctl3"))
-        segment = min(name for name in os.listdir(directory) if name.startswith("open-"))
+        segment = min(name for name in os.listdir(directory) if name.startswith("segment-"))
         with open(f"{directory}/{segment}", "r+b") as file:
             file.seek(1000)
             byte = file.read(1)[0]
@@ -277,6 +277,63 @@ class Members(unittest.TestCase):
         self.wait_members("ctl1", "ctl2", "ctl3")
         self.assertTrue(self.cluster.job(job))
         self.cluster.run("sbatch", "-o", "/dev/null", "--wrap", "true")
+
+    def test_two_of_five_recover_together(self):
+        names = [f"ctl{i}" for i in range(1, 6)]
+        self.begin(controllers=5)
+        self.wait_members(*names)
+        self.order("transfer-leadership", "ctl2")
+        kill(self.cluster.pid("ctl1"))
+        job = self.cluster.submit("-H")  # which ctl1 never got
+        self.clear(names[2:])
+        kill(self.cluster.pid("ctl2"))
+        directory = f"{self.cluster.dir}/state/ctl2"
+        self.assertIn("none of the controllers", self.flurm("recover", directory, "--with", "ctl9", "--yes").stderr)
+        self.assertIn("just start them", self.flurm("recover", directory, "--with", "ctl1,ctl3", "--yes").stderr)
+        self.assertIn("are the controllers now", self.flurm("recover", "--with", "ctl1", directory, "--yes").stdout)
+        for name in names[:2]:
+            self.start(name, *names)
+        self.wait_members("ctl1", "ctl2")
+        self.order("transfer-leadership", "ctl1")
+        self.assertEqual(self.cluster.job(job)["JobState"], "PENDING")
+        self.cluster.submit("-H")
+
+    def test_the_founder_comes_back_with_an_empty_disk(self):
+        """On its way through the log it reads that it is the only member, and later that it is removed."""
+        names = ("ctl1", "ctl2", "ctl3")
+        self.begin(controllers=3)
+        self.clear(names)
+        self.start("ctl3", "ctl3")
+        self.wait_members("ctl3")
+
+        def megabytes():
+            return [self.cluster.submit("-H", script="#" * 2_000_000) for _ in range(4)]
+
+        jobs = megabytes()
+        for name in names[:2]:
+            self.start(name, *names)
+            self.order("add", name)
+        self.wait_members(*names)
+        self.order("remove", "ctl3")
+        self.started["ctl3"].wait(timeout=20)
+        shutil.rmtree(f"{self.cluster.dir}/state/ctl3")
+        jobs += megabytes()
+        self.order("add", "ctl3")
+        self.start("ctl3", *names)
+        self.wait_members(*names)
+        self.order("transfer-leadership", "ctl3")
+        self.assertEqual(sorted(line[0] for line in self.cluster.squeue("%i")), sorted(jobs))
+
+    def test_fifteen_go_on_without_seven(self):
+        names = [f"ctl{i}" for i in range(1, 16)]
+        self.begin(controllers=15)
+        self.wait_members(*names)
+        self.assertIn("allowed: 1 to 15", self.refused("add", "ctl16=127.0.0.16"))
+        job = self.cluster.submit("-H")
+        self.clear(names[8:])
+        self.wait_members(*names[:8])
+        self.assertEqual(int(self.cluster.submit("-H")), int(job) + 1)
+        self.cluster.down()
 
 
 if __name__ == "__main__":

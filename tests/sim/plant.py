@@ -47,17 +47,17 @@ TESTS = {"vote": "member_test", "term": "raft_test", "cut": "member_test"}
 def simulate(name: str, seeds: int, tree: pathlib.Path) -> list[tuple[int, str]]:
     """The seeds that found something, and what."""
     target = TESTS.get(name, "flurm-sim")
-    subprocess.run(["cmake", "--build", "build/dev", "--target", target], cwd=tree, check=True,
+    subprocess.run(["cmake", "--build", "build/release", "--target", target], cwd=tree, check=True,
                    stdout=subprocess.DEVNULL, env=os.environ | {"CCACHE_BASEDIR": str(tree)})
     if name in TESTS:
-        run = subprocess.run([tree / "build/dev/tests" / target, "--gtest_filter=*Random.*"], text=True,
+        run = subprocess.run([tree / "build/release/tests" / target, "--gtest_filter=*Random.*"], text=True,
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                              env=os.environ | {"FLURM_SEEDS": str(seeds)})
         found = re.findall(r"^FLURM_SEED=(\d+): (.*)", run.stdout, re.M)
         if run.returncode < 0:  # an assertion has stopped it before it could name the seed
             found.append((0, run.stdout.splitlines()[-1]))
     else:
-        run = subprocess.run([tree / "build/dev/bin/flurm-sim", "--seeds", str(seeds)], capture_output=True, text=True)
+        run = subprocess.run([tree / "build/release/bin/flurm-sim", "--seeds", str(seeds)], capture_output=True, text=True)
         found = re.findall(r"^seed (\d+): BROKEN: ([^;\n]*)", run.stdout, re.M)
     return sorted((int(seed), reason) for seed, reason in found)
 
@@ -92,7 +92,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="flurm-plant-") as folder:
         tree = pathlib.Path(folder, "tree")
         shutil.copytree(ROOT, tree, ignore=shutil.ignore_patterns("build", ".git"))
-        subprocess.run(["cmake", "--preset", "dev"], cwd=tree, check=True, stdout=subprocess.DEVNULL)
+        subprocess.run(["cmake", "--preset", "release"], cwd=tree, check=True, stdout=subprocess.DEVNULL)
         found = [plant(name, seeds, tree) for name in arguments or BUGS]
     return 0 if all(found) else 1
 

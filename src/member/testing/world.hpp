@@ -47,7 +47,7 @@ struct World {
 };
 
 /// A member with its disk and its machine, which counts entries and has a sum of them.
-class Node final : public Surroundings, public replog::Machine {
+class Node final : public Surroundings, public Machine {
  public:
   Node(World& world, const Options& options, std::vector<raft::Member> founders, std::uint64_t seed)
       : disk(seed), world_(world), options_(options), founders_(std::move(founders)) {}
@@ -119,25 +119,20 @@ class Node final : public Surroundings, public replog::Machine {
   void send(raft::Message message) override { world_.network.push_back(std::move(message)); }
   void work(Work work) override { work_.push_back(std::move(work)); }
   void make_snapshot(std::move_only_function<Save()> job) override { jobs_.push_back(std::move(job)); }
-  void applied(raft::Place, std::uint64_t count) override {
-    if (count != count_) throw Broken("another count");
-  }
   void answer(const raft::Read&) override {}
 
-  void apply(std::uint64_t index, std::string_view entry) override {
-    if (index != count_ + 1) throw Broken(fmt::format("member {} applies {} after {}", id(), index, count_));
-    count_ = index;
+  void apply(std::string_view entry) override {
+    ++count_;
     sum_ = mix(sum_, std::hash<std::string_view>()(entry));
     world_.check(id(), count_, sum_);
   }
-  replog::SnapshotJob take_snapshot() override {
+  std::move_only_function<std::string()> take_snapshot() override {
     return [count = count_, sum = sum_] { return fmt::format("{:020} {:020}{:>2000}", count, sum, "."); };
   }
-  Result<void> restore(std::uint64_t index, std::string_view snapshot) override {
+  Result<void> restore(std::string_view snapshot) override {
     const std::string text(snapshot);
     count_ = std::stoull(text.substr(0, 20));
     sum_ = std::stoull(text.substr(21, 20));
-    if (index != count_) throw Broken(fmt::format("member {}: a state of {} entries, not {}", id(), count_, index));
     world_.check(id(), count_, sum_);
     return {};
   }

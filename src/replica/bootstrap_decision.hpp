@@ -1,4 +1,4 @@
-// replica/beginning.hpp — how a controller may begin, from what it has and what the others say: nobody founds a second
+// replica/bootstrap_decision.hpp — how a controller may begin, from what it has and what the others say: nobody founds a second
 // cluster beside one, nobody serves who is no member, and a lost disk is not taken for a new one.
 #pragma once
 #include <cstdint>
@@ -34,21 +34,20 @@ Result<LogFacts> unpack_facts(std::string_view bytes);
 std::vector<cluster::Member> located(const std::vector<replog::Member>& in_log,
                                      const std::vector<cluster::Member>& configured);
 
-struct Beginning {
+struct BootstrapDecision {
   enum class How {
     wait,   ///< and ask again
     found,  ///< all begin a new log
-    join,   ///< the log comes from the others, who are `members`
+    join,   ///< the log comes from the others
     go_on,  ///< with the log that is here
   };
   How how = How::wait;
   std::string waits_for;
-  std::vector<replog::Member> members;
   bool is_stranger = false;  ///< the others have a cluster without this one
 };
 
 /// told: what those of the `configured` others said who were reached, by member id.
-Beginning decide_beginning(const cluster::Member& self, bool has_log, const std::map<std::uint64_t, LogFacts>& told,
+BootstrapDecision decide_bootstrap(const cluster::Member& self, bool has_log, const std::map<std::uint64_t, LogFacts>& told,
                            std::size_t configured);
 
 }  // namespace flurm::ctld

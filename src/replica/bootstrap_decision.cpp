@@ -1,5 +1,5 @@
-// replica/beginning.cpp — see beginning.hpp.
-#include "replica/beginning.hpp"
+// replica/bootstrap_decision.cpp — see bootstrap_decision.hpp.
+#include "replica/bootstrap_decision.hpp"
 
 #include <algorithm>
 
@@ -99,25 +99,25 @@ std::vector<cluster::Member> located(const std::vector<replog::Member>& in_log,
   return out;
 }
 
-Beginning decide_beginning(const cluster::Member& self, bool has_log, const std::map<std::uint64_t, LogFacts>& told,
+BootstrapDecision decide_bootstrap(const cluster::Member& self, bool has_log, const std::map<std::uint64_t, LogFacts>& told,
                            std::size_t configured) {
-  using How = Beginning::How;
+  using How = BootstrapDecision::How;
   const LogFacts* leader = leader_of(told);
-  if (leader && !leader->settled) return {How::wait, "a change of the controllers to end", {}};
+  if (leader && !leader->settled) return {How::wait, "a change of the controllers to end"};
   const replog::Member* own = leader ? leader->find(self.id) : nullptr;
   if (leader && !own)
-    return {How::wait, fmt::format("the cluster to take it in: flurm cluster add {}", self.name), {}, true};
-  if (has_log) return {How::go_on, {}, {}};
+    return {How::wait, fmt::format("the cluster to take it in: flurm cluster add {}", self.name), true};
+  if (has_log) return {How::go_on, {}};
   if (own) {
-    if (!own->votes || nothing_can_be_lost(*leader, self.id, told)) return {How::join, {}, leader->members};
-    return {How::wait, "all other controllers, for this one's log is empty and others relied on it", {}};
+    if (!own->votes || nothing_can_be_lost(*leader, self.id, told)) return {How::join, {}};
+    return {How::wait, "all other controllers, for this one's log is empty and others relied on it"};
   }
   // One entry is the founding, which is the same everywhere.
   for (const auto& [id, facts] : told)
-    if (facts.stored > 1) return {How::wait, "a leader, for this one's log is empty and others have one", {}};
+    if (facts.stored > 1) return {How::wait, "a leader, for this one's log is empty and others have one"};
   // One that is away may be a cluster of its own, which these are to join.
-  if (told.size() + 1 == configured) return {How::found, {}, {}};
-  return {How::wait, "all other controllers, to begin a new log with them", {}};
+  if (told.size() + 1 == configured) return {How::found, {}};
+  return {How::wait, "all other controllers, to begin a new log with them"};
 }
 
 }  // namespace flurm::ctld

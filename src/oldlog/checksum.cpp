@@ -1,9 +1,9 @@
-// replog/checksum.cpp — table-driven CRCs.
-#include "replog/checksum.hpp"
+// oldlog/checksum.cpp — table-driven CRCs.
+#include "oldlog/checksum.hpp"
 
 #include <array>
 
-namespace flurm::replog {
+namespace flurm::oldlog {
 namespace {
 
 using Table = std::array<std::uint32_t, 256>;
@@ -27,4 +27,4 @@ std::uint32_t segment_crc(std::string_view bytes, std::uint32_t crc) {
   return crc;
 }
 
-}  // namespace flurm::replog
+}  // namespace flurm::oldlog
