@@ -45,6 +45,9 @@ set_tests_properties(real_clients_failover real_clients_dropin PROPERTIES SKIP_R
 # What releases stored lies beside the checkout, where there is any.
 set_tests_properties(real_clients_released PROPERTIES SKIP_RETURN_CODE 77)
 
+# Builds the first release's controller, once for each machine, where the checkout has its history.
+set_tests_properties(real_clients_first_release PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1800 COST 200)
+
 # Fair share is computed once a minute at most.
 set_tests_properties(real_clients_fair_share PROPERTIES TIMEOUT 900)
 
@@ -98,12 +101,12 @@ mixed_half(unkillable slurmd)
 mixed_half(unkillable slurmctld)
 
 # Histories of a simulated cluster (docs/TESTING.md). In a sanitized build each takes many times as long.
-set(histories 1000)
+set(histories 2000)
 if(FLURM_SANITIZE)
   set(histories 100)
 endif()
 add_test(NAME simulation COMMAND flurm-sim --seeds ${histories})
-set_tests_properties(simulation PROPERTIES LABELS simulation TIMEOUT 900 COST 200)  # beside fuzz, before all that waits for times
+set_tests_properties(simulation PROPERTIES LABELS simulation TIMEOUT 1500 COST 200)  # beside fuzz, before all that waits for times
 
 # The comparison with Slurm runs; what it measures in these seconds means nothing.
 add_test(NAME bench_smoke COMMAND ${CMAKE_SOURCE_DIR}/bench/vs-slurm --smoke)
