@@ -3,6 +3,7 @@
 #include "conf/config.hpp"
 #include "io/clock.hpp"
 #include "requests/handlers.hpp"
+#include "requests/job_rights.hpp"
 #include "requests/privacy.hpp"
 #include "requests/submission.hpp"
 #include "translate/allocation.hpp"
@@ -103,7 +104,7 @@ io::Task<Answer> complete_allocation(Controller& c, Call call) {
     const auto snapshot = c.replica.snapshot();
     const model::Job* job = snapshot->job(id);
     if (!job) co_return rc_answer(call, Errc::invalid_job_id);
-    if (!c.may_change(call.uid, *job)) co_return rc_answer(call, Errc::user_id_missing);
+    if (!permits(c, call, JobRight::speak_for, *job)) co_return rc_answer(call, Errc::user_id_missing);
   }
   auto proposal = c.replica.propose(state::EndAllocation{.job = id, .uid = call.uid, .wait_status = request->job_rc});
   const Result<state::Reply> reply = co_await proposal;
@@ -159,7 +160,7 @@ Answer notify_job(Controller& c, const Call& call) {
   const auto snapshot = c.replica.snapshot();
   const model::Job* job = snapshot->job(request->step_id.job_id);
   if (!job) return rc_answer(call, Errc::invalid_job_id);
-  if (!c.may_change(call.uid, *job)) return rc_answer(call, Errc::user_id_missing);
+  if (!permits(c, call, JobRight::speak_for, *job)) return rc_answer(call, Errc::user_id_missing);
   if (!job->state.pending() && !job->state.running()) return rc_answer(call, Errc::already_done);
   const model::JobRequest& r = *job->request;
   if (r.other_port != 0 && !r.resp_host.empty()) {

@@ -54,8 +54,6 @@ struct Controller : ControllerContext {
   /// These, and users with such an AdminLevel in accounting; an administrator is an operator too.
   bool is_administrator(std::uint32_t uid) const;
   bool is_operator(std::uint32_t uid) const;
-  /// The job's user, operators, and coordinators of its account.
-  bool may_change(std::uint32_t uid, const model::Job& job) const;
   /// The user coordinates the account, or one above it.
   bool coordinates(std::uint32_t uid, const std::string& account) const;
   /// These, and JobPrivacy, need the user's name, or groups, which are to be looked up first.

@@ -59,7 +59,7 @@ io::Task<Answer> update_crontab(Controller& c, Call call) {
   const auto* request = call.as<wire::CrontabUpdateRequest>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
   if (!enabled(c)) co_return rc_answer(call, Errc::error);
-  if ((request->uid != call.uid || request->gid != call.gid) && !c.is_operator(call.uid))
+  if ((request->uid != call.uid || request->gid != call.gid) && !c.is_slurm_user(call.uid))
     co_return refused(call, Errc::user_id_missing);
 
   state::UpdateCrontab command;

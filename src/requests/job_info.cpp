@@ -3,6 +3,8 @@
 
 #include "io/clock.hpp"
 #include "requests/handlers.hpp"
+#include "requests/job_rights.hpp"
+#include "requests/job_targets.hpp"
 #include "requests/privacy.hpp"
 #include "translate/info.hpp"
 #include "translate/step.hpp"
@@ -82,7 +84,9 @@ Answer job_info_all(Controller& c, const Call& call) {
   const Viewer viewer(c, *state, call, request->show_flags);
   std::vector<std::shared_ptr<const Job>> jobs;
   if (request->job_ids) {
-    for (JobId id : *request->job_ids)
+    const auto ids = each_job_once(*request->job_ids);
+    if (!ids) return error_answer(call, ids.error());
+    for (JobId id : *ids)
       for (const Job* job : state->with_array(id))
         if (viewer.sees(*job)) jobs.push_back(state->jobs.get(job->id.v));
   } else {
@@ -212,7 +216,10 @@ Answer job_states(Controller& c, const Call& call) {
       add(*job);
       return true;
     });
-  for (const auto& wanted : request->job_ids) {
+  const auto named =
+      each_job_once(request->job_ids, [](const auto& each) { return std::pair(each.job_id.v, each.array_task_id); });
+  if (!named) return error_answer(call, named.error());
+  for (const auto& wanted : *named) {
     if (wanted.array_task_id != kNoVal32) {
       if (const Job* job = state->array_task(wanted.job_id, wanted.array_task_id)) add(*job);
     } else {
@@ -228,7 +235,7 @@ Answer batch_script(Controller& c, const Call& call) {
   const auto state = c.replica.snapshot();
   const Job* job = state->job(request->step_id.job_id);
   if (!job) return rc_answer(call, Errc::invalid_job_id);
-  if (!c.may_change(call.uid, *job)) return rc_answer(call, Errc::access_denied);
+  if (!permits(c, call, JobRight::use_files, *job)) return rc_answer(call, Errc::user_id_missing);
   if (!job->request->batch) return rc_answer(call, Errc::job_script_missing);
   return answer(call, wire::MsgType::RESPONSE_BATCH_SCRIPT, wire::JobScript{job->payload->script});
 }

@@ -39,6 +39,7 @@ Result<std::vector<state::Target>> job_targets(const state::ClusterState& state,
     if (records.empty()) return fail(Errc::invalid_job_id, "job {}", text);
     return one(id, true);
   }
+  if (rest.size() > kTaskListBytesMax) return fail(Errc::invalid_job_id, "a list of tasks of {} bytes", rest.size());
   if (rest.front() != '_') return fail(Errc::invalid_job_id, "job '{}'", text);
   rest.remove_prefix(1);
   if (rest.starts_with('[') && rest.ends_with(']')) rest = rest.substr(1, rest.size() - 2);
@@ -47,6 +48,28 @@ Result<std::vector<state::Target>> job_targets(const state::ClusterState& state,
   if (!tasks || records.empty()) return fail(Errc::invalid_job_id, "job '{}'", text);
   // Any record of the array will do: tasks are looked up anew when the command is applied.
   return one(records.front()->id, false, std::move(*tasks));
+}
+
+std::vector<state::Target> by_record(const state::ClusterState& state, const state::Target& target) {
+  if (target.whole_array) {
+    std::vector<state::Target> over, others;
+    for (const model::Job* record : state.with_array(target.job))
+      (record->state.ended() ? over : others).push_back({.job = record->id, .tasks = {}});
+    return others.empty() ? over : others;
+  }
+  const model::Job& any = *state.job(target.job);
+  if (target.tasks.empty() || !any.array) return {target};
+  std::vector<state::Target> out;
+  for (const model::Job* record : state.with_array(any.array->array_job)) {
+    if (record->array->task != kNoVal32) {
+      if (target.tasks.contains(record->array->task)) out.push_back({.job = record->id, .tasks = {}});
+      continue;
+    }
+    model::TaskSet pending = record->array->pending;
+    model::TaskSet tasks = pending.take(target.tasks);
+    if (!tasks.empty()) out.push_back({.job = record->id, .tasks = std::move(tasks)});
+  }
+  return out;
 }
 
 void add_ended_tasks(const state::ClusterState& state, std::vector<state::Target>& targets) {

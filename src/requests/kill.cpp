@@ -5,6 +5,7 @@
 #include "base/bitmap.hpp"
 #include "base/words.hpp"
 #include "requests/handlers.hpp"
+#include "requests/job_rights.hpp"
 #include "requests/job_targets.hpp"
 #include "wire/msg/job_control.hpp"
 
@@ -15,10 +16,7 @@ namespace {
 Result<std::vector<state::Target>> allowed(const Controller& c, const state::ClusterState& state, const Call& call,
                                            std::vector<state::Target> targets) {
   const std::size_t all = targets.size();
-  std::erase_if(targets, [&](const state::Target& target) {
-    const model::Job* job = record_of(state, target);
-    return !job || !c.may_change(call.uid, *job);
-  });
+  std::erase_if(targets, [&](const state::Target& target) { return !permits_managing(c, call, state, target); });
   if (targets.empty() && all) return fail(Errc::access_denied);
   return targets;
 }
@@ -139,7 +137,9 @@ io::Task<Answer> top_job(Controller& c, Call call) {
   if (!command.by_operator && !c.config->sched_params.enable_user_top)
     co_return rc_answer(call, Errc::access_denied);
   auto snapshot = c.replica.snapshot();
-  for (std::string_view name : split_names(request->job_id_str)) {
+  const auto names = each_job_once(split_names(request->job_id_str));
+  if (!names) co_return error_answer(call, names.error());
+  for (std::string_view name : *names) {
     if (names_component(name)) co_return rc_answer(call, Errc::invalid_job_id);
     const auto target = job_targets(*snapshot, name);
     if (!target) co_return error_answer(call, target.error());

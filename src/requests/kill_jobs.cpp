@@ -5,6 +5,7 @@
 
 #include "base/hostlist.hpp"
 #include "requests/handlers.hpp"
+#include "requests/job_rights.hpp"
 #include "requests/job_targets.hpp"
 #include "wire/msg/job_control.hpp"
 
@@ -56,29 +57,6 @@ std::string_view mismatch(const model::Job& job, const wire::KillJobs& f, const 
   }
   if (!f.wckey.empty() && !same_wckey(f.wckey, r.wckey)) return "wckey";
   return {};
-}
-
-/// The target's records, each with those of the named tasks that it stands for.
-std::vector<state::Target> by_record(const state::ClusterState& state, const state::Target& target) {
-  if (target.whole_array) {
-    std::vector<state::Target> over, others;
-    for (const model::Job* record : state.with_array(target.job))
-      (record->state.ended() ? over : others).push_back({.job = record->id, .tasks = {}});
-    return others.empty() ? over : others;
-  }
-  const model::Job& any = *state.job(target.job);
-  if (target.tasks.empty() || !any.array) return {target};
-  std::vector<state::Target> out;
-  for (const model::Job* record : state.with_array(any.array->array_job)) {
-    if (record->array->task != kNoVal32) {
-      if (target.tasks.contains(record->array->task)) out.push_back({.job = record->id, .tasks = {}});
-      continue;
-    }
-    model::TaskSet pending = record->array->pending;
-    model::TaskSet tasks = pending.take(target.tasks);
-    if (!tasks.empty()) out.push_back({.job = record->id, .tasks = std::move(tasks)});
-  }
-  return out;
 }
 
 wire::KillJobsResponseJob outcome(JobId job, std::uint32_t task, std::uint32_t code, std::string text) {
@@ -145,7 +123,7 @@ class Selection {
   void refuse(const model::Job& job, Errc code) { responses.push_back(outcome(array_of(job), task_of(job), code)); }
 
   void take(state::Target target, const model::Job& job) {
-    if (!c_.may_change(call_.uid, job)) return refuse(job, Errc::access_denied);
+    if (!has_right(c_, call_.uid, JobRight::manage, job)) return refuse(job, Errc::access_denied);
     targets.push_back(std::move(target));
   }
 
@@ -167,7 +145,9 @@ io::Task<Answer> kill_jobs(Controller& c, Call call) {
   auto snapshot = c.replica.snapshot();
   Selection selection(c, *snapshot, call, *request, std::move(*nodes));
   if (request->jobs_array.empty()) selection.add_all();
-  for (const std::string& name : request->jobs_array) selection.add_named(name);
+  const auto names = each_job_once(request->jobs_array);
+  if (!names) co_return error_answer(call, names.error());
+  for (const std::string& name : *names) selection.add_named(name);
 
   wire::KillJobsResponse response{.job_responses = std::move(selection.responses)};
   if (!selection.targets.empty()) {

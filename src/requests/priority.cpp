@@ -53,9 +53,10 @@ wire::PriorityFactorsObject factors_of(const model::PriorityScale& scale, const 
   return out;
 }
 
+/// `list` is sorted: it is as long as the client likes, and is searched for each job.
 template <class T>
 bool wants(const std::optional<std::vector<T>>& list, T one) {
-  return !list || std::ranges::find(*list, one) != list->end();
+  return !list || std::ranges::binary_search(*list, one);
 }
 
 }  // namespace
@@ -70,13 +71,16 @@ Answer priority_factors(Controller& c, const Call& call) {
   const model::PriorityRule& rule = state->settings.priority;
   const TimeS now = io::now();
   const model::PriorityScale scale = state::priority_scale(*state, now);
+  auto job_ids = request->job_id_list, uids = request->uid_list;
+  if (job_ids) std::ranges::sort(*job_ids);
+  if (uids) std::ranges::sort(*uids);
   const JobPrivacy privacy(c, call.uid);
   std::vector<wire::PriorityFactorsObject> list;
   const auto add = [&](const model::Job& job) {
     const TimeS since = rule.flags & model::priority_flag::accrue_always ? job.submit_time : job.eligible_time;
     const std::uint32_t user = job.request->user_id;
     if (job.priority == 0 || !since || since > now || !privacy.shows(job)) return;
-    if (!wants(request->job_id_list, job.id.v) || !wants(request->uid_list, user)) return;
+    if (!wants(job_ids, job.id.v) || !wants(uids, user)) return;
     std::vector<const model::Partition*> own;
     for (const auto& partition : state->partitions)
       if (place_in(job.partition, partition->name) >= 0 &&

@@ -27,10 +27,6 @@ bool Controller::is_operator(std::uint32_t uid) const {
   return is_slurm_user(uid) || level_of(*this, uid) >= acct::AdminLevel::op;
 }
 
-bool Controller::may_change(std::uint32_t uid, const model::Job& job) const {
-  return uid == job.request->user_id || is_operator(uid) || coordinates(uid, job.request->account);
-}
-
 bool Controller::coordinates(std::uint32_t uid, const std::string& account) const {
   const auto state = replica.snapshot();
   if (account.empty() || state->books->accounts.size() == 0) return false;

@@ -7,10 +7,12 @@
 #include "leader/user_record.hpp"
 #include "model/tres_words.hpp"
 #include "requests/handlers.hpp"
+#include "requests/job_rights.hpp"
 #include "requests/node_addresses.hpp"
 #include "requests/privacy.hpp"
 #include "sched/step_place.hpp"
 #include "state/step_ports.hpp"
+#include "translate/job_request.hpp"
 #include "translate/step.hpp"
 #include "translate/usage.hpp"
 #include "wire/msg/job_complete.hpp"
@@ -42,6 +44,20 @@ bool out_of_time(const state::ClusterState& state, const Job& job, TimeS now) {
   return minutes != kInfinite16 && job.end_time + std::int64_t{minutes} * 60 <= now;
 }
 
+/// Errors: pathname_too_long. The texts go into the state, and most of them into accounting.
+Result<void> check_step_texts(const wire::JobStepCreateRequest& r) {
+  for (const std::string* text : {&r.host, &r.name, &r.network, &r.features, &r.cpus_per_tres, &r.mem_per_tres,
+                                  &r.tres_per_step, &r.tres_per_node, &r.tres_per_socket, &r.tres_per_task})
+    FLURM_TRY_VOID(check_length("a name or list of the step", *text, 1024));
+  for (const std::string* text : {&r.container, &r.container_id, &r.container_type, &r.cwd, &r.std_in, &r.std_out,
+                                  &r.std_err, &r.exc_nodes, &r.step_het_grps, &r.tres_bind, &r.tres_freq})
+    FLURM_TRY_VOID(check_length("a text of the step", *text, kTextBytesMax));
+  // The kernel lets a command line be longer than the others, and a list may name the node of each task.
+  for (const std::string* text : {&r.submit_line, &r.node_list})
+    FLURM_TRY_VOID(check_length("the step's command line or node list", *text, 4 * kTextBytesMax));
+  return {};
+}
+
 /// Whether the job takes steps from this user now. Source: slurm 22.05 src/slurmctld/step_mgr.c step_create().
 Result<void> takes_steps(const Controller& c, const state::ClusterState& state, const Job& job,
                          const wire::JobStepCreateRequest& request) {
@@ -49,10 +65,9 @@ Result<void> takes_steps(const Controller& c, const state::ClusterState& state, 
   if (job.state.suspended()) return fail(Errc::disabled);
   if (job.state.pending()) return fail(Errc::duplicate_job_id);
   if (!job.state.running() || !job.allocation || out_of_time(state, job, io::now())) return fail(Errc::already_done);
+  FLURM_TRY_VOID(check_step_texts(request));
   if (request.flags & model::step_flag::interactive) return {};
   if (!request.exc_nodes.empty() && !knows_hosts(state, request.exc_nodes)) return fail(Errc::invalid_node_name);
-  if (std::max({request.host.size(), request.name.size(), request.network.size()}) > 1024)
-    return fail(Errc::pathname_too_long);
   if (job.next_step >= std::min(c.config->max_step_cnt, model::kStepNumberMax))
     return fail(Errc::step_limit, "{} steps", job.next_step);
   const model::Partition* partition = state.partition(job.partition);
@@ -210,7 +225,7 @@ io::Task<Answer> complete_step(Controller& c, Call call) {
     const auto snapshot = c.replica.snapshot();
     const Job* job = snapshot->job(id);
     if (!job) co_return rc_answer(call, Errc::invalid_job_id);
-    if (!c.may_change(call.uid, *job)) co_return rc_answer(call, Errc::user_id_missing);
+    if (!permits(c, call, JobRight::speak_for, *job)) co_return rc_answer(call, Errc::user_id_missing);
     if (snapshot->settings.accounting) usage = step_usage(report->jobacct);
   }
   auto proposal = c.replica.propose(state::EndStep{.job = id,
@@ -239,7 +254,8 @@ io::Task<Answer> cancel_step(Controller& c, Call call) {
     const auto snapshot = c.replica.snapshot();
     const Job* job = snapshot->job(id.job_id);
     if (!job) co_return rc_answer(call, Errc::invalid_job_id);
-    if (!c.may_change(call.uid, *job)) co_return rc_answer(call, Errc::user_id_missing);
+    const JobRight needed = id.step_id == kNoVal32 ? JobRight::manage : JobRight::speak_for;
+    if (!permits(c, call, needed, *job)) co_return rc_answer(call, Errc::user_id_missing);
   }
   state::Command command;
   if (id.step_id == kNoVal32) {
@@ -271,7 +287,7 @@ io::Task<Answer> update_step(Controller& c, Call call) {
     const auto snapshot = c.replica.snapshot();
     const Job* job = snapshot->job(request->step_id.job_id);
     if (!job) co_return rc_answer(call, Errc::invalid_job_id);
-    if (!c.may_change(call.uid, *job)) co_return rc_answer(call, Errc::user_id_missing);
+    if (!permits(c, call, JobRight::manage, *job)) co_return rc_answer(call, Errc::user_id_missing);
   }
   auto proposal = c.replica.propose(state::UpdateStep{
       .job = request->step_id.job_id, .step = slot_of(request->step_id), .time_limit = request->time_limit});
@@ -310,7 +326,7 @@ io::Task<Answer> sbcast_credential(Controller& c, Call call) {
   const auto job = snapshot->jobs.get(found->id.v);
   if (job->state.pending()) co_return rc_answer(call, Errc::job_pending);
   if (job->state.finished() || !job->allocation) co_return rc_answer(call, Errc::already_done);
-  if (!c.may_change(call.uid, *job)) co_return rc_answer(call, Errc::user_id_missing);
+  if (!permits(c, call, JobRight::use_files, *job)) co_return rc_answer(call, Errc::user_id_missing);
   std::uint32_t number = job->next_step;
   std::string nodes = job->allocation->nodes;
   if (request->step_id.step_id != kNoVal32) {

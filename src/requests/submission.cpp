@@ -100,12 +100,15 @@ bool wants_some_of_named(const wire::JobDesc& desc, std::uint16_t client_version
 
 /// What users may not ask for; the site's plugins may give it to them. Source: slurm 26.05 src/slurmctld/job_mgr.c
 /// validate_job_create_req().
-Result<void> within_rights(const state::ClusterState& state, wire::JobDesc& desc, bool is_operator) {
+Result<void> within_rights(const state::ClusterState& state, wire::JobDesc& desc, bool is_operator,
+                           bool is_administrator) {
   if (state.drain.on) return fail(Errc::submissions_disabled, "{}", state.drain.text());
-  if (is_operator) return {};
-  if (desc.priority != 0) desc.priority = kNoVal32;
-  desc.site_factor = kNoVal32;  // part of the priority
-  if (desc.nice < kNiceOffset) return fail(Errc::invalid_nice, "a negative nice value is for operators");
+  if (!is_operator) {
+    if (desc.priority != 0) desc.priority = kNoVal32;
+    desc.site_factor = kNoVal32;  // part of the priority
+    if (desc.nice < kNiceOffset) return fail(Errc::invalid_nice, "a negative nice value is for operators");
+  }
+  if (is_administrator) return {};
   if (desc.reboot && desc.reboot != kNoVal16) return fail(Errc::access_denied, "{}", kOnlyAdminsReboot);
   if (desc.admin_comment) return fail(Errc::access_denied);
   return {};
@@ -259,6 +262,8 @@ io::Task<Owner> owner_of(Controller& c, std::uint32_t uid, bool anew) {
 
 io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind) {
   if (auto settled = settle_identity(c, from, desc); !settled) co_return Checked{fail(settled.error()), {}};
+  // The controller calls back the address that asked; a user does not choose names for it to look up.
+  if (!c.is_slurm_user(from.uid)) desc.resp_host.reset();
   // What the client says of its machine counts as long as nothing hangs on it.
   if (!desc.alloc_node || desc.alloc_node->empty() || hosts_matter(*c.replica.snapshot())) {
     auto asking = host_of(c, from.peer);
@@ -267,7 +272,8 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   auto looking = owner_of(c, desc.user_id, kind == Submission::will_run);
   const Owner owner = co_await looking;
   const bool is_operator = c.is_operator(from.uid);
-  if (auto may = within_rights(*c.replica.snapshot(), desc, is_operator); !may) co_return Checked{fail(may.error()), {}};
+  if (auto may = within_rights(*c.replica.snapshot(), desc, is_operator, c.is_administrator(from.uid)); !may)
+    co_return Checked{fail(may.error()), {}};
   std::string words;
   const std::uint32_t priority = desc.priority;
   if (!c.config->job_submit_plugins.empty()) {

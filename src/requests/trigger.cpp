@@ -79,7 +79,7 @@ io::Task<Answer> set_triggers(Controller& c, Call call) {
       refused = trigger.error().code == Errc::einval ? Errc::einval : Errc::invalid_node_name;
       continue;
     }
-    auto looking = io::on_worker(
+    auto looking = io::on_slow_worker(
         c.loop, [program = trigger->program, uid = call.uid, gid = call.gid] { return executable(program, uid, gid); });
     const bool may_run = co_await looking;
     if (may_run) {

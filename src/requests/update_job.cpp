@@ -12,9 +12,11 @@
 #include "model/tres_words.hpp"
 #include "requests/admission.hpp"
 #include "requests/handlers.hpp"
+#include "requests/job_rights.hpp"
 #include "requests/job_targets.hpp"
 #include "requests/site_rules.hpp"
 #include "requests/submission.hpp"
+#include "translate/job_request.hpp"
 #include "wire/msg/job_desc.hpp"
 
 namespace flurm::ctld {
@@ -174,6 +176,44 @@ void add_components(const state::ClusterState& state, std::vector<state::Target>
   }
 }
 
+/// What is refused before the site's plugins see the request; they may set what the sender may not.
+/// Errors: user_id_missing, access_denied, pathname_too_long. Source: slurm 22.05 src/slurmctld/job_mgr.c _update_job().
+Result<void> check_wish(const Controller& c, const Call& call, const wire::JobDesc& wish, const model::Job& job) {
+  FLURM_TRY_VOID(check_lengths(wish));
+  const bool as_coordinator = call.uid != job.request->user_id && !c.is_operator(call.uid);
+  if (as_coordinator && wish.account && !c.coordinates(call.uid, conf::lower(*wish.account)))
+    return fail(Errc::user_id_missing, "the sender does not coordinate account {}", *wish.account);
+  if (wish.admin_comment && !c.is_administrator(call.uid))
+    return fail(Errc::access_denied, "only administrators set AdminComment");
+  return {};
+}
+
+/// Tasks of an array can wait while its first record runs or is over.
+std::vector<const model::Job*> waiting_records(const state::ClusterState& state,
+                                               const std::vector<state::Target>& targets) {
+  std::vector<const model::Job*> waiting;
+  for (const state::Target& target : targets)
+    for (const state::Target& record : by_record(state, target))
+      if (const model::Job* job = state.job(record.job); job->state.pending()) waiting.push_back(job);
+  return waiting;
+}
+
+/// A user's hold must not replace an operator's, or the user could release the job afterwards.
+void keep_operators_holds(const state::ClusterState& state, state::UpdateJobs& command) {
+  std::vector<state::Target> records;
+  for (const state::Target& target : command.targets)
+    std::ranges::move(by_record(state, target), std::back_inserter(records));
+  const auto held = [&](const state::Target& record) {
+    const model::Job& job = *state.job(record.job);
+    return job.priority == 0 && job.reason == model::JobReason::held_admin;
+  };
+  if (std::erase_if(records, held) == 0) return;
+  if (records.empty())
+    command.priority.reset();
+  else
+    command.targets = std::move(records);
+}
+
 }  // namespace
 
 bool knows_hosts(const state::ClusterState& state, const std::string& named) {
@@ -193,8 +233,12 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   if (!targets) co_return unknown_job(call, named, targets.error());
   for (const state::Target& target : *targets) {
     const model::Job* job = record_of(*snapshot, target);
-    if (!job || !c.may_change(call.uid, *job)) co_return rc_answer(call, Errc::user_id_missing);
+    if (!permits_managing(c, call, *snapshot, target)) co_return rc_answer(call, Errc::user_id_missing);
     if (job->cron && job->cron->comes_back) co_return rc_answer(call, Errc::cannot_modify_cron_job);
+    if (auto allowed = check_wish(c, call, wish, *job); !allowed) {
+      log(Level::warn, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", allowed.error().text}});
+      co_return error_answer(call, allowed.error());
+    }
   }
 
   if (!c.config->job_submit_plugins.empty() && !targets->empty()) {
@@ -210,6 +254,8 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   }
 
   if (named.find('+') == named.npos) add_components(*snapshot, *targets);
+  for (const state::Target& target : *targets)  // each component has its own account
+    if (!permits_managing(c, call, *snapshot, target)) co_return rc_answer(call, Errc::user_id_missing);
   add_ended_tasks(*snapshot, *targets);
   state::UpdateJobs command = changes(*desc, snapshot->settings);
   if (command.account) command.account = conf::lower(*command.account);
@@ -229,11 +275,14 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   if (refused != Errc::success) co_return rc_answer(call, refused);
   if (const Errc code = refuses_size(c, *snapshot, command, *targets); code != Errc::success)
     co_return rc_answer(call, code);
-  if (waits && (command.partitions || command.account || command.qos || command.reservation)) {
+  if (first && (command.partitions || command.account || command.qos || command.reservation)) {
     auto looking = owner_of(c, first->request->user_id, false);
     const Owner owner = co_await looking;
-    if (auto entered = enter_partitions(c, call, *snapshot, owner, *desc, *first, command); !entered)
-      co_return error_answer(call, entered.error());
+    for (const model::Job* job : waiting_records(*snapshot, *targets)) {
+      if (auto entered = enter_partitions(c, call, *snapshot, owner, wish, *job, command); !entered)
+        co_return error_answer(call, entered.error());
+      wish.partition = command.partitions;  // all get the same list, so it has to take each of them
+    }
   }
   if (auto demand = check_demand(c, *snapshot, command, *targets); !demand)
     co_return error_answer(call, demand.error());
@@ -259,6 +308,7 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   command.targets = std::move(*targets);
   command.uid = call.uid;
   command.by_operator = c.is_operator(call.uid);
+  if (command.priority == 0u && !command.by_operator) keep_operators_holds(*snapshot, command);
   auto proposal = c.replica.propose(std::move(command));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());

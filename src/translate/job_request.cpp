@@ -33,17 +33,29 @@ Result<void> check(const wire::JobDesc& desc) {
     return fail(Errc::job_missing_size_specification);
   if (desc.user_id == kNoVal32) return fail(Errc::user_id_missing);
   if (desc.group_id == kNoVal32) return fail(Errc::group_id_missing);
-  Result<void> checked;
-  model::for_each_job_attribute([&](auto attribute, auto member) {
-    if constexpr (attribute.has(model::job_rule::asked) && attribute.most != 0)
-      if (const auto& text = member(desc); text && text->size() > attribute.most)
-        checked =
-            fail(Errc::pathname_too_long, "{} of {} bytes, at most {}", attribute.name, text->size(), attribute.most);
-  });
-  return checked;
+  return check_lengths(desc);
 }
 
 }  // namespace
+
+Result<void> check_length(std::string_view name, std::string_view text, std::size_t most) {
+  if (text.size() <= most) return {};
+  return fail(Errc::pathname_too_long, "{} of {} bytes, at most {}", name, text.size(), most);
+}
+
+Result<void> check_lengths(const wire::JobDesc& desc) {
+  constexpr std::size_t kArrayBytesMax = std::size_t{128} << 10;
+  Result<void> checked = check_length("array", desc.array_inx.value_or(""), kArrayBytesMax);
+  model::for_each_job_attribute([&](auto attribute, auto member) {
+    if constexpr (attribute.has(model::job_rule::asked)) {
+      const auto& value = member(desc);
+      if constexpr (std::is_same_v<decltype(value), const std::optional<std::string>&>)
+        if (value && checked)
+          checked = check_length(attribute.name, *value, attribute.most != 0 ? attribute.most : kTextBytesMax);
+    }
+  });
+  return checked;
+}
 
 Result<model::JobRequest> job_request(const wire::JobDesc& desc, const model::Settings& settings,
                                       const model::Partition* partition) {

@@ -118,6 +118,8 @@ class PostgreSql:
 
 
 class Accounted(Cluster):
+    slurm_user = "root"
+
     def __init__(self, nodes=2, extra="", enforce="", dbd="", ours=False, slurmdbd=ORACLE, controllers=1):
         """`ours`: flurmctld, except that FLURM_REAL=1 means Debian's here, too; `slurmdbd`: Debian's, on MariaDB; `dbd`: lines of
         slurmdbd.conf."""
@@ -157,7 +159,7 @@ class Accounted(Cluster):
 
     def local_up(self):
         """Also starts what was killed."""
-        done = self.local("up", "--dbd", "--slurm-user", "root", "--nodes", str(self.nodes), "--controllers",
+        done = self.local("up", "--dbd", "--slurm-user", self.slurm_user, "--nodes", str(self.nodes), "--controllers",
                           str(self.controllers), "--conf-extra", self.extra)
         if done.returncode != 0:
             raise AssertionError("flurm local up failed:\n" + done.stdout + done.stderr + self.log("flurmdbd")[-3000:])

@@ -1,0 +1,177 @@
+"""Who may ask what of the controller: one table, walked through on flurmctld and on Debian's slurmctld."""
+
+import pwd
+import re
+import shlex
+import struct
+import unittest
+
+import frames
+from accounted import Accounted
+from cluster import main, wait_for
+
+# The jobs are the owner's, in an account of the coordinator's. SlurmUser is not root here.
+USERS = {"stranger": "games", "owner": "daemon", "coordinator": "bin", "operator": "sys", "administrator": "man",
+         "SlurmUser": "slurm", "root": "root"}
+DAEMONS = {"SlurmUser", "root"}
+ADMINISTRATORS = DAEMONS | {"administrator"}
+OPERATORS = ADMINISTRATORS | {"operator"}
+OWNER = {"owner"}
+MANAGERS = OPERATORS | OWNER | {"coordinator"}
+
+# A command, or a method of Site where Slurm has no command, and who may. In braces: what Site makes for it.
+RIGHTS = (
+    ("scontrol show job {waiting}", set(USERS)),
+    ("scancel {fresh}", MANAGERS),
+    ("scontrol hold {fresh}", MANAGERS),
+    ("scontrol release {held}", OPERATORS),
+    ("sh -c 'scontrol hold $0; scontrol release $0' {held}", OPERATORS),
+    ("scontrol top {waiting}", OPERATORS),
+    ("scontrol update job={waiting} comment=x", MANAGERS),
+    ("scontrol update job={fresh} account=near", MANAGERS),
+    ("scontrol update job={fresh} account=far", OPERATORS | OWNER),
+    ("scontrol update job={fresh} nice=-5", OPERATORS),
+    ("scontrol update job={waiting} sitefactor=5", OPERATORS),
+    ("scontrol update job={waiting} admincomment=x", ADMINISTRATORS),
+    ("scontrol write batch_script {waiting} -", OPERATORS | OWNER),
+    ("scontrol update job={running} timelimit+=1", OPERATORS),
+    ("scontrol update step={running}.0 timelimit=50", MANAGERS),
+    ("scontrol notify {running} hello", DAEMONS | OWNER),
+    ("sh -c 'scontrol suspend $0 && scontrol resume $0' {running}", OPERATORS),
+    ("signal_step", DAEMONS | OWNER),
+    ("complete_step", DAEMONS | OWNER),
+    ("complete_allocation", DAEMONS | OWNER),
+    ("get_credential_for_files", OPERATORS | OWNER),
+    ("read_crontab", OPERATORS | OWNER),
+    ("empty_crontab", DAEMONS | OWNER),
+    ("sbatch -H --nice=-5 --wrap true", OPERATORS),
+    ("sbatch -H --reboot --wrap true", ADMINISTRATORS),
+    ("scontrol create reservation start=now+1day duration=1 users=root nodes=n1 flags=overlap", OPERATORS),
+    ("scontrol update reservation={reservation} duration=2", OPERATORS),
+    ("scontrol delete reservation={reservation}", OPERATORS),
+    ("scontrol update node=n1 comment=x", ADMINISTRATORS),
+    ("scontrol update partition=closed maxtime=100", ADMINISTRATORS),
+    ("scontrol setdebug info", ADMINISTRATORS),
+    ("scontrol setdebugflags -steps", ADMINISTRATORS),
+    ("scontrol fsdampeningfactor 1", ADMINISTRATORS),
+    ("sdiag --reset", OPERATORS),
+)
+
+REFUSALS = re.compile(r"permission denied|Invalid user id|Invalid --nice|only allowed for admins", re.I)
+REFUSING_CODES = {2002, 2010}  # ESLURM_ACCESS_DENIED, ESLURM_USER_ID_MISSING
+
+
+class Site(Accounted):
+    slurm_user = USERS["SlurmUser"]
+
+    def __init__(self, ours):
+        super().__init__(1, "ScronParameters=enable\nPartitionName=closed Nodes=n1 AllowGroups=root\n", ours=ours)
+        self.owner = pwd.getpwnam(USERS["owner"])
+
+    def up(self):
+        super().up()
+        self.sacctmgr("add", "account", "home,near,far")
+        self.sacctmgr("add", "user", ",".join(set(USERS.values()) - {"root"}), "account=home,near,far")
+        self.sacctmgr("add", "coordinator", "account=home,near", "names=" + USERS["coordinator"])
+        for role in ("operator", "administrator"):
+            self.sacctmgr("modify", "user", USERS[role], "set", "adminlevel=" + role)
+        wait_for(lambda: self.allows("scontrol setdebug info", USERS["administrator"]), 60, "the levels of users")
+        self.waiting = self.fresh
+        self.running = self.owners_job("-t", "60", "--wrap", "srun sleep 600")
+        wait_for(lambda: [self.running + ".0"] in self.squeue("%i", "-s"), 60, "the step")
+        return self
+
+    def owners_job(self, *options):
+        return self.submit("-A", "home", *options, user=USERS["owner"])
+
+    @property
+    def fresh(self):
+        return self.owners_job("--begin=now+1hour")
+
+    @property
+    def held(self):
+        job = self.fresh
+        self.run("scontrol", "hold", job)
+        return job
+
+    @property
+    def reservation(self):
+        return self.run("scontrol", "create", "reservation", "start=now+1day", "duration=1", "users=root", "nodes=n1",
+                        "flags=overlap").split()[-1]
+
+    def allows(self, request, user):
+        if " " not in request:
+            return getattr(self, request)(user) not in REFUSING_CODES
+        done = self.try_run(*shlex.split(re.sub(r"{(\w+)}", lambda name: getattr(self, name[1]), request)), user=user)
+        if REFUSALS.search(done.stdout + done.stderr):
+            return False
+        assert done.returncode == 0, f"{user}: {done.stderr}"
+        return True
+
+    def code(self, user, kind, form, *numbers):
+        kind, body = frames.ask(self, kind, struct.pack(form, *map(int, numbers)), user)
+        has_code = kind in (frames.RESPONSE_SLURM_RC, 2203)  # RESPONSE_UPDATE_CRONTAB ends with it
+        return int.from_bytes(body[-4:], "big") if has_code else 0
+
+    def signal_step(self, user):
+        return self.code(user, 5005, ">IIIIIHH", self.running, 0, frames.NO_VAL, 0, 0, 28, 0)  # SIGWINCH
+
+    def complete_step(self, user):
+        return self.code(user, 5016, ">IIIIIIB", self.running, 77, frames.NO_VAL, 0, 0, 0, 0)
+
+    def complete_allocation(self, user):
+        return self.code(user, 5017, ">II", self.fresh, 0)
+
+    def get_credential_for_files(self, user):
+        return self.code(user, 4023, ">IIIII", self.running, *[frames.NO_VAL] * 4)
+
+    def read_crontab(self, user):
+        return self.code(user, 2200, ">I", self.owner.pw_uid)
+
+    def empty_crontab(self, user):
+        return self.code(user, 2202, ">IHII", 0, 0, self.owner.pw_uid, self.owner.pw_gid)
+
+
+class OfSlurmctld(unittest.TestCase):
+    ours = False
+
+    @classmethod
+    def setUpClass(cls):
+        cls.c = cls.enterClassContext(Site(cls.ours))
+
+    def test_the_table(self):
+        for request, allowed in RIGHTS:
+            with self.subTest(request):
+                self.assertEqual({role for role, user in USERS.items() if self.c.allows(request, user)}, allowed)
+
+    def test_an_update_has_the_limits_of_a_submission(self):
+        for key in ("name", "comment", "stdout"):
+            self.assertIn("too long", self.c.refused("scontrol", "update", "job=" + self.c.waiting,
+                                                     f"{key}=/{'x' * 5000}", user=USERS["owner"]))
+
+
+class OfFlurmctld(OfSlurmctld):
+    ours = True
+
+    def test_each_task_has_the_coordinators_of_its_own_account(self):
+        array = self.c.owners_job("-H", "--array=1-3")
+        self.c.run("scontrol", "update", f"job={array}_2", "account=far")
+        self.assertFalse(self.c.allows(f"scontrol update job={array}_2 comment=x", USERS["coordinator"]))
+        self.assertTrue(self.c.allows(f"scontrol update job={array}_1 comment=x", USERS["coordinator"]))
+
+    def test_no_task_gets_into_a_closed_partition_behind_one_that_is_over(self):
+        array = self.c.owners_job("-H", "--array=1-2")
+        self.c.run("scontrol", "update", f"job={array}_1", "comment=a record of its own")
+        self.c.run("scancel", f"{array}_2")
+        self.c.try_run("scontrol", "update", f"job={array}_1", "partition=closed", user=USERS["owner"])
+        self.assertEqual(self.c.squeue("%i", "-p", "closed"), [])
+
+    def test_the_hold_of_an_array_leaves_a_task_to_the_operator_who_holds_it(self):
+        array = self.c.owners_job("--begin=now+1hour", "--array=1-2")
+        self.c.run("scontrol", "hold", f"{array}_1")
+        self.c.run("scontrol", "hold", array, user=USERS["owner"])
+        self.assertEqual(dict(self.c.squeue("%K %r", "-r", "-j", array)), {"1": "JobHeldAdmin", "2": "JobHeldUser"})
+
+
+if __name__ == "__main__":
+    main()
