@@ -8,6 +8,7 @@
 #include "dbd/periods.hpp"
 #include "dbd/translate.hpp"
 #include "fmt/format.h"
+#include "store/text.hpp"
 
 namespace flurm::dbd {
 
@@ -61,7 +62,7 @@ void Reporter::touch(TimeS when) {
 }
 
 Charged charged(const acct::Books& books, const std::string& cluster, const wire::DbdJobStart& message) {
-  Charged found{"", message.wckey};
+  Charged found{"", store::as_utf8(message.wckey, store::kNameChars)};  // as its column will have it
   if (const acct::Assoc* assoc = books.assocs().find(message.assoc_id)) found.user = assoc->user;
   if (!found.wckey.empty()) return found;
   found.wckey = "*";

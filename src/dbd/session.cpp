@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/log.hpp"
+#include "codec/unpack.hpp"
 #include "dbd/changes.hpp"
 #include "dbd/records.hpp"
 #include "fmt/format.h"
@@ -188,6 +189,7 @@ Session::Answer Session::record_all(const rpc::Message& request) {
       answered = record_one(request, writer);
       return {};
     });
+  if (!written && written.error().code == Errc::einval) return record_singly(request, written.error());
   if (!written) {
     // Unanswered, the controller keeps it and sends it again.
     log(Level::error, "dbd.not_recorded",
@@ -198,6 +200,53 @@ Session::Answer Session::record_all(const rpc::Message& request) {
     return none;
   }
   return answered ? std::move(*answered) : rc(Errc::einval, "Invalid RPC", request.type());
+}
+
+Session::Answer Session::record_singly(const rpc::Message& request, const Error& refusal) {
+  const auto record_alone = [&](std::string frame) {
+    const auto report = rpc::open_bare_frame(std::move(frame), version_);
+    const bool is_report = report && report->message && report->type() != DBD_SEND_MULT_MSG;
+    return is_report ? record_all(*report) : rc(Errc::einval, "Invalid RPC", request.type());
+  };
+  if (request.type() == DBD_SEND_MULT_MSG) {
+    wire::PackedMessageList answers;
+    for (const wire::PackedMessage& each : request.as<wire::PackedMessageList>().list) {
+      Answer answered = record_alone(each.bytes);
+      if (!answered.send) return answered;
+      answers.list.push_back({rpc::bare_frame(answered.type, answered.body).substr(4)});
+    }
+    return reply(DBD_GOT_MULT_MSG, answers);
+  }
+  if (request.type() == DBD_SEND_MULT_JOB_START) {
+    wire::IdRcList answers;
+    for (const wire::DbdJobStart& each : request.as<wire::JobStartList>().list) {
+      Answer answered = record_alone(rpc::bare_frame(DBD_JOB_START, codec::pack(each, version_)).substr(4));
+      if (!answered.send) return answered;
+      if (auto id = codec::unpack<wire::DbdIdRc>(answered.body, version_)) answers.list.push_back(std::move(*id));
+    }
+    return reply(DBD_GOT_MULT_JOB_START, answers);
+  }
+  return put_aside(request, refusal);
+}
+
+/// The report goes into the log, and the controller is told that it was taken: after any other answer it sends the same
+/// report again, and none of those behind it.
+Session::Answer Session::put_aside(const rpc::Message& report, const Error& refusal) const {
+  constexpr std::size_t kLoggedMax = 16 * 1024;
+  const bool may_hold_secrets = report.type() == DBD_JOB_HEAVY;  // a script and its environment
+  const std::string text =
+      may_hold_secrets ? "" : wire::find_message(report.type())->dump(report.message.get(), version_);
+  log(Level::error, "dbd.put_aside",
+      {{"request", rpc::type_text(report.type())},
+       {"cluster", cluster_},
+       {"job_id", job_reported(report)},
+       {"error", refusal.text.substr(0, kLoggedMax)},
+       {"record", text.substr(0, kLoggedMax)}});
+  if (report.type() != DBD_JOB_START) return rc(Errc::success, "", report.type());
+  wire::DbdIdRc answer;
+  answer.job_id = job_reported(report);
+  answer.db_index = report.as<wire::DbdJobStart>().db_index;
+  return reply(DBD_ID_RC, answer);
 }
 
 Result<void> Session::add_named_wckeys(const rpc::Message& request) {

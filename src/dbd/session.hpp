@@ -71,6 +71,9 @@ class Session {
   Answer dispatch(const rpc::Message& request);
   Answer change(const rpc::Message& request, const Route& route);
   Answer record_all(const rpc::Message& request);
+  /// For reports of which the database refuses at least one for good: the others are recorded.
+  Answer record_singly(const rpc::Message& request, const Error& refusal);
+  Answer put_aside(const rpc::Message& report, const Error& refusal) const;
   std::optional<Answer> record_one(const rpc::Message& request, store::Writer& writer);
   /// With TrackWCKey the wckeys that jobs name come to be by being named.
   Result<void> add_named_wckeys(const rpc::Message& request);

@@ -101,7 +101,8 @@ const std::vector<Migration>& migrations() {
   return kMigrations;
 }
 
-Result<SchemaVersions> schema_versions(const Place& place) {
+Result<SchemaVersions> schema_versions(const Place& named) {
+  const Place place = place_in_use(named);
   SchemaVersions versions{.known = migrations().back().version};
   if (place.kind == Place::Kind::sqlite && access(place.path.c_str(), F_OK) != 0) return versions;
   try {

@@ -1,6 +1,10 @@
 // store/session.cpp — SOCI: binding values of any number, and rows of any shape.
 #include "store/session.hpp"
 
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -8,6 +12,7 @@
 #include <soci/soci.h>
 #include <soci/sqlite3/soci-sqlite3.h>
 
+#include "base/log.hpp"
 #include "fmt/format.h"
 #include "store/text.hpp"
 
@@ -43,10 +48,40 @@ Value value_of(const soci::row& row, std::size_t column) {
   }
 }
 
+/// Whether the error is about the values. SOCI has the codes only in the parts that it loads when they are needed, so the
+/// databases' words have to tell. Whatever is not known here counts as passing: a full disk must not cost records.
+bool is_about_values(const std::exception& error) {
+  static constexpr std::string_view kWords[] = {
+      // MariaDB and MySQL
+      "Data too long for column", "Incorrect string value", "Out of range value", "CONSTRAINT `", "Check constraint '",
+      "infinity or NaN",
+      // PostgreSQL
+      "value too long for type", "invalid byte sequence", "has no equivalent in encoding", "out of range for type",
+      "violates check constraint", "index row size",
+      // SQLite
+      "string or blob too big", "CHECK constraint failed"};
+  const auto* of_soci = dynamic_cast<const soci::soci_error*>(&error);
+  if (!of_soci) return false;
+  const std::string said = of_soci->get_error_message();  // what() also has the values, which users chose
+  return std::ranges::any_of(kWords, [&](std::string_view words) { return said.contains(words); });
+}
+
+/// At most so many bytes go to MariaDB, where the values are written into the statement.
+std::size_t statement_bytes(const std::string& sql, const Row& values) {
+  constexpr std::size_t kNumberBytes = 32;
+  const auto doubles = [](unsigned char c) { return c < ' ' || c >= 0x80 || c == '\'' || c == '"' || c == '\\'; };
+  std::size_t bytes = sql.size() + kNumberBytes * values.size();
+  for (const Value& value : values)
+    if (const auto* text = std::get_if<std::string>(&value))
+      bytes += text->size() + static_cast<std::size_t>(std::ranges::count_if(*text, doubles));
+  return bytes;
+}
+
 }  // namespace
 
 struct Session::Impl {
   soci::session sql;
+  std::size_t statement_bytes_max = 0;  // 0: no limit is known
 
   /// A statement and what it is bound to, kept for the next time.
   struct Prepared {
@@ -95,7 +130,10 @@ Session::Session(const Place& place) : kind_(place.kind), impl_(std::make_unique
   try {
     switch (place.kind) {
       case Place::Kind::sqlite:
-        impl_->sql.open(soci::sqlite3, fmt::format("db={} timeout=30", place.path));
+        // SOCI has no way to write a quote within quotes.
+        if (place.path.contains(' ') && place.path.contains('"'))
+          throw DatabaseError("the path of an SQLite file cannot have both blanks and double quotes: " + place.path);
+        impl_->sql.open(soci::sqlite3, fmt::format("db=\"{}\" timeout=30", place.path));
         // Of a new file: a row that takes more than a quarter of a page does not lie whole beside its neighbours.
         impl_->sql << "PRAGMA page_size=8192";
         // KiB at most: a batch of reports touches a page of each index for each of its jobs.
@@ -110,6 +148,7 @@ Session::Session(const Place& place) : kind_(place.kind), impl_(std::make_unique
                                              place.name.empty() ? "" : "db=" + quoted(place.name), quoted(place.user),
                                              quoted(place.password), quoted(place.host),
                                              place.port ? place.port : 3306));
+        impl_->statement_bytes_max = static_cast<std::size_t>(number("SELECT @@max_allowed_packet"));
         return;
       case Place::Kind::pgsql:
         impl_->sql.open("postgresql", fmt::format("dbname={} user={} password={} host={} port={}", quoted(place.name),
@@ -124,6 +163,19 @@ Session::Session(const Place& place) : kind_(place.kind), impl_(std::make_unique
 
 Session::~Session() = default;
 
+Place place_in_use(Place place) {
+  const std::size_t blank = place.path.find(' ');
+  if (place.kind != Place::Kind::sqlite || blank == place.path.npos || access(place.path.c_str(), F_OK) == 0) return place;
+  const std::string cut = place.path.substr(0, blank);
+  char head[16] = {};
+  std::ifstream(cut).read(head, sizeof head - 1);
+  if (std::string_view(head) != "SQLite format 3") return place;
+  log(Level::warn, "store.earlier_path",
+      {{"using", cut}, {"advice", "stop flurmdbd and move this file, and its -wal file if there is one, to " + place.path}});
+  place.path = cut;
+  return place;
+}
+
 void create_database(Place place) {
   if (place.kind != Place::Kind::mysql) return;
   try {
@@ -137,6 +189,9 @@ void create_database(Place place) {
 }
 
 void Session::execute(const std::string& sql, const Row& values) {
+  // MariaDB would close the connection, which looks like a passing failure.
+  if (const std::size_t most = impl_->statement_bytes_max; most != 0 && statement_bytes(sql, values) > most)
+    throw ValuesRefused(fmt::format("the statement is longer than the database's max_allowed_packet of {} bytes", most));
   try {
     Impl::Prepared prepared(impl_->sql);
     impl_->bind(prepared, values);
@@ -145,6 +200,7 @@ void Session::execute(const std::string& sql, const Row& values) {
     prepared.statement.define_and_bind();
     prepared.statement.execute(true);
   } catch (const std::exception& error) {
+    if (is_about_values(error)) throw ValuesRefused(static_cast<const soci::soci_error&>(error).get_error_message());
     throw DatabaseError(error.what());
   }
 }

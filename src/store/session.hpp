@@ -23,6 +23,12 @@ class DatabaseError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+/// The database works, but does not take these values; trying again will not help.
+class ValuesRefused : public DatabaseError {
+ public:
+  using DatabaseError::DatabaseError;
+};
+
 /// Which database, and where.
 struct Place {
   enum class Kind { sqlite, mysql, pgsql } kind = Kind::sqlite;
@@ -62,6 +68,10 @@ class Session {
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };
+
+/// Release 0.1 cut the path of an SQLite file at its first blank. Where it left its database there, and there is none
+/// at the whole path, this is the place of that one.
+Place place_in_use(Place place);
 
 /// Makes the database where a MySQL or MariaDB has none of that name yet, as slurmdbd does.
 void create_database(Place place);

@@ -101,6 +101,9 @@ auto Store::writing(Work&& work) -> decltype(work(std::declval<Session&>())) {
   try {
     if (!writer_) writer_ = std::make_unique<Session>(place_);
     return work(*writer_);
+  } catch (const ValuesRefused& error) {
+    writer_.reset();
+    return fail(Errc::einval, "{}", error.what());
   } catch (const DatabaseError& error) {
     writer_.reset();
     return fail(Errc::db_connection, "{}", error.what());
@@ -108,7 +111,7 @@ auto Store::writing(Work&& work) -> decltype(work(std::declval<Session&>())) {
 }
 
 Result<std::unique_ptr<Store>> Store::open(const Place& place) {
-  std::unique_ptr<Store> store(new Store(place));
+  std::unique_ptr<Store> store(new Store(place_in_use(place)));
   const mode_t mask = umask(077);  // what users did is not for everybody to read
   try {
     create_database(place);

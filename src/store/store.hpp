@@ -174,7 +174,8 @@ class Store {
                              std::span<const acct::Transaction> log, std::uint64_t revision);
   Result<std::uint64_t> revision();
 
-  /// One transaction; rolled back when `work` returns an error.
+  /// One transaction; rolled back when `work` returns an error. Errors also: db_connection, which may pass; einval, the
+  /// database will never take these values.
   Result<void> write(const std::function<Result<void>(Writer&)>& work);
   Result<void> read(const std::function<void(Reader&)>& work);
 
