@@ -1,158 +1,190 @@
-// http/server.cpp — cpp-httplib's threads, and the way from them to the loop and back.
+// http/server.cpp — the life of a connection: a request within its deadline, the handler, the answer.
 #include "http/server.hpp"
 
-#include <arpa/inet.h>
-#include <httplib.h>
-#include <unistd.h>
+#include <sys/socket.h>
 
-#include <atomic>
-#include <chrono>
-#include <future>
-#include <thread>
+#include <algorithm>
+#include <list>
 
 #include "base/log.hpp"
-#include "io/successor.hpp"
+#include "io/event.hpp"
+#include "io/stream.hpp"
 
 namespace flurm::http {
 namespace {
 
-constexpr auto kIdle = std::chrono::seconds(5);
-constexpr auto kLook = std::chrono::milliseconds(100);
+/// A backup is long, so the deadline of an answer is for each piece of it.
+constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
+constexpr std::uint64_t kPieceMs = 30'000, kLingerMs = 1'000;
+constexpr std::string_view kEmptyLine = "\r\n\r\n";
+constexpr std::string_view kNotBegun = "it ends, and has not begun with this";
 
-std::string lower(std::string text) {
-  for (char& c : text)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return text;
+struct Connection {
+  Connection(io::Loop& loop, io::Stream the_stream) : stream(std::move(the_stream)), answer(loop) {}
+  io::Stream stream;
+  io::OneShot<Response> answer;
+  enum class Stage : std::uint8_t { reading, handling, writing, answered } stage = Stage::reading;
+};
+using Stage = Connection::Stage;
+
+Response plain(int status, std::string_view text) { return {status, "text/plain", fmt::format("{}\n", text)}; }
+
+std::string head_of(const Response& response) {
+  return fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
+                     response.status, response.status < 400 ? "OK" : "Error", response.type, response.body.size());
 }
 
-Request request_of(const httplib::Request& from) {
-  Request request{.method = from.method == "HEAD" ? "GET" : from.method,
-                  .path = from.path,
-                  .query = {},
-                  .headers = {},
-                  .body = from.body,
-                  .peer = from.remote_addr};
-  for (const auto& [name, value] : from.params) request.query.emplace(name, value);
-  for (const auto& [name, value] : from.headers) request.headers.emplace(lower(name), value);
-  return request;
-}
-
-/// cpp-httplib's server with a way to give it a socket, and to take its socket away without ending it.
-class HttpServer : public httplib::Server {
- public:
-  void take_over(int fd) { svr_sock_ = fd; }
-  int socket() const { return svr_sock_; }
-  /// The thread that accepts sees it within kLook.
-  void let_go() {
-    if (const int fd = svr_sock_.exchange(INVALID_SOCKET); fd != INVALID_SOCKET) close(fd);
+io::Task<std::expected<Head, Refusal>> read_request(io::Stream& stream, const Options& options) {
+  const io::Deadline deadline = io::Deadline::in_ms(options.request_ms);
+  std::string bytes;
+  std::optional<Head> head;
+  while (!head || bytes.size() < head->body_bytes) {
+    const std::size_t searched = bytes.size() - std::min(bytes.size(), kEmptyLine.size());
+    auto reading = stream.read_append(bytes, deadline);
+    const Result<std::size_t> read = co_await reading;
+    if (!read && read.error().code == Errc::timed_out)
+      co_return std::unexpected(Refusal{408, "the request did not arrive in time"});
+    if (!read || *read == 0) co_return std::unexpected(Refusal{400, "the request is cut off"});
+    if (head) continue;
+    const std::size_t end = bytes.find(kEmptyLine, searched);
+    if (std::min(end, bytes.size()) > kHeadBytesMax)
+      co_return std::unexpected(Refusal{431, "the headers are too long"});
+    if (end == bytes.npos) continue;
+    auto parsed = parse_head(std::string_view(bytes).substr(0, end));
+    if (!parsed) co_return parsed;
+    if (parsed->body_bytes > options.body_bytes_max) co_return std::unexpected(Refusal{413, "the body is too long"});
+    head = std::move(*parsed);
+    bytes.erase(0, end + kEmptyLine.size());
   }
-};
-
-/// Takes the socket that the program before left, where there is one. False: the address cannot be had.
-bool listen_on(HttpServer& server, const std::string& host, int& port) {
-  sockaddr_storage address{};
-  auto& ip = reinterpret_cast<sockaddr_in&>(address);
-  ip.sin_family = AF_INET;
-  ip.sin_port = htons(static_cast<std::uint16_t>(port));
-  if (port != 0 && inet_pton(AF_INET, host.c_str(), &ip.sin_addr) == 1)
-    if (const int fd = io::inherited_listener(address); fd >= 0) {
-      server.take_over(fd);
-      return true;
-    }
-  return port ? server.bind_to_port(host, port) : (port = server.bind_to_any_port(host)) > 0;
+  bytes.resize(head->body_bytes);
+  head->request.body = std::move(bytes);
+  head->request.peer = stream.peer_host();
+  co_return std::move(*head);
 }
 
-/// A request on its way from a connection's thread to the loop and back.
-struct Waiting {
-  std::promise<Response> answer;
-  std::atomic<bool> taken = false;  ///< by the handler, or by the connection that waits for it no longer
-};
+io::Task<> write_response(io::Stream& stream, const Response& response, bool with_body) {
+  std::string piece = head_of(response);
+  std::string_view rest = with_body ? std::string_view(response.body) : std::string_view();
+  while (!piece.empty() || !rest.empty()) {
+    piece += rest.substr(0, kPieceBytes);
+    rest.remove_prefix(std::min(rest.size(), kPieceBytes));
+    auto writing = stream.write_all(std::exchange(piece, {}), io::Deadline::in_ms(kPieceMs));
+    const Result<void> written = co_await writing;
+    if (!written) break;
+  }
+}
 
-io::Task<> answer_into(std::shared_ptr<Handler> handler, Request request, std::shared_ptr<Waiting> waiting) {
-  auto handling = (*handler)(std::move(request));
-  waiting->answer.set_value(co_await handling);
+/// For a last short answer, when the stream has failed or the loop ends.
+void answer_at_once(const io::Stream& stream, const Response& response) {
+  if (!stream.is_open()) return;
+  const std::string text = head_of(response) + response.body;
+  (void)send(stream.fd(), text.data(), text.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  shutdown(stream.fd(), SHUT_WR);
+}
+
+/// Closing with bytes unread resets the connection, and the client might not see why it was refused.
+io::Task<> discard_the_rest(io::Stream& stream) {
+  const io::Deadline deadline = io::Deadline::in_ms(kLingerMs);
+  constexpr int kReadsMax = 64;  // a read that finds bytes lets nobody else run
+  for (int reads = 0; reads < kReadsMax; ++reads) {
+    std::string rest;
+    auto reading = stream.read_append(rest, deadline);
+    const Result<std::size_t> read = co_await reading;
+    if (!read || *read == 0) break;
+  }
 }
 
 }  // namespace
 
 struct Server::State {
   State(io::Loop& the_loop, Options the_options, Handler the_handler)
-      : loop(the_loop), options(std::move(the_options)), handler(std::make_shared<Handler>(std::move(the_handler))) {}
+      : loop(the_loop), options(std::move(the_options)), handler(std::move(the_handler)) {}
 
-  void serve(const httplib::Request& from, httplib::Response& to) {
-    const auto waiting = std::make_shared<Waiting>();
-    auto answered = waiting->answer.get_future();
-    loop.post([this_handler = std::weak_ptr(handler), request = request_of(from), waiting]() mutable {
-      // The server may be gone by now.
-      auto still = this_handler.lock();
-      if (still && !waiting->taken.exchange(true))
-        io::spawn(answer_into(std::move(still), std::move(request), waiting));
-    });
-    Response response{504, "text/plain", "no answer in time\n"};
-    const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(options.answer_ms);
-    for (;;) {
-      const bool last = stopping || std::chrono::steady_clock::now() >= until;
-      if (answered.wait_for(std::chrono::milliseconds(last ? 0 : 100)) == std::future_status::ready) {
-        response = answered.get();
-        break;
+  // The coroutines hold the state: they may end after the Server.
+  static io::Task<> handle(std::shared_ptr<State> self, Request request, io::OneShot<Response> answer) {
+    auto handling = self->handler(std::move(request));
+    Response response = co_await handling;
+    answer.set(std::move(response));
+  }
+
+  static io::Task<> serve(std::shared_ptr<State> self, io::Stream stream) {
+    const auto at = self->connections.emplace(self->connections.end(), self->loop, std::move(stream));
+    self->make_room();
+    auto reading = read_request(at->stream, self->options);
+    std::expected<Head, Refusal> head = co_await reading;
+    if (at->stream.is_open() && head) {
+      at->stage = Stage::handling;
+      io::spawn(handle(self, std::move(head->request), at->answer));
+      auto waiting = at->answer.wait(io::Deadline::in_ms(self->options.answer_ms));
+      Result<Response> response = co_await waiting;
+      if (!response) response = plain(504, "no answer in time");
+      at->stage = Stage::writing;
+      auto writing = write_response(at->stream, *response, head->wants_body);
+      co_await writing;
+    } else if (at->stream.is_open() && !head) {
+      const Refusal refusal = head.error();
+      // Monitors that only look whether the port is open end here, too.
+      log(refusal.status == 400 ? Level::verbose : Level::warn, "http.refuse",
+          {{"peer", at->stream.peer()}, {"reason", refusal.reason}});
+      answer_at_once(at->stream, plain(refusal.status, refusal.reason));
+      at->stage = Stage::answered;
+      if (refusal.status != 408) {
+        auto discarding = discard_the_rest(at->stream);
+        co_await discarding;
       }
-      if (!last) continue;
-      if (!waiting->taken.exchange(true)) response = {421, "text/plain", "it ends, and has not begun with this\n"};
-      break;
     }
-    to.status = response.status;
-    to.set_content(std::move(response.body), response.type);
+    self->connections.erase(at);
+  }
+
+  /// The newest connection is among those that wait for their clients, so there always is one to close.
+  void make_room() {
+    const auto is_open = [](const Connection& each) { return each.stream.is_open(); };
+    if (static_cast<std::size_t>(std::ranges::count_if(connections, is_open)) <= options.connections_max) return;
+    for (Connection& each : connections) {
+      if (!is_open(each) || each.stage == Stage::handling || each.stage == Stage::writing) continue;
+      log(Level::warn, "http.evict", {{"peer", each.stream.peer()}, {"connections", options.connections_max}});
+      each.stream.close();
+      return;
+    }
   }
 
   io::Loop& loop;
   Options options;
-  std::shared_ptr<Handler> handler;
-  HttpServer server;
-  std::thread thread;
-  std::atomic<bool> stopping = false;
-  int port = 0;
+  Handler handler;
+  std::unique_ptr<io::Listener> listener;
+  std::list<Connection> connections;  // oldest first
 };
 
 Result<std::unique_ptr<Server>> Server::listen(io::Loop& loop, Options options, Handler handler) {
-  auto state = std::make_unique<State>(loop, std::move(options), std::move(handler));
-  State* self = state.get();
-  HttpServer& server = self->server;
-  server.new_task_queue = [threads = self->options.threads] { return new httplib::ThreadPool(threads); };
-  server.set_payload_max_length(self->options.body_bytes_max);
-  server.set_read_timeout(kIdle);
-  server.set_write_timeout(kIdle);
-  server.set_keep_alive_timeout(kIdle.count());
-  // The library's own choice is SO_REUSEPORT, under which two daemons share a port without a word.
-  server.set_socket_options([](auto sock) {
-    const int yes = 1;
-    setsockopt(sock, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-  });
-  const auto any = [self](const httplib::Request& from, httplib::Response& to) { self->serve(from, to); };
-  server.Get(".*", any).Post(".*", any).Put(".*", any).Delete(".*", any);
-  const std::string host = self->options.host.empty() ? "0.0.0.0" : self->options.host;
-  self->port = self->options.port;
-  server.set_idle_interval(kLook);
-  if (!listen_on(server, host, self->port)) return fail(Errc::io, "cannot listen on {}:{}", host, self->options.port);
-  self->thread = std::thread([self] { self->server.listen_after_bind(); });
-  // A server that is stopped before it runs would run for ever.
-  while (!server.is_running()) std::this_thread::sleep_for(std::chrono::milliseconds(1));
-  io::note_listening(server.socket());
+  // A socket is taken over from the program before only at exactly its address, and release 0.1 listened at this one.
+  if (options.host.empty()) options.host = "0.0.0.0";
+  auto state = std::make_shared<State>(loop, std::move(options), std::move(handler));
+  auto accept = [weak = std::weak_ptr(state)](io::Stream stream) {
+    const auto self = weak.lock();
+    if (self && self->listener)
+      io::spawn(State::serve(self, std::move(stream)));
+    else
+      answer_at_once(stream, plain(421, kNotBegun));
+  };
+  FLURM_TRY(state->listener, io::Listener::tcp(loop, state->options.host, state->options.port, std::move(accept)));
   return std::unique_ptr<Server>(new Server(std::move(state)));
 }
 
-Server::Server(std::unique_ptr<State> state) : state_(std::move(state)) {}
+Server::Server(std::shared_ptr<State> state) : state_(std::move(state)) {}
 
 Server::~Server() {
-  state_->stopping = true;
-  io::forget_listening(state_->server.socket());
-  // stop() shuts the socket down, for whoever else has it, too.
-  if (io::keeps_listening())
-    state_->server.let_go();
-  else
-    state_->server.stop();
-  state_->thread.join();
+  state_->listener.reset();
+  for (Connection& each : state_->connections) {
+    if (each.stage == Stage::reading) answer_at_once(each.stream, plain(421, kNotBegun));
+    if (each.stage == Stage::handling) {
+      // The connection sends this, or the handler's answer if that came first, later in this turn of the loop.
+      each.answer.set(plain(504, "it ends before it has an answer"));
+    } else {
+      each.stream.close();
+    }
+  }
 }
 
-std::uint16_t Server::port() const { return static_cast<std::uint16_t>(state_->port); }
+std::uint16_t Server::port() const { return state_->listener->port(); }
 
 }  // namespace flurm::http

@@ -1,25 +1,16 @@
-// http/server.hpp — answers HTTP requests from the loop's thread. The only header of the room.
+// http/server.hpp — answers HTTP requests from the loop's thread.
 #pragma once
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 
 #include "base/result.hpp"
+#include "http/request.hpp"
 #include "io/loop.hpp"
 #include "io/task.hpp"
 
 namespace flurm::http {
-
-struct Request {
-  std::string method;  ///< GET, POST, PUT, DELETE; HEAD comes as GET
-  std::string path;    ///< without the query, decoded
-  std::map<std::string, std::string> query;
-  std::map<std::string, std::string> headers;  ///< names in lower case
-  std::string body;
-  std::string peer;  ///< address of the client
-};
 
 struct Response {
   int status = 200;
@@ -31,27 +22,27 @@ struct Response {
 using Handler = std::function<io::Task<Response>(Request)>;
 
 struct Options {
-  std::string host;        ///< numeric address or name; empty: all addresses
-  std::uint16_t port = 0;  ///< 0: any free one
-  unsigned threads = 4;    ///< connections served at once; others wait
+  std::string host;                   ///< numeric address; empty: all addresses of IPv4
+  std::uint16_t port = 0;             ///< 0: any free one
+  std::size_t connections_max = 256;  ///< beyond: the oldest that waits for its client is closed
+  std::uint64_t request_ms = 10'000;  ///< for a request to arrive whole; after that its client gets a 408
   std::size_t body_bytes_max = std::size_t{1} << 20;
   std::uint64_t answer_ms = 10'000;  ///< a handler that takes longer costs its client a 504
 };
 
-/// Reads and writes on threads of its own, so a slow client delays other HTTP clients at most. Loop thread only.
+/// One request a connection. No thread waits for a client, so a slow one delays nobody. Loop thread only.
 class Server {
  public:
   /// Errors: io (the address cannot be had).
   static Result<std::unique_ptr<Server>> listen(io::Loop& loop, Options options, Handler handler);
   /// Ends all connections; requests that a handler has begun with get a 504, the others a 421: nothing came of them.
-  /// May block for as long as a client takes for one write.
   ~Server();
   std::uint16_t port() const;
 
  private:
   struct State;
-  explicit Server(std::unique_ptr<State> state);
-  std::unique_ptr<State> state_;
+  explicit Server(std::shared_ptr<State> state);
+  std::shared_ptr<State> state_;
 };
 
 }  // namespace flurm::http

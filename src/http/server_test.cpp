@@ -6,7 +6,7 @@
 
 #include <thread>
 
-#include "io/timer.hpp"
+#include "io/event.hpp"
 
 namespace flurm::http {
 namespace {
@@ -16,15 +16,15 @@ class HttpTest : public testing::Test {
   io::Task<Response> handle(Request request) {
     seen = request;
     if (request.path == "/slow") {
-      auto waiting = io::sleep(loop, 2000);
-      co_await waiting;
+      auto waiting = released.wait(io::Deadline::never());
+      (void)co_await waiting;
     }
+    if (request.path == "/long") co_return Response{.body = std::string(5'000'001, 'x')};
     if (request.path == "/missing") co_return Response{404, "text/plain", "no such thing\n"};
     co_return Response{.body = "{\"n\":" + request.query["n"] + "}"};
   }
   /// Runs `ask` on a thread of its own while the loop turns.
   void client(std::function<void(httplib::Client&)> ask) {
-    Options options{.host = "127.0.0.1", .body_bytes_max = 1000, .answer_ms = 300};
     auto made = Server::listen(loop, options, [this](Request request) { return handle(std::move(request)); });
     ASSERT_TRUE(made) << made.error().text;
     server = std::move(*made);
@@ -36,9 +36,27 @@ class HttpTest : public testing::Test {
     loop.run();
     thread.join();
     server.reset();
+    released.set({});
   }
+  /// A connection that has sent `text`.
+  int say(const std::string& text) {
+    sockaddr_in address{.sin_family = AF_INET, .sin_port = htons(server->port()), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    EXPECT_EQ(connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
+    send(fd, text.data(), text.size(), MSG_NOSIGNAL);
+    return fd;
+  }
+  /// Closes the connection; 0: it ended without an answer.
+  static int status_of(int fd) {
+    char line[13] = {};
+    recv(fd, line, sizeof line - 1, MSG_WAITALL);
+    close(fd);
+    return std::atoi(line + 9);
+  }
+  Options options{.host = "127.0.0.1", .body_bytes_max = 1000, .answer_ms = 300};
   io::Loop loop;
   std::unique_ptr<Server> server;
+  io::Event released{loop};
   Request seen;
 };
 
@@ -79,11 +97,54 @@ TEST_F(HttpTest, what_nobody_began_with_can_be_asked_elsewhere) {
   auto made = Server::listen(loop, {.host = "127.0.0.1", .answer_ms = 50},
                              [this](Request request) { return handle(std::move(request)); });
   ASSERT_TRUE(made) << made.error().text;
-  httplib::Client http("127.0.0.1", (*made)->port());
-  EXPECT_EQ(http.Post("/x?n=1", "text", "text/plain")->status, 421);  // nobody turns the loop
+  server = std::move(*made);
+  const int fd = say("POST /x?n=1 HTTP/1.0\r\n\r\n");  // nobody turns the loop
+  server.reset();
+  EXPECT_EQ(status_of(fd), 421);
   loop.post([this] { loop.stop(); });
   loop.run();
   EXPECT_EQ(seen.path, "") << "and nothing came of it later";
+}
+
+TEST_F(HttpTest, a_long_answer_arrives_whole) {
+  client([](httplib::Client& http) { EXPECT_EQ(http.Get("/long")->body.size(), 5'000'001u); });
+}
+
+TEST_F(HttpTest, the_deadline_is_for_the_whole_request) {
+  options.request_ms = 200;
+  client([this](httplib::Client&) {
+    const int fd = say("GET /x HTTP/1.1\r\n");
+    int lines = 0;
+    for (; lines < 1000 && send(fd, "A: b\r\n", 6, MSG_NOSIGNAL) == 6; ++lines) usleep(20'000);
+    EXPECT_LT(lines, 1000);
+    EXPECT_EQ(status_of(fd), 408);
+  });
+}
+
+TEST_F(HttpTest, the_oldest_unfinished_request_gives_way) {
+  options.connections_max = 2;
+  client([this](httplib::Client& http) {
+    const int first = say("GET "), second = say("GET ");
+    EXPECT_EQ(http.Get("/x?n=1")->status, 200);
+    EXPECT_EQ(status_of(first), 0);
+    close(second);
+  });
+}
+
+TEST_F(HttpTest, what_is_out_of_form_reaches_no_handler) {
+  client([this](httplib::Client&) {
+    const std::string post = "POST /x HTTP/1.1\r\n";
+    const std::pair<std::string, int> cases[] = {{"GET x HTTP/1.1", 400},
+                                                 {"GET /x", 400},
+                                                 {"BREW /x HTTP/1.1", 501},
+                                                 {post + "no colon", 400},
+                                                 {post + "Content-Length: -1", 400},
+                                                 {post + "Content-Length: 0\r\ncontent-length: 1", 400},
+                                                 {post + "Transfer-Encoding: chunked", 411},
+                                                 {post + "A: " + std::string(kHeadBytesMax, 'a'), 431}};
+    for (const auto& [head, status] : cases) EXPECT_EQ(status_of(say(head + "\r\n\r\n")), status) << head.substr(0, 60);
+  });
+  EXPECT_EQ(seen.path, "");
 }
 
 TEST_F(HttpTest, a_taken_port_is_told) {

@@ -3,7 +3,7 @@
 //
 //   old: keep_listening(), end everything, run_successor()       new: take_inherited() first of all, listen as ever
 //
-// Process-wide, and for the thread of the one loop; the HTTP server's threads do not come here.
+// Process-wide, and for the thread of the one loop.
 #pragma once
 #include <sys/socket.h>
 
@@ -24,7 +24,7 @@ void close_inherited();
 /// An inherited socket that listens at exactly this address; the caller owns it. -1: there is none.
 int inherited_listener(const sockaddr_storage& address);
 
-/// A listener, or the HTTP server, listens on this socket from now on; it is about to close it.
+/// A listener listens on this socket from now on; it is about to close it.
 void note_listening(int fd);
 void forget_listening(int fd);
 

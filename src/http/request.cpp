@@ -1,0 +1,84 @@
+// http/request.cpp — see request.hpp.
+#include "http/request.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/words.hpp"
+
+namespace flurm::http {
+namespace {
+
+/// Removes what stands before the first `separator`, and that too.
+std::string_view take_until(std::string_view& text, std::string_view separator) {
+  const std::string_view part = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(text.size(), part.size() + separator.size()));
+  return part;
+}
+
+bool read_whole_number(std::string_view text, std::size_t& number, int base) {
+  const char* const end = text.data() + text.size();
+  const auto read = std::from_chars(text.data(), end, number, base);
+  return read.ec == std::errc{} && read.ptr == end;
+}
+
+/// `plus`: what a "+" stands for.
+std::string percent_decoded(std::string_view text, char plus) {
+  std::string out;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    std::size_t byte = 0;
+    if (text[at] == '%' && at + 2 < text.size() && read_whole_number(text.substr(at + 1, 2), byte, 16)) {
+      out += static_cast<char>(byte);
+      at += 2;
+    } else {
+      out += text[at] == '+' ? plus : text[at];
+    }
+  }
+  return out;
+}
+
+void read_target(std::string_view target, Request& request) {
+  request.path = percent_decoded(take_until(target, "?"), '+');
+  while (!target.empty()) {
+    std::string_view value = take_until(target, "&");
+    const std::string_view name = take_until(value, "=");
+    request.query.emplace(percent_decoded(name, ' '), percent_decoded(value, ' '));
+  }
+}
+
+bool read_header(std::string_view line, Request& request) {
+  if (!line.contains(':') || line.find_first_of("\r\n") != line.npos) return false;
+  std::string name(take_until(line, ":"));
+  if (name.empty() || name.find_first_of(" \t") != name.npos) return false;
+  std::ranges::transform(name, name.begin(), lower_letter);
+  line.remove_prefix(std::min(line.size(), line.find_first_not_of(" \t")));
+  line = line.substr(0, line.find_last_not_of(" \t") + 1);
+  // Of two lengths, a proxy in front might have believed the other.
+  return request.headers.emplace(name, line).second || name != "content-length";
+}
+
+}  // namespace
+
+std::expected<Head, Refusal> parse_head(std::string_view text) {
+  const auto refuse = [](int status, std::string_view reason) { return std::unexpected(Refusal{status, reason}); };
+  std::string_view line = take_until(text, "\r\n");
+  const std::string_view method = take_until(line, " "), target = take_until(line, " ");
+  if ((line != "HTTP/1.0" && line != "HTTP/1.1") || !target.starts_with('/'))
+    return refuse(400, "this is no request of HTTP/1");
+  Head head;
+  Request& request = head.request;
+  head.wants_body = method != "HEAD";
+  request.method = head.wants_body ? method : "GET";
+  if (request.method != "GET" && method != "POST" && method != "PUT" && method != "DELETE")
+    return refuse(501, "no such method");
+  read_target(target, request);
+  while (!text.empty())
+    if (!read_header(take_until(text, "\r\n"), request)) return refuse(400, "a header is out of form");
+  if (request.headers.contains("transfer-encoding")) return refuse(411, "a body needs a Content-Length");
+  const auto length = request.headers.find("content-length");
+  if (length != request.headers.end() && !read_whole_number(length->second, head.body_bytes, 10))
+    return refuse(400, "Content-Length is no number");
+  return head;
+}
+
+}  // namespace flurm::http

@@ -1,0 +1,38 @@
+// http/request.hpp — the head of an HTTP/1 request, read from a stranger's bytes.
+#pragma once
+#include <cstddef>
+#include <expected>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace flurm::http {
+
+struct Request {
+  std::string method;  ///< GET, POST, PUT, DELETE; HEAD comes as GET
+  std::string path;    ///< without the query, decoded
+  std::map<std::string, std::string> query;
+  std::map<std::string, std::string> headers;  ///< names in lower case
+  std::string body;
+  std::string peer;  ///< address of the client
+};
+
+/// Of the request line and all headers together.
+inline constexpr std::size_t kHeadBytesMax = std::size_t{64} << 10;
+
+struct Head {
+  Request request;             ///< without body and peer
+  std::size_t body_bytes = 0;  ///< that follow
+  bool wants_body = true;      ///< of the answer; false for HEAD
+};
+
+/// Why a request is not served.
+struct Refusal {
+  int status = 400;
+  std::string_view reason;  ///< a literal
+};
+
+/// `text`: all before the empty line. A body needs a Content-Length; chunks are refused with 411.
+std::expected<Head, Refusal> parse_head(std::string_view text);
+
+}  // namespace flurm::http
