@@ -1,6 +1,8 @@
 // dbd/server.cpp — the life of a connection, and messages to controllers.
 #include "dbd/server.hpp"
 
+#include <algorithm>
+
 #include "base/log.hpp"
 #include "dbd/publish.hpp"
 #include "io/event.hpp"
@@ -14,7 +16,9 @@ namespace {
 
 /// A first message arrives soon; what follows may take its time: sacctmgr waits for people.
 constexpr std::uint64_t kGreetingMs = 10'000, kReplyMs = 60'000, kUpdateMs = 10'000;
-constexpr std::uint32_t kFirstFrameMax = 64 * 1024, kFrameMax = 1u << 30;
+constexpr std::uint32_t kFirstFrameMax = 64 * 1024, kUsersFrameMax = 64u << 20, kFrameMax = 1u << 30;
+/// When all places are taken, a connection may be closed that has been silent for kIdleMs or open for kTurnMs.
+constexpr std::uint64_t kIdleMs = 500, kTurnMs = 5'000, kCrowdedLookMs = 100;
 /// Of one controller that does not answer. Beyond, the oldest are dropped: it asks for everything when it comes back.
 constexpr std::size_t kOutboxMax = 1000;
 
@@ -25,11 +29,8 @@ Result<std::unique_ptr<Server>> Server::listen(io::Loop& loop, const auth::Authe
   std::unique_ptr<Server> server(new Server(loop, authenticator, users, common, std::move(options)));
   Server* self = server.get();
   FLURM_TRY(server->listener_,
-            io::Listener::tcp(loop, self->options_.host, self->options_.port, [self](io::Stream stream) {
-              auto at = self->connections_.emplace(self->connections_.end(), std::move(stream));
-              if (self->connections_.size() >= self->options_.connections_max) self->listener_->pause();
-              io::spawn(self->serve(at));
-            }));
+            io::Listener::tcp(loop, self->options_.host, self->options_.port,
+                              [self](io::Stream stream) { self->accept(std::move(stream)); }));
   return server;
 }
 
@@ -38,8 +39,43 @@ Server::Server(io::Loop& loop, const auth::Authenticator& authenticator, auth::U
 
 Server::~Server() = default;
 
+void Server::accept(io::Stream stream) {
+  const Place at = connections_.emplace(connections_.end(), std::move(stream));
+  if (listener_ && connections_.size() >= options_.connections_max) {
+    listener_->pause();
+    crowded_.start(kCrowdedLookMs, kCrowdedLookMs);
+    make_room();
+  }
+  io::spawn(serve(at));
+}
+
+/// Closes the longest silent connection of the user who has most; those without a credential count as one user. Silence
+/// alone would pick the wrong one: sacctmgr is silent while it asks whether to commit, and a controller when no job runs.
+void Server::make_room() {
+  std::map<std::optional<std::uint32_t>, std::size_t> held;
+  std::size_t most = 0;
+  for (const Connection& each : connections_) {
+    if (!each.stream.is_open()) return;  // its place is about to be free
+    if (!each.of_controller) most = std::max(most, ++held[each.uid]);
+  }
+  const std::uint64_t now = io::monotonic_ms();
+  Connection* chosen = nullptr;
+  for (Connection& each : connections_) {
+    if (each.of_controller || each.working || held[each.uid] < most) continue;
+    if (now - each.heard_ms < kIdleMs && now - each.opened_ms < kTurnMs) continue;
+    if (!chosen || each.heard_ms < chosen->heard_ms) chosen = &each;
+  }
+  if (!chosen) return;
+  log(Level::warn, "dbd.evict",
+      {{"peer", chosen->stream.peer()},
+       {"uid", chosen->uid ? std::to_string(*chosen->uid) : "unknown"},
+       {"connections", most}});
+  chosen->stream.close();
+}
+
 void Server::leave(Place at) {
   connections_.erase(at);
+  crowded_.stop();
   if (listener_ && connections_.size() < options_.connections_max) listener_->resume();
   if (connections_.empty() && empty_) empty_->set({});
 }
@@ -63,7 +99,7 @@ io::Task<Result<void>> Server::greet(Place at) {
       rpc::read_frame(connection.stream, connection.buffer, kFirstFrameMax, io::Deadline::in_ms(kGreetingMs));
   Result<std::string> frame = co_await reading;
   if (!frame) co_return fail(frame.error());
-  connection.busy = true;
+  connection.busy = connection.working = true;
   struct Opened {
     rpc::Message message;
     Actor actor;
@@ -81,8 +117,13 @@ io::Task<Result<void>> Server::greet(Place at) {
     return opened;
   });
   Result<Opened> opened = co_await opening;
+  connection.working = false;
+  connection.heard_ms = io::monotonic_ms();
   if (!opened) co_return fail(opened.error());
   const auto& wish = opened->message.as<wire::PersistInit>();
+  connection.uid = opened->actor.uid;
+  connection.of_controller = opened->actor.super && wish.port != 0;
+  connection.frame_bytes_max = opened->actor.super ? kFrameMax : kUsersFrameMax;
   const std::uint16_t version = std::min(wish.version, wire::kNewestVersion);
   wire::PersistRc answer;
   answer.ret_info = version;
@@ -124,20 +165,22 @@ io::Task<void> Server::serve(Place at) {
 io::Task<void> Server::serve_requests(Place at) {
   Connection& connection = *at;
   while (!stopping_) {
-    auto reading = rpc::read_frame(connection.stream, connection.buffer, kFrameMax, io::Deadline::never());
+    auto reading = rpc::read_frame(connection.stream, connection.buffer, connection.frame_bytes_max, io::Deadline::never());
     Result<std::string> frame = co_await reading;
     if (!frame) {
       if (!connection.buffer.empty())
         log(Level::error, "dbd.refuse", {{"peer", connection.stream.peer()}, {"error", frame.error().text}});
       co_return;
     }
-    connection.busy = true;
+    connection.busy = connection.working = true;
     auto working = io::on_worker(
         loop_, [session = connection.session.get(), bytes = std::move(*frame)]() mutable -> Result<Session::Answer> {
           FLURM_TRY(rpc::Message message, rpc::open_bare_frame(std::move(bytes), session->version()));
           return session->answer(message);
         });
     Result<Session::Answer> answer = co_await working;
+    connection.working = false;
+    connection.heard_ms = io::monotonic_ms();
     if (!answer) {
       log(Level::error, "dbd.refuse", {{"peer", connection.stream.peer()}, {"error", answer.error().text}});
       co_return;

@@ -11,6 +11,7 @@
 #include "io/event.hpp"
 #include "io/loop.hpp"
 #include "io/stream.hpp"
+#include "io/timer.hpp"
 #include "rpc/client.hpp"
 #include "wire/msg/accounting_update.hpp"
 
@@ -23,7 +24,7 @@ class Server {
     std::string host;  ///< numeric address to listen on; empty: all
     std::uint16_t port = 0;
     std::uint32_t slurm_uid = 0;
-    std::size_t connections_max = 1024;  ///< beyond: new ones wait
+    std::size_t connections_max = 1024;  ///< beyond: whoever has most loses one, and new ones wait for that
   };
   /// Errors: io (the port is taken). What it is given must outlive it; it must be stopped before the loop ends.
   static Result<std::unique_ptr<Server>> listen(io::Loop& loop, const auth::Authenticator& authenticator, auth::Users& users,
@@ -41,7 +42,12 @@ class Server {
     io::Stream stream;
     std::string buffer;
     std::unique_ptr<Session> session;
-    bool busy = false;
+    bool busy = false;                 // a request is not answered yet
+    bool working = false;              // a worker has that request
+    std::optional<std::uint32_t> uid;  // once the credential has been read
+    bool of_controller = false;
+    std::uint32_t frame_bytes_max = 0;
+    std::uint64_t opened_ms = io::monotonic_ms(), heard_ms = opened_ms;
   };
   using Place = std::list<Connection>::iterator;
   /// Updates that a controller has not got yet, in order.
@@ -56,6 +62,8 @@ class Server {
   io::Task<void> serve(Place at);
   io::Task<void> serve_requests(Place at);
   io::Task<Result<void>> greet(Place at);
+  void accept(io::Stream stream);
+  void make_room();
   void leave(Place at);
   io::Task<void> send_updates(std::string cluster);
 
@@ -67,6 +75,7 @@ class Server {
   rpc::Client client_;
   std::unique_ptr<io::Listener> listener_;
   std::list<Connection> connections_;
+  io::Timer crowded_{loop_, [this] { make_room(); }};  // runs while all places are taken
   std::map<std::string, Outbox> outboxes_;
   bool stopping_ = false;
   std::optional<io::Event> empty_;  // set when the last connection has left

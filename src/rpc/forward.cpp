@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
@@ -17,6 +18,9 @@ namespace {
 /// So long a node may take to take a connection: the kernel asks three times. Another takes its place while those above
 /// still wait; a machine without power would use up the time of all that stand below it.
 constexpr std::uint64_t kConnectMs = 3500;
+/// A node that is asked to pass a message on opens no more connections than this, whatever the sender says. No honest tree
+/// needs more: the wider it is, the fewer of its 65 535 nodes stand below each.
+constexpr unsigned kForwardWidthMax = 256;
 
 using Entries = std::vector<wire::RetEntry>;
 /// Sends the message to one node, with `rest` for it to pass on to.
@@ -50,9 +54,9 @@ void collect(Entries& out, const std::string& head, const std::vector<std::strin
   own.node_name = head;
   own.body = std::string(response.body());
   out.push_back(std::move(own));
-  std::vector<std::string> missing = rest;
+  std::multiset<std::string> missing(rest.begin(), rest.end());
   for (wire::RetEntry& entry : response.header.ret_list) {
-    auto at = std::find(missing.begin(), missing.end(), entry.node_name);
+    auto at = missing.find(entry.node_name);
     if (at == missing.end()) {
       log(Level::warn, "rpc.forward", {{"node", head}, {"stray_answer_of", entry.node_name}});
       continue;
@@ -60,7 +64,7 @@ void collect(Entries& out, const std::string& head, const std::vector<std::strin
     missing.erase(at);
     out.push_back(std::move(entry));
   }
-  for (std::string& node : missing) out.push_back(failure(std::move(node), Errc::communications_receive));
+  for (const std::string& node : missing) out.push_back(failure(node, Errc::communications_receive));
 }
 
 struct Gather {
@@ -74,15 +78,17 @@ struct Gather {
 /// answer may have passed the message on: its branch counts as failed, lest the message arrives twice.
 io::Task<void> serve_branch(std::shared_ptr<Gather> gather, Branch branch, std::shared_ptr<const Resolve> resolve,
                             std::shared_ptr<const Send> send) {
-  while (!branch.empty()) {
-    std::string head = std::move(branch.front());
-    branch.erase(branch.begin());
+  bool told = false;  // a list of unknown names is worth one line
+  for (auto next = branch.begin(); next != branch.end();) {
+    std::string head = std::move(*next++);
     Result<Address> address = (*resolve)(head);
     if (!address) {
-      log(Level::error, "rpc.forward", {{"node", head}, {"error", address.error().text}});
+      if (!std::exchange(told, true))
+        log(Level::error, "rpc.forward", {{"node", head}, {"error", address.error().text}});
       gather->entries.push_back(failure(std::move(head), Errc::communications_connection));
       continue;
     }
+    next = branch.erase(branch.begin(), next);
     auto sending = (*send)(std::move(*address), branch);
     Result<Response> response = co_await sending;
     if (response) {
@@ -201,7 +207,10 @@ io::Task<std::vector<wire::RetEntry>> Forwarder::forward(const Request& request)
         {{"peer", request.peer}, {"nodes", to.nodelist}, {"error", nodes ? "no credential" : nodes.error().text}});
     return all_failed({}, Errc::error);
   }
-  unsigned width = std::max<unsigned>(to.tree_width, 1);
+  std::set<std::string> seen;
+  if (std::erase_if(*nodes, [&](const std::string& node) { return !seen.insert(node).second; }) != 0)
+    log(Level::warn, "rpc.forward", {{"peer", request.peer}, {"error", "nodes are named more than once"}});
+  unsigned width = std::clamp<unsigned>(to.tree_width, 1, kForwardWidthMax);
   std::uint64_t timeout_ms = std::clamp<std::uint32_t>(to.timeout_ms, 1000, 600'000);
   Send send = [this, header = request.header, origin_of_all = origin(request), auth = request.auth,
                body = std::string(request.body()), width, timeout_ms](Address address, std::vector<std::string> rest) {

@@ -125,7 +125,9 @@ io::Task<void> Server::State::serve(std::shared_ptr<State> self, std::list<Conne
 
 io::Task<void> Server::State::serve_page(std::shared_ptr<State>, Connection& connection) {
   auto reading = read_web_request(connection.stream, connection.buffer, io::Deadline::in_ms(options.request_timeout_ms));
+  connection.waiting = true;  // a request that does not end gives way like a silent connection
   Result<std::string> path = co_await reading;
+  connection.waiting = false;
   if (!path) {
     refuse(connection, path.error());
     co_return;

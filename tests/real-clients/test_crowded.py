@@ -1,0 +1,84 @@
+"""One user's many connections and long lists hold up nobody else."""
+
+import resource
+import struct
+import time
+import unittest
+
+import frames
+from accounted import Accounted
+from cluster import main
+
+GREEDY, OTHER = "daemon", "bin"
+# Answers take less than a second. This leaves room for a busy machine, and is shorter than the daemons' own deadlines.
+PROMPT_S = 6
+
+
+class Crowded(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+        cls.c = cls.enterClassContext(Accounted(1, ours=True))
+        cls.dbd_port = frames.setting(cls.c, "DbdPort", "slurmdbd.conf")
+
+    def connection(self, port, says=b""):
+        made = self.enterContext(frames.connect(port))
+        made.sendall(says)
+        return made
+
+    def others_are_served(self):
+        for command in ("sacctmgr list cluster", "squeue", "sbatch -H --wrap true", "srun true"):
+            self.c.run(*command.split(), user=OTHER, timeout=PROMPT_S)
+
+    def session(self, user):
+        body = struct.pack(">H", frames.VERSION) + frames.packed("local") + struct.pack(">HH", 1, 0)
+        return self.connection(self.dbd_port, frames.frame(self.c, 6500, body, user))  # REQUEST_PERSIST_INIT
+
+    def test_silent_connections_to_accounting(self):
+        for _ in range(1100):
+            self.connection(self.dbd_port)
+        self.others_are_served()
+
+    def test_sessions_with_accounting(self):
+        thinking = self.session(OTHER)
+        frames.receive(thinking)
+        for _ in range(1030):
+            self.session(GREEDY)
+        self.others_are_served()
+        self.assertRegex(self.c.log("flurmdbd"), r"dbd.evict .* uid=1 ")
+        self.assertNotRegex(self.c.log("flurmdbd"), r"dbd.evict .* uid=[02] ")
+
+    def test_http_requests_that_do_not_end(self):
+        for _ in range(300):
+            self.connection(frames.setting(self.c, "HttpPort", "flurm.conf"), b"GET / HTTP/1.1\r\nA: b\r\n")
+        self.c.run(self.c.bin + "/flurm", "cluster", "status", "--dir", self.c.dir, timeout=PROMPT_S)
+        self.others_are_served()
+
+    def test_a_job_that_is_named_again_and_again(self):
+        job = struct.pack(">I", int(self.c.submit("-H")))
+
+        def job_info(times):
+            return frames.ask(self.c, 2003, struct.pack(">QHI", 0, 0, times) + job * times, GREEDY)
+
+        self.assertEqual(job_info(1000)[1][:4], struct.pack(">I", 1), "the number of records")
+        self.assertEqual(job_info(1000001)[0], frames.RESPONSE_SLURM_RC)
+
+    def forwarded_answers(self, nodes, width):
+        forward = struct.pack(">H", 1) + frames.packed(nodes) + struct.pack(">IH", 5000, width)
+        ping = frames.frame(self.c, 1008, b"", GREEDY, forward)
+        node_port = int(frames.setting(self.c, "SlurmctldPort")) + 1
+        return struct.unpack_from(">H", frames.receive(self.connection(node_port, ping)), 12)[0]
+
+    def test_a_node_passes_a_message_on_to_each_node_once(self):
+        self.assertEqual(self.forwarded_answers(",".join(["n1"] * 50), 65535), 1)
+
+    def test_a_long_chain_of_unknown_nodes(self):
+        began, logged = time.monotonic(), len(self.c.log("n1"))
+        self.assertEqual(self.forwarded_answers("none[1-60000]", 1), 60000)
+        self.assertLess(time.monotonic() - began, PROMPT_S)
+        self.assertLess(len(self.c.log("n1")) - logged, 10000)
+
+
+if __name__ == "__main__":
+    main()
