@@ -1,4 +1,6 @@
 // auth/auth_test.cpp — credentials against a real munged, and the users of this machine.
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <thread>
@@ -33,6 +35,28 @@ TEST_F(MungeTest, round_trip_tells_who_made_it) {
   decoded = munge.decode(*text);
   ASSERT_TRUE(decoded);
   EXPECT_EQ(decoded->validity, Validity::replayed);
+}
+
+TEST_F(MungeTest, a_credential_that_was_sent_is_not_sent_as_new_again) {
+  // In the place of munged: it takes requests and never answers.
+  const std::string path = daemon.directory() + "/mute";
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  path.copy(address.sun_path, path.size());
+  const int listening = socket(AF_UNIX, SOCK_STREAM, 0);
+  ASSERT_EQ(bind(listening, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
+  ASSERT_EQ(listen(listening, 64), 0);
+  int sent_as_new = 0;
+  std::thread mute([&] {
+    for (int fd; (fd = accept(listening, nullptr, nullptr)) >= 0; close(fd)) {
+      char head[7];  // magic, version, type, and how often it was sent before
+      if (recv(fd, head, sizeof head, MSG_WAITALL) == sizeof head && head[6] == 0) ++sent_as_new;
+    }
+  });
+  EXPECT_EQ(Munge(path).decode(*munge.encode("x")).error().code, Errc::auth_cred_invalid);
+  shutdown(listening, SHUT_RDWR);
+  mute.join();
+  close(listening);
+  EXPECT_EQ(sent_as_new, 1);
 }
 
 TEST_F(MungeTest, refuses_the_wrong_user_and_garbage) {

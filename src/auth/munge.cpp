@@ -52,20 +52,24 @@ ThreadContexts& contexts_for(const std::string& socket) {
 constexpr int kAttempts = 5;
 constexpr auto kPause = std::chrono::milliseconds(20);
 
+std::string text_of(munge_ctx* context, munge_err_t error) {
+  const char* detail = munge_ctx_strerror(context);
+  return detail ? detail : munge_strerror(error);
+}
+
+/// Repeats only what has not reached munged. It remembers a credential that it decoded even when its answer came too late,
+/// and would call it replayed; libmunge repeats such requests itself, marked as repeated. It has one code for both cases.
 template <class Attempt>
-munge_err_t persist(Attempt attempt) {
+munge_err_t persist(munge_ctx* context, Attempt attempt) {
   munge_err_t error = EMUNGE_SUCCESS;
   for (int i = 0; i < kAttempts; ++i) {
     if (i) std::this_thread::sleep_for(kPause * i);
     error = attempt();
-    if (error != EMUNGE_SOCKET && error != EMUNGE_TIMEOUT) break;
+    if (error != EMUNGE_SOCKET) break;
+    const std::string said = text_of(context, error);
+    if (!said.starts_with("Failed to connect") && !said.starts_with("Failed to access")) break;
   }
   return error;
-}
-
-std::string text_of(munge_ctx* context, munge_err_t error) {
-  const char* detail = munge_ctx_strerror(context);
-  return detail ? detail : munge_strerror(error);
 }
 
 }  // namespace
@@ -106,7 +110,7 @@ Result<std::string> Munge::encode(std::string_view payload, std::optional<uid_t>
   munge_ctx_set(context, MUNGE_OPT_UID_RESTRICTION, restrict_uid.value_or(static_cast<uid_t>(MUNGE_UID_ANY)));
   char* text = nullptr;
   munge_err_t error =
-      persist([&] { return munge_encode(&text, context, payload.data(), static_cast<int>(payload.size())); });
+      persist(context, [&] { return munge_encode(&text, context, payload.data(), static_cast<int>(payload.size())); });
   std::unique_ptr<char, FreeMemory> owned(text);
   if (error != EMUNGE_SUCCESS) return fail(Errc::auth_cred_invalid, "munge: {}", text_of(context, error));
   return std::string(text);
@@ -118,7 +122,7 @@ Result<Decoded> Munge::decode(std::string_view credential) const {
   void* payload = nullptr;
   int size = 0;
   Decoded decoded;
-  munge_err_t error = persist([&] {
+  munge_err_t error = persist(context, [&] {
     std::free(std::exchange(payload, nullptr));
     return munge_decode(text.c_str(), context, &payload, &size, &decoded.uid, &decoded.gid);
   });
