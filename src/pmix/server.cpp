@@ -53,6 +53,19 @@ class Infos {
   void add_small(const char* key, std::uint16_t number) { add(key, &number, PMIX_UINT16); }
   void add_rank(const char* key, pmix_rank_t rank) { add(key, &rank, PMIX_PROC_RANK); }
   void add_flag(const char* key, bool flag) { add(key, &flag, PMIX_BOOL); }
+  /// What `text` lists, in the form that `make` gives it for the library's clients. That may be compressed bytes, of
+  /// which only the library knows the length.
+  Result<void> add_map(const char* key, pmix_status_t (*make)(const char*, char**), const std::string& text) {
+    char* made = nullptr;
+    FLURM_TRY_VOID(check(make(text.c_str(), &made), key));
+#if PMIX_VERSION_MAJOR >= 4
+    add(key, made, PMIX_REGEX);
+#else
+    add(key, made, PMIX_STRING);
+#endif
+    std::free(made);
+    return {};
+  }
   /// Takes what is in the group.
   void add_group(const char* key, Infos& group) {
     pmix_info_t& info = infos_.emplace_back();
@@ -89,15 +102,6 @@ pmix_proc_t proc_of(const std::string& space, pmix_rank_t rank) {
   pmix_proc_t proc;
   PMIX_LOAD_PROCID(&proc, space.c_str(), rank);
   return proc;
-}
-
-/// What `text` lists, in the form that the library's clients take.
-Result<std::string> as_regex(pmix_status_t (*make)(const char*, char**), const std::string& text, const char* doing) {
-  char* made = nullptr;
-  FLURM_TRY_VOID(check(make(text.c_str(), &made), doing));
-  std::string regex(made);
-  std::free(made);
-  return regex;
 }
 
 /// Hands the library data that lives until it says so.
@@ -240,12 +244,6 @@ Result<void> Server::describe_step() {
     names.push_back(node.name);
     lists.push_back(fmt::format("{}", fmt::join(node.tasks, ",")));
   }
-  FLURM_TRY(const std::string node_map,
-            as_regex([](const char* text, char** out) { return PMIx_generate_regex(text, out); },
-                     fmt::format("{}", fmt::join(names, ",")), "nodes"));
-  FLURM_TRY(const std::string task_map,
-            as_regex([](const char* text, char** out) { return PMIx_generate_ppn(text, out); },
-                     fmt::format("{}", fmt::join(lists, ";")), "tasks"));
   Infos infos;
   infos.add(PMIX_JOBID, step_.text);
   infos.add(PMIX_NODEID, node_rank_);
@@ -257,8 +255,8 @@ Result<void> Server::describe_step() {
   for (const char* size : {PMIX_LOCAL_SIZE, PMIX_NODE_SIZE}) infos.add(size, here);
   infos.add(PMIX_NUM_NODES, static_cast<std::uint32_t>(names.size()));
   infos.add(PMIX_JOB_NUM_APPS, std::uint32_t{1});
-  infos.add(PMIX_NODE_MAP, node_map);
-  infos.add(PMIX_PROC_MAP, task_map);
+  FLURM_TRY_VOID(infos.add_map(PMIX_NODE_MAP, PMIx_generate_regex, fmt::format("{}", fmt::join(names, ","))));
+  FLURM_TRY_VOID(infos.add_map(PMIX_PROC_MAP, PMIx_generate_ppn, fmt::format("{}", fmt::join(lists, ";"))));
   infos.add(PMIX_LOCAL_PEERS, lists[node_rank_]);
   if (here > 0) infos.add_rank(PMIX_LOCALLDR, *std::ranges::min_element(local));
   if (const std::string topology = machine_topology(); !topology.empty()) infos.add(PMIX_LOCAL_TOPO, topology);
