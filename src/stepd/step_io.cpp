@@ -1,6 +1,7 @@
 // stepd/step_io.cpp — see step_io.hpp.
 #include "stepd/step_io.hpp"
 
+#include <fcntl.h>
 #include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -23,7 +24,9 @@ constexpr std::size_t kRecentMax = 128 * 1024;
 }  // namespace
 
 std::size_t StepIo::add_file(exec::Fd file, unsigned label_width, std::uint32_t label_offset) {
-  files_.push_back({std::move(file), label_width, label_offset});
+  // The user may have named a pipe: when it is full, the tasks wait and the supervisor does not.
+  fcntl(file.get(), F_SETFL, fcntl(file.get(), F_GETFL) | O_NONBLOCK);
+  files_.push_back({std::move(file), label_width, label_offset, {}});
   return files_.size() - 1;
 }
 
@@ -94,7 +97,11 @@ void StepIo::add_waits(std::vector<pollfd>& waits) {
   first_wait_ = waits.size();
   // An entry per end, in order, so that handle() finds them; those that wait for nothing have no descriptor there.
   const bool may_read = !clients_behind();
-  for (const Output& output : outputs_) waits.push_back({may_read ? output.fd.get() : -1, POLLIN, 0});
+  for (const Output& output : outputs_) {
+    const bool file_behind = output.file >= 0 && !files_[static_cast<std::size_t>(output.file)].unwritten.empty();
+    waits.push_back({may_read && !file_behind ? output.fd.get() : -1, POLLIN, 0});
+  }
+  for (const LabelledFile& file : files_) waits.push_back({file.unwritten.empty() ? -1 : file.fd.get(), POLLOUT, 0});
   for (const Input& input : inputs_) {
     waits.push_back({input.queue.empty() ? -1 : input.fd.get(), POLLOUT, 0});
   }
@@ -110,6 +117,9 @@ void StepIo::handle(const std::vector<pollfd>& waits) {
   const std::size_t outputs = outputs_.size(), inputs = inputs_.size(), clients = clients_.size();
   for (std::size_t i = 0; i < outputs; ++i) {
     if (waits[at++].revents != 0) read_output(outputs_[i]);
+  }
+  for (LabelledFile& file : files_) {
+    if (waits[at++].revents != 0) write_file(file);
   }
   for (std::size_t i = 0; i < inputs; ++i) {
     if (waits[at++].revents != 0) write_input(inputs_[i]);
@@ -151,8 +161,9 @@ void StepIo::read_output(Output& output) {
 void StepIo::pass_on(Output& output) {
   const bool at_end = !output.fd;
   if (output.file >= 0) {
-    const bool all = at_end || output.pending.size() > kReadBytes;  // whoever writes no lines gets some
-    const std::size_t whole = all ? output.pending.size() : output.pending.rfind('\n') + 1;
+    const std::size_t lines = output.pending.rfind('\n') + 1;
+    const bool all = at_end || output.pending.size() - lines > kReadBytes;  // whoever writes no lines gets some
+    const std::size_t whole = all ? output.pending.size() : lines;
     write_labelled(output, std::string_view(output.pending).substr(0, whole));
     output.pending.erase(0, whole);
   } else {
@@ -178,7 +189,20 @@ void StepIo::write_labelled(const Output& output, std::string_view text) {
     text.remove_prefix(line);
   }
   if (!labelled.empty() && labelled.back() != '\n') labelled.push_back('\n');
-  if (file.fd && !exec::write_all(file.fd.get(), labelled)) file.fd.reset();
+  file.unwritten += labelled;
+  write_file(file);
+}
+
+void StepIo::write_file(LabelledFile& file) {
+  while (file.fd && !file.unwritten.empty()) {
+    const ssize_t n = write(file.fd.get(), file.unwritten.data(), file.unwritten.size());
+    if (n < 0 && errno == EAGAIN) return;
+    if (n > 0)
+      file.unwritten.erase(0, static_cast<std::size_t>(n));
+    else if (n == 0 || errno != EINTR)
+      file.fd.reset();
+  }
+  file.unwritten.clear();
 }
 
 void StepIo::queue_for_clients(std::string bytes, bool remember) {
@@ -283,6 +307,7 @@ void StepIo::write_input(Input& input) {
 bool StepIo::drained(bool& asks_again) const {
   asks_again = false;
   if (!std::ranges::all_of(outputs_, &Output::end_sent)) return false;
+  if (!std::ranges::all_of(files_, [](const LabelledFile& file) { return file.unwritten.empty(); })) return false;
   for (const Client& client : clients_) {
     if (!client.queue.empty()) return false;
     int unacknowledged = 0;

@@ -52,6 +52,7 @@ class StepIo {
     exec::Fd fd;
     unsigned width = 1;
     std::uint32_t offset = 0;
+    std::string unwritten;  ///< what a pipe has not taken yet
   };
   struct Output {
     IoType type{};
@@ -80,6 +81,7 @@ class StepIo {
   void read_output(Output& output);
   void pass_on(Output& output);
   void write_labelled(const Output& output, std::string_view text);
+  static void write_file(LabelledFile& file);
   void queue_for_clients(std::string bytes, bool remember);
   void queue_for(Client& client, const Chunk& chunk);
   void read_client(Client& client);

@@ -2,11 +2,12 @@
 
 import fcntl
 import os
+import select
 import subprocess
 import time
 import unittest
 
-from cluster import ClusterTest, is_root, main
+from cluster import ClusterTest, is_root, main, wait_for
 
 OTHER = "daemon"
 
@@ -56,6 +57,19 @@ class HeldUp(ClusterTest):
         self.assertEqual(self.c.wait_end(job, 15)["JobState"], "CANCELLED")
         self.assertEqual(self.c.node("n1")["State"], "IDLE")
         os.close(reader)
+
+    def test_labelled_output_waits_for_its_reader_and_not_for_ever(self):
+        reader = os.open(self.pipe("labelled0"), os.O_RDWR)
+        self.addCleanup(os.close, reader)
+        job = self.c.submit("--wrap", "srun -l -o labelled%t seq 1000000000", user=OTHER)
+        wait_for(lambda: select.select([reader], [], [], 0)[0], 30, "the first lines")
+        time.sleep(1)  # until it is full
+        with open(reader, closefd=False) as lines:
+            self.assertTrue(all(lines.readline() == f"0: {n}\n" for n in range(1, 50000)), "lines were lost")
+        time.sleep(1)
+        self.c.run("scancel", job, user=OTHER)
+        self.assertEqual(self.c.wait_end(job, 55)["JobState"], "CANCELLED")
+        self.assertEqual(self.c.node("n1")["State"], "IDLE")
 
 
 if __name__ == "__main__":
