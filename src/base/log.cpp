@@ -1,11 +1,16 @@
 // base/log.cpp — the only place that knows spdlog.
 #include "base/log.hpp"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
 #include <atomic>
 #include <memory>
 #include <mutex>
 #include <vector>
 
+#include "base/log_file.hpp"
 #include "spdlog/sinks/basic_file_sink.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/sinks/syslog_sink.h"
@@ -25,6 +30,9 @@ constexpr std::string_view kLevelNames[] = {"fatal", "error", "warn", "info", "v
 
 std::shared_ptr<spdlog::logger> make_sink(const std::string& program, const std::string& file, LogCopy copy) {
   std::vector<spdlog::sink_ptr> places;
+  // spdlog would create it for everybody to read.
+  if (!file.empty())
+    if (const int fd = open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, new_log_mode(file)); fd >= 0) close(fd);
   try {
     if (!file.empty()) places.push_back(std::make_shared<spdlog::sinks::basic_file_sink_mt>(file));
     if (file.empty() || copy == LogCopy::standard_error)
@@ -45,7 +53,8 @@ std::shared_ptr<spdlog::logger> current_sink() {
 }
 
 bool needs_quotes(const std::string& value) {
-  return value.empty() || value.find_first_of(" \"=\n\t\r\\") != std::string::npos;
+  const auto special = [](unsigned char c) { return c <= ' ' || c == 0x7f || c == '"' || c == '=' || c == '\\'; };
+  return value.empty() || std::ranges::any_of(value, special);
 }
 
 void append_value(std::string& line, const std::string& value) {

@@ -95,7 +95,7 @@ Result<std::string> find_program(const std::string& program, std::string_view hi
 
 Result<void> start_daemon(const Layout& layout, const Daemon& daemon) {
   FLURM_TRY(const std::string program, find_program(daemon.argv[0], "build or install FLURM completely"));
-  const exec::Fd log(open(layout.output(daemon.name).c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+  const exec::Fd log(open(layout.output(daemon.name).c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   if (!log) return fail(Errc::io, "cannot write {}: {}", layout.output(daemon.name), std::strerror(errno));
   if (daemon.user && daemon.user->uid != geteuid() && fchown(log.get(), daemon.user->uid, daemon.user->gid) != 0)
     return fail(Errc::io, "cannot give {} to {}: {}", layout.output(daemon.name), daemon.user->name,

@@ -12,6 +12,8 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/log_file.hpp"
+
 namespace flurm::daemon {
 namespace {
 
@@ -72,8 +74,8 @@ Result<void> check_folder(const std::string& path, const User& user, const std::
 
 Result<void> make_log_file(const std::string& path, const User& user) {
   FLURM_TRY_VOID(make_folder(folder_of(path), user));
-  const File file(
-      open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, 0644));
+  const File file(open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC,
+                       new_log_mode(path)));
   if (!file && (errno == ELOOP || errno == ENXIO)) return {};  // a link, or a pipe that nobody reads yet
   struct stat info{};
   if (!file || fstat(file.get(), &info) != 0) return failed(path);

@@ -99,7 +99,7 @@ Result<pid_t> spawn_as(const SpawnSpec& spec, const Identity& user) {
 }
 
 Result<StartedScript> start_script(SpawnSpec spec) {
-  Fd output(memfd_create("output", MFD_CLOEXEC));
+  Fd output(memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING));
   if (!output) return fail(Errc::node_execve_failed, "memfd: {}", std::strerror(errno));
   fcntl(output.get(), F_SETFL, O_APPEND);
   spec.stdout_fd = spec.stderr_fd = output.get();

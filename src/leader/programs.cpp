@@ -210,11 +210,14 @@ io::Task<> Effects::run_trigger(Effect effect) {
   spec.program = spec.argv.front();
   spec.argv.front() = spec.program.substr(spec.program.rfind('/') + 1);
   if (!effect.host.empty()) spec.argv.push_back(effect.host);
-  for (char** entry = environ; entry && *entry; ++entry) spec.env.emplace_back(*entry);
   Result<pid_t> pid = fail(Errc::error);
   if (geteuid() != 0 || effect.user_id == 0) {
+    for (char** entry = environ; entry && *entry; ++entry) spec.env.emplace_back(*entry);
     pid = exec::spawn(spec);
   } else {
+    // The daemon's environment may hold secrets; a user's program gets what it needs to run Slurm's commands.
+    for (const char* name : {"PATH", "SLURM_CONF", "LANG", "TZ"})
+      if (const char* value = std::getenv(name)) spec.env.push_back(fmt::format("{}={}", name, value));
     auto asking = io::on_worker(
         context_.loop,
         [&users = context_.users, uid = effect.user_id, gid = effect.group_id]() -> Result<exec::Identity> {

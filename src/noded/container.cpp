@@ -8,7 +8,6 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "base/log.hpp"
@@ -17,16 +16,13 @@
 #include "exec/fd.hpp"
 #include "fmt/format.h"
 #include "io/worker.hpp"
+#include "noded/container_config.hpp"
 #include "noded/scripts.hpp"
 
 namespace flurm::noded {
 namespace {
 
-using nlohmann::json;
-
 constexpr std::size_t kConfigMax = 4u << 20;
-constexpr int kNestingMax = 64;
-constexpr std::string_view kScriptInside = "/tmp/slurm/startup";  // SLURM_CONTAINER_BATCH_SCRIPT
 constexpr std::uint64_t kCleanUpMs = 60'000;
 
 /// A later run of the job has a directory of its own, for what an earlier one left may still be on its way out.
@@ -45,6 +41,9 @@ std::string directory_of(const std::string& spool, const exec::StepKey& step) {
     name += fmt::format("{:05}", step.step_id);
   return of_run(std::move(name), step);
 }
+
+/// The commands that end a container run outside the job's limits, so they stand where its user cannot change them.
+std::string end_script_of(const std::string& directory) { return directory + ".end"; }
 
 /// What ContainerPath names is the user's affair alone: the way there may lead through directories of theirs, where
 /// root would follow links. What is not there is gone already.
@@ -166,44 +165,11 @@ Result<std::string> end_of(const conf::OciConf& conf, const Names& names) {
                      remove);
 }
 
-json bind_mount(std::string_view source, std::string_view destination, bool read_only) {
-  json options = json::array({"bind"});
-  if (read_only) options.push_back("ro");
-  return {{"destination", destination}, {"type", "none"}, {"source", source}, {"options", options}};
-}
-
-/// No more brackets within brackets than `most`: a parser takes memory for each.
-bool is_nested_within(std::string_view text, int most) {
-  int depth = 0;
-  bool quoted = false;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (quoted) {
-      if (c == '\\')
-        ++i;
-      else if (c == '"')
-        quoted = false;
-    } else if (c == '"') {
-      quoted = true;
-    } else if (c == '{' || c == '[') {
-      if (++depth > most) return false;
-    } else if (c == '}' || c == ']') {
-      --depth;
-    }
-  }
-  return true;
-}
-
 /// The bundle's own config.json, read with the user's rights.
-Result<json> read_bundle(const std::string& bundle, const exec::Identity& user) {
+Result<std::string> read_bundle(const std::string& bundle, const exec::Identity& user) {
   const exec::AsUser rights(user);
   if (!rights.ready()) return fail(Errc::eperm, "not {}", user.name);
-  FLURM_TRY(const std::string text, exec::read_file(bundle + "/config.json", kConfigMax));
-  if (!is_nested_within(text, kNestingMax))
-    return fail(Errc::einval, "{}/config.json: more than {} levels of brackets", bundle, kNestingMax);
-  json config = json::parse(text, nullptr, false);
-  if (!config.is_object()) return fail(Errc::einval, "{}/config.json is not JSON", bundle);
-  return config;
+  return exec::read_file(bundle + "/config.json", kConfigMax);
 }
 
 Result<void> write_new(const std::string& path, std::string_view text, mode_t mode, uid_t uid, gid_t gid) {
@@ -220,7 +186,7 @@ Result<void> put_in_container(exec::StepLaunch& plan, const std::string& bundle,
                               const std::string& spool) {
   if (plan.tasks.size() != 1) return fail(Errc::bad_task_count, "a container has one task, not {}", plan.tasks.size());
   exec::TaskLaunch& task = plan.tasks.front();
-  FLURM_TRY(json config, read_bundle(bundle, plan.user));
+  FLURM_TRY(const std::string users_config, read_bundle(bundle, plan.user));
   const std::string own = directory_of(spool, plan.key);
   Names names{.plan = plan, .directory = own};
   if (!conf.container_path.empty()) {
@@ -228,41 +194,28 @@ Result<void> put_in_container(exec::StepLaunch& plan, const std::string& bundle,
     while (elsewhere.ends_with('/')) elsewhere.pop_back();
     names.directory = of_run(std::move(elsewhere), plan.key);
   }
+  exec::Environment env(plan.env);
+  env.merge(task.env);
   std::string environment;
-  try {  // members of the wrong kind
-    names.root = config.at("root").at("path").get<std::string>();
-    if (!names.root.starts_with('/')) names.root = bundle + "/" + names.root;
-    config["root"]["path"] = names.root;
-    json& process = config["process"];
-    process["terminal"] = false;  // its streams are ours
-    if (!config.contains("mounts")) config["mounts"] = json::array();
-    if (plan.key.step_id == kBatchStep) {
-      config["mounts"].push_back(bind_mount(task.argv.front(), kScriptInside, true));
-      task.argv.front() = kScriptInside;
-    }
-    process["args"] = task.argv;
-    exec::Environment env(plan.env);
-    env.merge(task.env);
-    if (!process.contains("env")) process["env"] = json::array();
-    for (const std::string& entry : env.entries()) {
-      process["env"].push_back(entry);
-      environment.append(entry).push_back('\0');
-    }
-  } catch (const json::exception& error) {
-    return fail(Errc::einval, "{}/config.json: {}", bundle, error.what());
-  }
-  names.command = task.argv;
+  for (const std::string& entry : env.entries()) environment.append(entry).push_back('\0');
+  FLURM_TRY(const ContainerConfig config,
+            container_config(users_config, bundle, task.argv, env.entries(), plan.key.step_id == kBatchStep));
+  names.root = config.root;
+  names.command = config.command;
   FLURM_TRY(const std::string life, life_of(conf, names));
   FLURM_TRY(const std::string end, end_of(conf, names));
 
-  FLURM_TRY_VOID(make_directory(own, names.directory, plan.user));
+  unlink(end_script_of(own).c_str());  // of a run before this one
+  FLURM_TRY_VOID(write_new(end_script_of(own), end, 0640, 0, plan.user.gid));
+  if (auto made = make_directory(own, names.directory, plan.user); !made) {
+    unlink(end_script_of(own).c_str());
+    return made;
+  }
   std::optional<exec::AsUser> rights;
   if (names.directory != own) rights.emplace(plan.user);
   if (rights && !rights->ready()) return fail(Errc::eperm, "not {}", plan.user.name);
   const uid_t owner = rights ? plan.user.uid : 0;
-  const std::string text = config.dump(2, ' ', false, json::error_handler_t::replace);
-  FLURM_TRY_VOID(write_new(names.directory + "/config.json", text, 0640, owner, plan.user.gid));
-  FLURM_TRY_VOID(write_new(names.directory + "/end", end, 0640, owner, plan.user.gid));
+  FLURM_TRY_VOID(write_new(names.directory + "/config.json", config.text, 0640, owner, plan.user.gid));
   if (conf.create_env_file) {
     FLURM_TRY_VOID(write_new(names.directory + "/environment", environment, 0640, owner, plan.user.gid));
   }
@@ -277,19 +230,21 @@ io::Task<void> remove_container(io::Loop& loop, io::ChildWatch& children, std::s
                                 std::uint32_t uid, std::uint32_t gid) {
   const std::string directory = directory_of(spool, step);
   if (faccessat(AT_FDCWD, directory.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) != 0) co_return;
-  ScriptCall call{.kind = "container", .program = "/bin/sh", .argv = {"sh", directory + "/end"}};
+  std::string script = end_script_of(directory);
+  if (access(script.c_str(), F_OK) != 0) script = directory + "/end";  // release 0.1 started this step
+  ScriptCall call{.kind = "container", .program = "/bin/sh", .argv = {"sh", script}};
   if (geteuid() == 0) {
     call.program = "/usr/bin/setpriv";
-    call.argv = {
-        "setpriv",         fmt::format("--reuid={}", uid), fmt::format("--regid={}", gid), "--clear-groups", "/bin/sh",
-        directory + "/end"};
+    call.argv = {"setpriv", fmt::format("--reuid={}", uid), fmt::format("--regid={}", gid), "--clear-groups", "/bin/sh", script};
   }
   call.env.set("PATH", "/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin");
   call.timeout_ms = kCleanUpMs;
   auto running = run_script(loop, children, std::move(call));
   (void)co_await running;
-  auto removing = io::on_worker(loop, [directory, uid, gid] {
+  auto removing = io::on_slow_worker(loop, [directory, uid, gid] {
     remove_directory(directory, {.uid = uid, .gid = gid, .gids = {}, .name = {}});
+    // While the directory is there, a missing script would make the one in it count.
+    if (faccessat(AT_FDCWD, directory.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) != 0) unlink(end_script_of(directory).c_str());
     return true;
   });
   (void)co_await removing;

@@ -190,7 +190,7 @@ io::Task<void> JobTerminator::remove_private_directories(std::uint32_t job_id) {
   std::string base = node_.setup.settings.job_container.base_path;
   if (!exec::has_job_space(base, job_id)) co_return;
   auto removing =
-      io::on_worker(node_.loop, [base = std::move(base), job_id] { return exec::remove_job_space(base, job_id); });
+      io::on_slow_worker(node_.loop, [base = std::move(base), job_id] { return exec::remove_job_space(base, job_id); });
   if (auto removed = co_await removing; !removed)
     log(Level::error, "noded.job_space", {{"job_id", job_id}, {"error", removed.error().text}});
 }

@@ -22,6 +22,9 @@ struct ScriptCall {
   exec::Environment env;
   std::uint64_t timeout_ms = 0;  ///< 0: no limit
   std::size_t output_max = 4096;
+  /// It runs what a user wrote. Its output is kept in memory, so it is killed when it writes far more than is wanted,
+  /// and what it leaves running cannot write any more.
+  bool of_user = false;
 };
 
 /// Runs one program to its end; kills it and its process group when the time is up. A program that cannot be started

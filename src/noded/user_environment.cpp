@@ -38,6 +38,7 @@ io::Task<Result<std::vector<std::string>>> user_environment(io::Loop& loop, io::
                                                             exec::Identity user) {
   const std::string command = fmt::format("printf %s {0}; /usr/bin/env -0; printf %s {0}", kMark);
   ScriptCall call{.kind = "user environment", .program = "/bin/su", .timeout_ms = kTimeoutMs, .output_max = kOutputMax};
+  call.of_user = true;
   if (geteuid() == 0) {
     call.argv = {"su", "-", user.name, "-c", command};
   } else {

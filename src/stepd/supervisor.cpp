@@ -293,7 +293,10 @@ void Supervisor::write_state() {
 }
 
 void Supervisor::log_line(const std::string& text) const {
-  const std::string line = fmt::format("{} flurmstepd[{}] {}\n", local_time_text(wall_clock()), step_text(), text);
+  std::string line = fmt::format("{} flurmstepd[{}] ", local_time_text(wall_clock()), step_text());
+  for (const unsigned char c : text)  // it may hold a user's path, which must not begin a line of its own
+    line += c < ' ' || c == 0x7f ? fmt::format("\\x{:02x}", c) : std::string(1, static_cast<char>(c));
+  line += '\n';
   if (launch_.log_file.empty()) {
     (void)exec::write_all(2, line);
     return;

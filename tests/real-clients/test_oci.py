@@ -79,8 +79,8 @@ class Containers(Cluster):
 
     def left_over(self):
         found = os.listdir(self.runtime) + os.listdir(self.places)
-        for folder, names, _ in os.walk(self.dir):
-            found += [f"{folder}/{name}" for name in names if name.startswith("oci-job")]
+        for folder, names, files in os.walk(self.dir):
+            found += [f"{folder}/{name}" for name in names + files if name.startswith("oci-job")]
         return found
 
 
