@@ -17,6 +17,20 @@ if(FLURM_FUZZ)
   target_link_libraries(fuzz_streams PRIVATE flurm_base)
   target_compile_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
   target_link_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
+  # One program for all parsers of texts, of as few files as it takes: each is compiled a second time for it.
+  set(parsers sched/features http/request noded/container_config dbd/slurm_archive
+              store/archive store/columns store/text acct/tres)
+  list(TRANSFORM parsers REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cpp")
+  add_executable(fuzz_texts fuzz_texts.cpp ${parsers})
+  target_link_libraries(fuzz_texts PRIVATE flurm_conf)
+  # Optimizing these takes longer than ./test runs them.
+  set(quickly -fno-sanitize-recover=undefined -O0)
+  target_compile_options(fuzz_texts PRIVATE -fsanitize=fuzzer ${quickly})
+  foreach(library flurm_model flurm_conf)
+    set_target_properties(${library} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)  # as in the release
+    target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link -Wno-deprecated-declarations ${quickly})
+  endforeach()
+  target_link_options(fuzz_texts PRIVATE -fsanitize=fuzzer)
   add_executable(fuzz_seeds fuzz_seeds.cpp)
   target_link_libraries(fuzz_seeds PRIVATE flurm_wire)
   return()

@@ -1,0 +1,108 @@
+// fuzz/fuzz_texts.cpp — any bytes as a text that a user or a site writes. FLURM_PARSER says which, by a name in
+// kParsers; fuzz/samples has a folder for each.
+#include <cstdio>
+#include <cstdlib>
+#include <string_view>
+
+#include "conf/flurm_conf.hpp"
+#include "conf/other_conf.hpp"
+#include "conf/slurm_conf.hpp"
+#include "dbd/slurm_archive.hpp"
+#include "http/request.hpp"
+#include "model/dependency.hpp"
+#include "model/task_set.hpp"
+#include "noded/container_config.hpp"
+#include "sched/features.hpp"
+#include "store/archive.hpp"
+
+// An empty database that takes everything, as long as no text of an archive has become part of a statement.
+namespace flurm::store {
+struct Session::Impl {};
+Session::Session(const Place& place) : kind_(place.kind) {}
+Session::~Session() = default;
+void Session::execute(const std::string& sql, const Row&) {
+  if (sql.find_first_of(";\"") != sql.npos) std::abort();
+}
+void Session::for_each(const std::string&, const Row&, const std::function<void(const Row&)>&) {}
+std::vector<Row> Session::query(const std::string&, const Row&) { return {}; }
+std::int64_t Session::number(const std::string&, const Row&) { return 0; }
+std::int64_t whole(const Value& value) {
+  const auto* number = std::get_if<std::int64_t>(&value);
+  return number ? *number : 0;
+}
+}  // namespace flurm::store
+
+namespace {
+
+using namespace flurm;
+
+void dependency(std::string_view text) {
+  const auto read = model::parse_dependencies(text);
+  if (read) (void)model::dependencies_text(*read);
+}
+
+void array(std::string_view text) {
+  constexpr std::uint32_t kLastTask = 1000;
+  const auto read = model::TaskSet::parse(text, kLastTask);
+  if (!read) return;
+  const auto again = model::TaskSet::parse(read->text(), kLastTask);
+  if (!again || again->hex_mask() != read->hex_mask()) std::abort();
+}
+
+void constraint(std::string_view text) {
+  const auto read = sched::Constraint::parse(text);
+  if (!read) return;
+  Bitmap all(8);
+  all.set_all();
+  const auto nodes_of = [&](std::string_view feature) { return feature.size() % 2 ? all : Bitmap(8); };
+  (void)read->nodes(all, nodes_of);
+  (void)read->alternatives(nodes_of);
+  (void)read->counted(nodes_of);
+}
+
+void container(std::string_view text) { (void)noded::container_config(text, "/bundle", {"script"}, {"A=1"}, true); }
+
+void http_head(std::string_view text) { (void)http::parse_head(text); }
+
+void configuration(std::string_view text) {
+  const conf::IncludeText include = [](const std::string&) -> Result<std::string> { return "Include again\n"; };
+  std::vector<conf::Diagnostic> said;
+  (void)conf::parse_slurm_conf(text, "file", include, said);
+  (void)conf::parse_slurmdbd_conf(text, "file", include, said);
+  (void)conf::parse_flurm_conf(text, "file", include, {}, said);
+  (void)conf::parse_gres_conf(text, "file", include, said);
+  (void)conf::parse_cgroup_conf(text, "file", include, said);
+  (void)conf::parse_oci_conf(text, "file", include, said);
+  (void)conf::parse_influx_conf(text, "file", include, said);
+  (void)conf::parse_topology_conf(text, "file", include, said);
+  (void)conf::parse_job_container_conf(text, "n1", "file", include, said);
+  (void)conf::parse_namespace_conf(text, "n1", "file", said);
+}
+
+void archive(std::string_view bytes) {
+  (void)dbd::read_slurm_archive(bytes, [](const dbd::SqlStatement&) { return Result<void>(); });
+  store::Session session(store::Place{});
+  (void)store::Archiver(session).put_back(bytes);
+}
+
+using Parser = void (*)(std::string_view);
+constexpr std::pair<std::string_view, Parser> kParsers[] = {
+    {"dependency", dependency}, {"array", array},    {"constraint", constraint},
+    {"container", container},   {"http", http_head}, {"configuration", configuration},
+    {"archive", archive}};
+
+Parser chosen_parser() {
+  const char* wanted = std::getenv("FLURM_PARSER");
+  for (const auto& [name, parser] : kParsers)
+    if (wanted && name == wanted) return parser;
+  std::fputs("FLURM_PARSER must name a folder of fuzz/samples\n", stderr);
+  std::_Exit(2);
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  static const Parser parser = chosen_parser();
+  parser({reinterpret_cast<const char*>(data), size});
+  return 0;
+}
