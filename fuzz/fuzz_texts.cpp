@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <string_view>
+#include <tuple>
 
 #include "conf/flurm_conf.hpp"
 #include "conf/other_conf.hpp"
@@ -38,7 +39,7 @@ using namespace flurm;
 
 void dependency(std::string_view text) {
   const auto read = model::parse_dependencies(text);
-  if (read) (void)model::dependencies_text(*read);
+  if (read) std::ignore = model::dependencies_text(*read);
 }
 
 void array(std::string_view text) {
@@ -55,34 +56,36 @@ void constraint(std::string_view text) {
   Bitmap all(8);
   all.set_all();
   const auto nodes_of = [&](std::string_view feature) { return feature.size() % 2 ? all : Bitmap(8); };
-  (void)read->nodes(all, nodes_of);
-  (void)read->alternatives(nodes_of);
-  (void)read->counted(nodes_of);
+  std::ignore = read->nodes(all, nodes_of);
+  std::ignore = read->alternatives(nodes_of);
+  std::ignore = read->counted(nodes_of);
 }
 
-void container(std::string_view text) { (void)noded::container_config(text, "/bundle", {"script"}, {"A=1"}, true); }
+void container(std::string_view text) {
+  std::ignore = noded::container_config(text, "/bundle", {"script"}, {"A=1"}, true);
+}
 
-void http_head(std::string_view text) { (void)http::parse_head(text); }
+void http_head(std::string_view text) { std::ignore = http::parse_head(text); }
 
 void configuration(std::string_view text) {
   const conf::IncludeText include = [](const std::string&) -> Result<std::string> { return "Include again\n"; };
   std::vector<conf::Diagnostic> said;
-  (void)conf::parse_slurm_conf(text, "file", include, said);
-  (void)conf::parse_slurmdbd_conf(text, "file", include, said);
-  (void)conf::parse_flurm_conf(text, "file", include, {}, said);
-  (void)conf::parse_gres_conf(text, "file", include, said);
-  (void)conf::parse_cgroup_conf(text, "file", include, said);
-  (void)conf::parse_oci_conf(text, "file", include, said);
-  (void)conf::parse_influx_conf(text, "file", include, said);
-  (void)conf::parse_topology_conf(text, "file", include, said);
-  (void)conf::parse_job_container_conf(text, "n1", "file", include, said);
-  (void)conf::parse_namespace_conf(text, "n1", "file", said);
+  std::ignore = conf::parse_slurm_conf(text, "file", include, said);
+  std::ignore = conf::parse_slurmdbd_conf(text, "file", include, said);
+  std::ignore = conf::parse_flurm_conf(text, "file", include, {}, said);
+  std::ignore = conf::parse_gres_conf(text, "file", include, said);
+  std::ignore = conf::parse_cgroup_conf(text, "file", include, said);
+  std::ignore = conf::parse_oci_conf(text, "file", include, said);
+  std::ignore = conf::parse_influx_conf(text, "file", include, said);
+  std::ignore = conf::parse_topology_conf(text, "file", include, said);
+  std::ignore = conf::parse_job_container_conf(text, "n1", "file", include, said);
+  std::ignore = conf::parse_namespace_conf(text, "n1", "file", said);
 }
 
 void archive(std::string_view bytes) {
-  (void)dbd::read_slurm_archive(bytes, [](const dbd::SqlStatement&) { return Result<void>(); });
+  std::ignore = dbd::read_slurm_archive(bytes, [](const dbd::SqlStatement&) { return Result<void>(); });
   store::Session session(store::Place{});
-  (void)store::Archiver(session).put_back(bytes);
+  std::ignore = store::Archiver(session).put_back(bytes);
 }
 
 using Parser = void (*)(std::string_view);

@@ -17,9 +17,8 @@ std::string_view take_until(std::string_view& text, std::string_view separator) 
 }
 
 bool read_whole_number(std::string_view text, std::size_t& number, int base) {
-  const char* const end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, number, base);
-  return read.ec == std::errc{} && read.ptr == end;
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), number, base);
+  return read.ec == std::errc{} && read.ptr == text.data() + text.size();
 }
 
 /// `plus`: what a "+" stands for.

@@ -14,7 +14,7 @@
 
 namespace flurm::ctld {
 
-inline constexpr std::size_t kJobsNamedMax = 1'000'000, kTaskListBytesMax = 128 * 1024;
+inline constexpr std::size_t kJobsNamedMax = 1'000'000, kTaskListBytesMax = std::size_t{128} << 10;
 
 /// A client's list of jobs without repetitions, in its order: each entry may stand for a whole array, so a short
 /// request could ask for any amount of work. Errors: einval, more than kJobsNamedMax entries.
