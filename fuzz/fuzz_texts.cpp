@@ -65,7 +65,12 @@ void container(std::string_view text) {
   std::ignore = noded::container_config(text, "/bundle", {"script"}, {"A=1"}, true);
 }
 
-void http_head(std::string_view text) { std::ignore = http::parse_head(text); }
+void http_head(std::string_view text) {
+  std::ignore = http::parse_head(text);
+  http::Head chunked{.has_chunks = true};
+  std::string bytes(text);
+  std::ignore = http::take_body(chunked, bytes, 1000);
+}
 
 void configuration(std::string_view text) {
   const conf::IncludeText include = [](const std::string&) -> Result<std::string> { return "Include again\n"; };

@@ -73,11 +73,45 @@ std::expected<Head, Refusal> parse_head(std::string_view text) {
   read_target(target, request);
   while (!text.empty())
     if (!read_header(take_until(text, "\r\n"), request)) return refuse(400, "a header is out of form");
-  if (request.headers.contains("transfer-encoding")) return refuse(411, "a body needs a Content-Length");
+  if (const auto coding = request.headers.find("transfer-encoding"); coding != request.headers.end()) {
+    head.has_chunks = std::ranges::equal(coding->second, std::string_view("chunked"), {}, lower_letter);
+    if (!head.has_chunks || request.headers.contains("content-length"))
+      return refuse(400, "a body has a Content-Length or is chunked");
+  }
   const auto length = request.headers.find("content-length");
   if (length != request.headers.end() && !read_whole_number(length->second, head.body_bytes, 10))
     return refuse(400, "Content-Length is no number");
   return head;
+}
+
+std::expected<bool, Refusal> take_body(Head& head, std::string& bytes, std::size_t body_bytes_max) {
+  const auto too_long = std::unexpected(Refusal{413, "the body is too long"});
+  const auto out_of_form = std::unexpected(Refusal{400, "a chunk is out of form"});
+  std::string& body = head.request.body;
+  if (!head.has_chunks) {
+    if (head.body_bytes > body_bytes_max) return too_long;
+    if (bytes.size() < head.body_bytes) return false;
+    body = bytes.substr(0, head.body_bytes);
+    return true;
+  }
+  constexpr std::size_t kLineMax = 64;
+  std::string_view rest = bytes;
+  for (;;) {
+    const std::size_t end = rest.substr(0, kLineMax).find("\r\n");
+    if (end == rest.npos && rest.size() < kLineMax) break;
+    std::string_view line = rest.substr(0, end);
+    std::size_t size = 0;
+    if (end == rest.npos || !read_whole_number(take_until(line, ";"), size, 16)) return out_of_form;
+    if (size > body_bytes_max - body.size()) return too_long;
+    const std::string_view chunk = rest.substr(end + 2);
+    if (chunk.size() < size + 2) break;
+    if (chunk.substr(size, 2) != "\r\n") return out_of_form;
+    if (size == 0) return true;
+    body += chunk.substr(0, size);
+    rest = chunk.substr(size + 2);
+  }
+  bytes.erase(0, bytes.size() - rest.size());
+  return false;
 }
 
 }  // namespace flurm::http

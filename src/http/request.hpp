@@ -23,6 +23,7 @@ inline constexpr std::size_t kHeadBytesMax = std::size_t{64} << 10;
 struct Head {
   Request request;             ///< without body and peer
   std::size_t body_bytes = 0;  ///< that follow
+  bool has_chunks = false;     ///< the body follows in chunks instead
   bool wants_body = true;      ///< of the answer; false for HEAD
 };
 
@@ -32,7 +33,10 @@ struct Refusal {
   std::string_view reason;  ///< a literal
 };
 
-/// `text`: all before the empty line. A body needs a Content-Length; chunks are refused with 411.
+/// `text`: all before the empty line.
 std::expected<Head, Refusal> parse_head(std::string_view text);
+
+/// Moves what is there of the body from `bytes` into the request. True: it is whole.
+std::expected<bool, Refusal> take_body(Head& head, std::string& bytes, std::size_t body_bytes_max);
 
 }  // namespace flurm::http

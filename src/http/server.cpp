@@ -38,7 +38,10 @@ io::Task<std::expected<Head, Refusal>> read_request(io::Stream& stream, const Op
   const io::Deadline deadline = io::Deadline::in_ms(options.request_ms);
   std::string bytes;
   std::optional<Head> head;
-  while (!head || bytes.size() < head->body_bytes) {
+  for (;;) {
+    const std::expected<bool, Refusal> whole = head ? take_body(*head, bytes, options.body_bytes_max) : false;
+    if (!whole) co_return std::unexpected(whole.error());
+    if (*whole) break;
     const std::size_t searched = bytes.size() - std::min(bytes.size(), kEmptyLine.size());
     auto reading = stream.read_append(bytes, deadline);
     const Result<std::size_t> read = co_await reading;
@@ -52,12 +55,9 @@ io::Task<std::expected<Head, Refusal>> read_request(io::Stream& stream, const Op
     if (end == bytes.npos) continue;
     auto parsed = parse_head(std::string_view(bytes).substr(0, end));
     if (!parsed) co_return parsed;
-    if (parsed->body_bytes > options.body_bytes_max) co_return std::unexpected(Refusal{413, "the body is too long"});
     head = std::move(*parsed);
     bytes.erase(0, end + kEmptyLine.size());
   }
-  bytes.resize(head->body_bytes);
-  head->request.body = std::move(bytes);
   head->request.peer = stream.peer_host();
   co_return std::move(*head);
 }

@@ -140,11 +140,25 @@ TEST_F(HttpTest, what_is_out_of_form_reaches_no_handler) {
                                                  {post + "no colon", 400},
                                                  {post + "Content-Length: -1", 400},
                                                  {post + "Content-Length: 0\r\ncontent-length: 1", 400},
-                                                 {post + "Transfer-Encoding: chunked", 411},
+                                                 {post + "Transfer-Encoding: gzip", 400},
+                                                 {post + "Transfer-Encoding: chunked\r\n\r\n1\r\nab", 400},
+                                                 {post + "Transfer-Encoding: chunked\r\n\r\nfff", 413},
                                                  {post + "A: " + std::string(kHeadBytesMax, 'a'), 431}};
     for (const auto& [head, status] : cases) EXPECT_EQ(status_of(say(head + "\r\n\r\n")), status) << head.substr(0, 60);
   });
   EXPECT_EQ(seen.path, "");
+}
+
+TEST_F(HttpTest, a_body_may_come_in_chunks) {
+  client([this](httplib::Client&) {
+    const int fd = say("POST /x HTTP/1.1\r\nTransfer-Encoding: Chunked\r\n\r\n");
+    for (const char byte : std::string("3\r\nin \r\nA;x=y\r\ntwo chunks\r\n0\r\n\r\n")) {
+      send(fd, &byte, 1, MSG_NOSIGNAL);
+      usleep(1000);
+    }
+    EXPECT_EQ(status_of(fd), 200);
+  });
+  EXPECT_EQ(seen.body, "in two chunks");
 }
 
 TEST_F(HttpTest, a_taken_port_is_told) {
