@@ -7,7 +7,7 @@
 #   flurm_program(NAME flurmctld DEPS ctld)
 #       src/programs/<name>.cpp becomes the program.
 
-set(FLURM_ROOM_ORDER base codec raft wal wire model conf acct acct_wire state sched translate io jobsubmit lua auth daemon rpc replog member cluster exec pmix x11 http store replica
+set(FLURM_ROOM_ORDER base codec raft wal wire model conf acct acct_wire state sched translate io jobsubmit lua auth daemon rpc replog member cluster exec site pmix x11 http store replica
     leader requests ctld stepd spank noded dbd cli)
 
 # Rooms in the order of FLURM_ROOM_ORDER. One that has only headers yet is left out: it has nothing to build.

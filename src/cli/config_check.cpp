@@ -9,10 +9,9 @@
 #include <vector>
 
 #include "cli/site.hpp"
-#include "conf/flurm_conf.hpp"
 #include "conf/other_conf.hpp"
-#include "conf/slurm_conf.hpp"
 #include "conf/topology.hpp"
+#include "site/files.hpp"
 
 namespace flurm::cli {
 namespace {
@@ -21,15 +20,29 @@ using conf::Diagnostic;
 
 constexpr std::string_view kGather = "acct_gather.conf";
 
-void check_topologies(const std::string& folder, const conf::Config& config, std::vector<Diagnostic>& out) {
-  const auto yaml = read_conf(folder + "topology.yaml"), conf = read_conf(folder + "topology.conf");
-  const auto read = conf::read_topologies(config, yaml ? &*yaml : nullptr, conf ? &*conf : nullptr, out);
-  if (!read) conf::Report{out, folder + (yaml ? "topology.yaml" : "topology.conf"), 0}.error("", read.error().text);
+void check_file(const std::string& file, std::string_view name, std::vector<Diagnostic>& out);
+
+/// As the controller reads it, and then the files that only nodes read.
+void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
+  const std::string folder = file.substr(0, file.rfind('/') + 1);
+  const auto loaded = site::load_config(file);
+  if (!loaded) return conf::Report{out, file, 0}.error("", loaded.error().text);
+  out.insert(out.end(), loaded->diagnostics.begin(), loaded->diagnostics.end());
+  const auto flurm_conf = site::load_flurm_conf(folder + "flurm.conf", out);
+  if (const auto& config = loaded->config) {
+    const std::string* yaml = loaded->file("topology.yaml");
+    if (const auto read = conf::read_topologies(*config, yaml, loaded->file("topology.conf"), out); !read)
+      conf::Report{out, folder + (yaml ? "topology.yaml" : "topology.conf"), 0}.error("", read.error().text);
+    if (flurm_conf) site::check_controllers(*config, *flurm_conf, {out, file, 0});
+    if (config->acct_gather_profile_type == "acct_gather_profile/influxdb")
+      check_file(folder + std::string(kGather), kGather, out);
+  }
+  for (const char* other : {"gres.conf", "cgroup.conf", "job_container.conf", "namespace.yaml", "oci.conf"})
+    if (access((folder + other).c_str(), F_OK) == 0) check_file(folder + other, other, out);
 }
 
-/// Reads `file` with the reader for its kind, told by its name; slurm.conf is what has no other name. Gives whether
-/// acct_gather.conf matters.
-bool check_file(const std::string& file, std::string_view name, std::vector<Diagnostic>& out) {
+/// Reads `file` with the reader for its kind, told by its name; slurm.conf is what has no other name.
+void check_file(const std::string& file, std::string_view name, std::vector<Diagnostic>& out) {
   auto text = read_conf(file);
   if (!text) {
     conf::Report{out, file, 0}.error("", text.error().text);
@@ -49,27 +62,19 @@ bool check_file(const std::string& file, std::string_view name, std::vector<Diag
   } else if (name == "topology.conf") {
     (void)conf::parse_topology_conf(*text, file, read_conf, out);
   } else if (name == "flurm.conf") {
-    (void)conf::parse_flurm_conf(*text, file, read_conf, {}, out);
+    (void)site::load_flurm_conf(file, out);
+  } else if (name.ends_with("slurmdbd.conf")) {
+    (void)conf::parse_slurmdbd_conf(*text, file, read_conf, out);
   } else {
-    const auto config = conf::parse_slurm_conf(*text, file, read_conf, out);
-    if (config) check_topologies(file.substr(0, file.size() - name.size()), *config, out);
-    return config && config->acct_gather_profile_type == "acct_gather_profile/influxdb";
+    check_slurm_conf(file, out);
   }
-  return false;
 }
 
 }  // namespace
 
 int config_check(const std::string& file) {
   std::vector<Diagnostic> out;
-  const auto slash = file.rfind('/');
-  const std::string folder = slash == file.npos ? "" : file.substr(0, slash + 1);
-  const std::string name = slash == file.npos ? file : file.substr(slash + 1);
-  const bool gathers = check_file(file, name, out);
-  if (gathers) check_file(folder + std::string(kGather), kGather, out);
-  if (name == "slurm.conf")
-    for (const char* other : {"gres.conf", "cgroup.conf", "job_container.conf", "namespace.yaml", "oci.conf", "flurm.conf"})
-      if (access((folder + other).c_str(), F_OK) == 0) check_file(folder + other, other, out);
+  check_file(file, file.substr(file.rfind('/') + 1), out);
 
   // In the order of lines, not of the passes over them.
   std::ranges::stable_sort(out, {}, [](const Diagnostic& d) { return std::tie(d.file, d.line); });

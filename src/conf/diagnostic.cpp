@@ -25,6 +25,12 @@ std::string first_error(const std::vector<Diagnostic>& diagnostics, std::size_t 
 }
 
 void Report::add(Severity severity, std::string_view key, std::string message) const {
+  // A warning for each of thousands of nodes must not add up to an error.
+  if (severity == Severity::warning && out.size() >= kDiagnosticsMax / 2) {
+    if (out.size() == kDiagnosticsMax / 2)
+      out.push_back({severity, std::string(file), line, "", "too many warnings; the rest is not shown"});
+    return;
+  }
   if (out.size() > kDiagnosticsMax) return;
   if (out.size() == kDiagnosticsMax) {
     out.push_back({Severity::error, std::string(file), line, "", "too many problems; the rest is not shown"});

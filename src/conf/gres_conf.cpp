@@ -57,7 +57,7 @@ class GresReader {
       if (!gres.files.empty()) report.error(key, "File and MultipleFiles exclude each other");
       expand(key, value, report, gres.files);
     } else if (is("Cores") || is("CPUs")) {
-      gres.cores = value;
+      if (is("Cores") || gres.cores.empty()) gres.cores = value;
     } else if (is("Link") || is("Links")) {
       gres.links = value;
     } else if (is("Flags")) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "conf/other_conf.hpp"
 #include "fmt/core.h"
 
 namespace flurm::conf {
@@ -51,6 +52,18 @@ void cut_escapes(std::string& line) {
   line.resize(to);
 }
 
+/// These come with text that was copied from a web page, and no editor shows them.
+void name_false_blanks(std::string_view line, const Report& report) {
+  constexpr std::pair<std::string_view, std::string_view> kFalseBlanks[] = {
+      {"\xc2\xa0", "a no-break space (U+00A0)"},
+      {"\xe2\x80\xaf", "a narrow no-break space (U+202F)"},
+      {"\xe2\x80\x8b", "a zero-width space (U+200B)"},
+      {"\xef\xbb\xbf", "a byte-order mark (U+FEFF)"}};
+  for (const auto& [bytes, name] : kFalseBlanks)
+    if (const std::size_t at = line.find(bytes); at != line.npos)
+      report.warning("", fmt::format("{} in column {} counts as a letter; replace it with a blank", name, at + 1));
+}
+
 class LineReader {
  public:
   LineReader(const IncludeText& include, std::vector<Diagnostic>& out) : include_(include), out_(out) {}
@@ -71,6 +84,13 @@ class LineReader {
 void LineReader::read(std::string_view text, const std::string& file, int depth) {
   bytes_ += text.size();
   if (bytes_ > kConfTextMax) return Report{out_, file, 0}.error("", "configuration is larger than 64 MiB");
+  // Reading past these would not help: Slurm's clients read the same file, and they cannot.
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
+    return Report{out_, file, 0}.error("", "is UTF-16, as Windows saves text; convert it: iconv -f UTF-16 -t UTF-8");
+  if (constexpr std::string_view kMark = "\xef\xbb\xbf"; text.starts_with(kMark)) {
+    Report{out_, file, 1}.error("", "begins with a byte-order mark; save it as UTF-8 without one");
+    text.remove_prefix(kMark.size());
+  }
   if (text.find('\0') != text.npos)
     return Report{out_, file, 0}.error("", "contains a NUL byte; a text file is needed");
   std::string logical;
@@ -82,6 +102,7 @@ void LineReader::read(std::string_view text, const std::string& file, int depth)
     ++number;
     add_hash(result_.hash, line);
     cut_comment(line);
+    name_false_blanks(line, {out_, file, number});
     const bool more = cut_continuation(line);
     logical += line;
     if (more && at < text.size()) continue;
@@ -153,7 +174,38 @@ void LineReader::include_file(std::string_view name, const Report& report, int d
   read(*text, path, depth + 1);
 }
 
+/// `bytes`: of all files that were included so far.
+void append_in_place(std::string_view text, const std::string& file, const IncludeText& include, int depth,
+                     std::size_t& bytes, std::string& out) {
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
+    text.remove_prefix(line.size());
+    std::string path;
+    const IncludeText note_path = [&](const std::string& named) -> Result<std::string> {
+      path = named;
+      return "";
+    };
+    std::vector<Diagnostic> problems;
+    if (depth < kIncludeDepthMax && bytes <= kConfTextMax) (void)read_lines(line, file, note_path, problems);
+    const Result<std::string> included = path.empty() ? fail(Errc::einval) : include(path);
+    if (!included) {
+      out += line;
+      continue;
+    }
+    bytes += included->size();
+    append_in_place(*included, path, include, depth + 1, bytes, out);
+    out += '\n';
+  }
+}
+
 }  // namespace
+
+std::string includes_in_place(std::string_view text, const std::string& file, const IncludeText& include) {
+  std::string out;
+  std::size_t bytes = 0;
+  append_in_place(text, file, include, 0, bytes, out);
+  return out;
+}
 
 Lines read_lines(std::string_view text, const std::string& file, const IncludeText& include,
                  std::vector<Diagnostic>& out) {

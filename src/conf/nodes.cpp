@@ -1,6 +1,6 @@
 // conf/nodes.cpp — NodeName lines: inheritance from DEFAULT, counts that follow from others, one NodeDef per name.
 // Rules follow _parse_nodename() and expand_nodeline_info() of Slurm 22.05; counts that Slurm resets with a log line
-// are errors here, because the node would not be what the file says.
+// are reset here with a warning.
 #include <algorithm>
 
 #include "base/bitmap.hpp"
@@ -55,7 +55,7 @@ void derive_counts(const Line& line, const Report& report, NodeDef& node) {
   const std::uint32_t per_socket = std::uint32_t{node.cores_per_socket} * node.threads_per_core;
   std::uint64_t sockets = node.sockets;
   if (per_board != nullptr) {
-    if (sockets_given) return report.error("SocketsPerBoard", "does not go with Sockets; allowed: one of the two");
+    if (sockets_given) report.warning("Sockets", "has no effect beside SocketsPerBoard");
     auto number = parse_number(*per_board, 1, 65533);
     if (!number) return report.error("SocketsPerBoard", number.error().text);
     sockets = node.boards * *number;
@@ -64,27 +64,38 @@ void derive_counts(const Line& line, const Report& report, NodeDef& node) {
   }
   const std::uint64_t cores = sockets * node.cores_per_socket, threads = cores * node.threads_per_core;
   if (sockets > 65533 || threads > 65533) return report.error("CPUs", "more than 65533 per node");
-  if (sockets < node.boards)
-    return report.error("Boards", fmt::format("{} boards but {} sockets", node.boards, sockets));
+  if (sockets < node.boards) {
+    report.warning("Boards", fmt::format("{} boards but {} sockets; 1 counts", node.boards, sockets));
+    node.boards = 1;
+  }
   node.sockets = static_cast<std::uint16_t>(sockets);
   if (!cpus_given) node.cpus = static_cast<std::uint16_t>(threads);
-  if (node.cpus != sockets && node.cpus != cores && node.cpus != threads)
-    report.error("CPUs",
-                 fmt::format("{} does not match {} sockets × {} cores × {} threads; allowed: {}, {} or {}", node.cpus,
-                             sockets, node.cores_per_socket, node.threads_per_core, sockets, cores, threads));
+  if (node.cpus == sockets || node.cpus == cores || node.cpus == threads) return;
+  report.warning("CPUs", fmt::format("{} does not match {} sockets × {} cores × {} threads; {} counts", node.cpus, sockets,
+                                     node.cores_per_socket, node.threads_per_core, threads));
+  node.cpus = static_cast<std::uint16_t>(threads);
 }
 
-void check_reserved(const Report& report, const NodeDef& node) {
-  if (node.core_spec_count > 0 && node.core_spec_count >= node.cores())
-    report.error("CoreSpecCount",
-                 fmt::format("{} leaves none of {} cores for jobs", node.core_spec_count, node.cores()));
-  if (node.core_spec_count > 0 && !node.cpu_spec_list.empty())
-    report.error("CoreSpecCount", "does not go with CPUSpecList; allowed: one of the two");
+void check_reserved(const Report& report, NodeDef& node) {
+  if (node.core_spec_count > 0 && node.core_spec_count >= node.cores()) {
+    const std::uint16_t instead = node.cores() > 1 ? 1 : 0;
+    report.warning("CoreSpecCount", fmt::format("{} leaves none of {} cores for jobs; {} counts", node.core_spec_count,
+                                                node.cores(), instead));
+    node.core_spec_count = instead;
+  }
   if (!node.cpu_spec_list.empty())
-    if (auto bits = Bitmap::from_list(node.cpu_spec_list, node.cpus); !bits)
-      report.error("CPUSpecList", bits.error().text);
-  if (node.mem_spec_limit > 0 && node.mem_spec_limit >= node.real_memory)
-    report.error("MemSpecLimit", fmt::format("must be below RealMemory={}", node.real_memory));
+    if (auto bits = Bitmap::from_list(node.cpu_spec_list, node.cpus); !bits) {
+      report.warning("CPUSpecList", "ignored: " + bits.error().text);
+      node.cpu_spec_list.clear();
+    }
+  if (node.core_spec_count > 0 && !node.cpu_spec_list.empty()) {
+    report.warning("CoreSpecCount", "has no effect beside CPUSpecList");
+    node.core_spec_count = 0;
+  }
+  if (node.mem_spec_limit > 0 && node.mem_spec_limit >= node.real_memory) {
+    report.warning("MemSpecLimit", fmt::format("ignored: it must be below RealMemory={}", node.real_memory));
+    node.mem_spec_limit = 0;
+  }
 }
 
 /// The values of a key that has either one value for all names or one for each.

@@ -14,6 +14,10 @@
 
 namespace flurm::conf {
 
+/// `text` with what each Include line names in the place of that line. The line stays where the file cannot be read or is
+/// too deep or too large, so that whoever reads the result tries it and says so.
+std::string includes_in_place(std::string_view text, const std::string& file, const IncludeText& include);
+
 /// One line of gres.conf: devices of one kind, and the nodes that have them.
 struct GresDef {
   std::vector<std::string> nodes;  ///< empty: every node that reads the file

@@ -35,7 +35,7 @@ class PartitionReader {
       else
         report.error(key, "is not a key of NodeSet lines; allowed: Nodes, Feature");
     }
-    if (set.nodes.empty() && set.feature.empty()) report.error("NodeSet", "needs Nodes or Feature");
+    if (set.nodes.empty() && set.feature.empty()) report.warning("NodeSet", "is empty without Nodes or Feature");
     if (same_word(set.name, "ALL") || place_.contains(set.name))
       return report.error("NodeSet", fmt::format("'{}' is already the name of something else", set.name));
     std::set<std::uint32_t> members;
@@ -79,7 +79,7 @@ class PartitionReader {
         down.reason = value;
       } else if (same_word(key, "State")) {
         auto state = parse_node_state(value);
-        if (!state) return report.error("State", state.error().text);
+        if (!state) return report.warning("State", "the line is ignored: " + state.error().text);
         down.state = *state;
       } else {
         report.error(key, "is not a key of DownNodes lines; allowed: State, Reason");
@@ -127,7 +127,9 @@ class PartitionReader {
       part.default_time_min = kNoVal32;
     }
     if (part.min_nodes > part.max_nodes)
-      report.error("MinNodes", fmt::format("{} is above MaxNodes={}", part.min_nodes, part.max_nodes));
+      report.warning("MinNodes", fmt::format("{} is above MaxNodes={}, so no job fits", part.min_nodes, part.max_nodes));
+    if (!part.qos.empty() && config_.accounting_storage_type != "accounting_storage/slurmdbd")
+      report.warning("QOS", "has no effect without AccountingStorageType=accounting_storage/slurmdbd");
     if (part.is_default)
       for (PartitionDef& other : config_.partitions)
         if (std::exchange(other.is_default, false))
@@ -148,6 +150,8 @@ class PartitionReader {
         out.insert(set->second.begin(), set->second.end());
       } else if (same_word(name, "ALL")) {
         for (std::uint32_t i = 0; i < config_.nodes.size(); ++i) out.insert(out.end(), i);
+      } else if (key == "DownNodes") {  // such a line often outlives its node
+        report.warning(key, fmt::format("ignored: '{}' is no node", name));
       } else {
         return report.error(
             key, fmt::format("'{}' is no node; allowed: names from NodeName or NodeSet lines, or ALL", name));

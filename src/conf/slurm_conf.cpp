@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "conf/leniency.hpp"
 #include "conf/records.hpp"
 #include "conf/slurm_keys.hpp"
 
@@ -13,7 +14,7 @@ namespace {
 
 constexpr std::string_view kRecords[] = {"NodeName", "PartitionName", "NodeSet", "DownNodes", "SlurmctldHost"};
 /// Each of several lines of them counts.
-constexpr std::string_view kSeveral[] = {"Prolog", "Epilog"};
+constexpr std::string_view kSeveral[] = {"Prolog", "Epilog", "PrologSlurmctld", "EpilogSlurmctld"};
 /// Older spelling of SlurmctldHost.
 constexpr std::string_view kOldHosts[] = {"ControlMachine", "ControlAddr", "BackupController", "BackupAddr"};
 /// Of AcctGatherEnergyType: what exec/energy_meter.hpp reads.
@@ -57,11 +58,12 @@ class SlurmConfReader {
   SlurmConfReader(const std::vector<Line>& lines, const std::string& file, std::vector<Diagnostic>& out)
       : lines_(lines), file_(file), out_(out) {}
 
-  Config read() {
+  Config read(const ClientsRelease& clients) {
     for (const Line& line : lines_) single(line);
     hosts();
     read_nodes(lines_, out_, config_);
     read_partitions(lines_, out_, config_);
+    choose_defaults(clients);
     derive();
     check();
     return std::move(config_);
@@ -72,6 +74,7 @@ class SlurmConfReader {
     const Report report{out_, line.file, line.number};
     const auto& [name, value] = line.pairs[0];
     if (is_one_of(name, kRecords)) return;
+    if (same_word(name, "PowerAction")) return power_action(line, report);
     if (line.pairs.size() > 1)
       report.error(
           name, fmt::format("'{}' does not belong on this line; quote a value that holds blanks", line.pairs[1].key));
@@ -81,7 +84,6 @@ class SlurmConfReader {
       old_hosts_[lower(name)] = value;
       return;
     }
-    if (same_word(name, "PowerAction")) return report.warning(name, "is accepted but has no effect in FLURM yet");
     const Key<Config>* key = find_key(slurm_keys(), name);
     if (key == nullptr) return report.error(name, unknown_key(name));
     Config before = config_;
@@ -91,6 +93,13 @@ class SlurmConfReader {
     } else if (key->support == Support::later && !again && !(config_ == before)) {
       report.warning(key->name, "is accepted but has no effect in FLURM yet");
     }
+  }
+
+  static void power_action(const Line& line, const Report& report) {
+    for (const Pair& pair : std::span(line.pairs).subspan(1))
+      if (!same_word(pair.key, "Location") && !same_word(pair.key, "Program"))
+        report.error(pair.key, "is not a key of PowerAction lines; allowed: Location, Program");
+    report.warning("PowerAction", "is accepted but has no effect in FLURM yet");
   }
 
   void hosts() {
@@ -130,10 +139,46 @@ class SlurmConfReader {
 
   bool given(std::string_view key) const { return given_.contains(lower(key)); }
 
+  bool counts_processors() const {
+    return (config_.select_type_param & (cr_bit::cpu | cr_bit::core | cr_bit::socket)) != 0;
+  }
+
+  /// What in the file no release before 23.11 starts with; empty: nothing.
+  std::string_view sign_of_23_11() const {
+    if (config_.authtype == "auth/slurm") return "AuthType=auth/slurm";
+    if (given("SelectType")) return "";
+    return counts_processors() ? "SelectTypeParameters" : config_.max_node_cnt > 0 ? "MaxNodeCount" : "";
+  }
+
+  /// 23.11 changed the defaults of SelectType and PriorityType. Source: src/common/read_config.h of each release.
+  void choose_defaults(const ClientsRelease& clients) {
+    if (given("SelectType") && given("PriorityType")) return;
+    Config& c = config_;
+    const std::string_view sign = sign_of_23_11();
+    const bool asks = clients && !has_errors(out_);  // clients wait a minute for an included file that is missing
+    const unsigned release = asks && sign.empty() ? clients() : 0;
+    const bool newer = !sign.empty() || release >= 2311;
+    if (newer && !given("SelectType")) c.select_type = "select/cons_tres";
+    if (newer && !given("PriorityType")) c.priority_type = "priority/multifactor";
+    if (!asks) return;
+    const std::string why = !sign.empty()  ? fmt::format("older clients refuse this file for its {}", sign)
+                            : release != 0 ? fmt::format("sinfo here is of {}.{:02}", release / 100, release % 100)
+                                           : "no sinfo here tells its release";
+    const auto tell = [&](std::string_view key, const std::string& value) {
+      if (given(key)) return;
+      whole_.warning(key, fmt::format("is not given, so it is {}, the default {} 23.11 ({}); add the line to be sure",
+                                      value, newer ? "since" : "before", why));
+    };
+    tell("SelectType", c.select_type);
+    if (std::ranges::any_of(given_, [](const auto& each) { return each.first.starts_with("priorityweight"); }))
+      tell("PriorityType", c.priority_type);
+  }
+
   /// Values that follow from others.
   void derive() {
     Config& c = config_;
     c.cluster_name = lower(c.cluster_name);
+    if (c.select_type != "select/linear" && c.select_type_param == 0) c.select_type_param = cr_bit::core | cr_bit::memory;
     const bool dbd = c.accounting_storage_type == "accounting_storage/slurmdbd";
     if (dbd) {
       if (!given("AccountingStoragePort")) c.accounting_storage_port = 6819;
@@ -153,12 +198,12 @@ class SlurmConfReader {
     c.keepalive_interval = c.comm_params.keepalive_interval.value_or(c.keepalive_interval);
     c.keepalive_probes = c.comm_params.keepalive_probes.value_or(c.keepalive_probes);
     c.keepalive_time = c.comm_params.keepalive_time.value_or(c.keepalive_time);
-    refuse_wrong("CommunicationParameters", c.comm_params.wrong());
+    warn_of_wrong("CommunicationParameters", c.comm_params.wrong());
   }
 
-  void refuse_wrong(std::string_view key, const std::vector<WrongOption>& options) {
+  void warn_of_wrong(std::string_view key, const std::vector<WrongOption>& options) {
     for (const WrongOption& each : options)
-      if (!each.why.empty()) error(key, fmt::format("{}: {}", each.name, each.why));
+      if (!each.why.empty()) warning(key, fmt::format("{} is ignored: {}", each.name, each.why));
   }
 
   /// For what is to say about a key: the line where it stands.
@@ -168,6 +213,7 @@ class SlurmConfReader {
     return whole_;
   }
   void error(std::string_view key, std::string message) { at(key).error(key, std::move(message)); }
+  void warning(std::string_view key, std::string message) { at(key).warning(key, std::move(message)); }
 
   /// Combinations that Slurm refuses to start with.
   void check() {
@@ -176,7 +222,7 @@ class SlurmConfReader {
     if (c.controllers.empty()) whole_.error("SlurmctldHost", "is missing");
     if (c.nodes.empty() && c.max_node_cnt == 0) whole_.error("NodeName", "is missing; a cluster needs a node");
     if (c.first_job_id > c.max_job_id) error("FirstJobId", fmt::format("must not be above MaxJobId={}", c.max_job_id));
-    if (c.slurmctld_port == c.slurmd_port) error("SlurmdPort", "must differ from SlurmctldPort");
+    if (c.slurmctld_port == c.slurmd_port) warning("SlurmdPort", "is SlurmctldPort too, so no controller can be a node");
     if (c.authtype == "auth/slurm" && c.cred_type == "cred/munge")  // the usual one, too
       error("AuthType", "auth/slurm needs CredType=cred/slurm");
     if (c.authtype != "auth/slurm" && c.cred_type != "cred/munge")
@@ -215,7 +261,14 @@ class SlurmConfReader {
                                                          "acct_gather_energy/rapl, acct_gather_energy/pm_counters",
                                                          type));
     }
-    refuse_wrong("SchedulerParameters", c.sched_params.wrong());
+    warn_of_wrong("SchedulerParameters", c.sched_params.wrong());
+    if (const auto good = check_tres_weights(c.priority_weight_tres); !good && c.priority_type == "priority/multifactor")
+      error("PriorityWeightTRES", good.error().text);
+    // Warnings only, because the first release ran with these.
+    if (c.select_type == "select/linear" && counts_processors())
+      warning("SelectTypeParameters", "select/linear gives out whole nodes; Slurm refuses CR_CPU, CR_Core and CR_Socket with it");
+    if (c.select_type != "select/linear" && !counts_processors())
+      warning("SelectTypeParameters", "names none of CR_CPU, CR_Core and CR_Socket; Slurm refuses that");
   }
 
   const std::vector<Line>& lines_;
@@ -230,10 +283,11 @@ class SlurmConfReader {
 }  // namespace
 
 Result<Config> parse_slurm_conf(std::string_view text, const std::string& file, const IncludeText& include,
-                                std::vector<Diagnostic>& out) {
+                                std::vector<Diagnostic>& out, const ClientsRelease& clients) {
   const std::size_t before = out.size();
-  const Lines lines = read_lines(text, file, include, out);
-  Config config = SlurmConfReader(lines.lines, file, out).read();
+  Lines lines = read_lines(text, file, include, out);
+  correct_as_slurm(lines.lines, out);
+  Config config = SlurmConfReader(lines.lines, file, out).read(clients);
   config.hash_val = lines.hash;
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   return config;

@@ -221,10 +221,8 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
            Case{"KillWait=soon", "KillWait", "allowed: 0 to 65533, INFINITE"},
            Case{"KillWait=-1", "KillWait", "'-1'"},
            Case{"KillWait=70000", "KillWait", "'70000'"},
-           Case{"MinJobAge=1", "MinJobAge", "allowed: 2 to"},
            Case{"KillWiat=3", "KillWiat", "did you mean KillWait?"},
            Case{"Frobnicate=3", "Frobnicate", "is not a key"},
-           Case{"ReturnToService=3", "ReturnToService", "allowed: 0 to 2"},
            Case{"SelectType=select/foo", "SelectType", "allowed: select/linear"},
            Case{"SelectTypeParameters=CR_CPU,CR_Core", "SelectTypeParameters", "more than one"},
            Case{"TrackWCKey=maybe", "TrackWCKey", "allowed: YES, NO"},
@@ -233,9 +231,7 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
            Case{"PreemptMode=CANCEL", "PreemptMode", "needs PreemptType"},
            Case{"SlurmctldPort=0", "SlurmctldPort", "a port from 1 to 65535"},
            Case{"SlurmctldPort=10-5", "SlurmctldPort", "first-last"},
-           Case{"SlurmctldPort=6818", "SlurmdPort", "must differ"},
            Case{"SallocDefaultCommand=x", "SallocDefaultCommand", "use_interactive_step"},
-           Case{"DefMemPerCPU=1\nDefMemPerNode=2", "DefMemPerNode", "exclude each other"},
            Case{"FirstJobId=9\nMaxJobId=8", "FirstJobId", "MaxJobId=8"},
            Case{"KillWait=1 MinJobAge=3", "KillWait", "'MinJobAge' does not belong"},
            Case{"KillWait", "", "Key=Value"},
@@ -245,20 +241,14 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
            Case{"SlurmctldHost=h", "SlurmctldHost", "twice"},
            Case{"NodeName=n1", "NodeName", "n1 is configured twice"},
            Case{"NodeName=x[1-", "NodeName", "brackets"},
-           Case{"NodeName=x CPUs=0", "CPUs", "allowed: 1 to"},
-           Case{"NodeName=x CPUs=5 Sockets=2 CoresPerSocket=2", "CPUs", "does not match"},
-           Case{"NodeName=x Sockets=2 SocketsPerBoard=2", "SocketsPerBoard", "one of the two"},
            Case{"NodeName=x[1-3] Port=1-2", "Port", "2 values for 3 names"},
            Case{"NodeName=x State=BROKEN", "State", "allowed: UNKNOWN, DOWN"},
            Case{"NodeName=x Memory=5", "Memory", "is not a key of NodeName lines"},
            Case{"NodeName=DEFAULT NodeAddr=x", "NodeAddr", "not allowed with NodeName=DEFAULT"},
-           Case{"NodeName=x RealMemory=10 MemSpecLimit=10", "MemSpecLimit", "below RealMemory"},
            Case{"PartitionName=q Nodes=n9", "Nodes", "'n9' is no node"},
            Case{"PartitionName=p Nodes=n1", "PartitionName", "twice"},
            Case{"PartitionName=q Nodes=n1 MaxTime=later", "MaxTime", "is not a time"},
-           Case{"PartitionName=q Nodes=n1 OverSubscribe=YES:1", "OverSubscribe", "n > 1"},
            Case{"PartitionName=q Nodes=n1 State=OPEN", "State", "UP, DOWN, DRAIN, INACTIVE"},
-           Case{"DownNodes=zz", "DownNodes", "is no node"},
        }) {
     auto p = with(c.line + "\n");
     SCOPED_TRACE(c.line);
@@ -267,9 +257,7 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
     ASSERT_NE(hit, p.diagnostics.end());
     EXPECT_EQ(hit->key, c.key);
     EXPECT_NE(hit->message.find(c.part), std::string::npos) << hit->message;
-    if (c.key != "SlurmdPort") {
-      EXPECT_GE(hit->line, 5) << to_string(*hit);
-    }
+    EXPECT_GE(hit->line, 5) << to_string(*hit);
   }
   for (std::string missing : {"ClusterName", "SlurmctldHost", "NodeName"}) {
     auto p = parse(missing == "NodeName"      ? "ClusterName=c\nSlurmctldHost=h\n"
@@ -277,6 +265,30 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
                                               : "ClusterName=c\nNodeName=n\n");
     EXPECT_NE(p.problems().find("slurm.conf: error: " + missing + ": is missing"), std::string::npos) << p.problems();
   }
+}
+
+TEST(SlurmConf, what_slurm_corrects_is_a_warning_at_its_line) {
+  for (const auto& [line, said] : std::map<std::string, std::string>{
+           {"MinJobAge=1", "MinJobAge: '1' is out of range; 2 counts"},
+           {"ReturnToService=3", "ReturnToService: '3' is out of range; 0 counts"},
+           {"SlurmdPort=6817", "SlurmdPort: is SlurmctldPort too"},
+           {"DefMemPerCPU=1\nDefMemPerNode=2", "DefMemPerCPU: has no effect beside DefMemPerNode"},
+           {"NodeName=x CPUs=0", "CPUs: '0' is out of range; 1 counts"},
+           {"NodeName=x CPUs=5 Sockets=2 CoresPerSocket=2", "CPUs: 5 does not match"},
+           {"NodeName=x Sockets=2 SocketsPerBoard=2", "Sockets: has no effect beside SocketsPerBoard"},
+           {"NodeName=x RealMemory=10 MemSpecLimit=10", "MemSpecLimit: ignored"},
+           {"PartitionName=q Nodes=n1 OverSubscribe=YES:1", "OverSubscribe: 'YES:1' is out of range; NO counts"},
+           {"DownNodes=zz", "DownNodes: ignored: 'zz' is no node"},
+       }) {
+    const Parsed p = with(line + "\n");
+    EXPECT_TRUE(p.config) << line;
+    EXPECT_TRUE(p.problems().starts_with("slurm.conf:5: warning: " + said)) << p.problems();
+  }
+}
+
+TEST(SlurmConf, warnings_do_not_add_up_to_an_error_nor_hide_one) {
+  EXPECT_TRUE(with("DownNodes=gone[1-3000]\n").config);
+  EXPECT_FALSE(with("DownNodes=gone[1-3000]\nPreemptMode=CANCEL\n").config);
 }
 
 TEST(SlurmConf, what_has_no_effect_is_said_once) {

@@ -25,6 +25,7 @@ Result<void> health_check_node_state(std::string_view value, Config& out);
 Result<void> infiniband_type(std::string_view value, Config& out);
 Result<void> crypto_type(std::string_view value, Config& out);
 Result<void> job_requeue(std::string_view value, Config& out);
+Result<void> licenses(std::string_view value, Config& out);
 Result<void> log_time_format(std::string_view value, Config& out);
 Result<void> mpi_default(std::string_view value, Config& out);
 Result<void> preempt_mode(std::string_view value, Config& out);
@@ -36,11 +37,13 @@ Result<void> slurmctld_port(std::string_view value, Config& out);
 Result<void> srun_port_range(std::string_view value, Config& out);
 Result<void> node_suspend_time(std::string_view value, NodeDef& out);
 Result<void> suspend_time(std::string_view value, Config& out);
+Result<void> task_plugin(std::string_view value, Config& out);
 Result<void> task_plugin_param(std::string_view value, Config& out);
 
 Result<void> node_state(std::string_view value, NodeDef& out);
 Result<void> node_cpu_bind(std::string_view value, NodeDef& out);
 
+Result<void> partition_billing_weights(std::string_view value, PartitionDef& out);
 Result<void> partition_exclusive(std::string_view value, PartitionDef& out);
 Result<void> partition_over_subscribe(std::string_view value, PartitionDef& out);
 Result<void> partition_over_time_limit(std::string_view value, PartitionDef& out);

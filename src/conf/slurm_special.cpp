@@ -1,10 +1,13 @@
 // conf/slurm_special.cpp — values of slurm.conf with a grammar of their own. Each function names what is allowed.
-// Behaviour follows read_config.c of Slurm 22.05; words Slurm drops in silence are refused.
+// Behaviour follows read_config.c of Slurm 22.05; what Slurm corrects is in leniency.cpp.
 #include <algorithm>
+#include <charconv>
+#include <cmath>
 #include <string>
 
 #include "conf/slurm_keys.hpp"
 #include "conf/words.hpp"
+#include "model/tres.hpp"
 
 namespace flurm::conf {
 namespace {
@@ -90,6 +93,22 @@ Result<std::uint32_t> parse_node_state(std::string_view value) {
   return static_cast<std::uint32_t>(state);
 }
 
+Result<void> check_tres_weights(std::string_view weights) {
+  for (const std::string_view part : split_list(weights)) {
+    const std::string_view name = part.substr(0, part.find('='));
+    const std::string_view value = part.substr(std::min(name.size() + 1, part.size()));
+    const char* const end = value.data() + value.size();
+    double weight = 0;
+    const auto [unit, error] = std::from_chars(value.data(), end, weight);
+    if (error != std::errc{} || !std::isfinite(weight) ||
+        (unit != end && !std::string_view("kmgtp").contains(lower_letter(*unit))))
+      return fail(Errc::einval, "'{}' is no weight; allowed: name=number, with K, M, G, T or P behind it", part);
+    if (!name.contains('/') && std::ranges::none_of(model::kPlainTres, [&](auto known) { return same_word(known, name); }))
+      return fail(Errc::einval, "'{}' is no resource; allowed: cpu, mem, node, energy, gres/name, license/name", name);
+  }
+  return {};
+}
+
 namespace special {
 
 Result<void> accounting_enforce(std::string_view value, Config& out) {
@@ -158,6 +177,16 @@ Result<void> crypto_type(std::string_view value, Config& out) {
 Result<void> job_requeue(std::string_view value, Config& out) {
   FLURM_TRY(const std::uint64_t number, parse_number(value, 0, 1));
   out.job_requeue = static_cast<std::uint16_t>(number);
+  return {};
+}
+
+Result<void> licenses(std::string_view value, Config& out) {
+  for (const std::string_view part : split_list(value, ",;")) {
+    const std::size_t colon = part.find_first_of(":=");
+    if (colon != part.npos && part.find_first_not_of("0123456789", colon + 1) != part.npos)
+      return fail(Errc::einval, "'{}' is not allowed; allowed: name or name:count", part);
+  }
+  out.licenses = value;
   return {};
 }
 
@@ -255,6 +284,16 @@ Result<void> suspend_time(std::string_view value, Config& out) {
   return {};
 }
 
+Result<void> task_plugin(std::string_view value, Config& out) {
+  out.task_plugin.clear();
+  for (const std::string_view part : split_list(value)) {
+    const std::string name = (part.contains('/') ? "" : "task/") + lower(part);
+    if (const auto known = parse_word(name, kTaskPlugins); !known) return fail(known.error());
+    out.task_plugin += (out.task_plugin.empty() ? "" : ",") + name;
+  }
+  return {};
+}
+
 Result<void> task_plugin_param(std::string_view value, Config& out) {
   static constexpr Word kParams[] = {
       {"none", cpu_bind_none},
@@ -319,6 +358,11 @@ Result<void> partition_over_subscribe(std::string_view value, PartitionDef& out)
   else
     return bad();
   return {};
+}
+
+Result<void> partition_billing_weights(std::string_view value, PartitionDef& out) {
+  out.tres_billing_weights = value;
+  return check_tres_weights(value);
 }
 
 Result<void> partition_exclusive(std::string_view value, PartitionDef& out) {

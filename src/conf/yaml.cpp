@@ -337,6 +337,8 @@ std::optional<bool> yaml_bool(std::string_view word) {
 
 Result<Yaml> parse_yaml(std::string_view text) {
   if (text.size() > kYamlBytesMax) return fail(Errc::einval, "more than {} bytes", kYamlBytesMax);
+  if (constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf"; text.starts_with(kByteOrderMark))
+    text.remove_prefix(kByteOrderMark.size());
   return Reader(text).all();
 }
 

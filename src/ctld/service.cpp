@@ -6,9 +6,7 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <optional>
 
@@ -33,8 +31,6 @@
 #include "replica/restore.hpp"
 #include "replog/directory.hpp"
 #include "state/format.hpp"
-
-extern char** environ;
 
 namespace flurm::ctld {
 namespace {
@@ -62,37 +58,14 @@ Result<ProgramFacts> read_facts(const std::string& line) {
 constexpr std::uint64_t kOrderMs = 60'000;
 constexpr std::size_t kBackupMax = std::size_t{8} << 30;
 
-/// The secret where it was not given itself; a file that holds it must be its owner's alone.
-Result<void> find_secret(const std::string& path, const std::string& text, conf::FlurmConf& conf) {
-  if (conf.cookie.empty() && !conf.cookie_file.empty()) {
-    FLURM_TRY(conf.cookie, cluster::read_secret(conf.cookie_file));
-    return {};
-  }
-  if (conf.cookie.empty() || text.find(conf.cookie) == text.npos) return {};
-  struct stat info {};
-  if (stat(path.c_str(), &info) == 0 && (info.st_mode & 077) != 0)
-    return fail(Errc::eperm, "{} has the controllers' secret and may be read by others than its owner", path);
-  return {};
-}
-
-Result<conf::FlurmConf> load_flurm_conf(const std::string& config_file) {
-  const std::string path = (std::filesystem::path(config_file).parent_path() / "flurm.conf").string();
-  std::string text;
-  // A missing one is as good as an empty one; one that is there and is not read would be another cluster's data.
-  if (std::ifstream in(path); in)
-    text.assign(std::istreambuf_iterator<char>(in), {});
-  else if (access(path.c_str(), F_OK) == 0)
-    return fail(Errc::io, "{} cannot be read by user {}", path, geteuid());
-  conf::Environment environment;
-  for (char** each = environ; *each; ++each)
-    if (std::strncmp(*each, "FLURM_", 6) == 0)
-      if (const char* equals = std::strchr(*each, '=')) environment[std::string(*each, static_cast<std::size_t>(equals - *each))] = equals + 1;
-  unsetenv("FLURM_COOKIE");  // not for the programs that we start
+/// `joins`: it is going to meet the other controllers, which a restore does not.
+Result<conf::FlurmConf> load_flurm_conf(const std::string& config_file, const conf::Config& config, bool joins) {
   std::vector<conf::Diagnostic> diagnostics;
-  const auto no_include = [](const std::string& file) -> Result<std::string> { return fail(Errc::io, "cannot read {}", file); };
-  auto conf = conf::parse_flurm_conf(text, path, no_include, environment, diagnostics);
+  auto conf = site::load_flurm_conf(std::filesystem::path(config_file).parent_path() / "flurm.conf", diagnostics);
+  unsetenv("FLURM_COOKIE");  // not for the programs that we start
+  if (conf && joins) site::check_controllers(config, *conf, {diagnostics, config_file, 0});
   log_diagnostics(diagnostics);
-  if (conf) FLURM_TRY_VOID(find_secret(path, text, *conf));
+  if (conf && conf::has_errors(diagnostics)) return fail(Errc::einval, "{}", conf::first_error(diagnostics, 0));
   return conf;
 }
 
@@ -333,7 +306,7 @@ Result<Plan> read_configuration(const ServiceOptions& options) {
   const conf::Config& config = *plan.loaded.config;
   if (const auto topologies = read_topologies(config, plan.loaded.files); !topologies)
     return std::unexpected(topologies.error());
-  FLURM_TRY(plan.flurm_conf, load_flurm_conf(options.config_file));
+  FLURM_TRY(plan.flurm_conf, load_flurm_conf(options.config_file, config, options.restore_file.empty()));
   FLURM_TRY(plan.membership, membership(config, plan.flurm_conf, host_name()));
   return plan;
 }

@@ -52,6 +52,10 @@ bool append_value(std::string& out, char letter, unsigned width, const OutputNam
     case 'n':
       number(names.node_index);
       break;
+    case 'r':
+      if (!batch) return false;
+      number(names.restart_count);
+      break;
     case 's':
       if (batch) {
         out += "batch";

@@ -90,8 +90,22 @@ void LeaderTimer::beat() {
   if (!ticking_ && tick_due(*state, io::now(), over_run_s(*context_.config))) io::spawn(tick());
   scripts_.look(*state, io::now());
   reservations_.look();
+  look_for_unknown_qos(*state);
   if (!setting_cron_ && !state->crontabs.empty()) io::spawn(set_cron_starts());
   if (!state->pending.empty()) scheduler_.request();
+}
+
+/// Slurm's controller ends for this. Ours learns the names from accounting only while it already serves.
+void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
+  if (state.books_version == 0) return;
+  const auto told = std::exchange(unknown_qos_, {});
+  for (const auto& partition : state.partitions) {
+    if (partition->qos.empty() || state.books->find_qos(partition->qos)) continue;
+    unknown_qos_.emplace(partition->name, partition->qos);
+    if (!told.contains({partition->name, partition->qos}))
+      log(Level::error, "partition.unknown_qos",
+          {{"partition", partition->name}, {"qos", partition->qos}, {"effect", "no limits until sacctmgr adds this QOS"}});
+  }
 }
 
 io::Task<> LeaderTimer::tick() {

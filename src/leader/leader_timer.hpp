@@ -1,5 +1,9 @@
 // leader/leader_timer.hpp — what the leader does because time passes.
 #pragma once
+#include <set>
+#include <string>
+#include <utility>
+
 #include "io/timer.hpp"
 #include "leader/reservation_keeper.hpp"
 #include "leader/reservation_scripts.hpp"
@@ -18,6 +22,7 @@ class LeaderTimer {
 
  private:
   void beat();
+  void look_for_unknown_qos(const state::ClusterState& state);
   io::Task<> tick();
   io::Task<> set_cron_starts();
 
@@ -26,6 +31,7 @@ class LeaderTimer {
   ReservationKeeper& reservations_;
   ReservationScripts scripts_;
   io::Timer timer_;
+  std::set<std::pair<std::string, std::string>> unknown_qos_;  // by partition; the log has them already
   bool ticking_ = false, setting_cron_ = false;
 };
 

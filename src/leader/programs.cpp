@@ -164,11 +164,13 @@ io::Task<> Effects::run_controller_script(Effect effect) {
   const bool epilog = effect.kind == Effect::Kind::controller_epilog;
   const std::uint64_t epoch = leadership_epoch_;
   const auto config = context_.config;
-  const std::string program = epilog ? config->epilog_slurmctld : config->prolog_slurmctld;
+  const std::string programs = epilog ? config->epilog_slurmctld : config->prolog_slurmctld;
   const auto state = context_.replica.snapshot();
   const auto job = state->jobs.get(effect.job.v);
   bool failed = false;
-  if (job && job->restart_count == effect.restart_count && !program.empty()) {
+  const std::vector<std::string_view> lines = conf::split_list(programs, "\n");
+  for (const std::string_view program : lines) {
+    if (failed || !job || job->restart_count != effect.restart_count) break;
     auto asking = io::on_worker(context_.loop, [&users = context_.users, gid = job->request->group_id] {
       return users.group_name(gid).value_or(std::to_string(gid));
     });

@@ -49,6 +49,7 @@ void plan_streams(exec::StepLaunch& plan, const wire::BatchJobLaunch& job, const
   names.job_id = job.job_id.v;
   names.array_job_id = job.array_job_id.v;
   names.array_task_id = job.array_task_id;
+  names.restart_count = job.restart_cnt;
   names.host = facts.host_name;
   names.user = plan.user.name;
   names.job_name = env.get("SLURM_JOB_NAME").value_or("");

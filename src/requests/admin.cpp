@@ -3,6 +3,7 @@
 
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
+#include "conf/slurm_conf.hpp"
 #include "model/tres.hpp"
 #include "requests/handlers.hpp"
 #include "requests/node_changes.hpp"
@@ -93,6 +94,7 @@ io::Task<Answer> propose(Controller& c, Call call, state::Command command) {
 
 /// "CPU=1.0,Mem=0.25G" of what this cluster counts.
 bool weighs_known(const conf::Config& config, std::string_view weights) {
+  if (!conf::check_tres_weights(weights)) return false;
   const auto counted = conf::split_list(config.accounting_storage_tres);
   return std::ranges::all_of(conf::split_list(weights), [&](std::string_view each) {
     const std::size_t equals = std::min(each.find('='), each.size());
@@ -233,6 +235,9 @@ io::Task<Answer> update_partition(Controller& c, Call call) {
   if (name.empty() || command.create == (old != nullptr)) co_return rc_answer(call, Errc::invalid_partition_name);
   if (!weighs_known(*c.config, request->billing_weights_str.value_or("")))
     co_return rc_answer(call, Errc::invalid_tres_billing_weights);
+  if (const std::string qos = request->qos_char.value_or("");
+      !qos.empty() && snapshot->settings.enforce & model::enforce_flag::qos && !snapshot->books->find_qos(qos))
+    co_return rc_answer(call, Errc::invalid_qos);
   model::Partition base = old ? *old : model::Partition{.min_nodes = 1};
   base.name = name;
   command.partition = changed(std::move(base), *request);

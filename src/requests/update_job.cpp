@@ -62,6 +62,16 @@ bool names_tres(const std::optional<std::string>& text) {
   });
 }
 
+/// An update has the limits of a submission.
+bool has_overlong_text(const wire::JobDesc& desc) {
+  bool found = false;
+  model::for_each_job_attribute([&](auto attribute, auto member) {
+    if constexpr (attribute.has(model::job_rule::asked) && attribute.most != 0)
+      if (const auto& text = member(desc); text && text->size() > attribute.most) found = true;
+  });
+  return found;
+}
+
 /// What Slurm does not take, whatever the job: things that are not there.
 Errc unavailable(const Controller& c, const wire::JobDesc& desc) {
   if (desc.burst_buffer) return Errc::not_supported;
@@ -220,7 +230,7 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   if (command.reboot && *command.reboot) *command.reboot = c.config->reboot_program.empty() ? 2 : 1;
   const model::Job* first = targets->empty() ? nullptr : record_of(*snapshot, targets->front());
   const bool waits = first && first->state.pending();
-  Errc refused = unavailable(c, *desc);
+  Errc refused = has_overlong_text(*desc) ? Errc::pathname_too_long : unavailable(c, *desc);
   if (refused == Errc::success && waits) refused = refuses_waiting(c, call, *snapshot, *desc);
   if (refused == Errc::success && first && !waits && !first->state.ended()) refused = refuses_started(*desc, *first);
   const bool beyond_rights = (desc->site_factor != kNoVal32 && !c.is_operator(call.uid)) ||
