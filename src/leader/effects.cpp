@@ -7,7 +7,6 @@
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
-#include "leader/mail.hpp"
 #include "leader/user_record.hpp"
 #include "translate/launch.hpp"
 
@@ -447,21 +446,6 @@ io::Task<> Effects::abort_stray(model::NodeId id, JobId job) {
   if (!answered)
     log(Level::warn, "job.abort_failed",
         {{"job_id", job.v}, {"node", node->config.name}, {"error", answered.error().text}});
-}
-
-io::Task<> Effects::send_mail(Effect effect) {
-  const auto state = context_.replica.snapshot();
-  if (const auto job = state->jobs.get(effect.job.v)) {
-    auto turn = mail_gate_.enter();
-    co_await turn;
-    auto work = io::on_slow_worker(context_.loop, [config = context_.config, job, event = effect.mail_event,
-                                                   now = io::now()] { return mail_user(*config, *job, event, now); });
-    const Result<void> sent = co_await work;
-    mail_gate_.leave();
-    if (!sent) log(Level::error, "mail.failed", {{"job_id", effect.job.v}, {"error", sent.error().text}});
-  }
-  auto closing = done(effect);
-  co_await closing;
 }
 
 }  // namespace flurm::ctld

@@ -7,6 +7,7 @@
 #include "io/clock.hpp"
 #include "leader/cron.hpp"
 #include "state/accrual.hpp"
+#include "state/mail.hpp"
 #include "state/reboot.hpp"
 #include "state/reservations.hpp"
 #include "state/triggers.hpp"
@@ -52,7 +53,7 @@ bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_ove
     if (job->time_limit == kInfinite32) return true;
     const auto& request = *job->request;
     const bool warn = request.warn_signal && !job->time_limit_signaled && now >= job->end_time - request.warn_time;
-    return !warn && now < job->end_time;
+    return !warn && now < job->end_time && !state::time_mails_due(state, *job, now);
   });
   if (due) return true;
   due = !state.steps.for_each([&](std::uint64_t, const auto& step) {

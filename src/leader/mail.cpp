@@ -23,6 +23,11 @@ std::string_view verb(std::uint16_t event) {
     case model::mail_bit::end: return "Ended";
     case model::mail_bit::fail: return "Failed";
     case model::mail_bit::requeue: return "Requeued";
+    case model::mail_bit::time_100: return "Reached time limit";
+    case model::mail_bit::time_90: return "Reached 90% of time limit";
+    case model::mail_bit::time_80: return "Reached 80% of time limit";
+    case model::mail_bit::time_50: return "Reached 50% of time limit";
+    case model::mail_bit::invalid_dependency: return "Invalid dependency";
     default: return "Changed";
   }
 }
@@ -42,6 +47,31 @@ std::string ending_of_tasks(const model::Job& job) {
   const bool mixed = WEXITSTATUS(least) == 0 && WEXITSTATUS(worst) > 0;
   return fmt::format(", {}, ExitCode [{}-{}]{}", mixed ? "Mixed" : model::job_state_name({job.state.base, 0}),
                      WEXITSTATUS(least), WEXITSTATUS(worst), requeued);
+}
+
+constexpr std::uint16_t kTellsRunTime =
+    model::mail_bit::end | model::mail_bit::fail | model::mail_bit::requeue | model::mail_bit::any_time;
+
+std::string duration_text(std::int64_t seconds) { return conf::time_text(static_cast<std::uint32_t>(seconds)); }
+
+/// What the subject says, for programs that write mails of their own. Source: slurm 22.05 src/slurmctld/agent.c.
+void describe_event(const model::Job& job, std::uint16_t event, TimeS now, exec::Environment& env) {
+  namespace bit = model::mail_bit;
+  // The command that asks for one of these mails may also end the job.
+  const model::JobBase base = event & bit::any_time              ? model::JobBase::running
+                              : event == bit::invalid_dependency ? model::JobBase::pending
+                                                                 : job.state.base;
+  env.set("SLURM_JOB_STATE", model::job_state_name({base, 0}));
+  env.set("SLURM_JOB_MAIL_TYPE", verb(event));
+  if (event == bit::begin && job.start_time) env.set("SLURM_JOB_QUEUED_TIME", duration_text(job.start_time - job.submit_time));
+  if (event & kTellsRunTime) env.set("SLURM_JOB_RUN_TIME", duration_text(job.run_time(now)));
+  if (event != bit::end && event != bit::fail) return;
+  const bool of_all_tasks = job.array && !(job.request->mail_type & bit::array_tasks);
+  const int worst = static_cast<int>(of_all_tasks ? job.array->worst_status : job.exit_code);
+  if (of_all_tasks && WIFSIGNALED(worst)) return env.set("SLURM_JOB_TERM_SIGNAL_MAX", std::to_string(WTERMSIG(worst)));
+  env.set("SLURM_JOB_EXIT_CODE_MAX", std::to_string(WIFEXITED(worst) ? WEXITSTATUS(worst) : 0));
+  if (of_all_tasks && WIFEXITED(job.array->least_status))
+    env.set("SLURM_JOB_EXIT_CODE_MIN", std::to_string(WEXITSTATUS(job.array->least_status)));
 }
 
 std::string mail_program(const conf::Config& config) {
@@ -78,10 +108,8 @@ std::string mail_subject(const model::Job& job, std::uint16_t event, TimeS now) 
   std::string out = fmt::format("Slurm {} Name={} {}",
                                 job.array && job.array->task != kNoVal32 ? "Array Task Job_id=" + name : "Job_id=" + name,
                                 job.request->name, verb(event));
-  if (event == bit::begin)
-    out += ", Queued time " + conf::time_text(static_cast<std::uint32_t>(job.start_time - job.submit_time));
-  if (event == bit::end || event == bit::fail || event == bit::requeue)
-    out += ", Run time " + conf::time_text(static_cast<std::uint32_t>(job.run_time(now)));
+  if (event == bit::begin) out += ", Queued time " + duration_text(job.start_time - job.submit_time);
+  if (event & kTellsRunTime) out += ", Run time " + duration_text(job.run_time(now));
   if (event == bit::end || event == bit::fail) out += ending(job);
   return out;
 }
@@ -110,10 +138,14 @@ Result<void> run_and_wait(const exec::SpawnSpec& spec, int patience_ms) {
   return {};
 }
 
-Result<void> mail_user(const conf::Config& config, const model::Job& job, std::uint16_t event, TimeS now) {
-  std::string to = job.request->mail_user.empty() ? job.request->user_name : job.request->mail_user;
+std::string default_recipient(const conf::Config& config, const std::string& user) {
+  return config.mail_domain.empty() || user.contains('@') ? user : user + "@" + config.mail_domain;
+}
+
+Result<void> mail_user(const conf::Config& config, const model::Job& job, std::uint16_t event, TimeS now,
+                       exec::Environment environment) {
+  std::string to = job.request->mail_user.empty() ? default_recipient(config, job.request->user_name) : job.request->mail_user;
   if (!names_recipients(to)) return fail(Errc::einval, "no mail address: {}", to);  // of a job that an earlier release took
-  if (!config.mail_domain.empty() && to.find('@') == to.npos) to += "@" + config.mail_domain;
   exec::SpawnSpec spec;
   spec.program = mail_program(config);
   std::string subject = mail_subject(job, event, now);  // has the job's name, where a line's end would begin another header
@@ -121,8 +153,9 @@ Result<void> mail_user(const conf::Config& config, const model::Job& job, std::u
   spec.argv = {spec.program, "-s", std::move(subject)};
   if (knows_end_of_options(spec.program)) spec.argv.push_back("--");
   spec.argv.push_back(std::move(to));
-  spec.env = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "SLURM_JOB_ID=" + std::to_string(job.id.v),
-              "SLURM_JOB_USER=" + job.request->user_name, "SLURM_CLUSTER_NAME=" + config.cluster_name};
+  describe_event(job, event, now, environment);
+  environment.set("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
+  spec.env = environment.entries();
   return run_and_wait(spec, kMailPatienceMs);
 }
 

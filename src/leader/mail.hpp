@@ -5,6 +5,7 @@
 
 #include "base/result.hpp"
 #include "conf/config.hpp"
+#include "exec/environment.hpp"
 #include "exec/spawn.hpp"
 #include "model/job.hpp"
 
@@ -23,8 +24,12 @@ bool names_recipients(std::string_view list);
 /// Errors: node_execve_failed, timed_out.
 Result<void> run_and_wait(const exec::SpawnSpec& spec, int patience_ms);
 
+/// Who gets the mails of a job without --mail-user: its user, at MailDomain.
+std::string default_recipient(const conf::Config& config, const std::string& user);
+
 /// Runs MailProg with the subject and the recipient, and waits for its end, 30 s at most: for worker threads. Errors:
-/// einval (see names_recipients()), node_execve_failed, timed_out.
-Result<void> mail_user(const conf::Config& config, const model::Job& job, std::uint16_t event, TimeS now);
+/// einval (see names_recipients()), node_execve_failed, timed_out. `environment`: what describes the job.
+Result<void> mail_user(const conf::Config& config, const model::Job& job, std::uint16_t event, TimeS now,
+                       exec::Environment environment);
 
 }  // namespace flurm::ctld

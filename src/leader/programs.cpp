@@ -1,4 +1,4 @@
-// leader/programs.cpp — programs that the leader runs for what happens: PrologSlurmctld, EpilogSlurmctld, triggers.
+// leader/programs.cpp — programs that the leader runs for what happens: PrologSlurmctld, EpilogSlurmctld, MailProg, triggers.
 // The third part of effects.cpp.
 #include <signal.h>
 #include <sys/wait.h>
@@ -14,6 +14,7 @@
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "leader/effects.hpp"
+#include "leader/mail.hpp"
 #include "translate/allocation.hpp"
 #include "translate/cred.hpp"
 
@@ -67,13 +68,13 @@ void add_het(exec::Environment& env, const state::ClusterState& state, const mod
 }
 
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c job_common_env_vars().
-exec::Environment script_environment(const state::ClusterState& state, const model::Job& job, bool epilog,
+exec::Environment script_environment(const state::ClusterState& state, const model::Job& job, bool ended,
                                      const std::string& group) {
   const model::JobRequest& r = *job.request;
   exec::Environment env;
   env.merge_harmless(job.payload->spank_environment);
   set_unless_empty(env, "SLURM_JOB_ACCOUNT", r.account);
-  if (epilog) {
+  if (ended) {
     const int status = static_cast<int>(job.exit_code);
     env.set("SLURM_JOB_DERIVED_EC", std::to_string(job.derived_exit_code));
     env.set("SLURM_JOB_EXIT_CODE2", fmt::format("{}:{}", WIFEXITED(status) ? WEXITSTATUS(status) : 0,
@@ -118,7 +119,6 @@ exec::Environment script_environment(const state::ClusterState& state, const mod
   set_unless_empty(env, "SLURM_JOB_STDIN", r.std_in);
   set_unless_empty(env, "SLURM_JOB_STDOUT", r.std_out);
   set_unless_empty(env, "SLURM_JOB_WORK_DIR", r.work_dir);
-  env.set("SLURM_SCRIPT_CONTEXT", epilog ? "epilog_slurmctld" : "prolog_slurmctld");
   return env;
 }
 
@@ -178,6 +178,7 @@ io::Task<> Effects::run_controller_script(Effect effect) {
     exec::SpawnSpec spec;
     spec.program = program;
     spec.env = script_environment(*state, *job, epilog, group).entries();
+    spec.env.emplace_back(epilog ? "SLURM_SCRIPT_CONTEXT=epilog_slurmctld" : "SLURM_SCRIPT_CONTEXT=prolog_slurmctld");
     const std::int64_t patience_ms =
         config->prolog_epilog_timeout == kNoVal16 ? kForeverMs : std::int64_t{config->prolog_epilog_timeout} * 1000;
     auto running = run_program(std::move(spec), patience_ms);
@@ -197,6 +198,26 @@ io::Task<> Effects::run_controller_script(Effect effect) {
                                                      .epilog = epilog,
                                                      .failed = failed});
   co_await report;
+}
+
+io::Task<> Effects::send_mail(Effect effect) {
+  const auto state = context_.replica.snapshot();
+  if (const auto job = state->jobs.get(effect.job.v)) {
+    auto turn = mail_gate_.enter();
+    co_await turn;
+    auto work = io::on_slow_worker(context_.loop, [config = context_.config, &users = context_.users, state, job,
+                                                   event = effect.mail_event, now = effect.created] {
+      const std::uint32_t gid = job->request->group_id;
+      const bool ended = event == model::mail_bit::end || event == model::mail_bit::fail;
+      return mail_user(*config, *job, event, now,
+                       script_environment(*state, *job, ended, users.group_name(gid).value_or(std::to_string(gid))));
+    });
+    const Result<void> sent = co_await work;
+    mail_gate_.leave();
+    if (!sent) log(Level::error, "mail.failed", {{"job_id", effect.job.v}, {"error", sent.error().text}});
+  }
+  auto closing = done(effect);
+  co_await closing;
 }
 
 /// Its user is SlurmUser, as which we run; or any, where that is root.

@@ -41,6 +41,8 @@ inline constexpr std::uint64_t kill_invalid_dependency = 1u << 0, no_kill_invali
 /// Bits of JobRequest::mail_type (slurm 22.05 slurm/slurm.h MAIL_*).
 namespace mail_bit {
 inline constexpr std::uint16_t begin = 1 << 0, end = 1 << 1, fail = 1 << 2, requeue = 1 << 3, array_tasks = 1 << 9;
+inline constexpr std::uint16_t time_100 = 1 << 4, time_90 = 1 << 5, time_80 = 1 << 6, time_50 = 1 << 7;
+inline constexpr std::uint16_t any_time = time_100 | time_90 | time_80 | time_50, invalid_dependency = 1 << 10;
 }
 
 /// The parts that never change after submission and that only the launch needs.

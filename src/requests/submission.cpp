@@ -141,6 +141,7 @@ Result<state::SubmitJob> check(Controller& c, const state::ClusterState& state, 
   apply_gpu_defaults(request, *partitions.front(), *c.config, desc.cpus_per_task != kNoVal16,
                      desc.pn_min_memory != kNoVal64);
   request.user_name = owner.name;
+  if (request.mail_user.empty() && !c.config->mail_domain.empty()) request.mail_user = default_recipient(*c.config, owner.name);
   FLURM_TRY(const state::ChargedTo charged_to, state::find_charged_to(state, request, partition_names(partitions)));
   FLURM_TRY_VOID(settle_mcs_label(request, *c.config, owner.name, owner.groups));
 

@@ -1,8 +1,10 @@
 // state/dependencies.cpp — when a job's dependencies are fulfilled, or can never be.
 // Source: slurm 22.05 src/slurmctld/job_scheduler.c test_job_dependency(), _scan_depend().
+#include <algorithm>
 #include <set>
 
 #include "state/edit.hpp"
+#include "state/mail.hpp"
 
 namespace flurm::state {
 namespace {
@@ -137,6 +139,9 @@ void refresh(ClusterState& state, JobId id) {
   }
   const bool fulfilled = any_is_enough ? any_done : !any_open && !any_failed;
   const bool never = !fulfilled && (any_is_enough ? !any_open : any_failed);
+  const auto has_failed = [](const Dependency& each) { return each.state == Dependency::State::failed; };
+  if (never && changed && (any_is_enough || std::ranges::none_of(job.dependencies, has_failed)))
+    mail_invalid_dependency(state, job);
   if (never && dies_of_dependency(state, job)) {
     edit_job(state, id, [&](Job& j) { j.dependencies = std::move(dependencies); });
     return end_pending(state, id, JobBase::cancelled, model::JobReason::dependency_never_satisfied);

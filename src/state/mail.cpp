@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "state/edit.hpp"
+#include "state/format.hpp"
 
 namespace flurm::state {
 namespace {
@@ -11,6 +12,10 @@ namespace {
 using model::Job;
 using model::JobBase;
 namespace bit = model::mail_bit;
+
+/// Each mail, and the percentage of the time limit that is left when it is due.
+constexpr std::pair<std::uint16_t, std::int64_t> kTimeMails[] = {
+    {bit::time_50, 50}, {bit::time_80, 20}, {bit::time_90, 10}, {bit::time_100, 0}};
 
 /// Its tasks share their mails.
 bool as_one(const Job& job) { return job.array && !(job.request->mail_type & bit::array_tasks); }
@@ -79,6 +84,29 @@ void mail_requeue(ClusterState& state, const Job& job) {
   if (!as_one(job)) return send(state, job, bit::requeue);
   if (state.job(job.array->array_job))
     edit_job(state, job.array->array_job, [](Job& own) { own.array->task_requeued = true; });
+}
+
+void mail_invalid_dependency(ClusterState& state, const Job& job) {
+  if (state.format >= kMailsWarnings) send(state, job, bit::invalid_dependency);
+}
+
+std::uint16_t time_mails_due(const ClusterState& state, const Job& job, TimeS now) {
+  if (state.format < kMailsWarnings || job.time_limit == kInfinite32) return 0;
+  std::uint16_t due = 0;
+  for (const auto& [event, percent_left] : kTimeMails)
+    if (job.request->mail_type & event && job.end_time - now <= percent_left * job.time_limit * 60 / 100) due |= event;
+  return due;
+}
+
+void mail_time_limit(ClusterState& state, JobId id) {
+  const std::uint16_t due = time_mails_due(state, *state.job(id), state.now);
+  for (const auto& [event, percent_left] : kTimeMails)
+    if (due & event) send(state, *state.job(id), event);
+  edit_job(state, id, [&](Job& job) {
+    auto request = std::make_shared<model::JobRequest>(*job.request);
+    request->mail_type ^= due;
+    job.request = std::move(request);
+  });
 }
 
 }  // namespace flurm::state

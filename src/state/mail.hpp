@@ -1,4 +1,4 @@
-// state/mail.hpp — which events of a job its user hears of (sbatch --mail-type). Internal to the room.
+// state/mail.hpp — which events of a job its user hears of (sbatch --mail-type).
 //
 // A job array is one job here unless its user asked for ARRAY_TASKS: one mail when its first task begins, one when the
 // last one has ended, which tells of all. Source: slurm 22.05 src/slurmctld/job_mgr.c job_completion_logger().
@@ -13,5 +13,12 @@ void mail_begin(ClusterState& state, const model::Job& job);
 void mail_end(ClusterState& state, const model::Job& job);
 /// The job's run was ended so that it starts over.
 void mail_requeue(ClusterState& state, const model::Job& job);
+/// The job's dependencies have just become impossible to fulfil.
+void mail_invalid_dependency(ClusterState& state, const model::Job& job);
+
+/// The mails (mail_bit) about its time limit that a running job is owed at `now`.
+std::uint16_t time_mails_due(const ClusterState& state, const model::Job& job, TimeS now);
+/// Sends those. As in Slurm they leave the job's --mail-type, so each comes once.
+void mail_time_limit(ClusterState& state, JobId id);
 
 }  // namespace flurm::state

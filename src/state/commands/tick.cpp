@@ -5,6 +5,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/gang.hpp"
+#include "state/mail.hpp"
 #include "state/preempt.hpp"
 #include "state/reboot.hpp"
 #include "state/reservations.hpp"
@@ -73,7 +74,7 @@ void forget_old_jobs(ClusterState& state) {
 
 Reply apply_to(ClusterState& state, const Tick& command) {
   state.dependencies_stale = true;  // "after:ID+minutes"
-  std::vector<JobId> timed_out, to_warn, preempted;
+  std::vector<JobId> timed_out, to_warn, to_mail, preempted;
   state.active.for_each([&](std::uint64_t, const auto& job) {
     if (job->state.running() && job->preempt_time) {
       if (state.now >= job->end_time) preempted.push_back(job->id);
@@ -81,11 +82,13 @@ Reply apply_to(ClusterState& state, const Tick& command) {
     }
     if (!job->state.running() || job->time_limit == kInfinite32) return true;
     if (state.now >= job->end_time + over_time_s(state, *job)) timed_out.push_back(job->id);
+    if (time_mails_due(state, *job, state.now)) to_mail.push_back(job->id);
     const auto& request = *job->request;
     if (request.warn_signal && !job->time_limit_signaled && state.now >= job->end_time - request.warn_time)
       to_warn.push_back(job->id);
     return true;
   });
+  for (JobId id : to_mail) mail_time_limit(state, id);
   for (JobId id : to_warn) {
     edit_job(state, id, [&](Job& job) { job.time_limit_signaled = state.now; });
     send_warning(state, id);
