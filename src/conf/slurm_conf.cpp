@@ -20,6 +20,9 @@ constexpr std::string_view kOldHosts[] = {"ControlMachine", "ControlAddr", "Back
 /// Of AcctGatherEnergyType: what exec/energy_meter.hpp reads.
 constexpr std::string_view kMeasuredEnergy[] = {"none", "rapl", "pm_counters"};
 
+/// Of JobCompType: what leader/job_completions.hpp writes.
+constexpr std::string_view kLoggedCompletions[] = {"jobcomp/none", "jobcomp/filetxt", "jobcomp/script"};
+
 bool is_one_of(std::string_view key, std::span<const std::string_view> names) {
   return std::ranges::any_of(names, [&](std::string_view name) { return same_word(name, key); });
 }
@@ -261,6 +264,8 @@ class SlurmConfReader {
                                                          "acct_gather_energy/rapl, acct_gather_energy/pm_counters",
                                                          type));
     }
+    if (!is_one_of(c.job_comp_type, kLoggedCompletions))
+      warning("JobCompType", c.job_comp_type + " has no effect in FLURM yet; jobcomp/filetxt and jobcomp/script have");
     warn_of_wrong("SchedulerParameters", c.sched_params.wrong());
     if (const auto good = check_tres_weights(c.priority_weight_tres); !good && c.priority_type == "priority/multifactor")
       error("PriorityWeightTRES", good.error().text);

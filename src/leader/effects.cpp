@@ -82,6 +82,7 @@ void Effects::start() {
   leads_ = true;
   ++leadership_epoch_;
   next_ = 1;
+  completions_.clear();
   look();
 }
 
@@ -146,6 +147,10 @@ void Effects::look() {
         break;
       case Effect::Kind::leave_node:
         io::spawn(leave_node(effect));
+        break;
+      case Effect::Kind::log_completion:
+        completions_.push_back(effect);
+        if (completions_.size() == 1) io::spawn(log_completions());
         break;
     }
 }

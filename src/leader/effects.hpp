@@ -4,6 +4,7 @@
 // and begins again. Receivers treat a repeat as done already.
 #pragma once
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <set>
 #include <string>
@@ -60,6 +61,10 @@ class Effects {
   io::Task<> signal(state::Effect effect);
   io::Task<> suspend(state::Effect effect);
   io::Task<> send_mail(state::Effect effect);
+  /// Works off `completions_` in order, until none is left or this controller leads no more.
+  io::Task<> log_completions();
+  /// Tells JobCompLoc of the first of them, and gives how many these were. Errors: io, node_execve_failed.
+  io::Task<Result<std::size_t>> log_first_completions();
   io::Task<> signal_step(state::Effect effect);
   io::Task<> time_out_step(state::Effect effect);
   io::Task<> tell_client(state::Effect effect);
@@ -84,6 +89,7 @@ class Effects {
   std::uint64_t leadership_epoch_ = 0;  // counts starts and stops; what was begun in an earlier one is not pursued
   std::set<std::pair<JobId, std::uint32_t>>
       taken_;  // runs whose launch was answered; the state learns it in this moment
+  std::deque<state::Effect> completions_;  // log_completions() runs while there are any
   Pauses pauses_{context_.loop};
   bool leads_ = false;
 };

@@ -1,5 +1,5 @@
-// leader/programs.cpp — programs that the leader runs for what happens: PrologSlurmctld, EpilogSlurmctld, MailProg, triggers.
-// The third part of effects.cpp.
+// leader/programs.cpp — programs that the leader runs for what happens: PrologSlurmctld, EpilogSlurmctld, MailProg, JobCompLoc,
+// triggers. The third part of effects.cpp.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -14,6 +14,7 @@
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "leader/effects.hpp"
+#include "leader/job_completions.hpp"
 #include "leader/mail.hpp"
 #include "translate/allocation.hpp"
 #include "translate/cred.hpp"
@@ -27,6 +28,16 @@ using state::Effect;
 constexpr std::uint64_t kLookFirstMs = 10, kLookMs = 200;
 /// Where PrologEpilogTimeout sets no limit.
 constexpr std::int64_t kForeverMs = std::int64_t{365} * 24 * 3600 * 1000;
+
+/// Records of JobCompType: so many share a write, and so many wait at most for a receiver that is broken or slow.
+constexpr std::size_t kCompletionsAtOnce = 1000, kCompletionsWaitingMax = 100'000;
+constexpr std::uint64_t kCompletionRetryMs = 2000;
+constexpr std::int64_t kCompletionScriptMs = 600'000;
+
+/// Blocks on the name service.
+std::string group_name_of(auth::Users& users, const model::Job& job) {
+  return users.group_name(job.request->group_id).value_or(std::to_string(job.request->group_id));
+}
 
 void set_unless_empty(exec::Environment& env, std::string_view name, const std::string& value) {
   if (!value.empty()) env.set(name, value);
@@ -171,9 +182,7 @@ io::Task<> Effects::run_controller_script(Effect effect) {
   const std::vector<std::string_view> lines = conf::split_list(programs, "\n");
   for (const std::string_view program : lines) {
     if (failed || !job || job->restart_count != effect.restart_count) break;
-    auto asking = io::on_worker(context_.loop, [&users = context_.users, gid = job->request->group_id] {
-      return users.group_name(gid).value_or(std::to_string(gid));
-    });
+    auto asking = io::on_worker(context_.loop, [&users = context_.users, job] { return group_name_of(users, *job); });
     const std::string group = co_await asking;
     exec::SpawnSpec spec;
     spec.program = program;
@@ -207,10 +216,8 @@ io::Task<> Effects::send_mail(Effect effect) {
     co_await turn;
     auto work = io::on_slow_worker(context_.loop, [config = context_.config, &users = context_.users, state, job,
                                                    event = effect.mail_event, now = effect.created] {
-      const std::uint32_t gid = job->request->group_id;
       const bool ended = event == model::mail_bit::end || event == model::mail_bit::fail;
-      return mail_user(*config, *job, event, now,
-                       script_environment(*state, *job, ended, users.group_name(gid).value_or(std::to_string(gid))));
+      return mail_user(*config, *job, event, now, script_environment(*state, *job, ended, group_name_of(users, *job)));
     });
     const Result<void> sent = co_await work;
     mail_gate_.leave();
@@ -218,6 +225,68 @@ io::Task<> Effects::send_mail(Effect effect) {
   }
   auto closing = done(effect);
   co_await closing;
+}
+
+io::Task<Result<std::size_t>> Effects::log_first_completions() {
+  const auto config = context_.config;
+  const auto state = context_.replica.snapshot();
+  const std::size_t count = std::min(completions_.size(), kCompletionsAtOnce);
+  if (config->job_comp_type == "jobcomp/filetxt") {
+    std::vector<std::shared_ptr<const model::Job>> jobs;
+    for (std::size_t i = 0; i < count; ++i) jobs.push_back(completions_[i].ended);
+    auto work = io::on_slow_worker(context_.loop, [&users = context_.users, config, state, jobs] {
+      std::string lines;
+      for (const auto& job : jobs) lines += completion_line(*state, *job, group_name_of(users, *job));
+      return append_completions(config->job_comp_loc, lines);
+    });
+    const Result<void> written = co_await work;
+    if (!written) co_return std::unexpected(written.error());
+    co_return count;
+  }
+  if (config->job_comp_type != "jobcomp/script") co_return count;  // nobody wants them any more
+  const auto job = completions_.front().ended;
+  auto asking = io::on_worker(context_.loop, [&users = context_.users, job] { return group_name_of(users, *job); });
+  const std::string group = co_await asking;
+  exec::SpawnSpec spec;
+  spec.program = config->job_comp_loc;
+  spec.env = completion_environment(*state, *job, group);
+  auto running = run_program(std::move(spec), kCompletionScriptMs);
+  const Result<int> ended = co_await running;
+  if (!ended && ended.error().code != Errc::timed_out) co_return std::unexpected(ended.error());
+  // A script that ran has had its record; another try might fail on it for ever.
+  if (!ended || *ended != 0)
+    log(Level::error, "jobcomp.script_failed",
+        {{"job_id", job->id.v}, {"error", ended ? fmt::format("wait status {}", *ended) : ended.error().text}});
+  co_return 1;
+}
+
+io::Task<> Effects::log_completions() {
+  const std::uint64_t epoch = leadership_epoch_;
+  bool failing = false;
+  while (epoch == leadership_epoch_) {
+    auto logging = log_first_completions();
+    const Result<std::size_t> logged = co_await logging;
+    if (epoch != leadership_epoch_) co_return;
+    if (!logged && !failing)
+      log(Level::error, "jobcomp.failed", {{"error", logged.error().text}, {"effect", "records wait until JobCompLoc works"}});
+    failing = !logged;
+    std::size_t over = logged.value_or(0);
+    if (const std::size_t waiting = completions_.size() - over; waiting > kCompletionsWaitingMax) {
+      log(Level::error, "jobcomp.dropped", {{"records", waiting - kCompletionsWaitingMax}});
+      over += waiting - kCompletionsWaitingMax;
+    }
+    state::EffectsDone command;
+    for (; over > 0; --over) {
+      command.effects.push_back(completions_.front().id);
+      completions_.pop_front();
+    }
+    const bool last = completions_.empty();  // look() starts another one of these from now on
+    if (!command.effects.empty()) io::spawn(propose(std::move(command)));
+    if (last) co_return;
+    if (!failing) continue;
+    auto pause = rest(kCompletionRetryMs);
+    co_await pause;
+  }
 }
 
 /// Its user is SlurmUser, as which we run; or any, where that is root.

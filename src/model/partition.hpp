@@ -126,6 +126,7 @@ struct Settings {
   bool step_ports_by_default = false;       // MpiParams is set: steps that do not say get some
   std::uint32_t reports_max = 0;            // MaxDBDMsgs: beyond so many that wait, steps go unreported
   std::uint32_t suspend_time = kNoVal32;    // SuspendTime, s: after how much idleness nodes may be switched off
+  bool logs_completions = false;            // JobCompType: a file or a script is told of each run that ends
   bool operator==(const Settings&) const = default;
 };
 

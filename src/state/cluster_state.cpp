@@ -108,6 +108,18 @@ struct SharedList {
 
 void session_fields(codec::Archive& ar, Sessions& sessions);  // session.cpp
 
+namespace {
+
+template <class T>
+void optional_shared(codec::Archive& ar, const char* name, std::shared_ptr<const T>& value) {
+  std::optional<T> copy;
+  if (!ar.fills() && value) copy = *value;
+  ar(name, codec::present_bool(copy));
+  if (ar.fills()) value = copy ? std::make_shared<const T>(std::move(*copy)) : nullptr;
+}
+
+}  // namespace
+
 void fields(codec::Archive& ar, Effect& e) {
   ar("id", e.id);
   ar("kind", e.kind);
@@ -127,6 +139,7 @@ void fields(codec::Archive& ar, Effect& e) {
   ar("port", e.port);
   ar("user_id", e.user_id);
   ar("group_id", e.group_id);
+  if (ar.version() >= kLogsCompletions && e.kind == Effect::Kind::log_completion) optional_shared(ar, "ended", e.ended);
 }
 
 void fields(codec::Archive& ar, Finished& f) {
@@ -139,18 +152,6 @@ void fields(codec::Archive& ar, Drain& d) {
   ar("since", d.since);
   ar("reason", d.reason);
 }
-
-namespace {
-
-template <class T>
-void optional_shared(codec::Archive& ar, const char* name, std::shared_ptr<const T>& value) {
-  std::optional<T> copy;
-  if (!ar.fills() && value) copy = *value;
-  ar(name, codec::present_bool(copy));
-  if (ar.fills()) value = copy ? std::make_shared<const T>(std::move(*copy)) : nullptr;
-}
-
-}  // namespace
 
 void fields(codec::Archive& ar, Report& r) {
   static const auto kNoPayload = std::make_shared<const model::JobPayload>();

@@ -44,6 +44,7 @@ struct Effect {
     reboot_node,       // tell `node` to run RebootProgram
     run_trigger,       // run the program `text`, which is told `host`, as `user_id` and `group_id`
     leave_node,        // end what `node` has of the job, which has given it up
+    log_completion,    // tell JobCompLoc of `ended`; it names no `job`, because it may outlive the job
   };
   /// What a client that waits is told.
   enum class News : std::uint8_t {
@@ -74,6 +75,7 @@ struct Effect {
   std::string host, text;
   std::uint16_t port = 0;
   std::uint32_t user_id = 0, group_id = 0;
+  std::shared_ptr<const model::Job> ended;  // as it was then, with an empty payload
   bool operator==(const Effect&) const = default;
 };
 

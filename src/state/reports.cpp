@@ -5,6 +5,7 @@
 
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 
 namespace flurm::state {
 namespace {
@@ -124,6 +125,22 @@ void end_own_step(ClusterState& state, JobId id, std::uint32_t slot, std::uint32
   edit_job(state, id, [&](Job& changed) { (slot == kBatchStep ? changed.batch_step : changed.extern_step) = false; });
 }
 
+bool logs_completions(const ClusterState& state) { return state.format >= kLogsCompletions && state.settings.logs_completions; }
+
+/// JobCompType has a record for each run that ends, and for what a job had before it changed its size.
+void note_completion(ClusterState& state, const Job& before, const Job& now) {
+  static const auto kEmptyPayload = std::make_shared<const model::JobPayload>();
+  const bool resized = now.resize_time && before.resize_time != now.resize_time;
+  if (over(before) || (!over(now) && !resized)) return;
+  auto ended = std::make_shared<Job>(over(now) ? now : before);
+  ended->payload = kEmptyPayload;
+  if (!over(now)) {
+    ended->state.flags |= job_flag::resizing;
+    ended->end_time = now.resize_time;
+  }
+  add_effect(state, {.kind = Effect::Kind::log_completion, .ended = std::move(ended)});
+}
+
 /// Jobs cannot use it, nor do they.
 bool out_of_use(const Node& node) {
   if (node.base == model::NodeBase::down) return true;
@@ -135,7 +152,7 @@ bool out_of_use(const Node& node) {
 bool reporting(const ClusterState& state) { return state.settings.accounting; }
 
 void note_for_report(const ClusterState& state, const Job* before, Job& now) {
-  if (!reporting(state)) return;
+  if (!reporting(state) && !logs_completions(state)) return;
   if (before && before->restart_count != now.restart_count) {
     now.waited_for = JobReason::none;
     now.batch_step = now.extern_step = false;
@@ -145,12 +162,13 @@ void note_for_report(const ClusterState& state, const Job* before, Job& now) {
   if (waits(now) && now.reason != JobReason::none && now.reason != JobReason::priority &&
       now.reason != JobReason::resources)
     now.waited_for = now.reason;
-  if (!begun(now) || (before && (begun(*before) || before->state.suspended()))) return;
+  if (!reporting(state) || !begun(now) || (before && (begun(*before) || before->state.suspended()))) return;
   now.batch_step = now.request->batch && (!now.het || now.het->offset == 0);
   now.extern_step = state.settings.extern_step;
 }
 
 void report_job(ClusterState& state, const Job* before, const std::shared_ptr<const Job>& now) {
+  if (before && logs_completions(state)) note_completion(state, *before, *now);
   if (!reporting(state)) return;
   if (before && before->restart_count != now->restart_count) {
     if (!before->state.has(job_flag::requeue)) {

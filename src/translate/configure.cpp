@@ -126,6 +126,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.store_script = c.store_job_script;
   s.store_environment = c.store_job_env;
   s.reports_max = c.max_dbd_msgs;
+  s.logs_completions = c.job_comp_type == "jobcomp/filetxt" || c.job_comp_type == "jobcomp/script";
   s.suspend_time = c.suspend_time;
   set_step_ports(c.mpi_params, s);
   // Source: slurm 22.05 src/common/slurmdbd_defs.c, controller.c: DEFAULT_MAX_DBD_MSGS.

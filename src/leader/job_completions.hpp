@@ -1,0 +1,23 @@
+// leader/job_completions.hpp — JobCompType: a line in a file, or a call of a script, for each run of a job that ends.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+#include "state/cluster_state.hpp"
+
+namespace flurm::ctld {
+
+/// The line of jobcomp/filetxt, with its end; times are local. `job`: as it was when the run ended. `group`: the name
+/// of its group. Source: slurm 22.05 src/plugins/jobcomp/filetxt.
+std::string completion_line(const state::ClusterState& state, const model::Job& job, const std::string& group);
+
+/// The whole environment of jobcomp/script. Source: slurm 22.05 src/plugins/jobcomp/script.
+std::vector<std::string> completion_environment(const state::ClusterState& state, const model::Job& job,
+                                                const std::string& group);
+
+/// Appends all of `lines` or none, and waits until they are on disk: for worker threads. The file is opened each time,
+/// so it may be rotated without a signal. Errors: io.
+Result<void> append_completions(const std::string& path, const std::string& lines);
+
+}  // namespace flurm::ctld
