@@ -20,9 +20,9 @@ namespace {
 
 /// As many as Slurm's controller puts in one message, and no more than so many bytes.
 constexpr std::size_t kBatchMax = 1000, kBatchBytesMax = 16u << 20;
-/// How long a report waits for others to go with it: each message is a commit of the database and one of our log. Slurm
-/// tells of jobs that began every five seconds.
-constexpr std::uint64_t kGatherMs = 1'000;
+/// Each message is a commit of the database and one of our log, so a busy cluster sends one every kPaceMs. A quiet one has
+/// up to kBurst in hand and waits only kGatherMs, because scripts ask sacct as soon as they see that their job has ended.
+constexpr std::uint64_t kGatherMs = 2, kPaceMs = 250, kBurst = 40;
 /// How long what was refused waits for another try.
 constexpr std::uint64_t kRefusedMs = 5'000;
 
@@ -226,7 +226,10 @@ io::Task<> AccountingReporter::send() {
   std::string told;  // the error that stands in the log
   while (epoch == leadership_epoch_ && link_.connected() && !context_.replica.snapshot()->reports.empty()) {
     if (context_.replica.snapshot()->reports.size() < kBatchMax) {
-      auto gathering = pauses_.rest(kGatherMs);
+      const std::uint64_t now_ms = io::monotonic_ms();
+      paced_until_ms_ = std::max(paced_until_ms_, now_ms) + kPaceMs;
+      const std::uint64_t ahead_ms = paced_until_ms_ - now_ms;
+      auto gathering = pauses_.rest(kGatherMs + ahead_ms - std::min(ahead_ms, kBurst * kPaceMs));
       co_await gathering;
       if (epoch != leadership_epoch_ || !link_.connected()) break;
     }

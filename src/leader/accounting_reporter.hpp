@@ -52,6 +52,7 @@ class AccountingReporter {
   std::map<Run, std::uint64_t> db_index_;  // of runs that are not over
   std::uint64_t leadership_epoch_ = 0;                // counts starts and stops
   std::uint64_t dropped_ = 0;              // reports of steps, as the log has told
+  std::uint64_t paced_until_ms_ = 0;       // when the last message would have gone if all had kept the pace
   bool leads_ = false, sending_ = false, telling_ = false;
   Pauses pauses_{context_.loop};
 };

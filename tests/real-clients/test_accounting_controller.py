@@ -261,6 +261,19 @@ class Once(unittest.TestCase):
                 c.wait_end(job)
             self.all_once(c, jobs)
 
+    def test_sacct_knows_of_an_end_at_once(self):
+        """The best of several tries counts, because the machine may be busy."""
+        with Accounted(1, ours=True) as c:
+            def delay():
+                job = c.submit("--begin=now+1hour")
+                began = time.monotonic()
+                c.run("scancel", job)
+                wait_for(lambda: "CANCELLED" in c.run("sacct", "-nj", job, "-o", "state"), 20, "the end in sacct")
+                return time.monotonic() - began
+
+            delay()  # may go with what the cluster's start has left
+            self.assertLess(min(delay() for _ in range(5)), 0.5)
+
     def test_a_daemon_that_stops_in_the_midst_of_reports(self):
         with Accounted(1, ours=True) as c:
             jobs = []
