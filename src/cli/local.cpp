@@ -53,7 +53,7 @@ std::vector<Daemon> daemons(const Layout& layout, const Settings& settings) {
     Daemon daemon{controller_name(settings, i),
                   {"flurmctld", "-D", "-f", layout.slurm_conf()},
                   owner ? std::optional<auth::User>(*owner) : std::nullopt,
-                  settings.first_port};
+                  controller_port(layout, settings)};
     daemon.is_controller = true;
     if (settings.controllers > 1) {
       daemon.address = loopback_address(i);
@@ -321,7 +321,7 @@ Result<void> local_up(const LocalOptions& options) {
     std::printf("The cluster in %s was running already: %d nodes.\n", layout.dir.c_str(), settings.nodes);
   else
     std::printf("The cluster in %s is up after %.1f s: %d controller%s on port %d, %d node%s.\n", layout.dir.c_str(),
-                seconds, settings.controllers, settings.controllers == 1 ? "" : "s", settings.first_port,
+                seconds, settings.controllers, settings.controllers == 1 ? "" : "s", controller_port(layout, settings),
                 settings.nodes, settings.nodes == 1 ? "" : "s");
   return {};
 }

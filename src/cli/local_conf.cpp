@@ -7,6 +7,7 @@
 #include "auth/users.hpp"
 #include "conf/lines.hpp"
 #include "conf/slurm_conf.hpp"
+#include "conf/values.hpp"
 #include "exec/fd.hpp"
 
 namespace flurm::cli {
@@ -96,6 +97,15 @@ bool has_token_key(const Layout& layout) {
   return std::ranges::any_of(conf::split_list(extra, "\n"), [](std::string_view line) {
     return identity(line) == "authtype" && conf::lower(line).find("auth/slurm") != std::string::npos;
   });
+}
+
+std::uint16_t controller_port(const Layout& layout, const Settings& settings) {
+  const std::string extra = exec::read_file(layout.extra(), conf::kConfTextMax).value_or("");
+  std::uint16_t port = settings.first_port;
+  for (const std::string_view line : conf::split_list(extra, "\n"))
+    if (const auto words = conf::split_list(line, "=-#"); identity(line) == "slurmctldport" && words.size() > 1)
+      port = static_cast<std::uint16_t>(conf::parse_number(words[1], 1, 65535).value_or(port));
+  return port;
 }
 
 std::string local_flurm_conf(const Layout& layout, const Settings& settings) {

@@ -21,4 +21,7 @@ std::string local_flurm_conf(const Layout& layout, const Settings& settings);
 /// slurmdbd.conf of the same cluster: accounting in a SQLite file, or what `extra` says.
 std::string local_slurmdbd_conf(const Layout& layout, const Settings& settings, std::string_view extra);
 
+/// Where the controllers listen: the first port of a SlurmctldPort among the user's own lines, or the cluster's first.
+std::uint16_t controller_port(const Layout& layout, const Settings& settings);
+
 }  // namespace flurm::cli

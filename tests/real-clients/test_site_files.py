@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from accounted import Accounted
+from accounted import Accounted, free_port
 from cluster import REAL, Cluster, main, wait_for
 from compared import Compared
 
@@ -153,6 +153,10 @@ class Running(unittest.TestCase):
         with clients_of("24.11.5", cluster.folder), cluster as c:
             for _ in range(3):
                 c.wait_state(c.submit("-n1", "--wrap", "sleep 100"), "RUNNING")
+
+    def test_a_local_cluster_takes_another_port(self):
+        with Cluster(1, f"SlurmctldPort={free_port()}\n") as c:
+            c.wait_state(c.submit(), "COMPLETED")
 
     def test_companions_include_files(self):
         cluster = Cluster(2, "TopologyPlugin=topology/tree\n")
