@@ -90,6 +90,14 @@ class Configless(unittest.TestCase):
     def test_our_node(self):
         self.take_over_n3(self.c.bin + "/flurmnd")
 
+    def test_nodes_get_what_their_files_include(self):
+        for name, text in (("cgroup.conf", "Include more.conf\n"), ("more.conf", "MinRAMSpace=77\n")):
+            with open(f"{self.c.dir}/etc/{name}", "w") as file:
+                file.write(text)
+        self.c.run("scontrol", "reconfigure")
+        self.take_over_n3(self.c.bin + "/flurmnd")
+        self.assertIn("MinRAMSpace=77", self.c.read(self.c.dir + "/spool/n3/conf-cache/cgroup.conf"))
+
     def test_node_of_slurm(self):
         need_slurms_nodes()
         self.take_over_n3("/usr/sbin/slurmd")

@@ -4,6 +4,7 @@ import os
 import re
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from cluster import Cluster, kill, main, wait_for
 
@@ -44,8 +45,8 @@ class AsSlurm(unittest.TestCase):
                 job = c.submit("-N2", "--wrap", "echo runs; exec sleep 100")
                 c.wait_text(f"slurm-{job}.out", "runs")
                 c.run(*words, job)
-            lines = [line.replace(c.work, "WORK") for line in records(c, 9)]
-            # Which of Slurm's two schedulers comes first is chance.
+            # It is chance which of Slurm's schedulers comes first, and whether one has seen the held job.
+            lines = [line.replace(c.work, "WORK").replace("JobHeldUser", "None") for line in records(c, 9)]
             return [re.sub(r"\d{4}-\d\d-\d\dT[\d:]{8}|\b[12]\d{9}\b|Sched(Main|Backfill)", "*", x) for x in lines]
 
     def compare(self, kind, place):
@@ -63,14 +64,19 @@ class AsSlurm(unittest.TestCase):
 
 
 class NothingIsLost(unittest.TestCase):
+    @mock.patch.dict(os.environ, FLURM_RAFT_SNAPSHOT_INTERVAL="16")
     def test_records_outlive_their_jobs_and_the_controller(self):
         with logging("filetxt", "later/records", more="MinJobAge=2\n") as c:
             jobs = [c.submit("--wait", "-J", name) for name in ("plain", "x\nJobId=99")]
             wait_for(lambda: not c.job(jobs[-1]), 20, "the job to be forgotten")
             self.assertEqual(c.log("flurmctld").count("jobcomp.failed"), 1)
+            for weight in range(40):
+                c.run("scontrol", "update", "nodename=n1", f"weight={weight}")
             kill(c.pid("flurmctld"))
             c.up()
+            self.assertRegex(c.log("flurmctld"), r"replog.open .* snapshot=[1-9]")
             os.mkdir(c.work + "/later")
+            os.chmod(c.work + "/later", 0o777)
             self.assertEqual([line.split()[0] for line in records(c, 2, "later/records")], ["JobId=" + x for x in jobs])
             os.remove(c.work + "/later/records")
             job = c.submit()
