@@ -20,9 +20,12 @@ namespace {
 
 /// As many as Slurm's controller puts in one message, and no more than so many bytes.
 constexpr std::size_t kBatchMax = 1000, kBatchBytesMax = 16u << 20;
-/// Each message is a commit of the database and one of our log, so a busy cluster sends one every kPaceMs. A quiet one has
-/// up to kBurst in hand and waits only kGatherMs, because scripts ask sacct as soon as they see that their job has ended.
-constexpr std::uint64_t kGatherMs = 2, kPaceMs = 250, kBurst = 40;
+/// How long a report waits for others to go with it: each message is a commit of the database and one of our log. Slurm
+/// tells of jobs that began every five seconds.
+constexpr std::uint64_t kGatherMs = 1'000;
+/// An end does not wait so long, because scripts ask sacct as soon as they see it. A quiet cluster has kBurst messages in
+/// hand for ends; a busy one sends one every kPaceMs.
+constexpr std::uint64_t kPaceMs = 250, kBurst = 40;
 /// How long what was refused waits for another try.
 constexpr std::uint64_t kRefusedMs = 5'000;
 
@@ -121,6 +124,11 @@ void AccountingReporter::look() {
   if (!link_.connected()) return;
   const bool changed = looked_at_ != state->node_ids || looked_config_ != state->config_changed;
   if (changed && !telling_) io::spawn(tell_change());
+  state->reports.for_each_from(std::exchange(first_unseen_, state->next_report), [&](std::uint64_t, const auto& report) {
+    end_waits_ = end_waits_ || report->kind == Report::Kind::job_end || report->kind == Report::Kind::step_end;
+    return !end_waits_;
+  });
+  if (end_waits_ && std::exchange(gathering_, false)) pauses_.end();
   if (!sending_ && !state->reports.empty()) io::spawn(send());
 }
 
@@ -219,6 +227,23 @@ AccountingReporter::Batch AccountingReporter::next(const state::ClusterState& st
   return out;
 }
 
+/// Waits until the next message is due.
+io::Task<> AccountingReporter::gather() {
+  if (!end_waits_) {
+    gathering_ = true;
+    auto waiting = pauses_.rest(kGatherMs);
+    co_await waiting;
+    gathering_ = false;
+  }
+  if (!end_waits_ || !leads_) co_return;
+  const std::uint64_t now_ms = io::monotonic_ms();
+  paced_until_ms_ = std::max(paced_until_ms_, now_ms) + kPaceMs;
+  const std::uint64_t ahead_ms = paced_until_ms_ - now_ms;
+  auto pacing = pauses_.rest(ahead_ms > kBurst * kPaceMs ? ahead_ms - kBurst * kPaceMs : 1);
+  co_await pacing;
+  end_waits_ = false;
+}
+
 /// Sends until nothing is left or the connection is lost.
 io::Task<> AccountingReporter::send() {
   const std::uint64_t epoch = leadership_epoch_;
@@ -226,10 +251,7 @@ io::Task<> AccountingReporter::send() {
   std::string told;  // the error that stands in the log
   while (epoch == leadership_epoch_ && link_.connected() && !context_.replica.snapshot()->reports.empty()) {
     if (context_.replica.snapshot()->reports.size() < kBatchMax) {
-      const std::uint64_t now_ms = io::monotonic_ms();
-      paced_until_ms_ = std::max(paced_until_ms_, now_ms) + kPaceMs;
-      const std::uint64_t ahead_ms = paced_until_ms_ - now_ms;
-      auto gathering = pauses_.rest(kGatherMs + ahead_ms - std::min(ahead_ms, kBurst * kPaceMs));
+      auto gathering = gather();
       co_await gathering;
       if (epoch != leadership_epoch_ || !link_.connected()) break;
     }

@@ -32,6 +32,7 @@ class AccountingReporter {
   io::Task<Result<void>> learn_tres();
   io::Task<Result<void>> tell_cluster();
   io::Task<> tell_change();
+  io::Task<> gather();
   io::Task<> send();
   io::Task<Result<void>> send_batch();
   Batch next(const state::ClusterState& state) const;
@@ -53,6 +54,9 @@ class AccountingReporter {
   std::uint64_t leadership_epoch_ = 0;                // counts starts and stops
   std::uint64_t dropped_ = 0;              // reports of steps, as the log has told
   std::uint64_t paced_until_ms_ = 0;       // when the last message would have gone if all had kept the pace
+  std::uint64_t first_unseen_ = 0;         // number of the report from which look() goes on
+  bool end_waits_ = false;                 // the end of a job or step is among the reports
+  bool gathering_ = false;                 // gather() sleeps, and an end should wake it
   bool leads_ = false, sending_ = false, telling_ = false;
   Pauses pauses_{context_.loop};
 };

@@ -19,16 +19,26 @@ constexpr int kMailPatienceMs = 30'000, kMailLookMs = 10;
 
 std::string_view verb(std::uint16_t event) {
   switch (event) {
-    case model::mail_bit::begin: return "Began";
-    case model::mail_bit::end: return "Ended";
-    case model::mail_bit::fail: return "Failed";
-    case model::mail_bit::requeue: return "Requeued";
-    case model::mail_bit::time_100: return "Reached time limit";
-    case model::mail_bit::time_90: return "Reached 90% of time limit";
-    case model::mail_bit::time_80: return "Reached 80% of time limit";
-    case model::mail_bit::time_50: return "Reached 50% of time limit";
-    case model::mail_bit::invalid_dependency: return "Invalid dependency";
-    default: return "Changed";
+    case model::mail_bit::begin:
+      return "Began";
+    case model::mail_bit::end:
+      return "Ended";
+    case model::mail_bit::fail:
+      return "Failed";
+    case model::mail_bit::requeue:
+      return "Requeued";
+    case model::mail_bit::time_100:
+      return "Reached time limit";
+    case model::mail_bit::time_90:
+      return "Reached 90% of time limit";
+    case model::mail_bit::time_80:
+      return "Reached 80% of time limit";
+    case model::mail_bit::time_50:
+      return "Reached 50% of time limit";
+    case model::mail_bit::invalid_dependency:
+      return "Invalid dependency";
+    default:
+      return "Changed";
   }
 }
 
@@ -63,7 +73,8 @@ void describe_event(const model::Job& job, std::uint16_t event, TimeS now, exec:
                                                                  : job.state.base;
   env.set("SLURM_JOB_STATE", model::job_state_name({base, 0}));
   env.set("SLURM_JOB_MAIL_TYPE", verb(event));
-  if (event == bit::begin && job.start_time) env.set("SLURM_JOB_QUEUED_TIME", duration_text(job.start_time - job.submit_time));
+  if (event == bit::begin && job.start_time)
+    env.set("SLURM_JOB_QUEUED_TIME", duration_text(job.start_time - job.submit_time));
   if (event & kTellsRunTime) env.set("SLURM_JOB_RUN_TIME", duration_text(job.run_time(now)));
   if (event != bit::end && event != bit::fail) return;
   const bool of_all_tasks = job.array && !(job.request->mail_type & bit::array_tasks);
@@ -79,8 +90,8 @@ std::string mail_program(const conf::Config& config) {
   return access("/bin/mail", X_OK) == 0 ? "/bin/mail" : "/usr/bin/mail";
 }
 
-/// Whether "--" ends its options. For s-nail, which is "mail" on many machines, options of another program follow then, and
-/// a site's own script may take its third argument for the recipient.
+/// Whether "--" ends its options. For s-nail, which is "mail" on many machines, options of another program follow then,
+/// and a site's own script may take its third argument for the recipient.
 bool knows_end_of_options(const std::string& program) {
   std::error_code error;
   const std::string name = std::filesystem::canonical(program, error).filename();
@@ -88,8 +99,12 @@ bool knows_end_of_options(const std::string& program) {
 }
 
 bool names_recipient(std::string_view word) {
-  const auto letter = [](char c) { return (c >= '0' && c <= '9') || (lower_letter(c) >= 'a' && lower_letter(c) <= 'z'); };
-  const auto inside = [&](char c) { return letter(c) || std::string_view("._-+=~#&':@\\").find(c) != std::string_view::npos; };
+  const auto letter = [](char c) {
+    return (c >= '0' && c <= '9') || (lower_letter(c) >= 'a' && lower_letter(c) <= 'z');
+  };
+  const auto inside = [&](char c) {
+    return letter(c) || std::string_view("._-+=~#&':@\\").find(c) != std::string_view::npos;
+  };
   return (letter(word.front()) || word.front() == '_') && std::ranges::all_of(word, inside);
 }
 
@@ -105,9 +120,9 @@ std::string mail_subject(const model::Job& job, std::uint16_t event, TimeS now) 
   const std::string name = job.array && job.array->task != kNoVal32
                                ? fmt::format("{}_{} ({})", job.array->array_job.v, job.array->task, job.id.v)
                                : fmt::format("{}", job.id.v);
-  std::string out = fmt::format("Slurm {} Name={} {}",
-                                job.array && job.array->task != kNoVal32 ? "Array Task Job_id=" + name : "Job_id=" + name,
-                                job.request->name, verb(event));
+  std::string out = fmt::format(
+      "Slurm {} Name={} {}", job.array && job.array->task != kNoVal32 ? "Array Task Job_id=" + name : "Job_id=" + name,
+      job.request->name, verb(event));
   if (event == bit::begin) out += ", Queued time " + duration_text(job.start_time - job.submit_time);
   if (event & kTellsRunTime) out += ", Run time " + duration_text(job.run_time(now));
   if (event == bit::end || event == bit::fail) out += ending(job);
@@ -144,11 +159,14 @@ std::string default_recipient(const conf::Config& config, const std::string& use
 
 Result<void> mail_user(const conf::Config& config, const model::Job& job, std::uint16_t event, TimeS now,
                        exec::Environment environment) {
-  std::string to = job.request->mail_user.empty() ? default_recipient(config, job.request->user_name) : job.request->mail_user;
-  if (!names_recipients(to)) return fail(Errc::einval, "no mail address: {}", to);  // of a job that an earlier release took
+  std::string to =
+      job.request->mail_user.empty() ? default_recipient(config, job.request->user_name) : job.request->mail_user;
+  if (!names_recipients(to))
+    return fail(Errc::einval, "no mail address: {}", to);  // of a job that an earlier release took
   exec::SpawnSpec spec;
   spec.program = mail_program(config);
-  std::string subject = mail_subject(job, event, now);  // has the job's name, where a line's end would begin another header
+  std::string subject =
+      mail_subject(job, event, now);  // has the job's name, where a line's end would begin another header
   std::ranges::replace_if(subject, [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
   spec.argv = {spec.program, "-s", std::move(subject)};
   if (knows_end_of_options(spec.program)) spec.argv.push_back("--");
