@@ -7,9 +7,12 @@
 namespace flurm::ctld {
 
 void log_diagnostics(const std::vector<conf::Diagnostic>& diagnostics) {
-  for (const conf::Diagnostic& each : diagnostics)
-    log(each.severity == conf::Severity::error ? Level::error : Level::warn, "conf.problem",
-        {{"what", conf::to_string(each)}});
+  for (const conf::Diagnostic& each : diagnostics) {
+    // Leaving a key out is no fault, and such a site's start is as silent as Slurm's.
+    const bool of_default = each.line == 0 && (each.key == "SelectType" || each.key == "PriorityType");
+    const Level level = each.severity == conf::Severity::error ? Level::error : of_default ? Level::verbose : Level::warn;
+    log(level, "conf.problem", {{"what", conf::to_string(each)}});
+  }
 }
 
 Result<std::vector<model::Topology>> read_topologies(const conf::Config& config,

@@ -63,8 +63,9 @@ void load_companions(const std::string& folder, bool configless, LoadedConfig& l
     if (!text) continue;
     const bool ours = name == "topology.conf";
     // Read here, where errors still have the file and the line in which they stand.
-    if (ours && !loaded.file("topology.yaml"))
-      (void)conf::parse_topology_conf(*text, folder + name, read_text, loaded.diagnostics);
+    if (ours && !loaded.file("topology.yaml") &&
+        !conf::parse_topology_conf(*text, folder + name, read_text, loaded.diagnostics))
+      continue;
     loaded.files[name] = conf::includes_in_place(*text, name, [&](const std::string& path) -> Result<std::string> {
       if (!path.starts_with('/')) return read_text(folder + path);
       if (configless && !ours) return fail(Errc::io, "each node has a {} of its own", path);

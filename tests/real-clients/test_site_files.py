@@ -48,7 +48,8 @@ class Check(unittest.TestCase):
                 done = subprocess.run([os.path.abspath(argv[0]), *argv[1:], folder + "/site.conf"], cwd=folder, env=env,
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
                 self.assertEqual(done.returncode == 0, good, done)
-                for words in said:
+                # Only the check tells of defaults.
+                for words in said if "check" in argv or "SelectType=" in str(text) else ():
                     self.assertIn(words, done.stdout)
 
     def test_taken(self):
