@@ -351,6 +351,7 @@ void Core::follow() {
 rpc::ServerOptions Core::server_options() {
   rpc::ServerOptions options;
   options.port = static_cast<std::uint16_t>(controller_.config->slurmctld_port);
+  options.port_count = controller_.config->slurmctld_port_count;
   options.host = membership_.rpc_host;
   options.prepare = [this](rpc::Request& request) {
     // Name services may block: ask them here, so that the handler finds the answers remembered.

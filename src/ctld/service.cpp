@@ -340,11 +340,12 @@ daemon::Needs needs_of(const ServiceOptions& options, const Plan& plan) {
   const std::string& log_dir = plan.flurm_conf.log_dir;
   daemon::Needs needs{.program = "flurmctld",
           .user = plan.slurm_user,
-          .ports = {{plan.membership.rpc_host, static_cast<std::uint16_t>(config.slurmctld_port)}},
           .log_file = config.slurmctld_logfile.empty() && !log_dir.empty() ? log_dir + "/flurmctld.log" : config.slurmctld_logfile,
           .level = daemon::level_of(config.slurmctld_debug, options.manner.verbose),
           .pid_file = config.slurmctld_pidfile,
           .folders = {{plan.flurm_conf.ra_data_dir, "RaDataDir of flurm.conf", 0700}}};
+  for (std::uint32_t i = 0; i < config.slurmctld_port_count; ++i)
+    needs.ports.push_back({plan.membership.rpc_host, static_cast<std::uint16_t>(config.slurmctld_port + i)});
   std::ranges::move(daemon::sack_folders(config.authtype, config.authinfo, "slurmctld"), std::back_inserter(needs.folders));
   return needs;
 }

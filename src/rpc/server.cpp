@@ -59,7 +59,7 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   const auth::Authenticator& authenticator;
   ServerOptions options;
   Handler handler;
-  std::unique_ptr<io::Listener> listener;
+  std::vector<std::unique_ptr<io::Listener>> listeners;
   std::list<Connection> connections;  // longest silent first
   io::Timer crowded;                  // runs while paused: young connections get old enough to be closed
   Stats stats;
@@ -71,8 +71,8 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
 void Server::State::accept(io::Stream stream) {
   ++stats.accepted;
   auto at = connections.emplace(connections.end(), std::move(stream));
-  if (connections.size() >= options.connections_max && !make_room() && listener) {
-    listener->pause();
+  if (connections.size() >= options.connections_max && !make_room() && !listeners.empty()) {
+    for (const auto& listener : listeners) listener->pause();
     crowded.start(kSilentMs, kSilentMs);
   }
   io::spawn(serve(shared_from_this(), at));
@@ -103,9 +103,10 @@ void Server::State::close_waiting(std::uint64_t silent_ms) {
 
 void Server::State::leave(std::list<Connection>::iterator at) {
   connections.erase(at);
-  if (listener && connections.size() < options.connections_max) {
+  if (!listeners.empty() && connections.size() < options.connections_max) {
     crowded.stop();
-    listener->resume();
+    for (const auto& listener : listeners)  // each may take a connection as it resumes
+      if (connections.size() < options.connections_max) listener->resume();
   }
   if (!connections.empty()) return;
   for (const io::Event& waiting : std::exchange(empty, {})) waiting.set({});
@@ -344,20 +345,23 @@ Result<std::unique_ptr<Server>> Server::listen(io::Loop& loop, const auth::Authe
                                                Handler handler) {
   auto state = std::make_shared<State>(loop, authenticator, std::move(options), std::move(handler));
   std::weak_ptr<State> weak = state;
-  FLURM_TRY(state->listener,
-            io::Listener::tcp(loop, state->options.host, state->options.port, [weak](io::Stream stream) {
-              if (auto strong = weak.lock()) strong->accept(std::move(stream));
-            }));
+  for (int i = 0; i < state->options.port_count; ++i) {
+    const auto port = static_cast<std::uint16_t>(state->options.port + i);
+    FLURM_TRY(auto listener, io::Listener::tcp(loop, state->options.host, port, [weak](io::Stream stream) {
+                if (auto strong = weak.lock()) strong->accept(std::move(stream));
+              }));
+    state->listeners.push_back(std::move(listener));
+  }
   return std::make_unique<Server>(std::move(state));
 }
 
 Server::~Server() {
   state_->draining = state_->abandoned = true;
-  state_->listener.reset();
+  (void)std::exchange(state_->listeners, {});
   for (Connection& connection : state_->connections) connection.stream.close();
 }
 
-std::uint16_t Server::port() const { return state_->listener ? state_->listener->port() : 0; }
+std::uint16_t Server::port() const { return state_->listeners.empty() ? 0 : state_->listeners.front()->port(); }
 const Stats& Server::stats() const { return state_->stats; }
 void Server::reset_stats() { state_->stats = {}; }
 std::size_t Server::connections() const { return state_->connections.size(); }
@@ -365,7 +369,7 @@ std::size_t Server::connections() const { return state_->connections.size(); }
 io::Task<void> Server::finish(std::uint64_t ms) {
   std::shared_ptr<State> state = state_;
   state->draining = true;
-  state->listener.reset();
+  (void)std::exchange(state->listeners, {});  // not clear(): a listener that closes still calls accept()
   const io::Deadline deadline = io::Deadline::in_ms(ms);
   // Who connected a moment ago is about to say what he wants.
   for (std::uint64_t silent_ms = kSilentMs; !state->connections.empty(); silent_ms = 0) {

@@ -21,6 +21,7 @@ class Forwarder;
 struct ServerOptions {
   std::string host;  ///< numeric address to listen on; empty: all
   std::uint16_t port = 0;
+  std::uint16_t port_count = 1;               ///< it listens on so many, from `port` on
   std::size_t connections_max = 4096;         ///< beyond: the longest silent one is closed, else new ones wait
   std::uint32_t frame_bytes_max = 64u << 20;  ///< at most wire::kFrameBytesMax
   std::uint64_t request_timeout_ms = 10'000;  ///< for a request to arrive whole

@@ -1,8 +1,10 @@
 """Configuration files as sites have them: what Slurm starts with, FLURM starts with, and it means the same."""
 
 import os
+import random
 import re
 import shutil
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -30,6 +32,18 @@ def clients_of(release, folder):
     real = shutil.which("sinfo")
     write(folder + "/clients/sinfo", f'#!/bin/sh\n[ "$1" = -V ] || exec {real} "$@"\necho slurm {release}\n', 0o755)
     return mock.patch.dict(os.environ, PATH=f"{folder}/clients:{os.environ['PATH']}")
+
+
+def free_ports(count):
+    """Neighbours, below those that local clusters and the kernel give out."""
+    while True:
+        first = random.randrange(12000, 16000)
+        try:
+            for port in range(first, first + count):
+                socket.create_server(("127.0.0.1", port)).close()
+            return range(first, first + count)
+        except OSError:
+            continue
 
 
 def shown_config(cluster):
@@ -158,6 +172,14 @@ class Running(unittest.TestCase):
     def test_a_local_cluster_takes_another_port(self):
         with Cluster(1, f"SlurmctldPort={free_port()}\n") as c:
             c.wait_state(c.submit(), "COMPLETED")
+
+    def test_every_port_of_a_range_answers(self):
+        ports = free_ports(4)
+        line = f"SlurmctldPort={ports[0]}-{ports[-1]}\n"
+        with Cluster(1, line) as c:
+            for port in ports:
+                write(c.work + "/one.conf", Path(c.conf).read_text().replace(line, f"SlurmctldPort={port}\n"))
+                c.wait_state(c.submit(env={"SLURM_CONF": c.work + "/one.conf"}), "COMPLETED")
 
     def test_companions_include_files(self):
         cluster = Cluster(2, "TopologyPlugin=topology/tree\n")
