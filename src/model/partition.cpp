@@ -140,7 +140,7 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("step_ports_by_default", s.step_ports_by_default);
   ar("topologies", s.topologies, codec::since(11));
   ar("suspend_time", s.suspend_time, codec::since(11));
-  ar("logs_completions", s.logs_completions, codec::since(11));
+  ar("logs_completions", s.logs_completions, codec::since(12));
 }
 
 }  // namespace flurm::model

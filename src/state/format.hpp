@@ -38,9 +38,9 @@ inline constexpr std::uint16_t kHasSluids = 11;
 /// From which on --requeue=expedite means something.
 inline constexpr std::uint16_t kExpeditesRequeues = 11;
 /// From which on mails tell of time limits and of dependencies that can never be fulfilled.
-inline constexpr std::uint16_t kMailsWarnings = 11;
+inline constexpr std::uint16_t kMailsWarnings = 12;
 /// From which on JobCompType acts.
-inline constexpr std::uint16_t kLogsCompletions = 11;
+inline constexpr std::uint16_t kLogsCompletions = 12;
 
 /// From which on a job that got SIGSTOP is STOPPED until SIGCONT.
 inline constexpr std::uint16_t kShowsStopped = 12;
