@@ -29,7 +29,7 @@ Result<Place> Core::add_member(Member member) {
   if (find_member(list, member.id)) return fail(Errc::einval, "member {} is one already", member.id);
   member.votes = false;
   list.insert(std::ranges::upper_bound(list, member.id, {}, &Member::id), std::move(member));
-  return change_members(std::move(list));
+  return change_members(list);
 }
 
 Result<Place> Core::promote_member(MemberId id) {
@@ -42,7 +42,7 @@ Result<Place> Core::promote_member(MemberId id) {
   if (const Index match = peers_.at(id).match; match < first_of_term_)
     return fail(Errc::eagain, "member {} has stored {} of {} entries", id, match, last());
   member->votes = true;
-  return change_members(std::move(list));
+  return change_members(list);
 }
 
 Result<Place> Core::remove_member(MemberId id) {
@@ -50,7 +50,7 @@ Result<Place> Core::remove_member(MemberId id) {
   std::vector<Member> list = members_.now().list;
   if (std::erase_if(list, [&](const Member& member) { return member.id == id; }) == 0)
     return fail(Errc::einval, "{} is no member", id);
-  return change_members(std::move(list));
+  return change_members(list);
 }
 
 /// Has a peer for each of the others.
