@@ -36,7 +36,8 @@ class AsSlurm(unittest.TestCase):
     def fates(self, cluster):
         with cluster as c:
             c.wait_end(c.submit("-wn1", "-t90", "-Alab", "-oout", "-Jtwo words"))
-            c.wait_end(c.submit("-N2", "-n3", "--mem=100", "--wrap", "srun false; exit 3"))
+            # Slurm misses the exit code of a step whose end reaches it after the script's.
+            c.wait_end(c.submit("-N2", "-n3", "--mem=100", "--wrap", "srun false; sleep 2; exit 3"))
             c.wait_end(c.submit("-wn1", "--wrap", "kill -9 $$"))
             c.wait_end(c.submit("-wn1", "--array=7"))
             c.run("srun", "-wn1", "true")
