@@ -109,10 +109,10 @@ io::Task<ClusterStatus> cluster_status(io::Loop& loop, cluster::Link& link, cons
     if (!one) row.error = one.error().text;
     row.name = member.name;
     row.id = member.id;
+    // One that catches up has not read of all members yet, itself included. Before a first election all count.
+    row.votes = log.leader() == 0 && log.members().empty();
     for (const replog::Member& known : log.members())
       if (known.id == member.id) row.votes = known.votes;
-    // It follows a leader and knows no members yet: it is catching up.
-    if (member.id == link.self() && log.leader() != 0 && log.members().empty()) row.votes = false;
     for (const cluster::Peer& peer : link.peers()) {
       if (peer.member.id != member.id) continue;
       row.round_trip_us = peer.round_trip_us;
