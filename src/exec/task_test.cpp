@@ -90,10 +90,11 @@ TEST_F(TaskTest, runs_as_the_user_in_its_own_session) {
 
 TEST_F(TaskTest, finds_default_signals_and_no_other_files) {
   // The shell blocks all signals for a moment whenever it starts a command, so the mask is read in its place.
-  write_script("s", "#!/bin/sh\nls /proc/$$/fd | tr '\\n' ' '\nexec grep -E 'Sig(Blk|Ign)' /proc/self/status\n");
+  // No pipeline either: the shell holds an end of the pipe for a moment.
+  write_script("s", "#!/bin/sh\nls -m /proc/$$/fd\nexec grep -E 'Sig(Blk|Ign)' /proc/self/status\n");
   spec_.argv = {dir_ + "/s"};
   ASSERT_TRUE(run());
-  EXPECT_EQ(output(), "0 1 10 2 SigBlk:\t0000000000000000\nSigIgn:\t0000000000000000\n");  // 10: the shell's script
+  EXPECT_EQ(output(), "0, 1, 10, 2\nSigBlk:\t0000000000000000\nSigIgn:\t0000000000000000\n");  // 10: the shell's script
 }
 
 TEST_F(TaskTest, open_mode) {
