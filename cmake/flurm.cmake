@@ -7,6 +7,8 @@
 #   flurm_program(NAME flurmctld DEPS ctld)
 #       src/programs/<name>.cpp becomes the program.
 
+set(FLURM_LESS_OPTIMIZED -O1 CACHE STRING "How tests and rooms that say SELDOM are optimized")
+
 set(FLURM_ROOM_ORDER base codec raft wal member oldlog wire model conf acct acct_wire state sched translate io jobsubmit lua auth daemon rpc replog cluster exec site pmix x11 http store replica
     leader requests ctld stepd spank noded dbd cli)
 
@@ -68,7 +70,7 @@ function(flurm_library)
     flurm_unity(flurm_${ARG_NAME} ${ARG_TOGETHER})
   endif()
   if(ARG_SELDOM)
-    target_compile_options(flurm_${ARG_NAME} PRIVATE -O1)
+    target_compile_options(flurm_${ARG_NAME} PRIVATE ${FLURM_LESS_OPTIMIZED})
   endif()
   target_include_directories(flurm_${ARG_NAME} PUBLIC ${CMAKE_SOURCE_DIR}/src)
   flurm_headers(flurm_${ARG_NAME} ${dir})
@@ -102,7 +104,7 @@ function(flurm_library)
     if(NOT ARG_APART)
       flurm_unity(${ARG_NAME}_test 8)
     endif()
-    target_compile_options(${ARG_NAME}_test PRIVATE -O1)  # what is tested is optimized as it is installed
+    target_compile_options(${ARG_NAME}_test PRIVATE ${FLURM_LESS_OPTIMIZED})  # what is tested is optimized as it is installed
     target_link_libraries(${ARG_NAME}_test PRIVATE flurm_${ARG_NAME} ${ARG_TEST_EXTERNAL} GTest::gtest_main)
     target_compile_definitions(${ARG_NAME}_test PRIVATE FLURM_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
     set_target_properties(${ARG_NAME}_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
