@@ -109,8 +109,8 @@ io::Task<ClusterStatus> cluster_status(io::Loop& loop, cluster::Link& link, cons
     if (!one) row.error = one.error().text;
     row.name = member.name;
     row.id = member.id;
-    // One that catches up has not read of all members yet, itself included. Before a first election all count.
-    row.votes = log.leader() == 0 && log.members().empty();
+    // One that catches up knows of no member that votes, itself included.
+    row.votes = false;
     for (const replog::Member& known : log.members())
       if (known.id == member.id) row.votes = known.votes;
     for (const cluster::Peer& peer : link.peers()) {
