@@ -31,13 +31,16 @@ endforeach()
 set_tests_properties(real_clients_release_24_11 real_clients_sacctmgr_24_11 real_clients_clusters_option real_clients_configless real_clients_auth_slurm PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900)
 
 # The same with clients of 26.05, from a folder with Debian's sid. Metrics are asked for by a key that only these know.
-foreach(test release_24_11 clusters_option web_pages)
+foreach(test release_24_11 clusters_option web_pages tokens)
   string(REPLACE _24_11 "" name real_clients_${test}_26_05)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/real-clients/test_${test}.py)
   set_tests_properties(${name} PROPERTIES LABELS real-clients SKIP_RETURN_CODE 77 TIMEOUT 900
     ENVIRONMENT "FLURM_BIN=${CMAKE_BINARY_DIR}/bin;FLURM_CLIENTS=26.05;PYTHONDONTWRITEBYTECODE=1")
 endforeach()
 set_tests_properties(real_clients_web_pages PROPERTIES DISABLED TRUE)
+add_test(NAME real_clients_tokens_24_11 COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/real-clients/test_tokens.py)
+set_tests_properties(real_clients_tokens_24_11 PROPERTIES LABELS real-clients SKIP_RETURN_CODE 77 TIMEOUT 900
+  ENVIRONMENT "FLURM_BIN=${CMAKE_BINARY_DIR}/bin;FLURM_CLIENTS=24.11;PYTHONDONTWRITEBYTECODE=1")
 
 # Controllers, and a whole site, in namespaces, which root can make.
 set_tests_properties(real_clients_failover real_clients_dropin PROPERTIES SKIP_RETURN_CODE 77)

@@ -3,9 +3,11 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/result.hpp"
 #include "base/types.hpp"
@@ -32,6 +34,8 @@ struct Decoded {
   TimeS expires;  ///< 0: not told
   Validity validity = Validity::good;
 };
+
+class WebTokens;
 
 /// May block: call from worker threads. All members may be called from any thread at once.
 class Authenticator {
@@ -62,6 +66,16 @@ class Authenticator {
   /// Checks the signature of one of the first two, which `signer` (SlurmUser) or root has made.
   /// Errors: node_invalid_job_credential; auth_cred_invalid (a daemon does not answer).
   virtual Result<void> verify(std::string_view signature, std::string_view signed_bytes, uid_t signer) const = 0;
+
+  /// Whose token of auth/jwt this is. Errors: protocol_authentication, with the reason, which its sender may be told.
+  virtual Result<uid_t> token_user(std::string_view token) const;
+  /// What checks and makes such tokens (web_tokens.hpp); null in programs that take none.
+  WebTokens* web_tokens() const { return web_tokens_.get(); }
+  /// Before other threads know this object.
+  void set_web_tokens(std::shared_ptr<WebTokens> tokens) { web_tokens_ = std::move(tokens); }
+
+ private:
+  std::shared_ptr<WebTokens> web_tokens_;
 };
 
 }  // namespace flurm::auth

@@ -99,17 +99,17 @@ Result<TokenKeys> TokenKeys::parse(std::string text, bool jwks) {
   return keys;
 }
 
-Result<TokenKeys> TokenKeys::read(const std::string& file, std::optional<uid_t> slurm_user) {
+Result<std::string> read_key_file(const std::string& file, std::optional<uid_t> slurm_user, mode_t forbidden) {
+  constexpr std::size_t kFileMax = TokenKeys::kFileMax;
   const int fd = open(file.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (fd < 0)
-    return fail(Errc::einval, "AuthType=auth/slurm: user {} cannot read {}: {}", geteuid(), file, std::strerror(errno));
+  if (fd < 0) return fail(Errc::einval, "user {} cannot read {}: {}", geteuid(), file, std::strerror(errno));
   struct Close {
     int fd;
     ~Close() { ::close(fd); }
   } const closing{fd};
   struct stat info{};
   if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) return fail(Errc::einval, "{} is no file with a key", file);
-  if ((info.st_mode & S_IRWXO) != 0)
+  if ((info.st_mode & forbidden) != 0)
     return fail(Errc::einval, "the key in {} is insecure: others have rights to it (mode {:04o}); chmod 600 {}", file,
                 info.st_mode & 07777, file);
   if (slurm_user && info.st_uid != 0 && info.st_uid != geteuid() && info.st_uid != *slurm_user)
@@ -126,6 +126,11 @@ Result<TokenKeys> TokenKeys::read(const std::string& file, std::optional<uid_t> 
     if (n > 0) size += static_cast<std::size_t>(n);
   }
   text.resize(size);
+  return text;
+}
+
+Result<TokenKeys> TokenKeys::read(const std::string& file, std::optional<uid_t> slurm_user) {
+  FLURM_TRY(std::string text, read_key_file(file, slurm_user, S_IRWXO));
   auto keys = parse(std::move(text), is_key_set(file));
   if (!keys) return fail(Errc::einval, "{}: {}", file, keys.error().text);
   return keys;

@@ -23,6 +23,10 @@ std::string token_mac(const TokenKey& key, std::string_view text);
 /// Whether `mac` is that of the text, in a time that does not depend on where they differ.
 bool token_mac_matches(const TokenKey& key, std::string_view text, std::string_view mac);
 
+/// The bytes of a file with keys, whose owner is as TokenKeys::read() says and whose mode has none of `forbidden`.
+/// Errors: einval.
+Result<std::string> read_key_file(const std::string& file, std::optional<uid_t> slurm_user, mode_t forbidden);
+
 class TokenKeys {
  public:
   static constexpr std::size_t kFileMax = 1 << 20, kSecretMin = 16, kKeysMax = 1000;

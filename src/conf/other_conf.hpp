@@ -128,7 +128,7 @@ struct SlurmdbdConf {
   std::string archive_dir = "/tmp", archive_script;
   bool archive_events = false, archive_jobs = false, archive_resvs = false, archive_steps = false;
   bool archive_suspend = false, archive_txn = false, archive_usage = false;
-  std::string auth_type = "auth/munge";
+  std::string auth_type = "auth/munge", auth_alt_types, auth_alt_parameters;
   OptionList<AuthOptions> auth_info;
   bool commit_delay = false;
   std::string dbd_addr;  ///< numeric address to listen on; empty: all

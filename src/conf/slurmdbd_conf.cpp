@@ -23,6 +23,8 @@ std::span<const Key<SlurmdbdConf>> slurmdbd_keys() {
       {.name = "ArchiveSuspend", .support = kUsed, .field = &C::archive_suspend},
       {.name = "ArchiveTXN", .support = kUsed, .field = &C::archive_txn},
       {.name = "ArchiveUsage", .support = kUsed, .field = &C::archive_usage},
+      {.name = "AuthAltParameters", .support = kUsed, .field = &C::auth_alt_parameters},
+      {.name = "AuthAltTypes", .support = kUsed, .field = &C::auth_alt_types},
       {.name = "AuthInfo", .support = kUsed, .custom = set_options<&C::auth_info, C>},
       {.name = "AuthType", .support = kUsed, .field = &C::auth_type, .choices = kSlurmdbdAuth},
       {.name = "CommitDelay", .support = kUsed, .field = &C::commit_delay},
@@ -61,7 +63,7 @@ std::span<const Key<SlurmdbdConf>> slurmdbd_keys() {
 
 /// Keys without a meaning here: FLURM's logs, credentials and connections are what they are.
 constexpr std::string_view kSlurmdbdWithoutEffect[] = {
-    "AllowNoDefAcct", "AuthAltParameters", "AuthAltTypes",      "CommunicationParameters", "DebugLevelSyslog",
+    "AllowNoDefAcct", "CommunicationParameters", "DebugLevelSyslog",
     "LogTimeFormat",  "PluginDir",         "StorageBackupHost", "StorageParameters",       "TCPTimeout"};
 
 }  // namespace

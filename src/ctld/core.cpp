@@ -75,6 +75,8 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
                              .slurmd_user_id = setup.node_user,
                              .plugindir = kPluginDir,
                              .mail_prog = "/bin/mail"};
+  daemon::configure_tokens(*authenticator_, controller_.config->authalttypes, controller_.config->authalt_params,
+                           controller_.config->state_save_location);
   read_cgroup_conf();
   leader_.configure();
 }
@@ -411,6 +413,8 @@ io::Task<Result<void>> Core::reread() {
   users_.clear();
   hosts_.clear();
   daemon::reread_keys(*authenticator_);
+  daemon::configure_tokens(*authenticator_, controller_.config->authalttypes, controller_.config->authalt_params,
+                           controller_.config->state_save_location);
   controller_.sackd_hosts.tell(client_, controller_.config_files(false), controller_.slurm_user);
   if (on_reread_) on_reread_(*controller_.config);
   co_return Result<void>{};

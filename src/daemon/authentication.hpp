@@ -32,6 +32,12 @@ std::vector<Needs::Folder> sack_folders(const std::string& auth_type, const conf
 /// The keys of auth/slurm as they are now; where they cannot be used, those of before stay, and the log says why.
 void reread_keys(const auth::Authenticator& authenticator);
 
+/// Makes an authenticator that has users take tokens, or no more, as AuthAltTypes and AuthAltParameters say, with the
+/// keys as they are now. What is wrong is logged and stops no daemon: AuthType still works. key_folder: of
+/// jwt_hs256.key where no key is named; empty: there is none.
+void configure_tokens(const auth::Authenticator& authenticator, const std::string& types, const std::string& parameters,
+                      const std::string& key_folder);
+
 /// AuthType where slurm.conf is not known yet: auth/slurm where its key is there, as Slurm's nodes guess.
 std::string guess_auth_type(const std::string& conf_file);
 

@@ -198,6 +198,8 @@ Session::Answer Session::configuration(const rpc::Message&) {
   add_flag("ArchiveSuspend", conf.archive_suspend);
   add_flag("ArchiveTXN", conf.archive_txn);
   add_flag("ArchiveUsage", conf.archive_usage);
+  add("AuthAltTypes", conf.auth_alt_types);
+  add("AuthAltParameters", conf.auth_alt_parameters);
   add("AuthInfo", conf.auth_info);
   add("AuthType", conf.auth_type);
   add("BOOT_TIME", stamp(common_.boot_time));

@@ -122,6 +122,7 @@ class Rereading {
       needs_.level = daemon::level_of(read->conf.debug_level, options_.manner.verbose);
       daemon::open_log(options_.manner, needs_);
       rollup_.set_track_wckey(read->conf.track_wckey);
+      daemon::configure_tokens(authenticator_, read->conf.auth_alt_types, read->conf.auth_alt_parameters, "");
       settings_.replace(std::move(*read));
       daemon::reread_keys(authenticator_);
       log(Level::info, "dbd.reconfigured");
@@ -145,6 +146,7 @@ Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Se
   const auto authenticator = daemon::make_authenticator(
       {.type = conf.auth_type, .info = conf.auth_info, .conf_file = options.config_file, .slurm_user = needs.user.uid}, &users);
   FLURM_TRY_VOID(daemon::wait_for("munged", [&] { return authenticator->reach(); }));
+  daemon::configure_tokens(*authenticator, conf.auth_alt_types, conf.auth_alt_parameters, "");
   io::Loop loop(8);
   // Commits begin before the server is there, and end after it has gone.
   Server* publisher = nullptr;

@@ -327,11 +327,6 @@ io::Task<Answer> set_dampening(Controller& c, Call call) {
 /// Whoever leads does so by agreement of the controllers; to one that leads there is nothing to do.
 Answer take_over(Controller&, const Call& call) { return rc_answer(call, Errc::success); }
 
-/// Nobody here signs tokens (auth/jwt): an answer without one, as of a Slurm without that plugin.
-Answer token(Controller&, const Call& call) {
-  return answer(call, wire::MsgType::RESPONSE_AUTH_TOKEN, wire::TokenResponse{});
-}
-
 Answer shut_down(Controller& c, const Call& call) {
   log(Level::info, "ctld.shutdown_requested", {{"uid", call.uid}, {"peer", call.peer}});
   constexpr std::uint16_t kControllerOnly = 2;  // slurm 22.05 slurm/slurm.h SLURMCTLD_SHUTDOWN_CTLD

@@ -93,7 +93,7 @@ Answer set_debug_flags(Controller& c, const Call& call);
 Answer set_schedlog_level(Controller& c, const Call& call);
 io::Task<Answer> set_dampening(Controller& c, Call call);
 Answer take_over(Controller& c, const Call& call);
-Answer token(Controller& c, const Call& call);
+io::Task<Answer> token(Controller& c, Call call);
 Answer shut_down(Controller& c, const Call& call);
 
 Answer license_info(Controller& c, const Call& call);

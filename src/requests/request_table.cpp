@@ -122,7 +122,7 @@ const std::map<MsgType, Route>& routes() {
       {REQUEST_PING, {ping, anybody}},
       {REQUEST_RECONFIGURE, {reconfigure, administrators, kNotRoot}},
       {REQUEST_TAKEOVER, {take_over, administrators, kNotRoot}},
-      {REQUEST_AUTH_TOKEN, {token, anybody}},
+      {REQUEST_AUTH_TOKEN, {token, anybody, Errc::success, Of::process, false}},
       {REQUEST_SET_SCHEDLOG_LEVEL, {set_schedlog_level, administrators, kEaccess}},
       {REQUEST_CONFIG, {config_files, concerned, Errc::success, Of::process}},
       {REQUEST_BUILD_INFO, {build_info_reply, anybody, Errc::success, Of::process}},

@@ -5,6 +5,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include "auth/web_tokens.hpp"
 #include "wire/k12.hpp"
 
 namespace flurm::rpc {
@@ -44,6 +45,14 @@ Result<void> authenticate(Message& message, const auth::Authenticator& authentic
   if (!message.auth) {
     if (options.is_answer) return {};
     return fail(Errc::protocol_authentication, "no credential");
+  }
+  if (message.auth->plugin_id == wire::AuthSection::jwt && !options.is_answer) {
+    const auth::WebTokens* tokens = authenticator.web_tokens();
+    if (!tokens) return fail(auth::WebTokens::not_accepted());
+    FLURM_TRY(const auth::User user, tokens->user_of(message.auth->credential, message.auth->user_name));
+    message.identity = {user.uid, user.gid};
+    message.authenticated = true;
+    return {};
   }
   if (message.auth->plugin_id != authenticator.plugin()) {
     return fail(Errc::protocol_authentication, "authentication plugin {} is not ours", message.auth->plugin_id);

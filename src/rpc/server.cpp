@@ -52,7 +52,7 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   io::Task<void> serve_persistent(std::shared_ptr<State> self, std::list<Connection>::iterator at, Request init);
   io::Task<Reply> handle(std::shared_ptr<State> self, Request request);
   io::Task<void> send(std::shared_ptr<State> self, Connection& connection, wire::Header header, Identity to,
-                      Reply reply);
+                      bool by_token, Reply reply);
   void refuse(const Connection& connection, const Error& error);
 
   io::Loop& loop;
@@ -191,10 +191,11 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
   }
   wire::Header header = wire::reply_header(request->header, {});
   Identity identity = request->identity;
+  const bool by_token = request->auth && request->auth->plugin_id == wire::AuthSection::jwt;
   auto handling = handle(self, std::move(*request));
   Reply reply = co_await handling;
   if (!reply.send) co_return;
-  auto sending = send(self, connection, std::move(header), identity, std::move(reply));
+  auto sending = send(self, connection, std::move(header), identity, by_token, std::move(reply));
   co_await sending;
 }
 
@@ -231,17 +232,21 @@ io::Task<Reply> Server::State::handle(std::shared_ptr<State>, Request request) {
 }
 
 io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connection, wire::Header header, Identity to,
-                                   Reply reply) {
+                                   bool by_token, Reply reply) {
   header.msg_type = reply.type;
   if (reply.version != 0) header.version = reply.version;
   header.ret_list = std::move(reply.ret_list);
   bool credential = reply.credential || header.version < wire::v23_02;
   std::vector<std::string> pieces(2);  // a long body is not copied behind its head
   if (credential || reply.make_body) {
-    auto making = io::on_worker(loop, [this, credential, to, moved = std::move(reply), h = std::move(header),
+    auto making = io::on_worker(loop, [this, credential, by_token, to, moved = std::move(reply), h = std::move(header),
                                        pieces]() mutable -> Result<std::vector<std::string>> {
       pieces[1] = moved.make_body ? moved.make_body() : std::move(moved.body);
-      if (credential) {
+      if (credential && by_token) {
+        // Such a client has no key to check anything with, and reads no section of another kind.
+        const wire::AuthSection blank{.plugin_id = wire::AuthSection::jwt, .credential = {}, .user_name = {}};
+        pieces[0] = wire::frame_head(std::move(h), blank, pieces[1].size());
+      } else if (credential) {
         FLURM_TRY(pieces[0], seal_head(std::move(h), pieces[1], authenticator, to.uid));
       } else {
         pieces[0] = wire::frame_head(std::move(h), std::nullopt, pieces[1].size());

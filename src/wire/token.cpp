@@ -274,4 +274,52 @@ Result<Claims> read_claims(std::string_view text) {
   return claims;
 }
 
+std::string write_web_claims(const std::string& user, TimeS issued, TimeS expires) {
+  return dump({{"sun", user}, {"iat", issued.v}, {"exp", expires.v}});
+}
+
+Result<WebClaims> read_web_claims(std::string_view text, const std::string& user_claim) {
+  const json object = json::parse(text, nullptr, false);
+  if (!object.is_object()) return fail(Errc::corrupt, "a token whose claims are no JSON object");
+  WebClaims claims;
+  Members members(object);
+  members.time("exp", claims.expires, true);
+  members.time("nbf", claims.not_before, false);
+  for (const char* name : {"sun", "username", user_claim.c_str()})
+    if (claims.user.empty() && *name != '\0') members.text(name, claims.user, false);
+  FLURM_TRY_VOID(members.done());
+  // Identity providers use these names for other things, too: what is no identity is no error.
+  Members numbers(object);
+  std::uint32_t uid = 0, gid = 0;
+  numbers.number("uid", uid);
+  numbers.number("gid", gid);
+  const json* id = numbers.object("id", true);
+  if (!numbers.done() || uid >= kNoVal32 || gid >= kNoVal32) return claims;
+  if (auto read = read_identity(*id, uid, gid); read && !read->pw_dir.empty() && !read->pw_shell.empty())
+    claims.id = std::move(*read);
+  return claims;
+}
+
+Result<std::vector<RsaKey>> read_rsa_keys(std::string_view text) {
+  constexpr std::size_t kModulusMin = 2048 / 8, kModulusMax = 16384 / 8;  // RFC 7518, OpenSSL
+  const json object = json::parse(text, nullptr, false);
+  if (!object.contains("keys") || !object["keys"].is_array())
+    return fail(Errc::corrupt, "no JSON object with \"keys\"");
+  std::vector<RsaKey> keys;
+  for (const json& each : object["keys"]) {
+    const auto member = [&](const char* name, std::string value = {}) {
+      Members(each).text(name, value);
+      return value;
+    };
+    if (member("kty") != "RSA" || member("alg", "RS256") != "RS256") continue;
+    RsaKey key{member("kid"), from_base64(member("n")).value_or(""), from_base64(member("e")).value_or("")};
+    if (key.id.empty() || key.exponent.empty() || key.modulus.size() < kModulusMin || key.modulus.size() > kModulusMax)
+      return fail(Errc::corrupt, "RSA key {} needs \"kid\", \"e\", and an \"n\" of 2048 to 16384 bits",
+                  keys.size() + 1);
+    keys.push_back(std::move(key));
+  }
+  if (keys.empty()) return fail(Errc::corrupt, "no key is for RS256");
+  return keys;
+}
+
 }  // namespace flurm::wire

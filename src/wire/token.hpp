@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.hpp"
 #include "wire/cred.hpp"
@@ -51,6 +52,22 @@ struct Claims {
 std::string write_claims(const Claims& claims);
 /// Errors: corrupt, with the member that is missing or cannot be.
 Result<Claims> read_claims(std::string_view json);
+
+/// What a token of auth/jwt says.
+struct WebClaims {
+  std::string user;  ///< empty: it names none
+  TimeS not_before, expires;
+  std::optional<Identity> id;  ///< where it has a whole one
+};
+std::string write_web_claims(const std::string& user, TimeS issued, TimeS expires);
+/// The user is in "sun", else in "username", else in `user_claim`. Errors: corrupt.
+Result<WebClaims> read_web_claims(std::string_view json, const std::string& user_claim);
+
+struct RsaKey {
+  std::string id, modulus, exponent;  ///< numbers as big-endian bytes
+};
+/// The keys for RS256 of a JSON Web Key Set (RFC 7517), one at least; others are passed over. Errors: corrupt.
+Result<std::vector<RsaKey>> read_rsa_keys(std::string_view json);
 
 /// Without padding.
 std::string base64url(std::string_view bytes);

@@ -12,7 +12,8 @@ SKIPPED = 77  # what ctest counts as "not run"
 RELEASE = os.environ.get("FLURM_CLIENTS", "24.11")
 TOOLS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../tools/")
 FOLDERS = {"24.11": [TOOLS + "debian13-clients"],
-           "26.05": [TOOLS + "debian-folder", "sid", os.path.expanduser("~/.cache/flurm/debian-sid"), "slurm-client"]}
+           "26.05": [TOOLS + "debian-folder", "sid", os.path.expanduser("~/.cache/flurm/slurm-26.05"),
+                     "slurm-client", "slurmrestd", "slurm-wlm-jwt-plugin"]}
 
 # In mounts of its own that end with the process: the folder sees this machine's /proc, /dev, users and test folder, and
 # the cluster's MUNGE where programs without a configuration look for it.
