@@ -10,6 +10,7 @@
 #include <mutex>
 #include <vector>
 
+#include "base/debug_flags.hpp"
 #include "base/log_file.hpp"
 #include "spdlog/sinks/basic_file_sink.h"
 #include "spdlog/sinks/stdout_sinks.h"
@@ -83,7 +84,7 @@ Level log_level() { return current_level; }
 void log_set_level(Level level) { current_level = level; }
 
 void log(Level level, std::string_view event, std::initializer_list<LogField> fields) {
-  if (!log_enabled(level)) return;
+  if (!log_enabled(level) && !is_flagged(event)) return;
   std::string line(kLevelNames[static_cast<int>(level)]);
   line += ' ';
   line += event;

@@ -128,7 +128,7 @@ std::span<const Key<Config>> slurm_keys() {
       choice("CredType", acted, &C::cred_type, kCredTypes),
       own<C>("CryptoType", acted, special::crypto_type),
       plain("DataParserParameters", later, &C::data_parser_params),
-      flags("DebugFlags", later, &C::debug_flags, kDebugFlagWords),
+      flags("DebugFlags", acted, &C::debug_flags, kDebugFlagWords),
       plain("DefCPUPerGPU", acted, &C::def_cpu_per_gpu),
       own<C>("DefMemPerCPU", acted, def_mem_per_cpu<C>),
       plain("DefMemPerGPU", acted, &C::def_mem_per_gpu),

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "base/debug_flags.hpp"
 #include "cluster/bytes.hpp"
 #include "conf/lines.hpp"
 #include "daemon/authentication.hpp"
@@ -201,6 +202,7 @@ io::Task<Result<void>> Core::start() {
   const Result<void> ready = co_await readying;
   if (stopping_ || leaving_) co_return Result<void>{};
   if (!ready) co_return ready;
+  flurm::set_debug_flags(controller_.config->debug_flags);  // not earlier: the replay of the log is no news
 
   auto listening = rpc::Server::listen(loop_, *authenticator_, server_options(), [this](rpc::Request request) {
     return dispatch(controller_, Call(std::move(request)));
@@ -412,6 +414,7 @@ io::Task<Result<void>> Core::reread() {
   leader_.configure();
   users_.clear();
   hosts_.clear();
+  flurm::set_debug_flags(controller_.config->debug_flags);
   daemon::reread_keys(*authenticator_);
   daemon::configure_tokens(*authenticator_, controller_.config->authalttypes, controller_.config->authalt_params,
                            controller_.config->state_save_location);

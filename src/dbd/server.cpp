@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "dbd/publish.hpp"
 #include "io/event.hpp"
@@ -40,6 +41,7 @@ Server::Server(io::Loop& loop, const auth::Authenticator& authenticator, auth::U
 Server::~Server() = default;
 
 void Server::accept(io::Stream stream) {
+  FLURM_TRACE("rpc.accepted", {"peer", stream.peer()}, {"others", connections_.size()});
   const Place at = connections_.emplace(connections_.end(), std::move(stream));
   if (listener_ && connections_.size() >= options_.connections_max) {
     listener_->pause();

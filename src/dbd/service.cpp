@@ -7,7 +7,10 @@
 #include <optional>
 #include <sstream>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "conf/lines.hpp"
+#include "conf/words.hpp"
 #include "daemon/authentication.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/log_dir.hpp"
@@ -31,6 +34,17 @@ Policy policy_of(const conf::SlurmdbdConf& conf) {
   for (std::string name; std::getline(words, name, ',');)
     if (!name.empty()) policy.default_qos.push_back(name);
   return policy;
+}
+
+/// A word that is no flag stops no daemon.
+void take_debug_flags(const std::string& words) {
+  std::uint64_t flags = 0;
+  for (const std::string_view word : conf::split_list(words)) {
+    const auto flag = conf::parse_word(word, conf::kDebugFlagWords);
+    if (!flag) log(Level::warn, "log.unknown_flag", {{"flag", word}});
+    flags |= flag.value_or(0);
+  }
+  set_debug_flags(flags);
 }
 
 /// Rolls up when the daemon begins and after each hour.
@@ -121,6 +135,7 @@ class Rereading {
       needs_.log_file = needs_of(options_, read->conf, {}).log_file;
       needs_.level = daemon::level_of(read->conf.debug_level, options_.manner.verbose);
       daemon::open_log(options_.manner, needs_);
+      take_debug_flags(read->conf.debug_flags);
       rollup_.set_track_wckey(read->conf.track_wckey);
       daemon::configure_tokens(authenticator_, read->conf.auth_alt_types, read->conf.auth_alt_parameters, "");
       settings_.replace(std::move(*read));
@@ -211,6 +226,7 @@ Result<void> run_service(const ServiceOptions& options) {
   }));
   const daemon::Needs needs = needs_of(options, values.conf, slurm_user);
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
+  take_debug_flags(values.conf.debug_flags);
   Settings settings(std::move(values));
   auth::Users users;
   Result<void> served = serve(options, needs, settings, users);

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "codec/unpack.hpp"
 #include "dbd/changes.hpp"
@@ -34,6 +35,23 @@ std::uint32_t job_reported(const rpc::Message& report) {
       return report.as<wire::DbdStepComplete>().step_id.job_id.v;
     default:
       return 0;
+  }
+}
+
+/// For the flags DB_*. What a request is about its name says; the first word that fits counts.
+void trace_topic(const rpc::Message& request, std::uint32_t uid, const std::string& cluster) {
+  if (debug_flags() == 0) return;
+  static constexpr std::pair<std::string_view, std::string_view> kTopics[] = {
+      {"_USAGE", "db.usage"},  {"_ARCHIVE", "db.archive"}, {"_ASSOC", "db.assoc"}, {"_ACCOUNT", "db.assoc"},
+      {"_USER", "db.assoc"},   {"_EVENT", "db.event"},     {"_NODE", "db.event"},  {"_JOB", "db.job"},
+      {"_STEP", "db.step"},    {"_QOS", "db.qos"},         {"_TRES", "db.tres"},   {"_RESV", "db.reservation"},
+      {"_RES", "db.resource"}, {"_WCKEY", "db.wckey"}};
+  const std::string_view name = wire::msg_type_name(request.type());
+  for (const auto& [word, event] : kTopics) {
+    if (!name.contains(word)) continue;
+    FLURM_TRACE(event, {"type", name}, {"uid", uid}, {"cluster", cluster},
+                {"job_id", request.message ? job_reported(request) : 0});
+    return;
   }
 }
 
@@ -70,7 +88,11 @@ Question Session::question() const {
 
 Session::Answer Session::answer(const rpc::Message& request) {
   const std::uint64_t begin = io::monotonic_us();
+  rpc::trace_request(request, actor_.uid, host_);
+  trace_topic(request, actor_.uid, cluster_);
   Answer result = dispatch(request);
+  FLURM_TRACE("rpc.handled", {"type", rpc::type_text(request.type())},
+              {"answer", result.send ? rpc::type_text(result.type) : "none"}, {"took_us", io::monotonic_us() - begin});
   common_.statistics.count(request.type(), actor_.uid, io::monotonic_us() - begin);
   return result;
 }
@@ -314,6 +336,7 @@ Session::Answer Session::record_bundle(Reporter& reporter, const rpc::Message& r
   reporter.writer.expect(cluster_, std::move(job_ids));
   wire::PackedMessageList answers;
   for (const auto& inner : opened) {
+    if (inner) trace_topic(*inner, actor_.uid, cluster_);
     Answer answered = rc(Errc::einval, "Invalid RPC", request.type());
     if (inner && inner->message && inner->type() != DBD_SEND_MULT_MSG)
       if (auto recorded = record_one(*inner, reporter.writer)) answered = std::move(*recorded);

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "auth/users.hpp"
+#include "base/debug_flags.hpp"
 #include "base/hostlist.hpp"
 #include "base/sluid.hpp"
 #include "exec/environment.hpp"
@@ -149,6 +150,7 @@ io::Task<Result<int>> Effects::run_program(exec::SpawnSpec spec, std::int64_t pa
   const std::uint64_t epoch = leadership_epoch_;
   const Result<pid_t> started = exec::spawn(spec);
   if (!started) co_return std::unexpected(started.error());
+  FLURM_TRACE("script.started", {"program", spec.program}, {"pid", *started});
   auto waiting = program_ended(*started, patience_ms, epoch);
   co_return co_await waiting;
 }
@@ -168,6 +170,7 @@ io::Task<Result<int>> Effects::program_ended(pid_t pid, std::int64_t patience_ms
     auto pause = rest(look_ms);
     co_await pause;
   }
+  FLURM_TRACE("script.ended", {"pid", pid}, {"status", status});
   co_return status;
 }
 
@@ -270,6 +273,7 @@ io::Task<> Effects::log_completions() {
     if (!logged && !failing)
       log(Level::error, "jobcomp.failed", {{"error", logged.error().text}, {"effect", "records wait until JobCompLoc works"}});
     failing = !logged;
+    if (logged) FLURM_TRACE("jobcomp.written", {"records", *logged}, {"to", context_.config->job_comp_loc});
     std::size_t over = logged.value_or(0);
     if (const std::size_t waiting = completions_.size() - over; waiting > kCompletionsWaitingMax) {
       log(Level::error, "jobcomp.dropped", {{"records", waiting - kCompletionsWaitingMax}});

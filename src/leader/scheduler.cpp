@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/debug_flags.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -77,6 +78,7 @@ std::uint32_t backfilled_components(const state::ClusterState& state, const sche
 
 void count_backfill(Statistics& statistics, const sched::BackfillCount& count, TimeS now) {
   if (!count.ran) return;
+  FLURM_TRACE("sched.backfill", {"queue", count.queue}, {"looked", count.looked}, {"tried", count.tried}, {"places", count.places});
   ++statistics.backfill_passes;
   statistics.backfill_last_us = statistics.pass_last_us;
   statistics.backfill_max_us = std::max(statistics.backfill_max_us, statistics.pass_last_us);

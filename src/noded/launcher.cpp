@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/debug_flags.hpp"
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
 #include "exec/step_order.hpp"
@@ -48,6 +49,24 @@ PrologJob prolog_facts(const wire::PrologLaunch& order) {
 
 bool wants_login_environment(const std::vector<std::string>& environment) {
   return std::ranges::find(environment, "SLURM_GET_USER_ENV=1") != environment.end();
+}
+
+/// Supervisors know no DebugFlags, so what they are told to do is logged here.
+void trace_plan(const exec::StepLaunch& plan) {
+  if (debug_flags() == 0) return;
+  const LogField job{"job_id", plan.key.job_id}, step{"step", exec::step_file_name(plan.key.step_id)};
+  FLURM_TRACE("noded.cgroup", job, step, {"path", plan.tracker == exec::TrackerKind::cgroup ? plan.cgroup_path : "none"},
+              {"memory_mib", plan.limit_memory ? plan.memory_mib : 0}, {"denied_devices", plan.denied_devices.size()});
+  if (plan.pmi || plan.pmix) FLURM_TRACE("noded.mpi", job, step, {"kind", plan.pmix ? "pmix" : "pmi2"});
+  if (plan.space)
+    for (const std::string& directory : plan.space->directories)
+      FLURM_TRACE("noded.namespace", job, step, {"directory", directory}, {"below", plan.space->base});
+  if (!is_flagged("noded.cpu_bind")) return;
+  for (const exec::TaskLaunch& task : plan.tasks) {
+    std::string mask;
+    for (const std::uint64_t word : task.cpus) mask.insert(0, fmt::format("{:016x}", word));
+    log(Level::debug, "noded.cpu_bind", {job, step, {"task", task.global_id}, {"mask", mask.empty() ? "none" : mask}});
+  }
 }
 
 }  // namespace
@@ -274,6 +293,7 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   if (plan.spank) plan.spank->in_space = node_.setup.config.slurmd_params.contain_spank;
   plan.virtual_percent = node_.setup.config.vsize_factor;
   plan.kill_patience_s = node_.setup.config.unkillable_timeout;
+  trace_plan(plan);
   auto launching = StepLink::launch(
       node_.loop, std::move(program), std::move(plan),
       [children](pid_t pid) { children->watch(pid, [](int, const rusage&) {}); },

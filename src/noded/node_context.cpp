@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
@@ -38,6 +39,7 @@ wire::AcctGatherEnergy NodeContext::energy_now() {
   wire::AcctGatherEnergy report;
   report.current_watts = use.watts;
   if (!energy.measures()) return report;
+  FLURM_TRACE("noded.energy", {"watts", use.watts}, {"joules", use.joules});
   report.base_consumed_energy = use.base_joules;
   report.consumed_energy = use.joules;
   report.previous_consumed_energy = use.base_joules + use.joules;

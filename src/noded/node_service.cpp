@@ -3,9 +3,12 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "daemon/begin.hpp"
 #include "noded/scripts.hpp"
 #include "noded/step_accounting.hpp"
 #include "rpc/forward.hpp"
@@ -68,6 +71,8 @@ const std::map<MsgType, NodeService::Route>& NodeService::routes() {
       {REQUEST_RECONFIGURE, {&NodeService::reconfigure, daemons, writes, silent}},
       {REQUEST_RECONFIGURE_WITH_CONFIG, {&NodeService::reconfigure, daemons, writes, silent}},
       {REQUEST_SHUTDOWN, {&NodeService::shut_down, daemons, writes, silent}},
+      {REQUEST_SET_DEBUG_FLAGS, {&NodeService::change_debug_flags, daemons, writes}},
+      {REQUEST_SET_DEBUG_LEVEL, {&NodeService::change_debug_level, daemons, writes}},
       {REQUEST_HEALTH_CHECK, {&NodeService::health_check, daemons, writes}},
       {REQUEST_REBOOT_NODES, {&NodeService::reboot, daemons, writes, silent}},
       {REQUEST_ACCT_GATHER_UPDATE, {&NodeService::gather_update, daemons, reads}},
@@ -156,6 +161,23 @@ io::Task<Reply> NodeService::shut_down(Request) {
   log(Level::info, "noded.shutdown_ordered");
   actions_.shut_down();
   co_return Reply::none();
+}
+
+io::Task<Reply> NodeService::change_debug_flags(Request request) {
+  if (!request.is<wire::SetDebugFlags>()) co_return Reply::rc(Errc::einval, request.version());
+  const auto& change = request.as<wire::SetDebugFlags>();
+  set_debug_flags((debug_flags() & ~change.debug_flags_minus) | change.debug_flags_plus);
+  co_return Reply::rc(Errc::success, request.version());
+}
+
+io::Task<Reply> NodeService::change_debug_level(Request request) {
+  if (!request.is<wire::SetDebugLevel>()) co_return Reply::rc(Errc::einval, request.version());
+  constexpr std::uint32_t kDebug5 = 9;
+  const auto level = static_cast<std::uint16_t>(std::min(request.as<wire::SetDebugLevel>().debug_level, kDebug5));
+  node_.setup.config.slurmd_debug = level;
+  log_set_level(daemon::level_of(level, 0));
+  log(Level::info, "noded.debug_level", {{"level", level}, {"uid", request.identity.uid}});
+  co_return Reply::rc(Errc::success, request.version());
 }
 
 io::Task<Reply> NodeService::health_check(Request request) {
@@ -344,6 +366,7 @@ io::Task<Reply> NodeService::forward_data(Request request) {
     co_return Reply::rc(Errc::eperm, version);
   }
   StepLink::Ptr link = it->second;
+  FLURM_TRACE("noded.mpi_data", {"job_id", job_id}, {"step", step_id}, {"bytes", message.data.size()});
   auto asking = link->ask(exec::StepFrame::pmi, exec::StepPmiData{message.data});
   const auto reply = co_await asking;
   co_return Reply::rc(reply ? static_cast<Errc>(reply->rc) : Errc::node_job_not_running, version);

@@ -50,6 +50,8 @@ class NodeService {
   io::Task<rpc::Reply> registration_wanted(rpc::Request request);
   io::Task<rpc::Reply> reconfigure(rpc::Request request);
   io::Task<rpc::Reply> shut_down(rpc::Request request);
+  io::Task<rpc::Reply> change_debug_flags(rpc::Request request);
+  io::Task<rpc::Reply> change_debug_level(rpc::Request request);
   io::Task<rpc::Reply> health_check(rpc::Request request);
   io::Task<rpc::Reply> reboot(rpc::Request request);
   io::Task<rpc::Reply> gather_update(rpc::Request request);

@@ -1,6 +1,7 @@
 // noded/profile.cpp — see profile.hpp.
 #include "noded/profile.hpp"
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "fmt/format.h"
 #include "io/clock.hpp"
@@ -98,6 +99,7 @@ io::Task<void> Profiler::sample(Profiler& self, NodeJobPtr job, StepLink::Ptr li
 
 io::Task<void> Profiler::send(std::string lines) {
   if (lines.empty() || !conf_) co_return;
+  FLURM_TRACE("noded.profile", {"to", conf_->host}, {"bytes", lines.size()});
   auto posting = post(std::move(lines));
   const auto posted = co_await posting;
   if (!posted && !std::exchange(failing_, true))  // once, until it works again

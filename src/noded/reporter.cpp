@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "io/timer.hpp"
 #include "model/job_state.hpp"
@@ -117,6 +118,10 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
   } else {
     told.set({});
   }
+  if (state.end)
+    FLURM_TRACE("noded.usage", {"job_id", state.key.job_id}, {"step", exec::step_file_name(state.key.step_id)},
+                {"user_us", state.end->usage.user_us}, {"system_us", state.end->usage.system_us},
+                {"rss_max_bytes", state.end->usage.rss_max_bytes});
   // Who aborts a job does not ask how it ended. Its srun does.
   if (!job->aborted && !(state.end && state.end->aborted)) {
     log(Level::verbose, "noded.step_complete",

@@ -7,6 +7,7 @@
 
 #include <optional>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "conf/lines.hpp"
 #include "exec/process_table.hpp"
@@ -48,6 +49,7 @@ io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, Scri
     result.wait_status = 127 << 8;
     co_return result;
   }
+  FLURM_TRACE("script.started", {"program", call.program}, {"pid", started->pid}, {"kind", call.kind});
   io::OneShot<int> exit(loop);
   children.watch(started->pid, [exit](int status, const rusage&) { exit.set(status); });
   std::optional<io::Timer> output_watch;
@@ -72,6 +74,7 @@ io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, Scri
     (void)co_await second;
   }
   output_watch.reset();
+  FLURM_TRACE("script.ended", {"pid", started->pid}, {"status", result.wait_status});
   if (call.of_user) end_output(*started);
   result.output = exec::script_output(started->output, call.output_max);
   if (result.wait_status != 0) {

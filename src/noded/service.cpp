@@ -15,6 +15,7 @@
 #include <optional>
 
 #include "auth/authenticator.hpp"
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/notify.hpp"
@@ -227,6 +228,7 @@ class Service {
     needs_.level = daemon::level_of(node_.setup.config.slurmd_debug, manner_.verbose);
     needs_.log_file = node_.setup.settings.log_file;
     daemon::open_log(manner_, needs_);
+    set_debug_flags(node_.setup.config.debug_flags);
     log(Level::info, "noded.reconfigured");
     service_.registration().register_node();
   }
@@ -393,6 +395,7 @@ Result<void> run_service(const ServiceOptions& options) {
   FLURM_TRY(const exec::Fd lock, lock_spool(setup.settings.spool_directory));
   if (options.clean_start) unlink((setup.settings.spool_directory + "/ended_jobs").c_str());
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
+  set_debug_flags(setup.config.debug_flags);
   if (options.locks_memory && mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
     log(Level::warn, "noded.not_locked", {{"error", std::strerror(errno)}});
   // Left alone at the end: coroutines under way refer to it.

@@ -3,6 +3,7 @@
 
 #include "base/log.hpp"
 #include "replica/leader_proxy.hpp"
+#include "replica/trace.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -70,7 +71,9 @@ void Replica::apply(std::uint64_t index, std::string_view bytes) {
   const Result<state::Entry> entry = state::decode(bytes);
   // A committed entry that does not decode cannot be passed over: members would part ways.
   FLURM_CHECK(entry.has_value(), "entry {}: {}", index, entry ? "" : entry.error().text);
+  const auto before = traces_changes() ? snapshot() : nullptr;
   state::Reply reply = state::apply(state_, *entry);
+  if (before) trace_changes(*before, state_);
   if (log_ && log_->leads()) {
     if (replies_.size() >= proposing_ + kRepliesSpare) replies_.erase(replies_.begin());
     replies_.emplace(index, std::move(reply));

@@ -1,6 +1,7 @@
 // requests/admin.cpp — what administrators do: change nodes and partitions, reconfigure, shut down, set log levels.
 #include <algorithm>
 
+#include "base/debug_flags.hpp"
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
 #include "conf/slurm_conf.hpp"
@@ -304,6 +305,7 @@ Answer set_debug_flags(Controller& c, const Call& call) {
   if (!request) return rc_answer(call, Errc::communications_receive);
   auto config = std::make_shared<conf::Config>(*c.config);
   config->debug_flags = (config->debug_flags & ~request->debug_flags_minus) | request->debug_flags_plus;
+  flurm::set_debug_flags(config->debug_flags);
   c.config = std::move(config);
   return rc_answer(call, Errc::success);
 }

@@ -1,6 +1,7 @@
 // rpc/client.cpp — one request, one connection.
 #include "rpc/client.hpp"
 
+#include "base/debug_flags.hpp"
 #include "io/worker.hpp"
 #include "rpc/frames.hpp"
 
@@ -96,12 +97,14 @@ io::Task<Result<void>> send_task(io::Loop& loop, const auth::Authenticator& auth
 io::Task<Result<Response>> Client::call(Address to, wire::MsgType type, std::string body, std::uint16_t version,
                                         CallOptions options) {
   wire::Header header = request_header(type, version, std::move(options.forward));
+  FLURM_TRACE("rpc.call", {"type", type_text(type)}, {"to", to.text()}, {"bytes", body.size()});
   return call_task(loop_, authenticator_, std::move(to), std::move(header), std::move(body), std::move(options));
 }
 
 io::Task<Result<void>> Client::send_only(Address to, wire::MsgType type, std::string body, std::uint16_t version,
                                          CallOptions options) {
   wire::Header header = request_header(type, version, std::move(options.forward));
+  FLURM_TRACE("rpc.call", {"type", type_text(type)}, {"to", to.text()}, {"bytes", body.size()});
   return send_task(loop_, authenticator_, std::move(to), std::move(header), std::move(body), std::move(options));
 }
 

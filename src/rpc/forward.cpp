@@ -7,6 +7,7 @@
 #include <charconv>
 #include <set>
 
+#include "base/debug_flags.hpp"
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
 #include "io/event.hpp"
@@ -214,6 +215,7 @@ io::Task<std::vector<wire::RetEntry>> Forwarder::forward(const Request& request)
   std::uint64_t timeout_ms = std::clamp<std::uint32_t>(to.timeout_ms, 1000, 600'000);
   Send send = [this, header = request.header, origin_of_all = origin(request), auth = request.auth,
                body = std::string(request.body()), width, timeout_ms](Address address, std::vector<std::string> rest) {
+    FLURM_TRACE("rpc.route", {"type", type_text(header.msg_type)}, {"to", address.text()}, {"behind", compress_hosts(rest)});
     wire::Header next = header;
     next.orig_addr = origin_of_all;
     next.forward = forward_to(rest, timeout_ms, width);

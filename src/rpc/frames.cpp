@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include "auth/web_tokens.hpp"
+#include "base/debug_flags.hpp"
 #include "wire/k12.hpp"
 
 namespace flurm::rpc {
@@ -112,6 +113,7 @@ io::Task<Result<std::string>> read_frame(io::Stream& stream, std::string& buffer
     frame = buffer.substr(4, needed - 4);
     buffer.erase(0, needed);
   }
+  FLURM_TRACE("rpc.frame", {"peer", stream.peer()}, {"bytes", frame.size()});
   co_return frame;
 }
 
@@ -141,6 +143,16 @@ Result<std::string> seal_frame(wire::Header header, std::string_view body, const
                                std::optional<uid_t> restrict_uid) {
   FLURM_TRY(std::string frame, seal_head(std::move(header), body, authenticator, restrict_uid));
   return frame.append(body);
+}
+
+void trace_request(const Message& request, uid_t uid, const std::string& peer) {
+  FLURM_TRACE("rpc.request", {"type", type_text(request.type())}, {"uid", uid}, {"peer", peer},
+              {"version", fmt::format("{:#06x}", request.version())});
+  if (!is_flagged("rpc.raw")) return;
+  constexpr std::size_t kShownMax = 256;
+  std::string hex;
+  for (const unsigned char byte : request.body().substr(0, kShownMax)) hex += fmt::format("{:02x}", byte);
+  log(Level::debug, "rpc.raw", {{"type", type_text(request.type())}, {"bytes", request.body().size()}, {"body", hex}});
 }
 
 std::string bare_frame(wire::MsgType type, std::string_view body) {

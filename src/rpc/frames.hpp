@@ -39,6 +39,9 @@ Result<std::string> seal_head(wire::Header header, std::string_view body, const 
 Result<std::string> seal_frame(wire::Header header, std::string_view body, const auth::Authenticator& authenticator,
                                std::optional<uid_t> restrict_uid);
 
+/// What DebugFlags want logged of a request that has come.
+void trace_request(const Message& request, uid_t uid, const std::string& peer);
+
 /// u32 length, u16 type, body: a frame of a persistent connection.
 std::string bare_frame(wire::MsgType type, std::string_view body);
 /// Takes such a frame apart and unpacks it. Errors: corrupt.

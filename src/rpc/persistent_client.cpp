@@ -3,6 +3,7 @@
 
 #include <cerrno>
 
+#include "base/debug_flags.hpp"
 #include "io/worker.hpp"
 #include "rpc/client.hpp"
 #include "rpc/frames.hpp"
@@ -72,6 +73,8 @@ struct PersistentClient::State {
       self->next();
       co_return fail(Errc::closed, "{}: the connection is closed", self->to.text());
     }
+    FLURM_TRACE(wire::msg_type_name(type).starts_with("DBD_") ? "accounting.call" : "rpc.call",
+                {"type", type_text(type)}, {"to", self->to.text()}, {"bytes", body.size()});
     auto exchanging = exchange(self, bare_frame(type, body), deadline);
     Result<Response> response = co_await exchanging;
     // A late answer would be taken for that of the next call; and a late request would come after its repetition.

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "io/event.hpp"
 #include "io/stream.hpp"
@@ -70,6 +71,7 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
 
 void Server::State::accept(io::Stream stream) {
   ++stats.accepted;
+  FLURM_TRACE("rpc.accepted", {"peer", stream.peer()}, {"others", connections.size()});
   auto at = connections.emplace(connections.end(), std::move(stream));
   if (connections.size() >= options.connections_max && !make_room() && !listeners.empty()) {
     for (const auto& listener : listeners) listener->pause();
@@ -133,6 +135,7 @@ io::Task<void> Server::State::serve_page(std::shared_ptr<State>, Connection& con
     refuse(connection, path.error());
     co_return;
   }
+  FLURM_TRACE("rpc.page", {"peer", connection.stream.peer()}, {"path", *path});
   auto making = io::on_worker(loop, [page = options.page(*path)] { return web_answer(page()); });
   std::string answer = co_await making;
   if (abandoned) co_return;
@@ -213,6 +216,7 @@ io::Task<Reply> Server::State::handle(std::shared_ptr<State>, Request request) {
   wire::MsgType type = request.type();
   uid_t uid = request.identity.uid;
   std::uint64_t begin_us = io::monotonic_us();
+  trace_request(request, uid, request.peer);
   // Other nodes work while this one does.
   std::optional<io::OneShot<std::vector<wire::RetEntry>>> others;
   if (request.header.forward.cnt > 0) {
@@ -227,6 +231,8 @@ io::Task<Reply> Server::State::handle(std::shared_ptr<State>, Request request) {
     Result<std::vector<wire::RetEntry>> entries = co_await waiting;
     reply.ret_list = std::move(*entries);
   }
+  FLURM_TRACE("rpc.handled", {"type", type_text(type)}, {"answer", reply.send ? type_text(reply.type) : "none"},
+              {"took_us", io::monotonic_us() - begin_us});
   stats.add(type, uid, io::monotonic_us() - begin_us);
   co_return reply;
 }

@@ -12,6 +12,7 @@
 #include <soci/soci.h>
 #include <soci/sqlite3/soci-sqlite3.h>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "fmt/format.h"
 #include "store/text.hpp"
@@ -19,6 +20,8 @@
 namespace flurm::store {
 
 namespace {
+
+constexpr std::size_t kTracedMax = 4096;
 
 /// `?` becomes :v0, :v1, …, as all of SOCI's databases understand.
 std::string numbered(const std::string& sql) {
@@ -189,6 +192,7 @@ void create_database(Place place) {
 }
 
 void Session::execute(const std::string& sql, const Row& values) {
+  FLURM_TRACE("db.query", {"sql", sql.substr(0, kTracedMax)});
   // MariaDB would close the connection, which looks like a passing failure.
   if (const std::size_t most = impl_->statement_bytes_max; most != 0 && statement_bytes(sql, values) > most)
     throw ValuesRefused(fmt::format("the statement is longer than the database's max_allowed_packet of {} bytes", most));
@@ -206,6 +210,7 @@ void Session::execute(const std::string& sql, const Row& values) {
 }
 
 void Session::for_each(const std::string& sql, const Row& values, const std::function<void(const Row&)>& visit) {
+  FLURM_TRACE("db.query", {"sql", sql.substr(0, kTracedMax)});
   if (watch_) watch_(sql, values);
   try {
     Impl::Prepared prepared(impl_->sql);
