@@ -3,8 +3,6 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <poll.h>
-#include <limits.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -42,12 +40,6 @@ std::string read_small_file(const std::string& path) {
   char buffer[4096];
   const ssize_t n = file ? read(file.get(), buffer, sizeof buffer) : -1;
   return n > 0 ? std::string(buffer, static_cast<std::size_t>(n)) : std::string();
-}
-
-bool write_if_room(int fd, std::string_view line) {
-  pollfd room{fd, POLLOUT, 0};
-  if (poll(&room, 1, 0) != 1 || !(room.revents & POLLOUT)) return false;
-  return write_all(fd, line.substr(0, PIPE_BUF));
 }
 
 bool write_all(int fd, std::string_view bytes) {

@@ -36,8 +36,6 @@ std::string read_small_file(const std::string& path);
 Result<void> replace_file(const std::string& path, std::string_view bytes, unsigned mode);
 /// Writes to an existing kernel file in one call. Errors: io.
 Result<void> write_kernel_file(const std::string& path, std::string_view bytes);
-/// Writes a line, as much of it as a pipe takes at once, if that cannot wait for whoever should read: false then.
-bool write_if_room(int fd, std::string_view line);
 /// Writes all of `bytes`; false when the other side is gone or the disk is full.
 bool write_all(int fd, std::string_view bytes);
 

@@ -8,6 +8,7 @@
 #include <charconv>
 #include <cstdio>
 #include <memory>
+#include <set>
 
 #include "exec/fd.hpp"
 #include "fmt/format.h"
@@ -68,20 +69,62 @@ std::uint32_t cpu_frequency(unsigned cpu) {
   return mhz;
 }
 
-std::vector<ProcessInfo> descendants(pid_t root) {
-  std::vector<ProcessInfo> all;
+namespace {
+
+/// The entries of a folder of /proc that are numbers.
+std::vector<pid_t> numbers_in(const std::string& folder) {
+  std::vector<pid_t> numbers;
   struct Close {
     void operator()(DIR* directory) const { closedir(directory); }
   };
-  const std::unique_ptr<DIR, Close> directory(opendir("/proc"));
-  if (!directory) return all;
+  const std::unique_ptr<DIR, Close> directory(opendir(folder.c_str()));
+  if (!directory) return numbers;
   while (const dirent* entry = readdir(directory.get())) {
     const char* name = entry->d_name;
     const char* end = name + std::char_traits<char>::length(name);
     pid_t pid = 0;
-    if (auto [stop, error] = std::from_chars(name, end, pid); error != std::errc{} || stop != end) continue;
-    if (auto info = process_info(pid)) all.push_back(*info);
+    if (auto [stop, error] = std::from_chars(name, end, pid); error == std::errc{} && stop == end) numbers.push_back(pid);
   }
+  return numbers;
+}
+
+/// The kernel lists children by the thread that started them.
+std::vector<pid_t> children_of(pid_t parent) {
+  constexpr std::size_t kListMax = std::size_t{32} << 20;  // all numbers that processes can have
+  std::vector<pid_t> children;
+  for (const pid_t thread : numbers_in(fmt::format("/proc/{}/task", parent))) {
+    const std::string list = read_file(fmt::format("/proc/{}/task/{}/children", parent, thread), kListMax).value_or("");
+    const char* const end = list.data() + list.size();
+    for (const char* at = list.data(); at < end; ++at) at = std::from_chars(at, end, children.emplace_back()).ptr;
+  }
+  return children;
+}
+
+/// Costs what the tree has, not what the machine has.
+std::vector<ProcessInfo> listed_descendants(pid_t root) {
+  std::vector<ProcessInfo> found;
+  std::set<pid_t> inside{root};
+  // Twice: a list may skip a child while its sibling is reaped, and orphans move to a list that has been read.
+  for (int pass = 0; pass < 2; ++pass) {
+    std::vector<pid_t> parents(inside.begin(), inside.end());
+    for (std::size_t i = 0; i < parents.size(); ++i) {
+      for (const pid_t child : children_of(parents[i])) {
+        if (inside.contains(child)) continue;
+        const auto info = process_info(child);
+        if (!info || !inside.contains(info->parent)) continue;  // the number may be a stranger's by now
+        inside.insert(child);
+        parents.push_back(child);
+        found.push_back(*info);
+      }
+    }
+  }
+  return found;
+}
+
+std::vector<ProcessInfo> scanned_descendants(pid_t root) {
+  std::vector<ProcessInfo> all;
+  for (const pid_t pid : numbers_in("/proc"))
+    if (auto info = process_info(pid)) all.push_back(*info);
   // Grow the tree level by level: the part of `all` before `known` is inside it.
   std::size_t known = 0;
   std::vector<pid_t> inside{root};
@@ -93,6 +136,14 @@ std::vector<ProcessInfo> descendants(pid_t root) {
     }
   }
   all.resize(known);
+  return all;
+}
+
+}  // namespace
+
+std::vector<ProcessInfo> descendants(pid_t root) {
+  static const bool has_lists = access("/proc/thread-self/children", R_OK) == 0;  // CONFIG_PROC_CHILDREN
+  std::vector<ProcessInfo> all = has_lists ? listed_descendants(root) : scanned_descendants(root);
   std::erase_if(all, [](const ProcessInfo& info) { return info.state == 'Z' || info.state == 'X'; });
   return all;
 }

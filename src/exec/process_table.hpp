@@ -31,8 +31,7 @@ std::uint32_t cpu_frequency(unsigned cpu);
 
 std::optional<ProcessInfo> process_info(pid_t pid);
 
-/// All living descendants of `root`, without itself and without zombies: one scan of /proc, so what is forked
-/// meanwhile may be missing.
+/// All living descendants of `root`, without itself and without zombies. What is forked meanwhile may be missing.
 std::vector<ProcessInfo> descendants(pid_t root);
 
 /// Clock ticks per second, the unit of the tick counts above.

@@ -362,8 +362,7 @@ Result<Fd> open_as_user(const Identity& user, const std::string& path, bool appe
   (void)poll(&answer, 1, kOpenPatienceMs);
   kill(pid, SIGKILL);  // it has answered, or never will
   std::optional<TaskReport> report = answer.revents & POLLIN ? read_report(ours.get()) : std::nullopt;
-  while (waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
-  }
+  waitpid(pid, nullptr, WNOHANG);  // a dead file server may keep it; the caller reaps it with its other children
   if (report && report->stderr_fd) return std::move(report->stderr_fd);
   if (report && report->error) return fail(*report->error);
   return fail(Errc::node_io_error, "Could not open output file {}", path);

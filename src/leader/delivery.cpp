@@ -2,6 +2,7 @@
 #include "leader/delivery.hpp"
 
 #include "base/log.hpp"
+#include "io/users_host.hpp"
 #include "wire/msg/return_code.hpp"
 
 namespace flurm::ctld {
@@ -58,6 +59,13 @@ io::Task<> Delivery::tell_client(rpc::Address client, wire::MsgType type, std::s
   rpc::CallOptions options;
   options.timeout_ms = kClientMs;
   options.restrict_uid = uid;
+  auto looking = io::look_up_users_host(client_.loop(), client.host, uid, io::Deadline::in_ms(kClientMs));
+  const Result<std::string> host = co_await looking;
+  if (!host) {
+    log(Level::verbose, "client.not_told", {{"client", client.text()}, {"error", host.error().text}});
+    co_return;
+  }
+  client.host = *host;
   auto turn = client_gate_.enter();
   co_await turn;
   auto call = client_.call(client, type, std::move(body), version, std::move(options));

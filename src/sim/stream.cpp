@@ -11,6 +11,7 @@
 
 #include "io/event.hpp"
 #include "io/timer.hpp"
+#include "io/users_host.hpp"
 #include "sim/world.hpp"
 
 namespace flurm::io {
@@ -300,6 +301,8 @@ void Listener::resume() {
   }
 }
 std::uint16_t Listener::port() const { return impl_->port; }
+
+Task<Result<std::string>> look_up_users_host(Loop&, std::string host, std::uint32_t, Deadline) { co_return host; }
 
 Task<Result<Stream>> connect_tcp(Loop& loop, std::string host, std::uint16_t port, Deadline deadline) {
   World& world = World::the();

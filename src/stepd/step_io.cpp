@@ -1,10 +1,10 @@
 // stepd/step_io.cpp — see step_io.hpp.
 #include "stepd/step_io.hpp"
 
-#include <fcntl.h>
 #include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -24,9 +24,8 @@ constexpr std::size_t kRecentMax = 128 * 1024;
 }  // namespace
 
 std::size_t StepIo::add_file(exec::Fd file, unsigned label_width, std::uint32_t label_offset) {
-  // The user may have named a pipe: when it is full, the tasks wait and the supervisor does not.
-  fcntl(file.get(), F_SETFL, fcntl(file.get(), F_GETFL) | O_NONBLOCK);
-  files_.push_back({std::move(file), label_width, label_offset, {}});
+  if (!files_progress_) files_progress_ = std::make_shared<const exec::Fd>(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+  files_.push_back({UserFile(std::move(file), files_progress_), label_width, label_offset});
   return files_.size() - 1;
 }
 
@@ -88,6 +87,10 @@ bool StepIo::clients_behind() const {
   return std::ranges::any_of(clients_, [](const Client& client) { return client.queued_bytes > kBehindMax; });
 }
 
+bool StepIo::files_behind() const {
+  return std::ranges::any_of(files_, [](const LabelledFile& each) { return each.file.busy(); });
+}
+
 bool StepIo::inputs_behind() const {
   return std::ranges::any_of(inputs_,
                              [](const Input& input) { return input.queue.size() > kBehindMax / kIoPayloadMax; });
@@ -98,10 +101,10 @@ void StepIo::add_waits(std::vector<pollfd>& waits) {
   // An entry per end, in order, so that handle() finds them; those that wait for nothing have no descriptor there.
   const bool may_read = !clients_behind();
   for (const Output& output : outputs_) {
-    const bool file_behind = output.file >= 0 && !files_[static_cast<std::size_t>(output.file)].unwritten.empty();
+    const bool file_behind = output.file >= 0 && files_[static_cast<std::size_t>(output.file)].file.busy();
     waits.push_back({may_read && !file_behind ? output.fd.get() : -1, POLLIN, 0});
   }
-  for (const LabelledFile& file : files_) waits.push_back({file.unwritten.empty() ? -1 : file.fd.get(), POLLOUT, 0});
+  waits.push_back({files_progress_ ? files_progress_->get() : -1, POLLIN, 0});
   for (const Input& input : inputs_) {
     waits.push_back({input.queue.empty() ? -1 : input.fd.get(), POLLOUT, 0});
   }
@@ -118,9 +121,7 @@ void StepIo::handle(const std::vector<pollfd>& waits) {
   for (std::size_t i = 0; i < outputs; ++i) {
     if (waits[at++].revents != 0) read_output(outputs_[i]);
   }
-  for (LabelledFile& file : files_) {
-    if (waits[at++].revents != 0) write_file(file);
-  }
+  if (eventfd_t count = 0; waits[at++].revents != 0) eventfd_read(files_progress_->get(), &count);
   for (std::size_t i = 0; i < inputs; ++i) {
     if (waits[at++].revents != 0) write_input(inputs_[i]);
   }
@@ -175,6 +176,9 @@ void StepIo::pass_on(Output& output) {
   }
   if (!at_end || output.end_sent || (takes_lines(output) && !lines_ended_)) return;
   output.end_sent = true;
+  // Before the step counts as over: only then does a file server have all of it.
+  if (!files_.empty() && std::ranges::all_of(outputs_, &Output::end_sent))
+    for (LabelledFile& each : files_) each.file.close();
   std::string end;
   append_io_frame(end, output.type, output.global_task, output.local_task, {});
   queue_for_clients(std::move(end), false);
@@ -189,20 +193,7 @@ void StepIo::write_labelled(const Output& output, std::string_view text) {
     text.remove_prefix(line);
   }
   if (!labelled.empty() && labelled.back() != '\n') labelled.push_back('\n');
-  file.unwritten += labelled;
-  write_file(file);
-}
-
-void StepIo::write_file(LabelledFile& file) {
-  while (file.fd && !file.unwritten.empty()) {
-    const ssize_t n = write(file.fd.get(), file.unwritten.data(), file.unwritten.size());
-    if (n < 0 && errno == EAGAIN) return;
-    if (n > 0)
-      file.unwritten.erase(0, static_cast<std::size_t>(n));
-    else if (n == 0 || errno != EINTR)
-      file.fd.reset();
-  }
-  file.unwritten.clear();
+  file.file.write(labelled);
 }
 
 void StepIo::queue_for_clients(std::string bytes, bool remember) {
@@ -307,7 +298,7 @@ void StepIo::write_input(Input& input) {
 bool StepIo::drained(bool& asks_again) const {
   asks_again = false;
   if (!std::ranges::all_of(outputs_, &Output::end_sent)) return false;
-  if (!std::ranges::all_of(files_, [](const LabelledFile& file) { return file.unwritten.empty(); })) return false;
+  if (files_behind()) return false;
   for (const Client& client : clients_) {
     if (!client.queue.empty()) return false;
     int unacknowledged = 0;

@@ -15,6 +15,7 @@
 
 #include "exec/fd.hpp"
 #include "stepd/io_frames.hpp"
+#include "stepd/user_file.hpp"
 
 namespace flurm::stepd {
 
@@ -44,15 +45,16 @@ class StepIo {
   /// input unread, would make the kernel drop the rest. Nothing tells of the last part; `asks_again` then says to look
   /// again.
   bool drained(bool& asks_again) const;
+  /// A labelled file has not taken everything yet.
+  bool files_behind() const;
   void close();
 
  private:
   using Chunk = std::shared_ptr<const std::string>;
   struct LabelledFile {
-    exec::Fd fd;
+    UserFile file;
     unsigned width = 1;
     std::uint32_t offset = 0;
-    std::string unwritten;  ///< what a pipe has not taken yet
   };
   struct Output {
     IoType type{};
@@ -81,7 +83,6 @@ class StepIo {
   void read_output(Output& output);
   void pass_on(Output& output);
   void write_labelled(const Output& output, std::string_view text);
-  static void write_file(LabelledFile& file);
   void queue_for_clients(std::string bytes, bool remember);
   void queue_for(Client& client, const Chunk& chunk);
   void read_client(Client& client);
@@ -93,6 +94,7 @@ class StepIo {
   bool line_buffered_;
   bool lines_ended_ = false;
   std::vector<LabelledFile> files_;
+  std::shared_ptr<const exec::Fd> files_progress_;  ///< null without files
   std::vector<Output> outputs_;
   std::vector<Input> inputs_;
   std::list<Client> clients_;

@@ -30,6 +30,8 @@ constexpr std::uint64_t kKillPauseFirstMs = 20, kKillPauseMaxMs = 1000;
 /// How long clients may take to get what the tasks wrote last (slurm 22.05 slurmstepd/mgr.c, _wait_for_io).
 constexpr std::uint64_t kDrainMs = 300'000;
 constexpr std::uint64_t kDrainPauseMaxMs = 50;
+/// How long a task's standard error may take for a line of ours, and to be closed.
+constexpr std::chrono::seconds kFilePatience{2};
 
 TimeS wall_clock() { return TimeS{std::time(nullptr)}; }
 
@@ -225,6 +227,8 @@ void Supervisor::clean_up() {
   }
   bool asks_again = false;
   const std::uint64_t now = monotonic_ms();
+  // A file server may come back: output is given up only for whoever wants the step gone.
+  if (!end_ordered_ && io_.files_behind()) drained_by_ms_ = now + kDrainMs;
   const bool others_wait = pmix_ && !pmix_->waiting().empty();  // for what this node has to say
   if ((io_.drained(asks_again) && !others_wait) || drained_by_ms_ <= now) return finish(launch_rc_);
   drain_pause_ms_ = std::min(drain_pause_ms_ * 2, kDrainPauseMaxMs);
@@ -247,7 +251,7 @@ void Supervisor::finish(std::int32_t slurm_rc) {
   end_->usage.rss_total_bytes = 0;
   end_->wait_status = over_memory_ ? std::uint32_t{exec::kSignalOutOfMemory} : step_status();
   if (tracker_) tracker_->remove();
-  for (Task& task : tasks_) task.stderr_fd.reset();
+  close_files();
   x11_.reset();
   io_.close();
   window_.close();
@@ -257,6 +261,18 @@ void Supervisor::finish(std::int32_t slurm_rc) {
   if (directory_ && is_batch()) directory_->remove_script();
   write_state();
   for (Connection& connection : connections_) connection.send(exec::StepFrame::ended, state());
+}
+
+void Supervisor::close_files() {
+  const auto deadline = UserFile::Clock::now() + kFilePatience;
+  bool all_done = !io_.files_behind();
+  for (Task& task : tasks_) {
+    if (!task.stderr_file) continue;
+    task.stderr_file->close();
+    if (!task.stderr_file->wait_until(deadline)) all_done = false;
+    task.stderr_file.reset();
+  }
+  if (!all_done) log_line("an output file takes nothing: the step ends without its last lines");
 }
 
 // --- telling ------------------------------------------------------------------------------------------------------
@@ -314,10 +330,14 @@ void Supervisor::tell_user(const std::string& text) {
 void Supervisor::write_to_user(const std::string& line) {
   constexpr std::size_t kEarlyLinesMax = 1000;
   if (io_.write_line(line)) return;
-  if (!tasks_.empty() && tasks_.front().stderr_fd)
-    (void)exec::write_if_room(tasks_.front().stderr_fd.get(), line + "\n");  // a full pipe keeps no job from its end
-  else if (stage_ == StepStage::starting && early_lines_.size() < kEarlyLinesMax)
+  if (!tasks_.empty() && tasks_.front().stderr_file) {
+    UserFile& file = *tasks_.front().stderr_file;
+    if (file.busy()) return;  // still with an earlier line: a full pipe, or a dead server
+    file.write(line + "\n");
+    file.wait_until(UserFile::Clock::now() + kFilePatience);  // so that it stands before what a signal makes the task say
+  } else if (stage_ == StepStage::starting && early_lines_.size() < kEarlyLinesMax) {
     early_lines_.push_back(line);
+  }
 }
 
 void Supervisor::tell_daemons() {

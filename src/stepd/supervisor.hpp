@@ -38,7 +38,7 @@ bool die_with_daemon(int socket);
 /// Reads the launch frame from a blocking socket. Errors: closed, corrupt.
 Result<exec::StepLaunch> read_launch(int fd);
 
-/// One step. Single-threaded; run() is the process's main loop.
+/// One step. Single-threaded but for its UserFiles; run() is the process's main loop.
 ///
 ///   starting ── tasks report their streams ──► running ── last task ends ──► ending ── processes gone, streams
 ///   passed on ──► ended
@@ -58,7 +58,8 @@ class Supervisor {
  private:
   struct Task {
     pid_t pid = 0;  ///< 0: not started, or ended
-    exec::Fd report, stderr_fd;
+    exec::Fd report;
+    std::optional<UserFile> stderr_file;
     exec::TaskState state;
     bool streams_open = false;
     bool plugins_told = false;       ///< of its end
@@ -76,6 +77,7 @@ class Supervisor {
   void reap();
   void clean_up();
   void finish(std::int32_t slurm_rc);
+  void close_files();
   void write_state();
   exec::StepState state() const;
   bool is_extern() const { return launch_.key.step_id == kExternStep; }
@@ -162,6 +164,7 @@ class Supervisor {
   pid_t epilog_pid_ = 0;
   bool suspended_ = false, announced_ = false, aborted_ = false, over_memory_ = false, released_ = false,
        adopted_ = false;
+  bool end_ordered_ = false;
   bool begun_ = false;  ///< the daemon cannot give the order up any more
   bool everyone_gone_ = false, wound_up_ = false, launch_told_ = false, kill_wanted_ = false,
        left_processes_ = false;

@@ -275,6 +275,7 @@ void Supervisor::begin_termination(std::uint32_t grace_s) {
     if (task.pid > 0) task.killed_by_request = true;
   }
   // Whoever wants the step gone does not wait for a client that takes nothing.
+  end_ordered_ = true;
   drained_by_ms_ = monotonic_ms() + grace_s * 1000 + kDrainWhenKilledMs;
   if (grace_s == 0 || suspended_) return kill_everything();
   // What waits for a debugger finds its end when it wakes up, and does nothing before.

@@ -276,7 +276,7 @@ void Supervisor::fail_launch(std::int32_t rc) {
 void Supervisor::handle_report(Task& task) {
   auto report = exec::read_report(task.report.get());
   if (!report) return;
-  if (report->stderr_fd) task.stderr_fd = std::move(report->stderr_fd);
+  if (report->stderr_fd) task.stderr_file.emplace(std::move(report->stderr_fd));
   if (report->opened) streams_are_open(task);
   if (report->error) {
     log_line(report->error->text);
@@ -354,7 +354,7 @@ void Supervisor::next_epilog() {
       env.merge(launch_.tasks[at].env);
       env.set("SLURM_SCRIPT_CONTEXT", "epilog_task");
       auto pid = exec::start_as_user(launch_.user, program, std::move(env), launch_.work_dir, *tracker_,
-                                     tasks_[at].stderr_fd.get());
+                                     tasks_[at].stderr_file ? tasks_[at].stderr_file->fd() : -1);
       if (!pid) {
         log_line(pid.error().text);
         continue;

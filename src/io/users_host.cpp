@@ -1,0 +1,61 @@
+// io/users_host.cpp — see users_host.hpp.
+#include "io/users_host.hpp"
+
+#include <arpa/inet.h>
+#include <netdb.h>
+
+#include <deque>
+#include <map>
+
+#include "io/event.hpp"
+#include "io/worker.hpp"
+
+namespace flurm::io {
+namespace {
+
+/// By user, while a name of his is looked up: those that wait.
+thread_local std::map<std::uint32_t, std::deque<Event>> lines;
+
+/// Blocks. IPv4 where there is one, as connect_tcp() chooses.
+Result<std::string> numeric_address(const std::string& host) {
+  addrinfo hints{}, *list = nullptr;
+  hints.ai_socktype = SOCK_STREAM;
+  char text[NI_MAXHOST] = "";
+  int status = getaddrinfo(host.c_str(), nullptr, &hints, &list);
+  if (status == 0) {
+    const addrinfo* chosen = list;
+    for (const addrinfo* each = list->ai_next; each && chosen->ai_family != AF_INET; each = each->ai_next)
+      if (each->ai_family == AF_INET) chosen = each;
+    status = getnameinfo(chosen->ai_addr, chosen->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST);
+    freeaddrinfo(list);
+  }
+  if (status != 0) return fail(Errc::communications_connection, "looking up {}: {}", host, gai_strerror(status));
+  return text;
+}
+
+}  // namespace
+
+Task<Result<std::string>> look_up_users_host(Loop& loop, std::string host, std::uint32_t uid, Deadline deadline) {
+  in6_addr bytes{};
+  if (inet_pton(AF_INET, host.c_str(), &bytes) == 1 || inet_pton(AF_INET6, host.c_str(), &bytes) == 1) co_return host;
+  if (!lines.try_emplace(uid).second) {
+    const Event turn = lines[uid].emplace_back(loop);
+    auto waiting = turn.wait(Deadline::never());
+    (void)co_await waiting;
+  }
+  auto work = on_slow_worker(loop, [&host, late = deadline.left_ms() == 0]() -> Result<std::string> {
+    if (late) return fail(Errc::timed_out, "looking up {}: its user's other names took too long", host);
+    return numeric_address(host);
+  });
+  Result<std::string> address = co_await work;
+  if (std::deque<Event>& line = lines[uid]; line.empty()) {
+    lines.erase(uid);
+  } else {
+    const Event next = line.front();
+    line.pop_front();
+    next.set({});
+  }
+  co_return address;
+}
+
+}  // namespace flurm::io
