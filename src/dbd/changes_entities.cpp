@@ -209,6 +209,15 @@ Outcome add_users(const Change& change, const wire::UserList& message) {
     user.modified = change.now;
     change.note(each.name, fmt::format("admin_level={}", static_cast<unsigned>(user.admin_level)));
     change.books.users.set(each.name, std::move(user));
+    // Newer `sacctmgr load` names here what the user coordinates.
+    wire::AcctCoord coordinated;
+    coordinated.cond.assoc_cond.user_list.emplace().push_back(each.name);
+    for (const auto& named : each.coord_accts)
+      if (const acct::Account* account = change.books.accounts.find_live(named.name))
+        if (named.direct && !account->coordinators.contains(each.name)) coordinated.acct_list.push_back(named.name);
+    if (!coordinated.acct_list.empty())
+      if (Outcome added = add_coordinators(change.as(wire::MsgType::DBD_ADD_ACCOUNT_COORDS), coordinated); !added.changed())
+        return added;
     assocs.list.insert(assocs.list.end(), each.assoc_list.begin(), each.assoc_list.end());
     wckeys.list.insert(wckeys.list.end(), each.wckey_list.begin(), each.wckey_list.end());
   }

@@ -136,6 +136,7 @@ Session::Answer Session::change(const rpc::Message& request, const Route& route)
   Outcome outcome = make(change);
   if (outcome.changed()) {
     draft_->steps.push_back({request.type(), make, actor_});
+    keep_early_coordinators(request);
   } else {
     draft_->books = before;
     draft_->log.resize(notes);
@@ -152,10 +153,24 @@ Session::Answer Session::change(const rpc::Message& request, const Route& route)
   return reply(DBD_GOT_LIST, wire::NameList{{std::move(outcome.names), static_cast<std::uint32_t>(outcome.code)}});
 }
 
+/// `sacctmgr load` names coordinators as it reads its file, and adds the accounts at the end.
+void Session::keep_early_coordinators(const rpc::Message& request) {
+  if (request.type() == DBD_ADD_ACCOUNT_COORDS) {
+    wire::AcctCoord early = request.as<wire::AcctCoord>();
+    std::erase_if(early.acct_list, [&](const std::string& name) { return draft_->books.accounts.find_live(name) != nullptr; });
+    if (!early.acct_list.empty() && port_ == 0)  // a controller's changes are committed one by one
+      early_coordinators_.push_back(rpc::bare_frame(request.type(), codec::pack(early, version_)).substr(4));
+  } else if (request.type() == DBD_ADD_ACCOUNTS && port_ == 0) {
+    for (std::string& frame : std::exchange(early_coordinators_, {}))
+      if (const auto again = rpc::open_bare_frame(std::move(frame), version_)) (void)dispatch(*again);
+  }
+}
+
 Session::Answer Session::finish(const rpc::Message& request) {
   const auto& message = request.as<wire::DbdFini>();
   std::optional<Draft> draft = std::exchange(draft_, std::nullopt);
   const std::vector<std::string> archives = std::exchange(archives_, {});
+  early_coordinators_.clear();
   Answer answer = rc(Errc::success, "", DBD_FINI);
   if (message.commit && !message.close_conn) {
     for (const std::string& text : archives)

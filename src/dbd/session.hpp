@@ -98,6 +98,7 @@ class Session {
   Answer record_start(Reporter& reporter, const rpc::Message& request);
   Answer record_starts(Reporter& reporter, const rpc::Message& request);
   Answer record_bundle(Reporter& reporter, const rpc::Message& request);
+  void keep_early_coordinators(const rpc::Message& request);
   Answer finish(const rpc::Message& request);
   Answer register_from(const rpc::Message& request);
   Answer cluster_tres(const rpc::Message& request);
@@ -135,6 +136,7 @@ class Session {
   std::uint16_t port_;
   bool registered_ = false;
   std::optional<Draft> draft_;
+  std::vector<std::string> early_coordinators_;  ///< requests of the draft whose accounts are not there yet
   std::vector<std::string> archives_;  // texts that are put back when the connection commits
 };
 

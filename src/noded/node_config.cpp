@@ -143,8 +143,7 @@ Result<NodeResources> read_gres_conf(const std::string& conf_file, const NodeSet
                          kinds, file, problems);
 }
 
-Result<Hardware> hardware_of(const conf::Config& config, const conf::NodeDef& node) {
-  FLURM_TRY(Hardware hardware, detect_hardware());
+Hardware hardware_of(const conf::Config& config, const conf::NodeDef& node, Hardware hardware) {
   if (config.slurmd_params.config_overrides) {
     hardware.cpus = node.cpus;
     hardware.boards = node.boards;
@@ -241,7 +240,8 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
 
   FLURM_TRY(setup.slurm_user_id, user_id(setup.config.slurm_user_name));
   loaded.authentication = authentication(setup.config, options.conf_file, setup.slurm_user_id);
-  FLURM_TRY(setup.hardware, hardware_of(setup.config, loaded.node));
+  FLURM_TRY(setup.measured, detect_hardware());
+  setup.hardware = hardware_of(setup.config, loaded.node, *setup.measured);
   FLURM_TRY(setup.cpus, detect_cpus());
   setup.supervisor_program = options.supervisor_program;
   setup.facts.node_name = loaded.node.name;

@@ -45,6 +45,7 @@ struct NodeSetup {
   std::uint32_t slurm_user_id = 0;
   std::string supervisor_program;  ///< absolute path of flurmstepd
   Hardware hardware;               ///< to register with: found, or as configured with config_overrides
+  std::optional<Hardware> measured = {};  ///< as found; none of an emulated node
   CpuMap cpus;                     ///< of this machine
   NodeResources gres;
   std::string dynamic_line;  ///< NodeName line of a node that no file names, with which it registers

@@ -13,6 +13,7 @@
 #include "noded/step_accounting.hpp"
 #include "rpc/forward.hpp"
 #include "wire/msg/daemon_control.hpp"
+#include "wire/msg/process_job.hpp"
 #include "wire/msg/step_layout.hpp"
 #include "wire/sluids.hpp"
 #include "wire/versions.hpp"
@@ -94,6 +95,7 @@ const std::map<MsgType, NodeService::Route>& NodeService::routes() {
       {REQUEST_SUSPEND_INT, {&NodeService::suspend, daemons, writes}},
       {REQUEST_JOB_NOTIFY, {&NodeService::notify, concerned, writes}},
       {REQUEST_DAEMON_STATUS, {&NodeService::daemon_status, anybody, reads}},
+      {REQUEST_JOB_ID, {&NodeService::job_of_process, anybody, reads}},
       {REQUEST_JOB_STEP_PIDS, {&NodeService::step_pids, concerned, reads}},
   };
   return kRoutes;
@@ -242,7 +244,7 @@ io::Task<Reply> NodeService::gather_energy(Request request) {
 
 io::Task<Reply> NodeService::daemon_status(Request request) {
   wire::SlurmdStatus status;
-  const Hardware& hardware = node_.setup.hardware;
+  const Hardware& hardware = node_.setup.measured ? *node_.setup.measured : node_.setup.hardware;
   status.booted = registration_.started_at();
   status.last_slurmctld_msg = controller_heard_at_;
   status.slurmd_debug = node_.setup.config.slurmd_debug;
@@ -468,6 +470,25 @@ io::Task<Reply> NodeService::step_pids(Request request) {
   answer.node_name = node_.setup.facts.node_name;
   answer.pid = state->pids;
   co_return with_credential(Reply::of(MsgType::RESPONSE_JOB_STEP_PIDS, answer, request.version()));
+}
+
+io::Task<Reply> NodeService::job_of_process(Request request) {
+  if (!request.is<wire::ProcessJobRequest>()) co_return Reply::rc(Errc::einval, request.version());
+  const std::uint32_t pid = request.as<wire::ProcessJobRequest>().job_pid;
+  std::vector<StepLink::Ptr> links;  // jobs come and go while supervisors are asked
+  for (const auto& [job_id, job] : node_.jobs.all())
+    for (const auto& [step_id, link] : job->steps) links.push_back(link);
+  for (const StepLink::Ptr& link : links) {
+    auto asking = link->ask(exec::StepFrame::query);
+    const auto reply = co_await asking;
+    if (!reply || !reply->state) continue;
+    if (reply->state->supervisor_pid != pid && std::ranges::count(reply->state->pids, pid) == 0) continue;
+    wire::ProcessJobResponse answer;
+    answer.step_id.job_id = JobId{reply->state->key.job_id};
+    answer.step_id.step_id = reply->state->key.step_id;
+    co_return with_credential(Reply::of(MsgType::RESPONSE_JOB_ID, answer, request.version()));
+  }
+  co_return Reply::rc(Errc::invalid_job_id, request.version());
 }
 
 }  // namespace flurm::noded

@@ -323,6 +323,15 @@ Result<std::string> fetch_and_store(const ServiceOptions& options) {
   return store_configuration(*files, conf::expand_node_path(files->slurmd_spooldir, self));
 }
 
+/// Where Slurm's commands look when they have no SLURM_CONF, as in a login shell.
+void link_configuration(const std::string& conf_file) {
+  constexpr const char* kLink = "/run/slurm/conf";
+  (void)daemon::make_folder("/run/slurm", auth::this_user());
+  unlink(kLink);
+  if (symlink(conf_file.substr(0, conf_file.rfind('/')).c_str(), kLink) != 0)
+    log(Level::warn, "noded.conf_not_linked", {{"link", kLink}, {"error", std::strerror(errno)}});
+}
+
 NodeOptions node_options(const ServiceOptions& options) {
   return {.conf_file = options.conf_file,
           .node_name = options.node_name,
@@ -396,6 +405,7 @@ Result<void> run_service(const ServiceOptions& options) {
   if (options.clean_start) unlink((setup.settings.spool_directory + "/ended_jobs").c_str());
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   set_debug_flags(setup.config.debug_flags);
+  if (!options.conf_server.empty() && !loaded->shares_machine) link_configuration(node.conf_file);
   if (options.locks_memory && mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
     log(Level::warn, "noded.not_locked", {{"error", std::strerror(errno)}});
   // Left alone at the end: coroutines under way refer to it.

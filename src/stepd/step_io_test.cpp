@@ -170,10 +170,12 @@ TEST_F(StepIoTest, labelled_lines_go_into_a_file) {
   io_.add_output(IoType::stdout_data, 7, 0, std::move(read), static_cast<int>(number));
   ASSERT_TRUE(exec::write_all(write.get(), "one\ntw"));
   pump();
+  while (io_.files_behind()) pump();
   EXPECT_EQ(exec::read_file(name, 100).value_or("?"), "17: one\n");
   ASSERT_TRUE(exec::write_all(write.get(), "o"));
   write.reset();
   pump();
+  for (bool asks_again = false; !io_.drained(asks_again);) pump();
   EXPECT_EQ(exec::read_file(name, 100).value_or("?"), "17: one\n17: two\n");
   unlink(name);
 }

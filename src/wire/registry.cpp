@@ -33,6 +33,7 @@
 #include "wire/msg/partition_info.hpp"
 #include "wire/msg/persist.hpp"
 #include "wire/msg/priority.hpp"
+#include "wire/msg/process_job.hpp"
 #include "wire/msg/prolog_launch.hpp"
 #include "wire/msg/reservation.hpp"
 #include "wire/msg/return_code.hpp"
@@ -202,6 +203,8 @@ constexpr MessageInfo kRows[] = {
     row<PartitionInfoArray>(RESPONSE_PARTITION_INFO),
     row<Empty>(REQUEST_TOPO_CONFIG, since(v25_05)),
     row<TopoConfig>(RESPONSE_TOPO_CONFIG, since(v25_05)),
+    row<ProcessJobRequest>(REQUEST_JOB_ID),
+    row<ProcessJobResponse>(RESPONSE_JOB_ID),
     row<ConfigRequest>(REQUEST_CONFIG),
     row<ConfigResponse>(RESPONSE_CONFIG),
     row<TriggerInfoMsg>(REQUEST_TRIGGER_SET),

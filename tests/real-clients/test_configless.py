@@ -10,7 +10,7 @@ import sys
 import unittest
 
 import debian13
-from cluster import Cluster, is_root, main, need_slurms_nodes, wait_for
+from cluster import Cluster, is_root, kill, main, need_slurms_nodes, wait_for
 
 ENTER = """
 set -e
@@ -108,6 +108,19 @@ class Configless(unittest.TestCase):
                                                               "--conf-server", server_of(self.c)))
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("Invalid user id", done.stderr)
+
+
+class LoginShell(unittest.TestCase):
+    def test_it_finds_the_files_of_its_node(self):
+        with Cluster(1, "SlurmctldParameters=enable_configless\n") as c:
+            kill(c.pid("n1"))
+            with subprocess.Popen(enter(c, c.bin + "/flurmnd", "-D", "-N", "n1", "--conf-server", server_of(c))) as node:
+                try:
+                    wait_for(lambda: c.log("n1").count("noded.started") == 2, 60, "the node")
+                    self.assertEqual(os.readlink(f"/proc/{node.pid}/root/run/slurm/conf"), c.dir + "/spool/n1/conf-cache")
+                    self.assertEqual(c.run("srun", "env", "-u", "SLURM_CONF", "sinfo", "-h", "-o%N"), "n1\n")
+                finally:
+                    node.terminate()
 
 
 class Disabled(unittest.TestCase):

@@ -1,5 +1,6 @@
 """Who may ask what of the controller: one table, walked through on flurmctld and on Debian's slurmctld."""
 
+import pathlib
 import pwd
 import re
 import shlex
@@ -55,6 +56,11 @@ RIGHTS = (
     ("scontrol setdebugflags -steps", ADMINISTRATORS),
     ("scontrol fsdampeningfactor 1", ADMINISTRATORS),
     ("sdiag --reset", OPERATORS),
+    ("requeue", MANAGERS),
+    ("report_prolog", DAEMONS),
+    ("report_epilog", DAEMONS),
+    ("report_script", DAEMONS),
+    ("scontrol reconfigure", ADMINISTRATORS),
 )
 
 REFUSALS = re.compile(r"permission denied|Invalid user id|Invalid --nice|only allowed for admins", re.I)
@@ -125,6 +131,28 @@ class Site(Accounted):
     def get_credential_for_files(self, user):
         return self.code(user, 4023, ">IIIII", self.running, *[frames.NO_VAL] * 4)
 
+    def requeue(self, user):
+        return self.code(user, 5023, ">III", self.waiting, 0, 0)
+
+    def report(self, user, kind, body, no_usage=b""):
+        """Of a job that there is not. slurmctld answers few of these, so its log has to tell."""
+        seen = len(self.log("flurmctld"))
+        request = frames.frame(self, kind, no_usage + struct.pack(">I", 999999) + body, user)
+        with frames.connect(frames.setting(self, "SlurmctldPort")) as connection:
+            connection.sendall(request)
+            connection.recv(1)
+        said = self.log("flurmctld")[seen:]
+        return min(REFUSING_CODES) if re.search("rpc.not_allowed|Security violation|non superuser", said) else 0
+
+    def report_prolog(self, user):
+        return self.report(user, 6018, frames.packed("n1") + bytes(4))
+
+    def report_epilog(self, user):
+        return self.report(user, 6012, bytes(4) + frames.packed("n1"))
+
+    def report_script(self, user):
+        return self.report(user, 5018, bytes(12) + frames.packed("n1"), no_usage=b"\0")
+
     def read_crontab(self, user):
         return self.code(user, 2200, ">I", self.owner.pw_uid)
 
@@ -141,8 +169,18 @@ class OfSlurmctld(unittest.TestCase):
 
     def test_the_table(self):
         for request, allowed in RIGHTS:
+            if request == "report_prolog" and not self.c.ours:
+                continue  # 22.05 takes it from anybody
             with self.subTest(request):
                 self.assertEqual({role for role, user in USERS.items() if self.c.allows(request, user)}, allowed)
+
+    def test_who_shuts_the_controller_down(self):
+        for role, user in USERS.items():
+            process = pathlib.Path(f"/proc/{self.c.pid('flurmctld')}/cwd")
+            self.assertEqual(self.c.allows("scontrol shutdown slurmctld", user), role in ADMINISTRATORS, role)
+            if role in ADMINISTRATORS:
+                wait_for(lambda: not process.exists(), 60, "the controller's end")
+                self.c.local_up()
 
     def test_an_update_has_the_limits_of_a_submission(self):
         for key in ("name", "comment", "stdout"):
@@ -152,6 +190,13 @@ class OfSlurmctld(unittest.TestCase):
 
 class OfFlurmctld(OfSlurmctld):
     ours = True
+
+    def test_a_loaded_file_names_coordinators_before_their_accounts(self):
+        pathlib.Path(self.c.work, "dump").write_text(
+            "Cluster - 'other'\nParent - 'root'\nUser - 'mail':DefaultAccount='root':Coordinator='late'\n"
+            "Account - 'late'\n")
+        self.c.sacctmgr("load", "dump")
+        self.assertEqual(self.c.sacctmgr("-nP", "show", "user", "mail", "withcoord", "format=coord"), "late\n")
 
     def test_each_task_has_the_coordinators_of_its_own_account(self):
         array = self.c.owners_job("-H", "--array=1-3")

@@ -113,6 +113,11 @@ class Sacctmgr(unittest.TestCase):
                 done = c.try_run("sacctmgr", "-i", "-P", *line[3:].split())
                 told += line + "\n" + "".join(row.rstrip() + "\n" for row in (done.stdout + done.stderr).splitlines())
             actions = c.run("sacctmgr", "-nP", "list", "transactions", "format=action").split("\n")
+            with open(c.work + "/dump", "w") as file:
+                file.write("Cluster - 'other'\nParent - 'root'\nUser - 'bin':DefaultAccount='root':Coordinator='late'\n"
+                           "Account - 'late'\n")
+            c.sacctmgr("load", "dump")
+            self.assertEqual(c.sacctmgr("-nP", "show", "user", "bin", "withcoord", "format=coord"), "late\n")
         self.assertEqual(told, EXPECTED)
         self.assertIn("Add Accounts", actions)
         self.assertNotIn("Add Accounts Cond", actions)

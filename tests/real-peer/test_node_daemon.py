@@ -274,7 +274,8 @@ class Configless(unittest.TestCase):
             self.skipTest("no munged on the system's socket")
 
     def test_start_without_files(self):
-        with Peer(1, "SlurmctldParameters=enable_configless\nAuthInfo=\n") as c:
+        # Of two nodes on one machine none touches its /run/slurm/conf.
+        with Peer(2, "SlurmctldParameters=enable_configless\nAuthInfo=\n") as c:
             c.kill_node("n1", signal.SIGTERM)
             with open(c.conf) as file:
                 port = next(line.split("=")[1].strip() for line in file if line.startswith("SlurmctldPort="))
@@ -286,7 +287,7 @@ class Configless(unittest.TestCase):
                 cache = f"{c.dir}/spool/n1/conf-cache/slurm.conf"
                 wait_for(lambda: node.poll() is not None or os.path.exists(cache), 10, "configuration")
                 self.assertIsNone(node.poll(), c.folder + "/configless.log")
-                job = c.submit("-o", c.work + "/%j", script="echo $SLURM_CONF")
+                job = c.submit("-wn1", "-o", c.work + "/%j", script="echo $SLURM_CONF")
                 c.wait_state(job, "COMPLETED")
                 self.assertEqual(c.read(job), cache + "\n")
             finally:
