@@ -23,6 +23,18 @@ constexpr std::uint64_t kIdleMs = 500, kTurnMs = 5'000, kCrowdedLookMs = 100;
 /// Of one controller that does not answer. Beyond, the oldest are dropped: it asks for everything when it comes back.
 constexpr std::size_t kOutboxMax = 1000;
 
+/// What the sender of a first frame is told if its token is refused; empty where it has none. Without an answer sacct of
+/// 22.05 would print no jobs and end with 0.
+std::string refusal_of_token(const std::string& frame) {
+  const Result<wire::Frame> parts = wire::split_frame(frame);
+  if (!parts || !parts->auth || parts->auth->plugin_id != wire::AuthSection::jwt) return "";
+  wire::PersistRc answer;
+  answer.rc = static_cast<std::uint32_t>(Errc::protocol_authentication);
+  answer.comment = "the token is refused; the log of flurmdbd says why";
+  answer.ret_info = parts->header.version;
+  return rpc::bare_frame(wire::MsgType::PERSIST_RC, codec::pack(answer, parts->header.version));
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Server>> Server::listen(io::Loop& loop, const auth::Authenticator& authenticator, auth::Users& users,
@@ -102,6 +114,7 @@ io::Task<Result<void>> Server::greet(Place at) {
   Result<std::string> frame = co_await reading;
   if (!frame) co_return fail(frame.error());
   connection.busy = connection.working = true;
+  std::string refusal = refusal_of_token(*frame);
   struct Opened {
     rpc::Message message;
     Actor actor;
@@ -121,6 +134,10 @@ io::Task<Result<void>> Server::greet(Place at) {
   Result<Opened> opened = co_await opening;
   connection.working = false;
   connection.heard_ms = io::monotonic_ms();
+  if (!opened && !refusal.empty()) {
+    auto telling = connection.stream.write_all(std::move(refusal), io::Deadline::in_ms(kGreetingMs));
+    (void)co_await telling;
+  }
   if (!opened) co_return fail(opened.error());
   const auto& wish = opened->message.as<wire::PersistInit>();
   connection.uid = opened->actor.uid;

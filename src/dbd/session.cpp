@@ -7,6 +7,7 @@
 #include "base/log.hpp"
 #include "codec/unpack.hpp"
 #include "dbd/changes.hpp"
+#include "dbd/periods.hpp"
 #include "dbd/records.hpp"
 #include "fmt/format.h"
 #include "io/clock.hpp"
@@ -19,6 +20,15 @@ using enum wire::MsgType;
 using wire::MsgType;
 
 namespace {
+
+/// sacct fills in the period itself; slurmrestd leaves that to us. (slurm 22.05 slurmdb_job_cond_def_start_end)
+wire::JobCond with_default_period(wire::JobCond cond, TimeS now) {
+  if (cond.flags & (wire::JobCond::runaway | wire::JobCond::no_default_period)) return cond;
+  const bool by_state = !cond.state_list.empty();
+  if (!cond.usage_start && cond.step_list.empty()) cond.usage_start = by_state ? now : begin_of(acct::Period::day, now);
+  if (!cond.usage_end) cond.usage_end = (by_state && cond.usage_start ? cond.usage_start : now) + 1;
+  return cond;
+}
 
 /// Which job a report is about; 0 for what is about none.
 std::uint32_t job_reported(const rpc::Message& report) {
@@ -212,7 +222,7 @@ Session::Answer Session::tell_jobs(const Question& asked, const rpc::Message& re
   const TimeS end = cond.usage_end ? cond.usage_end : asked.now;
   if (!is_op && cond.step_list.empty() && range != kInfinite32 && end - cond.usage_start > std::int64_t{range})
     return rc(Errc::db_query_too_wide, "Too wide of a date range in query", DBD_GET_JOBS_COND);
-  wire::JobList jobs = get_jobs(asked, cond);
+  wire::JobList jobs = get_jobs(asked, with_default_period(cond, asked.now));
   if (jobs.return_code != 0) return rc(jobs.return_code, "the accounting database cannot be read", DBD_GET_JOBS_COND);
   return reply(DBD_GOT_JOBS, jobs);
 }

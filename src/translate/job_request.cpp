@@ -29,8 +29,6 @@ std::string command_line(const std::vector<std::string>& argv) {
 }
 
 Result<void> check(const wire::JobDesc& desc) {
-  if (desc.min_cpus == kNoVal32 && desc.min_nodes == kNoVal32 && !desc.req_nodes)
-    return fail(Errc::job_missing_size_specification);
   if (desc.user_id == kNoVal32) return fail(Errc::user_id_missing);
   if (desc.group_id == kNoVal32) return fail(Errc::group_id_missing);
   return check_lengths(desc);

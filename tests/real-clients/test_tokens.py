@@ -108,7 +108,7 @@ class Tokens(unittest.TestCase):
     def assert_refused(self, token, reason, command=("scontrol", "show", "partition"), daemon="flurmctld"):
         seen = len(self.c.log(daemon))
         self.c.refused(*command, token=token)
-        self.assertIn(reason, self.c.log(daemon)[seen:])
+        wait_for(lambda: reason in self.c.log(daemon)[seen:], 20, reason)
         self.assertNotIn(token, self.c.log(daemon))
 
     def test_who_gets_which_token(self):
@@ -152,9 +152,13 @@ class Tokens(unittest.TestCase):
             job = ask("slurm/job/submit", bearer, name=name, body=submission)["job_id"]
             self.c.wait_text(f"slurm-{job}.out", f"{name}:{name}\n", 60)
         self.assertIn(job, [each["job_id"] for each in ask("slurm/jobs")["jobs"]])
-        wait_for(lambda: self.c.sacct("-j", job, form="jobid"), 60, "the record")
+        wait_for(lambda: {"JobName": "rest"} in self.c.sacct("-j", job, form="jobname"), 60, "the record")
         self.assertEqual([each["name"] for each in ask(f"slurmdb/job/{job}")["jobs"]], ["rest"])
         self.assertIn("root", [each["name"] for each in ask("slurmdb/accounts")["accounts"]])
+        for path in ("slurm/diag", "slurm/node/n1", f"slurm/job/{job}", "slurm/reservations", "slurmdb/jobs",
+                     "slurmdb/users", "slurmdb/associations", "slurmdb/qos", "slurmdb/tres", "slurmdb/clusters"):
+            with self.subTest(path):
+                ask(path)
         for name, bearer in (("root", token), (USER, self.c.made(sun=USER, exp=1))):
             self.assertNotEqual(self.c.rest("slurm/job/submit", bearer, name, submission)[0], 200)
         self.assertIsNone(self.c.job(job + 1))

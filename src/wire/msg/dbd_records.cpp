@@ -7,6 +7,19 @@ namespace flurm::wire {
 
 using codec::absent_if_empty, codec::Archive, codec::as, codec::counted, codec::Kind, codec::since, codec::until;
 
+namespace {
+
+/// Read in both empty forms, but never sent as absent: slurmrestd of 22.05 crashes on that.
+template <class T>
+void never_absent(codec::Archive& ar, const char* name, std::vector<T>& list) {
+  if (ar.kind() == codec::Kind::unpack)
+    ar(name, absent_if_empty(list));
+  else
+    ar(name, list);
+}
+
+}  // namespace
+
 void fields(Archive& ar, CoordRec& m) {
   ar("name", m.name);
   ar("direct", m.direct);
@@ -25,7 +38,7 @@ void fields(Archive& ar, WckeyRec& m) {
 
 void fields(Archive& ar, AccountRec& m) {
   ar("assoc_list", absent_if_empty(m.assoc_list));
-  ar("coordinators", absent_if_empty(m.coordinators));
+  never_absent(ar, "coordinators", m.coordinators);
   ar("description", m.description);
   ar("flags", m.flags);
   ar("name", m.name);
@@ -151,7 +164,7 @@ void fields(Archive& ar, UserRec& m) {
   if (!present_since(ar, v25_11)) return;
   ar("admin_level", m.admin_level);
   ar("assoc_list", absent_if_empty(m.assoc_list));
-  ar("coord_accts", absent_if_empty(m.coord_accts));
+  never_absent(ar, "coord_accts", m.coord_accts);
   ar("def_qos_id", m.def_qos_id, since(v25_11));
   ar("default_acct", m.default_acct);
   ar("default_wckey", m.default_wckey);
@@ -203,9 +216,9 @@ void fields(Archive& ar, RollupStats& m) {
 void fields(Archive& ar, DbdStats& m) {
   ar("dbd_rollup_stats", m.dbd_rollup_stats);
   ar("rollup_stats", absent_if_empty(m.rollup_stats));
-  ar("rpc_list", absent_if_empty(m.rpc_list));
+  never_absent(ar, "rpc_list", m.rpc_list);
   ar("time_start", m.time_start);
-  ar("user_list", absent_if_empty(m.user_list));
+  never_absent(ar, "user_list", m.user_list);
 }
 
 }  // namespace flurm::wire
