@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "base/debug_flags.hpp"
 #include "cluster/bytes.hpp"
 #include "conf/lines.hpp"
 #include "daemon/authentication.hpp"
@@ -75,6 +76,8 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
                              .slurmd_user_id = setup.node_user,
                              .plugindir = kPluginDir,
                              .mail_prog = "/bin/mail"};
+  daemon::configure_tokens(*authenticator_, controller_.config->authalttypes, controller_.config->authalt_params,
+                           controller_.config->state_save_location);
   read_cgroup_conf();
   leader_.configure();
 }
@@ -199,6 +202,7 @@ io::Task<Result<void>> Core::start() {
   const Result<void> ready = co_await readying;
   if (stopping_ || leaving_) co_return Result<void>{};
   if (!ready) co_return ready;
+  flurm::set_debug_flags(controller_.config->debug_flags);  // not earlier: the replay of the log is no news
 
   auto listening = rpc::Server::listen(loop_, *authenticator_, server_options(), [this](rpc::Request request) {
     return dispatch(controller_, Call(std::move(request)));
@@ -410,7 +414,10 @@ io::Task<Result<void>> Core::reread() {
   leader_.configure();
   users_.clear();
   hosts_.clear();
+  flurm::set_debug_flags(controller_.config->debug_flags);
   daemon::reread_keys(*authenticator_);
+  daemon::configure_tokens(*authenticator_, controller_.config->authalttypes, controller_.config->authalt_params,
+                           controller_.config->state_save_location);
   controller_.sackd_hosts.tell(client_, controller_.config_files(false), controller_.slurm_user);
   if (on_reread_) on_reread_(*controller_.config);
   co_return Result<void>{};

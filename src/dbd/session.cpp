@@ -3,9 +3,11 @@
 
 #include <set>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "codec/unpack.hpp"
 #include "dbd/changes.hpp"
+#include "dbd/periods.hpp"
 #include "dbd/records.hpp"
 #include "fmt/format.h"
 #include "io/clock.hpp"
@@ -18,6 +20,15 @@ using enum wire::MsgType;
 using wire::MsgType;
 
 namespace {
+
+/// sacct fills in the period itself; slurmrestd leaves that to us. (slurm 22.05 slurmdb_job_cond_def_start_end)
+wire::JobCond with_default_period(wire::JobCond cond, TimeS now) {
+  if (cond.flags & (wire::JobCond::runaway | wire::JobCond::no_default_period)) return cond;
+  const bool by_state = !cond.state_list.empty();
+  if (!cond.usage_start && cond.step_list.empty()) cond.usage_start = by_state ? now : begin_of(acct::Period::day, now);
+  if (!cond.usage_end) cond.usage_end = (by_state && cond.usage_start ? cond.usage_start : now) + 1;
+  return cond;
+}
 
 /// Which job a report is about; 0 for what is about none.
 std::uint32_t job_reported(const rpc::Message& report) {
@@ -34,6 +45,23 @@ std::uint32_t job_reported(const rpc::Message& report) {
       return report.as<wire::DbdStepComplete>().step_id.job_id.v;
     default:
       return 0;
+  }
+}
+
+/// For the flags DB_*. What a request is about its name says; the first word that fits counts.
+void trace_topic(const rpc::Message& request, std::uint32_t uid, const std::string& cluster) {
+  if (debug_flags() == 0) return;
+  static constexpr std::pair<std::string_view, std::string_view> kTopics[] = {
+      {"_USAGE", "db.usage"},  {"_ARCHIVE", "db.archive"}, {"_ASSOC", "db.assoc"}, {"_ACCOUNT", "db.assoc"},
+      {"_USER", "db.assoc"},   {"_EVENT", "db.event"},     {"_NODE", "db.event"},  {"_JOB", "db.job"},
+      {"_STEP", "db.step"},    {"_QOS", "db.qos"},         {"_TRES", "db.tres"},   {"_RESV", "db.reservation"},
+      {"_RES", "db.resource"}, {"_WCKEY", "db.wckey"}};
+  const std::string_view name = wire::msg_type_name(request.type());
+  for (const auto& [word, event] : kTopics) {
+    if (!name.contains(word)) continue;
+    FLURM_TRACE(event, {"type", name}, {"uid", uid}, {"cluster", cluster},
+                {"job_id", request.message ? job_reported(request) : 0});
+    return;
   }
 }
 
@@ -70,7 +98,11 @@ Question Session::question() const {
 
 Session::Answer Session::answer(const rpc::Message& request) {
   const std::uint64_t begin = io::monotonic_us();
+  rpc::trace_request(request, actor_.uid, host_);
+  trace_topic(request, actor_.uid, cluster_);
   Answer result = dispatch(request);
+  FLURM_TRACE("rpc.handled", {"type", rpc::type_text(request.type())},
+              {"answer", result.send ? rpc::type_text(result.type) : "none"}, {"took_us", io::monotonic_us() - begin});
   common_.statistics.count(request.type(), actor_.uid, io::monotonic_us() - begin);
   return result;
 }
@@ -114,6 +146,7 @@ Session::Answer Session::change(const rpc::Message& request, const Route& route)
   Outcome outcome = make(change);
   if (outcome.changed()) {
     draft_->steps.push_back({request.type(), make, actor_});
+    keep_early_coordinators(request);
   } else {
     draft_->books = before;
     draft_->log.resize(notes);
@@ -130,10 +163,24 @@ Session::Answer Session::change(const rpc::Message& request, const Route& route)
   return reply(DBD_GOT_LIST, wire::NameList{{std::move(outcome.names), static_cast<std::uint32_t>(outcome.code)}});
 }
 
+/// `sacctmgr load` names coordinators as it reads its file, and adds the accounts at the end.
+void Session::keep_early_coordinators(const rpc::Message& request) {
+  if (request.type() == DBD_ADD_ACCOUNT_COORDS) {
+    wire::AcctCoord early = request.as<wire::AcctCoord>();
+    std::erase_if(early.acct_list, [&](const std::string& name) { return draft_->books.accounts.find_live(name) != nullptr; });
+    if (!early.acct_list.empty() && port_ == 0)  // a controller's changes are committed one by one
+      early_coordinators_.push_back(rpc::bare_frame(request.type(), codec::pack(early, version_)).substr(4));
+  } else if (request.type() == DBD_ADD_ACCOUNTS && port_ == 0) {
+    for (std::string& frame : std::exchange(early_coordinators_, {}))
+      if (const auto again = rpc::open_bare_frame(std::move(frame), version_)) (void)dispatch(*again);
+  }
+}
+
 Session::Answer Session::finish(const rpc::Message& request) {
   const auto& message = request.as<wire::DbdFini>();
   std::optional<Draft> draft = std::exchange(draft_, std::nullopt);
   const std::vector<std::string> archives = std::exchange(archives_, {});
+  early_coordinators_.clear();
   Answer answer = rc(Errc::success, "", DBD_FINI);
   if (message.commit && !message.close_conn) {
     for (const std::string& text : archives)
@@ -175,7 +222,7 @@ Session::Answer Session::tell_jobs(const Question& asked, const rpc::Message& re
   const TimeS end = cond.usage_end ? cond.usage_end : asked.now;
   if (!is_op && cond.step_list.empty() && range != kInfinite32 && end - cond.usage_start > std::int64_t{range})
     return rc(Errc::db_query_too_wide, "Too wide of a date range in query", DBD_GET_JOBS_COND);
-  wire::JobList jobs = get_jobs(asked, cond);
+  wire::JobList jobs = get_jobs(asked, with_default_period(cond, asked.now));
   if (jobs.return_code != 0) return rc(jobs.return_code, "the accounting database cannot be read", DBD_GET_JOBS_COND);
   return reply(DBD_GOT_JOBS, jobs);
 }
@@ -314,6 +361,7 @@ Session::Answer Session::record_bundle(Reporter& reporter, const rpc::Message& r
   reporter.writer.expect(cluster_, std::move(job_ids));
   wire::PackedMessageList answers;
   for (const auto& inner : opened) {
+    if (inner) trace_topic(*inner, actor_.uid, cluster_);
     Answer answered = rc(Errc::einval, "Invalid RPC", request.type());
     if (inner && inner->message && inner->type() != DBD_SEND_MULT_MSG)
       if (auto recorded = record_one(*inner, reporter.writer)) answered = std::move(*recorded);

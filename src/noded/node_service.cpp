@@ -3,13 +3,17 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "daemon/begin.hpp"
 #include "noded/scripts.hpp"
 #include "noded/step_accounting.hpp"
 #include "rpc/forward.hpp"
 #include "wire/msg/daemon_control.hpp"
+#include "wire/msg/process_job.hpp"
 #include "wire/msg/step_layout.hpp"
 #include "wire/sluids.hpp"
 #include "wire/versions.hpp"
@@ -68,6 +72,8 @@ const std::map<MsgType, NodeService::Route>& NodeService::routes() {
       {REQUEST_RECONFIGURE, {&NodeService::reconfigure, daemons, writes, silent}},
       {REQUEST_RECONFIGURE_WITH_CONFIG, {&NodeService::reconfigure, daemons, writes, silent}},
       {REQUEST_SHUTDOWN, {&NodeService::shut_down, daemons, writes, silent}},
+      {REQUEST_SET_DEBUG_FLAGS, {&NodeService::change_debug_flags, daemons, writes}},
+      {REQUEST_SET_DEBUG_LEVEL, {&NodeService::change_debug_level, daemons, writes}},
       {REQUEST_HEALTH_CHECK, {&NodeService::health_check, daemons, writes}},
       {REQUEST_REBOOT_NODES, {&NodeService::reboot, daemons, writes, silent}},
       {REQUEST_ACCT_GATHER_UPDATE, {&NodeService::gather_update, daemons, reads}},
@@ -89,6 +95,7 @@ const std::map<MsgType, NodeService::Route>& NodeService::routes() {
       {REQUEST_SUSPEND_INT, {&NodeService::suspend, daemons, writes}},
       {REQUEST_JOB_NOTIFY, {&NodeService::notify, concerned, writes}},
       {REQUEST_DAEMON_STATUS, {&NodeService::daemon_status, anybody, reads}},
+      {REQUEST_JOB_ID, {&NodeService::job_of_process, anybody, reads}},
       {REQUEST_JOB_STEP_PIDS, {&NodeService::step_pids, concerned, reads}},
   };
   return kRoutes;
@@ -158,6 +165,23 @@ io::Task<Reply> NodeService::shut_down(Request) {
   co_return Reply::none();
 }
 
+io::Task<Reply> NodeService::change_debug_flags(Request request) {
+  if (!request.is<wire::SetDebugFlags>()) co_return Reply::rc(Errc::einval, request.version());
+  const auto& change = request.as<wire::SetDebugFlags>();
+  set_debug_flags((debug_flags() & ~change.debug_flags_minus) | change.debug_flags_plus);
+  co_return Reply::rc(Errc::success, request.version());
+}
+
+io::Task<Reply> NodeService::change_debug_level(Request request) {
+  if (!request.is<wire::SetDebugLevel>()) co_return Reply::rc(Errc::einval, request.version());
+  constexpr std::uint32_t kDebug5 = 9;
+  const auto level = static_cast<std::uint16_t>(std::min(request.as<wire::SetDebugLevel>().debug_level, kDebug5));
+  node_.setup.config.slurmd_debug = level;
+  log_set_level(daemon::level_of(level, 0));
+  log(Level::info, "noded.debug_level", {{"level", level}, {"uid", request.identity.uid}});
+  co_return Reply::rc(Errc::success, request.version());
+}
+
 io::Task<Reply> NodeService::health_check(Request request) {
   if (!node_.setup.config.health_check_program.empty() && !checking_health_) io::spawn(run_health_check(*this));
   co_return Reply::rc(Errc::success, request.version());
@@ -220,7 +244,7 @@ io::Task<Reply> NodeService::gather_energy(Request request) {
 
 io::Task<Reply> NodeService::daemon_status(Request request) {
   wire::SlurmdStatus status;
-  const Hardware& hardware = node_.setup.hardware;
+  const Hardware& hardware = node_.setup.measured ? *node_.setup.measured : node_.setup.hardware;
   status.booted = registration_.started_at();
   status.last_slurmctld_msg = controller_heard_at_;
   status.slurmd_debug = node_.setup.config.slurmd_debug;
@@ -344,6 +368,7 @@ io::Task<Reply> NodeService::forward_data(Request request) {
     co_return Reply::rc(Errc::eperm, version);
   }
   StepLink::Ptr link = it->second;
+  FLURM_TRACE("noded.mpi_data", {"job_id", job_id}, {"step", step_id}, {"bytes", message.data.size()});
   auto asking = link->ask(exec::StepFrame::pmi, exec::StepPmiData{message.data});
   const auto reply = co_await asking;
   co_return Reply::rc(reply ? static_cast<Errc>(reply->rc) : Errc::node_job_not_running, version);
@@ -445,6 +470,25 @@ io::Task<Reply> NodeService::step_pids(Request request) {
   answer.node_name = node_.setup.facts.node_name;
   answer.pid = state->pids;
   co_return with_credential(Reply::of(MsgType::RESPONSE_JOB_STEP_PIDS, answer, request.version()));
+}
+
+io::Task<Reply> NodeService::job_of_process(Request request) {
+  if (!request.is<wire::ProcessJobRequest>()) co_return Reply::rc(Errc::einval, request.version());
+  const std::uint32_t pid = request.as<wire::ProcessJobRequest>().job_pid;
+  std::vector<StepLink::Ptr> links;  // jobs come and go while supervisors are asked
+  for (const auto& [job_id, job] : node_.jobs.all())
+    for (const auto& [step_id, link] : job->steps) links.push_back(link);
+  for (const StepLink::Ptr& link : links) {
+    auto asking = link->ask(exec::StepFrame::query);
+    const auto reply = co_await asking;
+    if (!reply || !reply->state) continue;
+    if (reply->state->supervisor_pid != pid && std::ranges::count(reply->state->pids, pid) == 0) continue;
+    wire::ProcessJobResponse answer;
+    answer.step_id.job_id = JobId{reply->state->key.job_id};
+    answer.step_id.step_id = reply->state->key.step_id;
+    co_return with_credential(Reply::of(MsgType::RESPONSE_JOB_ID, answer, request.version()));
+  }
+  co_return Reply::rc(Errc::invalid_job_id, request.version());
 }
 
 }  // namespace flurm::noded

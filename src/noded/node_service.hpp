@@ -50,6 +50,8 @@ class NodeService {
   io::Task<rpc::Reply> registration_wanted(rpc::Request request);
   io::Task<rpc::Reply> reconfigure(rpc::Request request);
   io::Task<rpc::Reply> shut_down(rpc::Request request);
+  io::Task<rpc::Reply> change_debug_flags(rpc::Request request);
+  io::Task<rpc::Reply> change_debug_level(rpc::Request request);
   io::Task<rpc::Reply> health_check(rpc::Request request);
   io::Task<rpc::Reply> reboot(rpc::Request request);
   io::Task<rpc::Reply> gather_update(rpc::Request request);
@@ -69,6 +71,7 @@ class NodeService {
   io::Task<rpc::Reply> notify(rpc::Request request);
   io::Task<rpc::Reply> daemon_status(rpc::Request request);
   io::Task<rpc::Reply> step_pids(rpc::Request request);
+  io::Task<rpc::Reply> job_of_process(rpc::Request request);
 
   static io::Task<void> run_health_check(NodeService& self);
   static io::Task<void> run_reboot(NodeService& self, std::string features);

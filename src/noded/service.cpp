@@ -15,6 +15,7 @@
 #include <optional>
 
 #include "auth/authenticator.hpp"
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/notify.hpp"
@@ -227,6 +228,7 @@ class Service {
     needs_.level = daemon::level_of(node_.setup.config.slurmd_debug, manner_.verbose);
     needs_.log_file = node_.setup.settings.log_file;
     daemon::open_log(manner_, needs_);
+    set_debug_flags(node_.setup.config.debug_flags);
     log(Level::info, "noded.reconfigured");
     service_.registration().register_node();
   }
@@ -321,6 +323,15 @@ Result<std::string> fetch_and_store(const ServiceOptions& options) {
   return store_configuration(*files, conf::expand_node_path(files->slurmd_spooldir, self));
 }
 
+/// Where Slurm's commands look when they have no SLURM_CONF, as in a login shell.
+void link_configuration(const std::string& conf_file) {
+  constexpr const char* kLink = "/run/slurm/conf";
+  (void)daemon::make_folder("/run/slurm", auth::this_user());
+  unlink(kLink);
+  if (symlink(conf_file.substr(0, conf_file.rfind('/')).c_str(), kLink) != 0)
+    log(Level::warn, "noded.conf_not_linked", {{"link", kLink}, {"error", std::strerror(errno)}});
+}
+
 NodeOptions node_options(const ServiceOptions& options) {
   return {.conf_file = options.conf_file,
           .node_name = options.node_name,
@@ -393,6 +404,8 @@ Result<void> run_service(const ServiceOptions& options) {
   FLURM_TRY(const exec::Fd lock, lock_spool(setup.settings.spool_directory));
   if (options.clean_start) unlink((setup.settings.spool_directory + "/ended_jobs").c_str());
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
+  set_debug_flags(setup.config.debug_flags);
+  if (!options.conf_server.empty() && !loaded->shares_machine) link_configuration(node.conf_file);
   if (options.locks_memory && mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
     log(Level::warn, "noded.not_locked", {{"error", std::strerror(errno)}});
   // Left alone at the end: coroutines under way refer to it.

@@ -1,6 +1,7 @@
 // requests/admin.cpp — what administrators do: change nodes and partitions, reconfigure, shut down, set log levels.
 #include <algorithm>
 
+#include "base/debug_flags.hpp"
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
 #include "conf/slurm_conf.hpp"
@@ -304,6 +305,7 @@ Answer set_debug_flags(Controller& c, const Call& call) {
   if (!request) return rc_answer(call, Errc::communications_receive);
   auto config = std::make_shared<conf::Config>(*c.config);
   config->debug_flags = (config->debug_flags & ~request->debug_flags_minus) | request->debug_flags_plus;
+  flurm::set_debug_flags(config->debug_flags);
   c.config = std::move(config);
   return rc_answer(call, Errc::success);
 }
@@ -326,11 +328,6 @@ io::Task<Answer> set_dampening(Controller& c, Call call) {
 
 /// Whoever leads does so by agreement of the controllers; to one that leads there is nothing to do.
 Answer take_over(Controller&, const Call& call) { return rc_answer(call, Errc::success); }
-
-/// Nobody here signs tokens (auth/jwt): an answer without one, as of a Slurm without that plugin.
-Answer token(Controller&, const Call& call) {
-  return answer(call, wire::MsgType::RESPONSE_AUTH_TOKEN, wire::TokenResponse{});
-}
 
 Answer shut_down(Controller& c, const Call& call) {
   log(Level::info, "ctld.shutdown_requested", {{"uid", call.uid}, {"peer", call.peer}});

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "io/event.hpp"
 #include "io/stream.hpp"
@@ -52,7 +53,7 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   io::Task<void> serve_persistent(std::shared_ptr<State> self, std::list<Connection>::iterator at, Request init);
   io::Task<Reply> handle(std::shared_ptr<State> self, Request request);
   io::Task<void> send(std::shared_ptr<State> self, Connection& connection, wire::Header header, Identity to,
-                      Reply reply);
+                      bool by_token, Reply reply);
   void refuse(const Connection& connection, const Error& error);
 
   io::Loop& loop;
@@ -70,6 +71,7 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
 
 void Server::State::accept(io::Stream stream) {
   ++stats.accepted;
+  FLURM_TRACE("rpc.accepted", {"peer", stream.peer()}, {"others", connections.size()});
   auto at = connections.emplace(connections.end(), std::move(stream));
   if (connections.size() >= options.connections_max && !make_room() && !listeners.empty()) {
     for (const auto& listener : listeners) listener->pause();
@@ -133,6 +135,7 @@ io::Task<void> Server::State::serve_page(std::shared_ptr<State>, Connection& con
     refuse(connection, path.error());
     co_return;
   }
+  FLURM_TRACE("rpc.page", {"peer", connection.stream.peer()}, {"path", *path});
   auto making = io::on_worker(loop, [page = options.page(*path)] { return web_answer(page()); });
   std::string answer = co_await making;
   if (abandoned) co_return;
@@ -191,10 +194,11 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
   }
   wire::Header header = wire::reply_header(request->header, {});
   Identity identity = request->identity;
+  const bool by_token = request->auth && request->auth->plugin_id == wire::AuthSection::jwt;
   auto handling = handle(self, std::move(*request));
   Reply reply = co_await handling;
   if (!reply.send) co_return;
-  auto sending = send(self, connection, std::move(header), identity, std::move(reply));
+  auto sending = send(self, connection, std::move(header), identity, by_token, std::move(reply));
   co_await sending;
 }
 
@@ -212,6 +216,7 @@ io::Task<Reply> Server::State::handle(std::shared_ptr<State>, Request request) {
   wire::MsgType type = request.type();
   uid_t uid = request.identity.uid;
   std::uint64_t begin_us = io::monotonic_us();
+  trace_request(request, uid, request.peer);
   // Other nodes work while this one does.
   std::optional<io::OneShot<std::vector<wire::RetEntry>>> others;
   if (request.header.forward.cnt > 0) {
@@ -226,22 +231,28 @@ io::Task<Reply> Server::State::handle(std::shared_ptr<State>, Request request) {
     Result<std::vector<wire::RetEntry>> entries = co_await waiting;
     reply.ret_list = std::move(*entries);
   }
+  FLURM_TRACE("rpc.handled", {"type", type_text(type)}, {"answer", reply.send ? type_text(reply.type) : "none"},
+              {"took_us", io::monotonic_us() - begin_us});
   stats.add(type, uid, io::monotonic_us() - begin_us);
   co_return reply;
 }
 
 io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connection, wire::Header header, Identity to,
-                                   Reply reply) {
+                                   bool by_token, Reply reply) {
   header.msg_type = reply.type;
   if (reply.version != 0) header.version = reply.version;
   header.ret_list = std::move(reply.ret_list);
   bool credential = reply.credential || header.version < wire::v23_02;
   std::vector<std::string> pieces(2);  // a long body is not copied behind its head
   if (credential || reply.make_body) {
-    auto making = io::on_worker(loop, [this, credential, to, moved = std::move(reply), h = std::move(header),
+    auto making = io::on_worker(loop, [this, credential, by_token, to, moved = std::move(reply), h = std::move(header),
                                        pieces]() mutable -> Result<std::vector<std::string>> {
       pieces[1] = moved.make_body ? moved.make_body() : std::move(moved.body);
-      if (credential) {
+      if (credential && by_token) {
+        // Such a client has no key to check anything with, and reads no section of another kind.
+        const wire::AuthSection blank{.plugin_id = wire::AuthSection::jwt, .credential = {}, .user_name = {}};
+        pieces[0] = wire::frame_head(std::move(h), blank, pieces[1].size());
+      } else if (credential) {
         FLURM_TRY(pieces[0], seal_head(std::move(h), pieces[1], authenticator, to.uid));
       } else {
         pieces[0] = wire::frame_head(std::move(h), std::nullopt, pieces[1].size());
