@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <map>
 #include <tuple>
 #include <vector>
 
 #include "cli/site.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/support.hpp"
 #include "conf/topology.hpp"
 #include "site/files.hpp"
 
@@ -20,7 +22,7 @@ using conf::Diagnostic;
 
 constexpr std::string_view kGather = "acct_gather.conf";
 
-void check_file(const std::string& file, std::string_view name, std::vector<Diagnostic>& out);
+bool check_file(const std::string& file, std::string_view name, std::vector<Diagnostic>& out);
 
 /// As the controller reads it, and then the files that only nodes read.
 void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
@@ -41,8 +43,8 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     if (access((folder + other).c_str(), F_OK) == 0) check_file(folder + other, other, out);
 }
 
-/// Reads `file` with the reader for its kind, told by its name; slurm.conf is what has no other name.
-void check_file(const std::string& file, std::string_view name, std::vector<Diagnostic>& out) {
+/// Reads `file` with the reader for its kind, told by its name; slurm.conf is what has no other name. True for that.
+bool check_file(const std::string& file, std::string_view name, std::vector<Diagnostic>& out) {
   auto text = read_conf(file);
   if (!text) {
     conf::Report{out, file, 0}.error("", text.error().text);
@@ -67,14 +69,31 @@ void check_file(const std::string& file, std::string_view name, std::vector<Diag
     (void)conf::parse_slurmdbd_conf(*text, file, read_conf, out);
   } else {
     check_slurm_conf(file, out);
+    return true;
   }
+  return false;
+}
+
+/// What the site keeps and what it loses; the losses last, where they are seen.
+void print_verdicts(const std::string& file) {
+  constexpr std::size_t kWidth = 100;
+  std::vector<Diagnostic> said_before;
+  const conf::Lines read = conf::read_lines(read_conf(file).value_or(""), file, read_conf, said_before);
+  std::map<std::pair<conf::Verdict::Is, std::string>, std::string> groups;
+  for (const conf::Verdict& each : conf::verdicts_of(read.lines)) {
+    std::string& names = groups[{each.is, each.text()}];
+    const std::string name = each.within.empty() ? each.name : fmt::format("{}:{}", each.within, each.name);
+    names += names.empty() || names.size() - names.rfind('\n') + name.size() > kWidth ? "\n  " : " ";
+    names += name;
+  }
+  for (const auto& [verdict, names] : groups) std::printf("%s:%s\n", verdict.second.c_str(), names.c_str());
 }
 
 }  // namespace
 
 int config_check(const std::string& file) {
   std::vector<Diagnostic> out;
-  check_file(file, file.substr(file.rfind('/') + 1), out);
+  if (check_file(file, file.substr(file.rfind('/') + 1), out) && !conf::has_errors(out)) print_verdicts(file);
 
   // In the order of lines, not of the passes over them.
   std::ranges::stable_sort(out, {}, [](const Diagnostic& d) { return std::tie(d.file, d.line); });

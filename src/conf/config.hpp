@@ -21,7 +21,7 @@ enum PrologFlag : std::uint16_t {
   kPrologX11 = 0x10,
   kPrologDeferBatch = 0x20,
 };
-enum ReconfigFlag : std::uint16_t { kKeepPartInfo = 1, kKeepPartState = 2 };
+enum ReconfigFlag : std::uint16_t { kKeepPartInfo = 1, kKeepPartState = 2, kKeepPowerSaveSettings = 4 };
 enum PrivateData : std::uint16_t {
   kPrivateJobs = 0x1,
   kPrivateNodes = 0x2,

@@ -41,6 +41,7 @@ constexpr Option<SchedulerOptions> kOptions<SchedulerOptions>[] = {
     {"preempt_strict_order", &SchedulerOptions::preempt_strict_order},
     {"preempt_youngest_first", &SchedulerOptions::preempt_youngest_first},
     {"requeue_delay", &SchedulerOptions::requeue_delay},
+    {"requeue_on_resume_failure", &SchedulerOptions::requeue_on_resume_failure},
 };
 template <>
 constexpr Option<PreemptOptions> kOptions<PreemptOptions>[] = {
@@ -52,10 +53,15 @@ constexpr Option<PreemptOptions> kOptions<PreemptOptions>[] = {
 template <>
 constexpr Option<ControllerOptions> kOptions<ControllerOptions>[] = {
     {"allow_user_triggers", &ControllerOptions::allow_user_triggers},
+    {"cloud_dns", &ControllerOptions::cloud_dns},
+    {"cloud_reg_addrs", &ControllerOptions::cloud_reg_addrs},
     {"disable_triggers", &ControllerOptions::disable_triggers},
     {"enable_configless", &ControllerOptions::enable_configless},
     {"enable_expedited_requeue", &ControllerOptions::enable_expedited_requeue},
+    {"idle_on_node_suspend", &ControllerOptions::idle_on_node_suspend},
     {"node_reg_mem_percent", &ControllerOptions::node_reg_mem_percent},
+    {"power_save_interval", &ControllerOptions::power_save_interval, 0, 65535, true},
+    {"power_save_min_interval", &ControllerOptions::power_save_min_interval, 0, 65535, true},
     {"preempt_send_user_signal", &ControllerOptions::preempt_send_user_signal},
     {"user_resv_delete", &ControllerOptions::user_resv_delete},
 };
@@ -181,6 +187,13 @@ template <class Options>
 std::vector<WrongOption> OptionList<Options>::wrong() const {
   Options again;
   return read(text_, again);
+}
+
+template <class Options>
+std::vector<std::string_view> OptionList<Options>::names() {
+  std::vector<std::string_view> out;
+  for (const Option<Options>& option : kOptions<Options>) out.push_back(option.name);
+  return out;
 }
 
 template class OptionList<SchedulerOptions>;

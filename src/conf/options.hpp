@@ -25,6 +25,7 @@ namespace flurm::conf {
 struct SchedulerOptions {
   bool assoc_limit_stop = false, disable_job_shrink = false, enable_user_top = false;
   bool ignore_prefer_validation = false, nohold_on_prolog_fail = false, permit_job_expansion = false;
+  bool requeue_on_resume_failure = false;
   std::uint32_t max_array_tasks = kNoVal32;
   std::uint32_t max_script_size = 4u << 20;    ///< bytes
   std::uint32_t max_switch_wait = 300;         ///< seconds
@@ -41,6 +42,8 @@ struct ControllerOptions {
   bool allow_user_triggers = false, disable_triggers = false, enable_configless = false,
        enable_expedited_requeue = false, preempt_send_user_signal = false, user_resv_delete = false;
   std::optional<double> node_reg_mem_percent;  ///< 100 where no number is given
+  bool cloud_dns = false, cloud_reg_addrs = false, idle_on_node_suspend = false;
+  std::uint32_t power_save_interval = 10, power_save_min_interval = 0;  ///< seconds
 };
 struct NodeOptions {
   bool contain_spank = false;     ///< SPANK plugins see the job's own directories
@@ -99,6 +102,8 @@ class OptionList : public Options {
   operator const std::string&() const { return text_; }
   bool empty() const { return text_.empty(); }
   std::vector<WrongOption> wrong() const;
+  /// Of the options that have a row.
+  static std::vector<std::string_view> names();
   bool operator==(const OptionList& other) const { return text_ == other.text_; }
 
  private:

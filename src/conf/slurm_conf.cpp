@@ -6,8 +6,11 @@
 #include <set>
 
 #include "conf/leniency.hpp"
+#include "conf/power.hpp"
 #include "conf/records.hpp"
 #include "conf/slurm_keys.hpp"
+#include "conf/support.hpp"
+#include "fmt/format.h"
 
 namespace flurm::conf {
 namespace {
@@ -22,6 +25,9 @@ constexpr std::string_view kMeasuredEnergy[] = {"none", "rapl", "pm_counters"};
 
 /// Of JobCompType: what leader/job_completions.hpp writes.
 constexpr std::string_view kLoggedCompletions[] = {"jobcomp/none", "jobcomp/filetxt", "jobcomp/script"};
+
+/// Of JobSubmitPlugins: what requests/site_rules.cpp asks.
+constexpr std::string_view kSubmitPlugins[] = {"lua", "require_timelimit", "all_partitions"};
 
 bool is_one_of(std::string_view key, std::span<const std::string_view> names) {
   return std::ranges::any_of(names, [&](std::string_view name) { return same_word(name, key); });
@@ -69,6 +75,7 @@ class SlurmConfReader {
     choose_defaults(clients);
     derive();
     check();
+    check_power();
     return std::move(config_);
   }
 
@@ -93,7 +100,7 @@ class SlurmConfReader {
     if (auto done = apply(*key, value, config_); !done) {
       report.error(key->name, done.error().text);
       config_ = std::move(before);
-    } else if (key->support == Support::later && !again && !(config_ == before)) {
+    } else if (key->support == Support::later && !again && !(config_ == before) && why_not_needed(name).empty()) {
       report.warning(key->name, "is accepted but has no effect in FLURM yet");
     }
   }
@@ -218,6 +225,29 @@ class SlurmConfReader {
   void error(std::string_view key, std::string message) { at(key).error(key, std::move(message)); }
   void warning(std::string_view key, std::string message) { at(key).warning(key, std::move(message)); }
 
+  /// Warnings only, because the first release ran with anything in these keys.
+  void check_power() {
+    const Config& c = config_;
+    if (!saves_power(c) && !(c.suspend_program.empty() && c.resume_program.empty() && c.suspend_time >= kNoVal32))
+      warning(given("SuspendProgram") ? "SuspendProgram" : given("ResumeProgram") ? "ResumeProgram" : "SuspendTime",
+              "power saving is off; it needs SuspendProgram, ResumeProgram and a SuspendTime");
+    const auto absolute = [&](std::string_view key, const std::string& program) {
+      if (!program.empty() && !program.starts_with('/'))
+        warning(key, "must be an absolute path; FLURM has no PowerAction yet");
+    };
+    absolute("SuspendProgram", c.suspend_program);
+    absolute("ResumeProgram", c.resume_program);
+    absolute("ResumeFailProgram", c.resume_fail_program);
+    if (const auto kept = parse_kept_nodes(c.suspend_exc_nodes); !kept)
+      warning("SuspendExcNodes", kept.error().text + "; until that is mended, no node is switched off for being idle");
+    for (const std::string_view name : split_list(c.suspend_exc_parts))
+      if (std::ranges::count(c.partitions, name, &PartitionDef::name) == 0)
+        warning("SuspendExcParts", fmt::format("there is no partition {}", name));
+    if (const KeptStates states = parse_kept_states(c.suspend_exc_states); !states.unknown.empty())
+      warning("SuspendExcStates", states.unknown + " is ignored; allowed: CLOUD, DOWN, DRAIN, DYNAMIC_FUTURE, DYNAMIC_NORM, "
+                                                   "FAIL, INVALID_REG, MAINTENANCE, NOT_RESPONDING, PLANNED, RESERVED");
+  }
+
   /// Combinations that Slurm refuses to start with.
   void check() {
     const Config& c = config_;
@@ -267,6 +297,13 @@ class SlurmConfReader {
     if (!is_one_of(c.job_comp_type, kLoggedCompletions))
       warning("JobCompType", c.job_comp_type + " has no effect in FLURM yet; jobcomp/filetxt and jobcomp/script have");
     warn_of_wrong("SchedulerParameters", c.sched_params.wrong());
+    warn_of_wrong("SlurmctldParameters", c.slurmctld_params.wrong());
+    for (std::string_view name : split_list(c.job_submit_plugins)) {
+      if (name.starts_with("job_submit/")) name.remove_prefix(name.find('/') + 1);
+      if (std::ranges::count(kSubmitPlugins, name) == 0)
+        warning("JobSubmitPlugins", fmt::format("FLURM has no plugin {}, so jobs are taken without its rules; it has: {}",
+                                                name, fmt::join(kSubmitPlugins, ", ")));
+    }
     if (const auto good = check_tres_weights(c.priority_weight_tres); !good && c.priority_type == "priority/multifactor")
       error("PriorityWeightTRES", good.error().text);
     // Warnings only, because the first release ran with these.

@@ -30,7 +30,7 @@ Message message_of(const state::ClusterState& state, const model::Job& job, cons
     case News::started:
       if (job.het)
         return {wire::MsgType::RESPONSE_HET_JOB_ALLOCATION, codec::pack(component_allocations(state, job), version)};
-      return {wire::MsgType::RESPONSE_RESOURCE_ALLOCATION, codec::pack(allocation_response(job), version)};
+      return {wire::MsgType::RESPONSE_RESOURCE_ALLOCATION, codec::pack(allocation_response(state, job), version)};
     case News::node_failed:
       return {wire::MsgType::SRUN_NODE_FAIL, codec::pack(wire::SrunNodeFail{id, effect.text}, version)};
     case News::step_missing:

@@ -2,6 +2,7 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "auth/authenticator.hpp"
 #include "auth/hosts.hpp"
@@ -25,6 +26,7 @@ struct ControllerContext {
   std::uint32_t slurm_user = 0;                ///< uid
   TimeS boot_time;                             ///< of this process
   Statistics statistics;
+  std::string config_file{};  ///< path of slurm.conf
 };
 
 }  // namespace flurm::ctld

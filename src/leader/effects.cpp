@@ -142,6 +142,11 @@ void Effects::look() {
       case Effect::Kind::reboot_node:
         io::spawn(reboot_node(effect));
         break;
+      case Effect::Kind::resume_nodes:
+      case Effect::Kind::suspend_nodes:
+      case Effect::Kind::resume_failed:
+        io::spawn(run_power_program(effect));
+        break;
       case Effect::Kind::run_trigger:
         io::spawn(run_trigger(effect));
         break;
@@ -352,7 +357,7 @@ io::Task<Effects::Tried> Effects::leave_once(const Effect& effect, unsigned atte
   const auto state = context_.replica.snapshot();
   const auto job = job_of(*state, effect);
   const model::Node* node = state->node(effect.node);
-  if (!job || !node || node->base == model::NodeBase::down || has_node(*job, effect.node))
+  if (!job || !node || node->base == model::NodeBase::down || node->asleep() || has_node(*job, effect.node))
     co_return Tried{.over = true};
   wire::KillJob message = kill_job_message(*job, state->now);
   message.nodes = node->config.name;

@@ -71,6 +71,7 @@ class Effects {
   io::Task<> run_controller_script(state::Effect effect);
   io::Task<> run_trigger(state::Effect effect);
   io::Task<> reboot_node(state::Effect effect);
+  io::Task<> run_power_program(state::Effect effect);
   /// Starts the program, and waits for its end for that long: its wait status. It is killed when this controller leads
   /// no more. Errors: node_execve_failed, timed_out, closed (we lead no more).
   io::Task<Result<int>> run_program(exec::SpawnSpec spec, std::int64_t patience_ms);

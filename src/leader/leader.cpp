@@ -8,6 +8,7 @@
 #include "leader/effects.hpp"
 #include "leader/leader_timer.hpp"
 #include "leader/node_monitor.hpp"
+#include "leader/power_saver.hpp"
 
 namespace flurm::ctld {
 
@@ -22,6 +23,7 @@ struct Leader::Parts {
         client_watch(context, client, delivery, scheduler),
         effects(context, delivery, scheduler),
         monitor(context, delivery, scheduler),
+        power(context, scheduler),
         reporter(context, accounting) {}
 
   ControllerContext& context;
@@ -33,6 +35,7 @@ struct Leader::Parts {
   ClientWatch client_watch;
   Effects effects;
   NodeMonitor monitor;
+  PowerSaver power;
   AccountingReporter reporter;
 };
 
@@ -43,6 +46,7 @@ Leader::~Leader() = default;
 void Leader::start() {
   parts_->effects.start();
   parts_->monitor.start();
+  parts_->power.start();
   parts_->timer.start();
   parts_->client_watch.start();
   parts_->scheduler.start();
@@ -54,6 +58,7 @@ void Leader::stop() {
   parts_->accounting.stop();
   parts_->reporter.stop();
   parts_->monitor.stop();
+  parts_->power.stop();
   parts_->timer.stop();
   parts_->client_watch.stop();
   parts_->scheduler.stop();

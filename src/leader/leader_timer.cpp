@@ -8,6 +8,7 @@
 #include "leader/cron.hpp"
 #include "state/accrual.hpp"
 #include "state/mail.hpp"
+#include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/reservations.hpp"
 #include "state/triggers.hpp"
@@ -50,7 +51,7 @@ bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_ove
   bool due = !state.active.for_each([&](std::uint64_t, const auto& job) {
     if (!job->state.running()) return true;
     if (job->preempt_time) return now < job->end_time;
-    if (job->time_limit == kInfinite32) return true;
+    if (job->time_limit == kInfinite32 || state::waits_for_power(*job)) return true;
     const auto& request = *job->request;
     const bool warn = request.warn_signal && !job->time_limit_signaled && now >= job->end_time - request.warn_time;
     return !warn && now < job->end_time && !state::time_mails_due(state, *job, now);

@@ -15,7 +15,7 @@ using model::Node;
 using model::NodeBase;
 
 bool watchable(const Node& node) {
-  return !node.removed && node.base != NodeBase::future &&
+  return !node.removed && node.base != NodeBase::future && !node.asleep() &&
          !node.has(model::node_flag::powered_down | model::node_flag::external);
 }
 
@@ -93,7 +93,10 @@ void NodeMonitor::beat() {
   if (!energy_.empty()) io::spawn(keep({.measured = std::exchange(energy_, {})}));
   state->nodes.for_each([&](std::uint64_t key, const auto& node) {
     const auto id = static_cast<model::NodeId>(key);
-    if (!watchable(*node)) return true;
+    if (!watchable(*node)) {
+      watched_.erase(id);  // its silence so far is not held against it when it comes back
+      return true;
+    }
     auto [at, fresh] = watched_.try_emplace(id);
     Watch& watch = at->second;
     if (fresh) watch.last_heard = now;

@@ -137,6 +137,11 @@ void fields(codec::Archive& ar, JobState& s) {
   ar("flags", s.flags);
 }
 
+void fields(codec::Archive& ar, PriorityReached& r) {
+  ar("partition", r.partition);
+  ar("sum", r.sum);
+}
+
 void fields(codec::Archive& ar, Job& j) {
   ar("id", j.id);
   shared(ar, "request", j.request);
@@ -196,6 +201,7 @@ void fields(codec::Archive& ar, Job& j) {
   ar("next_step_node", j.next_step_node, codec::since(11));
   ar("sluid", j.sluid, codec::since(11));
   ar("epilog_failed", j.epilog_failed, codec::since(11));
+  ar("priority_reached", j.priority_reached, codec::since(12));
 }
 
 }  // namespace flurm::model

@@ -133,6 +133,14 @@ enum class StartedBy : std::uint8_t {
   backfill,    // jobs before it waited on, and it does not delay them
 };
 
+/// PriorityFlags=INCR_ONLY: the most that a job's factors have come to in a partition, without nice and site factor.
+struct PriorityReached {
+  std::string partition;
+  std::uint32_t sum = 0;
+  bool operator==(const PriorityReached&) const = default;
+};
+void fields(codec::Archive& ar, PriorityReached& reached);
+
 struct Job {
   JobId id;
   std::uint64_t sluid = 0;               // of this run (base/sluid.hpp); 0 before format 11
@@ -190,6 +198,7 @@ struct Job {
   StartedBy started_by = StartedBy::unknown;  // of this run
   std::uint32_t next_step_node = 0;  // from where on the next step takes nodes, among those of the allocation by rank
   bool epilog_failed = false;                 // of this run, on a node; known of jobs with --requeue=expedite
+  std::vector<PriorityReached> priority_reached;
 
   /// When accounting's present record of it begins: its submission, or the last change of its size.
   TimeS recorded_since() const { return resize_time ? resize_time : submit_time; }

@@ -16,6 +16,7 @@ namespace job_flag {
 inline constexpr std::uint32_t launch_failed = 1u << 8, requeue = 1u << 10, requeue_hold = 1u << 11,
                                special_exit = 1u << 12, resizing = 1u << 13, configuring = 1u << 14,
                                completing = 1u << 15, stopped = 1u << 16, revoked = 1u << 19,
+                               power_up_node = 1u << 18,  // with configuring: it waits for nodes that were off
                                reservation_deleted = 1u << 21, signaling = 1u << 22, stage_out = 1u << 23,
                                expediting = 1u << 24;  // starts over before all others (slurm 25.11)
 }

@@ -10,8 +10,10 @@ bool Node::usable() const {
   if (removed || base == NodeBase::down || base == NodeBase::unknown || base == NodeBase::future ||
       base == NodeBase::error)
     return false;
-  return !has(node_flag::external | node_flag::drain | node_flag::fail | node_flag::no_respond |
-              node_flag::powered_down | node_flag::powering_down | node_flag::reboot_issued | node_flag::invalid_reg);
+  if (!asleep() && has(node_flag::no_respond | node_flag::powered_down)) return false;
+  if (has(node_flag::power_down) && jobs.empty()) return false;
+  return !has(node_flag::external | node_flag::drain | node_flag::fail | node_flag::powering_down |
+              node_flag::reboot_issued | node_flag::invalid_reg);
 }
 
 void fields(codec::Archive& ar, NodeConfig& c) {
@@ -49,6 +51,14 @@ void fields(codec::Archive& ar, NodeEnergy& e) {
   ar("watts", e.watts);
   ar("mean_watts", e.mean_watts);
   ar("measured_at", e.measured_at);
+}
+
+void fields(codec::Archive& ar, NodePower& p) {
+  ar("managed", p.managed);
+  ar("since", p.since);
+  ar("failures", p.failures);
+  ar("address", p.address);
+  ar("hostname", p.hostname);
 }
 
 void fields(codec::Archive& ar, Node& n) {
@@ -94,6 +104,7 @@ void fields(codec::Archive& ar, Node& n) {
   ar("energy", n.energy);
   ar("instance_id", n.instance_id, codec::since(11));
   ar("instance_type", n.instance_type, codec::since(11));
+  ar("power", n.power, codec::since(12));
 }
 
 }  // namespace flurm::model

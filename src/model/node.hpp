@@ -38,6 +38,14 @@ struct NodeEnergy {
   bool operator==(const NodeEnergy&) const = default;
 };
 
+/// What power saving knows of a node, beyond its flags.
+struct NodePower {
+  bool managed = false;           // the cluster saves power: while the node is off, a job may have it switched on
+  TimeS since;                    // when it began to power up or down, or came to be off
+  std::uint16_t failures = 0;     // how often in a row it did not boot in time
+  std::string address, hostname;  // of a cloud node, as configured: it has them again when its machine is gone
+};
+
 struct Node {
   NodeId id = 0;
   NodeConfig config;
@@ -68,6 +76,7 @@ struct Node {
   std::string mcs_label;
   NodeEnergy energy;
   std::string instance_id, instance_type;  // of a machine in a cloud
+  NodePower power;
 
   // use
   std::vector<JobId> jobs;                 // hold resources here, sorted; suspended ones too
@@ -83,10 +92,15 @@ struct Node {
   bool has(std::uint32_t flag) const { return flags & flag; }
   /// It may be given to jobs (whatever is already on it).
   bool usable() const;
+  /// Power saving has it off, or on its way up or down: no daemon is to be expected there.
+  bool asleep() const {
+    return power.managed && has(node_flag::powered_down | node_flag::powering_up | node_flag::powering_down);
+  }
 };
 
 void fields(codec::Archive& ar, NodeConfig& config);
 void fields(codec::Archive& ar, NodeEnergy& energy);
+void fields(codec::Archive& ar, NodePower& power);
 void fields(codec::Archive& ar, Node& node);
 
 

@@ -56,6 +56,7 @@ void fields(codec::Archive& ar, Partition& p) {
   ar("total_nodes", p.total_nodes);
   ar("total_cpus", p.total_cpus);
   ar("topology", p.topology, codec::since(11));
+  ar("power_down_on_idle", p.power_down_on_idle, codec::since(12));
 }
 
 void fields(codec::Archive& ar, PriorityRule& r) {
@@ -84,6 +85,21 @@ void fields(codec::Archive& ar, PreemptRule& r) {
   ar("reorder_count", r.reorder_count);
   ar("send_user_signal", r.send_user_signal);
   ar("time_slice_s", r.time_slice_s);
+}
+
+void fields(codec::Archive& ar, PowerExceptions& e) {
+  ar("nodes", e.nodes);
+  ar("partitions", e.partitions);
+  ar("states", e.states);
+}
+
+void fields(codec::Archive& ar, PowerRule& r) {
+  ar("enabled", r.enabled);
+  ar("idle_on_suspend", r.idle_on_suspend);
+  ar("requeue_on_failure", r.requeue_on_failure);
+  ar("cloud_dns", r.cloud_dns);
+  ar("suspend_timeout_s", r.suspend_timeout_s);
+  ar("exceptions", r.exceptions);
 }
 
 void fields(codec::Archive& ar, Settings& s) {
@@ -141,6 +157,7 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("topologies", s.topologies, codec::since(11));
   ar("suspend_time", s.suspend_time, codec::since(11));
   ar("logs_completions", s.logs_completions, codec::since(12));
+  ar("power", s.power, codec::since(12));
 }
 
 }  // namespace flurm::model

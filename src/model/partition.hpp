@@ -14,6 +14,7 @@ namespace flurm::model {
 namespace partition_flag {
 inline constexpr std::uint32_t is_default = 0x0001, hidden = 0x0002, no_root = 0x0004, root_only = 0x0008,
                                req_resv = 0x0010, lln = 0x0020, exclusive_user = 0x0040,
+                               power_down_on_idle = 0x0080,  // of 23.02; in messages only
                                exclusive_topo = 0x10000;  // of 24.05
 }
 namespace partition_state = flurm::partition_state;
@@ -44,6 +45,7 @@ struct Partition {
       billing_weights, job_defaults;
   std::uint32_t total_nodes = 0, total_cpus = 0;
   std::string topology;  // by name; empty: the cluster's own
+  bool power_down_on_idle = false;
   bool operator==(const Partition&) const = default;
 };
 
@@ -76,6 +78,23 @@ struct PreemptRule {
   bool enabled() const { return by != By::nothing && mode != preempt_mode::off; }
   bool gang() const { return mode & preempt_mode::gang; }
   bool operator==(const PreemptRule&) const = default;
+};
+
+/// Nodes that idleness does not switch off: SuspendExcNodes, SuspendExcParts and SuspendExcStates, as written.
+struct PowerExceptions {
+  std::string nodes, partitions, states;
+  bool operator==(const PowerExceptions&) const = default;
+};
+
+/// Power saving. Programs, rates and intervals are the leader's business, and not here.
+struct PowerRule {
+  bool enabled = false;
+  bool idle_on_suspend = false;     // idle_on_node_suspend
+  bool requeue_on_failure = false;  // requeue_on_resume_failure: also jobs with --no-requeue
+  bool cloud_dns = false;           // clients find cloud nodes by their names
+  std::uint16_t suspend_timeout_s = 30;
+  PowerExceptions exceptions;
+  bool operator==(const PowerRule&) const = default;
 };
 
 /// Settings that `apply` and the planner need, taken from slurm.conf by the controller and put in the log.
@@ -127,6 +146,7 @@ struct Settings {
   std::uint32_t reports_max = 0;            // MaxDBDMsgs: beyond so many that wait, steps go unreported
   std::uint32_t suspend_time = kNoVal32;    // SuspendTime, s: after how much idleness nodes may be switched off
   bool logs_completions = false;            // JobCompType: a file or a script is told of each run that ends
+  PowerRule power;
   bool operator==(const Settings&) const = default;
 };
 
@@ -148,6 +168,8 @@ inline bool sets_nodes_apart(const JobRequest& request, McsSelect select) {
 void fields(codec::Archive& ar, Partition& partition);
 void fields(codec::Archive& ar, PriorityRule& rule);
 void fields(codec::Archive& ar, PreemptRule& rule);
+void fields(codec::Archive& ar, PowerExceptions& exceptions);
+void fields(codec::Archive& ar, PowerRule& rule);
 void fields(codec::Archive& ar, Settings& settings);
 
 }  // namespace flurm::model

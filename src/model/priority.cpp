@@ -81,6 +81,9 @@ PriorityFactors priority_factors(const PriorityScale& scale, const Job& job, con
   PriorityFactors out;
   out.site = std::int64_t{request.site_factor} - kNiceOffset;
   out.nice = std::int64_t{request.nice} - kNiceOffset;
+  if (rule.flags & priority_flag::incr_only)
+    for (const PriorityReached& each : job.priority_reached)
+      if (each.partition == partition.name) out.reached = each.sum;
 
   // Of a job that has begun it stays what it was then.
   const TimeS at = job.state.pending() || !job.start_time ? scale.at_ : std::min(scale.at_, job.start_time);
@@ -119,6 +122,7 @@ PriorityFactors priority_factors(const PriorityScale& scale, const Job& job, con
 std::uint32_t PriorityFactors::total() const {
   double sum = age + association + fair_share + job_size + partition + qos + static_cast<double>(site - nice);
   for (const double one : tres) sum += one;
+  if (reached != 0) sum = std::max(sum, static_cast<double>(reached + site - nice));
   return static_cast<std::uint32_t>(std::clamp(sum, 1.0, 4294967295.0));
 }
 

@@ -63,6 +63,7 @@ struct PriorityFactors {
   double age = 0, association = 0, fair_share = 0, job_size = 0, partition = 0, qos = 0;
   std::vector<double> tres;  ///< in the order of the scale's weights
   std::int64_t site = 0, nice = 0;
+  std::uint32_t reached = 0;  ///< INCR_ONLY: what all but these two count for at least
 
   /// Their sum; 1 at least, because 0 means held.
   std::uint32_t total() const;

@@ -9,6 +9,7 @@
 #include "base/sluid.hpp"
 #include "base/slurm_numbers.hpp"
 #include "fmt/format.h"
+#include "wire/versions.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -68,7 +69,8 @@ void set_allocation(exec::Environment& env, const wire::BatchJobLaunch& job, con
   }
   env.set("SLURM_JOB_NODELIST", job.nodes);
   env.set("SLURM_JOB_PARTITION", job.partition);
-  env.set("SLURM_NODE_ALIASES", job.alias_list.empty() ? "(null)" : job.alias_list);  // scripts may test for it
+  if (job.cred_version <= wire::v24_11 || !env.get("SLURM_NODE_ALIASES"))  // later launches have no field for it
+    env.set("SLURM_NODE_ALIASES", job.alias_list.empty() ? "(null)" : job.alias_list);  // scripts may test for it
   env.set("SLURM_JOB_CPUS_PER_NODE", repeated_values(job.cpus_per_node, job.cpu_count_reps));
   env.set("ENVIRONMENT", "BATCH");
   env.set("HOSTNAME", facts.node_name);

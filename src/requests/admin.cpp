@@ -79,6 +79,8 @@ model::Partition changed(model::Partition p, const wire::UpdatePartition& u) {
     if (u.flags & each) p.flags |= each;
     if (u.flags & each << 8) p.flags &= ~each;
   }
+  if (u.flags & flag::power_down_on_idle) p.power_down_on_idle = true;
+  if (u.flags & flag::power_down_on_idle << 8) p.power_down_on_idle = false;
   settle_exclusive(p, u);
   return p;
 }
@@ -113,7 +115,7 @@ bool may_become(const model::Node& node, std::uint32_t asked) {
   if (asked == static_cast<std::uint32_t>(NodeBase::idle)) return idle_or_down && !node.has(flag::invalid_reg);
   if (asked & flag::reboot_cancel) return node.has(flag::reboot_requested | flag::reboot_issued);
   if (asked & flag::undrain) return !node.has(flag::invalid_reg);
-  if (!(asked & flag::resume)) return true;
+  if (!(asked & flag::resume) || node.has(flag::powering_down)) return true;
   if (node.has(flag::invalid_reg)) return false;
   return node.base == NodeBase::down || node.base == NodeBase::future ||
          node.has(flag::drain | flag::fail | flag::reboot_requested);
@@ -149,7 +151,7 @@ Result<std::vector<model::NodeId>> named_nodes(const state::ClusterState& state,
   }
   FLURM_TRY(const std::vector<std::string> hosts, expand_hosts(named));
   for (const std::string& host : hosts) {
-    const model::Node* node = state.node(host);
+    const model::Node* node = node_or_host(state, host);
     if (!node) return fail(Errc::invalid_node_name, "{}", host);
     nodes.push_back(node->id);
   }

@@ -33,8 +33,8 @@ io::Task<Snapshot> looked_at(Controller& c, JobId id) {
   }
 }
 
-Answer allocated(const Call& call, const model::Job& job, std::string words, Errc code = Errc::success) {
-  wire::ResourceAllocationResponse response = allocation_response(job, code);
+Answer allocated(Controller& c, const Call& call, const model::Job& job, std::string words, Errc code = Errc::success) {
+  wire::ResourceAllocationResponse response = allocation_response(*c.replica.snapshot(), job, code);
   response.job_submit_user_msg = std::move(words);
   return answer(call, wire::MsgType::RESPONSE_RESOURCE_ALLOCATION, response);
 }
@@ -89,11 +89,11 @@ io::Task<Answer> allocate_resources(Controller& c, Call call) {
     if (promised->code == Errc::success && immediate) co_return refusal(call, Error{Errc::nodes_busy, ""});
     // It may start in this moment; then the client is told twice, which it can bear.
     if (promised->code == Errc::success && job)
-      co_return allocated(call, *job, std::move(words), waiting_code(*job));
+      co_return allocated(c, call, *job, std::move(words), waiting_code(*job));
   }
   const model::Job* job = snapshot->job(id);
   if (!job || job->state.ended()) co_return refusal(call, Error{Errc::already_done, ""});
-  co_return allocated(call, *job, std::move(words));
+  co_return allocated(c, call, *job, std::move(words));
 }
 
 io::Task<Answer> complete_allocation(Controller& c, Call call) {
@@ -122,7 +122,7 @@ Answer allocation_info(Controller& c, const Call& call) {
   const auto snapshot = c.replica.snapshot();
   const auto job = allocation_of(c, *snapshot, call, request->step_id.job_id);
   if (!job) return error_answer(call, job.error());
-  return answer(call, wire::MsgType::RESPONSE_JOB_ALLOCATION_INFO, allocation_response(**job));
+  return answer(call, wire::MsgType::RESPONSE_JOB_ALLOCATION_INFO, allocation_response(*snapshot, **job));
 }
 
 /// Source: slurm 22.05 src/slurmctld/proc_req.c _slurm_rpc_het_job_alloc_info().

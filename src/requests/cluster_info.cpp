@@ -129,7 +129,13 @@ Answer build_info_reply(Controller& c, const Call& call) {
   facts.now = state->now;
   facts.version = wire::slurm_version(call.version);
   facts.next_job_id = state->next_job_id;
-  return answer(call, wire::MsgType::RESPONSE_BUILD_INFO, build_info(*c.config, facts));
+  wire::SlurmConf info = build_info(*c.config, facts);
+  if (const model::PowerRule& power = state->settings.power; power.enabled) {  // scontrol may have changed them
+    info.suspend_exc_nodes = power.exceptions.nodes;
+    info.suspend_exc_parts = power.exceptions.partitions;
+    info.suspend_exc_states = power.exceptions.states;
+  }
+  return answer(call, wire::MsgType::RESPONSE_BUILD_INFO, info);
 }
 
 namespace {

@@ -37,7 +37,6 @@ struct Controller : ControllerContext {
 
   Leader& leader;
   ControllerProcess& process;
-  std::string config_file;                   ///< path of slurm.conf
   std::map<std::string, std::string> files;  ///< texts of slurm.conf and the files beside it, for configless nodes
   BuildFacts build_facts;                    ///< what `scontrol show config` tells beyond slurm.conf
   InfoCache info_cache;

@@ -4,6 +4,7 @@
 #include "conf/slurm_conf.hpp"
 #include "fmt/format.h"
 #include "requests/handlers.hpp"
+#include "requests/node_changes.hpp"
 #include "translate/configure.hpp"
 #include "wire/msg/node_registration.hpp"
 #include "wire/msg/return_code.hpp"
@@ -83,7 +84,9 @@ io::Task<Answer> delete_nodes(Controller& c, Call call) {
   std::vector<std::string> failed;
   Errc first = Errc::success;
   for (const std::string& name : *names) {  // one by one: what can be deleted is
-    auto proposal = propose(c, state::RemoveNode{name});
+    const auto snapshot = c.replica.snapshot();
+    const model::Node* node = node_or_host(*snapshot, name);
+    auto proposal = propose(c, state::RemoveNode{node ? node->config.name : name});
     const Errc code = co_await proposal;
     log(Level::info, "node.delete", {{"node", name}, {"uid", call.uid}, {"rc", errc_name(code)}});
     if (code == Errc::success) continue;

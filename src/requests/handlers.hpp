@@ -92,6 +92,7 @@ Answer set_debug_level(Controller& c, const Call& call);
 Answer set_debug_flags(Controller& c, const Call& call);
 Answer set_schedlog_level(Controller& c, const Call& call);
 io::Task<Answer> set_dampening(Controller& c, Call call);
+io::Task<Answer> set_power_exceptions(Controller& c, Call call);
 Answer take_over(Controller& c, const Call& call);
 Answer token(Controller& c, const Call& call);
 Answer shut_down(Controller& c, const Call& call);

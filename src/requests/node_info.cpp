@@ -5,6 +5,7 @@
 #include "requests/handlers.hpp"
 #include "translate/info.hpp"
 #include "translate/reservation.hpp"
+#include "translate/shown_flags.hpp"
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/node_info.hpp"
 #include "wire/msg/partition_info.hpp"
@@ -45,14 +46,15 @@ Answer node_info_all(Controller& c, const Call& call) {
   const auto state = c.replica.snapshot();
   if (c.config->private_data & conf::kPrivateNodes && !c.is_operator(call.uid))
     return rc_answer(call, Errc::access_denied);
-  if (request->last_update &&
-      request->last_update - 1 >= std::max(state->nodes_changed, reservations_turned(*state, io::now())))
+  const TimeS changed = std::max(state->nodes_changed, state->jobs_changed);  // jobs make nodes PLANNED
+  if (request->last_update && request->last_update - 1 >= std::max(changed, reservations_turned(*state, io::now())))
     return rc_answer(call, Errc::no_change_in_data);
   const bool shows_away = call.version >= wire::v23_02 || c.config->private_data & conf::kPrivateCloudNodes;
   Answer out;
   out.type = wire::MsgType::RESPONSE_NODE_INFO;
-  out.make_body = [state, reserved = reserved_flags(*state, io::now()), flags = request->show_flags, shows_away,
+  out.make_body = [state, now = io::now(), flags = request->show_flags, shows_away,
                    version = call.version] {
+    const std::vector<std::uint32_t> reserved = shown_flags(*state, now);
     wire::NodeInfoArray reply;
     reply.last_update = state->now;
     reply.hidden_nodes = wire::Bits(state->next_node_id);
@@ -83,7 +85,7 @@ Answer node_info_single(Controller& c, const Call& call) {
   if (node && shown(*node, request->show_flags)) {
     reply.hidden_nodes = wire::Bits(1);
     reply.node_array.push_back(
-        shown_info(*state, *node, request->show_flags, reserved_flags(*state, io::now()), call.version));
+        shown_info(*state, *node, request->show_flags, shown_flags(*state, io::now()), call.version));
   }
   return answer(call, wire::MsgType::RESPONSE_NODE_INFO, reply);
 }

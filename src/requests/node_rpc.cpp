@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/hostlist.hpp"
 #include "codec/unpack.hpp"
 #include "requests/handlers.hpp"
 #include "requests/reported_run.hpp"
@@ -104,6 +105,21 @@ std::optional<state::UpdateNodes> said_of_itself(const model::Node& node, const 
   return out;
 }
 
+/// A cloud node is where its daemon calls from: with cloud_reg_addrs, or, as since 23.11, where nothing else says.
+std::optional<state::UpdateNodes> cloud_address(const conf::Config& config, const model::Node* node,
+                                                const std::string& hostname, const std::string& peer) {
+  if (!node || !node->has(model::node_flag::cloud) || node->has(model::node_flag::powering_down)) return std::nullopt;
+  const bool unsaid = node->asleep() && !config.slurmctld_params.cloud_dns && node->config.address == node->config.name;
+  if (!config.slurmctld_params.cloud_reg_addrs && !unsaid) return std::nullopt;
+  std::string address = peer.substr(0, peer.rfind(':'));
+  std::erase_if(address, [](char c) { return c == '[' || c == ']'; });
+  state::UpdateNodes out{.nodes = {node->id}};
+  if (!address.empty() && address != node->config.address) out.address = address;
+  if (valid_host_name(hostname) && hostname != node->config.hostname) out.hostname = hostname;
+  if (!out.address && !out.hostname) return std::nullopt;
+  return out;
+}
+
 }  // namespace
 
 io::Task<Answer> register_node(Controller& c, Call call) {
@@ -117,6 +133,12 @@ io::Task<Answer> register_node(Controller& c, Call call) {
   } else if (!snapshot->node(status->node_name)) {
     log(Level::warn, "node.unknown", {{"node", status->node_name}, {"peer", call.peer}});
     co_return rc_answer(call, Errc::invalid_node_name);
+  }
+  // First, because with the registration the jobs that wait for the node are sent to it.
+  if (auto moved = cloud_address(*c.config, snapshot->node(status->node_name), status->hostname, call.peer)) {
+    auto moving = c.replica.propose(std::move(*moved));
+    const Result<state::Reply> noted = co_await moving;
+    if (!noted) co_return Answer::none();
   }
   state::RegisterNode command;
   command.name = status->node_name;

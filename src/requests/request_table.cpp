@@ -116,6 +116,9 @@ const std::map<MsgType, Route>& routes() {
       {REQUEST_SHARE_INFO, {share_info, concerned}},
       {REQUEST_ASSOC_MGR_INFO, {assoc_mgr_info, concerned, Errc::success, Of::cluster, false}},
       {REQUEST_SET_FS_DAMPENING_FACTOR, {set_dampening, administrators, kEaccess}},
+      {REQUEST_SET_SUSPEND_EXC_NODES, {set_power_exceptions, administrators, kEaccess}},
+      {REQUEST_SET_SUSPEND_EXC_PARTS, {set_power_exceptions, administrators, kEaccess}},
+      {REQUEST_SET_SUSPEND_EXC_STATES, {set_power_exceptions, administrators, kEaccess}},
       {ACCOUNTING_UPDATE_MSG, {accounting_update, daemons, kDenied}},
       {REQUEST_FED_INFO, {federation_info, anybody}},
       // the controller

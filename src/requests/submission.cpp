@@ -90,6 +90,19 @@ void trim(model::JobRequest& request, const wire::JobDesc& desc, const conf::Con
   request.wait4switch = std::min(desc.wait4switch, config.sched_params.max_switch_wait);
 }
 
+/// Two requests that Slurm takes, though their numbers disagree. Not in settle_gres(), which apply() calls and which
+/// therefore has to stay what it was for older formats.
+void correct_gpu_tasks(model::JobRequest& r, const model::Settings& settings) {
+  const auto wishes = model::gres_requests(r, settings.gres_types);
+  if (!wishes || !r.tres_per_job.empty()) return;
+  // --ntasks-per-gpu=2 -n1: the tasks do not fill one GPU, and get none.
+  if (wishes->empty() && r.num_tasks < r.ntasks_per_tres) r.ntasks_per_tres = kNoVal16;
+  // --gpus-per-node=2 --gpus-per-task=1 -N2: the client guesses one task for each node.
+  if (r.min_nodes != r.max_nodes || r.num_tasks != r.min_nodes || r.bitflags & model::job_bit::ntasks_set) return;
+  for (const model::GresRequest& wish : *wishes)
+    if (wish.per_task != 0 && wish.per_node > wish.per_task) r.num_tasks = kNoVal32;
+}
+
 /// Since 23.02 a job that names more nodes than it wants gets some of them; before that it had them all.
 /// Source: slurm 23.02 src/slurmctld/job_mgr.c _job_create().
 bool wants_some_of_named(const wire::JobDesc& desc, std::uint16_t client_version) {
@@ -160,6 +173,7 @@ Result<state::SubmitJob> check(Controller& c, const state::ClusterState& state, 
   if (const Errc code = state::may_use(state, request.reservation, request, partition_names(partitions)); code != Errc::success)
     return fail(code, "reservation {}", request.reservation);
   FLURM_TRY_VOID(admission.knows_names(request));
+  correct_gpu_tasks(request, state.settings);
   FLURM_TRY_VOID(model::settle_gres(request, state.settings));
   FLURM_TRY_VOID(model::check_tres_binding(request.tres_bind));
   FLURM_TRY_VOID(model::check_tres_frequency(request.tres_freq));

@@ -30,7 +30,8 @@ bool Backfill::place_at(const Shape& shape, std::uint32_t user, const Bitmap& no
                         std::int64_t duration_s, Holding& holding) {
   // What jobs of one partition share, or may use together, is known for the present only: where nothing is planned.
   const bool beside_own =
-      shape.demand.sharing == Sharing::row || shape.demand.partition_cpus_per_node_max != kInfinite32;
+      shape.demand.sharing == Sharing::row || shape.demand.partition_cpus_per_node_max != kInfinite32 ||
+      shape.demand.partition_cpus_per_socket_max != kInfinite32;
   if (beside_own && start == now_) {
     Bitmap unplanned = nodes;
     nodes.for_each([&](std::size_t i) {

@@ -40,10 +40,28 @@ void for_each_item(std::string_view list, F f) {
   }
 }
 
+/// Where some nodes are not on, weights become places in the order by wake_cost() and weight.
+void weigh_power(const View& view, std::vector<NodeInfo>& nodes) {
+  if (!view.settings.power.enabled) return;
+  const auto key = [&](const NodeInfo& info) { return std::pair(wake_cost(*view.nodes.find(info.id)), info.weight); };
+  std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint32_t> places;
+  for (const NodeInfo& info : nodes) places[key(info)] = 0;
+  std::uint32_t next = 0;
+  for (auto& each : places) each.second = ++next;
+  for (NodeInfo& info : nodes) info.weight = places[key(info)];
+}
+
 }  // namespace
+
+std::uint32_t wake_cost(const model::Node& node) {
+  if (!node.asleep()) return 0;
+  const bool coming = node.has(model::node_flag::powering_up) || !node.jobs.empty();
+  return (coming ? 1u : 2u) + 2u * node.power.failures;
+}
 
 Cluster::Cluster(const View& view) {
   add_nodes(view);
+  weigh_power(view, nodes_);
   add_features(view);
   add_partitions(view);
   const model::PreemptRule& preempt = view.settings.preempt;
@@ -160,7 +178,8 @@ Usage::Usage(const Cluster& cluster)
       busy_(cluster.size() * cluster.words()),
       by_partition_(cluster.partitions().size()) {
   counts_partitions_ = std::ranges::any_of(cluster.partitions(), [](const PartitionInfo& partition) {
-    return partition.config->max_share > 1 || partition.config->max_cpus_per_node != kInfinite32;
+    return partition.config->max_share > 1 || partition.config->max_cpus_per_node != kInfinite32 ||
+           partition.config->max_cpus_per_socket != kInfinite32;
   });
 }
 

@@ -37,6 +37,10 @@ struct NodeInfo {
   std::uint32_t core_count() const { return std::uint32_t{sockets} * cores; }
 };
 
+/// How far a node is from running a job: 0 on, 1 on its way up, 2 off, more for each time that it did not boot. Nearer
+/// nodes are taken first, whatever their weights.
+std::uint32_t wake_cost(const model::Node& node);
+
 class Topology;
 
 /// One partition as the planner sees it.

@@ -66,6 +66,11 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
   demand.enforce_binding = request.bitflags & model::job_bit::gres_enforce_bind;
   demand.disable_binding = request.bitflags & kGresDisableBinding;
   for (const model::GresRequest& wish : demand.gres) {
+    // A count for the whole job lies on as few nodes as may be (slurm 22.05 select/cons_tres job_test.c _eval_nodes()).
+    if (wish.per_job != 0 && !demand.spread) demand.wanted_nodes = demand.min_nodes;
+    // Clients that find the number of tasks from --gpus and --gpus-per-task ask for no CPUs for them.
+    if (wish.per_task != 0 && !demand.overcommit)
+      demand.min_cpus = std::max(demand.min_cpus, demand.tasks * demand.cpus_per_task);
     if (wish.memory_each_mib != 0) {  // the least that a node must have; what is taken follows from the devices
       demand.memory_by_gres = true;
       demand.memory_per_cpu = false;
@@ -189,6 +194,7 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
   demand.whole_units = request.shared == job_shared::topo || (partition.flags & model::partition_flag::exclusive_topo);
 
   demand.partition_cpus_per_node_max = partition.max_cpus_per_node;
+  if (demand.unit != Unit::node) demand.partition_cpus_per_socket_max = partition.max_cpus_per_socket;
   set_gres(demand, request, settings, min_nodes);
   set_sharing(demand, request, partition);
   demand.label = label_number(request, settings.mcs_select);

@@ -63,7 +63,7 @@ struct Demand {
   std::uint64_t label = 0;  // its nodes are for jobs of this label (label_number()); 0: it goes with those of none
 
   // the partition's part
-  std::uint32_t partition_cpus_per_node_max = kInfinite32;
+  std::uint32_t partition_cpus_per_node_max = kInfinite32, partition_cpus_per_socket_max = kInfinite32;
   std::uint16_t rows = 1;
   bool least_loaded = false;
   Unit unit = Unit::core;

@@ -257,7 +257,9 @@ class WishPicker {
         total += pickings[i].taken() - counts[i];
         counts[i] = pickings[i].taken();
       }
-    if (wish_.per_job != 0 && total < wish_.per_job) return false;
+    // As in Slurm, --gpus-per-socket wins over --gpus where the job has too few sockets for both.
+    const bool by_sockets = wish_.per_socket != 0 && wish_.per_task == 0;
+    if (wish_.per_job != 0 && total < wish_.per_job && !by_sockets) return false;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
       if (rooms[i]->pool->devices == 0)
         add_counts(nodes_[i], *rooms[i], counts[i], nodes_[i].taken);

@@ -30,6 +30,17 @@ void keep_fit_nodes(Shape& shape, const Cluster& cluster) {
   if (shape.nodes.any()) shape.lack = Lack::nothing;
 }
 
+/// MaxCPUsPerSocket: leaves as many free cores as the partition, whose jobs hold `busy` (may be null), may still have.
+void limit_sockets(std::uint32_t cpus_max, const NodeInfo& node, const Word* busy, Cores free) {
+  for (std::uint32_t first = 0; first < node.core_count(); first += node.cores) {
+    std::uint32_t held = busy ? count(ConstCores(busy, free.size()), first, node.cores) : 0;
+    for (std::uint32_t core = first; core < first + node.cores; ++core) {
+      const bool counted = busy && has(ConstCores(busy, free.size()), core);  // and free, where jobs share cores
+      if (has(free, core) && !counted && ++held > cpus_max / node.cpus_per_core) clear(free, core);
+    }
+  }
+}
+
 /// --mem-per-gpu.
 std::uint64_t memory_for(const Demand& demand, const std::vector<model::GresShare>& gres) {
   std::uint64_t memory = 0;
@@ -350,6 +361,8 @@ Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near,
   own_cores(d, node, free);
   const std::uint32_t all = count(free);
   free_cores(a, node, taken, free);
+  if (d.partition_cpus_per_socket_max != kInfinite32)
+    limit_sockets(d.partition_cpus_per_socket_max, info, a.usage.busy_by(a.partition, node), free);
   if (d.whole_node && count(free) != all) return {};
   if (d.gres.empty()) return offer_of(d, info, room_on(a, node, free), free);
 

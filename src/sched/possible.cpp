@@ -35,6 +35,21 @@ Result<void> check_names(const model::JobRequest& r, const Cluster& cluster) {
   return {};
 }
 
+/// --batch chooses among what the job's nodes are asked to have.
+/// Source: slurm 22.05 src/slurmctld/job_scheduler.c _valid_batch_features().
+Result<void> check_batch_features(const model::JobRequest& r) {
+  if (r.batch_features.empty()) return {};
+  FLURM_TRY(const Constraint constraint, Constraint::parse(r.features.empty() ? r.prefer : r.features));
+  const std::vector<std::string> names = constraint.names();
+  for (std::string_view rest = r.batch_features; !rest.empty();) {
+    const std::string_view name = rest.substr(0, rest.find_first_of("&|"));
+    if (std::ranges::find(names, name) == names.end()) return fail(Errc::batch_constraint, "--batch={}", name);
+    if (r.batch_features.contains('|')) break;  // of alternatives, Slurm checks the first alone
+    rest.remove_prefix(std::min(name.size() + 1, rest.size()));
+  }
+  return {};
+}
+
 Result<void> check_licenses(const model::JobRequest& r, const model::Settings& settings) {
   if (r.licenses.empty()) return {};
   FLURM_TRY(const auto asked, parse_licenses(r.licenses));
@@ -69,6 +84,7 @@ std::string_view words(Lack lack) {
 Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster, const model::Settings& settings) {
   if (request.min_nodes == 0) return fail(Errc::invalid_node_count, "a job without nodes");
   FLURM_TRY_VOID(check_names(request, cluster));
+  FLURM_TRY_VOID(check_batch_features(request));
   return check_licenses(request, settings);
 }
 

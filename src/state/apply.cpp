@@ -8,13 +8,24 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/gang.hpp"
+#include "state/priority.hpp"
+#include "state/usage.hpp"
 
 namespace flurm::state {
 
 namespace {
 
+template <class... Kinds>
+bool is_any_of(const Command& command) {
+  return (std::holds_alternative<Kinds>(command) || ...);
+}
+
 Reply apply_command(ClusterState& state, const Command& command) {
+  const bool rescales = is_any_of<Configure, PutPartition, PutBooks, AddNodes, SetDampening>(command) ||
+                        (is_any_of<Tick>(command) && usage_due(state, state.now));
+  if (rescales) keep_priorities(state);
   Reply reply = std::visit([&](const auto& each) { return apply_to(state, each); }, command);
+  if (rescales) keep_priorities(state);  // jobs that end use up shares before the next time
   // Partitions have QOS, for which their jobs count.
   if (std::holds_alternative<Configure>(command) || std::holds_alternative<PutPartition>(command) ||
       std::holds_alternative<DeletePartition>(command))

@@ -45,6 +45,9 @@ struct Effect {
     run_trigger,       // run the program `text`, which is told `host`, as `user_id` and `group_id`
     leave_node,        // end what `node` has of the job, which has given it up
     log_completion,    // tell JobCompLoc of `ended`; it names no `job`, because it may outlive the job
+    resume_nodes,      // run ResumeProgram for the hostlist `text`
+    suspend_nodes,     // SuspendProgram
+    resume_failed,     // ResumeFailProgram
   };
   /// What a client that waits is told.
   enum class News : std::uint8_t {

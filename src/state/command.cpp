@@ -421,6 +421,19 @@ void fields(codec::Archive& ar, PreemptJobs::Pair& p) {
 }
 void fields(codec::Archive& ar, PreemptJobs& c) { ar("pairs", c.pairs); }
 
+void fields(codec::Archive& ar, PowerNodes& c) {
+  ar("resume", c.resume);
+  ar("suspend", c.suspend);
+  ar("off", c.off);
+  ar("late", c.late);
+  ar("retry", c.retry);
+}
+
+void fields(codec::Archive& ar, SetPowerExceptions& c) {
+  ar("before", c.before);
+  ar("after", c.after);
+}
+
 namespace {
 
 // The numbers of the stored form are the positions in Command, counted from 1: append, never insert.
@@ -461,7 +474,7 @@ std::string_view command_name(const Command& command) {
                                          "UpdateStep",  "EndInactive",  "SubmitHetJob", "ControllerScriptEnded",
                                          "SetTriggers", "ClearTriggers", "NoteEvent",   "RebootNodes", "PutBooks",
                                          "ForgetReports", "ReportAll", "UpdateCrontab", "SetCronStarts",
-                                         "PreemptJobs", "SetDampening"};
+                                         "PreemptJobs", "SetDampening", "PowerNodes", "SetPowerExceptions"};
   static_assert(std::size(kNames) == std::variant_size_v<Command>);
   return kNames[command.index()];
 }

@@ -402,13 +402,27 @@ struct ReportAll {
   bool nodes_only = false;
 };
 
+/// What power saving decided, on an older state: each node is checked again.
+struct PowerNodes {
+  std::vector<model::NodeId> resume;   // are wanted, and begin to power up
+  std::vector<model::NodeId> suspend;  // are not, and begin to power down
+  std::vector<model::NodeId> off;      // SuspendTimeout is over
+  std::vector<model::NodeId> late;     // ResumeTimeout is over
+  std::vector<model::NodeId> retry;    // were down for that long enough, and may be given to jobs again
+  bool empty() const { return resume.empty() && suspend.empty() && off.empty() && late.empty() && retry.empty(); }
+};
+/// scontrol update SuspendExcNodes= and the like. Refused with outdated when they are not `before` any more.
+struct SetPowerExceptions {
+  model::PowerExceptions before, after;
+};
+
 using Command = std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                              NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition,
                              DeletePartition, EffectsDone, Tick, TopJobs, UseFormat, SetDrain, PutReservation,
                              DeleteReservation, AddNodes, RemoveNode, AwaitStart, EndAllocation, CreateStep, QueueStep,
                              EndStep, SignalStep, UpdateStep, EndInactive, SubmitHetJob, ControllerScriptEnded,
                              SetTriggers, ClearTriggers, NoteEvent, RebootNodes, PutBooks, ForgetReports, ReportAll,
-                             UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening>;
+                             UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening, PowerNodes, SetPowerExceptions>;
 
 /// One entry of the log.
 struct Entry {

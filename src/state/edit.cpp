@@ -9,6 +9,7 @@
 #include "state/cron.hpp"
 #include "state/format.hpp"
 #include "state/mail.hpp"
+#include "state/power.hpp"
 #include "state/reports.hpp"
 #include "state/steps.hpp"
 #include "state/triggers.hpp"
@@ -235,6 +236,9 @@ bool expedites(const ClusterState& state, const Job& job) {
 }
 
 void start_over(const ClusterState& state, Job& job) {
+  const Node* failed = job.launched ? nullptr : state.node(job.failed_node);
+  const bool never_booted = failed && failed->asleep();  // no credential was made that would have to expire
+  job.priority_reached.clear();
   job.state = {JobBase::pending, job.state.flags & (job_flag::special_exit | job_flag::expediting)};
   if (job.state.has(job_flag::expediting) && !job.epilog_failed) {
     job.state.flags = 0;
@@ -257,7 +261,7 @@ void start_over(const ClusterState& state, Job& job) {
   job.controller_epilog = false;
   job.eligible_time = job.priority == 0 ? TimeS{} : std::max(state.now, job.request->begin_time);
   if (state.settings.requeue_wait_s == 0) return;
-  if (job.request->begin_time <= state.now && !expedites(state, job)) wait_a_while(state, job);
+  if (job.request->begin_time <= state.now && !expedites(state, job) && !never_booted) wait_a_while(state, job);
   job.submit_time = job.submit_time == state.now ? state.now + 1 : state.now;  // as a job of its own
   job.accrue_time = accrues_from(state, job);
 }
@@ -321,7 +325,7 @@ void begin_cleaning(ClusterState& state, JobId id, Effect::End end) {
   const auto allocation = job->allocation;
   if (allocation) {
     for (const model::NodeShare& share : allocation->shares) {
-      const bool down = state.node(share.node)->base == model::NodeBase::down;
+      const bool down = state.node(share.node)->base == model::NodeBase::down || state.node(share.node)->asleep();
       edit_node(state, share.node, [&](Node& node) {
         erase_sorted(node.jobs, id);
         if (!down) insert_sorted(node.completing_jobs, id);
@@ -519,6 +523,7 @@ void suspend_or_resume(ClusterState& state, JobId id, bool resume) {
                      .restart_count = run,
                      .op = static_cast<std::uint16_t>(resume ? 1 : 0)});
   tell_holder(state, *state.job(id), {.news = Effect::News::suspended, .op = static_cast<std::uint16_t>(resume)});
+  if (resume) begin_if_powered(state, id);
 }
 
 namespace {

@@ -39,6 +39,9 @@ std::span<const Feature> features() {
     features.push_back({12, "comments of associations"});
     features.push_back({kShowsStopped, "stopped jobs"});
     features.push_back({kSuspendedLeaveCores, "cores of suspended jobs"});
+    features.push_back({kSavesPower, "power saving"});
+    features.push_back({kChoosesBatchHost, "features of the batch host"});
+    features.push_back({kKeepsPriorities, "priorities that only rise"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();
@@ -49,6 +52,8 @@ std::uint16_t format_of(const Command& command) {
   if (const auto* use = std::get_if<UseFormat>(&command)) return use->format;
   if (const auto* update = std::get_if<UpdateNodes>(&command); update && (update->instance_id || update->instance_type))
     return 11;
+  if (std::holds_alternative<PowerNodes>(command) || std::holds_alternative<SetPowerExceptions>(command))
+    return kSavesPower;
   return kIsNext && std::holds_alternative<SetDrain>(command) ? kFormat : kOldestFormat;
 }
 

@@ -48,6 +48,13 @@ inline constexpr std::uint16_t kShowsStopped = 12;
 /// From which on other jobs can have the cores of one that a person suspended.
 inline constexpr std::uint16_t kSuspendedLeaveCores = 12;
 
+/// From which on nodes are switched off and on.
+inline constexpr std::uint16_t kSavesPower = 12;
+/// From which on --batch chooses the node of the script.
+inline constexpr std::uint16_t kChoosesBatchHost = 12;
+/// From which on PriorityFlags=INCR_ONLY acts.
+inline constexpr std::uint16_t kKeepsPriorities = 12;
+
 /// What a format brought that users can see.
 struct Feature {
   std::uint16_t since;

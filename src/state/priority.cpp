@@ -2,12 +2,35 @@
 #include "state/priority.hpp"
 
 #include "acct/fair_share.hpp"
+#include "base/words.hpp"
+#include "state/edit.hpp"
+#include "state/format.hpp"
 
 namespace flurm::state {
 
 model::PriorityScale priority_scale(const ClusterState& state, TimeS now) {
   return {state.settings, state.nodes, state.partitions, now,
           acct::account_factors(*state.books, state.assoc_usage, state.settings.priority)};
+}
+
+void keep_priorities(ClusterState& state) {
+  const bool only_rise = state.settings.multifactor && state.settings.priority.flags & model::priority_flag::incr_only;
+  if (!only_rise || state.format < kKeepsPriorities || state.pending.empty()) return;
+  const model::PriorityScale scale = priority_scale(state, state.now);
+  const auto pending = state.pending;
+  pending.for_each([&](std::uint64_t, const auto& job) {
+    if (job->priority == 0 || job->direct_set_priority) return true;
+    std::vector<model::PriorityReached> reached;
+    for (const std::string_view name : split_names(job->partition))
+      if (const model::Partition* partition = state.partition(name)) {
+        model::PriorityFactors factors = model::priority_factors(scale, *job, *partition);
+        factors.site = factors.nice = 0;
+        reached.push_back({partition->name, factors.total()});
+      }
+    if (reached != job->priority_reached)
+      edit_job(state, job->id, [&](model::Job& changed) { changed.priority_reached = std::move(reached); });
+    return true;
+  });
 }
 
 }  // namespace flurm::state

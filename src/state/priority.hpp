@@ -7,4 +7,7 @@ namespace flurm::state {
 
 model::PriorityScale priority_scale(const ClusterState& state, TimeS now);
 
+/// PriorityFlags=INCR_ONLY: waiting jobs note what they have reached. For apply(), before what may lower priorities.
+void keep_priorities(ClusterState& state);
+
 }  // namespace flurm::state

@@ -6,6 +6,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
+#include "state/power.hpp"
 
 namespace flurm::state {
 namespace {
@@ -65,7 +66,7 @@ bool differ(const Job& a, const Job& b) {
   if (a.time_limit != b.time_limit || a.partition != b.partition || a.eligible_time != b.eligible_time ||
       a.assoc != b.assoc || a.qos != b.qos || (a.priority == 0) != (b.priority == 0) || a.allocation != b.allocation ||
       a.submit_time != b.submit_time || (a.array && b.array && a.array->task != b.array->task) || a.het != b.het ||
-      !(pending(a) == pending(b)))
+      !(pending(a) == pending(b)) || waits_for_power(a) != waits_for_power(b))
     return true;
   return a.request != b.request && !(*a.request == *b.request);
 }
@@ -143,6 +144,7 @@ void note_completion(ClusterState& state, const Job& before, const Job& now) {
 
 /// Jobs cannot use it, nor do they.
 bool out_of_use(const Node& node) {
+  if (node.power.managed && node.has(node_flag::cloud) && node.has(node_flag::powered_down)) return true;
   if (node.base == model::NodeBase::down) return true;
   return node.has(node_flag::drain | node_flag::fail) && node.jobs.empty() && node.completing_jobs.empty();
 }

@@ -9,6 +9,7 @@
 
 #include "base/hostlist.hpp"
 #include "model/dependency.hpp"
+#include "state/power.hpp"
 #include "state/steps.hpp"
 #include "state/usage.hpp"
 
@@ -193,6 +194,7 @@ void take_nodes(ClusterState& state, JobId id, const std::vector<model::NodeId>&
     recount_node(state, node);
   }
   state.turns_stale = true;
+  begin_if_powered(state, id);
 }
 
 Errc resize(ClusterState& state, JobId id, const UpdateJobs& command) {

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "acct/claim.hpp"
+#include "state/power.hpp"
 
 namespace flurm::state {
 namespace {
@@ -57,7 +58,7 @@ void add(PersistentMap<acct::Usage>& usage, std::uint32_t id, double seconds, co
 void count(ClusterState& state, const Job& job, TimeS from, TimeS to) {
   // What it used before it changed its size has been counted then.
   const std::int64_t delta_s = to - std::max({from, job.start_time, job.resize_time});
-  if (delta_s <= 0 || !job.start_time || !job.allocation) return;
+  if (delta_s <= 0 || !job.start_time || !job.allocation || waits_for_power(job)) return;
   const acct::Books& books = *state.books;
   const model::Partition* partition = state.partition(job.partition);
   const model::Amounts held = model::held_amounts(job);

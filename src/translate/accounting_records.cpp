@@ -105,7 +105,9 @@ std::uint32_t distribution(const model::Step& step) {
 /// Batch, extern and interactive steps: nobody laid out their tasks.
 std::string own_step_tres(const Job& job, const model::Step& step, const RecordContext& c) {
   if (step.slot == kExternStep || !job.allocation) return job_tres(job, c);
-  return c.tres.text(allocated_amounts(job.allocation->shares.front(), c.state.settings));
+  const model::Node* host = c.state.node(job.batch_host);
+  const model::NodeShare* share = host ? job.allocation->share_on(host->id) : nullptr;
+  return c.tres.text(allocated_amounts(share ? *share : job.allocation->shares.front(), c.state.settings));
 }
 
 bool laid_out(const model::Step& step) { return step.placement && step.placement->num_tasks != 0; }
@@ -314,7 +316,7 @@ wire::DbdNodeState node_record(const Report& report, const RecordContext& c) {
   m.new_state = wire::DbdNodeState::up;
   if (report.kind == Report::Kind::node_up) return m;
   m.new_state = wire::DbdNodeState::down;
-  m.reason = node.reason;
+  m.reason = node.reason.empty() && node.asleep() ? "Powered down" : node.reason;
   m.reason_uid = node.reason_uid == kNoVal32 ? c.state.settings.slurm_user : node.reason_uid;
   m.state = node.state_number();
   m.tres_str = c.tres.text(configured_amounts(c.state, node));

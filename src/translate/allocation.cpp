@@ -5,6 +5,7 @@
 #include <bit>
 
 #include "translate/cred.hpp"
+#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 
@@ -20,7 +21,20 @@ std::vector<std::uint16_t> usable_cpus(const model::Job& job) {
   return usable;
 }
 
-wire::ResourceAllocationResponse allocation_response(const model::Job& job, Errc code) {
+std::string node_aliases(const state::ClusterState& state, const model::Job& job) {
+  if (state.settings.power.cloud_dns || job.request->client_version >= wire::v23_11) return {};
+  std::string out;
+  for (const model::NodeShare& share : job.allocation->shares) {
+    const model::Node* node = state.node(share.node);
+    if (!node || !node->has(model::node_flag::cloud)) continue;
+    if (node->asleep()) return "TBD";
+    const model::NodeConfig& config = node->config;
+    out += fmt::format("{}{}:[{}]:{}", out.empty() ? "" : ",", config.name, config.address, config.hostname);
+  }
+  return out;
+}
+
+wire::ResourceAllocationResponse allocation_response(const state::ClusterState& state, const model::Job& job, Errc code) {
   const model::JobRequest& r = *job.request;
   wire::ResourceAllocationResponse m;
   m.error_code = static_cast<std::uint32_t>(code);
@@ -46,6 +60,7 @@ wire::ResourceAllocationResponse allocation_response(const model::Job& job, Errc
   if (!job.allocation || job.state.pending()) return m;
   m.node_cnt = static_cast<std::uint32_t>(job.allocation->shares.size());
   m.node_list = job.allocation->nodes;
+  m.alias_list = node_aliases(state, job);
   run_length(usable_cpus(job), m.cpus_per_node, m.cpu_count_reps);
   return m;
 }
@@ -53,11 +68,11 @@ wire::ResourceAllocationResponse allocation_response(const model::Job& job, Errc
 wire::HetJobAllocation component_allocations(const state::ClusterState& state, const model::Job& job) {
   wire::HetJobAllocation out;
   if (!job.het) {
-    out.components.push_back(allocation_response(job));
+    out.components.push_back(allocation_response(state, job));
     return out;
   }
   for (JobId id : job.het->components)
-    if (const model::Job* component = state.job(id)) out.components.push_back(allocation_response(*component));
+    if (const model::Job* component = state.job(id)) out.components.push_back(allocation_response(state, *component));
   return out;
 }
 

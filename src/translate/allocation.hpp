@@ -9,9 +9,14 @@ namespace flurm::ctld {
 /// are its own, and idle.
 std::vector<std::uint16_t> usable_cpus(const model::Job& job);
 
+/// Where the job's cloud nodes are, for clients before 23.11: "c1:[10.0.0.5]:host5,…"; "TBD" while they boot. Later
+/// clients get addresses with each step. Source: slurm 22.05 src/slurmctld/node_scheduler.c set_job_alias_list().
+std::string node_aliases(const state::ClusterState& state, const model::Job& job);
+
 /// RESPONSE_RESOURCE_ALLOCATION; a job without nodes waits, for the reason that `code` tells.
 /// Source: slurm 22.05 src/slurmctld/proc_req.c build_alloc_msg(), job_mgr.c build_job_info_resp().
-wire::ResourceAllocationResponse allocation_response(const model::Job& job, Errc code = Errc::success);
+wire::ResourceAllocationResponse allocation_response(const state::ClusterState& state, const model::Job& job,
+                                                     Errc code = Errc::success);
 
 /// The same of each component of a heterogeneous job, by offset; of any other job, its own.
 wire::HetJobAllocation component_allocations(const state::ClusterState& state, const model::Job& job);

@@ -7,6 +7,7 @@
 
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
+#include "conf/power.hpp"
 #include "translate/job_defaults.hpp"
 #include "translate/mcs.hpp"
 
@@ -128,6 +129,12 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.reports_max = c.max_dbd_msgs;
   s.logs_completions = c.job_comp_type == "jobcomp/filetxt" || c.job_comp_type == "jobcomp/script";
   s.suspend_time = c.suspend_time;
+  s.power = {.enabled = conf::saves_power(c),
+             .idle_on_suspend = c.slurmctld_params.idle_on_node_suspend,
+             .requeue_on_failure = c.sched_params.requeue_on_resume_failure,
+             .cloud_dns = c.slurmctld_params.cloud_dns,
+             .suspend_timeout_s = c.suspend_timeout,
+             .exceptions = {c.suspend_exc_nodes, c.suspend_exc_parts, c.suspend_exc_states}};
   set_step_ports(c.mpi_params, s);
   // Source: slurm 22.05 src/common/slurmdbd_defs.c, controller.c: DEFAULT_MAX_DBD_MSGS.
   if (s.reports_max == 0)
@@ -240,6 +247,7 @@ model::Partition configured_partition(const conf::PartitionDef& d, const conf::C
   p.deny_qos = d.deny_qos;
   p.billing_weights = d.tres_billing_weights;
   p.topology = d.topology;
+  p.power_down_on_idle = d.power_down_on_idle;
   return p;
 }
 
@@ -263,6 +271,7 @@ state::Configure configure_command(const conf::Config& config, std::uint32_t slu
 }
 
 void keep_partitions(state::Configure& command, std::uint16_t reconfig_flags, const state::ClusterState& state) {
+  if (reconfig_flags & conf::kKeepPowerSaveSettings) command.settings.power.exceptions = state.settings.power.exceptions;
   const bool all = reconfig_flags & conf::kKeepPartInfo;
   if (!all && !(reconfig_flags & conf::kKeepPartState)) return;
   for (const auto& known : state.partitions) {

@@ -116,6 +116,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.job_core_spec = r.core_spec;
   run_length(usable_cpus(job), m.cpus_per_node, m.cpu_count_reps);
   m.nodes = job.allocation->nodes;
+  m.alias_list = node_aliases(state, job);
   m.script = job.payload->script;
   m.work_dir = r.work_dir;
   m.std_err = r.std_err;
@@ -125,6 +126,10 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.spank_job_env = job.payload->spank_environment;
   m.environment = job.payload->environment;
   add_request(m.environment, r);
+  if (r.overcommit) set_variable(m.environment, "SLURM_OVERCOMMIT", "1");
+  // Also here, because launches since 25.05 have no field for it; and never that of the job that submitted this one.
+  std::erase_if(m.environment, [](const std::string& entry) { return entry.starts_with("SLURM_NODE_ALIASES="); });
+  if (!m.alias_list.empty()) set_variable(m.environment, "SLURM_NODE_ALIASES", m.alias_list);
   if (r.client_version >= wire::v26_05) {
     const Sharing sharing = sharing_of(state, job);
     set_variable(m.environment, "SLURM_JOB_OVERSUBSCRIBE", sharing.oversubscribe_word());
@@ -167,6 +172,7 @@ wire::PrologLaunch prolog_launch(const state::ClusterState& state, const Job& jo
   m.user_name = user.name;
   if (job.het) m.het_job_id = job.het->leader();
   m.nodes = job.allocation->nodes;
+  m.alias_list = node_aliases(state, job);
   m.std_err = r.std_err;
   m.std_out = r.std_out;
   m.work_dir = r.work_dir;

@@ -86,7 +86,7 @@ constexpr JobCount kJobCounts[] = {
     {"node_failed", "Number of jobs in Node Failed state", is<JobBase::node_fail>},
     {"outofmemory", "Number of jobs in Out of Memory state", is<JobBase::oom>},
     {"pending", "Number of jobs in Pending state", [](const Job& job) { return job.state.pending(); }},
-    {"powerup_node", "Number of jobs in PowerUp Node state", never},
+    {"powerup_node", "Number of jobs in PowerUp Node state", has<job_flag::power_up_node>},
     {"preempted", "Number of jobs in Preempted state", is<JobBase::preempted>},
     {"requeued", "Number of jobs in Requeued state", has<job_flag::requeue>},
     {"resizing", "Number of jobs in Resizing state", has<job_flag::resizing>},

@@ -5,6 +5,7 @@
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
 #include "model/system_cpus.hpp"
+#include "state/power.hpp"
 #include "translate/info.hpp"
 #include "translate/job_defaults.hpp"
 #include "translate/tres.hpp"
@@ -50,17 +51,6 @@ void set_gres(const state::ClusterState& state, const model::Node& node, wire::N
     if (used != 0)
       info.alloc_tres_fmt_str += fmt::format("{}gres/{}={}", info.alloc_tres_fmt_str.empty() ? "" : ",", name, used);
   }
-}
-
-/// After how much idleness it may be switched off: as itself, the partition that gives it most, or the cluster says.
-/// Source: slurm 26.05 src/slurmctld/power_save.c _set_partition_options().
-std::uint32_t suspend_time_of(const state::ClusterState& state, const model::Node& node) {
-  if (node.config.suspend_time != kNoVal32) return node.config.suspend_time;
-  std::uint32_t most = kNoVal32;
-  for (const auto& partition : state.partitions)
-    if (partition->suspend_time != kNoVal32 && std::ranges::binary_search(partition->nodes, node.id))
-      most = most == kNoVal32 ? partition->suspend_time : std::max(most, partition->suspend_time);
-  return most == kNoVal32 ? state.settings.suspend_time : most;
 }
 
 }  // namespace
@@ -122,7 +112,7 @@ wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& no
   info.reason = node.reason;
   info.instance_id = node.instance_id;
   info.instance_type = node.instance_type;
-  info.suspend_time = suspend_time_of(state, node);
+  info.suspend_time = state::power_times(state, node).idle;
   info.tres_fmt_str = tres_text(configured_amounts(state, node));
   set_gres(state, node, info);
   return info;
@@ -152,7 +142,7 @@ wire::PartitionInfo partition_info(const state::ClusterState& state, const model
   info.max_cpus_per_node = partition.max_cpus_per_node;
   info.max_cpus_per_socket = partition.max_cpus_per_socket;
   info.max_mem_per_cpu = partition.max_mem_per_cpu;
-  info.flags = partition.flags;
+  info.flags = partition.flags | (partition.power_down_on_idle ? model::partition_flag::power_down_on_idle : 0);
   info.max_share = partition.max_share;
   info.over_time_limit = partition.over_time_limit;
   info.preempt_mode = partition.preempt_mode;

@@ -107,5 +107,20 @@ class Priority(unittest.TestCase):
         self.assertEqual(len(set(starts)), 4, starts)
 
 
+class OnlyRising(unittest.TestCase):
+    def test_a_priority_follows_its_partition_up_but_not_down(self):
+        with Cluster(nodes=1, extra=CONFIG + "PriorityFlags=INCR_ONLY\n") as c:
+            job = c.submit("-p", "slow", "--begin=tomorrow")
+
+            def after(*update):
+                c.run("scontrol", "update", *update)
+                return int(c.job(job)["Priority"])
+
+            first = int(c.job(job)["Priority"])
+            self.assertEqual(first + 500, after("partitionname=slow", "PriorityJobFactor=20"))
+            self.assertEqual(first + 500, after("partitionname=slow", "PriorityJobFactor=10"))
+            self.assertEqual(first - 7, after(f"jobid={job}", "nice=7"))
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)

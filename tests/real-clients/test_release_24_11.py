@@ -25,6 +25,43 @@ OverSubscribe Partition PartitionName Port PreemptMode PriorityJobFactor Priorit
 SocketCoreThread StateCompact StateComplete StateLong Threads Time TimeStamp User UserLong Version Weight""".split()
 
 
+class LaterKeys(ClusterTest):
+    """Keys that clients of 22.05 refuse."""
+
+    cluster_type = debian13.Debian13Cluster
+    nodes = 2
+    extra = ("SuspendProgram=/bin/true\nResumeProgram=/bin/true\nSuspendTime=3000\nSuspendExcNodes=n1\n"
+             "NodeName=DEFAULT CPUs=8 Sockets=2 CoresPerSocket=4\n")
+
+    def test_exceptions_from_power_saving(self):
+        def after(update):
+            self.c.run("scontrol", "update", update)
+            key = re.match(r"\w+", update).group()
+            return re.search(key + r" *= (.*)", self.c.run("scontrol", "show", "config")).group(1)
+
+        for update, shown in (("SuspendExcNodes+=n2", "n[1-2]"), ("SuspendExcNodes-=n1", "n2"),
+                              ("SuspendExcNodes=n[1-2]:1", "n[1-2]:1"), ("SuspendExcParts=debug", "debug"),
+                              ("SuspendExcStates=DOWN,DRAIN", "DOWN,DRAIN"), ("SuspendExcStates-=down", "DRAIN")):
+            self.assertEqual(shown, after(update))
+        for update in ("SuspendExcNodes+=n1", "SuspendExcNodes=n[1", "SuspendExcParts=none", "SuspendExcStates=IDLE"):
+            self.c.refused("scontrol", "update", update)
+        self.c.refused("scontrol", "update", "SuspendExcNodes=n1", user="nobody")
+
+    def test_power_down_on_idle(self):
+        self.c.run("scontrol", "create", "partitionname=once", "nodes=n2", "PowerDownOnIdle=YES")
+        self.assertEqual("COMPLETED", self.c.wait_end(self.c.submit("-p", "once"))["JobState"])
+        wait_for(lambda: re.search("POWER(ING|ED)_DOWN", self.c.node("n2")["State"]), 20, "n2 off")
+
+    def test_max_cpus_per_socket(self):
+        self.c.run("scontrol", "create", "partitionname=half", "nodes=n1", "MaxCPUsPerSocket=2")
+        self.c.refused("sbatch", "-p", "half", "-n5", "--wrap", "true")
+        first, second = (self.c.submit("-p", "half", tasks, "--wrap", "sleep 1000") for tasks in ("-n4", "-n1"))
+        self.c.wait_reason(second, "Resources")
+        self.assertIn("CPU_IDs=0-1,4-5", self.c.run("scontrol", "-d", "show", "job", first))
+        self.c.run("scancel", first)
+        self.c.wait_state(second, "RUNNING")
+
+
 class Release2411(ClusterTest):
     cluster_type = debian13.Debian13Cluster
     extra = "EnforcePartLimits=ALL\n"

@@ -66,6 +66,21 @@ class Check(unittest.TestCase):
                 for words in said if "check" in argv or "SelectType=" in str(text) else ():
                     self.assertIn(words, done.stdout)
 
+    def test_what_a_site_would_lose(self):
+        with tempfile.TemporaryDirectory() as folder:
+            write(folder + "/more.conf", "schedulerparameters=DEFER,pack_serial_at_end,max_switch_wait=5,bf_typo=1\n")
+            write(folder + "/slurm.conf", USUAL + "Include more.conf\nNodeName=x TRESWeights=cpu=1\n", 0o644)
+            said = subprocess.check_output([BIN + "/flurm", "config", "check", folder + "/slurm.conf"], text=True)
+        self.assertRegex(said, r"^acts:(\n  .*)+SchedulerParameters:max_switch_wait")
+        self.assertRegex(said, r"not needed here, because .*:\n  SchedulerParameters:defer\n")
+        self.assertIn("missing:\n  SchedulerParameters:pack_serial_at_end NodeName:TRESWeights\n", said)
+        self.assertRegex(said, r"ignored, .*:\n  SchedulerParameters:bf_typo\n")
+
+    def test_what_does_not_work_as_written_is_said(self):
+        self.check(USUAL + "JobSubmitPlugins=job_submit/lua,throttle\n", True, "FLURM has no plugin throttle")
+        self.check(USUAL + "SuspendTime=60\nSuspendExcNodes=n1:x\nSuspendExcParts=no\nSuspendExcStates=IDLE\n", True,
+                   "power saving is off", "no node is switched off", "no partition no", "IDLE is ignored")
+
     def test_taken(self):
         self.check(USUAL + "FastSchedule=1\n", True, "site.conf:6: warning: FastSchedule: ignored")
         self.check(USUAL + "TaskPlugin=affinity,cgroup\n", True)

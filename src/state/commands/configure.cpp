@@ -5,6 +5,8 @@
 #include "base/hostlist.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
+#include "state/power.hpp"
 #include "state/triggers.hpp"
 #include "state/reports.hpp"
 #include "state/reservations.hpp"
@@ -39,6 +41,7 @@ model::NodeId add_node(ClusterState& state, const model::NodeConfig& config, std
   node->cores_used.assign((node->core_count() + 63) / 64, 0);
   set_initial(state, *node);
   node->flags |= flags;
+  configure_node(state, *node, config);
   const model::NodeId id = node->id;
   state.nodes.set(id, std::move(node));
   return id;
@@ -51,11 +54,12 @@ void put_nodes(ClusterState& state, const std::vector<model::NodeConfig>& config
     names.insert(config.name);
     if (const Node* known = state.node(config.name)) {
       ids->emplace(config.name, known->id);
-      if (known->config == config && !known->removed) continue;
+      const bool notes_address = state.format >= kSavesPower && known->has(node_flag::cloud);
+      if (known->config == config && !known->removed && !notes_address) continue;
       const model::NodeId known_id = known->id;
       edit_node(state, known_id, [&](Node& node) {
         if (node.features_active == node.config.features) node.features_active = config.features;
-        node.config = config;
+        configure_node(state, node, config);
         node.removed = false;
       });
       recount_node(state, known_id);
@@ -148,6 +152,7 @@ Reply apply_to(ClusterState& state, const Configure& command) {
   state.partitions_changed = state.config_changed = state.now;
   follow_configuration(state);
   if (!reported && reporting(state)) begin_reporting(state);
+  follow_power_rule(state);
   if (!reporting(state)) apply_to(state, ForgetReports{.up_to = state.next_report});  // nobody will ask for them
   if (!command.keep_updates)
     note_event(state, {.target = model::TriggerTarget::node, .event = model::trigger_event::reconfig});
@@ -165,6 +170,7 @@ Reply apply_to(ClusterState& state, const AddNodes& command) {
   for (const model::NodeConfig& config : command.nodes)
     if (!ids->contains(config.name)) ids->emplace(config.name, add_node(state, config, node_flag::dynamic_norm));
   state.node_ids = std::move(ids);
+  follow_power_rule(state);
   resolve_anew(state);
   return {};
 }

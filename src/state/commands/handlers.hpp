@@ -49,11 +49,15 @@ Reply apply_to(ClusterState& state, const UpdateCrontab& command);
 Reply apply_to(ClusterState& state, const SetCronStarts& command);
 Reply apply_to(ClusterState& state, const SetDampening& command);
 Reply apply_to(ClusterState& state, const PreemptJobs& command);
+Reply apply_to(ClusterState& state, const PowerNodes& command);
+Reply apply_to(ClusterState& state, const SetPowerExceptions& command);
 
 /// What a partition's configured text means now: its nodes, and the sums shown for it.
 Result<void> resolve_partition(const ClusterState& state, model::Partition& partition);
 
 /// The node stops: its jobs are requeued or failed with NODE_FAIL.
 void take_node_down(ClusterState& state, model::NodeId id, const std::string& reason, std::uint32_t uid);
+/// The same for its jobs alone.
+void fail_jobs_on(ClusterState& state, model::NodeId id);
 
 }  // namespace flurm::state

@@ -6,6 +6,7 @@
 #include "base/hostlist.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/resize.hpp"
 #include "state/steps.hpp"
@@ -78,7 +79,8 @@ void fail_on_node(ClusterState& state, JobId id, const std::string& node_name) {
   edit_job(state, id, [&](Job& changed) { changed.failed_node = node_name; });
   const Job& job = *state.job(id);
   constexpr auto kEnd = Effect::End::terminate;
-  if (job.request->batch && job.requeue_allowed) {
+  const bool never_ran = waits_for_power(job) && state.settings.power.requeue_on_failure;
+  if (job.request->batch && (job.requeue_allowed || never_ran)) {
     requeue_running(state, id, kEnd, kHold);
   } else {
     end_running(state, id, JobBase::node_fail, JobReason::down_node, kEnd);
@@ -100,13 +102,22 @@ void take_node_down(ClusterState& state, model::NodeId id, const std::string& re
   for (JobId job : running) fail_on_node(state, job, name);
 }
 
+void fail_jobs_on(ClusterState& state, model::NodeId id) {
+  const auto node = state.nodes.get(id);
+  for (JobId job : node->jobs)
+    if (const Job& now = *state.job(job); now.state.running() || now.state.suspended())
+      fail_on_node(state, job, node->config.name);
+}
+
 Reply apply_to(ClusterState& state, const RegisterNode& report) {
   const Node* known = state.node(report.name);
   if (!known) return {.code = Errc::invalid_node_name};
   const model::NodeId id = known->id;
+  if (known->has(node_flag::powering_down)) return {};  // the last words of a machine that is about to go
+  const bool woke = known->asleep();
   const std::vector<JobId> lost = lost_jobs(state, *known, report);
   const bool rebooted =
-      known->boot_time && report.boot_time > known->boot_time + 1 && report.boot_time > known->last_response;
+      !woke && known->boot_time && report.boot_time > known->boot_time + 1 && report.boot_time > known->last_response;
   const bool had_jobs = !known->jobs.empty();
   // A reboot ended whatever ran before it, also what this node was not the batch host of.
   std::vector<JobId> died;
@@ -114,6 +125,7 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
     for (JobId job : known->jobs)
       if (state.job(job)->start_time < report.boot_time && !waits_for_reboot(*state.job(job))) died.push_back(job);
   edit_node(state, id, [&](Node& node) {
+    if (woke) set_powered_up(state, node);
     node.protocol_version = report.protocol_version;
     node.version = report.version;
     node.arch = report.arch;
@@ -170,6 +182,11 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
     for (JobId job : list)
       if (const Job& now = *state.job(job); now.state.running() || now.state.suspended())
         fail_on_node(state, job, report.name);
+  if (woke) {
+    if (state.node(id)->has(node_flag::invalid_reg)) fail_jobs_on(state, id);
+    name_devices(state, id);
+    for (JobId job : std::vector<JobId>(state.node(id)->jobs)) begin_if_powered(state, job);
+  }
   if (report.running_steps) tell_missing(state, *state.node(id), *report.running_steps);
   for (JobId job : std::vector<JobId>(state.node(id)->jobs))
     if (waits_for_reboot(*state.job(job))) launch_when_ready(state, job);
@@ -177,8 +194,10 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
 }
 
 Reply apply_to(ClusterState& state, const NodesSeen& seen) {
+  // It may have been switched off since it was asked.
+  const auto awake = [&](model::NodeId id) { return state.node(id) && !state.node(id)->asleep(); };
   for (const NodesSeen::Load& load : seen.answered) {
-    if (!state.node(load.node)) continue;
+    if (!awake(load.node)) continue;
     edit_node(state, load.node, [&](Node& node) {
       node.cpu_load = load.cpu_load;
       node.free_memory = load.free_memory;
@@ -193,10 +212,10 @@ Reply apply_to(ClusterState& state, const NodesSeen& seen) {
   for (const NodesSeen::Energy& each : seen.measured)
     if (state.node(each.node)) edit_node(state, each.node, [&](Node& node) { node.energy = each.energy; });
   for (model::NodeId id : seen.silent)
-    if (state.node(id)) edit_node(state, id, [](Node& node) { node.flags |= node_flag::no_respond; });
+    if (awake(id)) edit_node(state, id, [](Node& node) { node.flags |= node_flag::no_respond; });
   for (model::NodeId id : seen.down) {
     const Node* node = state.node(id);
-    if (!node || node->base == NodeBase::down) continue;
+    if (!awake(id) || node->base == NodeBase::down) continue;
     edit_node(state, id, [](Node& changed) { changed.flags |= node_flag::no_respond; });
     take_node_down(state, id, std::string(kNotResponding), state.settings.slurm_user);
   }
@@ -211,6 +230,8 @@ Errc change_state(ClusterState& state, model::NodeId id, std::uint32_t asked, co
   const Node* node = state.node(id);
   if (asked & node_flag::resume) {
     edit_node(state, id, [&](Node& changed) {
+      if (changed.has(node_flag::powering_down)) set_powered_down(state, changed);
+      if (changed.power.managed && !changed.asleep()) changed.last_busy = state.now;
       if (changed.base == NodeBase::future) changed.flags |= node_flag::no_respond;  // until its daemon has answered
       if (changed.base == NodeBase::down || changed.base == NodeBase::future) changed.base = base_in_use(changed);
       changed.flags &= ~(node_flag::drain | node_flag::fail | node_flag::maint | node_flag::reboot_requested |
@@ -227,6 +248,9 @@ Errc change_state(ClusterState& state, model::NodeId id, std::uint32_t asked, co
     });
   } else if (asked & (node_flag::drain | node_flag::fail)) {
     edit_node(state, id, [&](Node& changed) { changed.flags |= asked & (node_flag::drain | node_flag::fail); });
+    if (state.node(id)->asleep()) fail_jobs_on(state, id);  // so ResumeProgram says that the node will not come
+  } else if (node->power.managed && asked & (node_flag::power_up | node_flag::power_down)) {
+    ask_for_power(state, id, asked, command.uid);
   } else if (asked & node_flag::reboot_cancel) {
     return cancel_reboot(state, id);
   } else if (asked & node_flag::no_respond) {

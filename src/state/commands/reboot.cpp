@@ -5,6 +5,7 @@
 
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/power.hpp"
 
 namespace flurm::state {
 namespace {
@@ -22,7 +23,7 @@ void add_reason(const ClusterState& state, Node& node, std::string_view words) {
 
 bool can_begin(const Node& node) {
   if (!node.has(node_flag::reboot_requested) || node.has(node_flag::reboot_issued)) return false;
-  if (!node.jobs.empty() || !node.completing_jobs.empty()) return false;
+  if (!node.jobs.empty() || !node.completing_jobs.empty() || node.asleep()) return false;
   return node.base == NodeBase::down || (node.base == NodeBase::idle && !node.has(node_flag::no_respond));
 }
 
@@ -76,6 +77,7 @@ bool waits_for_reboot(const model::Job& job) {
 void reboot_nodes_of(ClusterState& state, JobId id) {
   const auto allocation = state.job(id)->allocation;
   for (const model::NodeShare& share : allocation->shares) {
+    if (state.node(share.node)->asleep()) continue;  // it boots anyway
     edit_node(state, share.node, [&](Node& node) {
       node.flags |= node_flag::reboot_issued;
       node.reboot_asked = state.now;
@@ -87,7 +89,7 @@ void reboot_nodes_of(ClusterState& state, JobId id) {
 void launch_when_ready(ClusterState& state, JobId id) {
   const model::Job& job = *state.job(id);
   if (!job.state.running() || !job.state.has(model::job_flag::configuring)) return;
-  bool ready = true;
+  bool ready = !waits_for_power(job);
   state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const auto& effect) {
     if (effect->job == id && effect->kind == Effect::Kind::controller_prolog) ready = false;
     return effect->job == id && ready;

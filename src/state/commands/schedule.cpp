@@ -6,8 +6,10 @@
 #include "fmt/format.h"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 #include "state/gang.hpp"
 #include "state/mail.hpp"
+#include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/reservations.hpp"
 #include "state/steps.hpp"
@@ -102,6 +104,29 @@ model::StartedBy started_by(const Job& job, bool backfilled) {
   return alone && !waited ? model::StartedBy::submission : model::StartedBy::main;
 }
 
+/// "a&b|c", read from left to right.
+bool has_features(const Node& node, std::string_view wanted) {
+  const auto active = split_names(node.features_active);
+  bool has = true;
+  for (char join = '&'; !wanted.empty();) {
+    const std::size_t end = std::min(wanted.find_first_of("&|"), wanted.size());
+    const bool one = std::ranges::find(active, wanted.substr(0, end)) != active.end();
+    has = join == '&' ? has && one : has || one;
+    if (end < wanted.size()) join = wanted[end];
+    wanted.remove_prefix(std::min(end + 1, wanted.size()));
+  }
+  return has;
+}
+
+/// The job's first node with the features of --batch, or else its first one.
+/// Source: slurm 22.05 src/slurmctld/node_scheduler.c pick_batch_host().
+const Node& batch_host(const ClusterState& state, const Job& job) {
+  if (state.format >= kChoosesBatchHost && !job.request->batch_features.empty())
+    for (const model::NodeShare& share : job.allocation->shares)
+      if (const Node& node = *state.node(share.node); has_features(node, job.request->batch_features)) return node;
+  return *state.node(job.allocation->shares.front().node);
+}
+
 /// The job, or the task that is split off for it, has its nodes now. 0 when it cannot start.
 JobId start_job(ClusterState& state, const Schedule::Start& start) {
   const Job* found = state.job(start.job);
@@ -122,9 +147,11 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
   std::vector<std::string> names;
   for (const model::NodeShare& share : start.shares) names.push_back(state.node(share.node)->config.name);
   allocation->nodes = compress_hosts_sorted(names);
+  const bool boots =
+      std::ranges::any_of(start.shares, [&](const model::NodeShare& share) { return state.node(share.node)->asleep(); });
   edit_job(state, id, [&](Job& job) {
     job.started_by = started_by(job, start.backfilled);
-    const bool launch_waits = state.settings.controller_prolog || job.request->reboot == 1;
+    const bool launch_waits = state.settings.controller_prolog || job.request->reboot == 1 || boots;
     job.state = {JobBase::running, launch_waits ? model::job_flag::configuring : 0};
     job.reason = JobReason::none;
     job.state_desc.clear();
@@ -135,7 +162,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
     job.allocation = allocation;
     job.preferred = start.preferred;
     job.reservation = start.reservation;
-    job.batch_host = names.front();
+    job.batch_host = batch_host(state, job).config.name;
     job.failed_node.clear();
     job.start_time = state.now;
     job.last_sched_eval = state.now;
@@ -162,6 +189,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
 
 /// What begins when the job, and all that start with it, have their nodes.
 void begin(ClusterState& state, JobId id) {
+  await_power(state, id);
   if (!state.job(id)->state.has(model::job_flag::configuring)) launch(state, id);
   mail_begin(state, *state.job(id));
   tell_waiting(state, id, Effect::News::started);

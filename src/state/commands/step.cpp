@@ -4,6 +4,7 @@
 
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/power.hpp"
 #include "state/reports.hpp"
 #include "state/step_ports.hpp"
 #include "state/steps.hpp"
@@ -25,6 +26,7 @@ Errc refuses_steps(const Job* job, std::uint32_t restart_count) {
   if (job->state.pending()) return Errc::duplicate_job_id;  // Slurm's answer
   if (job->restart_count != restart_count || !job->allocation) return Errc::already_done;
   if (job->state.suspended()) return Errc::disabled;
+  if (waits_for_power(*job)) return Errc::prolog_running;  // srun tries again
   return job->state.running() ? Errc::success : Errc::already_done;
 }
 

@@ -6,6 +6,7 @@
 #include "state/edit.hpp"
 #include "state/gang.hpp"
 #include "state/mail.hpp"
+#include "state/power.hpp"
 #include "state/preempt.hpp"
 #include "state/reboot.hpp"
 #include "state/reservations.hpp"
@@ -80,7 +81,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
       if (state.now >= job->end_time) preempted.push_back(job->id);
       return true;
     }
-    if (!job->state.running() || job->time_limit == kInfinite32) return true;
+    if (!job->state.running() || job->time_limit == kInfinite32 || waits_for_power(*job)) return true;
     if (state.now >= job->end_time + over_time_s(state, *job)) timed_out.push_back(job->id);
     if (time_mails_due(state, *job, state.now)) to_mail.push_back(job->id);
     const auto& request = *job->request;

@@ -273,6 +273,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked) {
     }
   }
   if (c.name) state.dependencies_stale = true;  // singletons
+  job.priority_reached.clear();  // or it could keep what another QOS or size gave it
   put_job(state, std::move(job));
   if (state.dependent.find(id.v)) refresh_dependencies_of(state, id);
   return Errc::success;

@@ -1,0 +1,133 @@
+// leader/power_programs.cpp — ResumeProgram, SuspendProgram and ResumeFailProgram. A part of effects.cpp.
+//
+// The effect stays until its program has ended, so the next leader runs again what was cut short: for those of the
+// nodes with which nothing else has happened since.
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <map>
+
+#include "base/hostlist.hpp"
+#include "io/worker.hpp"
+#include "leader/effects.hpp"
+#include "replica/json_text.hpp"
+#include "state/power.hpp"
+#include "translate/sharing.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+struct PowerProgram {
+  std::string path;
+  std::string_view event;
+  Level level;
+  std::uint32_t flag;  // of the nodes that it is for
+};
+
+PowerProgram power_program(const conf::Config& config, state::Effect::Kind kind) {
+  if (kind == state::Effect::Kind::resume_nodes)
+    return {config.resume_program, "power.resume", Level::info, node_flag::powering_up};
+  if (kind == state::Effect::Kind::suspend_nodes)
+    return {config.suspend_program, "power.suspend", Level::info, node_flag::powering_down};
+  return {config.resume_fail_program, "power.resume_timeout", Level::error, node_flag::powered_down};
+}
+
+/// As before 26.05, where "NO" means whole nodes: scripts that start machines job by job go by that.
+std::string_view oversubscribe_word(std::uint16_t shared) {
+  constexpr std::string_view kWords[] = {"NO", "YES", "USER", "MCS", "TOPO"};  // by job_shared
+  return shared < std::size(kWords) ? kWords[shared] : "OK";
+}
+
+/// With the fields of 22.05 (all_nodes, nodes) and those of later releases.
+/// Source: slurm 22.05 and 26.05 src/slurmctld/power_save.c _do_power_work().
+std::string resume_json(const state::ClusterState& state, const std::vector<std::string>& names) {
+  const auto or_null = [](const std::string& text) { return text.empty() ? "null" : json_text(text); };
+  std::map<JobId, std::vector<std::string>> by_job;
+  for (const std::string& name : names)
+    for (const JobId id : state.node(name)->jobs) by_job[id].push_back(name);
+  std::string jobs;
+  for (const auto& [id, nodes] : by_job) {
+    const model::Job& job = *state.job(id);
+    const Sharing sharing = sharing_of(state, job);
+    const std::string list = json_text(compress_hosts(nodes));
+    jobs += fmt::format(R"({}{{"exclusive":"{}","extra":{},"job_id":{},"features":{},"nodes":{},"nodes_alloc":{},)"
+                        R"("nodes_resume":{},"oversubscribe":"{}","partition":{},"reservation":{}}})",
+                        jobs.empty() ? "" : ",", sharing.exclusive_word(), or_null(job.request->extra), id.v,
+                        or_null(job.preferred ? job.request->prefer : job.request->features), list,
+                        json_text(job.allocation->nodes), list, oversubscribe_word(shown_shared(state, job)),
+                        json_text(job.partition), or_null(job.reservation));
+  }
+  return fmt::format(R"({{"jobs":[{0}],"all_nodes":{1},"all_nodes_resume":{1}}})", jobs,
+                     json_text(compress_hosts(names)));
+}
+
+/// Its path. A file with a name, because /proc hides the descriptors of a daemon that has changed its user. Errors: io.
+Result<std::string> write_resume_file(std::string_view text) {
+  const char* folder = std::getenv("TMPDIR");
+  std::string path = fmt::format("{}/flurm-resume-XXXXXX", folder && *folder == '/' ? folder : "/tmp");
+  const exec::Fd file(mkostemp(path.data(), O_CLOEXEC));
+  if (file && exec::write_all(file.get(), text)) return path;
+  const int error = errno;
+  if (file) unlink(path.c_str());
+  return fail(Errc::io, "{}: {}", path, std::strerror(error));
+}
+
+std::string how_it_failed(const Result<int>& ended) {
+  if (!ended) return ended.error().text;
+  return WIFEXITED(*ended) ? fmt::format("exit status {}", WEXITSTATUS(*ended))
+                           : fmt::format("signal {}", WTERMSIG(*ended));
+}
+
+}  // namespace
+
+io::Task<> Effects::run_power_program(state::Effect effect) {
+  const std::uint64_t epoch = leadership_epoch_;
+  const PowerProgram program = power_program(*context_.config, effect.kind);
+  auto state = context_.replica.snapshot();
+  std::vector<std::string> names = expand_hosts(effect.text, state->next_node_id).value_or(std::vector<std::string>());
+  std::erase_if(names, [&](const std::string& name) {
+    const model::Node* node = state->node(name);
+    return !node || !node->asleep() || !node->has(program.flag) || node->power.since != effect.created;
+  });
+  const std::string list = compress_hosts(names);
+  if (!names.empty()) log(program.level, program.event, {{"nodes", list}});
+  if (!names.empty() && !program.path.empty()) {
+    std::uint16_t patience_s = std::max(context_.config->resume_timeout, context_.config->suspend_timeout);
+    for (const std::string& name : names) {
+      const state::PowerTimes times = state::power_times(*state, *state->node(name));
+      patience_s = std::max(patience_s, std::max(times.resume, times.suspend));
+    }
+    exec::SpawnSpec spec;
+    spec.program = program.path;
+    spec.argv = {program.path, list};
+    spec.env.push_back("SLURM_CONF=" + context_.config_file);
+    if (const char* path = std::getenv("PATH")) spec.env.push_back(fmt::format("PATH={}", path));
+    std::string file;
+    if (effect.kind == state::Effect::Kind::resume_nodes) {
+      auto writing =
+          io::on_worker(context_.loop, [state, names] { return write_resume_file(resume_json(*state, names)); });
+      const Result<std::string> written = co_await writing;
+      if (!written) log(Level::error, "power.no_resume_file", {{"error", written.error().text}});
+      file = written.value_or("");
+      if (written) spec.env.push_back("SLURM_RESUME_FILE=" + file);
+    }
+    state.reset();  // the program may take minutes
+    if (epoch == leadership_epoch_) {
+      auto running = run_program(std::move(spec), std::max<std::int64_t>(patience_s, 1) * 1000);
+      const Result<int> ended = co_await running;
+      if (epoch == leadership_epoch_ && (!ended || *ended != 0))
+        log(Level::error, "power.program_failed",
+            {{"program", program.path}, {"nodes", list}, {"error", how_it_failed(ended)}});
+    }
+    if (!file.empty()) unlink(file.c_str());
+    if (epoch != leadership_epoch_) co_return;
+  }
+  auto closing = done(effect);
+  co_await closing;
+}
+
+}  // namespace flurm::ctld
