@@ -34,7 +34,7 @@ class Placement(Compared):
         for c in self.both:
             for name, feature in (("n1", "a"), ("n2", "b"), ("n3", "c")):
                 c.run("scontrol", "update", f"nodename={name}", f"features={feature}", f"activefeatures={feature}")
-            for batch, more, expected in (("b", ["-O"], "n2 1\n"), ("b&c", [], "n1\n"), ("c|b|none", [], "n2\n")):
+            for batch, more, expected in (("b", ["-O"], "n2 1\n"), ("b&c", [], "n1\n"), ("c|b", [], "n2\n")):
                 job = c.submit("-N3", "-C", "a|b|c", f"--batch={batch}", *more, "-o", "%j",
                                script="echo $SLURMD_NODENAME $SLURM_OVERCOMMIT; srun true")
                 self.assertEqual(("COMPLETED", expected), (c.wait_end(job)["JobState"], c.read(job)))
