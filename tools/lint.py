@@ -14,12 +14,16 @@ import re
 import shlex
 import subprocess
 import sys
+import tempfile
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 FIRST_RELEASE = "cdc7535a5c2b301088d2825e253cc047128ff91c"
 NOT_HERE = 77
+# A seventh of the usual number of steps for each function: with all of them one file can take 40 s.
+ANALYZER_BUDGET = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=32000")
 CLEAN = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "flurm/lint"
 
 
@@ -58,8 +62,10 @@ def commands(root: Path, build: Path, names: list[str]) -> list[list[str]]:
                        check=True, stdout=subprocess.DEVNULL)
         headers = "|".join(re.escape(name) for name in cpp if name.endswith((".hpp", ".h")))
         # libstdc++'s own stable_sort() uses what is deprecated; g++ tells where we do.
-        tidy = ["clang-tidy-19", "--quiet", "--extra-arg=-Wno-deprecated-declarations", "--warnings-as-errors=*",
-                "-p", str(build), f"--header-filter=/({headers})$"]
+        tidy = [
+            "clang-tidy-19", "--quiet", "--extra-arg=-Wno-deprecated-declarations", "--warnings-as-errors=*",
+            *(f"--extra-arg={word}" for word in ANALYZER_BUDGET), "-p",
+            str(build), f"--header-filter=/({headers})$"]
         out += [[*tidy, name] for name in sources]
     if python:
         out.append(["flake8", *python])
@@ -103,17 +109,51 @@ def fingerprint(root: Path, tidy: list[str]) -> str:
 
 
 def run(root: Path, command: list[str]) -> str:
-    mark = fingerprint(root, command) if command[0].startswith("clang-tidy") else ""
-    if mark and (CLEAN / mark).exists():
-        os.utime(CLEAN / mark)
-        return ""
     done = subprocess.run(command, cwd=root, capture_output=True, text=True)
-    if done.returncode != 0:
-        return f"{command[0]}:\n{done.stdout}{done.stderr}"
-    if mark:
-        CLEAN.mkdir(parents=True, exist_ok=True)
-        (CLEAN / mark).touch()
-    return ""
+    return f"{command[0]}:\n{done.stdout}{done.stderr}" if done.returncode != 0 else ""
+
+
+def flags_of(root: Path, tidy: list[str]) -> tuple[str, ...]:
+    words = shlex.split(compilers_commands(Path(tidy[tidy.index("-p") + 1])).get(str(root / tidy[-1]), ""))
+    return tuple(words[1:words.index("-o")]) if "-o" in words else ()
+
+
+def run_together(root: Path, batch: list[list[str]]) -> str:
+    """Most of clang-tidy's time goes into headers, so files that are compiled alike are read as one."""
+    if len(batch) == 1:
+        return run(root, batch[0])
+    names = [each[-1] for each in batch]
+    # Only under this name does the analyzer follow the paths through included files.
+    with tempfile.NamedTemporaryFile("w", prefix="UnifiedSource", suffix=".cpp") as file:
+        file.writelines(f'#include "{root / name}"  // NOLINT(bugprone-suspicious-include)\n' for name in names)
+        file.flush()
+        *tidy, header_filter, _ = batch[0]
+        said = run(root, [
+            *tidy, "|".join([header_filter, *(re.escape(name) for name in names)]), f"--config-file={root}/.clang-tidy",
+            file.name, "--", *flags_of(root, batch[0])])
+    if "[clang-diagnostic-" not in said:
+        return said
+    half = len(batch) // 2  # their names may clash
+    return run_together(root, batch[:half]) + run_together(root, batch[half:])
+
+
+def run_all(root: Path, all_commands: list[list[str]], pool: ThreadPoolExecutor) -> Iterator[str]:
+    tidies = [each for each in all_commands if each[0].startswith("clang-tidy")]
+    yield from pool.map(lambda each: run(root, each), [each for each in all_commands if each not in tidies])
+    marks = dict(pool.map(lambda each: (each[-1], fingerprint(root, each)), tidies))
+    CLEAN.mkdir(parents=True, exist_ok=True)
+    alike: dict[tuple[str, ...], list[list[str]]] = {}
+    for each in tidies:
+        name = each[-1]
+        if marks[name] and (CLEAN / marks[name]).exists():
+            os.utime(CLEAN / marks[name])
+        else:
+            alike.setdefault((os.path.dirname(name), *(flags_of(root, each) or [name])), []).append(each)
+    for batch, said in zip(alike.values(), pool.map(lambda batch: run_together(root, batch), alike.values())):
+        for each in batch:
+            if not said and marks[each[-1]]:
+                (CLEAN / marks[each[-1]]).touch()
+        yield said
 
 
 def forget_old() -> None:
@@ -130,9 +170,12 @@ def main(root: Path, build: Path) -> int:
         print("The first release is not in this history, so nobody knows which files are new:", error.stderr)
         return NOT_HERE
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        complaints = [text for text in pool.map(lambda each: run(root, each), commands(root, build, names)) if text]
+        complaints = 0
+        for text in filter(None, run_all(root, commands(root, build, names), pool)):
+            print(text, flush=True)
+            complaints += 1
     forget_old()
-    print("\n".join(complaints) or f"{len(names)} new files, nothing to say")
+    print(f"{len(names)} new files, {complaints} complaints")
     return 1 if complaints else 0
 
 
