@@ -16,7 +16,7 @@ import subprocess
 import unittest
 
 import cluster
-from cluster import Cluster, wait_for
+from cluster import Cluster, wait_for, copy_program
 
 ORACLE = cluster.REAL
 FOLDER = os.path.dirname(os.path.abspath(__file__))
@@ -139,7 +139,7 @@ class Accounted(Cluster):
         built = os.environ.get("FLURM_BIN") or os.path.join(os.path.dirname(__file__), "../../build/dev/bin")
         folder = self.folder + "/bin"
         os.mkdir(folder)
-        shutil.copy(built + "/flurm", folder)
+        copy_program(built + "/flurm", folder)
         for name, program in (("flurmnd", built + "/flurmnd"),
                               ("flurmctld", built + "/flurmctld" if self.ours else "/usr/sbin/slurmctld"),
                               ("flurmdbd", "/usr/sbin/slurmdbd" if self.slurmdbd else built + "/flurmdbd")):

@@ -50,6 +50,11 @@ def kill(pid):
     wait_for(gone, 10, "the end of the killed process")
 
 
+def copy_program(path, to):
+    """By another process: what another thread starts meanwhile would hold our open file, and the copy could not be run."""
+    subprocess.run(["cp", path, to], check=True)
+
+
 def need_slurms_nodes():
     """Skips the test where Debian's slurmd cannot start: it is not here, or it finds no cgroups (in a bare chroot)."""
     if not os.path.exists("/usr/sbin/slurmd"):
@@ -88,7 +93,7 @@ class Cluster:
             return built
         folder = self.folder + "/bin"
         os.mkdir(folder)
-        shutil.copy(built + "/flurm", folder)
+        copy_program(built + "/flurm", folder)
         slurms_controller, slurms_nodes = self.real or REAL_CONTROLLER, self.real or REAL_NODES
         os.symlink("/usr/sbin/slurmctld" if slurms_controller else built + "/flurmctld", folder + "/flurmctld")
         os.symlink("/usr/sbin/slurmd" if slurms_nodes else built + "/flurmnd", folder + "/flurmnd")
