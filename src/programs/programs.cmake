@@ -13,7 +13,7 @@ else()
     add_dependencies(flurmstepd flurm_${room})
     target_link_libraries(flurmstepd PRIVATE $<TARGET_FILE:flurm_${room}>)
   endforeach()
-  target_link_options(flurmstepd PRIVATE -static)
+  target_link_options(flurmstepd PRIVATE -static -fuse-ld=bfd)  # mold may take base/log.cpp unasked, and so spdlog
 endif()
 flurm_program(NAME flurmpmix DEPS pmix)
 flurm_program(NAME flurmx11 DEPS x11)
