@@ -54,7 +54,7 @@ set_tests_properties(real_clients_first_release PROPERTIES SKIP_RETURN_CODE 77 T
 # Fair share is computed once a minute at most.
 set_tests_properties(real_clients_fair_share PROPERTIES TIMEOUT 900)
 
-set_tests_properties(real_clients_srun_nodes PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(real_clients_srun_nodes real_clients_live_page PROPERTIES SKIP_RETURN_CODE 77)
 
 # Installed in a Debian 12 of its own, which root can make where a mirror answers; the first time takes a minute or two.
 set_tests_properties(real_clients_install PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900 COST 100)

@@ -49,7 +49,7 @@ def strip(text):
 
 def files(root, folder, suffixes):
     for where, folders, names in os.walk(os.path.join(root, folder)):
-        folders[:] = sorted(f for f in folders if f not in ("testdata", "build", "__pycache__"))
+        folders[:] = sorted(f for f in folders if f not in ("testdata", "build", "__pycache__", "node_modules"))
         for name in sorted(names):
             if name.endswith(suffixes):
                 yield os.path.join(where, name)

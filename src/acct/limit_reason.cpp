@@ -2,6 +2,8 @@
 // src/common/slurm_protocol_defs.c job_reason_string().
 #include "acct/limit_reason.hpp"
 
+#include <utility>
+
 #include "acct/tres.hpp"
 
 namespace flurm::acct {
@@ -124,6 +126,51 @@ std::string limit_reason_name(std::uint32_t reason) {
         return name_of(static_cast<TresLimit>(limit), shared ? unknown : static_cast<Column>(column));
       }
   return {};
+}
+
+std::string reason_name(model::JobReason reason) {
+  using enum model::JobReason;
+  constexpr std::pair<model::JobReason, const char*> kNames[] = {
+      {priority, "Priority"},
+      {resources, "Resources"},
+      {down_node, "NodeDown"},
+      {system_failure, "SystemFailure"},
+      {launch_failed, "JobLaunchFailure"},
+      {exit_code, "NonZeroExitCode"},
+      {time_limit, "TimeLimit"},
+      {inactive_limit, "InactiveLimit"},
+      {cleaning, "Cleaning"},
+      {prolog, "Prolog"},
+      {deadline, "DeadLine"},
+      {out_of_memory, "OutOfMemory"},
+      {dependency, "Dependency"},
+      {part_node_limit, "PartitionNodeLimit"},
+      {part_time_limit, "PartitionTimeLimit"},
+      {part_down, "PartitionDown"},
+      {part_inactive, "PartitionInactive"},
+      {held_admin, "JobHeldAdmin"},
+      {held_user, "JobHeldUser"},
+      {begin_time, "BeginTime"},
+      {licenses, "Licenses"},
+      {reservation, "Reservation"},
+      {node_not_avail, "ReqNodeNotAvail"},
+      {bad_constraints, "BadConstraints"},
+      {invalid_account, "InvalidAccount"},
+      {invalid_qos, "InvalidQOS"},
+      {qos_usage_threshold, "QOSUsageThreshold"},
+      {qos, "QOSNotAllowed"},
+      {account, "AccountNotAllowed"},
+      {dependency_never_satisfied, "DependencyNeverSatisfied"},
+      {max_requeue, "JobHoldMaxRequeue"},
+      {array_task_limit, "JobArrayTaskLimit"},
+      {part_config, "PartitionConfig"},
+      {memory_limit, "MaxMemPerLimit"},
+      {reservation_deleted, "ReservationDeleted"},
+  };
+  for (const auto& [known, name] : kNames)
+    if (known == reason) return name;
+  const std::string limit = limit_reason_name(static_cast<std::uint32_t>(reason));
+  return limit.empty() ? "None" : limit;
 }
 
 }  // namespace flurm::acct

@@ -4,6 +4,8 @@
 #include <string>
 #include <string_view>
 
+#include "model/job_state.hpp"
+
 namespace flurm::acct {
 
 /// Limits that are counted per trackable resource.
@@ -48,5 +50,7 @@ enum LimitReason : std::uint32_t {
 std::uint32_t limit_reason(TresLimit limit, std::uint32_t tres_id, std::string_view type);
 /// "AssocGrpCpuLimit", as clients name it; empty for a number that is no limit's.
 std::string limit_reason_name(std::uint32_t reason);
+/// The same of any reason: "Priority", "None".
+std::string reason_name(model::JobReason reason);
 
 }  // namespace flurm::acct

@@ -55,7 +55,9 @@ std::uint32_t over_limit(const TresCounts& limits, const Claimant& job, const In
     if (sets) sets->take(kind, id);
     const std::uint64_t wanted = id == tres_node ? new_nodes(job, used) : amount(job.tres, id);
     const std::uint64_t most = factored(limit, factor);
-    if (wanted > most || (wanted != 0 && wanted + (used ? amount(used->tres, id) : 0) > most)) return id;
+    const std::uint64_t held = used ? amount(used->tres, id) : 0;
+    if ((wanted > most || (wanted != 0 && wanted + held > most)) && taken.breaches.stop(kind, id, most, held, wanted))
+      return id;
   }
   return 0;
 }
@@ -69,7 +71,7 @@ std::uint32_t beyond(const TresCounts& limits, const TresCounts& wanted, std::ui
     if (!sets && amount(wanted, id) == 0) continue;
     const std::uint64_t has = amount(wanted, id) / std::max<std::uint64_t>(divisor, 1);
     const std::uint64_t edge = factored(limit, factor);
-    if (least ? has < edge : has > edge) return id;
+    if ((least ? has < edge : has > edge) && taken.breaches.stop(kind, id, edge, 0, has)) return id;
   }
   return 0;
 }
@@ -85,10 +87,9 @@ std::uint32_t used_up(const TresCounts& limits, const TresCounts& minutes, const
     if (usage && !free_of_charge)
       if (const auto at = usage->tres.find(id); at != usage->tres.end())
         gone = static_cast<std::uint64_t>(at->second / 60);
-    if (wanted != 0 && gone >= limit) return id;
-    if (!safe) continue;
-    const std::uint64_t running = still_to_run(used, id, free_of_charge);
-    if (wanted > limit || (wanted != 0 && wanted + running > limit - std::min(limit, gone))) return id;
+    const std::uint64_t running = safe ? still_to_run(used, id, free_of_charge) : 0;
+    const bool over = wanted != 0 && (gone >= limit || (safe && (wanted > limit || wanted + running > limit - gone)));
+    if (over && taken.breaches.stop(TresKind::grp_mins, id, limit, gone + running, wanted)) return id;
   }
   return 0;
 }
@@ -101,9 +102,24 @@ std::uint32_t running_over(const TresCounts& limits, const TresCounts& minutes, 
     if (sets) sets->take(TresKind::grp_run_mins, id);
     const std::uint64_t wanted = amount(minutes, id);
     const std::uint64_t running = still_to_run(used, id, free_of_charge);
-    if (wanted > limit || (wanted != 0 && wanted + running > limit)) return id;
+    const bool over = wanted > limit || (wanted != 0 && wanted + running > limit);
+    if (over && taken.breaches.stop(TresKind::grp_run_mins, id, limit, running, wanted)) return id;
   }
   return 0;
+}
+
+bool has_all_jobs(const Taken& taken, std::uint32_t reason, std::uint32_t limit, std::uint32_t jobs) {
+  return jobs >= limit && taken.breaches.stop(reason, limit, jobs, 1);
+}
+
+bool is_too_long(const Taken& taken, std::uint32_t reason, std::uint32_t limit, std::uint32_t minutes) {
+  return minutes > limit && taken.breaches.stop(reason, limit, 0, minutes);
+}
+
+/// GrpWall, in minutes.
+bool has_no_time(const Taken& taken, std::uint32_t reason, std::uint32_t limit, std::uint64_t gone, std::uint64_t wanted,
+                 bool safe) {
+  return (gone >= limit || (safe && gone + wanted > limit)) && taken.breaches.stop(reason, limit, gone, wanted);
 }
 
 }  // namespace
@@ -180,29 +196,34 @@ std::uint32_t Policy::before_qos(const Qos& qos, const Claimant& job, std::uint3
     const InUse* used = in_use(scope_key(scope, qos.id, part));
     return used ? used->jobs : 0;
   };
-  if (taken.take(Plain::grp_jobs, qos.grp_jobs) && jobs(Scope::qos) >= qos.grp_jobs) return reason_qos_grp_jobs;
+  taken.breaches.qos = &qos;
+  if (taken.take(Plain::grp_jobs, qos.grp_jobs) && has_all_jobs(taken, reason_qos_grp_jobs, qos.grp_jobs, jobs(Scope::qos)))
+    return reason_qos_grp_jobs;
   if (taken.take(Plain::grp_wall, qos.grp_wall)) {
     const Usage* usage = qos_usage_.find(qos.id);
     const std::uint32_t gone = usage ? minutes_of(usage->wall) : 0;
     const std::uint32_t own =
         counted_minutes(*books_, job, time_limit == kNoVal32 ? std::min(qos.grp_wall, qos.max_wall_pj) : time_limit);
-    if (gone >= qos.grp_wall || (safe_ && std::uint64_t{gone} + own > qos.grp_wall)) return reason_qos_grp_wall;
+    if (has_no_time(taken, reason_qos_grp_wall, qos.grp_wall, gone, own, safe_)) return reason_qos_grp_wall;
   }
   if (taken.take(Plain::max_jobs_account, qos.max_jobs_pa)) {
     const Assoc* own = books_->assocs().find(job.assoc);
     const Assoc* account = own ? books_->account_assoc(own->cluster, own->account) : nullptr;
-    if (account && jobs(Scope::qos_account, account->id) >= qos.max_jobs_pa) return reason_qos_max_jobs_account;
+    if (account && has_all_jobs(taken, reason_qos_max_jobs_account, qos.max_jobs_pa, jobs(Scope::qos_account, account->id)))
+      return reason_qos_max_jobs_account;
   }
-  if (taken.take(Plain::max_jobs_user, qos.max_jobs_pu) && jobs(Scope::qos_user, job.user) >= qos.max_jobs_pu)
+  if (taken.take(Plain::max_jobs_user, qos.max_jobs_pu) &&
+      has_all_jobs(taken, reason_qos_max_jobs_user, qos.max_jobs_pu, jobs(Scope::qos_user, job.user)))
     return reason_qos_max_jobs_user;
   if (taken.take(Plain::max_wall, qos.max_wall_pj) && time_limit != kNoVal32 &&
-      counted_minutes(*books_, job, time_limit) > qos.max_wall_pj)
+      is_too_long(taken, reason_qos_max_wall, qos.max_wall_pj, counted_minutes(*books_, job, time_limit)))
     return reason_qos_max_wall;
   return reason_none;
 }
 
-std::uint32_t Policy::before(const Claimant& job) const {
+std::uint32_t Policy::before(const Claimant& job, std::vector<Breach>* all) const {
   Taken taken;
+  taken.breaches = {.all = all, .books = books_.get(), .job = &job};
   const QosOrder order = qos_order(*books_, job);
   for (const Qos* qos : {order.first, order.second})
     if (qos)
@@ -213,22 +234,24 @@ std::uint32_t Policy::before(const Claimant& job) const {
     const AssocLimits& limits = assoc->limits;
     const InUse* used = in_use(scope_key(Scope::assoc, assoc->id));
     const std::uint32_t jobs = used ? used->jobs : 0;
-    if (!taken.has(Plain::grp_jobs) && limits.grp_jobs != kNone && jobs >= limits.grp_jobs)
+    taken.breaches.assoc = assoc;
+    if (!taken.has(Plain::grp_jobs) && limits.grp_jobs != kNone &&
+        has_all_jobs(taken, reason_assoc_grp_jobs, limits.grp_jobs, jobs))
       return reason_assoc_grp_jobs;
     if (!taken.has(Plain::grp_wall) && limits.grp_wall != kNone) {
       const Usage* usage = assoc_usage_.find(assoc->id);
       const std::uint32_t gone = usage ? minutes_of(usage->wall) : 0;
       const std::uint32_t wanted = counted_minutes(
           *books_, job, job.time_limit == kNoVal32 ? std::min(limits.grp_wall, limits.max_wall_pj) : job.time_limit);
-      if (gone >= limits.grp_wall || (safe_ && std::uint64_t{gone} + wanted > limits.grp_wall))
+      if (has_no_time(taken, reason_assoc_grp_wall, limits.grp_wall, gone, wanted, safe_))
         return reason_assoc_grp_wall;
     }
     if (!own) continue;  // the rest has come down from there
     if (!taken.has(Plain::max_jobs_account) && !taken.has(Plain::max_jobs_user) && limits.max_jobs != kNone &&
-        jobs >= limits.max_jobs)
+        has_all_jobs(taken, reason_assoc_max_jobs, limits.max_jobs, jobs))
       return reason_assoc_max_jobs;
     if (!taken.has(Plain::max_wall) && limits.max_wall_pj != kNone && job.time_limit != kNoVal32 &&
-        counted_minutes(*books_, job, job.time_limit) > limits.max_wall_pj)
+        is_too_long(taken, reason_assoc_max_wall, limits.max_wall_pj, counted_minutes(*books_, job, job.time_limit)))
       return reason_assoc_max_wall;
   }
   return reason_none;
@@ -272,6 +295,7 @@ std::uint32_t Policy::after_qos(const Qos& qos, const Claimant& job, const TresC
   const bool free_of_charge = usage_factor(*books_, job) == 0;
   const InUse* used = in_use(scope_key(Scope::qos, qos.id));
   const std::uint64_t nodes = amount(job.tres, tres_node);
+  taken.breaches.qos = &qos;
   if (const auto id =
           used_up(qos.grp_tres_mins, minutes, qos_usage_.find(qos.id), used, safe_, free_of_charge, &taken, taken))
     return reason(TresLimit::qos_grp_mins, id);
@@ -299,8 +323,9 @@ std::uint32_t Policy::after_qos(const Qos& qos, const Claimant& job, const TresC
   return reason_none;
 }
 
-std::uint32_t Policy::after(const Claimant& job) const {
+std::uint32_t Policy::after(const Claimant& job, std::vector<Breach>* all) const {
   Taken taken;
+  taken.breaches = {.all = all, .books = books_.get(), .job = &job};
   const QosOrder order = qos_order(*books_, job);
   const TresCounts minutes =
       times(job.tres, counted_minutes(*books_, job, job.time_limit == kNoVal32 ? kInfinite32 : job.time_limit));
@@ -317,6 +342,7 @@ std::uint32_t Policy::after(const Claimant& job) const {
        assoc = books_->assocs().find(assoc->parent_id), own = false) {
     const AssocLimits& limits = assoc->limits;
     const InUse* used = in_use(scope_key(Scope::assoc, assoc->id));
+    taken.breaches.assoc = assoc;
     if (const auto id = used_up(limits.grp_tres_mins, minutes, assoc_usage_.find(assoc->id), used, safe_,
                                 free_of_charge, nullptr, taken))
       return reason(TresLimit::assoc_grp_mins, id);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "acct/books.hpp"
+#include "acct/breach.hpp"
 #include "acct/usage.hpp"
 #include "base/persistent_map.hpp"
 
@@ -67,10 +68,11 @@ class Policy {
   /// The job runs, for another `remaining_s` at most; -1: as long as its time limit says.
   void begin(const Claimant& job, std::int64_t remaining_s = -1);
 
-  /// Whether a job may start whatever resources it would get: 0, or the reason why not.
-  std::uint32_t before(const Claimant& job) const;
+  /// Whether a job may start whatever resources it would get: 0, or the reason why not. With `all`, no limit ends the
+  /// search: each is added there, and the answer is 0.
+  std::uint32_t before(const Claimant& job, std::vector<Breach>* all = nullptr) const;
   /// The same with the resources that it would get.
-  std::uint32_t after(const Claimant& job) const;
+  std::uint32_t after(const Claimant& job, std::vector<Breach>* all = nullptr) const;
 
   /// The job has run for `ran_s` and must end: it, or its group, has no minutes left. Never with `safe`: it would not have
   /// started. Source: slurm 22.05 acct_policy_job_time_out().

@@ -24,7 +24,21 @@ enum class Plain {
   count
 };
 
+/// Whose limits are being looked at, for one who wants to hear of every breach.
+struct Breaches {
+  std::vector<Breach>* all = nullptr;  // null: the first one ends the search
+  const Books* books = nullptr;
+  const Claimant* job = nullptr;
+  const Qos* qos = nullptr;
+  const Assoc* assoc = nullptr;  // goes before `qos`
+
+  /// A limit is broken. Whether the search ends with it.
+  bool stop(std::uint32_t reason, std::uint64_t limit, std::uint64_t used, std::uint64_t wanted) const;
+  bool stop(TresKind kind, std::uint32_t id, std::uint64_t limit, std::uint64_t used, std::uint64_t wanted) const;
+};
+
 struct Taken {
+  Breaches breaches;
   std::array<std::vector<std::uint32_t>, static_cast<std::size_t>(TresKind::count)> tres;  // ids
   std::array<bool, static_cast<std::size_t>(Plain::count)> plain{};
 

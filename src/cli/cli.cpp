@@ -11,6 +11,7 @@
 #include "cli/history.hpp"
 #include "cli/layout.hpp"
 #include "cli/local.hpp"
+#include "cli/observe.hpp"
 #include "cli/recover.hpp"
 #include "cli/upgrade.hpp"
 
@@ -129,6 +130,36 @@ void administration_commands(CLI::App& app, int& status) {
   versions->callback([&] { status = cluster_versions(options); });
 }
 
+void observing_commands(CLI::App& app, int& status) {
+  static ObserveOptions options;
+  static std::string job;
+  const auto add = [&](CLI::App& parent, const char* name, const char* what) {
+    auto* command = parent.add_subcommand(name, what);
+    command->add_option("--dir", options.local_dir, "a local cluster's folder")->type_name("DIR");
+    command->add_option("--controller", options.controller, "ask this one")->type_name("NAME");
+    command->add_flag("--json", options.json, "as JSON");
+    return command;
+  };
+  const auto page = [&](const char* path, bool leader_first) {
+    return [&status, path, leader_first] { status = report(print_report(options, path, leader_first)); };
+  };
+  auto* explain = add(app, "explain", "print why a job waits, or how it used what it asked for");
+  explain->add_option("JOB", job, "12, 12_3 or 12+1")->required();
+  explain->callback([&] { status = report(explain_job(options, job)); });
+  add(app, "status", "print how the cluster stands")->callback(page("/api/status", true));
+  add(app, "health", "one line for monitoring; ends with 0 (healthy), 1 (degraded) or 2")->callback([&] {
+    status = check_health(options);
+  });
+  add(app, "nodes", "print what is in use of each node")->callback(page("/api/nodes", false));
+  add(app, "inspect", "print a controller's memory, its queues and what takes its time")->callback(page("/api/inspect", true));
+  auto* scheduler = app.add_subcommand("scheduler", "the scheduler");
+  scheduler->require_subcommand(1);
+  add(*scheduler, "status", "print its passes, and what jobs wait for")->callback(page("/api/scheduler", false));
+  auto* cycle = scheduler->add_subcommand("run-cycle", "let it look at the queue now");
+  cycle->add_option("--dir", options.local_dir, "a local cluster's folder")->type_name("DIR");
+  cycle->callback([&] { status = order_and_print(options.local_dir, "/api/scheduler/run-cycle", {}); });
+}
+
 void backup_commands(CLI::App& app, int& status) {
   auto* backup = app.add_subcommand("backup", "the whole state in a file");
   backup->require_subcommand(1);
@@ -186,6 +217,7 @@ int run(int argc, char** argv) {
   check->add_option("FILE", file, "slurm.conf, gres.conf, cgroup.conf, topology.conf or flurm.conf")->required();
   check->callback([&] { status = config_check(file); });
 
+  observing_commands(app, status);
   local_commands(app, status);
   cluster_commands(app, status);
   administration_commands(app, status);

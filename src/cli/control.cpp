@@ -85,6 +85,11 @@ std::string error_of(const Answer& answer) {
   return fmt::format("HTTP status {}: {}", answer.status, answer.body.substr(0, answer.body.find('\n')));
 }
 
+Result<std::string> credential_for(const Site& site, const auth::RequestText& request) {
+  if (site.sack_sockets.empty()) return auth::sign_request(auth::Munge(site.munge_socket), request);
+  return auth::sign_request(auth::SackClient(site.sack_sockets), request);
+}
+
 }  // namespace
 
 Result<std::string> http_get(const std::string& host, std::uint16_t port, const std::string& path) {
@@ -99,8 +104,6 @@ Result<std::string> http_get(const std::string& host, std::uint16_t port, const 
 Result<std::string> order(const Site& site, const std::string& path, const Fields& arguments, std::size_t body_max) {
   if (site.http_port == 0) return fail(Errc::einval, "HttpPort=0 in flurm.conf: the controllers take no orders");
   const std::string body = json(arguments).dump(-1, ' ', false, json::error_handler_t::replace);
-  std::unique_ptr<const auth::Authenticator> authenticator = std::make_unique<auth::Munge>(site.munge_socket);
-  if (!site.sack_sockets.empty()) authenticator = std::make_unique<auth::SackClient>(site.sack_sockets);
   std::string unreached;
   for (const std::string& host : site.hosts) {
     auto fd = connect_to(host, site.http_port, kOrderPatienceS);
@@ -108,7 +111,7 @@ Result<std::string> order(const Site& site, const std::string& path, const Field
       unreached += (unreached.empty() ? "" : "; ") + fd.error().text;
       continue;
     }
-    FLURM_TRY(const std::string credential, auth::sign_request(*authenticator, {"POST", path, body}));
+    FLURM_TRY(const std::string credential, credential_for(site, {"POST", path, body}));
     const std::string request = fmt::format(
         "POST {} HTTP/1.0\r\nHost: {}\r\nConnection: close\r\nAuthorization: {}\r\nContent-Type: application/json\r\n"
         "Content-Length: {}\r\n\r\n{}",
@@ -124,6 +127,25 @@ Result<std::string> order(const Site& site, const std::string& path, const Field
   }
   return fail(Errc::communications_connection, "no controller answers: {}",
               unreached.empty() ? "none is named" : unreached);
+}
+
+Result<std::string> read_page(const Site& site, const std::string& path, const std::string& query, bool as_user) {
+  if (site.http_port == 0) return fail(Errc::einval, "HttpPort=0 in flurm.conf: the controllers answer no such question");
+  const char* token = std::getenv("SLURM_JWT");
+  std::string unreached;
+  for (const std::string& host : site.hosts) {
+    std::string request = fmt::format("GET {}{} HTTP/1.0\r\nHost: {}\r\n", path, query, host);
+    if (as_user) {
+      FLURM_TRY(const std::string credential, token && *token ? std::string("Bearer ") + token : credential_for(site, {"GET", path, ""}));
+      request += "Authorization: " + credential + "\r\n";
+    }
+    const auto fd = connect_to(host, site.http_port, as_user ? kOrderPatienceS : kReadPatienceS);
+    auto answer = fd ? converse(fd->get(), fmt::format("{}:{}", host, site.http_port), request + "\r\n", 64 * kPageMax) : fail(fd.error());
+    if (answer && (answer->status == 200 || answer->status == 503)) return std::move(answer->body);
+    if (answer && answer->status != kMisdirected) return fail(Errc::error, "{}", error_of(*answer));
+    unreached += (unreached.empty() ? "" : "; ") + (answer ? error_of(*answer) : answer.error().text);
+  }
+  return fail(Errc::communications_connection, "no controller answers: {}", unreached);
 }
 
 Result<Fields> read_fields(const std::string& text) {

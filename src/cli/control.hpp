@@ -22,6 +22,10 @@ Result<std::string> http_get(const std::string& host, std::uint16_t port, const 
 Result<std::string> order(const Site& site, const std::string& path, const Fields& arguments,
                           std::size_t body_max = std::size_t{1} << 20);
 
+/// A page of the first controller that has it; also one that says that the cluster does not work. `query`: empty, or with
+/// its "?". `as_user`: signed like an order. Errors: what the controller said; communications_connection.
+Result<std::string> read_page(const Site& site, const std::string& path, const std::string& query, bool as_user);
+
 /// The members of a JSON object. Errors: corrupt.
 Result<Fields> read_fields(const std::string& json);
 

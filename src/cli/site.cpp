@@ -68,6 +68,8 @@ Result<Site> find_site(const std::string& local_dir) {
     site.hosts.push_back(host.addr);
     site.names.push_back(host.name);
   }
+  const std::string& only = flurm_conf.http_address;
+  if (site.hosts.size() == 1 && !only.empty() && only != "0.0.0.0" && only != "::") site.hosts[0] = only;
   return site;
 }
 

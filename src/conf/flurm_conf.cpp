@@ -35,6 +35,29 @@ Result<void> link_tls(std::string_view value, FlurmConf& out) {
   return fail(Errc::einval, "'{}' is not allowed; allowed: no, prefer, require", value);
 }
 
+Result<void> http_read(std::string_view value, FlurmConf& out) {
+  using Read = FlurmConf::HttpRead;
+  for (const auto& [word, who] : {std::pair{"token", Read::token}, {"local", Read::local}, {"anybody", Read::anybody}})
+    if (same_word(value, word)) {
+      out.http_read = who;
+      return {};
+    }
+  return fail(Errc::einval, "'{}' is not allowed; allowed: token, local, anybody", value);
+}
+
+Result<void> http_address(std::string_view value, FlurmConf& out) {
+  if (value.find_first_not_of(value.contains(':') ? "0123456789abcdefABCDEF:." : "0123456789.") != value.npos)
+    return fail(Errc::einval, "'{}' is not allowed; allowed: a numeric address such as 127.0.0.1", value);
+  out.http_address = value;
+  return {};
+}
+
+Result<void> metrics_port(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(const auto port, parse_number(value, 0, 65535));
+  out.metrics_port = static_cast<std::uint16_t>(port);
+  return {};
+}
+
 struct FlurmKey {
   Key<FlurmConf> key;
   std::string_view variable;  // of the environment; empty: FLURM_ and the key in capitals
@@ -51,6 +74,9 @@ std::span<const FlurmKey> flurm_keys() {
        {}},
       {{.name = "LinkTls", .support = Support::acted, .custom = link_tls}, {}},
       {{.name = "HttpPort", .support = Support::acted, .field = &C::http_port, .low = 0, .high = 65535}, {}},
+      {{.name = "HttpAddress", .support = Support::acted, .custom = http_address}, {}},
+      {{.name = "HttpRead", .support = Support::acted, .custom = http_read}, {}},
+      {{.name = "MetricsPort", .support = Support::acted, .custom = metrics_port}, {}},
       {{.name = "ConfigFile", .support = Support::acted, .field = &C::config_file}, {}},
       {{.name = "RaDataDir", .support = Support::acted, .field = &C::ra_data_dir}, "FLURM_RA_DATA_DIR"},
       {{.name = "LogDir", .support = Support::acted, .field = &C::log_dir}, {}},

@@ -3,6 +3,7 @@
 #pragma once
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,12 @@ struct FlurmConf {
   enum class LinkTls : std::uint8_t { no, prefer, require } link_tls = LinkTls::no;  ///< as cluster::LinkTls
 
   std::uint16_t http_port = 8080;  ///< the HTTP API; 0: none
+  std::string http_address;        ///< numeric, for both ports; empty: where Slurm's port is
+  /// Who reads jobs and nodes without a token: nobody, clients on the controller's machine, or all.
+  enum class HttpRead : std::uint8_t { token, local, anybody } http_read = HttpRead::local;
+  std::optional<std::uint16_t> metrics_port;  ///< /metrics and /health alone; 0: none
+  /// A site that moved or closed the API's port gets no second one unasked.
+  std::uint16_t metrics_port_in_use() const { return metrics_port.value_or(http_port == FlurmConf().http_port ? 9090 : 0); }
 
   // Where things are.
   std::string config_file = "/etc/slurm/slurm.conf";  ///< FLURM_CONFIG_FILE

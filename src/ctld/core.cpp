@@ -126,6 +126,7 @@ replog::RaftOptions Core::raft_options() {
   raft.election_timeout_ms = flurm_conf_.raft_election_timeout_min_ms;
   raft.heartbeat_ms = flurm_conf_.raft_heartbeat_interval_ms;
   raft.keeps_way_back = [this] { return replica_.format() == state::kOldestFormat; };
+  raft.on_written = [this](std::uint64_t us) { write_us_.add(us); };
   return raft;
 }
 
@@ -231,6 +232,51 @@ io::Task<ClusterStatus> Core::status() {
     status.accounting =
         AccountingStatus{.waiting = state->reports.size(), .connected = leader_.accounting().connected()};
   co_return status;
+}
+
+rpc::Stats Core::all_requests() const {
+  rpc::Stats all = requests_before_reset_;
+  if (!server_) return all;
+  const rpc::Stats& lately = server_->stats();
+  for (const auto& [type, each] : lately.by_type) {
+    all.by_type[type].count += each.count;
+    all.by_type[type].time_us += each.time_us;
+  }
+  all.refused += lately.refused;
+  all.evicted += lately.evicted;
+  all.timed_out += lately.timed_out;
+  return all;
+}
+
+void Core::reset_server_stats() {
+  requests_before_reset_ = all_requests();
+  server_->reset_stats();
+}
+
+api::ProcessFacts Core::facts() const {
+  const replog::Position at = log_->position();
+  const AccountingLink& accounting = leader_.accounting();
+  api::ProcessFacts facts{.name = membership_.own().name,
+                          .version = FLURM_VERSION,
+                          .data_dir = flurm_conf_.ra_data_dir,
+                          .started = controller_.boot_time,
+                          .serves = server_ && !leaving_ && !stopping_,
+                          .leads = log_->leads(),
+                          .controllers = link_->members().size(),
+                          .term = at.term,
+                          .applied = at.applied,
+                          .snapshot = at.snapshot,
+                          .commit_us = replica_.commit_us(),
+                          .write_us = write_us_,
+                          .statistics = controller_.statistics,
+                          .requests = all_requests(),
+                          .connections = server_ ? server_->connections() : 0,
+                          .lacks_accounting = log_->leads() && accounting.configured() && !accounting.connected()};
+  for (const cluster::Member& member : link_->members())
+    if (member.id == log_->leader()) facts.leader = member.name;
+  for (const cluster::Peer& peer : link_->peers())
+    if (!peer.connected) facts.unreached.push_back(peer.member.name);
+  return facts;
 }
 
 void Core::check_state_hashes() {

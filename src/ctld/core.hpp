@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "api/facts.hpp"
 #include "auth/authenticator.hpp"
 #include "auth/hosts.hpp"
 #include "auth/users.hpp"
@@ -75,6 +76,8 @@ class Core final : private ControllerProcess {
   const MembershipTracker& membership_tracker() const { return *membership_tracker_; }
   /// After open(): how all controllers stand.
   io::Task<ClusterStatus> status();
+  /// After open(): for metrics and health; asks nobody.
+  api::ProcessFacts facts() const;
   /// After open(): which releases they run.
   io::Task<Versions> versions() { return formats_->versions(); }
 
@@ -91,7 +94,8 @@ class Core final : private ControllerProcess {
  private:
   void shut_down(bool nodes_too) override;
   rpc::Stats server_stats() const override { return server_ ? server_->stats() : rpc::Stats{}; }
-  void reset_server_stats() override { server_->reset_stats(); }
+  void reset_server_stats() override;
+  rpc::Stats all_requests() const;
 
   bool alone() const { return membership_tracker_->is_alone(); }
   replog::RaftOptions raft_options();
@@ -140,6 +144,8 @@ class Core final : private ControllerProcess {
   std::unique_ptr<daemon::SackServer> sack_server_;  // users' programs get their credentials there
   io::Timer removal_;  // is announced, and should come
   io::Event ready_;
+  rpc::Stats requests_before_reset_;
+  Histogram write_us_;
   std::uint64_t leadership_epoch_ = 0;       // counts changes of leadership
   bool configured_ = false;       // this process's configuration is in the state
   std::optional<Error> refused_;  // or why it cannot be

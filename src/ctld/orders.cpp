@@ -37,6 +37,22 @@ io::Task<http::Response> back_up(Core& core) {
   co_return http::Response{200, "application/octet-stream", std::move(file)};
 }
 
+io::Task<http::Response> run_cycle(Core& core) {
+  constexpr std::uint64_t kLookMs = 10, kPatienceMs = 30'000;
+  Controller& c = core.controller();
+  const std::uint64_t passes = c.statistics.pass_us.count();
+  c.leader.schedule_soon();
+  for (std::uint64_t waited_ms = 0; c.statistics.pass_us.count() == passes; waited_ms += kLookMs) {
+    if (!core.replicated_log().leads()) co_return control_failed(kMisdirected, "the scheduler runs on the controller that leads");
+    if (c.replica.snapshot()->pending.empty()) co_return control_done("no job waits");
+    if (waited_ms >= kPatienceMs) co_return control_failed(503, "no pass ended within 30 s; CompleteWait may hold it up");
+    auto pause = io::sleep(c.loop, kLookMs);
+    co_await pause;
+  }
+  co_return control_done(fmt::format("a pass over {} waiting job(s) took {:.2f} ms", c.statistics.pass_queue_length,
+                                     c.statistics.pass_last_us / 1000.0));
+}
+
 }  // namespace
 
 void add_orders(Control& control, Core& core) {
@@ -47,6 +63,7 @@ void add_orders(Control& control, Core& core) {
     co_return co_await setting;
   });
   control.on("/api/backup", [&core](std::uint32_t, Arguments) { return back_up(core); });
+  control.on("/api/scheduler/run-cycle", [&core](std::uint32_t, Arguments) { return run_cycle(core); });
   control.on("/api/resume", [&core](std::uint32_t, Arguments) { return set_drain(core, {false, ""}); });
 }
 

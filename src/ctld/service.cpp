@@ -10,6 +10,7 @@
 #include <iterator>
 #include <optional>
 
+#include "api/api.hpp"
 #include "cluster/members.hpp"
 #include "conf/flurm_conf.hpp"
 #include "ctld/config_files.hpp"
@@ -89,6 +90,9 @@ class Service {
       : options_(options),
         needs_(std::move(needs)),
         http_port_(setup.flurm_conf.http_port),
+        metrics_port_(setup.flurm_conf.metrics_port_in_use()),
+        http_address_(setup.flurm_conf.http_address.empty() ? setup.membership.rpc_host : setup.flurm_conf.http_address),
+        http_read_(setup.flurm_conf.http_read),
         data_dir_(setup.flurm_conf.ra_data_dir),
         cookie_(secret_to_pass_on(setup.flurm_conf)),
         core_(loop_, std::move(setup), [this](Result<void> result) { end(std::move(result)); }),
@@ -126,6 +130,8 @@ class Service {
   void end(Result<void> result) {
     result_ = std::move(result);
     http_.reset();
+    monitoring_.reset();
+    api_.stop();
     loop_.stop();
   }
 
@@ -174,14 +180,17 @@ class Service {
 
   /// How the cluster stands is told also while it has no leader. Without the port all else works.
   void listen_for_http() {
-    if (http_port_ == 0) return;
-    auto listening = http::Server::listen(loop_,
-                                          {.host = core_.membership().rpc_host, .port = http_port_, .answer_ms = kOrderMs},
-                                          [this](http::Request request) { return answer_http(std::move(request)); });
-    if (listening)
-      http_ = std::move(*listening);
-    else
-      log(Level::warn, "http.off", {{"port", http_port_}, {"error", listening.error().text}});
+    const auto listen = [this](std::uint16_t port, http::Handler handler) -> std::unique_ptr<http::Server> {
+      if (port == 0) return nullptr;
+      auto listening = http::Server::listen(loop_, {.host = http_address_, .port = port, .answer_ms = kOrderMs}, std::move(handler));
+      if (listening) return std::move(*listening);
+      log(Level::warn, "http.off", {{"port", port}, {"error", listening.error().text}});
+      return nullptr;
+    };
+    http_ = listen(http_port_, [this](http::Request request) { return answer_http(std::move(request)); });
+    monitoring_ = listen(metrics_port_, [this](http::Request request) {
+      return api_.answer(std::move(request), api::Api::Port::monitoring);
+    });
   }
 
   template <class Told>
@@ -196,7 +205,10 @@ class Service {
     }
     const bool status_page = request.path == "/api/cluster/status";
     if (request.path == "/api/controller") co_return http::Response{200, "application/json", describe_self()};
-    if (!status_page && request.path != "/api/versions") co_return http::Response{404, "text/plain", "no such page\n"};
+    if (!status_page && request.path != "/api/versions") {
+      auto answering = api_.answer(std::move(request), api::Api::Port::api);
+      co_return co_await answering;
+    }
     if (request.method != "GET") co_return http::Response{405, "text/plain", "only GET\n"};
     const auto format = request.query.find("format");
     const bool text = format != request.query.end() && format->second == "text";
@@ -272,13 +284,16 @@ class Service {
 
   ServiceOptions options_;
   daemon::Needs needs_;
-  std::uint16_t http_port_;
+  std::uint16_t http_port_, metrics_port_;
+  std::string http_address_;
+  conf::FlurmConf::HttpRead http_read_;
   std::string data_dir_;
   std::string cookie_;
   io::Loop loop_;
   Core core_;
   Control control_;
-  std::unique_ptr<http::Server> http_;
+  api::Api api_{core_.controller(), http_read_, [this] { return core_.facts(); }};
+  std::unique_ptr<http::Server> http_, monitoring_;
   std::optional<daemon::Signals> signals_;
   // Clients that wait in the queues of sockets that nobody serves should try another controller.
   io::Timer lose_patience_{loop_, [] { io::close_inherited(); }};

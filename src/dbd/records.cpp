@@ -62,7 +62,7 @@ void Reporter::touch(TimeS when) {
 }
 
 Charged charged(const acct::Books& books, const std::string& cluster, const wire::DbdJobStart& message) {
-  Charged found{"", store::as_utf8(message.wckey, store::kNameChars)};  // as its column will have it
+  Charged found{"", as_utf8(message.wckey, store::kNameChars)};  // as its column will have it
   if (const acct::Assoc* assoc = books.assocs().find(message.assoc_id)) found.user = assoc->user;
   if (!found.wckey.empty()) return found;
   found.wckey = "*";

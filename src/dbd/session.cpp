@@ -277,7 +277,7 @@ Session::Answer Session::record_singly(const rpc::Message& request, const Error&
 }
 
 /// The report goes into the log, and the controller is told that it was taken: after any other answer it sends the same
-/// report again, and none of those behind it.
+/// report again, and none of those behind it. Ours reads the comment, or sees that a new job got no number.
 Session::Answer Session::put_aside(const rpc::Message& report, const Error& refusal) const {
   constexpr std::size_t kLoggedMax = 16 * 1024;
   const bool may_hold_secrets = report.type() == DBD_JOB_HEAVY;  // a script and its environment
@@ -289,7 +289,7 @@ Session::Answer Session::put_aside(const rpc::Message& report, const Error& refu
        {"job_id", job_reported(report)},
        {"error", refusal.text.substr(0, kLoggedMax)},
        {"record", text.substr(0, kLoggedMax)}});
-  if (report.type() != DBD_JOB_START) return rc(Errc::success, "", report.type());
+  if (report.type() != DBD_JOB_START) return rc(Errc::success, "put aside: " + refusal.text.substr(0, 500), report.type());
   wire::DbdIdRc answer;
   answer.job_id = job_reported(report);
   answer.db_index = report.as<wire::DbdJobStart>().db_index;

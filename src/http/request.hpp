@@ -14,7 +14,8 @@ struct Request {
   std::map<std::string, std::string> query;
   std::map<std::string, std::string> headers;  ///< names in lower case
   std::string body;
-  std::string peer;  ///< address of the client
+  std::string peer;       ///< address of the client
+  bool is_local = false;  ///< the client is on this machine
 };
 
 /// Of the request line and all headers together.

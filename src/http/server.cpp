@@ -1,6 +1,7 @@
 // http/server.cpp — the life of a connection: a request within its deadline, the handler, the answer.
 #include "http/server.hpp"
 
+#include <netdb.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include "base/log.hpp"
 #include "io/event.hpp"
 #include "io/stream.hpp"
+#include "io/timer.hpp"
 
 namespace flurm::http {
 namespace {
@@ -24,14 +26,28 @@ struct Connection {
   io::Stream stream;
   io::OneShot<Response> answer;
   enum class Stage : std::uint8_t { reading, handling, writing, answered } stage = Stage::reading;
+  bool has_place = false;
 };
 using Stage = Connection::Stage;
 
 Response plain(int status, std::string_view text) { return {status, "text/plain", fmt::format("{}\n", text)}; }
 
 std::string head_of(const Response& response) {
-  return fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
-                     response.status, response.status < 400 ? "OK" : "Error", response.type, response.body.size());
+  const std::string length = response.more ? "" : fmt::format("Content-Length: {}\r\n", response.body.size());
+  return fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\n{}{}Connection: close\r\n\r\n", response.status,
+                     response.status < 400 ? "OK" : "Error", response.type, length, response.headers);
+}
+
+/// A client on this machine comes from loopback, or from the address that it connects to.
+bool is_local(const io::Stream& stream) {
+  const std::string peer = stream.peer_host();
+  if (peer.starts_with("127.") || peer.starts_with("::ffff:127.") || peer == "::1") return true;
+  sockaddr_storage own{};
+  socklen_t size = sizeof own;
+  char host[NI_MAXHOST] = "";
+  auto* address = reinterpret_cast<sockaddr*>(&own);
+  return getsockname(stream.fd(), address, &size) == 0 &&
+         getnameinfo(address, size, host, sizeof host, nullptr, 0, NI_NUMERICHOST) == 0 && peer == host;
 }
 
 io::Task<std::expected<Head, Refusal>> read_request(io::Stream& stream, const Options& options) {
@@ -59,18 +75,39 @@ io::Task<std::expected<Head, Refusal>> read_request(io::Stream& stream, const Op
     bytes.erase(0, end + kEmptyLine.size());
   }
   head->request.peer = stream.peer_host();
+  head->request.is_local = is_local(stream);
   co_return std::move(*head);
 }
 
-io::Task<> write_response(io::Stream& stream, const Response& response, bool with_body) {
-  std::string piece = head_of(response);
-  std::string_view rest = with_body ? std::string_view(response.body) : std::string_view();
+/// False: the client has gone, or takes too long.
+io::Task<bool> write_text(io::Loop& loop, io::Stream& stream, std::string piece, std::string_view rest) {
   while (!piece.empty() || !rest.empty()) {
     piece += rest.substr(0, kPieceBytes);
     rest.remove_prefix(std::min(rest.size(), kPieceBytes));
     auto writing = stream.write_all(std::exchange(piece, {}), io::Deadline::in_ms(kPieceMs));
     const Result<void> written = co_await writing;
-    if (!written) break;
+    if (!written) co_return false;
+    if (rest.empty()) break;
+    auto others = io::sleep(loop, 1);  // a write that the kernel takes at once lets nobody else run
+    co_await others;
+  }
+  co_return true;
+}
+
+bool has_gone(const io::Stream& stream) {
+  char byte = 0;
+  return !stream.is_open() || recv(stream.fd(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
+}
+
+io::Task<> write_response(io::Loop& loop, io::Stream& stream, const Response& response, bool with_body) {
+  auto first = write_text(loop, stream, head_of(response), with_body ? response.body : std::string_view());
+  bool goes_on = co_await first;
+  while (goes_on && with_body && response.more && !has_gone(stream)) {
+    auto making = response.more();
+    const std::shared_ptr<const std::string> piece = co_await making;
+    if (!piece) break;
+    auto writing = write_text(loop, stream, {}, *piece);
+    goes_on = co_await writing;
   }
 }
 
@@ -119,7 +156,8 @@ struct Server::State {
       Result<Response> response = co_await waiting;
       if (!response) response = plain(504, "no answer in time");
       at->stage = Stage::writing;
-      auto writing = write_response(at->stream, *response, head->wants_body);
+      at->has_place = response->place != nullptr;
+      auto writing = write_response(self->loop, at->stream, *response, head->wants_body);
       co_await writing;
     } else if (at->stream.is_open() && !head) {
       const Refusal refusal = head.error();
@@ -138,7 +176,7 @@ struct Server::State {
 
   /// The newest connection is among those that wait for their clients, so there always is one to close.
   void make_room() {
-    const auto is_open = [](const Connection& each) { return each.stream.is_open(); };
+    const auto is_open = [](const Connection& each) { return each.stream.is_open() && !each.has_place; };
     if (static_cast<std::size_t>(std::ranges::count_if(connections, is_open)) <= options.connections_max) return;
     for (Connection& each : connections) {
       if (!is_open(each) || each.stage == Stage::handling || each.stage == Stage::writing) continue;

@@ -16,6 +16,12 @@ struct Response {
   int status = 200;
   std::string type = "application/json";
   std::string body;
+  std::string headers = {};  ///< further ones, each with "\r\n" behind it
+  /// Of an answer without a length: gives the next piece after `body`, or null at the end. It is asked only when the
+  /// client has taken the last piece, and no more once the client has gone.
+  std::function<io::Task<std::shared_ptr<const std::string>>()> more = {};
+  /// Kept until the connection ends. The handler bounds the number of such answers, so `connections_max` leaves them out.
+  std::shared_ptr<void> place = {};
 };
 
 /// Answers one request; runs on the loop's thread.

@@ -71,6 +71,11 @@ std::string text_of(const Report& report) {
   return report.reservation ? "reservation " + report.reservation->name : "flush";
 }
 
+void count_refusal(Statistics& statistics, const Report& report, std::string_view reason) {
+  ++statistics.records_refused;
+  statistics.last_refusal = fmt::format("{}: {}", text_of(report), reason);
+}
+
 }  // namespace
 
 struct AccountingReporter::Batch {
@@ -304,6 +309,8 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
       done = co_await heeding;
     } else if (const auto rc = accounting_rc(*inner); !rc || rc->rc != 0) {
       done = fail(Errc::error, "{}: {} {}", text_of(report), rc ? rc->rc : 0, rc ? rc->comment : rc.error().text);
+    } else if (rc->comment.starts_with("put aside")) {
+      count_refusal(context_.statistics, report, rc->comment);
     }
     if (epoch != leadership_epoch_) co_return fail(Errc::closed);
     if (!done) break;
@@ -321,6 +328,7 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
 /// The daemon has given the job a number, and may want its script or environment.
 io::Task<Result<void>> AccountingReporter::heed(const Report& report, const wire::DbdIdRc& answer) {
   if (answer.return_code != 0) co_return fail(Errc::error, "{}: {}", text_of(report), answer.return_code);
+  if (answer.db_index == 0) count_refusal(context_.statistics, report, "the accounting daemon's log has the reason");
   if (report.job) db_index_[run_of(*report.job)] = answer.db_index;
   if (!report.payload) co_return Result<void>{};
   const wire::DbdJobHeavy heavy = job_heavy_record(*report.payload, answer.flags);

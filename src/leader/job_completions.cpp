@@ -39,39 +39,6 @@ std::string_view completion_state(const model::Job& job) {
   return model::job_state_name({job.state.base, 0});
 }
 
-std::string wait_reason_name(model::JobReason reason) {
-  using enum model::JobReason;
-  constexpr std::pair<model::JobReason, const char*> kNames[] = {
-      {dependency, "Dependency"},
-      {part_node_limit, "PartitionNodeLimit"},
-      {part_time_limit, "PartitionTimeLimit"},
-      {part_down, "PartitionDown"},
-      {part_inactive, "PartitionInactive"},
-      {held_admin, "JobHeldAdmin"},
-      {held_user, "JobHeldUser"},
-      {begin_time, "BeginTime"},
-      {licenses, "Licenses"},
-      {reservation, "Reservation"},
-      {node_not_avail, "ReqNodeNotAvail"},
-      {bad_constraints, "BadConstraints"},
-      {invalid_account, "InvalidAccount"},
-      {invalid_qos, "InvalidQOS"},
-      {qos_usage_threshold, "QOSUsageThreshold"},
-      {qos, "QOSNotAllowed"},
-      {account, "AccountNotAllowed"},
-      {dependency_never_satisfied, "DependencyNeverSatisfied"},
-      {max_requeue, "JobHoldMaxRequeue"},
-      {array_task_limit, "JobArrayTaskLimit"},
-      {part_config, "PartitionConfig"},
-      {memory_limit, "MaxMemPerLimit"},
-      {reservation_deleted, "ReservationDeleted"},
-  };
-  for (const auto& [known, name] : kNames)
-    if (known == reason) return name;
-  const std::string limit = acct::limit_reason_name(static_cast<std::uint32_t>(reason));
-  return limit.empty() ? "None" : limit;
-}
-
 std::string_view scheduler_name(model::StartedBy by) {
   switch (by) {
     case model::StartedBy::submission:
@@ -183,7 +150,7 @@ std::vector<std::string> completion_environment(const state::ClusterState& state
   add("QOS", run.qos);
   add("RESERVATION", job.shown_reservation());
   add("START", run.start.v);
-  add("STATEREASONPREV", wait_reason_name(job.waited_for));
+  add("STATEREASONPREV", acct::reason_name(job.waited_for));
   add("SUBMIT", job.submit_time.v);
   add("UID", r.user_id);
   add("USERNAME", r.user_name);

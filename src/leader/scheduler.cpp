@@ -51,21 +51,12 @@ state::PreemptJobs preempting(const sched::Plan& plan) {
 
 void count_pass(Statistics& statistics, std::uint64_t took_us, std::size_t queue) {
   ++statistics.passes;
+  statistics.pass_us.add(took_us);
   statistics.pass_last_us = static_cast<std::uint32_t>(took_us);
   statistics.pass_max_us = std::max(statistics.pass_max_us, statistics.pass_last_us);
   statistics.pass_sum_us += took_us;
   statistics.pass_depth_sum += queue;
   statistics.pass_queue_length = static_cast<std::uint32_t>(queue);
-}
-
-/// CompleteWait: some job that ended less than `wait_s` seconds ago is still being cleaned up. Nothing starts then, so
-/// that jobs of many nodes find those of the ones that end together.
-bool others_complete(const state::ClusterState& state, std::uint16_t wait_s) {
-  if (wait_s == 0) return false;
-  const TimeS recent = io::now() - wait_s;
-  return !state.active.for_each([&](std::uint64_t, const auto& job) {
-    return !job->state.completing() || job->end_time < recent;
-  });
 }
 
 std::uint32_t backfilled_components(const state::ClusterState& state, const sched::Plan& plan) {
@@ -105,6 +96,16 @@ sched::View scheduler_view(const state::ClusterState& state) {
                    .usage_counted = state.usage_counted};
   view.settings.licenses = state.licenses();
   return view;
+}
+
+sched::Limits scheduler_limits(const conf::Config& config) { return {.stops_at_limits = config.sched_params.assoc_limit_stop}; }
+
+bool others_complete(const state::ClusterState& state, std::uint16_t wait_s) {
+  if (wait_s == 0) return false;
+  const TimeS recent = io::now() - wait_s;
+  return !state.active.for_each([&](std::uint64_t, const auto& job) {
+    return !job->state.completing() || job->end_time < recent;
+  });
 }
 
 void Scheduler::request() {
@@ -147,8 +148,9 @@ io::Task<> Scheduler::run() {
 sched::Limits Scheduler::limits(std::uint64_t now_ms) {
   const bool tell_starts = now_ms - starts_told_ms_ >= kStartsEveryMs;
   if (tell_starts) starts_told_ms_ = now_ms;
-  const bool stops = context_.config->sched_params.assoc_limit_stop;
-  return {.report_starts = tell_starts, .stops_at_limits = stops};
+  sched::Limits limits = scheduler_limits(*context_.config);
+  limits.report_starts = tell_starts;
+  return limits;
 }
 
 io::Task<bool> Scheduler::commit(sched::Plan plan, const state::ClusterState& planned_on) {

@@ -140,6 +140,11 @@ struct PriorityReached {
   bool operator==(const PriorityReached&) const = default;
 };
 void fields(codec::Archive& ar, PriorityReached& reached);
+/// What the ended steps of a run used; all 0 where no JobAcctGatherType measures.
+struct JobUse {
+  std::uint64_t script_cpu_us = 0, steps_cpu_us = 0;
+  std::uint64_t node_memory_bytes = 0;  // of the step that had most, on one node
+};
 
 struct Job {
   JobId id;
@@ -191,6 +196,7 @@ struct Job {
   std::uint64_t steps_energy_j = 0;               // of this run's steps that are over, but the batch and extern step
   std::uint32_t assoc = 0, qos = 0;                // ids in the books of accounting; 0: none
   bool qos_by_operator = false;                    // who may give a job any QOS, also one that its user may not use
+  JobUse used;
   // for gang scheduling
   bool waits_turn = false;  // suspended because others have its cores for now, not by a person
   std::uint64_t turn = 0;   // among jobs that take turns: who has the lowest number goes first

@@ -3,14 +3,15 @@
 #include <string>
 #include <string_view>
 
+#include "base/utf8.hpp"
 #include "fmt/format.h"
 
 namespace flurm::ctld {
 
-/// In quotes, with everything escaped that JSON wants escaped.
+/// As UTF-8 in quotes, with everything escaped that JSON wants escaped.
 inline std::string json_text(std::string_view text) {
   std::string out = "\"";
-  for (const char c : text) {
+  for (const char c : as_utf8(text)) {
     if (c == '"' || c == '\\')
       out += {'\\', c};
     else if (static_cast<unsigned char>(c) < 0x20)

@@ -30,9 +30,11 @@ io::Task<Result<Replica::Committed>> Replica::commit(state::Entry entry) {
   entries.push_back(state::encode(entry, format_for(entry.command)));
   auto committing = log_->commit(std::move(entries));
   ++proposing_;
+  const std::uint64_t begin_us = io::monotonic_us();
   const Result<std::uint64_t> index = co_await committing;
   --proposing_;
   if (!index) co_return std::unexpected(index.error());
+  commit_us_.add(io::monotonic_us() - begin_us);
   const auto found = replies_.find(*index);
   FLURM_CHECK(found != replies_.end(), "no reply for entry {}", *index);
   Committed committed{*index, std::move(found->second)};

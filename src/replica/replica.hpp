@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 
+#include "base/histogram.hpp"
 #include "io/event.hpp"
 #include "replog/log.hpp"
 #include "state/apply.hpp"
@@ -46,6 +47,8 @@ class Replica final : public replog::Machine {
   };
   /// Gives an entry to this member's own log and waits until it is applied. Errors: not_leader, io, closed, einval.
   io::Task<Result<Committed>> commit(state::Entry entry);
+  /// How long these took.
+  const Histogram& commit_us() const { return commit_us_; }
   /// Waits until entry `index` is applied here. Errors: timed_out.
   io::Task<Result<void>> applied(std::uint64_t index, io::Deadline deadline);
   /// Called after entries were applied, once per loop iteration. One listener.
@@ -69,6 +72,7 @@ class Replica final : public replog::Machine {
   std::multimap<std::uint64_t, io::Event> waiting_;       // for an entry to be applied
   state::ClusterState state_;
   Snapshot published_;
+  Histogram commit_us_;
   bool notify_queued_ = false;
   std::function<void()> listener_;
   std::function<void(std::uint64_t)> applied_listener_;

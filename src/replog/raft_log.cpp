@@ -183,7 +183,8 @@ Result<void> RaftLog::open() {
   auto made = member::LogMember::open(member_options(options_, joining_), std::move(opened), *this, *this);
   if (!made) return fail(made.error().code, "{}: {}", options_.directory, made.error().text);
   member_ = std::move(*made);
-  disk_thread_.emplace(loop_, *disk_, [this](std::vector<member::Answer> answers) {
+  disk_thread_.emplace(loop_, *disk_, [this](std::vector<member::Answer> answers, std::uint64_t write_us) {
+    if (write_us != 0 && options_.on_written) options_.on_written(write_us);
     for (member::Answer& each : answers) take(std::move(each));
     carry_out();
   });

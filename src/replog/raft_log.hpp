@@ -26,6 +26,8 @@ struct RaftOptions {
   std::uint32_t snapshot_piece_bytes = 1U << 20;     ///< of a snapshot in one message
   /// Asked when the log is closed. True: its files are left in the form that the first release opens.
   std::function<bool()> keeps_way_back;
+  /// Told how long each write to the disk took.
+  std::function<void(std::uint64_t us)> on_written;
 };
 
 /// Opens nothing yet; start() does. `machine` must outlive the log.

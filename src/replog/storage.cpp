@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "io/clock.hpp"
 #include "wal/posix_files.hpp"
 
 namespace flurm::replog {
@@ -38,17 +39,20 @@ struct DiskThread::Impl : std::enable_shared_from_this<Impl> {
         if (in_a_row < kWritesInARow) work.swap(waiting);
       }
       std::vector<member::Answer> answers;
+      std::uint64_t write_us = 0;
       if (work.empty()) {
         in_a_row = 0;
         tends = disk.tend(answers);
       } else {
         ++in_a_row;
         tends = true;
+        const std::uint64_t begin_us = io::monotonic_us();
         disk.run(std::move(work), answers);
+        write_us = io::monotonic_us() - begin_us;
       }
       if (answers.empty()) continue;
-      loop.post([self = shared_from_this(), answers = std::move(answers)]() mutable {
-        if (!self->stopping) self->on_answers(std::move(answers));
+      loop.post([self = shared_from_this(), answers = std::move(answers), write_us]() mutable {
+        if (!self->stopping) self->on_answers(std::move(answers), write_us);
       });
     }
   }

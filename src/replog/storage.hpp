@@ -20,7 +20,8 @@ Result<std::shared_ptr<wal::Folder>> open_folder(const std::string& path, wal::A
 /// are for the loop's thread.
 class DiskThread {
  public:
-  using OnAnswers = std::function<void(std::vector<member::Answer>)>;
+  /// write_us: how long the work took that is answered; 0 for what the disk did by itself.
+  using OnAnswers = std::function<void(std::vector<member::Answer>, std::uint64_t write_us)>;
   /// `disk` is open, outlives this, and is touched by nobody else meanwhile. Answers come on the loop's thread.
   DiskThread(io::Loop& loop, member::Disk& disk, OnAnswers on_answers);
   /// Waits for the write that is under way. What has not begun is dropped, and nothing is answered any more.

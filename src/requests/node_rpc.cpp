@@ -228,7 +228,7 @@ io::Task<Answer> batch_complete(Controller& c, Call call) {
   command.node = report->node_name;
   command.wait_status = report->job_rc;
   command.slurm_rc = static_cast<Errc>(report->slurm_rc);
-  if (snapshot->settings.accounting) command.usage = step_usage(report->jobacct);
+  command.usage = step_usage(report->jobacct);
   auto proposal = c.replica.propose(std::move(command));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return Answer::none();

@@ -1,6 +1,7 @@
 // requests/privacy.cpp — see privacy.hpp.
 #include "requests/privacy.hpp"
 
+#include "acct/edit.hpp"
 #include "auth/users.hpp"
 #include "translate/mcs.hpp"
 
@@ -30,7 +31,7 @@ std::optional<std::set<std::string>> labels_of(const Controller& c, std::uint32_
 
 }  // namespace
 
-JobPrivacy::JobPrivacy(const Controller& controller, std::uint32_t uid) : controller_(controller), uid_(uid) {
+JobPrivacy::JobPrivacy(const Controller& controller, std::uint32_t uid) : uid_(uid) {
   const conf::Config& config = *controller.config;
   if (!(config.private_data & conf::kPrivateJobs) || controller.is_operator(uid)) return;
   if (mcs_rule(config).private_data) {
@@ -38,13 +39,15 @@ JobPrivacy::JobPrivacy(const Controller& controller, std::uint32_t uid) : contro
     if (!labels_) return;
   }
   shows_all_ = false;
+  books_ = controller.replica.snapshot()->books;
+  if (const auto user = controller.users.cached_by_uid(uid)) user_name_ = user->name;
 }
 
 bool JobPrivacy::shows(const model::Job& job) const {
   const model::JobRequest& request = *job.request;
   if (shows_all_ || request.user_id == uid_) return true;
   if (labels_) return request.mcs_label.empty() || labels_->contains(request.mcs_label);
-  return controller_.coordinates(uid_, request.account);
+  return !request.account.empty() && !user_name_.empty() && acct::coordinators(*books_, request.account).contains(user_name_);
 }
 
 }  // namespace flurm::ctld

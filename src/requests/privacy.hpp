@@ -16,12 +16,15 @@ namespace flurm::ctld {
 /// and who sees a job without one is everybody.
 class JobPrivacy {
  public:
-  /// For one request of this user.
+  /// For one request of this user. Made on the loop's thread, asked on any.
   JobPrivacy(const Controller& controller, std::uint32_t uid);
   bool shows(const model::Job& job) const;
+  bool shows_all() const { return shows_all_; }
+  bool operator==(const JobPrivacy&) const = default;
 
  private:
-  const Controller& controller_;
+  std::shared_ptr<const acct::Books> books_;
+  std::string user_name_;  // empty: not known
   std::uint32_t uid_;
   bool shows_all_ = true;
   std::optional<std::set<std::string>> labels_;  // that the user may use; none: labels are of no concern

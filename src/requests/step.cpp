@@ -220,20 +220,18 @@ io::Task<Answer> complete_step(Controller& c, Call call) {
   const auto* report = call.as<wire::StepComplete>();
   if (!report) co_return rc_answer(call, Errc::communications_receive);
   const JobId id = report->step_id.job_id;
-  std::optional<model::StepUsage> usage;
   {
     const auto snapshot = c.replica.snapshot();
     const Job* job = snapshot->job(id);
     if (!job) co_return rc_answer(call, Errc::invalid_job_id);
     if (!permits(c, call, JobRight::speak_for, *job)) co_return rc_answer(call, Errc::user_id_missing);
-    if (snapshot->settings.accounting) usage = step_usage(report->jobacct);
   }
   auto proposal = c.replica.propose(state::EndStep{.job = id,
                                                    .step = slot_of(report->step_id),
                                                    .range_first = report->range_first,
                                                    .range_last = report->range_last,
                                                    .wait_status = report->step_rc,
-                                                   .usage = std::move(usage)});
+                                                   .usage = step_usage(report->jobacct)});
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return Answer::none();
   log(Level::verbose, "step.complete",

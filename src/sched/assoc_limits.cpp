@@ -98,6 +98,16 @@ JobReason AssocLimits::unplaced(const model::Job& job, std::size_t partition) {
       policy_->after(claim_of(job, partition, model::asked_amounts(*job.request, gres_types_))));
 }
 
+std::vector<acct::Breach> AssocLimits::breaches(const model::Job& job, std::size_t partition, const Holding* holding) const {
+  std::vector<acct::Breach> all;
+  if (!policy_) return all;
+  policy_->before(acct::claimant(job, partition_qos_[partition]), &all);
+  policy_->after(holding ? claim_of(job, partition, *holding)
+                         : claim_of(job, partition, model::asked_amounts(*job.request, gres_types_)),
+                 &all);
+  return all;
+}
+
 std::uint64_t AssocLimits::nodes_at_most(const model::Job& job, std::size_t partition) const {
   return policy_ ? policy_->nodes_at_most(acct::claimant(job, partition_qos_[partition])) : kInfinite64;
 }

@@ -28,6 +28,8 @@ class AssocLimits {
   /// The same with what it asks for, where no place is found for it: a job that a limit stops reserves no nodes, so that
   /// others need not wait for it.
   model::JobReason unplaced(const model::Job& job, std::size_t partition);
+  /// Every limit of which these three tell only the first. `holding` is null where no place is found.
+  std::vector<acct::Breach> breaches(const model::Job& job, std::size_t partition, const Holding* holding) const;
   /// No more nodes than these where it may do with fewer.
   std::uint64_t nodes_at_most(const model::Job& job, std::size_t partition) const;
   /// The job's QOS has no time reserved for it by backfill (NoReserve).

@@ -26,8 +26,11 @@ class Pass {
   Plan run();
   /// After run(): when and where a waiting job is planned to run, if it is.
   std::optional<Forecast> forecast(JobId job) const;
+  /// In the place of run(): what keeps a queued job waiting after it.
+  Explanation examine(const View& view, JobId job);
 
  private:
+  class Examination;
   /// One of a heterogeneous job, in each of its partitions and reservations.
   using Component = std::vector<const QueueEntry*>;
   /// What became of a queued job.

@@ -121,6 +121,8 @@ struct Forecast {
 };
 Result<Forecast> forecast(const View& view, const Limits& limits, const model::Job& job, TimeS now);
 
+struct Explanation;
+
 /// The same with a memory: a call costs what has changed since the last view, not what there is. Answers are those of
 /// the functions above. For one thread at a time; holds on to the last view's maps.
 class Planner {
@@ -138,6 +140,8 @@ class Planner {
   Result<void> can_ever_run(const View& view, const model::JobRequest& request, const model::Partition& partition,
                             TimeS now = {});
   Result<Forecast> forecast(const View& view, const Limits& limits, const model::Job& job, TimeS now);
+  /// A pass, and all that is in the way of one queued job after it; for explain() of sched/explain.hpp.
+  Explanation examine(const View& view, const Limits& limits, JobId job, TimeS now);
 
  private:
   struct Kept;

@@ -4,6 +4,7 @@
 #include <unordered_map>
 
 #include "acct/fair_share.hpp"
+#include "sched/explain.hpp"
 #include "sched/limits.hpp"
 #include "sched/pass.hpp"
 #include "sched/possible.hpp"
@@ -64,6 +65,11 @@ Planner& Planner::operator=(Planner&&) noexcept = default;
 Plan Planner::plan(const View& view, const Limits& limits, TimeS now) {
   kept_->update(view, now);
   return kept_->pass(view, limits, now).run();
+}
+
+Explanation Planner::examine(const View& view, const Limits& limits, JobId job, TimeS now) {
+  kept_->update(view, now);
+  return kept_->pass(view, limits, now).examine(view, job);
 }
 
 Result<void> Planner::within_limits(const View& view, const model::JobRequest& request,

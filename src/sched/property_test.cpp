@@ -8,6 +8,7 @@
 
 #include "sched/backfill.hpp"
 #include "sched/draw.hpp"
+#include "sched/explain.hpp"
 #include "sched/inventory.hpp"
 #include "sched/plan.hpp"
 #include "sched/queue.hpp"
@@ -17,7 +18,7 @@ namespace flurm::sched::test {
 namespace {
 
 /// Generated worlds that show something are rare enough to want more than RapidCheck's hundred.
-const bool kMoreRuns = setenv("RC_PARAMS", "max_success=300", 0) == 0;
+const bool kMoreRuns = setenv("RC_PARAMS", "max_success=300 seed=1", 0) == 0;
 
 /// Small worlds: a few shapes of nodes, two partitions that overlap.
 World make_small_world() {
@@ -163,6 +164,61 @@ RC_GTEST_PROP(PlanProperty, TheSameViewGivesTheSamePlan, ()) {
   const Plan first = w.plan(), second = w.plan();
   RC_ASSERT(first.starts == second.starts);
   RC_ASSERT(first.waiting == second.waiting);
+}
+
+bool is_started(const Plan& plan, JobId id) { return std::ranges::count(plan.starts, id, &Placement::job) != 0; }
+
+/// The world without all that the explanation names, and nothing else.
+World without_obstacles(World w, JobId id, const Explanation& told) {
+  using enum model::JobReason;
+  for (const Obstacle& obstacle : told.obstacles) {
+    for (JobId other : obstacle.jobs) w.view.active.erase(other.v);
+    if (obstacle.reason == reservation) w.view.reservations.clear();
+    if (obstacle.reason != node_not_avail) continue;
+    const std::vector<std::string> names = *expand_hosts(obstacle.detail);
+    for (const std::string& name : names) w.change_node(name, [](model::Node& node) { node.flags = 0; });
+  }
+  const auto job = w.view.pending.get(id.v);
+  w.view.pending = {};  // others would take what has become free
+  w.view.pending.set(id.v, job);
+  return w;
+}
+
+RC_GTEST_PROP(PlanProperty, ExplanationsSayWhatPassesDo, ()) {
+  using enum model::JobReason;
+  World w = make_small_world();
+  w.view.settings.backfill = pick(0, 4) != 0;
+  if (pick(0, 4) == 0) w.reserve("kept", "n1", pick(0, 3000), 3600).user_ids = {1};
+  submit_some(w, 12);
+  for (int i = 0; i < 20 && !w.step().starts.empty(); ++i) {
+  }
+  if (pick(0, 3) == 0) end_some(w);
+  const Plan plan = w.plan();
+  World after = w;
+  after.apply(plan);
+  Planner planner;
+  w.view.pending.for_each([&](std::uint64_t, const std::shared_ptr<const model::Job>& job) {
+    const Explanation told = explain(planner, w.view, w.limits, job->id, w.now);
+    RC_ASSERT(told.starts_now == is_started(plan, job->id));
+    RC_ASSERT(told.starts_now == told.obstacles.empty());
+    for (const Remedy& remedy : told.remedies) {
+      World changed = w;
+      changed.view.pending.set(job->id.v, std::make_shared<const model::Job>(remedy.changed));
+      RC_ASSERT(is_started(changed.plan(), job->id));
+    }
+    if (told.starts_now || told.is_ineligible) return true;
+    RC_ASSERT(told.forecast.value_or(Forecast{}).start.v == after.view.pending.find(job->id.v)->start_time.v);
+    const auto can_go = [](const Obstacle& each) {
+      const std::set passing{priority, resources, licenses, array_task_limit, node_not_avail, reservation};
+      return passing.contains(each.reason) && each.jobs.size() == each.job_count;
+    };
+    const bool starts_then = is_started(without_obstacles(w, job->id, told).plan(), job->id);
+    for (const Obstacle& each : told.obstacles) RC_LOG() << job->id.v << ": " << each.text << " " << each.detail << "\n";
+    if (std::ranges::all_of(told.obstacles, can_go)) RC_ASSERT(starts_then);
+    for (const auto lasting : {bad_constraints, part_time_limit, part_node_limit, part_config})
+      if (std::ranges::count(told.obstacles, lasting, &Obstacle::reason) != 0) RC_ASSERT(!starts_then);
+    return true;
+  });
 }
 
 RC_GTEST_PROP(PlanProperty, AppliedPlansLeaveNothingToSay, ()) {

@@ -54,6 +54,8 @@ class Reservations {
   const model::Reservation& config(ReservationIndex index) const { return *all_[index].config; }
   const Bitmap& nodes(ReservationIndex index) const { return all_[index].nodes; }
 
+  /// Whether it has a say in what the job may use, apart from when.
+  bool concerns(const Claim& claim, ReservationIndex index) const;
   ReservationAccess access(const Claim& claim, TimeS from, TimeS until);
   /// From when on, not before `from`, no reservation bars the node to the job for that long.
   TimeS node_open(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s) const;
@@ -70,8 +72,6 @@ class Reservations {
     std::vector<Word> cores;  // as Cluster::all_cores(); empty for whole nodes
     std::vector<std::pair<std::string, std::uint32_t>> licenses;
   };
-  /// Whether it has a say in what the job may use, apart from when.
-  bool concerns(const Claim& claim, ReservationIndex index) const;
   bool whole_for(const Claim& claim, const Reserved& reserved) const;
   std::uint32_t key_of(const ReservationAccess& access, const std::vector<ReservationIndex>& having_say);
   void stay_inside(const Claim& claim, TimeS from, ReservationAccess& access);

@@ -27,7 +27,7 @@ struct DiskThread::Impl : std::enable_shared_from_this<Impl> {
     world.at(world.now() + world.random().between(most / 10, most), process, [self = shared_from_this()] {
       if (self->stopped) return;
       std::vector<member::Answer> answers = self->finish();
-      if (!answers.empty() && !self->process->machine->disk.files->is_down()) self->on_answers(std::move(answers));
+      if (!answers.empty() && !self->process->machine->disk.files->is_down()) self->on_answers(std::move(answers), 0);
       self->begin();
     });
   }

@@ -153,6 +153,16 @@ void fields(codec::Archive& ar, Drain& d) {
   ar("reason", d.reason);
 }
 
+void fields(codec::Archive& ar, Totals& t) {
+  std::vector<std::uint64_t> ended(t.ended.begin(), t.ended.end());
+  ar("submitted", t.submitted);
+  ar("started", t.started);
+  ar("ended", ended);
+  ar("times", SharedList<PartitionTimes>{t.times});
+  ended.resize(t.ended.size());
+  if (ar.fills()) std::ranges::copy(ended, t.ended.begin());
+}
+
 void fields(codec::Archive& ar, Report& r) {
   static const auto kNoPayload = std::make_shared<const model::JobPayload>();
   ar("number", r.number);
@@ -228,6 +238,7 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("slice_began", s.slice_began);
   ar("last_step_port", s.last_step_port);
   ar("last_sluid", s.last_sluid, codec::since(kHasSluids));
+  ar("totals", s.totals, codec::since(kCountsJobs));
 }
 
 std::string ClusterState::licenses() const {

@@ -23,6 +23,7 @@
 #include "model/trigger.hpp"
 #include "state/report.hpp"
 #include "state/session.hpp"
+#include "state/totals.hpp"
 
 namespace flurm::state {
 
@@ -133,6 +134,7 @@ struct ClusterState {
   PersistentMap<model::Step> steps;  // (job << 32 | slot), of jobs that have nodes
   Sessions sessions;                 // of the controllers that proposed lately
   Drain drain;
+  Totals totals;
   PersistentMap<model::Crontab> crontabs;  // by user id
 
   // Of accounting: this cluster's part of the accounting daemon's books, and what has been used.

@@ -117,6 +117,7 @@ void put_job(ClusterState& state, Job job) {
   if (job.state.finished() && !was_finished)
     state.finished.set(state.next_finished++, std::make_shared<const Finished>(Finished{id, job.end_time}));
   count_submitted(state, old, &job);
+  count_in_totals(state, old, job);
   if (old && runs(*old) && !runs(job)) count_rest(state, *old, job.end_time ? job.end_time : state.now);
   auto shared = std::make_shared<const Job>(std::move(job));
   if (shared->state.pending()) {
@@ -255,6 +256,7 @@ void start_over(const ClusterState& state, Job& job) {
   job.reservation.clear();
   job.launched = false;
   job.next_step = 0;
+  job.used = {};
   job.started_by = model::StartedBy::unknown;
   job.start_time = job.end_time = job.suspend_time = job.resize_time = job.time_limit_signaled = job.preempt_time = {};
   job.suspended_s = job.ran_before_suspend_s = 0;

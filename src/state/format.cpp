@@ -36,6 +36,7 @@ std::span<const Feature> features() {
     features.push_back({kExpeditesRequeues, "expedited requeues"});
     features.push_back({kMailsWarnings, "mails of time limits"});
     features.push_back({kLogsCompletions, "job completion logs"});
+    features.push_back({kCountsJobs, "counters of jobs"});
     features.push_back({12, "comments of associations"});
     features.push_back({kShowsStopped, "stopped jobs"});
     features.push_back({kSuspendedLeaveCores, "cores of suspended jobs"});

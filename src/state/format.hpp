@@ -42,6 +42,9 @@ inline constexpr std::uint16_t kMailsWarnings = 12;
 /// From which on JobCompType acts.
 inline constexpr std::uint16_t kLogsCompletions = 12;
 
+/// From which on jobs are counted, and each remembers what it used.
+inline constexpr std::uint16_t kCountsJobs = 12;
+
 /// From which on a job that got SIGSTOP is STOPPED until SIGCONT.
 inline constexpr std::uint16_t kShowsStopped = 12;
 

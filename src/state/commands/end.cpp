@@ -71,6 +71,7 @@ Reply apply_to(ClusterState& state, const EndBatch& command) {
   if (!command.node.empty() && !job->batch_host.empty() && command.node != job->batch_host)
     return {.code = Errc::already_done};
   if (job->state.pending() || job->state.finished()) return {.code = Errc::already_done};
+  if (command.usage) note_job_use(state, command.job, kBatchStep, *command.usage, 1);
   report_batch_end(state, command.job, command.wait_status,
                    command.usage ? std::make_shared<const model::StepUsage>(*command.usage) : nullptr);
   job = state.job(command.job);

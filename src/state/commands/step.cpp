@@ -160,7 +160,7 @@ Reply apply_to(ClusterState& state, const EndStep& command) {
   if (!step || !step->running()) return {.code = Errc::invalid_job_id};
   const std::size_t nodes = step->placement->shares.size();
   if (command.range_first > command.range_last || command.range_last >= nodes) return {.code = Errc::einval};
-  bool over = false;
+  bool over = false, is_news = false;
   edit_step(state, command.job, command.step, [&](Step& changed) {
     if (changed.exit_code == kNoVal32 || command.wait_status == kSigOom || command.wait_status > changed.exit_code)
       changed.exit_code = command.wait_status;
@@ -170,10 +170,13 @@ Reply apply_to(ClusterState& state, const EndStep& command) {
       if (at == changed.ended.end() || *at != rank) changed.ended.insert(at, rank);
     }
     // A report that came before is not counted again.
-    if (command.usage && state.settings.accounting && changed.ended.size() > ended_before)
+    is_news = changed.ended.size() > ended_before;
+    if (command.usage && state.settings.accounting && is_news)
       changed.usage = with_usage(changed.usage, *command.usage);
     over = changed.ended.size() == nodes;
   });
+  if (command.usage && is_news)
+    note_job_use(state, command.job, command.step, *command.usage, command.range_last - command.range_first + 1);
   if (over) finish_step(state, command.job, command.step);
   return {};
 }

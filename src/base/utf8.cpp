@@ -1,10 +1,10 @@
-// store/text.cpp — see text.hpp.
-#include "store/text.hpp"
+// base/utf8.cpp — see utf8.hpp.
+#include "base/utf8.hpp"
 
 #include <algorithm>
 #include <cstdint>
 
-namespace flurm::store {
+namespace flurm {
 namespace {
 
 std::uint8_t byte_at(std::string_view text, std::size_t at) {
@@ -54,4 +54,4 @@ std::string as_utf8(std::string_view text, std::size_t chars_max) {
   return out;
 }
 
-}  // namespace flurm::store
+}  // namespace flurm

@@ -1,0 +1,99 @@
+# Alerts for one FLURM cluster, which Prometheus scrapes as the job "flurm".
+groups:
+  - name: flurm
+    rules:
+      - alert: FlurmNoLeader
+        expr: sum(flurm_consensus_is_leader) == 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "No FLURM leader elected"
+
+      - alert: FlurmNodeDown
+        expr: flurm_nodes_down > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} FLURM nodes are down"
+
+      - alert: FlurmJobBacklog
+        expr: flurm_jobs_pending > 10000
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "High job backlog: {{ $value }} pending jobs"
+
+      - alert: FlurmUnreachable
+        expr: max(up{job="flurm"}) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No FLURM controller answers"
+
+      - alert: FlurmControllerDown
+        expr: up{job="flurm"} == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Controller {{ $labels.instance }} does not answer: see flurm cluster status"
+
+      - alert: FlurmLeaderFlapping
+        expr: max(changes(flurm_consensus_term[15m])) > 3
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The leader keeps changing: look at the network and the disks of the controllers"
+
+      - alert: FlurmDiskFilling
+        expr: flurm_disk_free_bytes < 2^30 + 2 * flurm_snapshot_bytes
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left for its log"
+
+      - alert: FlurmDiskSlow
+        expr: rate(flurm_disk_write_seconds_sum[5m]) / rate(flurm_disk_write_seconds_count[5m]) > 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A write of the log takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"
+
+      - alert: FlurmJobsFailing
+        expr: max(increase(flurm_jobs_failed[15m])) > 20 + max(increase(flurm_jobs_completed[15m]))
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Most jobs fail: look for a bad node or file system"
+
+      - alert: FlurmAccountingDown
+        expr: max(flurm_accounting_disconnected) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The accounting daemon is not reached; its records wait"
+
+      - alert: FlurmAccountingLoss
+        expr: max(increase(flurm_accounting_records_refused_total[1h]) + increase(flurm_accounting_records_dropped_total[1h])) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Accounting records were refused or dropped: see flurm status"
+
+      - alert: FlurmDraining
+        expr: max(flurm_draining) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster takes no new jobs: flurm resume ends that"

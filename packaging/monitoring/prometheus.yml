@@ -1,0 +1,8 @@
+# Name all controllers. Each tells the numbers of the whole cluster, so take their max(), not their sum().
+rule_files:
+  - alerts.yml
+scrape_configs:
+  - job_name: flurm
+    scrape_interval: 15s
+    static_configs:
+      - targets: [controller1:9090, controller2:9090, controller3:9090]

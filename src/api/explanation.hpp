@@ -1,0 +1,11 @@
+// api/explanation.hpp — `flurm explain`: why a job waits (sched/explain.hpp), or how it used what it asked for.
+#pragma once
+#include "api/records.hpp"
+
+namespace flurm::api {
+
+/// Runs passes of `planner`: not for the loop's thread.
+Report explanation(sched::Planner& planner, const State& state, const conf::Config& config, const Viewer& viewer,
+                   const model::Job& job, TimeS now);
+
+}  // namespace flurm::api

@@ -1,0 +1,74 @@
+// Elements and words. Whatever is not an element becomes a text node: no text is ever read as HTML.
+
+export function el(tag, attributes, ...children) {
+  const made = document.createElement(tag);
+  for (const [name, value] of Object.entries(attributes)) {
+    if (name === 'style') Object.assign(made.style, value);
+    else if (typeof value === 'function') made[name] = value;
+    else if (value != null) made.setAttribute(name, value);
+  }
+  made.append(...shown(children));
+  return made;
+}
+
+const shown = children => children.flat(2).filter(each => each != null && each !== false);
+
+// Replaces only the elements that differ, so that focus, selection and a click under way outlive an update.
+export function fill(parent, ...children) {
+  const fresh = shown(children), old = [...parent.childNodes];
+  const focused = parent.contains(document.activeElement) && document.activeElement.getAttribute('href');
+  fresh.forEach((each, i) => {
+    if (!old[i]) parent.append(each);
+    else if (old[i].isEqualNode(each)) return;
+    else if (each.childElementCount && old[i].cloneNode().isEqualNode(each.cloneNode())) fill(old[i], [...each.childNodes]);
+    else old[i].replaceWith(each);
+  });
+  old.slice(fresh.length).forEach(each => each.remove());
+  if (focused && !parent.contains(document.activeElement))
+    parent.querySelector(`[href="${CSS.escape(focused)}"]`)?.focus({preventScroll: true});
+}
+
+export const section = (title, ...children) => el('section', {}, el('h2', {}, title), ...children);
+export const note = text => el('p', {class: 'faint'}, text);
+export const jobLink = job => el('a', {href: `#job?id=${job.id}`}, job.label);
+export const table = (heads, rows) => el('table', {},
+  el('thead', {}, el('tr', {}, heads.map(head => el('th', {}, head)))),
+  el('tbody', {}, rows.map(row => el('tr', {}, row.map(cell => el('td', {}, cell))))));
+export const meter = (used, all, kind, label) => el('span', {class: `meter ${kind}`, role: 'img', 'aria-label': label, title: label},
+  el('i', {style: {width: `${all ? 100 * used / all : 0}%`}}));
+
+// A field whose value stands in the address, so that a filtered view can be sent to others.
+export function field(made, parameters, name, changed) {
+  made.value = parameters.get(name) ?? '';
+  made.oninput = () => {
+    parameters.set(name, made.value);
+    changed();
+    history.replaceState(null, '', `${location.hash.split('?')[0] || '#queue'}?${parameters}`);
+  };
+  return made;
+}
+export const searchBox = label => el('input', {type: 'search', 'aria-label': 'Search', placeholder: `${label}  ( / )`});
+export const options = pairs => pairs.map(([value, text]) => el('option', {value}, text));
+
+export const count = new Intl.NumberFormat('en').format;
+export const memory = mib => mib < 10240 ? `${mib} MiB` : `${count(Math.round(mib / 1024))} GiB`;
+const dayAndTime = new Intl.DateTimeFormat([], {month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', hourCycle: 'h23'});
+export const moment = seconds => seconds && Math.abs(seconds) < 8e12 ? dayAndTime.format(seconds * 1000) : '';
+export function span(seconds) {
+  const part = (unit, of) => Math.floor(Math.max(seconds, 0) / unit % of);
+  if (seconds < 3600) return seconds < 60 ? `${part(1, 60)} s` : `${part(60, 60)} min`;
+  return seconds < 86400 ? `${part(3600, 24)} h ${part(60, 60)} min` : `${part(86400, Infinity)} d ${part(3600, 24)} h`;
+}
+
+// "n[01-03,7],m1" as single names.
+export function hosts(list) {
+  const expand = name => {
+    const [, before, ranges, after] = name.match(/^(.*?)\[(.*?)\](.*)$/) ?? [];
+    if (!ranges) return [name];
+    return ranges.split(',').flatMap(range => {
+      const [first, last = first] = range.split('-');
+      return Array.from({length: last - first + 1}, (_, i) => before + String(+first + i).padStart(first.length, '0') + after);
+    }).flatMap(expand);
+  };
+  return (list.match(/(\[.*?\]|[^,])+/g) ?? []).flatMap(expand);
+}

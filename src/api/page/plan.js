@@ -1,0 +1,54 @@
+// The coming hours: who runs where until when, and whom backfill has planned after them.
+import {cluster, isOnNodes, isWaiting, now} from './cluster.js';
+import {count, el, field, fill, hosts, moment, note, options, searchBox} from './dom.js';
+
+const LANES_MAX = 100, ROWS_MAX = 8, ROW_PX = 20, TICKS = 6;
+
+// lanes: [name, bars]; a bar: {from, until, text, kind, href}. Bars that overlap lie below one another.
+export function chart(lanes, from, until) {
+  const at = time => 100 * (Math.min(Math.max(time, from), until) - from) / (until - from);
+  const ticks = Array.from({length: TICKS}, (_, i) => from + i * (until - from) / TICKS).map(time =>
+    el('span', {class: 'tick faint', style: {left: `${at(time)}%`}},
+      until - from > 86400 ? moment(time) : new Date(time * 1000).toTimeString().slice(0, until - from > 1800 ? 5 : 8)));
+  const lane = (name, rows, children) => el('div', {class: 'lane'},
+    el('span', {title: name}, name), el('div', {class: 'track', style: {height: `${Math.max(rows, 1) * ROW_PX + 1}px`}}, children));
+  return [lane('', 1, ticks), ...lanes.map(([name, bars]) => {
+    const ends = [];
+    const drawn = bars.sort((a, b) => a.from - b.from).flatMap(bar => {
+      const row = [...ends, -Infinity].findIndex(end => end <= bar.from);
+      if (row >= ROWS_MAX) return [];
+      ends[row] = bar.until;
+      return el('a', {class: `bar ${bar.kind}`, href: bar.href, title: `${bar.text}: ${moment(bar.from)} – ${moment(bar.until)}`,
+        style: {left: `${at(bar.from)}%`, width: `${at(bar.until) - at(bar.from)}%`, top: `${row * ROW_PX + 1}px`}}, bar.text);
+    });
+    return lane(drawn.length < bars.length ? `${name} (+${bars.length - drawn.length})` : name, ends.length, drawn);
+  })];
+}
+
+export const endOf = job => job.end_time ?? job.start_time + 60 * (job.time_limit_minutes ?? Infinity);
+
+export function plan(main, parameters) {
+  const search = field(searchBox('Node, user or job'), parameters, 'q', update), picture = el('section', {});
+  const hours = field(el('select', {'aria-label': 'Hours'}, options([[1, '1 hour'], ['', '6 hours'], [24, '1 day'], [168, '1 week']])),
+    parameters, 'hours', update);
+  main.append(el('div', {class: 'tools'}, search, hours, el('span', {class: 'RUNNING'}, '━ running'), el('span', {class: 'PENDING'}, '┅ planned')),
+    picture);
+
+  function update() {
+    const from = Math.floor(now() / 60) * 60, until = from + 3600 * (hours.value || 6), word = search.value.toLowerCase();
+    const lanes = new Map();
+    for (const job of cluster.jobs.values()) {
+      if (!job.nodes || !job.start_time || job.start_time >= until || !(isOnNodes(job) || isWaiting(job))) continue;
+      const bar = {from: job.start_time, until: endOf(job), text: `${job.label} ${job.user} ${job.name}`, kind: job.state, href: `#job?id=${job.id}`};
+      for (const name of hosts(job.nodes)) {
+        if (!`${name} ${bar.text}`.toLowerCase().includes(word)) continue;
+        if (!lanes.has(name)) lanes.set(name, []);
+        lanes.get(name).push(bar);
+      }
+    }
+    const {compare} = new Intl.Collator('en', {numeric: true});
+    fill(picture, lanes.size > LANES_MAX && note(`The first ${LANES_MAX} of ${count(lanes.size)} nodes; search for others.`),
+      lanes.size ? chart([...lanes].sort(([a], [b]) => compare(a, b)).slice(0, LANES_MAX), from, until) : note('Nothing runs or is planned.'));
+  }
+  return update;
+}

@@ -1,0 +1,92 @@
+// The queue. Only the rows in sight exist as elements, however many jobs there are.
+import {cluster, isOnNodes, isWaiting, now} from './cluster.js';
+import {count, el, field, fill, hosts, jobLink, options, searchBox, span} from './dom.js';
+
+const ROW_PX = 32, SPARE_ROWS = 10;
+const since = job => isWaiting(job) ? job.submit_time : job.start_time;
+const seconds = job => (isWaiting(job) || isOnNodes(job) ? now() : job.end_time) - since(job);
+const COLUMNS = [
+  {title: 'Job', value: job => job.id, shown: jobLink},
+  {title: 'Name', value: job => job.name},
+  {title: 'User', value: job => job.user, class: 'wide'},
+  {title: 'Account', value: job => job.account, class: 'wide'},
+  {title: 'Partition', value: job => job.partition, class: 'wide'},
+  {title: 'State', value: job => isOnNodes(job) ? 0 : isWaiting(job) ? 1 : 2,
+    shown: job => el('span', {class: job.state}, job.state.toLowerCase())},
+  {title: 'CPUs', value: job => job.cpus, class: 'wide'},
+  {title: 'Time', value: job => -since(job), shown: job => span(seconds(job)), class: 'wide'},
+  {title: 'Where, why', value: job => isWaiting(job) ? job.reason : job.nodes},
+];
+const STATES = {running: isOnNodes, pending: isWaiting, ended: job => !isOnNodes(job) && !isWaiting(job)};
+
+// All words have to be found. "user:ann" and the like want a whole value.
+function testOf(word) {
+  const [, key, value] = word.match(/^(user|account|qos|name|reason|node):(.*)/) ?? [];
+  if (key === 'node') return job => job.nodes && hosts(job.nodes.toLowerCase()).includes(value);
+  return key ? job => job[key].toLowerCase() === value : job => job.words.includes(word);
+}
+
+export function queue(main, parameters) {
+  let rows = [], version, order = COLUMNS[5], direction = 1;
+  const refilter = () => {
+    version = null;
+    scroller.scrollTop = 0;
+    update();
+  };
+  const search = field(searchBox('Search, or user:, account:, node:'), parameters, 'q', refilter);
+  const state = field(el('select', {'aria-label': 'State'}, options([['', 'All states'], ...Object.keys(STATES).map(name => [name, name])])),
+    parameters, 'state', refilter);
+  const partition = field(el('select', {'aria-label': 'Partition'}), parameters, 'partition', refilter);
+  const heads = COLUMNS.map(column => el('th', {class: column.class}, el('button', {onclick() {
+    [order, direction] = [column, order === column ? -direction : 1];
+    refilter();
+  }}, column.title)));
+  const found = el('span', {class: 'faint', id: 'found'}), body = el('tbody', {onkeydown: moveFocus});
+  const whole = el('div', {}, el('table', {}, el('thead', {}, el('tr', {}, heads)), body));
+  const scroller = el('div', {class: 'scroller', onscroll: drawRows}, whole);
+  main.append(el('div', {class: 'tools'}, search, state, partition, found), scroller);
+  search.onkeydown = event => {
+    if (event.key !== 'ArrowDown') return;
+    event.preventDefault();
+    body.querySelector('a')?.focus();
+  };
+
+  function moveFocus(event) {
+    const way = {ArrowDown: 'nextElementSibling', ArrowUp: 'previousElementSibling'}[event.key];
+    if (!way) return;
+    event.preventDefault();
+    event.target.closest('tr')[way]?.querySelector('a').focus();
+  }
+
+  function filter() {
+    const tests = search.value.toLowerCase().split(' ').filter(Boolean).map(testOf), chosen = parameters.get('partition') ?? '';
+    if (state.value) tests.push(STATES[state.value]);
+    if (chosen) tests.push(job => job.partition.includes(chosen) && job.partition.split(',').includes(chosen));
+    const lists = new Set([chosen]), keyed = [];
+    for (const job of cluster.jobs.values()) {
+      lists.add(job.partition);
+      if (tests.every(test => test(job))) keyed.push({key: order.value(job), job});
+    }
+    rows = keyed.sort((a, b) => direction * ((a.key > b.key) - (a.key < b.key)));
+    const names = new Set([...lists].flatMap(list => list.split(',')).concat('').sort());
+    fill(partition, options([...names].map(name => [name, name || 'All partitions'])));
+    partition.value = chosen;
+    found.textContent = `${count(rows.length)} of ${count(cluster.jobs.size)} jobs`;
+    heads.forEach((head, i) => head.ariaSort = COLUMNS[i] !== order ? null : direction > 0 ? 'ascending' : 'descending');
+  }
+
+  function drawRows() {
+    const inSight = Math.ceil(scroller.clientHeight / ROW_PX) + 2 * SPARE_ROWS;
+    const first = Math.max(Math.min(Math.floor(scroller.scrollTop / ROW_PX) - SPARE_ROWS, rows.length - inSight), 0);
+    Object.assign(whole.style, {height: `${(rows.length + 1) * ROW_PX}px`, paddingTop: `${first * ROW_PX}px`});
+    fill(body, rows.slice(first, first + inSight).map(({job}) =>
+      el('tr', {}, COLUMNS.map(column => el('td', {class: column.class}, (column.shown ?? column.value)(job))))));
+  }
+
+  function update() {
+    if (version !== cluster.version) filter();
+    version = cluster.version;
+    drawRows();
+  }
+  return update;
+}

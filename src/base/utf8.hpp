@@ -1,0 +1,15 @@
+// base/utf8.hpp — job names and comments are bytes that some user typed; databases and JSON take only UTF-8.
+#pragma once
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace flurm {
+
+/// The text as UTF-8, without NUL. What is no UTF-8 is read as Latin-1, byte by byte: so older names stay readable.
+std::string as_utf8(std::string_view text);
+
+/// The same, and no longer than so many characters.
+std::string as_utf8(std::string_view text, std::size_t chars_max);
+
+}  // namespace flurm

@@ -1,0 +1,57 @@
+// cli/observe.cpp — see observe.hpp.
+#include "cli/observe.hpp"
+
+#include <algorithm>
+
+#include "cli/control.hpp"
+#include "fmt/ranges.h"
+
+namespace flurm::cli {
+namespace {
+
+Result<Site> whom_to_ask(const ObserveOptions& options, bool leader_first) {
+  FLURM_TRY(Site site, find_site(options.local_dir));
+  if (!options.controller.empty()) {
+    const auto named = std::ranges::find(site.names, options.controller);
+    if (named == site.names.end())
+      return fail(Errc::einval, "--controller: '{}' is none of {}", options.controller, fmt::join(site.names, ", "));
+    site.hosts = {site.hosts[static_cast<std::size_t>(named - site.names.begin())]};
+  }
+  if (!leader_first || site.hosts.size() < 2) return site;
+  const auto leader = std::ranges::find_if(site.hosts, [&](const std::string& host) {
+    return http_get(host, site.http_port, "/health").value_or("").contains(R"("consensus":"leader")");
+  });
+  if (leader != site.hosts.end()) std::iter_swap(site.hosts.begin(), leader);
+  return site;
+}
+
+}  // namespace
+
+Result<void> print_report(const ObserveOptions& options, const std::string& path, bool leader_first) {
+  FLURM_TRY(const Site site, whom_to_ask(options, leader_first));
+  FLURM_TRY(const std::string page, read_page(site, path, options.json ? "" : "?format=text", true));
+  fmt::print("{}", page);
+  return {};
+}
+
+Result<void> explain_job(const ObserveOptions& options, const std::string& job) {
+  const std::string named = job.substr(0, job.find("_["));  // as squeue shows the tasks that wait
+  if (named.empty() || named.find_first_not_of("0123456789_+") != named.npos)
+    return fail(Errc::einval, "'{}' names no job; allowed: 12, 12_3 (a task of an array), 12+1 (a component)", job);
+  return print_report(options, "/api/jobs/" + named + "/explain", false);
+}
+
+int check_health(const ObserveOptions& options) {
+  const auto site = whom_to_ask(options, true);
+  const auto page = site ? read_page(*site, "/health", options.json ? "" : "?format=text", false) : fail(site.error());
+  if (!page) {
+    fmt::print(options.json ? stderr : stdout, "{}: {}\n", site ? "unhealthy" : "unknown", page.error().text);
+    return site ? 2 : 3;
+  }
+  fmt::print("{}", *page);
+  const std::string word =
+      options.json ? read_fields(*page).value_or(Fields{})["status"] : page->substr(0, page->find(':'));
+  return word == "healthy" ? 0 : word == "degraded" ? 1 : 2;
+}
+
+}  // namespace flurm::cli

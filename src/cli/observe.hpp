@@ -1,0 +1,23 @@
+// cli/observe.hpp — `flurm status`, `health`, `nodes`, `explain`, `scheduler status` and `inspect`: a controller words
+// the answer, and the tool prints it.
+#pragma once
+#include <string>
+
+#include "base/result.hpp"
+
+namespace flurm::cli {
+
+struct ObserveOptions {
+  std::string local_dir;
+  std::string controller;  ///< ask only this one
+  bool json = false;
+};
+
+/// Asks in the user's name. `leader_first`: the leader knows more about this than the others.
+Result<void> print_report(const ObserveOptions& options, const std::string& path, bool leader_first);
+Result<void> explain_job(const ObserveOptions& options, const std::string& job);
+/// As monitoring systems read it: 0 healthy, 1 degraded, 2 unhealthy or nobody answers, 3 the configuration is
+/// unreadable.
+int check_health(const ObserveOptions& options);
+
+}  // namespace flurm::cli
