@@ -1,7 +1,7 @@
 // sched/planner.cpp — the planner's public face: what is kept between calls, and calls that keep nothing.
 #include <algorithm>
 #include <optional>
-#include <unordered_map>
+#include <set>
 
 #include "acct/fair_share.hpp"
 #include "sched/explain.hpp"
@@ -19,6 +19,7 @@ struct Planner::Kept {
   Queue queue;
   std::optional<model::PriorityScale> scale;  // with priority/multifactor
   TimeS scale_at, usage_counted;
+  std::set<std::string> possible_shapes;  // by shape_key(): to find that out takes a look at every node
 
   void forget_queue() {
     queue.clear();
@@ -28,6 +29,7 @@ struct Planner::Kept {
     if (!inventory.update_cluster(view)) return;
     forget_queue();
     scale.reset();
+    possible_shapes.clear();
     placer.emplace(inventory.cluster());
   }
   void update(const View& view, TimeS now) {
@@ -49,6 +51,15 @@ struct Planner::Kept {
     queue.update(pending, view.pending, inventory.cluster(), view.settings, inventory.reservations(),
                  scale ? &*scale : nullptr, books.get());
     pending = view.pending;
+  }
+  Result<void> is_possible(const model::JobRequest& request, std::size_t partition, const model::Settings& settings) {
+    constexpr std::size_t kShapesMax = 1000, kKeyBytesMax = 4096;
+    std::string key = shape_key(request, partition);
+    if (possible_shapes.contains(key)) return sched::knows_names(request, inventory.cluster(), settings);
+    FLURM_TRY_VOID(possible(request, partition, inventory.cluster(), settings, *placer, nullptr));
+    if (possible_shapes.size() == kShapesMax) possible_shapes.clear();
+    if (key.size() <= kKeyBytesMax) possible_shapes.insert(std::move(key));
+    return {};
   }
   Pass pass(const View& view, const Limits& limits, TimeS now) {
     std::optional<Preemption> preemption;
@@ -93,7 +104,7 @@ Result<void> Planner::can_ever_run(const View& view, const model::JobRequest& re
   const std::size_t index = cluster.partition_index(partition.name);
   if (index == cluster.partitions().size()) return fail(Errc::invalid_partition_name, "partition {}", partition.name);
   const std::vector<std::string_view> names = model::reservation_names(request.reservation);
-  if (!now || names.empty()) return possible(request, index, cluster, view.settings, *kept_->placer, nullptr);
+  if (!now || names.empty()) return kept_->is_possible(request, index, view.settings);
   Reservations reservations(view.reservations, cluster, now);
   return possible_in(request, index, cluster, view.settings, *kept_->placer, reservations, names, now);
 }

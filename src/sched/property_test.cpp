@@ -166,6 +166,19 @@ RC_GTEST_PROP(PlanProperty, TheSameViewGivesTheSamePlan, ()) {
   RC_ASSERT(first.waiting == second.waiting);
 }
 
+RC_GTEST_PROP(PlanProperty, AdmissionRemembersNothingThatHasChanged, ()) {
+  World w = make_small_world();
+  Planner planner;
+  const std::vector specs{make_spec(), make_spec(), make_spec()};
+  for (int round = 0; round < 4; ++round) {
+    for (const JobSpec& spec : specs)
+      for (const auto& partition : w.view.partitions)
+        RC_ASSERT(planner.can_ever_run(w.view, spec.request, *partition).has_value() ==
+                  can_ever_run(w.view, spec.request, *partition).has_value());
+    if (round == 1) w.change_node("n1", [](model::Node& node) { node.config.real_memory = 50; });
+  }
+}
+
 bool is_started(const Plan& plan, JobId id) { return std::ranges::count(plan.starts, id, &Placement::job) != 0; }
 
 /// The world without all that the explanation names, and nothing else.
