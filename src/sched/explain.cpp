@@ -65,7 +65,8 @@ class RemedySearch {
         limits_(limits),
         job_(*view.pending.find(id.v)),
         now_(now),
-        passes_left_(std::clamp<std::size_t>(kJobsLookedAtMax / (view.pending.size() + view.active.size()), 9, 80)) {}
+        passes_left_(std::clamp<std::size_t>(
+            kJobsLookedAtMax / (view.pending.size() + view.active.size() + kJobsPerNode * view.nodes.size()), 9, 80)) {}
 
   std::vector<Remedy> run() && {
     try_less();
@@ -77,6 +78,7 @@ class RemedySearch {
   using Job = model::Job;
   using Request = model::JobRequest;
   static constexpr std::size_t kJobsLookedAtMax = 200'000;
+  static constexpr std::size_t kJobsPerNode = 20;  // backfill looks at each node again and again
   static constexpr std::uint32_t kYearMinutes = 365 * 24 * 60;
 
   /// The changed job, if a pass starts it.
