@@ -81,6 +81,15 @@ TEST(TopologyConf, lines) {
             std::string::npos);
 }
 
+TEST(FlurmConf, metrics_have_their_port_while_the_api_has_its_own) {
+  std::vector<Diagnostic> out;
+  const auto read = [&](const char* text) { return parse_flurm_conf(text, "f", no_include, {}, out); };
+  EXPECT_EQ(read("")->metrics_port_in_use(), 9090);
+  EXPECT_EQ(read("HttpPort=0\n")->metrics_port_in_use(), 0);
+  EXPECT_EQ(read("HttpPort=0\nMetricsPort=9100\n")->metrics_port_in_use(), 9100);
+  for (const char* wrong : {"MetricsPort=70000\n", "HttpRead=all\n", "HttpAddress=ctl1\n"}) EXPECT_FALSE(read(wrong)) << wrong;
+}
+
 TEST(FlurmConf, file_then_environment) {
   std::vector<Diagnostic> out;
   auto conf = parse_flurm_conf("RaftElectionTimeout=200-400\nRaDataDir=/a\nRaftSnapshotInterval=500\n", "f", no_include,
