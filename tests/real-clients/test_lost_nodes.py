@@ -64,7 +64,8 @@ class Down(LostTest):
         self.lose("n2")
         out = self.output_of(srun)
         self.assertIn("srun: error: Node failure on n2", out)
-        self.assertIn("Job step aborted", out)
+        # srun says the first only if it hears of the end before its tasks have ended.
+        self.assertRegex(out, "Job step aborted|Force Terminated")
         self.assertRegex(out, r"STEP \d+\.0 ON n1 CANCELLED AT \S+ DUE TO NODE FAILURE, SEE SLURMCTLD LOG FOR DETAILS")
         self.assertEqual(srun.returncode, 143, out)
         record = self.c.wait_end(self.last_job())
