@@ -93,6 +93,9 @@ std::span<const FlurmKey> flurm_keys() {
         .low = 16,
         .high = 100000000},
        {}},
+      {{.name = "ShadowPort", .support = Support::acted, .field = &C::shadow_port, .low = 1, .high = 65535}, {}},
+      {{.name = "SyncInterval", .support = Support::acted, .field = &C::sync_interval_s, .low = 1, .high = 3600}, {}},
+      {{.name = "SlurmAddress", .support = Support::acted, .field = &C::slurm_address}, {}},
       {{.name = "StateFormat", .support = Support::acted, .field = &C::state_format, .low = 0, .high = 65535}, {}},
   };
   return kKeys;

@@ -36,6 +36,11 @@ struct FlurmConf {
   std::string ra_data_dir = "/var/lib/flurm/ra";      ///< the Raft log and its snapshots. FLURM_RA_DATA_DIR
   std::string log_dir;  ///< for logs that slurm.conf names no file for; empty: standard error
 
+  // While slurmctld runs beside us.
+  std::uint16_t shadow_port = 16817;  ///< where we answer Slurm's clients
+  std::uint32_t sync_interval_s = 5;  ///< between looks at Slurm
+  std::string slurm_address;          ///< host or host:port of slurmctld; empty: as slurm.conf says at first
+
   // Raft.
   std::uint32_t raft_election_timeout_min_ms = 150, raft_election_timeout_max_ms = 300;  ///< max: twice min acts
   std::uint32_t raft_heartbeat_interval_ms = 50;

@@ -55,6 +55,8 @@ wire::PackedMessage pack_report(const Report& report, const RecordContext& c, st
       return packed(MsgType::DBD_MODIFY_RESV, reservation_record(report, c), version);
     case Report::Kind::reservation_gone:
       return packed(MsgType::DBD_REMOVE_RESV, reservation_record(report, c), version);
+    case Report::Kind::unsent:
+      return {report.message};
     case Report::Kind::flush_jobs: {
       wire::DbdClusterTres flush;
       flush.event_time = report.time;

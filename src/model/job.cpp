@@ -202,6 +202,7 @@ void fields(codec::Archive& ar, Job& j) {
   ar("sluid", j.sluid, codec::since(11));
   ar("epilog_failed", j.epilog_failed, codec::since(11));
   ar("priority_reached", j.priority_reached, codec::since(12));
+  ar("db_index", j.db_index, codec::since(12));
   ar("script_cpu_us", j.used.script_cpu_us, codec::since(12));
   ar("steps_cpu_us", j.used.steps_cpu_us, codec::since(12));
   ar("node_memory_bytes", j.used.node_memory_bytes, codec::since(12));

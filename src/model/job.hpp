@@ -205,6 +205,7 @@ struct Job {
   std::uint32_t next_step_node = 0;  // from where on the next step takes nodes, among those of the allocation by rank
   bool epilog_failed = false;                 // of this run, on a node; known of jobs with --requeue=expedite
   std::vector<PriorityReached> priority_reached;
+  std::uint64_t db_index = 0;  // of this run's record in accounting, where slurmctld began that; else 0
 
   /// When accounting's present record of it begins: its submission, or the last change of its size.
   TimeS recorded_since() const { return resize_time ? resize_time : submit_time; }

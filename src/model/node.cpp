@@ -7,7 +7,7 @@
 namespace flurm::model {
 
 bool Node::usable() const {
-  if (removed || base == NodeBase::down || base == NodeBase::unknown || base == NodeBase::future ||
+  if (removed || slurms || base == NodeBase::down || base == NodeBase::unknown || base == NodeBase::future ||
       base == NodeBase::error)
     return false;
   if (!asleep() && has(node_flag::no_respond | node_flag::powered_down)) return false;
@@ -105,6 +105,7 @@ void fields(codec::Archive& ar, Node& n) {
   ar("instance_id", n.instance_id, codec::since(11));
   ar("instance_type", n.instance_type, codec::since(11));
   ar("power", n.power, codec::since(12));
+  ar("slurms", n.slurms, codec::since(12));
 }
 
 }  // namespace flurm::model

@@ -50,6 +50,7 @@ struct Node {
   NodeId id = 0;
   NodeConfig config;
   bool removed = false;  // no longer configured; kept while jobs refer to it
+  bool slurms = false;   // a slurmctld beside us runs it (state/migration.hpp)
 
   NodeBase base = NodeBase::unknown;  // unknown, down, idle or allocated as last set; see shown_base()
   std::uint32_t flags = 0;

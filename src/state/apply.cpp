@@ -21,11 +21,15 @@ bool is_any_of(const Command& command) {
 }
 
 Reply apply_command(ClusterState& state, const Command& command) {
+  // It was under way when the state froze, and would be missing in Slurm's files.
+  if (state.migration.phase == Migration::Phase::writing && !is_any_of<SetMigration, Configure, UseFormat>(command))
+    return {.code = Errc::controller_unreachable, .text = "the cluster is going back to Slurm"};
   const bool rescales = is_any_of<Configure, PutPartition, PutBooks, AddNodes, SetDampening>(command) ||
                         (is_any_of<Tick>(command) && usage_due(state, state.now));
   if (rescales) keep_priorities(state);
   Reply reply = std::visit([&](const auto& each) { return apply_to(state, each); }, command);
   if (rescales) keep_priorities(state);  // jobs that end use up shares before the next time
+  if (is_any_of<Configure, AddNodes>(command)) mark_slurms_nodes(state);
   // Partitions have QOS, for which their jobs count.
   if (std::holds_alternative<Configure>(command) || std::holds_alternative<PutPartition>(command) ||
       std::holds_alternative<DeletePartition>(command))

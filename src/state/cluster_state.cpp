@@ -181,6 +181,10 @@ void fields(codec::Archive& ar, Report& r) {
   optional_shared(ar, "reservation", r.reservation);
   optional_shared(ar, "payload", r.payload);
   ar("start_before", r.start_before);
+  if (r.kind == Report::Kind::unsent) {
+    ar("message", r.message);
+    ar("version", r.version);
+  }
 }
 
 void fields(codec::Archive& ar, ClusterState& s) {
@@ -239,6 +243,7 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("last_step_port", s.last_step_port);
   ar("last_sluid", s.last_sluid, codec::since(kHasSluids));
   ar("totals", s.totals, codec::since(kCountsJobs));
+  ar("migration", s.migration, codec::since(kMigrates));
 }
 
 std::string ClusterState::licenses() const {

@@ -21,6 +21,7 @@
 #include "model/reservation.hpp"
 #include "model/step.hpp"
 #include "model/trigger.hpp"
+#include "state/migration.hpp"
 #include "state/report.hpp"
 #include "state/session.hpp"
 #include "state/totals.hpp"
@@ -134,6 +135,7 @@ struct ClusterState {
   PersistentMap<model::Step> steps;  // (job << 32 | slot), of jobs that have nodes
   Sessions sessions;                 // of the controllers that proposed lately
   Drain drain;
+  Migration migration;
   Totals totals;
   PersistentMap<model::Crontab> crontabs;  // by user id
 

@@ -429,6 +429,13 @@ void fields(codec::Archive& ar, PowerNodes& c) {
   ar("retry", c.retry);
 }
 
+void fields(codec::Archive& ar, SetMigration& c) { ar("to", c.to); }
+
+void fields(codec::Archive& ar, SettleDependencies& c) {
+  ar("job", c.job);
+  ar("dependencies", c.dependencies);
+}
+
 void fields(codec::Archive& ar, SetPowerExceptions& c) {
   ar("before", c.before);
   ar("after", c.after);
@@ -474,7 +481,8 @@ std::string_view command_name(const Command& command) {
                                          "UpdateStep",  "EndInactive",  "SubmitHetJob", "ControllerScriptEnded",
                                          "SetTriggers", "ClearTriggers", "NoteEvent",   "RebootNodes", "PutBooks",
                                          "ForgetReports", "ReportAll", "UpdateCrontab", "SetCronStarts",
-                                         "PreemptJobs", "SetDampening", "PowerNodes", "SetPowerExceptions"};
+                                         "PreemptJobs", "SetDampening", "PowerNodes", "SetPowerExceptions",
+                                         "SetMigration", "Adopt", "SettleDependencies"};
   static_assert(std::size(kNames) == std::variant_size_v<Command>);
   return kNames[command.index()];
 }

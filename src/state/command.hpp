@@ -2,6 +2,7 @@
 // A command's number, once released, keeps its meaning for ever.
 #pragma once
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,6 +18,7 @@
 #include "model/reservation.hpp"
 #include "model/step.hpp"
 #include "model/trigger.hpp"
+#include "state/migration.hpp"
 #include "state/session.hpp"
 
 namespace flurm::state {
@@ -416,13 +418,30 @@ struct SetPowerExceptions {
   model::PowerExceptions before, after;
 };
 
+/// A step on the way from Slurm or back. Refused with outdated when the state has another revision than `to`.
+struct SetMigration {
+  Migration to;
+};
+/// A part of what slurmctld knew becomes ours (state/adoption.hpp).
+struct Adoption;
+struct Adopt {
+  std::shared_ptr<const Adoption> records;
+};
+void fields(codec::Archive& ar, Adopt& command);
+/// What has become of a job's dependencies on jobs of Slurm. Those that it does not have any more are passed over.
+struct SettleDependencies {
+  JobId job;
+  std::vector<model::Dependency> dependencies;  // all of them, in its order
+};
+
 using Command = std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                              NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition,
                              DeletePartition, EffectsDone, Tick, TopJobs, UseFormat, SetDrain, PutReservation,
                              DeleteReservation, AddNodes, RemoveNode, AwaitStart, EndAllocation, CreateStep, QueueStep,
                              EndStep, SignalStep, UpdateStep, EndInactive, SubmitHetJob, ControllerScriptEnded,
                              SetTriggers, ClearTriggers, NoteEvent, RebootNodes, PutBooks, ForgetReports, ReportAll,
-                             UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening, PowerNodes, SetPowerExceptions>;
+                             UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening, PowerNodes, SetPowerExceptions,
+                             SetMigration, Adopt, SettleDependencies>;
 
 /// One entry of the log.
 struct Entry {

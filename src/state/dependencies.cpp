@@ -56,6 +56,7 @@ Dependency::State test(const ClusterState& state, const Job& self, const Depende
   using State = Dependency::State;
   if (dependency.type == Dependency::Type::singleton)
     return singleton_waits(state, self) ? State::unfulfilled : State::fulfilled;
+  if (is_slurms(state, dependency.job)) return State::unfulfilled;  // until SettleDependencies
   const Job* job = record_of(state, dependency);
   const bool array = dependency.task == kInfinite32 && !state.with_array(dependency.job).empty();
   if (!job && !array) return State::fulfilled;  // forgotten, or never was
@@ -177,7 +178,14 @@ bool reaches(const ClusterState& state, JobId from, JobId self, std::set<std::ui
 
 }  // namespace
 
+Dependency::State test_dependency(const ClusterState& both, const Job& job, Dependency dependency) {
+  std::vector<Dependency> bound{dependency};
+  (void)bind_dependencies(both, JobId{0}, bound);
+  return test(both, job, bound.front());
+}
+
 void refresh_dependencies(ClusterState& state) {
+  if (state.migration.phase == Migration::Phase::adopting) return;  // an array may be there in part
   std::vector<JobId> waiting;
   state.dependent.for_each([&](std::uint64_t id, const auto&) {
     waiting.push_back(JobId{static_cast<std::uint32_t>(id)});

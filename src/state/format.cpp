@@ -43,6 +43,7 @@ std::span<const Feature> features() {
     features.push_back({kSavesPower, "power saving"});
     features.push_back({kChoosesBatchHost, "features of the batch host"});
     features.push_back({kKeepsPriorities, "priorities that only rise"});
+    features.push_back({kMigrates, "migration"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();
@@ -55,6 +56,9 @@ std::uint16_t format_of(const Command& command) {
     return 11;
   if (std::holds_alternative<PowerNodes>(command) || std::holds_alternative<SetPowerExceptions>(command))
     return kSavesPower;
+  if (std::holds_alternative<SetMigration>(command) || std::holds_alternative<Adopt>(command) ||
+      std::holds_alternative<SettleDependencies>(command))
+    return kMigrates;
   return kIsNext && std::holds_alternative<SetDrain>(command) ? kFormat : kOldestFormat;
 }
 

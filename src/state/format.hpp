@@ -57,6 +57,8 @@ inline constexpr std::uint16_t kSavesPower = 12;
 inline constexpr std::uint16_t kChoosesBatchHost = 12;
 /// From which on PriorityFlags=INCR_ONLY acts.
 inline constexpr std::uint16_t kKeepsPriorities = 12;
+/// From which on a cluster can come from Slurm, and go back.
+inline constexpr std::uint16_t kMigrates = 12;
 
 /// What a format brought that users can see.
 struct Feature {

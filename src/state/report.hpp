@@ -5,6 +5,7 @@
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "base/types.hpp"
 #include "model/job.hpp"
@@ -27,6 +28,7 @@ struct Report {
     reservation_changed,  // began at `start_before` until now
     reservation_gone,
     flush_jobs,  // nothing that the daemon takes for running does
+    unsent,      // `message`, which slurmctld could not deliver before it was taken over
   };
   std::uint64_t number = 0;    // 1, 2, …; those of steps may have been dropped
   std::uint64_t sequence = 0;  // ClusterState::sequence of the command that it is of
@@ -39,6 +41,8 @@ struct Report {
   std::shared_ptr<const model::Reservation> reservation;
   std::shared_ptr<const model::JobPayload> payload;  // with the first of a run, where scripts or environments are kept
   TimeS start_before;
+  std::string message;        // u16 type and body
+  std::uint16_t version = 0;  // of the protocol that it is in
 
   bool about_step() const { return kind == Kind::step_start || kind == Kind::step_end; }
 };

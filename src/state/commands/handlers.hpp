@@ -51,6 +51,12 @@ Reply apply_to(ClusterState& state, const SetDampening& command);
 Reply apply_to(ClusterState& state, const PreemptJobs& command);
 Reply apply_to(ClusterState& state, const PowerNodes& command);
 Reply apply_to(ClusterState& state, const SetPowerExceptions& command);
+Reply apply_to(ClusterState& state, const SetMigration& command);
+Reply apply_to(ClusterState& state, const Adopt& command);
+Reply apply_to(ClusterState& state, const SettleDependencies& command);
+
+/// Sets Node::slurms as ClusterState::migration says.
+void mark_slurms_nodes(ClusterState& state);
 
 /// What a partition's configured text means now: its nodes, and the sums shown for it.
 Result<void> resolve_partition(const ClusterState& state, model::Partition& partition);
