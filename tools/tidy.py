@@ -11,7 +11,8 @@ import re
 import sys
 import tempfile
 
-PURE = {"codec", "raft", "wire", "model", "conf", "acct", "acct_wire", "state", "sched", "translate"}
+PURE = {"codec", "raft", "wire", "model", "conf", "acct", "acct_wire", "state", "sched", "translate", "slurmstate",
+        "handover"}
 SOURCE = (".cpp", ".hpp", ".def")
 LINES_MAX = 800
 

@@ -1,7 +1,9 @@
 // handover/handover.hpp — between the files of slurmctld's StateSaveLocation and our state, both ways. Pure.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,6 +27,14 @@ enum class Part : std::uint8_t {
   without_jobs,     ///< reservations and usage alone, for jobs of ours beside Slurm's
 };
 
+/// The name service: Slurm's files have the users of jobs as numbers, and those of reservations as names. Without it
+/// only the users of assoc_mgr_state are known.
+struct People {
+  std::function<std::string(std::uint32_t user)> name_of;
+  std::function<std::optional<std::uint32_t>(const std::string& user)> id_of;
+  std::function<std::vector<std::uint32_t>(const std::string& groups)> members_of;
+};
+
 struct Import {
   std::uint16_t protocol = 0;     ///< of the files
   TimeS written;                  ///< of job_state
@@ -39,7 +49,8 @@ struct Import {
 
 /// What makes `state`, which is configured from the same slurm.conf and may have jobs and held nodes of its own, hold
 /// what the files say as well. Errors: corrupt, with the file and the place; one byte left over is enough.
-Result<Import> read_slurm(const Files& files, const state::ClusterState& state, const conf::Config& config, Part part);
+Result<Import> read_slurm(const Files& files, const state::ClusterState& state, const conf::Config& config, Part part,
+                          const People& people = {});
 
 /// All files that slurmctld of the protocol needs to go on with `state`. `former`: what it wrote last, without hash.N;
 /// empty for a cluster that never had one. Errors: not_supported, with the job that this release could not hold.

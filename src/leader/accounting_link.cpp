@@ -61,10 +61,11 @@ void AccountingLink::configure(const conf::Config& config) {
   socket_ = socket;
   const bool munge = own_.plugin() == wire::AuthSection::munge;
   authenticator_ = munge ? &munges_.try_emplace(socket_, socket_).first->second : &own_;
-  if (leads) start();
+  if (leads) start(guest_);
 }
 
-void AccountingLink::start() {
+void AccountingLink::start(bool guest) {
+  guest_ = guest;
   ++leadership_epoch_;
   if (configured()) io::spawn(keep());
 }
@@ -143,7 +144,7 @@ io::Task<Result<void>> AccountingLink::open(rpc::Address to) {
   greeting.version = wire::kVersions[version_];
   greeting.cluster_name = cluster_name_;
   greeting.persist_type = wire::persist_dbd;
-  greeting.port = own_port_;
+  greeting.port = guest_ ? 0 : own_port_;
   rpc::CallOptions options;
   options.timeout_ms = timeout_ms_ - kPatienceMs;
   options.frame_bytes_max = 1u << 30;
@@ -173,9 +174,7 @@ io::Task<Result<void>> AccountingLink::open(rpc::Address to) {
   co_return done;
 }
 
-/// Tells who we are, and lets the listeners speak.
-io::Task<Result<void>> AccountingLink::greet() {
-  const std::uint64_t epoch = leadership_epoch_;
+io::Task<Result<void>> AccountingLink::register_controller() {
   wire::DbdRegisterCtld words;
   words.port = own_port_;
   words.dimensions = 1;
@@ -185,7 +184,31 @@ io::Task<Result<void>> AccountingLink::greet() {
   if (!answer) co_return fail(answer.error());
   const auto rc = accounting_rc(*answer);
   if (!rc) co_return fail(rc.error());
-  if (rc->rc != 0) co_return fail(static_cast<Errc>(rc->rc), "{} does not register us: {}", at_.text(), rc->comment);
+  // The cluster's number, of 12 bits, comes in place of a code (slurm 24.11 RC_AS_CLUSTER_ID).
+  wants_numbers_ = (static_cast<std::uint32_t>(rc->rc) & ~0xfffU) == 1U << 31;
+  if (rc->rc == 0 || wants_numbers_) co_return Result<void>{};
+  co_return fail(static_cast<Errc>(rc->rc), "{} does not register us: {}", at_.text(), rc->comment);
+}
+
+io::Task<Result<void>> AccountingLink::look_up_cluster() {
+  wire::ClusterCond ours;
+  ours.cluster_list = {cluster_name_};
+  ours.flags = kNoVal32;
+  auto asking = ask(MsgType::DBD_GET_CLUSTERS, ours);
+  const Result<rpc::Response> answer = co_await asking;
+  if (!answer) co_return fail(answer.error());
+  if (!answer->is<wire::ClusterList>() || answer->as<wire::ClusterList>().list.empty())
+    co_return fail(Errc::unexpected_msg, "{} does not know cluster {}", at_.text(), cluster_name_);
+  wants_numbers_ = answer->as<wire::ClusterList>().list.front().id != 0;
+  co_return Result<void>{};
+}
+
+/// Tells who we are, and lets the listeners speak.
+io::Task<Result<void>> AccountingLink::greet() {
+  const std::uint64_t epoch = leadership_epoch_;
+  auto introducing = guest_ ? look_up_cluster() : register_controller();
+  Result<void> introduced = co_await introducing;
+  if (!introduced) co_return introduced;
   for (const Listener& listener : listeners_) {
     auto speaking = listener();
     Result<void> spoken = co_await speaking;

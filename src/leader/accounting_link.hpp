@@ -35,13 +35,16 @@ class AccountingLink {
   /// Called when they all have spoken. One.
   void on_ready(std::function<void()> ready) { ready_ = std::move(ready); }
 
-  /// This controller leads now.
-  void start();
+  /// This controller leads now. `guest`: beside a slurmctld, which stays the one that is registered.
+  void start(bool guest);
   /// It leads no more, or ends. Requests under way end with `closed`.
   void stop();
 
   /// Registered, and the listeners have spoken.
   bool connected() const { return connected_; }
+  bool guest() const { return guest_; }
+  /// The daemon has a number for the cluster, and leaves those of the jobs' records to us: slurmdbd since 24.11.
+  bool wants_numbers() const { return wants_numbers_; }
   /// Where to, "host:port"; empty while there is no connection.
   std::string peer() const { return client_ ? at_.text() : ""; }
 
@@ -62,6 +65,8 @@ class AccountingLink {
   io::Task<Result<void>> open(rpc::Address to);
   io::Task<Result<std::uint16_t>> newest_version(rpc::PersistentClient& client);
   io::Task<Result<void>> greet();
+  io::Task<Result<void>> register_controller();
+  io::Task<Result<void>> look_up_cluster();
   void close();
 
   io::Loop& loop_;
@@ -78,7 +83,7 @@ class AccountingLink {
   std::size_t version_ = 0;  // of wire::kVersions, to try next
   std::unique_ptr<rpc::PersistentClient> client_;
   rpc::Address at_;
-  bool connected_ = false;
+  bool connected_ = false, guest_ = false, wants_numbers_ = false;
   std::uint64_t leadership_epoch_ = 0;  // counts starts and stops
   Pauses pauses_{loop_};
 };

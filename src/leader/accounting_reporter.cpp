@@ -29,46 +29,10 @@ constexpr std::uint64_t kPaceMs = 250, kBurst = 40;
 /// How long what was refused waits for another try.
 constexpr std::uint64_t kRefusedMs = 5'000;
 
-template <class M>
-wire::PackedMessage packed(MsgType type, const M& message, std::uint16_t version) {
-  return {rpc::bare_frame(type, codec::pack(message, version)).substr(4)};
-}
-
-wire::PackedMessage pack_report(const Report& report, const RecordContext& c, std::uint16_t version) {
-  switch (report.kind) {
-    case Report::Kind::job_start:
-      return packed(MsgType::DBD_JOB_START, job_start_record(report, c), version);
-    case Report::Kind::job_end:
-      return packed(MsgType::DBD_JOB_COMPLETE, job_end_record(report, c), version);
-    case Report::Kind::job_suspend:
-      return packed(MsgType::DBD_JOB_SUSPEND, job_suspend_record(report, c), version);
-    case Report::Kind::step_start:
-      return packed(MsgType::DBD_STEP_START, step_start_record(report, c), version);
-    case Report::Kind::step_end:
-      return packed(MsgType::DBD_STEP_COMPLETE, step_end_record(report, c), version);
-    case Report::Kind::node_down:
-    case Report::Kind::node_up:
-      return packed(MsgType::DBD_NODE_STATE, node_record(report, c), version);
-    case Report::Kind::reservation_new:
-      return packed(MsgType::DBD_ADD_RESV, reservation_record(report, c), version);
-    case Report::Kind::reservation_changed:
-      return packed(MsgType::DBD_MODIFY_RESV, reservation_record(report, c), version);
-    case Report::Kind::reservation_gone:
-      return packed(MsgType::DBD_REMOVE_RESV, reservation_record(report, c), version);
-    case Report::Kind::unsent:
-      return {report.message};
-    case Report::Kind::flush_jobs: {
-      wire::DbdClusterTres flush;
-      flush.event_time = report.time;
-      return packed(MsgType::DBD_FLUSH_JOBS, flush, version);
-    }
-  }
-  return {};
-}
-
 std::string text_of(const Report& report) {
   if (report.step) return fmt::format("step {}.{}", report.step->job.v, report.step->slot);
   if (report.job) return fmt::format("job {}", report.job->id.v);
+  if (report.kind == Report::Kind::unsent) return "a record that slurmctld left";
   if (report.node) return "node " + report.node->config.name;
   return report.reservation ? "reservation " + report.reservation->name : "flush";
 }
@@ -83,6 +47,7 @@ void count_refusal(Statistics& statistics, const Report& report, std::string_vie
 struct AccountingReporter::Batch {
   std::vector<std::shared_ptr<const Report>> reports;
   std::vector<std::uint64_t> db_index;  // of each one's job; 0: not known
+  bool own_numbers = false;
 };
 
 /// Worker: the batch as the body of DBD_SEND_MULT_MSG. What does not fit waits for the next one.
@@ -94,8 +59,8 @@ std::string AccountingReporter::words_of(const state::ClusterState& state, const
   if (state.settings.multifactor) scale = state::priority_scale(state, state.now);
   for (std::size_t i = 0; i < batch.reports.size() && bytes < kBatchBytesMax; ++i) {
     const RecordContext context{
-        state, tres, nodes, config.store_job_comment, batch.db_index[i], scale ? &*scale : nullptr};
-    out.list.push_back(pack_report(*batch.reports[i], context, version));
+        state, tres, nodes, config.store_job_comment, batch.db_index[i], scale ? &*scale : nullptr, batch.own_numbers};
+    out.list.push_back({report_message(*batch.reports[i], context, version)});
     bytes += out.list.back().bytes.size();
   }
   return codec::pack(out, version);
@@ -167,7 +132,7 @@ io::Task<Result<void>> AccountingReporter::learn_tres() {
       if (slash < name.size()) tres.name = name.substr(slash + 1);
       missing.list.push_back(std::move(tres));
     }
-    if (missing.list.empty() || round == 1) break;
+    if (missing.list.empty() || round == 1 || link_.guest()) break;
     auto adding = link_.ask(MsgType::DBD_ADD_TRES, missing);
     const Result<rpc::Response> added = co_await adding;
     if (!added) co_return fail(added.error());
@@ -186,7 +151,7 @@ io::Task<Result<void>> AccountingReporter::tell_cluster() {
   wire::DbdClusterTres words = cluster_record(*state, tres_, *nodes_);
   words.event_time = io::now();
   const std::string now = words.cluster_nodes + " " + words.tres_str;
-  if (now == told_) co_return Result<void>{};
+  if (now == told_ || state->migration.beside_slurm()) co_return Result<void>{};
   auto telling = link_.ask(MsgType::DBD_CLUSTER_TRES, words);
   const Result<rpc::Response> answer = co_await telling;
   if (!answer) co_return fail(answer.error());
@@ -219,6 +184,7 @@ io::Task<> AccountingReporter::tell_change() {
 /// The reports that go next, without their words.
 AccountingReporter::Batch AccountingReporter::next(const state::ClusterState& state) const {
   Batch out;
+  out.own_numbers = link_.wants_numbers();
   state.reports.for_each([&](std::uint64_t, const auto& report) {
     // Heard a second time it would end what was reported after it: it goes alone, and before everything else.
     const bool flush = report->kind == Report::Kind::flush_jobs;
@@ -332,8 +298,11 @@ io::Task<Result<void>> AccountingReporter::heed(const Report& report, const wire
   if (answer.return_code != 0) co_return fail(Errc::error, "{}: {}", text_of(report), answer.return_code);
   if (answer.db_index == 0) count_refusal(context_.statistics, report, "the accounting daemon's log has the reason");
   if (report.job) db_index_[run_of(*report.job)] = answer.db_index;
-  if (!report.payload) co_return Result<void>{};
-  const wire::DbdJobHeavy heavy = job_heavy_record(*report.payload, answer.flags);
+  // Of a job that was slurmctld's, the daemon has the texts under other hashes than ours.
+  const auto job = report.job ? context_.replica.snapshot()->jobs.get(report.job->id.v) : nullptr;
+  const auto payload = report.payload || !job ? report.payload : job->payload;
+  if (!payload) co_return Result<void>{};
+  const wire::DbdJobHeavy heavy = job_heavy_record(*payload, answer.flags);
   if (heavy.env.empty() && heavy.script.empty()) co_return Result<void>{};
   auto sending = link_.ask(MsgType::DBD_JOB_HEAVY, heavy);
   const Result<rpc::Response> sent = co_await sending;

@@ -44,6 +44,28 @@ BooksLoader::BooksLoader(ControllerContext& context, AccountingLink& link, Sched
   link_.on_connected([this] { return load(); });
 }
 
+void BooksLoader::start() {
+  if (link_.guest()) io::spawn(reload());
+}
+
+void BooksLoader::stop() {
+  ++leadership_epoch_;
+  pauses_.end();
+}
+
+/// The daemon sends its news to slurmctld alone while that runs.
+io::Task<> BooksLoader::reload() {
+  constexpr std::uint64_t kReloadMs = 15'000;
+  for (const std::uint64_t epoch = leadership_epoch_; epoch == leadership_epoch_;) {
+    auto pause = pauses_.rest(kReloadMs);
+    co_await pause;
+    if (epoch != leadership_epoch_ || !link_.connected()) continue;
+    auto loading = load();
+    const Result<void> loaded = co_await loading;
+    if (!loaded) log(Level::warn, "accounting.books_not_loaded", {{"error", loaded.error().text}});
+  }
+}
+
 io::Task<Result<acct::Books>> BooksLoader::ask() {
   const std::string cluster = context_.config->cluster_name;
   acct::Books books;

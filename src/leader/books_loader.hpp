@@ -14,13 +14,20 @@ class BooksLoader {
   /// All must outlive it.
   BooksLoader(ControllerContext& context, AccountingLink& link, Scheduler& scheduler);
 
+  /// After the link has started.
+  void start();
+  void stop();
+
  private:
+  io::Task<> reload();
   io::Task<Result<void>> load();
   io::Task<Result<acct::Books>> ask();
 
   ControllerContext& context_;
   AccountingLink& link_;
   Scheduler& scheduler_;
+  std::uint64_t leadership_epoch_ = 0;  // counts stops
+  Pauses pauses_{context_.loop};
 };
 
 /// Has the state take what the daemon says has changed. Errors: as Replica::propose().

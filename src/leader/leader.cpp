@@ -51,11 +51,13 @@ void Leader::start() {
   parts_->client_watch.start();
   parts_->scheduler.start();
   parts_->reporter.start();
-  parts_->accounting.start();
+  parts_->accounting.start(parts_->context.replica.snapshot()->migration.beside_slurm());
+  parts_->books_loader.start();
 }
 
 void Leader::stop() {
   parts_->accounting.stop();
+  parts_->books_loader.stop();
   parts_->reporter.stop();
   parts_->monitor.stop();
   parts_->power.stop();

@@ -182,7 +182,7 @@ void fields(codec::Archive& ar, Report& r) {
   optional_shared(ar, "payload", r.payload);
   ar("start_before", r.start_before);
   if (r.kind == Report::Kind::unsent) {
-    ar("message", r.message);
+    ar("message", codec::bytes(r.message));
     ar("version", r.version);
   }
 }

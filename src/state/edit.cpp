@@ -222,7 +222,7 @@ JobId split_task(ClusterState& state, JobId record, std::uint32_t task) {
   }
   Job one = *whole;
   one.id = new_job_id(state);
-  one.sluid = 0;
+  one.sluid = one.db_index = 0;
   if (!one.id.v) return JobId{0};
   one.array->pending = {};
   one.array->task = task;
@@ -249,7 +249,7 @@ void start_over(const ClusterState& state, Job& job) {
   }
   job.epilog_failed = false;
   ++job.restart_count;
-  job.sluid = 0;  // another one, as of a job of its own
+  job.sluid = job.db_index = 0;  // another one, as of a job of its own
   job.allocation.reset();
   if (!job.other_partitions.empty()) job.partition += "," + std::exchange(job.other_partitions, {});
   job.batch_host.clear();
@@ -535,7 +535,7 @@ namespace {
 JobId split_tasks(ClusterState& state, JobId record, const model::TaskSet& tasks) {
   Job part = *state.job(record);
   part.id = new_job_id(state);
-  part.sluid = 0;
+  part.sluid = part.db_index = 0;
   if (!part.id.v) return JobId{0};
   edit_job(state, record, [&](Job& job) { part.array->pending = job.array->pending.take(tasks); });
   const JobId id = part.id;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/sluid.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
@@ -40,6 +41,9 @@ bool make_room(ClusterState& state, bool for_step) {
 
 void add(ClusterState& state, Report report) {
   if (!reporting(state)) return;
+  // Nodes and reservations are slurmctld's to tell of while it runs; a flush would end the records of its jobs.
+  if (state.migration.beside_slurm() && (report.node || report.reservation)) return;
+  if (state.migration.revision != 0 && report.kind == Kind::flush_jobs) return;
   if (report.about_step() && state.settings.enforce & model::enforce_flag::no_steps) return;
   if (!make_room(state, report.about_step())) return;
   report.sequence = state.sequence;
@@ -153,7 +157,10 @@ bool out_of_use(const Node& node) {
 
 bool reporting(const ClusterState& state) { return state.settings.accounting; }
 
-void note_for_report(const ClusterState& state, const Job* before, Job& now) {
+void note_for_report(ClusterState& state, const Job* before, Job& now) {
+  // With another size it goes on in another record, but keeps its SLUID.
+  if (state.format >= kMigrates && before && now.resize_time && before->resize_time != now.resize_time)
+    now.db_index = state.last_sluid = next_sluid(state.last_sluid, state.settings.cluster_name, state.now);
   if (!reporting(state) && !logs_completions(state)) return;
   if (before && before->restart_count != now.restart_count) {
     now.waited_for = JobReason::none;
@@ -196,6 +203,16 @@ void report_job(ClusterState& state, const Job* before, const std::shared_ptr<co
   if (suspended != was_suspended) add(state, {.kind = Kind::job_suspend, .time = now->suspend_time, .job = now});
   if (over(*now) && (!over(*before) || ends_differ(*before, *now)))
     add(state, {.kind = Kind::job_end, .time = now->end_time, .job = now});
+}
+
+void report_adopted(ClusterState& state, JobId id) {
+  const auto job = state.jobs.get(id.v);
+  add_start(state, nullptr, job);
+  if (over(*job)) add(state, {.kind = Kind::job_end, .time = job->end_time, .job = job});
+}
+
+void report_unsent(ClusterState& state, const std::string& message, std::uint16_t version) {
+  add(state, {.kind = Kind::unsent, .message = message, .version = version});
 }
 
 void report_step(ClusterState& state, Kind kind, const std::shared_ptr<const Step>& step) {

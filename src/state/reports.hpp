@@ -9,9 +9,12 @@ bool reporting(const ClusterState& state);
 /// From now on it is; of what there is already, or that there is nothing.
 void begin_reporting(ClusterState& state);
 /// Before a new version of the job is stored: what only accounting wants to know of it.
-void note_for_report(const ClusterState& state, const model::Job* before, model::Job& now);
+void note_for_report(ClusterState& state, const model::Job* before, model::Job& now);
 /// After that: reports what the change means.
 void report_job(ClusterState& state, const model::Job* before, const std::shared_ptr<const model::Job>& now);
+/// A job of slurmctld's, which had not told of it as it is.
+void report_adopted(ClusterState& state, JobId job);
+void report_unsent(ClusterState& state, const std::string& message, std::uint16_t version);
 void report_step(ClusterState& state, Report::Kind kind, const std::shared_ptr<const model::Step>& step);
 /// The batch step of the job is over, if it was reported as begun.
 void report_batch_end(ClusterState& state, JobId job, std::uint32_t wait_status,

@@ -7,6 +7,7 @@
 #include "acct/tres.hpp"
 #include "base/bitmap.hpp"
 #include "codec/pack.hpp"
+#include "codec/unpack.hpp"
 #include "fmt/format.h"
 #include "model/job_attributes.hpp"
 #include "translate/launch.hpp"
@@ -14,6 +15,7 @@
 #include "translate/step.hpp"
 #include "translate/usage.hpp"
 #include "wire/k12.hpp"
+#include "wire/registry.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -68,6 +70,21 @@ std::string account_of(const state::ClusterState& state, const Job& job) {
   if (!job.request->account.empty()) return job.request->account;
   const acct::Assoc* assoc = state.books->assocs().find(job.assoc);
   return assoc ? assoc->account : "";
+}
+
+std::uint64_t record_number(const Job& job, const RecordContext& c) {
+  if (!c.own_numbers) return c.db_index;
+  return job.db_index != 0 ? job.db_index : job.sluid;
+}
+
+/// The daemon may be of a later release than the slurmctld that left the message.
+std::string in_version(const Report& unsent, std::uint16_t version) {
+  const std::string head = unsent.message.substr(0, sizeof(wire::MsgType));
+  const auto type = codec::unpack<wire::MsgType>(head, version);
+  const wire::MessageInfo* info = type ? wire::find_message(*type) : nullptr;
+  if (!info || unsent.version == version) return unsent.message;
+  const auto body = info->unpack(std::string_view(unsent.message).substr(head.size()), unsent.version);
+  return body ? head + info->pack(body->get(), version) : unsent.message;
 }
 
 std::uint32_t killer(std::uint32_t uid) { return uid == kNoVal32 ? kInfinite32 : uid; }
@@ -179,10 +196,12 @@ wire::DbdJobStart job_start_record(const Report& report, const RecordContext& c)
   }
   m.constraints = r.features;
   m.std_out = job.std_out_pattern();
-  m.db_index = c.db_index;
+  m.db_index = record_number(job, c);
   m.sluid = job.sluid;
   const bool waits = job.state.base == model::JobBase::pending;
   m.db_flags = waits ? 0 : scheduler_flag(job.started_by);
+  constexpr std::uint32_t kHasRecord = 16;  // SLURMDB_JOB_FLAG_START_R
+  if (c.own_numbers && c.db_index != 0) m.db_flags |= kHasRecord;
   m.eligible_time = job.reason == model::JobReason::array_task_limit ? TimeS{kInfinite32}
                     : job.resize_time                                ? job.resize_time
                                                                      : job.eligible_time;
@@ -226,7 +245,7 @@ wire::DbdJobComplete job_end_record(const Report& report, const RecordContext& c
   m.admin_comment = job.request->admin_comment;
   m.assoc_id = job.assoc;
   if (c.store_comment) m.comment = job.request->comment;
-  m.db_index = c.db_index;
+  m.db_index = record_number(job, c);
   m.derived_ec = job.derived_exit_code;
   m.end_time = std::max(job.end_time, job.resize_time);
   m.exit_code = job.exit_code;
@@ -247,7 +266,7 @@ wire::DbdJobSuspend job_suspend_record(const Report& report, const RecordContext
   const Job& job = *report.job;
   wire::DbdJobSuspend m;
   m.assoc_id = job.assoc;
-  m.db_index = c.db_index;
+  m.db_index = record_number(job, c);
   m.job_id = job.id.v;
   m.job_state = static_cast<std::uint32_t>(job.state.base);
   m.submit_time = job.recorded_since();
@@ -261,7 +280,7 @@ wire::DbdStepStart step_start_record(const Report& report, const RecordContext& 
   const model::StepRequest& r = *step.request;
   wire::DbdStepStart m;
   m.assoc_id = job.assoc;
-  m.db_index = c.db_index;
+  m.db_index = record_number(job, c);
   m.container = step.slot == kBatchStep ? job.request->container : r.container;
   m.name = step.slot == kBatchStep ? "batch" : step.slot == kExternStep ? "extern" : r.name;
   m.nodes = step.nodes;
@@ -289,7 +308,7 @@ wire::DbdStepComplete step_end_record(const Report& report, const RecordContext&
   const model::Step& step = *report.step;
   wire::DbdStepComplete m;
   m.assoc_id = job.assoc;
-  m.db_index = c.db_index;
+  m.db_index = record_number(job, c);
   m.end_time = report.time;
   m.exit_code = step.exit_code;
   if (step.usage) m.jobacct = accounting_info(*step.usage);
@@ -374,6 +393,40 @@ wire::ReservationRec reservation_record(const Report& report, const RecordContex
   m.nodes = compress_hosts_sorted(names);
   m.node_inx = positions(c.nodes, m.nodes);
   return m;
+}
+
+std::string report_message(const Report& report, const RecordContext& c, std::uint16_t version) {
+  using wire::MsgType;
+  const auto packed = [&](MsgType type, const auto& body) { return codec::pack(type, version) + codec::pack(body, version); };
+  switch (report.kind) {
+    case Report::Kind::job_start:
+      return packed(MsgType::DBD_JOB_START, job_start_record(report, c));
+    case Report::Kind::job_end:
+      return packed(MsgType::DBD_JOB_COMPLETE, job_end_record(report, c));
+    case Report::Kind::job_suspend:
+      return packed(MsgType::DBD_JOB_SUSPEND, job_suspend_record(report, c));
+    case Report::Kind::step_start:
+      return packed(MsgType::DBD_STEP_START, step_start_record(report, c));
+    case Report::Kind::step_end:
+      return packed(MsgType::DBD_STEP_COMPLETE, step_end_record(report, c));
+    case Report::Kind::node_down:
+    case Report::Kind::node_up:
+      return packed(MsgType::DBD_NODE_STATE, node_record(report, c));
+    case Report::Kind::reservation_new:
+      return packed(MsgType::DBD_ADD_RESV, reservation_record(report, c));
+    case Report::Kind::reservation_changed:
+      return packed(MsgType::DBD_MODIFY_RESV, reservation_record(report, c));
+    case Report::Kind::reservation_gone:
+      return packed(MsgType::DBD_REMOVE_RESV, reservation_record(report, c));
+    case Report::Kind::unsent:
+      return in_version(report, version);
+    case Report::Kind::flush_jobs: {
+      wire::DbdClusterTres flush;
+      flush.event_time = report.time;
+      return packed(MsgType::DBD_FLUSH_JOBS, flush);
+    }
+  }
+  return {};
 }
 
 wire::DbdJobHeavy job_heavy_record(const model::JobPayload& payload, std::uint64_t wanted) {

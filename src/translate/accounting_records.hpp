@@ -40,6 +40,7 @@ struct RecordContext {
   bool store_comment = false;                   // AccountingStoreFlags=job_comment
   std::uint64_t db_index = 0;                   // the job's number at the daemon; 0: not known
   const model::PriorityScale* scale = nullptr;  // with priority/multifactor
+  bool own_numbers = false;                     // the controller numbers the records, as slurmdbd wants since 24.11
 };
 
 wire::DbdJobStart job_start_record(const state::Report& report, const RecordContext& context);
@@ -49,6 +50,8 @@ wire::DbdStepStart step_start_record(const state::Report& report, const RecordCo
 wire::DbdStepComplete step_end_record(const state::Report& report, const RecordContext& context);
 wire::DbdNodeState node_record(const state::Report& report, const RecordContext& context);
 wire::ReservationRec reservation_record(const state::Report& report, const RecordContext& context);
+/// The one of these that the report is, as u16 type and body.
+std::string report_message(const state::Report& report, const RecordContext& context, std::uint16_t version);
 /// Script and environment, as far as the daemon has asked for them with `wanted` (DbdIdRc::flags).
 wire::DbdJobHeavy job_heavy_record(const model::JobPayload& payload, std::uint64_t wanted);
 

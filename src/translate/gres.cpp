@@ -64,6 +64,14 @@ void set_held(Record& record, ByNode& each) {
   record.type_name = each.type;
   record.node_cnt = static_cast<std::uint32_t>(each.counts.size());
   record.gres_per_bit_alloc.resize(each.counts.size());
+  // Since 23.11 Slurm's daemons count on being told how much of each device it is.
+  for (std::size_t node = 0; model::is_shared_gres(each.name) && node < each.bits.size(); ++node) {
+    const wire::Bits& devices = each.bits[node];
+    if (!devices.present()) continue;
+    auto& counts = record.gres_per_bit_alloc[node].counts.emplace(devices.size());
+    for (std::uint32_t device = 0; device < devices.size(); ++device)
+      if (devices.test(device)) counts[device] = each.counts[node] / devices.count();
+  }
   record.gres_cnt_node_alloc = std::move(each.counts);
   if (each.with_devices) record.gres_bit_alloc = std::move(each.bits);
 }
