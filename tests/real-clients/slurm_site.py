@@ -202,11 +202,15 @@ class SlurmSite(Cluster):
             f"RaDataDir={self.dir}/flurm/ra\nHttpPort={self.http_port}\nMetricsPort=0\n"
             f"ControllerPort={self.raft_port}\nShadowPort={self.shadow_port}\n", self.flurm_extra))
 
-    def up(self):
+    def make_namespaces(self):
         self.keeper = subprocess.Popen(["unshare", "--mount", "sh", "-c", KEEPER, "keeper", self.root],
-                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)
-        if not self.keeper.stdout.readline():
-            raise unittest.SkipTest("the site's mounts cannot be made here")
+                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                       start_new_session=True)
+        if (said := self.keeper.stdout.readline().decode()) != "ready\n":
+            raise unittest.SkipTest("the site's mounts cannot be made here: " + said)
+
+    def up(self):
+        self.make_namespaces()
         key = pathlib.Path(self.dir, "munge/key")
         key.touch(0o600)
         key.write_bytes(os.urandom(128))
@@ -246,13 +250,18 @@ class SlurmSite(Cluster):
         return ["nsenter", f"--target={self.keeper.pid}", "--mount", f"--setuid={who.pw_uid}", f"--setgid={who.pw_gid}",
                 "env", "-C", cwd or self.work, f"PATH={self.bin}:/usr/sbin:/usr/bin"]
 
-    def try_run(self, *argv, user=None, cwd=None, host=None, **options):
-        return super().try_run(*self.inside(user, cwd, host), *argv, **options)
+    def conf_of(self, host):
+        return self.conf
+
+    def try_run(self, *argv, user=None, cwd=None, host=None, env=None, **options):
+        env = {"SLURM_CONF": self.conf_of(host), **(env or {})}
+        return super().try_run(*self.inside(user, cwd, host), *argv, env=env, **options)
 
     def spawn(self, *argv, user=None, host=None, **options):
         """Starts a program that ends with the site at the latest; `options` are Popen's."""
         options.setdefault("stdin", subprocess.DEVNULL)
-        child = subprocess.Popen([*self.inside(user, host=host), "SLURM_CONF=" + self.conf, *map(str, argv)], **options)
+        child = subprocess.Popen([*self.inside(user, host=host), "SLURM_CONF=" + self.conf_of(host), *map(str, argv)],
+                                 **options)
         self.children.append(child)
         return child
 
