@@ -34,6 +34,7 @@ class MariaDb:
     """A private database server in a folder."""
 
     memory = "64M"
+    address, enter = "127.0.0.1", ()  # where it listens, and the words before a command that is to run there
 
     def __init__(self, folder):
         if not os.path.exists("/usr/sbin/mariadbd") or os.geteuid() != 0:
@@ -49,7 +50,7 @@ class MariaDb:
             self.run()
             return
         # With a folder of temporary files of its own: several at once have failed in the usual one.
-        subprocess.run(["/usr/bin/mariadb-install-db", "--user=mysql", f"--datadir={self.folder}/data", "--skip-test-db",
+        subprocess.run([*self.enter, "/usr/bin/mariadb-install-db", "--user=mysql", f"--datadir={self.folder}/data", "--skip-test-db",
                         f"--tmpdir={self.folder}"], check=True, capture_output=True)
         self.port = free_port()  # nobody else's for the moment that it takes to begin
         self.run()
@@ -61,8 +62,8 @@ class MariaDb:
 
     def run(self):
         self.process = subprocess.Popen(
-            ["/usr/sbin/mariadbd", "--no-defaults", "--user=mysql", f"--datadir={self.folder}/data", f"--socket={self.socket}",
-             f"--pid-file={self.folder}/pid", "--bind-address=127.0.0.1", f"--port={self.port}", "--skip-log-bin",
+            [*self.enter, "/usr/sbin/mariadbd", "--no-defaults", "--user=mysql", f"--datadir={self.folder}/data", f"--socket={self.socket}",
+             f"--pid-file={self.folder}/pid", f"--bind-address={self.address}", f"--port={self.port}", "--skip-log-bin",
              f"--tmpdir={self.folder}/data",  # another server that starts clears the usual one
              # Each commit reaches the kernel: it outlives the server, not the machine.
              f"--innodb-buffer-pool-size={self.memory}", "--innodb-flush-log-at-trx-commit=2", f"--log-error={self.folder}/log"],

@@ -217,6 +217,9 @@ class SlurmSite(Cluster):
         self.run("munged", "--force", "--origin=127.0.0.1", f"--socket={self.dir}/munge/socket",
                  *(f"--{name}-file={self.dir}/munge/{name}" for name in ("key", "pid", "log", "seed")))
         if self.database:
+            # In memory: on a disk, making its tables takes most of the start.
+            self.run("mount", "--mkdir", "-t", "tmpfs", "none", self.database.folder + "/data")
+            self.database.enter = self.inside(host="mysql")
             self.database.start()
         self.configure()
         if self.database:

@@ -1,7 +1,7 @@
 """200 jobs of every kind are taken over, the nodes exchanged, 200 more submitted, and all is given back.
 
 Every job has to end once, with its code and output, and sacct has to say what it says where Slurm ran undisturbed:
-migration.RELEASE.expected, which FLURM_REAL=1 (no FLURM at all) checks, and with FLURM_UPDATE_GOLDEN=1 writes.
+migration.expected, which FLURM_REAL=1 (no FLURM at all) checks, and with FLURM_UPDATE_GOLDEN=1 writes.
 
 FLURM_KILLS=10      kill -9 each program at so many random moments; FLURM_SEED gives the same plan again
 FLURM_VICTIMS=a,b   only these programs
@@ -30,7 +30,7 @@ from slurm_site import RELEASE, SlurmSite, main
 KILLS = int(os.environ.get("FLURM_KILLS", 0))
 SEED = int(os.environ.get("FLURM_SEED", random.randrange(10**9)))
 EXCHANGE = os.environ.get("FLURM_EXCHANGE") != "0" and not REAL
-EXPECTED = pathlib.Path(__file__).with_name(f"migration.{RELEASE}.expected")
+EXPECTED = pathlib.Path(__file__).with_name("migration.expected")
 PATIENCE = 200  # a slurmstepd that found no controller tries again after a minute
 
 # When jobs end. Some more do while the controller changes.
@@ -60,6 +60,16 @@ def one_of(*slots):
     """Shell commands by which a job tells if more use a thing at once than may."""
     tries = " || ".join(f"{{ exec 9>>slots/{slot}; flock -n 9; }}" for slot in slots)
     return f"umask 0; {tries} || echo overbooked"
+
+
+def without_slurms_quirks(kind, row):
+    """Both show with FLURM_REAL=1: 26.05 bills no heterogeneous job, and after kills of Slurm's daemons the record of a
+    cancelled job may have the script's signal in place of who cancelled it."""
+    if RELEASE == "26.05" and kind == "het":
+        row["AllocTRES"] = re.sub(r"^cpu=(\d+)", r"billing=\1,\g<0>", row["AllocTRES"])
+    if KILLS and {"slurmctld", "slurmdbd"} & set(VICTIMS) and (row["State"], row["ExitCode"]) == ("CANCELLED", "0:15"):
+        row.update(State="CANCELLED by 0", ExitCode="0:0")
+    return row
 
 
 @dataclasses.dataclass
@@ -360,6 +370,7 @@ class Large(unittest.TestCase):
             self.assertTrue(row["Submit"] <= row["Start"] <= row["End"], row)
             if self.lasting.get(row["JobID"], now) != now:
                 changed.append((row["JobID"], self.lasting[row["JobID"]], now))
+            row = row if step else without_slurms_quirks(job.kind, row)
             alike["|".join([f"{job.kind}-{job.code}", step and f"{step} {row['JobName']}",
                             *(row[field] for field in SAME.split(","))])].append(row["JobID"])
         lines = {f"{line}|{len(numbers)} times": numbers for line, numbers in sorted(alike.items())}
