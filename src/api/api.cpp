@@ -178,7 +178,7 @@ class Api::Routes {
       auto looking = controller_.leader_proxy().in_touch();  // what another controller has acknowledged is seen
       co_await looking;
     }
-    asked.state = controller_.replica.snapshot();
+    asked.state = controller_.whole_cluster();
     http::Response response;
     auto making = workers_[static_cast<std::size_t>(route.kind)].run([&] { response = route.make(*this, asked); });
     co_await making;

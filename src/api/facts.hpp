@@ -25,6 +25,10 @@ struct ProcessFacts {
   std::size_t connections = 0, viewers = 0;
   std::uint64_t http_refused = 0;
   bool lacks_accounting = false;  ///< it leads, and has no connection to the accounting daemon that slurm.conf names
+  struct Migration {
+    std::string_view mode = "standalone";
+    std::uint64_t differences = 0, forwarded = 0;
+  } migration{};
 };
 
 }  // namespace flurm::api

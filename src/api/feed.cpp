@@ -81,7 +81,7 @@ ctld::Replica::Snapshot Feed::published() {
   ctld::Replica::Snapshot state = published_.lock();
   if (state && now_ms - published_ms_ < kPublishMs) return state;
   published_ms_ = now_ms;
-  published_ = state = controller_.replica.snapshot();
+  published_ = state = controller_.whole_cluster();
   return state;
 }
 

@@ -107,6 +107,13 @@ void add_nodes(Exposition& out, const Census& census) {
   by_state("gpus", "GPUs by state", &Load::gpus, 1);
 }
 
+void add_migration(Exposition& out, const ProcessFacts::Migration& migration) {
+  out.gauge("migration_mode", "1 for the mode that the cluster is in").value(1, label("mode", migration.mode));
+  out.gauge("migration_differences", "Between what slurmctld says and the copy of its state")
+      .value(migration.differences);
+  out.counter("migration_forwarded_total", "Requests that went on to slurmctld").value(migration.forwarded);
+}
+
 void add_log(Exposition& out, const ProcessFacts& process) {
   out.gauge("consensus_term", "The term of the log").value(process.term);
   out.counter("consensus_commits", "Committed entries of the log").value(process.applied);
@@ -160,6 +167,7 @@ std::string metrics(const Observed& now, MetricsFormat format) {
     add_nodes(out, now.census);
   }
   add_log(out, now.process);
+  add_migration(out, now.process.migration);
   add_service(out, now);
   return std::move(out).text();
 }

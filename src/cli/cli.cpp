@@ -11,6 +11,7 @@
 #include "cli/history.hpp"
 #include "cli/layout.hpp"
 #include "cli/local.hpp"
+#include "cli/migrate.hpp"
 #include "cli/observe.hpp"
 #include "cli/recover.hpp"
 #include "cli/upgrade.hpp"
@@ -177,6 +178,32 @@ void backup_commands(CLI::App& app, int& status) {
       backup_restore, true);
 }
 
+void migrate_commands(CLI::App& app, int& status) {
+  auto* parent = app.add_subcommand("migrate", "from a running Slurm to FLURM and back");
+  parent->require_subcommand(1);
+  static MigrateOptions options;
+  const auto add = [&](const char* verb, const char* what) {
+    auto* command = parent->add_subcommand(verb, what);
+    command->add_option("-f", options.config_file, "the site's slurm.conf")->type_name("FILE");
+    command->callback([&status, verb] { status = report(migrate(verb, options)); });
+    return command;
+  };
+  add("check", "say whether a take-over would work; changes nothing");
+  add("status", "print the mode, who has what, and how good the copy is")->add_flag("--json", options.json, "as JSON");
+  add("sync", "the same, after a look at Slurm now")->add_flag("--json", options.json, "as JSON");
+  add("shadow", "run beside Slurm, which gets all new jobs");
+  auto* active = add("active", "run the new jobs of some partitions, and pass the others on");
+  active->add_option("--partitions", options.partitions, "which")->type_name("NAME,…");
+  active->add_option("--nodes", options.nodes, "on which nodes (default: theirs)")->type_name("LIST");
+  add("primary", "run all new jobs; Slurm finishes its own");
+  auto* take = add("standalone", "stop slurmctld, take all its jobs, and answer at its address")->alias("take-over");
+  take->add_flag("--address-moves", options.address_moves, "slurmctld is on another machine, whose address will move here");
+  auto* back = add("roll-back", "give all jobs to slurmctld, and start it");
+  back->add_option("--release", options.release, "of that slurmctld (default: the one taken over)")->type_name("24.11");
+  for (auto* each : {take, back})
+    each->add_option("--start", options.start, "how slurmctld is started again (default: slurmctld -R)")->type_name("COMMAND");
+}
+
 /// `flurm log list`, `flurm state`, `flurm replay`: what the log of a controller remembers.
 void history_commands(CLI::App& app, int& status) {
   static HistoryOptions options;
@@ -222,6 +249,7 @@ int run(int argc, char** argv) {
   cluster_commands(app, status);
   administration_commands(app, status);
   backup_commands(app, status);
+  migrate_commands(app, status);
   history_commands(app, status);
   try {
     app.parse(argc, argv);

@@ -33,6 +33,16 @@ std::uint64_t random_session() {
 
 }  // namespace
 
+std::unique_ptr<auth::Authenticator> make_authenticator(const Setup& setup, auth::Users& users) {
+  return daemon::make_authenticator({.type = setup.loaded.config->authtype,
+                                     .info = setup.loaded.config->authinfo,
+                                     .cluster = setup.loaded.config->cluster_name,
+                                     .conf_file = setup.config_file,
+                                     .slurm_user = setup.slurm_user,
+                                     .node_user = setup.node_user},
+                                    &users);
+}
+
 Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
     : loop_(loop),
       flurm_conf_(std::move(setup.flurm_conf)),
@@ -40,13 +50,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
       log_sizes_(std::move(setup.log)),
       log_wire_(setup.log_wire),
       on_end_(std::move(on_end)),
-      authenticator_(daemon::make_authenticator({.type = setup.loaded.config->authtype,
-                                                 .info = setup.loaded.config->authinfo,
-                                                 .cluster = setup.loaded.config->cluster_name,
-                                                 .conf_file = setup.config_file,
-                                                 .slurm_user = setup.slurm_user,
-                                                 .node_user = setup.node_user},
-                                                &users_)),
+      authenticator_(make_authenticator(setup, users_)),
       replica_(loop_),
       client_(loop_, *authenticator_),
       controller_({.loop = loop_,
@@ -60,6 +64,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
                    .statistics = {}},
                   leader_, *this),
       leader_(controller_, client_, setup.node_user),
+      migrates_(setup.migrates),
       removal_(loop_,
                [this] {
                  if (!stopping_)
@@ -92,6 +97,7 @@ void Core::end(Result<void> result) {
 }
 
 io::Task<> Core::close() {
+  migration_.stop();
   if (membership_tracker_) membership_tracker_->stop();
   if (cluster_orders_) cluster_orders_->stop();
   if (leader_proxy_) leader_proxy_->stop();
@@ -163,6 +169,7 @@ Result<void> Core::open() {
   answer_status(*link_, *log_, FLURM_VERSION);
   leader_proxy_->on_proposed([this] { leader_.schedule_soon(); });
   replica_.on_change([this] {
+    follow_migration();
     leader_.look();
     look_ready();
   });
@@ -206,11 +213,11 @@ io::Task<Result<void>> Core::start() {
   flurm::set_debug_flags(controller_.config->debug_flags);  // not earlier: the replay of the log is no news
 
   auto listening = rpc::Server::listen(loop_, *authenticator_, server_options(), [this](rpc::Request request) {
-    return dispatch(controller_, Call(std::move(request)));
+    return router_.answer(Call(std::move(request)));
   });
   if (!listening) co_return std::unexpected(listening.error());
   server_ = std::move(*listening);
-  sack_server_ = daemon::serve_sack(loop_, *authenticator_, users_, "slurmctld");
+  move_ports();
   const auto state = replica_.snapshot();
   log(Level::info, "ctld.started",
       {{"cluster", state->settings.cluster_name},
@@ -272,6 +279,8 @@ api::ProcessFacts Core::facts() const {
                           .requests = all_requests(),
                           .connections = server_ ? server_->connections() : 0,
                           .lacks_accounting = log_->leads() && accounting.configured() && !accounting.connected()};
+  if (replica_.migration().revision != 0)
+    facts.migration = {name_of(replica_.migration().mode), migration_.sight().differences.size(), router_.forwarded()};
   for (const cluster::Member& member : link_->members())
     if (member.id == log_->leader()) facts.leader = member.name;
   for (const cluster::Peer& peer : link_->peers())
@@ -358,7 +367,8 @@ io::Task<Result<void>> Core::become_ready() {
 
 void Core::look_ready() {
   const bool configured = configured_ || (!alone() && !replica_.snapshot()->settings.cluster_name.empty());
-  if (configured || refused_ || stopping_) ready_.set({});
+  const bool knows_mode = !migrates_ || replica_.migration().revision != 0;
+  if ((configured && knows_mode) || refused_ || stopping_) ready_.set({});
 }
 
 /// What only the leader does.
@@ -388,20 +398,76 @@ io::Task<> Core::lead() {
       if (epoch != leadership_epoch_ || stopping_) co_return;
     }
   }
+  if (migrates_ && replica_.migration().revision == 0) {
+    if (auto fresh = state::check_transition(*replica_.snapshot(), {.mode = state::Migration::Mode::shadow}); !fresh)
+      co_return end(std::move(fresh));
+    migration_.start();
+  }
   look_ready();
-  leader_.start();
+  leads_ = true;
+  migration_.set_leads(true);
+  follow_migration();
   formats_->start();
 }
 
 void Core::follow() {
-  leader_.stop();
+  leads_ = false;
+  migration_.set_leads(false);
+  follow_migration();
   if (formats_) formats_->stop();
+}
+
+void Core::follow_migration() {
+  const state::Migration& migration = replica_.migration();
+  if (migration.revision != ports_revision_) move_ports();
+  const bool rests = !leads_ || migration.frozen() || (migrates_ && migration.revision == 0);
+  const Work work = rests ? Work::none : migration.beside_slurm() ? Work::beside_slurm : Work::all;
+  if (work == work_) return;
+  if (std::exchange(work_, work) != Work::none) leader_.stop();
+  if (work != Work::none) leader_.start();
+}
+
+/// ShadowPort stays for good, and slurmctld's old port is taken too: steps keep the address that they began with.
+std::vector<std::uint16_t> Core::wanted_ports() const {
+  const state::Migration& migration = replica_.migration();
+  const conf::Config& config = *controller_.config;
+  const bool is_ours = !migration.beside_slurm() && !migration.going_back;
+  const bool slurm_is_elsewhere =
+      config.controllers.size() == 1 && !migration.slurm_host.empty() && !migrate::is_own_address(migration.slurm_host);
+  std::vector<std::uint16_t> ports;
+  if (migrates_ || !is_ours) ports.push_back(flurm_conf_.shadow_port);
+  if (!is_ours && !slurm_is_elsewhere) return ports;
+  if (migrates_ && migration.slurm_port != 0) ports.push_back(migration.slurm_port);
+  for (std::uint32_t i = 0; i < config.slurmctld_port_count; ++i) ports.push_back(static_cast<std::uint16_t>(config.slurmctld_port + i));
+  return ports;
+}
+
+void Core::move_ports() {
+  constexpr std::uint64_t kAgainMs = 200;
+  if (!server_ || stopping_ || leaving_) return;
+  const state::Migration& migration = replica_.migration();
+  ports_revision_ = migration.revision;
+  if (migration.beside_slurm())
+    sack_server_.reset();
+  else if (!sack_server_)
+    sack_server_ = daemon::serve_sack(loop_, *authenticator_, users_, "slurmctld");
+  if (migration.revision == 0) return;
+  migration_.start();
+  const Result<void> listening = server_->listen_on(wanted_ports());
+  if (!listening && port_trouble_.empty()) log(Level::error, "ctld.port_taken", {{"error", listening.error().text}});
+  port_trouble_ = listening ? "" : listening.error().text;
+  if (!listening) ports_again_.start(kAgainMs);
 }
 
 rpc::ServerOptions Core::server_options() {
   rpc::ServerOptions options;
   options.port = static_cast<std::uint16_t>(controller_.config->slurmctld_port);
   options.port_count = controller_.config->slurmctld_port_count;
+  if (migrates_ || replica_.migration().beside_slurm()) {
+    options.port = flurm_conf_.shadow_port;
+    options.port_count = 1;
+    options.api = api_;
+  }
   options.host = membership_.rpc_host;
   options.prepare = [this](rpc::Request& request) {
     // Name services may block: ask them here, so that the handler finds the answers remembered.

@@ -20,6 +20,8 @@
 #include "io/event.hpp"
 #include "io/timer.hpp"
 #include "leader/leader.hpp"
+#include "migrate/driver.hpp"
+#include "migrate/router.hpp"
 #include "replica/cluster_orders.hpp"
 #include "replica/cluster_status.hpp"
 #include "replica/formats.hpp"
@@ -44,10 +46,13 @@ struct Setup {
   std::uint32_t slurm_user = 0;  ///< uid of SlurmUser
   std::uint32_t node_user = 0;   ///< uid that node daemons run as
   std::string host;              ///< this machine, without the domain
+  bool migrates = false;         ///< a slurmctld may run: a new cluster begins in mode shadow
   // What no site sets, and the simulation does.
   replog::RaftOptions log;  ///< sizes of files and messages
   replog::Wire log_wire = replog::Wire::own;
 };
+
+std::unique_ptr<auth::Authenticator> make_authenticator(const Setup& setup, auth::Users& users);
 
 /// Loop thread only. stop() it before it is destroyed.
 class Core final : private ControllerProcess {
@@ -70,6 +75,14 @@ class Core final : private ControllerProcess {
   io::Task<Result<void>> reconfigure() override;
   /// Called after the files were read again.
   void on_reread(std::function<void(const conf::Config&)> fn) { on_reread_ = std::move(fn); }
+
+  /// Before start(): answers pages below /api/ on Slurm's port, of a controller that migrates.
+  void on_api(rpc::WebApi api) { api_ = std::move(api); }
+  migrate::Driver& migration() { return migration_; }
+  const migrate::Router& router() const { return router_; }
+  bool began_migrating() const { return migrates_; }
+  /// Why it does not listen where it should; it keeps trying.
+  const std::string& port_trouble() const { return port_trouble_; }
 
   /// After open(): orders about the controllers.
   ClusterOrders& cluster_orders() { return *cluster_orders_; }
@@ -110,6 +123,9 @@ class Core final : private ControllerProcess {
   void look_ready();
   io::Task<> lead();
   void follow();
+  void follow_migration();
+  std::vector<std::uint16_t> wanted_ports() const;
+  void move_ports();
   void end(Result<void> result);
   rpc::ServerOptions server_options();
   void read_cgroup_conf();
@@ -132,6 +148,15 @@ class Core final : private ControllerProcess {
   rpc::Client client_;
   Controller controller_;
   Leader leader_;
+  const bool migrates_;
+  migrate::Driver migration_{controller_, client_, flurm_conf_};
+  migrate::Router router_{controller_, client_, flurm_conf_.sync_interval_s};
+  rpc::WebApi api_;
+  io::Timer ports_again_{loop_, [this] { move_ports(); }};
+  std::string port_trouble_;
+  std::uint64_t ports_revision_ = 0;  // of state::Migration
+  bool leads_ = false;                // and its configuration is in the state
+  enum class Work : std::uint8_t { none, beside_slurm, all } work_ = Work::none;  // of leader_
   std::optional<conf::CgroupConf> cgroup_conf_;
   std::unique_ptr<cluster::Link> link_;
   std::unique_ptr<replog::Log> log_;

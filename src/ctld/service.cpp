@@ -16,6 +16,7 @@
 #include "ctld/config_files.hpp"
 #include "ctld/control.hpp"
 #include "ctld/core.hpp"
+#include "ctld/migration.hpp"
 #include "ctld/orders.hpp"
 #include "daemon/authentication.hpp"
 #include "daemon/begin.hpp"
@@ -99,9 +100,11 @@ class Service {
         control_(loop_, core_.authenticator(), core_.controller().slurm_user) {
     core_.on_reread([this](const conf::Config& config) {
       needs_.level = daemon::level_of(config.slurmctld_debug, options_.manner.verbose);
-      if (!config.slurmctld_logfile.empty()) needs_.log_file = config.slurmctld_logfile;
+      if (!config.slurmctld_logfile.empty() && !core_.began_migrating()) needs_.log_file = config.slurmctld_logfile;
       daemon::open_log(options_.manner, needs_);
     });
+    if (http_port_ != 0)
+      core_.on_api([this](std::string head, std::string peer) { return answer_on_slurms_port(std::move(head), std::move(peer)); });
     add_orders(control_, core_);
     control_.on("/api/upgrade", [this](std::uint32_t, Arguments arguments) { return upgrade(std::move(arguments)); });
   }
@@ -198,7 +201,25 @@ class Service {
     return text ? http::Response{200, "text/plain", to_text(told)} : http::Response{200, "application/json", to_json(told)};
   }
 
+  /// Scripts that watch a migration ask ShadowPort. Only on this machine: a site may have closed HttpPort to others.
+  io::Task<rpc::WebPage> answer_on_slurms_port(std::string text, std::string peer) {
+    auto head = http::parse_head(text);
+    http::Response response = control_failed(403, "ask HttpPort");
+    if (head && peer.starts_with("127.")) {
+      head->request.peer = peer.substr(0, peer.find(':'));
+      head->request.is_local = true;
+      auto answering = answer_http(std::move(head->request));
+      response = co_await answering;
+    }
+    rpc::WebPage page{response.status, std::move(response.body), std::move(response.type)};
+    co_return page;
+  }
+
   io::Task<http::Response> answer_http(http::Request request) {
+    if (request.path.starts_with(kMigrationPaths)) {
+      auto answering = answer_migration(core_, http_read_, std::move(request));
+      co_return co_await answering;
+    }
     if (control_.knows(request.path)) {
       auto answering = control_.answer(std::move(request));
       co_return co_await answering;
@@ -311,18 +332,23 @@ struct Plan {
   conf::FlurmConf flurm_conf;
   Membership membership;
   auth::User slurm_user, node_user;
+  bool migrates = false;
 };
 
 Result<Plan> read_configuration(const ServiceOptions& options) {
   Plan plan;
   FLURM_TRY(plan.loaded, load_config(options.config_file));
-  log_diagnostics(plan.loaded.diagnostics);
+  if (!options.checks_migration || !plan.loaded.config) log_diagnostics(plan.loaded.diagnostics);
   if (!plan.loaded.config) return fail(Errc::einval, "{} has errors", options.config_file);
   const conf::Config& config = *plan.loaded.config;
   if (const auto topologies = read_topologies(config, plan.loaded.files); !topologies)
     return std::unexpected(topologies.error());
   FLURM_TRY(plan.flurm_conf, load_flurm_conf(options.config_file, config, options.restore_file.empty()));
   FLURM_TRY(plan.membership, membership(config, plan.flurm_conf, host_name()));
+  plan.migrates = options.shadow || options.checks_migration ||
+                  access(migrate::StateFolder(config.state_save_location).own_folder().c_str(), F_OK) == 0;
+  if (const std::uint16_t pinned = plan.flurm_conf.state_format; plan.migrates && pinned != 0 && pinned < state::kMigrates)
+    return fail(Errc::einval, "StateFormat={} in flurm.conf; a migration needs {} or later", pinned, state::kMigrates);
   return plan;
 }
 
@@ -362,6 +388,15 @@ daemon::Needs needs_of(const ServiceOptions& options, const Plan& plan) {
   for (std::uint32_t i = 0; i < config.slurmctld_port_count; ++i)
     needs.ports.push_back({plan.membership.rpc_host, static_cast<std::uint16_t>(config.slurmctld_port + i)});
   std::ranges::move(daemon::sack_folders(config.authtype, config.authinfo, "slurmctld"), std::back_inserter(needs.folders));
+  if (plan.migrates) {  // port, pid file and log may be a running slurmctld's
+    const auto beside = [](const std::string& path, const char* name) {
+      return (std::filesystem::path(path) / ".." / name).lexically_normal().string();
+    };
+    needs.ports = {{plan.membership.rpc_host, plan.flurm_conf.shadow_port}};
+    needs.pid_file = beside(plan.flurm_conf.ra_data_dir, "flurmctld.pid");
+    if (!needs.log_file.empty()) needs.log_file = beside(needs.log_file, "flurmctld.log");
+    needs.folders.push_back({migrate::StateFolder(config.state_save_location).own_folder(), "StateSaveLocation", 0700});
+  }
   return needs;
 }
 
@@ -404,15 +439,18 @@ Result<void> run_service(const ServiceOptions& options) {
   plan.flurm_conf.ra_data_dir = data_dir(plan);
   if (!options.restore_file.empty()) return restore(options, plan);
   const daemon::Needs needs = needs_of(options, plan);
+  Setup setup{.config_file = options.config_file, .loaded = std::move(plan.loaded), .flurm_conf = std::move(plan.flurm_conf),
+              .membership = std::move(plan.membership), .slurm_user = plan.slurm_user.uid, .node_user = plan.node_user.uid,
+              .host = short_host_name(), .migrates = plan.migrates};
+  if (options.checks_migration) {
+    FLURM_TRY_VOID(daemon::become(needs));
+    return print_migration_check(setup);
+  }
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   umask(0022);
-  log(Level::info, "ctld.data_dir", {{"folder", plan.flurm_conf.ra_data_dir}});
+  log(Level::info, "ctld.data_dir", {{"folder", setup.flurm_conf.ra_data_dir}});
   // Left alone at the end: what still waits for the answer of a node refers to it.
-  auto* service = new Service(
-      {.config_file = options.config_file, .loaded = std::move(plan.loaded), .flurm_conf = std::move(plan.flurm_conf),
-       .membership = std::move(plan.membership), .slurm_user = plan.slurm_user.uid, .node_user = plan.node_user.uid,
-       .host = short_host_name()},
-      options, needs);
+  auto* service = new Service(std::move(setup), options, needs);
   Result<void> ended = service->run();
   if (ended && service->successor()) ended = fail(give_way_to(*service->successor()));
   daemon::end(needs);

@@ -12,6 +12,8 @@ struct ServiceOptions {
   daemon::Manner manner;
   bool clear_state = false;  // -c: begin with no jobs and the nodes as configured
   std::string restore_file;  // -R FILE: only make the data directory, from this backup
+  bool shadow = false;            // --shadow
+  bool checks_migration = false;  // only print whether the running Slurm can be taken over
 };
 
 /// Reads the configuration as run_service() does, and no more. Returns a line about this program.

@@ -28,19 +28,6 @@ constexpr unsigned kPauseFirstMs = 100, kPauseMaxMs = 2'000;
 constexpr std::chrono::seconds kTellFirst{10}, kTellMax{600};
 constexpr unsigned kPatienceS = 90;  // for one attempt, as systemd gives it to a start
 
-/// The process becomes the user: clients encrypt for him, and the daemon needs no other rights.
-Result<void> become(const Needs& needs) {
-  const User& user = needs.user;
-  if (geteuid() == user.uid) return {};
-  if (geteuid() != 0)
-    return fail(Errc::eperm, "SlurmUser={} but {} runs as user {}: start it as root or as SlurmUser", user.name,
-                needs.program, geteuid());
-  if (initgroups(user.name.c_str(), user.gid) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0)
-    return fail(Errc::eperm, "cannot become SlurmUser {}: {}", user.name, std::strerror(errno));
-  prctl(PR_SET_DUMPABLE, 1);  // core files, which the kernel writes of none that was another user before
-  return {};
-}
-
 /// Where a core file would be written: beside the log, as with Slurm's daemons.
 void change_folder(const std::string& log_file, const Needs& needs) {
   std::vector<std::string> choices;
@@ -68,6 +55,18 @@ Result<void> detach(const Manner& manner) {
 bool is_final(const Error& error) { return error.code == Errc::einval || error.code == Errc::user_id_missing; }
 
 }  // namespace
+
+Result<void> become(const Needs& needs) {
+  const User& user = needs.user;
+  if (geteuid() == user.uid) return {};
+  if (geteuid() != 0)
+    return fail(Errc::eperm, "SlurmUser={} but {} runs as user {}: start it as root or as SlurmUser", user.name,
+                needs.program, geteuid());
+  if (initgroups(user.name.c_str(), user.gid) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0)
+    return fail(Errc::eperm, "cannot become SlurmUser {}: {}", user.name, std::strerror(errno));
+  prctl(PR_SET_DUMPABLE, 1);  // core files, which the kernel writes of none that was another user before
+  return {};
+}
 
 Level level_of(int debug, int verbose) {
   constexpr Level kLevels[] = {Level::fatal,   Level::fatal, Level::error, Level::info,

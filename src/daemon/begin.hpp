@@ -46,6 +46,9 @@ Level level_of(int debug, int verbose);
 /// Errors: einval (a port is taken), eperm (cannot become the user; a folder is somebody else's), io.
 Result<void> begin(const Manner& manner, const Needs& needs);
 
+/// That part of begin() alone: clients encrypt for the user, and the daemon needs no other rights. Errors: eperm.
+Result<void> become(const Needs& needs);
+
 /// The log as it has to be now, also after another configuration was read. Where its file cannot be written it goes to
 /// standard error or syslog, and says so: no daemon of Slurm's stays away for that.
 void open_log(const Manner& manner, const Needs& needs);

@@ -16,6 +16,18 @@ bool has_holder(const model::Job& job) {
   return job.state.running() && job.request->other_port != 0 && !job.request->resp_host.empty();
 }
 
+/// Its srun or salloc may have ended while no controller answered, and then nobody gives the allocation back. One that is
+/// just saying so has had the time for it.
+bool may_be_deserted(const state::ClusterState& state, const model::Job& job) {
+  constexpr std::int64_t kFromS = 15, kUntilS = 300;
+  const state::Migration& migration = state.migration;
+  const std::int64_t ours_s = io::now() - migration.since;
+  if (migration.beside_slurm() || ours_s < kFromS || ours_s > kUntilS) return false;
+  bool has_steps = false;
+  state.for_steps_of(job.id, [&](const auto&) { has_steps = true; });
+  return has_holder(job) && !job.request->batch && job.submit_time <= migration.since && !has_steps;
+}
+
 }  // namespace
 
 ClientWatch::ClientWatch(ControllerContext& context, rpc::Client& client, Delivery& delivery, Scheduler& scheduler)
@@ -41,6 +53,7 @@ void ClientWatch::beat() {
   if (io::monotonic_ms() - announced_ms_ >= kAnnounceEveryMs) {
     announced_ms_ = io::monotonic_ms();
     announce_ends(*state);
+    look_for_gone(*state);
   }
   if (context_.config->inactive_limit != 0) look_for_inactive(*state);
 }
@@ -91,6 +104,21 @@ void ClientWatch::look_for_inactive(const state::ClusterState& state) {
   });
 }
 
+void ClientWatch::look_for_gone(const state::ClusterState& state) {
+  if (state.migration.revision == 0) return;
+  state.active.for_each([&](std::uint64_t, const auto& job) {
+    if (may_be_deserted(state, *job)) io::spawn(ping(*job, leadership_epoch_));
+    return true;
+  });
+}
+
+io::Task<> ClientWatch::give_back(JobId job, std::uint32_t user) {
+  log(Level::info, "job.client_gone", {{"job_id", job.v}});
+  auto proposal = context_.replica.propose(state::EndAllocation{.job = job, .uid = user});
+  std::ignore = co_await proposal;
+  scheduler_.request();
+}
+
 io::Task<> ClientWatch::ping(model::Job job, std::uint64_t epoch) {
   rpc::CallOptions options;
   options.timeout_ms = std::uint64_t{context_.config->msg_timeout} * 1000;
@@ -98,7 +126,10 @@ io::Task<> ClientWatch::ping(model::Job job, std::uint64_t epoch) {
   auto call = client_.call({.host = job.request->resp_host, .port = job.request->other_port}, wire::MsgType::SRUN_PING,
                            std::string(), client_version(job.request->client_version), std::move(options));
   const Result<rpc::Response> answered = co_await call;
-  if (epoch != leadership_epoch_ || !answered) co_return;
+  if (epoch != leadership_epoch_) co_return;
+  if (!answered && rpc::nobody_listens(answered.error()) && may_be_deserted(*context_.replica.snapshot(), job))
+    io::spawn(give_back(job.id, job.request->user_id));
+  if (!answered) co_return;
   if (const auto heard = heard_.find(job.id); heard != heard_.end()) heard->second.at_ms = io::monotonic_ms();
 }
 

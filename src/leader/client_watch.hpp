@@ -23,7 +23,9 @@ class ClientWatch {
   void beat();
   void announce_ends(const state::ClusterState& state);
   void look_for_inactive(const state::ClusterState& state);
+  void look_for_gone(const state::ClusterState& state);
   io::Task<> ping(model::Job job, std::uint64_t epoch);
+  io::Task<> give_back(JobId job, std::uint32_t user);
   io::Task<> end(JobId job, std::uint32_t restart_count);
 
   ControllerContext& context_;

@@ -42,6 +42,7 @@ class Delivery {
   io::Task<Result<rpc::Response>> ask(const model::Node& node, wire::MsgType type, std::string body = {});
 
   /// An order that is tried once, and whose answer only the log is told.
+  io::Task<> tell(rpc::Address node, wire::MsgType type, std::string body, std::uint16_t version);
   template <class M>
   void tell_node(const model::Node& node, wire::MsgType type, const M& message) {
     const std::uint16_t version = node_version(node);
@@ -53,7 +54,6 @@ class Delivery {
                          std::uint32_t uid);
 
  private:
-  io::Task<> tell(rpc::Address node, wire::MsgType type, std::string body, std::uint16_t version);
   rpc::CallOptions node_options() const;
 
   ControllerContext& context_;

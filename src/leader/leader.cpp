@@ -46,7 +46,7 @@ Leader::~Leader() = default;
 void Leader::start() {
   parts_->effects.start();
   parts_->monitor.start();
-  parts_->power.start();
+  if (!parts_->context.replica.migration().beside_slurm()) parts_->power.start();
   parts_->timer.start();
   parts_->client_watch.start();
   parts_->scheduler.start();

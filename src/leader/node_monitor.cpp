@@ -15,7 +15,7 @@ using model::Node;
 using model::NodeBase;
 
 bool watchable(const Node& node) {
-  return !node.removed && node.base != NodeBase::future && !node.asleep() &&
+  return !node.removed && !node.slurms && node.base != NodeBase::future && !node.asleep() &&
          !node.has(model::node_flag::powered_down | model::node_flag::external);
 }
 

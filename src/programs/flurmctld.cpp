@@ -54,6 +54,12 @@ flurm::daemon::CommandLine command_line(flurm::ctld::ServiceOptions& options, bo
               options.restore_file = file;
               options.clear_state = false;
             }},
+       {.name = "shadow",
+        .help = "a new controller begins beside a running slurmctld; see 'flurm migrate'",
+        .act = [&](const std::string&) { options.shadow = true; }},
+       {.name = "check-migration",
+        .help = "what 'flurm migrate check' runs",
+        .act = [&](const std::string&) { options.checks_migration = true; }},
        {.letter = 'T',
         .help = "read the configuration, say what this program is, and exit",
         .act = [&](const std::string&) { check = true; }}});

@@ -35,6 +35,8 @@ class Replica final : public replog::Machine {
     return std::max(state_.format, state::format_of(command));
   }
 
+  /// Changes as entries are applied.
+  const state::Migration& migration() const { return state_.migration; }
   /// The state after everything applied so far. Cheap; keep it as long as you like, on any thread.
   Snapshot snapshot();
   /// Has the command applied, through whichever controller leads, and waits until it is applied here. Errors as

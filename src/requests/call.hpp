@@ -1,6 +1,7 @@
 // requests/call.hpp — one request as the handlers see it, and its answer.
 #pragma once
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -8,6 +9,10 @@
 #include "base/result.hpp"
 #include "rpc/message.hpp"
 #include "wire/versions.hpp"
+
+namespace flurm::state {
+struct ClusterState;
+}
 
 namespace flurm::ctld {
 
@@ -21,6 +26,7 @@ struct Call {
   std::uint16_t version = 0;
   std::uint32_t uid = 0, gid = 0;
   std::string peer;
+  std::shared_ptr<const state::ClusterState> shown;  ///< lists are made of this; null: of the controller's own state
 
   explicit Call(rpc::Request from)
       : request(std::move(from)),

@@ -44,7 +44,12 @@ struct Controller : ControllerContext {
   SackdHosts sackd_hosts;
   sched::Planner admission;                   ///< whether a submitted job could ever run
   std::unique_ptr<jobsubmit::Judges> judges;  ///< run job_submit.lua, once there was something to ask
+  Replica::Snapshot with_slurms;              ///< our jobs and those of a slurmctld beside us, seconds old; or null
 
+  Replica::Snapshot state_for(const Call& call) { return call.shown ? call.shown : replica.snapshot(); }
+  Replica::Snapshot whole_cluster() {
+    return with_slurms && replica.migration().beside_slurm() ? with_slurms : replica.snapshot();
+  }
   /// What configless nodes get, or clients.
   wire::ConfigResponse config_files(bool for_node) const;
   LeaderProxy& leader_proxy() { return replica.leader_proxy(); }

@@ -78,7 +78,7 @@ Answer reply_with(Controller& c, const Call& call, Replica::Snapshot state,
 Answer job_info_all(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobInfoRequest>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+  const auto state = c.state_for(call);
   if (request->last_update && request->last_update - 1 >= state->jobs_changed)
     return rc_answer(call, Errc::no_change_in_data);
   const Viewer viewer(c, *state, call, request->show_flags);
@@ -102,7 +102,7 @@ Answer job_info_all(Controller& c, const Call& call) {
 Answer job_info_single(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobReady>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+  const auto state = c.state_for(call);
   const Viewer viewer(c, *state, call, request->show_flags | wire::show_all);
   const JobId id = request->step_id.job_id;
   std::vector<std::shared_ptr<const Job>> jobs;
@@ -129,7 +129,7 @@ Answer job_info_single(Controller& c, const Call& call) {
 Answer job_info_user(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobUser>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+  const auto state = c.state_for(call);
   const Viewer viewer(c, *state, call, request->show_flags);
   std::vector<std::shared_ptr<const Job>> jobs;
   state->jobs.for_each([&](std::uint64_t, const auto& job) {
@@ -142,7 +142,7 @@ Answer job_info_user(Controller& c, const Call& call) {
 Answer step_info(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobStepInfoRequest>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+  const auto state = c.state_for(call);
   if (request->last_update && request->last_update - 1 >= state->jobs_changed)
     return rc_answer(call, Errc::no_change_in_data);
   const Viewer viewer(c, *state, call, request->show_flags);
@@ -187,7 +187,7 @@ Answer step_info(Controller& c, const Call& call) {
 Answer job_states(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobStateRequest>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+  const auto state = c.state_for(call);
   const Viewer viewer(c, *state, call, wire::show_all);
   wire::JobStateResponse response;
   const auto add = [&](const Job& job) {
@@ -232,7 +232,7 @@ Answer job_states(Controller& c, const Call& call) {
 Answer batch_script(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobReady>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+  const auto state = c.state_for(call);
   const Job* job = state->job(request->step_id.job_id);
   if (!job) return rc_answer(call, Errc::invalid_job_id);
   if (!permits(c, call, JobRight::use_files, *job)) return rc_answer(call, Errc::user_id_missing);
@@ -243,7 +243,7 @@ Answer batch_script(Controller& c, const Call& call) {
 Answer job_ready(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobReady>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+  const auto state = c.state_for(call);
   const Job* job = state->job(request->step_id.job_id);
   if (!job) return rc_answer(call, Errc::invalid_job_id);
   wire::ReturnCode ready;

@@ -43,7 +43,7 @@ wire::NodeInfo shown_info(const state::ClusterState& state, const model::Node& n
 Answer node_info_all(Controller& c, const Call& call) {
   const auto* request = call.as<wire::NodeInfoRequest>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+  const auto state = c.state_for(call);
   if (c.config->private_data & conf::kPrivateNodes && !c.is_operator(call.uid))
     return rc_answer(call, Errc::access_denied);
   const TimeS changed = std::max(state->nodes_changed, state->jobs_changed);  // jobs make nodes PLANNED
@@ -76,7 +76,7 @@ Answer node_info_all(Controller& c, const Call& call) {
 Answer node_info_single(Controller& c, const Call& call) {
   const auto* request = call.as<wire::NodeInfoSingle>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+  const auto state = c.state_for(call);
   if (c.config->private_data & conf::kPrivateNodes && !c.is_operator(call.uid))
     return rc_answer(call, Errc::access_denied);
   wire::NodeInfoArray reply;
@@ -93,7 +93,7 @@ Answer node_info_single(Controller& c, const Call& call) {
 Answer partition_info_all(Controller& c, const Call& call) {
   const auto* request = call.as<wire::NodeInfoRequest>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+  const auto state = c.state_for(call);
   if (c.config->private_data & conf::kPrivatePartitions && !c.is_operator(call.uid))
     return rc_answer(call, Errc::access_denied);
   if (request->last_update && request->last_update - 1 >= state->partitions_changed)

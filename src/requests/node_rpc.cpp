@@ -66,6 +66,13 @@ bool belongs(const state::ClusterState& state, JobId id, model::NodeId node) {
   return job->allocation->share_on(node);
 }
 
+/// A job that we do not know is left alone beside slurmctld, and for an hour after: a roll-back may still save it.
+bool may_be_slurms(const state::ClusterState& state, JobId id) {
+  constexpr std::int64_t kGraceS = 3600;
+  const state::Migration& migration = state.migration;
+  return migration.revision != 0 && !state.job(id) && (migration.beside_slurm() || state.now - migration.since < kGraceS);
+}
+
 /// SlurmctldParameters=node_reg_mem_percent: with so much of its configured memory a node counts as having all of it.
 /// Source: slurm 22.05 src/slurmctld/node_mgr.c validate_node_specs().
 void judge_memory(const conf::Config& config, std::uint64_t configured_mib, state::RegisterNode& report) {
@@ -195,7 +202,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
       if (!belongs(*snapshot, step.job_id, node->id)) strays.insert(step.job_id);
     for (JobId job : strays) {
       log(Level::error, "job.stray", {{"job_id", job.v}, {"node", status->node_name}});
-      c.leader.abort_stray(node->id, job);
+      if (!may_be_slurms(*snapshot, job)) c.leader.abort_stray(node->id, job);
     }
   }
   if (const model::Node* node = snapshot->node(status->node_name))

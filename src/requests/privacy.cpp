@@ -43,11 +43,10 @@ JobPrivacy::JobPrivacy(const Controller& controller, std::uint32_t uid) : uid_(u
   if (const auto user = controller.users.cached_by_uid(uid)) user_name_ = user->name;
 }
 
-bool JobPrivacy::shows(const model::Job& job) const {
-  const model::JobRequest& request = *job.request;
-  if (shows_all_ || request.user_id == uid_) return true;
-  if (labels_) return request.mcs_label.empty() || labels_->contains(request.mcs_label);
-  return !request.account.empty() && !user_name_.empty() && acct::coordinators(*books_, request.account).contains(user_name_);
+bool JobPrivacy::shows(std::uint32_t owner, const std::string& account, const std::string& mcs_label) const {
+  if (shows_all_ || owner == uid_) return true;
+  if (labels_) return mcs_label.empty() || labels_->contains(mcs_label);
+  return !account.empty() && !user_name_.empty() && acct::coordinators(*books_, account).contains(user_name_);
 }
 
 }  // namespace flurm::ctld

@@ -32,6 +32,11 @@ struct CallOptions {
   std::uint32_t frame_bytes_max = 64u << 20;  ///< of the answer
 };
 
+/// Of a call: the machine is there, and says that nothing has the port.
+inline bool nobody_listens(const Error& error) {
+  return error.code == Errc::communications_connection && error.text.ends_with("connection refused");
+}
+
 class Client {
  public:
   /// `authenticator` must outlive the client, the client its calls.

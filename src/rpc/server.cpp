@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <list>
+#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -136,7 +137,13 @@ io::Task<void> Server::State::serve_page(std::shared_ptr<State>, Connection& con
     co_return;
   }
   FLURM_TRACE("rpc.page", {"peer", connection.stream.peer()}, {"path", *path});
-  auto making = io::on_worker(loop, [page = options.page(*path)] { return web_answer(page()); });
+  std::function<WebPage()> make = options.page(*path);
+  if (options.api && path->starts_with("/api/")) {
+    auto asking = options.api(connection.buffer.substr(0, connection.buffer.find("\r\n\r\n")), connection.stream.peer());
+    WebPage page = co_await asking;
+    make = [page = std::move(page)] { return page; };
+  }
+  auto making = io::on_worker(loop, [page = std::move(make)] { return web_answer(page()); });
   std::string answer = co_await making;
   if (abandoned) co_return;
   auto writing = connection.stream.write_all(std::move(answer), io::Deadline::in_ms(options.reply_timeout_ms));
@@ -355,15 +362,29 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
 Result<std::unique_ptr<Server>> Server::listen(io::Loop& loop, const auth::Authenticator& authenticator, ServerOptions options,
                                                Handler handler) {
   auto state = std::make_shared<State>(loop, authenticator, std::move(options), std::move(handler));
-  std::weak_ptr<State> weak = state;
-  for (int i = 0; i < state->options.port_count; ++i) {
-    const auto port = static_cast<std::uint16_t>(state->options.port + i);
-    FLURM_TRY(auto listener, io::Listener::tcp(loop, state->options.host, port, [weak](io::Stream stream) {
-                if (auto strong = weak.lock()) strong->accept(std::move(stream));
-              }));
-    state->listeners.push_back(std::move(listener));
+  std::vector<std::uint16_t> ports(state->options.port_count);
+  std::iota(ports.begin(), ports.end(), state->options.port);
+  auto server = std::make_unique<Server>(std::move(state));
+  FLURM_TRY_VOID(server->listen_on(ports));
+  return server;
+}
+
+Result<void> Server::listen_on(const std::vector<std::uint16_t>& ports) {
+  auto unwanted = std::exchange(state_->listeners, {});  // closed last: a listener that closes still calls accept()
+  for (auto& each : unwanted)
+    if (std::ranges::count(ports, each->port()) != 0) state_->listeners.push_back(std::move(each));
+  Result<void> all;
+  for (const std::uint16_t port : ports) {
+    if (std::ranges::count(state_->listeners, port, &io::Listener::port) != 0) continue;
+    auto listener = io::Listener::tcp(state_->loop, state_->options.host, port, [weak = std::weak_ptr(state_)](io::Stream stream) {
+      if (auto strong = weak.lock()) strong->accept(std::move(stream));
+    });
+    if (listener)
+      state_->listeners.push_back(std::move(*listener));
+    else if (all)
+      all = fail(listener.error());
   }
-  return std::make_unique<Server>(std::move(state));
+  return all;
 }
 
 Server::~Server() {

@@ -35,6 +35,8 @@ struct ServerOptions {
   Forwarder* forwarder = nullptr;
   /// What makes the page behind a path, for those who speak HTTP here; that runs on a worker. None: they are refused.
   std::function<std::function<WebPage()>(const std::string& path)> page;
+  /// In its place for paths below /api/, where there is one.
+  WebApi api;
 };
 
 class Server {
@@ -45,6 +47,8 @@ class Server {
   /// Closes all connections; handlers that still run answer into the void.
   ~Server();
 
+  /// Listens on these from now on, and no others; connections stay. Errors: io, for a port that is taken; it has the rest.
+  Result<void> listen_on(const std::vector<std::uint16_t>& ports);
   std::uint16_t port() const;
   const Stats& stats() const;
   void reset_stats();

@@ -20,8 +20,10 @@ std::string_view reason(int status) {
       return "No Content";
     case 403:
       return "Forbidden";
-    default:
+    case 404:
       return "Not Found";
+    default:
+      return "Refused";
   }
 }
 
@@ -46,9 +48,8 @@ io::Task<Result<std::string>> read_web_request(io::Stream& stream, std::string& 
 }
 
 std::string web_answer(const WebPage& page) {
-  return fmt::format(
-      "HTTP/1.1 {} {}\r\nContent-Type: text/plain; version=0.0.4\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}",
-      page.status, reason(page.status), page.text.size(), page.text);
+  return fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}",
+                     page.status, reason(page.status), page.type, page.text.size(), page.text);
 }
 
 }  // namespace flurm::rpc

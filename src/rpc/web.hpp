@@ -1,6 +1,7 @@
 // rpc/web.hpp — a page for a browser or for Prometheus, asked for on the port where Slurm's programs ask (as slurmctld
 // answers from 25.11 on). One GET a connection, without a body; for all else there is the HTTP server.
 #pragma once
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -12,7 +13,10 @@ namespace flurm::rpc {
 struct WebPage {
   int status = 200;  ///< 204: there is nothing to say
   std::string text;
+  std::string type = "text/plain; version=0.0.4";
 };
+/// Answers a request from its whole head.
+using WebApi = std::function<io::Task<WebPage>(std::string head, std::string peer)>;
 
 /// The first bytes of a connection are those of such a request: no frame is as long as they would say.
 bool is_web_request(std::string_view begin);

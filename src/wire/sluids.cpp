@@ -2,7 +2,9 @@
 #include "wire/sluids.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <string_view>
+#include <utility>
 
 #include "base/sluid.hpp"
 
@@ -10,19 +12,14 @@ namespace flurm::wire {
 namespace {
 
 /// Goes through a message as if to pack it. A description hands over the members themselves, so those can be set.
-class Replacer final : public codec::Archive {
+class JobWalk : public codec::Archive {
  public:
-  Replacer(std::uint16_t version, const JobOfSluid& job_of) : Archive(codec::Kind::pack, version), job_of_(job_of) {}
+  explicit JobWalk(std::uint16_t version) : Archive(codec::Kind::pack, version) {}
 
   void u8(std::uint8_t&) override {}
   void u16(std::uint16_t&) override {}
   void u32(std::uint32_t& v) override {
-    if (!sluid_ || !is("job_id")) return;
-    if (v == 0 || v == kNoVal32) {
-      const auto job = job_of_(sluid_);
-      v = job ? job->number.v : kInfinite32;
-    }
-    sluid_ = 0;
+    if (is("job_id")) on_number(v, std::exchange(sluid_, 0));
   }
   void u64(std::uint64_t& v) override {
     if (is("sluid")) sluid_ = v;
@@ -33,7 +30,7 @@ class Replacer final : public codec::Archive {
   void f64_text(double&) override {}
   void time(TimeS&) override {}
   void str(std::string& v) override {
-    if (is("sjob_id") || is("job_id_str") || is("jobs_array") || is("res_id")) replace(v);
+    if (is("sjob_id") || is("job_id_str") || is("jobs_array") || is("res_id")) on_names(v);
   }
   void opt_str(std::optional<std::string>& v) override {
     if (v) str(*v);
@@ -45,10 +42,45 @@ class Replacer final : public codec::Archive {
   void begin_optional(bool&, std::uint8_t) override {}
 
  private:
+  virtual void on_number(std::uint32_t& number, std::uint64_t sluid) = 0;
+  virtual void on_names(std::string& names) = 0;
   bool is(std::string_view name) const { return name_ && name_ == name; }
 
+  std::uint64_t sluid_ = 0;  // of the step id at hand
+};
+
+class JobFinder final : public JobWalk {
+ public:
+  JobFinder(std::uint16_t version, const JobVisitor& visit) : JobWalk(version), visit_(visit) {}
+
+ private:
+  void on_number(std::uint32_t& number, std::uint64_t sluid) override {
+    const bool is_set = number != 0 && number != kNoVal32;
+    if (is_set || sluid) visit_(JobId{is_set ? number : 0}, sluid);
+  }
+  /// Of several, the first.
+  void on_names(std::string& names) override {
+    std::uint32_t number = 0;
+    std::from_chars(names.data(), names.data() + names.size(), number);
+    on_number(number, parse_sluid(std::string_view(names).substr(0, names.find(','))));
+  }
+
+  const JobVisitor& visit_;
+};
+
+class Replacer final : public JobWalk {
+ public:
+  Replacer(std::uint16_t version, const JobOfSluid& job_of) : JobWalk(version), job_of_(job_of) {}
+
+ private:
+  void on_number(std::uint32_t& number, std::uint64_t sluid) override {
+    if (!sluid || (number != 0 && number != kNoVal32)) return;
+    const auto job = job_of_(sluid);
+    number = job ? job->number.v : kInfinite32;
+  }
+
   /// One job, or several with commas.
-  void replace(std::string& names) const {
+  void on_names(std::string& names) override {
     if (names.find_first_of("sS") == names.npos) return;
     std::string replaced;
     for (std::size_t at = 0; at <= names.size();) {
@@ -64,7 +96,6 @@ class Replacer final : public codec::Archive {
   }
 
   const JobOfSluid& job_of_;
-  std::uint64_t sluid_ = 0;  // of the step id at hand
 };
 
 }  // namespace
@@ -72,6 +103,11 @@ class Replacer final : public codec::Archive {
 void replace_sluids(const MessageInfo& info, void* message, std::uint16_t version, const JobOfSluid& job_of) {
   Replacer replacer(version, job_of);
   info.describe(replacer, message);
+}
+
+void for_named_jobs(const MessageInfo& info, void* message, std::uint16_t version, const JobVisitor& visit) {
+  JobFinder finder(version, visit);
+  info.describe(finder, message);
 }
 
 }  // namespace flurm::wire

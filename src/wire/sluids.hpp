@@ -21,4 +21,8 @@ using JobOfSluid = std::function<std::optional<NamedJob>(std::uint64_t sluid)>;
 /// one that no job has. Texts with which clients name jobs are changed if the job is known.
 void replace_sluids(const MessageInfo& info, void* message, std::uint16_t version, const JobOfSluid& job_of);
 
+/// Visits the jobs that a request is about, each by its number or, with number 0, by its SLUID.
+using JobVisitor = std::function<void(JobId number, std::uint64_t sluid)>;
+void for_named_jobs(const MessageInfo& info, void* message, std::uint16_t version, const JobVisitor& visit);
+
 }  // namespace flurm::wire

@@ -49,7 +49,7 @@ class OpenCluster(unittest.TestCase):
                 self.assertIsNotNone(value, field)
         self.assertEqual(c.ask("/api/openapi.json"), OPENAPI)
         for path, methods in OPENAPI["paths"].items():
-            if path != "/api/events":
+            if path not in ("/api/events", "/api/v1/migration/mode", "/api/v1/migration/roll-back"):
                 c.ask(path.replace("{job}", c.submit("-H")), c.token(), next(iter(methods)).upper())
 
     def test_lists_agree_with_squeue(self):

@@ -1,0 +1,223 @@
+// cli/migrate.cpp — see migrate.hpp.
+#include "cli/migrate.hpp"
+
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstring>
+#include <filesystem>
+#include <nlohmann/json.hpp>
+#include <set>
+#include <thread>
+
+#include "cli/control.hpp"
+#include "cli/processes.hpp"
+#include "fmt/format.h"
+
+namespace flurm::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// In a session of its own: a daemon must outlive an interrupted `flurm`.
+Result<void> run_to_end(std::vector<std::string> words) {
+  std::vector<char*> argv(words.size() + 1);
+  std::ranges::transform(words, argv.begin(), [](std::string& word) { return word.data(); });
+  posix_spawnattr_t manner;
+  posix_spawnattr_init(&manner);
+  posix_spawnattr_setflags(&manner, POSIX_SPAWN_SETSID);
+  pid_t pid = 0;
+  int status = 0;
+  const int error = posix_spawn(&pid, words[0].c_str(), nullptr, &manner, argv.data(), environ);
+  posix_spawnattr_destroy(&manner);
+  if (error != 0) return fail(Errc::io, "{}: {}", words[0], std::strerror(error));
+  if (waitpid(pid, &status, 0) != pid || status != 0) return fail(Errc::io, "'{}' failed", fmt::join(words, " "));
+  return {};
+}
+
+void say(const std::string& line) {
+  fmt::print("{}\n", line);
+  std::fflush(stdout);
+}
+
+/// The controller's answer. What it lacks is empty.
+class MigrationStatus {
+ public:
+  explicit MigrationStatus(const std::string& text) : all_(nlohmann::json::parse(text, nullptr, false)) {}
+
+  /// path: "/slurm/release".
+  std::string operator[](const std::string& path) const {
+    const nlohmann::json::json_pointer at(path);
+    return !all_.contains(at) ? "" : all_[at].is_string() ? all_[at].get<std::string>() : all_[at].dump();
+  }
+  std::vector<std::string> list(const std::string& path) const {
+    std::vector<std::string> texts;
+    for (std::string each; !(each = (*this)[fmt::format("{}/{}", path, texts.size())]).empty();) texts.push_back(each);
+    return texts;
+  }
+
+ private:
+  nlohmann::json all_;
+};
+
+void print_migration(const MigrationStatus& s) {
+  const auto row = [](std::string_view name, const std::string& text) {
+    if (!text.empty()) say(fmt::format("{:<12}{}", name, text));
+  };
+  row("mode", s["/mode"]);
+  row("under way", s["/phase"] == "none" ? "" : s["/phase"] + "; 'flurm migrate take-over' or 'roll-back' finishes it");
+  row("failure", s["/failure"]);
+  row("trouble", s["/trouble"]);
+  if (s["/mode"] == "standalone") return;
+  row("Slurm", fmt::format("{} at {} {}", s["/slurm/release"], s["/slurm/address"],
+                           s["/slurm/answers"] == "true" ? "has " + s["/slurm/jobs"] + " job(s)" : "does not answer"));
+  row("FLURM", fmt::format("on port {} has {} job(s), and passed {} request(s) on", s["/port"], s["/own_jobs"],
+                           s["/forwarded"]));
+  row("partitions", fmt::to_string(fmt::join(s.list("/partitions"), ",")));
+  row("given nodes", s["/given_nodes"]);
+  row("held nodes", s["/held_nodes"]);
+  if (s["/mode"] != "shadow" && s["/held_nodes"] != s["/given_nodes"])
+    row("", "a node is held once Slurm's jobs have left it and its daemon's messages come to FLURM");
+  row("copy", !s["/copy/error"].empty()
+                  ? s["/copy/error"]
+                  : fmt::format("{} job(s), {} node(s) and {} partition(s) compared: {} difference(s)", s["/copy/jobs"],
+                                s["/copy/nodes"], s["/copy/partitions"], s["/copy/difference_count"]));
+  for (const std::string& each : s.list("/copy/differences")) row("", each);
+  for (const std::string& each : s.list("/copy/obstacles")) row("obstacle", each);
+}
+
+class Migrator {
+ public:
+  Migrator(const MigrateOptions& options, std::string config_file, Site site)
+      : options_(options), config_file_(std::move(config_file)), site_(std::move(site)) {}
+
+  Result<void> show(bool looks_first) const {
+    FLURM_TRY(const std::string page, looks_first ? ask("sync", {}) : status());
+    if (options_.json)
+      fmt::print("{}", page);
+    else
+      print_migration(MigrationStatus(page));
+    return {};
+  }
+
+  Result<void> go(const std::string& verb) {
+    const bool back = verb == "roll-back";
+    const Fields arguments{{"mode", verb},
+                           {"partitions", options_.partitions},
+                           {"nodes", options_.nodes},
+                           {"release", options_.release},
+                           {"address_moves", options_.address_moves ? "true" : "false"}};
+    FLURM_TRY(const MigrationStatus before, insist([&] { return status(); }));
+    FLURM_TRY(MigrationStatus now, insist([&] { return ask(back ? verb : "mode", arguments); }));
+    for (const auto end = Clock::now() + kStepPatience; tell_news(now), now["/phase"] != "none";
+         std::this_thread::sleep_for(100ms)) {
+      if (now["/slurm/to_be_started"] == "true") FLURM_TRY_VOID(start_slurm());
+      if (Clock::now() > end)
+        return fail(Errc::timed_out, "the step is still under way ({}); flurmctld goes on with it", now["/phase"]);
+      FLURM_TRY(now, insist([&] { return ask("sync", {}); }));
+    }
+    if (!now["/failure"].empty()) return fail(Errc::error, "{}", now["/failure"]);
+    if (now["/mode"] != (back ? "shadow" : verb))
+      return fail(Errc::error, "another order has led to mode {}", now["/mode"]);
+    FLURM_TRY(now, insist([&] { return ask("sync", {}); }));
+    print_migration(now);
+    if (verb == "standalone" && !now["/trouble"].empty()) return fail(Errc::error, "{}", now["/trouble"]);
+    if (back || verb == "standalone")
+      say(fmt::format("to undo: flurm migrate {}", back ? "take-over" : "roll-back"));
+    else if (before["/mode"] != verb)
+      say("to undo: flurm migrate " + before["/mode"]);
+    else
+      say(verb == "shadow" && now["/own_jobs"] == "0" ? "to undo: stop flurmctld" : "to undo: flurm migrate roll-back");
+    return {};
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr auto kStepPatience = 10min;
+  static constexpr auto kControllerPatience = 2min;
+  static constexpr auto kSlurmPatience = 20s;
+  static constexpr int kStartsMax = 3;
+
+  Result<std::string> status() const { return read_page(site_, "/api/v1/migration/status", "", true); }
+  Result<std::string> ask(const std::string& what, const Fields& arguments) const {
+    return order(site_, "/api/v1/migration/" + what, arguments, std::size_t{64} << 20);
+  }
+
+  /// Every order can be given twice, so it is repeated until a controller answers; one is started where none runs.
+  Result<MigrationStatus> insist(const std::function<Result<std::string>()>& attempt) {
+    for (const auto end = Clock::now() + kControllerPatience;; std::this_thread::sleep_for(100ms)) {
+      const Result<std::string> page = attempt();
+      if (page) return MigrationStatus(*page);
+      const Errc code = page.error().code;
+      if ((code != Errc::communications_connection && code != Errc::timed_out) || Clock::now() > end)
+        return fail(page.error());
+      const auto runs_on = [&](const std::string& host) {
+        return http_get(host, site_.http_port, "/api/controller").has_value();
+      };
+      if (std::ranges::any_of(site_.hosts, runs_on)) continue;
+      FLURM_TRY(const std::string program, find_program("flurmctld", "install FLURM's controller"));
+      const Result<void> started = run_to_end({program, "--shadow", "-f", config_file_});
+      if (started)
+        say("started flurmctld --shadow");
+      else if (++failed_starts_ == kStartsMax)
+        return fail(started.error());
+    }
+  }
+
+  Result<void> start_slurm() {
+    constexpr std::string_view kWaysOn =
+        "the jobs are in Slurm's files and NO CONTROLLER SERVES THEM: start slurmctld -R, or run 'flurm migrate "
+        "take-over'";
+    if (slurm_started_) {
+      if (Clock::now() - *slurm_started_ < kSlurmPatience) return {};
+      return fail(Errc::error, "slurmctld did not stay (see its log); {}", kWaysOn);
+    }
+    std::vector<std::string> command{"/bin/sh", "-c", options_.start};
+    if (options_.start.empty())
+      command = {find_program("slurmctld", "").value_or("slurmctld"), "-R", "-f", config_file_};
+    if (const auto started = run_to_end(command); !started)
+      return fail(Errc::error, "{}; {}", started.error().text, kWaysOn);
+    slurm_started_ = Clock::now();
+    say("started slurmctld");
+    return {};
+  }
+
+  void tell_news(const MigrationStatus& status) {
+    std::vector<std::string> lines = status.list("/done");
+    if (status["/phase"] != "none") lines.push_back(status["/trouble"]);
+    for (const std::string& line : lines)
+      if (!line.empty() && told_.insert(line).second) say(line);
+  }
+
+  const MigrateOptions& options_;
+  std::string config_file_;
+  Site site_;
+  std::set<std::string> told_;
+  std::optional<Clock::time_point> slurm_started_;
+  int failed_starts_ = 0;
+};
+
+}  // namespace
+
+Result<void> migrate(const std::string& verb, const MigrateOptions& options) {
+  if (!options.config_file.empty()) setenv("SLURM_CONF", std::filesystem::absolute(options.config_file).c_str(), 1);
+  FLURM_TRY(const std::string file, slurm_conf_path(""));
+  if (verb == "check") {
+    FLURM_TRY(const std::string program, find_program("flurmctld", "install FLURM's controller"));
+    execl(program.c_str(), program.c_str(), "--check-migration", "-f", file.c_str(), nullptr);
+    return fail(Errc::io, "{}: {}", program, std::strerror(errno));
+  }
+  if (verb == "roll-back" && options.start.empty())
+    FLURM_TRY_VOID(find_program("slurmctld", "nothing was changed; say with --start how it is started"));
+  FLURM_TRY(Site site, find_site(""));
+  // slurm.conf may name only Slurm's machine.
+  if (std::ranges::none_of(site.hosts, [](const std::string& host) { return host.starts_with("127."); }))
+    site.hosts.insert(site.hosts.begin(), "127.0.0.1");
+  Migrator migrator(options, file, std::move(site));
+  return verb == "status" || verb == "sync" ? migrator.show(verb == "sync") : migrator.go(verb);
+}
+
+}  // namespace flurm::cli

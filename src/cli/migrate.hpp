@@ -1,0 +1,19 @@
+// cli/migrate.hpp — `flurm migrate`. The controller does the steps; this starts the daemons, orders, waits and tells.
+#pragma once
+#include <string>
+
+#include "base/result.hpp"
+
+namespace flurm::cli {
+
+struct MigrateOptions {
+  std::string config_file;  ///< empty: as for all commands
+  std::string partitions, nodes, release;
+  std::string start;  ///< a shell's command that starts slurmctld; empty: `slurmctld -R`
+  bool address_moves = false, json = false;
+};
+
+/// verb: check, status, sync, roll-back, or a mode.
+Result<void> migrate(const std::string& verb, const MigrateOptions& options);
+
+}  // namespace flurm::cli

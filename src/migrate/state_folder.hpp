@@ -1,0 +1,41 @@
+// migrate/state_folder.hpp — slurmctld's StateSaveLocation on disk. All of it blocks; errors are io, with the path.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "handover/handover.hpp"
+
+namespace flurm::migrate {
+
+class StateFolder {
+ public:
+  explicit StateFolder(std::string path) : path_(std::move(path)) {}
+
+  /// Ours, inside: what roll-backs replaced. That it exists tells a starting controller that slurmctld may run.
+  std::string own_folder() const { return path_ + "/flurm-migration"; }
+  /// In that, for the roll-back of this Migration::revision.
+  std::string kept_folder(std::uint64_t revision) const;
+
+  /// Slurm's files, as they would be without the fence.
+  Result<handover::Files> read(bool with_scripts) const;
+  /// The protocol that job_state is in.
+  Result<std::uint16_t> protocol() const;
+  /// Changes when slurmctld writes.
+  std::int64_t stamp() const;
+
+  /// With the fence up, slurmctld refuses to start.
+  Result<void> set_fence(bool up, const std::string& cluster) const;
+  /// Keeps Slurm's present files in `folder`, unless that was done before.
+  Result<void> keep_in(const std::string& folder) const;
+  /// These take the place of Slurm's files, on disk, with the fence up.
+  Result<void> replace(const handover::Files& files) const;
+
+ private:
+  std::string path_;
+};
+
+/// slurmctld holds a lock on its pid file while it runs. False as well where the file is on another machine.
+bool is_locked(const std::string& pid_file);
+
+}  // namespace flurm::migrate
