@@ -107,7 +107,9 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   job.start = resized ? submit : m.start_time;
   keep_new(job.tres_alloc, m.tres_alloc_str);
   keep_new(job.tres_req, m.tres_req_str);
-  if (!known) {
+  // Since 24.11 slurmctld has a number of its own from the beginning, and a flag for what it has told before.
+  const bool first_word = !old || (old->db_index != m.db_index && !(known && m.db_flags & kStartReceived));
+  if (first_word) {
     job.uid = m.uid;
     job.gid = m.gid;
     job.priority = m.priority;
@@ -128,7 +130,7 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
     reporter.writer.put(job);
   else
     reporter.writer.add(job);
-  if (!known) {
+  if (first_word) {
     if (!m.env_hash.empty() && !reporter.writer.text(environment, m.env_hash))
       answer.flags |= wire::DbdIdRc::send_environment;
     if (!m.script_hash.empty() && !reporter.writer.text(script, m.script_hash))

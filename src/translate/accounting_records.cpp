@@ -295,6 +295,7 @@ wire::DbdStepStart step_start_record(const Report& report, const RecordContext& 
   m.req_cpufreq_gov = step.placement ? r.cpu_freq_gov : 0;
   m.step_id = step_id(job.id, step.slot);
   m.state = kRunning;
+  m.submit_line = r.submit_line;
   m.task_dist = laid_out(step) ? distribution(step) : 0;
   m.time_limit = step.time_limit;
   m.total_tasks = task_count(job, step);
@@ -387,6 +388,7 @@ wire::ReservationRec reservation_record(const Report& report, const RecordContex
     m.time_end = m.time_start_prev = report.time;
     return m;
   }
+  m.name = r.name;
   m.assocs = assoc_list(c.state, r);
   m.comment = r.comment;
   m.flags = r.flags;
