@@ -1,15 +1,16 @@
 # Bytes from strangers. With the preset "fuzz" (clang-19) the targets themselves; in other builds a test that builds
 # and runs them for a minute, where clang-19 is installed.
 if(FLURM_FUZZ)
-  foreach(library flurm_base flurm_codec flurm_wire)
+  foreach(library flurm_base flurm_codec flurm_wire flurm_slurmstate)
     target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
   endforeach()
-  foreach(target fuzz_messages fuzz_frame)
+  foreach(target fuzz_messages fuzz_frame fuzz_slurmstate)
     add_executable(${target} ${target}.cpp)
     target_link_libraries(${target} PRIVATE flurm_wire)
     target_compile_options(${target} PRIVATE -fsanitize=fuzzer)
     target_link_options(${target} PRIVATE -fsanitize=fuzzer)
   endforeach()
+  target_link_libraries(fuzz_slurmstate PRIVATE flurm_slurmstate)
   # The streams' readers themselves, without the rooms around them, which need libraries that are not built for clang.
   add_executable(fuzz_streams fuzz_streams.cpp ${CMAKE_SOURCE_DIR}/src/stepd/io_frames.cpp
                               ${CMAKE_SOURCE_DIR}/src/stepd/pmi_text.cpp ${CMAKE_SOURCE_DIR}/src/noded/lz4.cpp
@@ -32,7 +33,7 @@ if(FLURM_FUZZ)
   endforeach()
   target_link_options(fuzz_texts PRIVATE -fsanitize=fuzzer)
   add_executable(fuzz_seeds fuzz_seeds.cpp)
-  target_link_libraries(fuzz_seeds PRIVATE flurm_wire)
+  target_link_libraries(fuzz_seeds PRIVATE flurm_slurmstate)
   return()
 endif()
 

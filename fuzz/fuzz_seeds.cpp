@@ -1,9 +1,10 @@
-// fuzz/fuzz_seeds.cpp — writes samples for the fuzz targets into FOLDER/messages, FOLDER/frame and
-// FOLDER/streams.
+// fuzz/fuzz_seeds.cpp — writes samples for the fuzz targets into FOLDER/messages, FOLDER/frame,
+// FOLDER/streams and FOLDER/slurmstate.
 #include <cstdio>
 #include <fstream>
 
 #include "fmt/format.h"
+#include "slurmstate/files.hpp"
 #include "wire/header.hpp"
 #include "wire/registry.hpp"
 
@@ -32,6 +33,18 @@ int main(int argc, char** argv) {
           << wire::build_frame(header, wire::AuthSection{}, body).substr(4);
     }
   }
+  for (const std::uint16_t version : wire::kVersions)
+    slurmstate::for_each_file([&]<class File>(File file) {
+      if constexpr (requires { file.protocol; }) file.protocol = version;
+      if constexpr (requires { file.nodes; }) file.nodes.emplace_back().gres_list.resize(1);
+      if constexpr (requires { file.reservations; }) file.reservations.resize(1);
+      if constexpr (std::is_same_v<File, slurmstate::JobFile>) {
+        slurmstate::Job& job = file.jobs.emplace_back();
+        job.details = slurmstate::Details{};
+        job.steps.resize(1);
+      }
+      std::ofstream(fmt::format("{}/slurmstate/{}-{}", argv[1], File::name, version)) << slurmstate::write(file);
+    });
   std::ofstream(fmt::format("{}/streams/sql", argv[1]))
       << " insert into job_table (jobid, `name`) values ('7', 'it''s \\n'), (8, NULL)\n"
          "on duplicate key update id=LAST_INSERT_ID(id), name=VALUES(name);\n"

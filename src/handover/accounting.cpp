@@ -20,7 +20,12 @@ void add_section(Reading& in, acct::Books& books, const slurm::BooksSection& sec
   for (const wire::AssocRec& rec : section.assocs) books.set_assoc(acct::received(rec));
   for (const wire::WckeyRec& rec : section.wckeys) books.wckeys.set(rec.id, acct::received(rec));
   for (const wire::ResRec& rec : section.resources) books.resources.set(rec.id, acct::received(rec));
-  for (const wire::UserRec& rec : section.users) {
+  for (const slurm::User& user : section.users) {
+    const wire::UserRec rec{.admin_level = user.admin_level,
+                            .coord_accts = user.coord_accts.value_or(std::vector<wire::CoordRec>()),
+                            .flags = user.flags,
+                            .name = user.name,
+                            .uid = user.uid};
     books.users.set(rec.name, acct::received(rec));
     acct::receive_coordinator(books, rec);
     in.user_ids[rec.name] = rec.uid;

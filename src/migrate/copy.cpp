@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "auth/users.hpp"
 #include "state/apply.hpp"
 #include "translate/info.hpp"
 
@@ -62,14 +63,20 @@ void compare(Comparison& c, const wire::NodeInfo& a, const wire::NodeInfo& b) {
 Result<handover::Import> read_import(const StateFolder& folder, const state::ClusterState& ours,
                                      const conf::Config& config, handover::Part part) {
   FLURM_TRY(const handover::Files files, folder.read(part == handover::Part::all));
-  return handover::read_slurm(files, ours, config, part);
+  auth::Users users;
+  const auto id_of = [&](const std::string& name) {
+    const auto user = users.by_name_or_number(name);
+    return user ? std::optional(user->uid) : std::nullopt;
+  };
+  const auto members_of = [&](const std::string& groups) { return users.members_of(groups); };
+  return handover::read_slurm(files, ours, config, part, {auth::user_name, id_of, members_of});
 }
 
 Result<Copy> make_copy(const StateFolder& folder, const state::ClusterState& ours, const conf::Config& config,
                        TimeS now) {
   auto both = std::make_shared<state::ClusterState>(ours);
   both->migration.phase = state::Migration::Phase::adopting;
-  FLURM_TRY(handover::Import import, read_import(folder, *both, config, handover::Part::without_scripts));
+  FLURM_TRY(handover::Import import, read_import(folder, ours, config, handover::Part::without_scripts));
   import.commands.emplace_back(state::SetMigration{{.revision = ours.migration.revision}});
   for (state::Command& command : std::exchange(import.commands, {})) {
     const state::Reply reply = state::apply(*both, {now, std::move(command)});

@@ -87,6 +87,34 @@ void fields(Archive& ar, TresFile& m) {
   headed(ar, m, [&] { ar("lists", to_the_end(m.lists)); });
 }
 
+void fields(Archive& ar, User& m) {
+  ar("present", codec::unused(true), since(wire::v25_11));
+  ar("admin_level", m.admin_level);
+  ar("assoc_list", m.assoc_list);
+  ar("coord_accts", m.coord_accts);
+  ar("def_qos_id", m.def_qos_id, since(wire::v25_11));
+  ar("default_acct", m.default_acct);
+  ar("default_wckey", m.default_wckey);
+  ar("flags", m.flags);
+  ar("name", m.name);
+  ar("old_name", m.old_name);
+  ar("uid", m.uid);
+  ar("wckey_list", m.wckey_list);
+}
+
+void fields(Archive& ar, Wckey& m) {
+  ar("periods", m.periods);
+  ar("cluster", m.cluster);
+  ar("flags", m.flags);
+  ar("id", m.id);
+  ar("is_def", m.is_def);
+  std::optional name = m.name;
+  ar("name", name);
+  if (ar.fills()) m.name = name.value_or("");
+  ar("uid", m.uid);
+  ar("user", m.user);
+}
+
 void fields(Archive& ar, BooksSection& m) {
   ar("type", m.type);
   switch (static_cast<wire::MsgType>(m.type)) {

@@ -58,13 +58,31 @@ struct TresFile : Header {
 };
 void fields(codec::Archive& ar, TresFile& m);
 
+/// As wire::UserRec, which does not tell empty lists and texts from absent ones.
+struct User {
+  std::uint16_t admin_level = 0;
+  std::uint32_t def_qos_id = kNoVal32, flags = 0, uid = kNoVal32;
+  std::string name, old_name;
+  std::optional<std::string> default_acct, default_wckey;
+  std::optional<std::vector<wire::AssocRec>> assoc_list;
+  std::optional<std::vector<wire::CoordRec>> coord_accts;
+  std::optional<std::vector<wire::WckeyRec>> wckey_list;
+};
+void fields(codec::Archive& ar, User& m);
+
+/// The same for wire::WckeyRec: that of users without a key has an empty name.
+struct Wckey : wire::WckeyRec {
+  std::optional<std::vector<wire::AccountingRec>> periods;
+};
+void fields(codec::Archive& ar, Wckey& m);
+
 /// The one list that `type`, the number of the request which would add its records, says.
 struct BooksSection {
   std::uint16_t type = 0;
-  std::vector<wire::UserRec> users;
+  std::vector<User> users;
   std::vector<wire::ResRec> resources;
   std::vector<wire::QosRec> qos;
-  std::vector<wire::WckeyRec> wckeys;
+  std::vector<Wckey> wckeys;
   std::vector<wire::AssocRec> assocs;
   std::uint32_t return_code = 0;
 };
