@@ -163,6 +163,8 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("pam_host", m.pam_host);
   ar("virtual_percent", m.virtual_percent);
   ar("kill_patience_s", m.kill_patience_s);
+  ar("kill_wait_s", m.kill_wait_s, codec::since(7));
+  ar("sluid", m.sluid, codec::since(7));
 }
 
 Result<StepLaunch> unpack_launch(std::string_view body) { return unpack_greeting<StepLaunch>(body); }

@@ -158,6 +158,8 @@ struct StepLaunch {
   std::string pam_host;                      ///< the user has a PAM session, from this host; empty: none
   std::uint32_t virtual_percent = 0;         ///< virtual memory allowed for memory_mib; 0: any
   std::uint32_t kill_patience_s = kNoVal32;  ///< what SIGKILL does not end in that time is given up; kNoVal32: never
+  std::uint32_t kill_wait_s = 30;            ///< KillWait, which the orders of a slurmd do not bring
+  std::uint64_t sluid = 0;                   ///< for StepState
 };
 
 void fields(codec::Archive& ar, TaskStream& m);

@@ -33,10 +33,12 @@ enum class StepFrame : std::uint16_t {  // NOLINT(performance-enum-size): two by
   told = 10,
   pmi = 11,
   parcel_sent = 12,
+  relayed_answer = 13,
   state = 101,
   reply = 102,
   ended = 103,
   parcel = 104,
+  relayed = 105,
   // Between the supervisor and its PMIx server (flurmpmix).
   pmix_setup = 201,
   pmix_ready = 202,

@@ -44,6 +44,24 @@ void fields(codec::Archive& ar, StepParcelSent& m) {
   ar("number", m.number);
 }
 
+void fields(codec::Archive& ar, RanksEnded& m) {
+  ar("first", m.first);
+  ar("last", m.last);
+  ar("wait_status", m.wait_status);
+  ar("usage", codec::bytes(m.usage));
+}
+
+void fields(codec::Archive& ar, StepRelayed& m) {
+  ar("caller", m.caller);
+  ar("version", m.version);
+  ar("ended", codec::present_u8(m.ended));
+}
+
+void fields(codec::Archive& ar, StepRelayedAnswer& m) {
+  ar("caller", m.caller);
+  ar("bytes", codec::bytes(m.bytes));
+}
+
 void note_told(StepState& state, const StepTold& told) {
   state.launch_told = state.launch_told || told.launch;
   for (TaskState& task : state.tasks) {

@@ -1,6 +1,7 @@
 // exec/step_requests.hpp — what the node daemon asks of a step that runs, and what it carries between the step's nodes.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -78,6 +79,25 @@ struct StepParcelSent {
   std::uint64_t number = 0;
 };
 
+/// Nodes below this one in the step's tree have ended.
+struct RanksEnded {
+  std::uint32_t first = 0, last = 0, wait_status = 0;
+  std::string usage;  ///< as Slurm packs it
+};
+/// From a supervisor to its deputy: a request of slurmd's that takes knowledge of Slurm's messages.
+struct StepRelayed {
+  std::uint64_t caller = 0;
+  std::uint16_t version = 0;        ///< of Slurm's protocol
+  std::optional<RanksEnded> ended;  ///< none: it asks what the step uses
+};
+struct StepRelayedAnswer {
+  std::uint64_t caller = 0;
+  std::string bytes;  ///< as slurmd reads them
+};
+
+void fields(codec::Archive& ar, RanksEnded& m);
+void fields(codec::Archive& ar, StepRelayed& m);
+void fields(codec::Archive& ar, StepRelayedAnswer& m);
 void fields(codec::Archive& ar, StepSignal& m);
 void fields(codec::Archive& ar, StepTerminate& m);
 void fields(codec::Archive& ar, StepNotify& m);

@@ -64,6 +64,7 @@ void fields(codec::Archive& ar, StepState& m) {
   ar("xauthority", m.xauthority);
   ar("node_above", m.node_above);
   ar("profile_interval_s", m.profile_interval_s);
+  ar("sluid", m.sluid, codec::since(7));
 }
 
 void fields(codec::Archive& ar, StepReply& m) {

@@ -69,6 +69,7 @@ struct StepState {
   std::string xauthority;                ///< file with the key to it
   std::string node_above;                ///< as in StepLaunch
   std::uint32_t profile_interval_s = 0;  ///< between samples that the daemon takes of the tasks; 0: none
+  std::uint64_t sluid = 0;               ///< the job's, from 25.11 on; else 0
 };
 
 /// Answer to a request: an Errc, and for `query` the state.

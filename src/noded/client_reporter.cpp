@@ -111,7 +111,7 @@ io::Task<std::optional<exec::StepTold>> ClientReporter::tell_next(exec::StepStat
 wire::StepId ClientReporter::step_id(const exec::StepKey& key) const {
   wire::StepId id = wire_step(key);
   const NodeJobPtr job = node_.jobs.find(key.job_id);
-  if (job && job->facts.credential) id.sluid = job->facts.credential->step_id.sluid;
+  if (job) id.sluid = job->sluid;
   return id;
 }
 

@@ -1,8 +1,11 @@
 // noded/controller_client.cpp — see controller_client.hpp.
 #include "noded/controller_client.hpp"
 
+#include <algorithm>
+
 #include "base/log.hpp"
 #include "model/job_state.hpp"
+#include "noded/rpc_peers.hpp"
 #include "wire/msg/job_info.hpp"
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/return_code.hpp"
@@ -16,11 +19,6 @@ bool is_standby(const rpc::Response& answer) {
   const std::uint32_t code = answer.as<wire::ReturnCode>().return_code;
   return code == static_cast<std::uint32_t>(Errc::in_standby_mode) ||
          code == static_cast<std::uint32_t>(Errc::in_standby_use_backup);
-}
-
-/// What a peer does to a version it does not know: it closes without an answer, or says so.
-bool may_be_the_version(const Error& error) {
-  return error.code == Errc::communications_receive || error.code == Errc::protocol_version;
 }
 
 }  // namespace
@@ -52,6 +50,11 @@ void ControllerClient::reset(const conf::Config& config, std::uint32_t slurm_use
   timeout_ms_ = std::uint64_t{config.msg_timeout} * 1000;
 }
 
+void ControllerClient::begin_with(std::uint16_t version) {
+  const auto found = std::ranges::find(versions_, version);
+  if (found != versions_.end()) version_at_ = static_cast<std::size_t>(found - versions_.begin());
+}
+
 rpc::CallOptions ControllerClient::options() const {
   rpc::CallOptions options;
   options.timeout_ms = timeout_ms_;
@@ -62,14 +65,18 @@ rpc::CallOptions ControllerClient::options() const {
 io::Task<Result<rpc::Response>> ControllerClient::call(Outgoing message) {
   Error last{Errc::communications_connection, "no controller configured"};
   for (std::size_t tried = 0; tried < controllers_.size(); ++tried) {
-    const std::size_t index = current_;
+    const std::size_t index = current_, first_version = version_at_;
     for (std::size_t versions = 0; versions < versions_.size(); ++versions) {
       const std::size_t version_at = version_at_;
       auto calling = courier_.call(controllers_[index], message.type, message.body(version()), version(), options());
       auto answer = co_await calling;
-      if (answer && !is_standby(*answer)) co_return std::move(*answer);
-      last = answer ? Error{Errc::in_standby_mode, controllers_[index].text()} : answer.error();
-      if (answer || !may_be_the_version(last)) break;
+      const bool not_understood = may_be_the_version(answer);
+      version_known_ = answer && !not_understood;
+      if (version_known_ && !is_standby(*answer)) co_return std::move(*answer);
+      last = answer ? Error{static_cast<Errc>(answer->as<wire::ReturnCode>().return_code), controllers_[index].text()}
+                    : answer.error();
+      if (!answer && !not_understood && versions > 0) version_at_ = first_version;  // it closed because it was ending
+      if (!not_understood) break;
       if (version_at == version_at_) version_at_ = (version_at_ + 1) % versions_.size();
     }
     if (index == current_) current_ = (current_ + 1) % controllers_.size();
@@ -103,11 +110,28 @@ io::Task<Result<std::optional<JobRun>>> ControllerClient::job_run(std::uint32_t 
   co_return std::nullopt;
 }
 
+/// From 24.05 on slurmctld answers all the same, and may drop a message whose sender has hung up.
+io::Task<Result<void>> ControllerClient::send(rpc::Address to, Outgoing message) {
+  if (version() < wire::v24_05) {
+    auto sending = client_.send_only(to, message.type, message.body(version()), version(), options());
+    co_return co_await sending;
+  }
+  auto calling = client_.call(to, message.type, message.body(version()), version(), options());
+  const auto answer = co_await calling;
+  if (!answer && answer.error().code != Errc::communications_receive) co_return fail(answer.error());
+  co_return Result<void>{};
+}
+
 io::Task<Result<void>> ControllerClient::tell(Outgoing message) {
+  if (!version_known_) {  // in a wrong one it would be lost unnoticed
+    const Outgoing ping{wire::MsgType::REQUEST_PING, [](std::uint16_t) { return std::string(); }};
+    auto pinging = call(ping);
+    if (const auto answer = co_await pinging; !answer) co_return fail(answer.error());
+  }
   Error last{Errc::communications_connection, "no controller configured"};
   for (std::size_t tried = 0; tried < controllers_.size(); ++tried) {
     const std::size_t index = current_;
-    auto sending = client_.send_only(controllers_[index], message.type, message.body(version()), version(), options());
+    auto sending = send(controllers_[index], message);
     auto sent = co_await sending;
     if (sent) co_return Result<void>{};
     last = sent.error();

@@ -18,6 +18,8 @@ class ControllerClient final : public Controllers {
 
   /// After a reconfiguration.
   void reset(const conf::Config& config, std::uint32_t slurm_user_id);
+  /// The version to try first.
+  void begin_with(std::uint16_t version);
 
   io::Task<Result<std::uint32_t>> ask(Outgoing message) override;
   io::Task<Result<void>> tell(Outgoing message) override;
@@ -29,6 +31,7 @@ class ControllerClient final : public Controllers {
 
  private:
   rpc::CallOptions options() const;
+  io::Task<Result<void>> send(rpc::Address to, Outgoing message);
 
   rpc::Client& client_;
   rpc::Courier courier_;
@@ -36,6 +39,7 @@ class ControllerClient final : public Controllers {
   std::size_t current_ = 0;
   std::vector<std::uint16_t> versions_;  ///< in the order in which they are tried
   std::size_t version_at_ = 0;
+  bool version_known_ = false;  ///< the last call was answered in it
   std::uint32_t slurm_user_id_ = 0;
   std::uint64_t timeout_ms_ = 10'000;
 };

@@ -85,7 +85,7 @@ io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
     }
     if (job->terminating) co_return Errc::success;
   }
-  const bool done_before = job ? job->epilog_done : node_.ended.carried_out(job_id);
+  const bool done_before = job ? job->epilog_done : node_.ended.carried_out(job_id) && !node_.cred_state.lives(job_id);
   node_.ended.ordered(job_id, job ? job->restart_count : kNoVal32, order.start_time, order.time, io::now());
 
   const bool starting = job && (job->launching || job->prolog == NodeJob::Prolog::running);
@@ -96,6 +96,7 @@ io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
   const bool reporting = job && job->reports > 0;
   if (!starting && !running && !reporting && !epilog_due) {
     node_.ended.carried_out(job_id, job ? job->wait_status : kNoVal32, io::now());
+    node_.cred_state.ended(job_id, order.time, io::now());
     if (job) node_.jobs.erase(job);
     co_return aborting ? Errc::success : Errc::kill_job_already_complete;
   }
@@ -141,6 +142,7 @@ io::Task<void> JobTerminator::carry_out(JobTerminator& self, NodeJobPtr job, wir
   const bool aborting = type == wire::MsgType::REQUEST_ABORT_JOB;
   auto ending = self.end_steps(job, reason(type, order.job_state), order, aborting);
   co_await ending;
+  const TimeS ordered_at = order.time;
   auto cleaning = self.epilog(job, std::move(order));
   const Errc rc = co_await cleaning;
   auto clearing = self.remove_private_directories(job_id);
@@ -151,6 +153,7 @@ io::Task<void> JobTerminator::carry_out(JobTerminator& self, NodeJobPtr job, wir
     (void)co_await waiting;
   }
   self.node_.ended.carried_out(job_id, job->wait_status, io::now());
+  self.node_.cred_state.ended(job_id, ordered_at, io::now());
   self.node_.jobs.erase(job);
   job->changed.notify();
   if (job->aborted) co_return;

@@ -102,6 +102,7 @@ io::Task<Errc> Launcher::launch_batch(wire::BatchJobLaunch order) {
   auto checking = check(order.cred, job_id, order.uid);
   if (const Errc checked = co_await checking; checked != Errc::success) co_return checked;
 
+  date_adopted_run(job_id, order.restart_cnt, order.cred.job_start_time ? order.cred.job_start_time : order.cred.ctime);
   auto clearing = abort_earlier_run(job_id, order.restart_cnt);
   if (const Errc cleared = co_await clearing; cleared != Errc::success) co_return cleared;
   if (NodeJobPtr known = node_.jobs.find(job_id); known && known->batch_ordered) {  // a repetition
@@ -293,6 +294,8 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   if (plan.spank) plan.spank->in_space = node_.setup.config.slurmd_params.contain_spank;
   plan.virtual_percent = node_.setup.config.vsize_factor;
   plan.kill_patience_s = node_.setup.config.unkillable_timeout;
+  plan.kill_wait_s = node_.setup.config.kill_wait;
+  plan.sluid = job->facts.credential ? job->facts.credential->step_id.sluid : job->sluid;
   trace_plan(plan);
   auto launching = StepLink::launch(
       node_.loop, std::move(program), std::move(plan),
@@ -304,6 +307,7 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
 }
 
 void Launcher::add_step(const NodeJobPtr& job, std::uint32_t step_id, StepLink::Ptr link) {
+  if (link->state().sluid != 0) job->sluid = link->state().sluid;
   const std::weak_ptr<StepLink> changed = link;  // which owns what it calls
   link->on_change([this, job, changed] {
     if (StepLink::Ptr alive = changed.lock()) reporter_.step_changed(job, alive);
@@ -392,6 +396,7 @@ io::Task<void> Launcher::run_prolog(NodeJobPtr job) {
     const int status = co_await running;
     job->prolog = status == 0 ? NodeJob::Prolog::done : NodeJob::Prolog::failed;
   }
+  if (job->prolog == NodeJob::Prolog::done) node_.cred_state.began(job->id(), io::now());
   job->changed.notify();
 }
 
@@ -399,6 +404,11 @@ io::Task<void> Launcher::run_prolog(NodeJobPtr job) {
 io::Task<Errc> Launcher::prolog_before_launch(NodeJobPtr job) {
   using State = NodeJob::Prolog;
   const conf::Config& config = node_.setup.config;
+  // An earlier daemon may have run it for a job that had no step here when this one started. But a batch script is the
+  // first of its run.
+  const bool may_have_run = !job->batch_ordered || config.prolog_flags & conf::kPrologAlloc;
+  if (job->prolog == State::not_run && may_have_run && node_.cred_state.lives(job->id(), job->start_time))
+    job->prolog = State::done;
   if (config.prolog_flags & conf::kPrologAlloc) {
     const auto deadline = io::Deadline::in_ms(std::uint64_t{config.msg_timeout} * 2000);
     while (job->prolog == State::not_run && !job->terminating) {

@@ -19,6 +19,8 @@
 
 namespace flurm::noded {
 
+class AdoptedStep;
+
 class Launcher {
  public:
   Launcher(NodeContext& node, Reporter& reporter, JobTerminator& terminator, const FileReceiver& files)
@@ -42,7 +44,7 @@ class Launcher {
   io::Task<Result<void>> launch_tasks(wire::LaunchTasks order, std::uint16_t version, std::uint32_t uid,
                                       std::string client_host);
 
-  /// Finds the supervisors that outlived an earlier daemon, and the traces of those that did not.
+  /// Finds the supervisors that outlived an earlier daemon, ours or Slurm's, and the traces of those that did not.
   io::Task<void> find_running();
 
   /// Called when a prolog failed, so that the controller learns of the node's trouble.
@@ -70,6 +72,10 @@ class Launcher {
   io::Task<Errc> start_step(NodeJobPtr job, wire::BatchJobLaunch order);
   void give_up(const std::string& directory, const std::string& name);
   io::Task<void> recover_step(std::string directory, std::uint32_t step_id);
+  io::Task<void> adopt_steps(std::vector<std::string> names);
+  io::Task<void> adopt_step(exec::StepKey key, io::Event done);
+  void add_adopted(const std::shared_ptr<AdoptedStep>& link);
+  void date_adopted_run(std::uint32_t job_id, std::uint32_t restart_count, TimeS started_at);
   void add_step(const NodeJobPtr& job, std::uint32_t step_id, StepLink::Ptr link);
   void step_over(const NodeJobPtr& job, std::uint32_t step_id);
 

@@ -274,6 +274,18 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   return loaded;
 }
 
+Result<LoadedNode> load_for_deputy(const std::string& conf_file, const std::string& node_name) {
+  FLURM_TRY(const std::string text, read_conf_file(conf_file));
+  LoadedNode loaded;
+  NodeSetup& setup = loaded.setup;
+  std::vector<conf::Diagnostic> problems;
+  FLURM_TRY(setup.config, conf::parse_slurm_conf(text, conf_file, read_conf_file, problems));
+  FLURM_TRY(setup.slurm_user_id, user_id(setup.config.slurm_user_name));
+  setup.facts.node_name = node_name;
+  loaded.authentication = authentication(setup.config, conf_file, setup.slurm_user_id);
+  return loaded;
+}
+
 Result<EmulatedSite> load_emulated(const std::string& conf_file, const std::string& nodes,
                                    std::vector<conf::Diagnostic>& problems) {
   FLURM_TRY(const std::string text, read_conf_file(conf_file));

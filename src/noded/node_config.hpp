@@ -34,6 +34,9 @@ struct LoadedNode {
 /// communications_connection (the name service does not answer).
 Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagnostic>& problems);
 
+/// No more than it takes to speak to others: the machine is not looked at, and there is no spool. Errors: as above.
+Result<LoadedNode> load_for_deputy(const std::string& conf_file, const std::string& node_name);
+
 /// Nodes to be emulated.
 struct EmulatedSite {
   struct Node {

@@ -11,6 +11,7 @@
 #include "exec/identity.hpp"
 #include "io/process.hpp"
 #include "noded/cpu_binding.hpp"
+#include "noded/cred_state.hpp"
 #include "noded/ended_jobs.hpp"
 #include "noded/gres.hpp"
 #include "noded/hardware.hpp"
@@ -65,7 +66,7 @@ struct NodeContext {
         nodes(others),
         credentials(by),
         jobs(on),
-        ended(setup.settings.spool_directory + "/ended_jobs", io::now()) {}
+        ended(setup.settings.spool_directory.empty() ? "" : setup.settings.spool_directory + "/ended_jobs", io::now()) {}
 
   io::Loop& loop;
   io::ChildWatch& children;
@@ -77,6 +78,7 @@ struct NodeContext {
   auth::Users users;
   JobTable jobs;
   EndedJobs ended;
+  CredState cred_state;
   SpankScripts spank;
   exec::EnergyMeter energy{"", 0};
 

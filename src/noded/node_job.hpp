@@ -23,6 +23,8 @@ struct NodeJob {
   std::uint32_t restart_count = kNoVal32;  ///< of the run that is here
   bool batch_ordered = false;              ///< its batch step was
   TimeS start_time;  ///< of this run, by the controller's clock; 0: it did not say (before 23.02, or recovered)
+  TimeS adopted_step_began;  ///< the latest of those that a slurmd started; 0: it has had none
+  std::uint64_t sluid = 0;   ///< as its steps have it; 0: none
   Prolog prolog = Prolog::not_run;
   bool extern_awaited = false;           ///< its extern step is about to start
   int launching = 0;                     ///< launches on their way to a supervisor
@@ -62,10 +64,10 @@ class JobTable {
     }
     return job;
   }
-  /// For clients since 25.11. A job that outlived the daemon that launched it is known by its number alone.
+  /// For clients since 25.11.
   std::optional<wire::NamedJob> of_sluid(std::uint64_t sluid) const {
     for (const auto& [id, job] : jobs_)
-      if (job->facts.credential && job->facts.credential->step_id.sluid == sluid)
+      if (job->sluid == sluid || (job->facts.credential && job->facts.credential->step_id.sluid == sluid))
         return wire::NamedJob{JobId{id}, std::to_string(id)};
     return {};
   }

@@ -9,6 +9,7 @@
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "daemon/begin.hpp"
+#include "noded/adopted_step.hpp"
 #include "noded/scripts.hpp"
 #include "noded/step_accounting.hpp"
 #include "rpc/forward.hpp"
@@ -30,6 +31,12 @@ constexpr std::uint64_t kHealthCheckMs = 60'000, kRebootMs = 300'000;
 Reply with_credential(Reply reply) {
   reply.credential = true;  // slurmd's answers that carry data have one, in every release
   return reply;
+}
+
+/// Null where there is no such step, or it is our own.
+AdoptedStep::Ptr adopted_step(const JobTable& jobs, JobId job_id, std::uint32_t step_id) {
+  const NodeJobPtr job = jobs.find(job_id.v);
+  return job && job->steps.contains(step_id) ? AdoptedStep::of(job->steps[step_id]) : nullptr;
 }
 
 }  // namespace
@@ -129,6 +136,11 @@ io::Task<Reply> NodeService::handle(Request request) {
     wire::replace_sluids(*info, request.message.get(), version,
                          [&](std::uint64_t sluid) { return node_.jobs.of_sluid(sluid); });
   }
+  // On a node that no slurmd has had, one that comes is taken to be of the release of whoever launches here.
+  const conf::Config& config = node_.setup.config;
+  const bool launches = request.is<wire::BatchJobLaunch>() || request.is<wire::PrologLaunch>() || request.is<wire::LaunchTasks>();
+  if (launches && (!config.prolog.empty() || node_.spank.prolog || config.prolog_flags & conf::kPrologAlloc))
+    node_.cred_state.keep_for(version);
   const Method method = route->second.method;
   auto answering = (this->*method)(std::move(request));
   co_return co_await answering;
@@ -350,15 +362,15 @@ io::Task<Reply> NodeService::file_block(Request request) {
 }
 
 /// For the process manager of a step, which Slurm names by its socket's path: "<spool>/sock.pmi2.<job>.<step>". Our own
-/// nodes call PMIx's the same.
+/// nodes call PMIx's the same, Slurm's "stepd.slurm.pmix.<job>.<step>".
 io::Task<Reply> NodeService::forward_data(Request request) {
   const std::uint16_t version = request.version();
   if (!request.is<wire::ForwardData>()) co_return Reply::rc(Errc::einval, version);
   const auto& message = request.as<wire::ForwardData>();
   unsigned job_id = 0, step_id = 0;
-  const auto name = message.address.rfind("/sock.pmi2.");
-  if (name == std::string::npos ||
-      std::sscanf(message.address.c_str() + name, "/sock.pmi2.%u.%u", &job_id, &step_id) != 2) {
+  const std::string name = message.address.substr(message.address.rfind('/') + 1);
+  const bool slurm_pmix = std::sscanf(name.c_str(), "stepd.slurm.pmix.%u.%u", &job_id, &step_id) == 2;
+  if (!slurm_pmix && std::sscanf(name.c_str(), "sock.pmi2.%u.%u", &job_id, &step_id) != 2) {
     co_return Reply::rc(Errc::einval, version);
   }
   NodeJobPtr job = node_.jobs.find(job_id);
@@ -369,13 +381,18 @@ io::Task<Reply> NodeService::forward_data(Request request) {
   }
   StepLink::Ptr link = it->second;
   FLURM_TRACE("noded.mpi_data", {"job_id", job_id}, {"step", step_id}, {"bytes", message.data.size()});
+  if (const auto adopted = AdoptedStep::of(link)) {
+    auto handing = adopted->take_data(name, request.identity.uid, message.data);
+    const auto handed = co_await handing;
+    co_return Reply::rc(handed ? Errc::success : Errc::node_job_not_running, version);
+  }
+  if (slurm_pmix) co_return Reply::rc(Errc::einval, version);
   auto asking = link->ask(exec::StepFrame::pmi, exec::StepPmiData{message.data});
   const auto reply = co_await asking;
   co_return Reply::rc(reply ? static_cast<Errc>(reply->rc) : Errc::node_job_not_running, version);
 }
 
-/// From a supervisor of Slurm's, whose parent in the step's tree this node is. Ours tell the controller themselves, and
-/// so it is done for those.
+/// From a node below this one in the step's tree. A slurmstepd gathers these itself; for our supervisors it is done here.
 io::Task<Reply> NodeService::step_complete(Request request) {
   if (!request.is<wire::StepComplete>()) co_return Reply::rc(Errc::einval, request.version());
   const auto& report = request.as<wire::StepComplete>();
@@ -384,6 +401,12 @@ io::Task<Reply> NodeService::step_complete(Request request) {
   if (!job) {
     const bool done = node_.ended.carried_out(report.step_id.job_id.v);
     co_return Reply::rc(done ? Errc::already_done : Errc::invalid_job_id, request.version());
+  }
+  const std::uint32_t receiver = report.send_to_stepmgr ? kExternStep : report.step_id.step_id;
+  if (const auto adopted = adopted_step(node_.jobs, report.step_id.job_id, receiver)) {
+    auto handing = adopted->take_completion(report);
+    const bool taken = co_await handing;
+    co_return Reply::rc(taken ? Errc::success : Errc::node_job_not_running, request.version());
   }
   auto passing = reporter_.pass_on(job, report);
   const auto code = co_await passing;
@@ -427,6 +450,10 @@ io::Task<Result<exec::StepState>> NodeService::attach(wire::ReattachTasks order,
                    .message_port = port(order.resp_port),
                    .version = version,
                    .io_key = version >= wire::v23_11 ? order.io_key : order.cred.signature};
+  if (const auto adopted = AdoptedStep::of(link)) {
+    auto attaching = adopted->attach(std::move(attach.client), uid);
+    co_return co_await attaching;
+  }
   auto asking = link->ask(exec::StepFrame::attach, std::move(attach));
   auto reply = co_await asking;
   if (!reply) co_return fail(Errc::node_job_not_running);
@@ -453,9 +480,17 @@ io::Task<Reply> NodeService::step_stat(Request request) {
   auto state = co_await querying;
   if (!state) co_return Reply::rc(state.error().code, request.version());
   wire::JobStepStat answer;
-  answer.num_tasks = static_cast<std::uint32_t>(state->tasks.size());
-  answer.jobacct = step_accounting(*state);
-  answer.jobacct->tres_list = accounted_tres();
+  const auto adopted = adopted_step(node_.jobs, JobId{state->key.job_id}, state->key.step_id);
+  if (!adopted) {
+    answer.num_tasks = static_cast<std::uint32_t>(state->tasks.size());
+    answer.jobacct = step_accounting(*state);
+    answer.jobacct->tres_list = accounted_tres();
+  } else if (node_.setup.config.job_acct_gather_type != "jobacct_gather/none") {
+    auto asking = adopted->usage();
+    auto used = co_await asking;
+    if (!used) co_return Reply::rc(Errc::node_job_not_running, request.version());
+    answer = std::move(*used);
+  }
   answer.step_pids.node_name = node_.setup.facts.node_name;
   answer.step_pids.pid = state->pids;
   co_return with_credential(Reply::of(MsgType::RESPONSE_JOB_STEP_STAT, answer, request.version()));

@@ -2,7 +2,7 @@
 #include "noded/pmix_forwarder.hpp"
 
 #include "base/log.hpp"
-#include "fmt/format.h"
+#include "exec/slurm_socket.hpp"
 #include "io/timer.hpp"
 #include "wire/msg/step_layout.hpp"
 
@@ -36,7 +36,7 @@ io::Task<void> PmixForwarder::deliver(Route route) {
 
 io::Task<bool> PmixForwarder::deliver_one(Route route, exec::StepParcel parcel) {
   const exec::StepKey& step = route.first->state().key;
-  const wire::ForwardData message{.address = fmt::format("/sock.pmi2.{}.{}", step.job_id, step.step_id),
+  const wire::ForwardData message{.address = node_.setup.config.slurmd_spooldir + "/" + exec::pmi_socket_name(step),
                                   .data = codec::pack(parcel, exec::kStepProtocol)};
   std::uint64_t pause_ms = kFirstPauseMs;
   for (const auto end = io::Deadline::in_ms(kGiveUpMs); end.left_ms() > 0 && !route.first->over();) {

@@ -43,6 +43,8 @@ wire::NodeRegistrationStatus Registration::message(Errc status, std::uint16_t pr
       wire::StepId& step = m.step_id.emplace_back();
       step.job_id = JobId{job_id};
       step.step_id = step_id;
+      step.step_het_comp = link->state().key.het_component;
+      step.sluid = link->state().sluid;
     }
   }
   return m;

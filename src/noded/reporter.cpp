@@ -142,6 +142,10 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
   auto waiting = told.wait(io::Deadline::never());
   (void)co_await waiting;
   if (link && directory.empty()) {
+    while (link->answers_owed > 0) {
+      auto answering = job->changed.changed();
+      (void)co_await answering;
+    }
     auto releasing = link->ask(exec::StepFrame::release);
     (void)co_await releasing;
     link->close();

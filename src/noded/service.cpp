@@ -32,6 +32,7 @@
 #include "noded/daemon.hpp"
 #include "noded/node_config.hpp"
 #include "noded/node_service.hpp"
+#include "noded/rpc_peers.hpp"
 #include "noded/spank.hpp"
 #include "rpc/forward.hpp"
 #include "rpc/server.hpp"
@@ -50,74 +51,6 @@ Result<exec::Fd> lock_spool(const std::string& spool) {
   if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0) return fail(Errc::io, "another flurmnd runs with {}", spool);
   return lock;
 }
-
-class NodeCredentials final : public CredentialVerifier {
- public:
-  NodeCredentials(io::Loop& loop, const auth::Authenticator& authenticator, const std::uint32_t& signer)
-      : loop_(loop), authenticator_(authenticator), signer_(signer) {}
-
-  io::Task<Result<void>> verify(std::string signed_bytes, std::string signature) override {
-    auto verifying =
-        io::on_worker(loop_, [&authenticator = authenticator_, bytes = std::move(signed_bytes), text = std::move(signature),
-                              signer = signer_] { return authenticator.verify(text, bytes, signer); });
-    co_return co_await verifying;
-  }
-
- private:
-  io::Loop& loop_;
-  const auth::Authenticator& authenticator_;
-  const std::uint32_t& signer_;
-};
-
-/// srun and sattach answer each message, so that it is known to have arrived.
-class RpcClients final : public StepClients {
- public:
-  explicit RpcClients(rpc::Client& client) : client_(client) {}
-
-  io::Task<Result<void>> tell(ClientAddress to, Outgoing message) override {
-    rpc::CallOptions options;
-    options.restrict_uid = to.uid;
-    Error last{Errc::communications_connection, to.host};
-    for (int tries = 0; tries < kTries; ++tries) {
-      if (tries > 0) {
-        auto pause = io::sleep(client_.loop(), kPauseMs);
-        co_await pause;
-      }
-      auto calling = client_.call({to.host, to.port}, message.type, message.body(to.version), to.version, options);
-      auto answer = co_await calling;
-      if (answer) co_return Result<void>{};
-      last = answer.error();
-    }
-    co_return fail(std::move(last));
-  }
-
- private:
-  static constexpr int kTries = 3;
-  static constexpr std::uint64_t kPauseMs = 100;
-  rpc::Client& client_;
-};
-
-class RpcNodes final : public OtherNodes {
- public:
-  RpcNodes(rpc::Client& client, std::function<Result<rpc::Address>(const std::string&)> address_of)
-      : client_(client), address_of_(std::move(address_of)) {}
-
-  io::Task<Result<std::uint32_t>> ask(std::string node_name, Outgoing message) override {
-    auto address = address_of_(node_name);
-    if (!address) co_return std::unexpected(address.error());
-    const rpc::CallOptions options{.timeout_ms = 60'000, .connect_ms = 10'000};
-    auto calling = client_.call(*address, message.type, message.body(kVersion), kVersion, options);
-    auto answer = co_await calling;
-    if (!answer) co_return std::unexpected(answer.error());
-    if (!answer->is<wire::ReturnCode>()) co_return fail(Errc::unexpected_msg, "{}", node_name);
-    co_return answer->as<wire::ReturnCode>().return_code;
-  }
-
- private:
-  static constexpr std::uint16_t kVersion = wire::v22_05;  // the oldest that all nodes know
-  rpc::Client& client_;
-  std::function<Result<rpc::Address>(const std::string&)> address_of_;
-};
 
 class Service {
  public:
@@ -183,13 +116,7 @@ class Service {
             .shut_down = [this] { stop(); }};
   }
 
-  Result<rpc::Address> address_of(const std::string& name) const {
-    const conf::Config& config = node_.setup.config;
-    const auto index = find_node(config, name, {});
-    if (!index) return fail(Errc::invalid_node_name, "{}", name);
-    const conf::NodeDef& node = config.nodes[*index];
-    return rpc::Address{node.addr.empty() ? node.hostname : node.addr, node.port};
-  }
+  Result<rpc::Address> address_of(const std::string& name) const { return node_address(node_.setup.config, name); }
 
   void take(const wire::ConfigResponse& files) {
     if (configless_) {
@@ -402,7 +329,8 @@ Result<void> run_service(const ServiceOptions& options) {
                     std::back_inserter(needs.folders));
   if (!io::has_inherited()) FLURM_TRY_VOID(daemon::check_port("", loaded->node.port));  // that says more than the lock
   FLURM_TRY(const exec::Fd lock, lock_spool(setup.settings.spool_directory));
-  if (options.clean_start) unlink((setup.settings.spool_directory + "/ended_jobs").c_str());
+  if (options.clean_start)
+    for (const char* name : {"/ended_jobs", "/cred_state"}) unlink((setup.settings.spool_directory + name).c_str());
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   set_debug_flags(setup.config.debug_flags);
   if (!options.conf_server.empty() && !loaded->shares_machine) link_configuration(node.conf_file);

@@ -14,4 +14,10 @@ bool add_accounting(std::optional<wire::JobAcctInfo>& sum, const std::optional<w
 /// The TRES that the numbers are about, for readers who do not know the cluster's (sstat).
 std::vector<wire::TresRec> accounted_tres();
 
+/// Usage alone, as it goes over the socket of a slurmstepd.
+struct PackedUsage {
+  std::optional<wire::JobAcctInfo> jobacct;
+};
+inline void fields(codec::Archive& ar, PackedUsage& m) { ar("jobacct", codec::present_u8(m.jobacct)); }
+
 }  // namespace flurm::noded

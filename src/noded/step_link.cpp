@@ -3,11 +3,13 @@
 
 #include <fcntl.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <deque>
 
 #include "codec/unpack.hpp"
 #include "exec/spawn.hpp"
@@ -29,10 +31,39 @@ std::vector<std::string> supervisor_environment() {
   return env;
 }
 
-}  // namespace
+/// To a flurmstepd, in frames.
+class OwnStep final : public StepLink {
+ public:
+  OwnStep(io::Loop& loop, io::Stream stream, OnOver on_over)
+      : StepLink(loop, std::move(on_over)), stream_(std::move(stream)), greeted_(loop) {}
+  void close() override;
 
-StepLink::StepLink(io::Loop& loop, io::Stream stream, OnOver on_over)
-    : loop_(loop), stream_(std::move(stream)), greeted_(loop), on_over_(std::move(on_over)) {}
+ private:
+  friend class noded::StepLink;
+  using Own = std::shared_ptr<OwnStep>;
+  using Reply = io::OneShot<Result<exec::StepReply>>;
+  static io::Task<Result<Ptr>> greet(Own link);
+  static io::Task<void> read_frames(Own self);
+  static io::Task<void> write_frames(Own self);
+  io::Task<Result<exec::StepReply>> ask_bytes(exec::StepFrame type, std::string body) override;
+  void handle(const exec::StepFrameReader::Frame& frame);
+  void end_of_stream();
+
+  io::Stream stream_;
+  exec::StepFrameReader reader_{exec::kStepFrameMax};
+  std::deque<Reply> replies_;
+  std::deque<std::string> outgoing_;
+  io::Event greeted_;
+  bool writing_ = false, closed_ = false;
+  std::function<void()> on_closed_ = [] {};
+};
+
+/// Through a descriptor: the path may be longer than a socket address.
+std::string control_socket(const exec::Fd& directory, std::uint32_t step_id) {
+  return fmt::format("/proc/self/fd/{}/{}.sock", directory.get(), exec::step_file_name(step_id));
+}
+
+}  // namespace
 
 io::Task<Result<StepLink::Ptr>> StepLink::launch(io::Loop& loop, std::string program, exec::StepLaunch orders,
                                                  std::function<void(pid_t)> started, OnOver on_over) {
@@ -53,31 +84,45 @@ io::Task<Result<StepLink::Ptr>> StepLink::launch(io::Loop& loop, std::string pro
   theirs.reset();
   auto stream = io::adopt_socket(loop, ours.release());
   if (!stream) co_return std::unexpected(stream.error());
-  auto link = std::make_shared<StepLink>(loop, std::move(*stream), std::move(on_over));
+  auto link = std::make_shared<OwnStep>(loop, std::move(*stream), std::move(on_over));
   link->state_.key = orders.key;
   link->state_.uid = orders.user.uid;
   link->state_.gid = orders.user.gid;
   link->outgoing_.push_back(exec::step_frame(StepFrame::launch, codec::pack(orders, exec::kStepProtocol)));
-  auto greeting = greet(link);
+  auto greeting = OwnStep::greet(link);
   co_return co_await greeting;
 }
 
 io::Task<Result<StepLink::Ptr>> StepLink::connect(io::Loop& loop, std::string directory, std::uint32_t step_id,
                                                   OnOver on_over) {
-  // Through a descriptor: the path may be longer than a socket address.
   exec::Fd opened(open(directory.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   if (!opened) co_return fail(Errc::communications_connection, "{}: {}", directory, std::strerror(errno));
-  auto connecting =
-      io::connect_unix(loop, fmt::format("/proc/self/fd/{}/{}.sock", opened.get(), exec::step_file_name(step_id)),
-                       io::Deadline::in_ms(kGreetingMs));
+  auto connecting = io::connect_unix(loop, control_socket(opened, step_id), io::Deadline::in_ms(kGreetingMs));
   auto stream = co_await connecting;
   if (!stream) co_return std::unexpected(stream.error());
-  auto link = std::make_shared<StepLink>(loop, std::move(*stream), std::move(on_over));
-  auto greeting = greet(link);
+  auto link = std::make_shared<OwnStep>(loop, std::move(*stream), std::move(on_over));
+  auto greeting = OwnStep::greet(link);
   co_return co_await greeting;
 }
 
-io::Task<Result<StepLink::Ptr>> StepLink::greet(Ptr link) {
+bool StepLink::listens(const std::string& directory, std::uint32_t step_id) {
+  const exec::Fd opened(open(directory.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  if (!opened) return false;
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  control_socket(opened, step_id).copy(address.sun_path, sizeof address.sun_path - 1);
+  const exec::Fd probe(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  return ::connect(probe.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 || errno == EAGAIN;
+}
+
+io::Task<Result<StepLink::Ptr>> StepLink::as_deputy(io::Loop& loop, io::Stream stream, OnOver on_over,
+                                                    std::function<void()> on_closed) {
+  auto link = std::make_shared<OwnStep>(loop, std::move(stream), std::move(on_over));
+  link->on_closed_ = std::move(on_closed);
+  return OwnStep::greet(std::move(link));
+}
+
+io::Task<Result<StepLink::Ptr>> OwnStep::greet(Own link) {
   io::spawn(read_frames(link));
   if (!link->outgoing_.empty()) io::spawn(write_frames(link));
   auto waiting = link->greeted_.wait(io::Deadline::in_ms(kGreetingMs));
@@ -90,7 +135,7 @@ io::Task<Result<StepLink::Ptr>> StepLink::greet(Ptr link) {
                  link->state_.key.job_id);
 }
 
-io::Task<void> StepLink::read_frames(Ptr self) {
+io::Task<void> OwnStep::read_frames(Own self) {
   std::array<char, 4096> buffer;
   while (true) {
     auto reading = self->stream_.read_some(buffer, io::Deadline::never());
@@ -109,7 +154,7 @@ io::Task<void> StepLink::read_frames(Ptr self) {
   self->end_of_stream();
 }
 
-io::Task<void> StepLink::write_frames(Ptr self) {
+io::Task<void> OwnStep::write_frames(Own self) {
   self->writing_ = true;
   while (!self->outgoing_.empty()) {
     std::string frame = std::move(self->outgoing_.front());
@@ -124,8 +169,8 @@ io::Task<void> StepLink::write_frames(Ptr self) {
   self->writing_ = false;
 }
 
-io::Task<Result<exec::StepReply>> StepLink::ask_bytes(exec::StepFrame type, std::string body) {
-  Ptr self = shared_from_this();
+io::Task<Result<exec::StepReply>> OwnStep::ask_bytes(exec::StepFrame type, std::string body) {
+  Own self = std::static_pointer_cast<OwnStep>(shared_from_this());
   if (closed_) co_return fail(Errc::closed, "supervisor of job {} is gone", state_.key.job_id);
   Reply reply(loop_);
   replies_.push_back(reply);
@@ -137,7 +182,7 @@ io::Task<Result<exec::StepReply>> StepLink::ask_bytes(exec::StepFrame type, std:
   co_return std::move(*answered);
 }
 
-void StepLink::handle(const exec::StepFrameReader::Frame& frame) {
+void OwnStep::handle(const exec::StepFrameReader::Frame& frame) {
   switch (frame.type) {
     case StepFrame::state:
     case StepFrame::ended: {
@@ -167,6 +212,15 @@ void StepLink::handle(const exec::StepFrameReader::Frame& frame) {
         early_parcels_.push_back(std::move(*parcel));
       break;
     }
+    case StepFrame::relayed: {
+      auto request = codec::unpack<exec::StepRelayed>(frame.body, state_.protocol);
+      if (!request) return;
+      if (on_relayed_)
+        on_relayed_(std::move(*request));
+      else
+        early_relayed_.push_back(std::move(*request));
+      break;
+    }
     default:
       break;
   }
@@ -177,13 +231,19 @@ void StepLink::on_parcel(OnParcel fn) {
   for (exec::StepParcel& parcel : std::exchange(early_parcels_, {})) on_parcel_(std::move(parcel));
 }
 
-void StepLink::end_of_stream() {
+void StepLink::on_relayed(OnRelayed fn) {
+  on_relayed_ = std::move(fn);
+  for (exec::StepRelayed& request : std::exchange(early_relayed_, {})) on_relayed_(std::move(request));
+}
+
+void OwnStep::end_of_stream() {
   closed_ = true;
   stream_.close();
   for (Reply& reply : std::exchange(replies_, {})) reply.set(fail(Errc::closed, "the supervisor is gone"));
   const bool greeted = greeted_.is_set();
   greeted_.set({});
   if (greeted) finish();
+  on_closed_();
 }
 
 void StepLink::finish() {
@@ -191,7 +251,7 @@ void StepLink::finish() {
   if (OnOver on_over = std::exchange(on_over_, {})) loop_.defer(std::move(on_over));
 }
 
-void StepLink::close() {
+void OwnStep::close() {
   over_ = true;
   stream_.close();
 }

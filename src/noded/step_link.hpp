@@ -1,6 +1,6 @@
-// noded/step_link.hpp — the daemon's side of a connection to a step's supervisor.
+// noded/step_link.hpp — the daemon's side of a connection to a step's supervisor: one of ours, or Slurm's
+// (adopted_step.hpp).
 #pragma once
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -26,6 +26,7 @@ class StepLink : public std::enable_shared_from_this<StepLink> {
   using OnChange = std::function<void()>;
 
   using OnParcel = std::function<void(exec::StepParcel)>;
+  using OnRelayed = std::function<void(exec::StepRelayed)>;
 
   /// Starts a supervisor and hands it its orders; returns when it has set itself up.
   /// pid: of the new process, to be reaped. Errors: node_execve_failed, closed, timed_out.
@@ -33,6 +34,12 @@ class StepLink : public std::enable_shared_from_this<StepLink> {
                                       std::function<void(pid_t)> started, OnOver on_over);
   /// Finds the supervisor that listens in a job's directory. Errors: communications_connection, closed, timed_out.
   static io::Task<Result<Ptr>> connect(io::Loop& loop, std::string directory, std::uint32_t step_id, OnOver on_over);
+  /// Whether one listens there. Does not wait.
+  static bool listens(const std::string& directory, std::uint32_t step_id);
+  /// To the supervisor that started this process. on_closed: either side has hung up. Errors: closed, timed_out.
+  static io::Task<Result<Ptr>> as_deputy(io::Loop& loop, io::Stream stream, OnOver on_over,
+                                         std::function<void()> on_closed);
+  virtual ~StepLink() = default;
 
   const exec::StepState& state() const { return state_; }
   bool over() const { return over_; }
@@ -51,35 +58,28 @@ class StepLink : public std::enable_shared_from_this<StepLink> {
   void on_change(OnChange fn) { on_change_ = std::move(fn); }
   /// Called from the loop with what the step has for another node; at once with what came already.
   void on_parcel(OnParcel fn);
-  void close();
+  /// The same with what a slurmd asks of it.
+  void on_relayed(OnRelayed fn);
+  virtual void close() = 0;
 
   bool telling = false;                 ///< ClientReporter's: it is at work on this step
   bool kill_asked = false;              ///< Reporter's: the controller was asked to end the step
+  int answers_owed = 0;                 ///< the deputy's: the supervisor is not released before it has them
 
-  StepLink(io::Loop& loop, io::Stream stream, OnOver on_over);
-
- private:
-  using Reply = io::OneShot<Result<exec::StepReply>>;
-  static io::Task<Result<Ptr>> greet(Ptr link);
-  static io::Task<void> read_frames(Ptr self);
-  static io::Task<void> write_frames(Ptr self);
-  io::Task<Result<exec::StepReply>> ask_bytes(exec::StepFrame type, std::string body);
-  void handle(const exec::StepFrameReader::Frame& frame);
-  void end_of_stream();
+ protected:
+  StepLink(io::Loop& loop, OnOver on_over) : loop_(loop), on_over_(std::move(on_over)) {}
+  virtual io::Task<Result<exec::StepReply>> ask_bytes(exec::StepFrame type, std::string body) = 0;
   void finish();
 
   io::Loop& loop_;
-  io::Stream stream_;
   exec::StepState state_;
-  exec::StepFrameReader reader_{exec::kStepFrameMax};
-  std::deque<Reply> replies_;
-  std::deque<std::string> outgoing_;
-  io::Event greeted_;
-  bool writing_ = false, over_ = false, closed_ = false, end_taken_ = false;
+  bool over_ = false, end_taken_ = false;
   OnOver on_over_;
   OnChange on_change_ = [] {};
   OnParcel on_parcel_;
   std::vector<exec::StepParcel> early_parcels_;  ///< before anybody wanted them
+  OnRelayed on_relayed_;
+  std::vector<exec::StepRelayed> early_relayed_;
 };
 
 }  // namespace flurm::noded

@@ -65,10 +65,19 @@ Result<exec::StepState> read_state(const std::string& file) {
   return exec::unpack_state(bytes);
 }
 
+/// A slurmd has had the node since, and started a later run of this step.
+bool runs_anew(const JobTable& jobs, const exec::StepKey& step) {
+  const NodeJobPtr job = jobs.find(step.job_id);
+  return job && job->steps.contains(step.step_id);
+}
+
 }  // namespace
 
 io::Task<void> Launcher::find_running() {
-  const std::string& spool = node_.setup.settings.spool_directory;
+  const std::string spool = node_.setup.settings.spool_directory;
+  node_.cred_state.load(spool + "/cred_state", node_.ended, TimeS{boot_time_s()}, io::now());
+  auto adopting = adopt_steps(names_in(spool));
+  co_await adopting;
   for (const std::string_view suffix : {exec::kOrderSuffix, exec::kGivenUpSuffix}) {
     for (const Found& found : find_files(spool, suffix)) give_up(found.directory, found.file);
   }
@@ -76,6 +85,8 @@ io::Task<void> Launcher::find_running() {
     auto recovering = recover_step(found.directory, found.step_id);
     co_await recovering;
   }
+  for (const auto& [job_id, job] : node_.jobs.all())  // a slurmd that was killed has not written them all
+    if (!job->steps.empty() && !node_.cred_state.lives(job_id)) node_.cred_state.began(job_id, io::now());
   for (const std::uint32_t job_id : exec::job_spaces(node_.setup.settings.job_container.base_path)) {
     if (node_.jobs.find(job_id)) continue;  // else it ended while no daemon was here
     auto clearing = terminator_.remove_private_directories(job_id);
@@ -89,7 +100,7 @@ void Launcher::give_up(const std::string& directory, const std::string& name) {
   if (!given_up) return;  // begun in this moment: its state file is there
   const std::string note = directory + "/" + *given_up;
   auto state = read_state(note);
-  if (!state || state->started_at.v < boot_time_s()) {
+  if (!state || state->started_at.v < boot_time_s() || runs_anew(node_.jobs, state->key)) {
     // Cut short, so the order was never answered; or of a time before the machine restarted, which the controller sees.
     unlink(note.c_str());
     rmdir(directory.c_str());
@@ -115,6 +126,11 @@ io::Task<void> Launcher::recover_step(std::string directory, std::uint32_t step_
     log(Level::error, "noded.step_state", {{"file", file}, {"error", state.error().text}});
     co_return;
   }
+  if (runs_anew(node_.jobs, state->key)) {
+    unlink(file.c_str());
+    unlink((directory + "/" + exec::step_file_name(step_id) + ".sock").c_str());
+    co_return;
+  }
   NodeJobPtr job = node_.jobs.find_or_make(state->key.job_id);
   job->restart_count = state->key.restart_count;
   job->batch_ordered = job->batch_ordered || step_id == kBatchStep;
@@ -135,7 +151,7 @@ io::Task<void> Launcher::recover_step(std::string directory, std::uint32_t step_
   if (!state->end && state->started_at.v < boot_time_s()) {
     // The machine restarted: the controller sees that by itself and decides about its jobs.
     remove_step_files(directory, step_id);
-    node_.jobs.erase(job);
+    if (job->steps.empty()) node_.jobs.erase(job);
     co_return;
   }
   reporter_.step_found_dead(job, std::move(*state), directory);

@@ -76,6 +76,7 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
   if (const Errc checked = co_await checking; checked != Errc::success) co_return fail(checked);
 
   const std::uint32_t job_id = order.step_id.job_id.v, step_id = order.step_id.step_id;
+  date_adopted_run(job_id, order.cred.job_restart_cnt, order.cred.job_start_time);
   auto clearing = abort_earlier_run(job_id, order.cred.job_restart_cnt);
   if (const Errc cleared = co_await clearing; cleared != Errc::success) co_return fail(cleared);
   if (node_.ended.refuses(job_id, order.cred.job_restart_cnt, order.cred.job_start_time, order.cred.ctime)) {

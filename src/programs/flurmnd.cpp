@@ -9,6 +9,7 @@
 #include "daemon/begin.hpp"
 #include "daemon/notify.hpp"
 #include "daemon/options.hpp"
+#include "noded/deputy.hpp"
 #include "noded/service.hpp"
 #include "fmt/format.h"
 #include "wire/versions.hpp"
@@ -51,7 +52,7 @@ std::vector<std::string> arguments_of(const flurm::noded::ServiceOptions& option
 /// What else the command line may ask for.
 struct Wishes {
   bool check = false, gres = false, hardware = false;
-  std::string emulated;
+  std::string emulated, deputy;
 };
 
 /// Every option of slurmd 22.05 to 26.05, and ours.
@@ -86,6 +87,7 @@ flurm::daemon::CommandLine command_line(flurm::noded::ServiceOptions& options, W
   text(0, "conf", "'KEY=VALUE …'", "with -Z: more about this node, as on a NodeName line", options.dynamic_conf);
   text(0, "conf-server", "HOST[:PORT]", "take the configuration from the controller (also: $SLURM_CONF_SERVER)",
        options.conf_server);
+  text(0, "deputy", "PROTOCOL", "for flurmstepd: report its step while a slurmd has the node", wishes.deputy);
   text(0, "emulate", "NODES",
        "stand for all these nodes (ALL: of the configuration): batch jobs are taken and end after\n"
        "the time that they would sleep, but nothing runs; needs a Port for each node",
@@ -137,6 +139,10 @@ int main(int argc, char** argv) {
     const auto facts = wishes.check ? flurm::noded::check_service(options) : flurm::noded::print_gres(options);
     std::fputs(facts ? facts->c_str() : (facts.error().text + "\n").c_str(), facts ? stdout : stderr);
     return facts ? 0 : 1;
+  }
+  if (!wishes.deputy.empty()) {
+    const auto done = flurm::noded::run_deputy(options, static_cast<std::uint16_t>(std::atoi(wishes.deputy.c_str())));
+    return done ? 0 : flurm::daemon::failed("flurmnd", "noded.deputy_failed", done.error());
   }
   if (!wishes.emulated.empty() && options.conf_file.empty()) {
     std::fputs("flurmnd: --emulate reads slurm.conf from a file\n", stderr);

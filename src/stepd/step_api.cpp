@@ -6,6 +6,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -14,22 +15,19 @@ namespace flurm::stepd {
 namespace {
 
 constexpr std::size_t kCallersMax = 64;
-constexpr std::int32_t kOldestProtocol = 9216, kOurProtocol = 9728;  // 20.11, which 22.05 still hears, and 22.05
 
-bool has_argument(StepQuestion question) {
-  return question == StepQuestion::has_process || question == StepQuestion::adopt;
-}
-
-std::int32_t take_int(std::string& bytes) {
-  std::int32_t value = 0;
-  std::memcpy(&value, bytes.data(), sizeof value);
-  bytes.erase(0, sizeof value);
-  return value;
+/// As much as it takes now. False: it is gone.
+bool send_unsent(StepApi::Caller& caller) {
+  if (caller.unsent.empty()) return true;
+  const ssize_t sent = send(caller.fd.get(), caller.unsent.data(), caller.unsent.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  if (sent < 0) return errno == EAGAIN || errno == EINTR;
+  caller.unsent.erase(0, static_cast<std::size_t>(sent));
+  return true;
 }
 
 }  // namespace
 
-Result<StepApi> StepApi::listen(std::string path, Answer answer) {
+Result<StepApi> StepApi::listen(std::string path, std::size_t request_max, Serve serve) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   // Whoever connects has to use this very path.
@@ -40,7 +38,7 @@ Result<StepApi> StepApi::listen(std::string path, Answer answer) {
   if (!socket || bind(socket.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 ||
       chmod(path.c_str(), 0777) != 0 || ::listen(socket.get(), 32) != 0)
     return fail(Errc::io, "{}: {}", path, std::strerror(errno));
-  return StepApi(std::move(path), std::move(socket), std::move(answer));
+  return StepApi(std::move(path), std::move(socket), request_max, std::move(serve));
 }
 
 StepApi::~StepApi() {
@@ -48,17 +46,18 @@ StepApi::~StepApi() {
 }
 
 void StepApi::add_waits(std::vector<pollfd>& waits) {
+  std::erase_if(callers_, [](const Caller& caller) { return !caller.fd; });
   first_wait_ = waits.size();
-  waits.push_back({callers_.size() < kCallersMax ? listener_.get() : -1, POLLIN, 0});
-  for (const Caller& caller : callers_) waits.push_back({caller.fd.get(), POLLIN, 0});
+  const bool room = callers_.size() < kCallersMax || !std::ranges::all_of(callers_, &Caller::may_command);
+  waits.push_back({room ? listener_.get() : -1, POLLIN, 0});
+  for (const Caller& caller : callers_)
+    waits.push_back({caller.fd.get(), static_cast<short>(caller.unsent.empty() ? POLLIN : POLLOUT), 0});
 }
 
 void StepApi::handle(const std::vector<pollfd>& waits) {
   std::size_t at = first_wait_ + 1;
-  for (auto caller = callers_.begin(); caller != callers_.end();) {
-    const bool stays = waits[at++].revents == 0 || serve(*caller);
-    caller = stays ? std::next(caller) : callers_.erase(caller);
-  }
+  for (Caller& caller : callers_)
+    if (waits[at++].revents != 0 && !(receive(caller) && go_on(caller))) caller.fd.reset();
   if (waits[first_wait_].revents != 0) accept();
 }
 
@@ -67,37 +66,49 @@ void StepApi::accept() {
   ucred peer{};
   socklen_t length = sizeof peer;
   if (!fd || getsockopt(fd.get(), SOL_SOCKET, SO_PEERCRED, &peer, &length) != 0) return;
-  callers_.push_back({.fd = std::move(fd), .uid = peer.uid});
+  // Users' connections must not keep the node's daemon out.
+  const auto oldest = std::ranges::find(callers_, false, &Caller::may_command);
+  if (callers_.size() >= kCallersMax && oldest != callers_.end()) callers_.erase(oldest);
+  callers_.push_back(
+      {.fd = std::move(fd), .number = ++accepted_, .uid = peer.uid, .may_command = peer.uid == 0 || peer.uid == geteuid()});
 }
 
 /// False when the conversation is over.
-bool StepApi::serve(Caller& caller) {
-  std::array<char, 256> buffer;
-  const ssize_t n = read(caller.fd.get(), buffer.data(), buffer.size());
+bool StepApi::receive(Caller& caller) const {
+  if (!caller.unsent.empty()) return true;
+  std::array<char, 16384> buffer;
+  // Few requests in one turn, for the step has other work; a long one comes in growing pieces.
+  const std::size_t wanted = std::clamp<std::size_t>(caller.received.size(), 256, buffer.size());
+  const ssize_t n = read(caller.fd.get(), buffer.data(), wanted);
   if (n < 0) return errno == EAGAIN || errno == EINTR;
   if (n == 0) return false;
   caller.received.append(buffer.data(), static_cast<std::size_t>(n));
-  std::string answers;
-  bool goes_on = true;
-  while (goes_on && caller.received.size() >= sizeof(std::int32_t)) {
-    if (!caller.greeted) {
-      goes_on = caller.greeted = take_int(caller.received) >= kOldestProtocol;
-      append_value(answers, goes_on ? kOurProtocol : std::int32_t{-1});
-      continue;
-    }
-    std::int32_t number = 0;
-    std::memcpy(&number, caller.received.data(), sizeof number);
-    const auto question = static_cast<StepQuestion>(number);
-    const std::size_t size = has_argument(question) ? 2 * sizeof number : sizeof number;
-    if (caller.received.size() < size) break;
-    take_int(caller.received);
-    const auto answer = answer_(question, has_argument(question) ? take_int(caller.received) : 0, caller.uid);
-    goes_on = answer.has_value();
-    if (answer) answers += *answer;
+  return caller.received.size() <= request_max_;
+}
+
+/// The same. Who does not take its answers gets no more of them.
+bool StepApi::go_on(Caller& caller) {
+  if (!send_unsent(caller)) return false;
+  while (!caller.received.empty() && caller.unsent.empty() && !caller.put_off) {
+    const std::size_t before = caller.received.size();
+    const bool goes_on = serve_(caller);
+    if (!send_unsent(caller) || !goes_on) return false;
+    if (caller.received.size() == before) break;
   }
-  // Answers are small; one that does not take them is not waited for.
-  const ssize_t sent = send(caller.fd.get(), answers.data(), answers.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-  return goes_on && sent == static_cast<ssize_t>(answers.size());
+  return true;
+}
+
+void StepApi::answer(std::uint64_t number, const std::string& bytes) {
+  const auto caller = std::ranges::find(callers_, number, &Caller::number);
+  if (caller == callers_.end()) return;
+  caller->put_off = false;
+  caller->unsent += bytes;
+  if (!send_unsent(*caller)) caller->fd.reset();
+}
+
+void StepApi::hang_up_on_waiting() {
+  for (Caller& caller : callers_)
+    if (caller.put_off) caller.fd.reset();
 }
 
 }  // namespace flurm::stepd

@@ -1,16 +1,11 @@
-// stepd/step_api.hpp — the socket of a step under the name and in the language of Slurm's own supervisor:
-// "<spool>/<node>_<job>.<step>". `scontrol listpids` looks for it, pam_slurm_adopt, and whoever else links Slurm's
-// library.
-//
-// It answers questions; orders come over our own socket (exec/step_messages.hpp). A request is an int, some have an
-// argument, and answers are the bytes of C values of this machine. (slurm 22.05 common/stepd_api.h, slurmstepd/req.c)
+// stepd/step_api.hpp — a socket of a step under a name that Slurm's programs look for (exec/slurm_socket.hpp): slurmd,
+// `scontrol listpids`, pam_slurm_adopt. Everybody on the machine can connect, and nobody is waited for.
 #pragma once
 #include <poll.h>
 
 #include <cstdint>
 #include <functional>
 #include <list>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,28 +14,22 @@
 
 namespace flurm::stepd {
 
-enum class StepQuestion : std::int32_t {
-  state = 5,
-  has_process = 8,  // argument: pid
-  daemon_pid = 9,
-  tasks = 14,
-  processes = 15,
-  memory_limits = 19,
-  uid = 20,
-  node_rank = 21,
-  adopt = 22,  // argument: pid
-  x11_display = 23,
-  name_space = 26,
-};
-
 class StepApi {
  public:
-  /// The answer for a process of user `uid`; nullopt: none, and the connection ends.
-  using Answer =
-      std::function<std::optional<std::string>(StepQuestion question, std::int32_t argument, std::uint32_t uid)>;
+  struct Caller {
+    exec::Fd fd;
+    std::uint64_t number = 0;
+    std::uint32_t uid = 0;
+    bool may_command = false;   ///< root, or whoever runs the node's daemon
+    std::uint16_t version = 0;  ///< that it was told to speak; 0: not yet
+    bool put_off = false;       ///< its answer comes through answer()
+    std::string received, unsent;
+  };
+  /// Takes one request from `received`, if it is whole, and appends to `unsent`. False: the conversation is over.
+  using Serve = std::function<bool(Caller&)>;
 
-  /// Everybody on the machine can connect. Errors: io; einval (the path does not fit into an address).
-  static Result<StepApi> listen(std::string path, Answer answer);
+  /// request_max: bytes. Errors: io; einval (the path does not fit into an address).
+  static Result<StepApi> listen(std::string path, std::size_t request_max, Serve serve);
   StepApi(StepApi&&) = default;
   StepApi& operator=(StepApi&&) = delete;
   /// Takes the name away.
@@ -50,30 +39,25 @@ class StepApi {
   void add_waits(std::vector<pollfd>& waits);
   void handle(const std::vector<pollfd>& waits);
 
- private:
-  struct Caller {
-    exec::Fd fd;
-    std::uint32_t uid = 0;
-    bool greeted = false;
-    std::string received;
-  };
+  /// To a caller that was put off, if it is still there. It asks nothing more before it has read that.
+  void answer(std::uint64_t number, const std::string& bytes);
+  /// Those that were put off will get no answer.
+  void hang_up_on_waiting();
 
-  StepApi(std::string path, exec::Fd listener, Answer answer)
-      : path_(std::move(path)), listener_(std::move(listener)), answer_(std::move(answer)) {}
+ private:
+  StepApi(std::string path, exec::Fd listener, std::size_t request_max, Serve serve)
+      : path_(std::move(path)), listener_(std::move(listener)), request_max_(request_max), serve_(std::move(serve)) {}
   void accept();
-  bool serve(Caller& caller);
+  bool receive(Caller& caller) const;
+  bool go_on(Caller& caller);
 
   std::string path_;
   exec::Fd listener_;
-  Answer answer_;
+  std::size_t request_max_;
+  Serve serve_;
   std::list<Caller> callers_;
+  std::uint64_t accepted_ = 0;
   std::size_t first_wait_ = 0;
 };
-
-/// A C value's bytes, appended to an answer.
-template <class T>
-void append_value(std::string& answer, T value) {
-  answer.append(reinterpret_cast<const char*>(&value), sizeof value);
-}
 
 }  // namespace flurm::stepd

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <ctime>
 
@@ -86,6 +87,7 @@ Supervisor::Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* pl
       started_at_(wall_clock()),
       energy_(launch_.energy_types, monotonic_ms()) {
   connections_.emplace_back(std::move(daemon), launch_.protocol);
+  if (const char* conf_file = std::getenv("SLURM_CONF")) conf_file_ = conf_file;
   if (launch_.client) {
     clients_.push_back(*launch_.client);
     clients_.back().io_key.clear();
@@ -290,6 +292,7 @@ exec::StepState Supervisor::state() const {
   state.node_count = launch_.node_count;
   state.node_above = launch_.node_above;
   state.profile_interval_s = launch_.profile_interval_s;
+  state.sluid = launch_.sluid;
   state.clients = clients_;
   state.launch_told = launch_told_;
   state.kill_wanted = kill_wanted_;
@@ -356,7 +359,8 @@ std::string Supervisor::step_text() const {
 int Supervisor::poll_timeout_ms() const {
   std::uint64_t next = ~std::uint64_t{0};
   for (const std::uint64_t at : {kill_at_ms_, stop_at_ms_, sample_at_ms_, epilog_kill_at_ms_, exits_told_at_ms_,
-                                 wound_up_ ? drained_by_ms_ : 0, look_again_at_ms_, energy_at_ms_, give_up_at_ms_}) {
+                                 wound_up_ ? drained_by_ms_ : 0, look_again_at_ms_, energy_at_ms_, give_up_at_ms_,
+                                 deputy_at_ms_}) {
     if (at != 0) next = std::min(next, at);
   }
   if (next == ~std::uint64_t{0}) return -1;
@@ -427,6 +431,7 @@ void Supervisor::loop() {
     io_.add_waits(waiting);
     if (pmi_) pmi_->add_waits(waiting);
     if (api_) api_->add_waits(waiting);
+    if (pmi_api_) pmi_api_->add_waits(waiting);
     if (pmix_) waiting.push_back(pmix_->wait());
     // Without a socket nobody could come back to release us.
     if (!listener_ && connections_.empty()) return;
@@ -445,6 +450,7 @@ void Supervisor::loop() {
       if (waiting[i++].revents != 0) handle_frames(connection);
     }
     if (api_) api_->handle(waiting);
+    if (pmi_api_) pmi_api_->handle(waiting);
     if (pmix_ && waiting.back().revents != 0) handle_pmix();
     if (waiting[2].revents != 0 && window_.read_available() && tasks_.front().pid > 0) {
       kill(tasks_.front().pid, SIGWINCH);
@@ -453,6 +459,7 @@ void Supervisor::loop() {
     if (waiting[1].revents != 0) accept_connection();
     handle_timers();
     if (stage_ == StepStage::ending) clean_up();
+    look_after_deputy();
     std::erase_if(connections_, [](const Connection& connection) { return !connection.is_open(); });
   }
 }

@@ -14,6 +14,7 @@
 
 #include "exec/energy_meter.hpp"
 #include "exec/process_tracker.hpp"
+#include "exec/slurm_socket.hpp"
 #include "exec/step_messages.hpp"
 #include "exec/task.hpp"
 #include "stepd/connection.hpp"
@@ -121,8 +122,7 @@ class Supervisor {
 
   // Requests (supervisor_requests.cpp)
   void accept_connection();
-  void open_api();
-  std::optional<std::string> answer(StepQuestion question, std::int32_t argument, std::uint32_t uid);
+  void greet(exec::Fd fd);
   void handle_frames(Connection& connection);
   exec::StepReply handle(const Connection& connection, const exec::StepFrameReader::Frame& frame);
   Errc signal_step(const exec::StepSignal& request);
@@ -139,6 +139,24 @@ class Supervisor {
   void give_up();
   int deliver(int signal);
 
+  // Slurm's sockets (supervisor_api.cpp). Nothing is done for a request that `in` does not hold whole. An answer of
+  // nullopt ends the conversation.
+  void open_api();
+  bool serve(StepApi::Caller& caller);
+  bool serve_pmi(StepApi::Caller& caller);
+  std::optional<std::string> answer(exec::SlurmRequest question, exec::ValueReader& in, StepApi::Caller& caller);
+  std::optional<std::string> obey(exec::SlurmRequest order, exec::ValueReader& in, StepApi::Caller& caller);
+  std::optional<std::string> obey_signal(exec::ValueReader& in);
+  std::optional<std::string> obey_attach(exec::ValueReader& in, std::uint16_t version);
+  std::optional<std::string> relay(StepApi::Caller& caller, std::optional<exec::RanksEnded> ended);
+
+  // Under a slurmd (supervisor_deputy.cpp)
+  void note_slurmd(std::uint16_t version);
+  bool has_news() const;
+  bool call_deputy();
+  void dismiss_deputy();
+  void look_after_deputy();
+
   exec::StepLaunch launch_;
   StepPlugins* plugins_;
   exec::Fd space_;  ///< mount namespace of the job
@@ -149,7 +167,11 @@ class Supervisor {
   std::unique_ptr<exec::ProcessTracker> tracker_;
   exec::Fd listener_, children_;  ///< children_: signalfd for SIGCHLD
   std::list<Connection> connections_;
-  std::optional<StepApi> api_;
+  std::optional<StepApi> api_, pmi_api_;
+  std::string conf_file_;             ///< for the deputy
+  std::uint16_t slurmd_version_ = 0;  ///< of the slurmd that has the node; 0: none has
+  bool has_deputy_ = false;           ///< it is the only one of connections_ then
+  std::uint64_t deputy_at_ms_ = 0;    ///< no other is called before
   StepIo io_;
   WindowWatch window_;
   std::optional<PmiServer> pmi_;
