@@ -52,6 +52,7 @@ class Checker {
       add(is_needed ? problem : warning, is_needed ? "plugins" : "slurm.conf", conf::to_string(each));
     }
     if (found_.empty()) add(good, "slurm.conf", "all keys and plugins keep their effect");
+    if (const auto able = clients_can_be_sent_on(config_); !able) add(warning, "MUNGE", able.error().text);
   }
 
   void check_space(std::filesystem::path folder, std::uint64_t wanted) {

@@ -165,7 +165,7 @@ Driver::Step Driver::check_fit(Order order) {
   FLURM_AWAIT_VOID(sync());
   if (!sight_.copy || (!sight_.answers && order.mode != Mode::standalone))
     co_return fail(Errc::eagain, "{}", sight_.error);
-  if (order.mode != Mode::standalone) co_return Result<void>();
+  if (order.mode != Mode::standalone) co_return clients_can_be_sent_on(*c_.config);
   const Copy copy = *sight_.copy;
   if (!copy.import.obstacles.empty())
     co_return fail(Errc::eagain, "nothing was changed: {}", some_of(copy.import.obstacles));

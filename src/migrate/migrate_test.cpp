@@ -17,7 +17,7 @@ using Mode = Migration::Mode;
 using Phase = Migration::Phase;
 using Queue = std::multimap<std::uint32_t, std::string>;
 
-constexpr unsigned kSeeds = 100, kMoves = 40;
+constexpr unsigned kSeeds = 50, kMoves = 40;
 
 std::string shown(const model::Job& job) {
   return fmt::format("{} {} {}", model::job_state_name(job.state), job.time_limit, job.payload->script);

@@ -82,6 +82,17 @@ io::Task<Result<rpc::Address>> find_slurm(io::Loop& loop, const conf::Config& co
   co_return address;
 }
 
+Result<void> clients_can_be_sent_on(const conf::Config& config) {
+  const std::string& socket = config.authinfo.socket;
+  if (config.authtype != "auth/munge" || socket.empty() || socket.ends_with("/run/munge/munge.socket.2") ||
+      !config.accounting_storage_pass.empty())
+    return {};
+  return fail(Errc::einval,
+              "before clients come to FLURM while slurmctld runs, add AccountingStoragePass={} to slurm.conf: they use "
+              "that munged when they are sent on",
+              socket);
+}
+
 bool is_own_address(const std::string& host) {
   addrinfo hints{}, *found = nullptr;
   hints.ai_flags = AI_NUMERICHOST;

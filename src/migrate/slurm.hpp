@@ -44,6 +44,9 @@ struct Slurm {
 
 /// SlurmAddress of flurm.conf, or where that is empty the first controller of slurm.conf; numeric.
 io::Task<Result<rpc::Address>> find_slurm(io::Loop& loop, const conf::Config& config, std::string configured);
+/// A client that is sent on to another controller asks the munged of AccountingStoragePass, or else the system's.
+/// Errors: einval, the site has neither.
+Result<void> clients_can_be_sent_on(const conf::Config& config);
 /// This machine has the numeric address.
 bool is_own_address(const std::string& host);
 

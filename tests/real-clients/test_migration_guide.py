@@ -11,6 +11,7 @@ from slurm_site import SlurmSite, main
 
 GUIDE = pathlib.Path(__file__).parents[2] / "docs/migration.md"
 PARTITIONS = "PartitionName=batch Nodes=n1 Default=YES\nPartitionName=debug Nodes=n2\n"
+SENT_ON = "AccountingStoragePass={dir}/munge/socket\n"
 
 
 class Guide(unittest.TestCase):
@@ -54,7 +55,7 @@ class Guide(unittest.TestCase):
             self.site.exchange(node, "slurmd")
 
     def test_the_commands_of_the_guide(self):
-        site = self.begin()
+        site = self.begin(SENT_ON)
         self.assertIn("n[1-2] take our orders", self.follow("Before"))
         for way in ("The short way", "The careful way"):
             self.assertIn("to undo: flurm migrate roll-back", self.follow(way))
@@ -77,6 +78,7 @@ class Guide(unittest.TestCase):
             self.refused(words, "check", "-f", site.dir + "/etc/other.conf")
         self.refused("primary cannot follow shadow; allowed: active", "primary")
         self.refused("no partition 'nosuch'", "active", "--partitions", "nosuch")
+        self.refused("add AccountingStoragePass=", "active")
         self.refused("no node 'n9'", "active", "--nodes", "n9")
         self.assertIn("only root and SlurmUser", site.try_run("flurm", "migrate", "take-over", user="nobody").stderr)
         pid = site.pid("slurmctld")
@@ -106,7 +108,7 @@ class Guide(unittest.TestCase):
         self.finish(held, later)
 
     def test_users_keep_their_rights_and_no_more(self):
-        site = self.begin("PrivateData=jobs")
+        site = self.begin(SENT_ON + "PrivateData=jobs")
         site.migrate("shadow")
         self.lead_traffic(site.port, site.shadow_port)
         site.migrate("active", "--partitions", "debug")
@@ -151,7 +153,8 @@ class ThreeControllers(SlurmSite):
     def machines(self):
         lines = super().machines().replace("\n", "\nSlurmctldHost=b(127.0.0.2)\nSlurmctldHost=c(127.0.0.3)\n", 1)
         self.controller_names = re.findall(r"SlurmctldHost=(.*)\(", lines)
-        self.flurm_extra += "\nCookie=" + os.urandom(16).hex()
+        self.write("cookie", os.urandom(16).hex(), secret=True)
+        self.flurm_extra += "\nCookieFile={dir}/etc/cookie"
         return lines
 
 
