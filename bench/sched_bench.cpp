@@ -52,7 +52,9 @@ BENCHMARK(full_cluster)
     ->ArgNames({"nodes", "jobs", "shapes"})
     ->Args({1000, 100000, 1})
     ->Args({1000, 100000, 1000})
-    ->Args({10000, 100000, 1000})
+    ->Args({1000, 10000, 1000})
+    ->Args({5000, 100000, 1000})
+    ->Args({10000, 1000000, 1000})
     ->Args({8, 20000, 1})
     ->Unit(benchmark::kMillisecond);
 
@@ -106,6 +108,26 @@ BENCHMARK(keep_going)
     ->Args({8, 20000, 1000})
     ->Args({1000, 100000, 1000})
     ->Args({10000, 100000, 1000})
+    ->Unit(benchmark::kMillisecond);
+
+/// A full cluster whose jobs end at different times, and one more submission since the last pass.
+void after_one_change(benchmark::State& state) {
+  const auto nodes = static_cast<int>(state.range(0));
+  World w = make_cluster(nodes);
+  fill(w, nodes);
+  queue(w, static_cast<int>(state.range(1)), 1000);
+  Planner planner;
+  for (int i = 0; i < 2; ++i) w.apply(planner.plan(w.view, w.limits, w.now));
+  for (auto _ : state) {
+    w.submit(job());
+    w.apply(planner.plan(w.view, w.limits, w.now));
+  }
+}
+BENCHMARK(after_one_change)
+    ->ArgNames({"nodes", "jobs"})
+    ->ArgsProduct({{5000}, {1000, 10000, 100000}})
+    ->Args({10000, 1000000})
+    ->Iterations(20)
     ->Unit(benchmark::kMillisecond);
 
 /// An empty cluster takes an array's tasks.

@@ -1,9 +1,13 @@
 // dbd/import.cpp — see the header.
 #include "dbd/import.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <filesystem>
 
 #include "base/log.hpp"
+#include "daemon/begin.hpp"
 #include "dbd/configuration.hpp"
 #include "dbd/renumbered.hpp"
 #include "dbd/slurm_tables.hpp"
@@ -273,6 +277,11 @@ Result<ImportReport> import_from_slurmdbd(const ImportOptions& options) {
   if (target_place.kind == place.kind && target_place.name == place.name && target_place.host == place.host &&
       target_place.port == place.port)
     return fail(Errc::einval, "both configurations name the database {} on {}", place.name, place.host);
+  if (target_place.kind == store::Place::Kind::sqlite && geteuid() == 0) {  // the file has to be the daemon's
+    FLURM_TRY(const auth::User user, auth::find_user(ours.slurm_user));
+    FLURM_TRY_VOID(daemon::make_folder(std::filesystem::path(target_place.path).parent_path(), user));
+    FLURM_TRY_VOID(daemon::become({.program = "flurmdbd", .user = user}));
+  }
   FLURM_TRY(const std::unique_ptr<store::Store> target, store::Store::open(target_place));
   try {
     store::Session source(place);

@@ -62,6 +62,7 @@ void compare(Comparison& c, const wire::NodeInfo& a, const wire::NodeInfo& b) {
 
 Result<handover::Import> read_import(const StateFolder& folder, const state::ClusterState& ours,
                                      const conf::Config& config, handover::Part part) {
+  if (part != handover::Part::all && folder.is_new()) return handover::Import{};
   FLURM_TRY(const handover::Files files, folder.read(part == handover::Part::all));
   auth::Users users;
   const auto id_of = [&](const std::string& name) {

@@ -81,7 +81,7 @@ Driver::Step Driver::locate(Migration& migration) {
     migration.slurm_host = address.host;
     migration.slurm_port = address.port;
   }
-  if (!migration.beside_slurm()) co_return Result<void>();
+  if (!migration.beside_slurm() || migration.phase != Phase::none) co_return Result<void>();
   auto reading = io::on_slow_worker(c_.loop, [folder = folder()] { return folder.protocol(); });
   const Result<std::uint16_t> protocol = co_await reading;
   migration.slurm_protocol = protocol.value_or(std::max(migration.slurm_protocol, wire::kOldestVersion));

@@ -7,6 +7,7 @@
 #include "replica/leader_proxy.hpp"
 #include "requests/request_table.hpp"
 #include "wire/msg/cluster.hpp"
+#include "wire/msg/job_requests.hpp"
 #include "wire/msg/node_registration.hpp"
 #include "wire/plugin_data.hpp"
 
@@ -44,7 +45,7 @@ io::Task<Answer> Router::answer(Call call) {
 }
 
 io::Task<Answer> Router::route(Call call) {
-  if (call.request.is<wire::NodeInfoSingle>() && call.as<wire::NodeInfoSingle>()->node_name == kProbeNode)
+  if (call.request.is<wire::LastUpdate>() && call.as<wire::LastUpdate>()->last_update == kProbeTime)
     co_return rc_answer(call, Errc::eagain);
   const state::Migration& migration = c_.replica.migration();
   if (migration.beside_slurm()) {

@@ -42,9 +42,7 @@ io::Task<Result<void>> Slurm::order(wire::MsgType type, std::string body) const 
 }
 
 io::Task<Result<Slurm::Found>> Slurm::probe() const {
-  wire::NodeInfoSingle question;
-  question.node_name = kProbeNode;
-  auto asking = ask(wire::MsgType::REQUEST_NODE_INFO_SINGLE, codec::pack(question, version));
+  auto asking = ask(wire::MsgType::REQUEST_RESERVATION_INFO, codec::pack(wire::LastUpdate{kProbeTime}, version));
   const Result<rpc::Response> response = co_await asking;
   if (response) co_return code_of(*response) == Errc::eagain ? Found::flurmctld : Found::slurmctld;
   if (rpc::nobody_listens(response.error())) co_return Found::nobody;

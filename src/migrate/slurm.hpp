@@ -12,8 +12,9 @@
 
 namespace flurm::migrate {
 
-/// A proxy or a name may lead back to us. Asked for this node we answer `eagain`, which slurmctld never does.
-inline constexpr std::string_view kProbeNode = "is this FLURM?";
+/// A proxy or a name may lead back to us. Asked for reservations that changed since this time we answer `eagain`, which
+/// slurmctld never does.
+inline constexpr TimeS kProbeTime{0x464c55524d};
 
 /// What slurmctld says at the moment.
 struct Lists {

@@ -78,19 +78,21 @@ Result<handover::Files> StateFolder::read(bool with_scripts) const {
 }
 
 Result<std::uint16_t> StateFolder::protocol() const {
-  constexpr std::size_t kAt = 4 + sizeof "PROTOCOL_VERSION";
-  const std::string path = path_ + "/job_state";
+  const std::string path = path_ + "/last_config_lite";  // the one file that it writes at each start
   const exec::Fd fd(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!fd)
-    return fail(Errc::io, "{}: {}; slurmctld writes it within seconds of its first job, and when it stops", path,
-                std::strerror(errno));
+  if (!fd) return fail(Errc::io, "{}: {}", path, std::strerror(errno));
   std::array<unsigned char, 2> bytes{};
-  const bool whole = pread(fd.get(), bytes.data(), bytes.size(), kAt) == 2;
+  const bool whole = pread(fd.get(), bytes.data(), bytes.size(), 0) == 2;
   const auto protocol = static_cast<std::uint16_t>(bytes[0] << 8 | bytes[1]);
   if (!whole || !wire::supported(protocol))
     return fail(Errc::io, "{} is of protocol {:#x}; allowed: Slurm {} to {}", path, protocol,
                 wire::release_name(wire::kOldestVersion), wire::release_name(wire::kNewestVersion));
   return protocol;
+}
+
+bool StateFolder::is_new() const {
+  const auto has = [&](const char* name) { return access((path_ + name).c_str(), F_OK) == 0; };
+  return has("/last_config_lite") && !has("/job_state") && !has("/job_state.old");
 }
 
 std::int64_t StateFolder::stamp() const {

@@ -19,8 +19,10 @@ class StateFolder {
 
   /// Slurm's files, as they would be without the fence.
   Result<handover::Files> read(bool with_scripts) const;
-  /// The protocol that job_state is in.
+  /// Of the slurmctld that ran last.
   Result<std::uint16_t> protocol() const;
+  /// A slurmctld has started here, and has had no job to save yet.
+  bool is_new() const;
   /// Changes when slurmctld writes.
   std::int64_t stamp() const;
 

@@ -131,18 +131,19 @@ class Guide(unittest.TestCase):
 
     def test_three_controllers_and_a_client_that_ended_in_the_gap(self):
         site = self.begin(kind=ThreeControllers)
-        clients = [site.spawn("salloc", "-Q", "sh", "-c", site.gate("end")) for _ in range(2)]
+        clients = [site.spawn("salloc", "-Q", "sh", "-c", site.gate("end"), start_new_session=True) for _ in range(2)]
         wait_for(lambda: list(self.queue().values()) == ["R"] * 3, 60, "two allocations")
         controllers = {name: site.spawn("FLURM_NODE_NAME=" + name, "FLURM_RA_DATA_DIR=" + f"{site.dir}/flurm/{name}/ra",
                                         "flurmctld", "--systemd", "--shadow") for name in site.controller_names}
         wait_for(lambda: site.log("flurmctld").count("ctld.started") == 3, 60, "three controllers")
-        clients[0].kill()
+        os.killpg(clients[0].pid, signal.SIGKILL)
         taking = site.spawn(*site.migrate_command("take-over"))
         leader = re.search(r'"leader":"([^"]+)"', site.run("flurm", "cluster", "status", "--json"))[1]
         wait_for(lambda: "stopped slurmctld" in site.log("flurmctld"), 60, "the stop of slurmctld")
         controllers[leader].send_signal(signal.SIGKILL)
         self.assertEqual(taking.wait(120), 0, site.log("flurmctld"))
-        wait_for(lambda: sorted(self.queue().values()) == ["CD", "R", "R"], 90, "the end of one allocation")
+        wait_for(lambda: "job.client_gone" in site.log("flurmctld"), 60, "the end of one allocation")
+        wait_for(lambda: sorted(self.queue().values()) == ["CD", "R", "R"], 60, "the other two jobs alone")
         later = self.running()
         site.migrate("roll-back")
         self.finish(later)
