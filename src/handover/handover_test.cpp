@@ -93,6 +93,7 @@ struct History {
   void submit(JobId other) {
     state::SubmitJob job = site.job(1 + below(100));
     job.request.user_name = "ann";
+    job.request.std_out = "out";
     job.request.nice += below(5);
     job.request.pn_min_memory = below(100);
     job.payload = {.script = fmt::format("#!/bin/sh\n{}", below(100)), .environment = {"A=1"}};
@@ -215,6 +216,19 @@ TEST(Handover, ARowInAccountingIsOfOneRunOfOneTask) {
   EXPECT_EQ(after.at(array).db_index, before.at(array).sluid);
   after.start(array, 0, 1, 1);
   EXPECT_EQ(after.state.array_task(array, 1)->db_index, 0U);
+}
+
+TEST(Handover, WritesWhatSlurmctldCountsOn) {
+  History history{.random = std::mt19937(1)};
+  Site& site = history.site;
+  const JobId id = site.submit();
+  site.run(state::Schedule{.starts = {{.job = id, .partition = "all", .shares = {{0, 1, 10, {1}}, {1, 1, 20, {2}}}}}});
+  history.add_step(model::Job(site.at(id)));
+  const auto job = slurmstate::read<slurmstate::JobFile>(site.files().at("job_state")).value().jobs.at(0);
+  EXPECT_EQ(job.nodes, "n[40,24]") << "the node of the script comes first";
+  EXPECT_EQ(job.job_resrcs->memory_used, (std::vector<std::uint64_t>{20, 10})) << "in the order of the names";
+  EXPECT_TRUE(job.job_resrcs->core_bitmap.test(1) && job.job_resrcs->core_bitmap.test(24));
+  EXPECT_EQ(job.steps.at(1).cpu_alloc_values, (std::vector<std::uint16_t>{1, 1}));
 }
 
 TEST(Handover, NamesWhatWouldBeLost) {

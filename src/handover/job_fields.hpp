@@ -9,7 +9,7 @@ namespace flurm::handover {
 namespace record_bit {
 inline constexpr std::uint64_t has_folder = 1U << 2, tres_final = 1U << 11, accrual_over = 1U << 18,
                                default_qos = 1U << 27, dependent = 1U << 29, magnetic = 1U << 30,
-                               step_manager = std::uint64_t{1} << 41;
+                               step_manager = std::uint64_t{1} << 41, implied_max_nodes = std::uint64_t{1} << 47;
 }
 /// Of Job::db_flags.
 namespace db_flag {

@@ -157,7 +157,11 @@ model::JobRequest read_request(Reading& in, const slurm::Job& s) {
   // Once it has passed, Slurm keeps there since when the job could start.
   if (d.begin_time > in.out.written) r.begin_time = d.begin_time;
   if (s.limit_set.time != kSetBySite) r.time_limit = s.time_limit;
-  if (d.num_tasks != 0) r.num_tasks = d.num_tasks;
+  // What slurmctld has filled in by itself would be taken for the user's wish.
+  if (s.bit_flags & record_bit::implied_max_nodes) r.max_nodes = 0;
+  const bool tasks_follow_nodes =
+      !s.job_resrcs && !(s.bit_flags & bit::ntasks_set) && d.ntasks_per_node != 0 && r.max_nodes > r.min_nodes;
+  if (d.num_tasks != 0 && !tasks_follow_nodes) r.num_tasks = d.num_tasks;
   r.pn_min_cpus = static_cast<std::uint16_t>(d.orig_pn_min_cpus);
   if (!r.mem_per_tres.empty() && !(r.bitflags & bit::memory_set)) r.pn_min_memory = 0;
   r.any_of_nodes = r.max_nodes != 0 && count_hosts(r.req_nodes).value_or(0) > r.max_nodes;
@@ -167,8 +171,9 @@ model::JobRequest read_request(Reading& in, const slurm::Job& s) {
   r.warn_flags &= static_cast<std::uint16_t>(~kWarningSent);
   r.client_version = wire::supported(s.start_protocol_ver) ? s.start_protocol_ver : in.out.protocol;
   // These say what has become of the job, not what it asked for.
-  r.bitflags &= ~(bit::was_running | bit::cron_job | bit::backfill_sched | record_bit::has_folder |
-                  record_bit::tres_final | record_bit::accrual_over | record_bit::dependent | record_bit::magnetic);
+  r.bitflags &=
+      ~(bit::was_running | bit::cron_job | bit::backfill_sched | record_bit::has_folder | record_bit::tres_final |
+        record_bit::accrual_over | record_bit::dependent | record_bit::magnetic | record_bit::implied_max_nodes);
   return r;
 }
 

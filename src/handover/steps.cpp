@@ -150,7 +150,7 @@ slurm::Step own_step(const slurm::Job& job, std::uint32_t number, std::string tr
   s.pre_sus_time = job.pre_sus_time;
   s.tot_sus_time = job.tot_sus_time;
   s.tres_alloc_str = std::move(tres);
-  s.layout = {.node_list = batch ? job.batch_host : job.nodes,
+  s.layout = {.node_list = batch ? job.batch_host : job.job_resrcs->nodes,
               .node_cnt = nodes,
               .start_protocol_ver = job.start_protocol_ver,
               .task_cnt = nodes};

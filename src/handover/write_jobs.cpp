@@ -39,6 +39,15 @@ void write_array(const model::Job& job, slurm::Job& s) {
   s.array->task_id_str = part.pending.hex_mask();
 }
 
+/// What sbatch has left to slurmctld since 23.02, which never starts a job where it is missing.
+void write_implied_tasks(slurm::Details& d) {
+  if (d.num_tasks != 0 || d.ntasks_per_node == 0) return;
+  d.num_tasks = d.min_nodes * d.ntasks_per_node;
+  if (d.overcommit) return;
+  d.min_cpus = d.orig_min_cpus = std::max(d.min_cpus, d.num_tasks * d.cpus_per_task);
+  d.pn_min_cpus = d.orig_pn_min_cpus = std::max(d.pn_min_cpus, std::uint32_t{d.ntasks_per_node} * d.cpus_per_task);
+}
+
 void write_dependencies(const model::Job& job, slurm::Job& s) {
   for (const model::Dependency& each : job.dependencies) {
     slurm::Dependency& out = s.details->depend_list.emplace_back();
@@ -96,13 +105,21 @@ void write_recorded(const Writing& to, const std::shared_ptr<const model::Job>& 
   }
 }
 
+/// slurmctld takes the first name for the node of the script, and believes no other node that the script has ended.
+std::string batch_host_first(const model::Job& job) {
+  std::vector<std::string> names = expand_hosts(job.allocation->nodes).value_or(std::vector<std::string>());
+  if (job.request->batch_features.empty())
+    std::ranges::stable_partition(names, [&](const std::string& name) { return name == job.batch_host; });
+  return compress_hosts(names);
+}
+
 void write_run(const Writing& to, const model::Job& ours, slurm::Job& s) {
   const Row row(to.state, to.places, ours.allocation->shares);
   const model::Job job = in_order_of(row, ours);
   s.job_resrcs = write_resources(to, job);
   if (job.allocation->whole_node) s.details->whole_node = s.job_resrcs->whole_node;
   s.job_resrcs->whole_node = s.details->whole_node;
-  s.nodes = job.allocation->nodes;
+  s.nodes = job.state.finished() ? job.allocation->nodes : batch_host_first(job);
   s.node_bitmap = s.job_resrcs->node_bitmap;
   s.total_nodes = s.job_resrcs->nhosts;
   s.total_cpus = s.cpu_cnt = job.allocation->total_cpus();
@@ -137,6 +154,8 @@ slurm::Job write_job(const Writing& to, const std::shared_ptr<const model::Job>&
   write_recorded(to, shared, s);
   write_dependencies(job, s);
   if (job.array) write_array(job, s);
+  if (to.protocol >= wire::v25_05) s.details->std_out = job.std_out_pattern();  // its nodes have no default
+  if (job.state.pending() && to.protocol >= wire::v23_02) write_implied_tasks(*s.details);
   if (job.cron) s.details->cron_entry = write_cron_entry(*job.cron);
   if (job.state.suspended() && !job.waits_turn) s.priority = 0;
   if (job.time_limit_signaled) s.warn_flags |= kWarningSent;

@@ -153,8 +153,11 @@ io::Task<Result<void>> AccountingLink::open(rpc::Address to) {
   if (epoch != leadership_epoch_) co_return fail(Errc::closed);
   if (!client) {
     // A daemon of a later release may have forgotten the oldest protocols.
-    if (client.error().code == Errc::unexpected_msg) version_ = (version_ + 1) % wire::kVersions.size();
-    co_return fail(client.error());
+    if (client.error().code != Errc::unexpected_msg) co_return fail(client.error());
+    version_ = (version_ + 1) % wire::kVersions.size();
+    if (version_ == 0) co_return fail(client.error());
+    auto again = open(std::move(to));
+    co_return co_await again;
   }
   auto asking = newest_version(**client);
   const Result<std::uint16_t> newest = co_await asking;

@@ -152,7 +152,8 @@ Answer step_info(Controller& c, const Call& call) {
   const auto add = [&](const Job& job) {
     if (job.state.pending() || job.state.finished() || !viewer.sees(job)) return;
     const std::uint32_t wanted = request->step_id.step_id;
-    const bool has_script = job.request->batch && (!job.het || job.het->offset == 0);
+    const bool script_ended = job.state.completing() && state->settings.accounting && !job.batch_step;
+    const bool has_script = job.request->batch && (!job.het || job.het->offset == 0) && !script_ended;
     const auto add_own = [&](wire::JobStepInfo step) {
       // What sstat is to speak with the nodes.
       if (job.allocation) step.start_protocol_ver = oldest_version(*state, job.allocation->shares, call.version);

@@ -121,7 +121,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.work_dir = r.work_dir;
   m.std_err = r.std_err;
   m.std_in = r.std_in;
-  m.std_out = r.std_out;
+  m.std_out = version >= wire::v25_05 ? job.std_out_pattern() : r.std_out;  // slurmstepd of 26.05 dies without one
   m.argv = job.payload->argv;
   m.spank_job_env = job.payload->spank_environment;
   m.environment = job.payload->environment;
