@@ -45,6 +45,19 @@ set_tests_properties(real_clients_tokens_24_11 PROPERTIES LABELS real-clients SK
 # Controllers, and a whole site, in namespaces, which root can make.
 set_tests_properties(real_clients_failover real_clients_dropin PROPERTIES SKIP_RETURN_CODE 77)
 
+# The migration, also from Slurm's daemons of later releases. Longer variants are run by hand (docs/migration-tests.md).
+foreach(test handover node_exchange migration_large)
+  foreach(release 24.11 26.05)
+    string(REPLACE . _ name real_clients_${test}_${release})
+    add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/real-clients/test_${test}.py)
+    set_tests_properties(${name} PROPERTIES LABELS real-clients
+      ENVIRONMENT "FLURM_BIN=${CMAKE_BINARY_DIR}/bin;FLURM_SLURM=${release};PYTHONDONTWRITEBYTECODE=1")
+  endforeach()
+endforeach()
+get_property(migration_tests DIRECTORY PROPERTY TESTS)
+list(FILTER migration_tests INCLUDE REGEX "^real_clients_(handover|node_exchange|migration)")
+set_tests_properties(${migration_tests} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1500 COST 100)
+
 # What releases stored lies beside the checkout, where there is any.
 set_tests_properties(real_clients_released PROPERTIES SKIP_RETURN_CODE 77)
 
@@ -154,6 +167,7 @@ set_target_properties(feed PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DI
 # A test takes two of the places that ./test has for each CPU (see there), but these wait for most of their time.
 get_property(all DIRECTORY PROPERTY TESTS)
 set_tests_properties(${all} PROPERTIES PROCESSORS 2)
+set_tests_properties(${migration_tests} PROPERTIES PROCESSORS 1)
 foreach(test accounting accounting_mysql accounting_pgsql batch_slurmctld fair_share import import_mysql import_pgsql
         lost_nodes lost_nodes_slurmctld lost_nodes_slurmd preemption reservations scrontab steps steps_slurmd)
   if(TEST real_clients_${test})

@@ -1,0 +1,41 @@
+#!/bin/bash
+# Runs the end-to-end tests of the migration in network namespaces, as root (docs/migration-tests.md).
+set -euo pipefail
+top=$(dirname "$(dirname "$(readlink -f "$0")")")
+
+usage() {
+  cat <<END
+Usage: run-migration-e2e-tests.sh [OPTION…]
+  --stage NAME    only shadow, active, primary, standalone, rollback, continuity, accounting or traffic; may be repeated
+  --quick         only one test, which goes through all modes and back
+  --verbose       also show what each step of the migration prints
+  --keep-running  leave the last test's machines running, and say how to enter and end them
+END
+}
+
+tests=()
+while (($#)); do
+  case $1 in
+    --stage)
+      [[ ${2:-} =~ ^(shadow|active|primary|standalone|rollback|continuity|accounting|traffic)$ ]] || { usage >&2; exit 2; }
+      tests+=("${2^}")
+      shift ;;
+    --quick) tests+=(Continuity.test_job_continuity) ;;
+    --verbose) export FLURM_VERBOSE=1 ;;
+    --keep-running) export FLURM_KEEP_RUNNING=1 ;;
+    -h | --help) usage; exit ;;
+    *) usage >&2; exit 2 ;;
+  esac
+  shift
+done
+
+if [ -z "${FLURM_BIN:-}" ]; then
+  "$top/tools/install-packages" build use test
+  "$top/tools/build" programs
+  export FLURM_BIN=$top/build/release/bin
+fi
+export FLURM_RESULTS=${FLURM_RESULTS:-$top/docker/test-results}
+mkdir -p "$FLURM_RESULTS"
+rm -f "$FLURM_RESULTS"/{container-logs.txt,flurm-controller.log,slurm-controller.log}
+python3 -B "$top/tests/real-clients/test_migration_e2e.py" "${tests[@]}" 2>&1 |
+  tee "$FLURM_RESULTS/e2e-results-$(date +%Y%m%d-%H%M%S).log"
