@@ -54,6 +54,11 @@ foreach(test handover node_exchange migration_large)
       ENVIRONMENT "FLURM_BIN=${CMAKE_BINARY_DIR}/bin;FLURM_SLURM=${release};PYTHONDONTWRITEBYTECODE=1")
   endforeach()
 endforeach()
+set_property(TEST real_clients_node_exchange_24_11 APPEND PROPERTY ENVIRONMENT FLURM_EXTRA=PrologFlags=Contain)
+add_test(NAME real_clients_node_exchange_flurmctld
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/real-clients/test_node_exchange.py)
+set_tests_properties(real_clients_node_exchange_flurmctld PROPERTIES LABELS real-clients
+  ENVIRONMENT "FLURM_BIN=${CMAKE_BINARY_DIR}/bin;FLURM_CONTROLLER=flurmctld;PYTHONDONTWRITEBYTECODE=1")
 get_property(migration_tests DIRECTORY PROPERTY TESTS)
 list(FILTER migration_tests INCLUDE REGEX "^real_clients_(handover|node_exchange|migration)")
 set_tests_properties(${migration_tests} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 1500 COST 100)
