@@ -17,6 +17,7 @@
 #include "model/gres_request.hpp"
 #include "model/tres_words.hpp"
 #include "requests/admission.hpp"
+#include "requests/handlers.hpp"
 #include "requests/site_rules.hpp"
 #include "state/accounting.hpp"
 #include "state/reservations.hpp"

@@ -2,6 +2,8 @@
 #include "sched/backfill.hpp"
 
 #include <algorithm>
+#include <queue>
+#include <utility>
 
 #include "sched/inventory.hpp"
 #include "sched/topology.hpp"
@@ -23,6 +25,27 @@ NodeNeed least_need(const Demand& d, const NodeInfo& node) {
   need.idle = d.whole_node || d.idle_nodes_only || d.sharing == Sharing::exclusive;
   return need;
 }
+
+/// The nodes that have room first, as many as a job needs at least.
+class FirstReady {
+ public:
+  explicit FirstReady(const Demand& d) : nodes_wanted_(d.min_nodes), cpus_wanted_(d.overcommit ? 0 : d.min_cpus) {}
+
+  void add(TimeS at, std::uint32_t cpus) {
+    if (at >= enough_at_) return;
+    nodes_.emplace(at, cpus);
+    cpus_ += cpus;
+    for (; nodes_.size() > nodes_wanted_ && cpus_ - nodes_.top().second >= cpus_wanted_; nodes_.pop()) cpus_ -= nodes_.top().second;
+    if (nodes_.size() >= nodes_wanted_ && cpus_ >= cpus_wanted_) enough_at_ = nodes_.top().first;
+  }
+  /// Before that time there are too few nodes, or too few CPUs even if the nodes that have room were all free.
+  TimeS enough_at() const { return enough_at_; }
+
+ private:
+  std::uint64_t nodes_wanted_, cpus_wanted_, cpus_ = 0;
+  std::priority_queue<std::pair<TimeS, std::uint32_t>> nodes_;
+  TimeS enough_at_ = kNever;
+};
 
 }  // namespace
 
@@ -74,9 +97,13 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
   const bool same_for_all = !d.same_user_only && !usage_.has_owner() && !claim.without;
   TimeS from = now_;
   if (const auto before = searched_.find(key); before != searched_.end() && same_for_all) from = before->second;
+  if (std::exchange(found_in_, profile_.version()) != profile_.version()) found_.clear();
+  const bool repeats = same_for_all && reservations_.empty() && !now_only;
+  if (const auto known = found_.find({key, user}); repeats && known != found_.end() && known->second.start == from) return known->second;
 
   std::vector<NodeNeed> needs;
   for (NodeIndex node : cluster_.kinds()) needs.push_back(least_need(d, cluster_.node(node)));
+  const std::vector<TimeS>& not_before = profile_.not_before(needs);
   const TimeS limit = now_ + kFarAhead;
   Slot slot;
   Bitmap fit(cluster_.size());
@@ -93,21 +120,19 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
       }
     }
     fit.clear_all();
-    ready_.clear();
+    FirstReady first(d);
+    const bool may_share = d.sharing == Sharing::row && from == now_;
     usable.for_each([&](std::size_t i) {
+      if (not_before[i] >= first.enough_at() && not_before[i] > from && !may_share) return;
+      if (claim.own != kNoReservation && !access.nodes.test(i)) return;
       const auto node = static_cast<NodeIndex>(i);
-      if (claim.own != kNoReservation && !access.nodes.test(i)) {
-        ready_.push_back({kNever, cluster_.node(node).cpus});
-        return;
-      }
-      const bool may_share = d.sharing == Sharing::row && from == now_;
       const NodeNeed& need = needs[cluster_.node(node).kind];
       TimeS ready = may_share ? from : ready_at(claim, node, need, from, duration_s);
       if (may_share && access.key != 0 && !access.nodes.test(i)) ready = reservations_.next_end(from);
       if (ready == from) fit.set(i);
-      ready_.push_back({ready, cluster_.node(node).cpus});
+      first.add(ready, cluster_.node(node).cpus);
     });
-    if (const TimeS least = enough_ready(d); least > from) {
+    if (const TimeS least = first.enough_at(); least > from) {
       from = least;
       continue;
     }
@@ -117,6 +142,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
     placer_.bar(nullptr);
     if (placed) {
       if (!claim.without) searched_[key] = from;
+      if (repeats && from != now_) found_[{key, user}] = slot;
       return slot;
     }
     // A change at a time for the jobs at the head of the queue; in leaps when this has cost enough.
@@ -154,24 +180,6 @@ Bitmap Backfill::unplanned(std::int64_t duration_s) const {
     if (profile_.reserved(static_cast<NodeIndex>(i), now_, now_ + duration_s)) nodes.clear(i);
   });
   return nodes;
-}
-
-/// Before that time there are too few nodes, or too few CPUs even if the nodes that have room were all free.
-TimeS Backfill::enough_ready(const Demand& d) {
-  const auto nth = ready_.begin() + (d.min_nodes - 1);
-  std::ranges::nth_element(ready_, nth, {}, &Ready::at);
-  TimeS least = nth->at;
-  std::uint64_t cpus = 0;
-  for (const Ready& node : ready_)
-    if (node.at <= least) cpus += node.cpus;
-  if (cpus >= d.min_cpus || d.overcommit) return least;
-  std::ranges::sort(ready_, {}, &Ready::at);
-  cpus = 0;
-  for (const Ready& node : ready_) {
-    cpus += node.cpus;
-    if (cpus >= d.min_cpus) return std::max(least, node.at);
-  }
-  return kNever;
 }
 
 }  // namespace flurm::sched

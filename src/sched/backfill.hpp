@@ -50,13 +50,6 @@ class Backfill {
     auto operator<=>(const SearchKey&) const = default;
   };
 
-  /// When a node first has room for the job's least, and its CPUs.
-  struct Ready {
-    TimeS at;
-    std::uint32_t cpus;
-  };
-  TimeS enough_ready(const Demand& demand);
-
   TimeS ready_at(const Claim& claim, NodeIndex node, const NodeNeed& need, TimeS from, std::int64_t duration_s) const;
   bool place_at(const Shape& shape, std::uint32_t user, const Bitmap& nodes, TimeS start, std::int64_t duration_s,
                 Holding& holding);
@@ -71,7 +64,9 @@ class Backfill {
   const std::vector<TimeS>& known_until_;
   Usage window_usage_;
   std::map<SearchKey, TimeS> searched_;
-  std::vector<Ready> ready_;
+  /// Slots that were not taken, such as guessed ones, are found again by the next job of their kind.
+  std::map<std::pair<SearchKey, std::uint32_t>, Slot> found_;  // by user, too
+  std::size_t found_in_ = 0;                                   // this Profile::version()
   int exact_tries_left_ = 4000;
 };
 

@@ -175,7 +175,7 @@ class Picker {
       run = {};
       open = weighed = false;
     };
-    for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    for (std::size_t i = nodes_.first(); i < nodes_.size(); i = open ? i + 1 : nodes_.first(i + 1)) {
       const bool required = choice_.required && choice_.required->test(i);
       if (nodes_.test(i) && !required) cpus_[i] = usable(i);
       if (!nodes_.test(i) || (!required && cpus_[i] == 0)) {

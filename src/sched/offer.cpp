@@ -40,6 +40,10 @@ std::uint32_t take_cores(const Demand& d, const NodeInfo& node, std::uint32_t pe
   const bool core_to_each_task = d.tasks_per_core == 1 && d.cpus_per_task > per_core;
   std::uint32_t cpus = 0, rest_of_task = d.cpus_per_task;
   for (std::uint32_t s = 0; s < node.sockets; ++s) {
+    if (sockets[s] && d.tasks_per_socket == 0 && !core_to_each_task) {
+      cpus += count(free, s * node.cores, node.cores) * per_core;
+      continue;
+    }
     std::uint32_t here = 0;
     for (std::uint32_t core = s * node.cores; core < (s + 1u) * node.cores; ++core) {
       if (!has(free, core)) continue;

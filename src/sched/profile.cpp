@@ -54,6 +54,7 @@ Timeline make_timeline(const Cluster& cluster, NodeIndex node, std::vector<HeldS
 }
 
 Timeline& Profile::own_line(NodeIndex node) {
+  touched_.push_back(node);
   if (!changed_[node]) changed_[node] = std::make_unique<Timeline>(running_[node]);
   return *changed_[node];
 }
@@ -83,6 +84,7 @@ void Profile::hold(const Holding& holding, TimeS until) {
   for (const Share& share : holding.shares) {
     Timeline& line = own_line(share.node);
     add(line, 0, split(line, until), holding, share);
+    planned_changes_.emplace(until, share.node);
   }
 }
 
@@ -92,6 +94,7 @@ void Profile::reserve(const Holding& holding, TimeS from, TimeS until) {
     const std::size_t first = split(line, from);
     add(line, first, split(line, until), holding, share);
     line.reservations.emplace_back(from, until);
+    planned_changes_.insert({{from, share.node}, {until, share.node}});
   }
 }
 
@@ -120,11 +123,27 @@ TimeS Profile::earliest(NodeIndex node, const NodeNeed& need, TimeS from, std::i
   return kNever;
 }
 
+const std::vector<TimeS>& Profile::not_before(std::vector<NodeNeed> needs) {
+  for (NodeNeed& need : needs) need.memory_mib = 0;
+  Bounds& bounds = bounds_[needs];
+  const auto bound = [&](NodeIndex node) {
+    for (const Timeline::Step& step : line(node).steps)
+      if (fits(step, node, needs[cluster_.node(node).kind])) return step.from;
+    return kNever;
+  };
+  if (bounds.times.empty()) {
+    bounds.version = version();
+    for (NodeIndex node = 0; node < running_.size(); ++node) bounds.times.push_back(bound(node));
+  }
+  for (; bounds.version < version(); ++bounds.version) bounds.times[touched_[bounds.version]] = bound(touched_[bounds.version]);
+  return bounds.times;
+}
+
 void Profile::fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const {
   const Timeline& line = this->line(node);
   std::size_t step = step_at(line, from);
   const auto busy = [&](std::size_t s) { return ConstCores{line.busy.data() + s * words_, words_}; };
-  NodeUse use = line.steps[step].use;
+  NodeUse& use = usage.at(node) = line.steps[step].use;
   Cores all = usage.busy(node);
   std::ranges::copy(busy(step), all.begin());
   if (!line.reservations.empty()) {
@@ -144,17 +163,20 @@ void Profile::fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const 
       for (std::size_t w = 0; w < words_; ++w) all[w] |= taken[w];
     }
   }
-  usage.at(node) = use;
 }
 
-TimeS Profile::next_change(const Bitmap& nodes, TimeS after) const {
-  TimeS next = kNever;
-  nodes.for_each([&](std::size_t i) {
-    const auto& steps = line(static_cast<NodeIndex>(i)).steps;
-    const auto found = std::ranges::upper_bound(steps, after, {}, &Timeline::Step::from);
-    if (found != steps.end()) next = std::min(next, found->from);
-  });
-  return next;
+TimeS Profile::next_change(const Bitmap& nodes, TimeS after) {
+  if (running_changes_.empty()) {
+    for (NodeIndex node = 0; node < running_.size(); ++node)
+      for (const Timeline::Step& step : running_[node].steps) running_changes_.emplace_back(step.from, node);
+    std::ranges::sort(running_changes_, {}, &Change::first);
+  }
+  const auto first = [&](auto from, auto end) {
+    const auto found = std::find_if(from, end, [&](const Change& change) { return nodes.test(change.second); });
+    return found == end ? kNever : found->first;
+  };
+  return std::min(first(std::ranges::upper_bound(running_changes_, after, {}, &Change::first), running_changes_.end()),
+                  first(planned_changes_.upper_bound({after, kNoNode}), planned_changes_.end()));
 }
 
 }  // namespace flurm::sched

@@ -1,6 +1,8 @@
 // sched/profile.hpp — what is held on every node from now on, as a step for each change.
 #pragma once
+#include <map>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -16,6 +18,7 @@ struct NodeNeed {
   std::uint32_t cores = 1;
   std::uint64_t memory_mib = 0;
   bool idle = false;  // no other job there
+  auto operator<=>(const NodeNeed&) const = default;
 };
 
 /// One node's use over time. The first step began before all times asked for; the last is for ever.
@@ -57,10 +60,15 @@ class Profile {
   /// Earliest time ≥ `from` from which the node has what is needed for `duration_s`; kNever when there is none.
   /// O(steps of the node) as long as nothing is reserved on it.
   TimeS earliest(NodeIndex node, const NodeNeed& need, TimeS from, std::int64_t duration_s) const;
+  /// For each node a time before which earliest() finds nothing, for whatever duration. `needs`: by NodeInfo::kind. It is
+  /// kept for all jobs that need as many cores, so that a search passes over most nodes without reading their timelines.
+  const std::vector<TimeS>& not_before(std::vector<NodeNeed> needs);
+  /// Grows with each hold() and reserve().
+  std::size_t version() const { return touched_.size(); }
   /// All that is held at any moment of that time, put into `usage`.
   void fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const;
   /// The first change on any of `nodes` after `after`; kNever when there is none.
-  TimeS next_change(const Bitmap& nodes, TimeS after) const;
+  TimeS next_change(const Bitmap& nodes, TimeS after);
 
  private:
   const Timeline& line(NodeIndex node) const { return changed_[node] ? *changed_[node] : running_[node]; }
@@ -74,6 +82,15 @@ class Profile {
   std::size_t words_;
   const std::vector<Timeline>& running_;
   std::vector<std::unique_ptr<Timeline>> changed_;  // null: as running_
+  std::vector<NodeIndex> touched_;                  // by each change in turn
+  struct Bounds {
+    std::vector<TimeS> times;
+    std::size_t version = 0;
+  };
+  std::map<std::vector<NodeNeed>, Bounds> bounds_;
+  using Change = std::pair<TimeS, NodeIndex>;
+  std::vector<Change> running_changes_;  // sorted, once next_change() was asked
+  std::set<Change> planned_changes_;
 };
 
 }  // namespace flurm::sched
