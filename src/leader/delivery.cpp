@@ -43,7 +43,25 @@ io::Task<Result<Errc>> Delivery::order(rpc::Address node, wire::MsgType type, st
 }
 
 io::Task<Result<rpc::Response>> Delivery::ask(const model::Node& node, wire::MsgType type, std::string body) {
+  if (node.protocol_version == 0 && type == wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS)
+    return ask_in_any_version(node_address(node), type);
   return client_.call(node_address(node), type, std::move(body), node_version(node), node_options());
+}
+
+/// A slurmd reads only the last few protocols; each release reads one of these.
+io::Task<Result<rpc::Response>> Delivery::ask_in_any_version(rpc::Address node, wire::MsgType type) {
+  static constexpr std::uint16_t kTried[] = {wire::v22_05, wire::v24_11, wire::v23_02};
+  Result<rpc::Response> response;
+  for (const std::uint16_t version : kTried) {
+    auto asking = client_.call(node, type, std::string(), version, node_options());
+    response = co_await asking;
+    const bool is_away = !response && (response.error().code == Errc::communications_connection ||
+                                       response.error().code == Errc::timed_out);
+    if (is_away ||
+        (response && (!response->is<wire::ReturnCode>() || response->as<wire::ReturnCode>().return_code == 0)))
+      break;
+  }
+  co_return response;
 }
 
 io::Task<> Delivery::tell(rpc::Address node, wire::MsgType type, std::string body, std::uint16_t version) {

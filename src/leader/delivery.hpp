@@ -14,6 +14,8 @@ namespace flurm::ctld {
 
 /// Where a node's daemon listens, and what it speaks (22.05 until it has registered).
 rpc::Address node_address(const model::Node& node);
+/// As far as its last registration says.
+inline bool runs_slurmd(const model::Node& node) { return !node.version.starts_with("flurm-"); }
 std::uint16_t node_version(const model::Node& node);
 /// What to speak with a client that asked in `known`.
 std::uint16_t client_version(std::uint16_t known);
@@ -54,6 +56,7 @@ class Delivery {
                          std::uint32_t uid);
 
  private:
+  io::Task<Result<rpc::Response>> ask_in_any_version(rpc::Address node, wire::MsgType type);
   rpc::CallOptions node_options() const;
 
   ControllerContext& context_;

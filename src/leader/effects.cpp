@@ -79,6 +79,7 @@ Result<std::string> signed_order(M message, const auth::Authenticator& authentic
 }  // namespace
 
 void Effects::start() {
+  first_own_effect_ = context_.replica.snapshot()->next_effect_id;
   leads_ = true;
   ++leadership_epoch_;
   next_ = 1;
@@ -214,6 +215,9 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
   } else {
     answered = std::unexpected(body.error());
   }
+  // So slurmd says that it has this launch already.
+  const bool may_be_repeated = effect.id < first_own_effect_ || attempt > refusals;
+  if (answered == Errc::duplicate_job_id && may_be_repeated && runs_slurmd(*node)) answered = Errc::node_step_exists;
   // slurmd counts a job's end in whole seconds: it takes a new run's credential for one of the run that it ended
   // within the same second. A little later it will not. A flurmnd that was away ends an earlier run first.
   if (answered && attempt < kRevokedTries &&

@@ -87,6 +87,7 @@ class Effects {
   Scheduler& scheduler_;
   Gate mail_gate_;                      // a slow MailProg holds one worker, never all
   std::uint64_t next_ = 1;              // the first effect not begun
+  std::uint64_t first_own_effect_ = 0;  // earlier ones may have been carried out by another leader
   std::uint64_t leadership_epoch_ = 0;  // counts starts and stops; what was begun in an earlier one is not pursued
   std::set<std::pair<JobId, std::uint32_t>>
       taken_;  // runs whose launch was answered; the state learns it in this moment

@@ -4,6 +4,7 @@
 
 #include "base/bitmap.hpp"
 #include "base/words.hpp"
+#include "io/timer.hpp"
 #include "requests/handlers.hpp"
 #include "requests/job_rights.hpp"
 #include "requests/job_targets.hpp"
@@ -30,6 +31,23 @@ Result<std::vector<state::Target>> targets_of(const Controller& c, const state::
                                               const std::string& named) {
   FLURM_TRY(auto targets, job_targets(state, named));
   return allowed(c, state, call, std::move(targets));
+}
+
+/// A slurmd that gets a launch twice asks for the job to start over before it answers the launch, although the first one
+/// runs well. After a real failure it asks when it has answered: so an answer that does not come tells them apart.
+/// Source: slurm 22.05 src/slurmd/slurmd/req.c _rpc_batch_job().
+io::Task<bool> is_about_a_repeated_launch(Controller& c, JobId id) {
+  constexpr std::uint64_t kLookMs = 20;
+  for (const io::Deadline deadline = io::Deadline::in_ms(std::uint64_t{c.config->msg_timeout} * 250); deadline.left_ms() != 0;) {
+    const auto state = c.replica.snapshot();
+    const model::Job* job = state->job(id);
+    const model::Node* node = job ? state->node(job->batch_host) : nullptr;
+    if (!node || !runs_slurmd(*node) || !job->request->batch || job->launched || job->state.pending()) co_return false;
+    auto pause = io::sleep(c.loop, kLookMs);
+    co_await pause;
+  }
+  log(Level::info, "job.launch_repeated", {{"job_id", id.v}});
+  co_return true;
 }
 
 }  // namespace
@@ -91,6 +109,13 @@ io::Task<Answer> kill_job(Controller& c, Call call) {
 io::Task<Answer> requeue_job(Controller& c, Call call) {
   const auto* request = call.as<wire::JobRequeue>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
+  const bool as_slurmd_asks = request->flags & model::job_flag::launch_failed ||
+                              (request->flags == 0 && c.replica.snapshot()->active.find(request->step_id.job_id.v));
+  if (c.is_slurm_user(call.uid) && as_slurmd_asks) {
+    auto asking = is_about_a_repeated_launch(c, request->step_id.job_id);
+    const bool is_repeated = co_await asking;
+    if (is_repeated) co_return rc_answer(call, Errc::success);
+  }
   auto snapshot = c.replica.snapshot();
   const std::string named = name_of(request->job_id_str, request->step_id.job_id);
   if (names_component(named)) co_return rc_answer(call, Errc::invalid_job_id);

@@ -4,6 +4,7 @@ import os
 import pathlib
 import re
 import signal
+import subprocess
 import unittest
 
 from cluster import wait_for
@@ -119,7 +120,8 @@ class Guide(unittest.TestCase):
         for partition in ("batch", "debug"):
             self.assertEqual(site.run("srun", "-p", partition, "whoami", user="nobody"), "nobody\n")
         for command in (f"scontrol requeue {self.job}", f"scontrol requeue {roots}", "scontrol reconfigure",
-                        "scontrol update nodename=n1 state=down reason=x", "scontrol update partition=batch state=down"):
+                        "scontrol update nodename=n1 state=down reason=x",
+                        "scontrol update partition=batch state=down"):
             self.assertRegex(site.try_run(*command.split(), user="nobody").stderr, "denied|Invalid user id", command)
         self.assertIn("cannot wait for it", site.try_run("sbatch", f"-dafterany:{here}", "--wrap=true").stderr)
         after, never = (site.submit("-pdebug", f"-d{kind}:{there}", "--kill-on-invalid-dep=yes", "--wrap=true")
@@ -129,15 +131,35 @@ class Guide(unittest.TestCase):
         self.finish(roots, there, here, after)
         self.wait(never, "CA")
 
+    def test_a_launch_that_slurmd_gets_twice_runs_once(self):
+        site = self.begin()
+        site.migrate("take-over")
+        self.wait(site.submit("-pdebug", "--wrap", "true"), "CD")  # flurmctld learns how to talk to this node
+        os.kill(site.pid("n2"), signal.SIGSTOP)
+        job = site.submit("-pdebug", "--wrap", "echo ran >> runs; " + site.gate("end"))
+        waiting = ("ss", "-Htn", "state", "established", f"sport = {site.port + 11}")
+        wait_for(lambda: re.search(r"^\d{3}", site.run(*waiting), re.M), 30, "a request in the node's socket")
+        os.kill(site.pid("flurmctld"), signal.SIGSTOP)
+        os.kill(site.pid("n2"), signal.SIGCONT)
+        runs = pathlib.Path(site.work, "runs")
+        wait_for(runs.exists, 30, "the job's start")
+        site.kill("flurmctld")
+        site.start("flurmctld")
+        wait_for(lambda: "job.launch_repeated" in site.log("flurmctld"), 30, "slurmd's complaint")
+        self.finish(job)
+        self.assertEqual(runs.read_text(), "ran\n")
+
     def test_three_controllers_and_a_client_that_ended_in_the_gap(self):
         site = self.begin(kind=ThreeControllers)
-        clients = [site.spawn("salloc", "-Q", "sh", "-c", site.gate("end"), start_new_session=True) for _ in range(2)]
+        clients = [site.spawn("salloc", "-Q", "sh", "-c", site.gate(name)) for name in ("gap", "end")]
         wait_for(lambda: list(self.queue().values()) == ["R"] * 3, 60, "two allocations")
         controllers = {name: site.spawn("FLURM_NODE_NAME=" + name, "FLURM_RA_DATA_DIR=" + f"{site.dir}/flurm/{name}/ra",
                                         "flurmctld", "--systemd", "--shadow") for name in site.controller_names}
         wait_for(lambda: site.log("flurmctld").count("ctld.started") == 3, 60, "three controllers")
-        os.killpg(clients[0].pid, signal.SIGKILL)
-        taking = site.spawn(*site.migrate_command("take-over"))
+        clients[0].kill()
+        clients[0].wait()
+        site.open_gate("gap")
+        taking = site.spawn(*site.migrate_command("take-over"), stdout=subprocess.DEVNULL)
         leader = re.search(r'"leader":"([^"]+)"', site.run("flurm", "cluster", "status", "--json"))[1]
         wait_for(lambda: "stopped slurmctld" in site.log("flurmctld"), 60, "the stop of slurmctld")
         controllers[leader].send_signal(signal.SIGKILL)
