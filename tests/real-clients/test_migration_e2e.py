@@ -369,7 +369,8 @@ class Accounting(Migration):
         self.c.sacctmgr("add", "account", "physics")
         self.c.sacctmgr("add", "user", USER, "account=physics")
         self.becomes(lambda: "physics" in self.c.at("slurm", "scontrol", "show", "assoc_mgr", "flags=users"), True)
-        self.c.migrate("sync")
+        # slurmdbd tells only slurmctld; FLURM asks now and then.
+        self.becomes(lambda: "accounting.books associations=4" in self.c.log("flurmctld"), True)
         jobs = self.start(), self.start("-ppilot")
         self.becomes(lambda: self.c.run("sacct", "-anPX", "-oJobID,Cluster,Account,State").split(),
                      [job + "|site|physics|RUNNING" for job in jobs])
