@@ -87,6 +87,26 @@ void write_tres(Writing& to) {
   to.put(std::move(file));
 }
 
+/// The daemon asks for a script or an environment once, in its answer to the first start that names the hash. That
+/// answer may be lost with the controller, so the texts follow the starts that wait, each once.
+void add_texts(slurm::Unsent& unsent, const std::function<const model::JobPayload*(JobId)>& payload_of) {
+  const std::string head = codec::pack(wire::MsgType::DBD_JOB_START, unsent.protocol);
+  std::set<std::pair<std::string, std::string>> done{{"", ""}};
+  for (std::size_t i = 0, count = unsent.messages.size(); i < count; ++i) {
+    if (!unsent.messages[i].starts_with(head)) continue;
+    const auto start = codec::unpack<wire::DbdJobStart>(unsent.messages[i].substr(head.size()), unsent.protocol);
+    const model::JobPayload* payload = start ? payload_of(JobId{start->job_id}) : nullptr;
+    if (!payload || payload->script.empty() || !done.emplace(start->env_hash, start->script_hash).second) continue;
+    wire::DbdJobHeavy texts =
+        ctld::job_heavy_record(*payload, (start->env_hash.empty() ? 0 : wire::DbdIdRc::send_environment) |
+                                             (start->script_hash.empty() ? 0 : wire::DbdIdRc::send_script));
+    texts.env_hash = start->env_hash;
+    texts.script_hash = start->script_hash;
+    unsent.messages.push_back(codec::pack(wire::MsgType::DBD_JOB_HEAVY, unsent.protocol) +
+                              codec::pack(texts, unsent.protocol));
+  }
+}
+
 void write_reports(Writing& to) {
   const HostSet nodes = ctld::cluster_nodes(to.state);
   slurm::Unsent unsent{.protocol = to.protocol};
@@ -95,6 +115,7 @@ void write_reports(Writing& to) {
       unsent.messages.push_back(ctld::report_message(*report, to.record_context(nodes), to.protocol));
     return true;
   });
+  add_texts(unsent, [&](JobId id) { return to.state.job(id) ? to.state.job(id)->payload.get() : nullptr; });
   to.out[slurm::Unsent::name] = slurm::write_unsent(unsent);
 }
 
@@ -123,10 +144,13 @@ Result<state::Adoption> read_books(Reading& in) {
   return out;
 }
 
-Result<state::Adoption> read_reports(const Reading& in) {
+Result<state::Adoption> read_reports(const Reading& in, const std::vector<state::AdoptedJob>& jobs) {
   const auto file = in.files.find(slurm::Unsent::name);
   if (file == in.files.end()) return {};
   FLURM_TRY(slurm::Unsent unsent, slurm::read_unsent(file->second));
+  std::map<JobId, const model::JobPayload*> payloads;
+  for (const state::AdoptedJob& each : jobs) payloads[each.job.id] = each.job.payload.get();
+  add_texts(unsent, [&](JobId id) { return payloads[id]; });
   std::set<std::string_view> known;
   in.state.reports.for_each([&](std::uint64_t, const auto& report) {
     known.insert(report->message);

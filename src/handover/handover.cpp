@@ -78,8 +78,8 @@ Result<void> add_cluster(Reading& in) {
 }
 
 Result<void> add_jobs(Reading& in, const slurm::JobFile& file) {
-  FLURM_TRY(Adoption reports, read_reports(in));
   FLURM_TRY(auto jobs, read_jobs(in, file));
+  FLURM_TRY(Adoption reports, read_reports(in, jobs));
   FLURM_TRY(const auto triggers, in.file<slurm::TriggerFile>());
   Adoption last{.next_job_id = in.out.next_job_id, .triggers = read_triggers(in, triggers)};
   for (const state::AdoptedJob& each : jobs)

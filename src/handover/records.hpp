@@ -119,7 +119,7 @@ void write_crontabs(Writing& to);
 /// Books and usage; notes the users that they name. Errors: corrupt.
 Result<state::Adoption> read_books(Reading& in);
 /// Those that the state does not have yet. Errors: corrupt.
-Result<state::Adoption> read_reports(const Reading& in);
+Result<state::Adoption> read_reports(const Reading& in, const std::vector<state::AdoptedJob>& jobs);
 /// Sets Writing::tres and tres_count.
 void write_accounting(Writing& to);
 
