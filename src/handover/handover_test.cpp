@@ -65,6 +65,7 @@ struct Site : state::test::World {
   std::vector<std::string> seen() const {
     std::vector<std::string> out;
     state.jobs.for_each([&](std::uint64_t, const auto& job) {
+      if (shown(job->id) == "CANCELLED" && !job->array && !job->het) return true;  // stays in accounting only
       wire::JobInfo info = ctld::job_info(state, *job, 2);
       info.step_id.sluid = 0;                         // not in all releases
       if (job->state.suspended()) info.priority = 0;  // Slurm forgets it

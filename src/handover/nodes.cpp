@@ -103,22 +103,38 @@ model::Node read_node(const Reading& in, const slurm::Node& record, model::Node 
   return node;
 }
 
-slurm::NodeGres write_pool(const model::Node& node, const model::GresPool& pool) {
+model::GresUse use_of(const state::ClusterState& state, const model::Node& node, const model::GresPool& pool) {
+  model::GresUse use;
+  for (const JobId id : node.jobs)
+    for (const model::GresShare& held : state.job(id)->allocation->share_on(node.id)->gres)
+      if (held.name == pool.name) model::add_gres_use(use, pool, held);
+  return use;
+}
+
+slurm::NodeGres write_pool(const state::ClusterState& state, const model::Node& node, const model::GresPool& pool) {
   slurm::NodeGres out;
   out.plugin_id = wire::gres_plugin_id(pool.name);
   out.gres_cnt_avail = pool.count;
   out.gres_bitmap_size = static_cast<std::uint16_t>(pool.devices);
   for (const model::GresRecord& each : node.gres_reported)
     if (each.name == pool.name) out.config_flags |= each.flags;
+  // Given groups where it would make none itself, slurmctld hands out devices that are in use.
+  const bool divided =
+      pool.name == "gpu" && std::ranges::any_of(node.gres_reported, model::is_shared_gres, &model::GresRecord::name);
+  if (!pool.told_apart && !pool.shared && !divided) return out;
+  const model::GresUse use = use_of(state, node, pool);
   for (const model::GresGroup& group : pool.groups) {
     slurm::DeviceGroup& devices = out.topo.emplace_back();
     devices.gres_bitmap = wire::Bits(pool.devices);
-    for (std::uint32_t i = group.first; i < std::min(group.first + group.devices, pool.devices); ++i)
+    std::uint64_t used = 0;
+    for (std::uint32_t i = group.first; i < std::min(group.first + group.devices, pool.devices); ++i) {
       devices.gres_bitmap.set(i);
+      used += item_or_zero(use.on_device, i);
+    }
     if (!group.cores.empty()) devices.core_bitmap = wire::Bits(node.core_count());
     for (std::uint32_t core = 0; core < devices.core_bitmap.size(); ++core)
       if (model::has_device(group.cores, core)) devices.core_bitmap.set(core);
-    out.topo_gres_cnt_alloc.push_back(0);
+    out.topo_gres_cnt_alloc.push_back(used);
     out.topo_gres_cnt_avail.push_back(group.count);
     out.topo_type_id.push_back(wire::gres_plugin_id(group.type));
     out.topo_type_name.push_back(group.type.empty() ? std::nullopt : std::optional(group.type));
@@ -148,7 +164,7 @@ void write_node(const Writing& to, const model::Node& node, slurm::Node& record)
   record.gres_list.clear();
   for (const model::GresPool& pool :
        model::gres_pools(to.state.settings.gres_types, node.config.gres, node.gres_reported, node.core_count()))
-    record.gres_list.push_back(write_pool(node, pool));
+    record.gres_list.push_back(write_pool(to.state, node, pool));
 }
 
 }  // namespace

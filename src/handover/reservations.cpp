@@ -103,12 +103,17 @@ void write_reservations(Writing& to) {
   slurm::ReservationFile file;
   file.last_id = to.state.last_reservation_id;
   const HostSet no_nodes;
+  // With each change of one that has begun slurmctld began another row in accounting, and finds that by its start.
+  std::map<std::pair<std::uint32_t, TimeS>, TimeS> last_rows;
+  if (const auto former = to.former_file<slurm::ReservationFile>())
+    for (const slurm::Reservation& each : former->reservations)
+      last_rows[{each.resv_id, each.start_time_first}] = each.start_time;
   for (const auto& r : to.state.reservations) {
     const wire::ReserveInfo info = ctld::reservation_info(to.state, *r, to.state.now);
     const wire::ReservationRec told = ctld::reservation_record({.reservation = r}, to.record_context(no_nodes));
     slurm::Reservation& record = file.reservations.emplace_back();
     pair_reservation(record, *r, kOutward);
-    record.start_time = record.start_time_prev = r->start;
+    record.start_time = record.start_time_prev = std::max(r->start, last_rows[{r->id, r->start}]);
     record.resv_watts = r->watts;
     record.core_cnt = info.core_cnt;
     record.node_cnt = info.node_cnt;

@@ -60,7 +60,8 @@ void write_triggers(Writing& to) {
     if (of_nodes && record.res_id != "*" && !nodes_named(to.state, record.res_id)) continue;
     const model::Job* job = to.state.job(trigger->job);
     if (trigger->target == model::TriggerTarget::job && (!job || (job->state.finished() && !trigger->due))) continue;
-    if (job && job->state.finished()) record.res_type = static_cast<std::uint16_t>(model::TriggerTarget::other);
+    if (job && job->state.finished())
+      record.res_type = static_cast<std::uint16_t>(model::TriggerTarget::other);  // only its program is left
     file.triggers.push_back(std::move(record));
   }
   to.put(std::move(file));

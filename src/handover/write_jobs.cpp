@@ -180,6 +180,13 @@ void write_folder(Writing& to, const model::Job& job) {
   to.out[folder + "environment"] = slurm::write_environment(job.payload->environment);
 }
 
+/// Of jobs that are over. Slurm has no record for tasks that were cancelled together. And slurmctld reports each ended
+/// job again when it starts, which would wipe out who cancelled it.
+bool left_to_accounting(const state::ClusterState& state, const model::Job& job) {
+  if (job.array) return job.array->task == kNoVal32 && job.array->array_job != job.id;
+  return state.settings.accounting && !job.het && job.state.finished() && job.state.base == model::JobBase::cancelled;
+}
+
 Result<void> check_release(const Writing& to, const model::Job& job) {
   if (job.state.pending() && job.request->any_of_nodes && to.protocol < wire::v24_11)
     return fail(Errc::not_supported, "job {}: Slurm {} cannot choose among the nodes of --nodelist", job.id.v,
@@ -194,8 +201,7 @@ Result<void> write_jobs(Writing& to) {
   file.next_job_id = std::max(to.state.next_job_id, to.state.settings.first_job_id);
   Result<void> fits;
   to.state.jobs.for_each([&](std::uint64_t, const auto& job) {
-    // Tasks that were cancelled together, apart from their array's record, are only accounting's business.
-    if (job->array && job->array->task == kNoVal32 && job->array->array_job != job->id) return true;
+    if (left_to_accounting(to.state, *job)) return true;
     fits = check_release(to, *job);
     file.jobs.push_back(write_job(to, job));
     if (job->request->batch) write_folder(to, *job);

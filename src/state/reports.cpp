@@ -289,7 +289,9 @@ Reply apply_to(ClusterState& state, const ReportAll& command) {
       state.for_steps_of(job->id, [&](const auto& step) { steps.push_back(step); });
       for (const auto& step : steps) report_step(state, Kind::step_start, step);
     }
-    for (const auto& reservation : state.reservations) report_reservation(state, Kind::reservation_new, reservation);
+    // One that began under slurmctld may have several rows; opened again, the first would show its jobs twice.
+    for (const auto& reservation : state.reservations)
+      if (reservation->start > state.migration.since) report_reservation(state, Kind::reservation_new, reservation);
   }
   for (const auto& node : nodes) add(state, {.kind = Kind::node_down, .node = node});
   return {};
