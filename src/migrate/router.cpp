@@ -10,6 +10,7 @@
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/node_registration.hpp"
 #include "wire/plugin_data.hpp"
+#include "wire/registry.hpp"
 
 namespace flurm::migrate {
 
@@ -30,6 +31,13 @@ io::Deadline patience(const conf::Config& config) {
 
 Answer unanswered(const Call& call) {
   return is_node_report(call.type) ? Answer::none() : rc_answer(call, Errc::controller_unreachable);
+}
+
+std::string in_protocol(wire::MsgType type, std::string_view body, std::uint16_t from, std::uint16_t to) {
+  const wire::MessageInfo* info = wire::find_message(type);
+  if (from == to || !info) return std::string(body);
+  const auto message = info->unpack(body, from);
+  return message ? info->pack(message->get(), to) : std::string(body);
 }
 
 bool is_refusal(const Answer& answer) {
@@ -135,10 +143,11 @@ io::Task<Answer> Router::relay(Call call) {
     }
   }
   Slurm slurm = Slurm::of(client_, c_.replica.migration());
-  slurm.version = call.version;
+  // After a roll-back flurmnd still speaks its newest protocol over the connection that it had with us.
+  slurm.version = std::min(slurm.version, call.version);
   ++forwarded_;
   for (const io::Deadline deadline = patience(*c_.config); deadline.left_ms() != 0;) {
-    auto asking = slurm.ask(call.type, std::string(call.request.body()));
+    auto asking = slurm.ask(call.type, in_protocol(call.type, call.request.body(), call.version, slurm.version));
     const Result<rpc::Response> response = co_await asking;
     if (response) co_return as_answer(*response);
     if (!rpc::nobody_listens(response.error())) break;
