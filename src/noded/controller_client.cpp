@@ -116,8 +116,20 @@ io::Task<Result<void>> ControllerClient::send(rpc::Address to, Outgoing message)
     auto sending = client_.send_only(to, message.type, message.body(version()), version(), options());
     co_return co_await sending;
   }
-  auto calling = client_.call(to, message.type, message.body(version()), version(), options());
+  const std::uint16_t spoken = version();
+  auto calling = client_.call(to, message.type, message.body(spoken), spoken, options());
   const auto answer = co_await calling;
+  // An older controller may have taken the place of the one that answered last, as after a roll-back.
+  for (std::size_t at = 0; may_be_the_version(answer) && at < versions_.size(); ++at) {
+    auto pinging = client_.call(to, wire::MsgType::REQUEST_PING, std::string(), versions_[at], options());
+    const auto pong = co_await pinging;
+    if (may_be_the_version(pong)) continue;
+    if (!pong) co_return fail(pong.error());
+    if (versions_[at] >= spoken) break;
+    version_at_ = at;
+    auto again = send(std::move(to), std::move(message));
+    co_return co_await again;
+  }
   if (!answer && answer.error().code != Errc::communications_receive) co_return fail(answer.error());
   co_return Result<void>{};
 }
