@@ -65,7 +65,8 @@ bool clear_cgroup_of(const NodeFacts& node, const std::string& cgroup_root, cons
 
 void remove_step_files(const std::string& directory, std::uint32_t step_id) {
   const std::string base = directory + "/" + exec::step_file_name(step_id);
-  for (const std::string& path : {directory + "/" + std::string(exec::kScriptName), base + ".sock", base + ".state"}) {
+  if (step_id == kBatchStep) unlink((directory + "/" + std::string(exec::kScriptName)).c_str());
+  for (const std::string& path : {base + ".sock", base + ".state"}) {
     unlink(path.c_str());
   }
   rmdir(directory.c_str());
