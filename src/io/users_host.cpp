@@ -13,8 +13,10 @@
 namespace flurm::io {
 namespace {
 
+/// Is given the address that another has found, or none when its own turn has come.
+using Turn = OneShot<std::optional<std::string>>;
 /// By user, while a name of his is looked up: those that wait.
-thread_local std::map<std::uint32_t, std::deque<Event>> lines;
+thread_local std::map<std::uint32_t, std::deque<std::pair<std::string, Turn>>> lines;
 
 /// Blocks. IPv4 where there is one, as connect_tcp() chooses.
 Result<std::string> numeric_address(const std::string& host) {
@@ -39,19 +41,24 @@ Task<Result<std::string>> look_up_users_host(Loop& loop, std::string host, std::
   in6_addr bytes{};
   if (inet_pton(AF_INET, host.c_str(), &bytes) == 1 || inet_pton(AF_INET6, host.c_str(), &bytes) == 1) co_return host;
   if (!lines.try_emplace(uid).second) {
-    const Event turn = lines[uid].emplace_back(loop);
+    const Turn turn(loop);
+    lines[uid].emplace_back(host, turn);
     auto waiting = turn.wait(Deadline::never());
-    (void)co_await waiting;
+    const auto shared = co_await waiting;
+    if (shared && *shared) co_return **shared;
   }
   auto work = on_slow_worker(loop, [&host, late = deadline.left_ms() == 0]() -> Result<std::string> {
     if (late) return fail(Errc::timed_out, "looking up {}: its user's other names took too long", host);
     return numeric_address(host);
   });
   Result<std::string> address = co_await work;
-  if (std::deque<Event>& line = lines[uid]; line.empty()) {
+  auto& line = lines[uid];
+  // News for one srun come several at once, and should reach it together.
+  for (; address && !line.empty() && line.front().first == host; line.pop_front()) line.front().second.set(*address);
+  if (line.empty()) {
     lines.erase(uid);
   } else {
-    const Event next = line.front();
+    const Turn next = line.front().second;
     line.pop_front();
     next.set({});
   }
