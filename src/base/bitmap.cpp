@@ -35,7 +35,7 @@ void Bitmap::resize(std::size_t size) {
 
 std::size_t Bitmap::count() const {
   std::size_t sum = 0;
-  for (auto w : words_) sum += static_cast<std::size_t>(std::popcount(w));
+  for (auto w : words_) sum += count_bits(w);
   return sum;
 }
 
@@ -82,7 +82,7 @@ std::size_t Bitmap::count_and(const Bitmap& other) const {
   FLURM_CHECK(size_ == other.size_, "{} and {} bits", size_, other.size_);
   std::size_t sum = 0;
   for (std::size_t i = 0; i < words_.size(); ++i)
-    sum += static_cast<std::size_t>(std::popcount(words_[i] & other.words_[i]));
+    sum += count_bits(words_[i] & other.words_[i]);
   return sum;
 }
 

@@ -12,6 +12,13 @@
 
 namespace flurm {
 
+/// std::popcount is a call into libgcc unless the build may count on a newer processor, and the planner counts all the time.
+constexpr std::uint32_t count_bits(std::uint64_t word) {
+  word -= word >> 1 & 0x5555555555555555;
+  word = (word & 0x3333333333333333) + (word >> 2 & 0x3333333333333333);
+  return static_cast<std::uint32_t>(((word + (word >> 4)) & 0x0f0f0f0f0f0f0f0f) * 0x0101010101010101 >> 56);
+}
+
 class Bitmap {
  public:
   Bitmap() = default;

@@ -26,6 +26,22 @@ NodeNeed least_need(const Demand& d, const NodeInfo& node) {
   return need;
 }
 
+/// Visits those of the nodes that may have room by `latest()`, which may fall with each visit.
+template <class Latest, class Visit>
+void for_each_until(const Bitmap& nodes, const Profile::Bounds& bounds, Latest latest, Visit visit) {
+  TimeS until = latest();
+  const TimeS* times = bounds.times.data();
+  for (std::size_t word = 0; word < bounds.least.size(); ++word) {
+    if (bounds.least[word].v > until.v) continue;
+    for (Word rest = nodes.words()[word]; rest != 0; rest &= rest - 1) {
+      const std::size_t node = word * 64 + static_cast<std::size_t>(std::countr_zero(rest));
+      if (times[node].v > until.v) continue;
+      visit(node);
+      until = latest();
+    }
+  }
+}
+
 /// The nodes that have room first, as many as a job needs at least.
 class FirstReady {
  public:
@@ -103,7 +119,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
 
   std::vector<NodeNeed> needs;
   for (NodeIndex node : cluster_.kinds()) needs.push_back(least_need(d, cluster_.node(node)));
-  const std::vector<TimeS>& not_before = profile_.not_before(needs);
+  const Profile::Bounds& not_before = profile_.not_before(needs);
   const TimeS limit = now_ + kFarAhead;
   Slot slot;
   Bitmap fit(cluster_.size());
@@ -122,8 +138,8 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
     fit.clear_all();
     FirstReady first(d);
     const bool may_share = d.sharing == Sharing::row && from == now_;
-    usable.for_each([&](std::size_t i) {
-      if (not_before[i] >= first.enough_at() && not_before[i] > from && !may_share) return;
+    const auto latest = [&] { return may_share ? kNever : std::max(from, first.enough_at() - 1); };
+    for_each_until(usable, not_before, latest, [&](std::size_t i) {
       if (claim.own != kNoReservation && !access.nodes.test(i)) return;
       const auto node = static_cast<NodeIndex>(i);
       const NodeNeed& need = needs[cluster_.node(node).kind];

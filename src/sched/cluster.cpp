@@ -2,6 +2,8 @@
 #include "sched/cluster.hpp"
 
 #include <algorithm>
+#include <array>
+#include <set>
 #include <tuple>
 
 #include "base/hostlist.hpp"
@@ -79,6 +81,7 @@ void Cluster::add_partitions(const View& view) {
       if (const NodeIndex index = index_of(id); index != kNoNode) nodes.set(index);
     const auto own = std::ranges::find(topologies, partition->topology, [](const auto& each) { return each.first; });
     partitions_.push_back({partition, std::move(nodes), (own == topologies.end() ? topologies.front() : *own).second});
+    partitions_.back().node_count = partitions_.back().nodes.count();
   }
 }
 
@@ -111,10 +114,13 @@ void Cluster::add_nodes(const View& view) {
   }
   words_ = (cores_max + 63) / 64;
   cores_.assign(size() * words_, 0);
+  std::set<std::array<std::uint64_t, 5>> models;
   for (NodeIndex i = 0; i < size(); ++i) {
     Cores cores{cores_.data() + i * words_, words_};
     for (std::size_t core = 0; core < nodes_[i].core_count(); ++core) set(cores, core);
     keep_system_cores(i, sorted[i]->config);
+    const NodeInfo& node = nodes_[i];
+    if (models.insert({node.kind, node.threads, node.cpus, node.real_memory_mib, node.tmp_disk_mib}).second) models_.push_back(i);
   }
 }
 

@@ -48,6 +48,7 @@ struct PartitionInfo {
   std::shared_ptr<const model::Partition> config;
   Bitmap nodes;
   std::shared_ptr<const Topology> topology;  // never null
+  std::size_t node_count = 0;
 };
 
 /// The part of a cluster that changes only with its configuration and its nodes' states.
@@ -60,6 +61,8 @@ class Cluster {
   const NodeInfo& node(NodeIndex index) const { return nodes_[index]; }
   /// A node of each kind.
   const std::vector<NodeIndex>& kinds() const { return kinds_; }
+  /// A node for each combination of all that lack_of() looks at.
+  const std::vector<NodeIndex>& models() const { return models_; }
   NodeIndex index_of(model::NodeId id) const { return id < by_id_.size() ? by_id_[id] : kNoNode; }
   NodeIndex index_of(std::string_view name) const;
 
@@ -91,7 +94,7 @@ class Cluster {
   void keep_system_cores(NodeIndex index, const model::NodeConfig& config);
 
   std::vector<NodeInfo> nodes_;
-  std::vector<NodeIndex> kinds_;
+  std::vector<NodeIndex> kinds_, models_;
   std::vector<NodeIndex> by_id_;
   std::map<std::string, NodeIndex, std::less<>> by_name_;
   std::size_t words_ = 1;

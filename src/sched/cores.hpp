@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <span>
 
+#include "base/bitmap.hpp"
+
 namespace flurm::sched {
 
 using Word = std::uint64_t;
@@ -18,7 +20,7 @@ inline void clear(Cores set, std::size_t core) { set[core / 64] &= ~(Word{1} << 
 
 inline std::uint32_t count(ConstCores set) {
   std::uint32_t sum = 0;
-  for (Word word : set) sum += static_cast<std::uint32_t>(std::popcount(word));
+  for (Word word : set) sum += count_bits(word);
   return sum;
 }
 
@@ -28,7 +30,7 @@ inline std::uint32_t count(ConstCores set, std::size_t first, std::size_t size) 
   while (size > 0) {
     const std::size_t shift = first % 64, here = size < 64 - shift ? size : 64 - shift;
     const Word mask = here == 64 ? ~Word{0} : (Word{1} << here) - 1;
-    sum += static_cast<std::uint32_t>(std::popcount(set[first / 64] >> shift & mask));
+    sum += count_bits(set[first / 64] >> shift & mask);
     first += here;
     size -= here;
   }

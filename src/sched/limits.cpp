@@ -17,7 +17,7 @@ Errc broken_limit(const model::JobRequest& r, std::uint32_t time_limit, const Pa
   namespace flag = acct::qos_flag;
   const model::Partition& partition = *info.config;
   if (!(partition.state_up & model::partition_state::sched)) return Errc::success;
-  const std::uint64_t nodes = info.nodes.count();
+  const std::uint64_t nodes = info.node_count;
   if (given(r.min_cpus)) {
     const bool limited = partition.max_cpus_per_node != kInfinite32;
     if (r.min_cpus > partition.total_cpus || (limited && r.min_cpus > partition.max_cpus_per_node * nodes))

@@ -16,6 +16,8 @@ constexpr std::uint32_t kNoVersion = 0xffffffff;
 
 /// Leaves the nodes whose hardware the job can use.
 void keep_fit_nodes(Shape& shape, const Cluster& cluster) {
+  const auto serves = [&](NodeIndex node) { return lack_of(shape.demand, cluster.node(node)) == Lack::nothing; };
+  if (std::ranges::all_of(cluster.models(), serves)) return;
   model::NodeId last = 0;
   const Bitmap asked = shape.nodes;
   asked.for_each([&](std::size_t i) {
@@ -376,7 +378,7 @@ Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near,
   return offer;
 }
 
-Offer Placer::kept_offer(const Attempt& a, NodeIndex node, Near near, Cores free) {
+const Offer& Placer::kept_offer(const Attempt& a, NodeIndex node, Near near, Cores free) {
   const Cores kept{kept_.free.data() + node * cluster_.words(), cluster_.words()};
   const std::uint32_t version = a.usage.at(node).version;
   if (kept_.versions[node] != version) {
@@ -408,7 +410,14 @@ bool Placer::attempt_near(const Attempt& a, const Bitmap& nodes, Taken taken, Ne
   nodes.for_each([&](std::size_t i) {
     const auto node = static_cast<NodeIndex>(i);
     const Cores free{free_.data() + i * words, words};
-    offers_[i] = keep ? kept_offer(a, node, near, free) : offer_on(a, node, taken, near, free);
+    if (keep) {
+      const Offer& kept = kept_offer(a, node, near, free);
+      offers_[i].cpus = kept.cpus;
+      offers_[i].max_cpus = kept.max_cpus;
+      offers_[i].gres.clear();
+    } else {
+      offers_[i] = offer_on(a, node, taken, near, free);
+    }
     if (offers_[i].cpus == 0) candidates.clear(i);
   });
   if (a.required && !a.required->subset_of(candidates)) return false;

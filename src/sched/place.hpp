@@ -118,7 +118,7 @@ class Placer {
     std::vector<Word> free;
   };
   Offer offer_on(const Attempt& attempt, NodeIndex node, Taken taken, Near near, Cores free);
-  Offer kept_offer(const Attempt& attempt, NodeIndex node, Near near, Cores free);
+  const Offer& kept_offer(const Attempt& attempt, NodeIndex node, Near near, Cores free);
 
   const Cluster& cluster_;
   const Usage* watched_ = nullptr;

@@ -11,7 +11,7 @@ constexpr std::uint64_t kSeveralLabels = 2;
 
 std::uint32_t free_count(ConstCores all, ConstCores busy) {
   std::uint32_t free = 0;
-  for (std::size_t w = 0; w < all.size(); ++w) free += static_cast<std::uint32_t>(std::popcount(all[w] & ~busy[w]));
+  for (std::size_t w = 0; w < all.size(); ++w) free += count_bits(all[w] & ~busy[w]);
   return free;
 }
 
@@ -123,7 +123,7 @@ TimeS Profile::earliest(NodeIndex node, const NodeNeed& need, TimeS from, std::i
   return kNever;
 }
 
-const std::vector<TimeS>& Profile::not_before(std::vector<NodeNeed> needs) {
+const Profile::Bounds& Profile::not_before(std::vector<NodeNeed> needs) {
   for (NodeNeed& need : needs) need.memory_mib = 0;
   Bounds& bounds = bounds_[needs];
   const auto bound = [&](NodeIndex node) {
@@ -131,12 +131,20 @@ const std::vector<TimeS>& Profile::not_before(std::vector<NodeNeed> needs) {
       if (fits(step, node, needs[cluster_.node(node).kind])) return step.from;
     return kNever;
   };
+  const auto least_of = [&](std::size_t word) { return std::ranges::min(std::span(bounds.times).subspan(word * 64, 64)); };
   if (bounds.times.empty()) {
+    const std::size_t words = (running_.size() + 63) / 64;
     bounds.version = version();
-    for (NodeIndex node = 0; node < running_.size(); ++node) bounds.times.push_back(bound(node));
+    bounds.times.assign(words * 64, kNever);
+    for (NodeIndex node = 0; node < running_.size(); ++node) bounds.times[node] = bound(node);
+    for (std::size_t word = 0; word < words; ++word) bounds.least.push_back(least_of(word));
   }
-  for (; bounds.version < version(); ++bounds.version) bounds.times[touched_[bounds.version]] = bound(touched_[bounds.version]);
-  return bounds.times;
+  while (bounds.version < version()) {
+    const NodeIndex node = touched_[bounds.version++];
+    const TimeS before = std::exchange(bounds.times[node], bound(node));
+    if (before == bounds.least[node / 64]) bounds.least[node / 64] = least_of(node / 64);
+  }
+  return bounds;
 }
 
 void Profile::fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const {

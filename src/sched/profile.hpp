@@ -60,9 +60,14 @@ class Profile {
   /// Earliest time ≥ `from` from which the node has what is needed for `duration_s`; kNever when there is none.
   /// O(steps of the node) as long as nothing is reserved on it.
   TimeS earliest(NodeIndex node, const NodeNeed& need, TimeS from, std::int64_t duration_s) const;
+  struct Bounds {
+    std::vector<TimeS> times;  ///< by node
+    std::vector<TimeS> least;  ///< of each 64 of them, as the words of a Bitmap
+    std::size_t version = 0;
+  };
   /// For each node a time before which earliest() finds nothing, for whatever duration. `needs`: by NodeInfo::kind. It is
   /// kept for all jobs that need as many cores, so that a search passes over most nodes without reading their timelines.
-  const std::vector<TimeS>& not_before(std::vector<NodeNeed> needs);
+  const Bounds& not_before(std::vector<NodeNeed> needs);
   /// Grows with each hold() and reserve().
   std::size_t version() const { return touched_.size(); }
   /// All that is held at any moment of that time, put into `usage`.
@@ -83,10 +88,6 @@ class Profile {
   const std::vector<Timeline>& running_;
   std::vector<std::unique_ptr<Timeline>> changed_;  // null: as running_
   std::vector<NodeIndex> touched_;                  // by each change in turn
-  struct Bounds {
-    std::vector<TimeS> times;
-    std::size_t version = 0;
-  };
   std::map<std::vector<NodeNeed>, Bounds> bounds_;
   using Change = std::pair<TimeS, NodeIndex>;
   std::vector<Change> running_changes_;  // sorted, once next_change() was asked

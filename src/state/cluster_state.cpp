@@ -71,6 +71,7 @@ void rebuild_indexes(ClusterState& state) {
     if (job->state.pending()) {
       state.pending.set(id, job);
       if (!job->dependencies.empty()) state.dependent.set(id, job);
+      if (!job->sched_nodes.empty()) state.planned.set(id, job);
     } else if (!job->state.finished()) {
       state.active.set(id, job);
     }

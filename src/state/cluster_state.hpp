@@ -161,6 +161,7 @@ struct ClusterState {
   PersistentMap<model::Job> pending;       // jobs that wait
   PersistentMap<model::Job> active;        // running, suspended, completing
   PersistentMap<model::Job> dependent;     // waiting ones that have dependencies
+  PersistentMap<model::Job> planned;       // waiting ones that have sched_nodes
   PersistentMap<JobId> array_tasks;        // (array job << 32 | task) of the tasks with a record of their own
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)
   std::uint64_t step_reports = 0;          // among the reports

@@ -130,6 +130,11 @@ void put_job(ClusterState& state, Job job) {
   } else {
     state.dependent.erase(id.v);
   }
+  if (shared->state.pending() && !shared->sched_nodes.empty()) {
+    state.planned.set(id.v, shared);
+  } else {
+    state.planned.erase(id.v);
+  }
   if (!shared->state.pending() && !shared->state.finished()) {
     state.active.set(id.v, shared);
   } else {

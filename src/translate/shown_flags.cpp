@@ -12,8 +12,8 @@ std::vector<std::uint32_t> shown_flags(const state::ClusterState& state, TimeS n
   std::vector<std::uint32_t> flags = reserved_flags(state, now);
   flags.resize(state.next_node_id);
   std::set<std::string_view> lists;
-  state.pending.for_each([&](std::uint64_t, const auto& job) {
-    if (!job->sched_nodes.empty() && job->priority != 0 && job->dependencies.empty()) lists.insert(job->sched_nodes);
+  state.planned.for_each([&](std::uint64_t, const auto& job) {
+    if (job->priority != 0 && job->dependencies.empty()) lists.insert(job->sched_nodes);
     return true;
   });
   for (const std::string_view list : lists)
