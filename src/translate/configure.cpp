@@ -260,13 +260,13 @@ state::Configure configure_command(const conf::Config& config, std::uint32_t slu
   if (!topologies.empty()) command.settings.switches = std::exchange(topologies.front().switches, {});
   command.settings.topologies = std::move(topologies);
   for (const conf::NodeDef& node : config.nodes) command.nodes.push_back(node_config(node));
-  // As slurmctld: what a job has on each node is told in the order of their numbers, and read in that of their names.
-  std::ranges::sort(command.nodes, [](const auto& a, const auto& b) { return compare_hosts(a.name, b.name) < 0; });
   for (const conf::DownNodes& down : config.down_nodes)
     for (std::uint32_t index : down.node_index) {
       command.nodes[index].initial_state = down.state;
       command.nodes[index].reason = down.reason;
     }
+  // As slurmctld: what a job has on each node is told in the order of their numbers, and read in that of their names.
+  std::ranges::sort(command.nodes, [](const auto& a, const auto& b) { return compare_hosts(a.name, b.name) < 0; });
   for (const conf::PartitionDef& partition : config.partitions)
     command.partitions.push_back(configured_partition(partition, config));
   return command;

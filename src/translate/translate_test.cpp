@@ -1,8 +1,10 @@
 // translate/translate_test.cpp — records of jobs and steps for clients and nodes, and what settings mean for a job.
 #include <algorithm>
 
+#include "conf/slurm_conf.hpp"
 #include "gtest/gtest.h"
 #include "state/world.hpp"
+#include "translate/configure.hpp"
 #include "translate/info.hpp"
 #include "translate/job_defaults.hpp"
 #include "translate/job_request.hpp"
@@ -16,6 +18,16 @@ namespace flurm::ctld {
 namespace {
 
 using state::test::World;
+
+TEST(Configure, nodes_are_numbered_by_name_and_keep_their_states) {
+  std::vector<conf::Diagnostic> said;
+  const auto config = conf::parse_slurm_conf(
+      "ClusterName=c\nSlurmctldHost=h\nNodeName=b\nNodeName=a\nDownNodes=b Reason=fan\n", "slurm.conf", {}, said);
+  ASSERT_TRUE(config);
+  const auto nodes = configure_command(*config, 0).nodes;
+  EXPECT_EQ(nodes.at(0).name + nodes.at(0).reason, "a");
+  EXPECT_EQ(nodes.at(1).name + nodes.at(1).reason, "bfan");
+}
 
 TEST(Tres, memory_is_written_in_the_largest_whole_unit) {
   EXPECT_EQ(memory_text(0), "0M");
