@@ -402,6 +402,11 @@ io::Task<> Core::lead() {
   if (migrates_ && replica_.migration().revision == 0) {
     if (auto fresh = state::check_transition(*replica_.snapshot(), {.mode = state::Migration::Mode::shadow}); !fresh)
       co_return end(std::move(fresh));
+    if (const migrate::StateFolder folder(controller_.config->state_save_location); folder.is_fenced())
+      co_return end(fail(Errc::einval,
+                         "this cluster was taken over, but {} knows nothing of it, and Slurm's files are out of date: name the "
+                         "right RaDataDir, or restore a backup. To begin without jobs, remove {} and leave out --shadow",
+                         flurm_conf_.ra_data_dir, folder.own_folder()));
     migration_.start();
   }
   look_ready();

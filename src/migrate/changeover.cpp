@@ -1,6 +1,9 @@
 // migrate/changeover.cpp — the phases in which all jobs change hands.
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
+#include <cstring>
 #include <set>
 
 #include "conf/lines.hpp"
@@ -38,7 +41,13 @@ bool has_open_effects(const state::ClusterState& state) {
 
 Result<void> write_files(const StateFolder& folder, const state::ClusterState& state, const conf::Config& config,
                          std::uint64_t index) {
-  const std::string kept = folder.kept_folder(state.migration.revision);
+  const std::string kept = folder.kept_folder(state.migration);
+  // A leader that was replaced meanwhile may still be at it, and must not write under a slurmctld that runs already.
+  const exec::Fd lock(open((config.state_save_location + "/flurm.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock || flock(lock.get(), LOCK_EX) != 0)
+    return fail(Errc::io, "{}/flurm.lock: {}", config.state_save_location, std::strerror(errno));
+  const std::string written = kept + "/written";
+  if (access(written.c_str(), F_OK) == 0) return {};
   FLURM_TRY_VOID(folder.set_fence(true, config.cluster_name));
   FLURM_TRY_VOID(folder.keep_in(kept));
   FLURM_TRY(const handover::Files former, StateFolder(kept).read(false));
@@ -57,7 +66,8 @@ Result<void> write_files(const StateFolder& folder, const state::ClusterState& s
     return true;
   });
   FLURM_TRY_VOID(exec::replace_file(expected_file(folder), expected, 0600));
-  return folder.replace(files);
+  FLURM_TRY_VOID(folder.replace(files));
+  return exec::replace_file(written, "", 0600);
 }
 
 }  // namespace
@@ -177,7 +187,7 @@ Driver::Step Driver::write_back() {
   if (written)
     tell(fmt::format("wrote {} job(s) for Slurm {}; what was there, and FLURM's state, are kept in {}",
                      ours->jobs.size(), wire::release_name(ours->migration.slurm_protocol),
-                     folder().kept_folder(ours->migration.revision)));
+                     folder().kept_folder(ours->migration)));
   co_return written;
 }
 

@@ -115,6 +115,7 @@ Driver::Step Driver::round() {
   if (!ours->migration.beside_slurm()) co_return Result<void>();
   FLURM_AWAIT(const Lists lists, look(ours));
   if (!leads_ || state()->migration.revision != migration.revision) co_return Result<void>();
+  io::spawn(keep_slurm_registered());
   FLURM_AWAIT_VOID(share_partitions(lists));
   FLURM_AWAIT_VOID(share_nodes(lists));
   FLURM_AWAIT_VOID(follow_copy());

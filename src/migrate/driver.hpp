@@ -70,6 +70,7 @@ class Driver {
   Step tell_nodes_state(std::vector<std::string> nodes, std::uint32_t flag);
   bool reaches_us(const model::Node& node);
   Step follow_copy();
+  io::Task<> keep_slurm_registered();
 
   // changeover.cpp
   io::Task<Result<handover::Import>> import(handover::Part part);
@@ -89,6 +90,7 @@ class Driver {
   std::vector<std::string> done_;
   std::map<model::NodeId, TimeS> asked_;      // to register, since when
   std::uint64_t begun_ = 0, ended_ = 0;       // rounds
+  std::uint64_t first_unsent_ = 0;            // of our reports to accounting, when slurmctld last registered there
   std::optional<std::uint64_t> wants_start_;  // in this revision
   bool runs_ = false, stopped_ = false, leads_ = false;
   bool hurries_ = false;  // the next round follows at once

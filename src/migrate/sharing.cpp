@@ -174,6 +174,17 @@ Driver::Step Driver::share_nodes(const Lists& lists) {
   co_return Result<void>();
 }
 
+/// slurmdbd takes whoever reported a job last for the cluster's controller, and sends its news there alone.
+io::Task<> Driver::keep_slurm_registered() {
+  const Snapshot ours = state();
+  const std::uint64_t first = ours->next_report - ours->reports.size();
+  if (std::exchange(first_unsent_, first) == first || ours->migration.first_job_id == 0 || !ours->settings.accounting)
+    co_return;
+  const Slurm slurm = Slurm::of(client_, ours->migration);
+  auto asking = slurm.ask(wire::MsgType::ACCOUNTING_REGISTER_CTLD, "");
+  std::ignore = co_await asking;  // it does not answer this
+}
+
 /// Our jobs go by Slurm's partitions, and may wait for its jobs.
 Driver::Step Driver::follow_copy() {
   const Snapshot ours = state();

@@ -63,8 +63,8 @@ std::string without_fence(std::string name) {
 
 }  // namespace
 
-std::string StateFolder::kept_folder(std::uint64_t revision) const {
-  return fmt::format("{}/roll-back-{}", own_folder(), revision);
+std::string StateFolder::kept_folder(const state::Migration& migration) const {
+  return fmt::format("{}/roll-back-{}-{}", own_folder(), migration.since.v, migration.revision);
 }
 
 Result<handover::Files> StateFolder::read(bool with_scripts) const {
@@ -110,6 +110,8 @@ Result<void> StateFolder::set_fence(bool up, const std::string& cluster) const {
   if (rename(beside.c_str(), path.c_str()) != 0) return fail(Errc::io, "{}: {}", path, std::strerror(errno));
   return sync_path(path_, fsync);
 }
+
+bool StateFolder::is_fenced() const { return exec::read_small_file(path_ + "/clustername").starts_with(kFence); }
 
 Result<void> StateFolder::keep_in(const std::string& folder) const {
   if (access(folder.c_str(), F_OK) == 0) return {};

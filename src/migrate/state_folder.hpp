@@ -14,8 +14,8 @@ class StateFolder {
 
   /// Ours, inside: what roll-backs replaced. That it exists tells a starting controller that slurmctld may run.
   std::string own_folder() const { return path_ + "/flurm-migration"; }
-  /// In that, for the roll-back of this Migration::revision.
-  std::string kept_folder(std::uint64_t revision) const;
+  /// In that, for the roll-back that is being written.
+  std::string kept_folder(const state::Migration& migration) const;
 
   /// Slurm's files, as they would be without the fence.
   Result<handover::Files> read(bool with_scripts) const;
@@ -28,6 +28,7 @@ class StateFolder {
 
   /// With the fence up, slurmctld refuses to start.
   Result<void> set_fence(bool up, const std::string& cluster) const;
+  bool is_fenced() const;
   /// Keeps Slurm's present files in `folder`, unless that was done before.
   Result<void> keep_in(const std::string& folder) const;
   /// These take the place of Slurm's files, on disk, with the fence up.

@@ -16,8 +16,8 @@ SENT_ON = "AccountingStoragePass={dir}/munge/socket\n"
 
 
 class Guide(unittest.TestCase):
-    def begin(self, extra="", kind=SlurmSite):
-        self.site = self.enterContext(kind(extra=PARTITIONS + extra, flurm_extra="SyncInterval=1"))
+    def begin(self, extra="", kind=SlurmSite, **more):
+        self.site = self.enterContext(kind(extra=PARTITIONS + extra, flurm_extra="SyncInterval=1", **more))
         self.job = self.running()
         wait_for(lambda: os.path.exists(self.site.state_dir + "/job_state"), 30, "Slurm's state")
         return self.site
@@ -99,6 +99,9 @@ class Guide(unittest.TestCase):
         self.assertTrue(site.pid("slurmctld"))
         script.chmod(0o700)
         site.migrate("take-over")
+        site.stop("flurmctld")
+        elsewhere = site.try_run(f"FLURM_RA_DATA_DIR={site.dir}/flurm/other", *site.migrate_command("roll-back"))
+        self.assertIn("Slurm's files are out of date", elsewhere.stderr)
         os.chmod(site.state_dir, 0o555)
         self.refused("FLURM keeps the cluster", "roll-back")
         os.chmod(site.state_dir, 0o755)
@@ -130,6 +133,20 @@ class Guide(unittest.TestCase):
         self.assertEqual([self.queue()[str(job)] for job in (after, never)], ["PD", "PD"])
         self.finish(roots, there, here, after)
         self.wait(never, "CA")
+
+    def test_slurmctld_stays_the_one_that_slurmdbd_tells(self):
+        site = self.begin(accounting=True)
+        site.migrate("active", "--partitions", "debug")
+        wait_for(lambda: "RUNNING" in site.run("sacct", "-j", self.job), 60, "Slurm's last report")
+        self.lead_traffic(site.port, site.shadow_port)
+        job = site.submit("-pdebug", "--wrap", "true")
+        wait_for(lambda: "COMPLETED" in site.run("sacct", "-Xj", job), 60, "FLURM's last report")
+        for _ in range(3):
+            site.migrate("sync")
+        site.stop("flurmctld")
+        self.lead_traffic(site.shadow_port, site.port)
+        site.run("sacctmgr", "-i", "add", "account", "physics")
+        wait_for(lambda: "physics" in site.run("scontrol", "show", "assoc"), 20, "the account in slurmctld")
 
     def test_a_launch_that_slurmd_gets_twice_runs_once(self):
         site = self.begin()

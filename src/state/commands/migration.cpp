@@ -140,7 +140,7 @@ Reply apply_to(ClusterState& state, const SetMigration& command) {
     return {.code = allowed.error().code, .text = allowed.error().text};
   state.migration = to;
   ++state.migration.revision;
-  state.migration.since = to.mode == from.mode ? from.since : state.now;
+  state.migration.since = to.mode == from.mode && to.phase == from.phase ? from.since : state.now;
   if (!from.beside_slurm() && to.beside_slurm() && state.node_ids) forget_what_slurm_has(state);
   if (to.first_job_id != 0 && to.first_job_id != from.first_job_id) state.next_job_id = to.first_job_id;
   mark_slurms_nodes(state);
