@@ -45,24 +45,10 @@ Result<void> http_read(std::string_view value, FlurmConf& out) {
   return fail(Errc::einval, "'{}' is not allowed; allowed: token, local, anybody", value);
 }
 
-Result<void> check_numeric(std::string_view value) {
+Result<void> http_address(std::string_view value, FlurmConf& out) {
   if (value.find_first_not_of(value.contains(':') ? "0123456789abcdefABCDEF:." : "0123456789.") != value.npos)
     return fail(Errc::einval, "'{}' is not allowed; allowed: a numeric address such as 127.0.0.1", value);
-  return {};
-}
-
-Result<void> http_address(std::string_view value, FlurmConf& out) {
-  FLURM_TRY_VOID(check_numeric(value));
   out.http_address = value;
-  return {};
-}
-
-Result<void> proxies(std::string_view value, FlurmConf& out) {
-  out.proxies.clear();
-  for (const std::string_view each : split_list(value)) {
-    FLURM_TRY_VOID(check_numeric(each));
-    out.proxies.emplace_back(each);
-  }
   return {};
 }
 
@@ -107,7 +93,6 @@ std::span<const FlurmKey> flurm_keys() {
         .low = 16,
         .high = 100000000},
        {}},
-      {{.name = "Proxies", .support = Support::acted, .custom = proxies}, {}},
       {{.name = "ShadowPort", .support = Support::acted, .field = &C::shadow_port, .low = 1, .high = 65535}, {}},
       {{.name = "SyncInterval", .support = Support::acted, .field = &C::sync_interval_s, .low = 1, .high = 3600}, {}},
       {{.name = "SlurmAddress", .support = Support::acted, .field = &C::slurm_address}, {}},

@@ -31,8 +31,6 @@ struct FlurmConf {
   /// A site that moved or closed the API's port gets no second one unasked.
   std::uint16_t metrics_port_in_use() const { return metrics_port.value_or(http_port == FlurmConf().http_port ? 9090 : 0); }
 
-  std::vector<std::string> proxies;  ///< numeric addresses of load balancers in front of Slurm's port
-
   // Where things are.
   std::string config_file = "/etc/slurm/slurm.conf";  ///< FLURM_CONFIG_FILE
   std::string ra_data_dir = "/var/lib/flurm/ra";      ///< the Raft log and its snapshots. FLURM_RA_DATA_DIR

@@ -73,7 +73,6 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
       ready_(loop_) {
   controller_.config_file = setup.config_file;
   controller_.files = std::move(setup.loaded.files);
-  controller_.proxies = flurm_conf_.proxies;
   controller_.statistics.since = controller_.boot_time;
   controller_.build_facts = {.boot_time = controller_.boot_time,
                              .slurm_conf_path = setup.config_file,

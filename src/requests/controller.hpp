@@ -39,7 +39,6 @@ struct Controller : ControllerContext {
   ControllerProcess& process;
   std::map<std::string, std::string> files;  ///< texts of slurm.conf and the files beside it, for configless nodes
   BuildFacts build_facts;                    ///< what `scontrol show config` tells beyond slurm.conf
-  std::vector<std::string> proxies;          ///< of flurm.conf
   InfoCache info_cache;
   Sluids sluids;
   SackdHosts sackd_hosts;

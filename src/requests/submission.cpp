@@ -17,7 +17,6 @@
 #include "model/gres_request.hpp"
 #include "model/tres_words.hpp"
 #include "requests/admission.hpp"
-#include "requests/handlers.hpp"
 #include "requests/site_rules.hpp"
 #include "state/accounting.hpp"
 #include "state/reservations.hpp"
@@ -280,9 +279,6 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   if (auto settled = settle_identity(c, from, desc); !settled) co_return Checked{fail(settled.error()), {}};
   // The controller calls back the address that asked; a user does not choose names for it to look up.
   if (!c.is_slurm_user(from.uid)) desc.resp_host.reset();
-  // A load balancer hides that address, and then the client's word is all there is, as it is for steps.
-  if (!desc.resp_host && valid_host_name(desc.alloc_node.value_or("")) && std::ranges::count(c.proxies, host_of(from.peer)) != 0)
-    desc.resp_host = desc.alloc_node;
   // What the client says of its machine counts as long as nothing hangs on it.
   if (!desc.alloc_node || desc.alloc_node->empty() || hosts_matter(*c.replica.snapshot())) {
     auto asking = host_of(c, from.peer);
