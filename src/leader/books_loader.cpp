@@ -4,6 +4,7 @@
 #include "acct/fields.hpp"
 #include "acct_wire/received.hpp"
 #include "codec/pack.hpp"
+#include "wire/msg/dbd_jobs.hpp"
 #include "wire/msg/dbd_messages.hpp"
 
 namespace flurm::ctld {
@@ -60,6 +61,9 @@ io::Task<> BooksLoader::reload() {
     auto pause = pauses_.rest(kReloadMs);
     co_await pause;
     if (epoch != leadership_epoch_ || !link_.connected()) continue;
+    // slurmdbd keeps a guest's transaction open, in which the books stay as they were when it began.
+    auto committing = link_.ask(MsgType::DBD_FINI, wire::DbdFini{.commit = 1});
+    std::ignore = co_await committing;
     auto loading = load();
     const Result<void> loaded = co_await loading;
     if (!loaded) log(Level::warn, "accounting.books_not_loaded", {{"error", loaded.error().text}});

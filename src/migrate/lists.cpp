@@ -80,10 +80,6 @@ struct Joiner {
 
 }  // namespace
 
-ctld::Answer as_answer(const rpc::Response& response) {
-  return {.type = response.type(), .version = response.version(), .body = std::string(response.body())};
-}
-
 bool has_part(const state::ClusterState& ours, wire::MsgType request) {
   if (request == wire::MsgType::REQUEST_PARTITION_INFO) return !ours.migration.closed_partitions.empty();
   return request == wire::MsgType::REQUEST_NODE_INFO ? !ours.migration.held_nodes.empty() : !ours.jobs.empty();

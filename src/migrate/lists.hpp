@@ -12,6 +12,4 @@ bool has_part(const state::ClusterState& ours, wire::MsgType request);
 /// an error and no half list, in which its jobs would look finished. Not to be sent: a take-over came between.
 io::Task<ctld::Answer> joined_list(ctld::Controller& controller, Slurm slurm, ctld::Call call);
 
-ctld::Answer as_answer(const rpc::Response& response);
-
 }  // namespace flurm::migrate

@@ -40,6 +40,14 @@ std::string in_protocol(wire::MsgType type, std::string_view body, std::uint16_t
   return message ? info->pack(message->get(), to) : std::string(body);
 }
 
+/// To a node any answer means that its report was delivered.
+bool was_taken(const rpc::Response& response) {
+  if (!response.is<wire::ReturnCode>()) return true;
+  const auto code = static_cast<Errc>(response.as<wire::ReturnCode>().return_code);
+  return code != Errc::protocol_version && code != Errc::protocol_authentication && code != Errc::in_standby_mode &&
+         code != Errc::in_standby_use_backup;
+}
+
 bool is_refusal(const Answer& answer) {
   const bool is_code =
       answer.type == wire::MsgType::RESPONSE_SLURM_RC || answer.type == wire::MsgType::RESPONSE_SLURM_RC_MSG;
@@ -149,7 +157,12 @@ io::Task<Answer> Router::relay(Call call) {
   for (const io::Deadline deadline = patience(*c_.config); deadline.left_ms() != 0;) {
     auto asking = slurm.ask(call.type, in_protocol(call.type, call.request.body(), call.version, slurm.version));
     const Result<rpc::Response> response = co_await asking;
-    if (response) co_return as_answer(*response);
+    if (response && !was_taken(*response)) break;
+    if (response) {
+      Answer theirs{.type = response->type(),
+                    .body = in_protocol(response->type(), response->body(), response->version(), call.version)};
+      co_return theirs;
+    }
     if (!rpc::nobody_listens(response.error())) break;
     auto pause = io::sleep(c_.loop, 4 * kHeldLookMs);
     co_await pause;
