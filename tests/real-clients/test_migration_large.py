@@ -357,6 +357,7 @@ class Large(unittest.TestCase):
         self.assertEqual(wrong, [])
 
     def check_accounting(self):
+        self.wait_none(lambda: sum("." not in row["JobID"] for row in self.records()) < 400, "jobs without a record")
         self.wait_none(lambda: [row for row in self.records() if row["End"] == "Unknown"], "open records")
         rows = self.records()
         self.assertEqual([each for each in collections.Counter(row["JobID"] for row in rows).items() if each[1] > 1],
