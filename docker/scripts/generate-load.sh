@@ -3,8 +3,9 @@
 # shellcheck source=docker/scripts/common.sh
 . "$(dirname "$(readlink -f "$0")")/common.sh"
 
-while sleep 10; do
+# FLURM's copy lags by Slurm's save and its own look, 5 s each: it needs a longer calm to equal the queue.
+while sleep 20; do
   if queued=$(squeue --noheader --name=load | wc -l) && ((queued < 2)); then
-    submit --job-name=load --time=1 --wrap='sleep 5' || true
+    submit --job-name=load --time=1 --wrap='sleep 1' || true
   fi
 done
