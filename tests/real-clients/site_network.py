@@ -118,7 +118,7 @@ class Switched(Machines):
         super().__init__(services, accounting=True, cpus=8, extra=(
             "AuthAltTypes=auth/jwt\nAuthAltParameters=jwt_key={dir}/etc/jwt.key\n"
             f"PartitionName=batch Nodes=slurm-node-[1-2] Default=YES\nPartitionName=pilot Nodes={PILOT}\n"),
-            flurm_extra=f"SlurmAddress={SLURM}\nSyncInterval=1\nProxies={BALANCER}\n")
+            flurm_extra=f"SlurmAddress={SLURM}\nSyncInterval=1\n")
         self.port, self.dbd_port, self.shadow_port, self.http_port, self.raft_port = 6817, 6819, port, 8080, 9101
         self.programs = {"slurm-node-1": "slurmd", "slurm-node-2": "slurmd", PILOT: "flurmnd"}
         self.names = list(self.programs)
