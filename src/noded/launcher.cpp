@@ -285,6 +285,7 @@ io::Task<Result<exec::StepLaunch>> Launcher::in_container(exec::StepLaunch plan,
 io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLaunch plan) {
   io::ChildWatch* const children = &node_.children;
   const std::uint32_t step_id = plan.key.step_id;
+  if (job->adopted_step_began && step_id != kBatchStep) plan.directory += kBesideSlurmstepd;
   std::string program = node_.setup.supervisor_program;
   if (node_.setup.config.use_pam && step_id != kExternStep) plan.pam_host = short_host_name();
   if (!plan.pam_host.empty() || has_spank_plugins(node_.setup.settings))

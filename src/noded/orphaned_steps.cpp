@@ -63,6 +63,11 @@ bool clear_cgroup_of(const NodeFacts& node, const std::string& cgroup_root, cons
   return exec::clear_cgroup(cgroup_root, job_cgroup(node, step.job_id) + "/" + exec::step_file_name(step.step_id));
 }
 
+std::string step_directory(std::string_view spool, std::uint32_t job_id, std::uint32_t step_id) {
+  const std::string usual = exec::job_directory(spool, job_id), beside = usual + std::string(kBesideSlurmstepd);
+  return access(fmt::format("{}/{}.sock", beside, exec::step_file_name(step_id)).c_str(), F_OK) == 0 ? beside : usual;
+}
+
 void remove_step_files(const std::string& directory, std::uint32_t step_id) {
   const std::string base = directory + "/" + exec::step_file_name(step_id);
   if (step_id == kBatchStep) unlink((directory + "/" + std::string(exec::kScriptName)).c_str());

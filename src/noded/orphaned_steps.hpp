@@ -18,6 +18,12 @@ int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid)
 /// some have not ended yet; to be called again.
 bool clear_cgroup_of(const NodeFacts& node, const std::string& cgroup_root, const exec::StepKey& step);
 
+/// Behind the job's directory, for our steps of a job that has a slurmstepd: that removes the directory itself, and
+/// complains in the user's output when it cannot.
+inline constexpr std::string_view kBesideSlurmstepd = ".flurm";
+/// Where the files of a step that was started are.
+std::string step_directory(std::string_view spool, std::uint32_t job_id, std::uint32_t step_id);
+
 /// Removes script, socket and state file of a step, and the job's directory when that leaves it empty.
 void remove_step_files(const std::string& directory, std::uint32_t step_id);
 

@@ -63,8 +63,9 @@ wire::StepComplete step_completion(const exec::StepState& state) {
 void Reporter::step_over(NodeJobPtr job, StepLink::Ptr link) {
   ++job->reports;
   job->changed.notify();
-  const std::string directory = exec::job_directory(node_.setup.settings.spool_directory, job->id());
-  io::spawn(report(*this, std::move(job), link, link->state(), link->state().end ? std::string() : directory));
+  std::string left;  // by a supervisor that died
+  if (!link->state().end) left = step_directory(node_.setup.settings.spool_directory, job->id(), link->state().key.step_id);
+  io::spawn(report(*this, std::move(job), link, link->state(), std::move(left)));
 }
 
 void Reporter::step_found_dead(NodeJobPtr job, exec::StepState state, std::string directory) {

@@ -4,6 +4,7 @@
 #include "base/log.hpp"
 #include "noded/adopted_step.hpp"
 #include "noded/launcher.hpp"
+#include "noded/orphaned_steps.hpp"
 #include "wire/versions.hpp"
 
 namespace flurm::noded {
@@ -23,7 +24,7 @@ io::Task<void> Launcher::adopt_steps(std::vector<std::string> names) {
 io::Task<void> Launcher::adopt_step(exec::StepKey key, io::Event done) {
   const std::string spool = node_.setup.settings.spool_directory;
   // Our own supervisors have such a socket too.
-  if (!StepLink::listens(exec::job_directory(spool, key.job_id), key.step_id)) {
+  if (!StepLink::listens(step_directory(spool, key.job_id, key.step_id), key.step_id)) {
     const auto link = std::make_shared<AdoptedStep>(node_.loop, spool, node_.setup.facts.node_name, key);
     auto meeting = link->meet();
     const auto met = co_await meeting;
