@@ -119,7 +119,7 @@ Result<void> StateFolder::keep_in(const std::string& folder) const {
   std::error_code error;
   fs::remove_all(part, error);
   FLURM_TRY_VOID(make_folders(part));
-  FLURM_TRY(const auto paths, paths_in(root, true));
+  FLURM_TRY(const auto paths, paths_in(root, false));
   for (const std::string& path : paths) {
     FLURM_TRY_VOID(make_folders((part / path).parent_path()));
     fs::create_hard_link(root / path, part / path, error);
@@ -142,6 +142,8 @@ Result<void> StateFolder::replace(const handover::Files& files) const {
     if (path.starts_with("hash.")) rmdir((root / path).parent_path().c_str());
   }
   for (const auto& [path, bytes] : files) {
+    // Nobody is answered meanwhile, and most scripts are still there from before the take-over.
+    if (path.starts_with("hash.") && exec::read_file(root / path, bytes.size()) == bytes) continue;
     FLURM_TRY_VOID(make_folders((root / path).parent_path()));
     const std::string content = path == "clustername" ? std::string(kFence) + bytes : bytes;
     FLURM_TRY_VOID(exec::replace_file(root / path, content, path.ends_with("/script") ? 0700 : 0600));

@@ -29,7 +29,7 @@ class StateFolder {
   /// With the fence up, slurmctld refuses to start.
   Result<void> set_fence(bool up, const std::string& cluster) const;
   bool is_fenced() const;
-  /// Keeps Slurm's present files in `folder`, unless that was done before.
+  /// Keeps Slurm's present files, without scripts, in `folder`, unless that was done before.
   Result<void> keep_in(const std::string& folder) const;
   /// These take the place of Slurm's files, on disk, with the fence up.
   Result<void> replace(const handover::Files& files) const;
