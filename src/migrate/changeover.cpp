@@ -3,6 +3,8 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <csignal>
 #include <cstring>
 #include <set>
 
@@ -101,19 +103,34 @@ Driver::Step Driver::stop_slurm(Migration migration) {
   std::set<std::string> told;
   std::int64_t stamp = 0;
   bool was_seen = false;
+  // slurmctld 24.11 now and then hangs while it ends, and keeps its port.
+  const std::uint64_t hang_ms =
+      std::clamp<std::uint64_t>(std::uint64_t{config->msg_timeout} * 6'000, 15'000, kStopMs * 3 / 4);
+  io::Deadline hangs = io::Deadline::in_ms(hang_ms);
   io::Deadline still = io::Deadline::in_ms(kStillMs);
   for (const io::Deadline deadline = io::Deadline::in_ms(kStopMs); leads_;) {
     auto looking =
-        io::on_slow_worker(c_.loop, [&] { return std::pair(is_locked(config->slurmctld_pidfile), files.stamp()); });
-    const std::pair<bool, std::int64_t> seen = co_await looking;
-    was_seen |= seen.first;
+        io::on_slow_worker(c_.loop, [&] { return std::pair(lock_holder(config->slurmctld_pidfile), files.stamp()); });
+    const std::pair<std::optional<int>, std::int64_t> seen = co_await looking;
+    was_seen |= seen.first.has_value();
+    if (stamp != seen.second) hangs = io::Deadline::in_ms(hang_ms);
+    if (hangs.left_ms() == 0 && seen.first > 0 && is_own_address(primary.address.host) &&
+        kill(*seen.first, SIGKILL) == 0) {
+      tell(fmt::format(
+          "killed slurmctld, which neither answered, wrote nor ended for {} s; what it had not saved is lost",
+          hang_ms / 1000));
+      hangs = io::Deadline::never();
+    }
     std::string waits_for = seen.first ? "its process" : "";
     for (const Slurm& each : all) {
       if (seen.first && told.contains(each.address.text())) continue;
       auto probing = each.probe();
       const Result<Slurm::Found> found = co_await probing;
+      const bool is_silent = found ? *found == Slurm::Found::nobody : found.error().code == Errc::timed_out;
+      const bool is_primary = &each == &all.back();
+      if (is_primary ? !is_silent : !found) hangs = io::Deadline::in_ms(hang_ms);  // it lives, or is not asked yet
       if (!found && told.empty() && !seen.first) co_return fail(found.error());
-      if (found == Slurm::Found::flurmctld && &each == &all.back())
+      if (found == Slurm::Found::flurmctld && is_primary)
         co_return fail(Errc::einval, "SlurmAddress {} leads to FLURM", each.address.text());
       if (found && *found != Slurm::Found::slurmctld) continue;
       waits_for = found ? each.address.text() : found.error().text;
@@ -197,7 +214,7 @@ Driver::Step Driver::await_slurm() {
   const StateFolder files = folder();
   auto open = [&]() -> Result<bool> {
     FLURM_TRY_VOID(files.set_fence(false, config->cluster_name));
-    return is_locked(config->slurmctld_pidfile);
+    return lock_holder(config->slurmctld_pidfile).has_value();
   };
   FLURM_AWAIT(const bool has_process, io::on_slow_worker(c_.loop, open));
   const Slurm slurm = Slurm::of(client_, from);

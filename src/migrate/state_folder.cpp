@@ -151,11 +151,12 @@ Result<void> StateFolder::replace(const handover::Files& files) const {
   return sync_path(path_, syncfs);
 }
 
-bool is_locked(const std::string& pid_file) {
+std::optional<int> lock_holder(const std::string& pid_file) {
   const exec::Fd fd(open(pid_file.c_str(), O_RDONLY | O_CLOEXEC));
   struct flock lock{};
   lock.l_type = F_WRLCK;
-  return fd && fcntl(fd.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+  if (!fd || fcntl(fd.get(), F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK) return std::nullopt;
+  return lock.l_pid;
 }
 
 }  // namespace flurm::migrate

@@ -1,6 +1,7 @@
 // migrate/state_folder.hpp — slurmctld's StateSaveLocation on disk. All of it blocks; errors are io, with the path.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -38,7 +39,8 @@ class StateFolder {
   std::string path_;
 };
 
-/// slurmctld holds a lock on its pid file while it runs. False as well where the file is on another machine.
-bool is_locked(const std::string& pid_file);
+/// slurmctld holds a lock on its pid file while it runs: its process id, 0 or less where that is of another namespace.
+/// None as well where the file is on another machine.
+std::optional<int> lock_holder(const std::string& pid_file);
 
 }  // namespace flurm::migrate

@@ -38,7 +38,7 @@ struct Migration {
   Mode mode = Mode::standalone;
   Phase phase = Phase::none;
   bool going_back = false;           // the take-over under way only gathers all jobs for a roll-back
-  TimeS since;                       // of the mode
+  TimeS since;                       // of the mode and the phase
   std::uint16_t slurm_protocol = 0;  // of the site's slurmctld; 0: not known yet
   std::string slurm_host;            // numeric, since its name may come to mean us
   std::uint16_t slurm_port = 0;

@@ -111,6 +111,14 @@ class Guide(unittest.TestCase):
         site.run("scontrol", "release", held)
         self.finish(held, later)
 
+    def test_a_slurmctld_that_hangs_does_not_keep_the_cluster(self):
+        site = self.begin("MessageTimeout=3")
+        site.stop("slurmctld")
+        site.start("slurmctld")
+        os.kill(site.pid("slurmctld"), signal.SIGSTOP)
+        self.assertIn("killed slurmctld", site.migrate("take-over"))
+        self.finish()
+
     def test_users_keep_their_rights_and_no_more(self):
         site = self.begin(SENT_ON + "PrivateData=jobs")
         site.migrate("shadow")
