@@ -169,7 +169,12 @@ Result<void> Launcher::note_order(const NodeJob& job, const wire::BatchJobLaunch
   ordered.uid = order.uid;
   ordered.gid = order.gid;
   ordered.started_at = io::now();
-  return exec::write_step_order(exec::job_directory(node_.setup.settings.spool_directory, job.id()), ordered);
+  const std::string directory = exec::job_directory(node_.setup.settings.spool_directory, job.id());
+  if (job.reports != 0) {  // the run may be ordered anew: no later daemon must find the note that it never began
+    const std::string name = exec::step_order_name(ordered.key);
+    unlink(fmt::format("{}/{}{}", directory, name.substr(0, name.size() - exec::kOrderSuffix.size()), exec::kGivenUpSuffix).c_str());
+  }
+  return exec::write_step_order(directory, ordered);
 }
 
 io::Task<void> Launcher::run_batch(Launcher& self, NodeJobPtr job, wire::BatchJobLaunch order) {

@@ -283,8 +283,16 @@ io::Task<void> Reporter::report_never_started(Reporter& self, NodeJobPtr job, st
   const std::optional<JobRun> run = co_await asking;
   if (run && run->active && run->batch_host == self.node_.setup.facts.node_name &&
       run->restart_count == job->restart_count) {
-    auto starting_over = self.start_over(job->id(), kJobPending);
-    co_await starting_over;
+    // slurmctld passes over this flag and requeues. flurmctld answers eagain and repeats the launch, which we take for
+    // a repetition until we know that no requeue is under way: so it is asked twice.
+    // A prolog that was ordered apart and cut off comes only with a new run.
+    const bool lacks_prolog = self.node_.setup.config.prolog_flags & conf::kPrologAlloc && !self.node_.cred_state.lives(job->id());
+    for (int asked = 0; asked < 2; ++asked) {
+      auto starting_over = self.start_over(job->id(), lacks_prolog ? kJobPending : model::job_flag::configuring);
+      const Errc code = co_await starting_over;
+      if (code != Errc::eagain) break;
+      if (asked == 0) job->batch_ordered = false;
+    }
   }
   unlink(note.c_str());
   rmdir(directory.c_str());
@@ -303,7 +311,7 @@ io::Task<std::optional<JobRun>> Reporter::run_at_controller(std::uint32_t job_id
   }
 }
 
-io::Task<void> Reporter::start_over(std::uint32_t job_id, std::uint32_t flags, std::string why) {
+io::Task<Errc> Reporter::start_over(std::uint32_t job_id, std::uint32_t flags, std::string why) {
   wire::JobRequeue requeue;
   requeue.step_id.job_id = JobId{job_id};
   requeue.flags = flags;
@@ -311,7 +319,7 @@ io::Task<void> Reporter::start_over(std::uint32_t job_id, std::uint32_t flags, s
   const std::uint32_t code = co_await asking;
   const bool may_not =
       code == static_cast<std::uint32_t>(Errc::disabled) || code == static_cast<std::uint32_t>(Errc::batch_only);
-  if (!may_not) co_return;
+  if (!may_not) co_return static_cast<Errc>(code);
   if (!why.empty()) {
     wire::JobNotify note;
     note.step_id.job_id = JobId{job_id};
@@ -321,6 +329,7 @@ io::Task<void> Reporter::start_over(std::uint32_t job_id, std::uint32_t flags, s
   }
   auto killing = kill(job_id);
   co_await killing;
+  co_return static_cast<Errc>(code);
 }
 
 io::Task<void> Reporter::kill(std::uint32_t job_id) {

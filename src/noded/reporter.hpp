@@ -55,7 +55,7 @@ class Reporter {
   static io::Task<void> report_never_started(Reporter& self, NodeJobPtr job, std::string directory, std::string note);
   /// flags: of JobRequeue.
   /// A job that may not start over is ended; `why` is told to its client before.
-  io::Task<void> start_over(std::uint32_t job_id, std::uint32_t flags, std::string why = {});
+  io::Task<Errc> start_over(std::uint32_t job_id, std::uint32_t flags, std::string why = {});
   io::Task<void> kill(std::uint32_t job_id);
   io::Task<std::optional<JobRun>> run_at_controller(std::uint32_t job_id);
   static io::Task<void> kill_step(Reporter& self, wire::StepId step);

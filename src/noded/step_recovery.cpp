@@ -107,10 +107,13 @@ void Launcher::give_up(const std::string& directory, const std::string& name) {
     return;
   }
   NodeJobPtr job = node_.jobs.find_or_make(state->key.job_id);
+  if (job->batch_ordered && job->restart_count == state->key.restart_count) return;  // found under its former name
   job->restart_count = state->key.restart_count;
   job->batch_ordered = true;
   job->facts.uid = state->uid;
   job->facts.gid = state->gid;
+  // Script and socket of a supervisor that never began would be in the way of a slurmstepd that gets the next run.
+  if (access((directory + "/" + exec::step_file_name(kBatchStep) + ".state").c_str(), F_OK) != 0) remove_step_files(directory, kBatchStep);
   reporter_.never_started(std::move(job), directory, note);
 }
 

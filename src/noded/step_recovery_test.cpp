@@ -63,7 +63,7 @@ TEST_F(NeverStarted, starts_over) {
   hear(MsgType::REQUEST_JOB_REQUEUE);
   const auto requeue = controller_.last<wire::JobRequeue>(MsgType::REQUEST_JOB_REQUEUE);
   EXPECT_EQ(requeue.step_id.job_id.v, 7u);
-  EXPECT_EQ(requeue.flags, 0u) << "not held: nothing is wrong with it";
+  EXPECT_EQ(requeue.flags, 0x4000u) << "not held: nothing is wrong with it";
   EXPECT_EQ(controller_.count(MsgType::REQUEST_COMPLETE_BATCH_SCRIPT), 0u);
   wire::BatchJobLaunch repeated = launch(7, "echo ran");
   repeated.restart_cnt = 2;

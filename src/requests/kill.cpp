@@ -8,6 +8,7 @@
 #include "requests/handlers.hpp"
 #include "requests/job_rights.hpp"
 #include "requests/job_targets.hpp"
+#include "state/format.hpp"
 #include "wire/msg/job_control.hpp"
 
 namespace flurm::ctld {
@@ -109,6 +110,14 @@ io::Task<Answer> kill_job(Controller& c, Call call) {
 io::Task<Answer> requeue_job(Controller& c, Call call) {
   const auto* request = call.as<wire::JobRequeue>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
+  // A flurmnd died between taking the launch and beginning it. Nothing has run, so the same run is launched again.
+  if (const auto job = c.replica.snapshot()->jobs.get(request->step_id.job_id.v);
+      job && job->state.running() && request->flags == model::job_flag::configuring && c.is_slurm_user(call.uid) &&
+      c.replica.format() >= state::kMigrates) {
+    auto again = c.replica.propose(state::LaunchAnswered{.job = job->id, .restart_count = job->restart_count, .rc = Errc::eagain});
+    const Result<state::Reply> noted = co_await again;
+    co_return noted && noted->code == Errc::success ? rc_answer(call, Errc::eagain) : Answer::none();
+  }
   const bool as_slurmd_asks = request->flags & model::job_flag::launch_failed ||
                               (request->flags == 0 && c.replica.snapshot()->active.find(request->step_id.job_id.v));
   if (c.is_slurm_user(call.uid) && as_slurmd_asks) {

@@ -116,8 +116,9 @@ class Crash(unittest.TestCase):
             self.assertEqual(set(printed) - set(ids), set(), "acknowledged jobs never ran")
             states = dict(line.split() for line in cluster.run("squeue", "-h", "-t", "all", "-o", "%A %T").splitlines())
             self.assertEqual({job: state for job, state in states.items() if state != "COMPLETED"}, {})
+            self.assertNotRegex(cluster.run("scontrol", "-o", "show", "jobs"), "Restarts=[1-9]")
             again = cluster.log("n1").count("noded.never_started")
-            print("%d crashes, %d jobs, %d started over" % (CRASHES, len(printed), again), flush=True)
+            print("%d crashes, %d jobs, %d launched again" % (CRASHES, len(printed), again), flush=True)
 
 
 if __name__ == "__main__":

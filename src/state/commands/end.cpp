@@ -1,6 +1,7 @@
 // state/commands/end.cpp — what nodes report of a job: launched or not, batch script over, cleaned up.
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 #include "state/reboot.hpp"
 #include "state/reports.hpp"
 #include "state/steps.hpp"
@@ -116,6 +117,9 @@ Reply apply_to(ClusterState& state, const LaunchAnswered& command) {
     return {};
   if (command.rc == Errc::success) {
     edit_job(state, command.job, [](Job& changed) { changed.launched = true; });
+  } else if (command.rc == Errc::eagain && command.effect == 0 && state.format >= kMigrates) {  // the node has lost it
+    edit_job(state, command.job, [](Job& changed) { changed.launched = false; });
+    add_effect(state, {.kind = Effect::Kind::launch_batch, .job = command.job, .restart_count = command.restart_count});
   } else {
     launch_refused(state, *job, command.rc);
   }
