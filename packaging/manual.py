@@ -69,7 +69,7 @@ def commands(program: Path, *command: str) -> Iterator[str]:
     if "Subcommands:" in rest:
         for line in rest[rest.index("Subcommands:") + 1:]:
             if item := ITEM.fullmatch(line):
-                yield from commands(program, *command, item[1])
+                yield from commands(program, *command, item[1].split(", ")[-1])  # of several names, one
         return
     yield f".SS {roff(usage[0].replace('[OPTIONS] ', '').replace(' [OPTIONS]', ''))}\n{roff(about)}"
     types = re.compile(r"(?: TEXT| REQUIRED| Excludes: \S+|:INT in \[.*?\]|:FILE)+ *")  # as CLI11 writes them
