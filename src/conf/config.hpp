@@ -175,7 +175,8 @@ struct Config {
   std::string interactive_step_opts = "--interactive --preserve-env --pty $SHELL";
   std::string job_acct_gather_freq = "30", job_acct_gather_type = "jobacct_gather/none";
   OptionList<JobAccountingOptions> job_acct_gather_params;
-  std::string job_comp_host = "localhost", job_comp_loc = "/var/log/slurm_jobcomp.log", job_comp_params, job_comp_pass;
+  std::string job_comp_host = "localhost", job_comp_loc = "/var/log/slurm_jobcomp.log", job_comp_pass;
+  OptionList<CompletionOptions> job_comp_params;
   std::uint32_t job_comp_port = 0;
   std::string job_comp_type = "jobcomp/none", job_comp_user = "root";
   std::string job_container_plugin = "job_container/none";

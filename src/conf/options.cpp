@@ -105,6 +105,17 @@ template <>
 constexpr Option<LaunchOptions> kOptions<LaunchOptions>[] = {
     {"disable_send_gids", &LaunchOptions::disable_send_gids},
     {"enable_nss_slurm", &LaunchOptions::enable_nss_slurm},
+    {"slurmstepd_memlock", &LaunchOptions::slurmstepd_memlock},
+    {"slurmstepd_memlock_all", &LaunchOptions::slurmstepd_memlock_all},
+    {"ulimit_pam_adopt", &LaunchOptions::ulimit_pam_adopt},
+};
+template <>
+constexpr Option<CompletionOptions> kOptions<CompletionOptions>[] = {
+    {"enable_job_start", &CompletionOptions::enable_job_start},
+    {"requeue_on_msg_timeout", &CompletionOptions::requeue_on_msg_timeout},
+    {"send_script", &CompletionOptions::send_script},
+    {"topic", &CompletionOptions::topic},
+    {"topic_job_start", &CompletionOptions::topic_job_start},
 };
 template <>
 constexpr Option<DependencyOptions> kOptions<DependencyOptions>[] = {
@@ -205,6 +216,7 @@ template class OptionList<CommunicationOptions>;
 template class OptionList<TopologyOptions>;
 template class OptionList<JobAccountingOptions>;
 template class OptionList<LaunchOptions>;
+template class OptionList<CompletionOptions>;
 template class OptionList<DependencyOptions>;
 template class OptionList<CronOptions>;
 template class OptionList<McsOptions>;

@@ -69,6 +69,11 @@ struct JobAccountingOptions {
 };
 struct LaunchOptions {
   bool disable_send_gids = false, enable_nss_slurm = false;
+  bool slurmstepd_memlock = false, slurmstepd_memlock_all = false, ulimit_pam_adopt = false;
+};
+struct CompletionOptions {
+  bool enable_job_start = false, requeue_on_msg_timeout = false, send_script = false;
+  std::string topic, topic_job_start;  ///< of jobcomp/kafka; empty: made of ClusterName
 };
 struct DependencyOptions {
   bool kill_invalid_depend = false;

@@ -164,7 +164,7 @@ std::span<const Key<Config>> slurm_keys() {
       choice("JobAcctGatherType", acted, &C::job_acct_gather_type, kJobAcctGatherTypes),
       plain("JobCompHost", later, &C::job_comp_host),
       plain("JobCompLoc", acted, &C::job_comp_loc),
-      plain("JobCompParams", later, &C::job_comp_params),
+      options<&C::job_comp_params>("JobCompParams", later),
       plain("JobCompPass", later, &C::job_comp_pass),
       plain("JobCompPassScript", later, &C::job_comp_pass_script),
       plain("JobCompPort", later, &C::job_comp_port),
