@@ -10,7 +10,9 @@
 namespace flurm::cluster {
 namespace {
 
-constexpr std::string_view kMagic = "FLCL";
+// Of those who prove with the secret, and of those who have a voucher.
+constexpr std::string_view kMagic = "FLCL", kVouchedMagic = "FLCV";
+constexpr std::size_t kCredentialBytesMax = 16384;
 constexpr std::size_t kNonceBytes = 32;
 // hello: magic, u16 protocol, u8 purpose, u8 wire, u64 from, u64 to, digest of the cluster's name, nonce
 constexpr std::size_t kHelloPurpose = 6, kHelloFrom = 8, kHelloTo = 16, kHelloCluster = 24;
@@ -22,30 +24,67 @@ constexpr std::size_t kWireAt = 7;
 // What makes the two proofs of a connection different.
 constexpr std::string_view kCaller = "flurm link, caller: ", kCalled = "flurm link, called: ";
 
-std::string begin_message() {
-  std::string out(kMagic);
+std::string_view magic(const Party& party) { return party.voucher ? kVouchedMagic : kMagic; }
+
+std::string begin_message(const Party& party) {
+  std::string out(magic(party));
   put<std::uint16_t>(out, kProtocol);
   return out;
 }
 
-std::string make_proof(const Party& party, std::string_view side, const std::string& hello,
-                       const std::string& challenge) {
-  return proof(party.secret, std::string(side) + hello + challenge);
+/// Sends the proof of `said`: its HMAC, or a u16 length and a credential.
+io::Task<Result<void>> prove(io::Stream& stream, const Party& party, std::string_view side, std::string said,
+                             io::Deadline deadline) {
+  std::string bytes;
+  if (party.voucher) {
+    auto vouching = party.voucher->vouch(std::string(side) + digest(said));
+    const Result<std::string> credential = co_await vouching;
+    if (!credential) co_return fail(credential.error());
+    put(bytes, static_cast<std::uint16_t>(credential->size()));
+    bytes += *credential;
+  } else {
+    bytes = proof(party.secret, std::string(side) + said);
+  }
+  auto sending = stream.write_all(bytes, deadline);
+  co_return co_await sending;
+}
+
+/// Reads what the other side's prove() sends.
+io::Task<Result<void>> check_proof(io::Stream& stream, const Party& party, std::string_view side, std::string said,
+                                   io::Deadline deadline) {
+  std::string bytes(party.voucher ? sizeof(std::uint16_t) : kDigestBytes, '\0');
+  auto reading = stream.read_exactly(bytes, deadline);
+  if (Result<void> got = co_await reading; !got) co_return got;
+  if (!party.voucher) {
+    if (same_bytes(bytes, proof(party.secret, std::string(side) + said))) co_return Result<void>{};
+    co_return fail(Errc::eperm, "does not know the secret");
+  }
+  const auto length = get<std::uint16_t>(bytes, 0);
+  if (length > kCredentialBytesMax)
+    co_return fail(Errc::eperm, "a credential of {} bytes; allowed are {}", length, kCredentialBytesMax);
+  bytes.resize(length);
+  auto reading_on = stream.read_exactly(bytes, deadline);
+  if (Result<void> got = co_await reading_on; !got) co_return got;
+  auto checking = party.voucher->check(std::move(bytes), std::string(side) + digest(said));
+  co_return co_await checking;
 }
 
 replog::Wire common_wire(const Party& party, std::string_view message) {
   return std::min(party.wire, static_cast<replog::Wire>(get<std::uint8_t>(message, kWireAt)));
 }
 
-Result<void> check_beginning(std::string_view message) {
-  if (!message.starts_with(kMagic)) return fail(Errc::eperm, "not a controller");
+Result<void> check_beginning(const Party& party, std::string_view message) {
+  if (!message.starts_with(kMagic) && !message.starts_with(kVouchedMagic)) return fail(Errc::eperm, "not a controller");
+  if (!message.starts_with(magic(party)))
+    return fail(Errc::protocol_version, "has {}: give all controllers the same Cookie or CookieFile, or none of them",
+                party.voucher ? "a secret, and this controller has none" : "no secret, and this controller has one");
   if (const auto protocol = get<std::uint16_t>(message, kMagic.size()); protocol != kProtocol)
     return fail(Errc::protocol_version, "speaks protocol {} of the controller link, not {}", protocol, kProtocol);
   return {};
 }
 
 Result<Caller> check_hello(const Party& party, std::string_view hello) {
-  FLURM_TRY_VOID(check_beginning(hello));
+  FLURM_TRY_VOID(check_beginning(party, hello));
   const auto from = get<std::uint64_t>(hello, kHelloFrom), to = get<std::uint64_t>(hello, kHelloTo);
   const auto purpose = static_cast<Purpose>(get<std::uint8_t>(hello, kHelloPurpose));
   if (hello.substr(kHelloCluster, kDigestBytes) != party.cluster) return fail(Errc::eperm, "of another cluster");
@@ -67,7 +106,7 @@ Party make_party(std::uint64_t self, std::vector<std::uint64_t> others, const st
 
 io::Task<Result<replog::Wire>> greet(std::shared_ptr<io::Stream> stream, std::shared_ptr<const Party> party, std::uint64_t to,
                                      Purpose purpose, io::Deadline deadline) {
-  std::string hello = begin_message();
+  std::string hello = begin_message(*party);
   put(hello, static_cast<std::uint8_t>(purpose));
   put(hello, static_cast<std::uint8_t>(party->wire));
   put(hello, party->self);
@@ -80,18 +119,17 @@ io::Task<Result<replog::Wire>> greet(std::shared_ptr<io::Stream> stream, std::sh
   std::string challenge(kChallengeBytes, '\0');
   auto reading = stream->read_exactly(challenge, deadline);
   if (Result<void> got = co_await reading; !got) co_return fail(got.error());
-  if (Result<void> good = check_beginning(challenge); !good) co_return fail(good.error());
+  if (Result<void> good = check_beginning(*party, challenge); !good) co_return fail(good.error());
 
-  auto proving = stream->write_all(make_proof(*party, kCaller, hello, challenge), deadline);
+  auto proving = prove(*stream, *party, kCaller, hello + challenge, deadline);
   if (Result<void> sent = co_await proving; !sent) co_return fail(sent.error());
-  std::string answer(kDigestBytes, '\0');
-  auto answering = stream->read_exactly(answer, deadline);
-  if (Result<void> got = co_await answering; !got) {
-    if (got.error().code != Errc::closed) co_return fail(got.error());
-    co_return fail(Errc::eperm, "{}: refused us: another secret, cluster or list of members there?", stream->peer());
+  auto checking = check_proof(*stream, *party, kCalled, hello + challenge, deadline);
+  if (Result<void> good = co_await checking; !good) {
+    if (good.error().code == Errc::eperm) co_return fail(Errc::eperm, "{}: {}", stream->peer(), good.error().text);
+    if (good.error().code != Errc::closed) co_return fail(good.error());
+    co_return fail(Errc::eperm, "{}: refused us: another {}, cluster or list of members there?", stream->peer(),
+                   party->voucher ? "key, SlurmUser" : "secret");
   }
-  if (!same_bytes(answer, make_proof(*party, kCalled, hello, challenge)))
-    co_return fail(Errc::eperm, "{}: does not know the secret", stream->peer());
   co_return common_wire(*party, challenge);
 }
 
@@ -105,7 +143,7 @@ io::Task<Result<Caller>> receive(std::shared_ptr<io::Stream> stream, std::shared
   Result<Caller> caller = check_hello(*party, hello);
   if (!caller && caller.error().code != Errc::protocol_version) co_return caller;
 
-  std::string challenge = begin_message();
+  std::string challenge = begin_message(*party);
   put<std::uint8_t>(challenge, 0);
   put(challenge, static_cast<std::uint8_t>(party->wire));
   challenge += io::random_bytes(kNonceBytes);
@@ -113,12 +151,9 @@ io::Task<Result<Caller>> receive(std::shared_ptr<io::Stream> stream, std::shared
   if (Result<void> sent = co_await sending; !sent) co_return fail(sent.error());
   if (!caller) co_return caller;  // the challenge told the other side which protocol is spoken here
 
-  std::string answer(kDigestBytes, '\0');
-  auto answering = stream->read_exactly(answer, deadline);
-  if (Result<void> got = co_await answering; !got) co_return fail(got.error());
-  if (!same_bytes(answer, make_proof(*party, kCaller, hello, challenge)))
-    co_return fail(Errc::eperm, "does not know the secret");
-  auto proving = stream->write_all(make_proof(*party, kCalled, hello, challenge), deadline);
+  auto checking = check_proof(*stream, *party, kCaller, hello + challenge, deadline);
+  if (Result<void> good = co_await checking; !good) co_return fail(good.error());
+  auto proving = prove(*stream, *party, kCalled, hello + challenge, deadline);
   if (Result<void> sent = co_await proving; !sent) co_return fail(sent.error());
   co_return caller;
 }

@@ -1,12 +1,14 @@
-// cluster/handshake.hpp — the first thing on every connection: both sides prove that they know the secret.
-// The messages and the reasons are in docs/cluster.md.
+// cluster/handshake.hpp — the first thing on every connection: both sides prove that they know the secret, or, where
+// there is none, that they run as SlurmUser. The messages and the reasons are in docs/cluster.md.
 #pragma once
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.hpp"
+#include "cluster/voucher.hpp"
 #include "io/stream.hpp"
 #include "io/task.hpp"
 #include "replog/transport.hpp"
@@ -26,6 +28,7 @@ struct Party {
   std::string cluster;                ///< digest of the cluster's name
   std::string secret;
   replog::Wire wire = replog::Wire::own;  ///< the newest form of the log's messages that it knows
+  std::optional<Voucher> voucher;         ///< in place of the secret
 };
 
 Party make_party(std::uint64_t self, std::vector<std::uint64_t> others, const std::string& cluster_name,

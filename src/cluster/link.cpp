@@ -197,9 +197,10 @@ Result<void> LinkImpl::start() {
   const bool alone = options_.members.size() == 1;
   if (options_.secret.empty()) {
     if (alone) return {};
-    return fail(Errc::einval,
-                "{} controllers need a shared secret: FLURM_COOKIE, or Cookie or CookieFile in flurm.conf",
-                options_.members.size());
+    if (!options_.voucher || options_.tls != LinkTls::no)
+      return fail(Errc::einval,
+                  "{} controllers need a shared secret: FLURM_COOKIE, or Cookie or CookieFile in flurm.conf",
+                  options_.members.size());
   }
   if (Result<void> listening = listen(own->port); !listening) {
     if (!alone) return listening;
@@ -235,6 +236,7 @@ void LinkImpl::set_members(std::vector<Member> members) {
   }
   Party party = make_party(options_.self, ids, options_.cluster_name, options_.secret);
   party.wire = options_.wire;
+  if (options_.secret.empty()) party.voucher = options_.voucher;
   party_ = std::make_shared<const Party>(std::move(party));
   for (const OtherPtr& other : before) {
     leave(*other, {Errc::closed, "it is no member any more"});

@@ -7,11 +7,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.hpp"
 #include "cluster/members.hpp"
+#include "cluster/voucher.hpp"
 #include "io/loop.hpp"
 #include "io/task.hpp"
 #include "replog/transport.hpp"
@@ -49,7 +51,8 @@ struct LinkOptions {
   std::string cluster_name;
   std::uint64_t self = 1;
   std::vector<Member> members;  ///< self included
-  std::string secret;           ///< never logged; empty: there is only one member, which listens nowhere
+  std::string secret;           ///< never logged; without one, a single member listens nowhere
+  std::optional<Voucher> voucher;  ///< for several members without a secret
   LinkTls tls = LinkTls::no;
   std::string version;      ///< of this software, told to the others
   std::string listen_host;  ///< numeric address; empty: all

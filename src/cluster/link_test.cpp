@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/log.hpp"
+#include "cluster/bytes.hpp"
 #include "cluster/channel.hpp"
 #include "cluster/handshake.hpp"
 #include "cluster/proof.hpp"
@@ -226,6 +227,53 @@ TEST_F(LinkTest, a_wrong_secret_gets_nowhere_from_either_side) {
   EXPECT_FALSE(reaches(a, b.self()));
   EXPECT_FALSE(reaches(b, a.self()));
   EXPECT_NE(a.peers()[0].error.find("refused"), std::string::npos) << a.peers()[0].error;
+}
+
+/// Says that each credential is of one user, as a munged would for his processes.
+class OneUser final : public auth::Authenticator {
+ public:
+  explicit OneUser(uid_t uid, std::string added = "") : uid_(uid), added_(std::move(added)) {}
+  wire::AuthSection::Plugin plugin() const override { return wire::AuthSection::munge; }
+  Result<void> reach() const override { return {}; }
+  Result<std::string> encode(std::string_view payload, std::optional<uid_t>) const override {
+    std::string out;
+    put<std::uint32_t>(out, uid_);
+    return out + std::string(payload) + added_;
+  }
+  Result<auth::Decoded> decode(std::string_view credential) const override {
+    return auth::Decoded{.uid = get<std::uint32_t>(credential, 0), .payload = std::string(credential.substr(4))};
+  }
+  Result<std::string> sign(const wire::Cred&) const override { return ""; }
+  Result<std::string> sign(const wire::SbcastCred&) const override { return ""; }
+  Result<std::string> sign(const wire::NodeAddrs&, std::uint16_t) const override { return ""; }
+  Result<void> verify(std::string_view, std::string_view, uid_t) const override { return {}; }
+
+ private:
+  uid_t uid_;
+  std::string added_;
+};
+
+TEST_F(LinkTest, without_a_secret_only_root_and_slurm_user_get_in) {
+  constexpr uid_t kSlurmUser = 64030;
+  static const OneUser slurm(kSlurmUser), root(0), user(1000), other_words(0, "!");
+  const auto members = local_members(5);
+  const auto vouched = [&](std::size_t self, const OneUser& who) -> Link& {
+    LinkOptions options = link_options(members, self);
+    options.secret.clear();
+    options.voucher.emplace(loop_, who, kSlurmUser);
+    return start(options);
+  };
+  Link& a = vouched(0, slurm);
+  ASSERT_TRUE(both_reach(a, vouched(1, root)));
+  const std::pair<Link*, std::string> strangers[] = {{&vouched(2, user), "runs as user 1000"},
+                                                     {&vouched(3, other_words), "for something else"},
+                                                     {&start(link_options(members, 4)), "has a secret"}};
+  std::size_t peer = 1;
+  for (const auto& [stranger, why] : strangers) {
+    EXPECT_TRUE(wait_for(loop_, [&] { return a.peers()[peer].error.contains(why); })) << a.peers()[peer].error;
+    EXPECT_FALSE(reaches(*stranger, a.self()));
+    ++peer;
+  }
 }
 
 TEST_F(LinkTest, a_wrong_cluster_gets_nowhere) {

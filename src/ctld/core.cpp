@@ -147,6 +147,7 @@ Result<void> Core::open_link() {
                                       .self = membership_.own().id,
                                       .members = membership_.members,
                                       .secret = flurm_conf_.cookie,
+                                      .voucher = cluster::Voucher(loop_, *authenticator_, controller_.slurm_user),
                                       .tls = static_cast<cluster::LinkTls>(flurm_conf_.link_tls),
                                       .version = FLURM_VERSION,
                                       .listen_host = membership_.link_host,
@@ -319,7 +320,6 @@ void Core::follow_members() {
   cluster_orders_.emplace(
       loop_, *link_, *log_, *membership_tracker_,
       ClusterOrders::Options{.default_port = flurm_conf_.controller_port,
-                             .has_secret = !flurm_conf_.cookie.empty(),
                              .locate = [this](std::string_view name) -> std::optional<cluster::Member> {
                                const auto named = configured_members(*controller_.config, flurm_conf_);
                                for (const cluster::Member& member : named.value_or(std::vector<cluster::Member>{}))

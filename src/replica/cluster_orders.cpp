@@ -132,8 +132,10 @@ io::Task<Result<std::string>> ClusterOrders::add_here(std::string text) {
   std::optional<cluster::Member> member = cluster::read_member_text(1, text);
   if (!member) co_return fail(Errc::einval, "'{}' is no controller's address", text);
   member->id = cluster::member_id(member->name);
-  if (!options_.has_secret || link_.port() == 0)
-    co_return fail(Errc::einval, "{} has no shared secret, or cannot listen for others: see CookieFile in flurm.conf",
+  if (link_.port() == 0)
+    co_return fail(Errc::einval,
+                   "{} does not listen for others: it was started alone and with no shared secret, or its ControllerPort "
+                   "was taken; name the new one in SlurmctldHost, and start it again",
                    membership_tracker_.self().name);
   std::vector<cluster::Member> all = link_.members();
   if (const auto known = std::ranges::find(all, member->id, &cluster::Member::id); known != all.end()) {

@@ -16,7 +16,6 @@ class ClusterOrders {
  public:
   struct Options {
     std::uint16_t default_port = 0;  ///< of the controller link
-    bool has_secret = false;         ///< without one nobody can join
     /// Where the configuration as it is now says that a controller is.
     std::function<std::optional<cluster::Member>(std::string_view name)> locate;
     /// This member is about to be removed: ends what it does for clients.

@@ -12,6 +12,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "cluster/link.hpp"
 #include "cluster/members.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/slurm_conf.hpp"
@@ -146,10 +147,9 @@ void check_controllers(const conf::Config& config, const conf::FlurmConf& flurm_
     for (const conf::ControllerHost& host : config.controllers)
       members.push_back({cluster::member_id(host.name), host.name, host.addr, flurm_conf.controller_port});
   if (const Result<void> checked = cluster::check_members(members); !checked) report.error(key, checked.error().text);
-  if (members.size() > 1 && flurm_conf.cookie.empty())
-    report.error(key, fmt::format("{} controllers need a shared secret: FLURM_COOKIE, or Cookie or CookieFile in "
-                                  "flurm.conf",
-                                  members.size()));
+  if (members.size() > 1 && flurm_conf.cookie.empty() &&
+      static_cast<cluster::LinkTls>(flurm_conf.link_tls) != cluster::LinkTls::no)
+    report.error("LinkTls", "needs a shared secret: FLURM_COOKIE, or Cookie or CookieFile in flurm.conf");
   if (members.size() == 2)
     report.warning(key,
                    "two controllers take jobs only while both run; add a third SlurmctldHost line and start flurmctld "

@@ -201,8 +201,6 @@ class ThreeControllers(SlurmSite):
     def machines(self):
         lines = super().machines().replace("\n", "\nSlurmctldHost=b(127.0.0.2)\nSlurmctldHost=c(127.0.0.3)\n", 1)
         self.controller_names = re.findall(r"SlurmctldHost=(.*)\(", lines)
-        self.write("cookie", os.urandom(16).hex(), secret=True)
-        self.flurm_extra += "\nCookieFile={dir}/etc/cookie"
         return lines
 
 
