@@ -160,10 +160,13 @@ class Handover(unittest.TestCase):
             found = self.c.sacct("-aD", "-Snow-1days", form="JobID,JobName,User,State,ExitCode,End")
             return [row for row in found if row["JobName"] != "cron"]
 
-        self.wait_none(lambda: [row for row in rows() if row["End"] == "Unknown"])
         once = {**dict.fromkeys(self.jobs, 1), "het": 2, "array": 4, "salloc": 1, "batch": 16, "sh": 8}
-        self.assertEqual(collections.Counter(row["JobName"] for row in rows()),
-                         {name: 2 * count for name, count in once.items()}, [row["JobID"] for row in rows()])
+        # sacct does not show a job that was held until it has heard more of it, so no open row does not mean all rows.
+        with contextlib.suppress(AssertionError):
+            wait_for(lambda: sum(row["End"] != "Unknown" for row in rows()) >= 2 * sum(once.values()), PATIENCE)
+        self.assertEqual(dict(collections.Counter(row["JobName"] for row in rows())),
+                         {name: 2 * count for name, count in once.items()},
+                         " ".join(f"{row['JobID']}:{row['JobName']}" for row in rows()))
         for row in rows():
             failed = row["JobID"].partition(".")[0] in self.jobs["failed"]
             self.assertEqual((row["State"], row["ExitCode"]), ("FAILED", "3:0") if failed else ("COMPLETED", "0:0"))

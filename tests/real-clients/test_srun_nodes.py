@@ -606,6 +606,8 @@ class SameAsSlurmd(unittest.TestCase):
         return re.sub(r"\[\d+\]", "[PID]", text)
 
     def sees(self, c, options, *command):
+        # srun ends before its job has left the nodes; the next job would get other nodes or cores in one of the clusters.
+        wait_for(lambda: not c.squeue("%i"), 60, "the end of the job before")
         done = c.try_run("srun", *options, "--label", *command)
         return sorted(self.normal(done.stdout + done.stderr, c).splitlines()), done.returncode
 
