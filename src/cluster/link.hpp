@@ -34,6 +34,7 @@ enum class CallKind : std::uint8_t {
   members = 7,     ///< who is a member as the log of the called one has it; for guests, too
   order = 8,       ///< an administrator's order about the members, for the leader
   leave = 9,       ///< the leader is about to remove the called member
+  ticket = 10,     ///< of two members: the file that says which may go on alone
   formats = 16,    ///< which stored forms of the state a member knows
 };
 

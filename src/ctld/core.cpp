@@ -49,6 +49,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
       membership_(std::move(setup.membership)),
       log_sizes_(std::move(setup.log)),
       log_wire_(setup.log_wire),
+      shares_files_(setup.shares_files),
       on_end_(std::move(on_end)),
       authenticator_(make_authenticator(setup, users_)),
       replica_(loop_),
@@ -99,6 +100,7 @@ void Core::end(Result<void> result) {
 io::Task<> Core::close() {
   migration_.stop();
   if (membership_tracker_) membership_tracker_->stop();
+  if (tie_breaker_) tie_breaker_->stop();
   if (cluster_orders_) cluster_orders_->stop();
   if (leader_proxy_) leader_proxy_->stop();
   if (state_hash_check_) state_hash_check_->stop();
@@ -138,7 +140,7 @@ replog::RaftOptions Core::raft_options() {
 
 /// The controller link, whose members are known to each other by the ids that their logs have.
 Result<void> Core::open_link() {
-  if (membership_.members.size() % 2 == 0)
+  if (membership_.members.size() % 2 == 0 && membership_.members.size() > 2)
     log(Level::warn, "cluster.even",
         {{"controllers", membership_.members.size()}, {"effect", "one less would be as safe: use an odd number"}});
   if (membership_.members.size() == 1)
@@ -207,6 +209,7 @@ io::Task<Result<void>> Core::start() {
   if (!started) co_return std::unexpected(with_advice(started.error()));
   if (stopping_) co_return Result<void>{};
   membership_tracker_->start();
+  if (Result<void> noted = tie_breaker_->start(); !noted) co_return std::unexpected(with_advice(noted.error()));
   auto readying = become_ready();
   const Result<void> ready = co_await readying;
   if (stopping_ || leaving_) co_return Result<void>{};
@@ -317,6 +320,12 @@ void Core::follow_members() {
     state_hash_check_->set_others(std::move(others));
   });
   membership_tracker_->on_removed([this] { io::spawn(stop()); });
+  tie_breaker_ = std::make_shared<TieBreaker>(
+      loop_, *link_, *log_,
+      TieBreaker::Options{.shared_folder = controller_.config->state_save_location,
+                          .data_folder = flurm_conf_.ra_data_dir,
+                          .is_one_of_two = membership_.members.size() == 2 && shares_files_,
+                          .all_know_it = [this] { return replica_.format() != state::kOldestFormat; }});
   cluster_orders_.emplace(
       loop_, *link_, *log_, *membership_tracker_,
       ClusterOrders::Options{.default_port = flurm_conf_.controller_port,
@@ -326,7 +335,8 @@ void Core::follow_members() {
                                  if (conf::same_word(member.name, name)) return member;
                                return {};
                              },
-                             .leave = [this] { return leave(); }});
+                             .leave = [this] { return leave(); },
+                             .before_removal = [this] { return tie_breaker_->before_removal(); }});
 }
 
 /// What clients have asked for is answered while the others still take it from here.

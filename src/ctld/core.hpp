@@ -30,6 +30,7 @@
 #include "replica/membership_tracker.hpp"
 #include "replica/replica.hpp"
 #include "replica/state_hash_check.hpp"
+#include "replica/tie_breaker.hpp"
 #include "replog/log.hpp"
 #include "replog/raft_log.hpp"
 #include "requests/controller.hpp"
@@ -50,6 +51,7 @@ struct Setup {
   // What no site sets, and the simulation does.
   replog::RaftOptions log;  ///< sizes of files and messages
   replog::Wire log_wire = replog::Wire::own;
+  bool shares_files = true;  ///< StateSaveLocation is a folder apart from that of the log
 };
 
 std::unique_ptr<auth::Authenticator> make_authenticator(const Setup& setup, auth::Users& users);
@@ -139,6 +141,7 @@ class Core final : private ControllerProcess {
   Membership membership_;
   const replog::RaftOptions log_sizes_;
   const replog::Wire log_wire_;
+  const bool shares_files_;
   OnEnd on_end_;
   std::function<void(const conf::Config&)> on_reread_;
   mutable auth::Users users_;
@@ -161,6 +164,7 @@ class Core final : private ControllerProcess {
   std::unique_ptr<cluster::Link> link_;
   std::unique_ptr<replog::Log> log_;
   std::optional<MembershipTracker> membership_tracker_;
+  std::shared_ptr<TieBreaker> tie_breaker_;
   std::optional<ClusterOrders> cluster_orders_;
   std::optional<LeaderProxy> leader_proxy_;
   std::optional<StateHashCheck> state_hash_check_;

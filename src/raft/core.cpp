@@ -126,6 +126,7 @@ void Core::follow(Term term, MemberId leader) {
     silent_ticks_ = 0;
   }
   role_ = Role::follower;
+  goes_alone_ = false;
   leader_ = leader;
   if (leader != 0) last_leader_ = leader;
   patient_ = leader != 0;

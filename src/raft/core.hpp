@@ -147,6 +147,14 @@ class Core {
   Result<Place> promote_member(MemberId id);
   Result<Place> remove_member(MemberId id);
 
+  /// Where this member is one of exactly two, which both vote: the entry that says so. Else 0, as while it cannot
+  /// stand.
+  Index pair() const;
+  /// Leads without the other of a pair(), which learns from then on. Each of two has all that is committed, so this
+  /// loses nothing, provided that the caller has once seen that entry committed, and has made sure that the other will
+  /// neither go alone from it nor remove this one. Errors: eagain (pair() is another).
+  Result<void> go_alone(Index since);
+
   /// Asks for a linearizable read; Ready::reads answers. Errors: not_leader; eagain (this leader has not committed
   /// anything yet, or kReadsMax wait).
   Result<void> read(std::uint64_t id);
@@ -234,6 +242,7 @@ class Core {
   // core_members.cpp
   Result<Place> change_members(const std::vector<Member>& members);
   Result<void> may_change() const;
+  void take_others_vote();
   void meet_members();
   void part_with_removed();
   MemberId furthest() const;
@@ -272,6 +281,7 @@ class Core {
   bool vote_changed_ = false;  // since it was handed to the disk
   bool patient_ = false;       // somebody leads or is being elected
   bool trial_ = false;         // of a candidate: it asks, and does not stand yet
+  bool goes_alone_ = false;    // of a candidate: its own vote is enough
   bool owes_reply_ = false;    // of a follower: something is not stored yet
   bool heir_told_ = false;     // of a leader: see heir_
   unsigned silent_ticks_ = 0;  // since the leader was heard, or this member voted or stood

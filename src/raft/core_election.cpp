@@ -89,7 +89,7 @@ void Core::count_votes() {
       ++open;
     }
   }
-  if (yes >= majority) return trial_ ? stand() : lead();
+  if (yes >= majority || goes_alone_) return trial_ ? stand() : lead();
   // Votes were split: the next try soon, and not all at once.
   if (!trial_ && yes + open < majority) {
     patient_ = false;
@@ -112,6 +112,7 @@ void Core::lead() {
   // Entries of former terms count as committed only with one of its own (dissertation, 3.6.2).
   append({first_of_term_, vote_.term, EntryKind::none, nullptr});
   uncommitted_bytes_ += size_of(entries_.at(first_of_term_));
+  if (std::exchange(goes_alone_, false)) take_others_vote();
 }
 
 Result<void> Core::on(MemberId from, Term term, const VoteRequest& request) {

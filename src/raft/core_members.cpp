@@ -53,6 +53,28 @@ Result<Place> Core::remove_member(MemberId id) {
   return change_members(list);
 }
 
+Index Core::pair() const {
+  const Members& now = members_.now();
+  const bool two_vote = now.list.size() == 2 && std::ranges::all_of(now.list, &Member::votes) && votes(now);
+  return two_vote && role_ != Role::failed && may_stand() && stored_ >= now.since ? now.since : 0;
+}
+
+Result<void> Core::go_alone(Index since) {
+  if (since == 0 || since != pair()) return fail(Errc::eagain, "the members are not the two of entry {}", since);
+  if (goes_alone_) return {};
+  follow(vote_.term, 0);
+  stand();
+  goes_alone_ = true;
+  return {};
+}
+
+void Core::take_others_vote() {
+  std::vector<Member> list = members_.now().list;
+  for (Member& member : list) member.votes = member.id == options_.self;
+  const Result<Place> changed = change_members(list);
+  FLURM_CHECK(changed, "{}", changed.error().text);
+}
+
 /// Has a peer for each of the others.
 void Core::meet_members() {
   const std::vector<Member>& list = members_.now().list;

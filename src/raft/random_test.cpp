@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <functional>
 #include <iostream>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -18,10 +19,11 @@ namespace {
 
 class History {
  public:
-  History(std::uint64_t seed, bool prints) : random_(mix(seed, 17)) {
+  /// is_pair: two found the log, and whenever there are two, either may go on alone.
+  History(std::uint64_t seed, bool prints, bool is_pair) : random_(mix(seed, 17)), is_pair_(is_pair) {
     if (prints) world_.tell = [](const std::string& line) { std::cout << line << '\n'; };
     world_.tells_messages = std::getenv("FLURM_MESSAGES") != nullptr;
-    const MemberId founders = 3 + below(3);
+    const MemberId founders = is_pair ? 2 : 3 + below(3);
     std::vector<Member> list;
     for (MemberId id = 1; id <= founders; ++id) list.push_back({id, fmt::format("host{}", id), true});
     const MemberId all = founders + below(2);
@@ -101,6 +103,7 @@ class History {
         {below(6), [this] { on_any_core([this](Core& core) { core.gone(any()); }); }},
         {below(20), [this] { read(); }},
     };
+    if (is_pair_) happens_.emplace_back(5 + below(40), [this] { break_tie(); });
     for (const auto& [weight, action] : happens_) weights_ += weight;
   }
 
@@ -159,6 +162,21 @@ class History {
     if (world_.is_up(id)) world_.read(id);
   }
 
+  /// The third, which chooses whoever asks first.
+  bool wins(MemberId id, Index pair) { return winners_.emplace(pair, id).first->second == id; }
+
+  /// At any moment, whether the other is gone or not.
+  void break_tie() {
+    const MemberId id = any();
+    if (!world_.is_up(id) || world_.core(id).pair() == 0) return;
+    Core& core = world_.core(id);
+    if (core.has_settled()) noted_[id] = core.pair();
+    if (noted_[id] != core.pair() || !chance(30) || !wins(id, core.pair()) || chance(30)) return;
+    may_fail(core.go_alone(core.pair()));
+    world_.say("{} goes alone", id);
+    world_.look(id);
+  }
+
   /// Some wishes come at a bad moment.
   template <class Done>
   void may_fail(const Done& done) {
@@ -185,7 +203,8 @@ class History {
         may_fail(node.core->add_member({other, fmt::format("host{}", other), false}));
       } else if (!member->votes) {
         may_fail(node.core->promote_member(other));
-      } else if (node.core->members().list.size() > 2) {
+      } else if (node.core->members().list.size() > 2 ||
+                 (is_pair_ && other != id && node.core->pair() != 0 && wins(id, node.core->pair()))) {
         may_fail(node.core->remove_member(other));
       }
       world_.look(id);
@@ -262,6 +281,9 @@ class History {
 
   World world_;
   std::uint64_t random_;
+  bool is_pair_;
+  std::map<Index, MemberId> winners_;
+  std::map<MemberId, Index> noted_;  // the pair that each has seen committed
   std::vector<std::pair<std::uint64_t, std::function<void()>>> happens_;
   std::uint64_t weights_ = 0;
   unsigned loss_ = 0;
@@ -274,14 +296,14 @@ std::uint64_t number_of(const char* variable, std::uint64_t otherwise) {
   return text ? std::strtoull(text, nullptr, 10) : otherwise;
 }
 
-TEST(RaftRandom, NothingThatGoesWrongBreaksAPromise) {
+void run_histories(bool is_pair) {
   const std::uint64_t one = number_of("FLURM_SEED", 0);
   const std::uint64_t first = one != 0 ? one : 1, count = one != 0 ? 1 : number_of("FLURM_SEEDS", 3000);
   int broken = 0;
   Seen all;
   for (std::uint64_t seed = first; seed < first + count && broken < 10; ++seed) {
     try {
-      History history(seed, one != 0);
+      History history(seed, one != 0, is_pair);
       history.run();
       const Seen& seen = history.seen();
       all.leaders += seen.leaders;
@@ -308,6 +330,9 @@ TEST(RaftRandom, NothingThatGoesWrongBreaksAPromise) {
   EXPECT_GT(all.snapshots, count / 10);
   EXPECT_GT(all.reads, count / 10);
 }
+
+TEST(RaftRandom, NothingThatGoesWrongBreaksAPromise) { run_histories(false); }
+TEST(RaftRandom, NorWhereOneOfTwoGoesOnAlone) { run_histories(true); }
 
 }  // namespace
 }  // namespace flurm::raft::testing

@@ -191,6 +191,8 @@ io::Task<Result<std::string>> ClusterOrders::remove_here(std::string name) {
     (void)co_await asking;
     break;
   }
+  auto preparing = options_.before_removal();
+  if (Result<void> prepared = co_await preparing; !prepared) co_return fail(prepared.error());
   auto removing = log_.remove_member(gone.id);
   if (Result<void> removed = co_await removing; !removed) co_return fail(removed.error());
   co_return fmt::format("{} is removed{}", gone.name, voted ? "; it ends by itself where it runs" : "");

@@ -20,6 +20,8 @@ class ClusterOrders {
     std::function<std::optional<cluster::Member>(std::string_view name)> locate;
     /// This member is about to be removed: ends what it does for clients.
     std::function<io::Task<>()> leave;
+    /// TieBreaker::before_removal().
+    std::function<io::Task<Result<void>>()> before_removal;
   };
 
   ClusterOrders(io::Loop& loop, cluster::Link& link, replog::Log& log, MembershipTracker& membership_tracker, Options options);

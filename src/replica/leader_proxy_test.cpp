@@ -37,6 +37,8 @@ class MadeUpLog final : public replog::Log {
   io::Task<Result<void>> add_member(replog::Member) override { co_return Result<void>{}; }
   io::Task<Result<void>> promote_member(std::uint64_t) override { co_return Result<void>{}; }
   io::Task<Result<void>> remove_member(std::uint64_t) override { co_return Result<void>{}; }
+  std::uint64_t pair() const override { return 0; }
+  Result<void> go_alone(std::uint64_t) override { return {}; }
   void propose(std::vector<std::string> entries, Done done) override {
     if (!leads()) return done(fail(Errc::not_leader));
     for (std::string& entry : entries) agreed_.entries.push_back(std::move(entry));

@@ -81,6 +81,9 @@ class Log {
   virtual io::Task<Result<void>> add_member(Member member) = 0;
   virtual io::Task<Result<void>> promote_member(std::uint64_t id) = 0;
   virtual io::Task<Result<void>> remove_member(std::uint64_t id) = 0;
+  /// For two members; see raft::Core.
+  virtual std::uint64_t pair() const = 0;
+  virtual Result<void> go_alone(std::uint64_t since) = 0;
 
   /// Appends the entries in order, all or none in one write. Proposals of one loop iteration share a write. `done`
   /// may be called before propose() returns only with an error.

@@ -70,6 +70,8 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   io::Task<Result<void>> remove_member(std::uint64_t id) override {
     return change([id](raft::Core& core) { return core.remove_member(id); });
   }
+  std::uint64_t pair() const override { return runs() ? core().pair() : 0; }
+  Result<void> go_alone(std::uint64_t since) override;
   void propose(std::vector<std::string> entries, Done done) override;
   void tell_committed(std::uint64_t member) override;
   bool leads() const override { return leads_; }
@@ -388,6 +390,14 @@ io::Task<Result<void>> RaftLog::hand_over(std::uint64_t to) {
   }
   if (leader() == 0 || leader() == options_.self) co_return fail(Errc::timed_out, "no other member took over in time");
   co_return Result<void>{};
+}
+
+Result<void> RaftLog::go_alone(std::uint64_t since) {
+  if (!runs()) return fail(refusal());
+  Result<void> begun = member_->ask([since](raft::Core& core) { return core.go_alone(since); });
+  look();
+  carry_out();
+  return begun;
 }
 
 io::Task<Result<void>> RaftLog::change(std::function<Result<raft::Place>(raft::Core&)> how) {

@@ -64,8 +64,9 @@ Result<Survivor> survivor_in(wal::Folder& folder) {
     if (entry.kind != raft::EntryKind::members) continue;
     FLURM_TRY(survivor.members, raft::unpack_members(*entry.bytes));
   }
-  if (const Member* own = raft::find_member(survivor.members, survivor.self); own && !own->votes)
-    return knows_too_little;
+  const Member* own = raft::find_member(survivor.members, survivor.self);
+  // One of two has lost its vote whenever the other went on alone.
+  if (own && !own->votes && survivor.members.size() != 2) return knows_too_little;
   return survivor;
 }
 
@@ -80,6 +81,7 @@ Result<void> keep_members(wal::Folder& folder, const std::vector<std::uint64_t>&
     return fail(Errc::einval, "{}: {}", folder.path(),
                 left.size() == 1 ? "its controller is the only one that counts; just start it"
                                  : "these controllers are a majority; just start them");
+  std::ranges::find(left, survivor.self, &Member::id)->votes = true;
   const wal::Options options = wal_options({.self = survivor.self});
   FLURM_TRY_VOID(use_own_form(folder, options, {.member = survivor.self}));
   FLURM_TRY(const auto stored, wal::Log::open(folder, options));

@@ -54,6 +54,7 @@ void Controller::start() {
     setup.flurm_conf.cookie = "the secret of the simulation";
     setup.flurm_conf.ra_data_dir = "/sim/" + machine_.name;
     setup.flurm_conf.raft_snapshot_interval = snapshot_interval_;
+    setup.shares_files = false;
     setup.log.segment_bytes = 32 << 10;
     setup.log.snapshot_trailing = snapshot_interval_ / 4;
     setup.log.snapshot_piece_bytes = 16 << 10;

@@ -152,8 +152,8 @@ void check_controllers(const conf::Config& config, const conf::FlurmConf& flurm_
     report.error("LinkTls", "needs a shared secret: FLURM_COOKIE, or Cookie or CookieFile in flurm.conf");
   if (members.size() == 2)
     report.warning(key,
-                   "two controllers take jobs only while both run; add a third SlurmctldHost line and start flurmctld "
-                   "there, then any one of them may fail");
+                   "either of two controllers may fail while they share StateSaveLocation, and new jobs are on one disk "
+                   "then; add a third SlurmctldHost line and start flurmctld there to need no shared folder");
 }
 
 }  // namespace flurm::site
