@@ -2,19 +2,23 @@
 #include "base/log.hpp"
 
 #include <fcntl.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
+#include <ctime>
 #include <memory>
 #include <mutex>
 #include <vector>
 
 #include "base/debug_flags.hpp"
 #include "base/log_file.hpp"
+#include "base/log_places.hpp"
+#include "spdlog/pattern_formatter.h"
 #include "spdlog/sinks/basic_file_sink.h"
 #include "spdlog/sinks/stdout_sinks.h"
-#include "spdlog/sinks/syslog_sink.h"
 #include "spdlog/spdlog.h"
 
 namespace flurm {
@@ -26,8 +30,34 @@ std::shared_ptr<spdlog::logger> sink;
 std::string sink_program = "flurm", sink_file;
 LogCopy sink_copy = LogCopy::none;
 bool sink_on_stderr = true;
+std::atomic<bool> sink_is_syslog = false;
+std::atomic<std::optional<Level>> syslog_level;
+std::atomic<std::uint16_t> time_format = 0;
+std::shared_ptr<spdlog::logger> schedule_sink;
+std::string schedule_file;
+std::atomic<bool> schedule_on = false;
 
 constexpr std::string_view kLevelNames[] = {"fatal", "error", "warn", "info", "verbose", "debug", "debug2"};
+
+/// LogTimeFormat=clock: the microseconds of CPU time that this process has had.
+struct CpuClock : spdlog::custom_flag_formatter {
+  void format(const spdlog::details::log_msg&, const std::tm&, spdlog::memory_buf_t& out) override {
+    fmt::format_to(std::back_inserter(out), "{}", std::clock());
+  }
+  std::unique_ptr<custom_flag_formatter> clone() const override { return std::make_unique<CpuClock>(); }
+};
+
+std::unique_ptr<spdlog::formatter> line_formatter() {
+  // By Slurm's numbers: iso8601_ms, iso8601, rfc5424_ms, rfc5424, clock, short, thread_id.
+  static constexpr const char* kTimes[] = {"%Y-%m-%dT%H:%M:%S.%e", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M:%S.%e%z",
+                                           "%Y-%m-%dT%H:%M:%S%z",  "%*",                "%b %d %H:%M:%S",
+                                           "%b %d %H:%M:%S.%f %t"};
+  const std::size_t format = time_format;
+  auto formatter = std::make_unique<spdlog::pattern_formatter>();
+  formatter->add_flag<CpuClock>('*').set_pattern(std::string(kTimes[format < std::size(kTimes) ? format : 0]) +
+                                                 " %n[%P] %v");
+  return formatter;
+}
 
 std::shared_ptr<spdlog::logger> make_sink(const std::string& program, const std::string& file, LogCopy copy) {
   std::vector<spdlog::sink_ptr> places;
@@ -42,7 +72,7 @@ std::shared_ptr<spdlog::logger> make_sink(const std::string& program, const std:
     return nullptr;
   }
   auto made = std::make_shared<spdlog::logger>(program, places.begin(), places.end());
-  made->set_pattern("%Y-%m-%dT%H:%M:%S.%e %n[%P] %v");
+  made->set_formatter(line_formatter());
   made->flush_on(spdlog::level::trace);
   return made;
 }
@@ -77,14 +107,7 @@ void append_value(std::string& line, const std::string& value) {
   line += '"';
 }
 
-}  // namespace
-
-bool log_enabled(Level level) { return level <= current_level.load(std::memory_order_relaxed); }
-Level log_level() { return current_level; }
-void log_set_level(Level level) { current_level = level; }
-
-void log(Level level, std::string_view event, std::initializer_list<LogField> fields) {
-  if (!log_enabled(level) && !is_flagged(event)) return;
+std::string line_of(Level level, std::string_view event, std::initializer_list<LogField> fields) {
   std::string line(kLevelNames[static_cast<int>(level)]);
   line += ' ';
   line += event;
@@ -94,7 +117,32 @@ void log(Level level, std::string_view event, std::initializer_list<LogField> fi
     line += '=';
     append_value(line, field.value);
   }
-  current_sink()->info(line);
+  return line;
+}
+
+void to_syslog(Level level, const std::string& line) {
+  static constexpr int kPriorities[] = {LOG_CRIT, LOG_ERR, LOG_WARNING, LOG_INFO, LOG_INFO, LOG_DEBUG, LOG_DEBUG};
+  static std::once_flag opened;
+  std::call_once(opened, [] { openlog(program_invocation_short_name, LOG_PID, LOG_DAEMON); });
+  syslog(kPriorities[static_cast<int>(level)], "%s", line.c_str());
+}
+
+}  // namespace
+
+bool log_enabled(Level level) {
+  return level <= current_level.load(std::memory_order_relaxed) || level <= syslog_level.load(std::memory_order_relaxed);
+}
+Level log_level() { return current_level; }
+void log_set_level(Level level) { current_level = level; }
+
+void log(Level level, std::string_view event, std::initializer_list<LogField> fields) {
+  const bool wanted = level <= current_level.load(std::memory_order_relaxed) || is_flagged(event);
+  const std::optional<Level> most = syslog_level.load(std::memory_order_relaxed);
+  const bool for_sink = wanted && !sink_is_syslog, for_syslog = most ? level <= *most : wanted && sink_is_syslog;
+  if (!for_sink && !for_syslog) return;
+  const std::string line = line_of(level, event, fields);
+  if (for_sink) current_sink()->info(line);
+  if (for_syslog) to_syslog(level, line);
 }
 
 bool log_open(std::string_view program, const std::string& file, Level level, LogCopy copy) {
@@ -105,17 +153,16 @@ bool log_open(std::string_view program, const std::string& file, Level level, Lo
   sink_program = program;
   sink_file = file;
   sink_copy = copy;
+  sink_is_syslog = false;
   sink_on_stderr = file.empty() || copy == LogCopy::standard_error;
   current_level = level;
   return true;
 }
 
 void log_open_syslog(std::string_view program, Level level) {
-  const std::string name(program);
-  auto made = std::make_shared<spdlog::logger>(
-      name, std::make_shared<spdlog::sinks::syslog_sink_mt>(name, LOG_PID, LOG_DAEMON, false));
   std::lock_guard lock(sink_mutex);
-  sink = std::move(made);
+  sink.reset();
+  sink_is_syslog = true;
   sink_program = program;
   sink_file.clear();
   sink_on_stderr = false;
@@ -129,8 +176,35 @@ bool log_on_stderr() {
 
 void log_reopen() {
   std::lock_guard lock(sink_mutex);
+  if (!schedule_file.empty())
+    if (auto made = make_sink(sink_program, schedule_file, LogCopy::none)) schedule_sink = std::move(made);
   if (sink_file.empty()) return;
   if (auto made = make_sink(sink_program, sink_file, sink_copy)) sink = std::move(made);
+}
+
+void log_copy_to_syslog(std::optional<Level> level) { syslog_level = level; }
+void log_set_time_format(std::uint16_t format) { time_format = format; }
+
+bool schedule_log_open(const std::string& file) {
+  std::lock_guard lock(sink_mutex);
+  schedule_file = file;
+  schedule_sink = file.empty() ? nullptr : make_sink(sink_program, file, LogCopy::none);
+  return file.empty() || schedule_sink;
+}
+
+bool schedule_log_switch(bool on) {
+  std::lock_guard lock(sink_mutex);
+  schedule_on = on && schedule_sink;
+  return schedule_sink != nullptr;
+}
+
+bool schedule_log_is_on() { return schedule_on; }
+
+void schedule_log(std::string_view event, std::initializer_list<LogField> fields) {
+  std::unique_lock lock(sink_mutex);
+  const auto to = schedule_on ? schedule_sink : nullptr;
+  lock.unlock();
+  if (to) to->info(line_of(Level::info, event, fields));
 }
 
 }  // namespace flurm

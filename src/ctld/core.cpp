@@ -119,6 +119,9 @@ io::Task<> Core::close() {
     auto ended = cluster_orders_->ended();
     co_await ended;
   }
+  primary_programs_.set(false, *controller_.config);
+  auto programs = primary_programs_.ended();
+  co_await programs;
 }
 
 replog::RaftOptions Core::raft_options() {
@@ -430,6 +433,7 @@ void Core::follow_migration() {
   if (work == work_) return;
   if (std::exchange(work_, work) != Work::none) leader_.stop();
   if (work != Work::none) leader_.start();
+  primary_programs_.set(work == Work::all, *controller_.config);
 }
 
 /// ShadowPort stays for good, and slurmctld's old port is taken too: steps keep the address that they began with.

@@ -16,6 +16,7 @@
 #include "conf/flurm_conf.hpp"
 #include "conf/other_conf.hpp"
 #include "ctld/config_files.hpp"
+#include "ctld/primary_programs.hpp"
 #include "daemon/sack_server.hpp"
 #include "io/event.hpp"
 #include "io/timer.hpp"
@@ -155,6 +156,7 @@ class Core final : private ControllerProcess {
   io::Timer ports_again_{loop_, [this] { move_ports(); }};
   std::string port_trouble_;
   std::uint64_t ports_revision_ = 0;  // of state::Migration
+  PrimaryPrograms primary_programs_{loop_};
   bool leads_ = false;                // and its configuration is in the state
   enum class Work : std::uint8_t { none, beside_slurm, all } work_ = Work::none;  // of leader_
   std::optional<conf::CgroupConf> cgroup_conf_;

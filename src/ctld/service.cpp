@@ -84,6 +84,14 @@ std::string secret_to_pass_on(const conf::FlurmConf& conf) {
   return finds_it ? "" : conf.cookie;
 }
 
+void take_log_settings(daemon::Needs& needs, const conf::Config& config, bool beside_slurm) {
+  needs.syslog_debug = config.slurmctld_syslog_debug;
+  needs.time_format = config.log_fmt;
+  // A running slurmctld may have that file.
+  needs.schedule_log_file = config.sched_logfile + (beside_slurm && !config.sched_logfile.empty() ? ".flurm" : "");
+  needs.logs_schedule = config.sched_log_level > 0;
+}
+
 /// The process around the controller: signals, files, the port for administrators.
 class Service {
  public:
@@ -101,6 +109,7 @@ class Service {
     core_.on_reread([this](const conf::Config& config) {
       needs_.level = daemon::level_of(config.slurmctld_debug, options_.manner.verbose);
       if (!config.slurmctld_logfile.empty() && !core_.began_migrating()) needs_.log_file = config.slurmctld_logfile;
+      take_log_settings(needs_, config, core_.began_migrating());
       daemon::open_log(options_.manner, needs_);
     });
     if (http_port_ != 0)
@@ -385,6 +394,7 @@ daemon::Needs needs_of(const ServiceOptions& options, const Plan& plan) {
           .level = daemon::level_of(config.slurmctld_debug, options.manner.verbose),
           .pid_file = config.slurmctld_pidfile,
           .folders = {{plan.flurm_conf.ra_data_dir, "RaDataDir of flurm.conf", 0700}}};
+  take_log_settings(needs, config, plan.migrates);
   for (std::uint32_t i = 0; i < config.slurmctld_port_count; ++i)
     needs.ports.push_back({plan.membership.rpc_host, static_cast<std::uint16_t>(config.slurmctld_port + i)});
   std::ranges::move(daemon::sack_folders(config.authtype, config.authinfo, "slurmctld"), std::back_inserter(needs.folders));

@@ -13,6 +13,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/log_places.hpp"
 #include "daemon/notify.hpp"
 #include "daemon/port.hpp"
 #include "daemon/signals.hpp"
@@ -74,7 +75,7 @@ Level level_of(int debug, int verbose) {
   return kLevels[std::clamp<int>(debug + verbose, 0, std::size(kLevels) - 1)];
 }
 
-void open_log(const Manner& manner, const Needs& needs) {
+static void open_main_log(const Manner& manner, const Needs& needs) {
   const std::string& file = manner.log_file.empty() ? needs.log_file : manner.log_file;
   Result<void> made = file.empty() ? Result<void>() : make_log_file(file, needs.user);
   const LogCopy copy = manner.to_stderr ? LogCopy::standard_error : LogCopy::none;
@@ -88,6 +89,20 @@ void open_log(const Manner& manner, const Needs& needs) {
   log(Level::error, "daemon.log_elsewhere", {{"file", file}, {"error", error}});
   if (io::is_unsettled())
     std::fprintf(stderr, "%s: no log in %s: %s\n", program_invocation_short_name, file.c_str(), error.c_str());
+}
+
+void open_log(const Manner& manner, const Needs& needs) {
+  constexpr int kDebug5 = 9;
+  const bool said = needs.syslog_debug >= 0 && needs.syslog_debug <= kDebug5;
+  log_copy_to_syslog(said ? std::optional(level_of(needs.syslog_debug, 0)) : std::nullopt);
+  log_set_time_format(needs.time_format);
+  open_main_log(manner, needs);
+  const std::string& file = needs.schedule_log_file;
+  const Result<void> made = file.empty() ? Result<void>() : make_log_file(file, needs.user);
+  if (!schedule_log_open(file))
+    log(Level::error, "daemon.no_schedule_log",
+        {{"file", file}, {"error", made ? "SlurmSchedLogFile cannot be opened" : made.error().text}});
+  schedule_log_switch(needs.logs_schedule);
 }
 
 Result<void> begin(const Manner& manner, const Needs& needs) {

@@ -37,6 +37,10 @@ struct Needs {
   Level level = Level::info;
   std::string pid_file;  ///< empty: none
   std::vector<Folder> folders;
+  int syslog_debug = -1;          ///< SlurmctldSyslogDebug and its kin; what is no level: not said
+  std::uint16_t time_format = 0;  ///< LogTimeFormat
+  std::string schedule_log_file{};
+  bool logs_schedule = false;
 };
 
 /// SlurmctldDebug and its kin, and as many -v.

@@ -3,7 +3,10 @@
 
 #include <algorithm>
 
+#include "acct/limit_reason.hpp"
 #include "base/debug_flags.hpp"
+#include "base/hostlist.hpp"
+#include "base/log_places.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -47,6 +50,31 @@ state::PreemptJobs preempting(const sched::Plan& plan) {
     command.pairs.push_back({each.job, each.preemptor, each.partition});
   }
   return command;
+}
+
+/// SlurmSchedLogFile. A plan names a waiting job only when something about it has changed.
+void log_plan(const state::ClusterState& state, const sched::Plan& plan, std::uint64_t took_us) {
+  if (!schedule_log_is_on() || (plan.starts.empty() && plan.waiting.empty() && plan.preempted.empty())) return;
+  schedule_log("sched.pass", {{"queue", state.pending.size()}, {"starts", plan.starts.size()}, {"us", took_us}});
+  for (const sched::Placement& each : plan.starts) {
+    std::vector<std::string> nodes;
+    std::uint32_t cpus = 0;
+    for (const model::NodeShare& share : each.shares) {
+      if (const model::Node* node = state.node(share.node)) nodes.push_back(node->config.name);
+      cpus += share.cpus;
+    }
+    schedule_log("sched.allocate",
+                 {{"job_id", std::to_string(each.job.v) + (each.task == kNoVal32 ? "" : fmt::format("_{}", each.task))},
+                  {"nodes", compress_hosts_sorted(nodes)},
+                  {"cpus", cpus},
+                  {"partition", each.partition},
+                  {"by", each.backfilled ? "backfill" : "main"}});
+  }
+  for (const sched::Preempted& each : plan.preempted)
+    schedule_log("sched.preempt", {{"job_id", each.job.v}, {"for", each.preemptor.v}});
+  for (const sched::Waiting& each : plan.waiting)
+    if (const model::Job* job = state.job(each.job); job && job->reason != each.reason)  // expected starts shift often
+      schedule_log("sched.wait", {{"job_id", each.job.v}, {"reason", acct::reason_name(each.reason)}});
 }
 
 void count_pass(Statistics& statistics, std::uint64_t took_us, std::size_t queue) {
@@ -135,6 +163,7 @@ io::Task<> Scheduler::run() {
     const std::uint64_t took_us = io::monotonic_us() - begin_us;
     count_pass(context_.statistics, took_us, queue);
     count_backfill(context_.statistics, plan.backfill, io::now());
+    log_plan(*snapshot, plan, took_us);
     const bool starts_some = !plan.starts.empty();
     auto committing = commit(std::move(plan), *snapshot);
     if (!co_await committing) break;

@@ -154,6 +154,8 @@ class Service {
     node_.measure_energy();
     needs_.level = daemon::level_of(node_.setup.config.slurmd_debug, manner_.verbose);
     needs_.log_file = node_.setup.settings.log_file;
+    needs_.syslog_debug = node_.setup.config.slurmd_syslog_debug;
+    needs_.time_format = node_.setup.config.log_fmt;
     daemon::open_log(manner_, needs_);
     set_debug_flags(node_.setup.config.debug_flags);
     log(Level::info, "noded.reconfigured");
@@ -324,7 +326,9 @@ Result<void> run_service(const ServiceOptions& options) {
                             .log_file = setup.settings.log_file,
                             .level = daemon::level_of(setup.config.slurmd_debug, options.manner.verbose),
                             .pid_file = conf::expand_node_path(setup.config.slurmd_pidfile, loaded->node),
-                            .folders = {{setup.settings.spool_directory, "SlurmdSpoolDir"}}};
+                            .folders = {{setup.settings.spool_directory, "SlurmdSpoolDir"}},
+                            .syslog_debug = setup.config.slurmd_syslog_debug,
+                            .time_format = setup.config.log_fmt};
   std::ranges::move(daemon::sack_folders(setup.config.authtype, setup.config.authinfo, "slurm"),
                     std::back_inserter(needs.folders));
   if (!io::has_inherited()) FLURM_TRY_VOID(daemon::check_port("", loaded->node.port));  // that says more than the lock

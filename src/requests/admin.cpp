@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/debug_flags.hpp"
+#include "base/log_places.hpp"
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
 #include "conf/slurm_conf.hpp"
@@ -312,8 +313,20 @@ Answer set_debug_flags(Controller& c, const Call& call) {
   return rc_answer(call, Errc::success);
 }
 
-/// There is no log of the scheduler apart, which Slurm says where SlurmSchedLogFile names none.
-Answer set_schedlog_level(Controller&, const Call& call) { return rc_answer(call, Errc::disabled); }
+Answer set_schedlog_level(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::SetDebugLevel>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const bool on = request->debug_level > 0;
+  if (!schedule_log_switch(on)) {
+    log(Level::warn, "ctld.no_schedule_log", {{"why", "SlurmSchedLogFile is not set, or cannot be opened"}});
+    return rc_answer(call, Errc::disabled);
+  }
+  log(Level::info, "ctld.schedule_log", {{"level", int{on}}, {"uid", call.uid}});
+  auto config = std::make_shared<conf::Config>(*c.config);
+  config->sched_log_level = on;
+  c.config = std::move(config);
+  return rc_answer(call, Errc::success);
+}
 
 io::Task<Answer> set_dampening(Controller& c, Call call) {
   const auto* request = call.as<wire::SetFsDampeningFactor>();
