@@ -62,12 +62,13 @@ void apply_rlimits(Environment& env, std::uint32_t propagate_mask, std::uint64_t
   if (memory_mib != 0) lower_rlimit(RLIMIT_RSS, memory_mib << 20);
 }
 
-void lower_rlimit(int resource, std::uint64_t value) {
+bool lower_rlimit(int resource, std::uint64_t value, int pid) {
   const auto which = static_cast<__rlimit_resource>(resource);
   rlimit now{};
-  if (getrlimit(which, &now) != 0 || now.rlim_max <= value) return;
+  if (prlimit(pid, which, nullptr, &now) != 0) return false;
+  if (now.rlim_max <= value) return true;
   now.rlim_cur = now.rlim_max = value;
-  (void)setrlimit(which, &now);
+  return prlimit(pid, which, &now, nullptr) == 0;
 }
 
 }  // namespace flurm::exec

@@ -20,7 +20,7 @@ inline constexpr std::uint32_t kAllRlimits = 0xffffffff;
 void apply_rlimits(Environment& env, std::uint32_t propagate_mask, std::uint64_t memory_mib,
                    const std::function<void(std::string)>& complain);
 
-/// Soft and hard limit of this process become `value` where they may be more.
-void lower_rlimit(int resource, std::uint64_t value);
+/// Soft and hard limit of a process (0: this one) become `value` where they may be more. False: that was refused.
+bool lower_rlimit(int resource, std::uint64_t value, int pid = 0);
 
 }  // namespace flurm::exec

@@ -35,7 +35,10 @@ enum class SlurmRequest : std::int32_t {  // NOLINT(performance-enum-size): an i
   node_rank = 21,
   adopt = 22,  ///< pid
   x11_display = 23,
+  user = 24,   ///< mode, uid, text
+  group = 25,  ///< mode, gid, text
   name_space = 26,
+  host = 27,  ///< mode, text
   name_spaces = 28,
   notify = 4022,  ///< text
 };

@@ -109,6 +109,24 @@ void fields(codec::Archive& ar, StepSpank& m) {
   ar("in_space", m.in_space, codec::since(7));
 }
 
+void fields(codec::Archive& ar, NamedGroup& m) {
+  ar("gid", m.gid);
+  ar("name", m.name);
+}
+
+void fields(codec::Archive& ar, NamedHost& m) {
+  ar("name", m.name);
+  ar("address", codec::bytes(m.address));
+}
+
+void fields(codec::Archive& ar, StepNames& m) {
+  ar("gecos", m.gecos);
+  ar("home", m.home);
+  ar("shell", m.shell);
+  ar("groups", m.groups);
+  ar("hosts", m.hosts);
+}
+
 void fields(codec::Archive& ar, Identity& m) {
   ar("uid", m.uid);
   ar("gid", m.gid);
@@ -165,6 +183,9 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("kill_patience_s", m.kill_patience_s);
   ar("kill_wait_s", m.kill_wait_s, codec::since(7));
   ar("sluid", m.sluid, codec::since(7));
+  ar("names", codec::present_u8(m.names), codec::since(7));
+  ar("locked_memory", m.locked_memory, codec::since(7));
+  ar("limit_adopted", m.limit_adopted, codec::since(7));
 }
 
 Result<StepLaunch> unpack_launch(std::string_view body) { return unpack_greeting<StepLaunch>(body); }

@@ -115,6 +115,25 @@ struct StepSpank {
   bool in_space = false;  ///< they see the job's own directories, where it has such
 };
 
+struct NamedGroup {
+  std::uint32_t gid = 0;
+  std::string name;
+};
+struct NamedHost {
+  std::string name;
+  std::string address;  ///< 4 or 16 bytes, in network order
+};
+
+/// What nss_slurm is told beside StepLaunch::user.
+struct StepNames {
+  std::string gecos, home, shell;
+  std::vector<NamedGroup> groups;
+  std::vector<NamedHost> hosts;  ///< of two with one name the first counts
+};
+
+/// Which of the supervisor's memory is never paged out.
+enum class LockedMemory : std::uint8_t { none, present, all };
+
 struct StepLaunch {
   std::uint16_t protocol = kStepProtocol;
   StepKey key;
@@ -125,6 +144,8 @@ struct StepLaunch {
   std::vector<std::string> env;
   std::string work_dir;
   bool append = false;
+  LockedMemory locked_memory = LockedMemory::none;
+  bool limit_adopted = false;  ///< a login that the step adopts gets the limits on memory that tasks have
   std::optional<std::uint32_t> umask;
   std::optional<std::int32_t> nice;
   std::uint32_t rlimit_mask = 0;
@@ -160,6 +181,7 @@ struct StepLaunch {
   std::uint32_t kill_patience_s = kNoVal32;  ///< what SIGKILL does not end in that time is given up; kNoVal32: never
   std::uint32_t kill_wait_s = 30;            ///< KillWait, which the orders of a slurmd do not bring
   std::uint64_t sluid = 0;                   ///< for StepState
+  std::optional<StepNames> names;
 };
 
 void fields(codec::Archive& ar, TaskStream& m);
@@ -174,6 +196,9 @@ void fields(codec::Archive& ar, StepX11& m);
 void fields(codec::Archive& ar, SpankOption& m);
 void fields(codec::Archive& ar, StepSpace& m);
 void fields(codec::Archive& ar, StepSpank& m);
+void fields(codec::Archive& ar, NamedGroup& m);
+void fields(codec::Archive& ar, NamedHost& m);
+void fields(codec::Archive& ar, StepNames& m);
 void fields(codec::Archive& ar, Identity& m);
 void fields(codec::Archive& ar, StepLaunch& m);
 

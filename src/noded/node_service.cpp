@@ -9,7 +9,9 @@
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "daemon/begin.hpp"
+#include "io/worker.hpp"
 #include "noded/adopted_step.hpp"
+#include "noded/connection_owner.hpp"
 #include "noded/scripts.hpp"
 #include "noded/step_accounting.hpp"
 #include "rpc/forward.hpp"
@@ -103,6 +105,7 @@ const std::map<MsgType, NodeService::Route>& NodeService::routes() {
       {REQUEST_JOB_NOTIFY, {&NodeService::notify, concerned, writes}},
       {REQUEST_DAEMON_STATUS, {&NodeService::daemon_status, anybody, reads}},
       {REQUEST_JOB_ID, {&NodeService::job_of_process, anybody, reads}},
+      {REQUEST_NETWORK_CALLERID, {&NodeService::job_of_connection, concerned, reads}},
       {REQUEST_JOB_STEP_PIDS, {&NodeService::step_pids, concerned, reads}},
   };
   return kRoutes;
@@ -524,6 +527,38 @@ io::Task<Reply> NodeService::job_of_process(Request request) {
     co_return with_credential(Reply::of(MsgType::RESPONSE_JOB_ID, answer, request.version()));
   }
   co_return Reply::rc(Errc::invalid_job_id, request.version());
+}
+
+/// Users are told of their own jobs alone.
+io::Task<Reply> NodeService::job_of_connection(Request request) {
+  if (!request.is<wire::CallerIdRequest>()) co_return Reply::rc(Errc::einval, request.version());
+  const std::uint32_t uid = request.identity.uid;
+  std::vector<StepLink::Ptr> links;
+  for (const auto& [job_id, job] : node_.jobs.all())
+    if (uid == job->facts.uid || node_.may_command(uid))
+      for (const auto& [step_id, link] : job->steps) links.push_back(link);
+  std::optional<std::uint64_t> inode;
+  if (!links.empty()) {
+    auto finding =
+        io::on_slow_worker(node_.loop, [asked = request.as<wire::CallerIdRequest>()] { return source_socket(asked); });
+    inode = co_await finding;
+  }
+  wire::CallerIdResponse answer;
+  answer.step_id.job_id = JobId{kNoVal32};
+  answer.node_name = node_.setup.facts.node_name;
+  for (std::size_t i = 0; inode && i < links.size(); ++i) {
+    auto asking = links[i]->ask(exec::StepFrame::query);
+    const auto reply = co_await asking;
+    if (!reply || !reply->state) continue;
+    auto looking = io::on_slow_worker(
+        node_.loop, [pids = reply->state->pids, socket = *inode] { return any_holds_socket(pids, socket); });
+    if (const bool holds = co_await looking; !holds) continue;
+    answer.step_id.job_id = JobId{reply->state->key.job_id};
+    answer.step_id.step_id = reply->state->key.step_id;
+    break;
+  }
+  log(Level::verbose, "noded.caller_id", {{"uid", uid}, {"job_id", answer.step_id.job_id.v}});
+  co_return with_credential(Reply::of(MsgType::RESPONSE_NETWORK_CALLERID, answer, request.version()));
 }
 
 }  // namespace flurm::noded

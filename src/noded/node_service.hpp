@@ -72,6 +72,7 @@ class NodeService {
   io::Task<rpc::Reply> daemon_status(rpc::Request request);
   io::Task<rpc::Reply> step_pids(rpc::Request request);
   io::Task<rpc::Reply> job_of_process(rpc::Request request);
+  io::Task<rpc::Reply> job_of_connection(rpc::Request request);
 
   static io::Task<void> run_health_check(NodeService& self);
   static io::Task<void> run_reboot(NodeService& self, std::string features);

@@ -32,6 +32,7 @@
 #include "noded/daemon.hpp"
 #include "noded/node_config.hpp"
 #include "noded/node_service.hpp"
+#include "noded/own_cpus.hpp"
 #include "noded/rpc_peers.hpp"
 #include "noded/spank.hpp"
 #include "rpc/forward.hpp"
@@ -158,6 +159,7 @@ class Service {
     needs_.time_format = node_.setup.config.log_fmt;
     daemon::open_log(manner_, needs_);
     set_debug_flags(node_.setup.config.debug_flags);
+    choose_own_cpus(node_.setup);
     log(Level::info, "noded.reconfigured");
     service_.registration().register_node();
   }
@@ -337,6 +339,7 @@ Result<void> run_service(const ServiceOptions& options) {
     for (const char* name : {"/ended_jobs", "/cred_state"}) unlink((setup.settings.spool_directory + name).c_str());
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   set_debug_flags(setup.config.debug_flags);
+  choose_own_cpus(setup);
   if (!options.conf_server.empty() && !loaded->shares_machine) link_configuration(node.conf_file);
   if (options.locks_memory && mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
     log(Level::warn, "noded.not_locked", {{"error", std::strerror(errno)}});

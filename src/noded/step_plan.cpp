@@ -13,6 +13,7 @@
 #include "fmt/format.h"
 #include "noded/multi_prog.hpp"
 #include "noded/spank.hpp"
+#include "noded/step_names.hpp"
 #include "noded/step_reports.hpp"
 #include "wire/versions.hpp"
 
@@ -262,6 +263,7 @@ exec::StepLaunch plan_batch_step(const wire::BatchJobLaunch& job, exec::Identity
   plan.key = {.job_id = job.job_id.v, .step_id = kBatchStep, .restart_count = job.restart_cnt};
   plan.user = std::move(user);
   plan_common(plan, job.job_id.v, facts, settings, config, job.acctg_freq, job.profile);
+  plan.names = step_names(job.cred, config);
   plan.script = job.script;
   exec::TaskLaunch& task = plan.tasks.emplace_back();
   task.argv = {fmt::format("{}/{}", plan.directory, exec::kScriptName)};
@@ -288,6 +290,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
               .het_component = order.step_id.step_het_comp};
   plan.user = std::move(user);
   plan_common(plan, job_id, facts, settings, config, order.acctg_freq, order.profile);
+  plan.names = step_names(order.cred, config);
   plan.user_prolog = order.task_prolog;
   plan.user_epilog = order.task_epilog;
   plan.work_dir = order.cwd;
@@ -362,6 +365,7 @@ exec::StepLaunch plan_extern_step(const wire::Cred& cred, exec::Identity user, c
   plan.key = {.job_id = job_id, .step_id = kExternStep, .restart_count = cred.job_restart_cnt};
   plan.user = std::move(user);
   plan_common(plan, job_id, facts, settings, config, {}, conf::kProfileNone);
+  plan.names = step_names(cred, config);
   plan.admin_prolog.clear();
   plan.admin_epilog.clear();
   plan.work_dir = "/";

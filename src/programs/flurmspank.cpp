@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "spank/name_service.hpp"
 #include "spank/step.hpp"
 #include "stepd/supervisor.hpp"
 
@@ -49,6 +50,7 @@ int around_job(spank::Phase phase, const char* plugstack, const char* plugin_dir
 
 int main(int argc, char** argv) {
   if (argc == 1) {
+    spank::leave_out_nss_slurm();
     spank::Step plugins;
     return stepd::run_supervisor(&plugins);
   }

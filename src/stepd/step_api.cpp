@@ -69,8 +69,11 @@ void StepApi::accept() {
   // Users' connections must not keep the node's daemon out.
   const auto oldest = std::ranges::find(callers_, false, &Caller::may_command);
   if (callers_.size() >= kCallersMax && oldest != callers_.end()) callers_.erase(oldest);
-  callers_.push_back(
-      {.fd = std::move(fd), .number = ++accepted_, .uid = peer.uid, .may_command = peer.uid == 0 || peer.uid == geteuid()});
+  callers_.push_back({.fd = std::move(fd),
+                      .number = ++accepted_,
+                      .uid = peer.uid,
+                      .pid = peer.pid,
+                      .may_command = peer.uid == 0 || peer.uid == geteuid()});
 }
 
 /// False when the conversation is over.

@@ -20,6 +20,7 @@ class StepApi {
     exec::Fd fd;
     std::uint64_t number = 0;
     std::uint32_t uid = 0;
+    pid_t pid = 0;
     bool may_command = false;   ///< root, or whoever runs the node's daemon
     std::uint16_t version = 0;  ///< that it was told to speak; 0: not yet
     bool put_off = false;       ///< its answer comes through answer()

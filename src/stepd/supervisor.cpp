@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
@@ -107,6 +108,7 @@ int Supervisor::run() {
     finish(static_cast<std::int32_t>(ready.error().code));
   } else if (auto started = start(); !started) {
     log_line(started.error().text);
+    open_api();
     fail_launch(static_cast<std::int32_t>(started.error().code));
   }
   loop();
@@ -127,8 +129,26 @@ Result<void> Supervisor::set_up() {
 
   FLURM_TRY(directory_, StepDirectory::open(launch_));
   FLURM_TRY(listener_, directory_->listen());
-  open_api();
+  // nss_slurm would ask here for the programs that we wait for before the tasks begin, and nobody would answer.
+  if (!launch_.names) open_api();
+  lock_memory();
   return {};
+}
+
+void Supervisor::lock_memory() const {
+  if (launch_.locked_memory == exec::LockedMemory::none) return;
+  if (mlockall(MCL_CURRENT) != 0)
+    return log_line(fmt::format("slurmstepd_memlock: memory is not locked: {}", std::strerror(errno)));
+  if (launch_.locked_memory != exec::LockedMemory::all) return;
+  // Beyond a limit that binds us, later allocations would fail. Whether one does, only a try shows.
+  rlimit limit{};
+  if (getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && mlockall(MCL_FUTURE | MCL_ONFAULT) == 0) {
+    if (limit.rlim_cur == RLIM_INFINITY) return;
+    void* const beyond = mmap(nullptr, limit.rlim_cur, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (beyond != MAP_FAILED && munmap(beyond, limit.rlim_cur) == 0) return;
+  }
+  (void)mlockall(MCL_CURRENT);
+  log_line("slurmstepd_memlock_all: only present memory is locked; it takes CAP_IPC_LOCK or no RLIMIT_MEMLOCK");
 }
 
 Result<void> Supervisor::start() {

@@ -72,6 +72,7 @@ class Supervisor {
 
   // Lifecycle (supervisor.cpp)
   Result<void> set_up();
+  void lock_memory() const;
   Result<void> start();
   Result<void> begin();
   void loop();
@@ -145,6 +146,7 @@ class Supervisor {
   bool serve(StepApi::Caller& caller);
   bool serve_pmi(StepApi::Caller& caller);
   std::optional<std::string> answer(exec::SlurmRequest question, exec::ValueReader& in, StepApi::Caller& caller);
+  void limit_memory_of(pid_t login) const;
   std::optional<std::string> obey(exec::SlurmRequest order, exec::ValueReader& in, StepApi::Caller& caller);
   std::optional<std::string> obey_signal(exec::ValueReader& in);
   std::optional<std::string> obey_attach(exec::ValueReader& in, std::uint16_t version);
@@ -168,6 +170,7 @@ class Supervisor {
   exec::Fd listener_, children_;  ///< children_: signalfd for SIGCHLD
   std::list<Connection> connections_;
   std::optional<StepApi> api_, pmi_api_;
+  bool api_opened_ = false;
   std::string conf_file_;             ///< for the deputy
   std::uint16_t slurmd_version_ = 0;  ///< of the slurmd that has the node; 0: none has
   bool has_deputy_ = false;           ///< it is the only one of connections_ then

@@ -4,8 +4,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/slurm_numbers.hpp"
+#include "exec/rlimits.hpp"
+#include "stepd/names.hpp"
 #include "stepd/supervisor.hpp"
 
 namespace flurm::stepd {
@@ -24,6 +27,7 @@ std::string outcome_of(Errc rc) { return exec::outcome(static_cast<std::int32_t>
 
 /// In the spool, above the job's directory, where Slurm's programs look.
 void Supervisor::open_api() {
+  if (std::exchange(api_opened_, true)) return;
   const std::string spool = launch_.directory.substr(0, launch_.directory.rfind('/') + 1);
   auto api = StepApi::listen(spool + exec::slurm_socket_name(launch_.node_name, launch_.key), kSlurmRequestMax,
                              [this](StepApi::Caller& caller) { return serve(caller); });
@@ -118,6 +122,7 @@ std::optional<std::string> Supervisor::answer(SlurmRequest question, exec::Value
       const bool done =
           caller.may_command && tracker_ && launch_.key.step_id == kExternStep && lives && tracker_->adopt(argument);
       adopted_ = adopted_ || done;
+      if (done && launch_.limit_adopted) limit_memory_of(argument);
       log_line("process " + std::to_string(argument) + (done ? " adopted" : " not adopted"));
       append_value(answer, done ? 0 : -1);
       return answer;
@@ -127,6 +132,11 @@ std::optional<std::string> Supervisor::answer(SlurmRequest question, exec::Value
       append_value(answer, x11_ ? static_cast<std::int32_t>(x11_->xauthority().size() + 1) : std::int32_t{0});
       if (x11_) answer.append(x11_->xauthority().c_str(), x11_->xauthority().size() + 1);
       return answer;
+    case SlurmRequest::user:
+    case SlurmRequest::group:
+    case SlurmRequest::host:
+      return look_up_name(question, in, caller.version, launch_,
+                          [&] { return std::ranges::count(processes(), caller.pid) != 0; });
     case SlurmRequest::name_space:
     case SlurmRequest::name_spaces:
       append_value(answer, std::int32_t{0});  // the machine's
@@ -134,6 +144,13 @@ std::optional<std::string> Supervisor::answer(SlurmRequest question, exec::Value
     default:
       return caller.may_command ? obey(question, in, caller) : std::nullopt;
   }
+}
+
+void Supervisor::limit_memory_of(pid_t login) const {
+  if (launch_.memory_mib == 0) return;
+  if (!exec::lower_rlimit(RLIMIT_RSS, launch_.memory_mib << 20, login) ||
+      (virtual_limit() != 0 && !exec::lower_rlimit(RLIMIT_AS, virtual_limit(), login)))
+    log_line("ulimit_pam_adopt: the limits of process " + std::to_string(login) + " cannot be set");
 }
 
 std::optional<std::string> Supervisor::obey(SlurmRequest order, exec::ValueReader& in, StepApi::Caller& caller) {

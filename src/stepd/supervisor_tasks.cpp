@@ -127,6 +127,7 @@ Result<void> Supervisor::start_tasks() {
 
 /// Plugins see all tasks as processes before the first runs its program.
 Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
+  open_api();
   const bool has_plugins = plugins_ && !is_extern();
   Pipe gate;
   if (has_plugins) {

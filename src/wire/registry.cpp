@@ -11,6 +11,7 @@
 #include "wire/msg/assoc_mgr.hpp"
 #include "wire/msg/batch_job_launch.hpp"
 #include "wire/msg/burst_buffer.hpp"
+#include "wire/msg/caller_id.hpp"
 #include "wire/msg/cluster.hpp"
 #include "wire/msg/crontab.hpp"
 #include "wire/msg/daemon_control.hpp"
@@ -303,6 +304,8 @@ constexpr MessageInfo kRows[] = {
     row<SuspendInt>(REQUEST_SUSPEND_INT),
     row<JobStepKill>(REQUEST_KILL_JOB),
     row<JobArrayResponse>(RESPONSE_JOB_ARRAY_ERRORS),
+    row<CallerIdRequest>(REQUEST_NETWORK_CALLERID),
+    row<CallerIdResponse>(RESPONSE_NETWORK_CALLERID),
     row<TopJob>(REQUEST_TOP_JOB),
     row<TokenRequest>(REQUEST_AUTH_TOKEN),
     row<TokenResponse>(RESPONSE_AUTH_TOKEN),
