@@ -9,7 +9,7 @@
 
 set(FLURM_LESS_OPTIMIZED -O1 CACHE STRING "How tests and rooms that say SELDOM are optimized")
 
-set(FLURM_ROOM_ORDER base codec raft wal member oldlog wire model conf acct acct_wire state sched translate slurmstate handover io jobsubmit lua auth daemon rpc replog cluster exec site pmix x11 http store replica
+set(FLURM_ROOM_ORDER base codec raft wal member oldlog wire model conf acct acct_wire state sched translate slurmstate handover io jobsubmit lua auth daemon rpc replog cluster exec site pmix x11 http jobcomp store replica
     leader requests migrate api ctld stepd spank noded dbd cli)
 
 # Rooms in the order of FLURM_ROOM_ORDER. One that has only headers yet is left out: it has nothing to build.

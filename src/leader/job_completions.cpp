@@ -10,10 +10,13 @@
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <nlohmann/json.hpp>
 
 #include "acct/limit_reason.hpp"
+#include "base/sluid.hpp"
 #include "conf/values.hpp"
 #include "exec/fd.hpp"
+#include "translate/accounting_records.hpp"
 #include "translate/launch.hpp"
 #include "translate/tres.hpp"
 
@@ -52,7 +55,7 @@ std::string_view scheduler_name(model::StartedBy by) {
   }
 }
 
-/// What both kinds of record say and the job does not hold as such.
+/// What all kinds of record say and the job does not hold as such.
 struct CompletedRun {
   CompletedRun(const state::ClusterState& state, const model::Job& job)
       : limit_min(job.time_limit), start(job.resize_time ? job.resize_time : job.start_time) {
@@ -72,7 +75,113 @@ struct CompletedRun {
   std::uint32_t cpus = 0;
 };
 
+std::string utc_time_text(TimeS time) {
+  const auto seconds = static_cast<std::time_t>(time.v);
+  std::tm utc{};
+  char text[32] = "";
+  return time && gmtime_r(&seconds, &utc) && std::strftime(text, sizeof text, "%FT%T", &utc) ? text : "";
+}
+
+/// "/root/physics/lab/lab": the user's own association names its account once more.
+std::string parent_accounts(const acct::Books& books, std::uint32_t assoc) {
+  std::string path;
+  std::size_t left = books.assocs().size();
+  for (const acct::Assoc* at = books.assocs().find(assoc); at && left-- > 0; at = books.assocs().find(at->parent_id))
+    path.insert(0, "/" + at->account);
+  return path;
+}
+
+TresIds tres_ids_of(const acct::Books& books) {
+  TresIds ids;
+  for (const auto& [id, tres] : books.tres.rows()) {
+    wire::TresRec record;
+    record.id = id;
+    record.type = tres->type;
+    record.name = tres->name;
+    ids.add(record);
+  }
+  return ids;
+}
+
 }  // namespace
+
+std::string completion_document(const state::ClusterState& state, const model::Job& job, const std::string& group,
+                                const conf::OptionList<conf::CompletionOptions>& params) {
+  using Json = nlohmann::ordered_json;
+  const model::JobRequest& r = *job.request;
+  const CompletedRun run(state, job);
+  Json out;
+  const auto text_if_any = [&](const char* key, const std::string& text) {
+    if (!text.empty()) out[key] = text;
+  };
+  const std::int64_t elapsed = job.start_time ? std::max<std::int64_t>(job.end_time - job.start_time, 0) : 0;
+  const TimeS eligible = job.eligible_time ? job.eligible_time : r.begin_time;
+  out["jobid"] = job.id.v;
+  if (job.sluid) out["sluid"] = sluid_text(job.sluid);
+  out["container"] = r.container;
+  out["username"] = r.user_name;
+  out["user_id"] = r.user_id;
+  out["groupname"] = group;
+  out["group_id"] = r.group_id;
+  // A time that is not known is left out: Elasticsearch refuses a document with "Unknown" for a date.
+  if (run.start <= job.end_time) text_if_any("@start", utc_time_text(run.start));
+  text_if_any("@end", utc_time_text(job.end_time));
+  out["elapsed"] = elapsed;
+  out["partition"] = job.partition;
+  out["alloc_node"] = r.alloc_node;
+  out["nodes"] = run.nodes;
+  out["total_cpus"] = run.cpus;
+  out["total_nodes"] = run.node_count;
+  out["derived_ec"] = code_and_signal(job.derived_exit_code);
+  out["exit_code"] = code_and_signal(job.exit_code);
+  out["state"] = job.state.has(model::job_flag::resizing) ? "RESIZING" : model::job_state_name({job.state.base, 0});
+  out["failed_node"] = job.failed_node;
+  out["cpu_hours"] = static_cast<double>(elapsed) * run.cpus / 3600;
+  if (job.array && job.array->task != kNoVal32) {
+    out["array_job_id"] = job.array->array_job.v;
+    out["array_task_id"] = job.array->task;
+  }
+  for (const std::string word : {"pack", "het"}) {
+    out[word + "_job_id"] = job.het ? job.het->leader().v : 0;
+    out[word + "_job_offset"] = job.het ? job.het->offset : 0;
+  }
+  out["priority"] = job.priority;
+  text_if_any("@submit", utc_time_text(job.submit_time));
+  text_if_any("@eligible", utc_time_text(eligible));
+  if (eligible && job.start_time >= eligible) out["@queue_wait"] = job.start_time - eligible;
+  text_if_any("work_dir", r.work_dir);
+  text_if_any("std_err", r.std_err);
+  text_if_any("std_in", r.std_in);
+  text_if_any("std_out", r.std_out);
+  if (job.assoc) out["cluster"] = state.settings.cluster_name;
+  text_if_any("qos", run.qos);
+  out["ntasks"] = r.num_tasks == kNoVal32 ? 0 : r.num_tasks;
+  out["ntasks_per_node"] = r.ntasks_per_node;
+  out["ntasks_per_tres"] = r.ntasks_per_tres;
+  out["cpus_per_task"] = r.cpus_per_task == kNoVal16 ? 1 : r.cpus_per_task;
+  text_if_any("orig_dependency", r.dependency);
+  text_if_any("excluded_nodes", r.exc_nodes);
+  text_if_any("features", r.features);
+  if (run.limit_min != kInfinite32) out["time_limit"] = std::uint64_t{run.limit_min} * 60;
+  text_if_any("job_name", r.name);
+  text_if_any("reservation_name", job.shown_reservation());
+  text_if_any("wc_key", r.wckey);
+  const TresIds ids = tres_ids_of(*state.books);
+  const TresAmounts requested = requested_amounts(state, job), allocated = allocated_amounts(state, job);
+  text_if_any("tres_req_raw", ids.text(requested));
+  text_if_any("tres_req", tres_text(requested));
+  text_if_any("tres_alloc_raw", ids.text(allocated));
+  text_if_any("tres_alloc", tres_text(allocated));
+  text_if_any("account", r.account);
+  text_if_any("admin_comment", r.admin_comment);
+  if (conf::has_option(params.text(), "send_comment")) text_if_any("comment", r.comment);
+  // Its number may be another job's by now.
+  const model::Job* kept = params.send_script ? state.job(job.id) : nullptr;
+  if (kept && kept->request->user_id == r.user_id && (kept->sluid == job.sluid || kept->restart_count != 0))
+    text_if_any("script", kept->payload->script);
+  text_if_any("parent_accounts", parent_accounts(*state.books, job.assoc));
+  return out.dump(-1, ' ', false, Json::error_handler_t::replace);  // users' names need not be UTF-8
+}
 
 std::string completion_line(const state::ClusterState& state, const model::Job& job, const std::string& group) {
   const model::JobRequest& r = *job.request;

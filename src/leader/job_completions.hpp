@@ -1,9 +1,10 @@
-// leader/job_completions.hpp — JobCompType: a line in a file, or a call of a script, for each run of a job that ends.
+// leader/job_completions.hpp — JobCompType: a line, a call of a script or a document for each run of a job that ends.
 #pragma once
 #include <string>
 #include <vector>
 
 #include "base/result.hpp"
+#include "conf/options.hpp"
 #include "state/cluster_state.hpp"
 
 namespace flurm::ctld {
@@ -15,6 +16,11 @@ std::string completion_line(const state::ClusterState& state, const model::Job& 
 /// The whole environment of jobcomp/script. Source: slurm 22.05 src/plugins/jobcomp/script.
 std::vector<std::string> completion_environment(const state::ClusterState& state, const model::Job& job,
                                                 const std::string& group);
+
+/// The JSON of jobcomp/elasticsearch and jobcomp/kafka; times are UTC. `params`: JobCompParams. The script is that of
+/// the job in `state`, while it is there. Source: slurm 22.05 src/plugins/jobcomp/elasticsearch, 26.05 jobcomp/common.
+std::string completion_document(const state::ClusterState& state, const model::Job& job, const std::string& group,
+                                const conf::OptionList<conf::CompletionOptions>& params);
 
 /// Appends all of `lines` or none, and waits until they are on disk: for worker threads. The file is opened each time,
 /// so it may be rotated without a signal. Errors: io.

@@ -17,6 +17,7 @@
 #include "leader/effects.hpp"
 #include "leader/job_completions.hpp"
 #include "leader/mail.hpp"
+#include "leader/shipment.hpp"
 #include "translate/allocation.hpp"
 #include "translate/cred.hpp"
 
@@ -246,6 +247,23 @@ io::Task<Result<std::size_t>> Effects::log_first_completions() {
     if (!written) co_return std::unexpected(written.error());
     co_return count;
   }
+  if (config->job_comp_type == "jobcomp/elasticsearch" || config->job_comp_type == "jobcomp/kafka") {
+    const std::uint64_t epoch = leadership_epoch_;
+    const auto shipment = std::make_shared<Shipment>();
+    for (std::size_t i = 0; i < count; ++i) shipment->jobs.push_back(completions_[i].ended);
+    io::spawn(ship(context_, shipment));
+    for (std::uint64_t look_ms = kLookFirstMs; !shipment->delivered; look_ms = std::min(2 * look_ms, kLookMs)) {
+      if (epoch != leadership_epoch_) {
+        shipment->interruption.raise();
+        co_return fail(Errc::closed, "ended with our leadership");
+      }
+      auto pause = rest(look_ms);
+      co_await pause;
+    }
+    // What stopped it on the way stops the next try at its first record.
+    if (shipment->delivered->count == 0) co_return fail(Errc::io, "{}", shipment->delivered->trouble);
+    co_return shipment->delivered->count;
+  }
   if (config->job_comp_type != "jobcomp/script") co_return count;  // nobody wants them any more
   const auto job = completions_.front().ended;
   auto asking = io::on_worker(context_.loop, [&users = context_.users, job] { return group_name_of(users, *job); });
@@ -265,15 +283,19 @@ io::Task<Result<std::size_t>> Effects::log_first_completions() {
 
 io::Task<> Effects::log_completions() {
   const std::uint64_t epoch = leadership_epoch_;
-  bool failing = false;
+  std::string trouble;  // told once
   while (epoch == leadership_epoch_) {
     auto logging = log_first_completions();
     const Result<std::size_t> logged = co_await logging;
     if (epoch != leadership_epoch_) co_return;
-    if (!logged && !failing)
+    // Behind a semicolon stand details that differ from try to try.
+    const std::string now = logged ? "" : logged.error().text.substr(0, logged.error().text.find(';'));
+    if (!logged && now != trouble)
       log(Level::error, "jobcomp.failed", {{"error", logged.error().text}, {"effect", "records wait until JobCompLoc works"}});
-    failing = !logged;
-    if (logged) FLURM_TRACE("jobcomp.written", {"records", *logged}, {"to", context_.config->job_comp_loc});
+    if (logged && !trouble.empty())
+      log(Level::info, "jobcomp.works_again", {{"waiting", completions_.size() - *logged}});
+    trouble = now;
+    if (logged) FLURM_TRACE("jobcomp.written", {"records", *logged}, {"to", completion_receiver(*context_.config)});
     std::size_t over = logged.value_or(0);
     if (const std::size_t waiting = completions_.size() - over; waiting > kCompletionsWaitingMax) {
       log(Level::error, "jobcomp.dropped", {{"records", waiting - kCompletionsWaitingMax}});
@@ -287,7 +309,7 @@ io::Task<> Effects::log_completions() {
     const bool last = completions_.empty();  // look() starts another one of these from now on
     if (!command.effects.empty()) io::spawn(propose(std::move(command)));
     if (last) co_return;
-    if (!failing) continue;
+    if (logged) continue;
     auto pause = rest(kCompletionRetryMs);
     co_await pause;
   }

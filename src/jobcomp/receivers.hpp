@@ -1,0 +1,51 @@
+// jobcomp/receivers.hpp — JSON documents to Elasticsearch or Kafka. The functions block: they are for worker threads.
+#pragma once
+#include <atomic>
+#include <cstddef>
+#include <mutex>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "exec/fd.hpp"
+
+namespace flurm::jobcomp {
+
+/// Ends a delivery from another thread, so that no daemon has to wait for a receiver before it stops.
+class Interruption {
+ public:
+  /// Never blocks.
+  void raise();
+  bool raised() const { return raised_; }
+  /// raise() shuts this socket down, in place of the one before.
+  void watch(int socket);
+
+ private:
+  std::atomic<bool> raised_ = false;
+  std::mutex mutex_;
+  exec::Fd socket_;  // a copy, so that its number is never another file's
+};
+
+struct Delivered {
+  /// A document that the receiver will never take, and that must not hold up the others.
+  struct Refusal {
+    std::size_t document = 0;
+    std::string why;
+  };
+  std::size_t count = 0;  ///< so many documents from the first on were taken or refused
+  std::vector<Refusal> refusals;
+  std::string trouble;  ///< why that is not all
+};
+
+/// One POST for each, in order, until one fails. url: http[s]://[user:password@]host[:port]/path. Certificates are
+/// checked against the system's authorities. Each may take half a minute.
+Delivered post_to_elasticsearch(const std::string& url, std::span<const std::string> documents,
+                                Interruption& interruption);
+
+/// One message for each; returns when the brokers have acknowledged them, or after two minutes. properties_file:
+/// librdkafka's settings, "key=value" a line. The connection is kept for as long as it works and that file says the
+/// same.
+Delivered produce_to_kafka(const std::string& properties_file, const std::string& topic,
+                           std::span<const std::string> documents, const Interruption& interruption);
+
+}  // namespace flurm::jobcomp
