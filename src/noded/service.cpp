@@ -32,6 +32,7 @@
 #include "noded/daemon.hpp"
 #include "noded/node_config.hpp"
 #include "noded/node_service.hpp"
+#include "noded/own_cpus.hpp"
 #include "noded/rpc_peers.hpp"
 #include "noded/spank.hpp"
 #include "rpc/forward.hpp"
@@ -154,8 +155,11 @@ class Service {
     node_.measure_energy();
     needs_.level = daemon::level_of(node_.setup.config.slurmd_debug, manner_.verbose);
     needs_.log_file = node_.setup.settings.log_file;
+    needs_.syslog_debug = node_.setup.config.slurmd_syslog_debug;
+    needs_.time_format = node_.setup.config.log_fmt;
     daemon::open_log(manner_, needs_);
     set_debug_flags(node_.setup.config.debug_flags);
+    choose_own_cpus(node_.setup);
     log(Level::info, "noded.reconfigured");
     service_.registration().register_node();
   }
@@ -324,7 +328,9 @@ Result<void> run_service(const ServiceOptions& options) {
                             .log_file = setup.settings.log_file,
                             .level = daemon::level_of(setup.config.slurmd_debug, options.manner.verbose),
                             .pid_file = conf::expand_node_path(setup.config.slurmd_pidfile, loaded->node),
-                            .folders = {{setup.settings.spool_directory, "SlurmdSpoolDir"}}};
+                            .folders = {{setup.settings.spool_directory, "SlurmdSpoolDir"}},
+                            .syslog_debug = setup.config.slurmd_syslog_debug,
+                            .time_format = setup.config.log_fmt};
   std::ranges::move(daemon::sack_folders(setup.config.authtype, setup.config.authinfo, "slurm"),
                     std::back_inserter(needs.folders));
   if (!io::has_inherited()) FLURM_TRY_VOID(daemon::check_port("", loaded->node.port));  // that says more than the lock
@@ -333,6 +339,7 @@ Result<void> run_service(const ServiceOptions& options) {
     for (const char* name : {"/ended_jobs", "/cred_state"}) unlink((setup.settings.spool_directory + name).c_str());
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   set_debug_flags(setup.config.debug_flags);
+  choose_own_cpus(setup);
   if (!options.conf_server.empty() && !loaded->shares_machine) link_configuration(node.conf_file);
   if (options.locks_memory && mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
     log(Level::warn, "noded.not_locked", {{"error", std::strerror(errno)}});
