@@ -24,7 +24,8 @@ constexpr std::string_view kOldHosts[] = {"ControlMachine", "ControlAddr", "Back
 constexpr std::string_view kMeasuredEnergy[] = {"none", "rapl", "pm_counters"};
 
 /// Of JobCompType: what leader/job_completions.hpp writes.
-constexpr std::string_view kLoggedCompletions[] = {"jobcomp/none", "jobcomp/filetxt", "jobcomp/script"};
+constexpr std::string_view kLoggedCompletions[] = {"jobcomp/none", "jobcomp/filetxt", "jobcomp/script",
+                                                   "jobcomp/elasticsearch", "jobcomp/kafka"};
 
 /// Of JobSubmitPlugins: what requests/site_rules.cpp asks.
 constexpr std::string_view kSubmitPlugins[] = {"lua", "require_timelimit", "all_partitions"};
@@ -295,7 +296,13 @@ class SlurmConfReader {
                                                          type));
     }
     if (!is_one_of(c.job_comp_type, kLoggedCompletions))
-      warning("JobCompType", c.job_comp_type + " has no effect in FLURM yet; jobcomp/filetxt and jobcomp/script have");
+      warning("JobCompType", c.job_comp_type + " has no effect in FLURM yet; filetxt, script, elasticsearch and kafka have");
+    if (c.job_comp_type == "jobcomp/kafka" && !given("JobCompLoc"))
+      warning("JobCompType", "jobcomp/kafka needs JobCompLoc, a file with librdkafka's properties; records wait");
+    if (c.job_comp_type == "jobcomp/elasticsearch" && !given("JobCompLoc"))
+      warning("JobCompType", "jobcomp/elasticsearch needs JobCompLoc=http://HOST:9200/INDEX/_doc; records wait");
+    if (c.job_comp_params.enable_job_start)
+      warning("JobCompParams", "enable_job_start has no effect in FLURM yet; only the ends of jobs are told");
     warn_of_wrong("SchedulerParameters", c.sched_params.wrong());
     warn_of_wrong("SlurmctldParameters", c.slurmctld_params.wrong());
     for (std::string_view name : split_list(c.job_submit_plugins)) {

@@ -141,7 +141,7 @@ constexpr Word kHealth[] = {{"ALLOC", kHealthAlloc}, {"ANY", kHealthAny},     {"
                             {"IDLE", kHealthIdle},   {"MIXED", kHealthMixed}, {"NONDRAINED_IDLE", kHealthIdle},
                             {"START_ONLY", 0}};
 constexpr Word kLogFormat[] = {{"iso8601_ms", 0}, {"iso8601", 1}, {"rfc5424_ms", 2}, {"rfc5424", 3},
-                               {"rfc3339", 1},    {"clock", 4},   {"short", 5},      {"thread_id", 6}};
+                               {"rfc3339", 3},    {"clock", 4},   {"short", 5},      {"thread_id", 6}};
 constexpr Word kRlimit[] = {{"ALL", 0},   {"NONE", 0},    {"AS", 0},     {"CORE", 0},  {"CPU", 0}, {"DATA", 0},
                             {"FSIZE", 0}, {"MEMLOCK", 0}, {"NOFILE", 0}, {"NPROC", 0}, {"RSS", 0}, {"STACK", 0}};
 constexpr Word kSelectParam[] = {

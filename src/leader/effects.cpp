@@ -201,9 +201,10 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
   auto work =
       io::on_worker(context_.loop,
                     [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
+                     options = conf::LaunchOptions(context_.config->launch_params),
                      made_at = credential_time(*state, refusals)]() -> Result<std::string> {
-                      return signed_order(batch_launch(*state, *job, user_record(users, *job), made_at, version),
-                                          authenticator, version);
+                      const UserRecord user = user_record(users, *job, options);
+                      return signed_order(batch_launch(*state, *job, user, made_at, version), authenticator, version);
                     });
   Result<std::string> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
@@ -281,9 +282,10 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   auto work =
       io::on_worker(context_.loop,
                     [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
+                     options = conf::LaunchOptions(context_.config->launch_params),
                      made_at = credential_time(*state, refusals)]() -> Result<std::string> {
-                      return signed_order(prolog_launch(*state, *job, user_record(users, *job), made_at, version),
-                                          authenticator, version);
+                      const UserRecord user = user_record(users, *job, options);
+                      return signed_order(prolog_launch(*state, *job, user, made_at, version), authenticator, version);
                     });
   Result<std::string> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};

@@ -3,13 +3,17 @@
 
 namespace flurm::ctld {
 
-UserRecord user_record(auth::Users& users, const model::Job& job) {
+UserRecord user_record(auth::Users& users, const model::Job& job, conf::LaunchOptions options) {
   UserRecord record;
   record.name = job.request->user_name;
   const auto user = users.by_uid(job.request->user_id);
   if (!user) return record;
   record = {.name = user->name, .gecos = user->gecos, .home = user->home, .shell = user->shell, .gids = {}};
+  if (options.disable_send_gids) return record;  // nodes look them up
   if (const auto gids = users.groups_of(*user)) record.gids.assign(gids->begin(), gids->end());
+  if (options.enable_nss_slurm)
+    for (const std::uint32_t gid : record.gids)
+      record.group_names.push_back(users.group_name(gid).value_or(std::to_string(gid)));
   return record;
 }
 

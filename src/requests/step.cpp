@@ -185,8 +185,9 @@ io::Task<Answer> create_step(Controller& c, Call call) {
   if (!job || !step) co_return rc_answer(call, Errc::already_done);
   wire::JobStepCreateResponse response = step_created(*snapshot, *c.config, *job, *step);
   auto work =
-      io::on_worker(c.loop, [&c, snapshot, job, step, now = credential_time(*snapshot)]() -> Result<wire::Cred> {
-        wire::Cred cred = step_cred(*snapshot, *job, *step, user_record(c.users, *job), now);
+      io::on_worker(c.loop, [&c, config = c.config, snapshot, job, step,
+                             now = credential_time(*snapshot)]() -> Result<wire::Cred> {
+        wire::Cred cred = step_cred(*snapshot, *job, *step, user_record(c.users, *job, config->launch_params), now);
         cred.signed_bytes = wire::pack_cred_body(cred, step->protocol_version);
         FLURM_TRY(cred.signature, c.authenticator.sign(cred));
         return cred;
@@ -335,8 +336,10 @@ io::Task<Answer> sbcast_credential(Controller& c, Call call) {
   }
   auto work = io::on_worker(
       c.loop,
-      [&c, job, number, nodes, version = call.version, now = credential_time(*snapshot)]() -> Result<wire::SbcastCred> {
-        wire::SbcastCred cred = sbcast_cred(*job, number, nodes, user_record(c.users, *job), now);
+      [&c, config = c.config, job, number, nodes, version = call.version,
+       now = credential_time(*snapshot)]() -> Result<wire::SbcastCred> {
+        wire::SbcastCred cred =
+            sbcast_cred(*job, number, nodes, user_record(c.users, *job, config->launch_params), now);
         cred.signed_bytes = wire::pack_cred_body(cred, version);
         FLURM_TRY(cred.signature, c.authenticator.sign(cred));
         return cred;

@@ -127,7 +127,8 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.store_script = c.store_job_script;
   s.store_environment = c.store_job_env;
   s.reports_max = c.max_dbd_msgs;
-  s.logs_completions = c.job_comp_type == "jobcomp/filetxt" || c.job_comp_type == "jobcomp/script";
+  s.logs_completions = c.job_comp_type == "jobcomp/filetxt" || c.job_comp_type == "jobcomp/script" ||
+                       c.job_comp_type == "jobcomp/elasticsearch" || c.job_comp_type == "jobcomp/kafka";
   s.suspend_time = c.suspend_time;
   s.power = {.enabled = conf::saves_power(c),
              .idle_on_suspend = c.slurmctld_params.idle_on_node_suspend,

@@ -22,6 +22,7 @@ wire::Identity identity(const model::JobRequest& r, const UserRecord& user) {
   id.pw_dir = user.home;
   id.pw_shell = user.shell;
   id.gids = user.gids;
+  id.gr_names = user.group_names;
   return id;
 }
 

@@ -10,6 +10,7 @@ namespace flurm::ctld {
 struct UserRecord {
   std::string name, gecos, home, shell;
   std::vector<std::uint32_t> gids;
+  std::vector<std::string> group_names{};  ///< of `gids`, for nss_slurm; or none
 };
 
 /// For the job's first node and its batch script. `now` is what the nodes go by in telling old ones from new ones.

@@ -102,7 +102,7 @@ class ScontrolVerbs(unittest.TestCase):
         listpids 4711.0
         listpids 4711 n2
         getent n1
-        callerid 1.1.1.1 1 2.2.2.2 2 4
+        callerid 127.0.0.1 1 127.0.0.1 2 4
         setdebug info
         setdebug 3
         setdebug verbose
