@@ -17,7 +17,7 @@ constexpr DebugFlag kFlags[] = {
     {"AuditTLS, FrontEnd", 15, "", "Slurm's ports have no TLS, and there are no front ends"},
     {"Backfill", 12, "sched.backfill sched.started", "each pass of backfill: jobs looked at, tried and placed"},
     {"BackfillMap", 27, "trace.planned", "the time and nodes planned for a waiting job"},
-    {"BurstBuffer", 40, "", "there are no burst buffers"},
+    {"BurstBuffer", 40, "burst_buffer.call", "each call of a function of burst_buffer.lua"},
     {"Cgroup", 55, "noded.cgroup", "the control group and limits ordered for a step"},
     {"ConMgr, WorkQueue", 9, "rpc.accepted rpc.silent", "connections that are accepted, and those that say nothing"},
     {"CPU_Bind", 3, "noded.cpu_bind", "the CPUs of each task"},

@@ -119,6 +119,40 @@ struct DownNodes {
   bool operator==(const DownNodes&) const = default;
 };
 
+/// One PowerAction line, or what stands for one where a key names a program by its path.
+struct PowerAction {
+  std::string name;               ///< empty: the key names a path
+  bool on_node = false;           ///< Location=slurmd
+  std::vector<std::string> argv;  ///< the program and its own arguments
+  bool operator==(const PowerAction&) const = default;
+};
+
+/// helpers.conf: features that a program of the site sets on a node.
+struct HelpersConf {
+  struct Feature {
+    std::string name, helper;
+    std::string nodes;  ///< a hostlist; empty: all
+    bool rebootless = false;
+    bool operator==(const Feature&) const = default;
+  };
+  std::vector<Feature> features;
+  std::vector<std::string> exclusive;   ///< a comma list for each MutuallyExclusive line
+  std::vector<std::string> boot_users;  ///< names or numbers; empty: all
+  std::uint32_t boot_time = 300, exec_time = 10;
+  bool operator==(const HelpersConf&) const = default;
+};
+
+/// burst_buffer.conf, as far as burst_buffer/lua reads it.
+struct BurstBufferConf {
+  enum Flag : std::uint32_t { kPrivateData = 0x8, kTeardownFailure = 0x10 };
+  std::string allow_users, deny_users;  ///< names or numbers, with commas
+  std::string directive = "BB_LUA";
+  std::uint32_t flags = 0;
+  std::uint32_t other_timeout = 300, stage_in_timeout = 86400, stage_out_timeout = 86400, validate_timeout = 5;
+  std::uint32_t poll_interval = 15;
+  bool operator==(const BurstBufferConf&) const = default;
+};
+
 /// Everything slurm.conf says. Keys of later releases that 22.05 lacks stand at the end.
 struct Config {
   std::vector<ControllerHost> controllers;  ///< first is the primary
@@ -268,6 +302,11 @@ struct Config {
   std::string metrics_type, metrics_params, metrics_auth_users, namespace_type, job_comp_pass_script;
   std::string license_params, slurmctld_http_auth_params, slurmd_http_auth_params;
   std::uint16_t epilog_timeout = kNoVal16, prolog_timeout = kNoVal16, health_check_timeout = 60;
+  std::vector<PowerAction> power_actions;
+
+  // Of the files beside slurm.conf, where NodeFeaturesPlugins and BurstBufferType ask for them.
+  HelpersConf helpers;
+  BurstBufferConf burst_buffer;
 
   bool operator==(const Config&) const = default;
 };

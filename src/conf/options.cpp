@@ -29,6 +29,7 @@ constexpr std::nullptr_t kOptions = nullptr;
 template <>
 constexpr Option<SchedulerOptions> kOptions<SchedulerOptions>[] = {
     {"assoc_limit_stop", &SchedulerOptions::assoc_limit_stop},
+    {"delay_boot", &SchedulerOptions::delay_boot},
     {"disable_job_shrink", &SchedulerOptions::disable_job_shrink},
     {"enable_user_top", &SchedulerOptions::enable_user_top},
     {"ignore_prefer_validation", &SchedulerOptions::ignore_prefer_validation},
@@ -36,12 +37,16 @@ constexpr Option<SchedulerOptions> kOptions<SchedulerOptions>[] = {
     {"max_script_size", &SchedulerOptions::max_script_size, 0, 512u << 20, true},
     {"max_switch_wait", &SchedulerOptions::max_switch_wait},
     {"nohold_on_prolog_fail", &SchedulerOptions::nohold_on_prolog_fail},
+    {"pack_serial_at_end", &SchedulerOptions::pack_serial_at_end},
     {"permit_job_expansion", &SchedulerOptions::permit_job_expansion},
     {"preempt_reorder_count", &SchedulerOptions::preempt_reorder_count},
     {"preempt_strict_order", &SchedulerOptions::preempt_strict_order},
     {"preempt_youngest_first", &SchedulerOptions::preempt_youngest_first},
+    {"reduce_completing_frag", &SchedulerOptions::reduce_completing_frag},
     {"requeue_delay", &SchedulerOptions::requeue_delay},
     {"requeue_on_resume_failure", &SchedulerOptions::requeue_on_resume_failure},
+    {"spec_cores_first", &SchedulerOptions::spec_cores_first},
+    {"time_min_as_soft_limit", &SchedulerOptions::time_min_as_soft_limit},
 };
 template <>
 constexpr Option<PreemptOptions> kOptions<PreemptOptions>[] = {
@@ -63,6 +68,7 @@ constexpr Option<ControllerOptions> kOptions<ControllerOptions>[] = {
     {"power_save_interval", &ControllerOptions::power_save_interval, 0, 65535, true},
     {"power_save_min_interval", &ControllerOptions::power_save_min_interval, 0, 65535, true},
     {"preempt_send_user_signal", &ControllerOptions::preempt_send_user_signal},
+    {"reboot_from_controller", &ControllerOptions::reboot_from_controller},
     {"user_resv_delete", &ControllerOptions::user_resv_delete},
 };
 template <>

@@ -26,6 +26,9 @@ struct SchedulerOptions {
   bool assoc_limit_stop = false, disable_job_shrink = false, enable_user_top = false;
   bool ignore_prefer_validation = false, nohold_on_prolog_fail = false, permit_job_expansion = false;
   bool requeue_on_resume_failure = false;
+  bool pack_serial_at_end = false, reduce_completing_frag = false, spec_cores_first = false;
+  bool time_min_as_soft_limit = false;
+  std::string delay_boot;  ///< a time, as parse_time_s() reads it
   std::uint32_t max_array_tasks = kNoVal32;
   std::uint32_t max_script_size = 4u << 20;    ///< bytes
   std::uint32_t max_switch_wait = 300;         ///< seconds
@@ -42,7 +45,7 @@ struct ControllerOptions {
   bool allow_user_triggers = false, disable_triggers = false, enable_configless = false,
        enable_expedited_requeue = false, preempt_send_user_signal = false, user_resv_delete = false;
   std::optional<double> node_reg_mem_percent;  ///< 100 where no number is given
-  bool cloud_dns = false, cloud_reg_addrs = false, idle_on_node_suspend = false;
+  bool cloud_dns = false, cloud_reg_addrs = false, idle_on_node_suspend = false, reboot_from_controller = false;
   std::uint32_t power_save_interval = 10, power_save_min_interval = 0;  ///< seconds
 };
 struct NodeOptions {

@@ -8,9 +8,32 @@
 
 namespace flurm::conf {
 
+const PowerAction* find_power_action(const Config& config, std::string_view name) {
+  for (const PowerAction& each : config.power_actions)
+    if (same_word(each.name, name)) return &each;
+  return nullptr;
+}
+
+std::optional<PowerAction> power_action_of(const Config& config, std::string_view value) {
+  if (const PowerAction* named = find_power_action(config, value)) return *named;
+  if (!value.starts_with('/')) return std::nullopt;
+  PowerAction action;
+  for (const std::string_view word : split_list(value, " ")) action.argv.emplace_back(word);
+  return action;
+}
+
+std::optional<PowerAction> reboot_action(const Config& config, std::string_view name) {
+  auto action = power_action_of(config, name.empty() ? config.reboot_program : name);
+  if (!action || !action->name.empty()) return action;
+  if (!name.empty()) return std::nullopt;  // a request names actions, never programs
+  action->on_node = !config.slurmctld_params.reboot_from_controller;
+  return action;
+}
+
 bool saves_power(const Config& config) {
   const auto has_time = [](const auto& each) { return each.suspend_time < kNoVal32; };
-  return config.suspend_program.starts_with('/') && config.resume_program.starts_with('/') &&
+  const auto resume = power_action_of(config, config.resume_program);
+  return power_action_of(config, config.suspend_program) && resume && !resume->on_node &&
          (has_time(config) || std::ranges::any_of(config.partitions, has_time) ||
           std::ranges::any_of(config.nodes, has_time));
 }

@@ -1,6 +1,7 @@
 // conf/power.hpp — what the keys of power saving mean.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -9,6 +10,15 @@
 #include "conf/config.hpp"
 
 namespace flurm::conf {
+
+/// The PowerAction line of that name, in any case; null: there is none.
+const PowerAction* find_power_action(const Config& config, std::string_view name);
+/// What SuspendProgram and its kin mean by `value`: the action of that name, or else a program that runs on the
+/// controller. None: it is neither a name nor an absolute path.
+std::optional<PowerAction> power_action_of(const Config& config, std::string_view value);
+/// The action `name`, or without one what RebootProgram means; its path runs on the node, unless
+/// reboot_from_controller.
+std::optional<PowerAction> reboot_action(const Config& config, std::string_view name = {});
 
 /// There are both programs, and a SuspendTime of the cluster, a partition or a node.
 bool saves_power(const Config& config);

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "conf/leniency.hpp"
+#include "conf/plugin_files.hpp"
 #include "conf/power.hpp"
 #include "conf/records.hpp"
 #include "conf/slurm_keys.hpp"
@@ -67,7 +68,7 @@ class SlurmConfReader {
   SlurmConfReader(const std::vector<Line>& lines, const std::string& file, std::vector<Diagnostic>& out)
       : lines_(lines), file_(file), out_(out) {}
 
-  Config read(const ClientsRelease& clients) {
+  Config read(const ClientsRelease& clients, const IncludeText& include) {
     for (const Line& line : lines_) single(line);
     hosts();
     read_nodes(lines_, out_, config_);
@@ -76,6 +77,7 @@ class SlurmConfReader {
     derive();
     check();
     check_power();
+    read_plugins(include);
     return std::move(config_);
   }
 
@@ -105,11 +107,30 @@ class SlurmConfReader {
     }
   }
 
-  static void power_action(const Line& line, const Report& report) {
-    for (const Pair& pair : std::span(line.pairs).subspan(1))
-      if (!same_word(pair.key, "Location") && !same_word(pair.key, "Program"))
-        report.error(pair.key, "is not a key of PowerAction lines; allowed: Location, Program");
-    report.warning("PowerAction", "is accepted but has no effect in FLURM yet");
+  /// Source: slurm 26.05 src/common/read_config.c _parse_power_action().
+  void power_action(const Line& line, const Report& report) {
+    PowerAction action{.name = line.pairs[0].value, .on_node = false, .argv = {}};
+    std::string location;
+    for (const Pair& pair : std::span(line.pairs).subspan(1)) {
+      if (same_word(pair.key, "Location")) {
+        location = lower(pair.value);
+      } else if (same_word(pair.key, "Program")) {
+        const auto words = split_list(pair.value, " ");
+        action.argv.assign(words.begin(), words.end());
+      } else {
+        return report.error(pair.key, "is not a key of PowerAction lines; allowed: Location, Program");
+      }
+    }
+    if (action.name.empty()) return report.error("PowerAction", "needs a name");
+    if (location != "slurmctld" && location != "slurmd")
+      return report.error("PowerAction", action.name + " needs Location=slurmctld or Location=slurmd");
+    if (action.argv.empty()) return report.error("PowerAction", action.name + " needs Program=");
+    if (!action.argv.front().starts_with('/'))
+      return report.warning("PowerAction", action.name + " is ignored: Program must be an absolute path");
+    if (find_power_action(config_, action.name))
+      return report.warning("PowerAction", action.name + " is given before; the first one counts");
+    action.on_node = location == "slurmd";
+    config_.power_actions.push_back(std::move(action));
   }
 
   void hosts() {
@@ -232,12 +253,20 @@ class SlurmConfReader {
       warning(given("SuspendProgram") ? "SuspendProgram" : given("ResumeProgram") ? "ResumeProgram" : "SuspendTime",
               "power saving is off; it needs SuspendProgram, ResumeProgram and a SuspendTime");
     const auto absolute = [&](std::string_view key, const std::string& program) {
-      if (!program.empty() && !program.starts_with('/'))
-        warning(key, "must be an absolute path; FLURM has no PowerAction yet");
+      if (!program.empty() && !power_action_of(c, program))
+        warning(key, "must be an absolute path, or the name of a PowerAction");
     };
     absolute("SuspendProgram", c.suspend_program);
     absolute("ResumeProgram", c.resume_program);
     absolute("ResumeFailProgram", c.resume_fail_program);
+    absolute("RebootProgram", c.reboot_program);
+    if (const PowerAction* resume = find_power_action(c, c.resume_program); resume && resume->on_node)
+      warning("ResumeProgram", resume->name + " needs Location=slurmctld: a node that is off runs nothing");
+    if (const std::string& delay = c.sched_params.delay_boot; !delay.empty())
+      if (const auto time = parse_time_s(delay); !time)
+        warning("SchedulerParameters", "delay_boot is ignored: " + time.error().text);
+    if (c.sched_params.reduce_completing_frag && c.complete_wait == 0)
+      warning("SchedulerParameters", "reduce_completing_frag does nothing without CompleteWait");
     if (const auto kept = parse_kept_nodes(c.suspend_exc_nodes); !kept)
       warning("SuspendExcNodes", kept.error().text + "; until that is mended, no node is switched off for being idle");
     for (const std::string_view name : split_list(c.suspend_exc_parts))
@@ -246,6 +275,30 @@ class SlurmConfReader {
     if (const KeptStates states = parse_kept_states(c.suspend_exc_states); !states.unknown.empty())
       warning("SuspendExcStates", states.unknown + " is ignored; allowed: CLOUD, DOWN, DRAIN, DYNAMIC_FUTURE, DYNAMIC_NORM, "
                                                    "FAIL, INVALID_REG, MAINTENANCE, NOT_RESPONDING, PLANNED, RESERVED");
+  }
+
+  /// Other plugins are warnings, because the first release ran with anything in these keys.
+  void read_plugins(const IncludeText& include) {
+    Config& c = config_;
+    const std::string folder = file_.substr(0, file_.rfind('/') + 1);
+    const auto text_of = [&](const std::string& path) { return include ? include(path) : fail(Errc::io, "{}", path); };
+    for (const std::string_view name : split_list(c.node_features_plugins)) {
+      const std::string path = folder + "helpers.conf";
+      if (name != "node_features/helpers" && name != "helpers")
+        warning("NodeFeaturesPlugins", fmt::format("FLURM has no plugin {}; it has node_features/helpers", name));
+      else if (const auto text = text_of(path))
+        c.helpers = parse_helpers_conf(*text, path, include, out_);
+      else
+        warning("NodeFeaturesPlugins", "no feature can be changed without helpers.conf: " + text.error().text);
+    }
+    if (!reboot_action(c) && !std::ranges::all_of(c.helpers.features, &HelpersConf::Feature::rebootless))
+      warning("NodeFeaturesPlugins", "features without Flags=rebootless need a RebootProgram");
+    if (has_burst_buffers(c)) {
+      const std::string path = folder + "burst_buffer.conf";
+      if (const auto text = text_of(path)) c.burst_buffer = parse_burst_buffer_conf(*text, path, include, out_);
+    } else if (!c.bb_type.empty()) {
+      warning("BurstBufferType", fmt::format("FLURM has no plugin {}; it has burst_buffer/lua", c.bb_type));
+    }
   }
 
   /// Combinations that Slurm refuses to start with.
@@ -329,7 +382,7 @@ Result<Config> parse_slurm_conf(std::string_view text, const std::string& file, 
   const std::size_t before = out.size();
   Lines lines = read_lines(text, file, include, out);
   correct_as_slurm(lines.lines, out);
-  Config config = SlurmConfReader(lines.lines, file, out).read(clients);
+  Config config = SlurmConfReader(lines.lines, file, out).read(clients, include);
   config.hash_val = lines.hash;
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   return config;
@@ -340,7 +393,7 @@ std::vector<KeyInfo> slurm_conf_keys() {
   for (const auto& key : slurm_keys()) keys.push_back({key.name, key.support});
   for (auto name : kRecords) keys.push_back({name, Support::acted});
   for (auto name : kOldHosts) keys.push_back({name, Support::acted});
-  keys.push_back({"PowerAction", Support::later});
+  keys.push_back({"PowerAction", Support::acted});
   std::ranges::sort(keys, [](const KeyInfo& a, const KeyInfo& b) { return lower(a.name) < lower(b.name); });
   return keys;
 }

@@ -40,10 +40,9 @@ constexpr Unread kUnread[] = {
      "allow_zero_lic bb_array_stage_cnt bf_allow_magnetic_slot bf_busy_nodes bf_hetjob_immediate bf_hetjob_prio "
      "bf_job_part_count_reserve bf_licenses bf_max_job_array_resv bf_max_job_assoc bf_max_job_part bf_max_job_test "
      "bf_max_job_user bf_max_job_user_part bf_min_age_reserve bf_min_prio_reserve bf_one_resv_per_job bf_topopt_enable "
-     "bf_topopt_iterations correspond_after_task_cnt delay_boot disable_hetjob_steps extra_constraints "
+     "bf_topopt_iterations correspond_after_task_cnt disable_hetjob_steps extra_constraints "
      "ignore_constraint_validation Ignore_NUMA max_submit_line_size no_backup_scheduling no_env_cache "
-     "pack_serial_at_end reduce_completing_frag requeue_setup_env_fail spec_cores_first step_retry_count "
-     "step_retry_time time_min_as_soft_limit whole_hetjob",
+     "requeue_setup_env_fail step_retry_count step_retry_time whole_hetjob",
      ""},
 
     {kOfController,
@@ -54,7 +53,7 @@ constexpr Unread kUnread[] = {
     {kOfController, "enable_job_state_cache", "queries take no lock"},
     {kOfController, "validate_nodeaddr_threads", "a node's address is looked up when it is called"},
     {kOfController,
-     "enable_stepmgr max_dbd_msg_action max_powered_nodes no_quick_restart reboot_from_controller reconfig_on_restart "
+     "enable_stepmgr max_dbd_msg_action max_powered_nodes no_quick_restart reconfig_on_restart "
      "rl_bucket_size rl_enable rl_log_freq rl_refill_period rl_refill_rate rl_table_size",
      ""},
 };

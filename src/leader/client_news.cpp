@@ -102,17 +102,6 @@ io::Task<> Effects::signal_step(Effect effect) {
 }
 
 /// The node does not answer, and may be gone at once. It is given up when it has not come back after ResumeTimeout.
-io::Task<> Effects::reboot_node(Effect effect) {
-  const auto state = context_.replica.snapshot();
-  const model::Node* node = state->node(effect.node);
-  if (node && node->has(model::node_flag::reboot_issued)) {
-    log(Level::info, "node.reboot", {{"node", node->config.name}});
-    delivery_.tell_node(*node, wire::MsgType::REQUEST_REBOOT_NODES, wire::Reboot{});
-  }
-  auto closing = done(effect);
-  co_await closing;
-}
-
 io::Task<> Effects::time_out_step(Effect effect) {
   const auto state = context_.replica.snapshot();
   const auto job = state->jobs.get(effect.job.v);

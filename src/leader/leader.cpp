@@ -4,6 +4,7 @@
 #include "leader/accounting_link.hpp"
 #include "leader/accounting_reporter.hpp"
 #include "leader/books_loader.hpp"
+#include "leader/buffer_keeper.hpp"
 #include "leader/client_watch.hpp"
 #include "leader/effects.hpp"
 #include "leader/leader_timer.hpp"
@@ -24,6 +25,7 @@ struct Leader::Parts {
         effects(context, delivery, scheduler),
         monitor(context, delivery, scheduler),
         power(context, scheduler),
+        buffers(context, scheduler),
         reporter(context, accounting) {}
 
   ControllerContext& context;
@@ -36,6 +38,7 @@ struct Leader::Parts {
   Effects effects;
   NodeMonitor monitor;
   PowerSaver power;
+  BufferKeeper buffers;
   AccountingReporter reporter;
 };
 
@@ -47,6 +50,7 @@ void Leader::start() {
   parts_->effects.start();
   parts_->monitor.start();
   if (!parts_->context.replica.migration().beside_slurm()) parts_->power.start();
+  if (!parts_->context.replica.migration().beside_slurm()) parts_->buffers.start();
   parts_->timer.start();
   parts_->client_watch.start();
   parts_->scheduler.start();
@@ -61,6 +65,7 @@ void Leader::stop() {
   parts_->reporter.stop();
   parts_->monitor.stop();
   parts_->power.stop();
+  parts_->buffers.stop();
   parts_->timer.stop();
   parts_->client_watch.stop();
   parts_->scheduler.stop();
@@ -69,6 +74,7 @@ void Leader::stop() {
 
 void Leader::look() {
   parts_->effects.look();
+  parts_->buffers.look();
   parts_->reporter.look();
 }
 

@@ -27,6 +27,8 @@ std::string_view verb(std::uint16_t event) {
       return "Failed";
     case model::mail_bit::requeue:
       return "Requeued";
+    case model::mail_bit::stage_out:
+      return "StageOut/Teardown";
     case model::mail_bit::time_100:
       return "Reached time limit";
     case model::mail_bit::time_90:

@@ -45,6 +45,7 @@ void NodeMonitor::start() {
     watched_[static_cast<model::NodeId>(id)] = {.last_heard = now, .asked = {}, .look_again = {}, .silent = false};
     return true;
   });
+  changeable_ = state->settings.features.changeable;
   timer_.start(1000, 1000);
   tell_all(wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS);
 }
@@ -81,6 +82,11 @@ void NodeMonitor::beat() {
   const TimeS now = io::now();
   const auto state = context_.replica.snapshot();
   state::NodesSeen dead;
+  // What nodes said of features before these were changeable, as in an older format of the state, was not kept.
+  if (changeable_ != state->settings.features.changeable) {
+    changeable_ = state->settings.features.changeable;
+    tell_all(wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS);
+  }
   const bool health_due = context_.config->health_check_interval && !context_.config->health_check_program.empty() &&
                           now - health_checked_ >= context_.config->health_check_interval;
   if (health_due) health_checked_ = now;

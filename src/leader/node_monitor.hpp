@@ -45,6 +45,7 @@ class NodeMonitor {
   io::Timer timer_;
   std::map<model::NodeId, Watch> watched_;
   TimeS health_checked_, energy_asked_;
+  std::vector<std::string> changeable_;           // features, as of the last call for registrations
   std::vector<state::NodesSeen::Energy> energy_;  // what nodes answered since the last beat
 };
 

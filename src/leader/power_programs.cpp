@@ -1,4 +1,5 @@
-// leader/power_programs.cpp — ResumeProgram, SuspendProgram and ResumeFailProgram. A part of effects.cpp.
+// leader/power_programs.cpp — ResumeProgram, SuspendProgram, ResumeFailProgram, RebootProgram and the PowerActions that
+// stand for them. A part of effects.cpp.
 //
 // The effect stays until its program has ended, so the next leader runs again what was cut short: for those of the
 // nodes with which nothing else has happened since.
@@ -12,17 +13,20 @@
 #include <map>
 
 #include "base/hostlist.hpp"
+#include "conf/power.hpp"
 #include "io/worker.hpp"
 #include "leader/effects.hpp"
 #include "replica/json_text.hpp"
 #include "state/power.hpp"
 #include "translate/sharing.hpp"
+#include "wire/msg/daemon_control.hpp"
+#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {
 
 struct PowerProgram {
-  std::string path;
+  std::string configured;  // a path, or the name of an action
   std::string_view event;
   Level level;
   std::uint32_t flag;  // of the nodes that it is for
@@ -82,7 +86,55 @@ std::string how_it_failed(const Result<int>& ended) {
                            : fmt::format("signal {}", WTERMSIG(*ended));
 }
 
+exec::SpawnSpec action_spec(const conf::PowerAction& action, const std::string& nodes, const std::string& config_file) {
+  exec::SpawnSpec spec;
+  spec.program = action.argv.front();
+  spec.argv = action.argv;
+  spec.argv.push_back(nodes);
+  spec.env.push_back("SLURM_CONF=" + config_file);
+  if (const char* path = std::getenv("PATH")) spec.env.push_back(fmt::format("PATH={}", path));
+  return spec;
+}
+
+void run_on_nodes(Delivery& delivery, const state::ClusterState& state, const std::vector<std::string>& names,
+                  const conf::PowerAction& action) {
+  for (const std::string& name : names) {
+    const model::Node& node = *state.node(name);
+    if (node_version(node) >= wire::v26_05)
+      delivery.tell_node(node, wire::MsgType::REQUEST_RUN_POWER_ACTION, wire::RunPowerAction{action.name, "", ""});
+    else
+      log(Level::error, "power.program_failed",
+          {{"program", action.name}, {"nodes", name}, {"error", "Location=slurmd needs flurmnd, or slurmd 26.05"}});
+  }
+}
+
 }  // namespace
+
+io::Task<> Effects::reboot_node(state::Effect effect) {
+  const std::uint64_t epoch = leadership_epoch_;
+  const auto node = context_.replica.snapshot()->nodes.get(effect.node);
+  const auto action = conf::reboot_action(*context_.config, effect.host);
+  if (node && node->has(node_flag::reboot_issued)) {
+    log(Level::info, "node.reboot", {{"node", node->config.name}, {"features", effect.text}});
+    if (!action || action->on_node) {
+      wire::Reboot order;
+      order.features = effect.text;
+      order.power_action_name = effect.host;
+      delivery_.tell_node(*node, wire::MsgType::REQUEST_REBOOT_NODES, order);
+    } else {
+      exec::SpawnSpec spec = action_spec(*action, node->config.name, context_.config_file);
+      if (!effect.text.empty()) spec.argv.push_back(effect.text);
+      auto running = run_program(std::move(spec), std::max<std::int64_t>(context_.config->resume_timeout, 1) * 1000);
+      const Result<int> ended = co_await running;
+      if (epoch != leadership_epoch_) co_return;
+      if (!ended || *ended != 0)
+        log(Level::error, "power.program_failed",
+            {{"program", action->argv.front()}, {"nodes", node->config.name}, {"error", how_it_failed(ended)}});
+    }
+  }
+  auto closing = done(effect);
+  co_await closing;
+}
 
 io::Task<> Effects::run_power_program(state::Effect effect) {
   const std::uint64_t epoch = leadership_epoch_;
@@ -95,17 +147,18 @@ io::Task<> Effects::run_power_program(state::Effect effect) {
   });
   const std::string list = compress_hosts(names);
   if (!names.empty()) log(program.level, program.event, {{"nodes", list}});
-  if (!names.empty() && !program.path.empty()) {
+  const auto action = conf::power_action_of(*context_.config, effect.host.empty() ? program.configured : effect.host);
+  if (!names.empty() && !action && !effect.host.empty())
+    log(Level::error, "power.program_failed",
+        {{"program", effect.host}, {"nodes", list}, {"error", "there is no such PowerAction any more"}});
+  if (action && action->on_node) run_on_nodes(delivery_, *state, names, *action);
+  if (!names.empty() && action && !action->on_node) {
     std::uint16_t patience_s = std::max(context_.config->resume_timeout, context_.config->suspend_timeout);
     for (const std::string& name : names) {
       const state::PowerTimes times = state::power_times(*state, *state->node(name));
       patience_s = std::max(patience_s, std::max(times.resume, times.suspend));
     }
-    exec::SpawnSpec spec;
-    spec.program = program.path;
-    spec.argv = {program.path, list};
-    spec.env.push_back("SLURM_CONF=" + context_.config_file);
-    if (const char* path = std::getenv("PATH")) spec.env.push_back(fmt::format("PATH={}", path));
+    exec::SpawnSpec spec = action_spec(*action, list, context_.config_file);
     std::string file;
     if (effect.kind == state::Effect::Kind::resume_nodes) {
       auto writing =
@@ -121,7 +174,7 @@ io::Task<> Effects::run_power_program(state::Effect effect) {
       const Result<int> ended = co_await running;
       if (epoch == leadership_epoch_ && (!ended || *ended != 0))
         log(Level::error, "power.program_failed",
-            {{"program", program.path}, {"nodes", list}, {"error", how_it_failed(ended)}});
+            {{"program", action->argv.front()}, {"nodes", list}, {"error", how_it_failed(ended)}});
     }
     if (!file.empty()) unlink(file.c_str());
     if (epoch != leadership_epoch_) co_return;

@@ -54,6 +54,31 @@ struct Power : testing::Test, state::test::World {
   }
 };
 
+TEST_F(Power, an_action_that_a_request_names_counts_once) {
+  const auto ordered = [&] {
+    std::string text;
+    state::EffectsDone done;
+    state.effects.for_each([&](std::uint64_t id, const auto& effect) {
+      text += fmt::format("{}:{} ", effect->host, effect->text);
+      done.effects.push_back(id);
+      return true;
+    });
+    run(done);
+    return text;
+  };
+  const state::UpdateNodes named{.nodes = {0, 1}, .state = node_flag::power_down, .power_action = "gently"};
+  EXPECT_EQ(state::format_of(named), 12);
+  run(named);
+  run(state::UpdateNodes{.nodes = {2}, .state = node_flag::power_down});
+  pass(1);
+  EXPECT_EQ(ordered(), ":n3 gently:n[1-2] ");
+  run(state::RebootNodes{.nodes = {3}, .power_action = "reset"});
+  run(state::UpdateNodes{.nodes = {0}, .state = node_flag::resume});
+  start(submit());
+  pass(1);
+  EXPECT_EQ(ordered(), ":n1 reset: ");
+}
+
 TEST_F(Power, idle_nodes_go_off_by_the_longest_time_of_their_partitions) {
   file.partitions.push_back({.name = "a", .nodes_text = "n[1-2]", .suspend_time = 10});
   file.partitions.push_back({.name = "b", .nodes_text = "n2", .suspend_time = kInfinite32});

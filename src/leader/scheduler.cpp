@@ -2,6 +2,7 @@
 #include "leader/scheduler.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "base/debug_flags.hpp"
 #include "io/clock.hpp"
@@ -30,7 +31,8 @@ state::Schedule command_of(sched::Plan plan) {
                               .preferred = placement.preferred,
                               .reservation = std::move(placement.reservation),
                               .backfilled = placement.backfilled,
-                              .time_limit = placement.time_limit});
+                              .time_limit = placement.time_limit,
+                              .boot_features = std::move(placement.boot_features)});
   for (sched::Waiting& waiting : plan.waiting)
     command.waits.push_back({.job = waiting.job,
                              .reason = waiting.reason,
@@ -108,6 +110,27 @@ bool others_complete(const state::ClusterState& state, std::uint16_t wait_s) {
   });
 }
 
+/// Source: slurm 26.05 src/slurmctld/job_scheduler.c job_is_completing(), _foreach_part_reduce_frag().
+std::vector<std::string> completing_partitions(const state::ClusterState& state, std::uint16_t wait_s) {
+  if (wait_s == 0) return {};
+  const TimeS recent = io::now() - wait_s;
+  std::set<std::string_view> own;
+  state.active.for_each([&](std::uint64_t, const auto& job) {
+    if (job->state.completing() && job->end_time >= recent) own.insert(job->partition);
+    return true;
+  });
+  if (own.empty()) return {};
+  std::vector<bool> theirs(state.next_node_id);
+  for (const std::string_view name : own)
+    if (const model::Partition* partition = state.partition(name))
+      for (const model::NodeId id : partition->nodes) theirs[id] = true;
+  std::vector<std::string> out;
+  for (const auto& partition : state.partitions)
+    if (std::ranges::any_of(partition->nodes, [&](model::NodeId id) { return theirs[id]; }))
+      out.push_back(partition->name);
+  return out;
+}
+
 void Scheduler::request() {
   wanted_ = true;
   if (!running_ && !stopped_) io::spawn(run());
@@ -120,15 +143,20 @@ io::Task<> Scheduler::run() {
     auto snapshot = context_.replica.snapshot();
     const std::size_t queue = snapshot->pending.size();
     if (queue == 0) continue;
-    if (others_complete(*snapshot, context_.config->complete_wait)) {
+    const bool by_partition = context_.config->sched_params.reduce_completing_frag;
+    if (!by_partition && others_complete(*snapshot, context_.config->complete_wait)) {
       wanted_ = true;
       auto pause = io::sleep(context_.loop, 100);
       co_await pause;
       continue;
     }
     const std::uint64_t begin_us = io::monotonic_us();
+    sched::Limits these = limits(begin_us / 1000);
+    if (by_partition) these.closed_partitions = completing_partitions(*snapshot, context_.config->complete_wait);
+    if (!these.closed_partitions.empty())
+      log(Level::debug, "sched.completing", {{"partitions", fmt::format("{}", fmt::join(these.closed_partitions, ","))}});
     auto work = io::on_worker(
-        context_.loop, [planner = planner_, view = scheduler_view(*snapshot), limits = limits(begin_us / 1000),
+        context_.loop, [planner = planner_, view = scheduler_view(*snapshot), limits = std::move(these),
                            now = io::now()] { return planner->plan(view, limits, now); });
     sched::Plan plan = co_await work;
     if (stopped_) break;

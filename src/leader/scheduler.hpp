@@ -45,5 +45,7 @@ sched::Limits scheduler_limits(const conf::Config& config);
 /// CompleteWait: some job that ended less than `wait_s` seconds ago is still being cleaned up. Nothing starts then, so
 /// that jobs of many nodes find those of the ones that end together.
 bool others_complete(const state::ClusterState& state, std::uint16_t wait_s);
+/// reduce_completing_frag: the partitions of such jobs, and those that share a node with one of them.
+std::vector<std::string> completing_partitions(const state::ClusterState& state, std::uint16_t wait_s);
 
 }  // namespace flurm::ctld

@@ -206,6 +206,7 @@ void fields(codec::Archive& ar, Job& j) {
   ar("script_cpu_us", j.used.script_cpu_us, codec::since(12));
   ar("steps_cpu_us", j.used.steps_cpu_us, codec::since(12));
   ar("node_memory_bytes", j.used.node_memory_bytes, codec::since(12));
+  if (ar.version() >= 12) shared_optional(ar, "buffer", j.buffer);
 }
 
 }  // namespace flurm::model

@@ -11,6 +11,7 @@
 
 #include "base/slurm_numbers.hpp"
 #include "base/types.hpp"
+#include "model/burst_buffer.hpp"
 #include "model/cron.hpp"
 #include "model/gres.hpp"
 #include "model/job_state.hpp"
@@ -40,7 +41,8 @@ inline constexpr std::uint64_t kill_invalid_dependency = 1u << 0, no_kill_invali
 
 /// Bits of JobRequest::mail_type (slurm 22.05 slurm/slurm.h MAIL_*).
 namespace mail_bit {
-inline constexpr std::uint16_t begin = 1 << 0, end = 1 << 1, fail = 1 << 2, requeue = 1 << 3, array_tasks = 1 << 9;
+inline constexpr std::uint16_t begin = 1 << 0, end = 1 << 1, fail = 1 << 2, requeue = 1 << 3, stage_out = 1 << 8,
+                               array_tasks = 1 << 9;
 inline constexpr std::uint16_t time_100 = 1 << 4, time_90 = 1 << 5, time_80 = 1 << 6, time_50 = 1 << 7;
 inline constexpr std::uint16_t any_time = time_100 | time_90 | time_80 | time_50, invalid_dependency = 1 << 10;
 }
@@ -206,7 +208,12 @@ struct Job {
   bool epilog_failed = false;                 // of this run, on a node; known of jobs with --requeue=expedite
   std::vector<PriorityReached> priority_reached;
   std::uint64_t db_index = 0;  // of this run's record in accounting, where slurmctld began that; else 0
+  std::shared_ptr<const BurstBuffer> buffer;  // null: it asked for none
 
+  /// It has no burst buffer, or one that is ready for it to start.
+  bool staged_in() const { return !buffer || buffer->step == BufferStep::staged_in; }
+  /// Nothing is left of a burst buffer.
+  bool staged_out() const { return !buffer || buffer->step == BufferStep::complete; }
   /// When accounting's present record of it begins: its submission, or the last change of its size.
   TimeS recorded_since() const { return resize_time ? resize_time : submit_time; }
   /// Time the job is charged for in its present or last run, seconds.

@@ -53,7 +53,7 @@ enum class JobReason : std::uint32_t {
   held_user, front_end, defer, down_partition, down_node, bad_constraints, system_failure, launch_failed, exit_code,
   time_limit, inactive_limit, invalid_account, invalid_qos, qos_usage_threshold, qos_job_limit, qos_resource_limit,
   qos_time_limit, cleaning = 35, prolog, qos, account, dependency_never_satisfied,
-  max_requeue = 71, array_task_limit,
+  max_requeue = 71, array_task_limit, burst_buffer_resources, burst_buffer_stage_in, burst_buffer_operation,
   deadline = 167, part_config = 178, out_of_memory = 181, memory_limit, reservation_deleted = 198,
 };
 

@@ -59,6 +59,7 @@ void fields(codec::Archive& ar, NodePower& p) {
   ar("failures", p.failures);
   ar("address", p.address);
   ar("hostname", p.hostname);
+  ar("action", p.action);
 }
 
 void fields(codec::Archive& ar, Node& n) {
@@ -106,6 +107,9 @@ void fields(codec::Archive& ar, Node& n) {
   ar("instance_type", n.instance_type, codec::since(11));
   ar("power", n.power, codec::since(12));
   ar("slurms", n.slurms, codec::since(12));
+  ar("reboot_action", n.reboot_action, codec::since(12));
+  ar("features_offered", n.features_offered, codec::since(12));
+  ar("features_wanted", n.features_wanted, codec::since(12));
 }
 
 }  // namespace flurm::model

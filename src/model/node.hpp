@@ -44,6 +44,7 @@ struct NodePower {
   TimeS since;                    // when it began to power up or down, or came to be off
   std::uint16_t failures = 0;     // how often in a row it did not boot in time
   std::string address, hostname;  // of a cloud node, as configured: it has them again when its machine is gone
+  std::string action;             // the PowerAction that was named with the flag power_up or power_down
 };
 
 struct Node {
@@ -78,6 +79,9 @@ struct Node {
   NodeEnergy energy;
   std::string instance_id, instance_type;  // of a machine in a cloud
   NodePower power;
+  std::string reboot_action;               // the PowerAction that was named with the flag reboot_requested
+  std::string features_offered;            // that its helpers can set
+  std::string features_wanted;             // of those: it is on its way to have them, for a job
 
   // use
   std::vector<JobId> jobs;                 // hold resources here, sorted; suspended ones too

@@ -2,6 +2,8 @@
 // Field order is the stored format: new fields go last, with since(<format of the state>); see model/format.hpp.
 #include "model/partition.hpp"
 
+#include <algorithm>
+
 #include "codec/archive.hpp"
 #include "model/format.hpp"
 
@@ -15,6 +17,16 @@ std::vector<Topology> topologies_of(const Settings& settings) {
     out.front().switches = settings.switches;
   }
   return out;
+}
+
+bool FeatureRule::changes(std::string_view feature) const {
+  return std::binary_search(changeable.begin(), changeable.end(), feature);
+}
+
+bool FeatureRule::lets_boot(const JobRequest& request) const {
+  return boot_users.empty() || std::ranges::any_of(boot_users, [&](const std::string& user) {
+           return user == request.user_name || user == std::to_string(request.user_id);
+         });
 }
 
 void fields(codec::Archive& ar, Partition& p) {
@@ -102,6 +114,13 @@ void fields(codec::Archive& ar, PowerRule& r) {
   ar("exceptions", r.exceptions);
 }
 
+void fields(codec::Archive& ar, FeatureRule& r) {
+  ar("changeable", r.changeable);
+  ar("exclusive", r.exclusive);
+  ar("boot_users", r.boot_users);
+  ar("boot_time_s", r.boot_time_s);
+}
+
 void fields(codec::Archive& ar, Settings& s) {
   ar("cluster_name", s.cluster_name);
   ar("slurm_user", s.slurm_user);
@@ -158,6 +177,10 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("suspend_time", s.suspend_time, codec::since(11));
   ar("logs_completions", s.logs_completions, codec::since(12));
   ar("power", s.power, codec::since(12));
+  ar("features", s.features, codec::since(12));
+  ar("pack_serial_at_end", s.pack_serial_at_end, codec::since(12));
+  ar("spec_cores_first", s.spec_cores_first, codec::since(12));
+  ar("time_min_as_soft_limit", s.time_min_as_soft_limit, codec::since(12));
 }
 
 }  // namespace flurm::model

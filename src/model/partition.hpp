@@ -97,6 +97,18 @@ struct PowerRule {
   bool operator==(const PowerRule&) const = default;
 };
 
+/// Features that nodes are rebooted to get: helpers.conf.
+struct FeatureRule {
+  std::vector<std::string> changeable;  // sorted
+  std::vector<std::string> exclusive;   // comma lists, of each of which a job can have one
+  std::vector<std::string> boot_users;  // names or numbers of those whose jobs may change them; empty: all
+  std::uint32_t boot_time_s = 0;
+  bool enabled() const { return !changeable.empty(); }
+  bool changes(std::string_view feature) const;
+  bool lets_boot(const JobRequest& request) const;
+  bool operator==(const FeatureRule&) const = default;
+};
+
 /// Settings that `apply` and the planner need, taken from slurm.conf by the controller and put in the log.
 namespace enforce_flag = flurm::enforce_flag;
 /// Which jobs leave their nodes to those of their label alone.
@@ -147,6 +159,8 @@ struct Settings {
   std::uint32_t suspend_time = kNoVal32;    // SuspendTime, s: after how much idleness nodes may be switched off
   bool logs_completions = false;            // JobCompType: a file or a script is told of each run that ends
   PowerRule power;
+  FeatureRule features;
+  bool pack_serial_at_end = false, spec_cores_first = false, time_min_as_soft_limit = false;  // SchedulerParameters
   bool operator==(const Settings&) const = default;
 };
 
@@ -170,6 +184,7 @@ void fields(codec::Archive& ar, PriorityRule& rule);
 void fields(codec::Archive& ar, PreemptRule& rule);
 void fields(codec::Archive& ar, PowerExceptions& exceptions);
 void fields(codec::Archive& ar, PowerRule& rule);
+void fields(codec::Archive& ar, FeatureRule& rule);
 void fields(codec::Archive& ar, Settings& settings);
 
 }  // namespace flurm::model

@@ -5,7 +5,7 @@
 
 namespace flurm::model {
 
-Bitmap system_cpus(const NodeConfig& config) {
+Bitmap system_cpus(const NodeConfig& config, bool first) {
   const std::uint32_t sockets = std::max<std::uint16_t>(config.sockets, 1);
   const std::uint32_t cores = std::max<std::uint16_t>(config.cores, 1);
   const std::uint32_t cpus_per_core = std::max<std::uint32_t>(config.cpus / (sockets * cores), 1);
@@ -18,10 +18,11 @@ Bitmap system_cpus(const NodeConfig& config) {
       named->for_each([&](std::size_t cpu) { keep(static_cast<std::uint32_t>(cpu / cpus_per_core)); });
     return kept;
   }
-  // From the last core of each socket on, the last socket first.
+  // From the last core of each socket on, the last socket first; or the other way round.
   std::uint32_t left = std::min<std::uint32_t>(config.core_spec_count, sockets * cores - 1);
   for (std::uint32_t core = cores; core-- > 0;)
-    for (std::uint32_t socket = sockets; socket-- > 0 && left > 0; --left) keep(socket * cores + core);
+    for (std::uint32_t socket = sockets; socket-- > 0 && left > 0; --left)
+      keep(first ? sockets * cores - 1 - (socket * cores + core) : socket * cores + core);
   return kept;
 }
 

@@ -6,8 +6,8 @@
 namespace flurm::model {
 
 /// By logical number; always whole cores, and never all of them where only their number is configured. Which ones is
-/// compared with Slurm in tests/real-clients/test_kept_back.py.
-Bitmap system_cpus(const NodeConfig& config);
+/// compared with Slurm in tests/real-clients/test_kept_back.py. `first`: SchedulerParameters=spec_cores_first.
+Bitmap system_cpus(const NodeConfig& config, bool first = false);
 /// How many are left for jobs.
 std::uint16_t cpus_for_jobs(const NodeConfig& config);
 

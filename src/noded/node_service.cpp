@@ -26,7 +26,7 @@ using rpc::Reply;
 using rpc::Request;
 using wire::MsgType;
 
-constexpr std::uint64_t kHealthCheckMs = 60'000, kRebootMs = 300'000;
+constexpr std::uint64_t kHealthCheckMs = 60'000;
 
 Reply with_credential(Reply reply) {
   reply.credential = true;  // slurmd's answers that carry data have one, in every release
@@ -83,6 +83,7 @@ const std::map<MsgType, NodeService::Route>& NodeService::routes() {
       {REQUEST_SET_DEBUG_LEVEL, {&NodeService::change_debug_level, daemons, writes}},
       {REQUEST_HEALTH_CHECK, {&NodeService::health_check, daemons, writes}},
       {REQUEST_REBOOT_NODES, {&NodeService::reboot, daemons, writes, silent}},
+      {REQUEST_RUN_POWER_ACTION, {&NodeService::power_action, daemons, writes, silent}},
       {REQUEST_ACCT_GATHER_UPDATE, {&NodeService::gather_update, daemons, reads}},
       {REQUEST_ACCT_GATHER_ENERGY, {&NodeService::gather_energy, daemons, reads}},
       {REQUEST_BATCH_JOB_LAUNCH, {&NodeService::launch_batch, daemons, writes}},
@@ -210,31 +211,29 @@ io::Task<void> NodeService::run_health_check(NodeService& self) {
 }
 
 io::Task<Reply> NodeService::reboot(Request request) {
-  const auto features = request.is<wire::Reboot>() ? request.as<wire::Reboot>().features : std::string();
-  if (node_.setup.config.reboot_program.empty()) {
-    log(Level::error, "noded.no_reboot_program");
-  } else {
-    log(Level::warn, "noded.reboot", {{"features", features}});
-    io::spawn(run_reboot(*this, features));
-  }
+  const auto order = request.is<wire::Reboot>() ? request.as<wire::Reboot>() : wire::Reboot();
+  log(Level::warn, "noded.reboot", {{"features", order.features}});
+  io::spawn(run_reboot(*this, order.power_action_name, order.features));
   co_return Reply::none();
 }
 
-io::Task<void> NodeService::run_reboot(NodeService& self, std::string features) {
-  // RebootProgram may have arguments of its own; the controller's features, where there are any, replace them.
-  const std::string& line = self.node_.setup.config.reboot_program;
-  ScriptCall call{.kind = "reboot", .program = line.substr(0, line.find(' ')), .timeout_ms = kRebootMs};
-  call.argv.push_back(call.program);
-  for (std::size_t at = line.find(' '); features.empty() && at != std::string::npos;) {
-    const std::size_t next = line.find(' ', at + 1);
-    if (const std::string word = line.substr(at + 1, next - at - 1); !word.empty()) call.argv.push_back(word);
-    at = next;
+io::Task<void> NodeService::run_reboot(NodeService& self, std::string action, std::string features) {
+  auto setting = set_features(self.node_, features);
+  const AfterHelpers next = co_await setting;
+  if (next == AfterHelpers::no_reboot) {
+    self.registration_.count_as_booted();
+    self.registration_.register_node();
   }
-  if (!features.empty()) call.argv.push_back(features);
-  call.env.set("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
-  auto running = run_script(self.node_.loop, self.node_.children, std::move(call));
-  (void)co_await running;
-  if (self.node_.setup.config.slurmd_params.shutdown_on_reboot) self.actions_.shut_down();
+  if (next != AfterHelpers::reboot) co_return;
+  auto running = run_reboot_action(self.node_, action, features);
+  const bool ran = co_await running;
+  if (ran && self.node_.setup.config.slurmd_params.shutdown_on_reboot) self.actions_.shut_down();
+}
+
+io::Task<Reply> NodeService::power_action(Request request) {
+  if (request.is<wire::RunPowerAction>())
+    io::spawn(run_power_action(node_, request.as<wire::RunPowerAction>().action_name));
+  co_return Reply::none();
 }
 
 io::Task<Reply> NodeService::gather_update(Request request) {

@@ -54,6 +54,7 @@ class NodeService {
   io::Task<rpc::Reply> change_debug_level(rpc::Request request);
   io::Task<rpc::Reply> health_check(rpc::Request request);
   io::Task<rpc::Reply> reboot(rpc::Request request);
+  io::Task<rpc::Reply> power_action(rpc::Request request);
   io::Task<rpc::Reply> gather_update(rpc::Request request);
   io::Task<rpc::Reply> gather_energy(rpc::Request request);
   io::Task<rpc::Reply> launch_batch(rpc::Request request);
@@ -74,7 +75,7 @@ class NodeService {
   io::Task<rpc::Reply> job_of_process(rpc::Request request);
 
   static io::Task<void> run_health_check(NodeService& self);
-  static io::Task<void> run_reboot(NodeService& self, std::string features);
+  static io::Task<void> run_reboot(NodeService& self, std::string action, std::string features);
   io::Task<Result<exec::StepState>> query(wire::StepId step, std::uint32_t uid);
   io::Task<Result<exec::StepState>> attach(wire::ReattachTasks order, std::uint16_t version, std::uint32_t uid,
                                            std::string host);

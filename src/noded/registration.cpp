@@ -8,7 +8,7 @@ namespace flurm::noded {
 wire::NodeRegistrationStatus Registration::message(Errc status, std::uint16_t protocol) const {
   const NodeSetup& setup = node_.setup;
   wire::NodeRegistrationStatus m;
-  m.timestamp = io::now();
+  m.timestamp = std::max(io::now(), booted_at_);
   m.slurmd_start_time = started_at_;
   m.status = static_cast<std::uint32_t>(status);
   m.hostname = setup.facts.host_name;
@@ -23,6 +23,9 @@ wire::NodeRegistrationStatus Registration::message(Errc status, std::uint16_t pr
   m.real_memory = setup.hardware.memory_mib;
   m.tmp_disk = disk_mib(setup.config.tmp_fs);
   m.up_time = setup.booted ? static_cast<std::uint32_t>(io::now() - started_at_) : uptime_s();
+  if (booted_at_) m.up_time = static_cast<std::uint32_t>(m.timestamp - booted_at_);
+  m.features_avail = features_.offered;
+  m.features_active = features_.active;
   m.hash_val = setup.config.hash_val;
   m.cpu_load = cpu_load();
   m.free_mem = free_memory_mib();
@@ -60,6 +63,10 @@ io::Task<void> Registration::run(Registration& self) {
   self.running_ = true;
   while (std::exchange(self.again_, false)) {
     const Errc status = std::exchange(self.status_, Errc::success);
+    if (!self.node_.setup.config.helpers.features.empty() || !self.features_.offered.empty()) {
+      auto helpers = ask_helpers(self.node_);
+      self.features_ = co_await helpers;
+    }
     auto asking = self.node_.ask_until_answered(
         {wire::MsgType::MESSAGE_NODE_REGISTRATION_STATUS,
          [&self, status](std::uint16_t version) { return codec::pack(self.message(status, version), version); }});

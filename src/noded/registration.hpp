@@ -1,5 +1,6 @@
 // noded/registration.hpp — telling the controller that this node is here, and what it has.
 #pragma once
+#include "noded/helpers.hpp"
 #include "noded/node_context.hpp"
 #include "wire/msg/node_registration.hpp"
 
@@ -14,6 +15,9 @@ class Registration {
   /// status: 0, or why the node is in trouble.
   void register_node(Errc status = Errc::success);
   bool registered() const { return registered_; }
+  /// From now on the machine is said to have booted at this moment: features were set that need no reboot.
+  /// The controller tells boots apart by their seconds.
+  void count_as_booted() { booted_at_ = std::max({io::now(), booted_at_ + 1, started_at_ + 1}); }
   TimeS started_at() const { return started_at_; }
 
   /// As a controller of the version reads it.
@@ -23,7 +27,8 @@ class Registration {
   static io::Task<void> run(Registration& self);
   NodeContext& node_;
   std::string version_;
-  TimeS started_at_;
+  TimeS started_at_, booted_at_;
+  NodeFeatures features_;
   bool running_ = false, again_ = false, registered_ = false;
   Errc status_ = Errc::success;
 };

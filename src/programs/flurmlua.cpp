@@ -1,11 +1,18 @@
 // programs/flurmlua.cpp — runs job_submit.lua for flurmctld, which asks on standard input (jobsubmit/messages.hpp):
-// flurmlua SCRIPT CLUSTER_NAME.
+// flurmlua SCRIPT CLUSTER_NAME. With a FOLDER behind these it calls one function of burst_buffer.lua
+// (jobsubmit/buffer_call.hpp).
+#include <fcntl.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdio>
+#include <fstream>
+#include <sstream>
 
+#include "lua/buffer_function.hpp"
 #include "lua/script.hpp"
 
 namespace {
@@ -53,9 +60,34 @@ std::optional<std::string> ask_controller(const jobsubmit::Ask& wish) {
   return told ? std::move(told->text) : std::nullopt;
 }
 
+const char* call_folder = nullptr;
+
+/// The controller has died. The next leader calls the function again, so this call ends with all that it started.
+void end_call(int) {
+  const int folder = open(call_folder, O_PATH | O_DIRECTORY);
+  for (const char* name : {jobsubmit::kCallFile, jobsubmit::kScriptFile, jobsubmit::kPathFile})
+    unlinkat(folder, name, 0);
+  rmdir(call_folder);
+  kill(-getpid(), SIGKILL);
+}
+
+int call_once(const std::string& script, const std::string& cluster_name, const char* folder) {
+  call_folder = folder;
+  std::signal(SIGHUP, end_call);
+  prctl(PR_SET_PDEATHSIG, SIGHUP);
+  std::ostringstream bytes;
+  bytes << std::ifstream(std::string(folder) + "/" + jobsubmit::kCallFile, std::ios::binary).rdbuf();
+  const auto call = codec::unpack<jobsubmit::BufferCall>(bytes.view(), wire::kNewestVersion);
+  if (!call) return 1;
+  const jobsubmit::BufferAnswer answer = lua::call_buffer_function(script, cluster_name, folder, *call);
+  std::ofstream out(std::string(folder) + "/" + jobsubmit::kAnswerFile, std::ios::binary);
+  return out << codec::pack(answer, wire::kNewestVersion) << std::flush ? 0 : 1;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
+  if (argc == 4) return call_once(argv[1], argv[2], argv[3]);  // no limit of memory, which data movers would inherit
   if (argc != 3) {
     std::fputs("flurmlua is started by flurmctld\n", stderr);
     return 1;

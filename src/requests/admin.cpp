@@ -4,6 +4,7 @@
 #include "base/debug_flags.hpp"
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
+#include "conf/power.hpp"
 #include "conf/slurm_conf.hpp"
 #include "model/tres.hpp"
 #include "requests/handlers.hpp"
@@ -143,6 +144,15 @@ bool features_agree(const model::Node& node, const wire::UpdateNode& update) {
                              [&](std::string_view each) { return std::ranges::find(known, each) != known.end(); });
 }
 
+/// The action that a request names is configured, and one that switches nodes on does not run on them.
+bool may_run_action(const Controller& c, const Call& call, const std::string& name, bool switches_on) {
+  const conf::PowerAction* action = conf::find_power_action(*c.config, name);
+  if (name.empty() || (action && !(switches_on && action->on_node))) return true;
+  log(Level::info, "power.action_refused",
+      {{"uid", call.uid}, {"action", name}, {"error", action ? "it needs Location=slurmctld" : "no such PowerAction"}});
+  return false;
+}
+
 /// Of a hostlist, or "ALL". Errors: invalid_node_name.
 Result<std::vector<model::NodeId>> named_nodes(const state::ClusterState& state, const std::string& named) {
   std::vector<model::NodeId> nodes;
@@ -169,13 +179,15 @@ io::Task<Answer> reboot_nodes(Controller& c, Call call) {
   const auto snapshot = c.replica.snapshot();
   auto nodes = named_nodes(*snapshot, request->node_list.empty() ? "ALL" : request->node_list);
   if (!nodes) co_return rc_answer(call, Errc::invalid_node_name);
+  if (!may_run_action(c, call, request->power_action_name, false)) co_return rc_answer(call, Errc::invalid_power_action);
   log(Level::info, "node.reboot_asked", {{"nodes", request->node_list}, {"uid", call.uid}, {"reason", request->reason}});
   auto proposal = propose(c, call,
                           state::RebootNodes{.nodes = std::move(*nodes),
                                              .asap = (request->flags & kAsap) != 0,
                                              .next_state = request->next_state,
                                              .reason = request->reason,
-                                             .uid = call.uid});
+                                             .uid = call.uid,
+                                             .power_action = request->power_action_name});
   Answer answer = co_await proposal;
   co_return answer;
 }
@@ -188,6 +200,9 @@ io::Task<Answer> update_node(Controller& c, Call call) {
   const std::string named = request->node_names.value_or("");
   auto nodes = named_nodes(*snapshot, named);
   if (!nodes || nodes->empty()) co_return rc_answer(call, Errc::invalid_node_name);
+  command.power_action = request->power_action_name.value_or("");
+  if (!may_run_action(c, call, command.power_action, request->node_state == model::node_flag::power_up))
+    co_return rc_answer(call, Errc::invalid_power_action);
   const auto addresses = one_for_each(request->node_addr, nodes->size());
   const auto hostnames = one_for_each(request->node_hostname, nodes->size());
   const auto instances = one_for_each(request->instance_id, nodes->size(), true);

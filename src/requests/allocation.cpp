@@ -45,7 +45,8 @@ Result<const model::Job*> allocation_of(const Controller& c, const state::Cluste
   const model::Job* job = state.job(id);
   if (!job) return fail(Errc::invalid_job_id);
   if (!JobPrivacy(c, call.uid).shows(*job)) return fail(Errc::access_denied);
-  if (job->state.pending()) return fail(Errc::job_pending);
+  const bool lacks_paths = job->buffer && job->buffer->step == model::BufferStep::paths;
+  if (job->state.pending() || lacks_paths) return fail(Errc::job_pending);
   if (job->state.ended() || !job->allocation) return fail(Errc::already_done);
   return job;
 }

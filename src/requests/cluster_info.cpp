@@ -1,5 +1,5 @@
 // requests/cluster_info.cpp — the cluster's statistics, configuration files, licenses, and the lists that are
-// empty, for there are no such things (federation, burst buffers, front ends).
+// empty, for there are no such things (federation, front ends).
 #include <algorithm>
 #include <charconv>
 #include <map>
@@ -10,7 +10,6 @@
 #include "translate/build_info.hpp"
 #include "translate/reservation.hpp"
 #include "translate/topology.hpp"
-#include "wire/msg/burst_buffer.hpp"
 #include "wire/msg/cluster.hpp"
 #include "wire/msg/daemon_control.hpp"
 #include "wire/msg/front_end.hpp"
@@ -144,7 +143,7 @@ namespace {
 /// Source: slurm 26.05 src/common/fetch_config.c client_config_files.
 bool only_for_nodes(std::string_view name) {
   constexpr std::string_view kForNodes[] = {"acct_gather.conf",   "cgroup.conf", "gres.conf",     "helpers.conf",
-                                            "job_container.conf", "mpi.conf",    "namespace.yaml"};
+                                            "job_container.conf", "mpi.conf",    "namespace.yaml", "burst_buffer.conf"};
   return std::ranges::find(kForNodes, name) != std::end(kForNodes);
 }
 
@@ -197,14 +196,6 @@ Answer license_info(Controller& c, const Call& call) {
 
 Answer federation_info(Controller&, const Call& call) {
   return answer(call, wire::MsgType::RESPONSE_FED_INFO, wire::FederationInfo{});
-}
-
-Answer burst_buffer_info(Controller&, const Call& call) {
-  return answer(call, wire::MsgType::RESPONSE_BURST_BUFFER_INFO, wire::BurstBufferInfoMsg{});
-}
-
-Answer burst_buffer_status(Controller&, const Call& call) {
-  return answer(call, wire::MsgType::RESPONSE_BURST_BUFFER_STATUS, wire::BurstBufferStatusResponse{});
 }
 
 Answer front_end_info(Controller& c, const Call& call) {

@@ -101,9 +101,9 @@ Answer license_info(Controller& c, const Call& call);
 Answer step_info(Controller& c, const Call& call);
 Answer reservation_info_all(Controller& c, const Call& call);
 Answer federation_info(Controller& c, const Call& call);
-/// Of burst buffers and front-end nodes there are none.
 Answer burst_buffer_info(Controller& c, const Call& call);
-Answer burst_buffer_status(Controller& c, const Call& call);
+io::Task<Answer> burst_buffer_status(Controller& c, Call call);
+/// Of front-end nodes there are none.
 Answer front_end_info(Controller& c, const Call& call);
 Answer update_front_end(Controller& c, const Call& call);
 Answer topology_info(Controller& c, const Call& call);

@@ -53,7 +53,7 @@ io::Task<Result<state::SubmitHetJob>> checked(Controller& c, const Call& call, s
       desc.script = components[0].script;
       if (desc.environment.empty()) desc.environment = components[0].environment;
     }
-    auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, desc, kind);
+    auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, desc, kind, i == 0);
     auto [component, said] = co_await checking;
     add_words(words, i, said);
     if (!component) co_return std::unexpected(of_component(component.error(), i));

@@ -6,6 +6,7 @@
 #include "requests/job_rights.hpp"
 #include "requests/job_targets.hpp"
 #include "requests/privacy.hpp"
+#include "state/burst_buffers.hpp"
 #include "translate/info.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/job_info.hpp"
@@ -209,7 +210,7 @@ Answer job_states(Controller& c, const Call& call) {
     if (job.het) {
       out.het_job_id = job.het->leader();
     }
-    out.state = job.state.number();
+    out.state = job.state.number() | (state::shows_stage_out(job) ? model::job_flag::stage_out : 0);
     response.jobs.push_back(std::move(out));
   };
   if (request->job_ids.empty())

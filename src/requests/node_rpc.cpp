@@ -154,6 +154,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
   command.arch = status->arch;
   command.os = status->os;
   command.features_active = status->features_active;
+  command.features_offered = status->features_avail;
   command.cpus = status->cpus;
   command.boards = status->boards;
   command.sockets = status->sockets;

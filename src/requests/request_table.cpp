@@ -105,7 +105,7 @@ const std::map<MsgType, Route>& routes() {
       {REQUEST_FRONT_END_INFO, {front_end_info, anybody}},
       {REQUEST_UPDATE_FRONT_END, {update_front_end, administrators, kNotRoot}},
       {REQUEST_BURST_BUFFER_INFO, {burst_buffer_info, anybody}},
-      {REQUEST_BURST_BUFFER_STATUS, {burst_buffer_status, anybody}},
+      {REQUEST_BURST_BUFFER_STATUS, {burst_buffer_status, anybody, Errc::success, Of::cluster, false}},
       // triggers
       {REQUEST_TRIGGER_GET, {trigger_list, anybody}},
       {REQUEST_TRIGGER_SET, {set_triggers, concerned}},

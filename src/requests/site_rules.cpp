@@ -10,6 +10,7 @@
 #include "base/words.hpp"
 #include "conf/lines.hpp"
 #include "io/clock.hpp"
+#include "leader/buffer_script.hpp"
 #include "state/accounting.hpp"
 #include "translate/info.hpp"
 #include "translate/reservation.hpp"
@@ -86,12 +87,6 @@ Told tell(const state::ClusterState& state, const std::string& user_name, TimeS 
   }
 }
 
-/// Beside this program.
-std::string flurmlua() {
-  std::error_code ignored;
-  return std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path() / "flurmlua";
-}
-
 void repeat(const std::vector<jobsubmit::LogLine>& lines, std::uint32_t uid) {
   for (const jobsubmit::LogLine& each : lines) {
     const Level level = each.level == jobsubmit::LogLine::kError ? Level::error
@@ -107,7 +102,7 @@ io::Task<Result<std::string>> ask_script(Controller& c, std::uint32_t uid, const
     const std::uint64_t patience_ms = std::uint64_t{c.config->msg_timeout} * 1000;
     c.judges = std::make_unique<jobsubmit::Judges>(
         c.loop,
-        jobsubmit::Judges::Options{.program = flurmlua(),
+        jobsubmit::Judges::Options{.program = flurmlua_program(),
                                    .script = std::filesystem::path(c.config_file).parent_path() / "job_submit.lua",
                                    .cluster_name = c.config->cluster_name,
                                    .answer_ms = patience_ms * 4 / 5});

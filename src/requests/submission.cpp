@@ -10,6 +10,7 @@
 #include "auth/hosts.hpp"
 #include "auth/users.hpp"
 #include "base/hostlist.hpp"
+#include "conf/values.hpp"
 #include "io/clock.hpp"
 #include "io/worker.hpp"
 #include "leader/mail.hpp"
@@ -17,6 +18,7 @@
 #include "model/gres_request.hpp"
 #include "model/tres_words.hpp"
 #include "requests/admission.hpp"
+#include "requests/burst_buffer.hpp"
 #include "requests/site_rules.hpp"
 #include "state/accounting.hpp"
 #include "state/reservations.hpp"
@@ -85,6 +87,8 @@ Result<std::optional<model::ArrayPart>> array_part(const std::optional<std::stri
 void trim(model::JobRequest& request, const wire::JobDesc& desc, const conf::Config& config) {
   if (!config.allow_spec_resources_usage) request.core_spec = kNoVal16;
   if (request.reboot && config.reboot_program.empty()) request.reboot = 2;
+  if (desc.delay_boot == kNoVal32 && !config.sched_params.delay_boot.empty())
+    request.delay_boot = conf::parse_time_s(config.sched_params.delay_boot).value_or(0);
   if (desc.req_switch == kNoVal32) return;
   // NO_VAL, not asked for, is long.
   request.wait4switch = std::min(desc.wait4switch, config.sched_params.max_switch_wait);
@@ -221,6 +225,8 @@ bool explained(const Error& error) {
       return error.text == kOnlyAdminsReboot;
     case Errc::submissions_disabled:
     case Errc::accounting_policy:
+    case Errc::burst_buffer_permission:
+    case Errc::invalid_burst_buffer_request:
     case Errc::einval:
       return true;
     default:
@@ -275,7 +281,7 @@ io::Task<Owner> owner_of(Controller& c, std::uint32_t uid, bool anew) {
   co_return owner;
 }
 
-io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind) {
+io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind, bool own_script) {
   if (auto settled = settle_identity(c, from, desc); !settled) co_return Checked{fail(settled.error()), {}};
   // The controller calls back the address that asked; a user does not choose names for it to look up.
   if (!c.is_slurm_user(from.uid)) desc.resp_host.reset();
@@ -297,8 +303,15 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     if (!said) co_return Checked{fail(Error{said.error().code, ""}), said.error().text};
     words = std::move(*said);
   }
+  auto buffer = buffer_of(c, desc, owner.name, own_script);
+  if (!buffer) co_return Checked{fail(buffer.error()), std::move(words)};
   auto snapshot = c.replica.snapshot();
   auto checked = check(c, *snapshot, desc, owner, from, kind);
+  if (checked && *buffer && kind != Submission::will_run) {
+    checked->buffer = std::move(*buffer);
+    auto processing = process_buffer(c, *checked);
+    if (const Result<void> taken = co_await processing; !taken) checked = fail(taken.error());
+  }
   if (checked) checked->operator_priority = is_operator || desc.priority != priority;
   co_return Checked{std::move(checked), std::move(words)};
 }

@@ -30,8 +30,9 @@ struct Checked {
   Result<state::SubmitJob> command;
   std::string words;
 };
-/// Errors: what Slurm refuses, with its codes.
-io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind);
+/// Errors: what Slurm refuses, with its codes. `own_script` false: the script is that of another component.
+io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind,
+                                   bool own_script = true);
 
 /// --dependency=expand needs SchedulerParameters=permit_job_expansion. Errors: not_supported.
 Result<void> permits_expansion(const Controller& c, const std::vector<model::Dependency>& dependencies);

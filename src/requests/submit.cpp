@@ -19,6 +19,7 @@ Error without_words(Error error) {
 /// A waiting job as the scheduler would see it if nothing but room was in its way.
 model::Job as_if_free(model::Job job, std::uint32_t lowest_priority) {
   job.dependencies.clear();
+  job.buffer.reset();
   if (job.priority == 0) job.priority = lowest_priority;
   return job;
 }

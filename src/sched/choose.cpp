@@ -50,8 +50,9 @@ class Picker {
       if (settled) return finish(*settled);
     }
     if (d_.max_cpus != kNoVal32 && total_cpus_ > d_.max_cpus) return false;
-    if (d_.spread) return finish(pick_spread());
+    if (d_.spread) return finish(pick_in_order(by_weight()));
     if (d_.least_loaded && d_.unit != Unit::node) return finish(pick_least_loaded());
+    if (d_.from_end) return finish(pick_from_end());
     return finish(pick_runs());
   }
 
@@ -132,8 +133,8 @@ class Picker {
     return order;
   }
 
-  bool pick_spread() {
-    for (std::size_t i : by_weight()) {
+  bool pick_in_order(const std::vector<std::size_t>& order) {
+    for (std::size_t i : order) {
       if (max_nodes_left_ <= 0) break;
       const std::uint32_t cpus = limit(i, usable(i));
       if (cpus == 0) continue;
@@ -152,14 +153,15 @@ class Picker {
       return std::uint64_t{offers_[a].max_cpus} * y.cpus > std::uint64_t{offers_[b].max_cpus} * x.cpus;
     };
     std::ranges::stable_sort(order, load);
-    for (std::size_t i : order) {
-      if (max_nodes_left_ <= 0) break;
-      const std::uint32_t cpus = limit(i, usable(i));
-      if (cpus == 0) continue;
-      take(i, cpus);
-      if (enough()) return true;
-    }
-    return cpus_left_ <= 0 && min_nodes_left_ <= 0 && enough_gres();
+    return pick_in_order(order);
+  }
+
+  /// Of each weight, the last ones first.
+  bool pick_from_end() {
+    std::vector<std::size_t> order = by_weight();
+    std::ranges::reverse(order);
+    std::ranges::stable_sort(order, {}, [&](std::size_t i) { return weight(i); });
+    return pick_in_order(order);
   }
 
   void build_runs() {

@@ -61,7 +61,7 @@ std::uint32_t wake_cost(const model::Node& node) {
   return (coming ? 1u : 2u) + 2u * node.power.failures;
 }
 
-Cluster::Cluster(const View& view) {
+Cluster::Cluster(const View& view) : spec_cores_first_(view.settings.spec_cores_first) {
   add_nodes(view);
   weigh_power(view, nodes_);
   add_features(view);
@@ -127,7 +127,7 @@ void Cluster::add_nodes(const View& view) {
 void Cluster::keep_system_cores(NodeIndex index, const model::NodeConfig& config) {
   NodeInfo& info = nodes_[index];
   const Cores cores{cores_.data() + index * words_, words_};
-  const Bitmap kept = model::system_cpus(config);
+  const Bitmap kept = model::system_cpus(config, spec_cores_first_);
   kept.for_each([&](std::size_t cpu) { clear(cores, cpu / info.cpus_per_core); });
   info.cpus = static_cast<std::uint16_t>(info.cpus - std::min<std::size_t>(kept.count(), info.cpus));
 }
@@ -135,12 +135,20 @@ void Cluster::keep_system_cores(NodeIndex index, const model::NodeConfig& config
 void Cluster::add_features(const View& view) {
   view.nodes.for_each([&](std::uint64_t, const std::shared_ptr<const model::Node>& node) {
     if (node->removed) return true;
-    const std::string& names = node->features_active.empty() ? node->config.features : node->features_active;
-    for_each_item(names, [&](std::string_view name) {
-      auto found = features_.find(name);
-      if (found == features_.end()) found = features_.emplace(std::string(name), Bitmap(size())).first;
+    const auto add = [&](auto& to, std::string_view name) {
+      auto found = to.find(name);
+      if (found == to.end()) found = to.emplace(std::string(name), Bitmap(size())).first;
       found->second.set(by_id_[node->id]);
+    };
+    const model::FeatureRule& rule = view.settings.features;
+    const bool as_configured = node->features_active.empty();
+    for_each_item(as_configured ? node->config.features : node->features_active, [&](std::string_view name) {
+      if (!rule.changes(name) || !(as_configured || node->asleep())) add(features_, name);
     });
+    if (rule.enabled())
+      for_each_item(node->config.features, [&](std::string_view name) {
+        if (rule.changes(name)) add(changeable_, name);
+      });
     return true;
   });
 }
@@ -153,6 +161,11 @@ NodeIndex Cluster::index_of(std::string_view name) const {
 const Bitmap& Cluster::with_feature(std::string_view feature) const {
   const auto found = features_.find(feature);
   return found == features_.end() ? none_ : found->second;
+}
+
+const Bitmap& Cluster::able_to_have(std::string_view feature) const {
+  const auto found = changeable_.find(feature);
+  return found == changeable_.end() ? with_feature(feature) : found->second;
 }
 
 std::size_t Cluster::partition_index(std::string_view name) const {

@@ -72,7 +72,9 @@ class Cluster {
 
   const Bitmap& usable() const { return usable_; }
   const Bitmap& with_feature(std::string_view feature) const;
-  bool has_feature(std::string_view feature) const { return features_.contains(feature); }
+  /// Those that have it, or can be rebooted to.
+  const Bitmap& able_to_have(std::string_view feature) const;
+  bool has_feature(std::string_view feature) const { return features_.contains(feature) || changeable_.contains(feature); }
 
   const std::vector<PartitionInfo>& partitions() const { return partitions_; }
   /// Position in partitions(), or their number.
@@ -81,6 +83,7 @@ class Cluster {
   /// A partition's jobs have the cores of lower tiers, and theirs are safe from them.
   bool preempts_by_partition() const { return preempts_by_partition_; }
   model::McsSelect mcs_select() const { return mcs_select_; }
+  bool spec_cores_first() const { return spec_cores_first_; }
 
   /// The hostlist of a set of nodes.
   std::string hostlist(const Bitmap& nodes) const;
@@ -100,9 +103,9 @@ class Cluster {
   std::size_t words_ = 1;
   std::vector<Word> cores_;
   Bitmap usable_, none_;
-  std::map<std::string, Bitmap, std::less<>> features_;
+  std::map<std::string, Bitmap, std::less<>> features_, changeable_;
   std::vector<PartitionInfo> partitions_;
-  bool preempts_by_partition_ = false;
+  bool preempts_by_partition_ = false, spec_cores_first_ = false;
   model::McsSelect mcs_select_ = model::McsSelect::never;
 };
 
@@ -140,6 +143,7 @@ struct Holding {
   std::uint32_t user = 0;
   std::uint64_t label = 0;  // label_number()
   bool preferred = false;  // on nodes with the features of --prefer
+  const std::string* boot_features = nullptr;  // of its shape, where some of its nodes have to be rebooted for them
 };
 
 /// Counts one share of a holding in.

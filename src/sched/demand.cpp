@@ -197,6 +197,8 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
   if (demand.unit != Unit::node) demand.partition_cpus_per_socket_max = partition.max_cpus_per_socket;
   set_gres(demand, request, settings, min_nodes);
   set_sharing(demand, request, partition);
+  demand.from_end =
+      settings.pack_serial_at_end && demand.unit != Unit::node && demand.min_cpus == 1 && demand.wanted_nodes == 1;
   demand.label = label_number(request, settings.mcs_select);
   return demand;
 }

@@ -66,6 +66,7 @@ struct Demand {
   std::uint32_t partition_cpus_per_node_max = kInfinite32, partition_cpus_per_socket_max = kInfinite32;
   std::uint16_t rows = 1;
   bool least_loaded = false;
+  bool from_end = false;  // pack_serial_at_end: the last node that has room
   Unit unit = Unit::core;
   bool counts_memory = true;
   bool block_cores = false;  // cores of one socket before those of the next

@@ -30,6 +30,12 @@ void add_ineligibility(const model::Job& job, const std::string& who, TimeS now,
       if (each.job.v != 0 && ++waits.job_count <= Obstacle::kJobsMax) waits.jobs.push_back(each.job);
     out.push_back(std::move(waits));
   }
+  if (!job.staged_in()) {
+    const bool staging = job.buffer->stages_in();
+    out.push_back({.reason = staging ? JobReason::burst_buffer_stage_in : JobReason::burst_buffer_resources,
+                   .text = who + (staging ? " waits for its files to be staged in." : " waits for its burst buffer."),
+                   .detail = fmt::format("BurstBufferState={}", model::info_of(job.buffer->step).state)});
+  }
   if (job.request->begin_time > now)
     out.push_back(
         {.reason = JobReason::begin_time, .text = who + " may not begin yet.", .until = job.request->begin_time});
@@ -41,6 +47,7 @@ std::shared_ptr<const model::Job> made_eligible(model::Job job) {
   request->begin_time = {};
   job.request = std::move(request);
   job.dependencies.clear();
+  job.buffer.reset();
   if (job.priority == 0) {
     job.priority = 1;
     job.direct_set_priority = false;

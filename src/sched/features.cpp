@@ -1,6 +1,7 @@
 // sched/features.cpp — reading and evaluating --constraint.
 #include "sched/features.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 namespace flurm::sched {
@@ -95,6 +96,41 @@ std::vector<std::string> Constraint::names() const {
   std::vector<std::string> all;
   for (const Item& item : items_)
     for (const Name& name : item.names) all.push_back(name.text);
+  return all;
+}
+
+Result<std::vector<std::vector<std::string>>> Constraint::choices() const {
+  using Sets = std::vector<std::vector<std::string>>;
+  constexpr std::size_t kSetsMax = 64;
+  const auto join = [](Sets& left, Join how, const Sets& right) {
+    if ((how == Join::any ? left.size() + right.size() : left.size() * right.size()) > kSetsMax) return false;
+    if (how == Join::any) {
+      left.insert(left.end(), right.begin(), right.end());
+      return true;
+    }
+    Sets both;
+    for (const auto& one : left)
+      for (const auto& other : right) {
+        both.push_back(one);
+        for (const std::string& name : other)
+          if (std::ranges::count(one, name) == 0) both.back().push_back(name);
+      }
+    left = std::move(both);
+    return true;
+  };
+  Sets all(1);
+  Join before = Join::all;
+  for (const Item& item : items_) {
+    if (item.count != 0 || bracketed(item.next))
+      return fail(Errc::invalid_feature, "changeable features do not go with brackets or counts");
+    Sets inner(1);
+    bool few = true;
+    for (std::size_t i = 0; i < item.names.size() && few; ++i)
+      few = join(inner, i == 0 ? Join::all : item.names[i - 1].next, Sets(1, std::vector(1, item.names[i].text)));
+    if (!few || !join(all, before, inner))
+      return fail(Errc::invalid_feature, "more than {} combinations of changeable features", kSetsMax);
+    before = item.next;
+  }
   return all;
 }
 

@@ -28,6 +28,9 @@ class Constraint {
   bool empty() const { return items_.empty(); }
   /// Every feature named, with repetitions.
   std::vector<std::string> names() const;
+  /// The same without alternatives: each set of features that fulfils it, in the order in which they are written.
+  /// Errors: invalid_feature for brackets, counts, or more than 64 sets.
+  Result<std::vector<std::vector<std::string>>> choices() const;
 
   /// Nodes of `all` that may serve: those that fulfil all parts outside of brackets; all of them when counts are
   /// given, since nodes beyond the counted ones may be any.

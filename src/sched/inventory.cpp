@@ -23,6 +23,12 @@ TimeS end_of(const model::Job& job, const Cluster& cluster, TimeS now) {
   return end > now ? end : soon;
 }
 
+/// A job that outlasts its soft limit is expected to take half of the time that it has left, again and again.
+TimeS expected_end(TimeS soft, TimeS hard, TimeS now) {
+  while (soft <= now && hard - soft > 60) soft = soft + (hard - soft) / 2;
+  return soft > now ? std::min(soft, hard) : hard;
+}
+
 /// All of a node that Cluster is made of.
 bool same_hardware(const model::Node& a, const model::Node& b) {
   return a.removed == b.removed && a.features_active == b.features_active && a.config == b.config &&
@@ -125,8 +131,10 @@ void Inventory::rebuild(const View& view) {
 void Inventory::add(const model::Job& job, TimeS now) {
   count(job, true);
   const bool without_limit = !job.state.completing() && limit_s(job, *cluster_) >= kWithoutLimitS;
-  auto [at, added] =
-      held_.try_emplace(job.id.v, Held{job.id, holding_of(job, *cluster_), end_of(job, *cluster_, now), without_limit});
+  const bool soft = last_.settings.time_min_as_soft_limit && job.request->time_min != 0 && !job.state.completing();
+  auto [at, added] = held_.try_emplace(
+      job.id.v, Held{job.id, holding_of(job, *cluster_), end_of(job, *cluster_, now), without_limit && !soft,
+                     soft ? job.start_time + std::int64_t{job.request->time_min} * 60 : TimeS{}});
   const Held& held = at->second;
   if (held.holding.user_exclusive) usage_->count_owner(true);
   for (std::uint32_t share = 0; share < held.holding.shares.size(); ++share) {
@@ -164,7 +172,8 @@ void Inventory::recount(NodeIndex node, TimeS now) {
   const TimeS soon{(now.v / 60 + 1) * 60};
   for (const OnNode& on : on_node_[node]) {
     usage_->add_to_node(on.held->holding, on.held->holding.shares[on.share]);
-    const TimeS until = on.held->until > now ? on.held->until : soon;
+    const TimeS end = on.held->soft_until ? expected_end(on.held->soft_until, on.held->until, now) : on.held->until;
+    const TimeS until = end > now ? end : soon;
     first_end_[node] = std::min(first_end_[node], until);
     if (on.held->without_limit) known_until_[node] = std::min(known_until_[node], until);
     held.push_back({&on.held->holding, on.share, until});

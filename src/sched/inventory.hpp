@@ -81,6 +81,7 @@ class Inventory {
     Holding holding;
     TimeS until;
     bool without_limit;
+    TimeS soft_until;  // time_min_as_soft_limit; 0: it has no such limit
   };
   struct OnNode {
     const Held* held;

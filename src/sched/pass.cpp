@@ -29,6 +29,9 @@ Pass::Pass(const Inventory& inventory, const Queue& queue, Placer& placer, const
       full_(inventory.reservations().size()),
       answers_(queue.jobs().size()) {
   placer_.watch(usage_);
+  for (const std::string& name : limits.closed_partitions)
+    if (const std::size_t index = cluster_.partition_index(name); index < stopped_.size())
+      stopped_[index] = blocked_[index] = true;
 }
 
 Plan Pass::run() {
@@ -133,8 +136,26 @@ bool Pass::waited_for_switches(const QueueEntry& entry) const {
   return now_ - since >= wait_s;
 }
 
+const Shape& Pass::bootable(const QueueEntry& entry) const {
+  if (!entry.shape->unbooted) return *entry.shape;
+  const model::Job& job = job_of(entry);
+  const TimeS since = job.eligible_time ? job.eligible_time : job.submit_time;
+  const bool waited = job.request->delay_boot == 0 || now_ - since >= std::int64_t{job.request->delay_boot};
+  return waited && inventory_.settings().features.lets_boot(*job.request) ? *entry.shape : *entry.shape->unbooted;
+}
+
+std::int64_t Pass::planned_s(const QueueEntry& entry) {
+  const model::Job& job = job_of(entry);
+  const std::int64_t hard_s = duration_s(job.time_limit, &partition_of(entry));
+  // Reservations go by the hard limit.
+  const bool soft = inventory_.settings().time_min_as_soft_limit && job.request->time_min != 0 &&
+                    access_for(entry, *entry.shape).key == 0;
+  return soft ? std::min(hard_s, std::int64_t{job.request->time_min} * 60) : hard_s;
+}
+
 const Shape& Pass::shape_of(const QueueEntry& entry) {
-  const Shape& asked = entry.shape->anywhere && waited_for_switches(entry) ? *entry.shape->anywhere : *entry.shape;
+  const Shape& own = bootable(entry);
+  const Shape& asked = own.anywhere && waited_for_switches(entry) ? *own.anywhere : own;
   if (asked.demand.max_nodes <= asked.demand.min_nodes) return asked;
   const std::uint64_t nodes = assoc_limits_.nodes_at_most(job_of(entry), entry.partition);
   if (nodes >= asked.demand.max_nodes || nodes < asked.demand.min_nodes) return asked;
@@ -248,7 +269,8 @@ void Pass::take_place(const QueueEntry& entry, Holding holding) {
   licenses_.take(entry.shape->licenses);
   count_task(job_of(entry));
   if (preemption_) preemption_->add(holding);
-  started_.emplace_back(std::move(holding), now_ + duration_s(job_of(entry).time_limit, &partition_of(entry)));
+  const std::int64_t boot_s = holding.boot_features ? inventory_.settings().features.boot_time_s : 0;
+  started_.emplace_back(std::move(holding), now_ + boot_s + planned_s(entry));
 }
 
 void Pass::start(const QueueEntry& entry, std::uint32_t task, Holding holding, std::uint32_t minutes) {
@@ -261,7 +283,8 @@ void Pass::start(const QueueEntry& entry, std::uint32_t task, Holding holding, s
                       .preferred = holding.preferred,
                       .reservation = {},
                       .backfilled = plan_.backfill.ran,
-                      .time_limit = minutes};
+                      .time_limit = minutes,
+                      .boot_features = holding.boot_features ? *holding.boot_features : std::string()};
   if (entry.reservation != kNoReservation) placement.reservation = reservations_.config(entry.reservation).name;
   placement.shares.reserve(holding.shares.size());
   for (const Share& share : holding.shares)
@@ -407,7 +430,7 @@ void Pass::plan_tasks(const QueueEntry& entry, Backfill& slots) {
   const bool many = job.array && job.array->task == kNoVal32;
   model::TaskSet left = many ? tasks_left(entry) : model::TaskSet{};
   if (many && left.empty()) return;
-  const std::int64_t duration = duration_s(job.time_limit, &partition_of(entry));
+  const std::int64_t run_s = planned_s(entry);
   Answer& answer = answers_[entry.job];
   const bool planned_elsewhere = answer.planned != 0;
   for (int planned = 0; planned < kTasksPlannedMax && searches_ < limits_.backfill_jobs_max;) {
@@ -416,11 +439,16 @@ void Pass::plan_tasks(const QueueEntry& entry, Backfill& slots) {
       return stop(entry, limit);
     ++plan_.backfill.tried;
     std::optional<Backfill::Slot> slot;
+    std::int64_t duration = run_s;
     if (const Shape* preferred = entry.shape->preferred.get()) {  // only a start at once is worth a preference
       slot = slots.find(claim_of(entry, *preferred), duration, true);
       if (slot) slot->holding.preferred = true;
     }
     if (!slot) slot = slots.find(claim_of(entry, shape_of(entry)), duration, planned_elsewhere);
+    if (slot && slot->holding.boot_features) {
+      duration += inventory_.settings().features.boot_time_s;
+      slot = slots.find(claim_of(entry, shape_of(entry)), duration, planned_elsewhere);
+    }
     std::uint32_t minutes = kNoVal32;
     if (!slot || slot->start != now_)
       if (auto now_already = shorter(entry, slots)) std::tie(slot, minutes) = std::move(*now_already);
@@ -465,7 +493,8 @@ std::optional<std::pair<Backfill::Slot, std::uint32_t>> Pass::shorter(const Queu
   const model::Job& job = job_of(entry);
   std::uint32_t least = job.request->time_min;
   auto most = static_cast<std::uint32_t>(duration_s(job.time_limit, &partition_of(entry)) / 60);
-  if (job.request->deadline || least == 0 || least >= most) return std::nullopt;
+  if (job.request->deadline || least == 0 || least >= most || inventory_.settings().time_min_as_soft_limit)
+    return std::nullopt;
   const Claim claim = claim_of(entry, shape_of(entry));
   auto slot = slots.find(claim, std::int64_t{least} * 60, true);
   if (!slot) return std::nullopt;

@@ -64,6 +64,10 @@ class Pass {
   bool waits_for_reservation(const QueueEntry& entry);
   bool has_licenses(const QueueEntry& entry) const;
   bool waited_for_switches(const QueueEntry& entry) const;
+  /// Its shape; one without reboots where its user may not cause any, or --delay-boot is not over.
+  const Shape& bootable(const QueueEntry& entry) const;
+  /// For how many seconds it is planned: its time limit, or with time_min_as_soft_limit its --time-min.
+  std::int64_t planned_s(const QueueEntry& entry);
   /// What it asks for, or once it has waited for few switches, the same over any number of them; on as many nodes as
   /// limits of accounting allow.
   const Shape& shape_of(const QueueEntry& entry);

@@ -66,12 +66,12 @@ void Pass::start_together(const QueueEntry& first) {
       nodes.and_not(taken);
       Holding holding;
       placer_.bar(access.barred.get());
-      const Outcome outcome = placer_.place(*entry->shape, job_of(*entry).request->user_id, trial, nodes, holding);
+      const Outcome outcome = placer_.place(bootable(*entry), job_of(*entry).request->user_id, trial, nodes, holding);
       placer_.bar(nullptr);
       never = never && outcome == Outcome::never && taken.none();
       if (outcome == Outcome::busy && preemption) {
         auto way = preemption->find(*entry, job_of(*entry), [&](const Usage& usage, Holding& place) {
-          return place_beside(*entry, *entry->shape, access, usage, nodes, place) == Outcome::placed;
+          return place_beside(*entry, bootable(*entry), access, usage, nodes, place) == Outcome::placed;
         });
         if (!way) continue;
         preemption->take(*way);
@@ -130,10 +130,10 @@ void Pass::plan_together(const QueueEntry& first, Backfill& slots) {
     std::optional<Backfill::Slot> best;
     for (const QueueEntry* entry : component) {
       if (!entry->shape || !has_licenses(*entry)) continue;
-      const std::int64_t duration = duration_s(job_of(*entry).time_limit, &partition_of(*entry));
+      const std::int64_t duration = planned_s(*entry);
       ++searches_;
       ++plan_.backfill.tried;
-      Claim claim = claim_of(*entry, *entry->shape);
+      Claim claim = claim_of(*entry, bootable(*entry));
       claim.without = &taken;
       auto slot = slots.find(claim, duration, false);
       if (!slot || (best && best->start <= slot->start)) continue;
@@ -141,7 +141,7 @@ void Pass::plan_together(const QueueEntry& first, Backfill& slots) {
       at = entry;
     }
     if (!best) return;
-    slots.take(*best, duration_s(job_of(*at).time_limit, &partition_of(*at)));
+    slots.take(*best, planned_s(*at));
     ++plan_.backfill.places;
     for (const Share& share : best->holding.shares) taken.set(share.node);
     together = std::max(together, best->start);

@@ -5,6 +5,8 @@
 #include <charconv>
 #include <map>
 
+#include "base/words.hpp"
+#include "fmt/format.h"
 #include "sched/choose.hpp"
 #include "sched/distribute.hpp"
 #include "sched/topology.hpp"
@@ -81,6 +83,35 @@ Result<std::vector<std::pair<std::string, std::uint32_t>>> parse_licenses(std::s
 
 namespace {
 
+/// Source: slurm 26.05 src/plugins/node_features/helpers/node_features_helpers.c node_features_p_job_valid().
+Result<void> add_boots(Shape& shape, const Constraint& constraint, const Cluster& cluster,
+                       const model::FeatureRule& rule) {
+  FLURM_TRY(const auto choices, constraint.choices());
+  Bitmap any(cluster.size());
+  shape.ready = any;
+  for (const std::vector<std::string>& names : choices) {
+    for (const std::string& list : rule.exclusive) {
+      const auto asked = [&](std::string_view name) { return std::ranges::count(names, name) != 0; };
+      if (std::ranges::count_if(split_names(list), asked) > 1)
+        return fail(Errc::invalid_feature, "only one of the features {} can be had at a time", list);
+    }
+    Shape::Boot boot{.features = {}, .nodes = shape.nodes, .to_boot = {}};
+    Bitmap ready = shape.nodes;
+    for (const std::string& name : names) {
+      boot.nodes &= cluster.able_to_have(name);
+      ready &= cluster.with_feature(name);
+      if (rule.changes(name)) boot.features += (boot.features.empty() ? "" : ",") + name;
+    }
+    boot.to_boot = boot.nodes;
+    boot.to_boot.and_not(ready);
+    any |= boot.nodes;
+    shape.ready |= ready;
+    shape.boots.push_back(std::move(boot));
+  }
+  shape.nodes = any | shape.ready;
+  return {};
+}
+
 Result<Shape> shape_with(const model::JobRequest& request, const std::string& features, std::size_t partition,
                          const Cluster& cluster, const model::Settings& settings) {
   const PartitionInfo& info = cluster.partitions()[partition];
@@ -107,7 +138,12 @@ Result<Shape> shape_with(const model::JobRequest& request, const std::string& fe
   if (!features.empty()) {
     FLURM_TRY(const Constraint constraint, Constraint::parse(features));
     const auto nodes_of = [&](std::string_view feature) { return cluster.with_feature(feature); };
-    shape.nodes = constraint.nodes(shape.nodes, nodes_of);
+    const auto changes = [&](const std::string& name) { return settings.features.changes(name); };
+    if (settings.features.enabled() && std::ranges::any_of(constraint.names(), changes)) {
+      FLURM_TRY_VOID(add_boots(shape, constraint, cluster, settings.features));
+    } else {
+      shape.nodes = constraint.nodes(shape.nodes, nodes_of);
+    }
     shape.alternatives = constraint.alternatives(nodes_of);
     shape.counted = constraint.counted(nodes_of);
     shape.counted_apart = constraint.counted_apart();
@@ -115,6 +151,12 @@ Result<Shape> shape_with(const model::JobRequest& request, const std::string& fe
   keep_fit_nodes(shape, cluster);
   FLURM_TRY(shape.licenses, parse_licenses(request.licenses));
   return shape;
+}
+
+std::shared_ptr<const Shape> without_boots(Shape shape) {
+  shape.may_boot = false;
+  if (shape.anywhere) shape.anywhere = without_boots(*shape.anywhere);
+  return std::make_shared<const Shape>(std::move(shape));
 }
 
 }  // namespace
@@ -126,9 +168,10 @@ Result<Shape> make_shape(const model::JobRequest& request, std::size_t partition
     shape.anywhere = std::make_shared<const Shape>(shape);
     shape.demand.leaf_switches_max = request.req_switch;
   }
+  if (!shape.boots.empty()) shape.unbooted = without_boots(shape);
   if (request.prefer.empty()) return shape;
   FLURM_TRY(Shape preferred, shape_with(request, request.prefer, partition, cluster, settings));
-  shape.preferred = std::make_shared<const Shape>(std::move(preferred));
+  shape.preferred = without_boots(std::move(preferred));  // a preference is not worth a reboot
   return shape;
 }
 
@@ -177,6 +220,7 @@ bool Placer::place_in(const Shape& shape, std::uint32_t user, const Usage& usage
   const Demand& demand = shape.demand;
   if (demand.max_nodes < demand.min_nodes || nodes.count() < std::max(demand.min_nodes, 1u)) return false;
   if (shape.required.size() != 0 && !shape.required.subset_of(nodes)) return false;
+  if (!shape.boots.empty()) return place_booting(shape, user, usage, nodes, nodes_only, holding);
   if (!shape.counted.empty()) return place_counted(shape, user, usage, nodes, nodes_only, holding);
   const Bitmap* required = shape.required.size() != 0 ? &shape.required : nullptr;
   if (shape.alternatives.empty())
@@ -185,6 +229,27 @@ bool Placer::place_in(const Shape& shape, std::uint32_t user, const Usage& usage
     const Bitmap some = nodes & alternative;
     if (some.any() && attempt({shape.demand, some, required, usage, shape.partition, user, nodes_only, false}, holding))
       return true;
+  }
+  return false;
+}
+
+/// First on nodes that are as the job wants them; then also on idle ones that a reboot makes so.
+bool Placer::place_booting(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes,
+                           bool nodes_only, Holding& holding) {
+  const Bitmap* required = shape.required.size() != 0 ? &shape.required : nullptr;
+  const auto fits_on = [&](const Bitmap& some) {
+    return some.any() && attempt({shape.demand, some, required, usage, shape.partition, user, nodes_only, false}, holding);
+  };
+  if (fits_on(nodes & shape.ready)) return true;
+  if (!shape.may_boot && !nodes_only) return false;
+  for (const Shape::Boot& boot : shape.boots) {
+    Bitmap some = nodes & boot.nodes;
+    (nodes & boot.to_boot).for_each([&](std::size_t i) {
+      if (!usage.idle(static_cast<NodeIndex>(i))) some.clear(i);
+    });
+    if (!fits_on(some)) continue;
+    holding.boot_features = &boot.features;
+    return true;
   }
   return false;
 }
@@ -287,7 +352,8 @@ bool Placer::attempt_on(const Attempt& a, Holding& holding) {
 }
 
 /// The cores that the job may have on an empty node. What it leaves to the system takes the place of what the node
-/// keeps for it: those kept come first, then the last core of each socket, last socket first.
+/// keeps for it: those kept come first, then the last core of each socket, last socket first (with
+/// spec_cores_first, the other way round).
 /// Source: slurm 22.05 select/cons_common cons_common.c common_mark_avail_cores().
 void Placer::own_cores(const Demand& d, NodeIndex node, Cores own) const {
   const NodeInfo& info = cluster_.node(node);
@@ -307,11 +373,13 @@ void Placer::own_cores(const Demand& d, NodeIndex node, Cores own) const {
       --left;
     }
   for (std::uint32_t core = info.cores; core-- > 0;)
-    for (std::uint32_t socket = info.sockets; socket-- > 0 && left > 0;)
-      if (has(own, socket * info.cores + core)) {
-        clear(own, socket * info.cores + core);
-        --left;
-      }
+    for (std::uint32_t socket = info.sockets; socket-- > 0 && left > 0;) {
+      const std::uint32_t from_end = socket * info.cores + core;
+      const std::uint32_t next = cluster_.spec_cores_first() ? info.core_count() - 1 - from_end : from_end;
+      if (!has(own, next)) continue;
+      clear(own, next);
+      --left;
+    }
 }
 
 void Placer::free_cores(const Attempt& a, NodeIndex node, Taken taken, Cores free) const {

@@ -27,6 +27,15 @@ struct Shape {
   std::vector<Constraint::Counted> counted;
   bool counted_apart = false;
   std::vector<std::pair<std::string, std::uint32_t>> licenses;
+  /// One way to fulfil a constraint by rebooting.
+  struct Boot {
+    std::string features;    // the changeable ones
+    Bitmap nodes, to_boot;   // that can have all that it takes; those of them that have not
+  };
+  std::vector<Boot> boots;                 // empty: no changeable feature is asked for
+  Bitmap ready;                            // with `boots`: the nodes that serve as they are
+  bool may_boot = true;                    // false: it waits for those
+  std::shared_ptr<const Shape> unbooted;   // with `boots`: the same that may not
   std::shared_ptr<const Shape> anywhere;   // --switches: the same over any number of them, for one that has waited
   std::shared_ptr<const Shape> preferred;  // --prefer: the same with these features, which is tried first
 };
@@ -90,6 +99,8 @@ class Placer {
 
   bool place_in(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, bool nodes_only,
                 Holding& holding);
+  bool place_booting(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, bool nodes_only,
+                     Holding& holding);
   bool place_counted(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, bool nodes_only,
                      Holding& holding);
   bool attempt(const Attempt& attempt, Holding& holding);

@@ -38,6 +38,7 @@ struct Limits {
   std::uint32_t backfill_jobs_max = 500;   // bf_max_job_test: jobs given a reservation in time; 0: no backfill
   bool report_starts = true;  // tell of expected starts: they shift often, so ask now and then only
   bool stops_at_limits = false;  // assoc_limit_stop: nothing starts past a job in its partition that accounting's limits stop
+  std::vector<std::string> closed_partitions;  // reduce_completing_frag: their jobs wait as if behind another one
 };
 
 /// Start this job now.
@@ -51,6 +52,7 @@ struct Placement {
   std::string reservation;  // in which it runs, if any
   bool backfilled = false;  // jobs before it wait on, and it does not delay them
   std::uint32_t time_limit = kNoVal32;  // minutes; with less than it asked for (--time-min) it delays nobody
+  std::string boot_features;            // that some of its nodes have to be rebooted for
   bool operator==(const Placement&) const = default;
 };
 

@@ -55,6 +55,7 @@ struct Planner::Kept {
   Result<void> is_possible(const model::JobRequest& request, std::size_t partition, const model::Settings& settings) {
     constexpr std::size_t kShapesMax = 1000, kKeyBytesMax = 4096;
     std::string key = shape_key(request, partition);
+    if (!settings.features.lets_boot(request)) key += '!';
     if (possible_shapes.contains(key)) return sched::knows_names(request, inventory.cluster(), settings);
     FLURM_TRY_VOID(possible(request, partition, inventory.cluster(), settings, *placer, nullptr));
     if (possible_shapes.size() == kShapesMax) possible_shapes.clear();

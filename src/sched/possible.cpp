@@ -99,6 +99,12 @@ Result<void> possible(const model::JobRequest& request, std::size_t partition, c
     inside->nodes &= *within;
     if (inside->nodes.none()) return std::unexpected(Error{Errc::requested_node_config_unavailable, {}});
   }
+  if (!anywhere.boots.empty() && !settings.features.lets_boot(request)) {
+    if (!inside) inside = anywhere;
+    inside->nodes &= anywhere.ready;
+    if (inside->nodes.none())
+      return fail(Errc::invalid_feature, "no node has these features now, and the user is not in AllowUserBoot");
+  }
   const Shape& shape = inside ? *inside : anywhere;
   const bool node_limit = shape.demand.max_nodes < shape.demand.min_nodes;  // waits for the partition to change
   if (shape.nodes.none()) return fail(Errc::requested_node_config_unavailable, "{}", words(shape.lack));

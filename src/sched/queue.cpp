@@ -32,7 +32,7 @@ void for_each_name(std::string_view list, F f) {
 }
 
 bool waits_for_nobody(const model::Job& job) {
-  return job.state.pending() && job.priority != 0 && job.dependencies.empty();
+  return job.state.pending() && job.priority != 0 && job.dependencies.empty() && job.staged_in();
 }
 
 bool before(const QueueEntry& a, const QueueEntry& b) {

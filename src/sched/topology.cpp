@@ -25,7 +25,8 @@ class Tree final : public Topology {
   bool has_switches() const override { return true; }
   bool choose(const Choice& choice, std::uint32_t leaves_max, Bitmap& nodes,
               std::vector<Offer>& offers) const override {
-    if (optional_ && choice.demand->leaf_switches_max == 0) return choose_nodes(choice, nodes, offers);
+    if (choice.demand->from_end || (optional_ && choice.demand->leaf_switches_max == 0))
+      return choose_nodes(choice, nodes, offers);
     return choose_by_switch(choice, leaves_max, switches_, nodes, offers);
   }
 

@@ -43,11 +43,11 @@ struct Effect {
     launch_prolog,     // tell each of the job's nodes that it begins
     controller_prolog, // run PrologSlurmctld for the job
     controller_epilog, // run EpilogSlurmctld for the job
-    reboot_node,       // tell `node` to run RebootProgram
+    reboot_node,       // reboot `node` with RebootProgram or the PowerAction `host`, to get the features `text`
     run_trigger,       // run the program `text`, which is told `host`, as `user_id` and `group_id`
     leave_node,        // end what `node` has of the job, which has given it up
     log_completion,    // tell JobCompLoc of `ended`; it names no `job`, because it may outlive the job
-    resume_nodes,      // run ResumeProgram for the hostlist `text`
+    resume_nodes,      // run ResumeProgram, or the PowerAction `host`, for the hostlist `text`
     suspend_nodes,     // SuspendProgram
     resume_failed,     // ResumeFailProgram
   };
@@ -138,6 +138,7 @@ struct ClusterState {
   Migration migration;
   Totals totals;
   PersistentMap<model::Crontab> crontabs;  // by user id
+  std::vector<model::BufferPool> buffer_pools;
 
   // Of accounting: this cluster's part of the accounting daemon's books, and what has been used.
   std::shared_ptr<const acct::Books> books = std::make_shared<const acct::Books>();
@@ -162,6 +163,7 @@ struct ClusterState {
   PersistentMap<model::Job> active;        // running, suspended, completing
   PersistentMap<model::Job> dependent;     // waiting ones that have dependencies
   PersistentMap<model::Job> planned;       // waiting ones that have sched_nodes
+  PersistentMap<model::Job> buffered;      // jobs whose burst buffer is not complete
   PersistentMap<JobId> array_tasks;        // (array job << 32 | task) of the tasks with a record of their own
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)
   std::uint64_t step_reports = 0;          // among the reports

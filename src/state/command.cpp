@@ -35,6 +35,7 @@ void fields(codec::Archive& ar, SubmitJob& c) {
   ar("operator_priority", c.operator_priority);
   if (ar.version() < kOldestFormat) return;
   maybe(ar, "cron", c.cron);
+  if (ar.version() >= kHasBurstBuffers) maybe(ar, "buffer", c.buffer);
 }
 
 void fields(codec::Archive& ar, Schedule::Start& s) {
@@ -48,6 +49,7 @@ void fields(codec::Archive& ar, Schedule::Start& s) {
   ar("reservation", s.reservation);
   ar("backfilled", s.backfilled);
   ar("time_limit", s.time_limit);
+  ar("boot_features", s.boot_features, codec::since(kChangesFeatures));
 }
 
 void fields(codec::Archive& ar, Schedule::Wait& w) {
@@ -230,6 +232,7 @@ void fields(codec::Archive& ar, RegisterNode& c) {
   ar("gres", c.gres);
   ar("running_steps", c.running_steps);
   ar("energy", c.energy);
+  ar("features_offered", c.features_offered, codec::since(kChangesFeatures));
 }
 
 void fields(codec::Archive& ar, NodesSeen::Load& l) {
@@ -267,6 +270,7 @@ void fields(codec::Archive& ar, UpdateNodes& c) {
   maybe(ar, "cpu_bind", c.cpu_bind);
   ar("instance_id", c.instance_id, codec::since(11));
   ar("instance_type", c.instance_type, codec::since(11));
+  ar("power_action", c.power_action, codec::since(kChangesFeatures));
 }
 
 void fields(codec::Archive& ar, PutPartition& c) {
@@ -398,6 +402,7 @@ void fields(codec::Archive& ar, RebootNodes& c) {
   ar("next_state", c.next_state);
   ar("reason", c.reason);
   ar("uid", c.uid);
+  ar("power_action", c.power_action, codec::since(kChangesFeatures));
 }
 
 void fields(codec::Archive& ar, UpdateCrontab& c) {
@@ -434,6 +439,19 @@ void fields(codec::Archive& ar, SetMigration& c) { ar("to", c.to); }
 void fields(codec::Archive& ar, SettleDependencies& c) {
   ar("job", c.job);
   ar("dependencies", c.dependencies);
+}
+
+void fields(codec::Archive& ar, SetBufferPools& c) { ar("pools", c.pools); }
+
+void fields(codec::Archive& ar, StageIn& c) { ar("jobs", c.jobs); }
+
+void fields(codec::Archive& ar, BufferStepEnded& c) {
+  ar("job", c.job);
+  ar("turn", c.turn);
+  maybe(ar, "failure", c.failure);
+  ar("tear_down", c.tear_down);
+  ar("size", c.size);
+  ar("environment", c.environment);
 }
 
 void fields(codec::Archive& ar, SetPowerExceptions& c) {
@@ -482,7 +500,8 @@ std::string_view command_name(const Command& command) {
                                          "SetTriggers", "ClearTriggers", "NoteEvent",   "RebootNodes", "PutBooks",
                                          "ForgetReports", "ReportAll", "UpdateCrontab", "SetCronStarts",
                                          "PreemptJobs", "SetDampening", "PowerNodes", "SetPowerExceptions",
-                                         "SetMigration", "Adopt", "SettleDependencies"};
+                                         "SetMigration", "Adopt", "SettleDependencies", "SetBufferPools", "StageIn",
+                                         "BufferStepEnded"};
   static_assert(std::size(kNames) == std::variant_size_v<Command>);
   return kNames[command.index()];
 }

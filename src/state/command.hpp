@@ -40,6 +40,7 @@ struct SubmitJob {
   std::optional<model::ArrayPart> array;  // with `pending` and `max_running` set
   bool operator_priority = false;         // the explicit priority was set by an operator
   std::optional<model::CronEntry> cron;   // only with UpdateCrontab
+  std::optional<model::BurstBuffer> buffer;  // with `pool` and `size` set
 };
 
 /// What the planner decided, on an older state: each start is checked again.
@@ -54,6 +55,7 @@ struct Schedule {
     std::string reservation;  // in which it runs
     bool backfilled = false;  // jobs before it wait on
     std::uint32_t time_limit = kNoVal32;  // minutes, where it is to end earlier than it asked for (--time-min)
+    std::string boot_features;            // those of its nodes that lack one of them are rebooted to get them
   };
   struct Wait {
     JobId job;
@@ -170,6 +172,7 @@ struct RegisterNode {
   std::vector<model::GresRecord> gres;
   std::optional<std::vector<RunningStep>> running_steps;  // nothing: not known, in older entries of the log
   model::NodeEnergy energy;
+  std::string features_offered;  // that its helpers can set; with these, `features_active` counts
 };
 
 /// What the pings of a round brought, or what nodes said of their energy.
@@ -196,6 +199,7 @@ struct UpdateNodes {
   std::optional<std::string> reason, comment, extra, features, features_active, gres, address, hostname;
   std::optional<std::uint32_t> weight, cpu_bind;
   std::optional<std::string> instance_id, instance_type;
+  std::string power_action;  // in place of ResumeProgram or SuspendProgram, for the `state` that asks for one
 };
 
 struct PutPartition {
@@ -347,6 +351,7 @@ struct RebootNodes {
   std::uint32_t next_state = kNoVal32;  // afterwards: down, or with the flag resume in service; NO_VAL: as before
   std::string reason;
   std::uint32_t uid = 0;
+  std::string power_action;  // in place of RebootProgram
 };
 /// Something happened to a daemon, for which there may be triggers.
 struct NoteEvent {
@@ -434,6 +439,24 @@ struct SettleDependencies {
   std::vector<model::Dependency> dependencies;  // all of them, in its order
 };
 
+/// What slurm_bb_pools says now.
+struct SetBufferPools {
+  std::vector<model::BufferPool> pools;
+};
+/// These jobs get their burst buffers, as far as they still can; of an array, its next task.
+struct StageIn {
+  std::vector<JobId> jobs;
+};
+/// The function of burst_buffer.lua that a job's buffer waited for has returned.
+struct BufferStepEnded {
+  JobId job;
+  std::uint32_t turn = 0;                // model::BurstBuffer::turn
+  std::optional<std::string> failure;    // what it said, where it failed
+  bool tear_down = false;                // Flags=TeardownFailure
+  std::uint64_t size = 0;                // of slurm_bb_real_size
+  std::vector<std::string> environment;  // of slurm_bb_paths
+};
+
 using Command = std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                              NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition,
                              DeletePartition, EffectsDone, Tick, TopJobs, UseFormat, SetDrain, PutReservation,
@@ -441,7 +464,7 @@ using Command = std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJ
                              EndStep, SignalStep, UpdateStep, EndInactive, SubmitHetJob, ControllerScriptEnded,
                              SetTriggers, ClearTriggers, NoteEvent, RebootNodes, PutBooks, ForgetReports, ReportAll,
                              UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening, PowerNodes, SetPowerExceptions,
-                             SetMigration, Adopt, SettleDependencies>;
+                             SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn, BufferStepEnded>;
 
 /// One entry of the log.
 struct Entry {

@@ -71,8 +71,11 @@ Dependency::State test(const ClusterState& state, const Job& self, const Depende
     case Dependency::Type::expand:
       if (is.over) return State::failed;
       return !is.pending && job && job->end_time > state.now ? State::fulfilled : State::unfulfilled;
-    case Dependency::Type::after_any:
     case Dependency::Type::after_burst_buffer:
+      if (is.over && !(array ? std::ranges::all_of(state.with_array(dependency.job), &Job::staged_out) : job->staged_out()))
+        return State::unfulfilled;
+      [[fallthrough]];
+    case Dependency::Type::after_any:
       return is.over ? State::fulfilled : State::unfulfilled;
     case Dependency::Type::after_not_ok:
       return !is.over ? State::unfulfilled : is.good ? State::failed : State::fulfilled;

@@ -6,10 +6,12 @@
 #include "base/sluid.hpp"
 #include "state/accounting.hpp"
 #include "state/accrual.hpp"
+#include "state/burst_buffers.hpp"
 #include "state/cron.hpp"
 #include "state/format.hpp"
 #include "state/mail.hpp"
 #include "state/power.hpp"
+#include "state/reboot.hpp"
 #include "state/reports.hpp"
 #include "state/steps.hpp"
 #include "state/triggers.hpp"
@@ -105,6 +107,7 @@ void put_job(ClusterState& state, Job job) {
     job.sluid = state.last_sluid = next_sluid(state.last_sluid, state.settings.cluster_name, state.now);
   const auto before = state.jobs.get(id.v);
   const Job* old = before.get();
+  if (job.buffer) follow_job(state, job);
   note_for_report(state, old, job);
   const bool was_finished = old && old->state.finished();
   if (old && old->state != job.state) state.dependencies_stale = state.turns_stale = true;
@@ -139,6 +142,11 @@ void put_job(ClusterState& state, Job job) {
     state.active.set(id.v, shared);
   } else {
     state.active.erase(id.v);
+  }
+  if (!shared->staged_out()) {
+    state.buffered.set(id.v, shared);
+  } else if (shared->buffer) {
+    state.buffered.erase(id.v);
   }
   state.jobs.set(id.v, shared);
   state.jobs_changed = state.now;
@@ -335,6 +343,7 @@ void begin_cleaning(ClusterState& state, JobId id, Effect::End end) {
       const bool down = state.node(share.node)->base == model::NodeBase::down || state.node(share.node)->asleep();
       edit_node(state, share.node, [&](Node& node) {
         erase_sorted(node.jobs, id);
+        if (node.asleep() && node.jobs.empty()) node.features_wanted.clear();
         if (!down) insert_sorted(node.completing_jobs, id);
         count_use(state, node);
       });
@@ -531,6 +540,7 @@ void suspend_or_resume(ClusterState& state, JobId id, bool resume) {
                      .op = static_cast<std::uint16_t>(resume ? 1 : 0)});
   tell_holder(state, *state.job(id), {.news = Effect::News::suspended, .op = static_cast<std::uint16_t>(resume)});
   if (resume) begin_if_powered(state, id);
+  if (resume && state.job(id)->buffer) launch_when_ready(state, id);  // slurm_bb_pre_run may have returned meanwhile
 }
 
 namespace {

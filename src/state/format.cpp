@@ -1,6 +1,7 @@
 // state/format.cpp — which formats this build knows. The only file that says so.
 #include "state/format.hpp"
 
+#include <algorithm>
 #include <vector>
 
 #include "state/command.hpp"
@@ -17,6 +18,21 @@ constexpr bool kIsNext = true;
 #else
 constexpr bool kIsNext = false;
 #endif
+
+template <class Kind>
+bool names_power_action(const Command& command) {
+  const auto* one = std::get_if<Kind>(&command);
+  return one && !one->power_action.empty();
+}
+
+bool is_about_buffers(const Command& command) {
+  const auto has_one = [](const SubmitJob& job) { return job.buffer.has_value(); };
+  if (const auto* one = std::get_if<SubmitJob>(&command)) return has_one(*one);
+  if (const auto* het = std::get_if<SubmitHetJob>(&command)) return std::ranges::any_of(het->components, has_one);
+  if (const auto* crontab = std::get_if<UpdateCrontab>(&command)) return std::ranges::any_of(crontab->jobs, has_one);
+  return std::holds_alternative<SetBufferPools>(command) || std::holds_alternative<StageIn>(command) ||
+         std::holds_alternative<BufferStepEnded>(command);
+}
 
 }  // namespace
 
@@ -44,6 +60,8 @@ std::span<const Feature> features() {
     features.push_back({kChoosesBatchHost, "features of the batch host"});
     features.push_back({kKeepsPriorities, "priorities that only rise"});
     features.push_back({kMigrates, "migration"});
+    features.push_back({kChangesFeatures, "changeable features"});
+    features.push_back({kHasBurstBuffers, "burst buffers"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();
@@ -59,6 +77,8 @@ std::uint16_t format_of(const Command& command) {
   if (std::holds_alternative<SetMigration>(command) || std::holds_alternative<Adopt>(command) ||
       std::holds_alternative<SettleDependencies>(command))
     return kMigrates;
+  if (names_power_action<UpdateNodes>(command) || names_power_action<RebootNodes>(command)) return kChangesFeatures;
+  if (is_about_buffers(command)) return kHasBurstBuffers;
   return kIsNext && std::holds_alternative<SetDrain>(command) ? kFormat : kOldestFormat;
 }
 

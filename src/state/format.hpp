@@ -59,6 +59,10 @@ inline constexpr std::uint16_t kChoosesBatchHost = 12;
 inline constexpr std::uint16_t kKeepsPriorities = 12;
 /// From which on a cluster can come from Slurm, and go back.
 inline constexpr std::uint16_t kMigrates = 12;
+/// From which on nodes are rebooted for the features that a job asks for, and requests can name a PowerAction.
+inline constexpr std::uint16_t kChangesFeatures = 12;
+/// From which on jobs can have burst buffers.
+inline constexpr std::uint16_t kHasBurstBuffers = 12;
 
 /// What a format brought that users can see.
 struct Feature {

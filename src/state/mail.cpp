@@ -90,6 +90,12 @@ void mail_invalid_dependency(ClusterState& state, const Job& job) {
   if (state.format >= kMailsWarnings) send(state, job, bit::invalid_dependency);
 }
 
+void mail_stage_out(ClusterState& state, const Job& job) {
+  if (!(job.request->mail_type & bit::stage_out)) return;
+  const auto gone = [](const Job* task) { return task->state.ended() && task->staged_out(); };
+  if (!as_one(job) || std::ranges::all_of(state.with_array(job.array->array_job), gone)) send(state, job, bit::stage_out);
+}
+
 std::uint16_t time_mails_due(const ClusterState& state, const Job& job, TimeS now) {
   if (state.format < kMailsWarnings || job.time_limit == kInfinite32) return 0;
   std::uint16_t due = 0;

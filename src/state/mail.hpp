@@ -15,6 +15,8 @@ void mail_end(ClusterState& state, const model::Job& job);
 void mail_requeue(ClusterState& state, const model::Job& job);
 /// The job's dependencies have just become impossible to fulfil.
 void mail_invalid_dependency(ClusterState& state, const model::Job& job);
+/// The job is over, and its burst buffer has just gone.
+void mail_stage_out(ClusterState& state, const model::Job& job);
 
 /// The mails (mail_bit) about its time limit that a running job is owed at `now`.
 std::uint16_t time_mails_due(const ClusterState& state, const model::Job& job, TimeS now);

@@ -17,6 +17,8 @@ inline bool out_of_service(const model::Node& node) {
 bool has_rebooted(const model::Node& node);
 /// What it is from now on. Internal to the room.
 void return_from_reboot(const ClusterState& state, model::Node& node);
+/// For a job that has it: the node is told to reboot, with the features that are wanted of it. Internal to the room.
+void reboot_now(ClusterState& state, model::NodeId id);
 /// --reboot: the job's nodes are told to reboot, and its launch waits for them. Internal to the room.
 void reboot_nodes_of(ClusterState& state, JobId id);
 /// The job has its nodes and does not begin before they have booted. Internal to the room.

@@ -60,6 +60,7 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
   if (!job.allocation || job.state.pending()) return m;
   m.node_cnt = static_cast<std::uint32_t>(job.allocation->shares.size());
   m.node_list = job.allocation->nodes;
+  if (job.buffer) m.environment.insert(m.environment.end(), job.buffer->environment.begin(), job.buffer->environment.end());
   m.alias_list = node_aliases(state, job);
   run_length(usable_cpus(job), m.cpus_per_node, m.cpu_count_reps);
   return m;

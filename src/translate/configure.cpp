@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 #include <map>
+#include <set>
 
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
@@ -81,6 +82,16 @@ model::PreemptRule preempt_rule(const conf::Config& c) {
   return rule;
 }
 
+model::FeatureRule feature_rule(const conf::HelpersConf& helpers) {
+  if (helpers.features.empty()) return {};
+  std::set<std::string> names;
+  for (const conf::HelpersConf::Feature& each : helpers.features) names.insert(each.name);
+  return {.changeable = {names.begin(), names.end()},
+          .exclusive = helpers.exclusive,
+          .boot_users = helpers.boot_users,
+          .boot_time_s = helpers.boot_time};
+}
+
 model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   model::Settings s;
   s.cluster_name = c.cluster_name;
@@ -135,6 +146,10 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
              .cloud_dns = c.slurmctld_params.cloud_dns,
              .suspend_timeout_s = c.suspend_timeout,
              .exceptions = {c.suspend_exc_nodes, c.suspend_exc_parts, c.suspend_exc_states}};
+  s.features = feature_rule(c.helpers);
+  s.pack_serial_at_end = c.sched_params.pack_serial_at_end;
+  s.spec_cores_first = c.sched_params.spec_cores_first;
+  s.time_min_as_soft_limit = c.sched_params.time_min_as_soft_limit;
   set_step_ports(c.mpi_params, s);
   // Source: slurm 22.05 src/common/slurmdbd_defs.c, controller.c: DEFAULT_MAX_DBD_MSGS.
   if (s.reports_max == 0)

@@ -7,6 +7,7 @@
 #include "model/job_attributes.hpp"
 #include "model/tres.hpp"
 #include "sched/demand.hpp"
+#include "state/burst_buffers.hpp"
 #include "translate/info.hpp"
 #include "translate/sharing.hpp"
 #include "translate/tres.hpp"
@@ -244,7 +245,8 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   }
   set_request(state, info, job);
   const bool starts_over = job.state.has(model::job_flag::requeue);  // once its nodes have cleaned up: counted now
-  info.job_state = job.state.number();
+  info.job_state = job.state.number() | (state::shows_stage_out(job) ? model::job_flag::stage_out : 0);
+  if (job.buffer) info.burst_buffer_state = model::info_of(job.buffer->step).state;
   info.batch_flag = r.batch ? static_cast<std::uint16_t>(1 + job.launch_failures) : 0;
   info.state_reason = static_cast<std::uint32_t>(job.reason);
   info.reboot = r.reboot ? 1 : 0;

@@ -126,6 +126,9 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.spank_job_env = job.payload->spank_environment;
   m.environment = job.payload->environment;
   add_request(m.environment, r);
+  if (job.buffer)
+    for (const std::string_view entry : job.buffer->environment)
+      set_variable(m.environment, entry.substr(0, entry.find('=')), entry.substr(entry.find('=') + 1));
   if (r.overcommit) set_variable(m.environment, "SLURM_OVERCOMMIT", "1");
   // Also here, because launches since 25.05 have no field for it; and never that of the job that submitted this one.
   std::erase_if(m.environment, [](const std::string& entry) { return entry.starts_with("SLURM_NODE_ALIASES="); });

@@ -75,7 +75,7 @@ wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& no
   info.tmp_disk = config.tmp_disk;
   info.mcs_label = node.mcs_label;
   info.owner = node.owner;
-  const Bitmap kept = model::system_cpus(config);
+  const Bitmap kept = model::system_cpus(config, state.settings.spec_cores_first);
   const std::uint32_t cpus_per_core = std::max(config.cpus / std::max(config.sockets * config.cores, 1), 1);
   info.core_spec_cnt = static_cast<std::uint16_t>(kept.count() / cpus_per_core);
   info.cpu_bind = config.cpu_bind;

@@ -72,7 +72,7 @@ class Guide(unittest.TestCase):
     def test_what_cannot_work_changes_nothing(self):
         site = self.begin()
         conf = pathlib.Path(site.conf).read_text()
-        for change, words in ((conf + "BurstBufferType=burst_buffer/lua\n", "PROBLEM +plugins .*BurstBufferType"),
+        for change, words in ((conf + "BurstBufferType=burst_buffer/datawarp\n", "PROBLEM +plugins .*BurstBufferType"),
                               (conf.replace("SlurmUser=slurm", "SlurmUser=root"), "PROBLEM +(SlurmUser|slurmctld)"),
                               (conf.replace(f"Port={site.port + 11}", f"Port={site.port + 30}"), "PROBLEM +nodes +n2")):
             site.write("other.conf", change)

@@ -1,4 +1,5 @@
 // state/commands/cancel.cpp — scancel, requeue, suspend and resume.
+#include "state/burst_buffers.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/cron.hpp"
 #include "state/edit.hpp"
@@ -15,6 +16,10 @@ namespace job_flag = model::job_flag;
 
 Errc cancel_one(ClusterState& state, JobId id, const CancelJobs& command) {
   const bool end = command.signal == kSigKill && !(command.flags & kill_flag::steps_only);
+  if (end && command.flags & kill_flag::hurry && !state.job(id)->staged_out()) {
+    hurry_buffer(state, id);
+    if (state.job(id)->state.ended()) return Errc::success;
+  }
   if (end && !state.job(id)->state.finished()) disable_line(state, id);
   const Job& job = *state.job(id);
   if (job.state.pending()) {

@@ -5,6 +5,7 @@
 #include "base/hostlist.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/features.hpp"
 #include "state/format.hpp"
 #include "state/power.hpp"
 #include "state/triggers.hpp"
@@ -42,6 +43,7 @@ model::NodeId add_node(ClusterState& state, const model::NodeConfig& config, std
   set_initial(state, *node);
   node->flags |= flags;
   configure_node(state, *node, config);
+  keep_reported_features(state, *node, "");
   const model::NodeId id = node->id;
   state.nodes.set(id, std::move(node));
   return id;
@@ -55,11 +57,14 @@ void put_nodes(ClusterState& state, const std::vector<model::NodeConfig>& config
     if (const Node* known = state.node(config.name)) {
       ids->emplace(config.name, known->id);
       const bool notes_address = state.format >= kSavesPower && known->has(node_flag::cloud);
-      if (known->config == config && !known->removed && !notes_address) continue;
+      const bool has_helpers = state.settings.features.enabled() || !known->features_offered.empty();
+      if (known->config == config && !known->removed && !notes_address && !has_helpers) continue;
       const model::NodeId known_id = known->id;
       edit_node(state, known_id, [&](Node& node) {
+        const std::string active = node.features_active;
         if (node.features_active == node.config.features) node.features_active = config.features;
         configure_node(state, node, config);
+        keep_reported_features(state, node, active);
         node.removed = false;
       });
       recount_node(state, known_id);

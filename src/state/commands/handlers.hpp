@@ -54,6 +54,9 @@ Reply apply_to(ClusterState& state, const SetPowerExceptions& command);
 Reply apply_to(ClusterState& state, const SetMigration& command);
 Reply apply_to(ClusterState& state, const Adopt& command);
 Reply apply_to(ClusterState& state, const SettleDependencies& command);
+Reply apply_to(ClusterState& state, const SetBufferPools& command);
+Reply apply_to(ClusterState& state, const StageIn& command);
+Reply apply_to(ClusterState& state, const BufferStepEnded& command);
 
 /// Sets Node::slurms as ClusterState::migration says.
 void mark_slurms_nodes(ClusterState& state);

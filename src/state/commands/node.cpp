@@ -6,6 +6,7 @@
 #include "base/hostlist.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/features.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/resize.hpp"
@@ -118,10 +119,11 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
   const std::vector<JobId> lost = lost_jobs(state, *known, report);
   const bool rebooted =
       !woke && known->boot_time && report.boot_time > known->boot_time + 1 && report.boot_time > known->last_response;
+  const bool same_boot = report.boot_time == known->boot_time;
   const bool had_jobs = !known->jobs.empty();
   // A reboot ended whatever ran before it, also what this node was not the batch host of.
   std::vector<JobId> died;
-  if (rebooted)
+  if (rebooted && known->features_wanted.empty())
     for (JobId job : known->jobs)
       if (state.job(job)->start_time < report.boot_time && !waits_for_reboot(*state.job(job))) died.push_back(job);
   edit_node(state, id, [&](Node& node) {
@@ -141,6 +143,7 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
     node.free_memory = report.free_memory;
     node.energy = report.energy;
     node.gres_reported = report.gres;
+    take_reported_features(state, node, report);
     node.boot_time = report.boot_time;
     node.daemon_start_time = report.daemon_start_time;
     node.last_response = state.now;
@@ -161,7 +164,9 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
       node.reason.clear();
     }
     if (node.has(node_flag::reboot_issued)) {
-      if (has_rebooted(node)) return_from_reboot(state, node);
+      // One that was switched on in the second in which it was told to reboot has not done so yet.
+      const bool as_before = same_boot && needs_boot(node, node.features_wanted);
+      if (has_rebooted(node) && !as_before) return_from_reboot(state, node);
       return;
     }
     if (rebooted && had_jobs && state.settings.return_to_service != 2) {
@@ -187,6 +192,7 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
     name_devices(state, id);
     for (JobId job : std::vector<JobId>(state.node(id)->jobs)) begin_if_powered(state, job);
   }
+  settle_features(state, id, woke);
   if (report.running_steps) tell_missing(state, *state.node(id), *report.running_steps);
   for (JobId job : std::vector<JobId>(state.node(id)->jobs))
     if (waits_for_reboot(*state.job(job))) launch_when_ready(state, job);
@@ -251,11 +257,18 @@ Errc change_state(ClusterState& state, model::NodeId id, std::uint32_t asked, co
     if (state.node(id)->asleep()) fail_jobs_on(state, id);  // so ResumeProgram says that the node will not come
   } else if (node->power.managed && asked & (node_flag::power_up | node_flag::power_down)) {
     ask_for_power(state, id, asked, command.uid);
+    if (state.node(id)->has(asked & node_flag::power_down ? node_flag::power_down : node_flag::power_up))
+      edit_node(state, id, [&](Node& changed) { changed.power.action = command.power_action; });
   } else if (asked & node_flag::reboot_cancel) {
     return cancel_reboot(state, id);
   } else if (asked & node_flag::no_respond) {
     edit_node(state, id, [&](Node& changed) { changed.flags |= node_flag::no_respond; });
   } else if (base == static_cast<std::uint32_t>(NodeBase::down)) {
+    if (!node->features_wanted.empty())  // so its daemon says that a helper failed: no reboot comes
+      edit_node(state, id, [](Node& changed) {
+        changed.features_wanted.clear();
+        changed.flags &= ~node_flag::reboot_issued;
+      });
     take_node_down(state, id, command.reason.value_or(""), command.uid);
   } else if (base == static_cast<std::uint32_t>(NodeBase::idle) && !(asked & ~0xfu)) {
     edit_node(state, id, [&](Node& changed) {

@@ -3,6 +3,7 @@
 #include "state/power.hpp"
 
 #include <algorithm>
+#include <map>
 #include <span>
 
 #include "base/hostlist.hpp"
@@ -72,18 +73,33 @@ std::vector<std::string> change_power(ClusterState& state, const std::vector<mod
   return names;
 }
 
-void order_program(ClusterState& state, Effect::Kind kind, std::span<const std::string> names) {
+void order_program(ClusterState& state, Effect::Kind kind, std::span<const std::string> names,
+                   const std::string& action = {}) {
   constexpr std::size_t kArgumentMax = 100'000;  // Linux takes 128 KiB
   if (names.empty()) return;
   std::string list = compress_hosts_sorted(names);
   if (list.size() <= kArgumentMax || names.size() == 1)
-    return add_effect(state, {.kind = kind, .text = std::move(list)});
-  order_program(state, kind, names.first(names.size() / 2));
-  order_program(state, kind, names.subspan(names.size() / 2));
+    return add_effect(state, {.kind = kind, .host = action, .text = std::move(list)});
+  order_program(state, kind, names.first(names.size() / 2), action);
+  order_program(state, kind, names.subspan(names.size() / 2), action);
+}
+
+/// Each node with the PowerAction that was named for it, if any, which counts once.
+void order_actions(ClusterState& state, Effect::Kind kind, const std::vector<std::string>& names) {
+  std::map<std::string, std::vector<std::string>> by_action;
+  for (const std::string& name : names) {
+    const Node& node = *state.node(name);
+    by_action[node.power.action].push_back(name);
+    if (!node.power.action.empty()) edit_node(state, node.id, [](Node& changed) { changed.power.action.clear(); });
+  }
+  for (const auto& [action, some] : by_action) order_program(state, kind, some, action);
 }
 
 bool lacks_power(const ClusterState& state, const std::vector<JobId>& components) {
-  const auto asleep = [&](const model::NodeShare& share) { return state.node(share.node)->asleep(); };
+  const auto asleep = [&](const model::NodeShare& share) {
+    const Node& node = *state.node(share.node);
+    return node.asleep() || !node.features_wanted.empty();
+  };
   return std::ranges::any_of(components, [&](JobId id) {
     const Job& job = *state.job(id);
     return job.allocation && !job.state.ended() && std::ranges::any_of(job.allocation->shares, asleep);
@@ -235,6 +251,7 @@ void set_powered_down(const ClusterState& state, Node& node) {
   node.free_memory = kNoVal64;
   node.instance_id.clear();
   node.instance_type.clear();
+  node.features_wanted.clear();
   if (node.power.address.empty()) return;
   node.config.address = node.power.address;
   node.config.hostname = node.power.hostname;
@@ -243,6 +260,7 @@ void set_powered_down(const ClusterState& state, Node& node) {
 void set_powered_up(const ClusterState& state, Node& node) {
   if (may_retry(state, node)) end_boot_failure(state, node);
   node.flags &= ~(node_flag::powering_up | node_flag::powered_down | node_flag::power_up);
+  if (!node.has(node_flag::power_down)) node.power.action.clear();
   node.power.failures = 0;
   node.last_busy = state.now;
 }
@@ -292,8 +310,8 @@ Reply apply_to(ClusterState& state, const PowerNodes& command) {
   order_program(state, Effect::Kind::resume_failed, late);
   change_power(state, command.off, has(node_flag::powering_down), set_powered_down);
   change_power(state, command.retry, [&](const Node& node) { return may_retry(state, node); }, end_boot_failure);
-  order_program(state, Effect::Kind::resume_nodes, change_power(state, command.resume, wants_power, begin_power_up));
-  order_program(state, Effect::Kind::suspend_nodes,
+  order_actions(state, Effect::Kind::resume_nodes, change_power(state, command.resume, wants_power, begin_power_up));
+  order_actions(state, Effect::Kind::suspend_nodes,
                 change_power(state, command.suspend, may_suspend, begin_power_down));
   return {};
 }

@@ -3,6 +3,8 @@
 // _queue_reboot_msg(), node_mgr.c validate_node_specs(), check_reboot_nodes().
 #include "state/reboot.hpp"
 
+#include <algorithm>
+
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/power.hpp"
@@ -28,8 +30,9 @@ bool can_begin(const Node& node) {
 }
 
 bool is_late(const ClusterState& state, const Node& node, TimeS now) {
-  return node.has(node_flag::reboot_issued) && node.reboot_asked &&
-         node.reboot_asked + std::int64_t{state.settings.reboot_timeout_s} < now;
+  if (!node.has(node_flag::reboot_issued) || !node.reboot_asked) return false;
+  const std::uint32_t for_features_s = node.features_wanted.empty() ? 0 : state.settings.features.boot_time_s;
+  return node.reboot_asked + std::int64_t{std::max(state.settings.reboot_timeout_s, for_features_s)} < now;
 }
 
 }  // namespace
@@ -53,12 +56,13 @@ void reboot_nodes(ClusterState& state) {
       node.reboot_asked = state.now;
       add_reason(state, node, "reboot issued");
     });
-    add_effect(state, {.kind = Effect::Kind::reboot_node, .node = id});
+    add_effect(state, {.kind = Effect::Kind::reboot_node, .node = id, .host = state.node(id)->reboot_action});
   }
   for (model::NodeId id : late) {
     edit_node(state, id, [&](Node& node) {
       node.flags &= ~(node_flag::reboot_issued | node_flag::drain);
       node.reboot_asked = {};
+      node.features_wanted.clear();
       node.next_state = kNoVal32;
       node.base = NodeBase::down;
       add_reason(state, node, "reboot timed out");
@@ -77,19 +81,23 @@ bool waits_for_reboot(const model::Job& job) {
 void reboot_nodes_of(ClusterState& state, JobId id) {
   const auto allocation = state.job(id)->allocation;
   for (const model::NodeShare& share : allocation->shares) {
-    if (state.node(share.node)->asleep()) continue;  // it boots anyway
-    edit_node(state, share.node, [&](Node& node) {
-      node.flags |= node_flag::reboot_issued;
-      node.reboot_asked = state.now;
-    });
-    add_effect(state, {.kind = Effect::Kind::reboot_node, .node = share.node});
+    const Node& node = *state.node(share.node);
+    if (!node.asleep() && node.features_wanted.empty()) reboot_now(state, share.node);  // else it boots anyway
   }
+}
+
+void reboot_now(ClusterState& state, model::NodeId id) {
+  edit_node(state, id, [&](Node& node) {
+    node.flags |= node_flag::reboot_issued;
+    node.reboot_asked = state.now;
+  });
+  add_effect(state, {.kind = Effect::Kind::reboot_node, .node = id, .text = state.node(id)->features_wanted});
 }
 
 void launch_when_ready(ClusterState& state, JobId id) {
   const model::Job& job = *state.job(id);
   if (!job.state.running() || !job.state.has(model::job_flag::configuring)) return;
-  bool ready = !waits_for_power(job);
+  bool ready = !waits_for_power(job) && !(job.buffer && job.buffer->prepares_run());
   state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const auto& effect) {
     if (effect->job == id && effect->kind == Effect::Kind::controller_prolog) ready = false;
     return effect->job == id && ready;
@@ -145,6 +153,7 @@ Reply apply_to(ClusterState& state, const RebootNodes& command) {
     edit_node(state, id, [&](Node& node) {
       node.flags |= node_flag::reboot_requested;
       node.next_state = command.next_state;
+      node.reboot_action = command.power_action;
       if (!command.reason.empty()) set_reason(state, node, command.reason, command.uid);
       if (command.asap) {
         if (node.next_state == kNoVal32) node.next_state = node_flag::resume;

@@ -6,6 +6,7 @@
 #include "fmt/format.h"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/features.hpp"
 #include "state/format.hpp"
 #include "state/gang.hpp"
 #include "state/mail.hpp"
@@ -26,7 +27,8 @@ using model::Node;
 constexpr std::uint16_t kNeverUsedUpSince = 11;
 
 bool eligible(const ClusterState& state, const Job& job) {
-  return job.state.pending() && job.priority != 0 && job.dependencies.empty() && job.request->begin_time <= state.now;
+  return job.state.pending() && job.priority != 0 && job.dependencies.empty() &&
+         job.request->begin_time <= state.now && job.staged_in();
 }
 
 bool shares_cores(const model::Partition& partition, const Job& job) {
@@ -84,7 +86,8 @@ bool fits(const ClusterState& state, const Job& job, const Schedule::Start& star
     const Node* node = state.node(share.node);
     if (!node || !node->usable() || node->exclusive) return false;
     if (!std::binary_search(partition->nodes.begin(), partition->nodes.end(), share.node)) return false;
-    if (start.whole_node && (!node->jobs.empty() || !node->completing_jobs.empty())) return false;
+    const bool alone = start.whole_node || needs_boot(*node, start.boot_features);
+    if (alone && (!node->jobs.empty() || !node->completing_jobs.empty())) return false;
     if (!sharing && taken(state, job, *partition, *node, share)) return false;
     if (!sharing && share.cores.empty() && node->cpus_used + share.cpus > node->config.cpus) return false;
     if (state.settings.cr_type & model::cr_bit::memory &&
@@ -151,7 +154,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
       std::ranges::any_of(start.shares, [&](const model::NodeShare& share) { return state.node(share.node)->asleep(); });
   edit_job(state, id, [&](Job& job) {
     job.started_by = started_by(job, start.backfilled);
-    const bool launch_waits = state.settings.controller_prolog || job.request->reboot == 1 || boots;
+    const bool launch_waits = state.settings.controller_prolog || job.request->reboot == 1 || boots || job.buffer;
     job.state = {JobBase::running, launch_waits ? model::job_flag::configuring : 0};
     job.reason = JobReason::none;
     job.state_desc.clear();
@@ -179,8 +182,9 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
     job.next_step = 0;
     if (state.settings.preempt.gang()) job.turn = state.next_turn++;
   });
+  give_nodes(state, *state.job(id));
+  if (!start.boot_features.empty()) boot_for_features(state, id, start.boot_features);
   const Job& job = *state.job(id);
-  give_nodes(state, job);
   if (job.request->reboot == 1) reboot_nodes_of(state, id);
   if (state.settings.controller_prolog)
     add_effect(state, {.kind = Effect::Kind::controller_prolog, .job = id, .restart_count = job.restart_count});
@@ -192,7 +196,7 @@ void begin(ClusterState& state, JobId id) {
   await_power(state, id);
   if (!state.job(id)->state.has(model::job_flag::configuring)) launch(state, id);
   mail_begin(state, *state.job(id));
-  tell_waiting(state, id, Effect::News::started);
+  if (!state.job(id)->buffer) tell_waiting(state, id, Effect::News::started);  // else with what slurm_bb_paths gives it
 }
 
 /// The components of a heterogeneous job start together or not at all.

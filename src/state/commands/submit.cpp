@@ -61,6 +61,7 @@ Reply submit(ClusterState& state, const SubmitJob& command) {
   job.array = command.array;
   if (job.array) job.array->array_job = id;
   if (command.cron) job.cron = std::make_shared<const model::CronEntry>(*command.cron);
+  if (command.buffer) job.buffer = std::make_shared<const model::BurstBuffer>(*command.buffer);
   job.partition = command.partitions;
   job.time_limit = time_limit;
   job.dependencies = std::move(dependencies);

@@ -63,11 +63,13 @@ void forget_old_jobs(ClusterState& state) {
     state.finished.erase(order);
     const auto job = state.jobs.get(finished.job.v);
     if (!job || !job->state.finished() || job->end_time != finished.end_time) continue;
+    if (!job->staged_out()) continue;  // it joins the queue again when its burst buffer is gone
     const JobId array = job->array ? job->array->array_job : job->id;
     if (array == job->id && others(array)) continue;
     forget(state, *job);
     const auto own = state.jobs.get(array.v);
-    if (own && own->state.finished() && state.now - own->end_time >= age_s && !others(array)) forget(state, *own);
+    if (own && own->state.finished() && own->staged_out() && state.now - own->end_time >= age_s && !others(array))
+      forget(state, *own);
   }
 }
 

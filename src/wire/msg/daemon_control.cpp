@@ -35,6 +35,12 @@ void fields(Archive& ar, Reboot& m) {
   ar("reason", m.reason);
 }
 
+void fields(Archive& ar, RunPowerAction& m) {
+  ar("action_name", m.action_name);
+  ar("file_content", m.file_content);
+  ar("file_env_name", m.file_env_name);
+}
+
 void fields(Archive& ar, SetDebugLevel& m) { ar("debug_level", m.debug_level); }
 
 void fields(Archive& ar, SetDebugFlags& m) {

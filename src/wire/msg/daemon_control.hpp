@@ -51,6 +51,13 @@ struct Reboot {
 };
 void fields(codec::Archive& ar, Reboot& m);
 
+/// REQUEST_RUN_POWER_ACTION.
+struct RunPowerAction {
+  std::string action_name, file_content, file_env_name;
+  bool operator==(const RunPowerAction&) const = default;
+};
+void fields(codec::Archive& ar, RunPowerAction& m);
+
 /// REQUEST_SET_DEBUG_LEVEL, REQUEST_SET_SCHEDLOG_LEVEL.
 struct SetDebugLevel {
   std::uint32_t debug_level = 0;

@@ -1,0 +1,130 @@
+// leader/buffer_script.cpp — see buffer_script.hpp.
+#include "leader/buffer_script.hpp"
+
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstring>
+#include <filesystem>
+
+#include "base/debug_flags.hpp"
+#include "exec/spawn.hpp"
+#include "io/timer.hpp"
+#include "io/worker.hpp"
+#include "translate/info.hpp"
+#include "wire/msg/job_requests.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+void remove_call_folder(const std::string& folder) {
+  std::error_code ignored;
+  std::filesystem::remove_all(folder, ignored);
+}
+
+/// Its path. Errors: io.
+Result<std::string> make_call_folder(std::string_view call, std::string_view job_script) {
+  const char* parent = std::getenv("TMPDIR");
+  std::string folder = fmt::format("{}/flurm-bb-XXXXXX", parent && *parent == '/' ? parent : "/tmp");
+  if (!mkdtemp(folder.data())) return fail(Errc::io, "{}: {}", folder, std::strerror(errno));
+  const auto write = [&](const char* name, std::string_view text) {
+    const exec::Fd file(open((folder + "/" + name).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    return file && exec::write_all(file.get(), text);
+  };
+  if (write(jobsubmit::kCallFile, call) && write(jobsubmit::kScriptFile, job_script) && write(jobsubmit::kPathFile, ""))
+    return folder;
+  const int error = errno;
+  remove_call_folder(folder);
+  return fail(Errc::io, "{}: {}", folder, std::strerror(error));
+}
+
+Result<jobsubmit::BufferAnswer> read_buffer_answer(const std::string& folder, bool of_paths) {
+  constexpr std::size_t kAnswerBytesMax = std::size_t{16} << 20, kPathBytesMax = std::size_t{64} << 10;
+  const auto bytes = exec::read_file(folder + "/" + jobsubmit::kAnswerFile, kAnswerBytesMax);
+  if (!bytes) return fail(Errc::io, "the script ended without an answer");
+  FLURM_TRY(auto answer, codec::unpack<jobsubmit::BufferAnswer>(*bytes, wire::kNewestVersion));
+  if (of_paths && !answer.failed) {
+    FLURM_TRY(answer.text, exec::read_file(folder + "/" + jobsubmit::kPathFile, kPathBytesMax));
+  }
+  return answer;
+}
+
+io::Task<Result<void>> run_buffer_process(io::Loop& loop, exec::SpawnSpec spec, std::uint64_t patience_ms,
+                                          std::function<bool()> wanted) {
+  constexpr std::uint64_t kFirstLookMs = 5, kLastLookMs = 100;
+  const Result<pid_t> pid = exec::spawn(spec);
+  if (!pid) co_return fail(pid.error());
+  const auto deadline = io::Deadline::in_ms(patience_ms);
+  for (auto look_ms = kFirstLookMs; waitpid(*pid, nullptr, WNOHANG) == 0;
+       look_ms = std::min(2 * look_ms, kLastLookMs)) {
+    if (const bool late = deadline.left_ms() == 0; late || !wanted()) {
+      kill(-*pid, SIGKILL);
+      while (waitpid(*pid, nullptr, 0) < 0 && errno == EINTR) {
+      }
+      if (late) co_return fail(Errc::timed_out, "timed out");
+      co_return fail(Errc::closed);
+    }
+    auto pause = io::sleep(loop, look_ms);
+    co_await pause;
+  }
+  co_return Result<void>{};
+}
+
+}  // namespace
+
+std::string flurmlua_program() {
+  std::error_code ignored;
+  return std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path() / "flurmlua";
+}
+
+jobsubmit::BufferCall buffer_call_about(const state::ClusterState& state, const model::Job& job,
+                                        std::string_view function) {
+  wire::JobInfoArray record;
+  record.job_array.push_back(job_info(state, job, wire::show_all | wire::show_detail));
+  return {.function = std::string(function),
+          .job_id = job.id.v,
+          .uid = job.request->user_id,
+          .gid = job.request->group_id,
+          .pool = job.buffer->pool,
+          .size = job.buffer->size,
+          .hurry = job.buffer->hurry,
+          .words = {},
+          .record = codec::pack(record, wire::kNewestVersion)};
+}
+
+io::Task<Result<std::string>> call_buffer_script(ControllerContext& context, jobsubmit::BufferCall call,
+                                                 std::string job_script, std::uint64_t patience_ms,
+                                                 std::function<bool()> wanted) {
+  auto making = io::on_worker(context.loop,
+                              [&] { return make_call_folder(codec::pack(call, wire::kNewestVersion), job_script); });
+  const Result<std::string> folder = co_await making;
+  if (!folder) co_return fail(folder.error());
+  exec::SpawnSpec spec;
+  spec.program = flurmlua_program();
+  spec.argv = {spec.program, std::filesystem::path(context.config_file).parent_path() / "burst_buffer.lua",
+               context.config->cluster_name, *folder};
+  spec.env.push_back("SLURM_CONF=" + context.config_file);
+  if (const char* path = std::getenv("PATH")) spec.env.push_back(fmt::format("PATH={}", path));
+  FLURM_TRACE("burst_buffer.call", {"function", call.function}, {"job_id", call.job_id});
+  auto running = run_buffer_process(context.loop, std::move(spec), patience_ms, std::move(wanted));
+  const Result<void> ended = co_await running;
+  auto reading = io::on_worker(context.loop, [&] {
+    auto answer = read_buffer_answer(*folder, call.function == "paths");
+    remove_call_folder(*folder);
+    return answer;
+  });
+  Result<jobsubmit::BufferAnswer> answer = co_await reading;
+  if (!ended) co_return fail(ended.error());
+  if (!answer) co_return fail(answer.error());
+  for (const jobsubmit::LogLine& each : answer->log) {
+    const Level usual = each.level == 0 ? Level::info : Level::debug;
+    log(each.level == jobsubmit::LogLine::kError ? Level::error : usual, "burst_buffer.said",
+        {{"job_id", call.job_id}, {"text", each.text}});
+  }
+  if (answer->failed) co_return fail(Errc::error, "{}", answer->text);
+  co_return std::move(answer->text);
+}
+
+}  // namespace flurm::ctld
