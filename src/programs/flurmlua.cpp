@@ -66,7 +66,7 @@ const char* call_folder = nullptr;
 void end_call(int) {
   const int folder = open(call_folder, O_PATH | O_DIRECTORY);
   for (const char* name : {jobsubmit::kCallFile, jobsubmit::kScriptFile, jobsubmit::kPathFile})
-    unlinkat(folder, name, 0);
+    if (folder >= 0) unlinkat(folder, name, 0);
   rmdir(call_folder);
   kill(-getpid(), SIGKILL);
 }
