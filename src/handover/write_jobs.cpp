@@ -188,6 +188,8 @@ bool left_to_accounting(const state::ClusterState& state, const model::Job& job)
 }
 
 Result<void> check_release(const Writing& to, const model::Job& job) {
+  if (!job.staged_out())
+    return fail(Errc::not_supported, "job {}: it has a burst buffer, which Slurm cannot take over", job.id.v);
   if (job.state.pending() && job.request->any_of_nodes && to.protocol < wire::v24_11)
     return fail(Errc::not_supported, "job {}: Slurm {} cannot choose among the nodes of --nodelist", job.id.v,
                 wire::release_name(to.protocol));
@@ -201,7 +203,7 @@ Result<void> write_jobs(Writing& to) {
   file.next_job_id = std::max(to.state.next_job_id, to.state.settings.first_job_id);
   Result<void> fits;
   to.state.jobs.for_each([&](std::uint64_t, const auto& job) {
-    if (left_to_accounting(to.state, *job)) return true;
+    if (job->staged_out() && left_to_accounting(to.state, *job)) return true;
     fits = check_release(to, *job);
     file.jobs.push_back(write_job(to, job));
     if (job->request->batch) write_folder(to, *job);
