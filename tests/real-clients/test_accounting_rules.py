@@ -15,7 +15,7 @@ PRIVATE = """
 squeue -h -o "%u %a"
 squeue -h -u games -o "%u %a"
 scontrol -o show job
-sprio -h -o "%u %a"
+sprio -h -o "%u"
 sshare -a -P -h -o account,user,rawshares
 sshare -P -h -o account,user,rawshares
 sshare -P -h -A deep -o account,user,rawshares
