@@ -151,9 +151,10 @@ void check_controllers(const conf::Config& config, const conf::FlurmConf& flurm_
       static_cast<cluster::LinkTls>(flurm_conf.link_tls) != cluster::LinkTls::no)
     report.error("LinkTls", "needs a shared secret: FLURM_COOKIE, or Cookie or CookieFile in flurm.conf");
   if (members.size() == 2)
-    report.warning(key,
-                   "either of two controllers may fail while they share StateSaveLocation, and new jobs are on one disk "
-                   "then; add a third SlurmctldHost line and start flurmctld there to need no shared folder");
+    report.warning(
+        key,
+        "either of two controllers may fail while they share StateSaveLocation, and new jobs are on one disk "
+        "then; add a third SlurmctldHost line and start flurmctld there to need no shared folder");
 }
 
 }  // namespace flurm::site
