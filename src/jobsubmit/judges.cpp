@@ -15,6 +15,7 @@
 
 #include "base/log.hpp"
 #include "io/event.hpp"
+#include "io/reap.hpp"
 #include "io/stream.hpp"
 #include "io/worker.hpp"
 
@@ -74,8 +75,7 @@ class Process {
   Process(pid_t pid, io::Stream its_stream) : stream(std::move(its_stream)), pid_(pid) {}
   static void end(pid_t pid) {
     kill(pid, SIGKILL);
-    while (waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
-    }
+    io::reap_when_dead(pid);
   }
 
   pid_t pid_;

@@ -11,6 +11,7 @@
 
 #include "base/debug_flags.hpp"
 #include "exec/spawn.hpp"
+#include "io/reap.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "translate/info.hpp"
@@ -61,8 +62,7 @@ io::Task<Result<void>> run_buffer_process(io::Loop& loop, exec::SpawnSpec spec, 
        look_ms = std::min(2 * look_ms, kLastLookMs)) {
     if (const bool late = deadline.left_ms() == 0; late || !wanted()) {
       kill(-*pid, SIGKILL);
-      while (waitpid(*pid, nullptr, 0) < 0 && errno == EINTR) {
-      }
+      io::reap_when_dead(*pid);
       if (late) co_return fail(Errc::timed_out, "timed out");
       co_return fail(Errc::closed);
     }

@@ -11,6 +11,7 @@
 #include "base/words.hpp"
 #include "conf/values.hpp"
 #include "exec/spawn.hpp"
+#include "io/reap.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -147,7 +148,7 @@ Result<void> run_and_wait(const exec::SpawnSpec& spec, int patience_ms) {
   for (int waited_ms = 0; waitpid(pid, nullptr, WNOHANG) == 0; waited_ms += kMailLookMs) {
     if (waited_ms >= patience_ms) {
       kill(-pid, SIGKILL);  // it leads a session of its own
-      waitpid(pid, nullptr, 0);
+      io::reap_when_dead(pid);
       return fail(Errc::timed_out, "{} did not end in {} s", spec.program, patience_ms / 1000);
     }
     usleep(kMailLookMs * 1000);

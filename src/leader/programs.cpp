@@ -12,6 +12,7 @@
 #include "base/sluid.hpp"
 #include "exec/environment.hpp"
 #include "io/clock.hpp"
+#include "io/reap.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "leader/effects.hpp"
@@ -163,8 +164,7 @@ io::Task<Result<int>> Effects::program_ended(pid_t pid, std::int64_t patience_ms
        look_ms = std::min(2 * look_ms, kLookMs)) {
     if (epoch != leadership_epoch_ || deadline.left_ms() == 0) {
       kill(-pid, SIGKILL);  // it leads a session of its own
-      while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-      }
+      io::reap_when_dead(pid);
       co_return epoch != leadership_epoch_ ? fail(Errc::closed, "ended with our leadership")
                                 : fail(Errc::timed_out, "took too long");
     }

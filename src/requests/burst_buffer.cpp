@@ -28,15 +28,17 @@ Result<void> may_have_buffer(const conf::BurstBufferConf& conf, std::uint32_t ui
 
 /// Any user can cause such a call, so there are few at a time, and none outlasts its client's patience.
 io::Task<Result<std::string>> call_for_client(Controller& c, jobsubmit::BufferCall call, std::string job_script) {
-  constexpr std::size_t kCallsMax = 32;
-  if (c.buffer_calls >= kCallsMax) co_return fail(Errc::eagain, "too many calls of burst_buffer.lua are under way");
-  ++c.buffer_calls;
+  constexpr std::size_t kCallsMax = 64, kCallsOfUserMax = 8;
   const std::string function = call.function;
   const std::uint32_t uid = call.uid;
+  if (c.buffer_calls.size() >= kCallsMax || c.buffer_calls.count(uid) >= kCallsOfUserMax)
+    co_return fail(Errc::eagain, "too many calls of burst_buffer.lua are under way; allowed are {}, and {} of one user",
+                   kCallsMax, kCallsOfUserMax);
+  const auto counted = c.buffer_calls.insert(uid);
   auto calling = call_buffer_script(c, std::move(call), std::move(job_script),
                                     std::uint64_t{c.config->msg_timeout} * 800, [] { return true; });
   Result<std::string> said = co_await calling;
-  --c.buffer_calls;
+  c.buffer_calls.erase(counted);
   if (!said)
     log(Level::info, "burst_buffer.refused", {{"function", function}, {"uid", uid}, {"error", said.error().text}});
   co_return said;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "jobsubmit/judges.hpp"
@@ -44,7 +45,7 @@ struct Controller : ControllerContext {
   SackdHosts sackd_hosts;
   sched::Planner admission;                   ///< whether a submitted job could ever run
   std::unique_ptr<jobsubmit::Judges> judges;  ///< run job_submit.lua, once there was something to ask
-  std::size_t buffer_calls = 0;               ///< functions of burst_buffer.lua that run for requests
+  std::multiset<std::uint32_t> buffer_calls;  ///< for whose requests functions of burst_buffer.lua run
   Replica::Snapshot with_slurms;              ///< our jobs and those of a slurmctld beside us, seconds old; or null
 
   Replica::Snapshot state_for(const Call& call) { return call.shown ? call.shown : replica.snapshot(); }

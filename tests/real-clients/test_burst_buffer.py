@@ -143,6 +143,17 @@ class BurstBuffers(unittest.TestCase):
         with ThreadPoolExecutor() as pool:
             self.assertEqual(*pool.map(life_of_a_buffer, (True, False)), "Slurm's is the first")
 
+    def test_one_user_does_not_take_all_calls(self):
+        waits = 'function slurm_bb_get_status() return called("status") end\n'
+        with Buffered(script=SCRIPT + waits, extra="MessageTimeout=60\n") as c, ThreadPoolExecutor(40) as pool:
+            c.touch("hold.status")
+            asked = [pool.submit(c.try_run, "scontrol", "show", "bbstat", user="daemon") for _ in range(40)]
+            try:
+                wait_for(lambda: sum(each.done() for each in asked) == 32, 40, "the refusal of all but eight")
+                self.assertEqual(c.wait_end(c.ask())["JobState"], "COMPLETED")
+            finally:
+                c.remove("hold.status")
+
     def test_pools_arrays_and_what_later_releases_added(self):
         with Buffered("PollInterval=1\nFlags=PrivateData\n", SCRIPT + NEWER) as c:
             self.assertEqual("65534 asks this\n", c.run("scontrol", "show", "bbstat", "this", user="nobody"))
