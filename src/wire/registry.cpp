@@ -257,7 +257,7 @@ constexpr MessageInfo kRows[] = {
     row<ReservationName>(RESPONSE_CREATE_RESERVATION),
     row<ReservationName>(REQUEST_DELETE_RESERVATION),
     row<UpdateReservation>(REQUEST_UPDATE_RESERVATION),
-    row<RunPowerAction>(REQUEST_RUN_POWER_ACTION),
+    row<RunPowerAction>(REQUEST_RUN_POWER_ACTION, since(v26_05)),
     row<UpdateFrontEnd>(REQUEST_UPDATE_FRONT_END, until(v25_05)),
     row<UpdateNode>(REQUEST_DELETE_NODE),
     row<UpdateNode>(REQUEST_CREATE_NODE),
