@@ -22,6 +22,10 @@ option(FLURM_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 add_compile_options(-Wall -Wextra -Wshadow -Wnon-virtual-dtor -Wno-missing-field-initializers)
 # Messages name files as the tree does, wherever it was built, and so checkouts can share what ccache has.
 add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+# g++ would look for its garbage again and again from 128 MB on: a tenth of its time. tools/build allows for the memory.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  add_compile_options(--param=ggc-min-heapsize=1048576)
+endif()
 if(FLURM_WERROR)
   add_compile_options(-Werror)
 endif()

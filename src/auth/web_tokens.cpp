@@ -27,7 +27,7 @@ using Owned = std::unique_ptr<T, void (*)(T*)>;
 using PublicKeys = std::map<std::string, Owned<EVP_PKEY>>;  // by "kid"
 
 template <class... Args>
-auto refuse(fmt::format_string<Args...> text, Args&&... args) {
+auto refuse_token(fmt::format_string<Args...> text, Args&&... args) {
   return fail(Errc::protocol_authentication, "auth/jwt: {}", fmt::format(text, std::forward<Args>(args)...));
 }
 
@@ -100,34 +100,34 @@ struct WebTokens::Keys {
   /// files is not told: strangers may read these reasons.
   Result<void> check_signature(const wire::TokenParts& parts) const {
     const auto header = wire::read_token_header(wire::from_base64(parts.header).value_or(""));
-    if (!header) return refuse("the token has no header");
+    if (!header) return refuse_token("the token has no header");
     const std::string signature = wire::from_base64(parts.signature).value_or("");
     if (header->alg == "HS256") {
-      if (!secret) return refuse("the token is signed with HS256, and no jwt_key could be read");
+      if (!secret) return refuse_token("the token is signed with HS256, and no jwt_key could be read");
       if (!token_mac_matches(*secret, parts.signed_text, signature))
-        return refuse("the token is not signed with our key");
+        return refuse_token("the token is not signed with our key");
       return {};
     }
-    if (header->alg != "RS256") return refuse("a token must be signed with HS256 or RS256");
-    if (!public_keys) return refuse("the token is signed with RS256, and no jwks could be read");
+    if (header->alg != "RS256") return refuse_token("a token must be signed with HS256 or RS256");
+    if (!public_keys) return refuse_token("the token is signed with RS256, and no jwks could be read");
     const auto key = public_keys->find(header->kid.value_or(""));
-    if (key == public_keys->end()) return refuse("the token's \"kid\" names no key of our jwks");
+    if (key == public_keys->end()) return refuse_token("the token's \"kid\" names no key of our jwks");
     if (!signed_by(key->second.get(), parts.signed_text, signature))
-      return refuse("the token is not signed with the key \"{}\"", key->first);
+      return refuse_token("the token is not signed with the key \"{}\"", key->first);
     return {};
   }
 
   Result<wire::WebClaims> open(std::string_view token) const {
-    if (token.size() > kTokenMax) return refuse("a token of {} bytes, {} are the most", token.size(), kTokenMax);
+    if (token.size() > kTokenMax) return refuse_token("a token of {} bytes, {} are the most", token.size(), kTokenMax);
     const auto parts = wire::split_token(token);
-    if (!parts) return refuse("this is no token");
+    if (!parts) return refuse_token("this is no token");
     FLURM_TRY_VOID(check_signature(*parts));
     auto claims = wire::read_web_claims(wire::from_base64(parts->claims).value_or(""), options.user_claim);
-    if (!claims) return refuse("{}", claims.error().text);
+    if (!claims) return refuse_token("{}", claims.error().text);
     const TimeS now{std::time(nullptr)};
-    if (claims->expires < now) return refuse("the token has expired {} s ago", now - claims->expires);
+    if (claims->expires < now) return refuse_token("the token has expired {} s ago", now - claims->expires);
     if (claims->not_before > now + kClockAheadS)
-      return refuse("the token is good in {} s only", claims->not_before - now);
+      return refuse_token("the token is good in {} s only", claims->not_before - now);
     return claims;
   }
 };
@@ -172,17 +172,17 @@ Result<User> WebTokens::user_of(std::string_view token, const std::string& as_us
     return user;
   }
   if (keys->options.identities == needed)
-    return refuse("the token does not have its user's \"uid\", \"gid\" and \"id\"");
-  if (!is_name(claims.user)) return refuse("the token names no user");
+    return refuse_token("the token does not have its user's \"uid\", \"gid\" and \"id\"");
+  if (!is_name(claims.user)) return refuse_token("the token names no user");
   // Never a number: who may choose the name "0" at an identity provider would be root.
   auto user = users_.by_name(claims.user);
-  if (!user) return refuse("the token's user {} is not known here", claims.user);
+  if (!user) return refuse_token("the token's user {} is not known here", claims.user);
   if (as_user.empty() || as_user == claims.user) return user;
   if (user->uid != 0 && user->uid != slurm_user_)
-    return refuse("a token of {} cannot act for another user", claims.user);
-  if (!is_name(as_user)) return refuse("the user for whom the token acts has no name");
+    return refuse_token("a token of {} cannot act for another user", claims.user);
+  if (!is_name(as_user)) return refuse_token("the user for whom the token acts has no name");
   user = users_.by_name_or_number(as_user);
-  if (!user) return refuse("the user {}, for whom the token acts, is not known here", as_user);
+  if (!user) return refuse_token("the user {}, for whom the token acts, is not known here", as_user);
   return user;
 }
 

@@ -4,5 +4,7 @@ pkg_check_modules(SPDLOG REQUIRED IMPORTED_TARGET spdlog)
 if(BUILD_TESTING)
   find_package(rapidcheck REQUIRED)
 endif()
-flurm_library(NAME base APART TIER 0 EXTERNAL PkgConfig::FMT PkgConfig::SPDLOG Threads::Threads
+flurm_library(NAME base TIER 0 EXTERNAL PkgConfig::FMT PkgConfig::SPDLOG Threads::Threads
   TEST_EXTERNAL rapidcheck_gtest)
+# The supervisor is linked without the log, which needs spdlog.
+set_source_files_properties(src/base/log.cpp src/base/debug_flags.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

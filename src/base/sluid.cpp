@@ -19,7 +19,7 @@ std::uint64_t number_of(std::string_view cluster) {
 }
 
 /// -1: none.
-int digit(char c) {
+int digit_value(char c) {
   if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
   if (c == 'O') c = '0';
   if (c == 'I' || c == 'L') c = '1';
@@ -40,7 +40,7 @@ std::uint64_t parse_sluid(std::string_view text) {
   if (text.size() != 1 + kLength || (text.front() != 's' && text.front() != 'S')) return 0;
   std::uint64_t sluid = 0;
   for (const char c : text.substr(1)) {
-    const int value = digit(c);
+    const int value = digit_value(c);
     if (value < 0) return 0;
     sluid = sluid << kDigitBits | static_cast<std::uint64_t>(value);
   }

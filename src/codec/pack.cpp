@@ -5,12 +5,10 @@
 #include <bit>
 
 #include "base/result.hpp"
+#include "codec/floats.hpp"
 #include "fmt/format.h"
 
 namespace flurm::codec {
-namespace {
-constexpr double kFloatUnit = 1'000'000;
-}
 
 void Packer::grow(std::size_t n) {
   std::size_t used = static_cast<std::size_t>(at_ - out_.data());

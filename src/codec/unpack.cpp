@@ -5,12 +5,10 @@
 #include <charconv>
 #include <cstring>
 
+#include "codec/floats.hpp"
 #include "fmt/format.h"
 
 namespace flurm::codec {
-namespace {
-constexpr double kFloatUnit = 1'000'000;
-}
 
 std::string Unpacker::path() const {
   std::string text;

@@ -11,7 +11,7 @@ namespace {
 
 constexpr Word kAutoDetect[] = {{"off", 0},    {"nvml", 0}, {"nvidia", 0}, {"rsmi", 0},
                                 {"oneapi", 0}, {"nrt", 0},  {"full", 0}};
-constexpr Word kFlags[] = {{"CountOnly", 0},      {"explicit", 0},    {"one_sharing", 0},   {"all_sharing", 0},
+constexpr Word kGresFlags[] = {{"CountOnly", 0},      {"explicit", 0},    {"one_sharing", 0},   {"all_sharing", 0},
                            {"nvidia_gpu_env", 0}, {"amd_gpu_env", 0}, {"intel_gpu_env", 0}, {"opencl_env", 0},
                            {"no_gpu_env", 0},     {"env_uuid", 0}};
 
@@ -62,7 +62,7 @@ class GresReader {
       gres.links = value;
     } else if (is("Flags")) {
       gres.flags = value;
-      if (auto known = parse_flags(value, kFlags); !known) report.error(key, known.error().text);
+      if (auto known = parse_flags(value, kGresFlags); !known) report.error(key, known.error().text);
     } else if (is("AutoDetect")) {
       autodetect(value, report, gres.autodetect);
     } else {

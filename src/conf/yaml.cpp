@@ -11,11 +11,11 @@
 namespace flurm::conf {
 namespace {
 
-bool blank(char c) { return c == ' ' || c == '\t' || c == '\r'; }
+bool yaml_blank(char c) { return c == ' ' || c == '\t' || c == '\r'; }
 
 std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && blank(text.back())) text.remove_suffix(1);
+  while (!text.empty() && yaml_blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && yaml_blank(text.back())) text.remove_suffix(1);
   return text;
 }
 
@@ -54,14 +54,15 @@ std::size_t find_bare(std::string_view text, F found) {
 }
 
 std::string_view without_comment(std::string_view line) {
-  return line.substr(0,
-                     find_bare(line, [&](std::size_t i) { return line[i] == '#' && (i == 0 || blank(line[i - 1])); }));
+  return line.substr(
+      0, find_bare(line, [&](std::size_t i) { return line[i] == '#' && (i == 0 || yaml_blank(line[i - 1])); }));
 }
 
 /// Where the colon after a key stands, or npos.
 std::size_t colon_of(std::string_view text) {
   if (text.front() == '{' || text.front() == '[') return text.npos;
-  return find_bare(text, [&](std::size_t i) { return text[i] == ':' && (i + 1 == text.size() || blank(text[i + 1])); });
+  return find_bare(text,
+                   [&](std::size_t i) { return text[i] == ':' && (i + 1 == text.size() || yaml_blank(text[i + 1])); });
 }
 
 bool is_item(std::string_view text) { return text == "-" || text.starts_with("- "); }
@@ -136,7 +137,7 @@ class Flow {
 
  private:
   void skip() {
-    while (at_ < text_.size() && blank(text_[at_])) ++at_;
+    while (at_ < text_.size() && yaml_blank(text_[at_])) ++at_;
   }
   bool take(char c) {
     skip();

@@ -13,7 +13,7 @@
 namespace flurm::exec {
 namespace {
 
-constexpr std::size_t kOutputMax = 1u << 20;
+constexpr std::size_t kPrologOutputMax = 1u << 20;
 
 std::string_view skip_blanks(std::string_view text) {
   while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
@@ -33,7 +33,7 @@ std::string read_to_end(int fd) {
     const ssize_t n = read(fd, buffer, sizeof buffer);
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0) return output;
-    if (output.size() < kOutputMax) output.append(buffer, static_cast<std::size_t>(n));
+    if (output.size() < kPrologOutputMax) output.append(buffer, static_cast<std::size_t>(n));
   }
 }
 

@@ -9,6 +9,7 @@ else()
   add_executable(flurmstepd ${CMAKE_SOURCE_DIR}/src/programs/flurmstepd.cpp
                             ${CMAKE_SOURCE_DIR}/src/programs/fmt_for_static.cpp)
   target_include_directories(flurmstepd PRIVATE ${CMAKE_SOURCE_DIR}/src)
+  target_compile_options(flurmstepd PRIVATE ${FLURM_LESS_OPTIMIZED})
   foreach(room stepd exec codec base)
     add_dependencies(flurmstepd flurm_${room})
     target_link_libraries(flurmstepd PRIVATE $<TARGET_FILE:flurm_${room}>)

@@ -13,9 +13,9 @@ struct Below {
   std::size_t count = 0;
 };
 
-class Chooser {
+class SwitchChooser {
  public:
-  Chooser(const Choice& choice, std::vector<Offer>& offers) : choice_(choice), all_(offers), offers_(offers) {}
+  SwitchChooser(const Choice& choice, std::vector<Offer>& offers) : choice_(choice), all_(offers), offers_(offers) {}
 
   bool try_on(const Bitmap& some, Bitmap& nodes) {
     if (some.count() < choice_.min_nodes || (choice_.required && !choice_.required->subset_of(some))) return false;
@@ -52,7 +52,7 @@ bool choose_by_switch(const Choice& choice, std::uint32_t leaves_max, const std:
   std::ranges::stable_sort(leaves, std::ranges::greater(),
                            [&](const Below* leaf) { return std::pair(holds_required(leaf), leaf->count); });
 
-  Chooser chooser(choice, offers);
+  SwitchChooser chooser(choice, offers);
   for (const Below& below : order) {
     if (below.count < choice.min_nodes) continue;
     if (below.level == 0) {

@@ -7,14 +7,12 @@
 namespace flurm::sched {
 namespace {
 
-bool given(std::uint32_t value) { return value != kNoVal32; }
-
 Result<void> check_names(const model::JobRequest& r, const Cluster& cluster) {
   if (!r.req_nodes.empty()) {
     FLURM_TRY(Bitmap required, cluster.nodes_of(r.req_nodes));
     const bool contiguous = r.contiguous != kNoVal16 && r.contiguous != 0;
     if (contiguous && required.any()) required.set_range(required.first(), required.last());
-    if (!r.any_of_nodes && given(r.max_nodes) && r.max_nodes != 0 && required.count() > r.max_nodes)
+    if (!r.any_of_nodes && r.max_nodes != kNoVal32 && r.max_nodes != 0 && required.count() > r.max_nodes)
       return fail(Errc::invalid_node_count, "{} nodes required, at most {} wanted", required.count(), r.max_nodes);
     if (!r.exc_nodes.empty()) {
       FLURM_TRY(const Bitmap excluded, cluster.nodes_of(r.exc_nodes));

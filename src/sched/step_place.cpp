@@ -269,9 +269,9 @@ class NodeChoice {
   }
 
   const StepUse& use_of(std::size_t i) const {
-    static const StepUse kNone;
+    static const StepUse kUnused;
     const auto found = view_.uses.find(shares_[i].node);
-    return found == view_.uses.end() ? kNone : found->second;
+    return found == view_.uses.end() ? kUnused : found->second;
   }
 
   Result<void> take_named() {

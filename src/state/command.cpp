@@ -461,7 +461,7 @@ void fields(codec::Archive& ar, SetPowerExceptions& c) {
 
 namespace {
 
-// The numbers of the stored form are the positions in Command, counted from 1: append, never insert.
+// The numbers of the stored form are the positions in CommandKinds, counted from 1: append, never insert.
 template <std::size_t... I>
 void code_alternative(codec::Archive& ar, Command& command, std::size_t wanted, std::index_sequence<I...>) {
   const auto one = [&]<std::size_t N>() {
@@ -472,7 +472,27 @@ void code_alternative(codec::Archive& ar, Command& command, std::size_t wanted, 
   (one.template operator()<I>(), ...);
 }
 
+template <std::size_t I>
+CommandKinds taken(void* kind) {
+  return CommandKinds(std::in_place_index<I>, std::move(*static_cast<std::variant_alternative_t<I, CommandKinds>*>(kind)));
+}
+
+template <std::size_t... I>
+CommandKinds taken_at(std::size_t position, void* kind, std::index_sequence<I...>) {
+  constexpr CommandKinds (*kTake[])(void*) = {taken<I>...};
+  return kTake[position](kind);
+}
+
 }  // namespace
+
+Command::Command(std::size_t position, void* moved_from)
+    : CommandKinds(taken_at(position, moved_from, std::make_index_sequence<std::variant_size_v<CommandKinds>>{})) {}
+Command::Command() = default;
+Command::Command(const Command&) = default;
+Command::Command(Command&&) noexcept = default;
+Command& Command::operator=(const Command&) = default;
+Command& Command::operator=(Command&&) noexcept = default;
+Command::~Command() = default;
 
 void fields(codec::Archive& ar, RequestId& id);  // session.cpp
 
@@ -481,7 +501,7 @@ void fields(codec::Archive& ar, Entry& e) {
   ar("id", e.id);
   auto number = static_cast<std::uint16_t>(e.command.index() + 1);
   ar("number", number);
-  constexpr std::size_t kCount = std::variant_size_v<Command>;
+  constexpr std::size_t kCount = std::variant_size_v<CommandKinds>;
   if (number == 0 || number > kCount) {
     ar.reject("a command of a later release");
     return;
@@ -502,7 +522,7 @@ std::string_view command_name(const Command& command) {
                                          "PreemptJobs", "SetDampening", "PowerNodes", "SetPowerExceptions",
                                          "SetMigration", "Adopt", "SettleDependencies", "SetBufferPools", "StageIn",
                                          "BufferStepEnded"};
-  static_assert(std::size(kNames) == std::variant_size_v<Command>);
+  static_assert(std::size(kNames) == std::variant_size_v<CommandKinds>);
   return kNames[command.index()];
 }
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
@@ -457,14 +458,46 @@ struct BufferStepEnded {
   std::vector<std::string> environment;  // of slurm_bb_paths
 };
 
-using Command = std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
-                             NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition,
-                             DeletePartition, EffectsDone, Tick, TopJobs, UseFormat, SetDrain, PutReservation,
-                             DeleteReservation, AddNodes, RemoveNode, AwaitStart, EndAllocation, CreateStep, QueueStep,
-                             EndStep, SignalStep, UpdateStep, EndInactive, SubmitHetJob, ControllerScriptEnded,
-                             SetTriggers, ClearTriggers, NoteEvent, RebootNodes, PutBooks, ForgetReports, ReportAll,
-                             UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening, PowerNodes, SetPowerExceptions,
-                             SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn, BufferStepEnded>;
+using CommandKinds =
+    std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
+                 NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition, DeletePartition,
+                 EffectsDone, Tick, TopJobs, UseFormat, SetDrain, PutReservation, DeleteReservation, AddNodes,
+                 RemoveNode, AwaitStart, EndAllocation, CreateStep, QueueStep, EndStep, SignalStep, UpdateStep,
+                 EndInactive, SubmitHetJob, ControllerScriptEnded, SetTriggers, ClearTriggers, NoteEvent, RebootNodes,
+                 PutBooks, ForgetReports, ReportAll, UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening,
+                 PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
+                 BufferStepEnded>;
+
+namespace detail {
+
+/// Where `Kind` stands among the kinds; their number if it is none of them.
+template <class Kind, class... Kinds>
+consteval std::size_t position_among(const std::variant<Kinds...>*) {
+  std::size_t position = 0;
+  (void)((std::is_same_v<Kind, Kinds> || (++position, false)) || ...);
+  return position;
+}
+template <class Kind>
+inline constexpr std::size_t kPositionOf = position_among<Kind>(static_cast<const CommandKinds*>(nullptr));
+
+}  // namespace detail
+
+/// One of the kinds. It is made, copied and destroyed in command.cpp: the variant's own functions for that, one for each
+/// kind, would take every file that handles a command some seconds to compile.
+struct Command : CommandKinds {
+  template <class Kind>
+    requires(detail::kPositionOf<Kind> < std::variant_size_v<CommandKinds>)
+  Command(Kind kind) : Command(detail::kPositionOf<Kind>, &kind) {}
+  Command();
+  Command(const Command&);
+  Command(Command&&) noexcept;
+  Command& operator=(const Command&);
+  Command& operator=(Command&&) noexcept;
+  ~Command();
+
+ private:
+  Command(std::size_t position, void* moved_from);
+};
 
 /// One entry of the log.
 struct Entry {

@@ -53,12 +53,15 @@ namespace {
 
 using codec::Archive, codec::between, codec::since, codec::Span, codec::until;
 
+// One kind of shared pointer for all rows: make_shared would compile forty functions for each.
+AnyMessage owned(void* message, void (*destroy)(void*)) { return {message, destroy}; }
+
 template <class M>
 constexpr MessageInfo row(MsgType type, Span exists = {}) {
   return {type,
           exists,
           codec::detail::type_name<M>(),
-          [] { return AnyMessage(std::make_shared<M>()); },
+          [] { return owned(new M(), [](void* message) { delete static_cast<M*>(message); }); },
           [](Archive& ar, void* message) { ar.item(*static_cast<M*>(message)); },
           [](const void* a, const void* b) { return *static_cast<const M*>(a) == *static_cast<const M*>(b); }};
 }
