@@ -14,6 +14,7 @@
 //   std::string          u32 length with the trailing NUL counted, bytes, NUL. Empty is sent as length 0 (C's NULL),
 //                        both length 0 and "" are read as empty. In a list it is sent as "". A string ends at its first
 //                        NUL, as in C.
+//   SharedText, SharedTexts   as a string and a list of strings
 //   optional<string>     the same, but nullopt (length 0) and "" (length 1) stay apart
 //   bytes(x), raw(x)     u32 length and bytes; bytes alone (raw can only be read with codec::rest)
 //   vector<T>            u32 count, items;   optional<vector<T>>: nullopt is count 0xfffffffe
@@ -40,6 +41,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/shared_text.hpp"
 #include "base/types.hpp"
 
 namespace flurm::codec {
@@ -109,6 +111,10 @@ class Archive {
   virtual void raw(std::string&) = 0;
   /// A count that stands apart from its items. Unpacking refuses more than the bytes left could hold.
   virtual void count(std::uint32_t&) = 0;
+
+  /// A shared text by one of the primitives for strings, and a list of them.
+  void shared(SharedText& text, void (Archive::*as)(std::string&) = &Archive::str);
+  void shared(SharedTexts& list);
 
   /// `n`: items; kAbsentList only with u32_optional.
   virtual void begin_list(ListForm form, std::uint32_t& n) = 0;
@@ -206,6 +212,11 @@ struct Bytes {
   void code(Archive& ar) { ar.bytes(value); }
 };
 inline Bytes bytes(std::string& value) { return {value}; }
+struct SharedBytes {
+  SharedText& value;
+  void code(Archive& ar) { ar.shared(value, &Archive::bytes); }
+};
+inline SharedBytes bytes(SharedText& value) { return {value}; }
 
 struct Raw {
   std::string& value;
@@ -503,6 +514,8 @@ void Archive::item(T& value) {
     if (fills()) value = static_cast<T>(bits);
   } else if constexpr (std::is_same_v<T, std::string>) {
     str(value);
+  } else if constexpr (std::is_same_v<T, SharedText> || std::is_same_v<T, SharedTexts>) {
+    shared(value);
   } else if constexpr (std::is_same_v<T, std::optional<std::string>>) {
     opt_str(value);
   } else if constexpr (std::is_same_v<T, TimeS>) {

@@ -97,7 +97,7 @@ struct History {
     job.request.std_out = "out";
     job.request.nice += below(5);
     job.request.pn_min_memory = below(100);
-    job.payload = {.script = fmt::format("#!/bin/sh\n{}", below(100)), .environment = {"A=1"}};
+    job.payload = {.script = SharedText(fmt::format("#!/bin/sh\n{}", below(100))), .environment = {"A=1"}};
     if (below(8) == 0) job.request.priority = 0;
     if (below(8) == 0) job.request.begin_time = site.now + 1000;
     if (below(4) == 0) job.request.tres_per_task = "gres:gpu:2";

@@ -176,8 +176,8 @@ void write_folder(Writing& to, const model::Job& job) {
   const std::string folder = job_folder((job.array ? job.array->array_job : job.id).v);
   if (to.out.contains(folder + "script")) return;
   // Later components have no script that runs, but slurmctld ends a job that has none.
-  to.out[folder + "script"] = (job.payload->script.empty() ? "#!/bin/sh\n" : job.payload->script) + '\0';
-  to.out[folder + "environment"] = slurm::write_environment(job.payload->environment);
+  to.out[folder + "script"] = (job.payload->script.empty() ? "#!/bin/sh\n" : job.payload->script.str()) + '\0';
+  to.out[folder + "environment"] = slurm::write_environment(job.payload->environment.strings());
 }
 
 /// Of jobs that are over. Slurm has no record for tasks that were cancelled together. And slurmctld reports each ended

@@ -110,8 +110,8 @@ Result<void> settle_tasks_each(JobRequest& r, std::vector<GresRequest>& wishes) 
   } else if (r.num_tasks != kNoVal32 && r.num_tasks != 0) {
     gpus = r.num_tasks / r.ntasks_per_tres;
     if (gpus == 0) return fail(Errc::invalid_gres, "--ntasks-per-gpu is more than all tasks");
-    r.tres_per_job = r.tres_per_job.empty() ? "" : r.tres_per_job + ",";
-    r.tres_per_job += "gres:gpu:" + std::to_string(gpus);
+    const std::string others = r.tres_per_job.empty() ? "" : r.tres_per_job.str() + ",";
+    r.tres_per_job = others + "gres:gpu:" + std::to_string(gpus);
     wish_of(wishes, {.name = "gpu", .type = {}, .count = 0}).per_job = gpus;
   } else {
     return fail(Errc::invalid_gres, "--ntasks-per-gpu without gpus or tasks");
@@ -190,7 +190,7 @@ Result<void> settle_gres(JobRequest& r, const Settings& settings) {
     const bool followed = tasks_before == kNoVal32 || given(r.ntasks_per_tres);
     if (!r.overcommit && followed) r.min_cpus = std::max(r.min_cpus, r.num_tasks * each);
   }
-  if (shared && (gpu || r.tres_freq.find("gpu") != r.tres_freq.npos))
+  if (shared && (gpu || r.tres_freq.str().contains("gpu")))
     return fail(Errc::invalid_gres, "gpus, and parts of gpus");
   return {};
 }

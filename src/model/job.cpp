@@ -146,6 +146,10 @@ void fields(codec::Archive& ar, Job& j) {
   ar("id", j.id);
   shared(ar, "request", j.request);
   shared(ar, "payload", j.payload);
+  progress_fields(ar, j);
+}
+
+void progress_fields(codec::Archive& ar, Job& j) {
   ar("array", codec::present_bool(j.array));
   ar("state", j.state);
   ar("reason", j.reason);

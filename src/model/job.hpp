@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/shared_text.hpp"
 #include "base/slurm_numbers.hpp"
 #include "base/types.hpp"
 #include "model/burst_buffer.hpp"
@@ -49,9 +50,9 @@ inline constexpr std::uint16_t any_time = time_100 | time_90 | time_80 | time_50
 
 /// The parts that never change after submission and that only the launch needs.
 struct JobPayload {
-  std::string script;
+  SharedText script;
   std::vector<std::string> argv;
-  std::vector<std::string> environment;        // NAME=value
+  SharedTexts environment;                     // NAME=value
   std::vector<std::string> spank_environment;  // NAME=value
   std::string x11_cookie, x11_target;          // of --x11: the key to the display, and the display's host or socket
   std::uint16_t x11_target_port = 0;           // 0: x11_target is a socket
@@ -60,7 +61,7 @@ struct JobPayload {
 
 /// What was asked for, after defaults that need no cluster state. The attributes are the rows of job_attributes.def.
 struct JobRequest {
-#define JOB_TEXT(since, name, most, rules) std::string name;
+#define JOB_TEXT(since, name, most, rules) SharedText name;
 #define JOB_NUMBER(since, type, name, unset, rules) type name = unset;
 #include "model/job_attributes.def"
 #undef JOB_TEXT
@@ -223,11 +224,11 @@ struct Job {
   bool misses_deadline(TimeS now) const;
   /// The reservations that it is in or asked for, as clients see them.
   const std::string& shown_reservation() const {
-    return request->reservation.empty() ? reservation : request->reservation;
+    return request->reservation.empty() ? reservation : request->reservation.str();
   }
   /// Where a batch job writes: as asked for, or the pattern that stands for its usual file (slurm 24.05).
   std::string std_out_pattern() const {
-    if (!request->batch || !request->std_out.empty()) return request->std_out;
+    if (!request->batch || !request->std_out.empty()) return request->std_out.str();
     return array ? "slurm-%A_%a.out" : "slurm-%j.out";
   }
   std::uint32_t pending_count() const { return array && array->task == kNoVal32 ? array->pending.count() : 1; }
@@ -242,5 +243,7 @@ void fields(codec::Archive& ar, NodeShare& share);
 void fields(codec::Archive& ar, Allocation& allocation);
 /// With `payload` and `request` inside.
 void fields(codec::Archive& ar, Job& job);
+/// What comes after those two.
+void progress_fields(codec::Archive& ar, Job& job);
 
 }  // namespace flurm::model

@@ -31,7 +31,7 @@ void trace_job(const state::ClusterState& state, const model::Job& old, const mo
     if (job.het)
       FLURM_TRACE("trace.component", {"job_id", job.het->leader().v}, {"offset", job.het->offset}, {"state", name});
     if (!job.request->licenses.empty())
-      FLURM_TRACE("trace.licenses", {"job_id", id}, {"licenses", job.request->licenses}, {"state", name});
+      FLURM_TRACE("trace.licenses", {"job_id", id}, {"licenses", job.request->licenses.str()}, {"state", name});
   }
   if (job.allocation && job.allocation != old.allocation) trace_allocation(state, job);
   if (job.accrue_time != old.accrue_time) FLURM_TRACE("trace.accrue", {"job_id", id}, {"since", job.accrue_time.v});

@@ -79,7 +79,7 @@ io::Task<Result<void>> process_buffer(Controller& c, const state::SubmitJob& com
   job.time_limit = command.time_limit;
   job.submit_time = io::now();
   std::string script = command.payload.script;
-  if (script.empty()) script = "#!/bin/bash\n" + command.request.burst_buffer;
+  if (script.empty()) script = "#!/bin/bash\n" + command.request.burst_buffer.str();
   auto calling = call_for_client(c, buffer_call_about(*c.replica.snapshot(), job, "job_process"), std::move(script));
   const Result<std::string> said = co_await calling;
   if (said) co_return Result<void>{};

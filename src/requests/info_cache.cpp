@@ -1,6 +1,8 @@
 // requests/info_cache.cpp — see info_cache.hpp.
 #include "requests/info_cache.hpp"
 
+#include <algorithm>
+
 #include "state/priority.hpp"
 #include "translate/info.hpp"
 #include "wire/versions.hpp"
@@ -8,59 +10,76 @@
 namespace flurm::ctld {
 namespace {
 
-constexpr std::size_t kFormsMax = 8;  // of a job: clients of several releases, each asking in a few ways
+constexpr std::size_t kFormsMax = 8;  // clients of several releases, each asking in a few ways
+
+/// What each task of an array shows of the array's own record.
+std::uint32_t throttle_of(const model::Job* job) {
+  return job && job->array && job->array->task == kNoVal32 ? job->array->max_running : 0;
+}
 
 }  // namespace
 
-std::string_view InfoRecord::bytes(const state::ClusterState& state, const model::Job& job, std::uint16_t version,
-                                   std::uint16_t show_flags, const model::PriorityScale* scale) {
-  std::call_once(made_, [&] {
-    wire::JobInfo info = job_info(state, job, show_flags, scale);
-    if (version >= wire::v24_05)
-      info.std_out = job.std_out_pattern();  // earlier clients know the usual file themselves
-    bytes_ = wire::pack_job_info(info, version);
+void InfoRecords::follow(const state::ClusterState& state) {
+  const auto renew = [&](std::uint64_t id) {
+    const std::shared_ptr<const model::Job> job = state.jobs.get(id);
+    for (Form& each : forms_) {
+      if (job)
+        each.records.set(id, std::make_shared<const InfoRecord>(job));
+      else
+        each.records.erase(id);
+    }
+  };
+  PersistentMap<model::Job>::diff(jobs_, state.jobs, [&](std::uint64_t id, const auto& before, const auto& after) {
+    renew(id);
+    if (throttle_of(before.get()) == throttle_of(after.get())) return;
+    for (const model::Job* task : state.with_array(JobId{static_cast<std::uint32_t>(id)})) renew(task->id.v);
   });
-  return bytes_;
+  jobs_ = state.jobs;
 }
 
-std::shared_ptr<InfoRecord> InfoCache::record(const state::ClusterState& state,
-                                              const std::shared_ptr<const model::Job>& job, std::uint16_t version,
-                                              std::uint16_t show_flags) {
-  Entry& entry = entries_[job->id.v];
-  auto head = job->array ? state.jobs.get(job->array->array_job.v) : nullptr;
-  if (entry.job != job || entry.head != head) {
-    entry.job = job;
-    entry.head = std::move(head);
-    entry.forms.clear();
+PersistentMap<InfoRecord> InfoRecords::of(const state::ClusterState& state, InfoForm form) {
+  const std::lock_guard lock(mutex_);
+  follow(state);
+  if (const auto known = std::ranges::find(forms_, form, &Form::form); known != forms_.end()) {
+    std::rotate(known, known + 1, forms_.end());
+    return forms_.back().records;
   }
-  for (const Form& form : entry.forms)
-    if (form.version == version && form.show_flags == show_flags) return form.record;
-  if (entry.forms.size() == kFormsMax) entry.forms.erase(entry.forms.begin());
-  entry.forms.push_back({version, show_flags, std::make_shared<InfoRecord>()});
-  return entry.forms.back().record;
+  if (forms_.size() == kFormsMax) forms_.erase(forms_.begin());
+  Form& added = forms_.emplace_back(form);
+  jobs_.for_each([&](std::uint64_t id, const auto& job) {
+    added.records.set(id, std::make_shared<const InfoRecord>(job));
+    return true;
+  });
+  return added.records;
 }
 
-std::string_view InfoCache::job(const state::ClusterState& state, const std::shared_ptr<const model::Job>& job,
-                                std::uint16_t version, std::uint16_t show_flags) {
-  return record(state, job, version, show_flags)->bytes(state, *job, version, show_flags, scale_.get());
+std::string_view InfoRecords::bytes(const state::ClusterState& state, const InfoRecord& record, InfoForm form,
+                                    LargestNodes& largest) const {
+  std::call_once(record.made, [&] { record.bytes = encode(state, *record.job, form, largest); });
+  return record.bytes;
 }
 
-void InfoCache::set_time(const state::ClusterState& state, TimeS now) {
-  const bool same_books = books_ == state.books;
-  if (!same_books) entries_.clear();
+std::string InfoRecords::encode(const state::ClusterState& state, const model::Job& job, InfoForm form,
+                                LargestNodes& largest) const {
+  wire::JobInfo info = job_info(state, job, form.show_flags, scale_.get(), &largest);
+  if (form.version >= wire::v24_05)
+    info.std_out = job.std_out_pattern();  // earlier clients know the usual file themselves
+  return wire::pack_job_info(info, form.version);
+}
+
+std::shared_ptr<InfoRecords> InfoCache::records(const state::ClusterState& state, TimeS now) {
+  std::array<TimeS, 4> of{};
+  if (state.settings.multifactor)
+    of = {model::PriorityScale::at(state.settings.priority, now), state.partitions_changed, state.config_changed,
+          state.usage_counted};
+  if (records_ && books_ == state.books && scale_of_ == of) return records_;
+  std::shared_ptr<const model::PriorityScale> scale;
+  if (state.settings.multifactor)
+    scale = std::make_shared<const model::PriorityScale>(state::priority_scale(state, now));
   books_ = state.books;
-  if (!state.settings.multifactor) return;
-  const std::array of{model::PriorityScale::at(state.settings.priority, now), state.partitions_changed,
-                      state.config_changed, state.usage_counted};
-  if (scale_ && scale_of_ == of && same_books) return;
-  entries_.clear();
-  scale_ = std::make_shared<const model::PriorityScale>(state::priority_scale(state, now));
   scale_of_ = of;
-}
-
-void InfoCache::drop_missing(const state::ClusterState& state) {
-  if (entries_.size() <= state.jobs.size()) return;
-  std::erase_if(entries_, [&](const auto& each) { return !state.jobs.find(each.first); });
+  records_ = std::make_shared<InfoRecords>(std::move(scale));
+  return records_;
 }
 
 }  // namespace flurm::ctld

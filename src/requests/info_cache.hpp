@@ -1,11 +1,10 @@
 // requests/info_cache.hpp — encoded job records, kept while the job does not change.
 //
-// A repeated squeue then costs a copy, not an encoding, and neither is done on the loop's thread. Keyed by the identity of the immutable Job, so a stale entry
-// can never be served: a changed job is another object.
+// A repeated squeue then costs a copy, not an encoding, and the loop's thread does neither. A changed job is another
+// object, so the records follow the state by what differs between two of its snapshots.
 #pragma once
 #include <array>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -14,55 +13,65 @@
 
 #include "model/priority.hpp"
 #include "state/cluster_state.hpp"
+#include "translate/largest_nodes.hpp"
 
 namespace flurm::ctld {
 
-/// One record in one form. It is encoded when its bytes are first asked for, on whichever thread that is.
-class InfoRecord {
- public:
-  std::string_view bytes(const state::ClusterState& state, const model::Job& job, std::uint16_t version,
-                         std::uint16_t show_flags, const model::PriorityScale* scale);
-
- private:
-  std::once_flag made_;
-  std::string bytes_;
+/// How a client wants its records.
+struct InfoForm {
+  std::uint16_t version = 0, show_flags = 0;
+  bool operator==(const InfoForm&) const = default;
 };
 
-/// Loop thread only, its records apart.
-class InfoCache {
+/// One job in one form. It is encoded when its bytes are first asked for.
+struct InfoRecord {
+  explicit InfoRecord(std::shared_ptr<const model::Job> of) : job(std::move(of)) {}
+  const std::shared_ptr<const model::Job> job;
+  mutable std::once_flag made;
+  mutable std::string bytes;
+};
+
+/// The records of all jobs, for as long as all else that they are made of stays the same. For any thread.
+class InfoRecords {
  public:
-  /// The record of `job` (shared, so that its address stays taken while the entry lives) in `version`.
-  std::shared_ptr<InfoRecord> record(const state::ClusterState& state, const std::shared_ptr<const model::Job>& job,
-                                     std::uint16_t version, std::uint16_t show_flags);
-  /// The same, encoded; good until the next call.
-  std::string_view job(const state::ClusterState& state, const std::shared_ptr<const model::Job>& job,
-                       std::uint16_t version, std::uint16_t show_flags);
-  /// Call before record(): names of QOS and counted licenses are those of accounting's books, and with
-  /// priority/multifactor priorities change as time goes by.
-  void set_time(const state::ClusterState& state, TimeS now);
-  /// What records are encoded with since then; null without priority/multifactor.
-  std::shared_ptr<const model::PriorityScale> scale() const { return scale_; }
-  /// Forgets jobs that the state no longer has.
-  void drop_missing(const state::ClusterState& state);
-  /// Partitions or nodes changed, which records depend on.
-  void clear() {
-    entries_.clear();
-    scale_.reset();
-  }
+  /// `scale`: null without priority/multifactor.
+  explicit InfoRecords(std::shared_ptr<const model::PriorityScale> scale) : scale_(std::move(scale)) {}
+
+  /// A record for each of the state's jobs, by its id. Costs what has changed since the last call.
+  PersistentMap<InfoRecord> of(const state::ClusterState& state, InfoForm form);
+  /// Of a record that of() gave for this state and form; good as long as that is.
+  std::string_view bytes(const state::ClusterState& state, const InfoRecord& record, InfoForm form,
+                         LargestNodes& largest) const;
+  /// The same, made anew and not kept.
+  std::string encode(const state::ClusterState& state, const model::Job& job, InfoForm form,
+                     LargestNodes& largest) const;
 
  private:
   struct Form {
-    std::uint16_t version, show_flags;
-    std::shared_ptr<InfoRecord> record;
+    InfoForm form;
+    PersistentMap<InfoRecord> records;
   };
-  struct Entry {
-    std::shared_ptr<const model::Job> job, head;  // head: of the job's array; its throttle is shown with each task
-    std::vector<Form> forms;                      // the latest asked for
-  };
-  std::map<std::uint32_t, Entry> entries_;
-  std::shared_ptr<const model::PriorityScale> scale_;
-  std::shared_ptr<const acct::Books> books_;  // that records and scale were made with
-  std::array<TimeS, 4> scale_of_;             // its moment, and when what it was made of changed
+  void follow(const state::ClusterState& state);
+
+  const std::shared_ptr<const model::PriorityScale> scale_;
+  std::mutex mutex_;
+  PersistentMap<model::Job> jobs_;  // of which the records are
+  std::vector<Form> forms_;         // the one that was last asked for comes last
+};
+
+/// Loop thread only.
+class InfoCache {
+ public:
+  /// Those that hold now: names of QOS and counted licenses are those of accounting's books, and with
+  /// priority/multifactor priorities change as time goes by.
+  std::shared_ptr<InfoRecords> records(const state::ClusterState& state, TimeS now);
+  /// Partitions or nodes changed, which records depend on.
+  void clear() { records_.reset(); }
+
+ private:
+  std::shared_ptr<InfoRecords> records_;
+  std::shared_ptr<const acct::Books> books_;  // that they were made with
+  std::array<TimeS, 4> scale_of_;             // the moment of their scale, and when what it was made of changed
 };
 
 }  // namespace flurm::ctld

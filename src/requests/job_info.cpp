@@ -1,5 +1,6 @@
 // requests/job_info.cpp — what squeue and scontrol ask of jobs and steps.
 #include <algorithm>
+#include <functional>
 
 #include "io/clock.hpp"
 #include "requests/handlers.hpp"
@@ -46,32 +47,72 @@ class Viewer {
   std::vector<std::string> hidden_;
 };
 
-/// A few records are put together here, many on a worker: encoding and copying 100 000 takes a while.
-Answer reply_with(Controller& c, const Call& call, Replica::Snapshot state,
-                  std::vector<std::shared_ptr<const Job>> jobs, std::uint16_t show_flags) {
-  constexpr std::size_t kFew = 64;
-  c.info_cache.drop_missing(*state);
-  c.info_cache.set_time(*state, io::now());
+/// So many records are encoded at once; more of them are kept, and put together on a worker.
+constexpr std::size_t kFewJobs = 64;
+
+Answer reply_with_few(Controller& c, const Call& call, const state::ClusterState& state,
+                      const std::vector<const Job*>& jobs, std::uint16_t show_flags) {
+  const auto records = c.info_cache.records(state, io::now());
+  LargestNodes largest;
+  std::vector<std::string> encoded;
+  for (const Job* job : jobs) encoded.push_back(records->encode(state, *job, {call.version, show_flags}, largest));
+  const std::vector<std::string_view> views(encoded.begin(), encoded.end());
   Answer out;
   out.type = wire::MsgType::RESPONSE_JOB_INFO;
-  if (jobs.size() <= kFew) {
+  out.body = wire::pack_job_info_array(state.now, TimeS{}, views, call.version);
+  return out;
+}
+
+/// Calls its second argument with the records that are wanted among the first, in their order.
+using Choice = std::function<void(const PersistentMap<InfoRecord>&, const std::function<void(const InfoRecord&)>&)>;
+
+Answer reply_with_many(Controller& c, const Call& call, Replica::Snapshot state, Choice choose,
+                       std::uint16_t show_flags) {
+  Answer out;
+  out.type = wire::MsgType::RESPONSE_JOB_INFO;
+  auto records = c.info_cache.records(*state, io::now());
+  out.make_body = [state = std::move(state), records = std::move(records), choose = std::move(choose),
+                   form = InfoForm{call.version, show_flags}] {
+    const PersistentMap<InfoRecord> all = records->of(*state, form);
+    LargestNodes largest;
     std::vector<std::string_view> views;
-    for (const auto& job : jobs) views.push_back(c.info_cache.job(*state, job, call.version, show_flags));
-    out.body = wire::pack_job_info_array(state->now, TimeS{}, views, call.version);
-    return out;
-  }
-  std::vector<std::shared_ptr<InfoRecord>> records;
-  records.reserve(jobs.size());
-  for (const auto& job : jobs) records.push_back(c.info_cache.record(*state, job, call.version, show_flags));
-  out.make_body = [state = std::move(state), jobs = std::move(jobs), records = std::move(records),
-                   scale = c.info_cache.scale(), version = call.version, show_flags] {
-    std::vector<std::string_view> views;
-    views.reserve(jobs.size());
-    for (std::size_t i = 0; i < jobs.size(); ++i)
-      views.push_back(records[i]->bytes(*state, *jobs[i], version, show_flags, scale.get()));
-    return wire::pack_job_info_array(state->now, TimeS{}, views, version);
+    choose(all, [&](const InfoRecord& each) { views.push_back(records->bytes(*state, each, form, largest)); });
+    return wire::pack_job_info_array(state->now, TimeS{}, views, form.version);
   };
   return out;
+}
+
+/// `jobs` are the state's.
+Answer reply_with(Controller& c, const Call& call, Replica::Snapshot state, std::vector<const Job*> jobs,
+                  std::uint16_t show_flags) {
+  if (jobs.size() <= kFewJobs) return reply_with_few(c, call, *state, jobs, show_flags);
+  const auto named = [jobs = std::move(jobs)](const auto& all, const auto& take) {
+    for (const Job* job : jobs) take(*all.find(job->id.v));
+  };
+  return reply_with_many(c, call, std::move(state), named, show_flags);
+}
+
+/// All that the viewer sees, of one user or of everybody. The loop does not walk a long queue.
+Answer reply_with_all(Controller& c, const Call& call, Replica::Snapshot state, std::optional<std::uint32_t> user,
+                      std::uint16_t show_flags) {
+  const auto wanted = [viewer = Viewer(c, *state, call, show_flags), user](const Job& job) {
+    return (!user || job.request->user_id == *user) && viewer.sees(job);
+  };
+  if (state->jobs.size() <= kFewJobs) {
+    std::vector<const Job*> jobs;
+    state->jobs.for_each([&](std::uint64_t, const auto& job) {
+      if (wanted(*job)) jobs.push_back(job.get());
+      return true;
+    });
+    return reply_with_few(c, call, *state, jobs, show_flags);
+  }
+  const auto seen = [wanted](const auto& all, const auto& take) {
+    all.for_each([&](std::uint64_t, const auto& record) {
+      if (wanted(*record->job)) take(*record);
+      return true;
+    });
+  };
+  return reply_with_many(c, call, std::move(state), seen, show_flags);
 }
 
 }  // namespace
@@ -82,21 +123,14 @@ Answer job_info_all(Controller& c, const Call& call) {
   const auto state = c.state_for(call);
   if (request->last_update && request->last_update - 1 >= state->jobs_changed)
     return rc_answer(call, Errc::no_change_in_data);
+  if (!request->job_ids) return reply_with_all(c, call, state, std::nullopt, request->show_flags);
+  const auto ids = each_job_once(*request->job_ids);
+  if (!ids) return error_answer(call, ids.error());
   const Viewer viewer(c, *state, call, request->show_flags);
-  std::vector<std::shared_ptr<const Job>> jobs;
-  if (request->job_ids) {
-    const auto ids = each_job_once(*request->job_ids);
-    if (!ids) return error_answer(call, ids.error());
-    for (JobId id : *ids)
-      for (const Job* job : state->with_array(id))
-        if (viewer.sees(*job)) jobs.push_back(state->jobs.get(job->id.v));
-  } else {
-    jobs.reserve(state->jobs.size());
-    state->jobs.for_each([&](std::uint64_t, const auto& job) {
+  std::vector<const Job*> jobs;
+  for (JobId id : *ids)
+    for (const Job* job : state->with_array(id))
       if (viewer.sees(*job)) jobs.push_back(job);
-      return true;
-    });
-  }
   return reply_with(c, call, state, std::move(jobs), request->show_flags);
 }
 
@@ -106,22 +140,21 @@ Answer job_info_single(Controller& c, const Call& call) {
   const auto state = c.state_for(call);
   const Viewer viewer(c, *state, call, request->show_flags | wire::show_all);
   const JobId id = request->step_id.job_id;
-  std::vector<std::shared_ptr<const Job>> jobs;
+  std::vector<const Job*> jobs;
   const Job* named = state->job(id);
   if (named && named->array && named->array->array_job != id) {
-    if (viewer.sees(*named)) jobs.push_back(state->jobs.get(id.v));
+    if (viewer.sees(*named)) jobs.push_back(named);
   } else if (named && named->het && named->het->offset == 0) {
     for (JobId component : named->het->components)
-      if (const Job* job = state->job(component); job && viewer.sees(*job))
-        jobs.push_back(state->jobs.get(component.v));
+      if (const Job* job = state->job(component); job && viewer.sees(*job)) jobs.push_back(job);
   } else if (named && request->step_id.sluid) {  // of an array that record alone
-    if (viewer.sees(*named)) jobs.push_back(state->jobs.get(id.v));
+    if (viewer.sees(*named)) jobs.push_back(named);
   } else {
     // After the record with the array's number the last one that was made comes first.
     auto records = state->with_array(id);
     std::ranges::sort(records, std::greater{}, [&](const Job* job) { return std::pair(job->id == id, job->id); });
     for (const Job* job : records)
-      if (viewer.sees(*job)) jobs.push_back(state->jobs.get(job->id.v));
+      if (viewer.sees(*job)) jobs.push_back(job);
   }
   if (jobs.empty()) return rc_answer(call, Errc::invalid_job_id);
   return reply_with(c, call, state, std::move(jobs), request->show_flags);
@@ -130,14 +163,7 @@ Answer job_info_single(Controller& c, const Call& call) {
 Answer job_info_user(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobUser>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.state_for(call);
-  const Viewer viewer(c, *state, call, request->show_flags);
-  std::vector<std::shared_ptr<const Job>> jobs;
-  state->jobs.for_each([&](std::uint64_t, const auto& job) {
-    if (job->request->user_id == request->user_id && viewer.sees(*job)) jobs.push_back(job);
-    return true;
-  });
-  return reply_with(c, call, state, std::move(jobs), request->show_flags);
+  return reply_with_all(c, call, c.state_for(call), request->user_id, request->show_flags);
 }
 
 Answer step_info(Controller& c, const Call& call) {

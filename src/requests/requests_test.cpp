@@ -85,18 +85,27 @@ TEST(ReportedRun, a_later_run_reports_after_its_node_took_it) {
   EXPECT_EQ(run.restart_count, 1u);
 }
 
+/// The job as a list shows it, or nothing where the list has none.
+std::string listed(InfoCache& cache, const World& w, JobId id, InfoForm form = {wire::v22_05, 0}) {
+  const auto records = cache.records(w.state, w.now);
+  const PersistentMap<InfoRecord> all = records->of(w.state, form);
+  LargestNodes largest;
+  const InfoRecord* record = all.find(id.v);
+  return record ? std::string(records->bytes(w.state, *record, form, largest)) : "";
+}
+
 TEST(InfoCache, follows_the_job_and_the_head_of_its_array) {
   World w;
   const JobId array = w.submit_array("0-3");
   w.start(array, 0, 1, 1);
-  const auto task = [&] { return w.state.jobs.get(w.state.array_task(array, 1)->id.v); };
+  const JobId task = w.state.array_task(array, 1)->id;
   InfoCache cache;
-  const std::string before(cache.job(w.state, task(), wire::v22_05, false));
-  EXPECT_EQ(cache.job(w.state, task(), wire::v22_05, false), before);
+  const std::string before = listed(cache, w, task);
+  EXPECT_EQ(listed(cache, w, task), before);
   state::UpdateJobs throttle{.targets = {{.job = array, .tasks = {}}}};
   throttle.array_throttle = 1;
   w.run(std::move(throttle));
-  EXPECT_NE(cache.job(w.state, task(), wire::v22_05, false), before);
+  EXPECT_NE(listed(cache, w, task), before);
 }
 
 TEST(InfoCache, follows_what_accounting_counts) {
@@ -105,15 +114,29 @@ TEST(InfoCache, follows_what_accounting_counts) {
   submit.request.licenses = "lic:2";
   const JobId id = w.run(std::move(submit)).job;
   InfoCache cache;
-  const auto shown = [&] {
-    cache.set_time(w.state, w.now);
-    return std::string(cache.job(w.state, w.state.jobs.get(id.v), wire::v22_05, false));
-  };
-  EXPECT_EQ(shown().find("license/lic=2"), std::string::npos);
+  EXPECT_EQ(listed(cache, w, id).find("license/lic=2"), std::string::npos);
   auto books = std::make_shared<acct::Books>(*w.state.books);
   books->tres.set(1001, {.id = 1001, .type = "license", .name = "lic"});
   w.state.books = books;
-  EXPECT_NE(shown().find("license/lic=2"), std::string::npos) << "though the job is as it was";
+  EXPECT_NE(listed(cache, w, id).find("license/lic=2"), std::string::npos) << "though the job is as it was";
+}
+
+TEST(InfoCache, shows_each_snapshot_as_it_is_in_whatever_order_they_come) {
+  World w;
+  const JobId first = w.run(w.job()).job;
+  const World earlier = w;
+  const JobId second = w.run(w.job()).job;
+  w.start(first, 0, 1);
+  const InfoForm other{wire::v24_11, 0};
+  InfoCache cache;
+  for (const World* each : std::vector<const World*>{&w, &earlier, &w})
+    for (const InfoForm form : {InfoForm{wire::v22_05, 0}, other})
+      for (const JobId id : {first, second}) {
+        InfoCache fresh;
+        EXPECT_EQ(listed(cache, *each, id, form), listed(fresh, *each, id, form));
+      }
+  EXPECT_EQ(listed(cache, earlier, second), "");
+  EXPECT_NE(listed(cache, earlier, first), listed(cache, w, first));
 }
 
 TEST(Triggers, are_for_those_whom_the_site_lets) {

@@ -125,7 +125,7 @@ void set_sharing(Demand& demand, const model::JobRequest& request, const model::
 std::uint64_t label_number(const model::JobRequest& request, model::McsSelect select) {
   if (!model::sets_nodes_apart(request, select)) return 0;
   std::uint64_t hash = 0xcbf29ce484222325;  // FNV-1a
-  for (const char c : request.mcs_label) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+  for (const char c : request.mcs_label.str()) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
   return hash | 1;
 }
 

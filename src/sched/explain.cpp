@@ -120,7 +120,7 @@ class RemedySearch {
     found_.push_back({fmt::format("{}={}", option, least), std::move(*best)});
   }
 
-  void lower_gpus(std::string_view option, std::string Request::* wish) {
+  void lower_gpus(std::string_view option, SharedText Request::* wish) {
     const std::string& text = *job_.request.*wish;
     const auto counts = model::parse_gres_wish(text, view_.settings.gres_types);
     if (!counts || counts->size() != 1 || counts->front().name != "gpu") return;

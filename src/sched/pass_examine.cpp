@@ -152,7 +152,7 @@ class Pass::Examination {
     check_limits(entry, has_place ? &holding : nullptr);
     if (!entry.shape || pass_.has_licenses(entry)) return;
     name_running(
-        add(JobReason::licenses, "Not enough licenses are free.", "It asks for " + job_.request->licenses + "."),
+        add(JobReason::licenses, "Not enough licenses are free.", "It asks for " + job_.request->licenses.str() + "."),
         [&](const model::Job& other) {
           return std::ranges::any_of(entry.shape->licenses, [&](const auto& license) {
             return model::license_count(other.request->licenses, license.first) != 0;

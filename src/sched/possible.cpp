@@ -42,7 +42,7 @@ Result<void> check_batch_features(const model::JobRequest& r) {
   for (std::string_view rest = r.batch_features; !rest.empty();) {
     const std::string_view name = rest.substr(0, rest.find_first_of("&|"));
     if (std::ranges::find(names, name) == names.end()) return fail(Errc::batch_constraint, "--batch={}", name);
-    if (r.batch_features.contains('|')) break;  // of alternatives, Slurm checks the first alone
+    if (r.batch_features.str().contains('|')) break;  // of alternatives, Slurm checks the first alone
     rest.remove_prefix(std::min(name.size() + 1, rest.size()));
   }
   return {};

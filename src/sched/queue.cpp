@@ -83,7 +83,7 @@ std::string shape_key(const model::JobRequest& r, std::size_t partition) {
                  r.bitflags & (model::job_bit::spread_segments | model::job_bit::consolidate_segments |
                                model::job_bit::spread_job | model::job_bit::use_min_nodes |
                                model::job_bit::gres_enforce_bind | kGresDisableBinding));
-  for (const std::string* text :
+  for (const SharedText* text :
        {&r.req_nodes, &r.exc_nodes, &r.features, &r.prefer, &r.licenses, &r.tres_per_job, &r.tres_per_node,
         &r.tres_per_socket, &r.tres_per_task, &r.cpus_per_tres, &r.mem_per_tres, &r.mcs_label}) {
     append_numbers(key, text->size());

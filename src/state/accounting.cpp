@@ -30,7 +30,7 @@ Result<void> settle_wckey(const ClusterState& state, model::JobRequest& request)
     request.wckey = usual ? "*" + usual->name : "*";
     return {};
   }
-  const std::string_view name = std::string_view(request.wckey).substr(request.wckey[0] == '*' ? 1 : 0);
+  const std::string_view name = std::string_view(request.wckey).substr(request.wckey.str()[0] == '*' ? 1 : 0);
   const acct::Wckey* known = state.books->find_wckey(state.settings.cluster_name, request.user_name, std::string(name));
   if (enforced && (!known || known->deleted))
     return fail(Errc::invalid_wckey, "user {} has no wckey {}", request.user_name, name);
@@ -107,7 +107,7 @@ namespace {
 /// Of several QOS (--qos=a,b) the job gets the first by priority that its reservations and its association let it have.
 /// Without one of those, the first of them, so that the refusal says what is wrong with it.
 void settle_qos(const ClusterState& state, const acct::Assoc* assoc, model::JobRequest& request) {
-  if (request.qos.find(',') == std::string::npos) return;
+  if (!request.qos.str().contains(',')) return;
   std::vector<const acct::Qos*> known;
   for (const std::string_view name : split_names(request.qos))
     if (const acct::Qos* qos = state.books->find_qos(small(name)); qos && !qos->deleted) known.push_back(qos);

@@ -8,6 +8,7 @@
 #include "codec/dump.hpp"
 #include "state/accounting.hpp"
 #include "state/format.hpp"
+#include "state/job_table.hpp"
 
 namespace flurm::state {
 namespace {
@@ -201,7 +202,7 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("first_finished", first_finished);
   if (ar.fills()) s.next_finished = first_finished;
   ar("next_node_id", s.next_node_id);
-  ar("jobs", Table<Job>{s.jobs, [](const Job& job, std::uint64_t) { return std::uint64_t{job.id.v}; }});
+  ar("jobs", JobTable{s.jobs});
   ar("nodes", Table<model::Node>{s.nodes, [](const model::Node& node, std::uint64_t) { return std::uint64_t{node.id}; }});
   ar("partitions", SharedList<model::Partition>{s.partitions});
   ar("effects", Table<Effect>{s.effects, [](const Effect& effect, std::uint64_t) { return effect.id; }});

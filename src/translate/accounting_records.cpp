@@ -24,7 +24,7 @@ using model::Job;
 using state::Report;
 
 constexpr auto kRunning = static_cast<std::uint16_t>(model::JobBase::running);
-constexpr int kHashType = 2;                                                       // HASH_PLUGIN_K12
+constexpr int kHashType = 2;  // HASH_PLUGIN_K12
 
 /// "2:0a3f…", or nothing of nothing.
 std::string hash_text(std::string_view bytes) {
@@ -36,7 +36,7 @@ std::string hash_text(std::string_view bytes) {
 
 std::string environment_text(const model::JobPayload& payload) {
   std::string out;
-  for (const std::string& each : payload.environment) out += each + "\n";
+  for (const SharedText& each : payload.environment.texts) out += each.str() + "\n";
   return out;
 }
 
@@ -399,7 +399,9 @@ wire::ReservationRec reservation_record(const Report& report, const RecordContex
 
 std::string report_message(const Report& report, const RecordContext& c, std::uint16_t version) {
   using wire::MsgType;
-  const auto packed = [&](MsgType type, const auto& body) { return codec::pack(type, version) + codec::pack(body, version); };
+  const auto packed = [&](MsgType type, const auto& body) {
+    return codec::pack(type, version) + codec::pack(body, version);
+  };
   switch (report.kind) {
     case Report::Kind::job_start:
       return packed(MsgType::DBD_JOB_START, job_start_record(report, c));

@@ -2,6 +2,7 @@
 #pragma once
 #include "model/priority.hpp"
 #include "state/cluster_state.hpp"
+#include "translate/largest_nodes.hpp"
 #include "wire/msg/job_info.hpp"
 #include "wire/msg/node_info.hpp"
 #include "wire/msg/partition_info.hpp"
@@ -9,10 +10,10 @@
 
 namespace flurm::ctld {
 
-/// show_flags: as the client asked (wire::ShowFlag); with show_detail come the cores and memory on each node (scontrol -d).
-/// scale: of priority/multifactor, if that is in force. Source: slurm 22.05 job_mgr.c pack_job().
+/// show_flags: as the client asked (wire::ShowFlag); with show_detail come the cores and memory on each node (scontrol
+/// -d). scale: of priority/multifactor, if that is in force. Source: slurm 22.05 job_mgr.c pack_job().
 wire::JobInfo job_info(const state::ClusterState& state, const model::Job& job, std::uint16_t show_flags,
-                       const model::PriorityScale* scale = nullptr);
+                       const model::PriorityScale* scale = nullptr, LargestNodes* largest = nullptr);
 wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& node);
 model::NodeEnergy node_energy(const wire::AcctGatherEnergy& report);
 wire::PartitionInfo partition_info(const state::ClusterState& state, const model::Partition& partition);

@@ -13,8 +13,8 @@ namespace {
 
 /// One of its texts names gpus: "gres:gpu:2,…".
 bool wants_gpus(const model::JobRequest& request) {
-  for (const std::string* text :
-       {&request.tres_per_job, &request.tres_per_node, &request.tres_per_socket, &request.tres_per_task})
+  for (const std::string* text : {&request.tres_per_job.str(), &request.tres_per_node.str(),
+                                  &request.tres_per_socket.str(), &request.tres_per_task.str()})
     for (std::size_t at = 0; (at = text->find("gpu", at)) != std::string::npos; ++at) {
       const bool begins = at == 0 || (*text)[at - 1] == ':' || (*text)[at - 1] == ',' || (*text)[at - 1] == '/';
       const std::size_t end = at + 3;

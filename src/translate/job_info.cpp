@@ -33,21 +33,15 @@ std::uint32_t time_limit_of(const state::ClusterState& state, const Job& job) {
 }
 
 /// CPUs of the largest node where the job may run. Looks at each node.
-std::uint32_t most_cpus_of_a_node(const state::ClusterState& state, const Job& job) {
-  std::uint32_t most = 1;
-  if (const model::Partition* partition = partition_of(state, job))
-    for (model::NodeId id : partition->nodes) most = std::max<std::uint32_t>(most, state.node(id)->config.cpus);
-  return most;
-}
-
 /// How many nodes a waiting job will need at least, by its tasks and the largest node of its partition.
-std::uint32_t expected_nodes(const state::ClusterState& state, const Job& job) {
+std::uint32_t expected_nodes(const state::ClusterState& state, const Job& job, LargestNodes& largest) {
   const JobRequest& r = *job.request;
   const std::uint32_t tasks = r.num_tasks == kNoVal32 ? 0 : r.num_tasks;
   const std::uint32_t per_task = r.cpus_per_task == kNoVal16 || r.cpus_per_task == 0 ? 1 : r.cpus_per_task;
   if (r.ntasks_per_node && r.ntasks_per_node != kNoVal16) return std::max(tasks / r.ntasks_per_node, r.min_nodes);
   if (tasks <= 1 && per_task == 1) return std::max(tasks, r.min_nodes);
-  const std::uint32_t per_node = std::max(most_cpus_of_a_node(state, job) / per_task, 1u);
+  const model::Partition* partition = partition_of(state, job);
+  const std::uint32_t per_node = std::max((partition ? largest.cpus(state, *partition) : 1) / per_task, 1u);
   if (per_task > 1)  // Slurm counts one more where tasks do not fill the last node, and be it the first
     return std::max(tasks / per_node, r.min_nodes) + (tasks % per_node ? 1 : 0);
   return std::max((tasks + per_node - 1) / per_node, r.min_nodes);
@@ -130,7 +124,7 @@ void show_spread_memory(const state::ClusterState& state, wire::JobInfo& info, c
   if (job.state.pending()) info.num_cpus = std::max(info.num_tasks, 1u) * demand.cpus_per_task;
 }
 
-void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& job) {
+void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& job, LargestNodes& largest) {
   const JobRequest& r = *job.request;
   if (job.allocation && !job.state.pending()) {
     info.num_cpus = job.allocation->total_cpus();
@@ -139,7 +133,7 @@ void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& 
   } else {
     info.num_cpus = r.min_cpus;
     info.max_cpus = r.max_cpus == kNoVal32 ? 0 : r.max_cpus;
-    info.num_nodes = expected_nodes(state, job);
+    info.num_nodes = expected_nodes(state, job, largest);
     info.max_nodes = r.max_nodes;
   }
   info.num_tasks = r.num_tasks;
@@ -225,7 +219,7 @@ wire::Bits node_bits(const state::ClusterState& state, const std::string& hostli
 }
 
 wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::uint16_t show_flags,
-                       const model::PriorityScale* scale) {
+                       const model::PriorityScale* scale, LargestNodes* largest) {
   const JobRequest& r = *job.request;
   wire::JobInfo info;
   info.step_id.job_id = job.id;
@@ -272,7 +266,8 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
     info.billable_tres = model::billing(model::held_amounts(job), partition, state.settings.priority.flags);
   info.start_protocol_ver = job.start_time ? wire::v22_05 : 0;
   set_times(state, info, job);
-  set_size(state, info, job);
+  LargestNodes for_this_job;
+  set_size(state, info, job, largest ? *largest : for_this_job);
   set_place(state, info, job);
   info.show_flags = show_flags;
   const bool detail = show_flags & wire::show_detail;

@@ -12,7 +12,7 @@ namespace {
 
 std::uint32_t or32(std::uint32_t value, std::uint32_t fallback) { return value == kNoVal32 ? fallback : value; }
 
-void take(std::string& to, const std::optional<std::string>& from, const std::string&) { to = from.value_or(""); }
+void take(SharedText& to, const std::optional<std::string>& from, const SharedText&) { to = from.value_or(""); }
 void take(TimeS& to, TimeS from, TimeS) { to = from; }
 template <class T>
 void take(T& to, T from, T unset) {

@@ -124,7 +124,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.std_out = version >= wire::v25_05 ? job.std_out_pattern() : r.std_out;  // slurmstepd of 26.05 dies without one
   m.argv = job.payload->argv;
   m.spank_job_env = job.payload->spank_environment;
-  m.environment = job.payload->environment;
+  m.environment = job.payload->environment.strings();
   add_request(m.environment, r);
   if (job.buffer)
     for (const std::string_view entry : job.buffer->environment)

@@ -65,7 +65,7 @@ void note_failure(Job& job, const std::string& text) {
   job.state_desc = text;
   if (job.request->system_comment.size() >= kFailuresBytesMax) return;
   auto request = std::make_shared<model::JobRequest>(*job.request);
-  request->system_comment += (request->system_comment.empty() ? "" : "\n") + text;
+  request->system_comment = request->system_comment.str() + (request->system_comment.empty() ? "" : "\n") + text;
   job.request = std::move(request);
 }
 

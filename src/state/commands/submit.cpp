@@ -3,6 +3,7 @@
 
 #include "base/words.hpp"
 #include "fmt/format.h"
+#include "model/job_sharing.hpp"
 #include "state/accrual.hpp"
 #include "state/accounting.hpp"
 #include "state/commands/handlers.hpp"
@@ -32,6 +33,14 @@ std::string by_tier(const ClusterState& state, std::string_view partitions) {
   return fmt::format("{}", fmt::join(names, ","));
 }
 
+/// The user's last job, if it is among the few numbers before `id`.
+const Job* recent_job_of(const ClusterState& state, std::uint32_t user_id, JobId id) {
+  constexpr std::uint32_t kLookBack = 64;
+  for (std::uint32_t back = 1; back <= kLookBack && back < id.v; ++back)
+    if (const Job* job = state.job(JobId{id.v - back}); job && job->request->user_id == user_id) return job;
+  return nullptr;
+}
+
 Reply submit(ClusterState& state, const SubmitJob& command) {
   if (const Errc code = still_valid(state, command); code != Errc::success) return {.code = code};
   auto dependencies = command.dependencies;
@@ -54,10 +63,11 @@ Reply submit(ClusterState& state, const SubmitJob& command) {
 
   Job job;
   job.id = id;
-  job.request = std::make_shared<const model::JobRequest>(std::move(request));
+  const Job* earlier = recent_job_of(state, request.user_id, id);
+  job.request = shared_with(std::move(request), earlier);
   job.assoc = charged_to->assoc;
   job.qos = charged_to->qos;
-  job.payload = std::make_shared<const model::JobPayload>(command.payload);
+  job.payload = shared_with(command.payload, earlier);
   job.array = command.array;
   if (job.array) job.array->array_job = id;
   if (command.cron) job.cron = std::make_shared<const model::CronEntry>(*command.cron);

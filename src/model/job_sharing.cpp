@@ -1,0 +1,102 @@
+// model/job_sharing.cpp — see job_sharing.hpp.
+#include "model/job_sharing.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "codec/archive.hpp"
+#include "model/job_attributes.hpp"
+
+namespace flurm::model {
+namespace {
+
+/// A variable that the earlier job has not in the same place.
+struct OtherVariable {
+  std::uint32_t place = 0;
+  SharedText text;
+  void code(codec::Archive& ar) {
+    ar("place", place);
+    ar("text", text);
+  }
+};
+
+void environment_after(codec::Archive& ar, std::vector<SharedText>& own, const std::vector<SharedText>& earlier) {
+  auto count = static_cast<std::uint32_t>(own.size());
+  std::vector<OtherVariable> others;
+  for (std::uint32_t place = 0; place < count; ++place)
+    if (place >= earlier.size() || own[place] != earlier[place]) others.push_back({place, own[place]});
+  ar("variables", count);
+  ar("others", others);
+  if (!ar.fills()) return;
+  if (count > earlier.size() + others.size()) return ar.reject("more variables than both jobs bring");
+  own.resize(count);
+  std::copy_n(earlier.begin(), std::min(own.size(), earlier.size()), own.begin());
+  for (OtherVariable& each : others) {
+    if (each.place >= count) return ar.reject("a variable beyond the environment");
+    own[each.place] = std::move(each.text);
+  }
+}
+
+/// Stores whether the two are equal; when it is read, equal ones become the same.
+template <class T>
+bool stored_as_same(codec::Archive& ar, const char* name, std::shared_ptr<const T>& own,
+                    const std::shared_ptr<const T>& earlier) {
+  bool same = !ar.fills() && (own == earlier || *own == *earlier);
+  ar(name, same);
+  if (same && ar.fills()) own = earlier;
+  return same;
+}
+
+void request_after(codec::Archive& ar, Job& job, const Job& earlier) {
+  if (stored_as_same(ar, "same_request", job.request, earlier.request)) return;
+  JobRequest request = ar.fills() ? JobRequest{} : *job.request;
+  ar("request", request);
+  if (ar.fills()) job.request = shared_with(std::move(request), &earlier);
+}
+
+void payload_after(codec::Archive& ar, Job& job, const Job& earlier) {
+  if (stored_as_same(ar, "same_payload", job.payload, earlier.payload)) return;
+  JobPayload rest = ar.fills() ? JobPayload{} : *job.payload;
+  std::vector<SharedText> environment = std::exchange(rest.environment.texts, {});
+  bool same_script = rest.script == earlier.payload->script;
+  ar("same_script", same_script);
+  if (same_script) rest.script.clear();
+  ar("payload", rest);
+  environment_after(ar, environment, earlier.payload->environment.texts);
+  if (!ar.fills()) return;
+  if (same_script) rest.script = earlier.payload->script;
+  rest.environment.texts = std::move(environment);
+  job.payload = std::make_shared<const JobPayload>(std::move(rest));
+}
+
+}  // namespace
+
+std::shared_ptr<const JobRequest> shared_with(JobRequest request, const Job* earlier) {
+  if (earlier && request == *earlier->request) return earlier->request;
+  for_each_job_attribute([&](auto, auto member) {
+    if constexpr (std::is_same_v<decltype(member(request)), SharedText&>)
+      if (earlier) member(request).share_with(member(*earlier->request));
+  });
+  return std::make_shared<const JobRequest>(std::move(request));
+}
+
+std::shared_ptr<const JobPayload> shared_with(JobPayload payload, const Job* earlier) {
+  if (earlier) {
+    if (payload == *earlier->payload) return earlier->payload;
+    payload.script.share_with(earlier->payload->script);
+    const std::vector<SharedText>& theirs = earlier->payload->environment.texts;
+    std::vector<SharedText>& own = payload.environment.texts;
+    for (std::size_t place = 0; place < std::min(own.size(), theirs.size()); ++place)
+      own[place].share_with(theirs[place]);
+  }
+  return std::make_shared<const JobPayload>(std::move(payload));
+}
+
+void fields_after(codec::Archive& ar, Job& job, const Job& earlier) {
+  ar("id", job.id);
+  request_after(ar, job, earlier);
+  payload_after(ar, job, earlier);
+  progress_fields(ar, job);
+}
+
+}  // namespace flurm::model

@@ -1,0 +1,69 @@
+// state/job_table.cpp — see job_table.hpp.
+#include "state/job_table.hpp"
+
+#include <unordered_map>
+
+#include "codec/archive.hpp"
+#include "model/job_sharing.hpp"
+
+namespace flurm::state {
+namespace {
+
+using LastOfUser = std::unordered_map<std::uint32_t, const model::Job*>;  // only ever looked up
+
+/// Dumps show each job whole.
+bool by_differences(const codec::Archive& ar) {
+  return ar.version() >= model::kStoresDifferences &&
+         (ar.kind() == codec::Kind::pack || ar.kind() == codec::Kind::unpack);
+}
+
+void write_jobs(codec::Archive& ar, const PersistentMap<model::Job>& jobs) {
+  LastOfUser last;
+  jobs.for_each([&](std::uint64_t, const auto& each) {
+    auto& job = const_cast<model::Job&>(*each);  // an archive that does not fill only reads
+    const model::Job* earlier = by_differences(ar) ? std::exchange(last[job.request->user_id], &job) : nullptr;
+    JobId after = earlier ? earlier->id : JobId{};
+    if (by_differences(ar)) ar("after", after);
+    if (earlier)
+      fields_after(ar, job, *earlier);
+    else
+      ar.item(job);
+    return true;
+  });
+}
+
+void read_jobs(codec::Archive& ar, PersistentMap<model::Job>& jobs, std::uint32_t count) {
+  LastOfUser last;
+  for (std::uint32_t i = 0; i < count && ar.ok(); ++i) {
+    JobId after;
+    if (by_differences(ar)) ar("after", after);
+    const model::Job* earlier = after.v == 0 ? nullptr : jobs.find(after.v);
+    if (after.v != 0 && !earlier) return ar.reject("a job that is stored after one that is not there");
+    auto job = std::make_shared<model::Job>();
+    if (earlier) {
+      fields_after(ar, *job, *earlier);
+    } else {
+      ar.item(*job);
+      earlier = std::exchange(last[job->request->user_id], job.get());
+      job->request = shared_with(*job->request, earlier);
+      job->payload = shared_with(*job->payload, earlier);
+    }
+    const std::uint32_t id = job->id.v;
+    if (jobs.find(id)) return ar.reject("two jobs of one number");
+    jobs.set(id, std::move(job));
+  }
+}
+
+}  // namespace
+
+void JobTable::code(codec::Archive& ar) {
+  auto count = static_cast<std::uint32_t>(jobs.size());
+  ar.begin_list(codec::ListForm::u32, count);
+  if (ar.fills())
+    read_jobs(ar, jobs, count);
+  else
+    write_jobs(ar, jobs);
+  ar.end_list();
+}
+
+}  // namespace flurm::state

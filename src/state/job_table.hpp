@@ -1,0 +1,14 @@
+// state/job_table.hpp — the jobs of a snapshot. Each is stored after the one that its user submitted before it, by what
+// differs (model/job_sharing.hpp).
+#pragma once
+#include "base/persistent_map.hpp"
+#include "model/job.hpp"
+
+namespace flurm::state {
+
+struct JobTable {
+  PersistentMap<model::Job>& jobs;
+  void code(codec::Archive& ar);
+};
+
+}  // namespace flurm::state

@@ -1,0 +1,77 @@
+// state/job_table_test.cpp — jobs that are alike share their memory and their bytes in a snapshot, and stay what they
+// are.
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "state/world.hpp"
+
+namespace flurm::state::test {
+namespace {
+
+/// As from a loop of sbatch: the name differs, in the request and in one of 50 variables.
+SubmitJob of_a_loop(World& w, unsigned round, std::uint32_t user = 1000) {
+  SubmitJob submit = w.job();
+  submit.request.user_id = user;
+  submit.request.name = "round " + std::to_string(round);
+  submit.request.work_dir = "/home/somebody/a/folder/of/some/length";
+  submit.payload.script = "#!/bin/sh\n" + std::string(2000, '#');
+  std::vector<std::string> variables;
+  for (int i = 0; i < 50; ++i) variables.push_back("V" + std::to_string(i) + "=" + std::string(100, 'x'));
+  variables[20] = "SLURM_JOB_NAME=" + submit.request.name.str();
+  submit.payload.environment = std::move(variables);
+  return submit;
+}
+
+void expect_shared(const ClusterState& state, JobId one, JobId other) {
+  const model::Job &a = *state.job(one), &b = *state.job(other);
+  EXPECT_EQ(&a.request->work_dir.str(), &b.request->work_dir.str());
+  EXPECT_EQ(&a.payload->script.str(), &b.payload->script.str());
+  EXPECT_EQ(&a.payload->environment.texts[49].str(), &b.payload->environment.texts[49].str());
+  EXPECT_NE(a.payload->environment.texts[20], b.payload->environment.texts[20]);
+}
+
+TEST(JobTable, jobs_of_a_user_share_what_is_equal_also_after_a_start) {
+  for (const bool newest : {false, true}) {
+    World w;
+    if (newest) w.use_newest_format();
+    const JobId first = w.run(of_a_loop(w, 1)).job;
+    w.run(of_a_loop(w, 3, 4711));
+    const JobId second = w.run(of_a_loop(w, 2)).job;
+    expect_shared(w.state, first, second);
+    expect_shared(load(save(w.state)).value(), first, second);
+  }
+}
+
+TEST(JobTable, a_snapshot_holds_a_script_and_an_environment_once) {
+  World w;
+  w.use_newest_format();
+  w.run(of_a_loop(w, 0));
+  const std::size_t with_one = save(w.state).size();
+  for (unsigned round = 1; round <= 100; ++round) w.run(of_a_loop(w, round));
+  EXPECT_LT((save(w.state).size() - with_one) / 100, 1200u) << "of 8 000 bytes that each brought";
+}
+
+TEST(JobTable, any_jobs_are_read_as_they_were) {
+  std::mt19937 random(24);
+  const auto text = [&] { return std::string(random() % 3, static_cast<char>('a' + random() % 2)); };
+  World w;
+  w.use_newest_format();
+  for (int i = 0; i < 2000; ++i) {
+    SubmitJob submit = w.job();
+    submit.request.user_id = 1000 + random() % 3;
+    submit.request.name = text();
+    submit.payload.script = text();
+    submit.payload.argv.assign(random() % 2, "argument");
+    std::vector<std::string> variables(random() % 4);
+    for (std::string& each : variables) each = text();
+    submit.payload.environment = std::move(variables);
+    ASSERT_EQ(w.run(std::move(submit)).code, Errc::success);
+  }
+  const ClusterState read = load(save(w.state)).value();
+  EXPECT_TRUE(describe(read) == describe(w.state));
+  EXPECT_EQ(state_hash(read), state_hash(w.state));
+}
+
+}  // namespace
+}  // namespace flurm::state::test
