@@ -185,13 +185,13 @@ constexpr Column kEnvironment[] = {{"hash_inx"}, {"last_used"}, {"env_hash"}, {"
 constexpr wire::MsgType kGotEnvironments{1499}, kGotScripts{1500};
 
 /// `table`: what follows "CLUSTER_", or for what all clusters share its name; {}: hour, day or month.
-struct Kind {
+struct ArchiveKind {
   wire::MsgType type;
   std::string_view table;
   std::span<const Column> columns;
   bool of_period = false, shared = false;
 };
-const Kind kKinds[] = {
+const ArchiveKind kArchiveKinds[] = {
     {wire::MsgType::DBD_GOT_EVENTS, "event_table", kEvent},
     {wire::MsgType::DBD_GOT_JOBS, "job_table", kJob},
     {wire::MsgType::DBD_GOT_RESVS, "resv_table", kReservation},
@@ -237,8 +237,8 @@ Result<void> read_slurm_archive(std::string_view bytes, const std::function<Resu
   if (header.version < kOldest || header.version > kNewest)
     return fail(Errc::einval, "an archive in version {:#x} of Slurm's protocol, which is not known here",
                 header.version);
-  const auto kind = std::ranges::find(kKinds, header.type, &Kind::type);
-  if (kind == std::end(kKinds))
+  const auto kind = std::ranges::find(kArchiveKinds, header.type, &ArchiveKind::type);
+  if (kind == std::end(kArchiveKinds))
     return fail(Errc::einval, "an archive of what is not known here, type {}", std::to_underlying(header.type));
   std::uint16_t period = 0;
   if (kind->of_period) in("period", period);
