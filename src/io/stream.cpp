@@ -103,6 +103,24 @@ Error error_of(int status, const Impl& impl) {
   return {errc_of(status), fmt::format("{}: {}", impl.peer, uv_strerror(status))};
 }
 
+/// Without a reader there is none, and the bytes stay with the kernel.
+void lend_buffer(uv_handle_t* handle, std::size_t, uv_buf_t* out) {
+  const auto* self = static_cast<Impl*>(handle->data);
+  const std::span<char> buffer = self->reader ? self->read_buffer : std::span<char>();
+  *out = uv_buf_init(buffer.data(), static_cast<unsigned>(buffer.size()));
+}
+
+/// Polling goes on after bytes have come: mostly the next reader is there before the next bytes, and starting again
+/// costs two calls of epoll_ctl.
+void has_read(uv_stream_t* stream, ssize_t n, const uv_buf_t*) {
+  if (n == 0) return;  // would block after all
+  auto* self = static_cast<Impl*>(stream->data);
+  if (n < 0) self->stop_polling();
+  if (!self->reader) return;
+  self->read_result = n == UV_EOF ? 0 : n;
+  self->resume_now(self->reader, self->read_timer);
+}
+
 /// One read. Resumes with read_result: bytes, 0 at the end of the stream, or a libuv error.
 struct ReadOnce {
   Impl& impl;
@@ -126,23 +144,12 @@ struct ReadOnce {
 
   bool await_suspend(std::coroutine_handle<> h) {
     impl.read_buffer = buffer;
-    int status = uv_read_start(
-        &impl.handle.stream,
-        [](uv_handle_t* handle, std::size_t, uv_buf_t* out) {
-          auto* self = static_cast<Impl*>(handle->data);
-          *out = uv_buf_init(self->read_buffer.data(), static_cast<unsigned>(self->read_buffer.size()));
-        },
-        [](uv_stream_t* stream, ssize_t n, const uv_buf_t*) {
-          if (n == 0) return;  // would block after all
-          auto* self = static_cast<Impl*>(stream->data);
-          uv_read_stop(stream);
-          self->read_result = n == UV_EOF ? 0 : n;
-          self->resume_now(self->reader, self->read_timer);
-        });
+    const int status = impl.polled ? 0 : uv_read_start(&impl.handle.stream, lend_buffer, has_read);
     if (status != 0) {
       impl.read_result = status;
       return false;
     }
+    impl.polled = true;
     impl.reader = h;
     impl.start_timer(impl.read_timer, deadline, &Impl::read_expired);
     return true;
@@ -245,8 +252,12 @@ Task<Result<void>> write_task(ImplPtr impl, std::vector<std::string> pieces, Dea
 
 }  // namespace
 
-void Stream::Impl::read_expired() {
+void Stream::Impl::stop_polling() {
   uv_read_stop(&handle.stream);
+  polled = false;
+}
+
+void Stream::Impl::read_expired() {
   read_result = UV_ETIMEDOUT;
   resume_now(reader, read_timer);
 }

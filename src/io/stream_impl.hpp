@@ -20,6 +20,7 @@ struct Stream::Impl {
   /// Call when the handle has got its socket.
   void connected();
   void close();
+  void stop_polling();
   void read_expired();
   void write_expired();
   void start_timer(std::unique_ptr<Timer>& timer, Deadline deadline, void (Impl::*expire)());
@@ -40,6 +41,7 @@ struct Stream::Impl {
   std::string peer;
 
   std::coroutine_handle<> reader, writer;
+  bool polled = false;  ///< libuv looks for bytes, also between two readers
   std::span<char> read_buffer;
   ssize_t read_result = 0;
   int write_result = 0;

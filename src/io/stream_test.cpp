@@ -71,6 +71,34 @@ Task<void> round_trips(Loop& loop, std::uint16_t port, std::string big) {
   EXPECT_EQ(back, big);
 }
 
+Task<void> read_with_pauses(Loop& loop, Stream stream, int peer) {
+  std::string got;
+  for (const char* early : {"a", "b"}) {
+    loop.defer([peer] { EXPECT_EQ(write(peer, "1", 1), 1); });  // so that the read has to wait
+    auto waiting = stream.read_append(got, Deadline::in_ms(20'000));
+    const Result<std::size_t> waited = co_await waiting;
+    EXPECT_TRUE(waited);
+    EXPECT_EQ(write(peer, early, 1), 1);
+    if (*early == 'b') close(peer);
+    auto pausing = sleep(loop, 5);
+    co_await pausing;
+    auto reading = stream.read_append(got, Deadline::in_ms(1000));
+    const Result<std::size_t> kept = co_await reading;
+    EXPECT_TRUE(kept);
+  }
+  EXPECT_EQ(got, "1a1b");
+  auto ending = stream.read_append(got, Deadline::in_ms(1000));
+  const Result<std::size_t> end = co_await ending;
+  EXPECT_EQ(end.value_or(1), 0u);
+}
+
+TEST(Stream, what_comes_while_nobody_reads_is_kept_for_the_next_read) {
+  Loop loop;
+  int ends[2];
+  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+  run(loop, [&](Loop&) { return read_with_pauses(loop, *adopt_socket(loop, ends[0]), ends[1]); });
+}
+
 TEST(Stream, round_trips) {
   Loop loop;
   Echo server(loop);
