@@ -166,6 +166,29 @@ TEST(Child, exit_status_is_reported_also_for_the_quick_and_the_dead) {
   EXPECT_EQ(children.watched(), 0u);
 }
 
+TEST(Child, one_that_is_not_watched_is_left_alone_and_hides_no_other) {
+  Loop loop;
+  ChildWatch children(loop);
+  const pid_t other = fork();
+  if (other == 0) _exit(7);
+  siginfo_t ended{};
+  ASSERT_EQ(waitid(P_PID, static_cast<id_t>(other), &ended, WEXITED | WNOWAIT), 0);
+  const pid_t watched = fork();
+  while (watched == 0) pause();
+  int status = 0;
+  children.watch(watched, [&](int wait_status, const rusage&) {
+    status = wait_status;
+    loop.stop();
+  });
+  loop.defer([&] { kill(watched, SIGKILL); });  // after the look that watch() takes
+  Timer patience(loop, [&] { loop.stop(); });
+  patience.start(20'000);
+  loop.run();
+  EXPECT_EQ(status, SIGKILL);
+  ASSERT_EQ(waitpid(other, &status, WNOHANG), other);
+  EXPECT_EQ(WEXITSTATUS(status), 7);
+}
+
 TEST(Signal, callback_on_the_loop) {
   Loop loop;
   int calls = 0;

@@ -9,6 +9,21 @@
 #include "io/uv_internal.hpp"
 
 namespace flurm::io {
+namespace {
+
+/// False when it is not watched, or lives.
+bool reap_one(std::map<pid_t, ChildWatch::OnExit>& children, pid_t pid) {
+  const auto child = children.find(pid);
+  int status = 0;
+  rusage usage{};
+  if (child == children.end() || wait4(pid, &status, WNOHANG, &usage) == 0) return false;
+  ChildWatch::OnExit fn = std::move(child->second);
+  children.erase(child);
+  fn(status, usage);
+  return true;
+}
+
+}  // namespace
 
 struct SignalWatch::Impl {
   uv_signal_t handle;
@@ -37,32 +52,26 @@ ChildWatch::~ChildWatch() { *alive_ = false; }
 void ChildWatch::watch(pid_t pid, OnExit fn) {
   children_[pid] = std::move(fn);
   // It may have died before it was watched; its signal is past then.
-  loop_.defer([this, alive = alive_] {
-    if (*alive) reap();
+  loop_.defer([this, pid, alive = alive_] {
+    if (*alive) (void)reap_one(children_, pid);
   });
 }
 
 void ChildWatch::forget(pid_t pid) { children_.erase(pid); }
 
+/// The kernel says who has ended: a node has hundreds of children, and asking each would be paid at the end of each.
 void ChildWatch::reap() {
-  struct Exit {
-    OnExit fn;
-    int status;
-    rusage usage;
-  };
-  std::vector<Exit> exits;
-  for (auto it = children_.begin(); it != children_.end();) {
-    Exit exit{{}, 0, {}};
-    pid_t got = wait4(it->first, &exit.status, WNOHANG, &exit.usage);
-    if (got == 0 || (got < 0 && errno == EINTR)) {
-      ++it;
-      continue;
-    }
-    exit.fn = std::move(it->second);
-    it = children_.erase(it);
-    exits.push_back(std::move(exit));
-  }
-  for (Exit& exit : exits) exit.fn(exit.status, exit.usage);
+  const std::shared_ptr<bool> alive = alive_;  // who is told of an end may put an end to us
+  siginfo_t ended{};
+  do {
+    ended.si_pid = 0;
+    if (!*alive || (waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) == 0 && ended.si_pid == 0)) return;
+  } while (reap_one(children_, ended.si_pid));
+  // A child that is somebody else's to reap hides those behind it.
+  std::vector<pid_t> watched;
+  for (const auto& [pid, fn] : children_) watched.push_back(pid);
+  for (const pid_t pid : watched)
+    if (*alive) (void)reap_one(children_, pid);
 }
 
 void ignore_sigpipe() { signal(SIGPIPE, SIG_IGN); }
