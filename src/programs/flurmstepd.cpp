@@ -1,5 +1,12 @@
 // programs/flurmstepd.cpp — the supervisor of one job step. Started by flurmnd with a socket as standard input, over
 // which the launch request comes; it then stays until flurmnd says that the controller knows of the step's end.
+#include <malloc.h>
+
 #include "stepd/supervisor.hpp"
 
-int main() { return flurm::stepd::run_supervisor(nullptr); }
+int main() {
+  (void)mallopt(M_ARENA_MAX, 1);  // a thread that only closes a file would map a heap of its own first
+  // The queue for a client fills and empties again and again; given back each time, its pages cost more than its bytes.
+  (void)mallopt(M_TRIM_THRESHOLD, 4 << 20);
+  return flurm::stepd::run_supervisor(nullptr);
+}

@@ -2,6 +2,7 @@
 #include "stepd/io_frames.hpp"
 
 #include <algorithm>
+#include <cstring>
 
 namespace flurm::stepd {
 namespace {
@@ -68,12 +69,14 @@ Result<std::optional<IoFrameReader::Frame>> IoFrameReader::next() {
 bool frame_output(std::string& text, bool line_buffered, bool at_end, IoType type, std::uint32_t global_task,
                   std::uint32_t local_task, std::string& out) {
   std::string_view left = text;
+  // All frames but the last two are half full at least, on average.
+  out.reserve(out.size() + text.size() + (2 * text.size() / kIoPayloadMax + 2) * kIoHeaderBytes);
   while (!left.empty()) {
     std::size_t take = std::min(left.size(), kIoPayloadMax);
     if (line_buffered) {
-      const std::size_t newline = left.substr(0, take).rfind('\n');
-      if (newline != std::string_view::npos) {
-        take = newline + 1;
+      // Not rfind(), which goes byte by byte: that was half of what output without lines cost.
+      if (const void* newline = memrchr(left.data(), '\n', take)) {
+        take = static_cast<std::size_t>(static_cast<const char*>(newline) - left.data()) + 1;
       } else if (take < kIoPayloadMax && !at_end) {
         break;
       }
