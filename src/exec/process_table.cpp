@@ -2,6 +2,8 @@
 #include "exec/process_table.hpp"
 
 #include <dirent.h>
+#include <fcntl.h>
+#include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -53,13 +55,33 @@ ProcessIo process_io(pid_t pid) {
   return {.read_bytes = read, .written_bytes = written};
 }
 
+namespace {
+
+std::string frequency_file(unsigned cpu) {
+  return fmt::format("/sys/devices/system/cpu/cpu{}/cpufreq/cpuinfo_cur_freq", cpu);
+}
+
+/// The kernel describes one CPU after the other until it has as many bytes as were asked for.
+std::string beginning_of_cpuinfo() {
+  const Fd file(open("/proc/cpuinfo", O_RDONLY | O_CLOEXEC));
+  char buffer[512];
+  const ssize_t n = file ? read(file.get(), buffer, sizeof buffer) : -1;
+  return n > 0 ? std::string(buffer, static_cast<std::size_t>(n)) : std::string();
+}
+
+}  // namespace
+
+bool scales_frequencies() {
+  // Of the CPU that we run on, since another may be offline.
+  static const bool scales = access(frequency_file(static_cast<unsigned>(sched_getcpu())).c_str(), R_OK) == 0;
+  return scales;
+}
+
 std::uint32_t cpu_frequency(unsigned cpu) {
   std::uint32_t khz = 0;
-  const std::string scaled =
-      read_small_file(fmt::format("/sys/devices/system/cpu/cpu{}/cpufreq/cpuinfo_cur_freq", cpu));
-  if (std::sscanf(scaled.c_str(), "%u", &khz) == 1) return khz;
+  if (scales_frequencies() && std::sscanf(read_small_file(frequency_file(cpu)).c_str(), "%u", &khz) == 1) return khz;
   static const std::uint32_t mhz = [] {
-    const std::string text = read_small_file("/proc/cpuinfo");
+    const std::string text = beginning_of_cpuinfo();
     const auto line = text.find("cpu MHz");
     const auto colon = line == std::string::npos ? line : text.find(':', line);
     double value = 0;

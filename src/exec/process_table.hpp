@@ -25,6 +25,9 @@ struct ProcessIo {
 };
 ProcessIo process_io(pid_t pid);
 
+/// The kernel tells a frequency for each CPU.
+bool scales_frequencies();
+
 /// How fast a CPU runs: kHz where the kernel scales frequencies, else the MHz of /proc/cpuinfo, which are those of the
 /// first; 0 where it does not say. (Slurm's unit is as mixed: slurm 22.05 jobacct_gather/common.)
 std::uint32_t cpu_frequency(unsigned cpu);

@@ -73,7 +73,7 @@ void set_default_signals() {
 /// The child's way from fork to exec.
 class Child {
  public:
-  Child(const TaskSpec& spec, int report_fd) : spec_(spec), env_(spec.env), report_fd_(report_fd) {}
+  Child(TaskSpec& spec, int report_fd) : spec_(spec), env_(spec.env), report_fd_(report_fd) {}
 
   [[noreturn]] void run(ProcessTracker& tracker) {
     set_default_signals();  // at once: a signal to end the step must end it, also while a file is being opened
@@ -176,7 +176,9 @@ class Child {
     if (err < 0) give_up_stream("stderr", spec_.stderr_path);
     if (dup2(in, 0) < 0 || dup2(out, 1) < 0 || dup2(err, 2) < 0) give_up({Errc::node_io_error, std::strerror(errno)});
     // A descriptor of the caller's is not sent back: it would be held open there, and its reader never see the end.
-    send_report(report_fd_, Errc::success, {}, spec_.stderr_fd >= 0 ? -1 : 2);
+    // Nor is /dev/null, which the caller would close in a thread of its own like any file of a user.
+    const bool is_wanted = spec_.stderr_fd < 0 && spec_.stderr_path != "/dev/null";
+    send_report(report_fd_, Errc::success, {}, is_wanted ? 2 : -1);
   }
 
   [[noreturn]] void give_up_stream(std::string_view stream, const std::string& path) {
@@ -273,7 +275,7 @@ class Child {
   static void complain(std::string text) { write_error_line(2, text); }
 
   const TaskSpec& spec_;
-  Environment env_;
+  Environment& env_;  ///< fork has copied it; another copy would touch many pages, and each is a fault
   int report_fd_;
 };
 
@@ -283,7 +285,7 @@ void write_error_line(int fd, const std::string& text) {
   (void)write_all(fd, fmt::format("slurmstepd: error: {}\n", text));
 }
 
-Result<StartingTask> start_task(const TaskSpec& spec, ProcessTracker& tracker) {
+Result<StartingTask> start_task(TaskSpec& spec, ProcessTracker& tracker) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
     return fail(Errc::node_fork_failed, "socketpair: {}", std::strerror(errno));

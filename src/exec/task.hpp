@@ -67,13 +67,13 @@ struct StartingTask {
 struct TaskReport {
   bool ended = false;          ///< the task left this stage: it runs its program, or has exited
   bool opened = false;         ///< its streams are there
-  Fd stderr_fd;                ///< the file that is its standard error, for messages of the supervisor
+  Fd stderr_fd;                ///< the file that is its standard error, for messages of the supervisor; not /dev/null
   std::optional<Error> error;  ///< node_io_error: a file could not be opened; otherwise the set-up failed
 };
 
 /// Forks. The caller must be single-threaded; the child joins `tracker` and becomes the user before it touches any
-/// path. Errors: node_fork_failed.
-Result<StartingTask> start_task(const TaskSpec& spec, ProcessTracker& tracker);
+/// path. Only the child changes `spec`. Errors: node_fork_failed.
+Result<StartingTask> start_task(TaskSpec& spec, ProcessTracker& tracker);
 
 /// A traced task has stopped, with this wait status: lets go of it so that it stays stopped for a debugger.
 void wait_for_debugger(pid_t task, int wait_status);

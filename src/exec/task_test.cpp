@@ -67,6 +67,16 @@ class TaskTest : public testing::Test {
   bool error_stream_seen_ = false;
 };
 
+TEST_F(TaskTest, gives_back_its_standard_error_unless_that_goes_nowhere) {
+  spec_.argv = {"true"};
+  spec_.stderr_path = "/dev/null";
+  EXPECT_EQ(run().value_or(-1), 0);
+  EXPECT_FALSE(error_stream_seen_);
+  spec_.stderr_path = dir_ + "/err";
+  EXPECT_EQ(run().value_or(-1), 0);
+  EXPECT_TRUE(error_stream_seen_);
+}
+
 TEST_F(TaskTest, runs_as_the_user_in_its_own_session) {
   write_script("s",
                "#!/bin/sh\nid -u; id -G; umask; pwd; echo $1 $TMPDIR; test $$ = $SLURM_TASK_PID && echo same; "

@@ -115,8 +115,9 @@ Result<void> Supervisor::start_tasks() {
     tell_user("spank_user failed.");
     return fail(Errc::node_execve_failed, "a SPANK plugin refused the step");
   }
+  const exec::Environment of_all(launch_.env);  // once: it compares each name with all before it
   for (std::size_t i = 0; i < tasks_.size(); ++i) {  // what is said of all comes before what is said of one
-    exec::Environment env(launch_.env);
+    exec::Environment env = of_all;
     env.merge(launch_.tasks[i].env);
     if (pmix_) env.merge(pmix_->env(i));
     env.merge(specs[i].env.entries());

@@ -88,6 +88,7 @@ void Supervisor::measure_zombie(Task& task) {
   const exec::ProcessIo io = exec::process_io(task.pid);
   usage.read_bytes = std::max(usage.read_bytes, io.read_bytes);
   usage.written_bytes = std::max(usage.written_bytes, io.written_bytes);
+  if (!exec::scales_frequencies()) return;  // then it is the same where it ran
   if (const auto info = exec::process_info(task.pid)) task.last_cpu = info->cpu;
 }
 
