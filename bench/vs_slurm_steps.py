@@ -96,7 +96,8 @@ def allocation(cluster: Any, size: str, limit: float) -> Iterator[dict[str, str]
 
 def short_steps(cluster: Any, plan: dict[str, Any], limit: float) -> Rows:
     rows: Rows = {}
-    task = in_shells(cluster.env, shutil.which("true") or "/bin/true", 1, plan["steps"], limit).cpu
+    # So often that the start of the shell does not count; its fork does, which any launcher has to make.
+    task = in_shells(cluster.env, shutil.which("true") or "/bin/true", 1, 500, limit).cpu
 
     step = middle(cluster.env, "srun -n1 true", plan["srun"], limit)
     rows["srun -n1 true, p50"] = (1000 * step.wall, "ms", False)
