@@ -130,23 +130,29 @@ sched::View scheduler_view(const state::ClusterState& state) {
 
 sched::Limits scheduler_limits(const conf::Config& config) { return {.stops_at_limits = config.sched_params.assoc_limit_stop}; }
 
-bool others_complete(const state::ClusterState& state, std::uint16_t wait_s) {
-  if (wait_s == 0) return false;
+namespace {
+
+/// Partitions of jobs that complete and ended less than `wait_s` ago.
+std::set<std::string_view> partitions_of_completing(const state::ClusterState& state, std::uint16_t wait_s) {
+  std::set<std::string_view> names;
+  if (wait_s == 0) return names;
   const TimeS recent = io::now() - wait_s;
-  return !state.active.for_each([&](std::uint64_t, const auto& job) {
-    return !job->state.completing() || job->end_time < recent;
+  state.active.for_each([&](std::uint64_t, const auto& job) {
+    if (job->state.completing() && job->end_time >= recent) names.insert(job->partition);
+    return true;
   });
+  return names;
+}
+
+}  // namespace
+
+bool others_complete(const state::ClusterState& state, std::uint16_t wait_s) {
+  return !partitions_of_completing(state, wait_s).empty();
 }
 
 /// Source: slurm 26.05 src/slurmctld/job_scheduler.c job_is_completing(), _foreach_part_reduce_frag().
 std::vector<std::string> completing_partitions(const state::ClusterState& state, std::uint16_t wait_s) {
-  if (wait_s == 0) return {};
-  const TimeS recent = io::now() - wait_s;
-  std::set<std::string_view> own;
-  state.active.for_each([&](std::uint64_t, const auto& job) {
-    if (job->state.completing() && job->end_time >= recent) own.insert(job->partition);
-    return true;
-  });
+  const std::set<std::string_view> own = partitions_of_completing(state, wait_s);
   if (own.empty()) return {};
   std::vector<bool> theirs(state.next_node_id);
   for (const std::string_view name : own)
