@@ -1,15 +1,11 @@
 // ctld/primary_programs.cpp — see primary_programs.hpp.
 #include "ctld/primary_programs.hpp"
 
-#include <sys/wait.h>
-
-#include <csignal>
-
 #include "base/log.hpp"
 #include "exec/program.hpp"
 #include "exec/spawn.hpp"
-#include "io/clock.hpp"
 #include "io/timer.hpp"
+#include "leader/child.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -47,13 +43,14 @@ io::Task<> PrimaryPrograms::run(std::string program) {
     log(Level::error, "ctld.primary_program_failed", {{"program", program}, {"error", pid.error().text}});
     co_return;
   }
-  const auto deadline = io::Deadline::in_ms(kPrimaryProgramMs);
-  int status = 0;
-  while (waitpid(*pid, &status, WNOHANG) == 0) {
-    if (deadline.left_ms() == 0) kill(-*pid, SIGKILL);  // it leads a session of its own
-    auto pause = io::sleep(loop_, kPrimaryLookMs);
-    co_await pause;
+  Pauses pauses(loop_);
+  auto waiting = child_ended(pauses, *pid, kPrimaryProgramMs, [] { return true; });
+  const Result<int> over = co_await waiting;
+  if (!over) {
+    log(Level::error, "ctld.primary_program_failed", {{"program", program}, {"error", over.error().text}});
+    co_return;
   }
+  const int status = *over;
   log(status == 0 ? Level::info : Level::error, status == 0 ? "ctld.primary_program" : "ctld.primary_program_failed",
       {{"program", program}, {"wait_status", status}});
 }

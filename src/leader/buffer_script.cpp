@@ -2,18 +2,15 @@
 #include "leader/buffer_script.hpp"
 
 #include <fcntl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <csignal>
 #include <cstring>
 #include <filesystem>
 
 #include "base/debug_flags.hpp"
 #include "exec/spawn.hpp"
-#include "io/reap.hpp"
-#include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "leader/child.hpp"
 #include "translate/info.hpp"
 #include "wire/msg/job_requests.hpp"
 
@@ -52,24 +49,13 @@ Result<jobsubmit::BufferAnswer> read_buffer_answer(const std::string& folder, bo
   return answer;
 }
 
-io::Task<Result<void>> run_buffer_process(io::Loop& loop, exec::SpawnSpec spec, std::uint64_t patience_ms,
-                                          std::function<bool()> wanted) {
-  constexpr std::uint64_t kFirstLookMs = 5, kLastLookMs = 100;
+io::Task<Result<int>> run_buffer_process(io::Loop& loop, exec::SpawnSpec spec, std::uint64_t patience_ms,
+                                         std::function<bool()> wanted) {
   const Result<pid_t> pid = exec::spawn(spec);
   if (!pid) co_return fail(pid.error());
-  const auto deadline = io::Deadline::in_ms(patience_ms);
-  for (auto look_ms = kFirstLookMs; waitpid(*pid, nullptr, WNOHANG) == 0;
-       look_ms = std::min(2 * look_ms, kLastLookMs)) {
-    if (const bool late = deadline.left_ms() == 0; late || !wanted()) {
-      kill(-*pid, SIGKILL);
-      io::reap_when_dead(*pid);
-      if (late) co_return fail(Errc::timed_out, "timed out");
-      co_return fail(Errc::closed);
-    }
-    auto pause = io::sleep(loop, look_ms);
-    co_await pause;
-  }
-  co_return Result<void>{};
+  Pauses pauses(loop);
+  auto waiting = child_ended(pauses, *pid, patience_ms, std::move(wanted));
+  co_return co_await waiting;
 }
 
 }  // namespace
@@ -109,7 +95,7 @@ io::Task<Result<std::string>> call_buffer_script(ControllerContext& context, job
   if (const char* path = std::getenv("PATH")) spec.env.push_back(fmt::format("PATH={}", path));
   FLURM_TRACE("burst_buffer.call", {"function", call.function}, {"job_id", call.job_id});
   auto running = run_buffer_process(context.loop, std::move(spec), patience_ms, std::move(wanted));
-  const Result<void> ended = co_await running;
+  const Result<int> ended = co_await running;
   auto reading = io::on_worker(context.loop, [&] {
     auto answer = read_buffer_answer(*folder, call.function == "paths");
     remove_call_folder(*folder);

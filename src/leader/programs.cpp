@@ -12,9 +12,9 @@
 #include "base/sluid.hpp"
 #include "exec/environment.hpp"
 #include "io/clock.hpp"
-#include "io/reap.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "leader/child.hpp"
 #include "leader/effects.hpp"
 #include "leader/job_completions.hpp"
 #include "leader/mail.hpp"
@@ -27,7 +27,7 @@ namespace {
 
 using state::Effect;
 
-/// A program that has ended is noticed after so long, at first and then.
+/// A shipment that has ended is noticed after so long, at first and then.
 constexpr std::uint64_t kLookFirstMs = 10, kLookMs = 200;
 /// Where PrologEpilogTimeout sets no limit.
 constexpr std::int64_t kForeverMs = std::int64_t{365} * 24 * 3600 * 1000;
@@ -158,20 +158,10 @@ io::Task<Result<int>> Effects::run_program(exec::SpawnSpec spec, std::int64_t pa
 }
 
 io::Task<Result<int>> Effects::program_ended(pid_t pid, std::int64_t patience_ms, std::uint64_t epoch) {
-  const auto deadline = io::Deadline::in_ms(static_cast<std::uint64_t>(patience_ms));
-  int status = 0;
-  for (std::uint64_t look_ms = kLookFirstMs; waitpid(pid, &status, WNOHANG) == 0;
-       look_ms = std::min(2 * look_ms, kLookMs)) {
-    if (epoch != leadership_epoch_ || deadline.left_ms() == 0) {
-      kill(-pid, SIGKILL);  // it leads a session of its own
-      io::reap_when_dead(pid);
-      co_return epoch != leadership_epoch_ ? fail(Errc::closed, "ended with our leadership")
-                                : fail(Errc::timed_out, "took too long");
-    }
-    auto pause = rest(look_ms);
-    co_await pause;
-  }
-  FLURM_TRACE("script.ended", {"pid", pid}, {"status", status});
+  auto waiting = child_ended(pauses_, pid, static_cast<std::uint64_t>(patience_ms),
+                             [this, epoch] { return leads_ && epoch == leadership_epoch_; });
+  const Result<int> status = co_await waiting;
+  if (status) FLURM_TRACE("script.ended", {"pid", pid}, {"status", *status});
   co_return status;
 }
 
