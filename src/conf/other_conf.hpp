@@ -2,6 +2,7 @@
 // diagnostics out.
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -135,6 +136,9 @@ struct SlurmdbdConf {
   std::string dbd_host = "localhost", dbd_backup_host;
   std::uint16_t dbd_port = 6819;
   std::uint16_t debug_level = 3;  ///< as SlurmctldDebug
+  std::string debug_level_syslog, log_time_format;  ///< as written; these two say what they mean:
+  std::optional<std::uint16_t> syslog_level;
+  std::uint16_t log_format = 0;
   std::string debug_flags, default_qos;
   std::string log_file;  ///< empty: standard error
   std::uint32_t max_query_time_range_s = kInfinite32;

@@ -59,6 +59,8 @@ Result<void> partition_cpu_bind(std::string_view value, PartitionDef& out);
 
 /// A PreemptMode value: at most one of OFF, CANCEL, REQUEUE, SUSPEND, with GANG or WITHIN.
 Result<std::uint16_t> parse_preempt_mode(std::string_view value);
+/// A LogTimeFormat value, as Slurm's number.
+Result<std::uint16_t> parse_log_time_format(std::string_view value);
 /// State= of NodeName and DownNodes.
 Result<std::uint32_t> parse_node_state(std::string_view value);
 

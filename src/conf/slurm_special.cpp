@@ -93,6 +93,15 @@ Result<std::uint32_t> parse_node_state(std::string_view value) {
   return static_cast<std::uint32_t>(state);
 }
 
+Result<std::uint16_t> parse_log_time_format(std::string_view value) {
+  std::uint64_t format = 0;
+  for (std::string_view part : split_list(value)) {
+    if (same_word(part, "format_stderr")) continue;
+    FLURM_TRY(format, parse_word(part, kLogFormatWords));
+  }
+  return static_cast<std::uint16_t>(format);
+}
+
 Result<void> check_tres_weights(std::string_view weights) {
   for (const std::string_view part : split_list(weights)) {
     const std::string_view name = part.substr(0, part.find('='));
@@ -191,11 +200,7 @@ Result<void> licenses(std::string_view value, Config& out) {
 }
 
 Result<void> log_time_format(std::string_view value, Config& out) {
-  for (std::string_view part : split_list(value)) {
-    if (same_word(part, "format_stderr")) continue;
-    FLURM_TRY(const std::uint64_t format, parse_word(part, kLogFormatWords));
-    out.log_fmt = static_cast<std::uint16_t>(format);
-  }
+  FLURM_TRY(out.log_fmt, parse_log_time_format(value));
   return {};
 }
 

@@ -1,6 +1,7 @@
 // conf/slurmdbd_conf.cpp — slurmdbd.conf(5).
 #include "conf/key_file.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/slurm_keys.hpp"
 
 namespace flurm::conf {
 namespace {
@@ -34,8 +35,10 @@ std::span<const Key<SlurmdbdConf>> slurmdbd_keys() {
       {.name = "DbdPort", .support = kUsed, .field = &C::dbd_port},
       {.name = "DebugFlags", .support = kUsed, .field = &C::debug_flags},
       {.name = "DebugLevel", .support = kUsed, .field = &C::debug_level, .kind = Kind::log_level},
+      {.name = "DebugLevelSyslog", .support = kUsed, .field = &C::debug_level_syslog},
       {.name = "DefaultQOS", .support = kUsed, .field = &C::default_qos},
       {.name = "LogFile", .support = kUsed, .field = &C::log_file},
+      {.name = "LogTimeFormat", .support = kUsed, .field = &C::log_time_format},
       {.name = "MaxQueryTimeRange", .support = kUsed, .field = &C::max_query_time_range_s, .kind = Kind::seconds},
       {.name = "MessageTimeout", .support = kUsed, .field = &C::message_timeout_s},
       {.name = "Parameters", .support = kUsed, .field = &C::parameters},
@@ -61,10 +64,21 @@ std::span<const Key<SlurmdbdConf>> slurmdbd_keys() {
   return kKeys;
 }
 
-/// Keys without a meaning here: FLURM's logs, credentials and connections are what they are.
+/// Keys without a meaning here: FLURM's credentials and connections are what they are.
 constexpr std::string_view kSlurmdbdWithoutEffect[] = {
-    "AllowNoDefAcct", "CommunicationParameters", "DebugLevelSyslog",
-    "LogTimeFormat",  "PluginDir",         "StorageBackupHost", "StorageParameters",       "TCPTimeout"};
+    "AllowNoDefAcct", "CommunicationParameters", "PluginDir", "StorageBackupHost", "StorageParameters", "TCPTimeout"};
+
+/// Warnings only, because the first release ran with anything in these keys.
+void read_log_keys(SlurmdbdConf& conf, const Report& report) {
+  if (const auto level = parse_log_level(conf.debug_level_syslog))
+    conf.syslog_level = *level;
+  else if (!conf.debug_level_syslog.empty())
+    report.warning("DebugLevelSyslog", "is ignored: " + level.error().text);
+  if (const auto format = parse_log_time_format(conf.log_time_format))
+    conf.log_format = *format;
+  else
+    report.warning("LogTimeFormat", "is ignored: " + format.error().text);
+}
 
 }  // namespace
 
@@ -74,7 +88,9 @@ Result<SlurmdbdConf> parse_slurmdbd_conf(std::string_view text, const std::strin
                                    .keys = slurmdbd_keys(),
                                    .without_effect = kSlurmdbdWithoutEffect,
                                    .why = "is accepted but has no effect in FLURM"};
-  return parse_key_file(kind, text, file, include, out);
+  FLURM_TRY(SlurmdbdConf conf, parse_key_file(kind, text, file, include, out));
+  read_log_keys(conf, {out, file, 0});
+  return conf;
 }
 
 }  // namespace flurm::conf

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "base/log.hpp"
+#include "conf/config.hpp"
 #include "conf/values.hpp"
 #include "dbd/periods.hpp"
 #include "dbd/session.hpp"
@@ -158,6 +159,7 @@ wire::DbdConfig Session::configuration_in_numbers() const {
   told.dbd_host = conf.dbd_host;
   told.dbd_port = conf.dbd_port;
   told.debug_level = conf.debug_level;
+  told.syslog_debug = conf.syslog_level.value_or(conf::kLogLevelEnd);
   told.default_qos = conf.default_qos;
   if (conf.all_resources_absolute) told.flags |= wire::DbdConfig::all_resources_absolute;
   told.log_file = conf.log_file;
@@ -210,6 +212,7 @@ Session::Answer Session::configuration(const rpc::Message&) {
   add("DbdPort", std::to_string(conf.dbd_port));
   add("DebugFlags", conf.debug_flags);
   add("DebugLevel", std::string(conf::log_level_word(conf.debug_level)));
+  add("DebugLevelSyslog", conf.syslog_level ? std::string(conf::log_level_word(*conf.syslog_level)) : "");
   add("DefaultQOS", conf.default_qos);
   add("LogFile", conf.log_file);
   add("MaxQueryTimeRange", conf::time_text(conf.max_query_time_range_s));

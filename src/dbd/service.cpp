@@ -101,6 +101,8 @@ daemon::Needs needs_of(const ServiceOptions& options, const conf::SlurmdbdConf& 
       .log_file = conf.log_file.empty() ? daemon::default_log_file(options.config_file, "flurmdbd") : conf.log_file,
       .level = daemon::level_of(conf.debug_level, options.manner.verbose),
       .pid_file = conf.pid_file};
+  if (conf.syslog_level) needs.syslog_debug = *conf.syslog_level;
+  needs.time_format = conf.log_format;
   const store::Place place = place_of(conf);
   if (place.kind == store::Place::Kind::sqlite)
     needs.folders = {{std::filesystem::path(place.path).parent_path().string(), "of StorageLoc in slurmdbd.conf"}};
@@ -132,8 +134,11 @@ class Rereading {
     if (auto read = load_settings(options_.config_file); !read) {
       log(Level::error, "dbd.reconfigure_failed", {{"error", read.error().text}});
     } else {
-      needs_.log_file = needs_of(options_, read->conf, {}).log_file;
-      needs_.level = daemon::level_of(read->conf.debug_level, options_.manner.verbose);
+      const daemon::Needs fresh = needs_of(options_, read->conf, {});
+      needs_.log_file = fresh.log_file;
+      needs_.level = fresh.level;
+      needs_.syslog_debug = fresh.syslog_debug;
+      needs_.time_format = fresh.time_format;
       daemon::open_log(options_.manner, needs_);
       take_debug_flags(read->conf.debug_flags);
       rollup_.set_track_wckey(read->conf.track_wckey);

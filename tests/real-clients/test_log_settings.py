@@ -11,6 +11,7 @@ import threading
 import unittest
 from pathlib import Path
 
+from accounted import Accounted
 from cluster import REAL, Cluster, main, wait_for
 
 CLONE_NEWNS = 0x20000
@@ -69,6 +70,21 @@ class Logs(unittest.TestCase):
                 Path(c.conf).write_text(Path(c.conf).read_text().replace("SyslogDebug=error", "SyslogDebug=info"))
                 c.run("scontrol", "reconfigure")
                 wait_for(lambda: c.submit("--wait") and any(map(of_node.match, lines)), what="the node in syslog")
+
+    def test_the_accounting_daemon(self):
+        with own_syslog() as lines:
+            with Accounted(1, dbd="DebugLevelSyslog=info\nLogTimeFormat=short\n", ours=True) as c:
+                if not REAL:  # in the foreground slurmdbd writes no times
+                    self.assertRegex(c.log("flurmdbd"), r"(?m)^\[?[A-Z][a-z]{2} \d\d \d\d:\d\d:\d\d[] ]")
+                wait_for(lambda: any(re.match(r"<30>.* [sf]lurmdbd\[", line) for line in lines), what="it in syslog")
+                self.assertRegex(c.run("sacctmgr", "show", "config"), r"DebugLevelSyslog += info")
+
+    @unittest.skipIf(REAL, "FLURM's own words")
+    def test_wrong_words_do_not_stop_the_accounting_daemon(self):
+        with Accounted(1, dbd="DebugLevelSyslog=loud\nLogTimeFormat=sundial\n", ours=True) as c:
+            said = c.run(c.bin + "/flurm", "config", "check", c.dir + "/etc/slurmdbd.conf")
+            self.assertRegex(said, r"DebugLevelSyslog: is ignored: .*loud.*debug5")
+            self.assertRegex(said, r"LogTimeFormat: is ignored: .*sundial.*iso8601")
 
     def test_forms_of_the_time(self):
         with with_lines("LogTimeFormat=iso8601_ms\n") as c:
