@@ -32,6 +32,7 @@ std::uint64_t Resource::shared() const {
 
 void Books::set_assoc(Assoc assoc) {
   assoc_by_name_[{assoc.cluster, assoc.account, assoc.user, assoc.partition}] = assoc.id;
+  if (assoc.number() != assoc.id) assoc_by_number_[{assoc.cluster, assoc.number()}] = assoc.id;
   const std::uint32_t id = assoc.id;
   assocs_.set(id, std::move(assoc));
 }
@@ -40,7 +41,37 @@ void Books::erase_assoc(std::uint32_t id) {
   const Assoc* assoc = assocs_.find(id);
   if (!assoc) return;
   assoc_by_name_.erase({assoc->cluster, assoc->account, assoc->user, assoc->partition});
+  assoc_by_number_.erase({assoc->cluster, assoc->number()});
   assocs_.erase(id);
+}
+
+namespace {
+
+std::uint32_t next_number(Table<std::string, LastNumbers>& table, const std::string& cluster,
+                          std::uint32_t LastNumbers::*kind) {
+  const LastNumbers* old = table.find(cluster);
+  LastNumbers last = old ? *old : LastNumbers{.cluster = cluster};
+  const std::uint32_t number = ++(last.*kind);
+  table.set(cluster, std::move(last));
+  return number;
+}
+
+}  // namespace
+
+void Books::give_number(Assoc& assoc) {
+  assoc.id = next_assoc_id++;
+  assoc.cluster_number = next_number(last_numbers, assoc.cluster, &LastNumbers::assoc);
+}
+
+void Books::give_number(Wckey& wckey) {
+  wckey.id = next_wckey_id++;
+  wckey.cluster_number = next_number(last_numbers, wckey.cluster, &LastNumbers::wckey);
+}
+
+const Assoc* Books::find_assoc(const std::string& cluster, std::uint32_t number) const {
+  const auto at = assoc_by_number_.find({cluster, number});
+  const Assoc* assoc = assocs_.find(at == assoc_by_number_.end() ? number : at->second);
+  return assoc && assoc->cluster == cluster && assoc->number() == number ? assoc : nullptr;
 }
 
 const Assoc* Books::find_assoc(const std::string& cluster, const std::string& account, const std::string& user,

@@ -52,6 +52,7 @@ class Books {
   Table<std::uint32_t, Wckey> wckeys;
   Table<std::uint32_t, Resource> resources;
   Table<std::string, Federation> federations;
+  Table<std::string, LastNumbers> last_numbers;
 
   const Table<std::uint32_t, Assoc>& assocs() const { return assocs_; }
   void set_assoc(Assoc assoc);
@@ -60,6 +61,8 @@ class Books {
   /// With `partition` empty: that of all partitions. Deleted ones too.
   const Assoc* find_assoc(const std::string& cluster, const std::string& account, const std::string& user,
                           const std::string& partition) const;
+  /// By Assoc::number(). Deleted ones too.
+  const Assoc* find_assoc(const std::string& cluster, std::uint32_t number) const;
   /// One of the user's associations with the account that is not deleted, before others that of all partitions; null: none.
   const Assoc* user_assoc(const std::string& cluster, const std::string& account, const std::string& user) const;
   /// The account's own association, if it is not deleted.
@@ -88,7 +91,11 @@ class Books {
   };
   std::vector<Placed> tree(const std::string& cluster) const;
 
-  /// Numbers for new records; they are never used twice.
+  /// Gives a new record its id and its cluster's next number.
+  void give_number(Assoc& assoc);
+  void give_number(Wckey& wckey);
+
+  /// Ids for new records; they are never used twice.
   std::uint32_t next_assoc_id = 1, next_qos_id = 1, next_wckey_id = 1, next_tres_id = tres_first_dynamic,
                 next_resource_id = 1;
 
@@ -96,6 +103,8 @@ class Books {
   using Name = std::tuple<std::string, std::string, std::string, std::string>;
   Table<std::uint32_t, Assoc> assocs_;
   std::map<Name, std::uint32_t> assoc_by_name_;
+  /// Only those whose number is not their id: a controller, which copies its books often, has none.
+  std::map<std::pair<std::string, std::uint32_t>, std::uint32_t> assoc_by_number_;
 };
 
 /// What an empty set of books begins with: the TRES that always exist, the QOS "normal", the account and the user root.

@@ -19,8 +19,7 @@ void add_cluster(Books& books, Cluster cluster, const Assoc& root, TimeS now) {
   account.user.clear();
   account.partition.clear();
   if (account.qos.empty()) account.qos = {1};  // the QOS "normal"
-  const Assoc* old = books.find_assoc(name, "root", "", "");
-  account.id = old ? old->id : books.next_assoc_id++;
+  number_as(books, account, books.find_assoc(name, "root", "", ""));
   account.parent_id = 0;
   account.deleted = false;
   account.created = account.modified = now;
@@ -40,7 +39,7 @@ Result<const Assoc*> add_assoc(Books& books, const Assoc& wish, const std::strin
   const Assoc* old = books.find_assoc(wish.cluster, wish.account, wish.user, wish.partition);
   if (old && !old->deleted) return nullptr;
   Assoc assoc = wish;
-  assoc.id = old ? old->id : books.next_assoc_id++;
+  number_as(books, assoc, old);
   assoc.parent_id = above->id;
   assoc.rank = old ? old->rank : rank;
   assoc.deleted = false;
@@ -131,7 +130,7 @@ void remove_assocs(Books& books, const std::set<std::uint32_t>& ids, const std::
       continue;
     }
     Assoc kept;
-    kept.id = id;
+    number_as(books, kept, old);
     kept.cluster = old->cluster;
     kept.account = old->account;
     kept.user = old->user;

@@ -7,6 +7,14 @@
 
 namespace flurm::acct {
 
+/// A record that comes back has the id and number of `old`; without one it gets new ones.
+template <class Record>
+void number_as(Books& books, Record& record, const Record* old) {
+  if (!old) return books.give_number(record);
+  record.id = old->id;
+  record.cluster_number = old->cluster_number;
+}
+
 /// The cluster with the root account's association and root's in it. `root`: limits and QOS of the root account's.
 /// A deleted cluster comes back.
 void add_cluster(Books& books, Cluster cluster, const Assoc& root, TimeS now);

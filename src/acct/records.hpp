@@ -69,6 +69,9 @@ struct AssocLimits {
 };
 
 /// An account on a cluster, or a user in it. The tree: `parent_id` is the account's association above; 0 for the root.
+///
+/// `id` is the key of the books, over all clusters, and never leaves them. Messages, jobs, reservations and usage name an
+/// association by its cluster and number(), which each cluster counts for itself.
 struct Assoc {
   std::uint32_t id = 0;
   std::string cluster, account;
@@ -88,6 +91,9 @@ struct Assoc {
   std::string comment;
   /// As much as its column holds.
   static constexpr std::size_t kCommentMax = 4000;
+  /// 0: the same as `id`, as in a controller's books and for what the first release made.
+  std::uint32_t cluster_number = 0;
+  std::uint32_t number() const { return cluster_number ? cluster_number : id; }
   bool operator==(const Assoc&) const = default;
 };
 
@@ -127,7 +133,16 @@ struct Wckey {
   std::string cluster, user, name;
   bool is_default = false, deleted = false;
   TimeS created, modified;
+  std::uint32_t cluster_number = 0;  ///< as of Assoc
+  std::uint32_t number() const { return cluster_number ? cluster_number : id; }
   bool operator==(const Wckey&) const = default;
+};
+
+/// The last numbers that a cluster's associations and wckeys got. They outlive the cluster, as its usage does.
+struct LastNumbers {
+  std::string cluster;
+  std::uint32_t assoc = 0, wckey = 0;
+  bool operator==(const LastNumbers&) const = default;
 };
 
 /// Something that is counted and shared by clusters, licenses of a server above all: "name@server".

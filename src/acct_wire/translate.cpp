@@ -166,7 +166,7 @@ void change(Qos& qos, const wire::QosRec& wish) {
 
 wire::AssocRec to_wire(const Assoc& assoc) {
   wire::AssocRec rec;
-  rec.id = assoc.id;
+  rec.id = assoc.number();
   rec.cluster = assoc.cluster;
   rec.acct = assoc.account;
   rec.user = assoc.user;
@@ -382,7 +382,7 @@ wire::UserRec to_wire(const User& user) {
 
 wire::WckeyRec to_wire(const Wckey& wckey) {
   wire::WckeyRec rec;
-  rec.id = wckey.id;
+  rec.id = wckey.number();
   rec.cluster = wckey.cluster;
   rec.user = wckey.user;
   rec.name = wckey.name;

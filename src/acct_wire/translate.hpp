@@ -9,7 +9,7 @@ namespace flurm::acct {
 wire::TresRec to_wire(const Tres& tres);
 /// `all`: for the size of the set of those that it may preempt.
 wire::QosRec to_wire(const Qos& qos, const Books& all);
-/// As it is; without place in the tree and names above it.
+/// As it is; without place in the tree and names above it. `parent_id` is the id above, not yet its number.
 wire::AssocRec to_wire(const Assoc& assoc);
 wire::ClusterRec to_wire(const Cluster& cluster);
 wire::AccountRec to_wire(const Account& account);

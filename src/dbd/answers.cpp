@@ -31,8 +31,9 @@ std::string lineage(const acct::Books& books, const acct::Assoc& assoc) {
 wire::AssocRec tell_assoc(const acct::Books& books, const acct::Books::Placed& placed, bool with_limits_above) {
   const acct::Assoc& assoc = *placed.assoc;
   wire::AssocRec rec = to_wire(with_limits_above && !assoc.deleted ? books.effective(assoc) : assoc);
-  if (const acct::Assoc* above = books.assocs().find(assoc.parent_id); above && assoc.user.empty())
-    rec.parent_acct = above->account;
+  const acct::Assoc* above = books.assocs().find(assoc.parent_id);
+  rec.parent_id = above ? above->number() : 0;
+  if (above && assoc.user.empty()) rec.parent_acct = above->account;
   rec.lft = placed.left;
   rec.rgt = placed.right;
   rec.lineage = lineage(books, assoc);
@@ -236,7 +237,8 @@ wire::WckeyList get_wckeys(const Question& question, const wire::WckeyCond& cond
   for (const auto& [id, each] : question.books->wckeys.rows()) {
     if (each->deleted && !cond.with_deleted) continue;
     if (!wanted(cond.cluster_list, each->cluster) || !wanted(cond.user_list, each->user) ||
-        !wanted(cond.name_list, each->name) || !wanted(cond.id_list, id) || (cond.only_defs && !each->is_default))
+        !wanted(cond.name_list, each->name) || !wanted(cond.id_list, each->number()) ||
+        (cond.only_defs && !each->is_default))
       continue;
     answer.list.push_back(to_wire(*each));
   }
@@ -253,9 +255,8 @@ std::vector<const acct::Assoc*> assocs_of(const acct::Books& books, const acct::
   std::vector<const acct::Assoc*> found;
   for (std::size_t at = line.where.find(kKey); at != line.where.npos; at = line.where.find(kKey, at)) {
     at += kKey.size();
-    if (const acct::Assoc* assoc =
-            books.assocs().find(static_cast<std::uint32_t>(std::strtoul(line.where.c_str() + at, nullptr, 10))))
-      found.push_back(assoc);
+    const auto number = static_cast<std::uint32_t>(std::strtoul(line.where.c_str() + at, nullptr, 10));
+    if (const acct::Assoc* assoc = books.find_assoc(line.cluster, number)) found.push_back(assoc);
   }
   return found;
 }

@@ -121,20 +121,20 @@ std::optional<Outcome> take_assocs(const Change& change, const std::set<std::uin
   if (!refused.empty()) return Outcome::list(std::move(refused), Errc::no_remove_default_account);
   std::map<std::string, std::vector<std::uint32_t>> by_cluster;
   for (std::uint32_t id : all)
-    if (const acct::Assoc* assoc = books.assocs().find(id)) by_cluster[assoc->cluster].push_back(id);
+    if (const acct::Assoc* assoc = books.assocs().find(id)) by_cluster[assoc->cluster].push_back(assoc->number());
   std::vector<std::string> running;
   std::set<std::uint32_t> used;
   const auto read = change.store.read([&](store::Reader& reader) {
     for (const auto& [cluster, list] : by_cluster) {
       for (const acct::Job& job : reader.running_jobs(cluster, list)) {
-        const acct::Assoc* assoc = books.assocs().find(job.assoc_id);
+        const acct::Assoc* assoc = books.find_assoc(cluster, job.assoc_id);
         std::string text = fmt::format("JobID = {:<10} C = {:<10} A = {:<10} U = {:<9}", job.job_id, cluster,
                                        assoc->account, assoc->user);
         if (!assoc->partition.empty()) text += " P = " + assoc->partition;
         running.push_back(std::move(text));
       }
-      for (std::uint32_t id : list)
-        if (reader.has_jobs(cluster, std::span(&id, 1))) used.insert(id);
+      for (std::uint32_t number : list)
+        if (reader.has_jobs(cluster, std::span(&number, 1))) used.insert(books.find_assoc(cluster, number)->id);
     }
   });
   if (!read) return Outcome::refused(read.error().code, read.error().text);

@@ -56,7 +56,7 @@ bool make_default_wckey(const Change& change, const std::string& cluster, const 
 /// Associations by their clusters, as the transaction log has them: "(id_assoc=7 || id_assoc=9)".
 class Touched {
  public:
-  void add(const std::string& cluster, std::uint32_t id);
+  void add(const acct::Assoc& assoc);
   /// A line for each cluster.
   void note(const Change& change, const std::string& info) const;
 

@@ -47,9 +47,9 @@ std::string told(const acct::Assoc& assoc, const std::string& parent, const wire
 
 }  // namespace
 
-void Touched::add(const std::string& cluster, std::uint32_t id) {
-  std::string& text = by_cluster_[cluster];
-  text += fmt::format("{}id_assoc={}", text.empty() ? "" : " || ", id);
+void Touched::add(const acct::Assoc& assoc) {
+  std::string& text = by_cluster_[assoc.cluster];
+  text += fmt::format("{}id_assoc={}", text.empty() ? "" : " || ", assoc.number());
 }
 
 void Touched::note(const Change& change, const std::string& info) const {
@@ -94,7 +94,7 @@ Outcome add_assocs(const Change& change, const wire::AssocList& message) {
     if (!*added) continue;
     const std::uint32_t id = (*added)->id;
     change.as(wire::MsgType::DBD_ADD_ASSOCS)
-        .note(fmt::format("id_assoc={}", id), told(**added, parent, each), each.cluster);
+        .note(fmt::format("id_assoc={}", (*added)->number()), told(**added, parent, each), each.cluster);
     if (each.user.empty()) continue;
     touched.emplace(each.cluster, each.user);
     // A coordinator chooses the default only for users that have none.
@@ -193,7 +193,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
     changed.modified = change.now;
     const std::uint32_t id = changed.id;
     const bool user = !changed.user.empty();
-    touched.add(changed.cluster, id);
+    touched.add(changed);
     books.set_assoc(std::move(changed));
     if (wish.is_def == 1 && user) acct::make_default(books, id, change.now);
     if (!user) name_heirs(books, *books.assocs().find(id), wish, names);
@@ -220,7 +220,7 @@ Outcome remove_assocs(const Change& change, const wire::AssocCond& cond) {
     if (!is_op && !coordinates.contains(governing)) return Outcome::refused(Errc::success, "No error");
     names.push_back(describe(books, assoc, true));
     ids.insert(assoc.id);
-    touched.add(assoc.cluster, assoc.id);
+    touched.add(assoc);
   }
   if (names.empty()) return Outcome::nothing(Errc::no_change_in_data);
   if (auto refused = take_assocs(change, ids, ids)) return *refused;

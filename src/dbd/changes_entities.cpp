@@ -67,8 +67,8 @@ Outcome add_clusters(const Change& change, const wire::ClusterList& message) {
     const std::string limits = in_words(each.root_assoc);
     change.note(each.name, fmt::format("name='{}'{}{}", each.name, limits.empty() ? "" : ", ", limits));
     change.as(wire::MsgType::DBD_ADD_ASSOCS)
-        .note(fmt::format("id_assoc={}", change.books.default_assoc(each.name, "root")->id), "acct='root', user='root'",
-              each.name);
+        .note(fmt::format("id_assoc={}", change.books.default_assoc(each.name, "root")->number()),
+              "acct='root', user='root'", each.name);
   }
   return Outcome::done();
 }
@@ -325,7 +325,7 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
         if (row->deleted || !wanted(clusters, cluster)) continue;
         const acct::Assoc* assoc = books.user_assoc(cluster, wish.default_acct, now_called);
         if (!assoc) continue;
-        now_default.add(cluster, assoc->id);
+        now_default.add(*assoc);
         acct::make_default(books, assoc->id, change.now);
       }
     }
@@ -334,7 +334,7 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
         if (!row->deleted && wanted(clusters, cluster) &&
             make_default_wckey(change, cluster, now_called, wish.default_wckey))
           change.as(wire::MsgType::DBD_MODIFY_WCKEYS)
-              .note(fmt::format("id_wckey='{}'", books.find_wckey(cluster, now_called, wish.default_wckey)->id),
+              .note(fmt::format("id_wckey='{}'", books.find_wckey(cluster, now_called, wish.default_wckey)->number()),
                     "is_def=1", cluster);
     }
   }
@@ -369,7 +369,7 @@ Outcome remove_users(const Change& change, const wire::UserCond& cond) {
   std::map<std::string, std::vector<std::string>> wckeys;  // by cluster
   for (const auto& [id, each] : books.wckeys.copy()) {
     if (!going.contains(each->user)) continue;
-    wckeys[each->cluster].push_back(std::to_string(id));
+    wckeys[each->cluster].push_back(std::to_string(each->number()));
     books.wckeys.erase(id);
   }
   for (const auto& [cluster, ids_there] : wckeys)

@@ -113,14 +113,14 @@ Outcome add_wckeys(const Change& change, const wire::WckeyList& message) {
     const acct::Wckey* old = change.books.find_wckey(each.cluster, each.user, each.name);
     if (!old || old->deleted) {
       acct::Wckey wckey;
-      wckey.id = old ? old->id : change.books.next_wckey_id++;
       wckey.cluster = each.cluster;
+      acct::number_as(change.books, wckey, old);
       wckey.user = each.user;
       wckey.name = each.name;
       wckey.created = wckey.modified = change.now;
       change.as(wire::MsgType::DBD_ADD_WCKEYS)
-          .note(fmt::format("id_wckey={}", wckey.id), fmt::format("wckey='{}', user='{}'", each.name, each.user),
-                each.cluster);
+          .note(fmt::format("id_wckey={}", wckey.number()),
+                fmt::format("wckey='{}', user='{}'", each.name, each.user), each.cluster);
       change.books.wckeys.set(wckey.id, std::move(wckey));
     }
     if (each.is_def == 1) make_default_wckey(change, each.cluster, each.user, each.name);
@@ -132,7 +132,7 @@ Outcome remove_wckeys(const Change& change, const wire::WckeyCond& cond) {
   std::vector<std::string> names;
   for (const auto& [id, each] : change.books.wckeys.copy()) {
     if (each->deleted || !wanted(cond.cluster_list, each->cluster) || !wanted(cond.user_list, each->user) ||
-        !wanted(cond.name_list, each->name) || !wanted(cond.id_list, id))
+        !wanted(cond.name_list, each->name) || !wanted(cond.id_list, each->number()))
       continue;
     acct::Wckey kept = *each;
     kept.deleted = true;

@@ -80,7 +80,14 @@ class Import {
       empty = reader.mark("last_job") == 0 && reader.mark("last_transaction") == 0;
     }));
     const bool founded = loaded.books->clusters.size() == 0 && loaded.books->users.size() <= 1;
-    if (under_way && !founded) return {};
+    if (under_way && !founded) {
+      // It goes on with the numbers that it began with, which may have been the first release's.
+      all_.books = *loaded.books;
+      return target_.write([&](Writer& writer) -> Result<void> {
+        for (auto& [name, numbers] : all_.clusters) numbers = find_renumbered(writer, name);
+        return {};
+      });
+    }
     if (!founded || !empty)
       return fail(Errc::einval, "the store holds accounting already: an import needs one that is empty");
     FLURM_TRY_VOID(target_.write([&](Writer& writer) -> Result<void> {

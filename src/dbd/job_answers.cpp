@@ -314,7 +314,7 @@ wire::JobRec JobRecords::tell(const acct::Job& job) {
   rec.exitcode = static_cast<std::uint32_t>(job.exit_code);
   rec.jobid = job.job_id;
   rec.jobname = job.name;
-  if (const acct::Assoc* assoc = filter_.books.assocs().find(job.assoc_id)) {
+  if (const acct::Assoc* assoc = filter_.books.find_assoc(job.cluster, job.assoc_id)) {
     rec.user = assoc->user;
     if (rec.account.empty()) rec.account = assoc->account;
     rec.lft = place(*assoc);
@@ -402,8 +402,10 @@ wire::JobList get_jobs(const Question& question, const wire::JobCond& cond) {
     if (question.hidden.jobs || (cond.flags & (wire::JobCond::scripts_only | wire::JobCond::environments_only) &&
                                  !is_operator(*question.books, question.actor))) {
       const std::set<std::uint32_t> own = own_assocs(*question.books, question.actor);
-      std::erase_if(jobs,
-                    [&](const acct::Job& job) { return job.uid != question.actor.uid && !own.contains(job.assoc_id); });
+      std::erase_if(jobs, [&](const acct::Job& job) {
+        const acct::Assoc* assoc = question.books->find_assoc(job.cluster, job.assoc_id);
+        return job.uid != question.actor.uid && !(assoc && own.contains(assoc->id));
+      });
     }
     JobRecords records(job_filter, reader, jobs);
     answer.list.reserve(jobs.size());

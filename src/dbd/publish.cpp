@@ -118,7 +118,7 @@ void assoc_updates(Collected& out, const acct::Books& before, const acct::Books&
   for (const auto& [id, rec] : old) {
     if (fresh.contains(id)) continue;
     wire::AssocRec gone;
-    gone.id = id;
+    gone.id = rec.id;
     gone.cluster = cluster;
     out.of(UpdateType::remove_assoc).assocs.push_back(std::move(gone));
   }

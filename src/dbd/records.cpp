@@ -63,7 +63,7 @@ void Reporter::touch(TimeS when) {
 
 Charged charged(const acct::Books& books, const std::string& cluster, const wire::DbdJobStart& message) {
   Charged found{"", as_utf8(message.wckey, store::kNameChars)};  // as its column will have it
-  if (const acct::Assoc* assoc = books.assocs().find(message.assoc_id)) found.user = assoc->user;
+  if (const acct::Assoc* assoc = books.find_assoc(cluster, message.assoc_id)) found.user = assoc->user;
   if (!found.wckey.empty()) return found;
   found.wckey = "*";
   for (const auto& [id, wckey] : books.wckeys.rows())
@@ -120,7 +120,7 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   Charged to = charged(reporter.books, reporter.cluster, m);
   if (reporter.track_wckey) {
     if (const acct::Wckey* wckey = reporter.books.find_wckey(reporter.cluster, to.user, to.wckey))
-      job.wckey_id = wckey->id;
+      job.wckey_id = wckey->number();
     job.wckey = std::move(to.wckey);
   }
   if (!to.user.empty()) job.user = std::move(to.user);
@@ -347,7 +347,7 @@ std::string modify_job(Reporter& reporter, acct::Job job, const wire::JobRec& wi
   if (!wish.wckey.empty()) {
     job.wckey = wish.wckey;
     if (const acct::Wckey* wckey = reporter.books.find_wckey(job.cluster, job.user, wish.wckey))
-      job.wckey_id = wckey->id;
+      job.wckey_id = wckey->number();
     reporter.writer.stale_from(job.cluster, job.start ? job.start : job.eligible);
   }
   job.modified = reporter.now;

@@ -24,7 +24,7 @@ namespace {
 bool matches(const acct::Books& books, const acct::Assoc& assoc, const wire::AssocCond& cond) {
   if (cond.only_defs && !assoc.is_default) return false;
   if (!wanted(cond.acct_list, assoc.account) || !wanted(cond.partition_list, assoc.partition)) return false;
-  if (!wanted(cond.id_list, assoc.id) || !wanted(cond.def_qos_id_list, assoc.limits.def_qos_id)) return false;
+  if (!wanted(cond.id_list, assoc.number()) || !wanted(cond.def_qos_id_list, assoc.limits.def_qos_id)) return false;
   if (cond.user_list) {
     if (cond.user_list->empty() ? assoc.user.empty() : !wanted(*cond.user_list, assoc.user)) return false;
   }

@@ -320,8 +320,8 @@ Result<void> Session::add_wckeys(const std::string& cluster, const std::set<Char
     for (const Charged& each : missing) {
       if (changed.find_wckey(cluster, each.user, each.wckey)) continue;
       acct::Wckey wckey;
-      wckey.id = changed.next_wckey_id++;
       wckey.cluster = cluster;
+      changed.give_number(wckey);
       wckey.user = each.user;
       wckey.name = each.wckey;
       wckey.created = wckey.modified = now;

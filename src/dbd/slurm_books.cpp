@@ -2,7 +2,6 @@
 // slurmdbd's database as books.
 #include <algorithm>
 #include <charconv>
-#include <set>
 #include <tuple>
 
 #include "dbd/slurm_tables.hpp"
@@ -151,36 +150,20 @@ acct::Assoc assoc_of(const SlurmRow& row) {
   return assoc;
 }
 
-/// Hands out the old number where no cluster before has it, and else the next new one.
-class Numbering {
- public:
-  explicit Numbering(std::uint32_t& next) : next_(next) {}
-  std::uint32_t take(std::uint32_t old) {
-    if (taken_.insert(old).second) return old;
-    taken_.insert(next_);
-    return next_++;
-  }
-
- private:
-  std::set<std::uint32_t> taken_;
-  std::uint32_t& next_;  // above all old ones
-};
-
 struct Placed {
   acct::Assoc assoc;
   std::string parent;
   std::tuple<std::int64_t, std::string> order;  // of the tree: the left number, or since 23.11 the lineage
 };
 
-void add_assocs(SlurmBooks& all, const std::string& cluster, const SlurmTable& table, Numbering& numbering) {
-  Renumbered& numbered = all.clusters[cluster];
+void add_assocs(SlurmBooks& all, const std::string& cluster, const SlurmTable& table) {
   std::vector<Placed> list;
   table.each("ORDER BY id_assoc", {}, [&](const SlurmRow& row) {
     Placed each{
         assoc_of(row), row.text("parent_acct"), {static_cast<std::int64_t>(row.number("lft")), row.text("lineage")}};
     each.assoc.cluster = cluster;
-    each.assoc.id = numbering.take(row.small("id_assoc"));
-    numbered.assocs[row.small("id_assoc")] = each.assoc.id;
+    each.assoc.id = all.books.next_assoc_id++;
+    each.assoc.cluster_number = row.small("id_assoc");
     list.push_back(std::move(each));
   });
   std::map<std::string, std::uint32_t> accounts;
@@ -197,16 +180,16 @@ void add_assocs(SlurmBooks& all, const std::string& cluster, const SlurmTable& t
   }
 }
 
-void add_wckeys(SlurmBooks& all, const std::string& cluster, const SlurmTable& table, Numbering& numbering) {
+void add_wckeys(SlurmBooks& all, const std::string& cluster, const SlurmTable& table) {
   table.each("ORDER BY id_wckey", {}, [&](const SlurmRow& row) {
     acct::Wckey wckey;
-    wckey.id = numbering.take(row.small("id_wckey"));
+    wckey.id = all.books.next_wckey_id++;
+    wckey.cluster_number = row.small("id_wckey");
     wckey.cluster = cluster;
     wckey.user = row.text("user");
     wckey.name = row.text("wckey_name");
     wckey.is_default = row.flag("is_def");
     stamp(row, wckey);
-    all.clusters[cluster].wckeys[row.small("id_wckey")] = wckey.id;
     const std::uint32_t id = wckey.id;
     all.books.wckeys.set(id, std::move(wckey));
   });
@@ -289,29 +272,21 @@ SlurmBooks read_books(store::Session& session) {
   SlurmTable(session, "cluster_table").each("ORDER BY name", {}, [&](const SlurmRow& row) {
     clusters.push_back(cluster_of(row));
   });
-  struct Tables {
-    SlurmTable assocs, wckeys, events, jobs;
+  // What was purged or removed counts, too: archives may bring it back, or name it.
+  const auto last = [](const SlurmTable& of, const char* column) {
+    return static_cast<std::uint64_t>(std::max(of.number(std::string("MAX(") + column + ")"), of.last_given()));
   };
-  std::vector<Tables> tables;
-  for (const acct::Cluster& each : clusters) {
-    const auto table = [&](const char* name) { return SlurmTable(session, each.name + name); };
-    tables.push_back({table("_assoc_table"), table("_wckey_table"), table("_event_table"), table("_job_table")});
-    const auto above = [](const SlurmTable& of, const char* column) {
-      return static_cast<std::uint32_t>(of.number(std::string("MAX(") + column + ")")) + 1;
-    };
-    all.books.next_assoc_id = std::max(all.books.next_assoc_id, above(tables.back().assocs, "id_assoc"));
-    all.books.next_wckey_id = std::max(all.books.next_wckey_id, above(tables.back().wckeys, "id_wckey"));
-  }
-  Numbering assocs(all.books.next_assoc_id), wckeys(all.books.next_wckey_id);
   std::uint64_t jobs = 0;
-  for (std::size_t i = 0; i < clusters.size(); ++i) {
-    acct::Cluster& cluster = clusters[i];
+  for (acct::Cluster& cluster : clusters) {
+    const auto table = [&](const char* name) { return SlurmTable(session, cluster.name + name); };
     all.clusters[cluster.name].jobs = jobs;
-    // Those that were purged count, too: archives may bring them back.
-    jobs += static_cast<std::uint64_t>(std::max(tables[i].jobs.number("MAX(job_db_inx)"), tables[i].jobs.last_given()));
-    add_assocs(all, cluster.name, tables[i].assocs, assocs);
-    add_wckeys(all, cluster.name, tables[i].wckeys, wckeys);
-    tables[i].events.each("WHERE node_name = '' ORDER BY time_start DESC LIMIT 1", {}, [&](const SlurmRow& row) {
+    jobs += last(table("_job_table"), "job_db_inx");
+    const SlurmTable assocs = table("_assoc_table"), wckeys = table("_wckey_table");
+    add_assocs(all, cluster.name, assocs);
+    add_wckeys(all, cluster.name, wckeys);
+    all.books.last_numbers.set(cluster.name, {cluster.name, static_cast<std::uint32_t>(last(assocs, "id_assoc")),
+                                              static_cast<std::uint32_t>(last(wckeys, "id_wckey"))});
+    table("_event_table").each("WHERE node_name = '' ORDER BY time_start DESC LIMIT 1", {}, [&](const SlurmRow& row) {
       cluster.nodes = row.text("cluster_nodes");
       cluster.tres = acct::parse_tres(row.text("tres"));
     });

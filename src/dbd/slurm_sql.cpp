@@ -293,7 +293,7 @@ class Loading {
       writer_.add(job);
     }
     if (number != 0) numbers_[{cluster, number}] = job.db_index;
-    const acct::Assoc* assoc = books_.assocs().find(job.assoc_id);
+    const acct::Assoc* assoc = books_.find_assoc(cluster, job.assoc_id);
     job.user = assoc ? assoc->user : "";
     writer_.put(job);
     return {};

@@ -85,7 +85,7 @@ acct::Job job_of(const SlurmRow& row, const std::string& cluster, const SlurmBoo
   job.db_index += numbers.jobs;
   job.assoc_id = renumbered(numbers.assocs, job.assoc_id);
   job.wckey_id = renumbered(numbers.wckeys, job.wckey_id);
-  if (const acct::Assoc* assoc = all.books.assocs().find(job.assoc_id)) job.user = assoc->user;
+  if (const acct::Assoc* assoc = all.books.find_assoc(cluster, job.assoc_id)) job.user = assoc->user;
   return job;
 }
 

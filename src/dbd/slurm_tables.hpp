@@ -75,7 +75,7 @@ class SlurmTable {
 
 /// Numbers that clusters have in common there and that must differ here. The first cluster keeps its own.
 struct Renumbered {
-  std::map<std::uint32_t, std::uint32_t> assocs, wckeys;
+  std::map<std::uint32_t, std::uint32_t> assocs, wckeys;  ///< only the first release's import changed these
   std::uint64_t jobs = 0;  ///< what a job's number grows by
 };
 

@@ -39,13 +39,15 @@ Result<ById> usage_by_id(const Question& question, const std::string& cluster, s
     auto operator<=>(const Key&) const = default;
   };
   std::map<Key, std::uint64_t> sums;
-  for (const store::IdUsage& row : rows)
-    for (std::uint32_t id = row.id; id != 0;) {
-      if (wanted.contains(id)) sums[{id, row.start, row.tres}] += row.alloc;
-      const bool grouped = kind == store::UsageOf::associations && !own_only;
-      const acct::Assoc* assoc = grouped ? question.books->assocs().find(id) : nullptr;
-      id = assoc ? assoc->parent_id : 0;
-    }
+  const bool grouped = kind == store::UsageOf::associations && !own_only;
+  for (const store::IdUsage& row : rows) {
+    const auto add = [&](std::uint32_t number) {
+      if (number != 0 && wanted.contains(number)) sums[{number, row.start, row.tres}] += row.alloc;
+    };
+    add(row.id);
+    const acct::Assoc* at = grouped ? question.books->find_assoc(cluster, row.id) : nullptr;
+    while (at && (at = question.books->assocs().find(at->parent_id))) add(at->number());
+  }
   ById found;
   for (const auto& [key, alloc] : sums)
     found[key.id].push_back({alloc, tell_tres(*question.books, key.tres), key.id, 0, key.start});
@@ -62,9 +64,9 @@ Result<ById> usage_by_qos(const Question& question, const std::string& cluster, 
   const auto add = [&](const acct::JobUse& job) {
     if (!qos.empty() && std::ranges::find(qos, job.qos_id) == qos.end()) return;
     acct::used_between(job, asked.start, asked.end, [&](std::uint32_t tres, std::uint64_t amount) {
-      for (const acct::Assoc* at = question.books->assocs().find(job.assoc_id); at;
+      for (const acct::Assoc* at = question.books->find_assoc(cluster, job.assoc_id); at;
            at = question.books->assocs().find(at->parent_id))
-        if (wanted.contains(at->id)) sums[{at->id, job.qos_id, tres}] += amount;
+        if (wanted.contains(at->number())) sums[{at->number(), job.qos_id, tres}] += amount;
     });
   };
   FLURM_TRY_VOID(question.store.read([&](store::Reader& reader) {

@@ -160,6 +160,7 @@ void columns(Columns& c, acct::Assoc& r) {
   c("created", r.created);
   c("modified", r.modified);
   c("comment", r.comment);
+  c("cluster_number", r.cluster_number);
 }
 
 void columns(Columns& c, acct::Qos& r) {
@@ -218,6 +219,13 @@ void columns(Columns& c, acct::Wckey& r) {
   c("deleted", r.deleted);
   c("created", r.created);
   c("modified", r.modified);
+  c("cluster_number", r.cluster_number);
+}
+
+void columns(Columns& c, acct::LastNumbers& r) {
+  c("cluster", r.cluster);
+  c("assoc", r.assoc);
+  c("wckey", r.wckey);
 }
 
 void columns(Columns& c, acct::Resource& r) {

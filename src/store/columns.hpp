@@ -95,6 +95,7 @@ void columns(Columns& c, acct::Assoc& r);
 void columns(Columns& c, acct::Qos& r);
 void columns(Columns& c, acct::Tres& r);
 void columns(Columns& c, acct::Wckey& r);
+void columns(Columns& c, acct::LastNumbers& r);
 void columns(Columns& c, acct::Resource& r);
 void columns(Columns& c, acct::Federation& r);
 void columns(Columns& c, acct::Transaction& r);

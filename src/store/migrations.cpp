@@ -97,6 +97,16 @@ const std::vector<Migration>& migrations() {
       {6, {first_schema().begin(), first_schema().end()}},
       {7, {"ALTER TABLE jobs ADD COLUMN sluid BIGINT NOT NULL DEFAULT 0", "CREATE INDEX jobs_by_sluid ON jobs (sluid)"}},
       {8, {"ALTER TABLE assocs ADD COLUMN comment VARCHAR(4000) NOT NULL DEFAULT ''"}},
+      // Each cluster that has left a trace goes on behind the one sequence that all had, so no number is given twice.
+      {9,
+       {"ALTER TABLE assocs ADD COLUMN cluster_number BIGINT NOT NULL DEFAULT 0",
+        "ALTER TABLE wckeys ADD COLUMN cluster_number BIGINT NOT NULL DEFAULT 0",
+        "CREATE TABLE last_numbers (cluster VARCHAR(190) NOT NULL, assoc BIGINT NOT NULL, wckey BIGINT NOT NULL, "
+        "PRIMARY KEY (cluster))",
+        "DELETE FROM last_numbers",  // of a try that was interrupted
+        "INSERT INTO last_numbers (cluster, assoc, wckey) SELECT known.name, a.value - 1, w.value - 1 FROM (SELECT "
+        "name FROM clusters UNION SELECT cluster FROM wckeys UNION SELECT cluster FROM rollups) known, meta a, meta w "
+        "WHERE a.name = 'next_assoc' AND w.name = 'next_wckey'"}},
   };
   return kMigrations;
 }

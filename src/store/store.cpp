@@ -87,6 +87,7 @@ void save_books(Session& session, const acct::Books& before, const acct::Books& 
   save_table(session, "wckeys", "id", before.wckeys, after.wckeys);
   save_table(session, "resources", "id", before.resources, after.resources);
   save_table(session, "federations", "name", before.federations, after.federations);
+  save_table(session, "last_numbers", "cluster", before.last_numbers, after.last_numbers);
   for (const Counter& each : kCounters)
     session.execute("UPDATE meta SET value = ? WHERE name = ?",
                     {std::int64_t{after.*each.member}, std::string(each.name)});
@@ -155,6 +156,7 @@ Result<Loaded> Store::load(const acct::Books& founding) {
     load_table(session, "wckeys", books->wckeys, &acct::Wckey::id);
     load_table(session, "resources", books->resources, &acct::Resource::id);
     load_table(session, "federations", books->federations, &acct::Federation::name);
+    load_table(session, "last_numbers", books->last_numbers, &acct::LastNumbers::cluster);
     for (const Counter& each : kCounters)
       (*books).*each.member =
           static_cast<std::uint32_t>(session.number("SELECT value FROM meta WHERE name = ?", {std::string(each.name)}));

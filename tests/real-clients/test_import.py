@@ -38,7 +38,8 @@ sacctmgr -P list cluster withfed
 sacctmgr -P list account withassoc withcoord
 sacctmgr -P list user withassoc withcoord
 sacctmgr -P list assoc tree format=cluster,account,user,partition,share,grpjobs,grptres,maxjobs,maxwall,qos,defaultqos,parentname
-sacctmgr -P list assoc cluster=local format=id,account,user,lft,rgt
+sacctmgr -P list assoc format=cluster,id,parentid,account,user,lft,rgt
+sacctmgr -P list wckey format=cluster,id,user,wckey
 sacctmgr -P list qos
 sacctmgr -P list tres
 sacctmgr -P list wckey
@@ -60,7 +61,7 @@ sreport -P -M past -t seconds user topusage start=2025-01-30 end=2025-02-03
 """.strip().splitlines()
 
 # Numbers that are those of one cluster there and of all here; where a controller is just now; and what grows while a job lasts.
-OTHER = {"AssocID", "DBIndex", "WCKeyID", "ControlHost", "ControlPort"}
+OTHER = {"DBIndex", "ControlHost", "ControlPort"}
 
 
 def told(c, questions=QUESTIONS):

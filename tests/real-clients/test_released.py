@@ -4,9 +4,11 @@ Slurm's clients said of it then. The examples lie beside the checkout (../shared
 Ends with 77 where there are none, or without root: the clusters have a host and a user of their own names.
 """
 
+import contextlib
 import os
 import shutil
 import socket
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -98,6 +100,16 @@ class Released(unittest.TestCase):
             c.begin_with(copy)
             self.check(c, QUEUE | BOOKS)
             self.assertGreater(int(c.submit()), 16, "the next job's number")
+            # Its associations keep their numbers and go on behind them; those of a new cluster begin with 1.
+            c.run("sacctmgr", "-i", "add", "cluster", "new")
+            c.run("sacctmgr", "-i", "add", "account", "later")
+            stored = f"file:{c.example}/accounting.sqlite?immutable=1"
+            with contextlib.closing(sqlite3.connect(stored, uri=True)) as old:
+                kept = [f"{cluster}|{number}|{account}|{user}" for cluster, number, account, user
+                        in old.execute("select cluster, id, account, user_name from assocs")]
+                (following,), = old.execute("select value from meta where name = 'next_assoc'")
+            self.assertCountEqual(c.run("sacctmgr", "-nP", "show", "assoc", "format=cluster,id,account,user").split(), [
+                *kept, f"local|{following}|later|", "new|1|root|", "new|2|root|root", "new|3|later|"])
 
     def test_backup(self):
         for release in sorted(os.listdir(RELEASED)):
