@@ -113,7 +113,7 @@ class PartitionReader {
                       &PartitionDef::allow_alloc_nodes})
       if (same_word(part.*list, "ALL")) (part.*list).clear();
     for (auto list : {&PartitionDef::allow_accounts, &PartitionDef::allow_qos, &PartitionDef::deny_accounts,
-                      &PartitionDef::deny_qos})
+                      &PartitionDef::deny_qos, &PartitionDef::qos})
       part.*list = lower(part.*list);
     auto one_list = [&](const std::string& allow, std::string& deny, std::string_view key) {
       if (allow.empty() || deny.empty()) return;
@@ -129,7 +129,8 @@ class PartitionReader {
     if (part.min_nodes > part.max_nodes)
       report.warning("MinNodes", fmt::format("{} is above MaxNodes={}, so no job fits", part.min_nodes, part.max_nodes));
     if (!part.qos.empty() && config_.accounting_storage_type != "accounting_storage/slurmdbd")
-      report.warning("QOS", "has no effect without AccountingStorageType=accounting_storage/slurmdbd");
+      report.warning("QOS", fmt::format("has no effect without AccountingStorageType=accounting_storage/slurmdbd: there is no "
+                                        "QOS {}, and Slurm 26.05 would not start", part.qos));
     if (part.is_default)
       for (PartitionDef& other : config_.partitions)
         if (std::exchange(other.is_default, false))

@@ -12,6 +12,7 @@
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "leader/accounting_link.hpp"
+#include "leader/books_loader.hpp"
 #include "replog/directory.hpp"
 #include "requests/request_table.hpp"
 #include "requests/web_pages.hpp"
@@ -73,6 +74,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
                }),
       ready_(loop_) {
   controller_.config_file = setup.config_file;
+  controller_.give_up = [this](Error why) { loop_.post([this, why] { end(fail(why)); }); };
   controller_.files = std::move(setup.loaded.files);
   controller_.statistics.since = controller_.boot_time;
   controller_.build_facts = {.boot_time = controller_.boot_time,
@@ -533,12 +535,15 @@ io::Task<> Core::configure_again() {
     log(Level::error, "ctld.configuration_refused", {{"error", done.error().text}});
 }
 
-io::Task<Result<void>> Core::reread() {
+io::Task<Result<void>> Core::reread(bool checks_books) {
   auto work = io::on_worker(loop_, [file = controller_.config_file] { return load_config(file); });
   Result<LoadedConfig> loaded = co_await work;
   if (!loaded) co_return std::unexpected(loaded.error());
   log_diagnostics(loaded->diagnostics);
   if (!loaded->config) co_return fail(Errc::einval, "slurm.conf has errors; the old configuration stays");
+  if (const auto state = replica_.snapshot(); checks_books && state->books_version != 0)
+    if (const auto known = check_partition_qos(*loaded->config, *state->books); !known)
+      co_return fail(known.error().code, "{}; the old configuration stays", known.error().text);
   controller_.config = loaded->config;
   controller_.files = std::move(loaded->files);
   read_cgroup_conf();
@@ -555,7 +560,7 @@ io::Task<Result<void>> Core::reread() {
 }
 
 io::Task<Result<std::string>> Core::reread_for_another() {
-  auto reading = reread();
+  auto reading = reread(false);
   const Result<void> done = co_await reading;
   controller_.info_cache.clear();
   if (!done) log(Level::error, "ctld.reconfigure_failed", {{"error", done.error().text}});
@@ -571,7 +576,7 @@ io::Task<> Core::tell_to_reread(cluster::Member member) {
 }
 
 io::Task<Result<void>> Core::reconfigure() {
-  auto reading = reread();
+  auto reading = reread(true);
   Result<void> read = co_await reading;
   if (!read) co_return read;
   for (const cluster::Member& member : membership_tracker_->members())

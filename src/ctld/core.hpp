@@ -133,7 +133,8 @@ class Core final : private ControllerProcess {
   rpc::ServerOptions server_options();
   void read_cgroup_conf();
   io::Task<Result<void>> propose_configuration(bool at_start);
-  io::Task<Result<void>> reread();
+  /// `checks_books`: where the files are about to become the cluster's, not where they are that already.
+  io::Task<Result<void>> reread(bool checks_books);
   io::Task<Result<std::string>> reread_for_another();
   io::Task<> tell_to_reread(cluster::Member member);
 

@@ -127,6 +127,12 @@ io::Task<Result<void>> BooksLoader::load() {
     auto asking = ask();
     auto books = co_await asking;
     if (!books) co_return std::unexpected(books.error());
+    // Slurm's controller does not start with this. One that has ever had books or a job may be needed, and goes on.
+    if (before->books_version == 0 && before->next_job_id == 1 && !link_.guest() && context_.give_up)
+      if (Result<void> known = check_partition_qos(*context_.config, *books); !known) {
+        context_.give_up(known.error());
+        co_return known;
+      }
     const bool same = codec::pack(*books, before->format) == codec::pack(*before->books, before->format);
     if (same && before->books_version != 0) co_return Result<void>();
     state::PutBooks command{.made_for = before->books_version, .whole = true, .records = std::move(*books)};
@@ -140,6 +146,17 @@ io::Task<Result<void>> BooksLoader::load() {
     co_return Result<void>();
   }
   co_return fail(Errc::timed_out, "the books of accounting change all the time");
+}
+
+Result<void> check_partition_qos(const conf::Config& config, const acct::Books& books) {
+  if (!(config.accounting_storage_enforce & model::enforce_flag::qos)) return {};
+  for (const conf::PartitionDef& partition : config.partitions) {
+    const acct::Qos* qos = books.find_qos(partition.qos);
+    if (!partition.qos.empty() && (!qos || qos->deleted))
+      return fail(Errc::invalid_qos, "partition {0} has QOS={1}, which accounting lacks; 'sacctmgr add qos {1}' makes it",
+                  partition.name, partition.qos);
+  }
+  return {};
 }
 
 io::Task<Result<Errc>> take_accounting_news(ControllerContext& c, wire::AccountingUpdate update) {

@@ -1,6 +1,7 @@
 // leader/controller_context.hpp — what all parts of a controller work with.
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -26,7 +27,8 @@ struct ControllerContext {
   std::uint32_t slurm_user = 0;                ///< uid
   TimeS boot_time;                             ///< of this process
   Statistics statistics;
-  std::string config_file{};  ///< path of slurm.conf
+  std::string config_file{};             ///< path of slurm.conf
+  std::function<void(Error)> give_up{};  ///< ends the controller, which cannot begin as it is configured
 };
 
 }  // namespace flurm::ctld

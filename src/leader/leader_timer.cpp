@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <ctime>
 
+#include "acct/claim.hpp"
 #include "io/clock.hpp"
 #include "leader/cron.hpp"
 #include "state/accrual.hpp"
@@ -97,12 +98,12 @@ void LeaderTimer::beat() {
   if (!state->pending.empty()) scheduler_.request();
 }
 
-/// Slurm's controller ends for this. Ours learns the names from accounting only while it already serves.
+/// What check_partition_qos() does not refuse: a QOS that is not enforced, or that a cluster in use lacks.
 void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
   if (state.books_version == 0) return;
   const auto told = std::exchange(unknown_qos_, {});
   for (const auto& partition : state.partitions) {
-    if (partition->qos.empty() || state.books->find_qos(partition->qos)) continue;
+    if (partition->qos.empty() || acct::partition_qos(*state.books, &*partition) != 0) continue;
     unknown_qos_.emplace(partition->name, partition->qos);
     if (!told.contains({partition->name, partition->qos}))
       log(Level::error, "partition.unknown_qos",

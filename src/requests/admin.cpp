@@ -1,6 +1,7 @@
 // requests/admin.cpp — what administrators do: change nodes and partitions, reconfigure, shut down, set log levels.
 #include <algorithm>
 
+#include "acct/claim.hpp"
 #include "base/debug_flags.hpp"
 #include "base/log_places.hpp"
 #include "base/hostlist.hpp"
@@ -254,12 +255,14 @@ io::Task<Answer> update_partition(Controller& c, Call call) {
   if (name.empty() || command.create == (old != nullptr)) co_return rc_answer(call, Errc::invalid_partition_name);
   if (!weighs_known(*c.config, request->billing_weights_str.value_or("")))
     co_return rc_answer(call, Errc::invalid_tres_billing_weights);
-  if (const std::string qos = request->qos_char.value_or("");
-      !qos.empty() && snapshot->settings.enforce & model::enforce_flag::qos && !snapshot->books->find_qos(qos))
-    co_return rc_answer(call, Errc::invalid_qos);
   model::Partition base = old ? *old : model::Partition{.min_nodes = 1};
   base.name = name;
   command.partition = changed(std::move(base), *request);
+  if (request->qos_char && !request->qos_char->empty()) {
+    if (!snapshot->books->find_qos(*request->qos_char)) command.partition.qos = conf::lower(*request->qos_char);
+    if (snapshot->settings.enforce & model::enforce_flag::qos && !acct::partition_qos(*snapshot->books, &command.partition))
+      co_return rc_answer(call, Errc::invalid_qos);
+  }
   if (request->nodes && changes_nodes(*request->nodes)) {
     std::vector<std::string> names;
     for (const model::NodeId id : command.partition.nodes)
