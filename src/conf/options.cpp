@@ -119,6 +119,7 @@ template <>
 constexpr Option<CompletionOptions> kOptions<CompletionOptions>[] = {
     {"enable_job_start", &CompletionOptions::enable_job_start},
     {"requeue_on_msg_timeout", &CompletionOptions::requeue_on_msg_timeout},
+    {"send_comment", &CompletionOptions::send_comment},
     {"send_script", &CompletionOptions::send_script},
     {"topic", &CompletionOptions::topic},
     {"topic_job_start", &CompletionOptions::topic_job_start},

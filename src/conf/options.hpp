@@ -75,7 +75,7 @@ struct LaunchOptions {
   bool slurmstepd_memlock = false, slurmstepd_memlock_all = false, ulimit_pam_adopt = false;
 };
 struct CompletionOptions {
-  bool enable_job_start = false, requeue_on_msg_timeout = false, send_script = false;
+  bool enable_job_start = false, requeue_on_msg_timeout = false, send_comment = false, send_script = false;
   std::string topic, topic_job_start;  ///< of jobcomp/kafka; empty: made of ClusterName
 };
 struct DependencyOptions {

@@ -79,14 +79,14 @@ class Producer {
   }
 
   /// After trouble messages may still be on their way: the producer must not be used again.
-  Delivered produce(const std::string& topic, std::span<const std::string> documents,
+  Delivered produce(std::span<const std::string> topics, std::span<const std::string> documents,
                     const Interruption& interruption) {
     rd_kafka_poll(handle_, 0);
     last_error_.clear();
     reports_.assign(documents.size(), std::nullopt);
     std::size_t sent = 0;
     for (; sent < documents.size(); ++sent) {
-      const rd_kafka_resp_err_t error = enqueue(topic, documents[sent], reports_[sent]);
+      const rd_kafka_resp_err_t error = enqueue(topics[sent], documents[sent], reports_[sent]);
       if (error == RD_KAFKA_RESP_ERR_NO_ERROR) continue;
       if (error == RD_KAFKA_RESP_ERR__QUEUE_FULL && sent != 0) break;  // the rest is for the next call
       reports_[sent] = error;
@@ -102,8 +102,8 @@ class Producer {
       if (error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE) {
         out.refusals.push_back({out.count, rd_kafka_err2str(error)});
       } else if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        out.trouble = fmt::format("topic {}: {}{}{}", topic, rd_kafka_err2str(error), last_error_.empty() ? "" : "; ",
-                                  last_error_);
+        out.trouble = fmt::format("topic {}: {}{}{}", topics[out.count], rd_kafka_err2str(error),
+                                  last_error_.empty() ? "" : "; ", last_error_);
         break;
       }
       ++out.count;
@@ -131,7 +131,7 @@ struct KeptProducer {
 
 }  // namespace
 
-Delivered produce_to_kafka(const std::string& properties_file, const std::string& topic,
+Delivered produce_to_kafka(const std::string& properties_file, std::span<const std::string> topics,
                            std::span<const std::string> documents, const Interruption& interruption) {
   static KeptProducer& kept = *new KeptProducer;  // never taken apart: that may wait for the name service
   const std::lock_guard lock(kept.mutex);
@@ -143,7 +143,7 @@ Delivered produce_to_kafka(const std::string& properties_file, const std::string
     if (const auto opened = kept.producer.emplace().open(*properties); !opened)
       out.trouble = fmt::format("{}: {}", properties_file, opened.error().text);
   }
-  if (out.trouble.empty()) out = kept.producer->produce(topic, documents, interruption);
+  if (out.trouble.empty()) out = kept.producer->produce(topics, documents, interruption);
   if (!out.trouble.empty()) kept.producer.reset();
   return out;
 }

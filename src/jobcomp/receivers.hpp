@@ -44,8 +44,8 @@ Delivered post_to_elasticsearch(const std::string& url, std::span<const std::str
 
 /// One message for each; returns when the brokers have acknowledged them, or after two minutes. properties_file:
 /// librdkafka's settings, "key=value" a line. The connection is kept for as long as it works and that file says the
-/// same.
-Delivered produce_to_kafka(const std::string& properties_file, const std::string& topic,
+/// same. `topics`: one for each document.
+Delivered produce_to_kafka(const std::string& properties_file, std::span<const std::string> topics,
                            std::span<const std::string> documents, const Interruption& interruption);
 
 }  // namespace flurm::jobcomp

@@ -16,7 +16,6 @@
 #include "base/sluid.hpp"
 #include "conf/values.hpp"
 #include "exec/fd.hpp"
-#include "translate/accounting_records.hpp"
 #include "translate/launch.hpp"
 #include "translate/tres.hpp"
 
@@ -91,6 +90,12 @@ std::string parent_accounts(const acct::Books& books, std::uint32_t assoc) {
   return path;
 }
 
+}  // namespace
+
+bool tells_of_start(const model::Job& job) {
+  return job.state.running() && !job.state.has(model::job_flag::resizing | model::job_flag::requeue);
+}
+
 TresIds tres_ids_of(const acct::Books& books) {
   TresIds ids;
   for (const auto& [id, tres] : books.tres.rows()) {
@@ -103,10 +108,8 @@ TresIds tres_ids_of(const acct::Books& books) {
   return ids;
 }
 
-}  // namespace
-
 std::string completion_document(const state::ClusterState& state, const model::Job& job, const std::string& group,
-                                const conf::OptionList<conf::CompletionOptions>& params) {
+                                const conf::CompletionOptions& params, const TresIds& ids) {
   using Json = nlohmann::ordered_json;
   const model::JobRequest& r = *job.request;
   const CompletedRun run(state, job);
@@ -124,7 +127,7 @@ std::string completion_document(const state::ClusterState& state, const model::J
   out["groupname"] = group;
   out["group_id"] = r.group_id;
   // A time that is not known is left out: Elasticsearch refuses a document with "Unknown" for a date.
-  if (run.start <= job.end_time) text_if_any("@start", utc_time_text(run.start));
+  if (tells_of_start(job) || run.start <= job.end_time) text_if_any("@start", utc_time_text(run.start));
   text_if_any("@end", utc_time_text(job.end_time));
   out["elapsed"] = elapsed;
   out["partition"] = job.partition;
@@ -166,7 +169,6 @@ std::string completion_document(const state::ClusterState& state, const model::J
   text_if_any("job_name", r.name);
   text_if_any("reservation_name", job.shown_reservation());
   text_if_any("wc_key", r.wckey);
-  const TresIds ids = tres_ids_of(*state.books);
   const TresAmounts requested = requested_amounts(state, job), allocated = allocated_amounts(state, job);
   text_if_any("tres_req_raw", ids.text(requested));
   text_if_any("tres_req", tres_text(requested));
@@ -174,12 +176,18 @@ std::string completion_document(const state::ClusterState& state, const model::J
   text_if_any("tres_alloc", tres_text(allocated));
   text_if_any("account", r.account);
   text_if_any("admin_comment", r.admin_comment);
-  if (conf::has_option(params.text(), "send_comment")) text_if_any("comment", r.comment);
+  if (params.send_comment) text_if_any("comment", r.comment);
   // Its number may be another job's by now.
   const model::Job* kept = params.send_script ? state.job(job.id) : nullptr;
   if (kept && kept->request->user_id == r.user_id && (kept->sluid == job.sluid || kept->restart_count != 0))
     text_if_any("script", kept->payload->script);
   text_if_any("parent_accounts", parent_accounts(*state.books, job.assoc));
+  if (tells_of_start(job)) {
+    for (const char* key :
+         {"@end", "elapsed", "derived_ec", "exit_code", "failed_node", "cpu_hours", "pack_job_id", "pack_job_offset"})
+      out.erase(key);
+    out["state"] = nullptr;  // as Slurm's
+  }
   return out.dump(-1, ' ', false, Json::error_handler_t::replace);  // users' names need not be UTF-8
 }
 

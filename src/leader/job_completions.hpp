@@ -6,8 +6,12 @@
 #include "base/result.hpp"
 #include "conf/options.hpp"
 #include "state/cluster_state.hpp"
+#include "translate/accounting_records.hpp"
 
 namespace flurm::ctld {
+
+/// The record is of a run that begins (JobCompParams=enable_job_start), and only for Kafka.
+bool tells_of_start(const model::Job& job);
 
 /// The line of jobcomp/filetxt, with its end; times are local. `job`: as it was when the run ended. `group`: the name
 /// of its group. Source: slurm 22.05 src/plugins/jobcomp/filetxt.
@@ -17,10 +21,11 @@ std::string completion_line(const state::ClusterState& state, const model::Job& 
 std::vector<std::string> completion_environment(const state::ClusterState& state, const model::Job& job,
                                                 const std::string& group);
 
+TresIds tres_ids_of(const acct::Books& books);
 /// The JSON of jobcomp/elasticsearch and jobcomp/kafka; times are UTC. `params`: JobCompParams. The script is that of
 /// the job in `state`, while it is there. Source: slurm 22.05 src/plugins/jobcomp/elasticsearch, 26.05 jobcomp/common.
 std::string completion_document(const state::ClusterState& state, const model::Job& job, const std::string& group,
-                                const conf::OptionList<conf::CompletionOptions>& params);
+                                const conf::CompletionOptions& params, const TresIds& ids);
 
 /// Appends all of `lines` or none, and waits until they are on disk: for worker threads. The file is opened each time,
 /// so it may be rotated without a signal. Errors: io.

@@ -1,5 +1,5 @@
-// leader/programs.cpp — programs that the leader runs for what happens: PrologSlurmctld, EpilogSlurmctld, MailProg, JobCompLoc,
-// triggers. The third part of effects.cpp.
+// leader/programs.cpp — programs that the leader runs for what happens: PrologSlurmctld, EpilogSlurmctld, MailProg,
+// JobCompLoc, triggers. The third part of effects.cpp.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -224,7 +224,15 @@ io::Task<> Effects::send_mail(Effect effect) {
 io::Task<Result<std::size_t>> Effects::log_first_completions() {
   const auto config = context_.config;
   const auto state = context_.replica.snapshot();
-  const std::size_t count = std::min(completions_.size(), kCompletionsAtOnce);
+  std::size_t count = std::min(completions_.size(), kCompletionsAtOnce);
+  if (config->job_comp_type != "jobcomp/kafka") {  // starts may be left of a time when it was
+    const auto first = completions_.begin();
+    const bool starts = tells_of_start(*first->ended);
+    const auto other = std::find_if(first, first + static_cast<std::ptrdiff_t>(count),
+                                    [&](const Effect& each) { return tells_of_start(*each.ended) != starts; });
+    count = static_cast<std::size_t>(other - first);
+    if (starts) co_return count;
+  }
   if (config->job_comp_type == "jobcomp/filetxt") {
     std::vector<std::shared_ptr<const model::Job>> jobs;
     for (std::size_t i = 0; i < count; ++i) jobs.push_back(completions_[i].ended);
@@ -281,7 +289,8 @@ io::Task<> Effects::log_completions() {
     // Behind a semicolon stand details that differ from try to try.
     const std::string now = logged ? "" : logged.error().text.substr(0, logged.error().text.find(';'));
     if (!logged && now != trouble)
-      log(Level::error, "jobcomp.failed", {{"error", logged.error().text}, {"effect", "records wait until JobCompLoc works"}});
+      log(Level::error, "jobcomp.failed",
+          {{"error", logged.error().text}, {"effect", "records wait until JobCompLoc works"}});
     if (logged && !trouble.empty())
       log(Level::info, "jobcomp.works_again", {{"waiting", completions_.size() - *logged}});
     trouble = now;

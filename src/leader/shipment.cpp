@@ -16,15 +16,20 @@ jobcomp::Delivered deliver_documents(Shipment& shipment, const state::ClusterSta
   const auto group = [&](const model::Job& job) {
     return users.group_name(job.request->group_id).value_or(std::to_string(job.request->group_id));
   };
-  std::vector<std::string> documents;
+  const conf::CompletionOptions& params = config.job_comp_params;
+  const std::string of_ends = params.topic.empty() ? config.cluster_name : params.topic;
+  const std::string of_starts =
+      params.topic_job_start.empty() ? config.cluster_name + "-job-start" : params.topic_job_start;
+  const TresIds tres = tres_ids_of(*state.books);
+  std::vector<std::string> documents, topics;
   for (std::size_t bytes = 0; documents.size() < shipment.jobs.size() && bytes < kCompletionBytesAtOnce;) {
     const model::Job& job = *shipment.jobs[documents.size()];
-    bytes += documents.emplace_back(completion_document(state, job, group(job), config.job_comp_params)).size();
+    bytes += documents.emplace_back(completion_document(state, job, group(job), params, tres)).size();
+    topics.push_back(tells_of_start(job) ? of_starts : of_ends);
   }
-  const std::string& topic = config.job_comp_params.topic.empty() ? config.cluster_name : config.job_comp_params.topic;
   jobcomp::Delivered delivered =
       config.job_comp_type == "jobcomp/kafka"
-          ? jobcomp::produce_to_kafka(config.job_comp_loc, topic, documents, shipment.interruption)
+          ? jobcomp::produce_to_kafka(config.job_comp_loc, topics, documents, shipment.interruption)
           : jobcomp::post_to_elasticsearch(config.job_comp_loc, documents, shipment.interruption);
   for (const auto& [document, why] : delivered.refusals) {
     const model::Job& job = *shipment.jobs[document];

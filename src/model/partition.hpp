@@ -158,6 +158,7 @@ struct Settings {
   std::uint32_t reports_max = 0;            // MaxDBDMsgs: beyond so many that wait, steps go unreported
   std::uint32_t suspend_time = kNoVal32;    // SuspendTime, s: after how much idleness nodes may be switched off
   bool logs_completions = false;            // JobCompType: a file or a script is told of each run that ends
+  bool logs_starts = false;                 // JobCompParams=enable_job_start: Kafka also of each that begins
   PowerRule power;
   FeatureRule features;
   bool pack_serial_at_end = false, spec_cores_first = false, time_min_as_soft_limit = false;  // SchedulerParameters

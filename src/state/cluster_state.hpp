@@ -46,7 +46,7 @@ struct Effect {
     reboot_node,       // reboot `node` with RebootProgram or the PowerAction `host`, to get the features `text`
     run_trigger,       // run the program `text`, which is told `host`, as `user_id` and `group_id`
     leave_node,        // end what `node` has of the job, which has given it up
-    log_completion,    // tell JobCompLoc of `ended`; it names no `job`, because it may outlive the job
+    log_completion,    // tell JobCompLoc of `ended`, or of its start where that runs; it names no `job`, because it may outlive the job
     resume_nodes,      // run ResumeProgram, or the PowerAction `host`, for the hostlist `text`
     suspend_nodes,     // SuspendProgram
     resume_failed,     // ResumeFailProgram

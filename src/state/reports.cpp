@@ -132,14 +132,16 @@ void end_own_step(ClusterState& state, JobId id, std::uint32_t slot, std::uint32
 
 bool logs_completions(const ClusterState& state) { return state.format >= kLogsCompletions && state.settings.logs_completions; }
 
-/// JobCompType has a record for each run that ends, and for what a job had before it changed its size.
+/// JobCompType has a record for each run that ends, and for what a job had before it changed its size; Kafka
+/// may have one for each that begins.
 void note_completion(ClusterState& state, const Job& before, const Job& now) {
   static const auto kEmptyPayload = std::make_shared<const model::JobPayload>();
   const bool resized = now.resize_time && before.resize_time != now.resize_time;
-  if (over(before) || (!over(now) && !resized)) return;
-  auto ended = std::make_shared<Job>(over(now) ? now : before);
+  const bool starts = state.settings.logs_starts && before.state.pending() && now.state.running();
+  if (!starts && (over(before) || (!over(now) && !resized))) return;
+  auto ended = std::make_shared<Job>(starts || over(now) ? now : before);
   ended->payload = kEmptyPayload;
-  if (!over(now)) {
+  if (!starts && !over(now)) {
     ended->state.flags |= job_flag::resizing;
     ended->end_time = now.resize_time;
   }

@@ -140,6 +140,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.reports_max = c.max_dbd_msgs;
   s.logs_completions = c.job_comp_type == "jobcomp/filetxt" || c.job_comp_type == "jobcomp/script" ||
                        c.job_comp_type == "jobcomp/elasticsearch" || c.job_comp_type == "jobcomp/kafka";
+  s.logs_starts = c.job_comp_type == "jobcomp/kafka" && c.job_comp_params.enable_job_start;
   s.suspend_time = c.suspend_time;
   s.power = {.enabled = conf::saves_power(c),
              .idle_on_suspend = c.slurmctld_params.idle_on_node_suspend,

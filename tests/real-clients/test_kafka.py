@@ -74,6 +74,22 @@ class Kafka(unittest.TestCase):
             self.assertCountEqual(documents, ["first", "second", "third"])
             self.assertEqual([documents["first"][key] for key in ("state", "comment")], ["COMPLETED", "why"])
 
+    def test_starts_have_a_topic_of_their_own(self):
+        with Brokers() as brokers, self.producing(f"bootstrap.servers={brokers.address}\n",
+                                                  "topic=ended,enable_job_start,topic_job_start=begun") as c:
+            c.run("scancel", c.submit("-Jnever", "--hold"))
+            c.wait_end(c.submit("-Jshort"))
+            c.submit("-Jlong", "--wrap", "sleep 300")
+            begun = brokers.documents("begun", 2)
+            self.assertCountEqual(begun, ["short", "long"])
+            self.assertEqual(begun["long"]["nodes"], "n1")
+            ended = brokers.documents("ended", 2)
+            self.assertCountEqual(ended, ["never", "short"])
+            self.assertEqual(begun["short"]["@start"], ended["short"]["@start"])
+            self.assertCountEqual(ended["short"].keys() - begun["short"].keys(), [
+                "@end", "elapsed", "derived_ec", "exit_code", "failed_node", "cpu_hours", "pack_job_id",
+                "pack_job_offset"])
+
     def test_wrong_properties_are_told_and_a_record_that_is_too_large_holds_up_none(self):
         with Brokers() as brokers, self.producing("no.such=1\n", "send_script") as c:
             c.wait_end(c.submit("-Jlarge", script="#" * 10000))
