@@ -17,6 +17,7 @@ TresCounts count_tres(const Books& books, const model::Amounts& amounts, const m
     std::uint64_t count = 0;
     if (at->second->type == "gres") count = model::gres_count(amounts.gres, at->second->name);
     if (at->second->type == "license") count = model::license_count(amounts.licenses, at->second->name);
+    if (at->second->type == "bb" && at->second->name == "lua") count = amounts.buffer_mib;
     if (count) counts[at->first] = count;
   }
   counts[tres_billing] = static_cast<std::uint64_t>(model::billing(amounts, partition, priority_flags));

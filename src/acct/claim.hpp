@@ -9,8 +9,8 @@
 
 namespace flurm::acct {
 
-/// Counts by TRES id, with what the partition bills for them, rounded down. Generic resources and licenses count where the
-/// books have a TRES for them. `priority_flags`: PriorityFlags.
+/// Counts by TRES id, with what the partition bills for them, rounded down. Generic resources, licenses and buffers count
+/// where the books have a TRES for them. `priority_flags`: PriorityFlags.
 TresCounts count_tres(const Books& books, const model::Amounts& amounts, const model::Partition* partition,
                       std::uint16_t priority_flags);
 

@@ -113,7 +113,7 @@ Result<void> check_tres_weights(std::string_view weights) {
         (unit != end && !std::string_view("kmgtp").contains(lower_letter(*unit))))
       return fail(Errc::einval, "'{}' is no weight; allowed: name=number, with K, M, G, T or P behind it", part);
     if (!name.contains('/') && std::ranges::none_of(model::kPlainTres, [&](auto known) { return same_word(known, name); }))
-      return fail(Errc::einval, "'{}' is no resource; allowed: cpu, mem, node, energy, gres/name, license/name", name);
+      return fail(Errc::einval, "'{}' is no resource; allowed: cpu, mem, node, energy, gres/name, license/name, bb/lua", name);
   }
   return {};
 }

@@ -94,7 +94,8 @@ void AccountingReporter::look() {
     dropped_ = state->reports_dropped;
   }
   if (!link_.connected()) return;
-  const bool changed = looked_at_ != state->node_ids || looked_config_ != state->config_changed;
+  const bool changed =
+      looked_at_ != state->node_ids || looked_config_ != state->config_changed || looked_pools_ != state->buffer_pools;
   if (changed && !telling_) io::spawn(tell_change());
   state->reports.for_each_from(std::exchange(first_unseen_, state->next_report), [&](std::uint64_t, const auto& report) {
     end_waits_ = end_waits_ || report->kind == Report::Kind::job_end || report->kind == Report::Kind::step_end;
@@ -147,6 +148,7 @@ io::Task<Result<void>> AccountingReporter::tell_cluster() {
   const auto state = context_.replica.snapshot();
   looked_at_ = state->node_ids;
   looked_config_ = state->config_changed;
+  looked_pools_ = state->buffer_pools;
   nodes_ = std::make_shared<const HostSet>(cluster_nodes(*state));
   wire::DbdClusterTres words = cluster_record(*state, tres_, *nodes_);
   words.event_time = io::now();

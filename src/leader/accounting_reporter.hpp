@@ -50,6 +50,7 @@ class AccountingReporter {
   std::string told_;                       // nodes and TRES
   std::shared_ptr<const void> looked_at_;  // ClusterState::node_ids when they were
   TimeS looked_config_;
+  std::vector<model::BufferPool> looked_pools_;
   std::map<Run, std::uint64_t> db_index_;  // of runs that are not over
   std::uint64_t leadership_epoch_ = 0;                // counts starts and stops
   std::uint64_t dropped_ = 0;              // reports of steps, as the log has told

@@ -59,8 +59,15 @@ Amounts asked_amounts(const JobRequest& r, std::string_view gres_types, std::uin
   return out;
 }
 
+Amounts asked_amounts(const Job& job, std::string_view gres_types, std::uint64_t node_memory_mib) {
+  Amounts out = asked_amounts(*job.request, gres_types, node_memory_mib);
+  out.buffer_mib = buffer_mib(job.buffer.get());
+  return out;
+}
+
 Amounts held_amounts(const Job& job) {
   Amounts out{.nodes = job.allocation->shares.size(), .gres = {}, .licenses = job.request->licenses};
+  out.buffer_mib = buffer_mib(job.buffer.get());
   for (const NodeShare& share : job.allocation->shares) {
     out.cpus += share.cpus;
     out.memory_mib += share.memory_mib;
@@ -138,7 +145,7 @@ std::uint64_t count_of(const Amounts& amounts, std::string_view name) {
   if (same_word(kind, "node")) return amounts.nodes;
   if (same_word(kind, "gres")) return gres_count(amounts.gres, rest);
   if (same_word(kind, "license")) return license_count(amounts.licenses, rest);
-  return 0;
+  return same_word(name, "bb/lua") ? amounts.buffer_mib : 0;
 }
 
 std::vector<std::pair<std::string_view, double>> tres_weights(std::string_view text) {
@@ -150,7 +157,7 @@ std::vector<std::pair<std::string_view, double>> tres_weights(std::string_view t
     const char* const end = part.data() + part.size();
     double weight = 0;
     const auto read = std::from_chars(part.data() + equals + 1, end, weight);
-    const std::string_view units = same_word(name, "mem") ? "mgtp" : " kmgtp";
+    const std::string_view units = same_word(name, "mem") || same_word(name, "bb/lua") ? "mgtp" : " kmgtp";
     const std::size_t power = read.ptr == end ? 0 : units.find(lower_letter(*read.ptr));
     for (std::size_t i = 0; power != units.npos && i < power; ++i) weight /= 1024;
     out.emplace_back(name, weight);
@@ -163,7 +170,7 @@ double billing(const Amounts& amounts, const Partition* partition, std::uint16_t
   double on_nodes = 0, elsewhere = 0;
   for (const auto& [name, weight] : tres_weights(partition->billing_weights)) {
     const double cost = weight * static_cast<double>(count_of(amounts, name));
-    if (same_word(name.substr(0, name.find('/')), "license"))
+    if (same_word(name.substr(0, name.find('/')), "license") || same_word(name, "bb/lua"))
       elsewhere += cost;
     else
       on_nodes = priority_flags & priority_flag::max_tres ? std::max(on_nodes, cost) : on_nodes + cost;

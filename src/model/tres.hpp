@@ -21,7 +21,8 @@ inline constexpr std::array<std::string_view, 8> kPlainTres{"cpu",     "mem",   
 struct Amounts {
   std::uint64_t cpus = 0, memory_mib = 0, nodes = 0;
   std::vector<GresCount> gres;
-  std::string_view licenses;  ///< "a:2,b"
+  std::string_view licenses;     ///< "a:2,b"
+  std::uint64_t buffer_mib = 0;  ///< bb/lua
 };
 
 /// What a job gets that asks for all memory of its nodes, as far as it is known before it has them, MiB; 0: not known.
@@ -30,6 +31,10 @@ std::uint64_t memory_of_a_node(const Partition* partition, const PersistentMap<N
 /// What a job asks for. `node_memory_mib`: as above.
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c job_set_req_tres(), job_get_tres_mem().
 Amounts asked_amounts(const JobRequest& request, std::string_view gres_types, std::uint64_t node_memory_mib = 0);
+/// The same with its burst buffer.
+Amounts asked_amounts(const Job& job, std::string_view gres_types, std::uint64_t node_memory_mib = 0);
+/// Of a burst buffer, whose pool is taken to count bytes; null: 0.
+inline std::uint64_t buffer_mib(const BurstBuffer* buffer) { return buffer ? buffer->size >> 20 : 0; }
 /// What a job with an allocation holds.
 Amounts held_amounts(const Job& job);
 
@@ -43,10 +48,10 @@ void add_gres(std::vector<GresCount>& sum, const GresCount& more);
 std::uint64_t gres_count(const std::vector<GresCount>& counts, std::string_view name);
 /// How many of the license "a:2,b" has.
 std::uint64_t license_count(std::string_view licenses, std::string_view name);
-/// Of "cpu", "Mem" (MiB), "GRES/gpu:tesla", "license/matlab", in any case; 0 of what Amounts does not have.
+/// Of "cpu", "Mem" (MiB), "GRES/gpu:tesla", "license/matlab", "bb/lua" (MiB), in any case; 0 of what Amounts does not have.
 std::uint64_t count_of(const Amounts& amounts, std::string_view name);
 
-/// "CPU=1.5,Mem=0.25G,GRES/gpu=2" by name. A unit makes the weight that of so many, of memory beginning with MiB.
+/// "CPU=1.5,Mem=0.25G,GRES/gpu=2" by name. A unit makes the weight that of so many, of memory and bb beginning with MiB.
 std::vector<std::pair<std::string_view, double>> tres_weights(std::string_view text);
 
 /// What the partition asks for so much (TRESBillingWeights): the CPUs where it has no weights, or there is none. With

@@ -186,7 +186,9 @@ Result<state::SubmitJob> check(Controller& c, const state::ClusterState& state, 
   FLURM_TRY(command.array, array_part(desc.array_inx, state.settings, c.config->sched_params.max_array_tasks));
   const std::uint32_t tasks = command.array ? command.array->pending.count() : 1;
   command.partitions = partition_names(partitions);
-  FLURM_TRY_VOID(state::within_submit_limits(state, request, charged_to, command.partitions, tasks, command.time_limit));
+  // Its burst buffer is not read yet; apply() looks at that.
+  FLURM_TRY_VOID(
+      state::within_submit_limits(state, request, charged_to, command.partitions, tasks, nullptr, command.time_limit));
   const bool held = desc.priority == 0 && !will_run;
   if (!held) {
     FLURM_TRY_VOID(admission.could_start(request, partitions, will_run));

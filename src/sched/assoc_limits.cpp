@@ -77,6 +77,7 @@ acct::Claimant AssocLimits::claim_of(const model::Job& job, std::size_t partitio
 
 acct::Claimant AssocLimits::claim_of(const model::Job& job, std::size_t partition, const Holding& holding) const {
   model::Amounts amounts{.nodes = holding.shares.size(), .gres = {}, .licenses = job.request->licenses};
+  amounts.buffer_mib = model::buffer_mib(job.buffer.get());
   for (const Share& share : holding.shares) {
     amounts.cpus += share.cpus;
     amounts.memory_mib += share.memory_mib;
@@ -95,7 +96,7 @@ JobReason AssocLimits::after(const model::Job& job, std::size_t partition, const
 JobReason AssocLimits::unplaced(const model::Job& job, std::size_t partition) {
   if (!policy_) return JobReason::none;
   return static_cast<JobReason>(
-      policy_->after(claim_of(job, partition, model::asked_amounts(*job.request, gres_types_))));
+      policy_->after(claim_of(job, partition, model::asked_amounts(job, gres_types_))));
 }
 
 std::vector<acct::Breach> AssocLimits::breaches(const model::Job& job, std::size_t partition, const Holding* holding) const {
@@ -103,7 +104,7 @@ std::vector<acct::Breach> AssocLimits::breaches(const model::Job& job, std::size
   if (!policy_) return all;
   policy_->before(acct::claimant(job, partition_qos_[partition]), &all);
   policy_->after(holding ? claim_of(job, partition, *holding)
-                         : claim_of(job, partition, model::asked_amounts(*job.request, gres_types_)),
+                         : claim_of(job, partition, model::asked_amounts(job, gres_types_)),
                  &all);
   return all;
 }

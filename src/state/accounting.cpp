@@ -164,12 +164,14 @@ Result<ChargedTo> find_charged_to(const ClusterState& state, model::JobRequest& 
 }
 
 Result<void> within_submit_limits(const ClusterState& state, const model::JobRequest& request, const ChargedTo& charged_to,
-                                  std::string_view partitions, std::uint32_t tasks, std::uint32_t& time_limit) {
+                                  std::string_view partitions, std::uint32_t tasks, const model::BurstBuffer* buffer,
+                                  std::uint32_t& time_limit) {
   if (!(state.settings.enforce & model::enforce_flag::limits)) return {};
   for (std::string_view name : split_names(partitions)) {
     const model::Partition* partition = state.partition(name);
-    const model::Amounts asked = model::asked_amounts(request, state.settings.gres_types,
-                                                      model::memory_of_a_node(partition, state.nodes));
+    model::Amounts asked =
+        model::asked_amounts(request, state.settings.gres_types, model::memory_of_a_node(partition, state.nodes));
+    asked.buffer_mib = model::buffer_mib(buffer);
     acct::Claimant job{.assoc = charged_to.assoc,
                        .qos = charged_to.qos,
                        .partition_qos = acct::partition_qos(*state.books, partition),

@@ -34,10 +34,11 @@ struct ChargedTo {
 Result<ChargedTo> find_charged_to(const ClusterState& state, model::JobRequest& request, std::string_view partitions,
                                bool privileged = false);
 
-/// The limits on submission, in each of the partitions; `time_limit` is given to a job that has none.
+/// The limits on submission, in each of the partitions; `time_limit` is given to a job that has none. `buffer` may be null.
 /// Errors: accounting_policy, whose text is the limit as clients name it.
 Result<void> within_submit_limits(const ClusterState& state, const model::JobRequest& request, const ChargedTo& charged_to,
-                                  std::string_view partitions, std::uint32_t tasks, std::uint32_t& time_limit);
+                                  std::string_view partitions, std::uint32_t tasks, const model::BurstBuffer* buffer,
+                                  std::uint32_t& time_limit);
 
 /// Counts the job among those submitted, or does not any more. Null: there is none before, or after.
 void count_submitted(ClusterState& state, const model::Job* before, const model::Job* after);

@@ -463,6 +463,7 @@ wire::DbdClusterTres cluster_record(const state::ClusterState& state, const Tres
     ++sums["node"];
     return true;
   });
+  for (const model::BufferPool& pool : state.buffer_pools) sums["bb/lua"] += pool.total >> 20;
   wire::DbdClusterTres m;
   m.cluster_nodes = nodes.str();
   m.tres_str = tres.text_of_all({sums.begin(), sums.end()});

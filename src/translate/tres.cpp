@@ -43,7 +43,7 @@ TresAmounts plain_amounts(std::uint64_t cpus, const Shares& shares, const model:
   return out;
 }
 
-/// With what is billed of it and the licenses that accounting counts.
+/// With what is billed of it and the licenses and burst buffer that accounting counts.
 TresAmounts billed_amounts(const state::ClusterState& state, const model::Amounts& amounts,
                            const model::Partition* partition) {
   const auto bill = static_cast<std::uint64_t>(model::billing(amounts, partition, state.settings.priority.flags));
@@ -51,6 +51,7 @@ TresAmounts billed_amounts(const state::ClusterState& state, const model::Amount
   if (amounts.memory_mib) out.push_back({"mem", amounts.memory_mib});
   if (amounts.nodes) out.push_back({"node", amounts.nodes});
   if (bill) out.push_back({"billing", bill});
+  if (amounts.buffer_mib && state.books->find_tres("bb", "lua")) out.push_back({"bb/lua", amounts.buffer_mib});
   add_counted_gres(out, amounts.gres, state.settings);
   for (std::string_view each : conf::split_list(amounts.licenses)) {
     const std::string_view name = each.substr(0, each.find_first_of(":="));
@@ -66,7 +67,7 @@ std::string tres_text(const TresAmounts& amounts) {
   std::string out;
   for (const auto& [name, count] : amounts)
     out += fmt::format("{}{}={}", out.empty() ? "" : ",", name,
-                       name == "mem" ? memory_text(count) : std::to_string(count));
+                       name == "mem" || name == "bb/lua" ? memory_text(count) : std::to_string(count));
   return out;
 }
 
@@ -83,7 +84,7 @@ const model::Partition* partition_of(const state::ClusterState& state, const mod
 TresAmounts requested_amounts(const state::ClusterState& state, const model::Job& job) {
   const model::Partition* partition = partition_of(state, job);
   const std::uint64_t of_a_node = model::memory_of_a_node(partition, state.nodes);
-  return billed_amounts(state, model::asked_amounts(*job.request, state.settings.gres_types, of_a_node), partition);
+  return billed_amounts(state, model::asked_amounts(job, state.settings.gres_types, of_a_node), partition);
 }
 
 TresAmounts allocated_amounts(const state::ClusterState& state, const model::Job& job) {

@@ -153,7 +153,7 @@ class Accounted(Cluster):
             self.database.start()
             lines += (f"DebugLevel=verbose\nStorageType=accounting_storage/{self.store}\nStorageHost=127.0.0.1\n"
                       f"StoragePort={self.database.port}\nStorageUser=slurm\nStoragePass=slurm\nStorageLoc=acct\n")
-        os.makedirs(self.dir + "/etc")
+        os.makedirs(self.dir + "/etc", exist_ok=True)
         with open(self.dir + "/etc/slurmdbd.extra", "w") as file:
             file.write(lines)
         return self.local_up()

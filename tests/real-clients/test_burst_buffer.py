@@ -5,7 +5,8 @@ import re
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import Cluster, is_root, kill, main, wait_for
+from accounted import Accounted
+from cluster import REAL, Cluster, is_root, kill, main, wait_for
 
 # With the arguments of 22.05. Each function writes down its call, waits while there is a file hold.NAME, and fails
 # where there is one named fail.NAME.
@@ -105,6 +106,16 @@ class Buffered(Cluster):
         return re.sub(r"(CreateTime|State)=[-\w:]+ ", "", self.run("scontrol", "show", "burst", **options))
 
 
+class Counted(Buffered, Accounted):
+    """With accounting, and a pool of 10 GiB. FLURM_REAL=1: Debian's daemons."""
+
+    def __init__(self):
+        extra = ("AccountingStorageTRES=bb/lua\nPartitionName=dear Nodes=ALL TRESBillingWeights=cpu=1,bb/lua=2G\n"
+                 "SchedulerParameters=batch_sched_delay=0,sched_interval=1,bf_interval=1\n")
+        script = SCRIPT.replace('"granularity":1024', '"granularity":1073741824')
+        super().__init__(script=script, extra=extra, ours=True, enforce="limits,qos")
+
+
 def life_of_a_buffer(real):
     """What is to be seen, step by step."""
     quick = "SchedulerParameters=batch_sched_delay=0,sched_interval=1,bf_interval=1\n"
@@ -142,6 +153,41 @@ class BurstBuffers(unittest.TestCase):
     def test_as_slurm(self):
         with ThreadPoolExecutor() as pool:
             self.assertEqual(*pool.map(life_of_a_buffer, (True, False)), "Slurm's is the first")
+
+    def test_a_buffer_is_a_tres(self):
+        with Counted() as c:
+            c.sacctmgr("add", "account", "lab")
+            c.sacctmgr("add", "user", "nobody", "account=lab", "grptres=bb/lua=3072")
+            c.sacctmgr("modify", "qos", "normal", "set", "maxtresperjob=bb/lua=4096", "flags=DenyOnLimit")
+            wait_for(lambda: "bb/lua=4096" in c.run("scontrol", "show", "assoc_mgr", "flags=qos"), 20, "the limits")
+            self.assertIn("QOSMaxBBPerJob", c.refused("sbatch", user="nobody",
+                                                      stdin="#!/bin/sh\n#BB_LUA capacity=5GiB pool=fast\ntrue\n"))
+            first = c.ask("#BB_LUA capacity=2GiB pool=fast", "-pdear", body="sleep 300")
+            c.wait_state(first, "RUNNING", seconds=70)
+            second = c.ask("#BB_LUA capacity=2GiB pool=fast")
+            c.wait_reason(second, "AssocGrpBB")
+            self.assertIn("billing=5,bb/lua=2G", c.run("scontrol", "show", "job", first))
+            wait_for(lambda: "bb/lua=2G" in c.run("sacct", "-PXj", first, "-o", "alloctres"), 30, "its record")
+            c.run("scancel", first)
+            c.wait_state(second, "COMPLETED", seconds=70)
+            if not REAL:  # Slurm tells it some minutes later
+                wait_for(lambda: "bb/lua=10G" in c.table("cluster", "format=tres")[0]["TRES"], 30, "the pools' size")
+
+    def test_a_mail_tells_of_the_stage_out(self):
+        c = Buffered()
+        with open(c.work + "/mail", "w") as file:
+            file.write(f'#!/bin/sh\necho "$2" >> {c.work}/calls\n')
+        os.chmod(file.name, 0o755)
+        with open(c.extra, "a") as file:
+            file.write(f"MailProg={c.work}/mail\n")
+        with c:
+            c.touch("hold.data_out")
+            job = c.ask(SOME, "-Jcopy", "--mail-type=STAGE_OUT")
+            c.wait_call("data_out", job)
+            self.assertNotIn("Job_id", c.read("calls"))
+            c.remove("hold.data_out")
+            c.wait_text("calls", f"Slurm Job_id={job} Name=copy StageOut/Teardown")
+            self.assertEqual(c.read("calls").count("Job_id"), 1)
 
     def test_one_user_does_not_take_all_calls(self):
         waits = 'function slurm_bb_get_status() return called("status") end\n'

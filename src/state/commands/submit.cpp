@@ -53,7 +53,8 @@ Reply submit(ClusterState& state, const SubmitJob& command) {
     return {.code = able.error().code, .text = able.error().text};
   std::uint32_t time_limit = command.time_limit;
   const std::uint32_t tasks = command.array ? command.array->pending.count() : 1;
-  if (auto within = within_submit_limits(state, request, *charged_to, command.partitions, tasks, time_limit); !within)
+  const model::BurstBuffer* buffer = command.buffer ? &*command.buffer : nullptr;
+  if (auto within = within_submit_limits(state, request, *charged_to, command.partitions, tasks, buffer, time_limit); !within)
     return {.code = within.error().code, .text = within.error().text};
   const JobId id = new_job_id(state);
   if (!id.v) return {.code = Errc::error_on_desc_to_record_copy};

@@ -168,7 +168,7 @@ Errc check_limits(ClusterState& state, const Job& before, const Job& after, cons
     count_submitted(alone, &before, nullptr);
     std::uint32_t time_limit = job.time_limit;
     return within_submit_limits(alone, *job.request, {job.assoc, job.qos}, job.partition, job.pending_count(),
-                                time_limit);
+                                job.buffer.get(), time_limit);
   };
   if (within(after) || !within(before)) return Errc::success;
   return Errc::accounting_policy;
