@@ -107,6 +107,22 @@ void correct_gpu_tasks(model::JobRequest& r, const model::Settings& settings) {
     if (wish.per_task != 0 && wish.per_node > wish.per_task) r.num_tasks = kNoVal32;
 }
 
+/// GPUs of tasks that do not make up those of whole nodes or sockets. settle_gres() would call the request invalid; Slurm
+/// takes it, and then finds no nodes.
+Result<void> check_gpus_of_tasks(const model::JobRequest& r, const model::Settings& settings) {
+  const auto wishes = model::gres_requests(r, settings.gres_types);
+  if (!wishes || !r.tres_per_job.empty() || settings.select_linear) return {};
+  for (const model::GresRequest& wish : *wishes) {
+    const std::uint64_t all = wish.per_job, part = wish.per_node ? wish.per_node : wish.per_socket;
+    if (all == 0 || part == 0 || wish.per_task == 0 || part % wish.per_task != 0) continue;
+    const bool other_nodes = all % part != 0 || all / part < r.min_nodes || (r.max_nodes && all / part > r.max_nodes);
+    if (all < part || (wish.per_node && other_nodes))
+      return fail(Errc::requested_node_config_unavailable, "{}: {} for all tasks, but {} for each {}", wish.name, all, part,
+                  wish.per_node ? "node" : "socket");
+  }
+  return {};
+}
+
 /// Since 23.02 a job that names more nodes than it wants gets some of them; before that it had them all.
 /// Source: slurm 23.02 src/slurmctld/job_mgr.c _job_create().
 bool wants_some_of_named(const wire::JobDesc& desc, std::uint16_t client_version) {
@@ -178,6 +194,7 @@ Result<state::SubmitJob> check(Controller& c, const state::ClusterState& state, 
     return fail(code, "reservation {}", request.reservation);
   FLURM_TRY_VOID(admission.knows_names(request));
   correct_gpu_tasks(request, state.settings);
+  FLURM_TRY_VOID(check_gpus_of_tasks(request, state.settings));
   FLURM_TRY_VOID(model::settle_gres(request, state.settings));
   FLURM_TRY_VOID(model::check_tres_binding(request.tres_bind));
   FLURM_TRY_VOID(model::check_tres_frequency(request.tres_freq));

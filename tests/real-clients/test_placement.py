@@ -1,5 +1,6 @@
 """Where jobs and their scripts go, and how nodes are named and shown: the same as with Debian's daemons."""
 
+import itertools
 import re
 
 from cluster import main, wait_for
@@ -14,6 +15,18 @@ GPU_OPTIONS = """--gpus=4 -N2-3
 --gpus=4 --gpus-per-socket=2 --sockets-per-node=1
 --gpus-per-node=2 --gpus-per-task=1 -N2
 --ntasks-per-gpu=2 -n1""".splitlines()
+# Each alone and each pair, in each size.
+GPUS = ("--gpus=4", "--gpus=3", "--gpus-per-node=2", "--gpus-per-task=1", "--gpus-per-task=2",
+        "--gpus-per-socket=2 --sockets-per-node=1", "--gpus-per-socket=1 --sockets-per-node=2", "--ntasks-per-gpu=2",
+        "--cpus-per-gpu=2", "--mem-per-gpu=100", "--gres=gpu:2")
+SIZES = ("", "-n1", "-n4", "-N2", "-N2-3", "-N2 -n4", "--ntasks-per-node=2")
+PAIRS = [f"{a} {b}" for a, b in itertools.combinations(GPUS, 2) if a.split("=")[0] != b.split("=")[0]]
+GPU_OPTIONS += [f"{gpus} {size}".strip() for gpus in (*GPUS, *PAIRS) for size in SIZES]
+# Where we differ from 22.05 (docs/COMPATIBILITY.md): the first two as 26.05, the others are refused by Slurm.
+OURS = {"--gpus-per-node=2 --ntasks-per-gpu=2 -N2-3": "using 8 processors on nodes n[1-3]",
+        "--ntasks-per-gpu=2 --gres=gpu:2 -N2-3": "using 8 processors on nodes n[1-3]",
+        "--gpus-per-task=1 --gpus-per-socket=1 --sockets-per-node=2 -n4": "using 4 processors on nodes n[1-2]",
+        "--gpus-per-task=2 --gpus-per-socket=2 --sockets-per-node=1 -n4": "using 4 processors on nodes n[1-2]"}
 
 
 class Placement(Compared):
@@ -28,7 +41,8 @@ class Placement(Compared):
             return re.findall(r"using \d+ processors on nodes \S+", said) or said
 
         for options in GPU_OPTIONS:
-            self.same(options, *(given(c, options) for c in self.both))
+            ours, theirs = (given(c, options) for c in self.both)
+            self.same(options, ours, [OURS[options]] if options in OURS else theirs)
 
     def test_batch_features_and_overcommit(self):
         for c in self.both:
