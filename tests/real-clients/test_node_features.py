@@ -134,6 +134,18 @@ class NodeFeatures(unittest.TestCase):
                                  c.run("sinfo", "-hn", "n2", "-o", "%t %E"))
                 c.run("scontrol", "update", "nodename=n2", "state=resume")
 
+    def test_reboots_from_the_controller(self):
+        c = Cluster(2, "SlurmctldParameters=reboot_from_controller\n")
+        write(c.folder + "/record", RECORDER)
+        write(c.work + "/calls", "")
+        with open(c.extra, "a") as file:
+            file.write(f"RebootProgram={c.folder}/record\n")
+        with c:
+            c.run("scontrol", "reboot", "n2")
+            c.wait_text("calls", "\n")
+            self.assertEqual("n2\n", c.read("calls"))
+            self.assertIn("REBOOT_ISSUED", c.node("n2")["State"])
+
     def test_a_node_that_is_off_and_power_actions(self):
         c = WithActions(1, "SuspendTime=3000\nResumeTimeout=3000\n", "Features=nps1,nps2")
         add_helpers(c, "NodeName=c1 Feature=nps1,nps2 Helper=HERE/numa\n", "")
