@@ -236,6 +236,7 @@ struct Config {
   std::uint32_t preempt_exempt_time = 0;
   std::uint16_t preempt_mode = preempt_mode::off;
   std::string preempt_type = "preempt/none", prep_params, prep_plugins = "prep/script";
+  bool runs_prologs = true;  ///< PrEpPlugins has prep/script; if not, Prolog, Epilog and the controller's two are empty
   std::uint32_t priority_decay_hl = 604800, priority_calc_period = 300, priority_max_age = 604800;
   bool priority_favor_small = false;
   std::uint16_t priority_flags = 0x20;  ///< FAIR_TREE

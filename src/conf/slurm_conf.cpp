@@ -231,6 +231,23 @@ class SlurmConfReader {
     c.keepalive_probes = c.comm_params.keepalive_probes.value_or(c.keepalive_probes);
     c.keepalive_time = c.comm_params.keepalive_time.value_or(c.keepalive_time);
     warn_of_wrong("CommunicationParameters", c.comm_params.wrong());
+    follow_prep_plugins();
+  }
+
+  /// It is prep/script that runs prologs and epilogs. Source: slurm 22.05 src/common/prep.c, src/plugins/prep/script.
+  void follow_prep_plugins() {
+    Config& c = config_;
+    c.runs_prologs = false;
+    for (const std::string_view name : split_list(c.prep_plugins)) {
+      if (name == "prep/script" || name == "script")
+        c.runs_prologs = true;
+      else
+        warning("PrEpPlugins", fmt::format("FLURM has no plugin {}, so jobs run without it; it has prep/script", name));
+    }
+    if (c.runs_prologs) return;
+    for (const auto& [key, programs] : {std::pair{"Prolog", &c.prolog}, {"Epilog", &c.epilog},
+                                        {"PrologSlurmctld", &c.prolog_slurmctld}, {"EpilogSlurmctld", &c.epilog_slurmctld}})
+      if (!std::exchange(*programs, {}).empty()) warning(key, "is not run, because PrEpPlugins lacks prep/script");
   }
 
   void warn_of_wrong(std::string_view key, const std::vector<WrongOption>& options) {
@@ -354,8 +371,10 @@ class SlurmConfReader {
       warning("JobCompType", "jobcomp/kafka needs JobCompLoc, a file with librdkafka's properties; records wait");
     if (c.job_comp_type == "jobcomp/elasticsearch" && !given("JobCompLoc"))
       warning("JobCompType", "jobcomp/elasticsearch needs JobCompLoc=http://HOST:9200/INDEX/_doc; records wait");
-    if (c.job_comp_params.enable_job_start)
-      warning("JobCompParams", "enable_job_start has no effect in FLURM yet; only the ends of jobs are told");
+    if (c.topology_plugin == "topology/3d_torus")
+      warning("TopologyPlugin", "topology/3d_torus leaves the nodes in the order of this file; topology.yaml has torus3d");
+    if (c.job_comp_params.enable_job_start && c.job_comp_type != "jobcomp/kafka")
+      warning("JobCompParams", "enable_job_start does nothing without JobCompType=jobcomp/kafka");
     warn_of_wrong("SchedulerParameters", c.sched_params.wrong());
     warn_of_wrong("SlurmctldParameters", c.slurmctld_params.wrong());
     for (std::string_view name : split_list(c.job_submit_plugins)) {

@@ -217,7 +217,7 @@ std::span<const Key<Config>> slurm_keys() {
       options<&C::preempt_params>("PreemptParameters", acted),
       choice("PreemptType", acted, &C::preempt_type, kPreemptTypes),
       plain("PrEpParameters", later, &C::prep_params),
-      plain("PrEpPlugins", later, &C::prep_plugins),
+      plain("PrEpPlugins", acted, &C::prep_plugins),
       timed("PriorityCalcPeriod", acted, &C::priority_calc_period, Kind::minutes_as_seconds),
       timed("PriorityDecayHalfLife", acted, &C::priority_decay_hl, Kind::minutes_as_seconds),
       plain("PriorityFavorSmall", acted, &C::priority_favor_small),

@@ -63,7 +63,7 @@ io::Task<std::uint32_t> NodeContext::ask_until_answered(Outgoing message) {
 }
 
 io::Task<int> NodeContext::run_plugins(std::string kind, std::uint64_t timeout_ms, exec::Environment env) {
-  if (kind == "prolog" ? !spank.prolog : !spank.epilog) co_return 0;
+  if (!setup.config.runs_prologs || (kind == "prolog" ? !spank.prolog : !spank.epilog)) co_return 0;
   ScriptCall call{.kind = "spank-" + kind,
                   .program = spank_program(setup.supervisor_program),
                   .argv = {"flurmspank", kind, setup.settings.plugstack, setup.settings.plugin_dir},

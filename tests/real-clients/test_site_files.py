@@ -86,7 +86,11 @@ class Check(unittest.TestCase):
         self.check(USUAL + "TaskPlugin=affinity,cgroup\n", True)
         self.check(USUAL + "RebootProgram=again\nPowerAction=again Location=slurmd Program=/sbin/again\n", True)
         self.check(USUAL + "PartitionName=q TRESBillingWeights=CPU=.5,Mem=0.25GB,gres/gpu:a100=2\n", True)
-        self.check(USUAL + "PartitionName=q QOS=nosuch\n", True, "QOS: has no effect without")
+        self.check(USUAL + "PartitionName=q QOS=nosuch\n", True, "QOS: has no effect without", "no QOS nosuch")
+        self.check(USUAL + "PrEpPlugins=prep/ours\nEpilog=/bin/true\n", True, "FLURM has no plugin prep/ours",
+                   "Epilog: is not run, because PrEpPlugins lacks prep/script")
+        self.check(USUAL + "TopologyPlugin=topology/3d_torus\n", True, "leaves the nodes in the order of this file")
+        self.check(USUAL + "JobCompParams=enable_job_start\n", True, "does nothing without JobCompType=jobcomp/kafka")
 
     def test_refused(self):
         for line, said in (("FastSchedule=2", "config_overrides"), ("TaskPlugin=nosuch", "task/affinity"),
@@ -238,12 +242,43 @@ class Running(unittest.TestCase):
             c.wait_text("run1.out", "ran")
             self.assertEqual(c.read("run0.out"), "ran\n")
 
-    @unittest.skipIf(REAL, "slurmctld ends instead")
-    def test_a_partitions_unknown_qos_is_said(self):
-        with Accounted(1, "AccountingStorageEnforce=qos\nPartitionName=q Nodes=n1 QOS=nosuch\n", ours=True) as c:
-            wait_for(lambda: "partition.unknown_qos" in c.log("flurmctld"), 20, "the line in the log")
+    @unittest.skipIf(REAL, "slurmctld ends in all of these cases")
+    def test_a_partitions_unknown_qos_is_refused(self):
+        with Accounted(1, "AccountingStorageEnforce=qos\nPartitionName=q Nodes=n1 QOS=Normal\n", ours=True) as c:
+            c.wait_end(c.submit())
             self.assertIn("Invalid qos", c.refused("scontrol", "update", "partitionname=q", "qos=neither"))
-            c.run("scontrol", "update", "partitionname=q", "qos=normal")
+            self.assertIn("Invalid qos", c.refused("scontrol", "create", "partitionname=r", "qos=neither"))
+            c.run("scontrol", "update", "partitionname=q", "qos=NORMAL")
+            write(c.conf, Path(c.conf).read_text().replace("QOS=Normal", "QOS=late"))
+            self.assertIn("Invalid qos", c.refused("scontrol", "reconfigure"))
+            self.assertIn("partition q has QOS=late, which accounting lacks", c.log("flurmctld"))
+            self.assertIn("QoS=normal", c.run("scontrol", "show", "partition", "q"))
+            self.assertNotIn("partition.unknown_qos", c.log("flurmctld"))
+            # A cluster that is in use starts all the same.
+            c.down()
+            write(c.extra, Path(c.extra).read_text().replace("QOS=Normal", "QOS=late"))
+            c.local_up()
+            wait_for(lambda: "partition.unknown_qos" in c.log("flurmctld"), 20, "the line in the log")
+            c.sacctmgr("add", "qos", "late")
+            wait_for(lambda: c.try_run("scontrol", "reconfigure").returncode == 0, 20, "the new QOS")
+
+    @unittest.skipIf(REAL, "FLURM's own words")
+    def test_a_new_cluster_does_not_start_with_an_unknown_qos(self):
+        c = Accounted(1, "AccountingStorageEnforce=qos\nPartitionName=q Nodes=n1 QOS=late\n", ours=True)
+        self.addCleanup(c.__exit__)
+        c.local("up", "--dbd", "--slurm-user", "root", "--nodes", "1", "--conf-extra", c.extra)
+        wait_for(lambda: "'sacctmgr add qos late' makes it" in c.log("flurmctld"), 20, "the reason")
+        wait_for(lambda: "DOWN" in c.try_run("scontrol", "ping").stdout, 30, "the controller's end")
+
+    def test_prologs_need_prep_script(self):
+        for plugins, ran in (("script", "node controller"), ('""', "")):
+            c = Cluster(1, f"PrEpPlugins={plugins}\n")
+            for key, name in (("Prolog", "node"), ("PrologSlurmctld", "controller")):
+                write(f"{c.work}/{name}", f"#!/bin/sh\ntouch {c.work}/ran.{name}\n", 0o755)
+                write(c.extra, Path(c.extra).read_text() + f"{key}={c.work}/{name}\n")
+            with self.subTest(plugins), c:
+                c.wait_state(c.submit(), "COMPLETED")
+                self.assertCountEqual([each.suffix[1:] for each in Path(c.work).glob("ran.*")], ran.split())
 
 
 if __name__ == "__main__":
