@@ -1,6 +1,9 @@
 /* bench/vs_slurm_load.c — asks a controller for one kind of work, through Debian's libslurm, and prints what it took.
  *
  *   vs_slurm_load submit JOBS CLIENTS PARTITION   every client submits its part, one after the other
+ *   vs_slurm_load loop JOBS CLIENTS PARTITION     the same with jobs as from a user's loop of sbatch: each has its own name,
+ *                                                 and all bring a script of 1 KB and 50 variables of 80 bytes
+ *   vs_slurm_load ping PINGS CLIENTS -            a connection and four MUNGE operations each, and no work: the bound
  *   vs_slurm_load list LISTS                      the whole job list, as squeue fetches it
  *   vs_slurm_load life JOBS CLIENTS PARTITION     submits `exit 0`, then waits until none of them is left unfinished
  *
@@ -20,7 +23,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { JOBS_MAX = 100000, CLIENTS_MAX = 64, LIFE_LIMIT_S = 300, LOOK_EVERY_MS = 50 };
+enum { JOBS_MAX = 1000000, CLIENTS_MAX = 64, LIFE_LIMIT_S = 300, LOOK_EVERY_MS = 50 };
 
 /* What the clients share: the time of each request in milliseconds, and how many failed. */
 struct board {
@@ -57,7 +60,28 @@ static double percentile(const double *sorted, unsigned count, unsigned percent)
   return sorted[rank ? rank - 1 : 0];
 }
 
-static int submit_one(char *partition) {
+static enum { ALIKE, OF_A_LOOP, PINGS } kind = ALIKE;
+
+static void as_of_a_loop(job_desc_msg_t *job, unsigned number) {
+  enum { VARIABLES = 50 };
+  static char texts[VARIABLES][81], *variables[VARIABLES + 1], name[20], line[60], script[1025];
+  snprintf(name, sizeof name, "round-%u", number);
+  snprintf(line, sizeof line, "sbatch -J %s job.sh", name);
+  for (int at = 0; at < VARIABLES && !variables[VARIABLES - 1]; ++at) {
+    snprintf(texts[at], sizeof texts[at], "VARIABLE_%02d=%068d", at, at);
+    variables[at] = texts[at];
+  }
+  snprintf(texts[VARIABLES - 1], sizeof texts[0], "SLURM_JOB_NAME=%s", name);
+  if (!script[0]) snprintf(script, sizeof script, "#!/bin/sh\n#%01005d\nexit 0\n", 0);
+  job->name = name;
+  job->submit_line = line;
+  job->script = script;
+  job->environment = variables;
+  job->env_size = VARIABLES;
+}
+
+static int submit_one(char *partition, unsigned number) {
+  if (kind == PINGS) return slurm_ping(0) != 0;
   static char script[] = "#!/bin/sh\nexit 0\n", where[] = "/tmp", nothing[] = "/dev/null", name[] = "load";
   static char path[] = "PATH=/usr/bin:/bin";
   char *environment[] = {path, NULL};
@@ -75,6 +99,7 @@ static int submit_one(char *partition) {
   job.std_in = job.std_out = job.std_err = nothing;
   job.min_nodes = job.max_nodes = job.num_tasks = job.min_cpus = 1;
   job.time_limit = 5;
+  if (kind == OF_A_LOOP) as_of_a_loop(&job, number);
   int failed = slurm_submit_batch_job(&job, &answer) != 0;
   if (answer) slurm_free_submit_response_response_msg(answer);
   return failed;
@@ -89,7 +114,7 @@ static void submit_all(struct board *board, unsigned jobs, unsigned clients, cha
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     for (unsigned at = client; at < jobs; at += clients) {
       double begin = clock_ms();
-      if (submit_one(partition)) {
+      if (submit_one(partition, at)) {
         if (__atomic_fetch_add(&board->failed, 1, __ATOMIC_RELAXED) == 0)
           fprintf(stderr, "vs_slurm_load: submission: %s\n", slurm_strerror(slurm_get_errno()));
       }
@@ -135,7 +160,7 @@ static void wait_until_finished(const char *partition, double begin) {
 }
 
 int main(int argc, char **argv) {
-  if (argc < 3) die("which work? submit, list or life; see the head of its source");
+  if (argc < 3) die("which work? submit, loop, ping, list or life; see the head of its source");
   const char *work = argv[1];
   unsigned count = number(argv[2], JOBS_MAX);
   size_t bytes = sizeof(struct board) + count * sizeof(double);
@@ -143,6 +168,8 @@ int main(int argc, char **argv) {
   if (board == MAP_FAILED) die("no memory");
   slurm_init(NULL);
 
+  if (strcmp(work, "loop") == 0) kind = OF_A_LOOP;
+  if (strcmp(work, "ping") == 0) kind = PINGS;
   double begin = clock_ms();
   if (strcmp(work, "list") == 0) {
     unsigned records = 0;
@@ -155,7 +182,7 @@ int main(int argc, char **argv) {
     }
     print_times(board, count, clock_ms() - begin);
     printf(" records=%u\n", records);
-  } else if (argc == 5 && (strcmp(work, "submit") == 0 || strcmp(work, "life") == 0)) {
+  } else if (argc == 5 && (kind != ALIKE || strcmp(work, "submit") == 0 || strcmp(work, "life") == 0)) {
     char *partition = argv[4];
     submit_all(board, count, number(argv[3], CLIENTS_MAX), partition);
     print_times(board, count, clock_ms() - begin);
@@ -165,7 +192,7 @@ int main(int argc, char **argv) {
     }
     printf("\n");
   } else {
-    die("submit and life want JOBS CLIENTS PARTITION");
+    die("submit, loop, ping and life want JOBS CLIENTS PARTITION");
   }
   return board->failed != 0;
 }
