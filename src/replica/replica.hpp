@@ -40,8 +40,11 @@ class Replica final : public replog::Machine {
   /// The state after everything applied so far. Cheap; keep it as long as you like, on any thread.
   Snapshot snapshot();
   /// Has the command applied, through whichever controller leads, and waits until it is applied here. Errors as
-  /// LeaderProxy::propose(), and not_supported: a controller of an earlier release is a member, which knows no such command.
+  /// LeaderProxy::propose(), and not_supported: a controller of an earlier release is a member, which knows no such
+  /// command.
   io::Task<Result<state::Reply>> propose(state::Command command);
+  /// Somebody here waits for the reply to a command.
+  bool is_proposing() const { return proposing_ != 0; }
   /// What became of an entry.
   struct Committed {
     std::uint64_t index = 0;
@@ -70,8 +73,8 @@ class Replica final : public replog::Machine {
   io::Loop& loop_;
   replog::Log* log_ = nullptr;
   LeaderProxy* leader_proxy_ = nullptr;
-  std::uint64_t applied_ = 0;                             // the last entry
-  std::multimap<std::uint64_t, io::Event> waiting_;       // for an entry to be applied
+  std::uint64_t applied_ = 0;                        // the last entry
+  std::multimap<std::uint64_t, io::Event> waiting_;  // for an entry to be applied
   state::ClusterState state_;
   Snapshot published_;
   Histogram commit_us_;

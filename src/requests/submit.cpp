@@ -24,7 +24,8 @@ model::Job as_if_free(model::Job job, std::uint32_t lowest_priority) {
   return job;
 }
 
-io::Task<Answer> foretold(Controller& c, Call call, Replica::Snapshot snapshot, model::Job job, std::string words = {}) {
+io::Task<Answer> foretold(Controller& c, Call call, Replica::Snapshot snapshot, model::Job job,
+                          std::string words = {}) {
   auto work = io::on_worker(c.loop, [view = scheduler_view(*snapshot), job, now = io::now()] {
     return sched::forecast(view, sched::Limits{}, job, now);
   });
@@ -41,6 +42,14 @@ io::Task<Answer> foretold(Controller& c, Call call, Replica::Snapshot snapshot, 
   co_return answer(call, wire::MsgType::RESPONSE_JOB_WILL_RUN, response);
 }
 
+Answer submitted(const Call& call, JobId job, std::string words) {
+  wire::SubmitResponse response;
+  response.step_id.job_id = job;
+  response.step_id.step_id = kBatchStep;
+  response.job_submit_user_msg = std::move(words);
+  return answer(call, wire::MsgType::RESPONSE_SUBMIT_BATCH_JOB, response);
+}
+
 }  // namespace
 
 io::Task<Answer> submit_batch_job(Controller& c, Call call) {
@@ -53,6 +62,9 @@ io::Task<Answer> submit_batch_job(Controller& c, Call call) {
   const std::string name = checked->request.name;
   const std::uint32_t job_uid = checked->request.user_id;
 
+  // With nothing ahead of it the job gets the next number. Under load a wrong guess would cost munged's time.
+  if (call.request.expect_answer && !c.replica.is_proposing())
+    call.request.expect_answer(submitted(call, JobId{c.replica.snapshot()->next_job_id}, words));
   auto proposal = c.replica.propose(std::move(*checked));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
@@ -60,11 +72,7 @@ io::Task<Answer> submit_batch_job(Controller& c, Call call) {
   ++c.statistics.jobs_submitted;
   log(Level::info, "job.submitted", {{"job_id", reply->job.v}, {"uid", job_uid}, {"name", name}});
   c.leader.schedule_soon();
-  wire::SubmitResponse response;
-  response.step_id.job_id = reply->job;
-  response.step_id.step_id = kBatchStep;
-  response.job_submit_user_msg = std::move(words);
-  co_return answer(call, wire::MsgType::RESPONSE_SUBMIT_BATCH_JOB, response);
+  co_return submitted(call, reply->job, std::move(words));
 }
 
 /// Of a new job, or (srun --test-only --jobid) of one that waits.

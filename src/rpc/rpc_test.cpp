@@ -123,6 +123,26 @@ TEST_F(RpcTest, every_version_gets_its_answer) {
   EXPECT_EQ(server->stats().by_user.at(getuid()).count, wire::kVersions.size());
 }
 
+TEST_F(RpcTest, an_answer_has_its_own_credential_whichever_was_expected) {
+  unsigned expecting = 0;
+  start({}, [&](Request request) {
+    if (request.expect_answer) {
+      ++expecting;
+      request.expect_answer(Reply::rc(7u, request.version()));
+    }
+    return toy(std::move(request));
+  });
+  for (const std::uint16_t version : {wire::v22_05, wire::v24_11})
+    for (const std::uint16_t code : {7, 8}) {
+      auto response = call(MsgType::REQUEST_SHUTDOWN, codec::pack(wire::Shutdown{code}, version), version);
+      ASSERT_TRUE(response) << response.error().text;
+      EXPECT_EQ(response->as<wire::ReturnCode>().return_code, code);
+      EXPECT_EQ(response->authenticated, version == wire::v22_05);
+    }
+  EXPECT_EQ(expecting, 2u);
+  EXPECT_FALSE(call(MsgType::REQUEST_RECONFIGURE)) << "what was only expected is not sent";
+}
+
 TEST_F(RpcTest, long_answers_unknown_types_and_no_answer) {
   start();
   auto config = call(MsgType::REQUEST_CONFIG, codec::pack(wire::ConfigRequest{}, wire::v22_05));

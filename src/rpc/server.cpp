@@ -29,6 +29,25 @@ struct Connection {
   bool persistent = false;
 };
 
+/// What a handler expects to answer (Request::expect_answer), and the head of its frame with the credential.
+struct ExpectedAnswer {
+  wire::MsgType type;
+  std::string body;
+  io::OneShot<Result<std::string>> head;
+
+  bool is(const Reply& reply) const {
+    return reply.type == type && reply.body == body && reply.version == 0 && !reply.make_body && reply.ret_list.empty();
+  }
+};
+
+io::Task<void> seal_expected(io::Loop& loop, const auth::Authenticator& authenticator, wire::Header header, uid_t to,
+                             ExpectedAnswer expected) {
+  header.msg_type = expected.type;
+  auto sealing = io::on_worker(loop, [&] { return seal_head(std::move(header), expected.body, authenticator, to); });
+  Result<std::string> head = co_await sealing;
+  expected.head.set(std::move(head));
+}
+
 /// A connection must have been silent this long before another one may push it out.
 constexpr std::uint64_t kSilentMs = 1000;
 /// Bodies of persistent frames up to this size are unpacked on the loop: a hop to a worker costs more.
@@ -55,6 +74,7 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   io::Task<Reply> handle(std::shared_ptr<State> self, Request request);
   io::Task<void> send(std::shared_ptr<State> self, Connection& connection, wire::Header header, Identity to,
                       bool by_token, Reply reply);
+  io::Task<void> write_answer(Connection& connection, std::vector<std::string> pieces);
   void refuse(const Connection& connection, const Error& error);
 
   io::Loop& loop;
@@ -202,8 +222,24 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
   wire::Header header = wire::reply_header(request->header, {});
   Identity identity = request->identity;
   const bool by_token = request->auth && request->auth->plugin_id == wire::AuthSection::jwt;
+  const auto expected = std::make_shared<std::optional<ExpectedAnswer>>();
+  if (header.version < wire::v23_02 && !by_token)
+    request->expect_answer = [this, expected, header, to = identity.uid](Reply probable) {
+      if (*expected) return;
+      *expected = {probable.type, std::move(probable.body), io::OneShot<Result<std::string>>(loop)};
+      io::spawn(seal_expected(loop, authenticator, header, to, **expected));
+    };
   auto handling = handle(self, std::move(*request));
   Reply reply = co_await handling;
+  if (*expected) {
+    auto sealing = (*expected)->head.wait(io::Deadline::never());  // also in vain: the server outlasts its work
+    Result<Result<std::string>> head = co_await sealing;
+    if (reply.send && *head && (*expected)->is(reply)) {
+      auto writing = write_answer(connection, {std::move(**head), std::move(reply.body)});
+      co_await writing;
+      co_return;
+    }
+  }
   if (!reply.send) co_return;
   auto sending = send(self, connection, std::move(header), identity, by_token, std::move(reply));
   co_await sending;
@@ -276,6 +312,11 @@ io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connectio
     pieces[0] = wire::frame_head(std::move(header), std::nullopt, reply.body.size());
     pieces[1] = std::move(reply.body);
   }
+  auto writing = write_answer(connection, std::move(pieces));
+  co_await writing;
+}
+
+io::Task<void> Server::State::write_answer(Connection& connection, std::vector<std::string> pieces) {
   auto writing = connection.stream.write_pieces(std::move(pieces), io::Deadline::in_ms(options.reply_timeout_ms));
   Result<void> written = co_await writing;
   if (!written) log(Level::verbose, "rpc.answer", {{"error", written.error().text}});
