@@ -30,5 +30,21 @@ TEST(UpdateJobs, what_a_running_job_has_already_is_no_change) {
   EXPECT_EQ(w.run(update).code, Errc::job_not_pending);
 }
 
+// The controller that took the user's request did not know of the operator's yet.
+TEST(UpdateJobs, a_users_hold_does_not_replace_an_operators_that_came_just_before) {
+  World w;
+  w.use_newest_format();
+  const JobId id = w.submit();
+  UpdateJobs hold{.targets = {{.job = id, .tasks = {}}}, .by_operator = true};
+  hold.priority = 0;
+  w.run(hold);
+  hold.by_operator = false;
+  EXPECT_EQ(w.run(hold).code, Errc::success);
+  UpdateJobs release = hold;
+  release.priority = kInfinite32;
+  EXPECT_EQ(w.run(release).code, Errc::access_denied);
+  EXPECT_EQ(w.at(id).reason, model::JobReason::held_admin);
+}
+
 }  // namespace
 }  // namespace flurm::state

@@ -91,6 +91,10 @@ Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c) {
   const std::uint32_t asked = *c.priority;
   if (job.state.ended()) return Errc::job_finished;
   if (asked == 0) {
+    // The request's handler sees to this too, but not for a hold that was committed after it looked.
+    constexpr std::uint16_t kKeepsOperatorsHolds = 12;
+    const bool operators = job.priority == 0 && job.reason == JobReason::held_admin;
+    if (operators && !c.by_operator && state.format >= kKeepsOperatorsHolds) return Errc::success;
     job.priority = 0;
     job.direct_set_priority = false;
     // A running job is held when it starts over.
