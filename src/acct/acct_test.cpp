@@ -157,5 +157,18 @@ TEST_F(Accounts, a_copy_does_not_see_later_changes) {
   EXPECT_EQ(before.assocs().find(a_)->shares, 1u);
 }
 
+TEST_F(Accounts, numbers_that_the_first_release_gave_meanwhile_are_passed_over) {
+  Assoc theirs{.id = books_.next_assoc_id++, .cluster = "c", .account = "b", .user = "early"};
+  books_.set_assoc(theirs);
+  Wckey their_key{.id = books_.next_wckey_id++, .cluster = "c"};
+  books_.wckeys.set(their_key.id, their_key);
+  Assoc assoc{.cluster = "c"};
+  Wckey wckey{.cluster = "c"};
+  books_.give_number(assoc);
+  books_.give_number(wckey);
+  EXPECT_EQ(assoc.number(), theirs.number() + 1);
+  EXPECT_EQ(wckey.number(), their_key.number() + 1);
+}
+
 }  // namespace
 }  // namespace flurm::acct

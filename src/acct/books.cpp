@@ -58,14 +58,21 @@ std::uint32_t next_number(Table<std::string, LastNumbers>& table, const std::str
 
 }  // namespace
 
+// A flurmdbd of the first release that still ran on the database has given its ids as numbers, without counting them.
 void Books::give_number(Assoc& assoc) {
   assoc.id = next_assoc_id++;
-  assoc.cluster_number = next_number(last_numbers, assoc.cluster, &LastNumbers::assoc);
+  do assoc.cluster_number = next_number(last_numbers, assoc.cluster, &LastNumbers::assoc);
+  while (find_assoc(assoc.cluster, assoc.cluster_number));
 }
 
 void Books::give_number(Wckey& wckey) {
   wckey.id = next_wckey_id++;
-  wckey.cluster_number = next_number(last_numbers, wckey.cluster, &LastNumbers::wckey);
+  const auto is_taken = [&](std::uint32_t number) {
+    const Wckey* other = wckeys.find(number);
+    return other && other->cluster == wckey.cluster && other->number() == number;
+  };
+  do wckey.cluster_number = next_number(last_numbers, wckey.cluster, &LastNumbers::wckey);
+  while (is_taken(wckey.cluster_number));
 }
 
 const Assoc* Books::find_assoc(const std::string& cluster, std::uint32_t number) const {

@@ -1,5 +1,6 @@
 """One user's many connections and long lists hold up nobody else."""
 
+import os
 import resource
 import struct
 import time
@@ -11,7 +12,7 @@ from cluster import main
 
 GREEDY, OTHER = "daemon", "bin"
 # Answers take less than a second. This leaves room for a busy machine, and is shorter than the daemons' own deadlines.
-PROMPT_S = 6
+PROMPT_S = float(os.environ.get("FLURM_PROMPT_S", "6"))
 
 
 class Crowded(unittest.TestCase):
