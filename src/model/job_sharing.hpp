@@ -10,7 +10,7 @@
 namespace flurm::model {
 
 /// The first format of the state whose snapshots store a job by what differs from an earlier one.
-inline constexpr std::uint16_t kStoresDifferences = 12;
+inline constexpr std::uint16_t kStoresDifferences = 13;
 
 /// The same value, in the memory of `earlier` as far as they are equal. `earlier` may be null.
 std::shared_ptr<const JobRequest> shared_with(JobRequest request, const Job* earlier);

@@ -181,7 +181,7 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("pack_serial_at_end", s.pack_serial_at_end, codec::since(12));
   ar("spec_cores_first", s.spec_cores_first, codec::since(12));
   ar("time_min_as_soft_limit", s.time_min_as_soft_limit, codec::since(12));
-  ar("logs_starts", s.logs_starts, codec::since(12));
+  ar("logs_starts", s.logs_starts, codec::since(13));
 }
 
 }  // namespace flurm::model

@@ -4,12 +4,13 @@
 #include <algorithm>
 #include <vector>
 
+#include "model/job_sharing.hpp"
 #include "state/command.hpp"
 
 namespace flurm::state {
 namespace {
 
-constexpr std::uint16_t kNewest = 12;
+constexpr std::uint16_t kNewest = 13;
 
 // Some programs of the tests are built as if they were the next release, with a format more in which drains are new
 // (src/programs/programs.cmake).
@@ -62,6 +63,8 @@ std::span<const Feature> features() {
     features.push_back({kMigrates, "migration"});
     features.push_back({kChangesFeatures, "changeable features"});
     features.push_back({kHasBurstBuffers, "burst buffers"});
+    features.push_back({model::kStoresDifferences, "smaller snapshots"});
+    features.push_back({13, "starts of jobs for Kafka"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();
