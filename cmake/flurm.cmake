@@ -2,8 +2,8 @@
 #
 #   flurm_library(NAME sched TIER 1 DEPS base model acct [EXTERNAL libs...])
 #       src/<name>/*.cpp becomes flurm_<name>; *_test.cpp beside it become <name>_test (ctest label "unit").
-#       A DEPS entry of a higher tier stops the configure step. SELDOM: its code runs now and then, so it is not worth
-#       the fifth of compiling that -O2 takes.
+#       A DEPS entry of a higher tier stops the configure step. SELDOM: its code runs now and then, or mostly waits,
+#       so it is not worth the third of compiling that -O2 takes.
 #   flurm_program(NAME flurmctld DEPS ctld)
 #       src/programs/<name>.cpp becomes the program.
 

@@ -466,7 +466,7 @@ template <std::size_t... I>
 void code_alternative(codec::Archive& ar, Command& command, std::size_t wanted, std::index_sequence<I...>) {
   const auto one = [&]<std::size_t N>() {
     if (N != wanted) return;
-    if (ar.fills()) command.emplace<N>();
+    if (ar.fills()) command = std::variant_alternative_t<N, CommandKinds>();
     ar("command", std::get<N>(command));
   };
   (one.template operator()<I>(), ...);
@@ -490,8 +490,13 @@ Command::Command(std::size_t position, void* moved_from)
 Command::Command() = default;
 Command::Command(const Command&) = default;
 Command::Command(Command&&) noexcept = default;
-Command& Command::operator=(const Command&) = default;
-Command& Command::operator=(Command&&) noexcept = default;
+Command& Command::operator=(const Command& other) { return *this = Command(other); }
+// The variant's own assignment is thousands of functions to compile.
+Command& Command::operator=(Command&& other) noexcept {
+  if (this == &other) return *this;
+  std::destroy_at(this);
+  return *std::construct_at(this, std::move(other));
+}
 Command::~Command() = default;
 
 void fields(codec::Archive& ar, RequestId& id);  // session.cpp

@@ -484,7 +484,7 @@ inline constexpr std::size_t kPositionOf = position_among<Kind>(static_cast<cons
 
 /// One of the kinds. It is made, copied and destroyed in command.cpp: the variant's own functions for that, one for each
 /// kind, would take every file that handles a command some seconds to compile.
-struct Command : CommandKinds {
+struct Command final : CommandKinds {
   template <class Kind>
     requires(detail::kPositionOf<Kind> < std::variant_size_v<CommandKinds>)
   Command(Kind kind) : Command(detail::kPositionOf<Kind>, &kind) {}
