@@ -23,7 +23,8 @@ add_compile_options(-Wall -Wextra -Wshadow -Wnon-virtual-dtor -Wno-missing-field
 # Messages name files as the tree does, wherever it was built, and so checkouts can share what ccache has.
 add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 # g++ would look for its garbage again and again from 128 MB on: a tenth of its time. tools/build allows for the memory.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+# Files that are compiled alone need less, and clang-tidy, which reads those commands, does not know the option.
+if(FLURM_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()
 if(FLURM_WERROR)

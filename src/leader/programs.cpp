@@ -235,6 +235,7 @@ io::Task<Result<std::size_t>> Effects::log_first_completions() {
   }
   if (config->job_comp_type == "jobcomp/filetxt") {
     std::vector<std::shared_ptr<const model::Job>> jobs;
+    jobs.reserve(count);
     for (std::size_t i = 0; i < count; ++i) jobs.push_back(completions_[i].ended);
     auto work = io::on_slow_worker(context_.loop, [&users = context_.users, config, state, jobs] {
       std::string lines;

@@ -8,6 +8,7 @@
 #include "conf/lines.hpp"
 #include "model/dependency.hpp"
 #include "wire/msg/job_desc.hpp"
+#include "wire/msg/job_requests.hpp"
 #include "wire/msg/node_info.hpp"
 #include "wire/msg/node_registration.hpp"
 #include "wire/msg/update_node.hpp"

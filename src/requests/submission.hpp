@@ -1,6 +1,7 @@
 // requests/submission.hpp — from a client's description of a job to the command that submits it, for sbatch, salloc and
 // srun.
 #pragma once
+#include <cstdint>
 #include <string>
 
 #include "requests/admission.hpp"
@@ -9,7 +10,7 @@
 
 namespace flurm::ctld {
 
-enum class Submission {
+enum class Submission : std::uint8_t {
   batch,
   interactive,  ///< an allocation that a client holds
   will_run,     ///< it is only asked when the job would start
