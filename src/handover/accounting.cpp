@@ -5,6 +5,7 @@
 #include "acct_wire/received.hpp"
 #include "acct_wire/translate.hpp"
 #include "base/words.hpp"
+#include "handover/job_fields.hpp"
 #include "handover/records.hpp"
 #include "slurmstate/plain_files.hpp"
 #include "wire/msg_type.hpp"
@@ -107,6 +108,16 @@ void add_texts(slurm::Unsent& unsent, const std::function<const model::JobPayloa
   }
 }
 
+/// Before 24.11 slurmctld itself reports each job whose row it does not know, ahead of the records that wait. One that
+/// arrived after it and had the job still waiting would take back the job's start, and what was changed meanwhile.
+bool is_overtaken(const Writing& to, std::string_view message) {
+  const std::string head = codec::pack(wire::MsgType::DBD_JOB_START, to.protocol);
+  if (to.protocol >= wire::v24_11 || !message.starts_with(head)) return false;
+  const auto start = codec::unpack<wire::DbdJobStart>(message.substr(head.size()), to.protocol);
+  const model::Job* job = start ? to.state.job(JobId{start->job_id}) : nullptr;
+  return job && job->state.pending() && old_row_number(*job) == 0 && start->submit_time == job->recorded_since();
+}
+
 void write_reports(Writing& to) {
   const HostSet nodes = ctld::cluster_nodes(to.state);
   slurm::Unsent unsent{.protocol = to.protocol};
@@ -116,6 +127,7 @@ void write_reports(Writing& to) {
     return true;
   });
   add_texts(unsent, [&](JobId id) { return to.state.job(id) ? to.state.job(id)->payload.get() : nullptr; });
+  std::erase_if(unsent.messages, [&](const std::string& message) { return is_overtaken(to, message); });
   to.out[slurm::Unsent::name] = slurm::write_unsent(unsent);
 }
 

@@ -4,11 +4,13 @@
 #include <gtest/gtest.h>
 #include <algorithm>
 #include <random>
+#include <set>
 #include "codec/dump.hpp"
 #include "slurmstate/files.hpp"
 #include "slurmstate/plain_files.hpp"
 #include "state/world.hpp"
 #include "translate/info.hpp"
+#include "wire/msg_type.hpp"
 
 namespace flurm::handover {
 namespace {
@@ -217,6 +219,24 @@ TEST(Handover, ARowInAccountingIsOfOneRunOfOneTask) {
   EXPECT_EQ(after.at(array).db_index, before.at(array).sluid);
   after.start(array, 0, 1, 1);
   EXPECT_EQ(after.state.array_task(array, 1)->db_index, 0U);
+}
+
+TEST(Handover, NoRecordOfAWaitingJobIsLeftThatSlurmctldWouldOvertake) {
+  Site site;
+  const JobId running = site.submit();
+  site.start(running);
+  const JobId waiting = site.submit();
+  const auto told_of = [&](std::uint16_t protocol) {
+    const std::string head = codec::pack(wire::MsgType::DBD_JOB_START, protocol);
+    const auto unsent = slurmstate::read_unsent(site.files(protocol).at("dbd.messages")).value();
+    std::set<std::uint32_t> jobs;
+    for (const std::string& message : unsent.messages)
+      if (message.starts_with(head))
+        jobs.insert(codec::unpack<wire::DbdJobStart>(message.substr(head.size()), protocol).value().job_id);
+    return jobs;
+  };
+  EXPECT_EQ(told_of(wire::v22_05), std::set{running.v});
+  EXPECT_EQ(told_of(wire::v24_11), (std::set{running.v, waiting.v}));
 }
 
 TEST(Handover, WritesWhatSlurmctldCountsOn) {

@@ -24,6 +24,10 @@ inline constexpr std::uint32_t kTaskRequeued = 1;
 /// Numbers of records from here on are SLUIDs; those below were counted up by a database.
 inline constexpr std::uint64_t kFirstSluid = std::uint64_t{1} << 52;
 
+/// Of the job's row in accounting, for releases before 24.11. With 0, slurmdbd finds the row by the job's number and
+/// time of submission.
+inline std::uint64_t old_row_number(const model::Job& job) { return job.db_index < kFirstSluid ? job.db_index : 0; }
+
 /// Slurm keeps the extent of an array nowhere but among the variables for its tasks.
 inline constexpr std::pair<std::string_view, std::uint32_t model::ArrayPart::*> kArrayVariables[] = {
     {"SLURM_ARRAY_TASK_COUNT=", &model::ArrayPart::task_count},

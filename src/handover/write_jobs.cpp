@@ -86,7 +86,7 @@ void write_shown(const wire::JobInfo& info, slurm::Job& s) {
   if (s.job_state & job_flag::completing) s.nodes_completing = info.nodes;
 }
 
-/// What it has as accounting is told. Reports that wait reach the daemon before all that slurmctld has to say.
+/// What it has as accounting is told.
 void write_recorded(const Writing& to, const std::shared_ptr<const model::Job>& job, slurm::Job& s) {
   const HostSet no_nodes;
   const wire::DbdJobStart told = ctld::job_start_record({.job = job}, to.record_context(no_nodes));
@@ -100,8 +100,8 @@ void write_recorded(const Writing& to, const std::shared_ptr<const model::Job>& 
   if (to.protocol >= wire::v24_11) {
     s.db_index = told.db_index;
     s.db_flags |= db_flag::start_told;
-  } else if (job->db_index < kFirstSluid) {
-    s.db_index = job->db_index;  // with 0, slurmdbd finds the row by the job's number and time of submission
+  } else {
+    s.db_index = old_row_number(*job);
   }
 }
 
