@@ -60,7 +60,10 @@ class Cloud(Cluster):
         return [(words[0], name) for words in map(str.split, lines) for name in words[1:]]
 
     def wait_call(self, program, name, times=1):
-        wait_for(lambda: self.calls().count((program, name)) >= times, 60, f"{program}Program for {name}")
+        try:
+            wait_for(lambda: self.calls().count((program, name)) >= times, 60, f"{program}Program for {name}")
+        except AssertionError as error:
+            raise AssertionError(f"{'Slurm' if self.real else 'FLURM'}: {error}\n{self.node(name)}") from None
 
     def wait_node(self, name, flag):
         """Waits until the node's state has the flag; returns its record."""

@@ -1,18 +1,17 @@
 """One user's many connections and long lists hold up nobody else."""
 
-import os
 import resource
 import struct
 import time
 import unittest
 
+import bystander
 import frames
 from accounted import Accounted
 from cluster import main
 
-GREEDY, OTHER = "daemon", "bin"
-# Answers take less than a second. This leaves room for a busy machine, and is shorter than the daemons' own deadlines.
-PROMPT_S = float(os.environ.get("FLURM_PROMPT_S", "6"))
+GREEDY, OTHER = "daemon", bystander.USER
+PROMPT_S = bystander.PROMPT_S or 6  # shorter than the daemons' own deadlines
 
 
 class Crowded(unittest.TestCase):
@@ -29,8 +28,7 @@ class Crowded(unittest.TestCase):
         return made
 
     def others_are_served(self):
-        for command in ("sacctmgr list cluster", "squeue", "sbatch -H --wrap true", "srun true"):
-            self.c.run(*command.split(), user=OTHER, timeout=PROMPT_S)
+        bystander.is_served(self.c, "sacctmgr list cluster", patience=PROMPT_S)
 
     def session(self, user):
         body = struct.pack(">H", frames.VERSION) + frames.packed("local") + struct.pack(">HH", 1, 0)
@@ -62,8 +60,9 @@ class Crowded(unittest.TestCase):
         def job_info(times):
             return frames.ask(self.c, 2003, struct.pack(">QHI", 0, 0, times) + job * times, GREEDY)
 
-        self.assertEqual(job_info(1000)[1][:4], struct.pack(">I", 1), "the number of records")
-        self.assertEqual(job_info(1000001)[0], frames.RESPONSE_SLURM_RC)
+        with bystander.is_served_meanwhile(self.c):
+            self.assertEqual(job_info(1000)[1][:4], struct.pack(">I", 1), "the number of records")
+            self.assertEqual(job_info(1000001)[0], frames.RESPONSE_SLURM_RC)
 
     def forwarded_answers(self, nodes, width):
         forward = struct.pack(">H", 1) + frames.packed(nodes) + struct.pack(">IH", 5000, width)
@@ -75,9 +74,11 @@ class Crowded(unittest.TestCase):
         self.assertEqual(self.forwarded_answers(",".join(["n1"] * 50), 65535), 1)
 
     def test_a_long_chain_of_unknown_nodes(self):
-        began, logged = time.monotonic(), len(self.c.log("n1"))
-        self.assertEqual(self.forwarded_answers("none[1-60000]", 1), 60000)
-        self.assertLess(time.monotonic() - began, PROMPT_S)
+        logged = len(self.c.log("n1"))
+        with bystander.is_served_meanwhile(self.c):
+            began = time.monotonic()
+            self.assertEqual(self.forwarded_answers("none[1-60000]", 1), 60000)
+            self.assertLess(time.monotonic() - began, PROMPT_S)
         self.assertLess(len(self.c.log("n1")) - logged, 10000)
 
 

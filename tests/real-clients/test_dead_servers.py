@@ -12,6 +12,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
+import bystander
 from cluster import Cluster, main, wait_for
 
 LIBC = ctypes.CDLL(None)
@@ -87,6 +88,7 @@ class DeadServers(unittest.TestCase):
         c.wait_text("began", "runs", 60)
         wait_for(lambda: lines.hangs and closing.hangs, 60, "the servers' death")
         self.assertEqual([c.state(job) for job in jobs], ["RUNNING"] * 3)
+        bystander.is_served(c)
         c.run("scancel", *jobs)
         wait_for(lambda: c.run("sinfo", "-h", "-o%T") == "idle\n", 50, "idle nodes")
         self.assertTrue(notices.hangs)
@@ -108,6 +110,7 @@ class DeadServers(unittest.TestCase):
                         f"hostname slow && exec srun --overlap --jobid={job} sh -c 'echo >>began; sleep 300'")
         c.wait_text("began", "\n" * 4, 60)
         c.run("scancel", job)  # which each srun is to be told
+        bystander.is_served(c)
         c.wait_end(job, 60)
         c.run("scontrol", "update", "node=n2", "nodeaddr=localhost")
         c.wait_state(c.submit("-wn2"), "COMPLETED", seconds=40)

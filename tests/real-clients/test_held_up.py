@@ -1,4 +1,4 @@
-"""What one user holds does not hold up others: pipes that nobody reads in the place of files."""
+"""What one user holds does not hold up others: pipes that nobody reads, scripts that do not end."""
 
 import fcntl
 import os
@@ -7,7 +7,8 @@ import subprocess
 import time
 import unittest
 
-from cluster import ClusterTest, is_root, main, wait_for
+import bystander
+from cluster import Cluster, ClusterTest, is_root, main, wait_for
 
 OTHER = "daemon"
 
@@ -39,6 +40,7 @@ class HeldUp(ClusterTest):
                 readers.append(os.open(path, os.O_RDONLY | os.O_NONBLOCK))
             senders.append(self.client("sbcast", "-f", "-j", job, "sent", path))
         self.assertEqual(self.c.run("srun", "--overlap", "--jobid", job, "echo", "served", user=None), "served\n")
+        bystander.is_served(self.c)
         for each in senders:
             self.assertNotEqual(each.wait(timeout=30), 0, "sbcast wrote into a pipe")
         for each in readers:
@@ -54,6 +56,7 @@ class HeldUp(ClusterTest):
         self.c.wait_state(job, "RUNNING")
         time.sleep(1)  # until it is full
         self.c.run("scancel", job, user=OTHER)
+        bystander.is_served(self.c)
         self.assertEqual(self.c.wait_end(job, 15)["JobState"], "CANCELLED")
         self.assertEqual(self.c.node("n1")["State"], "IDLE")
         os.close(reader)
@@ -67,9 +70,26 @@ class HeldUp(ClusterTest):
         with open(reader, closefd=False) as lines:
             self.assertTrue(all(lines.readline() == f"0: {n}\n" for n in range(1, 50000)), "lines were lost")
         time.sleep(1)
+        bystander.is_served(self.c)
         self.c.run("scancel", job, user=OTHER)
         self.assertEqual(self.c.wait_end(job, 55)["JobState"], "CANCELLED")
         self.assertEqual(self.c.node("n1")["State"], "IDLE")
+
+    def test_slow_scripts_of_reservations(self):
+        c = Cluster(2)
+        script = c.folder + "/prolog"
+        with open(script, "w") as file:  # it waits for as long as its file is there
+            file.write(f"#!/bin/sh\necho >>{c.work}/began\nwhile [ -e $0 ]; do /bin/sleep 0.2; done\n")
+        os.chmod(script, 0o755)
+        with open(c.extra, "a") as file:
+            file.write(f"ResvProlog={script}\n")
+        with c:
+            for number in range(8):  # more than there are threads that look at credentials
+                c.run("scontrol", "create", "reservation", f"reservationname=r{number}", "nodes=n2", "users=root",
+                      "flags=overlap", "starttime=now", "duration=60")
+            c.wait_text("began", "\n" * 4)
+            bystander.is_served(c)
+            os.remove(script)
 
 
 if __name__ == "__main__":

@@ -9,6 +9,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+import bystander
 from cluster import Cluster, is_root, kill, main, wait_for
 
 USER = "daemon"
@@ -71,6 +72,14 @@ class KeptFromUsers(unittest.TestCase):
         wait_for(lambda: not glob.glob(self.c.dir + "/**/oci-job*", recursive=True), 30, "the container's end")
         self.assertEqual({"own", "deleted"} & set(os.listdir(work)), {"deleted"})
 
+    def test_a_container_of_nothing_but_brackets(self):
+        bundle = Path(self.c.work, "brackets")
+        bundle.mkdir()
+        (bundle / "config.json").write_text("[" * 2**20)
+        with bystander.is_served_meanwhile(self.c):
+            self.c.refused("srun", "--container", bundle, "true", user=USER)
+        self.assertIn("levels of brackets", self.c.log("n1"))
+
     def test_a_login_profile_that_writes_on_and_on_is_ended(self):
         if subprocess.run(["unshare", "-m", "true"], capture_output=True).returncode != 0:
             self.skipTest("needs a mount namespace")
@@ -82,6 +91,7 @@ class KeptFromUsers(unittest.TestCase):
             c.run("unshare", "-m", "sh", "-c", 'mount --bind "$0" /etc/profile && exec "$@"', profile,
                   os.path.abspath(c.bin + "/flurm"), "local", "up", "--dir", c.dir)
             c.submit("--export=NONE")
+            bystander.is_served(c)
             wait_for(lambda: "noded.script_failed" in c.log("n1"), 30, "the end of the profile")
             self.assertIn("noded.script_output_too_long", c.log("n1"))
             c.run("srun", "true", user=USER)

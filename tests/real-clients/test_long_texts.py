@@ -1,6 +1,7 @@
 """The texts and lists of a submission and of an update, ten times as long as usual and as long as an argument can be:
 each is taken or refused, and the controller goes on."""
 
+import bystander
 from cluster import ClusterTest, main
 
 # sbatch's option, scontrol's key, and what the value is made of; its last character stands between the repetitions.
@@ -36,6 +37,7 @@ class LongTexts(ClusterTest):
         self.assertIn("is UP", self.c.run("scontrol", "ping"))
 
     def test_each(self):
+        self.enterContext(bystander.is_served_meanwhile(self.c))
         self.c.run("scontrol", "update", "node=n[1-3]", "availablefeatures=red", "activefeatures=red")
         self.c.submit("-H")
         for option, key, part in TEXTS:

@@ -246,7 +246,14 @@ class Large(unittest.TestCase):
                 yield number, name, state
 
     def settle(self):
-        self.wait_none(lambda: list(self.busy()), "jobs did not begin or end")
+        try:
+            self.wait_none(lambda: list(self.busy()), "jobs did not begin or end")
+        except AssertionError:
+            for number, name, _ in list(self.busy())[:3]:
+                steps = self.c.try_run("scontrol", "-o", "show", "step", number).stdout
+                logged = re.findall(rf".*JobId={re.escape(number)}\b.*", self.c.log("slurmctld"))
+                self.say(f"{self.output(self.jobs[name])} {self.jobs[name]}\n{steps}" + "\n".join(logged[-10:]))
+            raise
 
     def rest(self):
         """Until nothing changes any more, accounting knows it, and a slurmctld that may be killed has saved it."""
