@@ -49,9 +49,10 @@ bool stored_as_same(codec::Archive& ar, const char* name, std::shared_ptr<const 
 
 void request_after(codec::Archive& ar, Job& job, const Job& earlier) {
   if (stored_as_same(ar, "same_request", job.request, earlier.request)) return;
-  JobRequest request = ar.fills() ? JobRequest{} : *job.request;
+  if (!ar.fills()) return ar("request", const_cast<JobRequest&>(*job.request));  // such an archive only reads it
+  JobRequest request;
   ar("request", request);
-  if (ar.fills()) job.request = shared_with(std::move(request), &earlier);
+  job.request = shared_with(std::move(request), &earlier);
 }
 
 void payload_after(codec::Archive& ar, Job& job, const Job& earlier) {

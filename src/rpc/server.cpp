@@ -235,7 +235,10 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
     auto sealing = (*expected)->head.wait(io::Deadline::never());  // also in vain: the server outlasts its work
     Result<Result<std::string>> head = co_await sealing;
     if (reply.send && *head && (*expected)->is(reply)) {
-      auto writing = write_answer(connection, {std::move(**head), std::move(reply.body)});
+      std::vector<std::string> pieces;
+      pieces.push_back(std::move(**head));
+      pieces.push_back(std::move(reply.body));
+      auto writing = write_answer(connection, std::move(pieces));
       co_await writing;
       co_return;
     }

@@ -64,6 +64,9 @@ inline constexpr std::uint16_t kChangesFeatures = 12;
 /// From which on jobs can have burst buffers.
 inline constexpr std::uint16_t kHasBurstBuffers = 12;
 
+/// From which on a user's hold leaves an operator's as it is.
+inline constexpr std::uint16_t kKeepsOperatorsHolds = 13;
+
 /// What a format brought that users can see.
 struct Feature {
   std::uint16_t since;

@@ -17,6 +17,7 @@ SubmitJob of_a_loop(World& w, unsigned round, std::uint32_t user = 1000) {
   submit.request.work_dir = "/home/somebody/a/folder/of/some/length";
   submit.payload.script = "#!/bin/sh\n" + std::string(2000, '#');
   std::vector<std::string> variables;
+  variables.reserve(50);
   for (int i = 0; i < 50; ++i) variables.push_back("V" + std::to_string(i) + "=" + std::string(100, 'x'));
   variables[20] = "SLURM_JOB_NAME=" + submit.request.name.str();
   submit.payload.environment = std::move(variables);

@@ -92,7 +92,6 @@ Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c) {
   if (job.state.ended()) return Errc::job_finished;
   if (asked == 0) {
     // The request's handler sees to this too, but not for a hold that was committed after it looked.
-    constexpr std::uint16_t kKeepsOperatorsHolds = 13;
     const bool operators = job.priority == 0 && job.reason == JobReason::held_admin;
     if (operators && !c.by_operator && state.format >= kKeepsOperatorsHolds) return Errc::success;
     job.priority = 0;
