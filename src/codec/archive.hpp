@@ -366,9 +366,9 @@ void ordered(Archive& ar, std::set<T>& set) {
   }
 }
 
-/// The unqualified name of T, for documentation and dumps.
+/// The unqualified name of T, for documentation and dumps. Found by the compiler: each packed structure asks.
 template <class T>
-constexpr std::string_view type_name() {
+consteval std::string_view type_name() {
   std::string_view text = __PRETTY_FUNCTION__;
   text = text.substr(text.find("T = ") + 4);
   text = text.substr(0, text.find_first_of(";]"));
