@@ -2,7 +2,6 @@
 #include "sched/backfill.hpp"
 
 #include <algorithm>
-#include <queue>
 #include <utility>
 
 #include "sched/inventory.hpp"
@@ -45,21 +44,30 @@ void for_each_until(const Bitmap& nodes, const Profile::Bounds& bounds, Latest l
 /// The nodes that have room first, as many as a job needs at least.
 class FirstReady {
  public:
-  explicit FirstReady(const Demand& d) : nodes_wanted_(d.min_nodes), cpus_wanted_(d.overcommit ? 0 : d.min_cpus) {}
+  using Heap = std::vector<std::pair<TimeS, std::uint32_t>>;  // when, and CPUs; the latest in front
+  FirstReady(const Demand& d, Heap& memory)
+      : nodes_wanted_(d.min_nodes), cpus_wanted_(d.overcommit ? 0 : d.min_cpus), nodes_(memory) {
+    nodes_.clear();
+  }
 
   void add(TimeS at, std::uint32_t cpus) {
     if (at >= enough_at_) return;
-    nodes_.emplace(at, cpus);
+    nodes_.emplace_back(at, cpus);
+    std::ranges::push_heap(nodes_);
     cpus_ += cpus;
-    for (; nodes_.size() > nodes_wanted_ && cpus_ - nodes_.top().second >= cpus_wanted_; nodes_.pop()) cpus_ -= nodes_.top().second;
-    if (nodes_.size() >= nodes_wanted_ && cpus_ >= cpus_wanted_) enough_at_ = nodes_.top().first;
+    while (nodes_.size() > nodes_wanted_ && cpus_ - nodes_.front().second >= cpus_wanted_) {
+      cpus_ -= nodes_.front().second;
+      std::ranges::pop_heap(nodes_);
+      nodes_.pop_back();
+    }
+    if (nodes_.size() >= nodes_wanted_ && cpus_ >= cpus_wanted_) enough_at_ = nodes_.front().first;
   }
   /// Before that time there are too few nodes, or too few CPUs even if the nodes that have room were all free.
   TimeS enough_at() const { return enough_at_; }
 
  private:
   std::uint64_t nodes_wanted_, cpus_wanted_, cpus_ = 0;
-  std::priority_queue<std::pair<TimeS, std::uint32_t>> nodes_;
+  Heap& nodes_;
   TimeS enough_at_ = kNever;
 };
 
@@ -105,24 +113,25 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
   const Shape& shape = *claim.shape;
   const std::uint32_t user = claim.request->user_id;
   const Demand& d = shape.demand;
-  Bitmap usable = shape.nodes & usable_;
-  if (claim.without) usable.and_not(*claim.without);
-  if (d.max_nodes < d.min_nodes || usable.count() < d.min_nodes || d.min_nodes == 0) return std::nullopt;
+  allowed_ = shape.nodes;
+  allowed_ &= usable_;
+  if (claim.without) allowed_.and_not(*claim.without);
+  if (d.max_nodes < d.min_nodes || allowed_.count() < d.min_nodes || d.min_nodes == 0) return std::nullopt;
   const std::uint32_t warning = std::uint32_t{claim.request->warn_flags} << 16 | claim.request->warn_time;
   const SearchKey key{&shape, duration_s, claim.own, reservations_.empty() ? 0 : warning};
   const bool same_for_all = !d.same_user_only && !usage_.has_owner() && !claim.without;
   TimeS from = now_;
   if (const auto before = searched_.find(key); before != searched_.end() && same_for_all) from = before->second;
-  if (std::exchange(found_in_, profile_.version()) != profile_.version()) found_.clear();
+  const bool last_was_taken = std::exchange(found_in_, profile_.version()) != profile_.version();
+  if (last_was_taken) found_.clear();
   const bool repeats = same_for_all && reservations_.empty() && !now_only;
   if (const auto known = found_.find({key, user}); repeats && known != found_.end() && known->second.start == from) return known->second;
 
-  std::vector<NodeNeed> needs;
-  for (NodeIndex node : cluster_.kinds()) needs.push_back(least_need(d, cluster_.node(node)));
-  const Profile::Bounds& not_before = profile_.not_before(needs);
+  needs_.clear();
+  for (NodeIndex node : cluster_.kinds()) needs_.push_back(least_need(d, cluster_.node(node)));
+  const Profile::Bounds& not_before = profile_.not_before(needs_);
   const TimeS limit = now_ + kFarAhead;
   Slot slot;
-  Bitmap fit(cluster_.size());
   for (std::int64_t jump_s = 0; from < limit;) {
     if (now_only && from != now_) break;
     ReservationAccess access;
@@ -135,17 +144,17 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
         continue;
       }
     }
-    fit.clear_all();
-    FirstReady first(d);
+    fit_.clear_all();
+    FirstReady first(d, first_ready_);
     const bool may_share = d.sharing == Sharing::row && from == now_;
     const auto latest = [&] { return may_share ? kNever : std::max(from, first.enough_at() - 1); };
-    for_each_until(usable, not_before, latest, [&](std::size_t i) {
+    for_each_until(allowed_, not_before, latest, [&](std::size_t i) {
       if (claim.own != kNoReservation && !access.nodes.test(i)) return;
       const auto node = static_cast<NodeIndex>(i);
-      const NodeNeed& need = needs[cluster_.node(node).kind];
+      const NodeNeed& need = needs_[cluster_.node(node).kind];
       TimeS ready = may_share ? from : ready_at(claim, node, need, from, duration_s);
       if (may_share && access.key != 0 && !access.nodes.test(i)) ready = reservations_.next_end(from);
-      if (ready == from) fit.set(i);
+      if (ready == from) fit_.set(i);
       first.add(ready, cluster_.node(node).cpus);
     });
     if (const TimeS least = first.enough_at(); least > from) {
@@ -154,11 +163,11 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
     }
     slot.start = from;
     placer_.bar(access.barred.get());
-    const bool placed = place_at(shape, user, fit, from, duration_s, slot.holding);
+    const bool placed = place_at(shape, user, fit_, from, duration_s, slot.holding);
     placer_.bar(nullptr);
     if (placed) {
       if (!claim.without) searched_[key] = from;
-      if (repeats && from != now_) found_[{key, user}] = slot;
+      if (repeats && from != now_ && !last_was_taken) found_[{key, user}] = slot;
       return slot;
     }
     // A change at a time for the jobs at the head of the queue; in leaps when this has cost enough.
@@ -166,7 +175,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
       --exact_tries_left_;
     else
       jump_s = std::max<std::int64_t>(2 * jump_s, 30);
-    const TimeS change = std::min(profile_.next_change(usable, from), reservations_.next_end(from));
+    const TimeS change = std::min(profile_.next_change(allowed_, from), reservations_.next_end(from));
     from = std::max(change, from + jump_s);
   }
   if (!claim.without) searched_[key] = std::max(from, now_ + 1);

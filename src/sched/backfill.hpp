@@ -25,7 +25,8 @@ class Backfill {
         usage_(usage),
         now_(now),
         known_until_(known_until),
-        window_usage_(cluster) {}
+        window_usage_(cluster),
+        fit_(cluster.size()) {}
 
   struct Slot {
     TimeS start;
@@ -68,6 +69,10 @@ class Backfill {
   std::map<std::pair<SearchKey, std::uint32_t>, Slot> found_;  // by user, too
   std::size_t found_in_ = 0;                                   // this Profile::version()
   int exact_tries_left_ = 4000;
+  // Of one find(), kept so that the next needs no new memory.
+  Bitmap allowed_, fit_;
+  std::vector<NodeNeed> needs_;
+  std::vector<std::pair<TimeS, std::uint32_t>> first_ready_;
 };
 
 }  // namespace flurm::sched

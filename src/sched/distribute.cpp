@@ -133,7 +133,7 @@ class NodeCores {
   bool take_cyclic() {
     next_.resize(node_.sockets);
     for (std::uint32_t s = 0; s < node_.sockets; ++s) next_[s] = s * node_.cores;
-    std::vector<bool> avoided(node_.sockets, false);
+    std::vector<bool> avoided;  // empty: none
     Countdown cpus(d_, per_core_, chosen_.cpus);
     if (d_.tasks_per_socket != 0)
       avoided = sockets_to_avoid();
@@ -142,7 +142,7 @@ class NodeCores {
     while (!cpus.done()) {
       bool progress = false;
       for (std::uint32_t s = 0; s < node_.sockets && !cpus.done(); ++s) {
-        if (avoided[s] || !take_next(s)) continue;
+        if ((!avoided.empty() && avoided[s]) || !take_next(s)) continue;
         cpus.take_core(false);
         progress = true;
       }

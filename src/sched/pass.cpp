@@ -512,11 +512,13 @@ std::optional<std::pair<Backfill::Slot, std::uint32_t>> Pass::shorter(const Queu
 
 Forecast Pass::forecast_of(const QueueEntry& entry, TimeS start, const Holding& holding) const {
   Forecast forecast{.start = start, .nodes = {}, .partition = partition_of(entry).name, .cpus = 0, .preempted = {}};
-  Bitmap nodes(cluster_.size());
-  for (const Share& share : holding.shares) {
-    nodes.set(share.node);
-    forecast.cpus += share.cpus;
+  for (const Share& share : holding.shares) forecast.cpus += share.cpus;
+  if (holding.shares.size() == 1) {
+    forecast.nodes = cluster_.node(holding.shares.front().node).name;
+    return forecast;
   }
+  Bitmap nodes(cluster_.size());
+  for (const Share& share : holding.shares) nodes.set(share.node);
   forecast.nodes = cluster_.hostlist(nodes);
   return forecast;
 }

@@ -114,10 +114,11 @@ class Pass {
   std::optional<Preemption> preemption_;
   std::map<std::uint32_t, std::uint32_t> tasks_started_;  // by array, in this pass
   Bitmap available_;                                      // usable, and not waited for by a job further up
-  std::vector<bool> blocked_;  // partitions in which a job waits for resources: nothing starts past it
-  std::vector<bool> stopped_;  // partitions in which a limit stops a job, and those behind it with stops_at_limits
-  std::vector<bool> careful_;  // what starts there, starts by backfill only
-  std::vector<bool> full_;     // reservations in which a job waits: nothing starts past it
+  using Flags = std::vector<std::uint8_t>;  // read for each waiting job, and bytes are quicker than bits
+  Flags blocked_;  // partitions in which a job waits for resources: nothing starts past it
+  Flags stopped_;  // partitions in which a limit stops a job, and those behind it with stops_at_limits
+  Flags careful_;  // what starts there, starts by backfill only
+  Flags full_;     // reservations in which a job waits: nothing starts past it
   std::map<std::pair<const Shape*, std::uint32_t>, Shape> narrowed_;  // to so many nodes
   std::map<std::pair<const Shape*, std::uint32_t>, Outcome> failed_;  // with the key of what reservations leave
   using WayKey = std::tuple<const Shape*, std::uint32_t, std::uint32_t, std::uint32_t, std::int64_t>;
