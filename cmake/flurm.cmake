@@ -32,7 +32,7 @@ endfunction()
 
 # Compiles the target's files some at a time. Coroutines whose frames hold types of an unnamed namespace look to g++ as if
 # they stood in a header then. A room whose files name different things alike, or of
-# whose files programs have others in their place (src/sim), says APART; one whose files change often says TOGETHER 8, which
+# whose files programs have others in their place (src/sim), says APART; one whose files change often says TOGETHER 5, which
 # takes longer from nothing and less after a change.
 function(flurm_unity target together)
   if(FLURM_UNITY)
