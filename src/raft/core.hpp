@@ -213,7 +213,7 @@ class Core {
     unsigned before = 0;  // how many others stand first
     unsigned all = 1;
   };
-  Standing standing() const;
+  Standing standing(MemberId without = 0) const;
   unsigned patience();
   bool votes(const Members& members) const;  // this member does
   bool may_stand() const;

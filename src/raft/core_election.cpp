@@ -10,11 +10,11 @@
 
 namespace flurm::raft {
 
-/// Among those that may be elected when the last leader is not.
-Core::Standing Core::standing() const {
+/// Among those that may be elected when the last leader is not, nor `without`.
+Core::Standing Core::standing(MemberId without) const {
   Standing out{0, 0};
   for (const Member& member : members_.now().list) {
-    if (!member.votes || (member.id == last_leader_ && member.id != options_.self)) continue;
+    if (!member.votes || member.id == without || (member.id == last_leader_ && member.id != options_.self)) continue;
     ++out.all;
     if (member.id < options_.self) ++out.before;
   }
@@ -122,9 +122,14 @@ Result<void> Core::on(MemberId from, Term term, const VoteRequest& request) {
   if (request.trial) {
     const bool granted = term >= vote_.term && asked >= own && role_ != Role::leader && !hears_leader();
     send(from, VoteReply{true, granted});
-    // Whoever has more need not wait behind one that cannot be elected.
-    if (asked < own && role_ == Role::follower && !hears_leader())
-      patience_ = std::min(patience_, silent_ticks_ + 1 + standing().before * options_.apart_ticks);
+    // Who is refused has had its turn, and asks ever less often: this member does not wait behind it. Two may take
+    // the same turn for theirs; without chance they would split the votes again each time that they are asked.
+    const unsigned turn = standing(from).before * options_.apart_ticks;
+    if (role_ == Role::follower && hears_leader())
+      patience_ = std::min(patience_, options_.election_ticks + turn);
+    else if (asked < own && (role_ == Role::follower || (role_ == Role::candidate && trial_)))
+      patience_ =
+          std::min(patience_, silent_ticks_ + 1 + turn + static_cast<unsigned>(chance(options_.apart_ticks + 1)));
     return {};
   }
   if (term > vote_.term) follow(term, 0);

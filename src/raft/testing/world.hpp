@@ -250,8 +250,10 @@ class World {
     const auto [leader, is_new] = leaders_.emplace(core.term(), id);
     seen.leaders += is_new;
     if (leader->second != id) throw Broken(fmt::format("{} and {} lead in term {}", leader->second, id, core.term()));
-    if (is_new && core.last() <= committed_.size())
-      throw Broken(fmt::format("{} leads with {} entries; committed are {}", id, core.last() - 1, committed_.size()));
+    // Votes may come so late that a later term has committed more. Such a leader commits nothing.
+    for (const auto& [term, index] : committed_by_)
+      if (is_new && term <= core.term() && core.last() <= index)
+        throw Broken(fmt::format("{} leads with {} entries; committed are {}", id, core.last() - 1, index));
   }
 
   /// Entries of the same index and term are the same, and so are those before them.
@@ -295,6 +297,7 @@ class World {
     const std::pair now(entry.term, node.machine.sum);
     if (entry.index == committed_.size() + 1) {
       committed_.push_back(now);
+      committed_by_[node.core->term()] = entry.index;
       ++seen.committed;
       seen.settled_members += entry.kind == EntryKind::members;
     }
@@ -308,6 +311,7 @@ class World {
   std::map<Term, MemberId> leaders_;
   std::map<std::pair<Index, Term>, std::pair<Term, std::uint64_t>> entries_;  // → term of the one before, sum
   std::vector<std::pair<Term, std::uint64_t>> committed_;                     // term, sum of the machine after it
+  std::map<Term, Index> committed_by_;                                        // the last one that each term committed
   std::vector<Index> reads_;                                                  // what was committed when they were asked
 };
 
