@@ -15,6 +15,7 @@
 
 #include "exec/fd.hpp"
 #include "exec/process_table.hpp"
+#include "exec/shared_directory.hpp"
 #include "fmt/format.h"
 
 namespace flurm::exec {
@@ -28,7 +29,7 @@ Result<void> make_directory(const std::string& path) {
   return {};
 }
 
-Result<void> make_directories(const std::string& root, std::string_view below) {
+Result<void> make_each_directory(const std::string& root, std::string_view below) {
   std::string path = root;
   while (!below.empty()) {
     const auto slash = below.find('/');
@@ -37,6 +38,10 @@ Result<void> make_directories(const std::string& root, std::string_view below) {
     below = slash == std::string_view::npos ? std::string_view{} : below.substr(slash + 1);
   }
   return {};
+}
+
+Result<void> make_directories(const std::string& root, std::string_view below) {
+  return enter_shared_directory([&] { return make_each_directory(root, below); });
 }
 
 constexpr std::string_view kTaskPrefix = "task_";

@@ -11,6 +11,7 @@
 
 #include "codec/pack.hpp"
 #include "exec/fd.hpp"
+#include "exec/shared_directory.hpp"
 #include "fmt/format.h"
 
 namespace flurm::exec {
@@ -21,12 +22,14 @@ std::string step_order_name(const StepKey& key) {
 
 Result<void> write_step_order(const std::string& directory, const StepState& ordered) {
   const std::string path = directory + "/" + step_order_name(ordered.key);
-  const bool made = mkdir(directory.c_str(), 0750) == 0 || errno == EEXIST;
-  Fd file(made ? open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600) : -1);
-  if (!file || !write_all(file.get(), codec::pack(ordered, kStepProtocol))) {
-    return fail(Errc::node_create_batch_dir, "{}: {}", path, std::strerror(errno));
-  }
-  return {};
+  return enter_shared_directory([&]() -> Result<void> {
+    const bool made = mkdir(directory.c_str(), 0750) == 0 || errno == EEXIST;
+    Fd file(made ? open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600) : -1);
+    if (!file || !write_all(file.get(), codec::pack(ordered, kStepProtocol))) {
+      return fail(Errc::node_create_batch_dir, "{}: {}", path, std::strerror(errno));
+    }
+    return {};
+  });
 }
 
 void remove_step_order(const std::string& directory, const StepKey& key) {

@@ -37,6 +37,8 @@ Exits exits_due(const exec::StepState& state) {
 
 }  // namespace
 
+Errc launch_code(Errc code) { return code >= Errc::parse ? Errc::node_execve_failed : code; }
+
 wire::StepId wire_step(const exec::StepKey& key) {
   wire::StepId step;
   step.job_id = JobId{key.job_id};
@@ -118,7 +120,7 @@ wire::StepId ClientReporter::step_id(const exec::StepKey& key) const {
 io::Task<void> ClientReporter::tell_launch(exec::StepState state) {
   wire::LaunchTasksResponse message;
   message.step_id = step_id(state.key);
-  message.return_code = state.end ? static_cast<std::uint32_t>(state.end->slurm_rc) : 0;
+  if (state.end) message.return_code = static_cast<std::uint32_t>(launch_code(static_cast<Errc>(state.end->slurm_rc)));
   message.node_name = node_.setup.facts.node_name;
   for (const exec::TaskState& task : state.tasks) {
     message.local_pids.push_back(task.pid);

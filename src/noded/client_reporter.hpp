@@ -32,6 +32,8 @@ class ClientReporter {
   NodeContext& node_;
 };
 
+/// Why a launch failed, as srun can print it: it has no words for codes of our own.
+Errc launch_code(Errc code);
 /// The step that a state is about, as messages name it.
 wire::StepId wire_step(const exec::StepKey& key);
 

@@ -11,6 +11,7 @@
 #include "daemon/begin.hpp"
 #include "io/worker.hpp"
 #include "noded/adopted_step.hpp"
+#include "noded/client_reporter.hpp"
 #include "noded/connection_owner.hpp"
 #include "noded/scripts.hpp"
 #include "noded/step_accounting.hpp"
@@ -349,7 +350,7 @@ io::Task<Reply> NodeService::launch_tasks(Request request) {
   const Error& error = launched.error();
   // Of bindings slurmd says more than the code does, and srun prints it.
   const bool explains = error.code == Errc::node_cpu_bind || error.code == Errc::node_cpu_layout;
-  if (!explains) co_return Reply::rc(error.code, version);
+  if (!explains) co_return Reply::rc(launch_code(error.code), version);
   wire::ReturnCode2 explained;
   explained.return_code = static_cast<std::uint32_t>(error.code);
   explained.err_msg = error.text;

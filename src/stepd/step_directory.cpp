@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "codec/pack.hpp"
+#include "exec/shared_directory.hpp"
 #include "exec/step_order.hpp"
 #include "fmt/format.h"
 
@@ -19,6 +20,10 @@ namespace flurm::stepd {
 using exec::Fd;
 
 Result<StepDirectory> StepDirectory::open(const exec::StepLaunch& launch) {
+  return exec::enter_shared_directory([&] { return try_open(launch); });
+}
+
+Result<StepDirectory> StepDirectory::try_open(const exec::StepLaunch& launch) {
   const std::string& path = launch.directory;
   if (mkdir(path.c_str(), 0750) != 0 && errno != EEXIST) {
     return fail(Errc::node_create_batch_dir, "mkdir {}: {}", path, std::strerror(errno));
@@ -27,7 +32,9 @@ Result<StepDirectory> StepDirectory::open(const exec::StepLaunch& launch) {
   if (!fd || (geteuid() == 0 && fchown(fd.get(), 0, launch.user.gid) != 0) || fchmod(fd.get(), 0750) != 0) {
     return fail(Errc::node_create_batch_dir, "{}: {}", path, std::strerror(errno));
   }
-  return StepDirectory(path, std::move(fd), exec::step_file_name(launch.key.step_id));
+  StepDirectory directory(path, std::move(fd), exec::step_file_name(launch.key.step_id));
+  FLURM_TRY_VOID(directory.listen());
+  return directory;
 }
 
 Result<std::string> StepDirectory::write_script(const exec::StepLaunch& launch) {
@@ -41,7 +48,7 @@ Result<std::string> StepDirectory::write_script(const exec::StepLaunch& launch) 
   return path_ + "/" + name;
 }
 
-Result<Fd> StepDirectory::listen() {
+Result<void> StepDirectory::listen() {
   const std::string name = base_ + ".sock";
   unlinkat(fd_.get(), name.c_str(), 0);
   // Through the open directory: a spool path of any length fits into the address.
@@ -53,8 +60,10 @@ Result<Fd> StepDirectory::listen() {
   const mode_t before = umask(0177);
   const bool bound = socket && bind(socket.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
   umask(before);
-  if (!bound || ::listen(socket.get(), 8) != 0) return fail(Errc::io, "{}/{}: {}", path_, name, std::strerror(errno));
-  return socket;
+  if (!bound || ::listen(socket.get(), 8) != 0)
+    return fail(Errc::node_create_batch_dir, "{}/{}: {}", path_, name, std::strerror(errno));
+  listener_ = std::move(socket);
+  return {};
 }
 
 Result<void> StepDirectory::begin(const exec::StepKey& key) { return exec::begin_step_order(fd_.get(), key); }

@@ -128,7 +128,7 @@ Result<void> Supervisor::set_up() {
   if (geteuid() == 0) (void)exec::write_kernel_file("/proc/self/oom_score_adj", "-1000");
 
   FLURM_TRY(directory_, StepDirectory::open(launch_));
-  FLURM_TRY(listener_, directory_->listen());
+  listener_ = directory_->take_listener();
   // nss_slurm would ask here for the programs that we wait for before the tasks begin, and nobody would answer.
   if (!launch_.names) open_api();
   lock_memory();
