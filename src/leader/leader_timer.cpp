@@ -67,13 +67,11 @@ bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_ove
     return now - finished->end_time < std::int64_t{state.settings.min_job_age_s};
   });
   if (due) return true;
-  due = !state.dependent.for_each([&](std::uint64_t, const auto& job) {
+  return !state.timed.for_each([&](std::uint64_t, const auto& job) {
     for (const model::Dependency& dependency : job->dependencies)
       if (dependency.after_minutes) return false;
-    return true;
+    return !job->misses_deadline(now);
   });
-  if (due) return true;
-  return !state.pending.for_each([&](std::uint64_t, const auto& job) { return !job->misses_deadline(now); });
 }
 
 LeaderTimer::LeaderTimer(ControllerContext& context, Scheduler& scheduler, ReservationKeeper& reservations)

@@ -27,7 +27,7 @@ bool could_start(const ClusterState& state, const Job& job) {
 std::vector<JobId> held_back(const ClusterState& state) {
   std::vector<JobId> out;
   if (!limits_hold(state)) return out;
-  state.pending.for_each([&](std::uint64_t, const auto& job) {
+  state.timed.for_each([&](std::uint64_t, const auto& job) {
     if (!job->accrue_time && could_start(state, *job)) out.push_back(job->id);
     return true;
   });

@@ -73,6 +73,7 @@ void rebuild_indexes(ClusterState& state) {
       state.pending.set(id, job);
       if (!job->dependencies.empty()) state.dependent.set(id, job);
       if (!job->sched_nodes.empty()) state.planned.set(id, job);
+      if (is_timed(*job)) state.timed.set(id, job);
     } else if (!job->state.finished()) {
       state.active.set(id, job);
     }
@@ -299,6 +300,12 @@ std::vector<const Job*> ClusterState::with_array(JobId id) const {
     return true;
   });
   return out;
+}
+
+bool is_timed(const Job& job) {
+  if (!job.state.pending()) return false;
+  return job.request->deadline || (job.eligible_time && !job.accrue_time) ||
+         std::ranges::any_of(job.dependencies, [](const model::Dependency& each) { return each.after_minutes != 0; });
 }
 
 model::StepUses step_uses(const ClusterState& state, JobId job) {

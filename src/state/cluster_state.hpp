@@ -21,6 +21,7 @@
 #include "model/reservation.hpp"
 #include "model/step.hpp"
 #include "model/trigger.hpp"
+#include "state/dependency_watch.hpp"
 #include "state/migration.hpp"
 #include "state/report.hpp"
 #include "state/session.hpp"
@@ -163,12 +164,14 @@ struct ClusterState {
   PersistentMap<model::Job> active;        // running, suspended, completing
   PersistentMap<model::Job> dependent;     // waiting ones that have dependencies
   PersistentMap<model::Job> planned;       // waiting ones that have sched_nodes
+  PersistentMap<model::Job> timed;         // waiting ones that a tick has to look at: is_timed()
   PersistentMap<model::Job> buffered;      // jobs whose burst buffer is not complete
   PersistentMap<JobId> array_tasks;        // (array job << 32 | task) of the tasks with a record of their own
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)
   std::uint64_t step_reports = 0;          // among the reports
   PersistentMap<std::uint32_t> submitted;  // jobs that have not ended, by acct::scope_key(), tasks counted
   std::uint64_t tasks_without_record = 0;  // of all arrays, beyond the one record that stands for them
+  DependencyWatch dependency_watch;
   bool dependencies_stale = false;  // jobs changed such that dependencies must be tested; only set inside apply()
   bool turns_stale = false;         // and such that others may have their cores; only inside apply()
   std::shared_ptr<const std::map<std::string, model::NodeId, std::less<>>> node_ids;  // configured names
@@ -202,6 +205,9 @@ struct ClusterState {
   /// All records of the array, or the job itself when it is none.
   std::vector<const model::Job*> with_array(JobId id) const;
 };
+
+/// It waits, and has a deadline, is kept from gaining age, or begins some minutes after another job.
+bool is_timed(const model::Job& job);
 
 /// What the running steps of a job have taken of it.
 model::StepUses step_uses(const ClusterState& state, JobId job);

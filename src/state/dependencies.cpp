@@ -32,17 +32,22 @@ Progress progress_of_array(const ClusterState& state, JobId id) {
   return all;
 }
 
-bool singleton_waits(const ClusterState& state, const Job& self) {
-  const auto same = [&](const auto& index, bool only_older) {
-    return !index.for_each([&](std::uint64_t, const auto& other) {
-      if (other->id == self.id || other->request->user_id != self.request->user_id ||
-          other->request->name != self.request->name)
-        return true;
-      if (self.array && other->array && self.array->array_job == other->array->array_job) return true;
-      return only_older && other->id > self.id;
-    });
+/// A job of the same user and name that has begun and is not over, or has waited longer; null when there is none.
+const Job* ahead_of_singleton(const ClusterState& state, const Job& self) {
+  const auto is_ahead = [&](const Job& other) {
+    if (other.id == self.id || other.state.finished() || (other.state.pending() && other.id > self.id)) return false;
+    if (self.array && other.array && self.array->array_job == other.array->array_job) return false;
+    return other.request->user_id == self.request->user_id && other.request->name == self.request->name;
   };
-  return same(state.active, false) || same(state.pending, true);
+  const Job* found = state.job(state.dependency_watch.namesake(self));
+  if (found && is_ahead(*found)) return found;
+  found = nullptr;
+  const auto look = [&](std::uint64_t, const auto& other) {
+    if (is_ahead(*other)) found = other.get();
+    return !found;
+  };
+  if (state.active.for_each(look)) state.pending.for_each(look);
+  return found;
 }
 
 /// Of one job or task; null also for a whole array of which the first record is forgotten.
@@ -55,7 +60,7 @@ const Job* record_of(const ClusterState& state, const Dependency& dependency) {
 Dependency::State test(const ClusterState& state, const Job& self, const Dependency& dependency) {
   using State = Dependency::State;
   if (dependency.type == Dependency::Type::singleton)
-    return singleton_waits(state, self) ? State::unfulfilled : State::fulfilled;
+    return ahead_of_singleton(state, self) ? State::unfulfilled : State::fulfilled;
   if (is_slurms(state, dependency.job)) return State::unfulfilled;  // until SettleDependencies
   const Job* job = record_of(state, dependency);
   const bool array = dependency.task == kInfinite32 && !state.with_array(dependency.job).empty();
@@ -123,6 +128,23 @@ void take_after(const ClusterState& state, const Job& expanded, Job& job) {
   job.request = std::move(request);
 }
 
+/// Tells the watch what may give another result than the test that was just made.
+void watch(ClusterState& state, const Job& job, const Dependency& dependency) {
+  DependencyWatch& watch = state.dependency_watch;
+  // Tasks are split off for those of the other array also when the dependency has failed.
+  const bool splits = dependency.type == Dependency::Type::after_correspond && job.array && job.array->task == kNoVal32;
+  if (dependency.state != Dependency::State::unfulfilled && !splits) return;
+  if (dependency.type == Dependency::Type::singleton) {
+    const Job& ahead = *ahead_of_singleton(state, job);
+    watch.found_namesake(ahead);
+    watch.waits_for(job.id, ahead.id);
+  } else if (dependency.after_minutes || dependency.type == Dependency::Type::expand) {
+    watch.make_due(job.id);  // time decides
+  } else {
+    watch.waits_for(job.id, dependency.job);
+  }
+}
+
 void refresh(ClusterState& state, JobId id) {
   split_corresponding(state, id);
   const Job& job = *state.job(id);
@@ -136,6 +158,7 @@ void refresh(ClusterState& state, JobId id) {
       if (dependency.type == Dependency::Type::expand && dependency.state == Dependency::State::fulfilled)
         expanded = record_of(state, dependency);
     }
+    watch(state, job, dependency);
     any_is_enough |= dependency.or_next;
     any_done |= dependency.state == Dependency::State::fulfilled;
     any_failed |= dependency.state == Dependency::State::failed;
@@ -189,13 +212,17 @@ Dependency::State test_dependency(const ClusterState& both, const Job& job, Depe
 
 void refresh_dependencies(ClusterState& state) {
   if (state.migration.phase == Migration::Phase::adopting) return;  // an array may be there in part
-  std::vector<JobId> waiting;
-  state.dependent.for_each([&](std::uint64_t id, const auto&) {
-    waiting.push_back(JobId{static_cast<std::uint32_t>(id)});
-    return true;
-  });
-  for (JobId id : waiting)
-    if (state.pending.find(id.v)) refresh(state, id);
+  DependencyWatch& watch = state.dependency_watch;
+  if (state.migration.beside_slurm()) watch.forget();  // whose a number is may change without a word
+  watch.begin(state.dependent, state.settings.kill_invalid_dependency);
+  // Every release tests in this order: by number, and tasks that are split off meanwhile in the next round.
+  const PersistentMap<Job> waiting = state.dependent;
+  for (JobId id = watch.take_due({}); id.v != 0; id = watch.take_due(id)) {
+    if (waiting.find(id.v) && state.pending.find(id.v))
+      refresh(state, id);
+    else if (state.dependent.find(id.v))
+      watch.make_due(id);
+  }
 }
 
 void refresh_dependencies_of(ClusterState& state, JobId id) { refresh(state, id); }

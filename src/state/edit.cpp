@@ -138,6 +138,11 @@ void put_job(ClusterState& state, Job job) {
   } else {
     state.planned.erase(id.v);
   }
+  if (is_timed(*shared)) {
+    state.timed.set(id.v, shared);
+  } else {
+    state.timed.erase(id.v);
+  }
   if (!shared->state.pending() && !shared->state.finished()) {
     state.active.set(id.v, shared);
   } else {
@@ -149,6 +154,7 @@ void put_job(ClusterState& state, Job job) {
     state.buffered.erase(id.v);
   }
   state.jobs.set(id.v, shared);
+  state.dependency_watch.changed(*shared);
   state.jobs_changed = state.now;
   report_job(state, old, shared);
 }

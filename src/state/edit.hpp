@@ -76,7 +76,7 @@ void requeue_running(ClusterState& state, JobId id, Effect::End end, bool hold, 
 /// Stops a running job, or lets a suspended one go on.
 void suspend_or_resume(ClusterState& state, JobId id, bool resume);
 
-/// Tests the dependencies of all waiting jobs anew; apply() does so after commands that let jobs start or end.
+/// Tests those dependencies anew that may have changed; apply() does so after commands that let jobs start or end.
 void refresh_dependencies(ClusterState& state);
 /// The same for one job, which is new.
 void refresh_dependencies_of(ClusterState& state, JobId id);

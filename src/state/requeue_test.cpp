@@ -214,6 +214,21 @@ TEST(Forgetting, an_array_keeps_its_number_while_any_task_is_known) {
   EXPECT_EQ(w.state.jobs.size(), 0u);
 }
 
+TEST(Deadline, is_kept_after_a_restart_and_no_other_job_is_looked_at) {
+  World w;
+  w.submit();
+  w.submit_after("afterok:1");
+  SubmitJob submit = w.job();
+  submit.request.deadline = w.now + 3600;
+  const JobId id = w.run(std::move(submit)).job;
+  EXPECT_EQ(w.state.timed.size(), 1u);
+  w.state = *load(save(w.state));
+  w.now = w.now + 3500;
+  w.run(Tick{});
+  EXPECT_EQ(w.shown(id), "DEADLINE");
+  EXPECT_TRUE(w.state.timed.empty());
+}
+
 TEST(Deadline, a_job_that_cannot_meet_it_ends) {
   World w;
   SubmitJob late = w.job(10), least = w.job(10), held = w.job(10);

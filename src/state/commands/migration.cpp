@@ -42,7 +42,7 @@ bool may_follow(const Migration& from, const Migration& to) {
 
 /// All that was written into Slurm's files goes, without a word to nodes or accounting.
 void forget_what_slurm_has(ClusterState& state) {
-  state.jobs = state.pending = state.active = state.dependent = state.planned = {};
+  state.jobs = state.pending = state.active = state.dependent = state.planned = state.timed = {};
   state.effects = state.job_effects = {};
   state.array_tasks = {};
   state.finished = {};

@@ -34,6 +34,7 @@ void forget(ClusterState& state, const Job& job) {
   if (job.array && job.array->task != kNoVal32)
     state.array_tasks.erase(std::uint64_t{job.array->array_job.v} << 32 | job.array->task);
   state.tasks_without_record -= job.pending_count() - 1;
+  state.dependency_watch.changed(job);
   state.jobs.erase(job.id.v);
   state.dependencies_stale = true;
   state.jobs_changed = state.now;
@@ -104,7 +105,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
   time_out_steps(state);
 
   std::vector<JobId> late;
-  state.pending.for_each([&](std::uint64_t, const auto& job) {
+  state.timed.for_each([&](std::uint64_t, const auto& job) {
     if (job->misses_deadline(state.now)) late.push_back(job->id);
     return true;
   });
