@@ -126,9 +126,22 @@ void after_one_change(benchmark::State& state) {
 BENCHMARK(after_one_change)
     ->ArgNames({"nodes", "jobs"})
     ->ArgsProduct({{5000}, {1000, 10000, 100000}})
-    ->Args({10000, 1000000})
+    ->Args({1000, 10000})
+    ->ArgsProduct({{10000}, {1000, 10000, 100000, 1000000}})
     ->Iterations(20)
     ->Unit(benchmark::kMillisecond);
+
+/// The pass after all jobs of a partition that is down were told so: it must not grow with their square.
+void closed_partition(benchmark::State& state) {
+  World w;
+  w.nodes(range(8), 2, 4, 2);
+  w.partition("debug", range(8)).state_up = model::partition_state::down;
+  queue(w, static_cast<int>(state.range(0)), 1);
+  Planner planner;
+  w.apply(planner.plan(w.view, w.limits, w.now));
+  for (auto _ : state) benchmark::DoNotOptimize(planner.plan(w.view, w.limits, w.now));
+}
+BENCHMARK(closed_partition)->ArgName("jobs")->Arg(10000)->Arg(100000)->Iterations(1)->Unit(benchmark::kMillisecond);
 
 /// An empty cluster takes an array's tasks.
 void start_array(benchmark::State& state) {

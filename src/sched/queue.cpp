@@ -118,6 +118,18 @@ void Queue::clear() {
   shapes_.clear();
 }
 
+void Queue::add_limited(std::uint32_t place) {
+  jobs_[place].limited_at = static_cast<std::uint32_t>(limited_.size());
+  limited_.push_back(place);
+}
+
+void Queue::remove_limited(const QueuedJob& queued) {
+  const std::uint32_t last = limited_.back();
+  limited_[queued.limited_at] = last;
+  jobs_[last].limited_at = queued.limited_at;
+  limited_.pop_back();
+}
+
 std::uint32_t Queue::add(const std::shared_ptr<const model::Job>& shared, const Cluster& cluster,
                          const model::Settings& settings, const Reservable& reservations,
                          const model::PriorityScale* scale, const acct::Books* books,
@@ -139,7 +151,7 @@ std::uint32_t Queue::add(const std::shared_ptr<const model::Job>& shared, const 
   const auto where = reservations_of(job, reservations);
   if (where.empty()) {
     queued.limited = JobReason::reservation;
-    limited_.push_back(place);
+    add_limited(place);
     return place;
   }
   const bool behind_already = job.reason == JobReason::priority && !queued.told_text && !queued.told_start &&
@@ -170,7 +182,7 @@ std::uint32_t Queue::add(const std::shared_ptr<const model::Job>& shared, const 
                          .shape = shape});
   });
   if (entries.size() == had) queued.limited = limited;
-  if (queued.limited != JobReason::none) limited_.push_back(place);
+  if (queued.limited != JobReason::none) add_limited(place);
   return place;
 }
 
@@ -184,7 +196,7 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
     const auto known = by_id_.find(static_cast<std::uint32_t>(id));
     if (known != by_id_.end()) {
       QueuedJob& queued = jobs_[known->second];
-      if (queued.limited != JobReason::none) std::erase(limited_, known->second);
+      if (queued.limited != JobReason::none) remove_limited(queued);
       const auto where = reservations_of(*queued.job, reservations);
       for_each_name(queued.job->partition, [&](std::string_view name) {
         const std::size_t index = cluster.partition_index(name);

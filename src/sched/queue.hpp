@@ -41,6 +41,7 @@ struct QueuedJob {
   TimeS begin;
   model::JobReason limited = model::JobReason::none;  // keeps it out of every partition
   std::string limited_text;                           // and more about it
+  std::uint32_t limited_at = 0;                       // in Queue::limited()
 
   // what the job says already
   model::JobReason told_reason = model::JobReason::none;
@@ -79,10 +80,12 @@ class Queue {
   /// Those in reservations first; by tier, priority, and submit order; a job of several partitions in each that it may
   /// use, and in each reservation that it names, or that draws it.
   const std::vector<QueueEntry>& entries() const { return entries_; }
-  /// Those that no partition takes, in jobs().
+  /// Those that no partition takes, in jobs(); in no order.
   const std::vector<std::uint32_t>& limited() const { return limited_; }
 
  private:
+  void add_limited(std::uint32_t place);
+  void remove_limited(const QueuedJob& queued);
   void remove(std::vector<QueueEntry>& gone);
   void insert(std::vector<QueueEntry>& added);
   std::uint32_t add(const std::shared_ptr<const model::Job>& job, const Cluster& cluster,
