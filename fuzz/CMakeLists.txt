@@ -24,8 +24,9 @@ if(FLURM_FUZZ)
   list(TRANSFORM parsers REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cpp")
   add_executable(fuzz_texts fuzz_texts.cpp ${parsers})
   target_link_libraries(fuzz_texts PRIVATE flurm_conf)
-  # Optimizing these takes longer than ./test runs them.
-  set(quickly -fno-sanitize-recover=undefined -O0)
+  # Optimizing these takes longer than ./test runs them, and pays only in long runs.
+  set(FLURM_FUZZ_LEVEL -O0 CACHE STRING "How the parsers of texts are optimized")
+  set(quickly -fno-sanitize-recover=undefined ${FLURM_FUZZ_LEVEL})
   target_compile_options(fuzz_texts PRIVATE -fsanitize=fuzzer ${quickly})
   foreach(library flurm_model flurm_conf)
     set_target_properties(${library} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)  # as in the release
