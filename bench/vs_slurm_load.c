@@ -116,7 +116,7 @@ static void submit_all(struct board *board, unsigned jobs, unsigned clients, cha
       double begin = clock_ms();
       if (submit_one(partition, at)) {
         if (__atomic_fetch_add(&board->failed, 1, __ATOMIC_RELAXED) == 0)
-          fprintf(stderr, "vs_slurm_load: submission: %s\n", slurm_strerror(slurm_get_errno()));
+          fprintf(stderr, "vs_slurm_load: submission: %s\n", slurm_strerror(errno));
       }
       board->took_ms[at] = clock_ms() - begin;
     }
@@ -134,7 +134,7 @@ static void print_times(struct board *board, unsigned count, double took_ms) {
 
 static job_info_msg_t *job_list(void) {
   job_info_msg_t *jobs = NULL;
-  if (slurm_load_jobs(0, &jobs, SHOW_ALL) != 0) die(slurm_strerror(slurm_get_errno()));
+  if (slurm_load_jobs(0, &jobs, SHOW_ALL) != 0) die(slurm_strerror(errno));
   return jobs;
 }
 

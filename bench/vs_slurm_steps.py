@@ -26,6 +26,8 @@ import time
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+import vs_slurm_rival
+
 MPI_PROGRAM = """
 #include <mpi.h>
 int main(int argc, char** argv) { MPI_Init(&argc, &argv); MPI_Barrier(MPI_COMM_WORLD); return MPI_Finalize(); }
@@ -135,7 +137,7 @@ def output(cluster: Any, plan: dict[str, Any], limit: float) -> Rows:
 
 
 def open_mpi(cluster: Any, plan: dict[str, Any], limit: float) -> Rows:
-    if not shutil.which("mpicc.openmpi"):
+    if not shutil.which("mpicc.openmpi") or vs_slurm_rival.is_entered():  # this machine's is built for another PMIx
         return {}
     ranks = plan["ranks"]
     with tempfile.TemporaryDirectory(prefix="flurm-steps-", dir="/tmp") as folder:
