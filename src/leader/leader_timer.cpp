@@ -26,7 +26,7 @@ std::int64_t over_run_s(const conf::Config& config) {
 /// When PriorityUsageResetPeriod ended last, by the clock of the place; 0: it has no end.
 /// Source: slurm 22.05 priority_multifactor.c _next_reset().
 TimeS usage_reset_due(const ControllerContext& c) {
-  enum Period : std::uint16_t { none, at_start, daily, weekly, monthly, quarterly, yearly };
+  enum Period : std::uint8_t { none, at_start, daily, weekly, monthly, quarterly, yearly };
   const auto period = static_cast<Period>(c.config->priority_reset_period);
   if (period == none) return {};
   if (period == at_start) return c.boot_time;
@@ -46,8 +46,8 @@ TimeS usage_reset_due(const ControllerContext& c) {
 
 bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_over_run_s) {
   if (state::reservations_due(state, now, resv_over_run_s) || state::triggers_due(state, now) ||
-      state::reboots_due(state, now) || state::usage_due(state, now) ||
-      state::turns_due(state, now) || state::accrual_due(state))
+      state::reboots_due(state, now) || state::usage_due(state, now) || state::turns_due(state, now) ||
+      state::accrual_due(state))
     return true;
   bool due = !state.active.for_each([&](std::uint64_t, const auto& job) {
     if (!job->state.running()) return true;
@@ -58,9 +58,8 @@ bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_ove
     return !warn && now < job->end_time && !state::time_mails_due(state, *job, now);
   });
   if (due) return true;
-  due = !state.steps.for_each([&](std::uint64_t, const auto& step) {
-    return !step->time_over(now) || !state.job(step->job)->state.running();
-  });
+  due = !state.steps.for_each(
+      [&](std::uint64_t, const auto& step) { return !step->time_over(now) || !state.job(step->job)->state.running(); });
   if (due) return true;
   due = state.settings.min_job_age_s && !state.finished.for_each([&](std::uint64_t, const auto& finished) {
     // Only the oldest counts. Forgetting in batches keeps a busy cluster's log short.
@@ -105,7 +104,9 @@ void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
     unknown_qos_.emplace(partition->name, partition->qos);
     if (!told.contains({partition->name, partition->qos}))
       log(Level::error, "partition.unknown_qos",
-          {{"partition", partition->name}, {"qos", partition->qos}, {"effect", "no limits until sacctmgr adds this QOS"}});
+          {{"partition", partition->name},
+           {"qos", partition->qos},
+           {"effect", "no limits until sacctmgr adds this QOS"}});
   }
 }
 
