@@ -37,7 +37,11 @@ class LongTexts(ClusterTest):
         self.assertIn("is UP", self.c.run("scontrol", "ping"))
 
     def test_each(self):
-        self.enterContext(bystander.is_served_meanwhile(self.c))
+        # Not enterContext(): the second user would go on submitting while tearDown() empties the queue.
+        with bystander.is_served_meanwhile(self.c):
+            self.try_each()
+
+    def try_each(self):
         self.c.run("scontrol", "update", "node=n[1-3]", "availablefeatures=red", "activefeatures=red")
         self.c.submit("-H")
         for option, key, part in TEXTS:
