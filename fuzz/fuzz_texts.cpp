@@ -5,9 +5,12 @@
 #include <string_view>
 #include <tuple>
 
+#include "conf/detected_gpus.hpp"
 #include "conf/flurm_conf.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/plugin_files.hpp"
 #include "conf/slurm_conf.hpp"
+#include "conf/topology.hpp"
 #include "dbd/slurm_archive.hpp"
 #include "http/request.hpp"
 #include "model/dependency.hpp"
@@ -72,19 +75,64 @@ void http_head(std::string_view text) {
   std::ignore = http::take_body(chunked, bytes, 1000);
 }
 
-void configuration(std::string_view text) {
-  const conf::IncludeText include = [](const std::string&) -> Result<std::string> { return "Include again\n"; };
+/// The cluster that the files beside slurm.conf are read for.
+conf::Config cluster_with(const std::string& topology_plugin) {
   std::vector<conf::Diagnostic> said;
-  std::ignore = conf::parse_slurm_conf(text, "file", include, said);
-  std::ignore = conf::parse_slurmdbd_conf(text, "file", include, said);
-  std::ignore = conf::parse_flurm_conf(text, "file", include, {}, said);
-  std::ignore = conf::parse_gres_conf(text, "file", include, said);
-  std::ignore = conf::parse_cgroup_conf(text, "file", include, said);
-  std::ignore = conf::parse_oci_conf(text, "file", include, said);
-  std::ignore = conf::parse_influx_conf(text, "file", include, said);
-  std::ignore = conf::parse_topology_conf(text, "file", include, said);
-  std::ignore = conf::parse_job_container_conf(text, "n1", "file", include, said);
-  std::ignore = conf::parse_namespace_conf(text, "n1", "file", said);
+  return *conf::parse_slurm_conf(
+      "ClusterName=c\nSlurmctldHost=h\nNodeName=n[1-16]\nPartitionName=p Nodes=ALL\n"
+      "TopologyPlugin=topology/" +
+          topology_plugin,
+      "file", {}, said);
+}
+
+void gres(std::string_view text, const conf::IncludeText& include, std::vector<conf::Diagnostic>& said) {
+  const auto read = conf::parse_gres_conf(text, "file", include, said);
+  if (!read) return;
+  static const auto found = conf::parse_fake_gpus("a|4|0-1|-1,0|/dev/g0\nb|4|2-3|0,-1|/dev/g1\n", "file", said);
+  const std::string_view configured = text.substr(text.rfind('#') + 1);  // the last comment
+  const bool detects = !conf::autodetect_of(*read, "n1").empty();
+  std::ignore = conf::node_gres(*read, "gpu,mps,shard,x", "n1", configured, "file", said, detects ? &found : nullptr);
+}
+
+/// The first line says which file it is: "#gres.conf". Any other is slurm.conf.
+void configuration(std::string_view bytes) {
+  static const conf::Config tree = cluster_with("tree"), block = cluster_with("block"), ring = cluster_with("ring");
+  const conf::IncludeText include = [](const std::string&) -> Result<std::string> { return "Include again\n"; };
+  const std::string text(bytes), name = text.substr(0, text.find('\n'));
+  std::vector<conf::Diagnostic> said;
+  if (name == "#slurmdbd.conf") {
+    std::ignore = conf::parse_slurmdbd_conf(text, "file", include, said);
+  } else if (name == "#flurm.conf") {
+    std::ignore = conf::parse_flurm_conf(text, "file", include, {}, said);
+  } else if (name == "#gres.conf") {
+    gres(text, include, said);
+  } else if (name == "#fake_gpus.conf") {
+    std::ignore = conf::parse_fake_gpus(text, "file", said);
+  } else if (name == "#cgroup.conf") {
+    std::ignore = conf::parse_cgroup_conf(text, "file", include, said);
+  } else if (name == "#oci.conf") {
+    std::ignore = conf::parse_oci_conf(text, "file", include, said);
+  } else if (name == "#acct_gather.conf") {
+    std::ignore = conf::parse_influx_conf(text, "file", include, said);
+  } else if (name == "#helpers.conf") {
+    std::ignore = conf::parse_helpers_conf(text, "file", include, said);
+  } else if (name == "#burst_buffer.conf") {
+    std::ignore = conf::parse_burst_buffer_conf(text, "file", include, said);
+  } else if (name == "#job_container.conf") {
+    std::ignore = conf::parse_job_container_conf(text, "n1", "file", include, said);
+    std::ignore = conf::includes_in_place(text, "file", include);
+  } else if (name == "#namespace.yaml") {
+    std::ignore = conf::parse_namespace_conf(text, "n1", "file", said);
+  } else if (name == "#topology.conf") {
+    for (const conf::Config* config : {&tree, &block, &ring})
+      std::ignore = conf::read_topologies(*config, nullptr, &text, said);
+  } else if (name == "#topology.yaml") {
+    std::ignore = conf::read_topologies(tree, &text, nullptr, said);
+  } else if (name == "#node") {
+    std::ignore = conf::parse_node_line(bytes.substr(bytes.find('\n') + 1), tree);
+  } else {
+    std::ignore = conf::parse_slurm_conf(text, "file", include, said);
+  }
 }
 
 void archive(std::string_view bytes) {

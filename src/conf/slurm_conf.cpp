@@ -54,12 +54,14 @@ std::size_t distance(std::string_view a, std::string_view b) {
 std::string unknown_key(std::string_view key) {
   std::string_view best;
   std::size_t best_distance = 3;
-  if (key.size() <= 64)
-    for (const KeyInfo& known : slurm_conf_keys())
-      if (std::size_t d = distance(lower(key), lower(known.name)); d < best_distance) {
-        best = known.name;
-        best_distance = d;
-      }
+  static const std::vector<KeyInfo> keys = slurm_conf_keys();
+  for (const KeyInfo& known : keys) {
+    if (std::max(key.size(), known.name.size()) - std::min(key.size(), known.name.size()) >= best_distance) continue;
+    if (std::size_t d = distance(lower(key), lower(known.name)); d < best_distance) {
+      best = known.name;
+      best_distance = d;
+    }
+  }
   return best.empty() ? "is not a key of slurm.conf"
                       : fmt::format("is not a key of slurm.conf; did you mean {}?", best);
 }

@@ -1,3 +1,4 @@
+#namespace.yaml
 defaults:
   base_path: "/a"
 node_confs:
