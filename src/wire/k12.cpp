@@ -10,6 +10,7 @@ namespace flurm::wire {
 namespace {
 
 constexpr std::size_t kRate = 168, kChunk = 8192;
+constexpr std::uint8_t kLeafDomain = 0x0b;
 
 // Round constants of the last 12 of Keccak-f[1600]'s 24 rounds, and its rotations along the path of the pi step.
 constexpr std::uint64_t kRounds[12] = {0x000000008000808b, 0x800000000000008b, 0x8000000000008089, 0x8000000000008003,
@@ -26,21 +27,26 @@ inline void each(std::integer_sequence<int, I...>, auto&& step) {
 }
 using Five = std::make_integer_sequence<int, 5>;
 
-void permute(std::uint64_t (&state)[25]) {
-  std::uint64_t a[25];
+/// Lane: 64 bits, or a vector of them for several states at once.
+template <class Lane>
+void permute(Lane (&state)[25]) {
+  Lane a[25];
   std::memcpy(a, state, sizeof(a));
   for (std::uint64_t constant : kRounds) {
-    std::uint64_t c[5];
+    Lane c[5];
     each(Five{}, [&](auto x) { c[x] = a[x] ^ a[x + 5] ^ a[x + 10] ^ a[x + 15] ^ a[x + 20]; });
     each(Five{}, [&](auto x) {
-      std::uint64_t d = c[(x + 4) % 5] ^ std::rotl(c[(x + 1) % 5], 1);
+      const Lane d = c[(x + 4) % 5] ^ (c[(x + 1) % 5] << 1 | c[(x + 1) % 5] >> 63);
       each(Five{}, [&](auto y) { a[x + 5 * y] ^= d; });
     });
-    std::uint64_t moving = a[1];
-    each(std::make_integer_sequence<int, 24>{},
-         [&](auto i) { moving = std::exchange(a[kLanes[i]], std::rotl(moving, kRotations[i])); });
+    Lane moving = a[1];
+    each(std::make_integer_sequence<int, 24>{}, [&](auto i) {
+      const Lane rotated = moving << kRotations[i] | moving >> (64 - kRotations[i]);
+      moving = a[kLanes[i]];
+      a[kLanes[i]] = rotated;
+    });
     each(Five{}, [&](auto y) {
-      std::uint64_t row[5];
+      Lane row[5];
       each(Five{}, [&](auto x) { row[x] = a[x + 5 * y]; });
       each(Five{}, [&](auto x) { a[x + 5 * y] = row[x] ^ (~row[(x + 1) % 5] & row[(x + 2) % 5]); });
     });
@@ -87,6 +93,44 @@ class Sponge {
   std::size_t at_ = 0;
 };
 
+#if defined(__x86_64__)
+/// What four whole chunks in a row give to the final node, in the time of little more than one.
+[[gnu::target("avx2"), gnu::flatten]] std::array<std::uint64_t, 16> four_leaves(const char* chunks) {
+  using Lanes [[gnu::vector_size(32)]] = std::uint64_t;
+  const auto word = [chunks](std::size_t chunk, std::size_t at) {
+    std::uint64_t value = 0;
+    std::memcpy(&value, chunks + chunk * kChunk + at, 8);
+    return value;
+  };
+  Lanes state[25] = {};
+  for (std::size_t block = 0; block < kChunk; block += kRate) {
+    const std::size_t bytes = std::min(kRate, kChunk - block);
+    for (std::size_t at = block; at < block + bytes; at += 8)
+      state[(at - block) / 8] ^= Lanes{word(0, at), word(1, at), word(2, at), word(3, at)};
+    if (bytes < kRate) {  // the last block is such a one
+      state[bytes / 8] ^= kLeafDomain;
+      state[kRate / 8 - 1] ^= std::uint64_t{0x80} << 56;
+    }
+    permute(state);
+  }
+  std::array<std::uint64_t, 16> out{};
+  for (std::size_t i = 0; i < out.size(); ++i) out[i] = state[i % 4][i / 4];
+  return out;
+}
+#endif
+
+/// Gives `final` as many of the chunks as this processor takes four at a time, and says how many.
+std::size_t absorb_in_fours([[maybe_unused]] Sponge& final, [[maybe_unused]] std::string_view chunks) {
+  std::size_t done = 0;
+#if defined(__x86_64__)
+  for (; (done + 4) * kChunk <= chunks.size() && __builtin_cpu_supports("avx2"); done += 4) {
+    const auto leaves = four_leaves(chunks.data() + done * kChunk);
+    final.absorb({reinterpret_cast<const char*>(leaves.data()), sizeof leaves});
+  }
+#endif
+  return done;
+}
+
 /// The number's bytes, most significant first and without leading zeros, then how many they are.
 std::string length_encode(std::uint64_t n) {
   std::string text;
@@ -122,11 +166,11 @@ std::array<std::uint8_t, 32> k12(std::string_view message, std::string_view cust
   }
   feed(final, 0, kChunk);
   final.absorb(std::string_view("\x03\0\0\0\0\0\0\0", 8));
-  std::uint64_t leaves = 0;
-  for (std::size_t at = kChunk; at < total; at += kChunk, ++leaves) {
+  std::size_t leaves = absorb_in_fours(final, message.substr(std::min(kChunk, message.size())));
+  for (std::size_t at = (1 + leaves) * kChunk; at < total; at += kChunk, ++leaves) {
     Sponge leaf;
     feed(leaf, at, std::min(at + kChunk, total));
-    final.absorb(view(leaf.squeeze(0x0b)));
+    final.absorb(view(leaf.squeeze(kLeafDomain)));
   }
   final.absorb(length_encode(leaves));
   final.absorb("\xff\xff");
