@@ -6,6 +6,7 @@
 
 #include "acct/claim.hpp"
 #include "io/clock.hpp"
+#include "io/worker.hpp"
 #include "leader/cron.hpp"
 #include "state/accrual.hpp"
 #include "state/mail.hpp"
@@ -83,11 +84,17 @@ LeaderTimer::LeaderTimer(ControllerContext& context, Scheduler& scheduler, Reser
 void LeaderTimer::start() {
   scripts_.start(*context_.replica.snapshot(), io::now());
   timer_.start(1000, 1000);
+  started_ = true;
+}
+
+void LeaderTimer::stop() {
+  timer_.stop();
+  started_ = false;
 }
 
 void LeaderTimer::beat() {
   const auto state = context_.replica.snapshot();
-  if (!ticking_ && tick_due(*state, io::now(), over_run_s(*context_.config))) io::spawn(tick());
+  if (!ticking_) io::spawn(tick_if_due());
   scripts_.look(*state, io::now());
   reservations_.look();
   look_for_unknown_qos(*state);
@@ -110,11 +117,19 @@ void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
   }
 }
 
-io::Task<> LeaderTimer::tick() {
+io::Task<> LeaderTimer::tick_if_due() {
   ticking_ = true;
-  auto proposal = context_.replica.propose(state::Tick{over_run_s(*context_.config), usage_reset_due(context_)});
-  const Result<state::Reply> reply = co_await proposal;
-  if (!reply) log(Level::warn, "ctld.tick_not_committed", {{"error", reply.error().text}});
+  const std::int64_t over_run = over_run_s(*context_.config);
+  // With limits on accruing, or reservations that end when nobody uses them, the answer takes the whole queue.
+  auto looking = io::on_worker(context_.loop, [state = context_.replica.snapshot(), now = io::now(), over_run] {
+    return tick_due(*state, now, over_run);
+  });
+  const bool is_due = co_await looking;
+  if (is_due && started_) {
+    auto proposal = context_.replica.propose(state::Tick{over_run, usage_reset_due(context_)});
+    const Result<state::Reply> reply = co_await proposal;
+    if (!reply) log(Level::warn, "ctld.tick_not_committed", {{"error", reply.error().text}});
+  }
   ticking_ = false;
 }
 

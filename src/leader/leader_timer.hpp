@@ -18,12 +18,12 @@ class LeaderTimer {
  public:
   LeaderTimer(ControllerContext& context, Scheduler& scheduler, ReservationKeeper& reservations);
   void start();
-  void stop() { timer_.stop(); }
+  void stop();
 
  private:
   void beat();
   void look_for_unknown_qos(const state::ClusterState& state);
-  io::Task<> tick();
+  io::Task<> tick_if_due();
   io::Task<> set_cron_starts();
 
   ControllerContext& context_;
@@ -32,7 +32,7 @@ class LeaderTimer {
   ReservationScripts scripts_;
   io::Timer timer_;
   std::set<std::pair<std::string, std::string>> unknown_qos_;  // by partition; the log has them already
-  bool ticking_ = false, setting_cron_ = false;
+  bool started_ = false, ticking_ = false, setting_cron_ = false;
 };
 
 /// Something in the state is due at `now`. Jobs may outstay their reservation by `resv_over_run_s`.

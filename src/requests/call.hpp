@@ -52,6 +52,15 @@ Answer answer(const Call& call, wire::MsgType type, const M& message) {
   return rpc::Reply::of(type, message, call.version);
 }
 
+/// For what takes as long as the queue is: `make` gives the message, on a worker, and owns what it uses.
+template <class Make>
+Answer long_answer(const Call& call, wire::MsgType type, Make make) {
+  Answer out;
+  out.type = type;
+  out.make_body = [make = std::move(make), version = call.version] { return codec::pack(make(), version); };
+  return out;
+}
+
 /// RESPONSE_SLURM_RC.
 inline Answer rc_answer(const Call& call, Errc code) { return rpc::Reply::rc(code, call.version); }
 

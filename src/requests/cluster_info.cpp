@@ -65,10 +65,7 @@ wire::StatsResponse statistics(const Controller& c) {
   r.jobs_completed = s.jobs_completed;
   r.jobs_canceled = s.jobs_canceled;
   r.jobs_failed = s.jobs_failed;
-  state->pending.for_each([&](std::uint64_t, const auto& job) {
-    r.jobs_pending += job->pending_count();
-    return true;
-  });
+  r.jobs_pending = static_cast<std::uint32_t>(state->pending_tasks);
   state->active.for_each([&](std::uint64_t, const auto& job) {
     r.jobs_running += job->state.running();
     return true;

@@ -40,7 +40,9 @@ struct Controller : ControllerContext {
   ControllerProcess& process;
   std::map<std::string, std::string> files;  ///< texts of slurm.conf and the files beside it, for configless nodes
   BuildFacts build_facts;                    ///< what `scontrol show config` tells beyond slurm.conf
-  InfoCache info_cache;
+  InfoCache info_cache{[this](std::shared_ptr<InfoRecords> outdated) {
+    loop.queue_work([outdated = std::move(outdated)]() mutable { outdated.reset(); }, [] {});
+  }};
   Sluids sluids;
   SackdHosts sackd_hosts;
   sched::Planner admission;                   ///< whether a submitted job could ever run

@@ -2,6 +2,7 @@
 #include "requests/info_cache.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "state/priority.hpp"
 #include "translate/info.hpp"
@@ -67,6 +68,10 @@ std::string InfoRecords::encode(const state::ClusterState& state, const model::J
   return wire::pack_job_info(info, form.version);
 }
 
+void InfoCache::clear() {
+  if (auto outdated = std::exchange(records_, nullptr); outdated && discard_) discard_(std::move(outdated));
+}
+
 std::shared_ptr<InfoRecords> InfoCache::records(const state::ClusterState& state, TimeS now) {
   std::array<TimeS, 4> of{};
   if (state.settings.multifactor)
@@ -76,6 +81,7 @@ std::shared_ptr<InfoRecords> InfoCache::records(const state::ClusterState& state
   std::shared_ptr<const model::PriorityScale> scale;
   if (state.settings.multifactor)
     scale = std::make_shared<const model::PriorityScale>(state::priority_scale(state, now));
+  clear();
   books_ = state.books;
   scale_of_ = of;
   records_ = std::make_shared<InfoRecords>(std::move(scale));

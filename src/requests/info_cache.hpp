@@ -5,6 +5,7 @@
 #pragma once
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -62,13 +63,18 @@ class InfoRecords {
 /// Loop thread only.
 class InfoCache {
  public:
+  /// Gets records that are outdated. Freeing them takes as long as the queue is.
+  using Discard = std::function<void(std::shared_ptr<InfoRecords>)>;
+  explicit InfoCache(Discard discard = {}) : discard_(std::move(discard)) {}
+
   /// Those that hold now: names of QOS and counted licenses are those of accounting's books, and with
   /// priority/multifactor priorities change as time goes by.
   std::shared_ptr<InfoRecords> records(const state::ClusterState& state, TimeS now);
   /// Partitions or nodes changed, which records depend on.
-  void clear() { records_.reset(); }
+  void clear();
 
  private:
+  Discard discard_;
   std::shared_ptr<InfoRecords> records_;
   std::shared_ptr<const acct::Books> books_;  // that they were made with
   std::array<TimeS, 4> scale_of_;             // the moment of their scale, and when what it was made of changed

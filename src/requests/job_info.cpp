@@ -115,6 +115,25 @@ Answer reply_with_all(Controller& c, const Call& call, Replica::Snapshot state, 
   return reply_with_many(c, call, std::move(state), seen, show_flags);
 }
 
+wire::JobStateResponseJob state_record(const Job& job) {
+  wire::JobStateResponseJob out;
+  out.job_id = job.id;
+  if (job.array) {
+    out.array_job_id = job.array->array_job;
+    out.array_task_id = job.array->task;
+    if (job.array->task == kNoVal32) {
+      wire::Bits tasks(job.array->pending.last() + 1);
+      for (const auto& range : job.array->pending.ranges())
+        for (std::uint64_t task = range.first; task <= range.last; task += range.step)
+          tasks.set(static_cast<std::uint32_t>(task));
+      out.array_task_id_bitmap = tasks;
+    }
+  }
+  if (job.het) out.het_job_id = job.het->leader();
+  out.state = job.state.number() | (state::shows_stage_out(job) ? model::job_flag::stage_out : 0);
+  return out;
+}
+
 }  // namespace
 
 Answer job_info_all(Controller& c, const Call& call) {
@@ -216,45 +235,25 @@ Answer job_states(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobStateRequest>();
   if (!request) return rc_answer(call, Errc::communications_receive);
   const auto state = c.state_for(call);
-  const Viewer viewer(c, *state, call, wire::show_all);
-  wire::JobStateResponse response;
-  const auto add = [&](const Job& job) {
-    if (!viewer.sees(job)) return;
-    wire::JobStateResponseJob out;
-    out.job_id = job.id;
-    if (job.array) {
-      out.array_job_id = job.array->array_job;
-      out.array_task_id = job.array->task;
-      if (job.array->task == kNoVal32) {
-        wire::Bits tasks(job.array->pending.last() + 1);
-        for (const auto& range : job.array->pending.ranges())
-          for (std::uint64_t task = range.first; task <= range.last; task += range.step)
-            tasks.set(static_cast<std::uint32_t>(task));
-        out.array_task_id_bitmap = tasks;
-      }
-    }
-    if (job.het) {
-      out.het_job_id = job.het->leader();
-    }
-    out.state = job.state.number() | (state::shows_stage_out(job) ? model::job_flag::stage_out : 0);
-    response.jobs.push_back(std::move(out));
-  };
-  if (request->job_ids.empty())
-    state->jobs.for_each([&](std::uint64_t, const auto& job) {
-      add(*job);
-      return true;
-    });
-  const auto named =
+  auto named =
       each_job_once(request->job_ids, [](const auto& each) { return std::pair(each.job_id.v, each.array_task_id); });
   if (!named) return error_answer(call, named.error());
-  for (const auto& wanted : *named) {
-    if (wanted.array_task_id != kNoVal32) {
-      if (const Job* job = state->array_task(wanted.job_id, wanted.array_task_id)) add(*job);
-    } else {
-      for (const Job* job : state->with_array(wanted.job_id)) add(*job);
+  const Viewer viewer(c, *state, call, wire::show_all);
+  return long_answer(call, wire::MsgType::RESPONSE_JOB_STATE, [state, viewer, named = std::move(*named)] {
+    wire::JobStateResponse response;
+    const auto add = [&](const Job* job) {
+      if (job && viewer.sees(*job)) response.jobs.push_back(state_record(*job));
+      return true;
+    };
+    if (named.empty()) state->jobs.for_each([&](std::uint64_t, const auto& job) { return add(job.get()); });
+    for (const auto& wanted : named) {
+      if (wanted.array_task_id != kNoVal32)
+        add(state->array_task(wanted.job_id, wanted.array_task_id));
+      else
+        std::ranges::for_each(state->with_array(wanted.job_id), add);
     }
-  }
-  return answer(call, wire::MsgType::RESPONSE_JOB_STATE, response);
+    return response;
+  });
 }
 
 Answer batch_script(Controller& c, const Call& call) {

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/hostlist.hpp"
+#include "io/worker.hpp"
 #include "requests/handlers.hpp"
 #include "requests/job_rights.hpp"
 #include "requests/job_targets.hpp"
@@ -82,12 +83,17 @@ class Selection {
             HostSet nodes)
       : c_(c), state_(state), call_(call), filter_(filter), nodes_(std::move(nodes)) {}
 
-  void add_all() {
+  /// For any thread.
+  std::vector<const model::Job*> matching() const {
+    std::vector<const model::Job*> jobs;
     state_.jobs.for_each([&](std::uint64_t, const auto& job) {
-      if (!job->state.ended() && mismatch(*job, filter_, nodes_).empty()) take({.job = job->id, .tasks = {}}, *job);
+      if (!job->state.ended() && mismatch(*job, filter_, nodes_).empty()) jobs.push_back(job.get());
       return true;
     });
+    return jobs;
   }
+
+  void add(const model::Job& job) { take({.job = job.id, .tasks = {}}, job); }
 
   void add_named(const std::string& name) {
     auto found = job_targets(state_, name);
@@ -144,7 +150,11 @@ io::Task<Answer> kill_jobs(Controller& c, Call call) {
   if (!nodes) co_return error_answer(call, nodes.error());
   auto snapshot = c.replica.snapshot();
   Selection selection(c, *snapshot, call, *request, std::move(*nodes));
-  if (request->jobs_array.empty()) selection.add_all();
+  if (request->jobs_array.empty()) {
+    auto searching = io::on_worker(c.loop, [&selection] { return selection.matching(); });
+    const std::vector<const model::Job*> jobs = co_await searching;
+    for (const model::Job* job : jobs) selection.add(*job);
+  }
   const auto names = each_job_once(request->jobs_array);
   if (!names) co_return error_answer(call, names.error());
   for (const std::string& name : *names) selection.add_named(name);

@@ -59,22 +59,16 @@ bool wants(const std::optional<std::vector<T>>& list, T one) {
   return !list || std::ranges::binary_search(*list, one);
 }
 
-}  // namespace
-
-Answer priority_factors(Controller& c, const Call& call) {
-  const auto* request = call.as<wire::PriorityFactorsRequest>();
-  if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
+wire::PriorityFactorsResponse factors_of_jobs(const state::ClusterState& state,
+                                              const wire::PriorityFactorsRequest& request, const JobPrivacy& privacy,
+                                              TimeS now) {
   wire::PriorityFactorsResponse response;
-  const auto done = [&] { return answer(call, wire::MsgType::RESPONSE_PRIORITY_FACTORS, response); };
-  if (!state->settings.multifactor) return done();
-  const model::PriorityRule& rule = state->settings.priority;
-  const TimeS now = io::now();
-  const model::PriorityScale scale = state::priority_scale(*state, now);
-  auto job_ids = request->job_id_list, uids = request->uid_list;
+  if (!state.settings.multifactor) return response;
+  const model::PriorityRule& rule = state.settings.priority;
+  const model::PriorityScale scale = state::priority_scale(state, now);
+  auto job_ids = request.job_id_list, uids = request.uid_list;
   if (job_ids) std::ranges::sort(*job_ids);
   if (uids) std::ranges::sort(*uids);
-  const JobPrivacy privacy(c, call.uid);
   std::vector<wire::PriorityFactorsObject> list;
   const auto add = [&](const model::Job& job) {
     const TimeS since = rule.flags & model::priority_flag::accrue_always ? job.submit_time : job.eligible_time;
@@ -82,9 +76,9 @@ Answer priority_factors(Controller& c, const Call& call) {
     if (job.priority == 0 || !since || since > now || !privacy.shows(job)) return;
     if (!wants(job_ids, job.id.v) || !wants(uids, user)) return;
     std::vector<const model::Partition*> own;
-    for (const auto& partition : state->partitions)
+    for (const auto& partition : state.partitions)
       if (place_in(job.partition, partition->name) >= 0 &&
-          (request->partitions.empty() || place_in(request->partitions, partition->name) >= 0))
+          (request.partitions.empty() || place_in(request.partitions, partition->name) >= 0))
         own.push_back(&*partition);
     // As Slurm has them: by tier, then as the job names them.
     std::ranges::sort(own, {}, [&](const model::Partition* each) {
@@ -92,12 +86,23 @@ Answer priority_factors(Controller& c, const Call& call) {
     });
     for (const model::Partition* each : own) list.push_back(factors_of(scale, job, *each));
   };
-  state->pending.for_each([&](std::uint64_t, const auto& job) { return add(*job), true; });
+  state.pending.for_each([&](std::uint64_t, const auto& job) { return add(*job), true; });
   if (rule.flags & model::priority_flag::calculate_running)
-    state->active.for_each([&](std::uint64_t, const auto& job) { return add(*job), true; });
+    state.active.for_each([&](std::uint64_t, const auto& job) { return add(*job), true; });
   // None is sent as no list: from an empty one sprio says that the plugin is not there.
   if (!list.empty()) response.priority_factors_list = std::move(list);
-  return done();
+  return response;
+}
+
+}  // namespace
+
+Answer priority_factors(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::PriorityFactorsRequest>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  return long_answer(call, wire::MsgType::RESPONSE_PRIORITY_FACTORS,
+                     [state = c.replica.snapshot(), asked = *request, privacy = JobPrivacy(c, call.uid), now = io::now()] {
+                       return factors_of_jobs(*state, asked, privacy, now);
+                     });
 }
 
 }  // namespace flurm::ctld

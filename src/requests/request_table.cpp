@@ -157,6 +157,7 @@ void replace_sluids(Controller& c, Call& call) {
   const wire::MessageInfo* info = call.request.message ? wire::find_message(call.type) : nullptr;
   if (!info || call.version < wire::v25_11) return;
   const auto state = c.replica.snapshot();
+  c.sluids.keep_up(*state);
   wire::replace_sluids(*info, call.request.message.get(), call.version,
                        [&](std::uint64_t sluid) -> std::optional<wire::NamedJob> {
                          const model::Job* job = c.sluids.find(*state, sluid);

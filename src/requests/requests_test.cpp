@@ -7,6 +7,7 @@
 #include "requests/job_targets.hpp"
 #include "requests/reported_run.hpp"
 #include "requests/request_table.hpp"
+#include "requests/sluids.hpp"
 #include "state/world.hpp"
 
 namespace flurm::ctld {
@@ -137,6 +138,46 @@ TEST(InfoCache, shows_each_snapshot_as_it_is_in_whatever_order_they_come) {
       }
   EXPECT_EQ(listed(cache, earlier, second), "");
   EXPECT_NE(listed(cache, earlier, first), listed(cache, w, first));
+}
+
+TEST(InfoCache, leaves_the_freeing_of_outdated_records_to_another) {
+  World w;
+  const JobId id = w.submit();
+  std::vector<std::shared_ptr<InfoRecords>> discarded;
+  InfoCache cache([&](std::shared_ptr<InfoRecords> records) { discarded.push_back(std::move(records)); });
+  listed(cache, w, id);
+  listed(cache, w, id);
+  EXPECT_TRUE(discarded.empty());
+  w.state.books = std::make_shared<acct::Books>();
+  listed(cache, w, id);
+  cache.clear();
+  ASSERT_EQ(discarded.size(), 2U);
+  for (const auto& records : discarded) EXPECT_EQ(records.use_count(), 1);
+}
+
+TEST(Sluids, follow_jobs_that_come_and_start_over) {
+  World w;
+  w.use_newest_format();
+  Sluids sluids;
+  const JobId first = w.submit();
+  const std::uint64_t first_run = w.at(first).sluid;
+  ASSERT_NE(first_run, 0U);
+  EXPECT_EQ(sluids.find(w.state, first_run), &w.at(first));
+  EXPECT_EQ(sluids.find(w.state, 0), nullptr);
+
+  const JobId second = w.submit();
+  w.start(first);
+  EXPECT_EQ(sluids.find(w.state, w.at(second).sluid), &w.at(second));
+  EXPECT_EQ(sluids.find(w.state, first_run), &w.at(first));
+
+  const std::weak_ptr running = w.state.jobs.get(first.v);
+  w.run(state::RequeueJobs{.targets = {{.job = first, .tasks = {}}}});
+  w.clean(first);
+  const auto holders = running.use_count();
+  sluids.keep_up(w.state);
+  EXPECT_EQ(running.use_count(), holders - 1);
+  EXPECT_EQ(sluids.find(w.state, first_run), nullptr);
+  EXPECT_EQ(sluids.find(w.state, w.at(first).sluid), &w.at(first));
 }
 
 TEST(Triggers, are_for_those_whom_the_site_lets) {

@@ -5,20 +5,24 @@
 
 namespace flurm::ctld {
 
-const model::Job* Sluids::find(const state::ClusterState& state, std::uint64_t sluid) {
-  const auto known = [&]() -> const model::Job* {
-    const auto at = jobs_.find(sluid);
-    const model::Job* job = at == jobs_.end() ? nullptr : state.job(at->second);
-    return job && job->sluid == sluid ? job : nullptr;
-  };
-  if (const model::Job* job = known(); job || made_of_ == state.sequence) return job;
-  jobs_.clear();
-  state.jobs.for_each([&](std::uint64_t, const auto& job) {
-    jobs_[job->sluid] = job->id;
-    return true;
+void Sluids::follow(const state::ClusterState& state) {
+  PersistentMap<model::Job>::diff(jobs_, state.jobs, [&](std::uint64_t, const auto& before, const auto& after) {
+    if (before && after && before->sluid == after->sluid) return;
+    if (const auto at = ids_.find(before ? before->sluid : 0); at != ids_.end() && at->second == before->id)
+      ids_.erase(at);
+    if (after && after->sluid != 0) ids_[after->sluid] = after->id;
   });
-  made_of_ = state.sequence;
-  return known();
+  jobs_ = state.jobs;
+}
+
+void Sluids::keep_up(const state::ClusterState& state) {
+  if (!jobs_.empty()) follow(state);
+}
+
+const model::Job* Sluids::find(const state::ClusterState& state, std::uint64_t sluid) {
+  follow(state);
+  const auto at = ids_.find(sluid);
+  return at == ids_.end() ? nullptr : state.job(at->second);
 }
 
 std::string name_of_record(const model::Job& job) {

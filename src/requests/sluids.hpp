@@ -7,15 +7,19 @@
 
 namespace flurm::ctld {
 
-/// Few clients name jobs so: the index is made when one does, and again when a job is not in it. Loop thread only.
+/// Few clients name jobs so: the index is made when the first one does, and then follows what changes. Loop thread only.
 class Sluids {
  public:
   /// Null: no job of the state has it.
   const model::Job* find(const state::ClusterState& state, std::uint64_t sluid);
+  /// Lets go of jobs that have changed or gone since the last call of either.
+  void keep_up(const state::ClusterState& state);
 
  private:
-  std::unordered_map<std::uint64_t, JobId> jobs_;
-  std::uint64_t made_of_ = 0;  // ClusterState::sequence
+  void follow(const state::ClusterState& state);
+
+  std::unordered_map<std::uint64_t, JobId> ids_;
+  PersistentMap<model::Job> jobs_;  // of which the index is
 };
 
 /// As users name what the record stands for (job_targets.hpp), of an array only the tasks that are in it.

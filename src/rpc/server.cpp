@@ -293,7 +293,8 @@ io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connectio
   if (credential || reply.make_body) {
     auto making = io::on_worker(loop, [this, credential, by_token, to, moved = std::move(reply), h = std::move(header),
                                        pieces]() mutable -> Result<std::vector<std::string>> {
-      pieces[1] = moved.make_body ? moved.make_body() : std::move(moved.body);
+      // What it holds may be a whole queue that nobody else holds any more, and is freed here as well.
+      pieces[1] = moved.make_body ? std::exchange(moved.make_body, nullptr)() : std::move(moved.body);
       if (credential && by_token) {
         // Such a client has no key to check anything with, and reads no section of another kind.
         const wire::AuthSection blank{.plugin_id = wire::AuthSection::jwt, .credential = {}, .user_name = {}};

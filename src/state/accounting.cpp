@@ -2,6 +2,8 @@
 #include "state/accounting.hpp"
 
 #include <algorithm>
+#include <map>
+#include <tuple>
 
 #include "acct/claim.hpp"
 #include "acct/limit_reason.hpp"
@@ -201,13 +203,22 @@ void count_submitted(ClusterState& state, const model::Job* before, const model:
 }
 
 void recount_submitted(ClusterState& state) {
-  state.submitted = {};
+  struct Alike {
+    const model::Job* one = nullptr;
+    std::int64_t tasks = 0;
+  };
+  std::map<std::tuple<std::uint32_t, std::uint32_t, std::uint32_t, std::string_view>, Alike> kinds;
   const auto add = [&](std::uint64_t, const auto& job) {
-    count_submitted(state, nullptr, job.get());
+    if (!counts(job.get())) return true;
+    Alike& alike = kinds[{job->assoc, job->qos, job->request->user_id, job->partition}];
+    alike = {job.get(), alike.tasks + job->pending_count()};
     return true;
   };
   state.pending.for_each(add);
   state.active.for_each(add);
+  state.submitted = {};
+  for (const auto& [kind, alike] : kinds)
+    for (std::uint64_t key : submit_keys(state, *alike.one)) add_submitted(state, key, alike.tasks);
 }
 
 }  // namespace flurm::state

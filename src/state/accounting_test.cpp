@@ -75,6 +75,22 @@ TEST(Accrual, so_many_jobs_grow_older_at_a_time) {
   EXPECT_EQ(s.at(two).accrue_time, s.now);
 }
 
+TEST(Accrual, an_association_without_room_holds_up_no_other) {
+  Site s;
+  s.limit(3, [](acct::AssocLimits& limits) { limits.max_jobs_accrue = 2; });
+  s.limit(5, [](acct::AssocLimits& limits) { limits.max_jobs_accrue = 1; });
+  for (int i = 0; i < 4; ++i) s.run(s.by_ann());
+  s.run(Tick{});
+  EXPECT_FALSE(accrual_due(s.state));
+  for (int i = 0; i < 2; ++i) s.run(s.by_ann("biology"));
+  EXPECT_TRUE(accrual_due(s.state));
+  s.run(Tick{});
+  std::vector<std::uint32_t> accruing;
+  for (std::uint32_t id = 1; id <= 6; ++id)
+    if (s.at(JobId{id}).accrue_time) accruing.push_back(id);
+  EXPECT_EQ(accruing, (std::vector<std::uint32_t>{1, 2, 5}));
+}
+
 TEST(Accrual, of_an_array_as_many_tasks) {
   Site s;
   s.limit(2, [](acct::AssocLimits& limits) { limits.grp_jobs_accrue = 2; });

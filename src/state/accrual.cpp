@@ -3,6 +3,9 @@
 #include "state/accrual.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
 
 #include "acct/accrual.hpp"
 #include "acct/claim.hpp"
@@ -24,23 +27,32 @@ bool could_start(const ClusterState& state, const Job& job) {
          job.request->begin_time <= state.now;
 }
 
-std::vector<JobId> held_back(const ClusterState& state) {
-  std::vector<JobId> out;
+/// Jobs of one kind count against the same limits. A deep queue has few kinds, and the books are asked once for each.
+using Kind = std::tuple<std::uint32_t, std::uint32_t, std::uint32_t>;
+Kind kind_of(const Job& job) { return {job.assoc, job.qos, job.request->user_id}; }
+
+std::vector<std::pair<JobId, Kind>> held_back(const ClusterState& state) {
+  std::vector<std::pair<JobId, Kind>> out;
   if (!limits_hold(state)) return out;
   state.timed.for_each([&](std::uint64_t, const auto& job) {
-    if (!job->accrue_time && could_start(state, *job)) out.push_back(job->id);
+    if (!job->accrue_time && could_start(state, *job)) out.emplace_back(job->id, kind_of(*job));
     return true;
   });
   return out;
 }
 
 acct::Accruing accruing_now(const ClusterState& state) {
-  acct::Accruing accruing;
+  std::map<Kind, std::pair<const Job*, std::uint32_t>> kinds;
   state.pending.for_each([&](std::uint64_t, const auto& job) {
-    if (job->accrue_time && job->accrue_time <= state.now && could_start(state, *job))
-      acct::add_accruing(*state.books, accruing, acct::claimant(*job, 0), job->pending_count());
+    if (!job->accrue_time || job->accrue_time > state.now || !could_start(state, *job)) return true;
+    auto& [one, count] = kinds[kind_of(*job)];
+    one = job.get();
+    count += job->pending_count();
     return true;
   });
+  acct::Accruing accruing;
+  for (const auto& [kind, jobs] : kinds)
+    acct::add_accruing(*state.books, accruing, acct::claimant(*jobs.first, 0), jobs.second);
   return accruing;
 }
 
@@ -53,22 +65,27 @@ TimeS accrues_from(const ClusterState& state, const Job& job) {
 }
 
 bool accrual_due(const ClusterState& state) {
-  const std::vector<JobId> others = held_back(state);
+  const auto others = held_back(state);
   if (others.empty()) return false;
   const acct::Accruing accruing = accruing_now(state);
-  return std::ranges::any_of(others, [&](JobId id) {
-    return acct::accrual_room(*state.books, accruing, acct::claimant(*state.job(id), 0)) != 0;
+  std::set<Kind> seen;
+  return std::ranges::any_of(others, [&](const auto& other) {
+    return seen.insert(other.second).second &&
+           acct::accrual_room(*state.books, accruing, acct::claimant(*state.job(other.first), 0)) != 0;
   });
 }
 
 void let_accrue(ClusterState& state) {
-  const std::vector<JobId> others = held_back(state);
+  const auto others = held_back(state);
   if (others.empty()) return;
   acct::Accruing accruing = accruing_now(state);
-  for (JobId id : others) {
+  std::set<Kind> full;
+  for (const auto& [id, kind] : others) {
+    if (full.contains(kind)) continue;
     const acct::Claimant claim = acct::claimant(*state.job(id), 0);
     const std::uint32_t count = state.job(id)->pending_count();
     const std::uint32_t room = acct::accrual_room(*state.books, accruing, claim);
+    if (room == 0) full.insert(kind);
     const std::uint32_t some = std::min(room, count);
     acct::add_accruing(*state.books, accruing, claim, some);
     const auto begin = [&](JobId each) { edit_job(state, each, [&](Job& job) { job.accrue_time = state.now; }); };

@@ -71,6 +71,7 @@ void rebuild_indexes(ClusterState& state) {
   state.jobs.for_each([&](std::uint64_t id, const auto& job) {
     if (job->state.pending()) {
       state.pending.set(id, job);
+      state.pending_tasks += job->pending_count();
       if (!job->dependencies.empty()) state.dependent.set(id, job);
       if (!job->sched_nodes.empty()) state.planned.set(id, job);
       if (is_timed(*job)) state.timed.set(id, job);

@@ -171,6 +171,7 @@ struct ClusterState {
   std::uint64_t step_reports = 0;          // among the reports
   PersistentMap<std::uint32_t> submitted;  // jobs that have not ended, by acct::scope_key(), tasks counted
   std::uint64_t tasks_without_record = 0;  // of all arrays, beyond the one record that stands for them
+  std::uint64_t pending_tasks = 0;         // jobs that wait, each task of an array counted
   DependencyWatch dependency_watch;
   bool dependencies_stale = false;  // jobs changed such that dependencies must be tested; only set inside apply()
   bool turns_stale = false;         // and such that others may have their cores; only inside apply()

@@ -115,6 +115,8 @@ void put_job(ClusterState& state, Job job) {
   if (job.state.pending() && job.eligible_time && !job.accrue_time) job.accrue_time = accrues_from(state, job);
   state.tasks_without_record += job.pending_count();
   state.tasks_without_record -= old ? old->pending_count() : 1;
+  if (job.state.pending()) state.pending_tasks += job.pending_count();
+  if (old && old->state.pending()) state.pending_tasks -= old->pending_count();
   if (job.array && job.array->task != kNoVal32)
     state.array_tasks.set(task_key(job.array->array_job, job.array->task), std::make_shared<const JobId>(id));
   if (job.state.finished() && !was_finished)

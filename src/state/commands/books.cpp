@@ -75,6 +75,12 @@ void drop_usage(PersistentMap<acct::Usage>& usage, Known&& known) {
   for (std::uint64_t id : gone) usage.erase(id);
 }
 
+/// Whether settle() may have something to do for it.
+bool is_unsettled(const ClusterState& state, const Job& job) {
+  if (job.reason == JobReason::invalid_account || job.reason == JobReason::invalid_qos) return true;
+  return job.qos == 0 || !state.books->assocs().find(job.assoc) || !state.books->qos.find(job.qos);
+}
+
 /// A waiting job that has no association or QOS any more waits for it to come back.
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c job_hold_by_assoc_id(), job_hold_by_qos_id(); job_scheduler.c.
 bool settle(const ClusterState& state, Job& job) {
@@ -114,6 +120,7 @@ Reply apply_to(ClusterState& state, const PutBooks& command) {
   drop_usage(state.qos_usage, [&](std::uint32_t id) { return state.books->qos.find(id); });
   std::vector<Job> changed;
   state.pending.for_each([&](std::uint64_t, const auto& job) {
+    if (!is_unsettled(state, *job)) return true;
     Job copy = *job;
     if (settle(state, copy)) changed.push_back(std::move(copy));
     return true;

@@ -42,7 +42,7 @@ bool may_follow(const Migration& from, const Migration& to) {
 
 /// All that was written into Slurm's files goes, without a word to nodes or accounting.
 void forget_what_slurm_has(ClusterState& state) {
-  state.jobs = state.pending = state.active = state.dependent = state.planned = state.timed = {};
+  state.jobs = state.pending = state.active = state.dependent = state.planned = state.timed = state.buffered = {};
   state.effects = state.job_effects = {};
   state.array_tasks = {};
   state.finished = {};
@@ -51,7 +51,7 @@ void forget_what_slurm_has(ClusterState& state) {
   state.crontabs = {};
   state.reports = {};
   state.assoc_usage = state.qos_usage = {};
-  state.step_reports = state.tasks_without_record = 0;
+  state.step_reports = state.tasks_without_record = state.pending_tasks = 0;
   state.reservations.clear();
   state.triggers.clear();
   state.events.clear();
