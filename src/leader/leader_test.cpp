@@ -2,6 +2,7 @@
 #include "gtest/gtest.h"
 #include "leader/leader_timer.hpp"
 #include "leader/mail.hpp"
+#include "leader/scheduler.hpp"
 #include "state/world.hpp"
 
 namespace flurm::ctld {
@@ -26,6 +27,20 @@ TEST(LeaderTimer, a_tick_is_due_at_limits_and_forgetting_times_only) {
   w.run(std::move(late));
   EXPECT_FALSE(tick_due(w.state, w.now + 50));
   EXPECT_TRUE(tick_due(w.state, w.now + 51));
+}
+
+TEST(Scheduler, a_job_s_end_cuts_the_pause_short_while_ends_make_others_start) {
+  Patience patience;
+  patience.passed(0, 4);
+  patience.passed(4, 0);  // after a submission
+  EXPECT_FALSE(patience.is_over(4));
+  EXPECT_TRUE(patience.is_over(3));
+  patience.passed(3, 1);
+  EXPECT_TRUE(patience.is_over(3));
+  patience.passed(3, 0);  // the next one needs more
+  EXPECT_FALSE(patience.is_over(2));
+  patience.passed(0, 1);
+  EXPECT_TRUE(patience.is_over(0));
 }
 
 TEST(Mail, subjects_read_as_slurms) {

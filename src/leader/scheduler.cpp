@@ -18,6 +18,10 @@ namespace {
 /// Expected starts shift with every end of a job: to follow each shift would fill the log.
 constexpr std::uint64_t kStartsEveryMs = 1000;
 
+/// When a partition opens or closes, all of its jobs wait for something else. In one entry of the log that would stop
+/// the loop for as long as the queue is, and each job would be in memory twice.
+constexpr std::uint32_t kWaitingMax = 5000;
+
 /// After a pass that started nothing: the planner takes a fifth of a core at most, and many submissions to a full or
 /// closed partition share one entry of the log.
 std::uint64_t pause_ms(std::uint64_t pass_us) { return std::clamp<std::uint64_t>(4 * pass_us / 1000, 10, 500); }
@@ -167,7 +171,8 @@ std::vector<std::string> completing_partitions(const state::ClusterState& state,
 
 void Scheduler::request() {
   wanted_ = true;
-  if (!running_ && !stopped_) io::spawn(run());
+  if (!running_ && !stopped_) return io::spawn(run());
+  if (patience_.is_over(context_.replica.snapshot()->active.size())) pause_.end();
 }
 
 io::Task<> Scheduler::run() {
@@ -199,10 +204,12 @@ io::Task<> Scheduler::run() {
     count_backfill(context_.statistics, plan.backfill, io::now());
     log_plan(*snapshot, plan, took_us);
     const bool starts_some = !plan.starts.empty();
+    if (plan.waiting.size() == kWaitingMax) wanted_ = true;
+    patience_.passed(snapshot->active.size(), plan.starts.size());
     auto committing = commit(std::move(plan), *snapshot);
     if (!co_await committing) break;
-    if (starts_some) continue;
-    auto pause = io::sleep(context_.loop, pause_ms(took_us));
+    if (starts_some || patience_.is_over(context_.replica.snapshot()->active.size())) continue;
+    auto pause = pause_.rest(pause_ms(took_us));
     co_await pause;
   }
   running_ = false;
@@ -213,6 +220,7 @@ sched::Limits Scheduler::limits(std::uint64_t now_ms) {
   if (tell_starts) starts_told_ms_ = now_ms;
   sched::Limits limits = scheduler_limits(*context_.config);
   limits.report_starts = tell_starts;
+  limits.waiting_max = kWaitingMax;
   return limits;
 }
 

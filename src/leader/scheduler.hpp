@@ -4,16 +4,35 @@
 #include <memory>
 
 #include "leader/controller_context.hpp"
+#include "leader/pauses.hpp"
 #include "leader/reservation_keeper.hpp"
 #include "sched/plan.hpp"
 
 namespace flurm::ctld {
 
+/// Whether the pause after a pass is cut short when a job ends. While ends make others start, nodes would stand idle
+/// for the pause; where they do not, as before a large job, each end would cost a pass.
+class Patience {
+ public:
+  /// A pass has looked at a state with so many jobs that had nodes.
+  void passed(std::size_t active, std::size_t starts) {
+    if (starts != 0 || has_room(active)) ends_help_ = starts != 0;
+    active_ = active + starts;
+  }
+  bool is_over(std::size_t active) const { return ends_help_ && has_room(active); }
+
+ private:
+  bool has_room(std::size_t active) const { return active < active_; }
+  std::size_t active_ = 0;
+  bool ends_help_ = false;
+};
+
 /// One pass at a time, on a worker thread, on a snapshot; requests that come during a pass are met by one further
 /// pass. So nothing ever waits for the scheduler. Loop thread only.
 class Scheduler {
  public:
-  Scheduler(ControllerContext& context, ReservationKeeper& reservations) : context_(context), reservations_(reservations) {}
+  Scheduler(ControllerContext& context, ReservationKeeper& reservations)
+      : context_(context), reservations_(reservations), pause_(context.loop) {}
 
   /// Asks for a pass on the newest state. Nothing happens while another controller leads.
   void request();
@@ -35,6 +54,8 @@ class Scheduler {
   ControllerContext& context_;
   ReservationKeeper& reservations_;
   std::shared_ptr<sched::Planner> planner_ = std::make_shared<sched::Planner>();  // shared with the worker
+  Pauses pause_;
+  Patience patience_;
   std::uint64_t starts_told_ms_ = 0;  // when a plan last told of expected starts
   bool running_ = false, wanted_ = false, stopped_ = true;
 };

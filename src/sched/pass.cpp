@@ -2,6 +2,7 @@
 #include "sched/pass.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "sched/topology.hpp"
 
@@ -547,8 +548,10 @@ void Pass::stop(const QueueEntry& entry, JobReason limit) {
 
 /// Only what is news, by job.
 void Pass::tell() {
-  for (std::uint32_t job : queue_.limited()) answer(job, queue_.jobs()[job].limited, queue_.jobs()[job].limited_text);
+  for (std::uint32_t job : queue_.untold() | std::views::take(limits_.waiting_max))
+    answer(job, queue_.jobs()[job].limited, queue_.jobs()[job].limited_text);
   for (std::uint32_t i : answered_) {
+    if (plan_.waiting.size() == limits_.waiting_max) break;
     const QueuedJob& queued = queue_.jobs()[i];
     const Answer& answer = answers_[i];
     if (answer.started) continue;

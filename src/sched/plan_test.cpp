@@ -43,6 +43,26 @@ TEST_F(PlanTest, TheFirstThatDoesNotFitWaitsForResourcesTheOthersForPriority) {
   EXPECT_TRUE(w.plan().waiting.empty()) << "nothing new to say";
 }
 
+TEST_F(PlanTest, many_jobs_are_told_some_at_a_time) {
+  w.partition("closed", "n[1-4]").state_up = model::partition_state::down;
+  w.submit(job().nodes(4).exclusive());
+  w.step();
+  std::vector<JobId> open, closed;
+  for (int i = 0; i < 4; ++i) {
+    open.push_back(w.submit(job()));
+    closed.push_back(w.submit(job().in("closed")));
+  }
+  w.limits.waiting_max = 3;
+  Planner planner;
+  for (const std::size_t told : {3U, 3U, 2U, 0U}) {
+    const Plan plan = planner.plan(w.view, w.limits, w.now);
+    EXPECT_EQ(plan.waiting.size(), told);
+    w.apply(plan);
+  }
+  EXPECT_EQ(reason(open.back()), JobReason::priority);
+  for (const JobId id : closed) EXPECT_EQ(reason(id), JobReason::part_down);
+}
+
 TEST_F(PlanTest, PriorityComesBeforeSubmitOrder) {
   const JobId low = w.submit(job().nodes(4).exclusive());
   const JobId high = w.submit(job().nodes(4).exclusive().at_priority(2000));

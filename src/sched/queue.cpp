@@ -114,20 +114,25 @@ void Queue::clear() {
   free_.clear();
   by_id_.clear();
   entries_.clear();
-  limited_.clear();
+  untold_.clear();
   shapes_.clear();
 }
 
 void Queue::add_limited(std::uint32_t place) {
-  jobs_[place].limited_at = static_cast<std::uint32_t>(limited_.size());
-  limited_.push_back(place);
+  QueuedJob& queued = jobs_[place];
+  const model::Job& job = *queued.job;
+  if (job.reason == queued.limited && job.state_desc == queued.limited_text && !job.start_time && job.sched_nodes.empty())
+    return;
+  queued.limited_at = static_cast<std::uint32_t>(untold_.size());
+  untold_.push_back(place);
 }
 
 void Queue::remove_limited(const QueuedJob& queued) {
-  const std::uint32_t last = limited_.back();
-  limited_[queued.limited_at] = last;
+  if (queued.limited_at == kNoVal32) return;
+  const std::uint32_t last = untold_.back();
+  untold_[queued.limited_at] = last;
   jobs_[last].limited_at = queued.limited_at;
-  limited_.pop_back();
+  untold_.pop_back();
 }
 
 std::uint32_t Queue::add(const std::shared_ptr<const model::Job>& shared, const Cluster& cluster,
@@ -196,7 +201,7 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
     const auto known = by_id_.find(static_cast<std::uint32_t>(id));
     if (known != by_id_.end()) {
       QueuedJob& queued = jobs_[known->second];
-      if (queued.limited != JobReason::none) remove_limited(queued);
+      remove_limited(queued);
       const auto where = reservations_of(*queued.job, reservations);
       for_each_name(queued.job->partition, [&](std::string_view name) {
         const std::size_t index = cluster.partition_index(name);

@@ -41,7 +41,7 @@ struct QueuedJob {
   TimeS begin;
   model::JobReason limited = model::JobReason::none;  // keeps it out of every partition
   std::string limited_text;                           // and more about it
-  std::uint32_t limited_at = 0;                       // in Queue::limited()
+  std::uint32_t limited_at = kNoVal32;                // in Queue::untold(), if it is there
 
   // what the job says already
   model::JobReason told_reason = model::JobReason::none;
@@ -80,8 +80,8 @@ class Queue {
   /// Those in reservations first; by tier, priority, and submit order; a job of several partitions in each that it may
   /// use, and in each reservation that it names, or that draws it.
   const std::vector<QueueEntry>& entries() const { return entries_; }
-  /// Those that no partition takes, in jobs(); in no order.
-  const std::vector<std::uint32_t>& limited() const { return limited_; }
+  /// Those that no partition takes and that do not say so yet, in jobs(); in no order. A pass costs nothing for the others.
+  const std::vector<std::uint32_t>& untold() const { return untold_; }
 
  private:
   void add_limited(std::uint32_t place);
@@ -96,7 +96,7 @@ class Queue {
   std::vector<std::uint32_t> free_;
   std::unordered_map<std::uint32_t, std::uint32_t> by_id_;  // only ever looked up
   std::vector<QueueEntry> entries_;
-  std::vector<std::uint32_t> limited_;
+  std::vector<std::uint32_t> untold_;
   Shapes shapes_;
 };
 
