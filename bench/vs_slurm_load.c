@@ -173,15 +173,18 @@ int main(int argc, char **argv) {
   double begin = clock_ms();
   if (strcmp(work, "list") == 0) {
     unsigned records = 0;
+    clock_t cpu = 0;
     for (unsigned at = 0; at < count; ++at) {
       double since = clock_ms();
+      cpu -= clock();
       job_info_msg_t *jobs = job_list();
+      cpu += clock();
       board->took_ms[at] = clock_ms() - since;
       records = jobs->record_count;
       slurm_free_job_info_msg(jobs);
     }
     print_times(board, count, clock_ms() - begin);
-    printf(" records=%u\n", records);
+    printf(" records=%u cpu=%.3f\n", records, (double)cpu * 1e3 / CLOCKS_PER_SEC / count);
   } else if (argc == 5 && (kind != ALIKE || strcmp(work, "submit") == 0 || strcmp(work, "life") == 0)) {
     char *partition = argv[4];
     submit_all(board, count, number(argv[3], CLIENTS_MAX), partition);
