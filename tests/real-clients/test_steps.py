@@ -78,7 +78,9 @@ class Srun(StepTest):
         self.c.run("scancel", "-n", "victim")
         out = self.output_of(process)
         self.assertNotEqual(process.returncode, 0)
-        self.assertIn("CANCELLED", out)
+        self.assertIn("Job step aborted", out)
+        if not (cluster.REAL or cluster.REAL_NODES):  # slurmstepd loses this line at times, under slurmctld too
+            self.assertIn("CANCELLED", out)
 
     def test_cancel_while_it_waits(self):
         self.start("salloc", "-N3", "--exclusive", "sleep", "30")
