@@ -2,7 +2,6 @@
 #include "sched/pass.hpp"
 
 #include <algorithm>
-#include <ranges>
 
 #include "sched/topology.hpp"
 
@@ -548,8 +547,13 @@ void Pass::stop(const QueueEntry& entry, JobReason limit) {
 
 /// Only what is news, by job.
 void Pass::tell() {
-  for (std::uint32_t job : queue_.untold() | std::views::take(limits_.waiting_max))
-    answer(job, queue_.jobs()[job].limited, queue_.jobs()[job].limited_text);
+  std::uint32_t room = limits_.waiting_max;
+  for (std::uint32_t job : queue_.untold()) {
+    const QueuedJob& queued = queue_.jobs()[job];
+    if (queued.begin > now_) continue;  // until then it waits for that
+    if (room-- == 0) break;
+    answer(job, queued.limited, queued.limited_text);
+  }
   for (std::uint32_t i : answered_) {
     if (plan_.waiting.size() == limits_.waiting_max) break;
     const QueuedJob& queued = queue_.jobs()[i];

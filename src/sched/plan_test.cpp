@@ -63,6 +63,17 @@ TEST_F(PlanTest, many_jobs_are_told_some_at_a_time) {
   for (const JobId id : closed) EXPECT_EQ(reason(id), JobReason::part_down);
 }
 
+TEST_F(PlanTest, a_closed_partition_is_news_only_when_the_job_may_begin) {
+  w.partition("closed", "n[1-4]").state_up = model::partition_state::down;
+  JobSpec later = job().in("closed");
+  later.request.begin_time = w.now + 60;
+  const JobId id = w.submit(std::move(later));
+  Planner planner;
+  EXPECT_TRUE(planner.plan(w.view, w.limits, w.now).waiting.empty()) << "the state would refuse it, pass after pass";
+  w.apply(planner.plan(w.view, w.limits, w.now + 60));
+  EXPECT_EQ(reason(id), JobReason::part_down);
+}
+
 TEST_F(PlanTest, PriorityComesBeforeSubmitOrder) {
   const JobId low = w.submit(job().nodes(4).exclusive());
   const JobId high = w.submit(job().nodes(4).exclusive().at_priority(2000));
