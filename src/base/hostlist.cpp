@@ -243,7 +243,8 @@ int compare_hosts(std::string_view a, std::string_view b) {
 }
 
 void sort_hosts(std::vector<std::string>& hosts) {
-  std::ranges::sort(hosts, [](const auto& a, const auto& b) { return compare_hosts(a, b) < 0; });
+  const auto less = [](const auto& a, const auto& b) { return compare_hosts(a, b) < 0; };
+  if (!std::ranges::is_sorted(hosts, less)) std::ranges::sort(hosts, less);  // most lists are
   hosts.erase(std::unique(hosts.begin(), hosts.end()), hosts.end());
 }
 

@@ -10,6 +10,7 @@
 #include "leader/leader.hpp"
 #include "requests/call.hpp"
 #include "requests/info_cache.hpp"
+#include "requests/partition_records.hpp"
 #include "requests/sackd_hosts.hpp"
 #include "requests/sluids.hpp"
 #include "rpc/stats.hpp"
@@ -43,6 +44,7 @@ struct Controller : ControllerContext {
   InfoCache info_cache{[this](std::shared_ptr<InfoRecords> outdated) {
     loop.queue_work([outdated = std::move(outdated)]() mutable { outdated.reset(); }, [] {});
   }};
+  std::shared_ptr<PartitionRecords> partition_records = std::make_shared<PartitionRecords>();  ///< and the workers'
   Sluids sluids;
   SackdHosts sackd_hosts;
   sched::Planner admission;                   ///< whether a submitted job could ever run

@@ -100,13 +100,13 @@ Answer partition_info_all(Controller& c, const Call& call) {
     return rc_answer(call, Errc::no_change_in_data);
   Answer out;
   out.type = wire::MsgType::RESPONSE_PARTITION_INFO;
-  out.make_body = [state, version = call.version,
+  out.make_body = [state, kept = c.partition_records, version = call.version,
                    shows_all = request->show_flags & wire::show_all || c.is_operator(call.uid)] {
     wire::PartitionInfoArray reply;
     reply.last_update = state->now;
-    for (const auto& partition : state->partitions)
-      if (shows_all || !(partition->flags & model::partition_flag::hidden))
-        reply.partition_array.push_back(partition_info(*state, *partition));
+    const auto records = kept->of(*state);
+    for (const wire::PartitionInfo& each : *records)
+      if (shows_all || !(each.flags & model::partition_flag::hidden)) reply.partition_array.push_back(each);
     return codec::pack(reply, version);
   };
   return out;

@@ -5,9 +5,11 @@
 #include "requests/handlers.hpp"
 #include "requests/info_cache.hpp"
 #include "requests/job_targets.hpp"
+#include "requests/partition_records.hpp"
 #include "requests/reported_run.hpp"
 #include "requests/request_table.hpp"
 #include "requests/sluids.hpp"
+#include "state/edit.hpp"
 #include "state/world.hpp"
 
 namespace flurm::ctld {
@@ -153,6 +155,26 @@ TEST(InfoCache, leaves_the_freeing_of_outdated_records_to_another) {
   cache.clear();
   ASSERT_EQ(discarded.size(), 2U);
   for (const auto& records : discarded) EXPECT_EQ(records.use_count(), 1);
+}
+
+TEST(PartitionRecords, outlast_jobs_but_no_change_of_what_they_show) {
+  World w;
+  PartitionRecords kept;
+  const auto first = kept.of(w.state);
+  w.start(w.submit());
+  EXPECT_EQ(kept.of(w.state), first);
+
+  state::edit_node(w.state, 0, [](model::Node& node) { node.config.cpus = 1000; });
+  const auto before = kept.of(w.state);
+  EXPECT_EQ(before->front().tres_fmt_str, "cpu=1012,mem=4000M,node=4,billing=1012");
+
+  w.state.settings.gres_types = w.state.settings.counted_gres = "gpu";
+  EXPECT_NE(kept.of(w.state), before);
+
+  auto changed = std::make_shared<model::Partition>(*w.state.partitions.front());
+  changed->max_time = 77;
+  w.state.partitions.front() = changed;
+  EXPECT_EQ(kept.of(w.state)->front().max_time, 77U);
 }
 
 TEST(Sluids, follow_jobs_that_come_and_start_over) {

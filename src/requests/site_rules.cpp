@@ -118,9 +118,10 @@ io::Task<Result<std::string>> ask_script(Controller& c, std::uint32_t uid, const
     question.record = codec::pack(record, wire::kNewestVersion);
   }
   const std::uint32_t job_uid = changed ? changed->request->user_id : desc.user_id;
-  for (const auto& each : state->partitions)
-    if (bars_user(*each, owner, job_uid, c.is_operator(uid)) == Errc::success)
-      question.partitions.push_back(partition_info(*state, *each));
+  const auto partitions = c.partition_records->of(*state);
+  for (std::size_t i = 0; i < partitions->size(); ++i)
+    if (bars_user(*state->partitions[i], owner, job_uid, c.is_operator(uid)) == Errc::success)
+      question.partitions.push_back((*partitions)[i]);
   auto asking = c.judges->judge(std::move(question), [state, name = owner.name, now = io::now()](const Ask& wish) {
     return tell(*state, name, now, wish);
   });
