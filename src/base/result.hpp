@@ -17,6 +17,9 @@ enum class Errc : std::int32_t {
 #undef X
 };
 
+/// The code is FLURM's own, and must not travel.
+constexpr bool is_own_code(Errc code) { return code >= Errc::parse; }
+
 /// The message a Slurm client prints for the code.
 std::string_view errc_text(Errc code);
 /// The code's name in errors.def, for logs.

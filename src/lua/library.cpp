@@ -205,7 +205,7 @@ constexpr ErrorName kErrors[] = {
 
 void set_errors(lua_State* state) {
   for (const ErrorName& each : kErrors) {
-    if (each.number < 1000 || each.number >= 100000) continue;
+    if (each.number < 1000 || is_own_code(static_cast<Errc>(each.number))) continue;
     char name[80] = "ESLURM_";
     char* to = name + 7;
     for (const char* from = each.name; *from && to != name + sizeof name - 1; ++from, ++to)

@@ -37,7 +37,7 @@ Exits exits_due(const exec::StepState& state) {
 
 }  // namespace
 
-Errc launch_code(Errc code) { return code >= Errc::parse ? Errc::node_execve_failed : code; }
+Errc launch_code(Errc code) { return is_own_code(code) ? Errc::node_execve_failed : code; }
 
 wire::StepId wire_step(const exec::StepKey& key) {
   wire::StepId step;

@@ -7,7 +7,8 @@
 
 namespace flurm::ctld {
 
-/// Few clients name jobs so: the index is made when the first one does, and then follows what changes. Loop thread only.
+/// Few clients name jobs so: the index is made when the first one does, and then follows what changes. Loop thread
+/// only.
 class Sluids {
  public:
   /// Null: no job of the state has it.
