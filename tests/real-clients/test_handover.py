@@ -9,6 +9,7 @@ import contextlib
 import os
 import re
 import subprocess
+import time
 import unittest
 
 from cluster import fields, wait_for
@@ -133,6 +134,8 @@ class Handover(unittest.TestCase):
 
     def cross(self, verb):
         wait_for(lambda: os.path.exists(self.c.state_dir + "/job_state"), PATIENCE, "slurmctld's first files")
+        # slurmctld loses count of shards at a start, and excuses that only for jobs of an earlier second than its own.
+        time.sleep(1)
         before = self.seen()
         self.c.migrate(verb)
         wait_for(lambda: self.scontrol("show node n[1-4]").count("OS=Linux") == 4, PATIENCE, "registrations")
