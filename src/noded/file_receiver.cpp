@@ -11,6 +11,7 @@
 #include "base/log.hpp"
 #include "exec/as_user.hpp"
 #include "exec/job_space.hpp"
+#include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "noded/lz4.hpp"
 
@@ -127,20 +128,27 @@ io::Task<Errc> FileReceiver::check(wire::FileBcast block, std::uint32_t uid, std
 }
 
 io::Task<Errc> FileReceiver::open(wire::FileBcast block, Key key) {
-  if (transfers_.size() >= kTransfersMax) co_return Errc::access_denied;
+  if (transfers_of(key.uid) >= kTransfersMax) {
+    log(Level::error, "noded.too_many_files", {{"job_id", key.job_id}, {"uid", key.uid}, {"most", kTransfersMax}});
+    co_return Errc::access_denied;
+  }
   auto identifying = node_.identity_for(block.cred.id);
   auto user = co_await identifying;
   if (!user) co_return user.error().code;
   const bool force = block.flags & wire::bcast_force, executable = block.flags & wire::bcast_executable;
-  // The job's processes look for it where the job's own directories are, if it has such.
-  auto work = io::on_slow_worker(node_.loop, [user = std::move(*user), path = key.path, force, executable,
-                                         base = node_.setup.settings.job_container.base_path, job = key.job_id] {
-    const exec::Fd space = exec::find_job_space(base, job);
-    if (!space) return open_file(user, path, force, executable);
-    Opened opened{{}, EPERM};
-    (void)exec::run_in_job_space(space, [&] { opened = open_file(user, path, force, executable); });
-    return opened;
-  });
+  auto finding = job_space(key.job_id);
+  auto found = co_await finding;
+  if (!found) {
+    log(Level::error, "noded.file_open", {{"job_id", key.job_id}, {"file", key.path}, {"error", found.error().text}});
+    co_return found.error().code;
+  }
+  auto work = io::on_slow_worker(
+      node_.loop, [user = std::move(*user), space = std::move(*found), path = key.path, force, executable] {
+        if (!space) return open_file(user, path, force, executable);
+        Opened opened{{}, EPERM};
+        (void)exec::run_in_job_space(space, [&] { opened = open_file(user, path, force, executable); });
+        return opened;
+      });
   Opened opened = co_await work;
   if (opened.error != 0) {
     log(Level::error, "noded.file_open",
@@ -157,6 +165,31 @@ io::Task<Errc> FileReceiver::open(wire::FileBcast block, Key key) {
   transfer->touched = io::now();
   transfers_[std::move(key)] = std::move(transfer);
   co_return Errc::success;
+}
+
+/// Where the job's processes look for files; none: on the machine. The job's first step makes the space, and sbcast may
+/// come before that, even before this node has heard of the job.
+io::Task<Result<exec::Fd>> FileReceiver::job_space(std::uint32_t job_id) {
+  constexpr std::uint64_t kPauseMs = 20;
+  const std::string base = node_.setup.settings.job_container.base_path;
+  if (base.empty()) co_return exec::Fd{};
+  const auto patience = io::Deadline::in_ms(std::uint64_t{node_.setup.config.msg_timeout} * 500);
+  while (patience.left_ms() > 0) {
+    const NodeJobPtr job = node_.jobs.find(job_id);
+    if (job && job->terminating) co_return fail(Errc::already_done, "the job is ending");
+    exec::Fd space = exec::find_job_space(base, job_id);
+    // Steps that run without one began before jobs had such.
+    if (space || (job && job->running_steps() > 0)) co_return space;
+    auto pausing = io::sleep(node_.loop, kPauseMs);
+    co_await pausing;
+  }
+  co_return fail(Errc::eagain, "the job's own directories are not there yet, or no longer");
+}
+
+std::size_t FileReceiver::transfers_of(std::uint32_t uid) const {
+  std::size_t count = 0;
+  for (auto it = transfers_.lower_bound({uid, 0, ""}); it != transfers_.end() && it->first.uid == uid; ++it) ++count;
+  return count;
 }
 
 std::string FileReceiver::libraries(std::uint32_t uid, std::uint32_t job_id, std::uint32_t step_id) const {

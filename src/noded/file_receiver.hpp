@@ -24,7 +24,7 @@ class FileReceiver {
   /// What was sent to a job that is over.
   void forget(std::uint32_t job_id);
 
-  static constexpr std::size_t kTransfersMax = 256;
+  static constexpr std::size_t kTransfersMax = 256;  ///< of one user
   static constexpr std::int64_t kStalledS = 300;
   static constexpr std::size_t kBlockMax = 64u << 20;  ///< unpacked
 
@@ -48,6 +48,8 @@ class FileReceiver {
 
   io::Task<Errc> check(wire::FileBcast block, std::uint32_t uid, std::uint32_t gid, bool known);
   io::Task<Errc> open(wire::FileBcast block, Key key);
+  io::Task<Result<exec::Fd>> job_space(std::uint32_t job_id);
+  std::size_t transfers_of(std::uint32_t uid) const;
   void drop_stalled();
 
   NodeContext& node_;

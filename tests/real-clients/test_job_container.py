@@ -1,9 +1,12 @@
 """job_container/tmpfs: each job has /tmp and /dev/shm for itself. With FLURM_REAL=1 on Slurm's own slurmd."""
 
 import os
+import pathlib
 import subprocess
 import tempfile
+import threading
 import unittest
+import uuid
 
 import cluster
 from cluster import Cluster, ClusterTest, kill, main, wait_for
@@ -22,6 +25,11 @@ class OwnDirectories(Cluster):
         with open(self.folder + "/init", "w") as file:
             file.write(f'#!/bin/sh\necho "$SLURM_JOB_ID $SLURMD_NODENAME $SLURM_JOB_MOUNTPOINT_SRC" >> {self.folder}/inits\n')
         os.chmod(self.folder + "/init", 0o755)
+        with open(self.folder + "/prolog", "w") as file:
+            file.write(f"#!/bin/sh\nwhile [ -e {self.folder}/hold ]; do sleep 0.1; done\n")
+        os.chmod(self.folder + "/prolog", 0o755)
+        with open(self.extra, "a") as file:
+            file.write(f"Prolog={self.folder}/prolog\n")
         with open(self.dir + "/etc/job_container.conf", "w") as file:
             file.write("AutoBasePath=true\n")
             for node in ("n1", "n2"):
@@ -76,18 +84,39 @@ class JobContainer(ClusterTest):
                 self.assertEqual(file.read(), "outside\n")
         self.wait_gone()
 
-    def test_sbcast_puts_files_where_the_job_sees_them(self):
-        with open(self.c.work + "/sent", "w") as file:
-            file.write("for the job\n")
-        job = self.c.submit("-w", "n1", "-o", "seen", user=USER,
-                            script="until [ -s /tmp/flurm-sent ]; do sleep 0.1; done; cat /tmp/flurm-sent")
+    def job_that_awaits_a_file(self):
+        """The job, and sbcast's command. The file has a name of its own: one left by a failure fails no later run."""
+        path = f"/tmp/flurm-sent-{uuid.uuid4().hex}"
+        self.addCleanup(pathlib.Path(path).unlink, missing_ok=True)
+        pathlib.Path(self.c.work, "sent").write_text("for the job\n")
+        job = self.c.submit("-w", "n1", "-o", "seen-%j", user=USER,
+                            script=f"echo up; until [ -s {path} ]; do sleep 0.1; done; cat {path}")
         self.c.wait_state(job, "RUNNING")
-        wait_for(lambda: job in self.c.spaces("n1"), 20, "the job's directories")
-        self.c.run("sbcast", "-j", job, self.c.work + "/sent", "/tmp/flurm-sent", user=USER)
+        return job, ["sbcast", "-j", job, self.c.work + "/sent", path]
+
+    def check_that_only_the_job_saw(self, job, path):
+        self.assertFalse(os.path.exists(path))
         self.assertEqual(self.c.wait_end(job)["JobState"], "COMPLETED")
-        self.assertEqual(self.c.read("seen"), "for the job\n")
-        self.assertFalse(os.path.exists("/tmp/flurm-sent"))
+        self.assertEqual(self.c.read("seen-" + job), "up\nfor the job\n")
         self.wait_gone()
+
+    def test_sbcast_puts_files_where_the_job_sees_them(self):
+        job, sbcast = self.job_that_awaits_a_file()
+        self.c.wait_text("seen-" + job, "up")
+        self.c.run(*sbcast, user=USER)
+        self.check_that_only_the_job_saw(job, sbcast[-1])
+
+    @unittest.skipIf(cluster.REAL or cluster.REAL_NODES, "slurmd does not wait")
+    def test_sbcast_waits_for_the_directories_and_never_takes_the_machines(self):
+        hold = pathlib.Path(self.c.folder, "hold")
+        hold.touch()
+        self.addCleanup(hold.unlink, missing_ok=True)
+        job, sbcast = self.job_that_awaits_a_file()
+        self.assertIn("Resource temporarily unavailable", self.c.refused(*sbcast, user=USER))
+        self.assertIn("the job's own directories are not there yet", self.c.log("n1"))
+        threading.Timer(0.5, hold.unlink).start()
+        self.c.run(*sbcast, user=USER)
+        self.check_that_only_the_job_saw(job, sbcast[-1])
 
     @unittest.skipIf(cluster.REAL or cluster.REAL_NODES, "starts flurmnd")
     def test_daemon_that_was_away(self):
