@@ -5,14 +5,14 @@
 #include <openssl/rand.h>
 
 #include <chrono>
-#include <map>
-#include <mutex>
 #include <utility>
+
+#include "auth/used_tokens.hpp"
 
 namespace flurm::auth {
 namespace {
 
-constexpr std::size_t kDigestSize = 32, kOnceSize = 16, kRememberedMax = 100'000;
+constexpr std::size_t kDigestSize = 32, kOnceSize = 16;
 
 bool has_tokens(const Authenticator& authenticator) { return authenticator.plugin() == wire::AuthSection::slurm; }
 
@@ -36,26 +36,10 @@ std::string random_bytes() {
   return out;
 }
 
-/// Tokens that were used and have not expired. Nothing is forgotten before: a full memory refuses.
-class Used {
- public:
-  Result<void> note(std::string once, TimeS expires) {
-    const TimeS now{std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch()).count()};
-    const std::lock_guard lock(mutex_);
-    std::erase_if(until_, [&](const auto& each) { return each.second < now; });
-    if (until_.size() >= kRememberedMax) return fail(Errc::protocol_authentication, "too many requests at a time");
-    if (!until_.emplace(std::move(once), expires).second) return fail(Errc::protocol_authentication, "replayed credential");
-    return {};
-  }
-
- private:
-  std::mutex mutex_;
-  std::map<std::string, TimeS> until_;
-};
-
-Used& used() {
-  static Used memory;
-  return memory;
+Result<void> note_use(const Decoded& token, std::string once) {
+  static UsedTokens used;
+  const TimeS now{std::chrono::system_clock::to_time_t(std::chrono::system_clock::now())};
+  return used.note({.expires = token.expires, .uid = token.uid, .once = std::move(once)}, now);
 }
 
 }  // namespace
@@ -82,7 +66,7 @@ Result<uid_t> request_signer(const Authenticator& authenticator, std::string_vie
   }
   if (request.path.find('\n') != request.path.npos || payload != digest(request) || once.empty() == has_tokens(authenticator))
     return fail(Errc::protocol_authentication, "the credential belongs to another request");
-  if (!once.empty()) FLURM_TRY_VOID(used().note(std::move(once), decoded.expires));
+  if (!once.empty()) FLURM_TRY_VOID(note_use(decoded, std::move(once)));
   return decoded.uid;
 }
 
