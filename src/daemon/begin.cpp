@@ -46,6 +46,16 @@ Result<void> make_all(const Needs& needs) {
   return {};
 }
 
+/// A login's limit of 1 024 is reached before the bounds on connections, which close idle ones to let others in.
+void allow_open_files() {
+  constexpr rlim_t kNeeded = 8192, kEnough = 1 << 20;  // with more, programs that close every descriptor take minutes
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = std::max(limit.rlim_cur, std::min(limit.rlim_max, kEnough));
+  if (setrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur < kNeeded)
+    log(Level::warn, "daemon.few_files", {{"limit", "ulimit -Hn"}, {"is", limit.rlim_max}, {"needed", kNeeded}});
+}
+
 /// Once a process; no successor has to, and nobody whom systemd watches may.
 Result<void> detach(const Manner& manner) {
   if (!manner.foreground && !has_notify_socket() && !io::has_inherited()) FLURM_TRY_VOID(io::detach());
@@ -112,6 +122,7 @@ Result<void> begin(const Manner& manner, const Needs& needs) {
     log(Level::warn, "daemon.nice", {{"value", manner.nice}, {"error", std::strerror(errno)}});
   FLURM_TRY_VOID(detach(manner));
   open_log(manner, needs);
+  allow_open_files();
   if (!needs.pid_file.empty()) {
     if (const auto written = write_pid_file(needs.pid_file, needs.user); written)
       expect_signals(needs.pid_file);

@@ -2,7 +2,10 @@
 
 import fcntl
 import os
+import re
+import resource
 import select
+import socket
 import subprocess
 import time
 import unittest
@@ -90,6 +93,17 @@ class HeldUp(ClusterTest):
             c.wait_text("began", "\n" * 4)
             bystander.is_served(c)
             os.remove(script)
+
+    def test_silent_connections_to_daemons_that_a_shell_started(self):
+        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (1024, hard))  # as after a login
+        with Cluster(1) as c:
+            resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+            ports = (re.search(r"SlurmctldPort += (\d+)", c.run("scontrol", "show", "config"))[1], c.node("n1")["Port"])
+            for port in ports * 1100:
+                self.enterContext(socket.create_connection(("127.0.0.1", int(port))))
+            bystander.is_served(c)
 
 
 if __name__ == "__main__":
