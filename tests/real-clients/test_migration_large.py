@@ -187,7 +187,9 @@ class Large(unittest.TestCase):
         os.set_blocking(job.terminal, False)
         self.addCleanup(os.close, job.terminal)
         options += ("--pty",) if program == "srun" else ()
-        script = f"echo begin; read -r _ word; {'srun' if program == 'salloc' else ''} echo $word; exit {job.code}"
+        # salloc gives its command the terminal after the start. One that reads before that would be stopped for good.
+        read = "trap '' TTIN; for _ in $(seq 300); do read -r _ word && break; sleep 0.1; done"
+        script = f"echo begin; {read}; {'srun' if program == 'salloc' else ''} echo $word; exit {job.code}"
         job.client = self.c.spawn("setsid", "--ctty", program, "-J", job.name, "-t120", *options, "sh", "-c", script,
                                   user=OWNERS[job.code][0], stdin=other, stdout=other, stderr=other)
         os.close(other)

@@ -55,6 +55,13 @@ class Interrupts(StepTest):
         os.unlink(self.c.work + "/up")
         return srun.returncode, out
 
+    def check_forced_end(self, code, out):
+        """srun sends SIGKILL right behind SIGINT, so a task that catches the first may not live to say so."""
+        self.assertIn("srun: forcing job termination", out)
+        self.assertIn(code, (0, 128 + signal.SIGKILL), out)
+        if code == 0:
+            self.assertIn("got INT", out)
+
     def test_once_tells_how_it_stands(self):
         code, out = self.interrupted(1)
         self.assertIn("srun: interrupt (one more within 1 sec to abort)", out)
@@ -66,18 +73,14 @@ class Interrupts(StepTest):
     def test_twice_interrupts_the_tasks(self):
         code, out = self.interrupted(2)
         self.assertRegex(out, r"srun: sending Ctrl-C to StepId=\d+\.0")
-        self.assertIn("got INT", out)
-        self.assertIn("srun: forcing job termination", out)
-        self.assertEqual(code, 0)
+        self.check_forced_end(code, out)
         code, out = self.interrupted(2, command="echo up > up; exec sleep 60")
         self.assertEqual(code, 130, out)
 
     def test_quit_on_interrupt(self):
         code, out = self.interrupted(1, "--quit-on-interrupt")
         self.assertNotIn("one more within", out)
-        self.assertIn("got INT", out)
-        self.assertIn("srun: forcing job termination", out)
-        self.assertEqual(code, 0)
+        self.check_forced_end(code, out)
         code, out = self.interrupted(1, "--quit-on-interrupt", command="echo up > up; exec sleep 60")
         self.assertEqual(code, 130, out)
 
