@@ -169,6 +169,9 @@ Fd open_holder(const std::string& place) {
   return fd && holds_namespace(fd.get()) ? std::move(fd) : Fd{};
 }
 
+/// This thread alone. Threads share the root and the working directory, which one that goes elsewhere must not.
+bool enter_mounts(int space) { return unshare(CLONE_FS) == 0 && setns(space, CLONE_NEWNS) == 0; }
+
 }  // namespace
 
 Result<Fd> open_job_space(const StepSpace& space, std::uint32_t job_id, const Identity& owner) {
@@ -200,22 +203,22 @@ Fd find_job_space(const std::string& base, std::uint32_t job_id) {
 InJobSpace::InJobSpace(int space) {
   if (space < 0) return;
   directory_ = Fd(open(".", O_PATH | O_DIRECTORY | O_CLOEXEC));
-  before_ = Fd(open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC));
-  if (before_ && setns(space, CLONE_NEWNS) != 0) before_.reset();
+  before_ = Fd(open("/proc/thread-self/ns/mnt", O_RDONLY | O_CLOEXEC));
+  failed_ = !before_ || !enter_mounts(space);
+  if (failed_) before_.reset();
 }
 
 InJobSpace::~InJobSpace() {
   if (!before_) return;
   // A process that stayed there would make files of the machine where nobody looks for them: better that it is lost.
-  if (setns(before_.get(), CLONE_NEWNS) != 0) _exit(1);
+  if (!enter_mounts(before_.get())) _exit(1);
   if (directory_) (void)!fchdir(directory_.get());
 }
 
 bool run_in_job_space(const Fd& space, const std::function<void()>& work) {
   bool there = false;
   std::thread([&] {
-    // Threads share the root and the working directory, which a thread that goes elsewhere must not.
-    there = unshare(CLONE_FS) == 0 && setns(space.get(), CLONE_NEWNS) == 0;
+    there = enter_mounts(space.get());
     if (there) work();
   }).join();
   return there;

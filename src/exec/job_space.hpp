@@ -23,8 +23,7 @@ Result<Fd> open_job_space(const StepSpace& space, std::uint32_t job_id, const Id
 /// The job's namespace, if it has one.
 Fd find_job_space(const std::string& base, std::uint32_t job_id);
 
-/// While it lives, this process sees the job's directories. It must have one thread. Nothing happens where `space` is
-/// none.
+/// While it lives, this thread sees the job's directories. Nothing happens where `space` is none.
 class InJobSpace {
  public:
   explicit InJobSpace(int space);
@@ -32,8 +31,12 @@ class InJobSpace {
   InJobSpace(const InJobSpace&) = delete;
   InJobSpace& operator=(const InJobSpace&) = delete;
 
+  /// There is a space, and it still sees the machine's directories.
+  bool failed() const { return failed_; }
+
  private:
   Fd before_, directory_;  ///< what to come back to
+  bool failed_ = false;
 };
 
 /// Runs `work` in a thread of its own, which sees the job's directories and does not come back from there. For daemons

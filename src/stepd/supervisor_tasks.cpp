@@ -57,7 +57,8 @@ Result<void> Supervisor::begin_plugins() {
 
 bool Supervisor::ready_for_tasks() {
   const exec::InJobSpace inside(plugins_space());
-  return plugins_->before_tasks(launch_);
+  if (inside.failed()) tell_user("contain_spank: the job's own directories cannot be entered");
+  return !inside.failed() && plugins_->before_tasks(launch_);
 }
 
 /// Without it the job goes on, as in Slurm; its tasks find out by themselves.

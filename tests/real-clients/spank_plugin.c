@@ -1,5 +1,7 @@
 /* A SPANK plugin for the tests: writes down every call, and what each item answers there. First argument: the folder
- * for its notes, one file for each context; then any of: fail=CALL (refuse there), crash=CALL, say (log to the user). */
+ * for its notes, one file for each context; then any of: fail=CALL (refuse there), crash=CALL, say (log to the user),
+ * thread=CALL (leave one running from there on), touch=NAME (make NAME.CALL in each call of a step). */
+#include <pthread.h>
 #include <slurm/spank.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -80,6 +82,27 @@ struct spank_option spank_options[] = {
 static struct spank_option flag = {"witness-flag", NULL, "A flag for the witness.", 0, 9, NULL};
 static struct spank_option unused = {"witness-unused", NULL, "Never given.", 0, 11, NULL};
 
+static void *linger(void *unused_argument)
+{
+	for (;;)
+		pause();
+	return unused_argument;
+}
+
+static void act(const char *call, const char *argument)
+{
+	char path[4096];
+	pthread_t thread;
+	FILE *made;
+	if (!strncmp(argument, "thread=", 7) && !strcmp(argument + 7, call))
+		pthread_create(&thread, NULL, linger, NULL);
+	if (strncmp(argument, "touch=", 6))
+		return;
+	snprintf(path, sizeof path, "%s.%s", argument + 6, call);
+	if ((made = fopen(path, "a")))
+		fclose(made);
+}
+
 static int seen(spank_t sp, const char *call, int argc, char **argv)
 {
 	FILE *out = notes(sp, argv);
@@ -100,6 +123,8 @@ static int seen(spank_t sp, const char *call, int argc, char **argv)
 			abort();
 		if (!strcmp(argv[i], "say"))
 			say = 1;
+		if (spank_remote(sp) == 1)
+			act(call, argv[i]);
 	}
 	if (rc) {
 		fprintf(out, "%s refuses\n", call);

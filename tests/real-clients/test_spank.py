@@ -2,13 +2,16 @@
 the environment, refusals and crashes. With FLURM_REAL=1 the same expectations meet Slurm's own slurmd."""
 
 import difflib
+import glob
 import os
 import re
 import subprocess
 import unittest
+import uuid
 
 import cluster
 from cluster import Cluster, ClusterTest, main, wait_for
+from test_job_container import namespaces_work
 
 USER = "nobody"
 
@@ -172,6 +175,40 @@ class Spank(ClusterTest):
                 self.assertEqual(self.c.run("srun", "-w", "n1", "echo", "well", user=USER), "well\n")
         self.assertEqual(self.c.pid("n1"), daemon)
         os.kill(daemon, 0)
+
+
+class ContainedCluster(SpankCluster):
+    parent = "/var/tmp"  # jobs do not see /tmp
+
+    def up(self):
+        os.makedirs(self.dir + "/etc")
+        with open(self.dir + "/etc/job_container.conf", "w") as file:
+            file.write(f"AutoBasePath=true\nBasePath={self.folder}/own\n")
+        return super().up()
+
+
+@unittest.skipUnless(os.path.exists("/usr/include/slurm/spank.h") and cluster.is_root() and namespaces_work(),
+                     "needs root, mount namespaces and slurm/spank.h")
+@unittest.skipIf(cluster.REAL or cluster.REAL_NODES, "22.05 has no contain_spank")
+class Contained(ClusterTest):
+    nodes = 1
+    extra = ("PrologFlags=contain\nJobContainerType=job_container/tmpfs\n"
+             "SlurmdParameters=config_overrides,contain_spank\n")
+    cluster_type = ContainedCluster
+
+    def test_plugins_see_the_jobs_directories_also_when_they_have_threads(self):
+        for threads_from in ("never", "init", "user_init"):
+            with self.subTest(threads_from):
+                name = f"/tmp/flurm-touched-{uuid.uuid4().hex}"
+                self.c.configure("thread=" + threads_from, "touch=" + name)
+                done = self.c.try_run("srun", "ls", "/tmp", user=USER)
+                outside = glob.glob(name + ".*")
+                for path in outside:
+                    os.unlink(path)
+                self.assertEqual(done.returncode, 0, done.stderr)
+                for call in ("user_init", "task_post_fork"):
+                    self.assertIn(f"{os.path.basename(name)}.{call}", done.stdout.split())
+                self.assertNotIn(name + ".task_exit", outside)
 
 
 if __name__ == "__main__":
