@@ -108,13 +108,13 @@ std::uint32_t TaskSet::count() const {
 }
 
 bool TaskSet::contains(std::uint32_t task) const {
-  return std::any_of(ranges_.begin(), ranges_.end(), [&](const Range& range) { return range.contains(task); });
+  const auto found = std::ranges::lower_bound(ranges_, task, {}, &Range::last);
+  return found != ranges_.end() && found->contains(task);
 }
 
 void TaskSet::erase(std::uint32_t task) {
-  const auto found =
-      std::find_if(ranges_.begin(), ranges_.end(), [&](const Range& range) { return range.contains(task); });
-  if (found == ranges_.end()) return;
+  const auto found = std::ranges::lower_bound(ranges_, task, {}, &Range::last);
+  if (found == ranges_.end() || !found->contains(task)) return;
   if (found->first == found->last) {
     ranges_.erase(found);
   } else if (task == found->first) {
@@ -129,6 +129,7 @@ void TaskSet::erase(std::uint32_t task) {
 }
 
 TaskSet TaskSet::common(const TaskSet& other) const {
+  if (other.count() < count()) return other.common(*this);
   std::vector<std::uint32_t> both;
   for (std::uint32_t n : numbers())
     if (other.contains(n)) both.push_back(n);

@@ -52,7 +52,7 @@ class TaskSet {
   std::vector<std::uint32_t> numbers() const;
   static TaskSet from_sorted(const std::vector<std::uint32_t>& numbers);
 
-  std::vector<Range> ranges_;  // by first; ranges may interleave only after erase() split a stepped one
+  std::vector<Range> ranges_;  // each begins after the last task of the one before
 };
 
 void fields(codec::Archive& ar, TaskSet::Range& range);

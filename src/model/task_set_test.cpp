@@ -30,5 +30,15 @@ TEST(TaskSet, gives_tasks_away_one_by_one) {
   EXPECT_EQ(set.first(), 4u);
 }
 
+TEST(TaskSet, knows_its_tasks_among_many_ranges) {
+  TaskSet set = *TaskSet::parse("2-998:3", 1000);
+  for (std::uint32_t task = 0; task <= 1000; task += 4) set.erase(task);
+  for (std::uint32_t task = 0; task <= 1001; ++task)
+    EXPECT_EQ(set.contains(task), task % 3 == 2 && task % 4 != 0 && task <= 998) << task;
+  const TaskSet few = *TaskSet::parse("4-14", 1000);
+  EXPECT_EQ(set.common(few).text(), "5,11,14");
+  EXPECT_EQ(few.common(set), set.common(few));
+}
+
 }  // namespace
 }  // namespace flurm::model

@@ -7,9 +7,7 @@
 namespace flurm::ctld {
 
 const model::Job* record_of(const state::ClusterState& state, const state::Target& target) {
-  if (const model::Job* job = state.job(target.job)) return job;
-  const auto records = state.with_array(target.job);
-  return records.empty() ? nullptr : records.front();
+  return state.first_of_array(target.job);
 }
 
 Result<std::vector<state::Target>> job_targets(const state::ClusterState& state, std::string_view text) {
@@ -31,12 +29,12 @@ Result<std::vector<state::Target>> job_targets(const state::ClusterState& state,
     if (!leader->het) return fail(Errc::not_het_job, "job '{}'", text);
     return one(leader->het->components[offset], false);
   }
-  const auto records = state.with_array(id);
+  const model::Job* first = state.first_of_array(id);
   if (rest.empty() || rest == "_*") {
     const model::Job* job = state.job(id);
     // An array's id means all its tasks; the record number of one task means that task.
     if (job && (!job->array || job->array->array_job != id)) return one(id, false);
-    if (records.empty()) return fail(Errc::invalid_job_id, "job {}", text);
+    if (!first) return fail(Errc::invalid_job_id, "job {}", text);
     return one(id, true);
   }
   if (rest.size() > kTaskListBytesMax) return fail(Errc::invalid_job_id, "a list of tasks of {} bytes", rest.size());
@@ -45,9 +43,9 @@ Result<std::vector<state::Target>> job_targets(const state::ClusterState& state,
   if (rest.starts_with('[') && rest.ends_with(']')) rest = rest.substr(1, rest.size() - 2);
   if (const std::size_t percent = rest.find('%'); percent != rest.npos) rest = rest.substr(0, percent);
   auto tasks = model::TaskSet::parse(rest, state.settings.max_array_size);
-  if (!tasks || records.empty()) return fail(Errc::invalid_job_id, "job '{}'", text);
+  if (!tasks || !first) return fail(Errc::invalid_job_id, "job '{}'", text);
   // Any record of the array will do: tasks are looked up anew when the command is applied.
-  return one(records.front()->id, false, std::move(*tasks));
+  return one(first->id, false, std::move(*tasks));
 }
 
 std::vector<state::Target> by_record(const state::ClusterState& state, const state::Target& target) {
@@ -60,15 +58,11 @@ std::vector<state::Target> by_record(const state::ClusterState& state, const sta
   const model::Job& any = *state.job(target.job);
   if (target.tasks.empty() || !any.array) return {target};
   std::vector<state::Target> out;
-  for (const model::Job* record : state.with_array(any.array->array_job)) {
-    if (record->array->task != kNoVal32) {
-      if (target.tasks.contains(record->array->task)) out.push_back({.job = record->id, .tasks = {}});
-      continue;
-    }
-    model::TaskSet pending = record->array->pending;
-    model::TaskSet tasks = pending.take(target.tasks);
-    if (!tasks.empty()) out.push_back({.job = record->id, .tasks = std::move(tasks)});
-  }
+  const JobId array = any.array->array_job;
+  if (const model::Job* own = state.job(array); own && own->array)
+    if (model::TaskSet unstarted = own->array->pending.common(target.tasks); !unstarted.empty())
+      out.push_back({.job = array, .tasks = std::move(unstarted)});
+  for (const model::Job* record : state.tasks_among(array, target.tasks)) out.push_back({.job = record->id, .tasks = {}});
   return out;
 }
 

@@ -82,6 +82,7 @@ void rebuild_indexes(ClusterState& state) {
     if (job->array && job->array->task != kNoVal32)
       state.array_tasks.set(std::uint64_t{job->array->array_job.v} << 32 | job->array->task,
                             std::make_shared<const JobId>(job->id));
+    count_in_array(state, nullptr, job.get());
     state.tasks_without_record += job->pending_count() - 1;
     return true;
   });
@@ -300,6 +301,31 @@ std::vector<const Job*> ClusterState::with_array(JobId id) const {
       if (const Job* one = job(*task)) out.push_back(one);
     return true;
   });
+  return out;
+}
+
+const Job* ClusterState::first_of_array(JobId id) const {
+  const Job* first = job(id);
+  if (first) return first;
+  array_tasks.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t key, const auto& task) {
+    if (key >> 32 == id.v) first = job(*task);
+    return false;
+  });
+  return first;
+}
+
+std::vector<const Job*> ClusterState::tasks_among(JobId id, const model::TaskSet& tasks) const {
+  std::vector<const Job*> out;
+  const Job* own = job(id);
+  if (own && own->array && own->array->task != kNoVal32 && tasks.contains(own->array->task)) out.push_back(own);
+  const std::uint64_t begin = std::uint64_t{id.v} << 32;
+  for (const model::TaskSet::Range& range : tasks.ranges())
+    array_tasks.for_each_from(begin | range.first, [&](std::uint64_t key, const auto& task) {
+      if (key > (begin | range.last)) return false;
+      if (*task != id && range.contains(static_cast<std::uint32_t>(key)))
+        if (const Job* one = job(*task)) out.push_back(one);
+      return true;
+    });
   return out;
 }
 

@@ -21,6 +21,7 @@
 #include "model/reservation.hpp"
 #include "model/step.hpp"
 #include "model/trigger.hpp"
+#include "state/array_progress.hpp"
 #include "state/dependency_watch.hpp"
 #include "state/migration.hpp"
 #include "state/report.hpp"
@@ -167,6 +168,7 @@ struct ClusterState {
   PersistentMap<model::Job> timed;         // waiting ones that a tick has to look at: is_timed()
   PersistentMap<model::Job> buffered;      // jobs whose burst buffer is not complete
   PersistentMap<JobId> array_tasks;        // (array job << 32 | task) of the tasks with a record of their own
+  PersistentMap<ArrayCounts> array_counts;  // of those, by array job
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)
   std::uint64_t step_reports = 0;          // among the reports
   PersistentMap<std::uint32_t> submitted;  // jobs that have not ended, by acct::scope_key(), tasks counted
@@ -205,6 +207,10 @@ struct ClusterState {
   const model::Job* array_task(JobId array_job, std::uint32_t task) const;
   /// All records of the array, or the job itself when it is none.
   std::vector<const model::Job*> with_array(JobId id) const;
+  /// The first of them; null when there is none.
+  const model::Job* first_of_array(JobId id) const;
+  /// Those of them that are one of `tasks`, in the same order.
+  std::vector<const model::Job*> tasks_among(JobId id, const model::TaskSet& tasks) const;
 };
 
 /// It waits, and has a deadline, is kept from gaining age, or begins some minutes after another job.

@@ -1,7 +1,7 @@
 // state/dependencies.cpp — when a job's dependencies are fulfilled, or can never be.
 // Source: slurm 22.05 src/slurmctld/job_scheduler.c test_job_dependency(), _scan_depend().
 #include <algorithm>
-#include <set>
+#include <unordered_set>
 
 #include "state/edit.hpp"
 #include "state/mail.hpp"
@@ -12,25 +12,7 @@ namespace {
 using model::Dependency;
 using model::Job;
 using model::JobBase;
-
-struct Progress {
-  bool pending = false, over = false, good = false;  // over: finished and cleaned up; good: and with exit code 0
-};
-
-Progress progress_of(const Job& job) {
-  return {job.state.pending(), job.state.finished(), job.state.finished() && job.state.base == JobBase::complete};
-}
-
-Progress progress_of_array(const ClusterState& state, JobId id) {
-  Progress all{.pending = false, .over = true, .good = true};
-  for (const Job* job : state.with_array(id)) {
-    const Progress one = progress_of(*job);
-    all.pending |= one.pending;
-    all.over &= one.over;
-    all.good &= one.good;
-  }
-  return all;
-}
+using Due = DependencyWatch::Due;
 
 /// A job of the same user and name that has begun and is not over, or has waited longer; null when there is none.
 const Job* ahead_of_singleton(const ClusterState& state, const Job& self) {
@@ -39,9 +21,9 @@ const Job* ahead_of_singleton(const ClusterState& state, const Job& self) {
     if (self.array && other.array && self.array->array_job == other.array->array_job) return false;
     return other.request->user_id == self.request->user_id && other.request->name == self.request->name;
   };
-  const Job* found = state.job(state.dependency_watch.namesake(self));
-  if (found && is_ahead(*found)) return found;
-  found = nullptr;
+  const auto known = state.dependency_watch.namesake(self, [&](JobId other) { return is_ahead(*state.job(other)); });
+  if (known) return state.job(*known);
+  const Job* found = nullptr;
   const auto look = [&](std::uint64_t, const auto& other) {
     if (is_ahead(*other)) found = other.get();
     return !found;
@@ -63,9 +45,10 @@ Dependency::State test(const ClusterState& state, const Job& self, const Depende
     return ahead_of_singleton(state, self) ? State::unfulfilled : State::fulfilled;
   if (is_slurms(state, dependency.job)) return State::unfulfilled;  // until SettleDependencies
   const Job* job = record_of(state, dependency);
-  const bool array = dependency.task == kInfinite32 && !state.with_array(dependency.job).empty();
-  if (!job && !array) return State::fulfilled;  // forgotten, or never was
-  Progress is = array ? progress_of_array(state, dependency.job) : progress_of(*job);
+  Progress is = dependency.task == kInfinite32 ? progress_of_array(state, dependency.job)
+                : job                          ? progress_of(*job)
+                                               : Progress{};
+  if (!is.known) return State::fulfilled;  // forgotten, or never was
   switch (dependency.type) {
     case Dependency::Type::after:
       if (is.pending) return State::unfulfilled;
@@ -74,42 +57,41 @@ Dependency::State test(const ClusterState& state, const Job& self, const Depende
                  ? State::fulfilled
                  : State::unfulfilled;
     case Dependency::Type::expand:
-      if (is.over) return State::failed;
+      if (is.finished) return State::failed;
       return !is.pending && job && job->end_time > state.now ? State::fulfilled : State::unfulfilled;
     case Dependency::Type::after_burst_buffer:
-      if (is.over && !(array ? std::ranges::all_of(state.with_array(dependency.job), &Job::staged_out) : job->staged_out()))
-        return State::unfulfilled;
+      if (!is.staged_out) return State::unfulfilled;
       [[fallthrough]];
     case Dependency::Type::after_any:
-      return is.over ? State::fulfilled : State::unfulfilled;
+      return is.finished ? State::fulfilled : State::unfulfilled;
     case Dependency::Type::after_not_ok:
-      return !is.over ? State::unfulfilled : is.good ? State::failed : State::fulfilled;
+      return !is.finished ? State::unfulfilled : is.good ? State::failed : State::fulfilled;
     case Dependency::Type::after_correspond:
       if (self.array && self.array->task != kNoVal32)
         if (const Job* other = state.array_task(dependency.job, self.array->task)) is = progress_of(*other);
       [[fallthrough]];
     case Dependency::Type::after_ok:
-      return !is.over ? State::unfulfilled : is.good ? State::fulfilled : State::failed;
+      return !is.finished ? State::unfulfilled : is.good ? State::fulfilled : State::failed;
     default:
       return State::fulfilled;
   }
 }
 
 /// A task of an array starts when the same task of the other array is over, so its record has to be split off.
-void split_corresponding(ClusterState& state, JobId id) {
+void split_corresponding(ClusterState& state, Due& due) {
+  const JobId id = due.job;
   const Job* job = state.job(id);
   if (!job->array || job->array->task != kNoVal32) return;
   std::vector<std::uint32_t> ready;
   for (const Dependency& dependency : job->dependencies) {
-    if (dependency.type != Dependency::Type::after_correspond) continue;
-    for (const Job* other : state.with_array(dependency.job))
-      if (other->array && other->array->task != kNoVal32 && other->state.finished() &&
-          job->array->pending.contains(other->array->task))
-        ready.push_back(other->array->task);
+    if (dependency.type != Dependency::Type::after_correspond || !due.concerns(dependency)) continue;
+    for (const Job* other : state.tasks_among(dependency.job, job->array->pending))
+      if (other->state.finished()) ready.push_back(other->array->task);
   }
   for (std::uint32_t task : ready)
     if (state.job(id)->array->pending.contains(task)) split_task(state, id, task);
   if (!ready.empty()) state.dependencies_stale = true;  // the new records are tested in another pass
+  due.all |= state.job(id)->array->task != kNoVal32;    // the last task keeps the record
 }
 
 /// --kill-on-invalid-dep, or DependencyParameters=kill_invalid_depend for a job that does not say.
@@ -131,34 +113,38 @@ void take_after(const ClusterState& state, const Job& expanded, Job& job) {
 /// Tells the watch what may give another result than the test that was just made.
 void watch(ClusterState& state, const Job& job, const Dependency& dependency) {
   DependencyWatch& watch = state.dependency_watch;
+  const bool corresponds = dependency.type == Dependency::Type::after_correspond && job.array;
   // Tasks are split off for those of the other array also when the dependency has failed.
-  const bool splits = dependency.type == Dependency::Type::after_correspond && job.array && job.array->task == kNoVal32;
-  if (dependency.state != Dependency::State::unfulfilled && !splits) return;
-  if (dependency.type == Dependency::Type::singleton) {
-    const Job& ahead = *ahead_of_singleton(state, job);
-    watch.found_namesake(ahead);
-    watch.waits_for(job.id, ahead.id);
-  } else if (dependency.after_minutes || dependency.type == Dependency::Type::expand) {
-    watch.make_due(job.id);  // time decides
-  } else {
-    watch.waits_for(job.id, dependency.job);
-  }
+  if (corresponds && job.array->task == kNoVal32) watch.waits_for(job.id, dependency.job, DependencyWatch::kAnyEnd);
+  if (dependency.state != Dependency::State::unfulfilled) return;
+  if (dependency.type == Dependency::Type::singleton)
+    return watch.waits_for(job.id, ahead_of_singleton(state, job)->id, kNoVal32);
+  if (dependency.type == Dependency::Type::expand) return watch.make_due(job.id);  // the other's time limit decides, too
+  watch.waits_for(job.id, dependency.job, dependency.task);
+  if (corresponds && job.array->task != kNoVal32) watch.waits_for(job.id, dependency.job, job.array->task);
+  const Job* other = dependency.after_minutes ? record_of(state, dependency) : nullptr;
+  if (!other || !other->start_time) return;
+  const TimeS time = other->start_time + std::int64_t{dependency.after_minutes} * 60;
+  if (time > state.now) watch.waits_until(job.id, time);
 }
 
-void refresh(ClusterState& state, JobId id) {
-  split_corresponding(state, id);
+void refresh(ClusterState& state, Due due) {
+  split_corresponding(state, due);
+  const JobId id = due.job;
   const Job& job = *state.job(id);
   bool any_done = false, any_failed = false, any_open = false, any_is_enough = false, changed = false;
   auto dependencies = job.dependencies;
   const Job* expanded = nullptr;
   for (Dependency& dependency : dependencies) {
-    if (dependency.state == Dependency::State::unfulfilled) {
+    const bool is_due = due.concerns(dependency);
+    if (is_due && dependency.state == Dependency::State::unfulfilled) {
+      if (dependency.type == Dependency::Type::singleton) state.dependency_watch.learn_names(state.jobs);
       dependency.state = test(state, job, dependency);
       changed |= dependency.state != Dependency::State::unfulfilled;
       if (dependency.type == Dependency::Type::expand && dependency.state == Dependency::State::fulfilled)
         expanded = record_of(state, dependency);
     }
-    watch(state, job, dependency);
+    if (is_due) watch(state, job, dependency);
     any_is_enough |= dependency.or_next;
     any_done |= dependency.state == Dependency::State::fulfilled;
     any_failed |= dependency.state == Dependency::State::failed;
@@ -187,17 +173,18 @@ void refresh(ClusterState& state, JobId id) {
 }
 
 /// `from` waits for `self`, directly or through others. A loop, not a recursion: chains can be as long as the queue.
-bool reaches(const ClusterState& state, JobId from, JobId self, std::set<std::uint32_t>& seen) {
-  std::vector<JobId> open{from};
+bool reaches(const ClusterState& state, JobId from, JobId self, std::unordered_set<std::uint32_t>& seen) {
+  std::vector<JobId> open;
+  if (seen.insert(from.v).second) open.push_back(from);
   while (!open.empty()) {
     const JobId id = open.back();
     open.pop_back();
     if (id == self) return true;
-    if (!seen.insert(id.v).second) continue;
     const Job* job = state.pending.find(id.v);
     if (!job) continue;
     for (const Dependency& dependency : job->dependencies)
-      if (dependency.type != Dependency::Type::singleton) open.push_back(dependency.job);
+      if (dependency.type != Dependency::Type::singleton && seen.insert(dependency.job.v).second)
+        open.push_back(dependency.job);
   }
   return false;
 }
@@ -214,25 +201,27 @@ void refresh_dependencies(ClusterState& state) {
   if (state.migration.phase == Migration::Phase::adopting) return;  // an array may be there in part
   DependencyWatch& watch = state.dependency_watch;
   if (state.migration.beside_slurm()) watch.forget();  // whose a number is may change without a word
-  watch.begin(state.dependent, state.settings.kill_invalid_dependency);
+  watch.begin(state.dependent, state.settings.kill_invalid_dependency, state.now);
   // Every release tests in this order: by number, and tasks that are split off meanwhile in the next round.
   const PersistentMap<Job> waiting = state.dependent;
-  for (JobId id = watch.take_due({}); id.v != 0; id = watch.take_due(id)) {
+  JobId id;
+  while (auto due = watch.take_due(id)) {
+    id = due->job;
     if (waiting.find(id.v) && state.pending.find(id.v))
-      refresh(state, id);
+      refresh(state, std::move(*due));
     else if (state.dependent.find(id.v))
       watch.make_due(id);
   }
 }
 
-void refresh_dependencies_of(ClusterState& state, JobId id) { refresh(state, id); }
+void refresh_dependencies_of(ClusterState& state, JobId id) { refresh(state, {.job = id, .all = true}); }
 
 Result<void> bind_dependencies(const ClusterState& state, JobId self, std::vector<Dependency>& dependencies) {
-  std::set<std::uint32_t> seen;
+  std::unordered_set<std::uint32_t> seen;
   for (Dependency& dependency : dependencies) {
     if (dependency.type == Dependency::Type::singleton) continue;
     const Job* job = state.job(dependency.job);
-    if (dependency.task == kNoVal32 && !job && !state.with_array(dependency.job).empty()) {
+    if (dependency.task == kNoVal32 && !job && state.first_of_array(dependency.job)) {
       dependency.task = kInfinite32;  // the record with the array's own number is forgotten already
     } else if (dependency.task == kNoVal32 && job && job->array) {
       if (job->array->array_job == dependency.job) {

@@ -156,7 +156,8 @@ void put_job(ClusterState& state, Job job) {
     state.buffered.erase(id.v);
   }
   state.jobs.set(id.v, shared);
-  state.dependency_watch.changed(*shared);
+  count_in_array(state, old, shared.get());
+  state.dependency_watch.changed(old, shared.get());
   state.jobs_changed = state.now;
   report_job(state, old, shared);
 }
@@ -167,6 +168,14 @@ void edit_job(ClusterState& state, JobId id, const std::function<void(Job&)>& ch
   Job copy = *job;
   change(copy);
   put_job(state, std::move(copy));
+}
+
+void roll_back(ClusterState& state, const ClusterState& before) {
+  DependencyWatch watch = std::move(state.dependency_watch);
+  PersistentMap<Job>::diff(state.jobs, before.jobs,
+                           [&](std::uint64_t, const auto& now, const auto& then) { watch.changed(now.get(), then.get()); });
+  state = before;
+  state.dependency_watch = std::move(watch);
 }
 
 void recount_node(ClusterState& state, model::NodeId id) {
@@ -605,9 +614,7 @@ std::vector<JobId> resolve(ClusterState& state, const Target& target, Split spli
   if (!job->array) return {};
   const JobId array_job = job->array->array_job;
   std::vector<std::pair<std::uint32_t, JobId>> found;
-  for (const Job* record : state.with_array(array_job))
-    if (record->array && record->array->task != kNoVal32 && target.tasks.contains(record->array->task))
-      found.emplace_back(record->array->task, record->id);
+  for (const Job* record : state.tasks_among(array_job, target.tasks)) found.emplace_back(record->array->task, record->id);
   const Job* whole = state.job(array_job);
   if (whole && whole->array && whole->array->task == kNoVal32)
     resolve_unstarted(state, *whole, target.tasks, split, found);

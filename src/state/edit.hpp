@@ -76,6 +76,10 @@ void requeue_running(ClusterState& state, JobId id, Effect::End end, bool hold, 
 /// Stops a running job, or lets a suspended one go on.
 void suspend_or_resume(ClusterState& state, JobId id, bool resume);
 
+/// Undoes what was changed since the copy `before` was made in the same command. An assignment would have all dependencies
+/// tested anew.
+void roll_back(ClusterState& state, const ClusterState& before);
+
 /// Tests those dependencies anew that may have changed; apply() does so after commands that let jobs start or end.
 void refresh_dependencies(ClusterState& state);
 /// The same for one job, which is new.

@@ -33,12 +33,6 @@ std::uint32_t status_of(const Job& job) {
   return job.exit_code == 0 && job.state.base != JobBase::complete ? kKilled : job.exit_code;
 }
 
-bool all_ended(const ClusterState& state, JobId array) {
-  const Job* own = state.job(array);
-  if (own && !own->state.ended()) return false;  // spares most tasks of a big array the look at all others
-  return std::ranges::all_of(state.with_array(array), [](const Job* job) { return job->state.ended(); });
-}
-
 void end_of_task(ClusterState& state, const Job& job) {
   const JobId array = job.array->array_job;
   const std::uint32_t status = status_of(job);
@@ -54,7 +48,7 @@ void end_of_task(ClusterState& state, const Job& job) {
     });
     sum = *state.job(array)->array;
   }
-  if (!all_ended(state, array)) return;
+  if (!progress_of_array(state, array).ended) return;
   if (sum.task_requeued) send(state, job, bit::requeue);
   const bool failed = (sum.worst_status & 0x7f) == 0 && sum.worst_status != 0;
   send(state, job, failed && job.request->mail_type & bit::fail ? bit::fail : bit::end);
@@ -92,8 +86,8 @@ void mail_invalid_dependency(ClusterState& state, const Job& job) {
 
 void mail_stage_out(ClusterState& state, const Job& job) {
   if (!(job.request->mail_type & bit::stage_out)) return;
-  const auto gone = [](const Job* task) { return task->state.ended() && task->staged_out(); };
-  if (!as_one(job) || std::ranges::all_of(state.with_array(job.array->array_job), gone)) send(state, job, bit::stage_out);
+  const Progress all = as_one(job) ? progress_of_array(state, job.array->array_job) : Progress{};
+  if (all.ended && all.staged_out) send(state, job, bit::stage_out);
 }
 
 std::uint16_t time_mails_due(const ClusterState& state, const Job& job, TimeS now) {

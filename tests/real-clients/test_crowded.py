@@ -8,7 +8,7 @@ import unittest
 import bystander
 import frames
 from accounted import Accounted
-from cluster import main
+from cluster import ClusterTest, main
 
 GREEDY, OTHER = "daemon", bystander.USER
 PROMPT_S = bystander.PROMPT_S or 6  # shorter than the daemons' own deadlines
@@ -80,6 +80,39 @@ class Crowded(unittest.TestCase):
             self.assertEqual(self.forwarded_answers("none[1-60000]", 1), 60000)
             self.assertLess(time.monotonic() - began, PROMPT_S)
         self.assertLess(len(self.c.log("n1")) - logged, 10000)
+
+
+class LargeArrays(ClusterTest):
+    """An update of single tasks gives each a record, as their start would."""
+
+    nodes = 1
+    extra = "MaxArraySize=30001\nMaxJobCount=100000\nMailProg=/bin/true\n"
+
+    def promptly(self, *argv):
+        return self.c.run(*argv, timeout=PROMPT_S)
+
+    def records(self, count, *options):
+        job = self.c.submit("-H", f"--array=1-{count}", *options)
+        for first in range(1, count, 2000):
+            self.promptly("scontrol", "update", f"job={job}_[{first}-{min(first + 1999, count - 1)}]", "comment=own")
+        return job
+
+    def test_many_jobs_wait_for_an_array(self):
+        first = self.records(20000)
+        second = self.records(10000, f"--dependency=afterany:{first}")
+        with bystander.is_served_meanwhile(self.c):
+            for task in range(1, 6):
+                self.promptly("scancel", f"{first}_{task}")
+            self.assertIn(f"Dependency=afterany:{first}_*(unfulfilled)", self.promptly("scontrol", "show", "job", second + "_7"))
+            self.promptly("scancel", first)
+        self.assertIn("Dependency=(null)", self.c.run("scontrol", "show", "job", second + "_7"))
+        self.c.run("scancel", second)
+
+    def test_an_array_that_is_to_be_mailed_about_is_cancelled(self):
+        job = self.records(30000, "--mail-type=END")
+        with bystander.is_served_meanwhile(self.c):
+            self.promptly("scancel", job)
+        self.assertEqual(self.c.squeue("%i", "-j", job), [])
 
 
 if __name__ == "__main__":

@@ -35,7 +35,7 @@ Reply apply_to(ClusterState& state, const UpdateCrontab& command) {
   for (const SubmitJob& line : command.jobs) {
     Reply reply = line.cron && command.text ? apply_to(state, line) : Reply{.code = Errc::einval};
     if (reply.code != Errc::success) {
-      state = before;
+      roll_back(state, before);
       // Which of them it was.
       reply.results = {{.task = static_cast<std::uint32_t>(&line - command.jobs.data()), .code = reply.code}};
       return reply;

@@ -45,6 +45,8 @@ void forget_what_slurm_has(ClusterState& state) {
   state.jobs = state.pending = state.active = state.dependent = state.planned = state.timed = state.buffered = {};
   state.effects = state.job_effects = {};
   state.array_tasks = {};
+  state.array_counts = {};
+  state.dependency_watch.forget();
   state.finished = {};
   state.steps = {};
   state.submitted = {};
@@ -145,6 +147,7 @@ Reply apply_to(ClusterState& state, const SetMigration& command) {
   if (to.first_job_id != 0 && to.first_job_id != from.first_job_id) state.next_job_id = to.first_job_id;
   mark_slurms_nodes(state);
   if (from.beside_slurm() && !to.beside_slurm()) {
+    state.dependency_watch.forget();  // what waited for a job of Slurm's has not been tested
     // Only now can a dependency on a number of Slurm's be seen to mean a whole array.
     PersistentMap<model::Job>(state.dependent).for_each([&](std::uint64_t, const auto& job) {
       edit_job(state, job->id,

@@ -206,10 +206,7 @@ void start_together(ClusterState& state, const std::vector<Schedule::Start>& sta
   for (JobId component : het.components) {
     const auto start = std::ranges::find(starts, component, &Schedule::Start::job);
     const JobId id = start == starts.end() ? JobId{0} : start_job(state, *start);
-    if (!id.v) {
-      state = before;
-      return;
-    }
+    if (!id.v) return roll_back(state, before);
     started.push_back(id);
   }
   for (JobId id : started) begin(state, id);

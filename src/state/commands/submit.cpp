@@ -121,7 +121,7 @@ Reply apply_to(ClusterState& state, const SubmitHetJob& command) {
   for (const SubmitJob& component : command.components) {
     Reply reply = submit(state, component);
     if (reply.code != Errc::success) {
-      state = before;
+      roll_back(state, before);
       return reply;
     }
     part.components.push_back(reply.job);

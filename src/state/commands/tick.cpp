@@ -34,7 +34,8 @@ void forget(ClusterState& state, const Job& job) {
   if (job.array && job.array->task != kNoVal32)
     state.array_tasks.erase(std::uint64_t{job.array->array_job.v} << 32 | job.array->task);
   state.tasks_without_record -= job.pending_count() - 1;
-  state.dependency_watch.changed(job);
+  count_in_array(state, &job, nullptr);
+  state.dependency_watch.changed(&job, nullptr);
   state.jobs.erase(job.id.v);
   state.dependencies_stale = true;
   state.jobs_changed = state.now;

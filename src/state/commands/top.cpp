@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <functional>
 #include <optional>
+#include <set>
 
 #include "model/priority.hpp"
 #include "state/commands/handlers.hpp"
@@ -51,6 +52,7 @@ bool same_line(const Job& a, const Job& b) {
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c _set_top().
 Reply apply_to(ClusterState& state, const TopJobs& command) {
   std::vector<JobId> top;
+  std::set<JobId> named;
   Errc skipped = Errc::success;
   for (JobId id : command.jobs) {
     const Job* job = state.job(id);
@@ -62,7 +64,7 @@ Reply apply_to(ClusterState& state, const TopJobs& command) {
       return {.code = Errc::requested_part_config_unavailable};
     } else if (job->priority == 0) {
       skipped = Errc::job_held;
-    } else if (std::ranges::find(top, id) == top.end()) {
+    } else if (named.insert(id).second) {
       top.push_back(id);
     }
   }
@@ -74,7 +76,7 @@ Reply apply_to(ClusterState& state, const TopJobs& command) {
   Places priorities(state);
   for (JobId id : top) places.push_back(priorities.of(id));
   state.pending.for_each([&](std::uint64_t, const auto& job) {
-    if (job->priority == 0 || !same_line(*job, first) || std::ranges::find(top, job->id) != top.end()) return true;
+    if (job->priority == 0 || !same_line(*job, first) || named.contains(job->id)) return true;
     const std::int64_t place = priorities.of(*job);
     if (place <= 1) return true;
     others.push_back(job->id);

@@ -177,17 +177,36 @@ Errc check_limits(ClusterState& state, const Job& before, const Job& after, cons
   return Errc::accounting_policy;
 }
 
-Errc update(ClusterState& state, JobId id, const UpdateJobs& c);
+/// All records of an array get the same dependencies. The search for a circle may take the whole queue, and is made once.
+class Binder {
+ public:
+  Errc bind(const ClusterState& state, JobId self, std::vector<model::Dependency>& dependencies) {
+    auto asked = dependencies;
+    std::ignore = bind_dependencies(state, JobId{0}, dependencies);
+    if (self == self_ && dependencies == bound_) return code_;
+    const auto checked = bind_dependencies(state, self, asked);
+    self_ = self;
+    bound_ = dependencies;
+    return code_ = checked ? Errc::success : checked.error().code;
+  }
+
+ private:
+  JobId self_;
+  std::vector<model::Dependency> bound_;
+  Errc code_ = Errc::success;
+};
+
+Errc update(ClusterState& state, JobId id, const UpdateJobs& c, Binder& binder);
 
 /// With all else that is asked, or not at all.
-Errc update_with_size(ClusterState& state, JobId id, const UpdateJobs& c) {
+Errc update_with_size(ClusterState& state, JobId id, const UpdateJobs& c, Binder& binder) {
   const ClusterState before = state;
   UpdateJobs others = c;
   others.min_nodes.reset();
   others.req_nodes.reset();
-  Errc code = update(state, id, others);
+  Errc code = update(state, id, others, binder);
   if (code == Errc::success) code = resize(state, id, c);
-  if (code != Errc::success) state = before;
+  if (code != Errc::success) roll_back(state, before);
   return code;
 }
 
@@ -201,13 +220,13 @@ void set_end_time(Job& job, TimeS end) {
     job.time_limit = static_cast<std::uint32_t>(std::max<std::int64_t>(job.time_limit + (moved_s + 30) / 60, 0));
 }
 
-Errc update(ClusterState& state, JobId id, const UpdateJobs& asked) {
+Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Binder& binder) {
   Job job = *state.job(id);
   UpdateJobs c = asked;
   leave_out(c, job);
   if (job.state.ended()) return Errc::job_finished;
   if ((c.min_nodes || c.req_nodes) && (job.state.running() || job.state.suspended()))
-    return update_with_size(state, id, c);
+    return update_with_size(state, id, c, binder);
   if (only_pending(c) && !job.state.pending()) return Errc::job_not_pending;
   if (c.licenses && !job.state.pending()) {
     if (!job.state.running()) return Errc::job_not_pending_nor_running;
@@ -267,7 +286,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked) {
   if (c.dependency_text) {
     auto dependencies = c.dependencies;
     const JobId self = job.array ? job.array->array_job : job.id;
-    if (auto bound = bind_dependencies(state, self, dependencies); !bound) return bound.error().code;
+    if (const Errc code = binder.bind(state, self, dependencies); code != Errc::success) return code;
     if (auto able = check_expansion(state, dependencies, job.partition, job.qos); !able) return able.error().code;
     job.dependencies = std::move(dependencies);
     if (job.priority != 0) {
@@ -288,6 +307,7 @@ Reply apply_to(ClusterState& state, const UpdateJobs& command) {
   Reply reply;
   UpdateJobs change = command;  // each job has its own copy: without the names of all
   change.targets.clear();
+  Binder binder;
   for (const Target& target : command.targets) {
     const auto jobs = resolve(state, target);
     if (jobs.empty()) reply.results.push_back({.job = target.job, .code = Errc::invalid_job_id});
@@ -295,7 +315,7 @@ Reply apply_to(ClusterState& state, const UpdateJobs& command) {
       const Job& job = *state.job(id);
       TargetResult result{.job = job.array ? job.array->array_job : id};
       if (job.array) result.task = job.array->task;
-      result.code = update(state, id, change);
+      result.code = update(state, id, change, binder);
       reply.results.push_back(result);
     }
   }
