@@ -84,11 +84,11 @@ io::Task<> Delivery::tell_client(rpc::Address client, wire::MsgType type, std::s
     co_return;
   }
   client.host = *host;
-  auto turn = client_gate_.enter();
+  auto turn = client_gate_.enter(uid);
   co_await turn;
   auto call = client_.call(client, type, std::move(body), version, std::move(options));
   const Result<rpc::Response> answered = co_await call;
-  client_gate_.leave();
+  client_gate_.leave(uid);
   // Who does not listen any more has ended.
   if (!answered)
     log(Level::verbose, "client.not_told",

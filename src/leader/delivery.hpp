@@ -30,7 +30,7 @@ class Delivery {
         courier_(client),
         node_user_(node_user),
         node_gate_(context.loop, 128),
-        client_gate_(context.loop, 64) {}
+        client_gate_(context.loop, {.each_user = 64, .all = 1024}) {}
 
   /// An order to a node's daemon: its return code, or why there is none. The message may arrive twice.
   io::Task<Result<Errc>> order(rpc::Address node, wire::MsgType type, std::string body, std::uint16_t version);
@@ -63,7 +63,8 @@ class Delivery {
   rpc::Client& client_;
   rpc::Courier courier_;
   std::uint32_t node_user_;
-  Gate node_gate_, client_gate_;
+  Gate node_gate_;
+  FairGate client_gate_;  // a client that its user has stopped keeps its place for seconds
 };
 
 }  // namespace flurm::ctld

@@ -198,14 +198,14 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
     co_return Tried{.over = true};
   }
   const std::uint16_t version = node_version(*node);
-  auto work =
-      io::on_worker(context_.loop,
-                    [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
-                     options = conf::LaunchOptions(context_.config->launch_params),
-                     made_at = credential_time(*state, refusals)]() -> Result<std::string> {
-                      const UserRecord user = user_record(users, *job, options);
-                      return signed_order(batch_launch(*state, *job, user, made_at, version), authenticator, version);
-                    });
+  auto work = worker_gate_.on_worker(
+      job->request->user_id,
+      [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
+       options = conf::LaunchOptions(context_.config->launch_params),
+       made_at = credential_time(*state, refusals)]() -> Result<std::string> {
+        const UserRecord user = user_record(users, *job, options);
+        return signed_order(batch_launch(*state, *job, user, made_at, version), authenticator, version);
+      });
   Result<std::string> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   Result<Errc> answered = fail(Errc::error);
@@ -279,14 +279,14 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   // The node will speak to the client in the same version.
   if (job->request->x11 != 0 && job->request->client_version != 0)
     version = std::min(version, job->request->client_version);
-  auto work =
-      io::on_worker(context_.loop,
-                    [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
-                     options = conf::LaunchOptions(context_.config->launch_params),
-                     made_at = credential_time(*state, refusals)]() -> Result<std::string> {
-                      const UserRecord user = user_record(users, *job, options);
-                      return signed_order(prolog_launch(*state, *job, user, made_at, version), authenticator, version);
-                    });
+  auto work = worker_gate_.on_worker(
+      job->request->user_id,
+      [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
+       options = conf::LaunchOptions(context_.config->launch_params),
+       made_at = credential_time(*state, refusals)]() -> Result<std::string> {
+        const UserRecord user = user_record(users, *job, options);
+        return signed_order(prolog_launch(*state, *job, user, made_at, version), authenticator, version);
+      });
   Result<std::string> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   Result<Errc> answered = body ? Result<Errc>(Errc::success) : Result<Errc>(std::unexpected(body.error()));

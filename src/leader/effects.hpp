@@ -21,7 +21,7 @@ namespace flurm::ctld {
 class Effects {
  public:
   Effects(ControllerContext& context, Delivery& delivery, Scheduler& scheduler)
-      : context_(context), delivery_(delivery), scheduler_(scheduler), mail_gate_(context.loop, 1) {}
+      : context_(context), delivery_(delivery), scheduler_(scheduler) {}
 
   /// The state changed: begins every effect that has not been begun by this process.
   void look();
@@ -85,7 +85,10 @@ class Effects {
   ControllerContext& context_;
   Delivery& delivery_;
   Scheduler& scheduler_;
-  Gate mail_gate_;                      // a slow MailProg holds one worker, never all
+  /// A slow MailProg holds one worker, never all.
+  FairGate mail_gate_{context_.loop, {.each_user = 1, .all = 1}};
+  /// Clients' credentials wait for the same workers as the launches of thousands of jobs that start at once.
+  FairGate worker_gate_{context_.loop, {.each_user = 64, .all = 128}};
   std::uint64_t next_ = 1;              // the first effect not begun
   std::uint64_t first_own_effect_ = 0;  // earlier ones may have been carried out by another leader
   std::uint64_t leadership_epoch_ = 0;  // counts starts and stops; what was begun in an earlier one is not pursued

@@ -1,10 +1,15 @@
 // leader/gate.hpp — lets a bounded number of coroutines through at a time, first come first served. Loop thread only.
 #pragma once
 #include <cstddef>
+#include <cstdint>
 #include <deque>
+#include <map>
+#include <type_traits>
+#include <utility>
 
 #include "io/event.hpp"
 #include "io/task.hpp"
+#include "io/worker.hpp"
 
 namespace flurm::ctld {
 
@@ -36,6 +41,54 @@ class Gate {
   io::Loop& loop_;
   std::size_t free_;
   std::deque<io::Event> waiting_;
+};
+
+/// A gate of which each user has a share: however many of one user's wait, another's have that share ahead of them.
+class FairGate {
+ public:
+  struct Widths {
+    std::size_t each_user, all;
+  };
+  FairGate(io::Loop& loop, Widths widths) : loop_(loop), each_user_(widths.each_user), all_(loop, widths.all) {}
+
+  io::Task<> enter(std::uint32_t uid) {
+    Share& share = shares_.try_emplace(uid, loop_, each_user_).first->second;
+    ++share.entered;
+    auto own_turn = share.gate.enter();
+    co_await own_turn;
+    auto turn = all_.enter();
+    co_await turn;
+  }
+  /// Each enter() is followed by one leave().
+  void leave(std::uint32_t uid) {
+    all_.leave();
+    const auto share = shares_.find(uid);
+    share->second.gate.leave();
+    if (--share->second.entered == 0) shares_.erase(share);
+  }
+
+  /// io::on_worker() when it is the user's turn.
+  template <class Fn>
+  io::Task<std::invoke_result_t<Fn&>> on_worker(std::uint32_t uid, Fn fn) {
+    auto turn = enter(uid);
+    co_await turn;
+    auto work = io::on_worker(loop_, std::move(fn));
+    auto result = co_await work;
+    leave(uid);
+    co_return result;
+  }
+
+ private:
+  struct Share {
+    Share(io::Loop& loop, std::size_t width) : gate(loop, width) {}
+    Gate gate;
+    std::size_t entered = 0;  // and not left
+  };
+
+  io::Loop& loop_;
+  std::size_t each_user_;
+  Gate all_;
+  std::map<std::uint32_t, Share> shares_;
 };
 
 }  // namespace flurm::ctld

@@ -176,7 +176,8 @@ io::Task<> Effects::run_controller_script(Effect effect) {
   const std::vector<std::string_view> lines = conf::split_list(programs, "\n");
   for (const std::string_view program : lines) {
     if (failed || !job || job->restart_count != effect.restart_count) break;
-    auto asking = io::on_worker(context_.loop, [&users = context_.users, job] { return group_name_of(users, *job); });
+    auto asking =
+        worker_gate_.on_worker(job->request->user_id, [&users = context_.users, job] { return group_name_of(users, *job); });
     const std::string group = co_await asking;
     exec::SpawnSpec spec;
     spec.program = program;
@@ -206,7 +207,7 @@ io::Task<> Effects::run_controller_script(Effect effect) {
 io::Task<> Effects::send_mail(Effect effect) {
   const auto state = context_.replica.snapshot();
   if (const auto job = state->jobs.get(effect.job.v)) {
-    auto turn = mail_gate_.enter();
+    auto turn = mail_gate_.enter(job->request->user_id);
     co_await turn;
     auto work = io::on_slow_worker(context_.loop, [config = context_.config, &users = context_.users, state, job,
                                                    event = effect.mail_event, now = effect.created] {
@@ -214,7 +215,7 @@ io::Task<> Effects::send_mail(Effect effect) {
       return mail_user(*config, *job, event, now, script_environment(*state, *job, ended, group_name_of(users, *job)));
     });
     const Result<void> sent = co_await work;
-    mail_gate_.leave();
+    mail_gate_.leave(job->request->user_id);
     if (!sent) log(Level::error, "mail.failed", {{"job_id", effect.job.v}, {"error", sent.error().text}});
   }
   auto closing = done(effect);

@@ -5,15 +5,28 @@ import os
 import re
 import resource
 import select
+import signal
 import socket
 import subprocess
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import bystander
 from cluster import Cluster, ClusterTest, is_root, main, wait_for
 
 OTHER = "daemon"
+
+
+def slow_script(cluster, key, says=""):
+    """It adds a line to "began", and waits for as long as the file is there whose name is returned."""
+    script, hold = cluster.folder + "/script", cluster.folder + "/hold"
+    with open(script, "w") as file, open(hold, "w"):
+        file.write(f"#!/bin/sh\necho {says} >>{cluster.work}/began\nwhile [ -e {hold} ]; do /bin/sleep 0.2; done\n")
+    os.chmod(script, 0o755)
+    with open(cluster.extra, "a") as file:
+        file.write(f"{key}={script}\n")
+    return hold
 
 
 @unittest.skipUnless(is_root(), "needs a second user")
@@ -78,21 +91,41 @@ class HeldUp(ClusterTest):
         self.assertEqual(self.c.wait_end(job, 55)["JobState"], "CANCELLED")
         self.assertEqual(self.c.node("n1")["State"], "IDLE")
 
+    def test_news_for_a_stopped_salloc(self):
+        salloc = self.client("salloc", "-J", "stopped", "sleep", "100")
+        self.addCleanup(salloc.wait)
+        self.addCleanup(salloc.kill)
+        job = wait_for(lambda: self.c.squeue("%A", "-n", "stopped", "-t", "R"), 20, "the allocation")[0][0]
+        salloc.send_signal(signal.SIGSTOP)
+        with ThreadPoolExecutor() as pool:
+            other = pool.submit(self.c.run, "srun", "-H", "-J", "other", "true", user=bystander.USER)
+            held = wait_for(lambda: self.c.squeue("%A", "-n", "other"), 20, "the other user's job")[0][0]
+            for _ in range(400):  # each is waited for, 64 at a time
+                self.c.run("scontrol", "notify", job, "hello")
+            self.c.run("scontrol", "release", held)
+            other.result(timeout=bystander.PROMPT_S or 10)
+
+    def test_many_mails_of_one_user(self):
+        c = Cluster(1)
+        hold = slow_script(c, "MailProg", "$SLURM_JOB_USER")
+        with c:
+            for user, tasks in ((OTHER, 20), (bystander.USER, 1)):
+                job = c.submit("-H", f"--array=0-{tasks}", "--mail-type=END,ARRAY_TASKS", user=user)
+                c.run("scancel", f"{job}_[1-{tasks}]", user=user)
+            os.remove(hold)
+            c.wait_text("began", bystander.USER)
+            self.assertEqual(c.read("began").split()[:2], [OTHER, bystander.USER])
+
     def test_slow_scripts_of_reservations(self):
         c = Cluster(2)
-        script = c.folder + "/prolog"
-        with open(script, "w") as file:  # it waits for as long as its file is there
-            file.write(f"#!/bin/sh\necho >>{c.work}/began\nwhile [ -e $0 ]; do /bin/sleep 0.2; done\n")
-        os.chmod(script, 0o755)
-        with open(c.extra, "a") as file:
-            file.write(f"ResvProlog={script}\n")
+        hold = slow_script(c, "ResvProlog")
         with c:
             for number in range(8):  # more than there are threads that look at credentials
                 c.run("scontrol", "create", "reservation", f"reservationname=r{number}", "nodes=n2", "users=root",
                       "flags=overlap", "starttime=now", "duration=60")
             c.wait_text("began", "\n" * 4)
             bystander.is_served(c)
-            os.remove(script)
+            os.remove(hold)
 
     def test_silent_connections_to_daemons_that_a_shell_started(self):
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
