@@ -181,6 +181,23 @@ io::Task<void> Server::serve(Place at) {
   leave(at);
 }
 
+io::Task<Result<Session::Answer>> Server::answer_in_turn(Connection& connection, std::string frame) {
+  auto answer = [session = connection.session.get(), bytes = std::move(frame)]() mutable -> Result<Session::Answer> {
+    FLURM_TRY(rpc::Message message, rpc::open_bare_frame(std::move(bytes), session->version()));
+    return session->answer(message);
+  };
+  if (connection.of_controller) {
+    auto working = io::on_worker(loop_, std::move(answer));
+    co_return co_await working;
+  }
+  // Connections that wait here are not closed to make room.
+  const std::size_t most = options_.connections_max / 2;
+  if (requests_.count(*connection.uid) >= most)
+    co_return fail(Errc::eagain, "{} requests of uid {} are not answered yet, and no more may wait", most, *connection.uid);
+  auto working = requests_.on_worker(*connection.uid, std::move(answer));
+  co_return co_await working;
+}
+
 io::Task<void> Server::serve_requests(Place at) {
   Connection& connection = *at;
   while (!stopping_) {
@@ -192,11 +209,7 @@ io::Task<void> Server::serve_requests(Place at) {
       co_return;
     }
     connection.busy = connection.working = true;
-    auto working = io::on_worker(
-        loop_, [session = connection.session.get(), bytes = std::move(*frame)]() mutable -> Result<Session::Answer> {
-          FLURM_TRY(rpc::Message message, rpc::open_bare_frame(std::move(bytes), session->version()));
-          return session->answer(message);
-        });
+    auto working = answer_in_turn(connection, std::move(*frame));
     Result<Session::Answer> answer = co_await working;
     connection.working = false;
     connection.heard_ms = io::monotonic_ms();

@@ -9,6 +9,7 @@
 #include "auth/users.hpp"
 #include "dbd/session.hpp"
 #include "io/event.hpp"
+#include "io/gate.hpp"
 #include "io/loop.hpp"
 #include "io/stream.hpp"
 #include "io/timer.hpp"
@@ -20,6 +21,9 @@ namespace flurm::dbd {
 /// All members on the loop's thread, unless they say otherwise.
 class Server {
  public:
+  /// That the loop needs. Users' requests leave some of them to controllers and new connections.
+  static constexpr unsigned kWorkers = 16;
+
   struct Options {
     std::string host;  ///< numeric address to listen on; empty: all
     std::uint16_t port = 0;
@@ -43,7 +47,7 @@ class Server {
     std::string buffer;
     std::unique_ptr<Session> session;
     bool busy = false;                 // a request is not answered yet
-    bool working = false;              // a worker has that request
+    bool working = false;              // a worker has that request, or it waits for one
     std::optional<std::uint32_t> uid;  // once the credential has been read
     bool of_controller = false;
     std::uint32_t frame_bytes_max = 0;
@@ -61,6 +65,8 @@ class Server {
   Server(io::Loop& loop, const auth::Authenticator& authenticator, auth::Users& users, Common& common, Options options);
   io::Task<void> serve(Place at);
   io::Task<void> serve_requests(Place at);
+  /// Errors: corrupt, eagain (too many of the user's wait).
+  io::Task<Result<Session::Answer>> answer_in_turn(Connection& connection, std::string frame);
   io::Task<Result<void>> greet(Place at);
   void accept(io::Stream stream);
   void make_room();
@@ -76,6 +82,7 @@ class Server {
   std::unique_ptr<io::Listener> listener_;
   std::list<Connection> connections_;
   io::Timer crowded_{loop_, [this] { make_room(); }};  // runs while all places are taken
+  io::FairGate requests_{loop_, {.each_user = 4, .all = kWorkers - 4}};  // a query may take minutes
   std::map<std::string, Outbox> outboxes_;
   bool stopping_ = false;
   std::optional<io::Event> empty_;  // set when the last connection has left

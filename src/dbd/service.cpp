@@ -167,7 +167,7 @@ Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Se
       {.type = conf.auth_type, .info = conf.auth_info, .conf_file = options.config_file, .slurm_user = needs.user.uid}, &users);
   FLURM_TRY_VOID(daemon::wait_for("munged", [&] { return authenticator->reach(); }));
   daemon::configure_tokens(*authenticator, conf.auth_alt_types, conf.auth_alt_parameters, "");
-  io::Loop loop(8);
+  io::Loop loop(Server::kWorkers);
   // Commits begin before the server is there, and end after it has gone.
   Server* publisher = nullptr;
   FLURM_TRY(

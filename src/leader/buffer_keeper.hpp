@@ -5,8 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "io/gate.hpp"
 #include "io/timer.hpp"
-#include "leader/gate.hpp"
 #include "leader/pauses.hpp"
 #include "leader/scheduler.hpp"
 
@@ -43,7 +43,7 @@ class BufferKeeper {
   Scheduler& scheduler_;
   io::Timer timer_;
   Pauses pauses_{context_.loop};
-  Gate after_runs_{context_.loop, 128};  // calls at once; those before runs do not wait behind them
+  io::Gate after_runs_{context_.loop, 128};  // calls at once; those before runs do not wait behind them
   PersistentMap<model::Job> seen_;
   std::set<Turn> taken_;
   std::uint64_t epoch_ = 0;                         // counts starts and stops

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "codec/pack.hpp"
+#include "io/gate.hpp"
 #include "leader/controller_context.hpp"
-#include "leader/gate.hpp"
 #include "model/node.hpp"
 #include "rpc/client.hpp"
 #include "rpc/courier.hpp"
@@ -63,8 +63,8 @@ class Delivery {
   rpc::Client& client_;
   rpc::Courier courier_;
   std::uint32_t node_user_;
-  Gate node_gate_;
-  FairGate client_gate_;  // a client that its user has stopped keeps its place for seconds
+  io::Gate node_gate_;
+  io::FairGate client_gate_;  // a client that its user has stopped keeps its place for seconds
 };
 
 }  // namespace flurm::ctld

@@ -12,6 +12,7 @@
 
 #include "exec/spawn.hpp"
 #include "io/event.hpp"
+#include "io/gate.hpp"
 #include "leader/delivery.hpp"
 #include "leader/pauses.hpp"
 #include "leader/scheduler.hpp"
@@ -86,9 +87,9 @@ class Effects {
   Delivery& delivery_;
   Scheduler& scheduler_;
   /// A slow MailProg holds one worker, never all.
-  FairGate mail_gate_{context_.loop, {.each_user = 1, .all = 1}};
+  io::FairGate mail_gate_{context_.loop, {.each_user = 1, .all = 1}};
   /// Clients' credentials wait for the same workers as the launches of thousands of jobs that start at once.
-  FairGate worker_gate_{context_.loop, {.each_user = 64, .all = 128}};
+  io::FairGate worker_gate_{context_.loop, {.each_user = 64, .all = 128}};
   std::uint64_t next_ = 1;              // the first effect not begun
   std::uint64_t first_own_effect_ = 0;  // earlier ones may have been carried out by another leader
   std::uint64_t leadership_epoch_ = 0;  // counts starts and stops; what was begun in an earlier one is not pursued

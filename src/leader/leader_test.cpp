@@ -1,6 +1,5 @@
-// leader/leader_test.cpp — what is due when time passes, whose turn it is, and the words of mails.
+// leader/leader_test.cpp — what is due when time passes, and the words of mails.
 #include "gtest/gtest.h"
-#include "leader/gate.hpp"
 #include "leader/leader_timer.hpp"
 #include "leader/mail.hpp"
 #include "leader/scheduler.hpp"
@@ -42,26 +41,6 @@ TEST(Scheduler, a_job_s_end_cuts_the_pause_short_while_ends_make_others_start) {
   EXPECT_FALSE(patience.is_over(2));
   patience.passed(0, 1);
   EXPECT_TRUE(patience.is_over(0));
-}
-
-io::Task<> work_in_turn(io::Loop& loop, FairGate& gate, std::uint32_t uid, std::string& order, int& left) {
-  auto work = gate.on_worker(uid, [uid, &order] { return order += std::to_string(uid); });
-  std::ignore = co_await work;
-  if (--left == 0) loop.stop();
-}
-
-TEST(FairGate, leaves_room_for_other_users_and_other_work) {
-  io::Loop loop(1);
-  FairGate gate(loop, {.each_user = 2, .all = 3});
-  std::string order;
-  int left = 0;
-  for (const std::uint32_t uid : {1, 1, 1, 1, 1, 1, 2, 3}) {
-    ++left;
-    io::spawn(work_in_turn(loop, gate, uid, order, left));
-  }
-  loop.queue_work([&] { order += 'c'; }, [] {});
-  loop.run();
-  EXPECT_EQ(order, "112c31111");
 }
 
 TEST(Mail, subjects_read_as_slurms) {

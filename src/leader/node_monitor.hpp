@@ -3,8 +3,8 @@
 #pragma once
 #include <map>
 
+#include "io/gate.hpp"
 #include "io/timer.hpp"
-#include "leader/gate.hpp"
 #include "leader/scheduler.hpp"
 #include "leader/delivery.hpp"
 
@@ -41,7 +41,7 @@ class NodeMonitor {
   ControllerContext& context_;
   Delivery& delivery_;
   Scheduler& scheduler_;
-  Gate gate_;
+  io::Gate gate_;
   io::Timer timer_;
   std::map<model::NodeId, Watch> watched_;
   TimeS health_checked_, energy_asked_;

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "io/gate.hpp"
 #include "jobsubmit/judges.hpp"
 #include "leader/leader.hpp"
 #include "requests/call.hpp"
@@ -48,6 +49,7 @@ struct Controller : ControllerContext {
   Sluids sluids;
   SackdHosts sackd_hosts;
   sched::Planner admission;                   ///< whether a submitted job could ever run
+  io::FairGate forecasts{loop, {.each_user = 1, .all = 2}};  ///< each is a plan from nothing
   std::unique_ptr<jobsubmit::Judges> judges;  ///< run job_submit.lua, once there was something to ask
   std::multiset<std::uint32_t> buffer_calls;  ///< for whose requests functions of burst_buffer.lua run
   Replica::Snapshot with_slurms;              ///< our jobs and those of a slurmctld beside us, seconds old; or null

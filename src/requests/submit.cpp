@@ -26,10 +26,19 @@ model::Job as_if_free(model::Job job, std::uint32_t lowest_priority) {
 
 io::Task<Answer> foretold(Controller& c, Call call, Replica::Snapshot snapshot, model::Job job,
                           std::string words = {}) {
-  auto work = io::on_worker(c.loop, [view = scheduler_view(*snapshot), job, now = io::now()] {
+  const auto patience = io::Deadline::in_ms(std::uint64_t{c.config->msg_timeout} * 1000);
+  auto turn = c.forecasts.enter(call.uid);
+  co_await turn;
+  if (patience.left_ms() == 0) {  // its client has given up
+    c.forecasts.leave(call.uid);
+    log(Level::warn, "job.forecast_dropped", {{"uid", call.uid}, {"waiting", c.forecasts.count(call.uid)}});
+    co_return rc_answer(call, Errc::eagain);
+  }
+  auto work = io::on_slow_worker(c.loop, [view = scheduler_view(*snapshot), job, now = io::now()] {
     return sched::forecast(view, sched::Limits{}, job, now);
   });
   const Result<sched::Forecast> forecast = co_await work;
+  c.forecasts.leave(call.uid);
   if (!forecast) co_return refusal(call, forecast.error());
   wire::WillRunResponse response;
   response.step_id.job_id = job.id;

@@ -10,6 +10,7 @@
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "io/event.hpp"
+#include "io/gate.hpp"
 #include "io/stream.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -83,6 +84,7 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   Handler handler;
   std::vector<std::unique_ptr<io::Listener>> listeners;
   std::list<Connection> connections;  // longest silent first
+  io::FairGate long_answers{loop, {.each_user = 2, .all = 64}};  // they take the workers that check credentials
   io::Timer crowded;                  // runs while paused: young connections get old enough to be closed
   Stats stats;
   bool draining = false;
@@ -290,7 +292,12 @@ io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connectio
   header.ret_list = std::move(reply.ret_list);
   bool credential = reply.credential || header.version < wire::v23_02;
   std::vector<std::string> pieces(2);  // a long body is not copied behind its head
-  if (credential || reply.make_body) {
+  const bool is_long = reply.make_body != nullptr;
+  if (is_long) {
+    auto turn = long_answers.enter(to.uid);
+    co_await turn;
+  }
+  if (credential || is_long) {
     auto making = io::on_worker(loop, [this, credential, by_token, to, moved = std::move(reply), h = std::move(header),
                                        pieces]() mutable -> Result<std::vector<std::string>> {
       // What it holds may be a whole queue that nobody else holds any more, and is freed here as well.
@@ -307,6 +314,7 @@ io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connectio
       return std::move(pieces);
     });
     Result<std::vector<std::string>> made = co_await making;
+    if (is_long) long_answers.leave(to.uid);
     if (!made) {
       log(Level::error, "rpc.answer", {{"peer", connection.stream.peer()}, {"error", made.error().text}});
       co_return;

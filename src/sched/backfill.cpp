@@ -10,9 +10,6 @@
 namespace flurm::sched {
 namespace {
 
-/// No job is planned beyond that, in seconds. Those without a limit take a year.
-constexpr std::int64_t kFarAhead = 5 * 365 * std::int64_t{24} * 3600;
-
 NodeNeed least_need(const Demand& d, const NodeInfo& node) {
   NodeNeed need;
   const std::uint32_t per_core = cpus_per_core(d, node);

@@ -12,6 +12,11 @@
 
 namespace flurm::sched {
 
+/// No job is planned beyond that, in seconds. Those without a limit take a year.
+inline constexpr std::int64_t kFarAhead = 5 * 365 * std::int64_t{24} * 3600;
+/// Of an array's tasks that wait, as Slurm's bf_max_job_array_resv.
+inline constexpr int kTasksPlannedMax = 20;
+
 class Backfill {
  public:
   /// `usage` is what is held at `now`, with the jobs that the pass has started. `known_until`: see Inventory.

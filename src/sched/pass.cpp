@@ -425,7 +425,6 @@ void Pass::backfill() {
 
 /// One job, or the first tasks of an array: those that start now, and a few more.
 void Pass::plan_tasks(const QueueEntry& entry, Backfill& slots) {
-  constexpr int kTasksPlannedMax = 20;  // as Slurm's bf_max_job_array_resv
   const model::Job& job = job_of(entry);
   const bool many = job.array && job.array->task == kNoVal32;
   model::TaskSet left = many ? tasks_left(entry) : model::TaskSet{};

@@ -254,6 +254,37 @@ TEST_F(PlanTest, ForecastIsThePlansAnswer) {
   EXPECT_EQ(forecast->cpus, 3u);
 }
 
+TEST_F(PlanTest, ForecastEstimatesWhatItDoesNotPlan) {
+  w.nodes("m1", 2, 4, 1);
+  w.partition("other", "m1");
+  w.submit(job().nodes(4).exclusive().minutes(30));
+  w.step();
+  for (int i = 0; i < 20; ++i) w.submit(job().in("other").exclusive().minutes(600).at_priority(2000));
+  JobId last;
+  for (int i = 0; i < 40; ++i) last = w.submit(job().nodes(1).exclusive().minutes(60));
+  for (int i = 0; i < 20; ++i) w.submit(job().nodes(1).exclusive().minutes(60).at_priority(1));
+  model::Job asked;
+  asked.id = {4000};
+  asked.priority = 500;
+  asked.partition = "debug";
+  asked.time_limit = 10;
+  asked.request = std::make_shared<const model::JobRequest>(job().nodes(4).exclusive().request);
+  const auto minutes_with = [&](std::uint32_t places) {
+    w.limits.forecast_places_max = places;
+    return (sched::forecast(w.view, w.limits, asked, w.now).value().start - w.now) / 60;
+  };
+  EXPECT_EQ(minutes_with(100), 30 + 600) << "all planned";
+  EXPECT_EQ(minutes_with(40), 30 + 600) << "all that count planned";
+  EXPECT_EQ(minutes_with(8), 30 + 600);
+  EXPECT_EQ(minutes_with(9), 30 + 180 + 31 * 15) << "the ninth has an hour to itself";
+  w.limits.jobs_tested_max = 20;
+  EXPECT_EQ(minutes_with(8), 30 + 600) << "beyond the jobs that a pass looks at";
+  model::Job limited = *w.view.pending.find(last.v);
+  limited.reason = JobReason::licenses;
+  w.view.pending.set(last.v, std::make_shared<const model::Job>(limited));
+  EXPECT_EQ(minutes_with(8), 30 + 600 - 15) << "without the one that waits for something else";
+}
+
 TEST_F(PlanTest, LimitsOfAPartitionGiveSlurmsErrors) {
   model::Partition& debug = w.partition("small", "n[1-2]");
   debug.max_time = 90;

@@ -8,6 +8,7 @@
 #include "sched/limits.hpp"
 #include "sched/pass.hpp"
 #include "sched/possible.hpp"
+#include "sched/short_queue.hpp"
 
 namespace flurm::sched {
 
@@ -117,6 +118,15 @@ Result<Forecast> Planner::forecast(const View& view, const Limits& limits, const
   Limits patient = limits;
   patient.backfill_jobs_max = std::max(limits.backfill_jobs_max, limits.jobs_tested_max);
   kept_->update(with, now);
+  const Cluster& cluster = kept_->inventory.cluster();
+  const auto shorter = short_queue(kept_->queue, with.pending, cluster, job.id, limits.forecast_places_max, now);
+  if (shorter) {
+    with.pending = shorter->pending;
+    kept_->update(with, now);
+  }
+  const auto left_out_s = [&](const std::string& partition) {
+    return shorter ? shorter->left_out_s[cluster.partition_index(partition)] : 0;
+  };
   Pass pass = kept_->pass(with, patient, now);
   const Plan plan = pass.run();
   const auto started = std::ranges::find(plan.starts, job.id, &Placement::job);
@@ -124,14 +134,18 @@ Result<Forecast> Planner::forecast(const View& view, const Limits& limits, const
     if (auto planned = pass.forecast(job.id)) {
       for (const Preempted& each : plan.preempted)
         if (each.preemptor == job.id) planned->preempted.push_back(each.job);
+      planned->start = planned->start + left_out_s(planned->partition);
       if (!planned->preempted.empty()) planned->start = now;  // as Slurm says, whatever their time of grace
       return *planned;
     }
     return fail(Errc::requested_part_config_unavailable, "job {} has no time to start", job.id.v);
   }
-  const Cluster& cluster = kept_->inventory.cluster();
   Bitmap nodes(cluster.size());
-  Forecast forecast{.start = now, .nodes = {}, .partition = started->partition, .cpus = 0, .preempted = {}};
+  Forecast forecast{.start = now + left_out_s(started->partition),
+                    .nodes = {},
+                    .partition = started->partition,
+                    .cpus = 0,
+                    .preempted = {}};
   for (const model::NodeShare& share : started->shares) {
     nodes.set(cluster.index_of(share.node));
     forecast.cpus += share.cpus;

@@ -1,14 +1,17 @@
 """One user's many connections and long lists hold up nobody else."""
 
+import contextlib
 import resource
+import sqlite3
 import struct
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import bystander
 import frames
 from accounted import Accounted
-from cluster import ClusterTest, main
+from cluster import ClusterTest, main, wait_for
 
 GREEDY, OTHER = "daemon", bystander.USER
 PROMPT_S = bystander.PROMPT_S or 6  # shorter than the daemons' own deadlines
@@ -48,6 +51,33 @@ class Crowded(unittest.TestCase):
         self.assertRegex(self.c.log("flurmdbd"), r"dbd.evict .* uid=1 ")
         self.assertNotRegex(self.c.log("flurmdbd"), r"dbd.evict .* uid=[02] ")
 
+    @contextlib.contextmanager
+    def slow_requests(self, count):
+        """Changes by one user that wait for the database; gives their outcomes."""
+        if self.c.database:
+            self.skipTest("locks an SQLite file")
+        database = sqlite3.connect(self.c.dir + "/state/accounting.sqlite", timeout=30, isolation_level=None)
+        with ThreadPoolExecutor(count) as pool, contextlib.closing(database):
+            database.execute("BEGIN IMMEDIATE")
+            changes = [pool.submit(self.c.try_run, "sacctmgr", "-i", "add", "account", f"slow{count}_{number}")
+                       for number in range(count)]
+            time.sleep(2)  # until they have arrived
+            yield changes
+
+    def test_slow_requests_to_accounting(self):
+        with self.slow_requests(24) as changes:
+            bystander.is_served(self.c, "sacct", patience=PROMPT_S)
+        self.assertEqual({each.result().returncode for each in changes}, {0})
+
+    def test_more_requests_to_accounting_than_may_wait(self):
+        with self.slow_requests(4):
+            for _ in range(520):
+                waiting = self.session("root")
+                frames.receive(waiting)
+                waiting.sendall(struct.pack(">IH", 2, 1489))  # DBD_GET_STATS
+            wait_for(lambda: "512 requests of uid 0 are not answered yet" in self.c.log("flurmdbd"), 10, "a refusal")
+            self.others_are_served()
+
     def test_http_requests_that_do_not_end(self):
         for _ in range(300):
             self.connection(frames.setting(self.c, "HttpPort", "flurm.conf"), b"GET / HTTP/1.1\r\nA: b\r\n")
@@ -86,7 +116,10 @@ class LargeArrays(ClusterTest):
     """An update of single tasks gives each a record, as their start would."""
 
     nodes = 1
-    extra = "MaxArraySize=30001\nMaxJobCount=100000\nMailProg=/bin/true\n"
+    extra = ("MaxArraySize=30001\nMaxJobCount=200000\nMailProg=/bin/true\n"
+             "ResumeProgram=/bin/true\nSuspendProgram=/bin/true\nResumeTimeout=600\n"
+             "NodeName=c[1-3000] NodeAddr=127.0.0.9 CPUs=64 CoresPerSocket=64 RealMemory=100000 State=CLOUD\n"
+             "PartitionName=asleep Nodes=c[1-3000] SuspendTime=600\nPartitionName=own Nodes=n1 Default=YES\n")
 
     def promptly(self, *argv):
         return self.c.run(*argv, timeout=PROMPT_S)
@@ -107,6 +140,19 @@ class LargeArrays(ClusterTest):
             self.promptly("scancel", first)
         self.assertIn("Dependency=(null)", self.c.run("scontrol", "show", "job", second + "_7"))
         self.c.run("scancel", second)
+
+    def test_forecasts_behind_a_deep_queue(self):
+        booting = self.c.submit("-p", "asleep", "-N3000", "--exclusive", "-t10")
+        self.c.wait_state(booting, "CONFIGURING")
+        job = self.records(30000, "-p", "asleep", "-c3", "-t10")
+        self.c.run("scontrol", "release", job)
+        asking = "sbatch", "--test-only", "-p", "asleep", "-N100", "-t10", "--wrap", "true"
+        with ThreadPoolExecutor(5) as pool:  # more than there are threads that look at credentials
+            answers = [pool.submit(self.c.try_run, *asking) for _ in range(5)]
+            time.sleep(0.2)
+            bystander.is_served(self.c, patience=PROMPT_S)
+        self.assertTrue(any("to start at" in each.result().stderr for each in answers))
+        self.c.run("scancel", job)
 
     def test_an_array_that_is_to_be_mailed_about_is_cancelled(self):
         job = self.records(30000, "--mail-type=END")

@@ -1,4 +1,4 @@
-// leader/gate.hpp — lets a bounded number of coroutines through at a time, first come first served. Loop thread only.
+// io/gate.hpp — lets a bounded number of coroutines through at a time, first come first served. Loop thread only.
 #pragma once
 #include <cstddef>
 #include <cstdint>
@@ -11,20 +11,20 @@
 #include "io/task.hpp"
 #include "io/worker.hpp"
 
-namespace flurm::ctld {
+namespace flurm::io {
 
 class Gate {
  public:
-  Gate(io::Loop& loop, std::size_t width) : loop_(loop), free_(width) {}
+  Gate(Loop& loop, std::size_t width) : loop_(loop), free_(width) {}
 
-  io::Task<> enter() {
+  Task<> enter() {
     if (free_ > 0) {
       --free_;
       co_return;
     }
-    io::Event turn(loop_);
+    Event turn(loop_);
     waiting_.push_back(turn);
-    auto wait = turn.wait(io::Deadline::never());
+    auto wait = turn.wait(Deadline::never());
     (void)co_await wait;
   }
   /// Each enter() is followed by one leave().
@@ -38,9 +38,9 @@ class Gate {
   }
 
  private:
-  io::Loop& loop_;
+  Loop& loop_;
   std::size_t free_;
-  std::deque<io::Event> waiting_;
+  std::deque<Event> waiting_;
 };
 
 /// A gate of which each user has a share: however many of one user's wait, another's have that share ahead of them.
@@ -49,9 +49,9 @@ class FairGate {
   struct Widths {
     std::size_t each_user, all;
   };
-  FairGate(io::Loop& loop, Widths widths) : loop_(loop), each_user_(widths.each_user), all_(loop, widths.all) {}
+  FairGate(Loop& loop, Widths widths) : loop_(loop), each_user_(widths.each_user), all_(loop, widths.all) {}
 
-  io::Task<> enter(std::uint32_t uid) {
+  Task<> enter(std::uint32_t uid) {
     Share& share = shares_.try_emplace(uid, loop_, each_user_).first->second;
     ++share.entered;
     auto own_turn = share.gate.enter();
@@ -67,9 +67,15 @@ class FairGate {
     if (--share->second.entered == 0) shares_.erase(share);
   }
 
+  /// How many of the user's have entered or wait to.
+  std::size_t count(std::uint32_t uid) const {
+    const auto share = shares_.find(uid);
+    return share == shares_.end() ? 0 : share->second.entered;
+  }
+
   /// io::on_worker() when it is the user's turn.
   template <class Fn>
-  io::Task<std::invoke_result_t<Fn&>> on_worker(std::uint32_t uid, Fn fn) {
+  Task<std::invoke_result_t<Fn&>> on_worker(std::uint32_t uid, Fn fn) {
     auto turn = enter(uid);
     co_await turn;
     auto work = io::on_worker(loop_, std::move(fn));
@@ -80,15 +86,15 @@ class FairGate {
 
  private:
   struct Share {
-    Share(io::Loop& loop, std::size_t width) : gate(loop, width) {}
+    Share(Loop& loop, std::size_t width) : gate(loop, width) {}
     Gate gate;
     std::size_t entered = 0;  // and not left
   };
 
-  io::Loop& loop_;
+  Loop& loop_;
   std::size_t each_user_;
   Gate all_;
   std::map<std::uint32_t, Share> shares_;
 };
 
-}  // namespace flurm::ctld
+}  // namespace flurm::io
