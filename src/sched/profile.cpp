@@ -66,9 +66,9 @@ std::size_t Profile::split(Timeline& line, TimeS time) const {
   copy.from = time;
   line.steps.insert(line.steps.begin() + static_cast<std::ptrdiff_t>(step + 1), copy);
   const auto words = static_cast<std::ptrdiff_t>(words_);
+  line.busy.resize(line.busy.size() + words_);
   const auto mask = line.busy.begin() + static_cast<std::ptrdiff_t>(step) * words;
-  const std::vector<Word> same(mask, mask + words);
-  line.busy.insert(mask + words, same.begin(), same.end());
+  std::copy_backward(mask, line.busy.end() - words, line.busy.end());  // the step's own stays, and is there twice
   return step + 1;
 }
 
@@ -81,20 +81,24 @@ void Profile::add(Timeline& line, std::size_t first, std::size_t end, const Hold
 }
 
 void Profile::hold(const Holding& holding, TimeS until) {
+  std::vector<NodeIndex>& ending = planned_changes_[until];
   for (const Share& share : holding.shares) {
     Timeline& line = own_line(share.node);
     add(line, 0, split(line, until), holding, share);
-    planned_changes_.emplace(until, share.node);
+    ending.push_back(share.node);
   }
 }
 
 void Profile::reserve(const Holding& holding, TimeS from, TimeS until) {
+  std::vector<NodeIndex>& beginning = planned_changes_[from];
+  std::vector<NodeIndex>& ending = planned_changes_[until];
   for (const Share& share : holding.shares) {
     Timeline& line = own_line(share.node);
     const std::size_t first = split(line, from);
     add(line, first, split(line, until), holding, share);
     line.reservations.emplace_back(from, until);
-    planned_changes_.insert({{from, share.node}, {until, share.node}});
+    beginning.push_back(share.node);
+    ending.push_back(share.node);
   }
 }
 
@@ -179,12 +183,13 @@ TimeS Profile::next_change(const Bitmap& nodes, TimeS after) {
       for (const Timeline::Step& step : running_[node].steps) running_changes_.emplace_back(step.from, node);
     std::ranges::sort(running_changes_, {}, &Change::first);
   }
-  const auto first = [&](auto from, auto end) {
-    const auto found = std::find_if(from, end, [&](const Change& change) { return nodes.test(change.second); });
-    return found == end ? kNever : found->first;
-  };
-  return std::min(first(std::ranges::upper_bound(running_changes_, after, {}, &Change::first), running_changes_.end()),
-                  first(planned_changes_.upper_bound({after, kNoNode}), planned_changes_.end()));
+  const auto is_meant = [&](NodeIndex node) { return nodes.test(node); };
+  const auto running = std::ranges::find_if(std::ranges::upper_bound(running_changes_, after, {}, &Change::first),
+                                            running_changes_.end(), is_meant, &Change::second);
+  const TimeS first = running == running_changes_.end() ? kNever : running->first;
+  for (auto at = planned_changes_.upper_bound(after); at != planned_changes_.end() && at->first < first; ++at)
+    if (std::ranges::any_of(at->second, is_meant)) return at->first;
+  return first;
 }
 
 }  // namespace flurm::sched

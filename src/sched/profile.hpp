@@ -2,7 +2,6 @@
 #pragma once
 #include <map>
 #include <memory>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -91,7 +90,7 @@ class Profile {
   std::map<std::vector<NodeNeed>, Bounds> bounds_;
   using Change = std::pair<TimeS, NodeIndex>;
   std::vector<Change> running_changes_;  // sorted, once next_change() was asked
-  std::set<Change> planned_changes_;
+  std::map<TimeS, std::vector<NodeIndex>> planned_changes_;
 };
 
 }  // namespace flurm::sched
