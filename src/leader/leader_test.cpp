@@ -43,6 +43,17 @@ TEST(Scheduler, a_job_s_end_cuts_the_pause_short_while_ends_make_others_start) {
   EXPECT_TRUE(patience.is_over(0));
 }
 
+TEST(Scheduler, slow_backfill_takes_a_fifth_of_the_time) {
+  BackfillPace pace;
+  pace.passed(1000, 100);
+  EXPECT_TRUE(pace.is_due(1000));
+  pace.passed(5000, 2000);
+  EXPECT_FALSE(pace.is_due(12999));
+  EXPECT_TRUE(pace.is_due(13000));
+  pace.passed(100'000, 60'000);
+  EXPECT_TRUE(pace.is_due(130'000)) << "no rarer than Slurm's";
+}
+
 TEST(Mail, subjects_read_as_slurms) {
   World w;
   const JobId id = w.submit();

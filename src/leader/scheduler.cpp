@@ -203,12 +203,15 @@ io::Task<> Scheduler::run() {
     count_pass(context_.statistics, took_us, queue);
     count_backfill(context_.statistics, plan.backfill, io::now());
     log_plan(*snapshot, plan, took_us);
+    if (plan.backfill.ran) pace_.passed(io::monotonic_ms(), took_us / 1000);
+    const bool puts_backfill_off = plan.backfill.ran && !pace_.is_due(io::monotonic_ms());
+    if (puts_backfill_off) log(Level::debug, "sched.backfill_slow", {{"ms", took_us / 1000}, {"tried", plan.backfill.tried}});
     const bool starts_some = !plan.starts.empty();
     if (plan.waiting.size() == kWaitingMax) wanted_ = true;
     patience_.passed(snapshot->active.size(), plan.starts.size());
     auto committing = commit(std::move(plan), *snapshot);
     if (!co_await committing) break;
-    if (starts_some || patience_.is_over(context_.replica.snapshot()->active.size())) continue;
+    if (starts_some || puts_backfill_off || patience_.is_over(context_.replica.snapshot()->active.size())) continue;
     auto pause = pause_.rest(pause_ms(took_us));
     co_await pause;
   }
@@ -216,9 +219,11 @@ io::Task<> Scheduler::run() {
 }
 
 sched::Limits Scheduler::limits(std::uint64_t now_ms) {
-  const bool tell_starts = now_ms - starts_told_ms_ >= kStartsEveryMs;
+  const bool backfills = pace_.is_due(now_ms);
+  const bool tell_starts = backfills && now_ms - starts_told_ms_ >= kStartsEveryMs;
   if (tell_starts) starts_told_ms_ = now_ms;
   sched::Limits limits = scheduler_limits(*context_.config);
+  limits.backfills_now = backfills;
   limits.report_starts = tell_starts;
   limits.waiting_max = kWaitingMax;
   return limits;

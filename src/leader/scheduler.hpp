@@ -1,5 +1,6 @@
 // leader/scheduler.hpp — runs the planner whenever something changed, and proposes what it decides.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 
@@ -25,6 +26,22 @@ class Patience {
   bool has_room(std::size_t active) const { return active < active_; }
   std::size_t active_ = 0;
   bool ends_help_ = false;
+};
+
+/// Backfill of many wide jobs takes seconds, in which nothing starts, even in an empty partition. After such a pass the
+/// next ones go without it for four times as long.
+class BackfillPace {
+ public:
+  /// A pass with backfill has ended.
+  void passed(std::uint64_t now_ms, std::uint64_t took_ms) {
+    if (took_ms >= kSlowMs) due_ms_ = now_ms + std::min(4 * took_ms, kLongestMs);
+  }
+  bool is_due(std::uint64_t now_ms) const { return now_ms >= due_ms_; }
+
+ private:
+  static constexpr std::uint64_t kSlowMs = 125;         // the pause after a quicker one is four times as long already
+  static constexpr std::uint64_t kLongestMs = 30'000;  // Slurm's bf_interval
+  std::uint64_t due_ms_ = 0;
 };
 
 /// One pass at a time, on a worker thread, on a snapshot; requests that come during a pass are met by one further
@@ -56,6 +73,7 @@ class Scheduler {
   std::shared_ptr<sched::Planner> planner_ = std::make_shared<sched::Planner>();  // shared with the worker
   Pauses pause_;
   Patience patience_;
+  BackfillPace pace_;
   std::uint64_t starts_told_ms_ = 0;  // when a plan last told of expected starts
   bool running_ = false, wanted_ = false, stopped_ = true;
 };

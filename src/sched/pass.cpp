@@ -48,7 +48,8 @@ Plan Pass::run() {
   if (preemption_) order = preemption_->order(queue_);
   for (std::size_t i = 0; i < queue_.entries().size() && tested++ < limits_.jobs_tested_max; ++i)
     test(order.empty() ? queue_.entries()[i] : *order[i]);
-  if (inventory_.settings().backfill && limits_.backfill_jobs_max != 0 && !held_back_.empty()) backfill();
+  if (inventory_.settings().backfill && limits_.backfill_jobs_max != 0 && limits_.backfills_now && !held_back_.empty())
+    backfill();
   tell();
   return std::move(plan_);
 }

@@ -36,6 +36,7 @@ struct View {
 struct Limits {
   std::uint32_t jobs_tested_max = 100000;  // shapes are tested once, so most of these are cheap
   std::uint32_t backfill_jobs_max = 500;   // bf_max_job_test: jobs given a reservation in time; 0: no backfill
+  bool backfills_now = true;  // false: a later pass does it; what has to pass backfill waits for that
   std::uint32_t forecast_places_max = 2000;  // jobs that a forecast plans; the others before its job are estimated
   std::uint32_t waiting_max = kInfinite32;  // of Plan::waiting; the next pass tells of the others
   bool report_starts = true;  // tell of expected starts: they shift often, so ask now and then only

@@ -238,6 +238,23 @@ TEST_F(PlanTest, TellsOfExpectedStartsOnlyWhenAsked) {
   EXPECT_EQ(plan.waiting[0].expected_start, w.now + 3600);
 }
 
+TEST_F(PlanTest, APassWithoutBackfillStartsOnlyWhatPassesNobody) {
+  w.nodes("m1", 2, 4, 1);
+  w.partition("other", "m1");
+  w.submit(job().on("n1").exclusive().minutes(30));
+  w.step();
+  w.submit(job().nodes(2).on("n[1-2]").exclusive().at_priority(2000));
+  const JobId passing = w.submit(job().minutes(10)), apart = w.submit(job().in("other"));
+  w.limits.backfills_now = false;
+  const Plan quick = w.step();
+  ASSERT_EQ(quick.starts.size(), 1u);
+  EXPECT_EQ(quick.starts[0].job, apart);
+  w.limits.backfills_now = true;
+  const Plan full = w.step();
+  ASSERT_EQ(full.starts.size(), 1u);
+  EXPECT_EQ(full.starts[0].job, passing);
+}
+
 TEST_F(PlanTest, ForecastIsThePlansAnswer) {
   w.submit(job().nodes(4).exclusive().minutes(30));
   w.step();
