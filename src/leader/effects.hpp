@@ -94,7 +94,7 @@ class Effects {
   std::uint64_t first_own_effect_ = 0;  // earlier ones may have been carried out by another leader
   std::uint64_t leadership_epoch_ = 0;  // counts starts and stops; what was begun in an earlier one is not pursued
   std::set<std::pair<JobId, std::uint32_t>>
-      taken_;  // runs whose launch was answered; the state learns it in this moment
+      taken_;                              // runs whose launch was answered; the state learns it in this moment
   std::deque<state::Effect> completions_;  // log_completions() runs while there are any
   Pauses pauses_{context_.loop};
   bool leads_ = false;

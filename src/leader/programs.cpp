@@ -176,8 +176,8 @@ io::Task<> Effects::run_controller_script(Effect effect) {
   const std::vector<std::string_view> lines = conf::split_list(programs, "\n");
   for (const std::string_view program : lines) {
     if (failed || !job || job->restart_count != effect.restart_count) break;
-    auto asking =
-        worker_gate_.on_worker(job->request->user_id, [&users = context_.users, job] { return group_name_of(users, *job); });
+    auto asking = worker_gate_.on_worker(job->request->user_id,
+                                         [&users = context_.users, job] { return group_name_of(users, *job); });
     const std::string group = co_await asking;
     exec::SpawnSpec spec;
     spec.program = program;

@@ -39,7 +39,7 @@ class BackfillPace {
   bool is_due(std::uint64_t now_ms) const { return now_ms >= due_ms_; }
 
  private:
-  static constexpr std::uint64_t kSlowMs = 125;         // the pause after a quicker one is four times as long already
+  static constexpr std::uint64_t kSlowMs = 125;        // the pause after a quicker one is four times as long already
   static constexpr std::uint64_t kLongestMs = 30'000;  // Slurm's bf_interval
   std::uint64_t due_ms_ = 0;
 };

@@ -48,11 +48,11 @@ struct Controller : ControllerContext {
   std::shared_ptr<PartitionRecords> partition_records = std::make_shared<PartitionRecords>();  ///< and the workers'
   Sluids sluids;
   SackdHosts sackd_hosts;
-  sched::Planner admission;                   ///< whether a submitted job could ever run
+  sched::Planner admission;                                  ///< whether a submitted job could ever run
   io::FairGate forecasts{loop, {.each_user = 1, .all = 2}};  ///< each is a plan from nothing
-  std::unique_ptr<jobsubmit::Judges> judges;  ///< run job_submit.lua, once there was something to ask
-  std::multiset<std::uint32_t> buffer_calls;  ///< for whose requests functions of burst_buffer.lua run
-  Replica::Snapshot with_slurms;              ///< our jobs and those of a slurmctld beside us, seconds old; or null
+  std::unique_ptr<jobsubmit::Judges> judges;                 ///< run job_submit.lua, once there was something to ask
+  std::multiset<std::uint32_t> buffer_calls;                 ///< for whose requests functions of burst_buffer.lua run
+  Replica::Snapshot with_slurms;  ///< our jobs and those of a slurmctld beside us, seconds old; or null
 
   Replica::Snapshot state_for(const Call& call) { return call.shown ? call.shown : replica.snapshot(); }
   Replica::Snapshot whole_cluster() {

@@ -11,7 +11,9 @@ namespace {
 
 const model::Job& queued_job(const Queue& queue, const QueueEntry& entry) { return *queue.jobs()[entry.job].job; }
 
-std::size_t places_in_plan(const model::Job& job) { return std::min<std::size_t>(job.pending_count(), kTasksPlannedMax); }
+std::size_t places_in_plan(const model::Job& job) {
+  return std::min<std::size_t>(job.pending_count(), kTasksPlannedMax);
+}
 
 /// One that a limit keeps waiting is in nobody's way.
 bool waits_for_room(const model::Job& job) {
@@ -23,7 +25,8 @@ bool waits_for_room(const model::Job& job) {
 double filling_s(const model::Job& job, const Demand& demand, const PartitionInfo& partition, double cpus) {
   const double of_nodes = demand.whole_node ? demand.min_nodes / static_cast<double>(partition.node_count) : 0;
   const double share = std::max(of_nodes, std::max(demand.min_cpus, demand.min_nodes) / cpus);
-  return std::min(share, 1.0) * job.pending_count() * static_cast<double>(duration_s(job.time_limit, partition.config.get()));
+  return std::min(share, 1.0) * job.pending_count() *
+         static_cast<double>(duration_s(job.time_limit, partition.config.get()));
 }
 
 }  // namespace
@@ -66,10 +69,12 @@ std::optional<ShortQueue> short_queue(const Queue& queue, const PersistentMap<mo
       places += places_in_plan(other);
       keep(other);
     } else if (i < own_turn[entry.partition] && waits_for_room(other) && !out.pending.find(other.id.v)) {
-      left_out_s[entry.partition] += filling_s(other, entry.shape->demand, partitions[entry.partition], cpus[entry.partition]);
+      left_out_s[entry.partition] +=
+          filling_s(other, entry.shape->demand, partitions[entry.partition], cpus[entry.partition]);
     }
   }
-  for (double seconds : left_out_s) out.left_out_s.push_back(static_cast<std::int64_t>(std::min<double>(seconds, kFarAhead)));
+  for (double seconds : left_out_s)
+    out.left_out_s.push_back(static_cast<std::int64_t>(std::min<double>(seconds, kFarAhead)));
   return out;
 }
 

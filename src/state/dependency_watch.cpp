@@ -41,7 +41,8 @@ bool waits_alike(const Job& old, const Job& job) {
     if (before.state == Dependency::State::unfulfilled) before.state = after.state;
     return before == after;
   };
-  return task_number(old) == task_number(job) && std::ranges::equal(old.dependencies, job.dependencies, same_or_settled);
+  return task_number(old) == task_number(job) &&
+         std::ranges::equal(old.dependencies, job.dependencies, same_or_settled);
 }
 
 /// To those who wait for it. A single task that leaves an array's record gets its own, which tells of itself.
@@ -200,7 +201,8 @@ std::optional<JobId> DependencyWatch::namesake(const Job& job, const std::functi
   const auto self = named(&job);
   if (!known_ || !known_->names || !self) return {};
   const std::set<Named>& names = *known_->names;
-  for (auto at = std::make_reverse_iterator(names.lower_bound(*self)); at != names.rend() && at->name == self->name; ++at)
+  for (auto at = std::make_reverse_iterator(names.lower_bound(*self)); at != names.rend() && at->name == self->name;
+       ++at)
     if ((at->array == 0 || at->array != self->array) && fits(JobId{at->id})) return JobId{at->id};
   return JobId{0};
 }

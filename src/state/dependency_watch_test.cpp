@@ -75,14 +75,19 @@ void something_happens(World& w, std::mt19937 dice) {
 
 /// What both worlds take from indexes, against a look at every record.
 void check_indexes(const ClusterState& state) {
-  const ClusterState without_names = state;
+  ClusterState without_names = state;
+  without_names.dependency_watch.forget();
   const model::Dependency singleton{.type = model::Dependency::Type::singleton};
   for (JobId id{1}; id.v < state.next_job_id; ++id.v) {
     Progress all;
     for (const model::Job* job : state.with_array(id)) {
       const Progress one = progress_of(*job);
-      all = {true, all.pending || one.pending, all.ended && one.ended, all.finished && one.finished,
-             all.good && one.good, all.staged_out && one.staged_out};
+      all = {true,
+             all.pending || one.pending,
+             all.ended && one.ended,
+             all.finished && one.finished,
+             all.good && one.good,
+             all.staged_out && one.staged_out};
     }
     ASSERT_EQ(progress_of_array(state, id), all) << id.v;
     const model::Job* job = state.pending.find(id.v);

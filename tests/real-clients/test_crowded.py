@@ -136,7 +136,8 @@ class LargeArrays(ClusterTest):
         with bystander.is_served_meanwhile(self.c):
             for task in range(1, 6):
                 self.promptly("scancel", f"{first}_{task}")
-            self.assertIn(f"Dependency=afterany:{first}_*(unfulfilled)", self.promptly("scontrol", "show", "job", second + "_7"))
+            shown = self.promptly("scontrol", "show", "job", second + "_7")
+            self.assertIn(f"Dependency=afterany:{first}_*(unfulfilled)", shown)
             self.promptly("scancel", first)
         self.assertIn("Dependency=(null)", self.c.run("scontrol", "show", "job", second + "_7"))
         self.c.run("scancel", second)
