@@ -76,6 +76,18 @@ Result<std::string> signed_order(M message, const auth::Authenticator& authentic
   return codec::pack(message, version);
 }
 
+/// For a worker: makes the order by `make`, batch_launch() or prolog_launch(), and signs it.
+template <class Make>
+auto signing(Make* make, ControllerContext& context, const std::shared_ptr<const state::ClusterState>& state,
+             const std::shared_ptr<const model::Job>& job, std::uint16_t version, unsigned refusals) {
+  return [make, state, job, version, &users = context.users, &authenticator = context.authenticator,
+          options = conf::LaunchOptions(context.config->launch_params),
+          made_at = credential_time(*state, refusals)]() -> Result<std::string> {
+    const UserRecord user = user_record(users, *job, options);
+    return signed_order(make(*state, *job, user, made_at, version), authenticator, version);
+  };
+}
+
 }  // namespace
 
 void Effects::start() {
@@ -198,14 +210,8 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
     co_return Tried{.over = true};
   }
   const std::uint16_t version = node_version(*node);
-  auto work = worker_gate_.on_worker(
-      job->request->user_id,
-      [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
-       options = conf::LaunchOptions(context_.config->launch_params),
-       made_at = credential_time(*state, refusals)]() -> Result<std::string> {
-        const UserRecord user = user_record(users, *job, options);
-        return signed_order(batch_launch(*state, *job, user, made_at, version), authenticator, version);
-      });
+  auto work =
+      worker_gate_.on_worker(job->request->user_id, signing(batch_launch, context_, state, job, version, refusals));
   Result<std::string> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   Result<Errc> answered = fail(Errc::error);
@@ -279,14 +285,8 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   // The node will speak to the client in the same version.
   if (job->request->x11 != 0 && job->request->client_version != 0)
     version = std::min(version, job->request->client_version);
-  auto work = worker_gate_.on_worker(
-      job->request->user_id,
-      [state, job, version, &users = context_.users, &authenticator = context_.authenticator,
-       options = conf::LaunchOptions(context_.config->launch_params),
-       made_at = credential_time(*state, refusals)]() -> Result<std::string> {
-        const UserRecord user = user_record(users, *job, options);
-        return signed_order(prolog_launch(*state, *job, user, made_at, version), authenticator, version);
-      });
+  auto work =
+      worker_gate_.on_worker(job->request->user_id, signing(prolog_launch, context_, state, job, version, refusals));
   Result<std::string> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   Result<Errc> answered = body ? Result<Errc>(Errc::success) : Result<Errc>(std::unexpected(body.error()));
