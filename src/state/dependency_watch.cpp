@@ -15,20 +15,24 @@ namespace {
 using model::Dependency;
 using model::Job;
 
-/// A job that is not finished, in line with its namesakes: those that have begun, then the others by number.
+/// A job that is not finished, in line with its namesakes: those that have begun, then the others by number. The tasks
+/// of an array stand together, so that they can be passed over at once.
 struct Named {
   std::size_t name = 0;  // a hash, with the user
   bool pending = false;
-  std::uint32_t id = 0, array = 0;
+  std::uint32_t place = 0;  // its array's number, or its own where that is lower
+  std::uint32_t array = 0, id = 0;
   auto operator<=>(const Named&) const = default;
 };
 
 std::optional<Named> named(const Job* job) {
   if (!job || job->state.finished()) return {};
+  const std::uint32_t array = job->array ? job->array->array_job.v : 0;
   return Named{.name = std::hash<std::string_view>()(job->request->name.str()) + job->request->user_id,
                .pending = job->state.pending(),
-               .id = job->id.v,
-               .array = job->array ? job->array->array_job.v : 0};
+               .place = array != 0 ? std::min(array, job->id.v) : job->id.v,
+               .array = array,
+               .id = job->id.v};
 }
 
 std::uint32_t task_number(const Job& job) { return job.array ? job.array->task : kNoVal32; }
@@ -201,9 +205,17 @@ std::optional<JobId> DependencyWatch::namesake(const Job& job, const std::functi
   const auto self = named(&job);
   if (!known_ || !known_->names || !self) return {};
   const std::set<Named>& names = *known_->names;
-  for (auto at = std::make_reverse_iterator(names.lower_bound(*self)); at != names.rend() && at->name == self->name;
-       ++at)
-    if ((at->array == 0 || at->array != self->array) && fits(JobId{at->id})) return JobId{at->id};
+  auto end = names.lower_bound({.name = self->name, .pending = true, .place = self->id});
+  while (end != names.begin() && std::prev(end)->name == self->name) {
+    ++known_->effort;
+    Named together = *std::prev(end);
+    together.id = 0;
+    const auto first = names.lower_bound(together);
+    if (together.array == 0 || together.array != self->array)
+      for (auto at = first; at != end && (!at->pending || at->id < self->id); ++at)
+        if (fits(JobId{at->id})) return JobId{at->id};
+    end = first;
+  }
   return JobId{0};
 }
 

@@ -56,10 +56,10 @@ class DependencyWatch {
   /// From now on it knows the jobs by user and name. That takes memory for each, so it waits for the first singleton.
   void learn_names(const PersistentMap<model::Job>& jobs);
   /// A job that `fits`, among those that may have this one's user and name, are not of its array, and have begun or
-  /// wait with a lower number: the nearest in line. 0: there is none. Nothing: the names are not known.
+  /// wait with a lower number: one that is near in line. 0: there is none. Nothing: the names are not known.
   std::optional<JobId> namesake(const model::Job& job, const std::function<bool(JobId)>& fits) const;
 
-  /// How many jobs were due and how many dependencies were left to wait, since everything was forgotten.
+  /// How many jobs were due, dependencies left to wait and namesakes looked at, since everything was forgotten.
   std::uint64_t effort() const;
 
  private:

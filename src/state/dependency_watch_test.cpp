@@ -170,6 +170,18 @@ TEST(DependencyWatch, the_end_of_a_singleton_concerns_the_next_one_alone) {
   EXPECT_EQ(w.state.dependent.size(), kMany - 1);
 }
 
+TEST(DependencyWatch, singletons_of_one_array_do_not_look_at_each_other) {
+  World w;
+  const JobId first = w.submit();
+  SubmitJob tasks = w.job();
+  tasks.array.emplace().pending = *model::TaskSet::parse(fmt::format("1-{}", kMany), kMany + 1);
+  tasks.dependencies = *model::parse_dependencies("singleton");
+  const JobId array = w.run(std::move(tasks)).job;
+  for (std::uint32_t task = 1; task <= kMany; ++task) split_task(w.state, array, task);
+  EXPECT_LT(effort_of_a_life(w, first), kMany * kLittle);
+  EXPECT_TRUE(w.state.dependent.empty());
+}
+
 TEST(DependencyWatch, of_many_dependencies_that_on_the_job_is_tested) {
   World w;
   std::string text = "afterok";
