@@ -193,7 +193,7 @@ bool reaches(const ClusterState& state, JobId from, JobId self, std::unordered_s
 
 Dependency::State test_dependency(const ClusterState& both, const Job& job, Dependency dependency) {
   std::vector<Dependency> bound{dependency};
-  (void)bind_dependencies(both, JobId{0}, bound);
+  bind_dependencies(both, bound);
   return test(both, job, bound.front());
 }
 
@@ -216,8 +216,7 @@ void refresh_dependencies(ClusterState& state) {
 
 void refresh_dependencies_of(ClusterState& state, JobId id) { refresh(state, {.job = id, .all = true}); }
 
-Result<void> bind_dependencies(const ClusterState& state, JobId self, std::vector<Dependency>& dependencies) {
-  std::unordered_set<std::uint32_t> seen;
+void bind_dependencies(const ClusterState& state, std::vector<Dependency>& dependencies) {
   for (Dependency& dependency : dependencies) {
     if (dependency.type == Dependency::Type::singleton) continue;
     const Job* job = state.job(dependency.job);
@@ -231,11 +230,17 @@ Result<void> bind_dependencies(const ClusterState& state, JobId self, std::vecto
         dependency.task = job->array->task;
       }
     }
-    if (dependency.job == self) return fail(Errc::dependency, "job {} would wait for itself", self.v);
-    if (self.v && reaches(state, dependency.job, self, seen))
-      return fail(Errc::circular_dependency, "job {} already waits for job {}", dependency.job.v, self.v);
   }
-  return {};
+}
+
+Errc circle_of(const ClusterState& state, JobId self, const std::vector<Dependency>& dependencies) {
+  std::unordered_set<std::uint32_t> seen;
+  for (const Dependency& dependency : dependencies) {
+    if (dependency.type == Dependency::Type::singleton) continue;
+    if (dependency.job == self) return Errc::dependency;
+    if (reaches(state, dependency.job, self, seen)) return Errc::circular_dependency;
+  }
+  return Errc::success;
 }
 
 Result<void> check_expansion(const ClusterState& state, const std::vector<Dependency>& dependencies,

@@ -84,9 +84,10 @@ void roll_back(ClusterState& state, const ClusterState& before);
 void refresh_dependencies(ClusterState& state);
 /// The same for one job, which is new.
 void refresh_dependencies_of(ClusterState& state, JobId id);
-/// Tells a job that refers to an array by its id that the whole array is meant. Errors: dependency (on itself),
-/// circular_dependency.
-Result<void> bind_dependencies(const ClusterState& state, JobId self, std::vector<model::Dependency>& dependencies);
+/// Tells a job that refers to an array by its id that the whole array is meant.
+void bind_dependencies(const ClusterState& state, std::vector<model::Dependency>& dependencies);
+/// What keeps `self` from getting these, which are bound: dependency (on itself), circular_dependency; else success.
+Errc circle_of(const ClusterState& state, JobId self, const std::vector<model::Dependency>& dependencies);
 
 /// A job can only expand one job, which runs in its first partition and with its QOS. Errors: dependency.
 Result<void> check_expansion(const ClusterState& state, const std::vector<model::Dependency>& dependencies,

@@ -150,8 +150,7 @@ Reply apply_to(ClusterState& state, const SetMigration& command) {
     state.dependency_watch.forget();  // what waited for a job of Slurm's has not been tested
     // Only now can a dependency on a number of Slurm's be seen to mean a whole array.
     PersistentMap<model::Job>(state.dependent).for_each([&](std::uint64_t, const auto& job) {
-      edit_job(state, job->id,
-               [&](model::Job& changed) { std::ignore = bind_dependencies(state, JobId{0}, changed.dependencies); });
+      edit_job(state, job->id, [&](model::Job& changed) { bind_dependencies(state, changed.dependencies); });
       return true;
     });
     state.dependencies_stale = true;

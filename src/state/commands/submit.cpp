@@ -44,8 +44,7 @@ const Job* recent_job_of(const ClusterState& state, std::uint32_t user_id, JobId
 Reply submit(ClusterState& state, const SubmitJob& command) {
   if (const Errc code = still_valid(state, command); code != Errc::success) return {.code = code};
   auto dependencies = command.dependencies;
-  if (auto bound = bind_dependencies(state, JobId{}, dependencies); !bound)
-    return {.code = bound.error().code, .text = bound.error().text};
+  bind_dependencies(state, dependencies);
   model::JobRequest request = command.request;
   const auto charged_to = find_charged_to(state, request, command.partitions);
   if (!charged_to) return {.code = charged_to.error().code, .text = charged_to.error().text};

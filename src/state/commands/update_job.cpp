@@ -178,16 +178,13 @@ Errc check_limits(ClusterState& state, const Job& before, const Job& after, cons
 }
 
 /// All records of an array get the same dependencies. The search for a circle may take the whole queue, and is made once.
-class Binder {
+class Circles {
  public:
-  Errc bind(const ClusterState& state, JobId self, std::vector<model::Dependency>& dependencies) {
-    auto asked = dependencies;
-    std::ignore = bind_dependencies(state, JobId{0}, dependencies);
-    if (self == self_ && dependencies == bound_) return code_;
-    const auto checked = bind_dependencies(state, self, asked);
+  Errc of(const ClusterState& state, JobId self, const std::vector<model::Dependency>& bound) {
+    if (self == self_ && bound == bound_) return code_;
     self_ = self;
-    bound_ = dependencies;
-    return code_ = checked ? Errc::success : checked.error().code;
+    bound_ = bound;
+    return code_ = circle_of(state, self, bound);
   }
 
  private:
@@ -196,15 +193,15 @@ class Binder {
   Errc code_ = Errc::success;
 };
 
-Errc update(ClusterState& state, JobId id, const UpdateJobs& c, Binder& binder);
+Errc update(ClusterState& state, JobId id, const UpdateJobs& c, Circles& circles);
 
 /// With all else that is asked, or not at all.
-Errc update_with_size(ClusterState& state, JobId id, const UpdateJobs& c, Binder& binder) {
+Errc update_with_size(ClusterState& state, JobId id, const UpdateJobs& c, Circles& circles) {
   const ClusterState before = state;
   UpdateJobs others = c;
   others.min_nodes.reset();
   others.req_nodes.reset();
-  Errc code = update(state, id, others, binder);
+  Errc code = update(state, id, others, circles);
   if (code == Errc::success) code = resize(state, id, c);
   if (code != Errc::success) roll_back(state, before);
   return code;
@@ -220,13 +217,13 @@ void set_end_time(Job& job, TimeS end) {
     job.time_limit = static_cast<std::uint32_t>(std::max<std::int64_t>(job.time_limit + (moved_s + 30) / 60, 0));
 }
 
-Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Binder& binder) {
+Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Circles& circles) {
   Job job = *state.job(id);
   UpdateJobs c = asked;
   leave_out(c, job);
   if (job.state.ended()) return Errc::job_finished;
   if ((c.min_nodes || c.req_nodes) && (job.state.running() || job.state.suspended()))
-    return update_with_size(state, id, c, binder);
+    return update_with_size(state, id, c, circles);
   if (only_pending(c) && !job.state.pending()) return Errc::job_not_pending;
   if (c.licenses && !job.state.pending()) {
     if (!job.state.running()) return Errc::job_not_pending_nor_running;
@@ -286,7 +283,8 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Binder& bind
   if (c.dependency_text) {
     auto dependencies = c.dependencies;
     const JobId self = job.array ? job.array->array_job : job.id;
-    if (const Errc code = binder.bind(state, self, dependencies); code != Errc::success) return code;
+    bind_dependencies(state, dependencies);
+    if (const Errc code = circles.of(state, self, dependencies); code != Errc::success) return code;
     if (auto able = check_expansion(state, dependencies, job.partition, job.qos); !able) return able.error().code;
     job.dependencies = std::move(dependencies);
     if (job.priority != 0) {
@@ -307,7 +305,7 @@ Reply apply_to(ClusterState& state, const UpdateJobs& command) {
   Reply reply;
   UpdateJobs change = command;  // each job has its own copy: without the names of all
   change.targets.clear();
-  Binder binder;
+  Circles circles;
   for (const Target& target : command.targets) {
     const auto jobs = resolve(state, target);
     if (jobs.empty()) reply.results.push_back({.job = target.job, .code = Errc::invalid_job_id});
@@ -315,7 +313,7 @@ Reply apply_to(ClusterState& state, const UpdateJobs& command) {
       const Job& job = *state.job(id);
       TargetResult result{.job = job.array ? job.array->array_job : id};
       if (job.array) result.task = job.array->task;
-      result.code = update(state, id, change, binder);
+      result.code = update(state, id, change, circles);
       reply.results.push_back(result);
     }
   }
