@@ -76,4 +76,12 @@ void add_ended_tasks(const state::ClusterState& state, std::vector<state::Target
       targets.push_back({.job = job->id, .tasks = {}, .whole_array = false});
 }
 
+std::vector<state::Target> to_requeue(const state::ClusterState& state, std::vector<state::Target> targets) {
+  if (targets.size() != 1 || !targets.front().whole_array) return targets;
+  std::vector<state::Target> records = by_record(state, targets.front());
+  add_ended_tasks(state, targets);
+  records.insert(records.end(), std::next(targets.begin()), targets.end());
+  return records;
+}
+
 }  // namespace flurm::ctld

@@ -40,6 +40,10 @@ Result<std::vector<state::Target>> job_targets(const state::ClusterState& state,
 /// say so. Those that were cancelled while they waited are no more to Slurm.
 void add_ended_tasks(const state::ClusterState& state, std::vector<state::Target>& targets);
 
+/// What `scontrol requeue` is about. An array's records are named one by one: as a whole it stands for the tasks that
+/// are not over when the command is applied, and one that ends before that would be missed.
+std::vector<state::Target> to_requeue(const state::ClusterState& state, std::vector<state::Target> targets);
+
 /// The target's records, each with those of the named tasks that it stands for.
 std::vector<state::Target> by_record(const state::ClusterState& state, const state::Target& target);
 

@@ -130,10 +130,9 @@ io::Task<Answer> requeue_job(Controller& c, Call call) {
   if (names_component(named)) co_return rc_answer(call, Errc::invalid_job_id);
   auto targets = targets_of(c, *snapshot, call, named);
   if (!targets) co_return unknown_job(call, named, targets.error());
-  add_ended_tasks(*snapshot, *targets);
   constexpr auto kRunning = static_cast<std::uint32_t>(model::JobBase::running);  // `scontrol requeue incomplete`
   const auto has = [&](std::uint32_t flag) { return (request->flags & flag) != 0; };
-  state::RequeueJobs command{.targets = std::move(*targets),
+  state::RequeueJobs command{.targets = to_requeue(*snapshot, std::move(*targets)),
                              .uid = call.uid,
                              .hold = has(model::job_flag::requeue_hold),
                              .special_exit = has(model::job_flag::special_exit),

@@ -17,6 +17,18 @@ namespace {
 
 using state::test::World;
 
+TEST(JobTargets, a_task_that_ends_after_the_question_is_requeued_with_its_array) {
+  World w;
+  const JobId array = w.submit_array("0-2");
+  for (std::uint32_t task = 0; task < 3; ++task) w.start(array, 0, 1u << task, task);
+  w.finish(w.state.array_task(array, 0)->id);
+  const state::RequeueJobs asked{.targets = to_requeue(w.state, *job_targets(w.state, "1"))};
+  w.finish(w.state.array_task(array, 1)->id);
+  EXPECT_EQ(w.run(asked).code, Errc::success);
+  for (std::uint32_t task = 0; task < 3; ++task)
+    EXPECT_EQ(w.state.array_task(array, task)->state.base, model::JobBase::pending) << task;
+}
+
 TEST(JobTargets, names_jobs_tasks_and_arrays) {
   World w;
   const JobId plain = w.submit(), array = w.submit_array("0-5");
