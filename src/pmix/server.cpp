@@ -53,13 +53,15 @@ class Infos {
   void add_small(const char* key, std::uint16_t number) { add(key, &number, PMIX_UINT16); }
   void add_rank(const char* key, pmix_rank_t rank) { add(key, &rank, PMIX_PROC_RANK); }
   void add_flag(const char* key, bool flag) { add(key, &flag, PMIX_BOOL); }
-  /// What `text` lists, in the form that `make` gives it for the library's clients. That may be compressed bytes, of
-  /// which only the library knows the length.
+  /// What `text` lists, in the form that `make` gives it for the library's clients.
   Result<void> add_map(const char* key, pmix_status_t (*make)(const char*, char**), const std::string& text) {
     char* made = nullptr;
     FLURM_TRY_VOID(check(make(text.c_str(), &made), key));
 #if PMIX_VERSION_MAJOR >= 4
-    add(key, made, PMIX_REGEX);
+    // A long list may come as compressed bytes, which the library then fails to read: it looks for their length in the
+    // wrong place. Source: OpenPMIx 5.0.7 src/mca/preg/compress/preg_compress.c pack_blob(), parse_procs().
+    const bool is_compressed = std::string_view(made).starts_with("blob:");
+    add(key, is_compressed ? ("raw:" + text).c_str() : made, PMIX_REGEX);
 #else
     add(key, made, PMIX_STRING);
 #endif
