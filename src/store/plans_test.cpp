@@ -1,14 +1,12 @@
 // store/plans_test.cpp — the common questions are answered from indexes: the database's own plan for each statement has
-// no pass over all jobs or steps. On a SQLite file, or on the empty database that FLURM_TEST_DATABASE names
-// ("mysql HOST PORT NAME USER PASSWORD"; tests/real-clients/test_query_plans.py).
+// no pass over all jobs or steps. tests/real-clients/test_query_plans.py runs it on the other databases.
 #include <algorithm>
-#include <cstdlib>
-#include <filesystem>
-#include <sstream>
+#include <optional>
 
 #include "fmt/format.h"
 #include "gtest/gtest.h"
 #include "store/migrations.hpp"
+#include "store/scratch_database.hpp"
 #include "store/store.hpp"
 
 namespace flurm::store {
@@ -32,17 +30,7 @@ std::string text(const Value& value) {
 class Plans : public ::testing::Test {
  protected:
   static void SetUpTestSuite() {
-    if (const char* place = std::getenv("FLURM_TEST_DATABASE")) {
-      std::istringstream words(place);
-      std::string kind;
-      words >> kind >> place_.host >> place_.port >> place_.name >> place_.user >> place_.password;
-      place_.kind = kind == "pgsql" ? Place::Kind::pgsql : Place::Kind::mysql;
-    } else {
-      char folder[] = "/tmp/flurm-plans-XXXXXX";
-      ASSERT_TRUE(mkdtemp(folder));
-      folder_ = folder;
-      place_.path = folder_ + "/a.sqlite";
-    }
+    place_ = database_.emplace().place();
     Session session(place_);
     migrate(session);
     session.begin();
@@ -63,9 +51,7 @@ class Plans : public ::testing::Test {
     else
       session.execute("ANALYZE");
   }
-  static void TearDownTestSuite() {
-    if (!folder_.empty()) std::filesystem::remove_all(folder_);
-  }
+  static void TearDownTestSuite() { database_.reset(); }
 
   static void fill(Writer& writer, std::uint32_t i) {
     acct::Job job;
@@ -123,7 +109,7 @@ class Plans : public ::testing::Test {
     return true;
   }
 
-  inline static std::string folder_;
+  inline static std::optional<test::ScratchDatabase> database_;
 
  protected:
   inline static Place place_;

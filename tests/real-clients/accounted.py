@@ -13,6 +13,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import tempfile
 import unittest
 
 import cluster
@@ -116,6 +117,23 @@ class PostgreSql:
         if self.process:
             self.process.send_signal(signal.SIGINT)  # ends its children, too
             self.process.wait()
+
+
+def store_test(suite, database):
+    """Runs a suite of src/store's unit tests on a new MariaDb or PostgreSql."""
+    built = os.environ.get("FLURM_BIN") or os.path.join(FOLDER, "../../build/dev/bin")
+    with tempfile.TemporaryDirectory(prefix="flurm-store-") as folder:
+        os.chmod(folder, 0o755)
+        server = database(folder + "/database")
+        try:
+            server.start()
+            named = f"{'mysql' if database is MariaDb else 'pgsql'} 127.0.0.1 {server.port} acct slurm slurm"
+            done = subprocess.run([built + "/../tests/store_test", f"--gtest_filter={suite}.*"], capture_output=True, text=True,
+                                  env=os.environ | {"FLURM_TEST_DATABASE": named})
+        finally:
+            server.stop()
+    if done.returncode != 0 or f"OK ] {suite}." not in done.stdout:
+        raise AssertionError(done.stdout[-5000:] + done.stderr[-1000:])
 
 
 class Accounted(Cluster):

@@ -2,7 +2,7 @@
 
 import unittest
 
-from accounted import Accounted, MariaDb
+from accounted import Accounted, MariaDb, PostgreSql, store_test
 from cluster import kill, main
 
 # What a death between two statements leaves, and whether what was kept is still there.
@@ -22,6 +22,12 @@ class OnMariaDb(Accounted):
 
 
 class InterruptedUpgrade(unittest.TestCase):
+    def test_behind_each_statement_on_mariadb(self):
+        store_test("Migrations", MariaDb)
+
+    def test_behind_each_statement_on_postgresql(self):
+        store_test("Migrations", PostgreSql)
+
     def test_it_goes_on(self):
         with OnMariaDb() as c:
             c.sacctmgr("add", "account", "science")
