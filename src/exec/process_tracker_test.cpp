@@ -3,6 +3,7 @@
 #include "exec/process_tracker.hpp"
 
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -222,6 +223,19 @@ TEST(ProcessTable, names_with_brackets_are_read) {
   EXPECT_EQ(self->parent, getppid());
   EXPECT_GT(self->rss_bytes, 1000u);
   EXPECT_FALSE(process_info(-5));
+}
+
+TEST(ProcessTable, tells_on_which_cpu_a_process_ran) {
+  cpu_set_t allowed;
+  ASSERT_EQ(sched_getaffinity(0, sizeof allowed, &allowed), 0);
+  for (unsigned cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
+    if (!CPU_ISSET(cpu, &allowed)) continue;
+    cpu_set_t one{};
+    CPU_SET(cpu, &one);
+    ASSERT_EQ(sched_setaffinity(0, sizeof one, &one), 0);
+    EXPECT_EQ(process_info(getpid())->cpu, cpu);
+  }
+  ASSERT_EQ(sched_setaffinity(0, sizeof allowed, &allowed), 0);
 }
 
 }  // namespace

@@ -5,11 +5,13 @@ there; this needs root. Ends with 77, and the reason, for another user."""
 
 import os
 import re
+import struct
 import subprocess
 import sys
 import unittest
 
 import debian13
+import frames
 from cluster import Cluster, is_root, kill, main, need_slurms_nodes, wait_for
 
 ENTER = """
@@ -108,6 +110,21 @@ class Configless(unittest.TestCase):
                                                               "--conf-server", server_of(self.c)))
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("Invalid user id", done.stderr)
+
+
+class Password(unittest.TestCase):
+    def test_a_client_does_not_get_it(self):
+        with Cluster(1, "SlurmctldParameters=enable_configless\n") as c:
+            with open(c.dir + "/etc/acct_gather.conf", "w") as file:
+                file.write("ProfileInfluxDBPass=for-nodes-only\n")
+            c.run("scontrol", "reconfigure")
+
+            def files(user, as_node):
+                return frames.ask(c, 2015, struct.pack(">I", as_node), user)[1]  # REQUEST_CONFIG
+
+            wait_for(lambda: b"for-nodes-only" in files("root", True), 20, "the file for nodes")
+            self.assertIn(b"SlurmctldPort=", files("nobody", False))
+            self.assertNotIn(b"for-nodes-only", files("nobody", False))
 
 
 class LoginShell(unittest.TestCase):

@@ -41,6 +41,11 @@ class LongTexts(ClusterTest):
         with bystander.is_served_meanwhile(self.c):
             self.try_each()
 
+    def test_more_dependencies_than_fit_into_an_argument(self):
+        script = "#!/bin/sh\n#SBATCH -d afterany:" + ":".join(map(str, range(100_000, 160_000))) + "\n"
+        with bystander.is_served_meanwhile(self.c):
+            self.assertIn("too long", self.c.refused("sbatch", stdin=script))
+
     def try_each(self):
         self.c.run("scontrol", "update", "node=n[1-3]", "availablefeatures=red", "activefeatures=red")
         self.c.submit("-H")

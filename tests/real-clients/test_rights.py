@@ -5,6 +5,7 @@ import pwd
 import re
 import shlex
 import struct
+import subprocess
 import unittest
 
 import frames
@@ -62,6 +63,12 @@ RIGHTS = (
     ("report_script", DAEMONS),
     ("scontrol reconfigure", ADMINISTRATORS),
 )
+
+# Partitions that do not take a job of this user's, in the account home.
+CLOSED = (("AllowGroups=root", USERS["owner"]), ("AllocNodes=elsewhere", USERS["owner"]),
+          ("RootOnly=YES", USERS["owner"]), ("ReqResv=YES", USERS["owner"]), ("DisableRootJobs=YES", "root"),
+          ("AllowAccounts=far", USERS["owner"]), ("DenyAccounts=home", USERS["owner"]),
+          ("AllowQos=high", USERS["owner"]), ("DenyQos=normal", USERS["owner"]))
 
 REFUSALS = re.compile(r"permission denied|Invalid user id|Invalid --nice|only allowed for admins", re.I)
 REFUSING_CODES = {2002, 2010}  # ESLURM_ACCESS_DENIED, ESLURM_USER_ID_MISSING
@@ -216,6 +223,54 @@ class OfFlurmctld(OfSlurmctld):
         self.c.run("scontrol", "hold", f"{array}_1")
         self.c.run("scontrol", "hold", array, user=USERS["owner"])
         self.assertEqual(dict(self.c.squeue("%K %r", "-r", "-j", array)), {"1": "JobHeldAdmin", "2": "JobHeldUser"})
+
+
+class Guarded(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        extra = "PrivateData=reservations\nEnforcePartLimits=ALL\nPriorityType=priority/multifactor\n"
+        extra += "".join(f"PartitionName=closed{number} Nodes=n1 {key}\n" for number, (key, _) in enumerate(CLOSED))
+        cls.c = c = cls.enterClassContext(Accounted(1, extra, "associations,qos", ours=True))
+        c.sacctmgr("add", "qos", "high")
+        c.sacctmgr("add", "account", "home,far")
+        c.sacctmgr("add", "user", USERS["stranger"], "account=far")
+        c.sacctmgr("add", "user", USERS["owner"], "account=home")
+        wait_for(lambda: c.try_run("sbatch", "-H", "--wrap=true", user=USERS["owner"]).returncode == 0, 60, "the users")
+
+    def test_an_update_opens_no_partition_that_refuses_a_submission(self):
+        for number, (key, user) in enumerate(CLOSED):
+            with self.subTest(key):
+                self.c.refused("sbatch", "-H", "-p", f"closed{number}", "--wrap=true", user=user)
+                job = self.c.submit("-H", user=user)
+                for partitions in (f"closed{number}", f"debug,closed{number}"):
+                    self.c.try_run("scontrol", "update", "job=" + job, "partition=" + partitions, user=user)
+                    self.assertEqual(self.c.job(job)["Partition"], "debug")
+
+    def test_users_set_no_triggers_unless_the_site_says_so(self):
+        trigger = ("strigger", "--set", "--node", "--down", "--program=/bin/true")
+        self.assertRegex(self.c.refused(*trigger, user=USERS["owner"]), REFUSALS)
+        self.c.run(*trigger)
+
+    def claiming(self, *claims):
+        program = self.c.folder + "/claiming_client"
+        source = pathlib.Path(__file__).with_name("claiming_client.c")
+        subprocess.run(["cc", "-o", program, source, "-lslurm"], check=True)
+        return self.c.try_run(program, *claims, user=USERS["owner"])
+
+    def test_a_program_does_not_choose_its_machine(self):
+        self.assertIn("permission denied", self.claiming("closed1", "elsewhere", 0, 1, 0).stderr)
+
+    def test_a_program_does_not_choose_its_priority(self):
+        usual = self.c.job(self.c.submit("--begin=now+1day", user=USERS["owner"]))
+        claimed = self.c.job(self.claiming("debug", "here", 50_000, 70_000, 3).stdout.strip())
+        self.assertEqual((claimed["Priority"], claimed["Restarts"]), (usual["Priority"], "0"))
+
+    def test_a_private_reservation_is_shown_to_users_of_its_account(self):
+        self.c.run("scontrol", "create", "reservationname=r", "start=now+2day", "duration=1", "accounts=home",
+                   "nodes=n1")
+        for role, sees in (("owner", True), ("stranger", False)):
+            shown = self.c.try_run("scontrol", "show", "reservation", user=USERS[role]).stdout
+            self.assertEqual("ReservationName=r" in shown, sees, role)
 
 
 if __name__ == "__main__":
