@@ -2,12 +2,19 @@
 #include "exec/environment.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace flurm::exec {
 namespace {
 
 bool is_named(std::string_view entry, std::string_view name) {
   return entry.size() > name.size() && entry[name.size()] == '=' && entry.starts_with(name);
+}
+
+/// Empty where there is no '='.
+std::string_view name_of(std::string_view entry) {
+  const auto equals = entry.find('=');
+  return equals == std::string_view::npos ? std::string_view{} : entry.substr(0, equals);
 }
 
 }  // namespace
@@ -35,17 +42,45 @@ void Environment::unset(std::string_view name) {
   if (auto it = find(name); it != entries_.end()) entries_.erase(it);
 }
 
+void Environment::unset_if(const std::function<bool(std::string_view)>& is_meant) {
+  std::erase_if(entries_, [&](const std::string& entry) { return is_meant(name_of(entry)); });
+}
+
 void Environment::merge(const std::vector<std::string>& entries) {
+  constexpr std::size_t kFew = 8;  // to look for each of them is quicker than to sort all
+  const bool few = entries.size() <= kFew;
   for (const std::string& entry : entries) {
-    const auto equals = entry.find('=');
-    if (equals == std::string::npos || equals == 0) continue;
-    set(std::string_view(entry).substr(0, equals), std::string_view(entry).substr(equals + 1));
+    const std::string_view name = name_of(entry);
+    if (name.empty()) continue;
+    if (few)
+      set(name, std::string_view(entry).substr(name.size() + 1));
+    else
+      entries_.push_back(entry);
   }
+  if (!few) drop_repeats();
+}
+
+/// A name keeps its first place and its last value. By sorting, since names can be chosen so that their hashes are alike.
+void Environment::drop_repeats() {
+  std::vector<std::pair<std::string_view, std::size_t>> places;
+  places.reserve(entries_.size());
+  for (const std::string& entry : entries_) places.emplace_back(name_of(entry), places.size());
+  std::ranges::sort(places);
+  for (auto first = places.begin(); first != places.end();) {
+    const auto end = std::find_if(first + 1, places.end(), [&](const auto& each) { return each.first != first->first; });
+    for (auto later = first + 1; later != end; ++later)
+      entries_[first->second] = std::exchange(entries_[later->second], {});
+    first = end;
+  }
+  std::erase(entries_, std::string());
 }
 
 void Environment::merge_harmless(const std::vector<std::string>& entries) {
   constexpr std::string_view kPrefix = "SPANK_";
-  for (const std::string& entry : entries) merge({entry.starts_with(kPrefix) ? entry : std::string(kPrefix) + entry});
+  std::vector<std::string> harmless = entries;
+  for (std::string& entry : harmless)
+    if (!entry.starts_with(kPrefix)) entry.insert(0, kPrefix);
+  merge(harmless);
 }
 
 std::optional<std::string_view> Environment::get(std::string_view name) const {

@@ -1,5 +1,6 @@
 // exec/environment.hpp — a process environment as an ordered list of NAME=VALUE.
 #pragma once
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -7,8 +8,8 @@
 
 namespace flurm::exec {
 
-/// Keeps the order in which names first appeared; a name occurs once. Look-up is linear: environments are small
-/// and built once per task.
+/// Keeps the order in which names first appeared; a name occurs once. Look-up is linear, and users
+/// choose how many variables there are: a list of theirs goes to merge() or unset_if(), never to set() or unset() in a loop.
 class Environment {
  public:
   Environment() = default;
@@ -19,6 +20,8 @@ class Environment {
   /// Sets `name` only where it is not there yet.
   void set_default(std::string_view name, std::string_view value);
   void unset(std::string_view name);
+  /// Those for whose name `is_meant` is true.
+  void unset_if(const std::function<bool(std::string_view)>& is_meant);
   void merge(const std::vector<std::string>& entries);
   /// What users chose, for programs that run as root: every name begins with SPANK_, or is made to.
   void merge_harmless(const std::vector<std::string>& entries);
@@ -30,6 +33,8 @@ class Environment {
 
  private:
   std::vector<std::string>::iterator find(std::string_view name);
+  void drop_repeats();
+
   std::vector<std::string> entries_;
 };
 

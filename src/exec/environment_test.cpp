@@ -14,6 +14,18 @@ TEST(Environment, set_replaces_in_place) {
   EXPECT_EQ(env.entries(), (std::vector<std::string>{"A=3", "AB=", "C=="}));
 }
 
+TEST(Environment, a_long_list_is_merged_as_one_variable_after_the_other) {
+  std::vector<std::string> entries{"no equals", "=x"};
+  Environment singly({"V7=first"}), at_once = singly;
+  for (int i = 0; i < 500; ++i) {
+    const std::string name = "V" + std::to_string(i * i % 101), value = std::to_string(i);
+    entries.push_back(name + "=" + value);
+    singly.set(name, value);
+  }
+  at_once.merge(entries);
+  EXPECT_EQ(at_once.entries(), singly.entries());
+}
+
 TEST(Environment, get_and_unset_match_the_whole_name) {
   Environment env({"AB=2", "A=1"});
   EXPECT_EQ(env.get("A"), "1");

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <climits>
 
 #include "fmt/format.h"
 
@@ -70,7 +71,7 @@ bool append_value(std::string& out, char letter, unsigned width, const OutputNam
       out += names.user;
       break;
     case 'x':
-      out += names.job_name;
+      out += names.job_name.substr(0, PATH_MAX);
       break;
     default:
       return false;
@@ -78,9 +79,10 @@ bool append_value(std::string& out, char letter, unsigned width, const OutputNam
   return true;
 }
 
+/// Ends where the name is too long for any file, which open() then says.
 std::string expand_percents(std::string_view pattern, const OutputNames& names) {
   std::string out;
-  for (std::size_t i = 0; i < pattern.size();) {
+  for (std::size_t i = 0; i < pattern.size() && out.size() < PATH_MAX;) {
     if (pattern[i] != '%') {
       out.push_back(pattern[i++]);
       continue;

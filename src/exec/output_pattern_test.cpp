@@ -18,6 +18,13 @@ OutputNames array_task() {
   return names;
 }
 
+TEST(OutputPattern, a_name_that_no_file_can_have_is_not_made_whole) {
+  const std::string long_name(100'000, 'x');
+  OutputNames names = array_task();
+  names.job_name = long_name;
+  EXPECT_EQ(expand_output_pattern("/%x%x%x", names), "/" + long_name.substr(0, 4096));
+}
+
 TEST(OutputPattern, every_letter) {
   const OutputNames names = array_task();
   // Recorded from a real array task: arr_%A_%4a_%j_%x_%N_%n_%s_%t_%u_%J_%%_.out

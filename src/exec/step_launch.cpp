@@ -186,6 +186,7 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("names", codec::present_u8(m.names), codec::since(7));
   ar("locked_memory", m.locked_memory, codec::since(7));
   ar("limit_adopted", m.limit_adopted, codec::since(7));
+  ar("arguments", m.arguments, codec::since(7));
 }
 
 Result<StepLaunch> unpack_launch(std::string_view body) { return unpack_greeting<StepLaunch>(body); }

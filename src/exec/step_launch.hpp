@@ -29,8 +29,8 @@ struct TaskStream {
 
 struct TaskLaunch {
   std::uint32_t global_id = 0;
-  std::vector<std::string> argv;
-  std::vector<std::string> env;  ///< in addition to the step's
+  std::vector<std::string> argv;  ///< the step's arguments follow
+  std::vector<std::string> env;   ///< in addition to the step's
   TaskStream in, out, err;
   std::vector<std::uint64_t> cpus;  ///< CPU n is bit n % 64 of word n / 64; empty: wherever the kernel likes
   std::string cpu_bind_report;      ///< lines for the first task's standard error, "{}" standing for the pid; or empty
@@ -142,6 +142,7 @@ struct StepLaunch {
   std::string directory;  ///< of this job in the spool: script, socket and state file go here
   std::string script;     ///< text of the batch script; becomes <directory>/slurm_script
   std::vector<std::string> env;
+  std::vector<std::string> arguments;  ///< of all tasks, behind their own
   std::string work_dir;
   bool append = false;
   LockedMemory locked_memory = LockedMemory::none;

@@ -73,11 +73,13 @@ void set_default_signals() {
 /// The child's way from fork to exec.
 class Child {
  public:
-  Child(TaskSpec& spec, int report_fd) : spec_(spec), env_(spec.env), report_fd_(report_fd) {}
+  Child(const TaskSpec& spec, OfAllTasks& of_all, int report_fd)
+      : spec_(spec), arguments_(of_all.arguments), env_(of_all.env), report_fd_(report_fd) {}
 
   [[noreturn]] void run(ProcessTracker& tracker) {
     set_default_signals();  // at once: a signal to end the step must end it, also while a file is being opened
     take_place();
+    env_.merge(spec_.env.entries());
     (void)tracker_join(tracker);
     if (spec_.nice) (void)setpriority(PRIO_PROCESS, 0, *spec_.nice);
     if (geteuid() == 0) (void)write_kernel_file("/proc/self/oom_score_adj", "0");
@@ -245,6 +247,7 @@ class Child {
     argv[0] = find_program(argv[0]);
     std::vector<char*> pointers;
     for (std::string& argument : argv) pointers.push_back(argument.data());
+    for (std::string& argument : arguments_) pointers.push_back(argument.data());
     pointers.push_back(nullptr);
     close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);  // whatever was not opened by us
     if (spec_.kept_fd >= 0) fcntl(spec_.kept_fd, F_SETFD, 0);
@@ -275,6 +278,7 @@ class Child {
   static void complain(std::string text) { write_error_line(2, text); }
 
   const TaskSpec& spec_;
+  std::vector<std::string>& arguments_;
   Environment& env_;  ///< fork has copied it; another copy would touch many pages, and each is a fault
   int report_fd_;
 };
@@ -285,7 +289,7 @@ void write_error_line(int fd, const std::string& text) {
   (void)write_all(fd, fmt::format("slurmstepd: error: {}\n", text));
 }
 
-Result<StartingTask> start_task(TaskSpec& spec, ProcessTracker& tracker) {
+Result<StartingTask> start_task(const TaskSpec& spec, OfAllTasks& of_all, ProcessTracker& tracker) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
     return fail(Errc::node_fork_failed, "socketpair: {}", std::strerror(errno));
@@ -294,7 +298,7 @@ Result<StartingTask> start_task(TaskSpec& spec, ProcessTracker& tracker) {
   fcntl(ours.get(), F_SETFL, O_NONBLOCK);
   const pid_t pid = fork();
   if (pid < 0) return fail(Errc::node_fork_failed, "fork: {}", std::strerror(errno));
-  if (pid == 0) Child(spec, theirs.get()).run(tracker);
+  if (pid == 0) Child(spec, of_all, theirs.get()).run(tracker);
   // Here as well as there: whoever comes first, the group exists before the next task wants to join it.
   if (spec.group) setpgid(pid, *spec.group == 0 ? pid : *spec.group);
   return StartingTask{pid, std::move(ours)};

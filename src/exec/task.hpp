@@ -25,6 +25,12 @@ class TaskHooks {
   virtual bool task_as_user(std::size_t local_id, Environment& env) = 0;
 };
 
+/// What all tasks of a step have. It may be megabytes, and only fork copies it.
+struct OfAllTasks {
+  Environment env;                     ///< a task's own variables go over it
+  std::vector<std::string> arguments;  ///< behind a task's own
+};
+
 struct TaskSpec {
   Identity user;
   std::vector<std::string> argv;  ///< argv[0]: path, or a name to be looked up in the environment's PATH
@@ -72,8 +78,8 @@ struct TaskReport {
 };
 
 /// Forks. The caller must be single-threaded; the child joins `tracker` and becomes the user before it touches any
-/// path. Only the child changes `spec`. Errors: node_fork_failed.
-Result<StartingTask> start_task(TaskSpec& spec, ProcessTracker& tracker);
+/// path. Only the child changes `of_all`. Errors: node_fork_failed.
+Result<StartingTask> start_task(const TaskSpec& spec, OfAllTasks& of_all, ProcessTracker& tracker);
 
 /// A traced task has stopped, with this wait status: lets go of it so that it stays stopped for a debugger.
 void wait_for_debugger(pid_t task, int wait_status);

@@ -44,7 +44,8 @@ class TaskTest : public testing::Test {
   /// Runs the task to its end; the wait status, or the error it reported.
   Result<int> run() {
     SessionTracker tracker;
-    FLURM_TRY(StartingTask task, start_task(spec_, tracker));
+    OfAllTasks nothing;
+    FLURM_TRY(StartingTask task, start_task(spec_, nothing, tracker));
     std::optional<Error> error;
     while (true) {
       pollfd ready{task.report.get(), POLLIN, 0};

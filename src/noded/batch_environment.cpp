@@ -3,6 +3,7 @@
 #include "noded/batch_environment.hpp"
 
 #include <algorithm>
+#include <map>
 #include <numeric>
 
 #include "base/hostlist.hpp"
@@ -44,15 +45,11 @@ std::vector<std::uint16_t> tasks_by_list(std::string_view list) {
   std::vector<std::uint16_t> tasks;
   const auto named = expand_hosts(list);
   if (!named) return tasks;
-  std::vector<std::string> seen;
+  std::map<std::string_view, std::size_t> places;
   for (const std::string& host : *named) {
-    const auto at = std::ranges::find(seen, host);
-    if (at == seen.end()) {
-      seen.push_back(host);
-      tasks.push_back(1);
-    } else {
-      ++tasks[static_cast<std::size_t>(at - seen.begin())];
-    }
+    const auto [at, is_new] = places.try_emplace(host, tasks.size());
+    if (is_new) tasks.push_back(0);
+    ++tasks[at->second];
   }
   return tasks;
 }

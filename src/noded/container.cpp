@@ -5,10 +5,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <iterator>
 #include <optional>
+#include <utility>
 
 #include "base/log.hpp"
 #include "exec/as_user.hpp"
@@ -196,6 +199,7 @@ Result<void> put_in_container(exec::StepLaunch& plan, const std::string& bundle,
   }
   exec::Environment env(plan.env);
   env.merge(task.env);
+  std::ranges::move(std::exchange(plan.arguments, {}), std::back_inserter(task.argv));
   std::string environment;
   for (const std::string& entry : env.entries()) environment.append(entry).push_back('\0');
   FLURM_TRY(const ContainerConfig config,

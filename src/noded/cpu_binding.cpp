@@ -184,8 +184,9 @@ class Binder {
     }
     Binding binding{.type = type_, .list = order_.cpu_bind, .cpus = {}};
     if (by_list && !specialized) FLURM_TRY_VOID(stay_inside(allowed, binding));
+    const std::vector<std::string_view> items = split(binding.list);
     for (std::size_t task = 0; task < tasks_; ++task) {
-      FLURM_TRY(Cpus cpus, cpus_asked_for(binding.list, task));
+      FLURM_TRY(Cpus cpus, cpus_asked_for(items, task));
       binding.cpus.push_back(type_ & cpu_bind_none ? std::vector<std::uint64_t>{} : words(cpus));
     }
     return binding;
@@ -216,7 +217,7 @@ class Binder {
   }
 
   /// Tasks beyond the list begin it anew.
-  Result<Cpus> cpus_asked_for(const std::string& list, std::size_t task) const {
+  Result<Cpus> cpus_asked_for(const std::vector<std::string_view>& items, std::size_t task) const {
     Cpus cpus(size_);
     if (type_ & cpu_bind_none) return cpus;
     if (type_ & cpu_bind_rank) {
@@ -227,7 +228,6 @@ class Binder {
       add_numa_node(cpus, task);
       return cpus;
     }
-    const auto items = split(list);
     if (items.empty()) return fail(Errc::node_cpu_bind, "No list provided to --cpu-bind");
     const std::string_view item = items[task % items.size()];
     if (type_ & (cpu_bind_mask | cpu_bind_ldmask)) {

@@ -123,19 +123,21 @@ std::uint32_t number_at(std::string_view text) {
   return value;
 }
 
-/// "0*2,1": what stands for the task of that number; the list begins again at its end.
-std::string_view part_for(std::string_view list, std::uint32_t task) {
-  const std::vector<std::string_view> parts = conf::split_list(list);
-  std::uint64_t sum = 0;
-  std::vector<std::uint64_t> ends;
-  for (std::string_view part : parts) {
+/// "0*2,1"
+std::vector<GpuBinding::Run> runs_of(std::string_view list) {
+  std::vector<GpuBinding::Run> runs;
+  std::uint64_t tasks = 0;
+  for (std::string_view part : conf::split_list(list)) {
     const std::size_t star = part.find('*');
-    sum += std::max(star == part.npos ? 1 : number_at(part.substr(star + 1)), 1u);
-    ends.push_back(sum);
+    tasks += std::max(star == part.npos ? 1 : number_at(part.substr(star + 1)), 1u);
+    runs.push_back({.value = number_at(part), .end = tasks});
   }
-  if (sum == 0) return {};
-  const auto at = std::ranges::upper_bound(ends, task % sum) - ends.begin();
-  return parts[static_cast<std::size_t>(at)].substr(0, parts[static_cast<std::size_t>(at)].find('*'));
+  return runs;
+}
+
+/// The list begins again at its end.
+std::uint32_t value_for(const std::vector<GpuBinding::Run>& list, std::uint32_t task) {
+  return list.empty() ? 0 : std::ranges::upper_bound(list, task % list.back().end, {}, &GpuBinding::Run::end)->value;
 }
 
 /// The devices that a task may use.
@@ -171,10 +173,10 @@ std::vector<bool> usable(const GpuBinding& binding, const GresHeld& held, std::u
         out[own[i]] = true;
       break;
     case How::map:
-      allow(number_at(part_for(binding.list, local_id)));
+      allow(value_for(binding.list, local_id));
       break;
     case How::mask: {
-      const std::uint32_t mask = number_at(part_for(binding.list, local_id));
+      const std::uint32_t mask = value_for(binding.list, local_id);
       for (std::uint32_t i = 0; i < 32; ++i)
         if (mask >> i & 1) allow(i);
       break;
@@ -282,10 +284,10 @@ GpuBinding parse_gpu_binding(std::uint16_t accel_bind_type, std::string_view tre
     out.how = How::closest;
   } else if (starts("map:") || starts("map_gpu:")) {
     out.how = How::map;
-    out.list = tres_bind;
+    out.list = runs_of(tres_bind);
   } else if (starts("mask:") || starts("mask_gpu:")) {
     out.how = How::mask;
-    out.list = tres_bind;
+    out.list = runs_of(tres_bind);
   } else if (starts("per_task:")) {
     out.how = How::per_task;
     out.number = number_at(tres_bind);

@@ -46,7 +46,11 @@ void set_script_gres(exec::Environment& env, std::span<const GresHeld> held);
 struct GpuBinding {
   enum class How : std::uint8_t { none, closest, single, per_task, map, mask } how = How::none;
   std::uint32_t number = 1;  ///< of tasks for a device (single), or of devices for a task
-  std::string list;          ///< of map and mask
+  struct Run {
+    std::uint32_t value = 0;  ///< a device, or a mask of them
+    std::uint64_t end = 0;    ///< the first task that it is not for
+  };
+  std::vector<Run> list;  ///< of map and mask
   bool verbose = false;
 };
 GpuBinding parse_gpu_binding(std::uint16_t accel_bind_type, std::string_view tres_bind);

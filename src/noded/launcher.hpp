@@ -57,7 +57,7 @@ class Launcher {
   io::Task<void> run_prolog(NodeJobPtr job);
   io::Task<Errc> prolog_before_launch(NodeJobPtr job);
   io::Task<Errc> abort_earlier_run(std::uint32_t job_id, std::uint32_t restart_count);
-  io::Task<Errc> check_step(wire::LaunchTasks order, std::uint32_t uid);
+  io::Task<Errc> check_step(const wire::LaunchTasks& order, std::uint32_t uid);
   io::Task<Result<void>> start_tasks(NodeJobPtr job, wire::LaunchTasks order, StepPlace place, std::uint16_t version);
   io::Task<Errc> start_extern_step(NodeJobPtr job, std::optional<exec::StepX11> x11);
   io::Task<Result<exec::StepLaunch>> in_container(exec::StepLaunch plan, std::string bundle);

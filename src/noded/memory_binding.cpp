@@ -5,7 +5,6 @@
 #include <charconv>
 
 #include "base/bitmap.hpp"
-#include "conf/lines.hpp"
 #include "fmt/format.h"
 #include "noded/step_environment.hpp"
 
@@ -21,17 +20,11 @@ Bitmap nodes_of(const std::vector<std::uint64_t>& cpus, const CpuMap& map, std::
   return nodes;
 }
 
-/// The task's part of a list that is gone through again and again.
-std::string_view part_of(std::string_view list, std::uint32_t local_id) {
-  const auto parts = conf::split_list(list);
-  return parts.empty() ? std::string_view{} : parts[local_id % parts.size()];
-}
-
-Result<Bitmap> chosen(std::uint16_t type, std::string_view list, const MemoryTask& task, std::uint32_t step_cpus,
-                      const CpuMap& map, std::size_t count) {
+Result<Bitmap> chosen(std::uint16_t type, std::span<const std::string_view> list, const MemoryTask& task,
+                      std::uint32_t step_cpus, const CpuMap& map, std::size_t count) {
   if (type & mem_bind_local) return nodes_of(task.cpus, map, count);
   Bitmap nodes(count);
-  std::string_view part = part_of(list, task.local_id);
+  std::string_view part = list.empty() ? std::string_view{} : list[task.local_id % list.size()];
   if (type & mem_bind_mask) {
     auto mask = Bitmap::from_hex(part, count);
     if (!mask || mask->none())
@@ -63,7 +56,7 @@ std::string_view word_of(std::uint16_t type) {
 
 }  // namespace
 
-Result<MemoryBinding> bind_memory(std::uint16_t type, std::string_view list, const MemoryTask& task,
+Result<MemoryBinding> bind_memory(std::uint16_t type, std::span<const std::string_view> list, const MemoryTask& task,
                                   std::uint32_t step_cpus, const CpuMap& map, const std::string& host_name) {
   const std::size_t count = map.numa_node.empty() ? 1 : std::size_t{std::ranges::max(map.numa_node)} + 1;
   const bool binds = type & (mem_bind_rank | mem_bind_local | mem_bind_map | mem_bind_mask);

@@ -1,6 +1,7 @@
 // noded/memory_binding.hpp — srun --mem-bind: which NUMA nodes a task takes its memory from.
 #pragma once
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,7 +25,7 @@ struct MemoryBinding {
 
 /// type: bits of MemBind; list: of nodes or masks, one for each task. step_cpus: of the step on this node. Errors:
 /// einval (a node that is not there). (slurm 22.05 plugins/task/affinity/numa.c)
-Result<MemoryBinding> bind_memory(std::uint16_t type, std::string_view list, const MemoryTask& task,
+Result<MemoryBinding> bind_memory(std::uint16_t type, std::span<const std::string_view> list, const MemoryTask& task,
                                   std::uint32_t step_cpus, const CpuMap& map, const std::string& host_name);
 
 }  // namespace flurm::noded

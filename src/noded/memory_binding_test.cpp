@@ -1,4 +1,5 @@
 // noded/memory_binding_test.cpp — tasks get the NUMA nodes that --mem-bind names, on a machine of four.
+#include "conf/lines.hpp"
 #include "noded/memory_binding.hpp"
 
 #include <gtest/gtest.h>
@@ -13,7 +14,8 @@ const CpuMap kMachine{.system_number = {0, 1, 2, 3, 4, 5, 6, 7}, .numa_node = {0
 std::vector<std::uint64_t> nodes(std::uint16_t type, std::string_view list, std::uint32_t local_id,
                                  std::vector<std::uint64_t> cpus = {}) {
   const auto binding =
-      bind_memory(type, list, {.local_id = local_id, .global_id = 9, .cpus = std::move(cpus)}, 8, kMachine, "n1");
+      bind_memory(type, conf::split_list(list), {.local_id = local_id, .global_id = 9, .cpus = std::move(cpus)}, 8,
+                  kMachine, "n1");
   return binding ? binding->nodes : std::vector<std::uint64_t>{~std::uint64_t{0}};
 }
 const std::vector<std::uint64_t> kRefused{~std::uint64_t{0}};
@@ -40,8 +42,8 @@ TEST(MemoryBinding, RefusesNodesThatAreNotThere) {
 
 TEST(MemoryBinding, SaysWhatItDoes) {
   const auto said = [](int type) {
-    return bind_memory(static_cast<std::uint16_t>(type), "1", {.local_id = 1, .global_id = 9, .cpus = {}}, 8, kMachine,
-                       "n1")
+    return bind_memory(static_cast<std::uint16_t>(type), conf::split_list("1"),
+                       {.local_id = 1, .global_id = 9, .cpus = {}}, 8, kMachine, "n1")
         ->report;
   };
   EXPECT_EQ(said(mem_bind_map), "");

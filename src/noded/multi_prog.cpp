@@ -86,8 +86,7 @@ Result<std::vector<std::string>> words_of(std::string_view text, std::uint32_t r
 
 }  // namespace
 
-Result<std::vector<std::string>> multi_prog_command(std::string_view text, std::uint32_t rank,
-                                                    std::span<const std::string> arguments) {
+Result<std::vector<std::string>> multi_prog_command(std::string_view text, std::uint32_t rank) {
   while (!text.empty()) {
     const std::string whole = next_line(text);
     std::string_view line = whole;
@@ -97,9 +96,7 @@ Result<std::vector<std::string>> multi_prog_command(std::string_view text, std::
     if (blank == std::string_view::npos) return fail(Errc::einval, "Invalid MPMD configuration line: {}", line);
     const auto place = place_in(line.substr(0, blank), rank);
     if (!place) continue;
-    FLURM_TRY(std::vector<std::string> words, words_of(line.substr(blank), rank, *place));
-    words.insert(words.end(), arguments.begin(), arguments.end());
-    return words;
+    return words_of(line.substr(blank), rank, *place);
   }
   return fail(Errc::einval, "Program for task rank {} not specified.", rank);
 }

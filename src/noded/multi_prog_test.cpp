@@ -15,8 +15,8 @@ constexpr std::string_view kConfiguration =
     " more\n"
     "* true\n";
 
-std::string command(std::uint32_t rank, std::vector<std::string> arguments = {}) {
-  const auto words = multi_prog_command(kConfiguration, rank, arguments);
+std::string command(std::uint32_t rank) {
+  const auto words = multi_prog_command(kConfiguration, rank);
   if (!words) return "error: " + words.error().text;
   std::string text;
   for (const std::string& word : *words) text += "[" + word + "]";
@@ -35,14 +35,12 @@ TEST(MultiProg, puts_in_rank_and_place) {
   EXPECT_EQ(command(3), "[echo][offset:1][more]");
 }
 
-TEST(MultiProg, arguments_for_all_come_last) { EXPECT_EQ(command(2, {"x", "y z"}), "[hostname][-s][x][y z]"); }
-
 TEST(MultiProg, what_cannot_be_understood_is_refused) {
-  EXPECT_FALSE(multi_prog_command("", 0, {}));
-  EXPECT_FALSE(multi_prog_command("1 true\n", 0, {}));
-  EXPECT_FALSE(multi_prog_command("0\n", 0, {}));
-  EXPECT_FALSE(multi_prog_command("0 echo 'open\n", 0, {}));
-  EXPECT_FALSE(multi_prog_command("9-1,x,-,99999999999 true\n", 3, {}));
+  EXPECT_FALSE(multi_prog_command("", 0));
+  EXPECT_FALSE(multi_prog_command("1 true\n", 0));
+  EXPECT_FALSE(multi_prog_command("0\n", 0));
+  EXPECT_FALSE(multi_prog_command("0 echo 'open\n", 0));
+  EXPECT_FALSE(multi_prog_command("9-1,x,-,99999999999 true\n", 3));
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 namespace flurm::noded {
 namespace {
 
-constexpr std::uint64_t kFirstPauseMs = 5, kLongestPauseMs = 500, kGiveUpMs = 120'000;
+constexpr std::uint64_t kFirstParcelPauseMs = 5, kLongestPauseMs = 500, kGiveUpMs = 120'000;
 
 }  // namespace
 
@@ -38,7 +38,7 @@ io::Task<bool> PmixForwarder::deliver_one(Route route, exec::StepParcel parcel) 
   const exec::StepKey& step = route.first->state().key;
   const wire::ForwardData message{.address = node_.setup.config.slurmd_spooldir + "/" + exec::pmi_socket_name(step),
                                   .data = codec::pack(parcel, exec::kStepProtocol)};
-  std::uint64_t pause_ms = kFirstPauseMs;
+  std::uint64_t pause_ms = kFirstParcelPauseMs;
   for (const auto end = io::Deadline::in_ms(kGiveUpMs); end.left_ms() > 0 && !route.first->over();) {
     auto asking = node_.nodes.ask(parcel.node, Outgoing::of(wire::MsgType::REQUEST_FORWARD_DATA, message));
     const auto code = co_await asking;

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <span>
 
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
@@ -322,6 +321,11 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
   take_shell_settings(plan, env, settings, config);
   plan.env = env.entries();
 
+  const bool multi_prog = order.flags & wire::launch_multi_prog;
+  if (multi_prog && order.argv.size() < 2) return fail(Errc::einval, "no --multi-prog configuration");
+  const auto arguments = std::ranges::next(order.argv.begin(), multi_prog ? 2 : 1, order.argv.end());
+  plan.arguments.assign(arguments, order.argv.end());
+
   exec::OutputNames names;
   names.job_id = names.array_job_id = job_id;
   names.array_task_id = kNoVal32;
@@ -349,10 +353,10 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
       const bool labels = (order.flags & wire::launch_label_io) && stream->kind == exec::StreamKind::file;
       if (labels && stream->path != "/dev/null") stream->kind = exec::StreamKind::labelled;
     }
-    task.argv = order.argv;
-    if (order.flags & wire::launch_multi_prog) {
-      if (order.argv.size() < 2) return fail(Errc::einval, "no --multi-prog configuration");
-      FLURM_TRY(task.argv, multi_prog_command(order.argv[1], global_id, std::span(order.argv).subspan(2)));
+    if (multi_prog) {
+      FLURM_TRY(task.argv, multi_prog_command(order.argv[1], global_id));
+    } else {
+      task.argv.assign(order.argv.begin(), arguments);
     }
   }
   return plan;

@@ -3,8 +3,10 @@
 
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
+#include "conf/lines.hpp"
 #include "noded/cpu_binding.hpp"
 #include "noded/gres_environment.hpp"
+#include "noded/launch_bounds.hpp"
 #include "noded/launcher.hpp"
 #include "noded/memory_binding.hpp"
 #include "noded/x11.hpp"
@@ -30,7 +32,7 @@ PrologJob prolog_facts(const wire::LaunchTasks& order) {
 }  // namespace
 
 /// What slurmd checks before a step: who asks, the credential, and that both are about this step on this node.
-io::Task<Errc> Launcher::check_step(wire::LaunchTasks order, std::uint32_t uid) {
+io::Task<Errc> Launcher::check_step(const wire::LaunchTasks& order, std::uint32_t uid) {
   const wire::Cred& cred = order.cred;
   const auto refuse = [&](std::string_view why) {
     log(Level::error, "noded.step_refused",
@@ -76,6 +78,11 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
   if (const Errc checked = co_await checking; checked != Errc::success) co_return fail(checked);
 
   const std::uint32_t job_id = order.step_id.job_id.v, step_id = order.step_id.step_id;
+  if (auto within = check_launch_bounds(order, order.tasks[rank].global_task_ids.size()); !within) {
+    log(Level::error, "noded.step_refused",
+        {{"job_id", job_id}, {"step_id", step_id}, {"uid", uid}, {"why", within.error().text}});
+    co_return within;
+  }
   date_adopted_run(job_id, order.cred.job_restart_cnt, order.cred.job_start_time);
   auto clearing = abort_earlier_run(job_id, order.cred.job_restart_cnt);
   if (const Errc cleared = co_await clearing; cleared != Errc::success) co_return fail(cleared);
@@ -205,10 +212,11 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
 /// --mem-bind, after the tasks have their CPUs.
 Result<void> Launcher::bind_memory_of(exec::StepLaunch& plan, const wire::LaunchTasks& order) const {
   if (order.mem_bind_type == 0) return {};
+  const std::vector<std::string_view> list = conf::split_list(order.mem_bind);
   for (std::size_t i = 0; i < plan.tasks.size(); ++i) {
     exec::TaskLaunch& task = plan.tasks[i];
     FLURM_TRY(MemoryBinding memory,
-              bind_memory(order.mem_bind_type, order.mem_bind,
+              bind_memory(order.mem_bind_type, list,
                           {.local_id = static_cast<std::uint32_t>(i), .global_id = task.global_id, .cpus = task.cpus},
                           order.node_cpus, node_.setup.cpus, node_.setup.facts.host_name));
     task.memory_nodes = std::move(memory.nodes);

@@ -40,11 +40,15 @@ class TaskLaunchTest : public test::NodeWorld {
     order.cred.signature = "good";
     return order;
   }
-  Errc launch_step(wire::LaunchTasks order, std::uint32_t uid) {
+  rpc::Reply answer_to(wire::LaunchTasks order, std::uint32_t uid) {
     rpc::Request made = request(MsgType::REQUEST_LAUNCH_TASKS, std::move(order), uid);
     made.peer = "127.0.0.1:5000";
     rpc::Reply reply;
     run(ask_into(*service_, std::move(made), &reply));
+    return reply;
+  }
+  Errc launch_step(wire::LaunchTasks order, std::uint32_t uid) {
+    const rpc::Reply reply = answer_to(std::move(order), uid);
     return static_cast<Errc>(codec::unpack<wire::ReturnCode>(reply.body, test::kVersion).value().return_code);
   }
   template <class M>
@@ -57,6 +61,38 @@ class TaskLaunchTest : public test::NodeWorld {
   }
   std::string file(const std::string& name) { return exec::read_file(dir_ + "/" + name, 1 << 20).value_or(""); }
 };
+
+TEST_F(TaskLaunchTest, arguments_for_all_follow_those_of_a_multi_prog_line) {
+  wire::LaunchTasks order = step(3, "");
+  order.flags |= wire::launch_multi_prog;
+  order.argv = {"programs.conf", "0 printf [\\%s] a\n1 printf <\\%s>\n", "x", "y z"};
+  EXPECT_EQ(launch_step(order, uid_), Errc::success);
+  hear(MsgType::REQUEST_STEP_COMPLETE);
+  EXPECT_EQ(file("out.0"), "[a][x][y z]");
+  EXPECT_EQ(file("out.1"), "<x><y z>");
+}
+
+TEST_F(TaskLaunchTest, as_many_variables_as_a_launch_may_bring) {
+  wire::LaunchTasks order = step(3, "");
+  order.argv = {"printenv", "V65535"};
+  while (order.env.size() < 65536) order.env.push_back(fmt::format("V{}=x", order.env.size()));
+  EXPECT_EQ(launch_step(order, uid_), Errc::success);
+  hear(MsgType::REQUEST_STEP_COMPLETE);
+  EXPECT_EQ(file("out.1"), "x\n");
+}
+
+TEST_F(TaskLaunchTest, more_than_a_launch_may_bring_is_refused) {
+  wire::LaunchTasks wordy = step(3, "true");
+  wordy.argv.resize(700'000);
+  wire::LaunchTasks rich = step(5, "true");
+  rich.env.resize(65537, "V=x");
+  for (const wire::LaunchTasks& order : {wordy, rich, step(4, "true", 20'000)}) {
+    const rpc::Reply reply = answer_to(order, uid_);
+    const auto said = codec::unpack<wire::ReturnCode2>(reply.body, test::kVersion).value();
+    EXPECT_EQ(static_cast<Errc>(said.return_code), Errc::pathname_too_long);
+    EXPECT_NE(said.err_msg.find("at most"), std::string::npos);
+  }
+}
 
 TEST_F(TaskLaunchTest, a_step_from_launch_to_acknowledged_end) {
   EXPECT_EQ(

@@ -5,6 +5,7 @@
 #include "io/clock.hpp"
 #include "io/worker.hpp"
 #include "leader/user_record.hpp"
+#include "model/bounds.hpp"
 #include "model/tres_words.hpp"
 #include "requests/handlers.hpp"
 #include "requests/job_rights.hpp"
@@ -48,13 +49,13 @@ bool out_of_time(const state::ClusterState& state, const Job& job, TimeS now) {
 Result<void> check_step_texts(const wire::JobStepCreateRequest& r) {
   for (const std::string* text : {&r.host, &r.name, &r.network, &r.features, &r.cpus_per_tres, &r.mem_per_tres,
                                   &r.tres_per_step, &r.tres_per_node, &r.tres_per_socket, &r.tres_per_task})
-    FLURM_TRY_VOID(check_length("a name or list of the step", *text, 1024));
+    FLURM_TRY_VOID(model::check_length("a name or list of the step", *text, 1024));
   for (const std::string* text : {&r.container, &r.container_id, &r.container_type, &r.cwd, &r.std_in, &r.std_out,
                                   &r.std_err, &r.exc_nodes, &r.step_het_grps, &r.tres_bind, &r.tres_freq})
-    FLURM_TRY_VOID(check_length("a text of the step", *text, kTextBytesMax));
+    FLURM_TRY_VOID(model::check_length("a text of the step", *text, model::kTextBytesMax));
   // The kernel lets a command line be longer than the others, and a list may name the node of each task.
   for (const std::string* text : {&r.submit_line, &r.node_list})
-    FLURM_TRY_VOID(check_length("the step's command line or node list", *text, 4 * kTextBytesMax));
+    FLURM_TRY_VOID(model::check_length("the step's command line or node list", *text, 4 * model::kTextBytesMax));
   return {};
 }
 

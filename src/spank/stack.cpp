@@ -188,14 +188,10 @@ void Stack::take_options(const std::vector<exec::SpankOption>& sent, exec::Envir
       env.unset(variable);
     }
   }
-  std::vector<std::string> left_over;
-  for (const std::string& entry : env.entries()) {
-    std::string_view name = std::string_view(entry).substr(0, entry.find('='));
-    const std::string_view whole = name;
+  env.unset_if([](std::string_view name) {
     if (name.starts_with(kScriptPrefix)) name.remove_prefix(kScriptPrefix.size());
-    if (name.starts_with(kVariablePrefix)) left_over.emplace_back(whole);
-  }
-  for (const std::string& name : left_over) env.unset(name);
+    return name.starts_with(kVariablePrefix);
+  });
 }
 
 bool Stack::find_option(const Plugin& plugin, const COption& wanted, char** argument) {

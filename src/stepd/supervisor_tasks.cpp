@@ -86,6 +86,8 @@ Result<void> Supervisor::start_tasks() {
     exec::TaskSpec& spec = specs[i];
     spec.user = launch_.user;
     spec.argv = plan.argv;
+    spec.env.merge(plan.env);
+    if (pmix_) spec.env.merge(pmix_->env(i));
     spec.work_dir = launch_.work_dir;
     spec.append = launch_.append;
     spec.umask = launch_.umask;
@@ -116,14 +118,6 @@ Result<void> Supervisor::start_tasks() {
     tell_user("spank_user failed.");
     return fail(Errc::node_execve_failed, "a SPANK plugin refused the step");
   }
-  const exec::Environment of_all(launch_.env);  // once: it compares each name with all before it
-  for (std::size_t i = 0; i < tasks_.size(); ++i) {  // what is said of all comes before what is said of one
-    exec::Environment env = of_all;
-    env.merge(launch_.tasks[i].env);
-    if (pmix_) env.merge(pmix_->env(i));
-    env.merge(specs[i].env.entries());
-    specs[i].env = std::move(env);
-  }
   return fork_tasks(std::move(specs));
 }
 
@@ -135,13 +129,14 @@ Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
   if (has_plugins) {
     FLURM_TRY(gate, make_pipe(0));
   }
+  exec::OfAllTasks of_all{.env = exec::Environment(launch_.env), .arguments = std::move(launch_.arguments)};
   for (std::size_t i = 0; i < tasks_.size(); ++i) {
     specs[i].hooks = has_plugins ? plugins_ : nullptr;
     specs[i].gate_read = gate.read.get();
     specs[i].gate_write = gate.write.get();
     // The tasks are one process group, which is the first one's; so the step has one, as a shell's job has.
     if (!is_batch() && !specs[i].terminal) specs[i].group = i == 0 || launch_.terminal ? 0 : tasks_.front().pid;
-    FLURM_TRY(exec::StartingTask starting, exec::start_task(specs[i], *tracker_));
+    FLURM_TRY(exec::StartingTask starting, exec::start_task(specs[i], of_all, *tracker_));
     tasks_[i].pid = starting.pid;
     tasks_[i].state.pid = static_cast<std::uint32_t>(starting.pid);
     tasks_[i].report = std::move(starting.report);

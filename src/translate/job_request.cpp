@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "conf/lines.hpp"
+#include "model/bounds.hpp"
 #include "model/job_attributes.hpp"
 #include "model/step.hpp"
 
@@ -36,20 +37,16 @@ Result<void> check(const wire::JobDesc& desc) {
 
 }  // namespace
 
-Result<void> check_length(std::string_view name, std::string_view text, std::size_t most) {
-  if (text.size() <= most) return {};
-  return fail(Errc::pathname_too_long, "{} of {} bytes, at most {}", name, text.size(), most);
-}
-
 Result<void> check_lengths(const wire::JobDesc& desc) {
   constexpr std::size_t kArrayBytesMax = std::size_t{128} << 10;
-  Result<void> checked = check_length("array", desc.array_inx.value_or(""), kArrayBytesMax);
+  FLURM_TRY_VOID(model::check_command(desc.argv, desc.environment, desc.spank_job_env));
+  Result<void> checked = model::check_length("array", desc.array_inx.value_or(""), kArrayBytesMax);
   model::for_each_job_attribute([&](auto attribute, auto member) {
     if constexpr (attribute.has(model::job_rule::asked)) {
       const auto& value = member(desc);
       if constexpr (std::is_same_v<decltype(value), const std::optional<std::string>&>)
         if (value && checked)
-          checked = check_length(attribute.name, *value, attribute.most != 0 ? attribute.most : kTextBytesMax);
+          checked = model::check_length(attribute.name, *value, attribute.most != 0 ? attribute.most : model::kTextBytesMax);
     }
   });
   return checked;

@@ -7,12 +7,7 @@
 
 namespace flurm::ctld {
 
-/// For texts from users that have no limit of their own.
-inline constexpr std::size_t kTextBytesMax = std::size_t{1} << 20;
-
-/// Errors: pathname_too_long, which Slurm says of any text.
-Result<void> check_length(std::string_view name, std::string_view text, std::size_t most);
-/// check_length() for all texts of a submission or an update.
+/// Of all texts and lists of a submission or an update. Errors: as model::check_length().
 Result<void> check_lengths(const wire::JobDesc& desc);
 
 /// The request with Slurm's defaults filled in, as far as they need no other job. `partition`: the first one asked for,

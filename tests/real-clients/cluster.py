@@ -146,6 +146,11 @@ class Cluster:
 
     # Clients.
 
+    def peak_mib(self, name):
+        """The most memory that this daemon ever had."""
+        with open(f"/proc/{self.pid(name)}/status") as status:
+            return next(int(line.split()[1]) for line in status if line.startswith("VmHWM")) // 1024
+
     def try_run(self, *argv, user=None, stdin=None, env=None, cwd=None, timeout=60):
         """Runs a client; returns what subprocess.run returns."""
         full = {k: v for k, v in os.environ.items() if not k.startswith(("SLURM_", "SBATCH_", "SQUEUE_", "SINFO_"))}
