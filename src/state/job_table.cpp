@@ -9,7 +9,7 @@
 namespace flurm::state {
 namespace {
 
-using LastOfUser = std::unordered_map<std::uint32_t, const model::Job*>;  // only ever looked up
+using LastJobs = std::unordered_map<std::uint32_t, const model::Job*>;  // only ever looked up
 
 /// Dumps show each job whole.
 bool by_differences(const codec::Archive& ar) {
@@ -17,11 +17,26 @@ bool by_differences(const codec::Archive& ar) {
          (ar.kind() == codec::Kind::pack || ar.kind() == codec::Kind::unpack);
 }
 
+/// Which job before it has most in common with a job: a task of its array, else its user's last. A user's arrays
+/// take turns when they run side by side.
+class Earlier {
+ public:
+  /// Null: none. For each job once, in their order.
+  const model::Job* than(const model::Job& job) {
+    const model::Job* of_user = std::exchange(of_user_[job.request->user_id], &job);
+    const model::Job* of_array = job.array ? std::exchange(of_array_[job.array->array_job.v], &job) : nullptr;
+    return of_array ? of_array : of_user;
+  }
+
+ private:
+  LastJobs of_user_, of_array_;
+};
+
 void write_jobs(codec::Archive& ar, const PersistentMap<model::Job>& jobs) {
-  LastOfUser last;
+  Earlier choice;
   jobs.for_each([&](std::uint64_t, const auto& each) {
     auto& job = const_cast<model::Job&>(*each);  // an archive that does not fill only reads
-    const model::Job* earlier = by_differences(ar) ? std::exchange(last[job.request->user_id], &job) : nullptr;
+    const model::Job* earlier = by_differences(ar) ? choice.than(job) : nullptr;
     JobId after = earlier ? earlier->id : JobId{};
     if (by_differences(ar)) ar("after", after);
     if (earlier)
@@ -33,7 +48,7 @@ void write_jobs(codec::Archive& ar, const PersistentMap<model::Job>& jobs) {
 }
 
 void read_jobs(codec::Archive& ar, PersistentMap<model::Job>& jobs, std::uint32_t count) {
-  LastOfUser last;
+  LastJobs last;
   for (std::uint32_t i = 0; i < count && ar.ok(); ++i) {
     JobId after;
     if (by_differences(ar)) ar("after", after);

@@ -4,6 +4,7 @@
 
 #include <random>
 
+#include "state/edit.hpp"
 #include "state/world.hpp"
 
 namespace flurm::state::test {
@@ -51,6 +52,23 @@ TEST(JobTable, a_snapshot_holds_a_script_and_an_environment_once) {
   const std::size_t with_one = save(w.state).size();
   for (unsigned round = 1; round <= 100; ++round) w.run(of_a_loop(w, round));
   EXPECT_LT((save(w.state).size() - with_one) / 100, 1200u) << "of 8 000 bytes that each brought";
+}
+
+TEST(JobTable, a_snapshot_holds_a_script_once_for_arrays_whose_tasks_take_turns) {
+  World w;
+  w.use_newest_format();
+  std::vector<JobId> arrays;
+  for (const char letter : {'a', 'b'}) {
+    SubmitJob submit = w.job();
+    submit.payload.script = std::string(100'000, letter);
+    submit.array.emplace().pending = *model::TaskSet::parse("0-20", 20);
+    arrays.push_back(w.run(std::move(submit)).job);
+  }
+  for (std::uint32_t task = 0; task < 20; ++task)
+    for (const JobId array : arrays) split_task(w.state, array, task);
+  ASSERT_EQ(w.state.jobs.size(), 42u);
+  EXPECT_LT(save(w.state).size(), 300'000u);
+  EXPECT_EQ(save(load(save(w.state)).value()), save(w.state));
 }
 
 TEST(JobTable, any_jobs_are_read_as_they_were) {
