@@ -86,6 +86,11 @@ struct Session::Impl {
   soci::session sql;
   std::size_t statement_bytes_max = 0;  // 0: no limit is known
 
+  /// SQLite takes `?` as it is, and would compare each name with all before it.
+  std::string with_places(const std::string& text) const {
+    return sql.get_backend_name() == "sqlite3" ? text : numbered(text);
+  }
+
   /// A statement and what it is bound to, kept for the next time.
   struct Prepared {
     explicit Prepared(soci::session& session) : statement(session) {}
@@ -200,7 +205,7 @@ void Session::execute(const std::string& sql, const Row& values) {
     Impl::Prepared prepared(impl_->sql);
     impl_->bind(prepared, values);
     prepared.statement.alloc();
-    prepared.statement.prepare(numbered(sql));
+    prepared.statement.prepare(impl_->with_places(sql));
     prepared.statement.define_and_bind();
     prepared.statement.execute(true);
   } catch (const std::exception& error) {
@@ -218,7 +223,7 @@ void Session::for_each(const std::string& sql, const Row& values, const std::fun
     prepared.statement.exchange(soci::into(row));
     impl_->bind(prepared, values);
     prepared.statement.alloc();
-    prepared.statement.prepare(numbered(sql));
+    prepared.statement.prepare(impl_->with_places(sql));
     prepared.statement.define_and_bind();
     if (!prepared.statement.execute(true)) return;
     Row out;
