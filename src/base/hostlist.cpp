@@ -10,6 +10,8 @@ namespace {
 
 // Numbers with more digits do not fit 64 bits; a name that ends in one is a name without a number.
 constexpr std::size_t kDigitsMax = 18;
+// As in DNS. Brackets multiply the text around them, and each is a level of recursion.
+constexpr std::size_t kNameBytesMax = 255;
 
 bool digit(char c) { return c >= '0' && c <= '9'; }
 bool separator(char c) { return c == ',' || c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
@@ -93,6 +95,17 @@ std::size_t item_count(const std::vector<Part>& parts, std::size_t limit) {
   return total;
 }
 
+/// Of the longest name of an item.
+std::size_t item_length(const std::vector<Part>& parts) {
+  std::size_t length = 0;
+  for (const Part& part : parts) {
+    std::size_t digits = 0;
+    for (const Range& range : part.ranges) digits = std::max({digits, range.width, std::to_string(range.hi).size()});
+    length += part.text.size() + digits;
+  }
+  return length;
+}
+
 /// Calls `item(parts)` for each item of the expression; stops at the first error.
 template <class F>
 Result<std::size_t> for_each_item(std::string_view expression, std::size_t hosts_max, F item) {
@@ -106,6 +119,8 @@ Result<std::size_t> for_each_item(std::string_view expression, std::size_t hosts
     for (bool inside = false; end < expression.size() && (inside || !separator(expression[end])); ++end)
       inside = expression[end] == '[' ? true : expression[end] == ']' ? false : inside;
     FLURM_TRY(auto parts, parse_item(expression.substr(at, end - at)));
+    if (!parts.front().ranges.empty() && item_length(parts) > kNameBytesMax)
+      return fail(Errc::invalid_node_name, "hostlist makes names of more than {} bytes", kNameBytesMax);
     total += item_count(parts, hosts_max);
     if (total > hosts_max) return fail(Errc::invalid_node_name, "hostlist names more than {} hosts", hosts_max);
     item(parts);
@@ -291,7 +306,7 @@ HostSet HostSet::operator-(const HostSet& other) const {
 
 bool valid_host_name(std::string_view name) {
   auto letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
-  return !name.empty() && name.size() <= 255 &&
+  return !name.empty() && name.size() <= kNameBytesMax &&
          std::ranges::all_of(name, [&](char c) { return letter(c) || digit(c) || c == '.' || c == '_' || c == '-'; });
 }
 

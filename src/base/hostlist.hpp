@@ -18,7 +18,8 @@ inline constexpr std::size_t kMaxHosts = 65536;
 
 /// The names `expression` stands for, in order, repetitions kept. Items are separated by commas or blanks; each may
 /// hold several bracket lists, of which the last varies fastest, and text after a bracket (Slurm 22.05 takes none
-/// there). Errors: invalid_node_name for unbalanced or malformed brackets, or more than `hosts_max` names.
+/// there). Errors: invalid_node_name for unbalanced or malformed brackets, more than `hosts_max` names, or brackets
+/// that make a name of more than 255 bytes.
 Result<std::vector<std::string>> expand_hosts(std::string_view expression, std::size_t hosts_max = kMaxHosts);
 
 /// How many names expand_hosts() would return, without making them. Same errors.

@@ -65,6 +65,12 @@ TEST(HostList, agrees_with_scontrol) {
 
 TEST(HostList, text_may_follow_a_bracket) { EXPECT_EQ(joined("n[1-2]-ib[0,2]x"), "n1-ib0x n1-ib2x n2-ib0x n2-ib2x"); }
 
+TEST(HostList, brackets_make_no_name_longer_than_a_host_may_have) {
+  EXPECT_EQ(expand_hosts(std::string(252, 'n') + "[1-100]").value().back().size(), 255u);
+  EXPECT_FALSE(expand_hosts(std::string(253, 'n') + "[1-100]"));
+  EXPECT_FALSE(expand_hosts("n[001]" + std::string(252, 'n')));
+}
+
 TEST(HostList, refuses_malformed) {
   for (auto text : {"n[1", "n]", "n[1-2", "n[3-1]", "n[a-b]", "n[]", "n[,]", "n[1-]", "n[-1]", "n[[1]]", "n[1]]",
                     "n[1-2-3]", "n[99999999999999999999]"}) {

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
 #include <ctime>
 #include <string>
 
@@ -53,6 +55,20 @@ bool has_a_day(const model::CronEntry& entry) {
   return false;
 }
 
+/// The date alone. By the calendar, since mktime() looks at the time zone's file each time.
+std::tm days_later(const std::tm& day, int days) {
+  namespace calendar = std::chrono;
+  const calendar::sys_days later =
+      calendar::sys_days(calendar::year(day.tm_year + 1900) / (day.tm_mon + 1) / day.tm_mday) + calendar::days(days);
+  const calendar::year_month_day date(later);
+  std::tm out{};
+  out.tm_year = static_cast<int>(date.year()) - 1900;
+  out.tm_mon = static_cast<int>(static_cast<unsigned>(date.month())) - 1;
+  out.tm_mday = static_cast<int>(static_cast<unsigned>(date.day()));
+  out.tm_wday = static_cast<int>(calendar::weekday(later).c_encoding());
+  return out;
+}
+
 bool on_this_day(const model::CronEntry& entry, const std::tm& day) {
   if (!(entry.months >> (day.tm_mon + 1) & 1)) return false;
   const bool of_month = entry.days >> day.tm_mday & 1, of_week = entry.weekdays >> day.tm_wday & 1;
@@ -91,16 +107,11 @@ TimeS next_cron_start(const model::CronEntry& entry, TimeS now) {
   std::tm today{};
   localtime_r(&base, &today);
   const TimeS next_minute = now - today.tm_sec + 60;
+  constexpr int kHoursRepeatedMax = 2;  // where the clock is put back
   for (int ahead = 0; ahead < kDaysMax; ++ahead) {
-    std::tm day{};
-    day.tm_year = today.tm_year;
-    day.tm_mon = today.tm_mon;
-    day.tm_mday = today.tm_mday + ahead;
-    day.tm_hour = 12;  // which every day has
-    day.tm_isdst = -1;
-    std::mktime(&day);
+    const std::tm day = days_later(today, ahead);
     if (!on_this_day(entry, day)) continue;
-    for (int hour = 0; hour < 24; ++hour)
+    for (int hour = ahead == 0 ? std::max(today.tm_hour - kHoursRepeatedMax, 0) : 0; hour < 24; ++hour)
       for (int minute = 0; entry.hours >> hour & 1 && minute < 60; ++minute) {
         if (!(entry.minutes >> minute & 1)) continue;
         std::tm at = day;

@@ -9,6 +9,8 @@
 namespace flurm::ctld {
 namespace {
 
+constexpr std::size_t kEntriesMax = 1000;
+
 bool enabled(const Controller& c) { return c.config->scron_params.enable; }
 
 Answer refused(const Call& call, Errc code, std::string words = {}, std::string lines = {}) {
@@ -61,6 +63,9 @@ io::Task<Answer> update_crontab(Controller& c, Call call) {
   if (!enabled(c)) co_return rc_answer(call, Errc::error);
   if ((request->uid != call.uid || request->gid != call.gid) && !c.is_slurm_user(call.uid))
     co_return refused(call, Errc::user_id_missing);
+  if (const std::vector<wire::JobDesc>& jobs = request->jobs.jobs; jobs.size() > kEntriesMax)
+    co_return refused(call, Errc::einval, fmt::format("{} entries, at most {}", jobs.size(), kEntriesMax),
+                      lines_of(jobs[kEntriesMax]));
 
   state::UpdateCrontab command;
   command.uid = request->uid;
@@ -74,6 +79,8 @@ io::Task<Answer> update_crontab(Controller& c, Call call) {
       auto checked = co_await checking;
       if (!checked) co_return refused(call, checked.error().code, checked.error().text, lines);
       command.jobs.push_back(std::move(*checked));
+      auto pause = let_others_in(c);
+      co_await pause;
     }
   }
   auto proposal = c.replica.propose(std::move(command));

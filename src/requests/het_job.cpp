@@ -1,6 +1,7 @@
 // requests/het_job.cpp — heterogeneous jobs are submitted, by sbatch, or by salloc and srun, which wait for them.
 // Source: slurm 22.05 src/slurmctld/proc_req.c _slurm_rpc_submit_batch_het_job(), _slurm_rpc_allocate_het_job().
 #include "base/hostlist.hpp"
+#include "model/bounds.hpp"
 #include "requests/handlers.hpp"
 #include "requests/submission.hpp"
 #include "translate/allocation.hpp"
@@ -10,14 +11,32 @@ namespace {
 
 constexpr std::size_t kComponentsMax = 128;  // slurm 22.05 slurm/slurm.h MAX_HET_JOB_COMPS
 
+/// The nodes that each component names, without long repetitions. Errors: pathname_too_long.
+Result<std::vector<std::string>> named_nodes(const std::vector<wire::JobDesc>& components) {
+  std::vector<std::string> lists;
+  std::size_t names = 0, bytes = 0;
+  for (const wire::JobDesc& desc : components) {
+    std::string& list = lists.emplace_back(desc.req_nodes.value_or(""));
+    FLURM_TRY_VOID(model::check_length("--nodelist", list, model::kTextBytesMax));
+    names += count_hosts(list).value_or(0);
+    if (names > kMaxHosts) return fail(Errc::pathname_too_long, "the components name more than {} nodes", kMaxHosts);
+    const auto once = HostSet::parse(list);
+    if (once && once->size() != count_hosts(list)) list = once->str();
+    bytes += list.size();
+  }
+  const std::size_t most = model::share_of_text(components.size());
+  if (bytes > most) return fail(Errc::pathname_too_long, "the components' node lists have {} bytes, at most {}", bytes, most);
+  return lists;
+}
+
 /// Nodes that one component names are left to it: otherwise two could wait for each other.
-void leave_named_nodes(std::vector<wire::JobDesc>& components) {
+void leave_named_nodes(std::vector<wire::JobDesc>& components, const std::vector<std::string>& named) {
   for (std::size_t i = 0; i < components.size(); ++i) {
-    if (!components[i].req_nodes || components[i].req_nodes->empty()) continue;
+    if (named[i].empty()) continue;
     for (std::size_t j = 0; j < components.size(); ++j) {
       if (i == j) continue;
       std::string& excluded = components[j].exc_nodes ? *components[j].exc_nodes : components[j].exc_nodes.emplace();
-      excluded += (excluded.empty() ? "" : ",") + *components[i].req_nodes;
+      excluded += (excluded.empty() ? "" : ",") + named[i];
     }
   }
 }
@@ -41,24 +60,30 @@ void add_words(std::string& words, std::size_t offset, std::string_view said) {
 io::Task<Result<state::SubmitHetJob>> checked(Controller& c, const Call& call, std::vector<wire::JobDesc> components,
                                               Submission kind, std::string& words) {
   if (components.empty() || components.size() > kComponentsMax) co_return fail(Errc::error, "no components");
-  leave_named_nodes(components);
+  const auto named = named_nodes(components);
+  if (!named) co_return std::unexpected(named.error());
+  leave_named_nodes(components, *named);
+  const bool lends_environment =
+      model::bytes_for_exec(components[0].environment) <= model::share_of_text(components.size());
   state::SubmitHetJob command;
   for (std::size_t i = 0; i < components.size(); ++i) {
-    wire::JobDesc& desc = components[i];
+    wire::JobDesc desc = components[i];  // what it borrows is gone when it has been checked
     if (desc.array_inx && !desc.array_inx->empty()) co_return fail(Errc::invalid_array);
     if (desc.immediate && kind == Submission::interactive) co_return fail(Errc::can_not_start_immediately);
     if (i != 0) {  // one mail is enough, and one script
       desc.mail_type = 0;
       desc.mail_user.reset();
       desc.script = components[0].script;
-      if (desc.environment.empty()) desc.environment = components[0].environment;
+      if (desc.environment.empty() && lends_environment) desc.environment = components[0].environment;
     }
-    auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, desc, kind, i == 0);
+    auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, std::move(desc), kind, i == 0);
     auto [component, said] = co_await checking;
     add_words(words, i, said);
     if (!component) co_return std::unexpected(of_component(component.error(), i));
     if (i != 0) component->payload.script.clear();
     command.components.push_back(std::move(*component));
+    auto pause = let_others_in(c);
+    co_await pause;
   }
   co_return command;
 }

@@ -12,8 +12,10 @@
 #include "base/hostlist.hpp"
 #include "conf/values.hpp"
 #include "io/clock.hpp"
+#include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "leader/mail.hpp"
+#include "model/bounds.hpp"
 #include "model/dependency.hpp"
 #include "model/gres_request.hpp"
 #include "model/tres_words.hpp"
@@ -92,6 +94,16 @@ void trim(model::JobRequest& request, const wire::JobDesc& desc, const conf::Con
   if (desc.req_switch == kNoVal32) return;
   // NO_VAL, not asked for, is long.
   request.wait4switch = std::min(desc.wait4switch, config.sched_params.max_switch_wait);
+}
+
+/// Each task of an array becomes a record that has these texts, in every list of jobs and in accounting.
+/// Errors: pathname_too_long.
+Result<void> fit_texts(model::JobRequest& request, std::uint32_t tasks, std::size_t nodes) {
+  for (SharedText* text : {&request.command, &request.submit_line})
+    if (text->size() > model::share_of_text(tasks)) *text = model::cut_to_share(*text, tasks);
+  for (SharedText* hosts : {&request.req_nodes, &request.exc_nodes})
+    if (!hosts->empty()) *hosts = model::short_host_list(*hosts, tasks, nodes);
+  return model::check_length("extra", request.extra, model::share_of_text(tasks));
 }
 
 /// Two requests that Slurm takes, though their numbers disagree. Not in settle_gres(), which apply() calls and which
@@ -202,6 +214,7 @@ Result<state::SubmitJob> check(Controller& c, const state::ClusterState& state, 
   if (request.deadline && command.time_limit == kNoVal32 && desc.time_min == kNoVal32) request.time_min = 1;
   FLURM_TRY(command.array, array_part(desc.array_inx, state.settings, c.config->sched_params.max_array_tasks));
   const std::uint32_t tasks = command.array ? command.array->pending.count() : 1;
+  FLURM_TRY_VOID(fit_texts(request, tasks, state.nodes.size()));
   command.partitions = partition_names(partitions);
   // Its burst buffer is not read yet; apply() looks at that.
   FLURM_TRY_VOID(
@@ -333,6 +346,11 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   }
   if (checked) checked->operator_priority = is_operator || desc.priority != priority;
   co_return Checked{std::move(checked), std::move(words)};
+}
+
+io::Task<> let_others_in(Controller& c) {
+  auto pause = io::sleep(c.loop, 1);  // a timer of 0 ms would run before any socket is looked at
+  co_await pause;
 }
 
 /// From 23.11 on Slurm's server leaves room for words in every refusal.

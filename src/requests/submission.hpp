@@ -41,4 +41,7 @@ Result<void> permits_expansion(const Controller& c, const std::vector<model::Dep
 /// The answer to a submission that is refused, in the words that Slurm has for it, if any, after those of the site.
 Answer refusal(const Call& call, const Error& error, std::string words = {});
 
+/// Between the jobs of one request: they hold the loop no longer than if each had been sent alone.
+io::Task<> let_others_in(Controller& c);
+
 }  // namespace flurm::ctld

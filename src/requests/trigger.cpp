@@ -1,6 +1,7 @@
 // requests/trigger.cpp — strigger. Source: slurm 22.05 src/slurmctld/trigger_mgr.c.
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <charconv>
 
 #include "base/hostlist.hpp"
@@ -15,6 +16,7 @@ using model::Trigger;
 using model::TriggerTarget;
 
 constexpr std::size_t kTriggersMax = 1000;  // in one request
+constexpr std::size_t kTriggerTextMax = std::size_t{128} << 10;  // the longest argument that strigger can be given
 
 /// As atol(): the number in front, 0 for none.
 std::uint32_t leading_number(const std::string& text) {
@@ -42,6 +44,7 @@ Result<Trigger> trigger_of(const state::ClusterState& state, const wire::Trigger
                   .group_id = call.gid,
                   .program = info.program};
   if (trigger.target < TriggerTarget::job || trigger.target > TriggerTarget::other) return fail(Errc::einval);
+  if (std::max(info.program.size(), info.res_id.size()) > kTriggerTextMax) return fail(Errc::einval);
   if (trigger.target == TriggerTarget::job) {
     trigger.job.v = leading_number(info.res_id);
   } else if (!info.res_id.empty() && !info.res_id.starts_with('*')) {
@@ -51,6 +54,8 @@ Result<Trigger> trigger_of(const state::ClusterState& state, const wire::Trigger
       if (!node) return fail(Errc::invalid_node_name, "{}", name);
       trigger.nodes.push_back(node->id);
     }
+    std::ranges::sort(trigger.nodes);
+    trigger.nodes.erase(std::ranges::unique(trigger.nodes).begin(), trigger.nodes.end());
   }
   return trigger;
 }

@@ -6,6 +6,7 @@
 #include "io/clock.hpp"
 #include "leader/mail.hpp"
 #include "leader/scheduler.hpp"
+#include "model/bounds.hpp"
 #include "model/dependency.hpp"
 #include "model/gres_request.hpp"
 #include "model/job_attributes.hpp"
@@ -62,16 +63,6 @@ bool names_tres(const std::optional<std::string>& text) {
     const bool gres = each.starts_with("gres:") || each.starts_with("gres/");
     return (gres && each.size() > 5) || each.starts_with("cpu");
   });
-}
-
-/// An update has the limits of a submission.
-bool has_overlong_text(const wire::JobDesc& desc) {
-  bool found = false;
-  model::for_each_job_attribute([&](auto attribute, auto member) {
-    if constexpr (attribute.has(model::job_rule::asked) && attribute.most != 0)
-      if (const auto& text = member(desc); text && text->size() > attribute.most) found = true;
-  });
-  return found;
 }
 
 /// What Slurm does not take, whatever the job: things that are not there.
@@ -208,6 +199,34 @@ std::vector<const model::Job*> waiting_records(const state::ClusterState& state,
   return waiting;
 }
 
+/// As at a submission, for all tasks that may come to have them. Errors: pathname_too_long.
+Result<void> fit_texts(const state::ClusterState& state, const model::Job& job, state::UpdateJobs& command) {
+  const std::uint32_t tasks = job.array ? job.array->task_count : 1;
+  for (std::optional<std::string>* hosts : {&command.req_nodes, &command.exc_nodes})
+    if (*hosts) *hosts = model::short_host_list(**hosts, tasks, state.nodes.size());
+  return model::check_length("extra", command.extra.value_or(""), model::share_of_text(tasks));
+}
+
+/// A task that is changed apart from its array gets its own copy of the dependencies. Errors: pathname_too_long.
+Result<void> check_copied_dependencies(const state::ClusterState& state, const state::UpdateJobs& command) {
+  constexpr std::size_t kCopiesMax = 1'000'000, kFew = 100;
+  for (const state::Target& target : command.targets) {
+    if (!target.whole_array && target.tasks.empty()) continue;
+    const model::Job* own = state.job(target.job);
+    if (!own || !own->array) continue;
+    const model::Job* array = state.job(own->array->array_job);
+    const std::size_t each = command.dependency_text ? command.dependencies.size() : array ? array->dependencies.size() : 0;
+    if (each <= kFew) continue;
+    const std::size_t split = array ? array->array->pending.common(target.tasks).count() : 0;
+    if (split == 0 && !command.dependency_text) continue;
+    const std::size_t records = state.with_array(own->array->array_job).size() + split;
+    if (records * each > kCopiesMax)
+      return fail(Errc::pathname_too_long, "{} dependencies for each of {} records, at most {} in all", each, records,
+                  kCopiesMax);
+  }
+  return {};
+}
+
 /// A user's hold must not replace an operator's, or the user could release the job afterwards.
 void keep_operators_holds(const state::ClusterState& state, state::UpdateJobs& command) {
   std::vector<state::Target> records;
@@ -276,7 +295,7 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   if (command.reboot && *command.reboot) *command.reboot = c.config->reboot_program.empty() ? 2 : 1;
   const model::Job* first = targets->empty() ? nullptr : record_of(*snapshot, targets->front());
   const bool waits = first && first->state.pending();
-  Errc refused = has_overlong_text(*desc) ? Errc::pathname_too_long : unavailable(c, *desc);
+  Errc refused = check_lengths(*desc) ? unavailable(c, *desc) : Errc::pathname_too_long;
   if (refused == Errc::success && waits) refused = refuses_waiting(c, call, *snapshot, *desc);
   if (refused == Errc::success && first && !waits && !first->state.ended()) refused = refuses_started(*desc, *first);
   const bool beyond_rights = (desc->site_factor != kNoVal32 && !c.is_operator(call.uid)) ||
@@ -285,10 +304,14 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   if (refused != Errc::success) co_return rc_answer(call, refused);
   if (const Errc code = refuses_size(c, *snapshot, command, *targets); code != Errc::success)
     co_return rc_answer(call, code);
+  if (first && !fit_texts(*snapshot, *first, command)) co_return rc_answer(call, Errc::pathname_too_long);
   if (first && (command.partitions || command.account || command.qos || command.reservation)) {
     auto looking = owner_of(c, first->request->user_id, false);
     const Owner owner = co_await looking;
+    const model::Job* before = nullptr;  // an array's tasks mostly ask for the same
     for (const model::Job* job : waiting_records(*snapshot, *targets)) {
+      if (before && before->partition == job->partition && *before->request == *job->request) continue;
+      before = job;
       if (auto entered = enter_partitions(c, call, *snapshot, owner, wish, *job, command); !entered)
         co_return error_answer(call, entered.error());
       wish.partition = command.partitions;  // all get the same list, so it has to take each of them
@@ -316,6 +339,10 @@ io::Task<Answer> update_job(Controller& c, Call call) {
     command.array_throttle = throttle;
   }
   command.targets = std::move(*targets);
+  if (auto copied = check_copied_dependencies(*snapshot, command); !copied) {
+    log(Level::warn, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", copied.error().text}});
+    co_return error_answer(call, copied.error());
+  }
   command.uid = call.uid;
   command.by_operator = c.is_operator(call.uid);
   if (command.priority == 0u && !command.by_operator) keep_operators_holds(*snapshot, command);

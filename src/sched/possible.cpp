@@ -39,10 +39,11 @@ Result<void> check_batch_features(const model::JobRequest& r) {
   if (r.batch_features.empty()) return {};
   FLURM_TRY(const Constraint constraint, Constraint::parse(r.features.empty() ? r.prefer : r.features));
   const std::vector<std::string> names = constraint.names();
+  const bool has_alternatives = r.batch_features.str().contains('|');
   for (std::string_view rest = r.batch_features; !rest.empty();) {
     const std::string_view name = rest.substr(0, rest.find_first_of("&|"));
     if (std::ranges::find(names, name) == names.end()) return fail(Errc::batch_constraint, "--batch={}", name);
-    if (r.batch_features.str().contains('|')) break;  // of alternatives, Slurm checks the first alone
+    if (has_alternatives) break;  // of those, Slurm checks the first alone
     rest.remove_prefix(std::min(name.size() + 1, rest.size()));
   }
   return {};

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <unordered_map>
 
 #include "base/hostlist.hpp"
 #include "sched/step_cores.hpp"
@@ -18,6 +19,13 @@ using model::StepUse;
 namespace step_flag = model::step_flag;
 namespace dist = model::task_dist;
 
+/// A list may name a node for each of many tasks.
+std::unordered_map<std::string_view, std::uint32_t> places_by_name(const StepView& view,
+                                                                   const std::vector<NodeShare>& shares) {
+  std::unordered_map<std::string_view, std::uint32_t> places;  // only ever looked up
+  for (std::uint32_t i = 0; i < shares.size(); ++i) places.emplace(view.nodes.find(shares[i].node)->config.name, i);
+  return places;
+}
 
 bool known_distribution(std::uint32_t task_dist) {
   const std::uint32_t base = task_dist & dist::base_mask;
@@ -162,11 +170,11 @@ class NodeChoice {
     auto names = expand_hosts(text);
     if (!names) return fail(Errc::invalid_node_name, "{}", names.error().text);
     Set out(shares_.size());
+    const auto places = places_by_name(view_, shares_);
     for (const std::string& name : *names) {
-      std::size_t i = 0;
-      while (i < shares_.size() && node(i).config.name != name) ++i;
-      if (i == shares_.size()) return fail(Errc::requested_node_config_unavailable, "{} is not the job's", name);
-      out[i] = true;
+      const auto at = places.find(name);
+      if (at == places.end()) return fail(Errc::requested_node_config_unavailable, "{} is not the job's", name);
+      out[at->second] = true;
     }
     return out;
   }
@@ -441,11 +449,11 @@ Result<std::vector<std::uint32_t>> nodes_of_tasks(const StepView& view, const mo
                                                   const std::vector<NodeShare>& chosen) {
   FLURM_TRY(const auto names, expand_hosts(r.node_list));
   std::vector<std::uint32_t> out;
+  const auto places = places_by_name(view, chosen);
   for (const std::string& name : names) {
-    const auto at = std::ranges::find_if(
-        chosen, [&](const NodeShare& share) { return view.nodes.find(share.node)->config.name == name; });
-    if (at == chosen.end()) return fail(Errc::requested_node_config_unavailable, "{} is not the step's", name);
-    out.push_back(static_cast<std::uint32_t>(at - chosen.begin()));
+    const auto at = places.find(name);
+    if (at == places.end()) return fail(Errc::requested_node_config_unavailable, "{} is not the step's", name);
+    out.push_back(at->second);
   }
   return out;
 }
