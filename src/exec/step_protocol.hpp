@@ -17,8 +17,9 @@ namespace flurm::exec {
 
 /// The present version, and the first release's.
 inline constexpr std::uint16_t kStepProtocol = 7, kStepProtocolOldest = 6;
-/// Batch scripts and environments travel in StepLaunch; everything else is small.
-inline constexpr std::size_t kLaunchFrameMax = 256u << 20, kStepFrameMax = 4u << 20;
+/// Between daemon and supervisor go scripts, environments, the states of thousands of tasks and what all ranks have put
+/// for a fence. What helpers and clients say is small.
+inline constexpr std::size_t kLinkFrameMax = 256u << 20, kStepFrameMax = 4u << 20;
 
 enum class StepFrame : std::uint16_t {  // NOLINT(performance-enum-size): two bytes of a frame
   launch = 1,

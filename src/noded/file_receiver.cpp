@@ -45,10 +45,21 @@ Opened open_file(const exec::Identity& user, const std::string& path, bool force
   return {std::move(file), 0};
 }
 
-/// Writes a block and, behind the last one, sets mode and times. Returns errno.
-int write_block(int fd, const wire::FileBcast& block, const std::string& bytes) {
-  errno = 0;
-  if (!exec::write_all(fd, bytes)) return errno != 0 ? errno : EIO;
+/// Writes a block and, behind the last one, sets mode and times. Returns errno. Errors: corrupt.
+Result<int> write_block(int fd, const wire::FileBcast& block) {
+  int error = 0;
+  const auto write = [&](std::string_view bytes) {
+    errno = 0;
+    if (!exec::write_all(fd, bytes)) error = errno != 0 ? errno : EIO;
+    return error == 0;
+  };
+  if (block.compress == kPlain)
+    write(block.block);
+  else if (block.compress != kLz4)
+    return fail(Errc::corrupt, "compression {}", block.compress);
+  else if (auto unpacked = lz4_unpack(block.block, block.uncomp_len, write); !unpacked && error == 0)
+    return fail(unpacked.error());
+  if (error != 0) return error;
   if (!(block.flags & wire::bcast_last_block)) return 0;
   if (fchmod(fd, block.modes & 0777) != 0) return errno;
   if (!block.atime) return 0;
@@ -93,13 +104,8 @@ io::Task<Errc> FileReceiver::receive(wire::FileBcast block, std::uint32_t uid, s
   transfer->touched = io::now();
   ++transfer->next_block;
   const bool last = block.flags & wire::bcast_last_block;
-  auto work = io::on_slow_worker(node_.loop, [transfer, block = std::move(block)]() -> Result<int> {
-    if (block.compress == kPlain) return write_block(transfer->file.get(), block, block.block);
-    if (block.compress != kLz4 || block.uncomp_len > kBlockMax)
-      return fail(Errc::corrupt, "compression {}", block.compress);
-    FLURM_TRY(const std::string bytes, lz4_unpack(block.block, block.uncomp_len));
-    return write_block(transfer->file.get(), block, bytes);
-  });
+  auto work = io::on_slow_worker(
+      node_.loop, [transfer, block = std::move(block)] { return write_block(transfer->file.get(), block); });
   const auto written = co_await work;
   transfer->busy = false;
   const bool failed = !written || *written != 0;

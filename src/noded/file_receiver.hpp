@@ -26,7 +26,6 @@ class FileReceiver {
 
   static constexpr std::size_t kTransfersMax = 256;  ///< of one user
   static constexpr std::int64_t kStalledS = 300;
-  static constexpr std::size_t kBlockMax = 64u << 20;  ///< unpacked
 
  private:
   struct Key {

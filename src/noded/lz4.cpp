@@ -2,6 +2,7 @@
 #include "noded/lz4.hpp"
 
 #include <algorithm>
+#include <string>
 
 namespace flurm::noded {
 namespace {
@@ -38,11 +39,45 @@ class Reader {
   std::string_view left_;
 };
 
+/// What was unpacked. Matches reach 64 KiB back; what is older is given away from time to time.
+class Output {
+ public:
+  explicit Output(const std::function<bool(std::string_view)>& take) : take_(take) {}
+  std::size_t size() const { return given_ + kept_.size(); }
+  bool add(std::string_view literals) {
+    kept_.append(literals);
+    return make_room();
+  }
+  /// It may overlap what it makes: a run is a match of offset 1.
+  bool repeat(std::size_t offset, std::size_t length) {
+    for (; length > 0; --length) {
+      kept_.push_back(kept_[kept_.size() - offset]);
+      if (!make_room()) return false;
+    }
+    return true;
+  }
+  bool finish() { return take_(kept_); }
+
+ private:
+  static constexpr std::size_t kReach = 64u << 10, kKeptMax = 1u << 20;
+  bool make_room() {
+    if (kept_.size() < kKeptMax) return true;
+    const std::size_t old = kept_.size() - kReach;
+    const bool taken = take_(std::string_view(kept_).substr(0, old));
+    kept_.erase(0, old);
+    given_ += old;
+    return taken;
+  }
+
+  const std::function<bool(std::string_view)>& take_;
+  std::string kept_;
+  std::size_t given_ = 0;
+};
+
 }  // namespace
 
-Result<std::string> lz4_unpack(std::string_view block, std::size_t size) {
-  std::string out;
-  out.reserve(size);
+Result<void> lz4_unpack(std::string_view block, std::size_t size, const std::function<bool(std::string_view)>& take) {
+  Output out(take);
   Reader in(block);
   const auto broken = [&](std::string_view what) {
     return fail(Errc::corrupt, "lz4: {} after {} of {} bytes", what, out.size(), size);
@@ -54,7 +89,7 @@ Result<std::string> lz4_unpack(std::string_view block, std::size_t size) {
     std::size_t literal_length = token >> 4, match_length = token & 15;
     if (!in.length(literal_length, size) || !in.take(literal_length, literals)) return broken("literals cut short");
     if (out.size() + literals.size() > size) return broken("too much");
-    out.append(literals);
+    if (!out.add(literals)) return fail(Errc::io);
     if (in.at_end()) break;  // the last sequence has no match
     std::size_t low = 0, high = 0;
     if (!in.byte(low) || !in.byte(high)) return broken("offset cut short");
@@ -63,11 +98,11 @@ Result<std::string> lz4_unpack(std::string_view block, std::size_t size) {
     match_length += kMatchMin;
     if (offset == 0 || offset > out.size()) return broken("offset out of range");
     if (out.size() + match_length > size) return broken("too much");
-    // It may overlap what it makes: a run is a match of offset 1.
-    for (std::size_t at = out.size() - offset; match_length > 0; --match_length) out.push_back(out[at++]);
+    if (!out.repeat(offset, match_length)) return fail(Errc::io);
   }
   if (out.size() != size) return broken("too little");
-  return out;
+  if (!out.finish()) return fail(Errc::io);
+  return {};
 }
 
 }  // namespace flurm::noded

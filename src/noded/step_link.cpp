@@ -50,7 +50,7 @@ class OwnStep final : public StepLink {
   void end_of_stream();
 
   io::Stream stream_;
-  exec::StepFrameReader reader_{exec::kStepFrameMax};
+  exec::StepFrameReader reader_{exec::kLinkFrameMax};
   std::deque<Reply> replies_;
   std::deque<std::string> outgoing_;
   io::Event greeted_;

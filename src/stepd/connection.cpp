@@ -32,16 +32,14 @@ std::optional<exec::StepFrameReader::Frame> Connection::next() {
   return std::nullopt;
 }
 
+void Connection::write_available() {
+  if (fd_ && !unsent_.send(fd_.get())) fd_.reset();
+}
+
 void Connection::send_bytes(std::string_view bytes) {
-  while (fd_ && !bytes.empty()) {
-    const ssize_t n = ::send(fd_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) {
-      fd_.reset();
-    } else {
-      bytes.remove_prefix(static_cast<std::size_t>(n));
-    }
-  }
+  if (unsent_.size() > exec::kLinkFrameMax) fd_.reset();
+  if (fd_) unsent_.add(bytes);
+  write_available();
 }
 
 }  // namespace flurm::stepd

@@ -1,10 +1,13 @@
 // stepd/connection.hpp — one daemon's connection to the supervisor: frames over a socket that never blocks us.
 #pragma once
+#include <poll.h>
+
 #include <string_view>
 
 #include "codec/pack.hpp"
 #include "exec/fd.hpp"
 #include "exec/step_messages.hpp"
+#include "stepd/send_queue.hpp"
 
 namespace flurm::stepd {
 
@@ -12,16 +15,18 @@ class Connection {
  public:
   /// version: of the frames, kStepProtocol or an older one.
   explicit Connection(exec::Fd fd, std::uint16_t version = exec::kStepProtocol)
-      : fd_(std::move(fd)), version_(version), reader_(exec::kStepFrameMax) {}
+      : fd_(std::move(fd)), version_(version), reader_(exec::kLinkFrameMax) {}
 
-  int fd() const { return fd_.get(); }
+  /// What to wait for; read_available() and write_available() follow.
+  pollfd wait() const { return {fd_.get(), static_cast<short>(unsent_.empty() ? POLLIN : POLLIN | POLLOUT), 0}; }
   std::uint16_t version() const { return version_; }
   /// Reads what is there; false when the connection is over.
   bool read_available();
+  void write_available();
   /// The next whole frame; nullopt when there is none. A corrupt stream closes the connection.
   std::optional<exec::StepFrameReader::Frame> next();
 
-  /// Closes the connection when the peer does not take its frames: it can come back and ask again.
+  /// Closes the connection when the peer has left a longest frame untaken: it can come back and ask again.
   template <class M>
   void send(exec::StepFrame type, const M& message) {
     send_bytes(exec::step_frame(type, codec::pack(message, version_)));
@@ -33,6 +38,7 @@ class Connection {
   exec::Fd fd_;
   std::uint16_t version_;
   exec::StepFrameReader reader_;
+  SendQueue unsent_;
 };
 
 }  // namespace flurm::stepd

@@ -1,7 +1,6 @@
 // stepd/pmi_server.cpp — see pmi_server.hpp.
 #include "stepd/pmi_server.hpp"
 
-#include <fcntl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -17,7 +16,7 @@ namespace {
 
 constexpr std::uint16_t kTreeFence = 0, kTreeFenceAnswer = 1;  // slurm 22.05 plugins/mpi/pmi2/tree.h
 constexpr int kConnectMs = 5'000;
-constexpr std::size_t kBytesMax = 256u << 20;
+constexpr std::size_t kBytesMax = 256u << 20, kEntryBytes = 100;  // an entry of a map costs that beside its texts
 constexpr std::uint16_t kAnyVersion = 0;  // strings are packed alike in all of Slurm's protocols
 
 std::string packed(std::string text) { return codec::pack(text, kAnyVersion); }
@@ -64,6 +63,7 @@ Result<exec::Fd> PmiServer::add_task(std::uint32_t rank) {
 void PmiServer::add_waits(std::vector<pollfd>& waits) {
   first_wait_ = waits.size();
   for (const Task& task : tasks_) waits.push_back({task.fd.get(), POLLIN, 0});
+  waits.push_back({to_srun_.get(), POLLOUT, 0});
 }
 
 void PmiServer::handle(const std::vector<pollfd>& waits) {
@@ -71,6 +71,7 @@ void PmiServer::handle(const std::vector<pollfd>& waits) {
   for (Task& task : tasks_) {
     if (waits[at++].revents != 0) read(task);
   }
+  if (waits[at].revents != 0 && to_srun_) write_fence();
 }
 
 void PmiServer::read(Task& task) {
@@ -197,7 +198,7 @@ void PmiServer::act_2(Task& task, const PmiCommand& command) {
     }
   } else if (name == "info-putnodeattr") {
     const std::string value(command.value("value"));
-    bytes_ += key.size() + value.size();
+    bytes_ += key.size() + value.size() + kEntryBytes;
     if (bytes_ <= kBytesMax) node_attributes_[key] = value;
     answer(task, {{"cmd", "info-putnodeattr-response"}, {"rc", "0"}});
     for (Task& other : tasks_) {
@@ -245,8 +246,15 @@ void PmiServer::send_fence() {
   ++fence_;
   message = codec::pack(static_cast<std::uint32_t>(message.size()), kAnyVersion) + message;
   auto socket = connect_to(host_, step_.srun_port, kConnectMs);
-  if (socket) fcntl(socket->get(), F_SETFL, fcntl(socket->get(), F_GETFL) & ~O_NONBLOCK);
-  fence_sent_ = socket && exec::write_all(socket->get(), message);
+  to_srun_ = socket ? std::move(*socket) : exec::Fd();
+  unsent_ = {};
+  unsent_.add(message);
+  write_fence();
+}
+
+void PmiServer::write_fence() {
+  fence_sent_ = to_srun_ && unsent_.send(to_srun_.get());
+  if (unsent_.empty()) to_srun_.reset();
   if (fence_sent_) return;
   leave_fence(-1);
   wants_step_killed_ = true;
@@ -272,7 +280,7 @@ Result<void> PmiServer::take(std::string_view data) {
   while (!data.empty()) {
     std::string key, value;
     if (!take_string(data, key) || !take_string(data, value)) return fail(Errc::corrupt, "pairs of a fence");
-    bytes_ += key.size() + value.size();
+    bytes_ += key.size() + value.size() + kEntryBytes;
     if (bytes_ <= kBytesMax) pairs_[std::move(key)] = std::move(value);
   }
   leave_fence(0);

@@ -16,6 +16,7 @@
 #include "exec/fd.hpp"
 #include "exec/step_messages.hpp"
 #include "stepd/pmi_text.hpp"
+#include "stepd/send_queue.hpp"
 
 namespace flurm::stepd {
 
@@ -55,6 +56,7 @@ class PmiServer {
   void put(const PmiCommand& command);
   void enter_fence(Task& task);
   void send_fence();
+  void write_fence();
   void leave_fence(int rc);
   std::string job_attribute(std::string_view key) const;
 
@@ -64,6 +66,8 @@ class PmiServer {
   std::map<std::string, std::string, std::less<>> pairs_, node_attributes_;
   std::string put_here_;   ///< packed pairs since the last fence
   std::size_t bytes_ = 0;  ///< in all of the above
+  exec::Fd to_srun_;       ///< while it has not taken all of a fence: its user can stop it
+  SendQueue unsent_;
   std::uint32_t fence_ = 1;
   bool fence_sent_ = false, wants_step_killed_ = false;
   std::size_t first_wait_ = 0;

@@ -56,19 +56,10 @@ bool PmixHelper::read_available() {
   return true;
 }
 
-void PmixHelper::write_available() {
-  while (helper_.socket && !outgoing_.empty()) {
-    const ssize_t n = send(helper_.socket.get(), outgoing_.data(), outgoing_.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return;
-    outgoing_.erase(0, static_cast<std::size_t>(n));
-  }
-}
-
 std::vector<exec::StepParcel> PmixHelper::handle() {
   std::vector<exec::StepParcel> fresh;
   if (!helper_.socket) return fresh;
-  write_available();
+  outgoing_.send(helper_.socket.get());
   read_available();
   while (true) {
     auto frame = reader_.next();
@@ -93,8 +84,8 @@ Errc PmixHelper::take(std::string_view packed) {
   if (ending_since_ms_ || !helper_.socket) return Errc::node_job_not_running;
   if (parcel->number != last + 1 || outgoing_.size() > kOutgoingMax) return Errc::nodes_busy;
   last = parcel->number;
-  outgoing_ += exec::step_frame(StepFrame::pmix_parcel, packed);
-  write_available();
+  outgoing_.add(exec::step_frame(StepFrame::pmix_parcel, packed));
+  outgoing_.send(helper_.socket.get());
   return Errc::success;
 }
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "stepd/helper.hpp"
+#include "stepd/send_queue.hpp"
 
 namespace flurm::stepd {
 
@@ -52,12 +53,11 @@ class PmixHelper {
   explicit PmixHelper(Helper helper) : helper_(std::move(helper)) {}
   Result<void> set_up(const std::string& setup, std::size_t tasks);
   bool read_available();
-  void write_available();
 
   Helper helper_;
   std::optional<std::uint64_t> ending_since_ms_;
   exec::StepFrameReader reader_{exec::kStepFrameMax};
-  std::string outgoing_;
+  SendQueue outgoing_;
   std::vector<exec::PmixTask> tasks_;
   std::deque<exec::StepParcel> waiting_;
   std::map<std::uint32_t, std::uint64_t> taken_;  ///< number of the last parcel of each node

@@ -67,7 +67,7 @@ bool die_with_daemon(int socket) {
 }
 
 Result<exec::StepLaunch> read_launch(int fd) {
-  exec::StepFrameReader reader(exec::kLaunchFrameMax);
+  exec::StepFrameReader reader(exec::kLinkFrameMax);
   char buffer[64 * 1024];
   while (true) {
     const ssize_t n = read(fd, buffer, sizeof buffer);
@@ -333,7 +333,8 @@ void Supervisor::write_state() {
 
 void Supervisor::log_line(const std::string& text) const {
   std::string line = fmt::format("{} flurmstepd[{}] ", local_time_text(wall_clock()), step_text());
-  for (const unsigned char c : text)  // it may hold a user's path, which must not begin a line of its own
+  constexpr std::size_t kLoggedMax = 4096;  // `scontrol notify` is logged, too
+  for (const unsigned char c : text.substr(0, kLoggedMax))  // it may hold a user's path, which must not begin a line of its own
     line += c < ' ' || c == 0x7f ? fmt::format("\\x{:02x}", c) : std::string(1, static_cast<char>(c));
   line += '\n';
   if (launch_.log_file.empty()) {
@@ -447,7 +448,7 @@ void Supervisor::loop() {
   while (!released_) {
     std::vector<pollfd> waiting{{children_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}, {window_.fd(), POLLIN, 0}};
     for (const Task& task : tasks_) waiting.push_back({task.report.get(), POLLIN, 0});
-    for (const Connection& connection : connections_) waiting.push_back({connection.fd(), POLLIN, 0});
+    for (const Connection& connection : connections_) waiting.push_back(connection.wait());
     io_.add_waits(waiting);
     if (pmi_) pmi_->add_waits(waiting);
     if (api_) api_->add_waits(waiting);

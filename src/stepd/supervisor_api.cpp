@@ -34,7 +34,7 @@ void Supervisor::open_api() {
   if (!api) return log_line(api.error().text);  // under flurmnd the step needs it for nothing
   api_.emplace(std::move(*api));
   if (!launch_.pmi && !launch_.pmix) return;
-  auto pmi = StepApi::listen(spool + exec::pmi_socket_name(launch_.key), exec::kStepFrameMax,
+  auto pmi = StepApi::listen(spool + exec::pmi_socket_name(launch_.key), exec::kLinkFrameMax,
                              [this](StepApi::Caller& caller) { return serve_pmi(caller); });
   if (!pmi) return log_line(pmi.error().text);
   pmi_api_.emplace(std::move(*pmi));

@@ -63,6 +63,7 @@ void Supervisor::greet(exec::Fd fd) {
 }
 
 void Supervisor::handle_frames(Connection& connection) {
+  connection.write_available();
   connection.read_available();
   while (auto frame = connection.next()) connection.send(StepFrame::reply, handle(connection, *frame));
 }

@@ -1,10 +1,35 @@
 """What a launch brings to a node, as long as the kernel lets it be and for many tasks: the step runs or is refused,
 and the node's daemon serves others meanwhile."""
 
+import filecmp
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
 import bystander
-from cluster import ClusterTest, main
+from cluster import ClusterTest, main, wait_for
 
 MANY_TASKS = ("srun", "-wn1", "-O", "-n100")
+FENCE = """
+import os, socket, sys, time
+pmi = socket.socket(fileno=int(os.environ["PMI_FD"])).makefile("rw")
+def say(line):
+    print(line, file=pmi, flush=True)
+def ask(line):
+    say(line)
+    return pmi.readline()
+ask("cmd=init pmi_version=1 pmi_subversion=1")
+for number in range(int(sys.argv[1])):
+    ask(f"cmd=put kvsname=x key=k{number} value=" + "v" * 1000)
+print("put", flush=True)
+while not os.path.exists("go"):
+    time.sleep(0.05)
+say("cmd=barrier_in")
+open(f"in-fence-{sys.argv[1]}", "w").close()
+print(pmi.readline())
+"""
 
 
 class LongLaunches(ClusterTest):
@@ -40,6 +65,43 @@ class LongLaunches(ClusterTest):
         with bystander.is_served_meanwhile(self.c):
             said = self.c.refused(*MANY_TASKS, "-J", "x" * 1000, "-o", "%t" + "%x" * 2000, "true")
             self.assertRegex(said, r"--output of \d+ bytes, at most 4096")
+        self.assertLess(self.c.peak_mib("n1"), 200)
+
+    def test_a_long_path_for_many_tasks(self):
+        with bystander.is_served_meanwhile(self.c):
+            self.assertEqual(self.c.run(*MANY_TASKS, "/" + "./" * 2000 + "bin/echo", "x", timeout=30), "x\n" * 100)
+
+    def fence(self, pairs):
+        """The command of a step that puts so many, and waits for the file `go` before its fence."""
+        with open(self.c.work + "/fence.py", "w") as file:
+            file.write(FENCE)
+        return ("srun", "--mpi=pmi2", sys.executable, "fence.py", str(pairs))
+
+    def test_a_fence_of_many_megabytes(self):
+        Path(self.c.work, "go").touch()
+        self.addCleanup(Path(self.c.work, "go").unlink)
+        self.assertEqual(self.c.run(*self.fence(6000)).split(), ["put", "cmd=barrier_out", "rc=0"])
+
+    def test_a_job_is_ended_whose_srun_takes_no_fence(self):
+        self.addCleanup(Path(self.c.work, "go").unlink, missing_ok=True)
+        with subprocess.Popen(self.fence(30_000), cwd=self.c.work, env={"SLURM_CONF": self.c.conf, "PATH": os.defpath},
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as srun:
+            try:
+                self.assertEqual(srun.stdout.readline(), "put\n")
+                srun.send_signal(signal.SIGSTOP)
+                Path(self.c.work, "go").touch()
+                wait_for(Path(self.c.work, "in-fence-30000").exists)
+                self.c.run("scancel", "--name=" + os.path.basename(sys.executable))
+                wait_for(lambda: not self.c.run("squeue", "-h"), 40, "the end of the job")
+            finally:
+                srun.kill()
+
+    def test_a_file_that_shrinks_to_almost_nothing(self):
+        zeros, copy = Path(self.c.work, "zeros"), Path(self.c.work, "copy")
+        with zeros.open("wb") as file:
+            file.truncate(100 << 20)
+        self.c.run("salloc", "sbcast", "--compress=lz4", zeros, copy)
+        self.assertTrue(filecmp.cmp(zeros, copy, shallow=False))
         self.assertLess(self.c.peak_mib("n1"), 200)
 
     def test_long_lists_of_bindings(self):
