@@ -72,6 +72,10 @@ void payload_after(codec::Archive& ar, Job& job, const Job& earlier) {
 
 }  // namespace
 
+bool stores_differences(const codec::Archive& ar) {
+  return ar.version() >= kStoresDifferences && (ar.kind() == codec::Kind::pack || ar.kind() == codec::Kind::unpack);
+}
+
 std::shared_ptr<const JobRequest> shared_with(JobRequest request, const Job* earlier) {
   if (earlier && request == *earlier->request) return earlier->request;
   for_each_job_attribute([&](auto, auto member) {

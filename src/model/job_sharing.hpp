@@ -11,6 +11,8 @@ namespace flurm::model {
 
 /// The first format of the state whose snapshots store a job by what differs from an earlier one.
 inline constexpr std::uint16_t kStoresDifferences = 13;
+/// Whether this archive does. Dumps show each job whole.
+bool stores_differences(const codec::Archive& ar);
 
 /// The same value, in the memory of `earlier` as far as they are equal. `earlier` may be null.
 std::shared_ptr<const JobRequest> shared_with(JobRequest request, const Job* earlier);

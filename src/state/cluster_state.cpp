@@ -9,6 +9,7 @@
 #include "state/accounting.hpp"
 #include "state/format.hpp"
 #include "state/job_table.hpp"
+#include "state/report_table.hpp"
 
 namespace flurm::state {
 namespace {
@@ -239,7 +240,7 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("qos_usage", UsageTable{s.qos_usage});
   ar("usage_counted", s.usage_counted);
   ar("usage_reset", s.usage_reset);
-  ar("reports", Table<Report>{s.reports, [](const Report& report, std::uint64_t) { return report.number; }});
+  ar("reports", ReportTable{s.reports});
   ar("next_report", s.next_report);
   ar("reports_dropped", s.reports_dropped);
   ar("crontabs",

@@ -11,12 +11,6 @@ namespace {
 
 using LastJobs = std::unordered_map<std::uint32_t, const model::Job*>;  // only ever looked up
 
-/// Dumps show each job whole.
-bool by_differences(const codec::Archive& ar) {
-  return ar.version() >= model::kStoresDifferences &&
-         (ar.kind() == codec::Kind::pack || ar.kind() == codec::Kind::unpack);
-}
-
 /// Which job before it has most in common with a job: a task of its array, else its user's last. A user's arrays
 /// take turns when they run side by side.
 class Earlier {
@@ -36,9 +30,9 @@ void write_jobs(codec::Archive& ar, const PersistentMap<model::Job>& jobs) {
   Earlier choice;
   jobs.for_each([&](std::uint64_t, const auto& each) {
     auto& job = const_cast<model::Job&>(*each);  // an archive that does not fill only reads
-    const model::Job* earlier = by_differences(ar) ? choice.than(job) : nullptr;
+    const model::Job* earlier = model::stores_differences(ar) ? choice.than(job) : nullptr;
     JobId after = earlier ? earlier->id : JobId{};
-    if (by_differences(ar)) ar("after", after);
+    if (model::stores_differences(ar)) ar("after", after);
     if (earlier)
       fields_after(ar, job, *earlier);
     else
@@ -51,7 +45,7 @@ void read_jobs(codec::Archive& ar, PersistentMap<model::Job>& jobs, std::uint32_
   LastJobs last;
   for (std::uint32_t i = 0; i < count && ar.ok(); ++i) {
     JobId after;
-    if (by_differences(ar)) ar("after", after);
+    if (model::stores_differences(ar)) ar("after", after);
     const model::Job* earlier = after.v == 0 ? nullptr : jobs.find(after.v);
     if (after.v != 0 && !earlier) return ar.reject("a job that is stored after one that is not there");
     auto job = std::make_shared<model::Job>();

@@ -1,4 +1,4 @@
-// state/job_table.hpp — the jobs of a snapshot. Each is stored after the one that its user submitted before it, by what
+// state/job_table.hpp — the jobs of a snapshot. Each is stored after the last of its array or of its user, by what
 // differs (model/job_sharing.hpp).
 #pragma once
 #include "base/persistent_map.hpp"

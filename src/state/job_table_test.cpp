@@ -71,6 +71,27 @@ TEST(JobTable, a_snapshot_holds_a_script_once_for_arrays_whose_tasks_take_turns)
   EXPECT_EQ(save(load(save(w.state)).value()), save(w.state));
 }
 
+TEST(JobTable, reports_that_wait_hold_the_script_and_the_request_of_an_array_once) {
+  World w;
+  w.use_newest_format();
+  w.state.settings.accounting = w.state.settings.store_script = true;
+  SubmitJob submit = w.job();
+  submit.payload.script = std::string(100'000, 's');
+  submit.request.submit_line = std::string(100'000, 'l');
+  submit.array.emplace().pending = *model::TaskSet::parse("0-20", 20);
+  const JobId array = w.run(std::move(submit)).job;
+  for (std::uint32_t task = 0; task < 20; ++task) split_task(w.state, array, task);
+  ASSERT_GE(w.state.reports.size(), 40u);
+  EXPECT_LT(save(w.state).size(), 500'000u);
+  const ClusterState loaded = load(save(w.state)).value();
+  w.state.reports.for_each([&](std::uint64_t number, const auto& report) {
+    const Report& read = *loaded.reports.find(number);
+    EXPECT_TRUE(!report->job || *read.job->request == *report->job->request);
+    EXPECT_TRUE(report->payload ? read.payload && *read.payload == *report->payload : !read.payload);
+    return true;
+  });
+}
+
 TEST(JobTable, any_jobs_are_read_as_they_were) {
   std::mt19937 random(24);
   const auto text = [&] { return std::string(random() % 3, static_cast<char>('a' + random() % 2)); };
