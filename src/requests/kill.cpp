@@ -5,6 +5,7 @@
 #include "base/bitmap.hpp"
 #include "base/words.hpp"
 #include "io/timer.hpp"
+#include "requests/array_copies.hpp"
 #include "requests/handlers.hpp"
 #include "requests/job_rights.hpp"
 #include "requests/job_targets.hpp"
@@ -130,6 +131,10 @@ io::Task<Answer> requeue_job(Controller& c, Call call) {
   if (names_component(named)) co_return rc_answer(call, Errc::invalid_job_id);
   auto targets = targets_of(c, *snapshot, call, named);
   if (!targets) co_return unknown_job(call, named, targets.error());
+  if (auto copied = check_array_copies(*snapshot, *targets); !copied) {
+    log(Level::warn, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", copied.error().text}});
+    co_return error_answer(call, copied.error());
+  }
   constexpr auto kRunning = static_cast<std::uint32_t>(model::JobBase::running);  // `scontrol requeue incomplete`
   const auto has = [&](std::uint32_t flag) { return (request->flags & flag) != 0; };
   state::RequeueJobs command{.targets = to_requeue(*snapshot, std::move(*targets)),

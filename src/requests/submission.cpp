@@ -20,6 +20,7 @@
 #include "model/gres_request.hpp"
 #include "model/tres_words.hpp"
 #include "requests/admission.hpp"
+#include "requests/array_copies.hpp"
 #include "requests/burst_buffer.hpp"
 #include "requests/site_rules.hpp"
 #include "state/accounting.hpp"
@@ -227,6 +228,7 @@ Result<state::SubmitJob> check(Controller& c, const state::ClusterState& state, 
   request.batch = batch;
   FLURM_TRY(command.dependencies, model::parse_dependencies(request.dependency));
   FLURM_TRY_VOID(permits_expansion(c, command.dependencies));
+  FLURM_TRY_VOID(check_corresponding_copies(command.dependencies, tasks));
   command.payload = job_payload(desc);
   return command;
 }

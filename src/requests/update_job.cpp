@@ -12,6 +12,7 @@
 #include "model/job_attributes.hpp"
 #include "model/tres_words.hpp"
 #include "requests/admission.hpp"
+#include "requests/array_copies.hpp"
 #include "requests/handlers.hpp"
 #include "requests/job_rights.hpp"
 #include "requests/job_targets.hpp"
@@ -207,26 +208,6 @@ Result<void> fit_texts(const state::ClusterState& state, const model::Job& job, 
   return model::check_length("extra", command.extra.value_or(""), model::share_of_text(tasks));
 }
 
-/// A task that is changed apart from its array gets its own copy of the dependencies. Errors: pathname_too_long.
-Result<void> check_copied_dependencies(const state::ClusterState& state, const state::UpdateJobs& command) {
-  constexpr std::size_t kCopiesMax = 1'000'000, kFew = 100;
-  for (const state::Target& target : command.targets) {
-    if (!target.whole_array && target.tasks.empty()) continue;
-    const model::Job* own = state.job(target.job);
-    if (!own || !own->array) continue;
-    const model::Job* array = state.job(own->array->array_job);
-    const std::size_t each = command.dependency_text ? command.dependencies.size() : array ? array->dependencies.size() : 0;
-    if (each <= kFew) continue;
-    const std::size_t split = array ? array->array->pending.common(target.tasks).count() : 0;
-    if (split == 0 && !command.dependency_text) continue;
-    const std::size_t records = state.with_array(own->array->array_job).size() + split;
-    if (records * each > kCopiesMax)
-      return fail(Errc::pathname_too_long, "{} dependencies for each of {} records, at most {} in all", each, records,
-                  kCopiesMax);
-  }
-  return {};
-}
-
 /// A user's hold must not replace an operator's, or the user could release the job afterwards.
 void keep_operators_holds(const state::ClusterState& state, state::UpdateJobs& command) {
   std::vector<state::Target> records;
@@ -339,7 +320,8 @@ io::Task<Answer> update_job(Controller& c, Call call) {
     command.array_throttle = throttle;
   }
   command.targets = std::move(*targets);
-  if (auto copied = check_copied_dependencies(*snapshot, command); !copied) {
+  const auto* dependencies = command.dependency_text ? &command.dependencies : nullptr;
+  if (auto copied = check_array_copies(*snapshot, command.targets, dependencies); !copied) {
     log(Level::warn, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", copied.error().text}});
     co_return error_answer(call, copied.error());
   }

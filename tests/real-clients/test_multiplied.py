@@ -14,6 +14,8 @@ def script(*lines):
 
 
 class Multiplied(ClusterTest):
+    extra = "MaxArraySize=20001\nMaxJobCount=50000\n"
+
     @staticmethod
     def cluster_type(nodes, extra):
         return Accounted(nodes, extra, ours=True)
@@ -70,11 +72,20 @@ class Multiplied(ClusterTest):
         with bystander.is_served_meanwhile(self.c):
             array = self.array("--dependency=" + many)
             self.assertIn("too long", self.c.refused("scontrol", "update", f"job={array}_[1-399]", "nice=1"))
+            self.assertIn("too long", self.c.refused("scontrol", "requeue", f"{array}_[1-399]"))
+            corresponding = script("--array=0-399", f"--dependency=aftercorr:{array},{many}")
+            self.assertIn("too long", self.c.refused("sbatch", stdin=corresponding))
             self.c.run("scontrol", "update", f"job={array}_7", "nice=1")
             self.c.run("scontrol", "update", "job=" + array, "dependency=")
             self.split(array)
             self.assertIn("too long", self.c.refused("scontrol", "update", "job=" + array, "dependency=" + many))
         self.assertIn("9999 dependencies for each of 400 records, at most 1000000", self.c.log("flurmctld"))
+
+    def test_tasks_in_many_ranges(self):
+        array = self.c.submit("-H", "--array=0-20000:3,1-20000:3")
+        with bystander.is_served_meanwhile(self.c):
+            self.assertIn("too long", self.c.refused("scontrol", "update", f"job={array}_[1-20000]", "nice=1"))
+            self.c.run("scontrol", "update", f"job={array}_[1-100]", "nice=1")
 
     def test_components_of_a_heterogeneous_job(self):
         def components(line):
