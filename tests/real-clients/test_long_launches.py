@@ -69,7 +69,8 @@ class LongLaunches(ClusterTest):
 
     def test_a_long_path_for_many_tasks(self):
         with bystander.is_served_meanwhile(self.c):
-            self.assertEqual(self.c.run(*MANY_TASKS, "/" + "./" * 2000 + "bin/echo", "x", timeout=30), "x\n" * 100)
+            printed = self.c.run("srun", "-O", "-n500", "/" + "./" * 2000 + "bin/sh", "-c", "sleep 1; echo x", timeout=30)
+        self.assertEqual(printed, "x\n" * 500)
 
     def fence(self, pairs):
         """The command of a step that puts so many, and waits for the file `go` before its fence."""
