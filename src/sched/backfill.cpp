@@ -29,7 +29,9 @@ void for_each_until(const Bitmap& nodes, const Profile::Bounds& bounds, Latest l
   const TimeS* times = bounds.times.data();
   for (std::size_t word = 0; word < bounds.least.size(); ++word) {
     if (bounds.least[word].v > until.v) continue;
-    for (Word rest = nodes.words()[word]; rest != 0; rest &= rest - 1) {
+    Word early = 0;  // without a branch for each node, which the processor could not foresee
+    for (std::size_t bit = 0; bit < 64; ++bit) early |= Word{times[word * 64 + bit].v <= until.v} << bit;
+    for (Word rest = nodes.words()[word] & early; rest != 0; rest &= rest - 1) {
       const std::size_t node = word * 64 + static_cast<std::size_t>(std::countr_zero(rest));
       if (times[node].v > until.v) continue;
       visit(node);

@@ -72,7 +72,7 @@ void Pass::consider(const QueueEntry& entry) {
   const QueuedJob& queued = queue_.jobs()[entry.job];
   if (entry.component && job_of(entry).het->offset != 0) return;
   if (queued.begin > now_) return answer(entry.job, JobReason::begin_time);
-  if (!array_has_room(*queued.job)) return answer(entry.job, JobReason::array_task_limit);
+  if (queued.throttled && !array_has_room(*queued.job)) return answer(entry.job, JobReason::array_task_limit);
   if (const JobReason limit = assoc_limits_.before(*queued.job, entry.partition); limit != JobReason::none)
     return stop(entry, limit);
   const bool apart = entry.reservation != kNoReservation;
@@ -554,6 +554,7 @@ void Pass::tell() {
     if (room-- == 0) break;
     answer(job, queued.limited, queued.limited_text);
   }
+  plan_.waiting.reserve(std::min<std::size_t>(answered_.size(), limits_.waiting_max));
   for (std::uint32_t i : answered_) {
     if (plan_.waiting.size() == limits_.waiting_max) break;
     const QueuedJob& queued = queue_.jobs()[i];
@@ -562,6 +563,10 @@ void Pass::tell() {
     const bool plain = answer.text == 0 && answer.planned == 0 && !queued.told_text;
     const bool same_start = !queued.told_start || !limits_.report_starts;
     if (plain && same_start && answer.reason == queued.told_reason) continue;
+    if (plain && !queued.told_start) {  // the reason is all the news
+      plan_.waiting.push_back({.job = queued.id, .reason = answer.reason, .desc = {}, .expected_start = {}, .sched_nodes = {}});
+      continue;
+    }
 
     const model::Job& job = *queued.job;
     Waiting waiting{.job = job.id, .reason = answer.reason, .desc = {}, .expected_start = {}, .sched_nodes = {}};
@@ -577,7 +582,7 @@ void Pass::tell() {
         waiting.sched_nodes != job.sched_nodes)
       plan_.waiting.push_back(std::move(waiting));
   }
-  std::ranges::sort(plan_.waiting, {}, &Waiting::job);
+  if (!std::ranges::is_sorted(plan_.waiting, {}, &Waiting::job)) std::ranges::sort(plan_.waiting, {}, &Waiting::job);
 }
 
 }  // namespace flurm::sched

@@ -70,11 +70,15 @@ std::vector<ReservationIndex> reservations_of(const model::Job& job, const Reser
   return out;
 }
 
-}  // namespace
+/// Jobs and their requests lie all over the memory, and each is a dozen of its lines.
+template <class T>
+void prefetch(const T& object) {
+  constexpr std::size_t kLineBytes = 64;
+  for (std::size_t at = 0; at < sizeof object; at += kLineBytes) __builtin_prefetch(reinterpret_cast<const char*>(&object) + at);
+}
 
-std::string shape_key(const model::JobRequest& r, std::size_t partition) {
-  std::string key;
-  key.reserve(192);
+void write_shape_key(std::string& key, const model::JobRequest& r, std::size_t partition) {
+  key.clear();
   append_numbers(key, partition, r.num_tasks, r.min_cpus, r.max_cpus, r.min_nodes, r.max_nodes, r.cpus_per_task,
                  r.ntasks_per_node, r.ntasks_per_socket, r.ntasks_per_core, r.sockets_per_node, r.cores_per_socket,
                  r.threads_per_core, r.pn_min_cpus, r.core_spec, r.plane_size, r.pn_min_memory, r.pn_min_tmp_disk,
@@ -83,19 +87,30 @@ std::string shape_key(const model::JobRequest& r, std::size_t partition) {
                  r.bitflags & (model::job_bit::spread_segments | model::job_bit::consolidate_segments |
                                model::job_bit::spread_job | model::job_bit::use_min_nodes |
                                model::job_bit::gres_enforce_bind | kGresDisableBinding));
+  std::uint8_t which = 0;
   for (const SharedText* text :
        {&r.req_nodes, &r.exc_nodes, &r.features, &r.prefer, &r.licenses, &r.tres_per_job, &r.tres_per_node,
         &r.tres_per_socket, &r.tres_per_task, &r.cpus_per_tres, &r.mem_per_tres, &r.mcs_label}) {
-    append_numbers(key, text->size());
+    ++which;
+    if (text->empty()) continue;
+    append_numbers(key, which, text->size());
     key += *text;
   }
+}
+
+}  // namespace
+
+std::string shape_key(const model::JobRequest& request, std::size_t partition) {
+  std::string key;
+  write_shape_key(key, request, partition);
   return key;
 }
 
 const Shape* Shapes::find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
                           const model::Settings& settings) {
   if (&request == last_request_ && partition == last_partition_) return last_shape_;
-  auto [found, added] = by_key_.try_emplace(shape_key(request, partition));
+  write_shape_key(key_, request, partition);
+  auto [found, added] = by_key_.try_emplace(key_);
   if (added)
     if (auto shape = make_shape(request, partition, cluster, settings))
       found->second = std::make_unique<const Shape>(std::move(*shape));
@@ -135,7 +150,7 @@ void Queue::remove_limited(const QueuedJob& queued) {
   untold_.pop_back();
 }
 
-std::uint32_t Queue::add(const std::shared_ptr<const model::Job>& shared, const Cluster& cluster,
+std::uint32_t Queue::add(std::shared_ptr<const model::Job> shared, const Cluster& cluster,
                          const model::Settings& settings, const Reservable& reservations,
                          const model::PriorityScale* scale, const acct::Books* books,
                          std::vector<QueueEntry>& entries) {
@@ -148,7 +163,9 @@ std::uint32_t Queue::add(const std::shared_ptr<const model::Job>& shared, const 
     free_.pop_back();
   }
   QueuedJob& queued = jobs_[place];
-  queued = {.job = shared,
+  queued = {.job = std::move(shared),
+            .id = job.id,
+            .throttled = job.array && job.array->max_running != 0,
             .begin = job.request->begin_time,
             .told_reason = job.reason,
             .told_text = !job.state_desc.empty() || !job.sched_nodes.empty(),
@@ -159,8 +176,7 @@ std::uint32_t Queue::add(const std::shared_ptr<const model::Job>& shared, const 
     add_limited(place);
     return place;
   }
-  const bool behind_already = job.reason == JobReason::priority && !queued.told_text && !queued.told_start &&
-                              (!job.array || job.array->max_running == 0);
+  const bool behind_already = job.reason == JobReason::priority && !queued.told_text && !queued.told_start && !queued.throttled;
   JobReason limited = JobReason::none;
   const std::size_t had = entries.size();
   for_each_name(job.partition, [&](std::string_view name) {
@@ -218,7 +234,7 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
       free_.push_back(known->second);
       by_id_.erase(known);
     }
-    if (after && waits_for_nobody(*after)) coming.push_back(after);
+    if (after) coming.push_back(after);
   });
   remove(gone);
   if (jobs_.empty()) {
@@ -226,7 +242,14 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
     by_id_.reserve(coming.size());
     added.reserve(coming.size());
   }
-  for (const auto& job : coming) by_id_[job->id.v] = add(job, cluster, settings, reservations, scale, books, added);
+  constexpr std::size_t kAhead = 4;
+  for (std::size_t i = 0; i < coming.size(); ++i) {
+    if (i + 2 * kAhead < coming.size()) prefetch(*coming[i + 2 * kAhead]);
+    if (i + kAhead < coming.size()) prefetch(*coming[i + kAhead]->request);
+    if (!waits_for_nobody(*coming[i])) continue;
+    const JobId id = coming[i]->id;
+    by_id_[id.v] = add(std::move(coming[i]), cluster, settings, reservations, scale, books, added);
+  }
   insert(added);
 }
 
@@ -247,7 +270,8 @@ void Queue::remove(std::vector<QueueEntry>& gone) {
 
 /// Merges from the end: most jobs that come belong there.
 void Queue::insert(std::vector<QueueEntry>& added) {
-  std::ranges::sort(added, before);
+  if (!std::ranges::is_sorted(added, before)) std::ranges::sort(added, before);
+  if (entries_.empty()) return entries_.swap(added);
   std::size_t old = entries_.size(), fresh = added.size();
   entries_.resize(old + fresh);
   for (std::size_t to = entries_.size(); fresh > 0;) {

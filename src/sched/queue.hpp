@@ -27,6 +27,7 @@ class Shapes {
 
  private:
   std::unordered_map<std::string, std::unique_ptr<const Shape>> by_key_;  // only ever looked up
+  std::string key_;                                                       // of one find(), kept for its memory
   const model::JobRequest* last_request_ = nullptr;                       // jobs in a row often share their request
   std::size_t last_partition_ = 0;
   const Shape* last_shape_ = nullptr;
@@ -38,6 +39,9 @@ std::string shape_key(const model::JobRequest& request, std::size_t partition);
 /// A pending job that is neither held nor waits for other jobs.
 struct QueuedJob {
   std::shared_ptr<const model::Job> job;  // null: free place
+  // of the job, so that a pass over a long queue need not fetch it from memory
+  JobId id;
+  bool throttled = false;  // an array with "%N"
   TimeS begin;
   model::JobReason limited = model::JobReason::none;  // keeps it out of every partition
   std::string limited_text;                           // and more about it
@@ -88,7 +92,7 @@ class Queue {
   void remove_limited(const QueuedJob& queued);
   void remove(std::vector<QueueEntry>& gone);
   void insert(std::vector<QueueEntry>& added);
-  std::uint32_t add(const std::shared_ptr<const model::Job>& job, const Cluster& cluster,
+  std::uint32_t add(std::shared_ptr<const model::Job> job, const Cluster& cluster,
                     const model::Settings& settings, const Reservable& reservations, const model::PriorityScale* scale,
                     const acct::Books* books, std::vector<QueueEntry>& entries);
 
