@@ -12,25 +12,31 @@ namespace flurm::io {
 void Workers::queue(Callback work, Callback done) {
   std::unique_lock lock(mutex_);
   jobs_.push_back({std::move(work), std::move(done)});
-  if (idle_ >= jobs_.size() || threads_.size() == limit_) {
+  if (!sleepers_.empty()) {
+    Sleeper* const last = sleepers_.back();
+    sleepers_.pop_back();
+    last->called = true;
     lock.unlock();
-    ready_.notify_one();
+    last->woken.notify_one();
     return;
   }
+  if (threads_.size() == limit_) return;
   // Signals belong to the loop's thread.
   sigset_t all, old;
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &old);
-  threads_.emplace_back([this] { serve(); });
+  threads_.emplace_back([this, &self = of_threads_.emplace_back()] { serve(self); });
   pthread_sigmask(SIG_SETMASK, &old, nullptr);
 }
 
-void Workers::serve() {
+void Workers::serve(Sleeper& self) {
   std::unique_lock lock(mutex_);
   while (true) {
-    ++idle_;
-    ready_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
-    --idle_;
+    while (!stopping_ && jobs_.empty()) {
+      self.called = false;
+      sleepers_.push_back(&self);
+      self.woken.wait(lock, [&] { return stopping_ || self.called; });
+    }
     if (stopping_) return;
     Job job = std::move(jobs_.front());
     jobs_.pop_front();
@@ -57,7 +63,7 @@ void Workers::stop() {
     std::lock_guard lock(mutex_);
     stopping_ = true;
     threads.swap(threads_);
-    ready_.notify_all();
+    for (Sleeper* each : std::exchange(sleepers_, {})) each->woken.notify_one();
   }
   for (std::thread& thread : threads) thread.join();
 }

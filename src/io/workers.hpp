@@ -27,16 +27,20 @@ class Workers {
   struct Job {
     Callback work, done;
   };
-  void serve();
+  struct Sleeper {
+    std::condition_variable woken;
+    bool called = false;
+  };
+  void serve(Sleeper& self);
 
   const unsigned limit_;
   Callback wake_;
   std::mutex mutex_;
-  std::condition_variable ready_;
+  std::vector<Sleeper*> sleepers_;  // the last one is woken first: its stack and its heap are still in the caches
   std::deque<Job> jobs_;
   std::vector<Callback> finished_;
   std::vector<std::thread> threads_;
-  unsigned idle_ = 0;
+  std::deque<Sleeper> of_threads_;  // they outlive their threads, since they are notified without the mutex
   bool stopping_ = false;
 };
 
