@@ -33,13 +33,23 @@ std::string step_frame(StepFrame type, std::string_view body) {
   return frame.append(body);
 }
 
+std::uint32_t StepFrameReader::number_at(std::size_t at, std::size_t bytes) const {
+  std::uint32_t number = 0;
+  for (const unsigned char byte : std::string_view(buffer_).substr(at, bytes)) number = number << 8 | byte;
+  return number;
+}
+
+std::size_t StepFrameReader::lacking() const {
+  return (buffer_.size() < 6 ? 6 : 4 + std::size_t{number_at(0, 4)}) - buffer_.size();
+}
+
 Result<std::optional<StepFrameReader::Frame>> StepFrameReader::next() {
   if (buffer_.size() < 6) return std::nullopt;
-  const auto byte = [&](std::size_t i) { return static_cast<std::uint32_t>(static_cast<unsigned char>(buffer_[i])); };
-  const std::uint32_t length = byte(0) << 24 | byte(1) << 16 | byte(2) << 8 | byte(3);
+  const std::uint32_t length = number_at(0, 4);
   if (length < 2 || length > frame_max_) return fail(Errc::corrupt, "frame of {} bytes", length);
   if (buffer_.size() < 4 + std::size_t{length}) return std::nullopt;
-  Frame frame{static_cast<StepFrame>(byte(4) << 8 | byte(5)), buffer_.substr(6, length - 2)};
+  // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): its receiver refuses a type that it does not know
+  Frame frame{static_cast<StepFrame>(number_at(4, 2)), buffer_.substr(6, length - 2)};
   buffer_.erase(0, 4 + std::size_t{length});
   return frame;
 }

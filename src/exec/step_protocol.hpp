@@ -18,7 +18,7 @@ namespace flurm::exec {
 /// The present version, and the first release's.
 inline constexpr std::uint16_t kStepProtocol = 7, kStepProtocolOldest = 6;
 /// Between daemon and supervisor go scripts, environments, the states of thousands of tasks and what all ranks have put
-/// for a fence. What helpers and clients say is small.
+/// for a fence, which also goes to the PMIx server. All else is small.
 inline constexpr std::size_t kLinkFrameMax = 256u << 20, kStepFrameMax = 4u << 20;
 
 enum class StepFrame : std::uint16_t {  // NOLINT(performance-enum-size): two bytes of a frame
@@ -75,8 +75,12 @@ class StepFrameReader {
   };
   /// The next whole frame; nullopt when more bytes are needed. Errors: corrupt (too long or too short).
   Result<std::optional<Frame>> next();
+  /// After next() had none: so many more bytes are all of this frame.
+  std::size_t lacking() const;
 
  private:
+  std::uint32_t number_at(std::size_t at, std::size_t bytes) const;
+
   std::size_t frame_max_;
   std::string buffer_;
 };

@@ -32,7 +32,6 @@ namespace flurm::exec {
 namespace {
 
 constexpr std::size_t kReportTextMax = 4096;
-constexpr int kOpenPatienceMs = 10'000;
 
 /// One datagram: a code, then text. Code 0 carries the descriptor of standard error.
 void send_report(int fd, Errc code, std::string_view text, int stderr_fd) {
@@ -339,7 +338,8 @@ std::optional<TaskReport> read_report(int report_fd) {
   return report;
 }
 
-Result<Fd> open_as_user(const Identity& user, const std::string& path, bool append, std::optional<std::uint32_t> mask) {
+Result<Fd> open_as_user(const Identity& user, const std::string& path, bool append, std::optional<std::uint32_t> mask,
+                        int patience_ms) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
     return fail(Errc::node_fork_failed, "socketpair: {}", std::strerror(errno));
@@ -365,7 +365,7 @@ Result<Fd> open_as_user(const Identity& user, const std::string& path, bool appe
   }
   theirs.reset();
   pollfd answer{ours.get(), POLLIN, 0};
-  (void)poll(&answer, 1, kOpenPatienceMs);
+  (void)poll(&answer, 1, patience_ms);
   kill(pid, SIGKILL);  // it has answered, or never will
   std::optional<TaskReport> report = answer.revents & POLLIN ? read_report(ours.get()) : std::nullopt;
   waitpid(pid, nullptr, WNOHANG);  // a dead file server may keep it; the caller reaps it with its other children

@@ -93,8 +93,9 @@ Result<pid_t> start_as_user(const Identity& user, const std::string& program, En
                             const std::string& work_dir, ProcessTracker& tracker, int stderr_fd);
 
 /// Opens a file for writing with the user's rights, in a child of its own. A file that blocks (a FIFO without a reader)
-/// is given up after some seconds. Errors: node_io_error, node_fork_failed.
-Result<Fd> open_as_user(const Identity& user, const std::string& path, bool append, std::optional<std::uint32_t> umask);
+/// is given up after `patience_ms`. Errors: node_io_error, node_fork_failed.
+Result<Fd> open_as_user(const Identity& user, const std::string& path, bool append, std::optional<std::uint32_t> umask,
+                        int patience_ms);
 
 /// A line of ours in the task's standard error, as a user expects it: "slurmstepd: error: <text>".
 void write_error_line(int fd, const std::string& text);

@@ -73,12 +73,12 @@ class FairGate {
     return share == shares_.end() ? 0 : share->second.entered;
   }
 
-  /// io::on_worker() when it is the user's turn.
-  template <class Fn>
+  /// io::on_worker() or on_slow_worker() when it is the user's turn.
+  template <Queue kQueue = Queue::quick, class Fn>
   Task<std::invoke_result_t<Fn&>> on_worker(std::uint32_t uid, Fn fn) {
     auto turn = enter(uid);
     co_await turn;
-    auto work = io::on_worker(loop_, std::move(fn));
+    OnWorker<Fn, kQueue> work(loop_, std::move(fn));
     auto result = co_await work;
     leave(uid);
     co_return result;

@@ -104,8 +104,8 @@ io::Task<Errc> FileReceiver::receive(wire::FileBcast block, std::uint32_t uid, s
   transfer->touched = io::now();
   ++transfer->next_block;
   const bool last = block.flags & wire::bcast_last_block;
-  auto work = io::on_slow_worker(
-      node_.loop, [transfer, block = std::move(block)] { return write_block(transfer->file.get(), block); });
+  auto work = turns_.on_worker<io::Queue::slow>(
+      uid, [transfer, block = std::move(block)] { return write_block(transfer->file.get(), block); });
   const auto written = co_await work;
   transfer->busy = false;
   const bool failed = !written || *written != 0;
@@ -148,8 +148,8 @@ io::Task<Errc> FileReceiver::open(wire::FileBcast block, Key key) {
     log(Level::error, "noded.file_open", {{"job_id", key.job_id}, {"file", key.path}, {"error", found.error().text}});
     co_return found.error().code;
   }
-  auto work = io::on_slow_worker(
-      node_.loop, [user = std::move(*user), space = std::move(*found), path = key.path, force, executable] {
+  auto work = turns_.on_worker<io::Queue::slow>(
+      key.uid, [user = std::move(*user), space = std::move(*found), path = key.path, force, executable] {
         if (!space) return open_file(user, path, force, executable);
         Opened opened{{}, EPERM};
         (void)exec::run_in_job_space(space, [&] { opened = open_file(user, path, force, executable); });

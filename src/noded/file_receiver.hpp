@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "exec/fd.hpp"
+#include "io/gate.hpp"
 #include "noded/node_context.hpp"
 #include "wire/msg/file_bcast.hpp"
 
@@ -52,6 +53,7 @@ class FileReceiver {
   void drop_stalled();
 
   NodeContext& node_;
+  io::FairGate turns_{node_.loop, {.each_user = 4, .all = 12}};  ///< at the slow workers, which others need too
   std::map<Key, std::shared_ptr<Transfer>> transfers_;
   std::map<LibraryKey, std::string> libraries_;
 };

@@ -50,8 +50,11 @@ class Output {
   }
   /// It may overlap what it makes: a run is a match of offset 1.
   bool repeat(std::size_t offset, std::size_t length) {
-    for (; length > 0; --length) {
-      kept_.push_back(kept_[kept_.size() - offset]);
+    while (length > 0) {
+      const std::size_t n = std::min(offset, length);
+      kept_.append(kept_, kept_.size() - offset, n);
+      length -= n;
+      if (2 * offset <= kReach) offset *= 2;  // it is there twice now
       if (!make_room()) return false;
     }
     return true;

@@ -101,6 +101,17 @@ io::Task<void> Reporter::clean_up_after(exec::StepState state) {
   }
 }
 
+/// Its user can stop a client. That keeps no job from its end: the telling goes on without it.
+io::Task<void> Reporter::wait_for_clients(NodeJobPtr job, io::Event told) {
+  constexpr std::uint64_t kPatienceMs = 3000;
+  while (!told.is_set() && !job->terminating) {
+    auto changing = job->changed.changed(io::Deadline::in_ms(kPatienceMs));
+    (void)co_await changing;
+  }
+  auto waiting = told.wait(io::Deadline::in_ms(kPatienceMs));
+  (void)co_await waiting;
+}
+
 /// `directory`: to be cleaned up by us, because no supervisor is left to do it; else empty.
 io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
                                 std::string directory) {
@@ -140,8 +151,8 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
       log(Level::error, "noded.step_complete_refused", {{"job_id", state.key.job_id}, {"code", code}});
     }
   }
-  auto waiting = told.wait(io::Deadline::never());
-  (void)co_await waiting;
+  auto waiting = wait_for_clients(job, told);
+  co_await waiting;
   if (link && directory.empty()) {
     while (link->answers_owed > 0) {
       auto answering = job->changed.changed();
@@ -198,7 +209,7 @@ io::Task<void> Reporter::kill_step(Reporter& self, wire::StepId step) {
 io::Task<void> Reporter::tell_clients(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
                                       io::Event told) {
   if (link) {
-    auto telling = self.clients_.tell_all(std::move(job), link);
+    auto telling = self.clients_.tell_all(job, link);
     co_await telling;
     state = link->state();
   }
@@ -207,6 +218,7 @@ io::Task<void> Reporter::tell_clients(Reporter& self, NodeJobPtr job, StepLink::
     co_await telling;
   }
   told.set({});
+  job->changed.notify();
 }
 
 void Reporter::repeat_end(NodeJobPtr job) {

@@ -11,6 +11,7 @@
 #include <cstring>
 #include <deque>
 
+#include "base/log.hpp"
 #include "codec/unpack.hpp"
 #include "exec/spawn.hpp"
 #include "fmt/format.h"
@@ -42,7 +43,9 @@ class OwnStep final : public StepLink {
   friend class noded::StepLink;
   using Own = std::shared_ptr<OwnStep>;
   using Reply = io::OneShot<Result<exec::StepReply>>;
-  static io::Task<Result<Ptr>> greet(Own link);
+  enum class IfLate : std::uint8_t { hang_up, end_it };
+  static io::Task<Result<Ptr>> greet(Own link, IfLate if_late = IfLate::hang_up);
+  static io::Task<void> end_late(Own link);
   static io::Task<void> read_frames(Own self);
   static io::Task<void> write_frames(Own self);
   io::Task<Result<exec::StepReply>> ask_bytes(exec::StepFrame type, std::string body) override;
@@ -54,7 +57,7 @@ class OwnStep final : public StepLink {
   std::deque<Reply> replies_;
   std::deque<std::string> outgoing_;
   io::Event greeted_;
-  bool writing_ = false, closed_ = false;
+  bool writing_ = false, closed_ = false, is_late_ = false;
   std::function<void()> on_closed_ = [] {};
 };
 
@@ -89,7 +92,8 @@ io::Task<Result<StepLink::Ptr>> StepLink::launch(io::Loop& loop, std::string pro
   link->state_.uid = orders.user.uid;
   link->state_.gid = orders.user.gid;
   link->outgoing_.push_back(exec::step_frame(StepFrame::launch, codec::pack(orders, exec::kStepProtocol)));
-  auto greeting = OwnStep::greet(link);
+  // A batch script that is given up finds its order gone, and does not begin.
+  auto greeting = OwnStep::greet(link, orders.key.step_id == kBatchStep ? OwnStep::IfLate::hang_up : OwnStep::IfLate::end_it);
   co_return co_await greeting;
 }
 
@@ -122,17 +126,30 @@ io::Task<Result<StepLink::Ptr>> StepLink::as_deputy(io::Loop& loop, io::Stream s
   return OwnStep::greet(std::move(link));
 }
 
-io::Task<Result<StepLink::Ptr>> OwnStep::greet(Own link) {
+io::Task<Result<StepLink::Ptr>> OwnStep::greet(Own link, IfLate if_late) {
   io::spawn(read_frames(link));
   if (!link->outgoing_.empty()) io::spawn(write_frames(link));
   auto waiting = link->greeted_.wait(io::Deadline::in_ms(kGreetingMs));
   auto greeted = co_await waiting;
   if (greeted && !link->closed_) co_return link;
   if (link->over_) co_return link;  // it failed at once, and said so
+  if (!greeted && if_late == IfLate::end_it) {
+    link->is_late_ = true;
+    io::spawn(end_late(link));
+    co_return link;
+  }
   link->on_over_ = {};
   link->close();
   co_return fail(greeted ? Errc::closed : Errc::timed_out, "supervisor of job {} did not start",
                  link->state_.key.job_id);
+}
+
+/// srun has given up by now. The supervisor may still start tasks, so it stays one of the job's until it has ended them.
+io::Task<void> OwnStep::end_late(Own link) {
+  const exec::StepKey& key = link->state_.key;
+  log(Level::error, "noded.supervisor_late", {{"job_id", key.job_id}, {"step_id", key.step_id}, {"ms", kGreetingMs}});
+  auto ending = link->ask(StepFrame::terminate, exec::StepTerminate{});
+  (void)co_await ending;
 }
 
 io::Task<void> OwnStep::read_frames(Own self) {
@@ -240,7 +257,7 @@ void OwnStep::end_of_stream() {
   closed_ = true;
   stream_.close();
   for (Reply& reply : std::exchange(replies_, {})) reply.set(fail(Errc::closed, "the supervisor is gone"));
-  const bool greeted = greeted_.is_set();
+  const bool greeted = greeted_.is_set() || is_late_;
   greeted_.set({});
   if (greeted) finish();
   on_closed_();

@@ -28,7 +28,8 @@ class StepLink : public std::enable_shared_from_this<StepLink> {
   using OnParcel = std::function<void(exec::StepParcel)>;
   using OnRelayed = std::function<void(exec::StepRelayed)>;
 
-  /// Starts a supervisor and hands it its orders; returns when it has set itself up.
+  /// Starts a supervisor and hands it its orders; returns when it has set itself up. One that takes too long is told
+  /// to end its step, and returned all the same; that of a batch script is given up.
   /// pid: of the new process, to be reaped. Errors: node_execve_failed, closed, timed_out.
   static io::Task<Result<Ptr>> launch(io::Loop& loop, std::string program, exec::StepLaunch orders,
                                       std::function<void(pid_t)> started, OnOver on_over);

@@ -15,7 +15,7 @@
 namespace flurm::noded {
 namespace {
 
-constexpr std::size_t kStateFileMax = 1u << 20;
+constexpr std::size_t kStateFileMax = exec::kLinkFrameMax;  // it names the program of each task
 /// A supervisor writes its state in place; what does not unpack may be half written.
 constexpr int kStateReads = 3;
 constexpr std::uint64_t kStatePauseMs = 20;

@@ -72,6 +72,15 @@ TEST_F(TaskLaunchTest, arguments_for_all_follow_those_of_a_multi_prog_line) {
   EXPECT_EQ(file("out.1"), "<x><y z>");
 }
 
+TEST_F(TaskLaunchTest, a_supervisor_that_is_given_up_for_its_slowness_ends_its_tasks) {
+  const std::string slow = dir_ + "/slow";
+  ASSERT_TRUE(exec::replace_file(slow, "#!/bin/sh\nsleep 31\nexec " FLURM_STEPD "\n", 0755));
+  node_->setup.supervisor_program = slow;
+  (void)launch_step(step(3, "sleep 100"), uid_);
+  hear(MsgType::REQUEST_STEP_COMPLETE);
+  EXPECT_TRUE(WIFSIGNALED(controller_.last<wire::StepComplete>(MsgType::REQUEST_STEP_COMPLETE).step_rc));
+}
+
 TEST_F(TaskLaunchTest, as_many_variables_as_a_launch_may_bring) {
   wire::LaunchTasks order = step(3, "");
   order.argv = {"printenv", "V65535"};

@@ -171,7 +171,7 @@ Server::~Server() {
 
 int Server::run() {
   the_server = this;
-  exec::StepFrameReader reader(exec::kStepFrameMax);
+  exec::StepFrameReader reader(exec::kLinkFrameMax);
   bool serving = false;
   while (true) {
     std::array<char, 65536> buffer;

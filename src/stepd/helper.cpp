@@ -42,6 +42,8 @@ Result<Helper> start_helper(const char* name, const exec::Identity& user, int mo
 Result<exec::StepFrameReader::Frame> first_answer(const Helper& helper, exec::StepFrameReader& reader,
                                                   const std::string& setup, const char* name) {
   const auto ended = [&] { return fail(Errc::node_fork_failed, "{} ended at once", name); };
+  const timeval patience{.tv_sec = kAnswerMs / 1000, .tv_usec = 0};  // its user can stop it
+  (void)setsockopt(helper.socket.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
   if (!exec::write_all(helper.socket.get(), setup)) return ended();
   while (true) {
     FLURM_TRY(auto frame, reader.next());

@@ -63,7 +63,11 @@ std::vector<exec::StepParcel> PmixHelper::handle() {
   read_available();
   while (true) {
     auto frame = reader_.next();
-    if (!frame) helper_.socket.reset();
+    if (!frame) {  // the other nodes would wait for it for ever
+      kill(helper_.pid, SIGKILL);
+      helper_.socket.reset();
+      abort_ = exec::PmixAbort{.status = 1, .text = "PMIx: " + frame.error().text};
+    }
     if (!frame || !*frame) return fresh;
     if ((*frame)->type == StepFrame::pmix_parcel) {
       if (auto parcel = codec::unpack<exec::StepParcel>((*frame)->body, exec::kStepProtocol)) {

@@ -56,7 +56,7 @@ class PmixHelper {
 
   Helper helper_;
   std::optional<std::uint64_t> ending_since_ms_;
-  exec::StepFrameReader reader_{exec::kStepFrameMax};
+  exec::StepFrameReader reader_{exec::kLinkFrameMax};
   SendQueue outgoing_;
   std::vector<exec::PmixTask> tasks_;
   std::deque<exec::StepParcel> waiting_;

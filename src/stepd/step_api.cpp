@@ -86,7 +86,10 @@ bool StepApi::receive(Caller& caller) const {
   if (n < 0) return errno == EAGAIN || errno == EINTR;
   if (n == 0) return false;
   caller.received.append(buffer.data(), static_cast<std::size_t>(n));
-  return caller.received.size() <= request_max_;
+  std::size_t held = 0;  // a user's callers share the bound: our memory counts for no job
+  for (const Caller& each : callers_)
+    if (each.fd && (&each == &caller || (each.uid == caller.uid && !each.may_command))) held += each.received.size();
+  return held <= request_max_;
 }
 
 /// The same. Who does not take its answers gets no more of them.

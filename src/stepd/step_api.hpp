@@ -29,7 +29,8 @@ class StepApi {
   /// Takes one request from `received`, if it is whole, and appends to `unsent`. False: the conversation is over.
   using Serve = std::function<bool(Caller&)>;
 
-  /// request_max: bytes. Errors: io; einval (the path does not fit into an address).
+  /// request_max: bytes, of all unfinished requests of one user.
+  /// Errors: io; einval (the path does not fit into an address).
   static Result<StepApi> listen(std::string path, std::size_t request_max, Serve serve);
   StepApi(StepApi&&) = default;
   StepApi& operator=(StepApi&&) = delete;

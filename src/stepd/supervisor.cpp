@@ -32,7 +32,7 @@ constexpr std::uint64_t kKillPauseFirstMs = 20, kKillPauseMaxMs = 1000;
 /// How long clients may take to get what the tasks wrote last (slurm 22.05 slurmstepd/mgr.c, _wait_for_io).
 constexpr std::uint64_t kDrainMs = 300'000;
 constexpr std::uint64_t kDrainPauseMaxMs = 50;
-/// How long a task's standard error may take for a line of ours, and to be closed.
+/// How long a task's standard error may take for the lines of ours, and to be closed.
 constexpr std::chrono::seconds kFilePatience{2};
 
 TimeS wall_clock() { return TimeS{std::time(nullptr)}; }
@@ -70,7 +70,7 @@ Result<exec::StepLaunch> read_launch(int fd) {
   exec::StepFrameReader reader(exec::kLinkFrameMax);
   char buffer[64 * 1024];
   while (true) {
-    const ssize_t n = read(fd, buffer, sizeof buffer);
+    const ssize_t n = read(fd, buffer, std::min(reader.lacking(), sizeof buffer));  // the next order may be there already
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0) return fail(Errc::closed, "no launch request on standard input");
     reader.add({buffer, static_cast<std::size_t>(n)});
@@ -352,13 +352,18 @@ void Supervisor::tell_user(const std::string& text) {
 
 /// A line of ours in the first task's standard error.
 void Supervisor::write_to_user(const std::string& line) {
-  constexpr std::size_t kEarlyLinesMax = 1000;
+  constexpr std::size_t kEarlyLinesMax = 1000, kBytesBehindMax = 1u << 20;
   if (io_.write_line(line)) return;
   if (!tasks_.empty() && tasks_.front().stderr_file) {
     UserFile& file = *tasks_.front().stderr_file;
-    if (file.busy()) return;  // still with an earlier line: a full pipe, or a dead server
+    line_bytes_behind_ = file.busy() ? line_bytes_behind_ + line.size() + 1 : 0;  // a full pipe, or a dead server
+    if (line_bytes_behind_ > kBytesBehindMax) return;
     file.write(line + "\n");
-    file.wait_until(UserFile::Clock::now() + kFilePatience);  // so that it stands before what a signal makes the task say
+    // So that it stands before what a signal makes the task say. Its user can have any number of lines written, and take
+    // them slowly: the patience is for all of them.
+    const auto since = UserFile::Clock::now();
+    file.wait_until(since + kFilePatience - waited_for_lines_);
+    waited_for_lines_ += UserFile::Clock::now() - since;
   } else if (stage_ == StepStage::starting && early_lines_.size() < kEarlyLinesMax) {
     early_lines_.push_back(line);
   }

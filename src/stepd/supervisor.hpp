@@ -181,6 +181,9 @@ class Supervisor {
   std::optional<PmixHelper> pmix_;
   std::optional<X11Helper> x11_;
   std::vector<std::pair<std::string, int>> labelled_files_;  ///< path, number in io_
+  std::uint64_t files_open_by_ms_ = 0;
+  UserFile::Clock::duration waited_for_lines_{};  ///< of ours, in all
+  std::size_t line_bytes_behind_ = 0;             ///< since the file last had them all
 
   exec::StepStage stage_ = exec::StepStage::starting;
   std::vector<Task> tasks_;  ///< as launch_.tasks

@@ -22,6 +22,8 @@ using exec::StreamKind;
 
 constexpr unsigned kUserEpilogLimitS = 5;  // as slurmstepd gives --task-epilog
 constexpr int kClientConnectMs = 10'000, kWindowConnectMs = 2'000, kAbortConnectMs = 2'000;
+/// For one labelled file and for all together: no order is heard meanwhile.
+constexpr std::uint64_t kOpenFileMs = 10'000, kOpenFilesMs = 20'000;
 /// Ends of tasks that come close together are told together.
 constexpr std::uint64_t kExitsPauseMs = 100;
 
@@ -197,7 +199,10 @@ Result<void> Supervisor::connect_streams(std::size_t at, exec::TaskSpec& spec, s
 Result<int> Supervisor::labelled_file(const std::string& path) {
   const auto known = std::ranges::find(labelled_files_, path, &std::pair<std::string, int>::first);
   if (known != labelled_files_.end()) return known->second;
-  FLURM_TRY(exec::Fd file, exec::open_as_user(launch_.user, path, launch_.append, launch_.umask));
+  const std::uint64_t now = monotonic_ms();
+  if (labelled_files_.empty()) files_open_by_ms_ = now + kOpenFilesMs;
+  const auto left_ms = static_cast<int>(std::min(files_open_by_ms_ - std::min(files_open_by_ms_, now), kOpenFileMs));
+  FLURM_TRY(exec::Fd file, exec::open_as_user(launch_.user, path, launch_.append, launch_.umask, left_ms));
   unsigned width = 1;
   for (std::size_t rest = tasks_.size() - 1; (rest /= 10) > 0;) ++width;
   const int number = static_cast<int>(io_.add_file(std::move(file), width, launch_.label_offset));

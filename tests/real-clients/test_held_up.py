@@ -1,5 +1,6 @@
 """What one user holds does not hold up others: pipes that nobody reads, scripts that do not end."""
 
+import contextlib
 import fcntl
 import os
 import re
@@ -11,6 +12,7 @@ import subprocess
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import bystander
 from cluster import Cluster, ClusterTest, is_root, main, wait_for
@@ -90,6 +92,47 @@ class HeldUp(ClusterTest):
         self.c.run("scancel", job, user=OTHER)
         self.assertEqual(self.c.wait_end(job, 55)["JobState"], "CANCELLED")
         self.assertEqual(self.c.node("n1")["State"], "IDLE")
+
+    def test_a_stopped_srun_keeps_no_job_from_its_end(self):
+        task = "touch runs$SLURM_PROCID; until [ -e stopped ]; do sleep 0.1; done; touch ends$SLURM_PROCID; exit $SLURM_PROCID"
+        srun = self.client("srun", "-J", "stopped", "-O", "-n4", "sh", "-c", task)
+        self.addCleanup(srun.wait)
+        self.addCleanup(srun.kill)
+        wait_for(lambda: all(os.path.exists(f"{self.c.work}/runs{rank}") for rank in range(4)))
+        time.sleep(0.5)  # until it has heard of the launch
+        srun.send_signal(signal.SIGSTOP)
+        Path(self.c.work, "stopped").touch()
+        wait_for(lambda: all(os.path.exists(f"{self.c.work}/ends{rank}") for rank in range(4)))
+        self.c.run("scancel", "--name=stopped")
+        wait_for(lambda: not self.c.squeue("%A"), 25, "the end of the job")
+
+    def test_many_lines_for_a_slow_reader_put_off_no_end(self):
+        reader = os.open(self.pipe("slow"), os.O_RDWR | os.O_NONBLOCK)
+        self.addCleanup(os.close, reader)
+        fcntl.fcntl(reader, fcntl.F_SETPIPE_SZ, 4096)
+        job = self.c.submit("-o", "slow", "--wrap", "echo runs; sleep 1000")
+        wait_for(lambda: select.select([reader], [], [], 0)[0], 30, "the first line")
+        for _ in range(40):
+            self.c.run("scontrol", "notify", job, "x" * 4000)
+        self.c.run("scancel", job)
+        for _ in range(25):
+            time.sleep(1)
+            with contextlib.suppress(BlockingIOError):
+                os.read(reader, 4096)
+            if not self.c.squeue("%A"):
+                return
+        self.fail("the job has not ended")
+
+    def test_pipes_that_open_late_leave_no_task_behind(self):
+        pipes = [self.pipe(f"late{rank}") for rank in range(8)]
+        job = self.c.submit("--wrap", "srun -O -n8 -l -o late%t -e /dev/null sh -c 'sleep 2; touch too-late'; sleep 1000")
+        for path in pipes:
+            time.sleep(4)
+            self.addCleanup(os.close, os.open(path, os.O_RDONLY | os.O_NONBLOCK))
+        self.c.run("scancel", job)
+        self.c.wait_end(job)
+        time.sleep(3)
+        self.assertFalse(os.path.exists(self.c.work + "/too-late"))
 
     def test_news_for_a_stopped_salloc(self):
         salloc = self.client("salloc", "-J", "stopped", "sleep", "100")

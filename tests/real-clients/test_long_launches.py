@@ -6,10 +6,11 @@ import os
 import signal
 import subprocess
 import sys
+import unittest
 from pathlib import Path
 
 import bystander
-from cluster import ClusterTest, main, wait_for
+from cluster import ClusterTest, is_root, main, wait_for
 
 MANY_TASKS = ("srun", "-wn1", "-O", "-n100")
 FENCE = """
@@ -29,6 +30,13 @@ while not os.path.exists("go"):
 say("cmd=barrier_in")
 open(f"in-fence-{sys.argv[1]}", "w").close()
 print(pmi.readline())
+"""
+UNFINISHED = """
+import os, socket, struct, sys
+callers = [socket.socket(socket.AF_UNIX) for _ in range(3)]
+for each in callers:
+    each.connect("{}/spool/n1/sock.pmi2.{}.0".format(sys.argv[1], os.environ["SLURM_JOB_ID"]))
+    each.sendall(struct.pack("!II", 0, 200 << 20) + bytes(100 << 20))
 """
 
 
@@ -104,6 +112,11 @@ class LongLaunches(ClusterTest):
         self.c.run("salloc", "sbcast", "--compress=lz4", zeros, copy)
         self.assertTrue(filecmp.cmp(zeros, copy, shallow=False))
         self.assertLess(self.c.peak_mib("n1"), 200)
+
+    @unittest.skipUnless(is_root(), "needs a second user")
+    def test_unfinished_messages_to_the_supervisor(self):
+        said = self.c.refused("srun", "--mpi=pmi2", "/usr/bin/python3", "-c", UNFINISHED, self.c.dir, user="daemon")
+        self.assertRegex(said, "BrokenPipe|ConnectionReset")
 
     def test_long_lists_of_bindings(self):
         with bystander.is_served_meanwhile(self.c):

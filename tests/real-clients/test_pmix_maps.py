@@ -1,4 +1,5 @@
-"""A task learns from PMIx where the others are, also where the library packs that map into compressed bytes."""
+"""A task learns from PMIx where the others are, also where the library packs that map into compressed bytes; and
+what they have put, also where that is much."""
 
 import pathlib
 import subprocess
@@ -15,6 +16,24 @@ int main(void) {
   if (PMIx_Resolve_peers("n3", self.nspace, &peers, &count) != PMIX_SUCCESS || count == 0) return 2;
   printf("%zu from %u\n", count, peers[0].rank);
   return PMIx_Finalize(NULL, 0) != PMIX_SUCCESS;
+}
+"""
+FENCE = r"""
+#include <pmix.h>
+#include <stdlib.h>
+int main(void) {
+  static char bytes[1200000];
+  pmix_proc_t all;
+  pmix_info_t collect;
+  bool yes = true;
+  if (PMIx_Init(&all, NULL, 0) != PMIX_SUCCESS) return 1;
+  for (size_t i = 0; i < sizeof bytes; ++i) bytes[i] = random();
+  pmix_value_t value = {.type = PMIX_BYTE_OBJECT, .data.bo = {bytes, sizeof bytes}};
+  if (PMIx_Put(PMIX_GLOBAL, "key", &value) != PMIX_SUCCESS || PMIx_Commit() != PMIX_SUCCESS) return 2;
+  PMIX_INFO_CONSTRUCT(&collect);
+  PMIX_INFO_LOAD(&collect, PMIX_COLLECT_DATA, &yes, PMIX_BOOL);
+  all.rank = PMIX_RANK_WILDCARD;
+  return PMIx_Fence(&all, 1, &collect, 1) != PMIX_SUCCESS || PMIx_Finalize(NULL, 0) != PMIX_SUCCESS;
 }
 """
 
@@ -40,10 +59,17 @@ class Compressing(Cluster):
 class Maps(ClusterTest):
     cluster_type = Compressing
 
-    def test_short_and_compressed(self):
-        pathlib.Path(self.c.work, "peers.c").write_text(PROGRAM)
+    def compile(self, name, text):
+        pathlib.Path(self.c.work, name + ".c").write_text(text)
         flags = subprocess.run(["pkg-config", "--cflags", "--libs", "pmix"], capture_output=True, text=True, check=True)
-        self.c.run("cc", "-o", "peers", "peers.c", *flags.stdout.split())
+        self.c.run("cc", "-o", name, name + ".c", *flags.stdout.split())
+
+    def test_a_fence_of_many_megabytes(self):
+        self.compile("fence", FENCE)
+        self.c.run("srun", "--mpi=pmix", "-N2", "-n8", "./fence", timeout=40)
+
+    def test_short_and_compressed(self):
+        self.compile("peers", PROGRAM)
         for each in (2, 350):  # the library compresses a list from 4 KiB on
             with self.subTest(tasks=3 * each):
                 said = self.c.run("srun", "--mpi=pmix", "-O", "-N3", f"-n{3 * each}", "sh", "-c",
