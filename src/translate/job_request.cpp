@@ -46,7 +46,8 @@ Result<void> check_lengths(const wire::JobDesc& desc) {
       const auto& value = member(desc);
       if constexpr (std::is_same_v<decltype(value), const std::optional<std::string>&>)
         if (value && checked)
-          checked = model::check_length(attribute.name, *value, attribute.most != 0 ? attribute.most : model::kTextBytesMax);
+          checked =
+              model::check_length(attribute.name, *value, attribute.most != 0 ? attribute.most : model::kTextBytesMax);
     }
   });
   return checked;

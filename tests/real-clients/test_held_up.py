@@ -94,7 +94,7 @@ class HeldUp(ClusterTest):
         self.assertEqual(self.c.node("n1")["State"], "IDLE")
 
     def test_a_stopped_srun_keeps_no_job_from_its_end(self):
-        task = "touch runs$SLURM_PROCID; until [ -e stopped ]; do sleep 0.1; done; touch ends$SLURM_PROCID; exit $SLURM_PROCID"
+        task = "n=$SLURM_PROCID; touch runs$n; until [ -e stopped ]; do sleep 0.1; done; touch ends$n; exit $n"
         srun = self.client("srun", "-J", "stopped", "-O", "-n4", "sh", "-c", task)
         self.addCleanup(srun.wait)
         self.addCleanup(srun.kill)
@@ -125,7 +125,8 @@ class HeldUp(ClusterTest):
 
     def test_pipes_that_open_late_leave_no_task_behind(self):
         pipes = [self.pipe(f"late{rank}") for rank in range(8)]
-        job = self.c.submit("--wrap", "srun -O -n8 -l -o late%t -e /dev/null sh -c 'sleep 2; touch too-late'; sleep 1000")
+        step = "srun -O -n8 -l -o late%t -e /dev/null sh -c 'sleep 2; touch too-late'"
+        job = self.c.submit("--wrap", step + "; sleep 1000")
         for path in pipes:
             time.sleep(4)
             self.addCleanup(os.close, os.open(path, os.O_RDONLY | os.O_NONBLOCK))

@@ -77,7 +77,8 @@ class LongLaunches(ClusterTest):
 
     def test_a_long_path_for_many_tasks(self):
         with bystander.is_served_meanwhile(self.c):
-            printed = self.c.run("srun", "-O", "-n500", "/" + "./" * 2000 + "bin/sh", "-c", "sleep 1; echo x", timeout=30)
+            shell = "/" + "./" * 2000 + "bin/sh"
+            printed = self.c.run("srun", "-O", "-n500", shell, "-c", "sleep 1; echo x", timeout=30)
         self.assertEqual(printed, "x\n" * 500)
 
     def fence(self, pairs):
