@@ -26,7 +26,7 @@ class Connection {
   /// The next whole frame; nullopt when there is none. A corrupt stream closes the connection.
   std::optional<exec::StepFrameReader::Frame> next();
 
-  /// Closes the connection when the peer has left a longest frame untaken: it can come back and ask again.
+  /// Closes the connection when the peer has left a longest frame untaken.
   template <class M>
   void send(exec::StepFrame type, const M& message) {
     send_bytes(exec::step_frame(type, codec::pack(message, version_)));
