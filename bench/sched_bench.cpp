@@ -110,7 +110,7 @@ BENCHMARK(keep_going)
     ->Args({10000, 100000, 1000})
     ->Unit(benchmark::kMillisecond);
 
-/// A full cluster whose jobs end at different times, and one more submission since the last pass.
+/// A full cluster whose jobs end at different times, and one more submission since the last pass, so many seconds ago.
 void after_one_change(benchmark::State& state) {
   const auto nodes = static_cast<int>(state.range(0));
   World w = make_cluster(nodes);
@@ -120,14 +120,15 @@ void after_one_change(benchmark::State& state) {
   for (int i = 0; i < 2; ++i) w.apply(planner.plan(w.view, w.limits, w.now));
   for (auto _ : state) {
     w.submit(job());
+    w.now = w.now + state.range(2);
     w.apply(planner.plan(w.view, w.limits, w.now));
   }
 }
 BENCHMARK(after_one_change)
-    ->ArgNames({"nodes", "jobs"})
-    ->ArgsProduct({{5000}, {1000, 10000, 100000}})
-    ->Args({1000, 10000})
-    ->ArgsProduct({{10000}, {1000, 10000, 100000, 1000000}})
+    ->ArgNames({"nodes", "jobs", "seconds"})
+    ->ArgsProduct({{5000}, {1000, 10000, 100000}, {0, 1}})
+    ->ArgsProduct({{1000}, {10000}, {0, 1}})
+    ->ArgsProduct({{10000}, {1000, 10000, 100000, 1000000}, {0, 1}})
     ->Iterations(20)
     ->Unit(benchmark::kMillisecond);
 
@@ -151,6 +152,6 @@ void start_array(benchmark::State& state) {
   for (auto _ : state) starts = w.plan().starts.size();
   state.counters["starts"] = static_cast<double>(starts);
 }
-BENCHMARK(start_array)->ArgName("nodes")->Arg(8)->Arg(1000)->Unit(benchmark::kMillisecond);
+BENCHMARK(start_array)->ArgName("nodes")->Arg(8)->Arg(1000)->Arg(10000)->Unit(benchmark::kMillisecond);
 
 }  // namespace

@@ -102,7 +102,7 @@ std::uint32_t backfilled_components(const state::ClusterState& state, const sche
 }
 
 void count_backfill(Statistics& statistics, const sched::BackfillCount& count, TimeS now) {
-  if (!count.ran) return;
+  if (!count.ran || count.repeated) return;
   FLURM_TRACE("sched.backfill", {"queue", count.queue}, {"looked", count.looked}, {"tried", count.tried}, {"places", count.places});
   ++statistics.backfill_passes;
   statistics.backfill_last_us = statistics.pass_last_us;
@@ -203,8 +203,9 @@ io::Task<> Scheduler::run() {
     count_pass(context_.statistics, took_us, queue);
     count_backfill(context_.statistics, plan.backfill, io::now());
     log_plan(*snapshot, plan, took_us);
-    if (plan.backfill.ran) pace_.passed(io::monotonic_ms(), took_us / 1000);
-    const bool puts_backfill_off = plan.backfill.ran && !pace_.is_due(io::monotonic_ms());
+    const bool has_searched = plan.backfill.ran && !plan.backfill.repeated;
+    if (has_searched) pace_.passed(io::monotonic_ms(), took_us / 1000);
+    const bool puts_backfill_off = has_searched && !pace_.is_due(io::monotonic_ms());
     if (puts_backfill_off) log(Level::debug, "sched.backfill_slow", {{"ms", took_us / 1000}, {"tried", plan.backfill.tried}});
     const bool starts_some = !plan.starts.empty();
     if (plan.waiting.size() == kWaitingMax) wanted_ = true;

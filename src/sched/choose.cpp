@@ -325,8 +325,7 @@ bool choose_nodes(const Choice& asked, Bitmap& nodes, std::vector<Offer>& offers
   const Demand& d = *choice.demand;
   bool lacking = false;
   nodes.for_each([&](std::size_t i) {
-    const bool too_big = d.whole_node && d.max_cpus != kNoVal32 && d.max_cpus < offers[i].cpus;
-    if (offers[i].cpus != 0 && !too_big) return;
+    if (offers[i].cpus != 0 && !is_too_much(d, offers[i].cpus)) return;
     lacking = lacking || (choice.required && choice.required->test(i));
     nodes.clear(i);
   });

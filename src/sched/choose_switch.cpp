@@ -15,20 +15,23 @@ struct Below {
 
 class SwitchChooser {
  public:
-  SwitchChooser(const Choice& choice, std::vector<Offer>& offers) : choice_(choice), all_(offers), offers_(offers) {}
+  SwitchChooser(const Choice& choice, std::vector<Offer>& offers) : choice_(choice), offers_(offers) {}
 
   bool try_on(const Bitmap& some, Bitmap& nodes) {
     if (some.count() < choice_.min_nodes || (choice_.required && !choice_.required->subset_of(some))) return false;
     Bitmap chosen = some;
-    offers_ = all_;
-    if (!choose_nodes(choice_, chosen, offers_) || chosen.count() > choice_.max_nodes) return false;
-    nodes = std::move(chosen);
-    return true;
+    std::vector<std::uint32_t> offered;
+    some.for_each([&](std::size_t i) { offered.push_back(offers_[i].cpus); });
+    if (choose_nodes(choice_, chosen, offers_) && chosen.count() <= choice_.max_nodes) {
+      nodes = std::move(chosen);
+      return true;
+    }
+    some.for_each([&, next = offered.begin()](std::size_t i) mutable { offers_[i].cpus = *next++; });
+    return false;
   }
 
  private:
   const Choice& choice_;
-  const std::vector<Offer> all_;
   std::vector<Offer>& offers_;
 };
 

@@ -64,6 +64,7 @@ std::uint32_t wake_cost(const model::Node& node) {
 Cluster::Cluster(const View& view) : spec_cores_first_(view.settings.spec_cores_first) {
   add_nodes(view);
   weigh_power(view, nodes_);
+  compare_neighbours();
   add_features(view);
   add_partitions(view);
   const model::PreemptRule& preempt = view.settings.preempt;
@@ -121,6 +122,18 @@ void Cluster::add_nodes(const View& view) {
     keep_system_cores(i, sorted[i]->config);
     const NodeInfo& node = nodes_[i];
     if (models.insert({node.kind, node.threads, node.cpus, node.real_memory_mib, node.tmp_disk_mib}).second) models_.push_back(i);
+  }
+}
+
+void Cluster::compare_neighbours() {
+  weight_changes_ = Bitmap(size());
+  for (NodeIndex i = 1; i < size(); ++i) {
+    const NodeInfo& before = nodes_[i - 1];
+    NodeInfo& node = nodes_[i];
+    if (node.weight != before.weight) weight_changes_.set(i);
+    const bool same = node.kind == before.kind && node.threads == before.threads && node.cpus == before.cpus &&
+                      node.memory_mib == before.memory_mib && std::ranges::equal(cores(i), cores(i - 1));
+    node.twin = same ? before.twin : i;
   }
 }
 
@@ -216,7 +229,10 @@ void add_use(NodeUse& use, Cores busy, const Holding& holding, const Share& shar
 }
 
 void Usage::add(const Holding& holding) {
-  for (const Share& share : holding.shares) add_to_node(holding, share);
+  for (const Share& share : holding.shares) {
+    add_to_node(holding, share);
+    added_.push_back(share.node);
+  }
   if (holding.user_exclusive) count_owner(true);
   if (counts_partitions_) add_to_partition(holding);
 }

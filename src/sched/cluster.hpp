@@ -33,6 +33,7 @@ struct NodeInfo {
   bool usable = false;
   std::vector<model::GresPool> gres;
   std::uint32_t kind = 0;  // nodes of one kind have the same sockets, cores, and CPUs per core
+  NodeIndex twin = 0;      // the first of the nodes in a row that offer the same CPUs and memory when they are idle
 
   std::uint32_t core_count() const { return std::uint32_t{sockets} * cores; }
 };
@@ -71,6 +72,8 @@ class Cluster {
   const std::vector<Word>& all_cores() const { return cores_; }
 
   const Bitmap& usable() const { return usable_; }
+  /// Nodes whose weight is not that of the node before them.
+  const Bitmap& weight_changes() const { return weight_changes_; }
   const Bitmap& with_feature(std::string_view feature) const;
   /// Those that have it, or can be rebooted to.
   const Bitmap& able_to_have(std::string_view feature) const;
@@ -92,6 +95,7 @@ class Cluster {
 
  private:
   void add_nodes(const View& view);
+  void compare_neighbours();
   void add_features(const View& view);
   void add_partitions(const View& view);
   void keep_system_cores(NodeIndex index, const model::NodeConfig& config);
@@ -102,7 +106,7 @@ class Cluster {
   std::map<std::string, NodeIndex, std::less<>> by_name_;
   std::size_t words_ = 1;
   std::vector<Word> cores_;
-  Bitmap usable_, none_;
+  Bitmap usable_, none_, weight_changes_;
   std::map<std::string, Bitmap, std::less<>> features_, changeable_;
   std::vector<PartitionInfo> partitions_;
   bool preempts_by_partition_ = false, spec_cores_first_ = false;
@@ -162,6 +166,8 @@ class Usage {
   bool idle(NodeIndex node) const { return nodes_[node].jobs == 0; }
 
   void add(const Holding& holding);
+  /// The nodes of each add() so far, in turn.
+  const std::vector<NodeIndex>& added() const { return added_; }
   /// A node is in exclusive use by one user: what fits depends on whose the job is.
   bool has_owner() const { return owners_ != 0; }
 
@@ -197,6 +203,7 @@ class Usage {
   std::vector<NodeUse> nodes_;
   std::vector<Word> busy_;
   std::vector<PartitionUse> by_partition_;
+  std::vector<NodeIndex> added_;
   bool counts_partitions_ = false;
   std::uint32_t owners_ = 0;  // jobs that want nodes for their user alone
 };

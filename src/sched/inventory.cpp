@@ -76,6 +76,7 @@ bool Inventory::update_cluster(const View& view) {
 bool Inventory::update_reservations(const View& view) {
   if (view.reservations == last_.reservations) return false;
   last_.reservations = view.reservations;
+  ++version_;
   return true;
 }
 
@@ -87,6 +88,7 @@ void Inventory::update_use(const View& view, TimeS now) {
     changed = true;
   });
   last_.active = view.active;
+  if (changed) ++version_;
   for (NodeIndex node = 0; node < touched_.size(); ++node)
     if (touched_[node] || first_end_[node] <= now) recount(node, now);
   if (!changed || !usage_->counts_partitions()) return;
@@ -103,7 +105,8 @@ bool Inventory::same_cluster(const View& view) {
       same = false;
       return;
     }
-    if (const NodeIndex node = cluster_->index_of(after->id); node != kNoNode) {
+    if (const NodeIndex node = cluster_->index_of(after->id); node != kNoNode && after->usable() != usable_.test(node)) {
+      ++version_;
       if (after->usable())
         usable_.set(node);
       else
@@ -114,6 +117,7 @@ bool Inventory::same_cluster(const View& view) {
 }
 
 void Inventory::rebuild(const View& view) {
+  ++version_;
   last_.active = {};
   held_.clear();
   running_tasks_.clear();

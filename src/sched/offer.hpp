@@ -36,6 +36,11 @@ Lack lack_of(const Demand& demand, const NodeInfo& node);
 /// can_job_run_on_node().
 Offer offer_of(const Demand& demand, const NodeInfo& node, const Room& room, Cores free);
 
+/// The job takes nodes whole, and may not have so many CPUs.
+inline bool is_too_much(const Demand& demand, std::uint32_t cpus) {
+  return demand.whole_node && demand.max_cpus != kNoVal32 && demand.max_cpus < cpus;
+}
+
 /// `cpus` cut down to 0 when they are too few for the tasks that the job must have on a node.
 std::uint32_t cpus_for_tasks(const Demand& demand, std::uint32_t cpus);
 

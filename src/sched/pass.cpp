@@ -35,6 +35,11 @@ Pass::Pass(const Inventory& inventory, const Queue& queue, Placer& placer, const
 }
 
 Plan Pass::run() {
+  LastBackfill none;
+  return run(none);
+}
+
+Plan Pass::run(LastBackfill& last) {
   find_components();
   std::uint32_t tested = 0;
   const auto test = [&](const QueueEntry& entry) {
@@ -44,12 +49,13 @@ Plan Pass::run() {
     else if (!answers_[entry.job].started && !answers_[entry.job].makes_way)
       consider(entry);
   };
+  held_back_.reserve(std::min<std::size_t>(queue_.entries().size(), limits_.jobs_tested_max));
   std::vector<const QueueEntry*> order;
   if (preemption_) order = preemption_->order(queue_);
   for (std::size_t i = 0; i < queue_.entries().size() && tested++ < limits_.jobs_tested_max; ++i)
     test(order.empty() ? queue_.entries()[i] : *order[i]);
   if (inventory_.settings().backfill && limits_.backfill_jobs_max != 0 && limits_.backfills_now && !held_back_.empty())
-    backfill();
+    backfill(last);
   tell();
   return std::move(plan_);
 }
@@ -398,118 +404,6 @@ std::string Pass::unavailable_nodes(const Shape& shape) const {
   return "ReqNodeNotAvail, UnavailableNodes:" + cluster_.hostlist(nodes);
 }
 
-bool Pass::reserves_nothing(const QueueEntry& entry) const {
-  const model::Job& job = job_of(entry);
-  return assoc_limits_.reserves_nothing(job) || assoc_limits_.too_low_to_reserve(job, entry.partition, entry.priority);
-}
-
-/// Gives each job that is held back the earliest time that delays none before it; that may be now.
-void Pass::backfill() {
-  plan_.backfill = {.ran = true, .queue = static_cast<std::uint32_t>(held_back_.size())};
-  Profile profile(cluster_, inventory_.timelines());
-  for (const auto& [holding, until] : started_) profile.hold(holding, until);
-  Backfill slots(cluster_, inventory_.usable(), placer_, profile, reservations_, usage_, now_,
-                 inventory_.known_until());
-  stopped_.assign(stopped_.size(), false);  // who is behind such a job is not here
-  for (const QueueEntry* entry : held_back_) {
-    if (searches_ == limits_.backfill_jobs_max) break;
-    if (stopped_[entry->partition] && entry->reservation == kNoReservation) continue;
-    if (answers_[entry->job].started || answers_[entry->job].makes_way || !entry->shape) continue;
-    ++plan_.backfill.looked;
-    if (entry->component) {
-      plan_together(*entry, slots);
-    } else {
-      plan_tasks(*entry, slots);
-    }
-  }
-}
-
-/// One job, or the first tasks of an array: those that start now, and a few more.
-void Pass::plan_tasks(const QueueEntry& entry, Backfill& slots) {
-  const model::Job& job = job_of(entry);
-  const bool many = job.array && job.array->task == kNoVal32;
-  model::TaskSet left = many ? tasks_left(entry) : model::TaskSet{};
-  if (many && left.empty()) return;
-  const std::int64_t run_s = planned_s(entry);
-  Answer& answer = answers_[entry.job];
-  const bool planned_elsewhere = answer.planned != 0;
-  for (int planned = 0; planned < kTasksPlannedMax && searches_ < limits_.backfill_jobs_max;) {
-    if (!array_has_room(job) || !has_licenses(entry)) return;
-    if (const JobReason limit = assoc_limits_.before(job, entry.partition); limit != JobReason::none)
-      return stop(entry, limit);
-    ++plan_.backfill.tried;
-    std::optional<Backfill::Slot> slot;
-    std::int64_t duration = run_s;
-    if (const Shape* preferred = entry.shape->preferred.get()) {  // only a start at once is worth a preference
-      slot = slots.find(claim_of(entry, *preferred), duration, true);
-      if (slot) slot->holding.preferred = true;
-    }
-    if (!slot) slot = slots.find(claim_of(entry, shape_of(entry)), duration, planned_elsewhere);
-    if (slot && slot->holding.boot_features) {
-      duration += inventory_.settings().features.boot_time_s;
-      slot = slots.find(claim_of(entry, shape_of(entry)), duration, planned_elsewhere);
-    }
-    std::uint32_t minutes = kNoVal32;
-    if (!slot || slot->start != now_)
-      if (auto now_already = shorter(entry, slots)) std::tie(slot, minutes) = std::move(*now_already);
-    const bool starts = slot && slot->start == now_;
-    if (!starts) ++searches_;
-    if (!starts && preemption_ && ways_left_ > 0) {  // not over those for whom the time is kept
-      --ways_left_;
-      if (auto way = find_way(entry, inventory_.usable() & slots.unplanned(duration), duration)) {
-        if (const JobReason limit = over_limit(entry, way->holding); limit != JobReason::none)
-          return stop(entry, limit);
-        slots.take({now_, way->holding}, duration);
-        make_way(entry, many ? left.first() : kNoVal32, std::move(*way));
-        if (many) left.erase(left.first());
-        if (!left.empty()) continue;
-        answer.started = !answer.makes_way;
-        return;
-      }
-    }
-    if (!slot || (!starts && reserves_nothing(entry))) return;
-    if (const JobReason limit = over_limit(entry, slot->holding); limit != JobReason::none) return stop(entry, limit);
-    slots.take(*slot, minutes == kNoVal32 ? duration : std::int64_t{minutes} * 60);
-    ++plan_.backfill.places;
-    if (starts) {
-      start(entry, many ? left.first() : kNoVal32, std::move(slot->holding), minutes);
-    } else {
-      ++planned;
-      if (answer.planned == 0) {
-        // one that was only behind others has a time now
-        if (!answer.given) this->answer(entry.job, JobReason::priority);
-        planned_.push_back(forecast_of(entry, slot->start, slot->holding));
-        answer.planned = static_cast<std::uint32_t>(planned_.size());
-      }
-    }
-    if (many) left.erase(left.first());
-    if (!left.empty()) continue;
-    answer.started = starts;
-    return;
-  }
-}
-
-std::optional<std::pair<Backfill::Slot, std::uint32_t>> Pass::shorter(const QueueEntry& entry, Backfill& slots) {
-  const model::Job& job = job_of(entry);
-  std::uint32_t least = job.request->time_min;
-  auto most = static_cast<std::uint32_t>(duration_s(job.time_limit, &partition_of(entry)) / 60);
-  if (job.request->deadline || least == 0 || least >= most || inventory_.settings().time_min_as_soft_limit)
-    return std::nullopt;
-  const Claim claim = claim_of(entry, shape_of(entry));
-  auto slot = slots.find(claim, std::int64_t{least} * 60, true);
-  if (!slot) return std::nullopt;
-  while (least + 1 < most) {  // there is a place for `least`, and none for `most`
-    const std::uint32_t middle = least + (most - least) / 2;
-    if (auto longer = slots.find(claim, std::int64_t{middle} * 60, true)) {
-      slot = std::move(longer);
-      least = middle;
-    } else {
-      most = middle;
-    }
-  }
-  return std::pair(std::move(*slot), least);
-}
-
 Forecast Pass::forecast_of(const QueueEntry& entry, TimeS start, const Holding& holding) const {
   Forecast forecast{.start = start, .nodes = {}, .partition = partition_of(entry).name, .cpus = 0, .preempted = {}};
   for (const Share& share : holding.shares) forecast.cpus += share.cpus;
@@ -524,7 +418,7 @@ Forecast Pass::forecast_of(const QueueEntry& entry, TimeS start, const Holding& 
 }
 
 std::optional<Forecast> Pass::forecast(JobId job) const {
-  for (std::size_t i = 0; i < answers_.size(); ++i)
+  for (const std::uint32_t i : answered_)
     if (answers_[i].planned != 0 && queue_.jobs()[i].job->id == job) return planned_[answers_[i].planned - 1];
   return std::nullopt;
 }

@@ -1,6 +1,8 @@
 // sched/pass.hpp — one scheduling pass: jobs that start, in order; times for those held back; why each waits.
 #pragma once
+#include <array>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -9,6 +11,7 @@
 
 #include "sched/backfill.hpp"
 #include "sched/inventory.hpp"
+#include "sched/last_backfill.hpp"
 #include "sched/place.hpp"
 #include "sched/plan.hpp"
 #include "sched/assoc_limits.hpp"
@@ -24,6 +27,8 @@ class Pass {
   Pass(const Inventory& inventory, const Queue& queue, Placer& placer, const Limits& limits, TimeS now,
        AssocLimits assoc_limits, std::optional<Preemption> preemption);
   Plan run();
+  /// `last`: of a pass with the same inventory, limits, books and time, or empty. It goes out as this pass's.
+  Plan run(LastBackfill& last);
   /// After run(): when and where a waiting job is planned to run, if it is.
   std::optional<Forecast> forecast(JobId job) const;
   /// In the place of run(): what keeps a queued job waiting after it.
@@ -40,6 +45,27 @@ class Pass {
     bool begun = false;                   // some of its tasks are
     bool makes_way = false;               // it waits for jobs that give way to it
     std::uint32_t text = 0, planned = 0;  // one more than the place in texts_ and planned_; 0: none
+  };
+
+  /// By the places of Queue::jobs(). Of a long queue a pass answers few, and pays for the pages that these are on.
+  class Answers {
+   public:
+    explicit Answers(std::size_t jobs) : size_(jobs), pages_(jobs / kOnPage + 1) {}
+    std::size_t size() const { return size_; }
+    Answer& operator[](std::size_t job) {
+      auto& page = pages_[job / kOnPage];
+      if (!page) page = std::make_unique<std::array<Answer, kOnPage>>();
+      return (*page)[job % kOnPage];
+    }
+    Answer operator[](std::size_t job) const {
+      const auto& page = pages_[job / kOnPage];
+      return page ? (*page)[job % kOnPage] : Answer{};
+    }
+
+   private:
+    static constexpr std::size_t kOnPage = 256;
+    std::size_t size_;
+    std::vector<std::unique_ptr<std::array<Answer, kOnPage>>> pages_;
   };
 
   void consider(const QueueEntry& entry);
@@ -84,7 +110,11 @@ class Pass {
   std::string unavailable_nodes(const Shape& shape) const;
   std::string scattered_nodes(const Shape& shape) const;
 
-  void backfill();
+  void backfill(LastBackfill& last);
+  bool is_as_before(const LastBackfill& last) const;
+  void repeat(const LastBackfill& last);
+  void stop_in_backfill(const QueueEntry& entry, model::JobReason limit);
+  void answer_planned(std::uint32_t job, Forecast forecast);
   void plan_tasks(const QueueEntry& entry, Backfill& slots);
   /// --time-min: a place that the job can have now, and for how many minutes at most without delaying anybody.
   std::optional<std::pair<Backfill::Slot, std::uint32_t>> shorter(const QueueEntry& entry, Backfill& slots);
@@ -128,11 +158,12 @@ class Pass {
   std::map<std::uint32_t, std::vector<Component>> components_;  // by the first one's job
   std::vector<const QueueEntry*> held_back_;                    // for want of resources, or behind such a job
 
-  std::vector<Answer> answers_;  // as Queue::jobs()
+  Answers answers_;
   std::vector<std::uint32_t> answered_;
   std::vector<std::string> texts_;
   std::vector<Forecast> planned_;
   std::uint32_t searches_ = 0;  // of backfill, for jobs that do not start
+  LastBackfill found_;          // of this pass
   Plan plan_;
 };
 

@@ -181,6 +181,7 @@ Placer::Placer(const Cluster& cluster)
 void Placer::watch(const Usage& usage) {
   watched_ = &usage;
   kept_.demand = nullptr;
+  kept_for_one_.clear();
 }
 
 Outcome Placer::place(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& available,
@@ -278,28 +279,26 @@ bool Placer::place_counted(const Shape& shape, std::uint32_t user, const Usage& 
   return attempt({rest, nodes, &picked, usage, shape.partition, user, nodes_only, true}, holding);
 }
 
-/// Nodes whose present jobs leave room for this one, cores apart.
+/// Its present jobs leave no room for this one, cores apart.
 /// Source: slurm 22.05 select/cons_common job_test.c _verify_node_state(), node_scheduler.c filter_by_node_owner().
-Bitmap Placer::without_unfit(const Attempt& a) const {
+bool Placer::is_unfit(const Attempt& a, NodeIndex node) const {
   const Demand& d = a.demand;
   std::uint64_t need = d.memory_mib;
   if (d.memory_per_cpu) need *= std::max({d.tasks_per_node, d.cpus_per_node, d.cpus_per_task});
+  const NodeUse& use = a.usage.at(node);
+  if (d.counts_memory && d.memory_mib != 0 && use.memory_mib + need > cluster_.node(node).memory_mib) return true;
+  if (use.jobs == 0) return false;
+  const bool foreign = (d.same_user_only && use.only_user != a.user) || (use.user != kNoVal32 && use.user != a.user);
+  const bool all_memory_taken = d.counts_memory && d.memory_mib == 0 && use.memory_mib != 0;
+  if (foreign || use.label != d.label || all_memory_taken || d.idle_nodes_only || use.exclusive_jobs != 0) return true;
+  if (d.sharing == Sharing::row) return use.unshared_jobs != 0;
+  return d.sharing == Sharing::exclusive || a.usage.shared_here(node, a.partition);
+}
+
+Bitmap Placer::without_unfit(const Attempt& a) const {
   Bitmap nodes = a.nodes;
   a.nodes.for_each([&](std::size_t i) {
-    const auto node = static_cast<NodeIndex>(i);
-    const NodeUse& use = a.usage.at(node);
-    if (d.counts_memory && d.memory_mib != 0 && use.memory_mib + need > cluster_.node(node).memory_mib) {
-      nodes.clear(i);
-      return;
-    }
-    if (use.jobs == 0) return;
-    const bool foreign = (d.same_user_only && use.only_user != a.user) || (use.user != kNoVal32 && use.user != a.user);
-    const bool all_memory_taken = d.counts_memory && d.memory_mib == 0 && use.memory_mib != 0;
-    bool unfit = foreign || use.label != d.label || all_memory_taken || d.idle_nodes_only || use.exclusive_jobs != 0;
-    if (d.sharing == Sharing::exclusive) unfit = true;
-    if (d.sharing == Sharing::row && use.unshared_jobs != 0) unfit = true;
-    if (d.sharing == Sharing::cores && a.usage.shared_here(node, a.partition)) unfit = true;
-    if (unfit) nodes.clear(i);
+    if (is_unfit(a, static_cast<NodeIndex>(i))) nodes.clear(i);
   });
   leave_closed_units(a, nodes);
   return nodes;
@@ -319,7 +318,48 @@ void Placer::leave_closed_units(const Attempt& a, Bitmap& nodes) const {
 }
 
 bool Placer::attempt(const Attempt& a, Holding& holding) {
-  return a.demand.unit == Unit::node ? attempt_by_weight(a, holding) : attempt_on(a, holding);
+  if (a.demand.unit == Unit::node) return attempt_by_weight(a, holding);
+  return attempt_one_node(a, holding) || attempt_on(a, holding);
+}
+
+OneNodeOffers& Placer::one_node_offers(const Attempt& a) {
+  constexpr std::size_t kDemandsMax = 256;  // each takes four bytes for every node
+  const std::pair key{&a.demand, a.demand.same_user_only || a.usage.has_owner() ? a.user : kNoVal32};
+  const std::vector<NodeIndex>& added = a.usage.added();
+  auto at = kept_for_one_.find(key);
+  if (at == kept_for_one_.end()) {
+    if (kept_for_one_.size() == kDemandsMax) kept_for_one_.clear();
+    at = kept_for_one_.emplace(key, KeptForOne{OneNodeOffers(cluster_, a.demand.min_cpus), added.size()}).first;
+  }
+  KeptForOne& kept = at->second;
+  while (kept.added_seen < added.size()) kept.offers.forget(added[kept.added_seen++]);
+  return kept.offers;
+}
+
+bool Placer::attempt_one_node(const Attempt& a, Holding& holding) {
+  const Demand& d = a.demand;
+  if (&a.usage != watched_ || a.passing || a.required || barred_ || !one_node_may_do(d) ||
+      !cluster_.partitions()[a.partition].topology->is_flat_for(d))
+    return false;
+  const auto cpus_on = [&](NodeIndex node) -> std::uint32_t {
+    if (is_unfit(a, node)) return 0;
+    const std::uint32_t cpus = offer_on(a, node, {}, Near::need_not, {free_.data(), cluster_.words()}).cpus;
+    return is_too_much(d, cpus) ? 0 : cpus_for_tasks(d, cpus);
+  };
+  NodeIndex twin = kNoNode;
+  std::uint32_t of_twin = 0;
+  const std::optional<NodeIndex> chosen = one_node_offers(a).choose(a.nodes, [&](NodeIndex node) {
+    if (!a.usage.idle(node)) return cpus_on(node);
+    if (twin != cluster_.node(node).twin) {
+      twin = cluster_.node(node).twin;
+      of_twin = cpus_on(node);
+    }
+    return of_twin;
+  });
+  if (!chosen) return false;
+  Bitmap one(cluster_.size());
+  one.set(*chosen);
+  return attempt_near({d, one, nullptr, a.usage, a.partition, a.user, a.nodes_only, true}, one, {}, Near::need_not, holding);
 }
 
 /// select/linear does not look at weights when it chooses: it is given the lightest nodes, then heavier ones too.
@@ -428,6 +468,8 @@ Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near,
   const Demand& d = a.demand;
   const NodeInfo& info = cluster_.node(node);
   if (d.gres_unknown) return {};
+  const bool needs_free_cores = taken.by == Taken::By::all && d.unit != Unit::node && d.core_spec == kNoVal16;
+  if (needs_free_cores && std::ranges::equal(a.usage.busy(node), cluster_.cores(node))) return {};  // as most nodes are
   own_cores(d, node, free);
   const std::uint32_t all = count(free);
   free_cores(a, node, taken, free);

@@ -1,5 +1,6 @@
 // sched/place.hpp — whether and where a job fits, given the use of the nodes at one moment.
 #pragma once
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@
 #include "sched/features.hpp"
 #include "sched/gres.hpp"
 #include "sched/offer.hpp"
+#include "sched/one_node.hpp"
 
 namespace flurm::sched {
 
@@ -61,7 +63,8 @@ class Placer {
  public:
   explicit Placer(const Cluster& cluster);
 
-  /// Offers of nodes that do not change in `usage` are kept from one job to the next of the same shape.
+  /// Offers of nodes that do not change in `usage` are kept from one job to the next of the same shape. It changes by
+  /// Usage::add() alone, and shapes stay where they are, until the next call.
   void watch(const Usage& usage);
 
   /// On success `holding` is what a job of `user` gets, its shares in node order. `within`: the nodes that the job's
@@ -105,10 +108,13 @@ class Placer {
                      Holding& holding);
   bool attempt(const Attempt& attempt, Holding& holding);
   bool attempt_by_weight(const Attempt& attempt, Holding& holding);
+  /// On the node that attempt_on() would choose, if that is quickly known. False says nothing.
+  bool attempt_one_node(const Attempt& attempt, Holding& holding);
   bool attempt_on(const Attempt& attempt, Holding& holding);
   /// Cores near devices are tried first, where they matter.
   bool attempt_beside(const Attempt& attempt, const Bitmap& nodes, Taken taken, Holding& holding);
   bool attempt_near(const Attempt& attempt, const Bitmap& nodes, Taken taken, Near near, Holding& holding);
+  bool is_unfit(const Attempt& attempt, NodeIndex node) const;
   Bitmap without_unfit(const Attempt& attempt) const;
   void leave_closed_units(const Attempt& attempt, Bitmap& nodes) const;
   void own_cores(const Demand& demand, NodeIndex node, Cores own) const;
@@ -128,6 +134,11 @@ class Placer {
     std::vector<Offer> offers;
     std::vector<Word> free;
   };
+  struct KeptForOne {
+    OneNodeOffers offers;
+    std::size_t added_seen = 0;  // of Usage::added()
+  };
+  OneNodeOffers& one_node_offers(const Attempt& attempt);
   Offer offer_on(const Attempt& attempt, NodeIndex node, Taken taken, Near near, Cores free);
   const Offer& kept_offer(const Attempt& attempt, NodeIndex node, Near near, Cores free);
 
@@ -135,6 +146,7 @@ class Placer {
   const Usage* watched_ = nullptr;
   const std::vector<Word>* barred_ = nullptr;
   Kept kept_;
+  std::map<std::pair<const Demand*, std::uint32_t>, KeptForOne> kept_for_one_;  // by user too, where that matters
   Usage empty_;
   std::vector<Offer> offers_;
   std::vector<Word> free_;

@@ -85,6 +85,7 @@ struct BackfillCount {
   std::uint32_t looked = 0;  // of these, not started by then
   std::uint32_t tried = 0;   // searches for a place and a time
   std::uint32_t places = 0;  // found by these, for now or for later
+  bool repeated = false;     // nothing that it reads has changed since the pass before, whose findings and counts these are
   bool operator==(const BackfillCount&) const = default;
 };
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "acct/fair_share.hpp"
 #include "sched/explain.hpp"
@@ -12,6 +13,31 @@
 
 namespace flurm::sched {
 
+namespace {
+
+bool is_same(const PersistentMap<acct::Usage>& one, const PersistentMap<acct::Usage>& other) {
+  bool same = true;
+  PersistentMap<acct::Usage>::diff(one, other, [&](std::uint64_t, const auto&, const auto&) { same = false; });
+  return same;
+}
+
+/// What backfill reads beside the queue.
+struct BackfillInput {
+  std::uint64_t inventory = 0;
+  TimeS now;
+  PersistentMap<acct::Usage> assoc_usage, qos_usage;
+  std::uint32_t jobs_max = 0;
+  bool stops_at_limits = false;
+
+  bool operator==(const BackfillInput& other) const {
+    return inventory == other.inventory && now == other.now && jobs_max == other.jobs_max &&
+           stops_at_limits == other.stops_at_limits && is_same(assoc_usage, other.assoc_usage) &&
+           is_same(qos_usage, other.qos_usage);
+  }
+};
+
+}  // namespace
+
 struct Planner::Kept {
   Inventory inventory;
   std::optional<Placer> placer;
@@ -21,9 +47,12 @@ struct Planner::Kept {
   std::optional<model::PriorityScale> scale;  // with priority/multifactor
   TimeS scale_at, usage_counted;
   std::set<std::string> possible_shapes;  // by shape_key(): to find that out takes a look at every node
+  LastBackfill last_backfill;
+  BackfillInput backfill_input;
 
   void forget_queue() {
     queue.clear();
+    last_backfill = {};
     pending = {};
   }
   void update_cluster(const View& view) {
@@ -77,7 +106,14 @@ Planner& Planner::operator=(Planner&&) noexcept = default;
 
 Plan Planner::plan(const View& view, const Limits& limits, TimeS now) {
   kept_->update(view, now);
-  return kept_->pass(view, limits, now).run();
+  const BackfillInput input{.inventory = kept_->inventory.version(),
+                            .now = now,
+                            .assoc_usage = view.assoc_usage,
+                            .qos_usage = view.qos_usage,
+                            .jobs_max = limits.backfill_jobs_max,
+                            .stops_at_limits = limits.stops_at_limits};
+  if (std::exchange(kept_->backfill_input, input) != input) kept_->last_backfill = {};
+  return kept_->pass(view, limits, now).run(kept_->last_backfill);
 }
 
 Explanation Planner::examine(const View& view, const Limits& limits, JobId job, TimeS now) {

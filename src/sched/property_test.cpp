@@ -301,6 +301,48 @@ RC_GTEST_PROP(PlanProperty, APlannerWithAMemoryPlansTheSame, ()) {
   }
 }
 
+RC_GTEST_PROP(PlanProperty, ABackfillThatIsRepeatedSaysWhatANewOneWould, ()) {
+  World w = make_small_world();
+  w.limits.backfill_jobs_max = *rc::gen::element<std::uint32_t>(2, 5, 500);
+  Planner planner;
+  submit_some(w, 40);
+  bool repeated = false;
+  for (int round = 0; round < 12; ++round) {
+    w.limits.report_starts = pick(0, 2) == 0;
+    Plan kept = planner.plan(w.view, w.limits, w.now);
+    const Plan fresh = w.plan();
+    repeated = std::exchange(kept.backfill.repeated, false) || repeated;
+    RC_ASSERT(kept.starts == fresh.starts);
+    RC_ASSERT(kept.waiting == fresh.waiting);
+    RC_ASSERT(kept.backfill == fresh.backfill);
+    if (pick(0, 2) != 0) w.apply(fresh);
+    if (pick(0, 2) == 0) w.submit(make_spec());
+    if (pick(0, 4) == 0) change_something(w);
+    if (pick(0, 8) == 0) w.now = w.now + pick(1, 8000);
+  }
+  RC_CLASSIFY(repeated, "repeated");
+}
+
+TEST(Backfill, IsRepeatedForAJobBehindItsReachAndNotForOneBefore) {
+  World w;
+  w.nodes("n[1-2]", 1, 1, 1);
+  w.partition("debug", "n[1-2]");
+  w.limits.backfill_jobs_max = 3;
+  for (int i = 0; i < 10; ++i) w.submit(job());
+  Planner planner;
+  const auto is_repeated = [&] {
+    const Plan plan = planner.plan(w.view, w.limits, w.now);
+    w.apply(plan);
+    return plan.backfill.repeated;
+  };
+  EXPECT_FALSE(is_repeated());
+  EXPECT_FALSE(is_repeated());
+  w.submit(job());
+  EXPECT_TRUE(is_repeated());
+  w.submit(job().at_priority(2000));
+  EXPECT_FALSE(is_repeated());
+}
+
 /// When everything runs to its limit and nobody else comes, the first job that waits starts when it was told to, or
 /// before, whatever has been started beside it.
 RC_GTEST_PROP(PlanProperty, TheFirstThatWaitsIsNotDelayed, ()) {

@@ -11,6 +11,7 @@ namespace {
 
 class Flat final : public Topology {
  public:
+  bool is_flat_for(const Demand&) const override { return true; }
   bool choose(const Choice& choice, std::uint32_t, Bitmap& nodes, std::vector<Offer>& offers) const override {
     return choose_nodes(choice, nodes, offers);
   }
@@ -23,10 +24,12 @@ class Tree final : public Topology {
       switches_.push_back({.level = each.level, .nodes = set_of(cluster, nodes_in_order(cluster, each.nodes))});
   }
   bool has_switches() const override { return true; }
+  bool is_flat_for(const Demand& demand) const override {
+    return demand.from_end || (optional_ && demand.leaf_switches_max == 0);
+  }
   bool choose(const Choice& choice, std::uint32_t leaves_max, Bitmap& nodes,
               std::vector<Offer>& offers) const override {
-    if (choice.demand->from_end || (optional_ && choice.demand->leaf_switches_max == 0))
-      return choose_nodes(choice, nodes, offers);
+    if (is_flat_for(*choice.demand)) return choose_nodes(choice, nodes, offers);
     return choose_by_switch(choice, leaves_max, switches_, nodes, offers);
   }
 

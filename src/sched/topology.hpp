@@ -33,6 +33,8 @@ class Topology {
   /// As choose_nodes(). `leaves_max`: of a tree, how many leaf switches the nodes may hang on; 0: without limit.
   virtual bool choose(const Choice& choice, std::uint32_t leaves_max, Bitmap& nodes,
                       std::vector<Offer>& offers) const = 0;
+  /// choose() is choose_nodes() for such a job.
+  virtual bool is_flat_for(const Demand&) const { return false; }
   /// `nodes` and all that belong together with them: what --exclusive=topo takes.
   virtual Bitmap whole_units(const Bitmap& nodes) const { return nodes; }
   /// A job may wait for nodes that lie together though there are enough of them.

@@ -1,0 +1,93 @@
+// sched/one_node_test.cpp — the short way to a node ends where the long one does.
+#include "sched/one_node.hpp"
+
+#include <gtest/gtest.h>
+#include <rapidcheck/gtest.h>
+
+#include "sched/draw.hpp"
+#include "sched/inventory.hpp"
+#include "sched/place.hpp"
+#include "sched/world.hpp"
+
+namespace flurm::sched::test {
+namespace {
+
+/// Rows of equal nodes, some of them longer than a word of a Bitmap.
+World make_world_of_rows() {
+  World w;
+  int next = 1;
+  for (int rows = pick(1, 6); rows > 0; --rows) {
+    const auto sockets = *rc::gen::element<std::uint16_t>(1, 2), cores = *rc::gen::element<std::uint16_t>(1, 2, 4);
+    const auto threads = *rc::gen::element<std::uint16_t>(1, 2);
+    const auto weight = *rc::gen::element<std::uint32_t>(1, 1, 5);
+    const auto memory = *rc::gen::element<std::uint64_t>(8000, 8000, 1000);
+    for (int left = *rc::gen::element(1, 2, 3, 20, 63, 64, 130); left > 0; --left) {
+      model::Node& added = w.add_node("n" + std::to_string(next++), sockets, cores, threads);
+      added.config.weight = weight;
+      added.config.real_memory = memory;
+    }
+  }
+  model::Partition& all = w.partition("debug", "n[1-" + std::to_string(next - 1) + "]");
+  if (pick(0, 6) == 0) all.max_cpus_per_node = 3;
+  w.view.settings.cr_type = *rc::gen::element<std::uint16_t>(0x14, 0x14, 0x11, 0x12, 0x4);
+  return w;
+}
+
+model::JobRequest make_small_request() {
+  JobSpec spec;
+  if (pick(0, 2) == 0) std::move(spec).tasks(pick<std::uint32_t>(1, 12));
+  if (pick(0, 3) == 0) std::move(spec).cpus_per_task(pick<std::uint16_t>(1, 5));
+  if (pick(0, 3) == 0) std::move(spec).nodes(pick<std::uint32_t>(1, 3));
+  if (pick(0, 6) == 0) std::move(spec).per_node(pick<std::uint16_t>(1, 5));
+  if (pick(0, 3) == 0) std::move(spec).memory(*rc::gen::element<std::uint64_t>(0, 500, 4000));
+  if (pick(0, 4) == 0) spec.request.shared = *rc::gen::element<std::uint16_t>(0, 2);
+  return spec.request;
+}
+
+std::vector<std::tuple<NodeIndex, std::uint16_t, std::uint64_t, std::vector<Word>>> shares_of(const Holding& holding) {
+  std::vector<std::tuple<NodeIndex, std::uint16_t, std::uint64_t, std::vector<Word>>> out;
+  for (const Share& share : holding.shares) out.emplace_back(share.node, share.cpus, share.memory_mib, share.cores);
+  return out;
+}
+
+RC_GTEST_PROP(OneNodeProperty, APlacerThatKeepsOffersGivesWhatOneGivesThatKeepsNone, ()) {
+  const World w = make_world_of_rows();
+  const Cluster cluster(w.view);
+  std::vector<Shape> shapes;
+  for (int left = pick(1, 5); left > 0; --left) shapes.push_back(*make_shape(make_small_request(), 0, cluster, w.view.settings));
+  Usage usage(cluster);
+  Placer keeping(cluster), plain(cluster);
+  keeping.watch(usage);
+  Bitmap available = cluster.usable();
+  for (int left = pick(1, 150); left > 0; --left) {
+    if (pick(0, 8) == 0) available.clear(pick<std::size_t>(0, cluster.size()));
+    const Shape& shape = shapes[pick<std::size_t>(0, shapes.size())];
+    const auto user = pick<std::uint32_t>(1000, 1002);
+    Holding got, expected;
+    const Outcome outcome = plain.place(shape, user, usage, available, expected);
+    RC_ASSERT(keeping.place(shape, user, usage, available, got) == outcome);
+    if (outcome != Outcome::placed) continue;
+    RC_ASSERT(shares_of(got) == shares_of(expected));
+    usage.add(got);
+  }
+}
+
+TEST(OneNodeOffers, AsksAboutANodeOnceUntilItsUseChanges) {
+  World w;
+  w.nodes("n[1-200]", 1, 4, 1);
+  const Cluster cluster(w.view);
+  OneNodeOffers offers(cluster, 2);
+  std::vector<std::uint32_t> cpus(200, 4);
+  int asked = 0;
+  const auto choose = [&] { return offers.choose(cluster.usable(), [&](NodeIndex node) { return ++asked, cpus[node]; }); };
+  EXPECT_EQ(choose(), 0u);
+  cpus[150] = 3;
+  cpus[70] = 1;
+  offers.forget(150);
+  offers.forget(70);
+  EXPECT_EQ(choose(), 150u);
+  EXPECT_EQ(asked, 202);
+}
+
+}  // namespace
+}  // namespace flurm::sched::test
