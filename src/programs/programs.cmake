@@ -15,6 +15,7 @@ else()
     target_link_libraries(flurmstepd PRIVATE $<TARGET_FILE:flurm_${room}>)
   endforeach()
   target_link_options(flurmstepd PRIVATE -static -fuse-ld=bfd)  # mold may take base/log.cpp unasked, and so spdlog
+  target_link_options(flurmstepd PRIVATE -Wl,--gc-sections)  # each 64 KiB of code that it touches is a page fault, in each task too
 endif()
 flurm_program(NAME flurmpmix DEPS pmix)
 flurm_program(NAME flurmx11 DEPS x11)

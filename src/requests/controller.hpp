@@ -11,6 +11,7 @@
 #include "leader/leader.hpp"
 #include "requests/call.hpp"
 #include "requests/info_cache.hpp"
+#include "requests/next_job_guess.hpp"
 #include "requests/partition_records.hpp"
 #include "requests/sackd_hosts.hpp"
 #include "requests/sluids.hpp"
@@ -46,6 +47,7 @@ struct Controller : ControllerContext {
     loop.queue_work([outdated = std::move(outdated)]() mutable { outdated.reset(); }, [] {});
   }};
   std::shared_ptr<PartitionRecords> partition_records = std::make_shared<PartitionRecords>();  ///< and the workers'
+  NextJobGuess next_job;
   Sluids sluids;
   SackdHosts sackd_hosts;
   sched::Planner admission;                                  ///< whether a submitted job could ever run

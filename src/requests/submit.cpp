@@ -71,11 +71,12 @@ io::Task<Answer> submit_batch_job(Controller& c, Call call) {
   const std::string name = checked->request.name;
   const std::uint32_t job_uid = checked->request.user_id;
 
-  // With nothing ahead of it the job gets the next number. Under load a wrong guess would cost munged's time.
-  if (call.request.expect_answer && !c.replica.is_proposing())
-    call.request.expect_answer(submitted(call, JobId{c.replica.snapshot()->next_job_id}, words));
+  const JobId guess = c.next_job.begin(c.replica.snapshot()->next_job_id);
+  if (call.request.expect_answer && (c.next_job.was_right() || !c.replica.is_proposing()))
+    call.request.expect_answer(submitted(call, guess, words));
   auto proposal = c.replica.propose(std::move(*checked));
   const Result<state::Reply> reply = co_await proposal;
+  c.next_job.end(guess, reply && reply->code == Errc::success ? reply->job : JobId{0});
   if (!reply) co_return error_answer(call, reply.error());
   if (reply->code != Errc::success) co_return refusal(call, Error{reply->code, reply->text}, std::move(words));
   ++c.statistics.jobs_submitted;
