@@ -490,11 +490,11 @@ rpc::ServerOptions Core::server_options() {
     options.api = api_;
   }
   options.host = membership_.rpc_host;
+  // A report that is not in the log has no answer. Every release of flurmnd asks the next controller after this code.
+  options.unanswered = Errc::in_standby_mode;
+  options.prepared = {wire::MsgType::REQUEST_SUBMIT_BATCH_JOB, wire::MsgType::REQUEST_RESOURCE_ALLOCATION};
   options.prepare = [this](rpc::Request& request) {
     // Name services may block: ask them here, so that the handler finds the answers remembered.
-    if (request.type() != wire::MsgType::REQUEST_SUBMIT_BATCH_JOB &&
-        request.type() != wire::MsgType::REQUEST_RESOURCE_ALLOCATION)
-      return;
     (void)users_.by_uid(request.identity.uid);
     (void)hosts_.look_up(request.peer);
   };

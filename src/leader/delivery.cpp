@@ -86,8 +86,8 @@ io::Task<> Delivery::tell_client(rpc::Address client, wire::MsgType type, std::s
   client.host = *host;
   auto turn = client_gate_.enter(uid);
   co_await turn;
-  auto call = client_.call(client, type, std::move(body), version, std::move(options));
-  const Result<rpc::Response> answered = co_await call;
+  auto call = client_.notify(client, type, std::move(body), version, std::move(options));
+  const Result<void> answered = co_await call;
   client_gate_.leave(uid);
   // Who does not listen any more has ended.
   if (!answered)

@@ -14,11 +14,11 @@
 namespace flurm::noded {
 namespace {
 
+/// The controller is there, but cannot act: it is a backup, or finds no leader.
 bool is_standby(const rpc::Response& answer) {
   if (!answer.is<wire::ReturnCode>()) return false;
-  const std::uint32_t code = answer.as<wire::ReturnCode>().return_code;
-  return code == static_cast<std::uint32_t>(Errc::in_standby_mode) ||
-         code == static_cast<std::uint32_t>(Errc::in_standby_use_backup);
+  const auto code = static_cast<Errc>(answer.as<wire::ReturnCode>().return_code);
+  return code == Errc::in_standby_mode || code == Errc::in_standby_use_backup || code == Errc::controller_unreachable;
 }
 
 }  // namespace
@@ -33,8 +33,9 @@ std::vector<rpc::Address> controller_addresses(const conf::Config& config) {
   return addresses;
 }
 
-ControllerClient::ControllerClient(rpc::Client& client, const conf::Config& config, std::uint32_t slurm_user_id)
-    : client_(client), courier_(client) {
+ControllerClient::ControllerClient(rpc::Client& client, const conf::Config& config, std::uint32_t slurm_user_id,
+                                   std::size_t connections_max)
+    : client_(client), courier_(client, connections_max) {
   // The newest, because it saves a credential per answer; the oldest, because that is what is out there; the rest.
   versions_ = {wire::kNewestVersion, wire::kOldestVersion};
   for (auto it = wire::kVersions.rbegin(); it != wire::kVersions.rend(); ++it) {
@@ -117,7 +118,7 @@ io::Task<Result<void>> ControllerClient::send(rpc::Address to, Outgoing message)
     co_return co_await sending;
   }
   const std::uint16_t spoken = version();
-  auto calling = client_.call(to, message.type, message.body(spoken), spoken, options());
+  auto calling = courier_.call(to, message.type, message.body(spoken), spoken, options());
   const auto answer = co_await calling;
   // An older controller may have taken the place of the one that answered last, as after a roll-back.
   for (std::size_t at = 0; may_be_the_version(answer) && at < versions_.size(); ++at) {
@@ -131,6 +132,7 @@ io::Task<Result<void>> ControllerClient::send(rpc::Address to, Outgoing message)
     co_return co_await again;
   }
   if (!answer && answer.error().code != Errc::communications_receive) co_return fail(answer.error());
+  if (answer && is_standby(*answer)) co_return fail(Errc::in_standby_mode, "{}", to.text());
   co_return Result<void>{};
 }
 

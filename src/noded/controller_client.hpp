@@ -14,7 +14,8 @@ namespace flurm::noded {
 /// whose version it does not speak, and the newest that is answered stays.
 class ControllerClient final : public Controllers {
  public:
-  ControllerClient(rpc::Client& client, const conf::Config& config, std::uint32_t slurm_user_id);
+  ControllerClient(rpc::Client& client, const conf::Config& config, std::uint32_t slurm_user_id,
+                   std::size_t connections_max = rpc::Courier::kConnections);
 
   /// After a reconfiguration.
   void reset(const conf::Config& config, std::uint32_t slurm_user_id);

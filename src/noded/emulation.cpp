@@ -174,8 +174,11 @@ io::Task<Reply> EmulatedNode::handle(Request request) {
     case MsgType::REQUEST_TERMINATE_JOB:
     case MsgType::REQUEST_KILL_TIMELIMIT:
     case MsgType::REQUEST_KILL_PREEMPTED:
-    case MsgType::REQUEST_ABORT_JOB:
+    case MsgType::REQUEST_ABORT_JOB: {
+      auto waiting = report_taken(request);
+      co_await waiting;
       co_return Reply::rc(end(request), version);
+    }
     case MsgType::REQUEST_SIGNAL_TASKS:
       co_return Reply::rc(signal(request), version);
     case MsgType::REQUEST_SUSPEND_INT:
@@ -234,6 +237,7 @@ io::Task<void> EmulatedNode::report(EmulatedNode& self, std::uint32_t job_id, Jo
   co_await asking;
   job->reporting = false;
   job->over = true;
+  job->changed.notify();
   if (!job->dropped) co_return;
   // The order to end it came meanwhile; it is done only now.
   wire::EpilogComplete done;
@@ -241,6 +245,15 @@ io::Task<void> EmulatedNode::report(EmulatedNode& self, std::uint32_t job_id, Jo
   done.node_name = self.definition_.name;
   auto telling = self.shared_.controller.tell(Outgoing::of(MsgType::MESSAGE_EPILOG_COMPLETE, std::move(done)));
   (void)co_await telling;
+}
+
+io::Task<void> EmulatedNode::report_taken(const Request& order) {
+  constexpr std::uint64_t kPatienceMs = 100;
+  const auto it = order.is<wire::KillJob>() ? jobs_.find(order.as<wire::KillJob>().step_id.job_id.v) : jobs_.end();
+  if (it == jobs_.end() || !it->second->reporting) co_return;
+  const JobPtr job = it->second;
+  auto waiting = job->changed.changed(io::Deadline::in_ms(kPatienceMs));
+  (void)co_await waiting;
 }
 
 Errc EmulatedNode::end(const Request& request) {

@@ -60,6 +60,8 @@ class EmulatedNode {
 
   rpc::Reply ping(std::uint16_t version) const;
   Errc launch(const rpc::Request& request);
+  /// An order to end a job comes together with the answer to its report. As a real node does, this one waits for that answer.
+  io::Task<void> report_taken(const rpc::Request& order);
   Errc end(const rpc::Request& request);
   Errc signal(const rpc::Request& request);
   Errc suspend(const rpc::Request& request);

@@ -23,6 +23,8 @@ namespace {
 
 /// Nodes that register at the same time.
 constexpr std::size_t kRegistering = 64;
+/// To the controller. Real nodes have their own, so their reports do not wait for one another.
+constexpr std::size_t kConnections = 64;
 /// For connections, beside one descriptor for each node.
 constexpr rlim_t kSpareDescriptors = 1024;
 
@@ -43,7 +45,7 @@ class Emulation {
       : config_(std::move(site.config)),
         authenticator_(daemon::make_authenticator(site.authentication, nullptr)),
         client_(loop_, *authenticator_),
-        controller_(client_, config_, site.slurm_user_id),
+        controller_(client_, config_, site.slurm_user_id, kConnections),
         forwarder_(client_, [this](const std::string& name) { return address_of(name); }),
         shared_{.loop = loop_,
                 .controller = controller_,

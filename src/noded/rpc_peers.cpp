@@ -24,7 +24,7 @@ io::Task<Result<void>> RpcClients::tell(ClientAddress to, Outgoing message) {
       auto pause = io::sleep(client_.loop(), kPauseMs);
       co_await pause;
     }
-    auto calling = client_.call({to.host, to.port}, message.type, message.body(to.version), to.version, options);
+    auto calling = client_.notify({to.host, to.port}, message.type, message.body(to.version), to.version, options);
     auto answer = co_await calling;
     if (answer) co_return Result<void>{};
     last = answer.error();

@@ -31,8 +31,9 @@ io::Task<Result<io::Stream>> connect_and_send(io::Loop& loop, Address to, std::s
   co_return std::move(stream);
 }
 
-io::Task<Result<Response>> exchange(io::Loop& loop, const auth::Authenticator& authenticator, Address to, std::string frame,
-                                    CallOptions options, io::Deadline deadline, bool for_another) {
+/// The frame that answers `frame`.
+io::Task<Result<std::string>> answer_to(io::Loop& loop, Address to, std::string frame, CallOptions options,
+                                        io::Deadline deadline) {
   auto sending = connect_and_send(loop, to, std::move(frame), deadline, options.connect_ms);
   Result<io::Stream> stream = co_await sending;
   if (!stream) co_return fail(stream.error());
@@ -43,6 +44,14 @@ io::Task<Result<Response>> exchange(io::Loop& loop, const auth::Authenticator& a
     stream->abandon();  // a request that is given up must not arrive after its repetition
     co_return fail(exchange_error(answer.error(), to, Errc::communications_receive));
   }
+  co_return answer;
+}
+
+io::Task<Result<Response>> exchange(io::Loop& loop, const auth::Authenticator& authenticator, Address to, std::string frame,
+                                    CallOptions options, io::Deadline deadline, bool for_another) {
+  auto asking = answer_to(loop, to, std::move(frame), std::move(options), deadline);
+  Result<std::string> answer = co_await asking;
+  if (!answer) co_return fail(answer.error());
   auto opening = io::on_worker(loop, [bytes = std::move(*answer), &authenticator, for_another]() mutable {
     return open_frame(std::move(bytes), authenticator,
                       {.accept_replayed = true, .is_answer = true, .for_another = for_another});
@@ -77,8 +86,10 @@ io::Task<Result<Response>> call_task(io::Loop& loop, const auth::Authenticator& 
   co_return co_await exchanging;
 }
 
+enum class Until : std::uint8_t { sent, answered };
+
 io::Task<Result<void>> send_task(io::Loop& loop, const auth::Authenticator& authenticator, Address to, wire::Header header,
-                                 std::string body, CallOptions options) {
+                                 std::string body, CallOptions options, Until until) {
   io::Deadline deadline = io::Deadline::in_ms(options.timeout_ms);
   auto sealing =
       io::on_worker(loop, [h = std::move(header), b = std::move(body), &authenticator, uid = options.restrict_uid]() mutable {
@@ -86,6 +97,11 @@ io::Task<Result<void>> send_task(io::Loop& loop, const auth::Authenticator& auth
       });
   Result<std::string> frame = co_await sealing;
   if (!frame) co_return fail(frame.error());
+  if (until == Until::answered) {
+    auto asking = answer_to(loop, std::move(to), std::move(*frame), std::move(options), deadline);
+    const Result<std::string> answer = co_await asking;
+    co_return answer ? Result<void>{} : fail(answer.error());
+  }
   auto sending = connect_and_send(loop, std::move(to), std::move(*frame), deadline, options.connect_ms);
   Result<io::Stream> stream = co_await sending;
   if (!stream) co_return fail(stream.error());
@@ -105,7 +121,14 @@ io::Task<Result<void>> Client::send_only(Address to, wire::MsgType type, std::st
                                          CallOptions options) {
   wire::Header header = request_header(type, version, std::move(options.forward));
   FLURM_TRACE("rpc.call", {"type", type_text(type)}, {"to", to.text()}, {"bytes", body.size()});
-  return send_task(loop_, authenticator_, std::move(to), std::move(header), std::move(body), std::move(options));
+  return send_task(loop_, authenticator_, std::move(to), std::move(header), std::move(body), std::move(options), Until::sent);
+}
+
+io::Task<Result<void>> Client::notify(Address to, wire::MsgType type, std::string body, std::uint16_t version,
+                                      CallOptions options) {
+  wire::Header header = request_header(type, version, std::move(options.forward));
+  FLURM_TRACE("rpc.call", {"type", type_text(type)}, {"to", to.text()}, {"bytes", body.size()});
+  return send_task(loop_, authenticator_, std::move(to), std::move(header), std::move(body), std::move(options), Until::answered);
 }
 
 io::Task<Result<Response>> Client::call_frame(Address to, std::string frame, CallOptions options) {

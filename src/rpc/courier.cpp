@@ -9,8 +9,6 @@
 namespace flurm::rpc {
 namespace {
 
-/// Per peer. A connection carries one request at a time, so a second one is there for those behind a slow answer.
-constexpr std::size_t kConnectionsMax = 2;
 /// Silent connections are given back, so that a large cluster at rest holds none.
 constexpr std::uint64_t kIdleMs = 20'000, kSweepMs = 5'000;
 /// How long a peer that refused is not asked again: it may be replaced by one of ours. One that only closed may have
@@ -19,7 +17,8 @@ constexpr std::uint64_t kRefusedMs = 600'000, kClosedMs = 10'000;
 
 }  // namespace
 
-Courier::Courier(Client& client) : client_(client), sweeper_(client.loop(), [this] { sweep(); }) {}
+Courier::Courier(Client& client, std::size_t connections_max)
+    : client_(client), connections_max_(connections_max), sweeper_(client.loop(), [this] { sweep(); }) {}
 Courier::~Courier() = default;
 
 io::Task<Result<Response>> Courier::call(Address to, wire::MsgType type, std::string body, std::uint16_t version,
@@ -56,7 +55,7 @@ io::Task<Result<std::shared_ptr<Courier::Connection>>> Courier::connection_for(s
     if (!best || each->calls < best->calls) best = each;
   if (best && best->calls == 0) co_return best;
   // Those who come while the first ones are being opened do not wait for them.
-  if (peer->connections.size() + peer->opening >= kConnectionsMax) co_return best;
+  if (peer->connections.size() + peer->opening >= connections_max_) co_return best;
 
   ++peer->opening;
   wire::PersistInit greeting;

@@ -17,7 +17,11 @@ namespace flurm::rpc {
 /// Loop thread only. The courier must outlive its calls.
 class Courier {
  public:
-  explicit Courier(Client& client);
+  /// A connection carries one request at a time, so a second one is there for those behind a slow answer.
+  static constexpr std::size_t kConnections = 2;
+
+  /// `connections_max`: to each peer.
+  explicit Courier(Client& client, std::size_t connections_max = kConnections);
   ~Courier();
 
   /// As Client::call(), with its errors. The message may arrive twice, when a connection breaks before the answer: only
@@ -51,6 +55,7 @@ class Courier {
   void sweep();
 
   Client& client_;
+  std::size_t connections_max_;
   std::map<Key, std::shared_ptr<Peer>> peers_;
   io::Timer sweeper_;
 };

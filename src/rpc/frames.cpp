@@ -167,14 +167,18 @@ std::string bare_frame(wire::MsgType type, std::string_view body) {
   return frame;
 }
 
+wire::MsgType bare_frame_type(std::string_view frame) {
+  if (frame.size() < 2) return {};
+  return static_cast<wire::MsgType>(static_cast<unsigned char>(frame[0]) << 8 | static_cast<unsigned char>(frame[1]));
+}
+
 Result<Message> open_bare_frame(std::string frame, std::uint16_t version) {
   if (frame.size() < 2) return fail(Errc::corrupt, "frame of {} bytes", frame.size());
   Message message;
   message.frame = std::move(frame);
   message.body_offset = 2;
-  auto high = static_cast<unsigned char>(message.frame[0]), low = static_cast<unsigned char>(message.frame[1]);
   message.header.version = version;
-  message.header.msg_type = static_cast<wire::MsgType>(high << 8 | low);
+  message.header.msg_type = bare_frame_type(message.frame);
   message.header.body_length = static_cast<std::uint32_t>(message.frame.size() - 2);
   if (auto done = unpack_body(message); !done) return fail(done.error());
   return message;

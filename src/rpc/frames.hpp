@@ -46,5 +46,7 @@ void trace_request(const Message& request, uid_t uid, const std::string& peer);
 std::string bare_frame(wire::MsgType type, std::string_view body);
 /// Takes such a frame apart and unpacks it. Errors: corrupt.
 Result<Message> open_bare_frame(std::string frame, std::uint16_t version);
+/// What open_bare_frame() will find it to be.
+wire::MsgType bare_frame_type(std::string_view frame);
 
 }  // namespace flurm::rpc

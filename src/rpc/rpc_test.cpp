@@ -370,6 +370,29 @@ TEST_F(RpcTest, persistent_connection_serves_many) {
   EXPECT_FALSE((*opened)->is_open());
 }
 
+TEST_F(RpcTest, on_a_persistent_connection_silence_is_the_code_that_the_server_names) {
+  int prepared = 0;
+  ServerOptions options;
+  options.unanswered = Errc::in_standby_mode;
+  options.prepared = {MsgType::REQUEST_RECONFIGURE};
+  options.prepare = [&](Request&) { ++prepared; };
+  start(options);
+  Result<std::unique_ptr<PersistentClient>> opened = fail(Errc::error);
+  io::run_task(loop, [&] { return open_into(loop, munge, here(), wire::v24_05, opened); });
+  ASSERT_TRUE(opened) << opened.error().text;
+  const auto code_for = [](PersistentClient& c, MsgType type, Errc& code) -> io::Task<void> {
+    auto calling = c.call(type, std::string(), 5000);
+    const Result<Response> answer = co_await calling;
+    code = answer ? static_cast<Errc>(answer->as<wire::ReturnCode>().return_code) : Errc::error;
+  };
+  Errc code = Errc::error;
+  io::run_task(loop, [&] { return code_for(**opened, MsgType::REQUEST_RECONFIGURE, code); });
+  EXPECT_EQ(code, Errc::in_standby_mode);
+  io::run_task(loop, [&] { return code_for(**opened, MsgType::REQUEST_PING, code); });
+  EXPECT_EQ(code, Errc::success);
+  EXPECT_EQ(prepared, 1);
+}
+
 TEST_F(RpcTest, siblings_of_a_federation_are_refused_and_news_of_accounting_taken) {
   start();
   Result<std::unique_ptr<PersistentClient>> opened = fail(Errc::error);

@@ -77,6 +77,9 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
                       bool by_token, Reply reply);
   io::Task<void> write_answer(Connection& connection, std::vector<std::string> pieces);
   void refuse(const Connection& connection, const Error& error);
+  bool is_prepared(wire::MsgType type) const {
+    return options.prepare && (options.prepared.empty() || std::ranges::count(options.prepared, type) != 0);
+  }
 
   io::Loop& loop;
   const auth::Authenticator& authenticator;
@@ -203,7 +206,7 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
     }
     static_cast<Message&>(*request) = std::move(*message);
     request->peer = std::move(peer);
-    if (options.prepare) options.prepare(*request);
+    if (is_prepared(request->type())) options.prepare(*request);
     return request;
   });
   std::expected<Request, Refusal> request = co_await opening;
@@ -370,7 +373,7 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
       if (!connection.buffer.empty()) refuse(connection, frame.error());
       co_return;
     }
-    bool small = frame->size() <= kUnpackHere;
+    const bool needs_worker = frame->size() > kUnpackHere || is_prepared(bare_frame_type(*frame));
     auto open = [this, bytes = std::move(*frame), version, identity = init.identity, peer = init.peer]() mutable {
       Result<Request> request;
       Result<Message> message = open_bare_frame(std::move(bytes), version);
@@ -383,11 +386,11 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
       request->authenticated = true;
       request->peer = std::move(peer);
       request->persistent = true;
-      if (options.prepare) options.prepare(*request);
+      if (is_prepared(request->type())) options.prepare(*request);
       return request;
     };
     Result<Request> request;
-    if (small && !options.prepare) {
+    if (!needs_worker) {
       request = open();
     } else {
       auto opening = io::on_worker(loop, std::move(open));
@@ -400,7 +403,7 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
     }
     auto handling = handle(self, std::move(*request));
     Reply reply = co_await handling;
-    if (!reply.send) reply = Reply::rc(Errc::success, version);  // the peer waits for one answer per request
+    if (!reply.send) reply = Reply::rc(options.unanswered, version);
     if (reply.make_body) {
       auto making = io::on_worker(loop, [make = std::move(reply.make_body)]() mutable { return make(); });
       reply.body = co_await making;

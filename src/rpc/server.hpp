@@ -31,6 +31,11 @@ struct ServerOptions {
   bool accept_replayed = false;
   /// Runs on a worker after the request was verified: for look-ups that may block. Thread-safe.
   std::function<void(Request&)> prepare;
+  /// The only types that `prepare` does something for; empty: all. Others need no worker on a persistent connection.
+  std::vector<wire::MsgType> prepared;
+  /// On a persistent connection each request gets an answer: this code stands for Reply::none(). Where a handler says nothing
+  /// so that the sender tries again, it must not be success.
+  Errc unanswered = Errc::success;
   /// Passes requests on to the nodes their header names; none: such requests are refused.
   Forwarder* forwarder = nullptr;
   /// What makes the page behind a path, for those who speak HTTP here; that runs on a worker. None: they are refused.

@@ -109,6 +109,21 @@ class Controllers(unittest.TestCase):
         wait_for(lambda: self.completed([job], self.only(lost)), 20, "the job as the one knows it that had forgotten it")
         wait_for(lambda: self.status()[1] == 0, 10, "a healthy cluster")
 
+    def test_a_job_that_ends_while_no_majority_is_there_keeps_its_end(self):
+        wait_for(self.leader, 10, "a leader")
+        gate = f"{self.cluster.work}/gate"
+        # The first job makes its node keep a connection to ctl1, over which the second one's end comes.
+        self.cluster.wait_end(self.cluster.submit("-w", "n1", "--wrap", "true"))
+        job = self.cluster.submit("-w", "n1", "--wrap", f"touch {gate}; while [ -e {gate} ]; do sleep 0.1; done; exit 3")
+        wait_for(lambda: os.path.exists(gate), 10, "a running job")
+        self.kill("ctl2")
+        self.kill("ctl3")
+        os.remove(gate)
+        time.sleep(10)  # ctl1 looks for a leader for eight seconds
+        self.cluster.up()
+        self.cluster.wait_state(job, "FAILED", seconds=40)
+        self.assertEqual((self.cluster.job(job)["ExitCode"], self.cluster.job(job)["Restarts"]), ("3:0", "0"))
+
     def test_a_controller_alone_waits_and_says_so(self):
         leader = wait_for(self.leader, 10, "a leader")
         alone = next(name for name in NAMES if name != leader)
