@@ -22,20 +22,29 @@ NodeNeed least_need(const Demand& d, const NodeInfo& node) {
   return need;
 }
 
+/// A bit for each of eight times that is not after `until`: without branches, which the processor could not foresee.
+Word at_most(const TimeS* times, TimeS until) {
+  Word early = 0;
+#pragma GCC unroll 8
+  for (std::size_t bit = 0; bit < 8; ++bit) early |= Word{times[bit].v <= until.v} << bit;
+  return early;
+}
+
 /// Visits those of the nodes that may have room by `latest()`, which may fall with each visit.
 template <class Latest, class Visit>
 void for_each_until(const Bitmap& nodes, const Profile::Bounds& bounds, Latest latest, Visit visit) {
   TimeS until = latest();
   const TimeS* times = bounds.times.data();
-  for (std::size_t word = 0; word < bounds.least.size(); ++word) {
-    if (bounds.least[word].v > until.v) continue;
-    Word early = 0;  // without a branch for each node, which the processor could not foresee
-    for (std::size_t bit = 0; bit < 64; ++bit) early |= Word{times[word * 64 + bit].v <= until.v} << bit;
-    for (Word rest = nodes.words()[word] & early; rest != 0; rest &= rest - 1) {
-      const std::size_t node = word * 64 + static_cast<std::size_t>(std::countr_zero(rest));
-      if (times[node].v > until.v) continue;
-      visit(node);
-      until = latest();
+  for (std::size_t word = 0; word < bounds.least_of_64.size(); ++word) {
+    if (bounds.least_of_64[word].v > until.v) continue;
+    for (Word eights = at_most(&bounds.least_of_8[word * 8], until); eights != 0; eights &= eights - 1) {
+      const std::size_t first = word * 64 + static_cast<std::size_t>(std::countr_zero(eights)) * 8;
+      for (Word rest = nodes.words()[word] >> first % 64 & at_most(times + first, until); rest != 0; rest &= rest - 1) {
+        const std::size_t node = first + static_cast<std::size_t>(std::countr_zero(rest));
+        if (times[node].v > until.v) continue;
+        visit(node);
+        until = latest();
+      }
     }
   }
 }
@@ -126,6 +135,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
   const bool repeats = same_for_all && reservations_.empty() && !now_only;
   if (const auto known = found_.find({key, user}); repeats && known != found_.end() && known->second.start == from) return known->second;
 
+  ++searches_;
   needs_.clear();
   for (NodeIndex node : cluster_.kinds()) needs_.push_back(least_need(d, cluster_.node(node)));
   const Profile::Bounds& not_before = profile_.not_before(needs_);
@@ -151,7 +161,10 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
       if (claim.own != kNoReservation && !access.nodes.test(i)) return;
       const auto node = static_cast<NodeIndex>(i);
       const NodeNeed& need = needs_[cluster_.node(node).kind];
-      TimeS ready = may_share ? from : ready_at(claim, node, need, from, duration_s);
+      Ready& known = ready_[i];
+      if (!may_share && (known.search != searches_ || known.at < from))
+        known = {searches_, ready_at(claim, node, need, from, duration_s)};
+      TimeS ready = may_share ? from : known.at;
       if (may_share && access.key != 0 && !access.nodes.test(i)) ready = reservations_.next_end(from);
       if (ready == from) fit_.set(i);
       first.add(ready, cluster_.node(node).cpus);

@@ -31,7 +31,8 @@ class Backfill {
         now_(now),
         known_until_(known_until),
         window_usage_(cluster),
-        fit_(cluster.size()) {}
+        fit_(cluster.size()),
+        ready_(cluster.size()) {}
 
   struct Slot {
     TimeS start;
@@ -76,6 +77,12 @@ class Backfill {
   int exact_tries_left_ = 4000;
   // Of one find(), kept so that the next needs no new memory.
   Bitmap allowed_, fit_;
+  struct Ready {
+    std::uint64_t search = 0;
+    TimeS at;  // ready_at(), which stays the same until the search has passed it
+  };
+  std::vector<Ready> ready_;  // by node
+  std::uint64_t searches_ = 0;
   std::vector<NodeNeed> needs_;
   std::vector<std::pair<TimeS, std::uint32_t>> first_ready_;
 };

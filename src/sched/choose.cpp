@@ -2,6 +2,7 @@
 #include "sched/choose.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 
 namespace flurm::sched {
@@ -166,7 +167,7 @@ class Picker {
 
   void build_runs() {
     runs_.clear();
-    cpus_.assign(nodes_.size(), 0);
+    cpus_ = std::make_unique_for_overwrite<std::uint32_t[]>(nodes_.size());
     Run run;
     bool open = false, weighed = false;
     const auto close = [&](std::size_t last) {
@@ -179,7 +180,7 @@ class Picker {
     };
     for (std::size_t i = nodes_.first(); i < nodes_.size(); i = open ? i + 1 : nodes_.first(i + 1)) {
       const bool required = choice_.required && choice_.required->test(i);
-      if (nodes_.test(i) && !required) cpus_[i] = usable(i);
+      cpus_[i] = nodes_.test(i) && !required ? usable(i) : 0;
       if (!nodes_.test(i) || (!required && cpus_[i] == 0)) {
         if (open) close(i - 1);
         continue;
@@ -290,8 +291,8 @@ class Picker {
   KeptBack* kept_back_;
   Bitmap picked_;
   std::vector<Run> runs_;
-  std::vector<std::uint32_t> cpus_;      // by node, those not yet taken
-  std::vector<std::int64_t> gres_left_;  // by wish: what the whole job still lacks
+  std::unique_ptr<std::uint32_t[]> cpus_;  // by node, those not yet taken; set within runs only
+  std::vector<std::int64_t> gres_left_;    // by wish: what the whole job still lacks
   std::int64_t nodes_left_, min_nodes_left_, cpus_left_, max_cpus_left_, max_nodes_left_, total_cpus_ = 0;
 };
 

@@ -34,12 +34,13 @@ Timeline make_timeline(const Cluster& cluster, NodeIndex node, std::vector<HeldS
   std::ranges::sort(held, [](const HeldShare& a, const HeldShare& b) { return b.until < a.until; });
   const std::size_t words = cluster.words();
   Timeline line;
+  line.steps.reserve(held.size() + 1);
+  line.busy.reserve((held.size() + 1) * words);
   NodeUse use;
-  std::vector<std::vector<Word>> masks;
   std::vector<Word> busy(words);
   const auto add_step = [&](TimeS from) {
     line.steps.push_back({from, free_count(cluster.cores(node), busy), use});
-    masks.push_back(busy);
+    line.busy.insert(line.busy.end(), busy.rbegin(), busy.rend());  // all is turned round in the end
   };
   for (std::size_t at = 0; at < held.size();) {
     const TimeS until = held[at].until;
@@ -49,14 +50,19 @@ Timeline make_timeline(const Cluster& cluster, NodeIndex node, std::vector<HeldS
   }
   add_step(TimeS{0});
   std::ranges::reverse(line.steps);
-  for (auto mask = masks.rbegin(); mask != masks.rend(); ++mask)
-    line.busy.insert(line.busy.end(), mask->begin(), mask->end());
+  std::ranges::reverse(line.busy);
   return line;
 }
 
 Timeline& Profile::own_line(NodeIndex node) {
   touched_.push_back(node);
-  if (!changed_[node]) changed_[node] = std::make_unique<Timeline>(running_[node]);
+  if (!changed_[node]) {
+    constexpr std::size_t kMoreSteps = 2;  // that a reservation begins
+    Timeline& line = *(changed_[node] = std::make_unique<Timeline>());
+    line.steps.reserve(running_[node].steps.size() + kMoreSteps);
+    line.busy.reserve(running_[node].busy.size() + kMoreSteps * words_);
+    line = running_[node];
+  }
   return *changed_[node];
 }
 
@@ -136,18 +142,21 @@ const Profile::Bounds& Profile::not_before(std::vector<NodeNeed> needs) {
       if (fits(step, node, needs[cluster_.node(node).kind])) return step.from;
     return kNever;
   };
-  const auto least_of = [&](std::size_t word) { return std::ranges::min(std::span(bounds.times).subspan(word * 64, 64)); };
+  const auto least = [](std::span<const TimeS> times, std::size_t eight) { return std::ranges::min(times.subspan(eight * 8, 8)); };
   if (bounds.times.empty()) {
     const std::size_t words = (running_.size() + 63) / 64;
     bounds.version = version();
     bounds.times.assign(words * 64, kNever);
     for (NodeIndex node = 0; node < running_.size(); ++node) bounds.times[node] = bound(node);
-    for (std::size_t word = 0; word < words; ++word) bounds.least.push_back(least_of(word));
+    for (std::size_t eight = 0; eight < words * 8; ++eight) bounds.least_of_8.push_back(least(bounds.times, eight));
+    for (std::size_t word = 0; word < words; ++word) bounds.least_of_64.push_back(least(bounds.least_of_8, word));
   }
   while (bounds.version < version()) {
     const NodeIndex node = touched_[bounds.version++];
-    const TimeS before = std::exchange(bounds.times[node], bound(node));
-    if (before == bounds.least[node / 64]) bounds.least[node / 64] = least_of(node / 64);
+    const TimeS time = bound(node);
+    if (std::exchange(bounds.times[node], time) == time) continue;
+    bounds.least_of_8[node / 8] = least(bounds.times, node / 8);
+    bounds.least_of_64[node / 64] = least(bounds.least_of_8, node / 64);
   }
   return bounds;
 }

@@ -60,8 +60,8 @@ class Profile {
   /// O(steps of the node) as long as nothing is reserved on it.
   TimeS earliest(NodeIndex node, const NodeNeed& need, TimeS from, std::int64_t duration_s) const;
   struct Bounds {
-    std::vector<TimeS> times;  ///< by node
-    std::vector<TimeS> least;  ///< of each 64 of them, as the words of a Bitmap
+    std::vector<TimeS> times;                    ///< by node
+    std::vector<TimeS> least_of_8, least_of_64;  ///< of so many in a row; 64 are a word of a Bitmap
     std::size_t version = 0;
   };
   /// For each node a time before which earliest() finds nothing, for whatever duration. `needs`: by NodeInfo::kind. It is

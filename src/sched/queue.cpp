@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <span>
 #include <tuple>
 
 #include "acct/claim.hpp"
@@ -50,9 +51,10 @@ std::uint16_t tier_in(const model::Job& job, const model::Partition& partition) 
 }
 
 /// Where the job looks for nodes: in the reservations that it names; or in none, and those that draw jobs. Empty when
-/// one that it names is not there, or not for it.
-std::vector<ReservationIndex> reservations_of(const model::Job& job, const Reservable& reservations) {
-  std::vector<ReservationIndex> out;
+/// one that it names is not there, or not for it. It stands in `out`, which keeps its memory from one job to the next.
+std::span<const ReservationIndex> reservations_of(const model::Job& job, const Reservable& reservations,
+                                                  std::vector<ReservationIndex>& out) {
+  out.clear();
   const model::JobRequest& request = *job.request;
   const auto admits = [&](const auto& each) {
     return each->admits(request.user_id, request.account) && each->admits_qos(request.qos);
@@ -170,7 +172,7 @@ std::uint32_t Queue::add(std::shared_ptr<const model::Job> shared, const Cluster
             .told_reason = job.reason,
             .told_text = !job.state_desc.empty() || !job.sched_nodes.empty(),
             .told_start = job.start_time};
-  const auto where = reservations_of(job, reservations);
+  const auto where = reservations_of(job, reservations, where_);
   if (where.empty()) {
     queued.limited = JobReason::reservation;
     add_limited(place);
@@ -212,13 +214,14 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
                    const model::PriorityScale* scale, const acct::Books* books) {
   shapes_.forget_last();
   std::vector<QueueEntry> gone, added;
-  std::vector<std::shared_ptr<const model::Job>> coming;
+  // Where they stand in `after_jobs`: to copy one is to wait for its count, which the loop below fetches ahead.
+  std::vector<const std::shared_ptr<const model::Job>*> coming;
   PersistentMap<model::Job>::diff(before_jobs, after_jobs, [&](std::uint64_t id, const auto&, const auto& after) {
     const auto known = by_id_.find(static_cast<std::uint32_t>(id));
     if (known != by_id_.end()) {
       QueuedJob& queued = jobs_[known->second];
       remove_limited(queued);
-      const auto where = reservations_of(*queued.job, reservations);
+      const auto where = reservations_of(*queued.job, reservations, where_);
       for_each_name(queued.job->partition, [&](std::string_view name) {
         const std::size_t index = cluster.partition_index(name);
         if (index == cluster.partitions().size() || queued.limited != JobReason::none) return;
@@ -234,7 +237,7 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
       free_.push_back(known->second);
       by_id_.erase(known);
     }
-    if (after) coming.push_back(after);
+    if (after) coming.push_back(&after);
   });
   remove(gone);
   if (jobs_.empty()) {
@@ -244,11 +247,10 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
   }
   constexpr std::size_t kAhead = 4;
   for (std::size_t i = 0; i < coming.size(); ++i) {
-    if (i + 2 * kAhead < coming.size()) prefetch(*coming[i + 2 * kAhead]);
-    if (i + kAhead < coming.size()) prefetch(*coming[i + kAhead]->request);
-    if (!waits_for_nobody(*coming[i])) continue;
-    const JobId id = coming[i]->id;
-    by_id_[id.v] = add(std::move(coming[i]), cluster, settings, reservations, scale, books, added);
+    if (i + 2 * kAhead < coming.size()) prefetch(**coming[i + 2 * kAhead]);
+    if (i + kAhead < coming.size()) prefetch(*(*coming[i + kAhead])->request);
+    const std::shared_ptr<const model::Job>& job = *coming[i];
+    if (waits_for_nobody(*job)) by_id_[job->id.v] = add(job, cluster, settings, reservations, scale, books, added);
   }
   insert(added);
 }

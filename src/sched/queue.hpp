@@ -2,6 +2,7 @@
 // differs.
 #pragma once
 #include <memory>
+#include <memory_resource>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -98,9 +99,11 @@ class Queue {
 
   std::vector<QueuedJob> jobs_;
   std::vector<std::uint32_t> free_;
-  std::unordered_map<std::uint32_t, std::uint32_t> by_id_;  // only ever looked up
+  std::pmr::unsynchronized_pool_resource by_id_memory_;
+  std::pmr::unordered_map<std::uint32_t, std::uint32_t> by_id_{&by_id_memory_};  // only ever looked up
   std::vector<QueueEntry> entries_;
   std::vector<std::uint32_t> untold_;
+  std::vector<ReservationIndex> where_;  // of one job, kept for its memory
   Shapes shapes_;
 };
 
