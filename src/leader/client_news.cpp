@@ -1,9 +1,6 @@
-// leader/client_news.cpp — what the leader tells the sruns and sallocs that wait, and the nodes about single steps. The other
-// part of effects.cpp.
-#include "io/clock.hpp"
+// leader/client_news.cpp — what the leader tells the sruns and sallocs that wait. A part of Effects.
 #include "leader/effects.hpp"
 #include "translate/allocation.hpp"
-#include "translate/launch.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/daemon_control.hpp"
 #include "wire/msg/job_control.hpp"
@@ -78,42 +75,6 @@ io::Task<> Effects::tell_client(Effect effect) {
     auto sending = delivery_.tell_client(client, message.type, std::move(message.body), version, job->request->user_id);
     co_await sending;
   }
-  auto closing = done(effect);
-  co_await closing;
-}
-
-io::Task<> Effects::signal_step(Effect effect) {
-  const auto state = context_.replica.snapshot();
-  const auto step = state->steps.get(state::step_key(effect.job, effect.step));
-  if (step && step->running())
-    for (const model::StepShare& share : step->placement->shares) {
-      const model::Node* node = state->node(share.node);
-      const bool meant =
-          effect.node == kNoVal32 ? node && node->base != model::NodeBase::down : effect.node == share.node;
-      if (!node || !meant) continue;
-      wire::CancelTasks message;
-      message.step_id = step_id(effect.job, effect.step);
-      message.signal = effect.signal;
-      const auto type = effect.flags ? wire::MsgType::REQUEST_TERMINATE_TASKS : wire::MsgType::REQUEST_SIGNAL_TASKS;
-      delivery_.tell_node(*node, type, message);
-    }
-  auto closing = done(effect);
-  co_await closing;
-}
-
-/// The node does not answer, and may be gone at once. It is given up when it has not come back after ResumeTimeout.
-io::Task<> Effects::time_out_step(Effect effect) {
-  const auto state = context_.replica.snapshot();
-  const auto job = state->jobs.get(effect.job.v);
-  const auto step = state->steps.get(state::step_key(effect.job, effect.step));
-  if (job && step && step->running())
-    for (const model::StepShare& share : step->placement->shares) {
-      const model::Node* node = state->node(share.node);
-      if (!node || node->base == model::NodeBase::down) continue;
-      wire::KillJob message = kill_job_message(*job, io::now());
-      message.step_id = step_id(effect.job, effect.step);
-      delivery_.tell_node(*node, wire::MsgType::REQUEST_KILL_TIMELIMIT, message);
-    }
   auto closing = done(effect);
   co_await closing;
 }

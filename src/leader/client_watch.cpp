@@ -1,6 +1,8 @@
 // leader/client_watch.cpp — see client_watch.hpp.
 #include "leader/client_watch.hpp"
 
+#include <utility>
+
 #include "io/clock.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/srun.hpp"
@@ -49,6 +51,9 @@ void ClientWatch::stop() {
 }
 
 void ClientWatch::beat() {
+  // After this process stood still, clients have the whole time again, as with a new leader.
+  constexpr std::uint64_t kBeatLateMs = 3000;
+  if (const std::uint64_t now_ms = io::monotonic_ms(); now_ms - std::exchange(beaten_ms_, now_ms) > kBeatLateMs) heard_.clear();
   const auto state = context_.replica.snapshot();
   if (io::monotonic_ms() - announced_ms_ >= kAnnounceEveryMs) {
     announced_ms_ = io::monotonic_ms();

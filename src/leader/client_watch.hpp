@@ -34,7 +34,7 @@ class ClientWatch {
   Scheduler& scheduler_;
   io::Timer timer_;
   std::uint64_t leadership_epoch_ = 0;
-  std::uint64_t announced_ms_ = 0;
+  std::uint64_t beaten_ms_ = 0, announced_ms_ = 0;
   struct Heard {
     std::uint64_t at_ms = 0;     // when the client last answered
     std::uint64_t asked_ms = 0;  // when it was last asked

@@ -23,6 +23,13 @@ std::uint16_t node_version(const model::Node& node) {
 
 std::uint16_t client_version(std::uint16_t known) { return wire::supported(known) ? known : wire::kOldestVersion; }
 
+Result<void> was_heard(const rpc::Response& response) {
+  if (!response.is<wire::ReturnCode>()) return {};
+  const auto code = static_cast<Errc>(response.as<wire::ReturnCode>().return_code);
+  if (code != Errc::protocol_authentication && code != Errc::auth_cred_invalid) return {};
+  return fail(code, "the node cannot check our credential: is its munged running, with the cluster's key?");
+}
+
 rpc::CallOptions Delivery::node_options() const {
   rpc::CallOptions options;
   options.timeout_ms = std::uint64_t{context_.config->msg_timeout} * 1000;
@@ -37,6 +44,7 @@ io::Task<Result<Errc>> Delivery::order(rpc::Address node, wire::MsgType type, st
   const Result<rpc::Response> response = co_await call;
   node_gate_.leave();
   if (!response) co_return std::unexpected(response.error());
+  if (const Result<void> heard = was_heard(*response); !heard) co_return fail(heard.error());
   if (response->is<wire::ReturnCode>()) co_return static_cast<Errc>(response->as<wire::ReturnCode>().return_code);
   if (response->is<wire::ReturnCode2>()) co_return static_cast<Errc>(response->as<wire::ReturnCode2>().return_code);
   co_return fail(Errc::unexpected_msg, "{} answered {}", node.text(), rpc::type_text(response->type()));

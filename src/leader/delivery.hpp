@@ -19,6 +19,8 @@ inline bool runs_slurmd(const model::Node& node) { return !node.version.starts_w
 std::uint16_t node_version(const model::Node& node);
 /// What to speak with a client that asked in `known`.
 std::uint16_t client_version(std::uint16_t known);
+/// An answer that says nothing about the request, since the node could not tell who sent it, is as good as none.
+Result<void> was_heard(const rpc::Response& response);
 
 /// Sends as many messages at a time as a controller can bear; the others wait for their turn. Loop thread only.
 class Delivery {

@@ -22,20 +22,8 @@ std::uint64_t backoff_ms(unsigned attempt) { return std::min<std::uint64_t>(250u
 constexpr unsigned kRevokedTries = 5;
 /// An epilog may take long; after this the node is told again, in case it lost the order.
 constexpr std::uint64_t kEpilogPatienceMs = 30'000;
-/// Signals and suspensions of a job whose launch is still under way look again after this.
-constexpr std::uint64_t kLaunchPollMs = 50;
 /// A node takes a credential for two minutes (slurm 22.05 src/common/slurm_cred.c DEFAULT_EXPIRATION_WINDOW).
 constexpr std::int64_t kCredentialAgeS = 60;
-
-const Effect* open_effect(const state::ClusterState& state, const Effect& effect) {
-  return state.effects.find(effect.id);
-}
-
-/// The job, if the effect is still about its present run.
-std::shared_ptr<const model::Job> job_of(const state::ClusterState& state, const Effect& effect) {
-  auto job = state.jobs.get(effect.job.v);
-  return job && job->restart_count == effect.restart_count && open_effect(state, effect) ? job : nullptr;
-}
 
 wire::MsgType end_type(Effect::End end) {
   switch (end) {
@@ -48,13 +36,6 @@ wire::MsgType end_type(Effect::End end) {
     default:
       return wire::MsgType::REQUEST_TERMINATE_JOB;
   }
-}
-
-std::vector<model::NodeId> nodes_of(const model::Job& job) {
-  std::vector<model::NodeId> out;
-  if (job.allocation)
-    for (const model::NodeShare& share : job.allocation->shares) out.push_back(share.node);
-  return out;
 }
 
 bool has_node(const model::Job& job, model::NodeId node) { return job.allocation && job.allocation->share_on(node); }
@@ -95,6 +76,22 @@ auto signing(Make* make, ControllerContext& context, const std::shared_ptr<const
 
 }  // namespace
 
+const Effect* Effects::open_effect(const state::ClusterState& state, const Effect& effect) {
+  return state.effects.find(effect.id);
+}
+
+std::shared_ptr<const model::Job> Effects::job_of(const state::ClusterState& state, const Effect& effect) {
+  auto job = state.jobs.get(effect.job.v);
+  return job && job->restart_count == effect.restart_count && open_effect(state, effect) ? job : nullptr;
+}
+
+std::vector<model::NodeId> Effects::nodes_of(const model::Job& job) {
+  std::vector<model::NodeId> out;
+  if (job.allocation)
+    for (const model::NodeShare& share : job.allocation->shares) out.push_back(share.node);
+  return out;
+}
+
 void Effects::start() {
   first_own_effect_ = context_.replica.snapshot()->next_effect_id;
   leads_ = true;
@@ -133,19 +130,13 @@ void Effects::look() {
         io::spawn(end_job(effect));
         break;
       case Effect::Kind::signal_job:
-        io::spawn(signal(effect));
-        break;
       case Effect::Kind::suspend_job:
-        io::spawn(suspend(effect));
+      case Effect::Kind::signal_step:
+      case Effect::Kind::time_out_step:
+        io::spawn(signal(effect));
         break;
       case Effect::Kind::mail:
         io::spawn(send_mail(effect));
-        break;
-      case Effect::Kind::signal_step:
-        io::spawn(signal_step(effect));
-        break;
-      case Effect::Kind::time_out_step:
-        io::spawn(time_out_step(effect));
         break;
       case Effect::Kind::tell_client:
         io::spawn(tell_client(effect));
@@ -383,75 +374,6 @@ io::Task<Effects::Tried> Effects::leave_once(const Effect& effect, unsigned atte
   }
   log_retry("job.leave_retry", effect.job, node->config.name, attempt, answered.error());
   co_return Tried{};
-}
-
-io::Task<> Effects::launched(Effect effect) {
-  const std::uint64_t epoch = leadership_epoch_;
-  while (epoch == leadership_epoch_) {
-    const auto state = context_.replica.snapshot();
-    const bool open =
-        !state->job_effects.for_each_from(std::uint64_t{effect.job.v} << 32, [&](std::uint64_t, const auto& other) {
-          return other->job == effect.job && other->kind != Effect::Kind::launch_batch;
-        });
-    const auto job = job_of(*state, effect);
-    if (!open || !job || job->launched || job->state.completing()) co_return;
-    auto pause = io::sleep(context_.loop, kLaunchPollMs);
-    co_await pause;
-  }
-}
-
-io::Task<> Effects::signal(Effect effect) {
-  constexpr std::uint16_t kToBatchScript = kill_flag::job_batch | kill_flag::full_job;  // others are for steps
-  const std::uint64_t epoch = leadership_epoch_;
-  auto launch = launched(effect);
-  co_await launch;
-  if (epoch != leadership_epoch_) co_return;
-  const auto state = context_.replica.snapshot();
-  const auto job = job_of(*state, effect);
-  if (job && (job->state.running() || job->state.suspended())) {
-    const bool batch = effect.flags & kToBatchScript;
-    for (model::NodeId id : nodes_of(*job)) {
-      const model::Node* node = state->node(id);
-      if (!node || (batch && node->config.name != job->batch_host)) continue;
-      wire::CancelTasks message;
-      message.step_id.job_id = effect.job;
-      message.step_id.step_id = batch ? kBatchStep : kNoVal32;
-      message.signal = effect.signal;
-      message.flags = batch || effect.flags & kill_flag::steps_only ? effect.flags : kill_flag::steps_only;
-      auto told = delivery_.order(*node, wire::MsgType::REQUEST_SIGNAL_TASKS, message);
-      const Result<Errc> answered = co_await told;
-      if (!answered)
-        log(Level::warn, "job.signal_failed",
-            {{"job_id", effect.job.v}, {"node", node->config.name}, {"error", answered.error().text}});
-    }
-  }
-  auto closing = done(effect);
-  co_await closing;
-}
-
-io::Task<> Effects::suspend(Effect effect) {
-  const std::uint64_t epoch = leadership_epoch_;
-  auto launch = launched(effect);
-  co_await launch;
-  if (epoch != leadership_epoch_) co_return;
-  const auto state = context_.replica.snapshot();
-  const auto job = job_of(*state, effect);
-  if (job && (job->state.running() || job->state.suspended())) {
-    for (model::NodeId id : nodes_of(*job)) {
-      const model::Node* node = state->node(id);
-      if (!node) continue;
-      wire::SuspendInt message;
-      message.step_id.job_id = effect.job;
-      message.op = effect.op;
-      auto told = delivery_.order(*node, wire::MsgType::REQUEST_SUSPEND_INT, message);
-      const Result<Errc> answered = co_await told;
-      if (!answered)
-        log(Level::warn, "job.suspend_failed",
-            {{"job_id", effect.job.v}, {"node", node->config.name}, {"error", answered.error().text}});
-    }
-  }
-  auto closing = done(effect);
-  co_await closing;
 }
 
 io::Task<> Effects::abort_stray(model::NodeId id, JobId job) {

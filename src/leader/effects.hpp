@@ -6,9 +6,12 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "exec/spawn.hpp"
 #include "io/event.hpp"
@@ -47,6 +50,11 @@ class Effects {
   /// Repeats an order until it is over or this controller leads no more. `try_once` is told how many tries there were.
   io::Task<> until_over(std::function<io::Task<Tried>(unsigned attempt)> try_once);
 
+  static const state::Effect* open_effect(const state::ClusterState& state, const state::Effect& effect);
+  /// The job, if the effect is still about its present run.
+  static std::shared_ptr<const model::Job> job_of(const state::ClusterState& state, const state::Effect& effect);
+  static std::vector<model::NodeId> nodes_of(const model::Job& job);
+
   io::Task<> launch(state::Effect effect);
   io::Task<Tried> launch_once(const state::Effect& effect, unsigned attempt, unsigned& refusals);
   io::Task<> launch_prolog(state::Effect effect);
@@ -59,15 +67,16 @@ class Effects {
   io::Task<Tried> leave_once(const state::Effect& effect, unsigned attempt);
   /// Waits while the run's launch is under way: before it, the node knows nothing of the job.
   io::Task<> launched(state::Effect effect);
+  /// Signals, suspensions and the time limits of steps (signals.cpp).
   io::Task<> signal(state::Effect effect);
-  io::Task<> suspend(state::Effect effect);
+  static std::vector<model::NodeId> nodes_to_signal(const state::ClusterState& state, const state::Effect& effect);
+  io::Task<> signal_on_node(state::Effect effect, model::NodeId node, io::Event told);
+  io::Task<Tried> signal_once(const state::Effect& effect, model::NodeId node, unsigned attempt, io::Deadline deadline);
   io::Task<> send_mail(state::Effect effect);
   /// Works off `completions_` in order, until none is left or this controller leads no more.
   io::Task<> log_completions();
   /// Tells JobCompLoc of the first of them, and gives how many these were. Errors: io, node_execve_failed.
   io::Task<Result<std::size_t>> log_first_completions();
-  io::Task<> signal_step(state::Effect effect);
-  io::Task<> time_out_step(state::Effect effect);
   io::Task<> tell_client(state::Effect effect);
   io::Task<> run_controller_script(state::Effect effect);
   io::Task<> run_trigger(state::Effect effect);
@@ -96,6 +105,8 @@ class Effects {
   std::set<std::pair<JobId, std::uint32_t>>
       taken_;                              // runs whose launch was answered; the state learns it in this moment
   std::deque<state::Effect> completions_;  // log_completions() runs while there are any
+  /// Of the signals under way for a job on a node, the last one's end.
+  std::map<std::pair<JobId, model::NodeId>, std::shared_ptr<const io::Event>> last_signals_;
   Pauses pauses_{context_.loop};
   bool leads_ = false;
 };

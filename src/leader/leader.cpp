@@ -80,7 +80,7 @@ void Leader::look() {
 
 void Leader::configure() { parts_->accounting.configure(*parts_->context.config); }
 void Leader::schedule_soon() { parts_->scheduler.request(); }
-void Leader::node_registered(const std::string& node) { parts_->monitor.heard_from(node); }
+void Leader::node_registered(const std::string& node, TimeS listed_at) { parts_->monitor.heard_from(node, listed_at); }
 bool Leader::launch_taken(const model::Job& job) const { return parts_->effects.launch_taken(job); }
 void Leader::abort_stray(model::NodeId node, JobId job) { io::spawn(parts_->effects.abort_stray(node, job)); }
 void Leader::tell_all_nodes(wire::MsgType type) { parts_->monitor.tell_all(type); }

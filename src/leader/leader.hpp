@@ -31,7 +31,7 @@ class Leader {
   /// Asks for a look at the jobs that wait. Nothing happens while another controller leads.
   void schedule_soon();
   /// The node's daemon has just registered.
-  void node_registered(const std::string& node);
+  void node_registered(const std::string& node, TimeS listed_at);
   /// The batch node took the order to start the job's present run.
   bool launch_taken(const model::Job& job) const;
   /// Ends a job on a node that runs it without being meant to.

@@ -2,6 +2,7 @@
 #include "leader/node_monitor.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "io/clock.hpp"
 #include "translate/info.hpp"
@@ -13,6 +14,9 @@ namespace {
 
 using model::Node;
 using model::NodeBase;
+
+/// Beats are a second apart, which whole seconds may count as two.
+constexpr std::int64_t kBeatLateS = 2;
 
 bool watchable(const Node& node) {
   return !node.removed && !node.slurms && node.base != NodeBase::future && !node.asleep() &&
@@ -38,7 +42,7 @@ NodeMonitor::NodeMonitor(ControllerContext& context, Delivery& delivery, Schedul
 
 void NodeMonitor::start() {
   const TimeS now = io::now();
-  health_checked_ = energy_asked_ = now;
+  beaten_ = health_checked_ = energy_asked_ = now;
   const auto state = context_.replica.snapshot();
   // Every node gets SlurmdTimeout from now to show itself, whatever it was before.
   state->nodes.for_each([&](std::uint64_t id, const auto&) {
@@ -56,14 +60,14 @@ std::int64_t NodeMonitor::ping_interval_s() const {
   return std::max<std::int64_t>(context_.config->slurmd_timeout / 3, 1);
 }
 
-void NodeMonitor::heard_from(const std::string& name) {
+void NodeMonitor::heard_from(const std::string& name, TimeS listed_at) {
   const auto state = context_.replica.snapshot();
   if (const Node* node = state->node(name)) {
     Watch& watch = watched_[node->id];
     watch.last_heard = watch.asked = io::now();
     const std::int64_t young_s = context_.config->batch_start_timeout;
     const bool young = std::any_of(node->jobs.begin(), node->jobs.end(), [&](JobId job) {
-      return state->now - state->job(job)->start_time < young_s;
+      return std::min(state->now, listed_at) - state->job(job)->start_time < young_s;
     });
     watch.look_again = young ? io::now() + young_s + 1 : TimeS{};
     watch.silent = false;
@@ -81,6 +85,11 @@ void NodeMonitor::tell_all(wire::MsgType type) {
 void NodeMonitor::beat() {
   const TimeS now = io::now();
   const auto state = context_.replica.snapshot();
+  // While this process stood still, or its clock leapt, nobody was asked: that is no silence of the nodes.
+  if (const std::int64_t gap_s = now - std::exchange(beaten_, now); gap_s > kBeatLateS) {
+    log(Level::warn, "ctld.stood_still", {{"seconds", gap_s}});
+    for (auto& [id, watch] : watched_) watch.last_heard = std::min(watch.last_heard + gap_s, now);
+  }
   state::NodesSeen dead;
   // What nodes said of features before these were changeable, as in an older format of the state, was not kept.
   if (changeable_ != state->settings.features.changeable) {
@@ -141,8 +150,9 @@ io::Task<> NodeMonitor::ping(model::NodeId id) {
   const bool must_register = node->base == NodeBase::unknown || node->base == NodeBase::down || !node->protocol_version;
   const auto type = must_register ? wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS : wire::MsgType::REQUEST_PING;
   auto call = delivery_.ask(*node, type);
-  const Result<rpc::Response> response = co_await call;
+  Result<rpc::Response> response = co_await call;
   gate_.leave();
+  if (const Result<void> heard = response ? was_heard(*response) : Result<void>{}; !heard) response = fail(heard.error());
   state::NodesSeen seen;
   Watch& watch = watched_[id];
   if (!response) {

@@ -16,8 +16,8 @@ class NodeMonitor {
 
   void start();
   void stop();
-  /// The node's daemon has just registered.
-  void heard_from(const std::string& node);
+  /// The node's daemon has just registered, with the jobs that it had at `listed_at`.
+  void heard_from(const std::string& node, TimeS listed_at);
   /// Sends a request without a body to every node: to register, to read its configuration again, to shut down.
   void tell_all(wire::MsgType type);
 
@@ -44,7 +44,7 @@ class NodeMonitor {
   io::Gate gate_;
   io::Timer timer_;
   std::map<model::NodeId, Watch> watched_;
-  TimeS health_checked_, energy_asked_;
+  TimeS beaten_, health_checked_, energy_asked_;
   std::vector<std::string> changeable_;           // features, as of the last call for registrations
   std::vector<state::NodesSeen::Energy> energy_;  // what nodes answered since the last beat
 };

@@ -53,6 +53,12 @@ PrologJob epilog_facts(const wire::KillJob& order, const PrologJob& known) {
   return facts;
 }
 
+io::Task<void> pass_signal(StepLink::Ptr link, exec::StepSignal signal, io::OneShot<bool> taken) {
+  auto asking = link->ask(StepFrame::signal, std::move(signal));
+  const auto answer = co_await asking;
+  taken.set(answer ? answer->rc == 0 : answer.error().code == Errc::timed_out);
+}
+
 }  // namespace
 
 io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
@@ -230,6 +236,8 @@ io::Task<Errc> JobTerminator::signal(wire::CancelTasks request, std::uint32_t ui
   if (job->prolog == NodeJob::Prolog::running) co_return Errc::transition_state_no_update;
 
   const bool whole = request.flags & kill_flag::full_job, batch_only = request.flags & kill_flag::job_batch;
+  if ((whole || batch_only) && job->batch_ordered && job->launching > 0 && !job->steps.contains(kBatchStep))
+    co_return Errc::transition_state_no_update;
   const bool steps_only = request.flags & kill_flag::steps_only;
   exec::StepSignal signal{.signal = request.signal,
                           .scope = whole        ? SignalScope::process_group
@@ -237,21 +245,22 @@ io::Task<Errc> JobTerminator::signal(wire::CancelTasks request, std::uint32_t ui
                                                 : SignalScope::all,
                           .details = {},
                           .grace_s = node_.setup.config.kill_wait};
-  Errc rc = Errc::success;
-  bool found = false;
-  const auto steps = job->steps;
-  for (const auto& [step_id, link] : steps) {
+  std::vector<io::OneShot<bool>> taken;
+  for (const auto& [step_id, link] : job->steps) {
     const bool batch = step_id == kBatchStep;
     const bool chosen = whole || batch_only ? batch : steps_only ? !batch : step_id == request.step_id.step_id;
-    if (!chosen) continue;
-    found = true;
-    auto asking = link->ask(StepFrame::signal, signal);
-    auto answer = co_await asking;
-    if (!answer || answer->rc != 0) rc = Errc::node_job_not_running;
+    if (chosen) io::spawn(pass_signal(link, signal, taken.emplace_back(node_.loop)));
+  }
+  // A supervisor that is slow finds the signal when it goes on. A sender that had given up by then would send it again.
+  const auto patience = io::Deadline::in_ms(std::uint64_t{node_.setup.config.msg_timeout} * 500);
+  Errc rc = Errc::success;
+  for (const io::OneShot<bool>& each : taken) {
+    auto waiting = each.wait(patience);
+    if (!(co_await waiting).value_or(true)) rc = Errc::node_job_not_running;
   }
   // Signals to parts of a job are best effort, as slurmd has it; one named step must be there.
   if (whole || batch_only || steps_only) co_return Errc::success;
-  co_return found ? rc : Errc::invalid_job_id;
+  co_return taken.empty() ? Errc::invalid_job_id : rc;
 }
 
 io::Task<Errc> JobTerminator::kill_step(wire::StepId step, std::uint32_t uid) {
@@ -266,13 +275,16 @@ io::Task<Errc> JobTerminator::kill_step(wire::StepId step, std::uint32_t uid) {
 
 io::Task<Errc> JobTerminator::suspend(std::uint32_t job_id, bool resume) {
   NodeJobPtr job = node_.jobs.find(job_id);
-  while (job && job->launching && !resume) {  // what is not there yet cannot be stopped
+  if (!job) co_return Errc::invalid_job_id;
+  job->suspension_wanted = !resume;
+  job->changed.notify();
+  while (!resume && job->suspension_wanted && job->launching) {  // what is not there yet cannot be stopped
     auto waiting = job->changed.changed();
     (void)co_await waiting;
   }
-  if (!job) co_return Errc::invalid_job_id;
   const auto steps = job->steps;
   for (const auto& [step_id, link] : steps) {
+    if (job->suspension_wanted == resume) break;  // the opposite order has come meanwhile
     auto asking = link->ask(resume ? StepFrame::resume : StepFrame::suspend);
     (void)co_await asking;
   }

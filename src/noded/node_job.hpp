@@ -28,6 +28,7 @@ struct NodeJob {
   Prolog prolog = Prolog::not_run;
   bool extern_awaited = false;           ///< its extern step is about to start
   int launching = 0;                     ///< launches on their way to a supervisor
+  bool suspension_wanted = false;        ///< by the last order to suspend or resume
   bool terminating = false;              ///< its end was ordered
   bool aborted = false;                  ///< and nobody wants to hear of it
   bool epilog_done = false;              ///< it was over and cleaned up, but the controller ordered it again

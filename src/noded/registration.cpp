@@ -41,7 +41,15 @@ wire::NodeRegistrationStatus Registration::message(Errc status, std::uint16_t pr
   m.instance_type = setup.instance.instance_type;
   m.version = version_;
   for (const auto& [job_id, job] : node_.jobs.all()) {
-    // A batch step counts as running until its end is acknowledged; else the controller would miss its job.
+    // A batch step counts as running from its order until its end is acknowledged, also while it has no supervisor; else the
+    // controller would miss its job, and start it again.
+    const bool is_under_way = job->batch_ordered && job->wait_status == kNoVal32 && (job->launching > 0 || job->reports > 0);
+    if (is_under_way && !job->steps.contains(kBatchStep)) {
+      wire::StepId& step = m.step_id.emplace_back();
+      step.job_id = JobId{job_id};
+      step.step_id = kBatchStep;
+      step.sluid = job->facts.credential ? job->facts.credential->step_id.sluid : job->sluid;
+    }
     for (const auto& [step_id, link] : job->steps) {
       wire::StepId& step = m.step_id.emplace_back();
       step.job_id = JobId{job_id};

@@ -259,10 +259,16 @@ io::Task<void> Reporter::epilog_complete(std::uint32_t job_id, Errc rc) {
   report.node_name = node_.setup.facts.node_name;
   report.return_code = static_cast<std::uint32_t>(rc);
   // Slurm's controller does not answer this one. It repeats its order when it has not heard of it, and then gets
-  // told that the job is complete.
-  auto telling = node_.controller.tell(Outgoing::of(wire::MsgType::MESSAGE_EPILOG_COMPLETE, std::move(report)));
-  auto told = co_await telling;
-  if (!told) log(Level::warn, "noded.epilog_complete_unsent", {{"job_id", job_id}, {"error", told.error().text}});
+  // told that the job is complete. Only that the epilog failed, for which the node is drained, nothing else would say.
+  const Outgoing message = Outgoing::of(wire::MsgType::MESSAGE_EPILOG_COMPLETE, std::move(report));
+  for (Backoff backoff;;) {
+    auto telling = node_.controller.tell(message);
+    const auto told = co_await telling;
+    if (!told) log(Level::warn, "noded.epilog_complete_unsent", {{"job_id", job_id}, {"error", told.error().text}});
+    if (told || rc == Errc::success) co_return;
+    auto pause = io::sleep(node_.loop, backoff.next_ms());
+    co_await pause;
+  }
 }
 
 io::Task<void> Reporter::launch_failed(NodeJobPtr job, Errc rc) {

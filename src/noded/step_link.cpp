@@ -21,7 +21,11 @@ namespace {
 
 using exec::StepFrame;
 
-constexpr std::uint64_t kGreetingMs = 30'000, kRequestMs = 20'000, kWriteMs = 60'000;
+constexpr std::uint64_t kGreetingMs = 30'000, kRequestMs = 20'000;
+/// The daemon answers nobody while it waits for a supervisor that it found.
+constexpr std::uint64_t kFoundGreetingMs = 2'000;
+/// A supervisor that takes nothing still has its step. Beyond this, requests to it fail at once.
+constexpr std::size_t kUnsentBytesMax = std::size_t{64} << 20;
 
 /// A supervisor needs nothing of our environment but the time zone, and for plugins that ask Slurm's library the
 /// configuration.
@@ -43,7 +47,7 @@ class OwnStep final : public StepLink {
   friend class noded::StepLink;
   using Own = std::shared_ptr<OwnStep>;
   using Reply = io::OneShot<Result<exec::StepReply>>;
-  enum class IfLate : std::uint8_t { hang_up, end_it };
+  enum class IfLate : std::uint8_t { hang_up, end_it, keep };
   static io::Task<Result<Ptr>> greet(Own link, IfLate if_late = IfLate::hang_up);
   static io::Task<void> end_late(Own link);
   static io::Task<void> read_frames(Own self);
@@ -56,6 +60,7 @@ class OwnStep final : public StepLink {
   exec::StepFrameReader reader_{exec::kLinkFrameMax};
   std::deque<Reply> replies_;
   std::deque<std::string> outgoing_;
+  std::size_t unsent_bytes_ = 0;  // of these
   io::Event greeted_;
   bool writing_ = false, closed_ = false, is_late_ = false;
   std::function<void()> on_closed_ = [] {};
@@ -91,21 +96,23 @@ io::Task<Result<StepLink::Ptr>> StepLink::launch(io::Loop& loop, std::string pro
   link->state_.key = orders.key;
   link->state_.uid = orders.user.uid;
   link->state_.gid = orders.user.gid;
-  link->outgoing_.push_back(exec::step_frame(StepFrame::launch, codec::pack(orders, exec::kStepProtocol)));
+  link->unsent_bytes_ =
+      link->outgoing_.emplace_back(exec::step_frame(StepFrame::launch, codec::pack(orders, exec::kStepProtocol))).size();
   // A batch script that is given up finds its order gone, and does not begin.
   auto greeting = OwnStep::greet(link, orders.key.step_id == kBatchStep ? OwnStep::IfLate::hang_up : OwnStep::IfLate::end_it);
   co_return co_await greeting;
 }
 
-io::Task<Result<StepLink::Ptr>> StepLink::connect(io::Loop& loop, std::string directory, std::uint32_t step_id,
+io::Task<Result<StepLink::Ptr>> StepLink::connect(io::Loop& loop, std::string directory, exec::StepState wrote,
                                                   OnOver on_over) {
   exec::Fd opened(open(directory.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   if (!opened) co_return fail(Errc::communications_connection, "{}: {}", directory, std::strerror(errno));
-  auto connecting = io::connect_unix(loop, control_socket(opened, step_id), io::Deadline::in_ms(kGreetingMs));
+  auto connecting = io::connect_unix(loop, control_socket(opened, wrote.key.step_id), io::Deadline::in_ms(kGreetingMs));
   auto stream = co_await connecting;
   if (!stream) co_return std::unexpected(stream.error());
   auto link = std::make_shared<OwnStep>(loop, std::move(*stream), std::move(on_over));
-  auto greeting = OwnStep::greet(link);
+  link->state_ = std::move(wrote);
+  auto greeting = OwnStep::greet(link, OwnStep::IfLate::keep);
   co_return co_await greeting;
 }
 
@@ -129,13 +136,16 @@ io::Task<Result<StepLink::Ptr>> StepLink::as_deputy(io::Loop& loop, io::Stream s
 io::Task<Result<StepLink::Ptr>> OwnStep::greet(Own link, IfLate if_late) {
   io::spawn(read_frames(link));
   if (!link->outgoing_.empty()) io::spawn(write_frames(link));
-  auto waiting = link->greeted_.wait(io::Deadline::in_ms(kGreetingMs));
+  auto waiting = link->greeted_.wait(io::Deadline::in_ms(if_late == IfLate::keep ? kFoundGreetingMs : kGreetingMs));
   auto greeted = co_await waiting;
   if (greeted && !link->closed_) co_return link;
   if (link->over_) co_return link;  // it failed at once, and said so
-  if (!greeted && if_late == IfLate::end_it) {
+  if (!greeted && if_late != IfLate::hang_up) {
     link->is_late_ = true;
-    io::spawn(end_late(link));
+    if (if_late == IfLate::end_it)
+      io::spawn(end_late(link));
+    else
+      log(Level::warn, "noded.supervisor_silent", {{"job_id", link->state_.key.job_id}, {"step_id", link->state_.key.step_id}});
     co_return link;
   }
   link->on_over_ = {};
@@ -176,7 +186,8 @@ io::Task<void> OwnStep::write_frames(Own self) {
   while (!self->outgoing_.empty()) {
     std::string frame = std::move(self->outgoing_.front());
     self->outgoing_.pop_front();
-    auto writing = self->stream_.write_all(std::move(frame), io::Deadline::in_ms(kWriteMs));
+    self->unsent_bytes_ -= frame.size();
+    auto writing = self->stream_.write_all(std::move(frame), io::Deadline::never());
     auto written = co_await writing;
     if (!written) {
       self->stream_.close();
@@ -189,9 +200,10 @@ io::Task<void> OwnStep::write_frames(Own self) {
 io::Task<Result<exec::StepReply>> OwnStep::ask_bytes(exec::StepFrame type, std::string body) {
   Own self = std::static_pointer_cast<OwnStep>(shared_from_this());
   if (closed_) co_return fail(Errc::closed, "supervisor of job {} is gone", state_.key.job_id);
+  if (unsent_bytes_ > kUnsentBytesMax) co_return fail(Errc::timed_out, "supervisor of job {} takes nothing", state_.key.job_id);
   Reply reply(loop_);
   replies_.push_back(reply);
-  outgoing_.push_back(exec::step_frame(type, body));
+  unsent_bytes_ += outgoing_.emplace_back(exec::step_frame(type, body)).size();
   if (!writing_) io::spawn(write_frames(self));
   auto waiting = reply.wait(io::Deadline::in_ms(kRequestMs));
   auto answered = co_await waiting;

@@ -33,8 +33,9 @@ class StepLink : public std::enable_shared_from_this<StepLink> {
   /// pid: of the new process, to be reaped. Errors: node_execve_failed, closed, timed_out.
   static io::Task<Result<Ptr>> launch(io::Loop& loop, std::string program, exec::StepLaunch orders,
                                       std::function<void(pid_t)> started, OnOver on_over);
-  /// Finds the supervisor that listens in a job's directory. Errors: communications_connection, closed, timed_out.
-  static io::Task<Result<Ptr>> connect(io::Loop& loop, std::string directory, std::uint32_t step_id, OnOver on_over);
+  /// Finds the supervisor that listens in a job's directory. One that is there and says nothing is returned with the
+  /// state that it `wrote` last. Errors: communications_connection, closed, timed_out.
+  static io::Task<Result<Ptr>> connect(io::Loop& loop, std::string directory, exec::StepState wrote, OnOver on_over);
   /// Whether one listens there. Does not wait.
   static bool listens(const std::string& directory, std::uint32_t step_id);
   /// To the supervisor that started this process. on_closed: either side has hung up. Errors: closed, timed_out.

@@ -141,9 +141,10 @@ io::Task<void> Launcher::recover_step(std::string directory, std::uint32_t step_
   job->prolog = NodeJob::Prolog::done;
   job->facts.uid = state->uid;
   job->facts.gid = state->gid;
+  if (state->sluid != 0) job->sluid = state->sluid;
 
   auto connecting =
-      StepLink::connect(node_.loop, directory, step_id, [this, job, step_id] { step_over(job, step_id); });
+      StepLink::connect(node_.loop, directory, *state, [this, job, step_id] { step_over(job, step_id); });
   auto link = co_await connecting;
   if (link) {
     add_step(job, step_id, *link);

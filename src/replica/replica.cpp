@@ -22,7 +22,10 @@ io::Task<Result<state::Reply>> Replica::propose(state::Command command) {
   if (state::format_of(command) > state_.format && !std::holds_alternative<state::UseFormat>(command))
     co_return fail(Errc::not_supported, "not while there are controllers of an earlier release: see 'flurm versions'");
   auto proposing = leader_proxy_->propose(std::move(command));
-  co_return co_await proposing;
+  Result<state::Reply> reply = co_await proposing;
+  // A log that cannot be written decides nothing: nodes say it again, as when no controller is there.
+  if (!reply && reply.error().code == Errc::io) reply.error().code = Errc::controller_unreachable;
+  co_return reply;
 }
 
 io::Task<Result<Replica::Committed>> Replica::commit(state::Entry entry) {

@@ -2,6 +2,7 @@
 // back.
 #include "conf/config.hpp"
 #include "io/clock.hpp"
+#include "io/timer.hpp"
 #include "requests/handlers.hpp"
 #include "requests/job_rights.hpp"
 #include "requests/privacy.hpp"
@@ -97,6 +98,27 @@ io::Task<Answer> allocate_resources(Controller& c, Call call) {
   co_return allocated(c, call, *job, std::move(words));
 }
 
+namespace {
+
+/// srun and salloc say it once and exit, and then only its time limit would end the job. So we go on trying for them.
+io::Task<Result<state::Reply>> end_allocation(Controller& c, state::EndAllocation command) {
+  constexpr std::uint64_t kPatienceMs = 3'600'000, kAgainMs = 500;
+  const bool insists = c.allocations_ending.insert(command.job).second;  // one request for each job
+  const io::Deadline patience = io::Deadline::in_ms(kPatienceMs);
+  Result<state::Reply> reply;
+  while (true) {
+    auto proposal = c.replica.propose(command);
+    reply = co_await proposal;
+    if (reply || !insists || reply.error().code == Errc::closed || patience.left_ms() == 0) break;
+    auto pause = io::sleep(c.loop, kAgainMs);
+    co_await pause;
+  }
+  if (insists) c.allocations_ending.erase(command.job);
+  co_return reply;
+}
+
+}  // namespace
+
 io::Task<Answer> complete_allocation(Controller& c, Call call) {
   const auto* request = call.as<wire::CompleteJobAllocation>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
@@ -107,8 +129,8 @@ io::Task<Answer> complete_allocation(Controller& c, Call call) {
     if (!job) co_return rc_answer(call, Errc::invalid_job_id);
     if (!permits(c, call, JobRight::speak_for, *job)) co_return rc_answer(call, Errc::user_id_missing);
   }
-  auto proposal = c.replica.propose(state::EndAllocation{.job = id, .uid = call.uid, .wait_status = request->job_rc});
-  const Result<state::Reply> reply = co_await proposal;
+  auto ending = end_allocation(c, {.job = id, .uid = call.uid, .wait_status = request->job_rc});
+  const Result<state::Reply> reply = co_await ending;
   if (!reply) co_return error_answer(call, reply.error());
   log(Level::info, "job.allocation_ended",
       {{"job_id", id.v}, {"wait_status", request->job_rc}, {"rc", errc_name(reply->code)}});

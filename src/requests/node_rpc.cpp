@@ -6,6 +6,7 @@
 
 #include "base/hostlist.hpp"
 #include "codec/unpack.hpp"
+#include "io/clock.hpp"
 #include "requests/handlers.hpp"
 #include "requests/reported_run.hpp"
 #include "translate/info.hpp"
@@ -71,6 +72,17 @@ bool may_be_slurms(const state::ClusterState& state, JobId id) {
   constexpr std::int64_t kGraceS = 3600;
   const state::Migration& migration = state.migration;
   return migration.revision != 0 && !state.job(id) && (migration.beside_slurm() || state.now - migration.since < kGraceS);
+}
+
+/// When the node listed its jobs. A registration may have been long on its way; a clock that is ahead does not count.
+TimeS listed_at(const wire::NodeRegistrationStatus& status) {
+  return status.timestamp ? std::min(status.timestamp, io::now()) : io::now();
+}
+
+/// Jobs that had not been on the node for BatchStartTimeout then are not missed in its list.
+void add_young_jobs(const state::ClusterState& state, const model::Node& node, TimeS listed, std::vector<JobId>& jobs) {
+  for (const JobId id : node.jobs)
+    if (listed - state.job(id)->start_time < state.settings.batch_start_timeout_s) jobs.push_back(id);
 }
 
 /// SlurmctldParameters=node_reg_mem_percent: with so much of its configured memory a node counts as having all of it.
@@ -173,8 +185,11 @@ io::Task<Answer> register_node(Controller& c, Call call) {
     command.running_steps->push_back({.job = step.job_id, .slot = slot_of(step)});
   }
   command.config_overrides = c.config->slurmd_params.config_overrides;
-  if (const model::Node* node = c.replica.snapshot()->node(status->node_name))
+  snapshot = c.replica.snapshot();
+  if (const model::Node* node = snapshot->node(status->node_name)) {
     judge_memory(*c.config, node->config.real_memory, command);
+    add_young_jobs(*snapshot, *node, listed_at(*status), command.running_jobs);
+  }
   command.gres = reported_gres(*status, call.version);
   auto proposal = c.replica.propose(std::move(command));
   const Result<state::Reply> reply = co_await proposal;
@@ -195,7 +210,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
   }
   log(Level::verbose, "node.registered",
       {{"node", status->node_name}, {"version", status->version}, {"peer", call.peer}});
-  c.leader.node_registered(status->node_name);
+  c.leader.node_registered(status->node_name, listed_at(*status));
   snapshot = c.replica.snapshot();
   if (const model::Node* node = snapshot->node(status->node_name)) {
     std::set<JobId> strays;

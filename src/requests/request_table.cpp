@@ -191,7 +191,8 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
     auto looking = route.read ? controller.leader_proxy().in_touch() : controller.leader_proxy().find_leader();
     const bool current = co_await looking;
     if (call.type == MsgType::REQUEST_PING && !current) co_return rc_answer(call, Errc::controller_unreachable);
-    if (route.write && !current)
+    const bool waits_for_leader = call.type == MsgType::REQUEST_COMPLETE_JOB_ALLOCATION;  // its handler does
+    if (route.write && !current && !waits_for_leader)
       co_return route.of == Of::node ? Answer::none() : rc_answer(call, Errc::controller_unreachable);
   }
   if (controller.levels_matter(call.uid)) {

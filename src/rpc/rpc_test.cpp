@@ -123,6 +123,30 @@ TEST_F(RpcTest, every_version_gets_its_answer) {
   EXPECT_EQ(server->stats().by_user.at(getuid()).count, wire::kVersions.size());
 }
 
+TEST_F(RpcTest, a_request_that_was_given_up_before_it_was_read_is_not_carried_out) {
+  int handled = 0;
+  start({}, [&](Request request) {
+    ++handled;
+    return toy(std::move(request));
+  });
+  for (const int resets : {0, 1}) {  // while the loop stands, as that of a stopped process does
+    wire::Header header;
+    header.version = wire::kNewestVersion;
+    header.msg_type = MsgType::REQUEST_PING;
+    const std::string frame = seal_frame(header, "", munge, std::nullopt).value();
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    const sockaddr_in to{.sin_family = AF_INET, .sin_port = htons(server->port()), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    ASSERT_EQ(connect(fd, reinterpret_cast<const sockaddr*>(&to), sizeof to), 0);
+    ASSERT_EQ(write(fd, frame.data(), frame.size()), static_cast<ssize_t>(frame.size()));
+    const linger at_once{.l_onoff = resets, .l_linger = 0};
+    setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    close(fd);
+  }
+  ASSERT_TRUE(call(MsgType::REQUEST_PING));
+  io::run_task(loop, [this] { return server->finish(5000); });
+  EXPECT_EQ(handled, 2) << "the one that closed as a sender without interest in the answer does, and the call";
+}
+
 TEST_F(RpcTest, an_answer_has_its_own_credential_whichever_was_expected) {
   unsigned expecting = 0;
   start({}, [&](Request request) {

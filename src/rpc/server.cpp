@@ -1,6 +1,8 @@
 // rpc/server.cpp — the life of a connection.
 #include "rpc/server.hpp"
 
+#include <poll.h>
+
 #include <algorithm>
 #include <list>
 #include <numeric>
@@ -47,6 +49,15 @@ io::Task<void> seal_expected(io::Loop& loop, const auth::Authenticator& authenti
   auto sealing = io::on_worker(loop, [&] { return seal_head(std::move(header), expected.body, authenticator, to); });
   Result<std::string> head = co_await sealing;
   expected.head.set(std::move(head));
+}
+
+/// A sender that gives a request up resets the connection, and says it again, perhaps to another controller. Its kernel drops
+/// what it has not sent; what ours had taken for a process that was stopped can still be read, minutes later.
+bool is_given_up(const Connection& connection, const Request& request) {
+  pollfd socket{connection.stream.fd(), 0, 0};
+  if (poll(&socket, 1, 0) <= 0) return false;
+  log(Level::info, "rpc.given_up", {{"peer", request.peer}, {"type", type_text(request.type())}});
+  return true;
 }
 
 /// A connection must have been silent this long before another one may push it out.
@@ -219,6 +230,7 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
     }
     co_return;
   }
+  if (is_given_up(connection, *request)) co_return;
   if (request->type() == wire::MsgType::REQUEST_PERSIST_INIT) {
     auto persistent = serve_persistent(self, at, std::move(*request));
     co_await persistent;
@@ -401,6 +413,7 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
       refuse(connection, request.error());
       co_return;
     }
+    if (is_given_up(connection, *request)) co_return;
     auto handling = handle(self, std::move(*request));
     Reply reply = co_await handling;
     if (!reply.send) reply = Reply::rc(options.unanswered, version);
