@@ -68,7 +68,7 @@ io::Task<> Effects::tell_client(Effect effect) {
       why.step_id = step_id(effect.job, effect.step);
       why.timeout = job->end_time;
       auto telling = delivery_.tell_client(client, wire::MsgType::SRUN_TIMEOUT, codec::pack(why, version), version,
-                                    job->request->user_id);
+                                           job->request->user_id);
       co_await telling;
     }
     Message message = message_of(*state, *job, effect, version);

@@ -52,8 +52,8 @@ TimeS credential_time(const state::ClusterState& state, unsigned refusals) {
 }
 
 /// An order with a job's credential, which is signed here. Blocks on munged.
-/// A batch job's goes to the node in our own message and to nobody else, so under MUNGE it has no signature, as in Slurm
-/// (slurm 22.05 to 26.05 src/slurmctld/job_scheduler.c, make_batch_job_cred). A token is its own signature.
+/// A batch job's goes to the node in our own message and to nobody else, so under MUNGE it has no signature, as in
+/// Slurm (slurm 22.05 to 26.05 src/slurmctld/job_scheduler.c, make_batch_job_cred). A token is its own signature.
 template <class M>
 Result<std::string> signed_order(M message, const auth::Authenticator& authenticator, std::uint16_t version) {
   if (!std::is_same_v<M, wire::BatchJobLaunch> || authenticator.plugin() != wire::AuthSection::munge) {

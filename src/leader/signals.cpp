@@ -1,7 +1,8 @@
 // leader/signals.cpp — the part of Effects that brings signals, suspensions and the time limits of steps to nodes.
 //
-// The user was told that it is done, so it is repeated for a node that is away or still runs the job's prolog. Those of one job
-// reach a node in the order in which they were given: a SIGCONT must not pass its SIGSTOP. Other nodes do not wait for it.
+// The user was told that it is done, so it is repeated for a node that is away or still runs the job's prolog. Those of
+// one job reach a node in the order in which they were given: a SIGCONT must not pass its SIGSTOP. Other nodes do not
+// wait for it.
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "leader/effects.hpp"
@@ -29,7 +30,8 @@ bool is_for_script(const Effect& effect) {
   return effect.kind == Effect::Kind::signal_job && (effect.flags & (kill_flag::job_batch | kill_flag::full_job));
 }
 
-io::Task<Result<Errc>> order_signal(Delivery& delivery, const model::Node& node, const model::Job& job, const Effect& effect) {
+io::Task<Result<Errc>> order_signal(Delivery& delivery, const model::Node& node, const model::Job& job,
+                                    const Effect& effect) {
   if (effect.kind == Effect::Kind::suspend_job) {
     wire::SuspendInt message;
     message.step_id.job_id = effect.job;
@@ -98,8 +100,8 @@ io::Task<> Effects::signal(Effect effect) {
   std::vector<io::Event> told;
   for (const model::NodeId node : nodes_to_signal(*context_.replica.snapshot(), effect))
     io::spawn(signal_on_node(effect, node, told.emplace_back(context_.loop)));
-  // A new leader begins an open effect again on all nodes, also on those that have the signal. So one node that is away does
-  // not keep it open; then it is repeated for that node only while this controller leads.
+  // A new leader begins an open effect again on all nodes, also on those that have the signal. So one node that is away
+  // does not keep it open; then it is repeated for that node only while this controller leads.
   io::Deadline patience = io::Deadline::never();
   if (told.size() > 1) {
     auto launch = launched(effect);
@@ -136,16 +138,19 @@ io::Task<> Effects::signal_on_node(Effect effect, model::NodeId node, io::Event 
   told.set({});
 }
 
-io::Task<Effects::Tried> Effects::signal_once(const Effect& effect, model::NodeId id, unsigned attempt, io::Deadline deadline) {
+io::Task<Effects::Tried> Effects::signal_once(const Effect& effect, model::NodeId id, unsigned attempt,
+                                              io::Deadline deadline) {
   const auto state = context_.replica.snapshot();
   const model::Job* job = state->job(effect.job);
   if (job && !is_for_step(effect) && job->restart_count != effect.restart_count) job = nullptr;
   const model::Step* step = is_for_step(effect) ? state->step(effect.job, effect.step) : nullptr;
-  const bool runs = job && (is_for_step(effect) ? step && step->running() : job->state.running() || job->state.suspended());
+  const bool runs =
+      job && (is_for_step(effect) ? step && step->running() : job->state.running() || job->state.suspended());
   const model::Node* node = state->node(id);
   if (!runs || !node) co_return Tried{.over = true};
   if (attempt > 0 && (deadline.left_ms() == 0 || node->base == model::NodeBase::down)) {
-    log(Level::warn, "job.signal_failed", {{"job_id", effect.job.v}, {"node", node->config.name}, {"attempts", attempt}});
+    log(Level::warn, "job.signal_failed",
+        {{"job_id", effect.job.v}, {"node", node->config.name}, {"attempts", attempt}});
     co_return Tried{.over = true};
   }
   auto ordering = order_signal(delivery_, *node, *job, effect);

@@ -1,4 +1,5 @@
-// requests/next_job_guess.hpp — the number that a submission will get, so that munged can seal its answer while the disk writes.
+// requests/next_job_guess.hpp — the number that a submission will get, so that munged can seal its answer while the
+// disk writes.
 #pragma once
 #include <cstdint>
 
@@ -6,8 +7,9 @@
 
 namespace flurm::ctld {
 
-/// Submissions are applied in the order in which they are proposed. Others take numbers too: tasks of arrays, allocations,
-/// other controllers. A wrong guess costs munged's time, so after one none is relied on until one was right again.
+/// Submissions are applied in the order in which they are proposed. Others take numbers too: tasks of arrays,
+/// allocations, other controllers. A wrong guess costs munged's time, so after one none is relied on until one was
+/// right again.
 class NextJobGuess {
  public:
   /// A submission is about to be proposed. `next`: the state's next number.

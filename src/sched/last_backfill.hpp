@@ -1,9 +1,9 @@
 // sched/last_backfill.hpp — what the last pass's backfill found, for a pass that would find the same.
 //
-// Backfill reads the first jobs that are held back, and nothing behind the last one that it has time for. While a loop of
-// sbatch fills a long queue, each pass would therefore search the same places again. The planner drops this memory when the
-// second, the cluster, what runs or what accounting knows is another; the pass compares the jobs. A backfill that started
-// something, or made way for it, leaves none.
+// Backfill reads the first jobs that are held back, and nothing behind the last one that it has time for. While a loop
+// of sbatch fills a long queue, each pass would therefore search the same places again. The planner drops this memory
+// when the second, the cluster, what runs or what accounting knows is another; the pass compares the jobs. A backfill
+// that started something, or made way for it, leaves none.
 #pragma once
 #include <memory>
 #include <variant>

@@ -32,7 +32,10 @@ void OneNodeOffers::sum_up(std::size_t word) {
 }
 
 OneNodeOffers::Run OneNodeOffers::run_from(std::size_t first, const Bitmap& nodes) const {
-  Run run{.first = first, .end = first + 1, .weight = cluster_.node(static_cast<NodeIndex>(first)).weight, .cpus = cpus_[first]};
+  Run run{.first = first,
+          .end = first + 1,
+          .weight = cluster_.node(static_cast<NodeIndex>(first)).weight,
+          .cpus = cpus_[first]};
   while (run.end < nodes.size()) {
     const std::size_t word = run.end / 64;
     const Word going_on = nodes.words()[word] & sums_[word].offering & ~cluster_.weight_changes().words()[word];

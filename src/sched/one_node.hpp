@@ -1,9 +1,9 @@
 // sched/one_node.hpp — the node of a job that one node suffices for, without a look at every node for every job.
 //
-// Most jobs are such, and a pass may start a hundred thousand of them. Between two of them one node has changed, so what the
-// nodes offer to a demand is kept, with a sum and a minimum for each 64. The answer is the one of choose_nodes(): in the
-// smallest run of the lightest nodes that has enough, the first node that fits tightest. Where that rule does not settle it,
-// there is no answer, and the placer takes the long way.
+// Most jobs are such, and a pass may start a hundred thousand of them. Between two of them one node has changed, so
+// what the nodes offer to a demand is kept, with a sum and a minimum for each 64. The answer is the one of
+// choose_nodes(): in the smallest run of the lightest nodes that has enough, the first node that fits tightest. Where
+// that rule does not settle it, there is no answer, and the placer takes the long way.
 #pragma once
 #include <optional>
 #include <vector>
@@ -24,7 +24,8 @@ class OneNodeOffers {
   /// Its use has changed.
   void forget(NodeIndex node) { known_.clear(node); }
 
-  /// `offer(node)`: the CPUs that the job can count on there, or 0. It is asked about those of `nodes` that are not known.
+  /// `offer(node)`: the CPUs that the job can count on there, or 0. It is asked about those of `nodes` that are not
+  /// known.
   template <class CpusOf>
   std::optional<NodeIndex> choose(const Bitmap& nodes, CpusOf offer) {
     for (std::size_t word = 0; word < sums_.size(); ++word) {

@@ -35,17 +35,18 @@ World make_world_of_rows() {
 
 model::JobRequest make_small_request() {
   JobSpec spec;
-  if (pick(0, 2) == 0) std::move(spec).tasks(pick<std::uint32_t>(1, 12));
-  if (pick(0, 3) == 0) std::move(spec).cpus_per_task(pick<std::uint16_t>(1, 5));
-  if (pick(0, 3) == 0) std::move(spec).nodes(pick<std::uint32_t>(1, 3));
-  if (pick(0, 6) == 0) std::move(spec).per_node(pick<std::uint16_t>(1, 5));
-  if (pick(0, 3) == 0) std::move(spec).memory(*rc::gen::element<std::uint64_t>(0, 500, 4000));
+  if (pick(0, 2) == 0) spec = JobSpec(spec).tasks(pick<std::uint32_t>(1, 12));
+  if (pick(0, 3) == 0) spec = JobSpec(spec).cpus_per_task(pick<std::uint16_t>(1, 5));
+  if (pick(0, 3) == 0) spec = JobSpec(spec).nodes(pick<std::uint32_t>(1, 3));
+  if (pick(0, 6) == 0) spec = JobSpec(spec).per_node(pick<std::uint16_t>(1, 5));
+  if (pick(0, 3) == 0) spec = JobSpec(spec).memory(*rc::gen::element<std::uint64_t>(0, 500, 4000));
   if (pick(0, 4) == 0) spec.request.shared = *rc::gen::element<std::uint16_t>(0, 2);
   return spec.request;
 }
 
 std::vector<std::tuple<NodeIndex, std::uint16_t, std::uint64_t, std::vector<Word>>> shares_of(const Holding& holding) {
   std::vector<std::tuple<NodeIndex, std::uint16_t, std::uint64_t, std::vector<Word>>> out;
+  out.reserve(holding.shares.size());
   for (const Share& share : holding.shares) out.emplace_back(share.node, share.cpus, share.memory_mib, share.cores);
   return out;
 }
@@ -54,7 +55,8 @@ RC_GTEST_PROP(OneNodeProperty, APlacerThatKeepsOffersGivesWhatOneGivesThatKeepsN
   const World w = make_world_of_rows();
   const Cluster cluster(w.view);
   std::vector<Shape> shapes;
-  for (int left = pick(1, 5); left > 0; --left) shapes.push_back(*make_shape(make_small_request(), 0, cluster, w.view.settings));
+  for (int left = pick(1, 5); left > 0; --left)
+    shapes.push_back(*make_shape(make_small_request(), 0, cluster, w.view.settings));
   Usage usage(cluster);
   Placer keeping(cluster), plain(cluster);
   keeping.watch(usage);
@@ -79,7 +81,9 @@ TEST(OneNodeOffers, AsksAboutANodeOnceUntilItsUseChanges) {
   OneNodeOffers offers(cluster, 2);
   std::vector<std::uint32_t> cpus(200, 4);
   int asked = 0;
-  const auto choose = [&] { return offers.choose(cluster.usable(), [&](NodeIndex node) { return ++asked, cpus[node]; }); };
+  const auto choose = [&] {
+    return offers.choose(cluster.usable(), [&](NodeIndex node) { return ++asked, cpus[node]; });
+  };
   EXPECT_EQ(choose(), 0u);
   cpus[150] = 3;
   cpus[70] = 1;

@@ -44,9 +44,11 @@ void Pass::backfill(LastBackfill& last) {
 bool Pass::is_as_before(const LastBackfill& last) const {
   const std::size_t count = last.entries.size();
   if (count == 0 || held_back_.size() < count || (last.had_time_left && held_back_.size() != count)) return false;
-  return std::ranges::equal(last.entries, std::span(held_back_).first(count), [&](const auto& was, const QueueEntry* is) {
-    return was.job == queue_.jobs()[is->job].job && was.partition == is->partition && was.reservation == is->reservation;
-  });
+  return std::ranges::equal(last.entries, std::span(held_back_).first(count),
+                            [&](const auto& was, const QueueEntry* is) {
+                              return was.job == queue_.jobs()[is->job].job && was.partition == is->partition &&
+                                     was.reservation == is->reservation;
+                            });
 }
 
 void Pass::repeat(const LastBackfill& last) {
@@ -117,7 +119,8 @@ void Pass::plan_tasks(const QueueEntry& entry, Backfill& slots) {
       }
     }
     if (!slot || (!starts && reserves_nothing(entry))) return;
-    if (const JobReason limit = over_limit(entry, slot->holding); limit != JobReason::none) return stop_in_backfill(entry, limit);
+    if (const JobReason limit = over_limit(entry, slot->holding); limit != JobReason::none)
+      return stop_in_backfill(entry, limit);
     slots.take(*slot, minutes == kNoVal32 ? duration : std::int64_t{minutes} * 60);
     ++plan_.backfill.places;
     if (starts) {

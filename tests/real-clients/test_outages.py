@@ -1,4 +1,4 @@
-"""Daemons that are away for a while, or stand still: what a user was told is done gets done, and no job runs twice for it."""
+"""Daemons that are away for a while, or stand still: what a user was told is done gets done, and no job runs twice."""
 
 import os
 import signal
@@ -42,8 +42,9 @@ class Outages(unittest.TestCase):
 
     def allocate(self, c, command):
         """The job of an salloc that runs the command."""
-        salloc = subprocess.Popen(["salloc", "--mem=1", "sh", "-c", "echo $SLURM_JOB_ID > allocated; " + command], cwd=c.work,
-                                  env=os.environ | {"SLURM_CONF": c.conf}, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        salloc = subprocess.Popen(["salloc", "--mem=1", "sh", "-c", "echo $SLURM_JOB_ID > allocated; " + command],
+                                  cwd=c.work, env=os.environ | {"SLURM_CONF": c.conf}, stdin=subprocess.DEVNULL,
+                                  stderr=subprocess.DEVNULL)
         self.addCleanup(salloc.wait)
         self.addCleanup(salloc.kill)
         c.wait_text("allocated", "\n")
