@@ -305,7 +305,7 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   if (options.slurmstepd_memlock) plan.locked_memory = exec::LockedMemory::present;
   if (options.slurmstepd_memlock_all) plan.locked_memory = exec::LockedMemory::all;
   plan.limit_adopted = options.ulimit_pam_adopt;
-  plan.sluid = job->facts.credential ? job->facts.credential->step_id.sluid : job->sluid;
+  plan.sluid = job->known_sluid();
   trace_plan(plan);
   auto launching = StepLink::launch(
       node_.loop, std::move(program), std::move(plan),

@@ -41,6 +41,8 @@ struct NodeJob {
   Condition changed;                   ///< notified whenever anything above changes
 
   std::uint32_t id() const { return facts.job_id; }
+  /// For a step that has no supervisor yet, or any more: the credential's where there is one.
+  std::uint64_t known_sluid() const { return facts.credential ? facts.credential->step_id.sluid : sluid; }
   int running_steps() const {
     int running = 0;
     for (const auto& [id, link] : steps) running += !link->over();

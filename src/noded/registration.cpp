@@ -48,7 +48,7 @@ wire::NodeRegistrationStatus Registration::message(Errc status, std::uint16_t pr
       wire::StepId& step = m.step_id.emplace_back();
       step.job_id = JobId{job_id};
       step.step_id = kBatchStep;
-      step.sluid = job->facts.credential ? job->facts.credential->step_id.sluid : job->sluid;
+      step.sluid = job->known_sluid();
     }
     for (const auto& [step_id, link] : job->steps) {
       wire::StepId& step = m.step_id.emplace_back();

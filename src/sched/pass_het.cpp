@@ -148,15 +148,12 @@ void Pass::plan_together(const QueueEntry& first, Backfill& slots) {
     places.emplace_back(at, std::move(*best));
   }
   for (auto& [entry, slot] : places) {
-    Answer& answer = answers_[entry->job];
     if (together == now_) {
       start(*entry, kNoVal32, std::move(slot.holding));
-      answer.started = true;
+      answers_[entry->job].started = true;
       continue;
     }
-    if (!answer.given) this->answer(entry->job, JobReason::priority);
-    planned_.push_back(forecast_of(*entry, together, slot.holding));
-    answer.planned = static_cast<std::uint32_t>(planned_.size());
+    answer_planned(entry->job, forecast_of(*entry, together, slot.holding));
   }
 }
 
