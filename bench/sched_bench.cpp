@@ -132,6 +132,119 @@ BENCHMARK(after_one_change)
     ->Iterations(20)
     ->Unit(benchmark::kMillisecond);
 
+/// What most sites have in their slurm.conf beside nodes and partitions.
+enum class Site : std::uint8_t {
+  fair_share,    // limits are enforced, and nobody reaches one
+  at_limits,     // every user has as many running jobs as MaxJobs allows
+  by_partition,  // fair_share with preemption, for which the waiting jobs have too low a tier
+  by_qos,        // the same with too low a QOS
+  preempting,    // by_qos, and the job that comes has a QOS that preempts
+};
+constexpr std::uint32_t kAccounts = 50, kUsers = 1000, kFirstUser = 2 + kAccounts, kNormal = 1, kUrgent = 2;
+
+void keep_books(World& w, Site site) {
+  acct::Books books;
+  books.set_assoc({.id = 1, .cluster = "c", .account = "root"});
+  const auto account = [](std::uint32_t i) { return "a" + std::to_string(i % kAccounts); };
+  for (std::uint32_t i = 0; i < kAccounts; ++i)
+    books.set_assoc({.id = 2 + i, .cluster = "c", .account = account(i), .parent_id = 1});
+  for (std::uint32_t i = 0; i < kUsers; ++i) {
+    acct::Assoc user{.id = kFirstUser + i,
+                     .cluster = "c",
+                     .account = account(i),
+                     .user = "u" + std::to_string(i),
+                     .parent_id = 2 + i % kAccounts};
+    user.limits.max_jobs = site == Site::at_limits ? static_cast<std::uint32_t>(w.view.active.size()) / kUsers : 100'000;
+    books.set_assoc(std::move(user));
+  }
+  books.qos.set(kNormal, {.id = kNormal, .name = "normal"});
+  acct::Qos urgent{.id = kUrgent, .name = "urgent"};
+  urgent.preempt.insert(kNormal);
+  books.qos.set(kUrgent, urgent);
+  for (const std::uint32_t id : {1U, 2U, 4U, 5U}) books.tres.set(id, {.id = id});
+  w.view.books = std::make_shared<const acct::Books>(std::move(books));
+  model::Settings& settings = w.view.settings;
+  settings.enforce = model::enforce_flag::assocs | model::enforce_flag::limits;
+  settings.multifactor = true;
+  settings.priority.fair_share = settings.priority.age = 1000;
+  settings.priority.calc_period_s = 86400;
+  if (site < Site::by_partition) return;
+  settings.preempt.by = site == Site::by_partition ? model::PreemptRule::By::partition : model::PreemptRule::By::qos;
+  settings.preempt.mode = model::preempt_mode::requeue;
+}
+
+void give_owner(PersistentMap<model::Job>& jobs, std::uint64_t id, std::uint32_t qos) {
+  auto owned = std::make_shared<model::Job>(*jobs.find(id));
+  auto request = std::make_shared<model::JobRequest>(*owned->request);
+  request->user_id = owned->assoc = kFirstUser + static_cast<std::uint32_t>(id % kUsers);
+  owned->request = std::move(request);
+  owned->qos = qos;
+  jobs.set(id, std::move(owned));
+}
+
+/// after_one_change, a second later, with a thousand users in fifty accounts.
+void at_a_site(benchmark::State& state, Site site) {
+  constexpr int kNodes = 5000;
+  World w = make_cluster(kNodes);
+  fill(w, kNodes);
+  queue(w, 100'000, 1000);
+  for (PersistentMap<model::Job>* jobs : {&w.view.active, &w.view.pending})
+    PersistentMap<model::Job>(*jobs).for_each([&](std::uint64_t id, const auto&) {
+      give_owner(*jobs, id, kNormal);
+      return true;
+    });
+  keep_books(w, site);
+  Planner planner;
+  for (int i = 0; i < 2; ++i) w.apply(planner.plan(w.view, w.limits, w.now));
+  std::size_t preempted = 0;
+  for (auto _ : state) {
+    const JobId id = w.submit(job());
+    give_owner(w.view.pending, id.v, site == Site::preempting ? kUrgent : kNormal);
+    w.now = w.now + 1;
+    const Plan plan = planner.plan(w.view, w.limits, w.now);
+    w.apply(plan);
+    preempted = plan.preempted.size();
+    if (site == Site::preempting) w.view.pending.erase(id.v);
+  }
+  state.counters["preempted"] = static_cast<double>(preempted);
+}
+BENCHMARK_CAPTURE(at_a_site, fair_share, Site::fair_share)->Iterations(5)->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(at_a_site, at_limits, Site::at_limits)->Iterations(5)->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(at_a_site, by_partition, Site::by_partition)->Iterations(5)->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(at_a_site, by_qos, Site::by_qos)->Iterations(5)->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(at_a_site, preempting, Site::preempting)->Iterations(5)->Unit(benchmark::kMillisecond);
+
+/// An array takes a full cluster from jobs of a lower tier, so many tasks of it.
+void preempt_array(benchmark::State& state) {
+  constexpr int kNodes = 5000;
+  World w = make_cluster(kNodes);
+  w.partition("high", range(kNodes)).priority_tier = 10;
+  fill(w, kNodes);
+  w.view.settings.preempt.by = model::PreemptRule::By::partition;
+  w.view.settings.preempt.mode = model::preempt_mode::requeue;
+  w.submit(job().in("high").tasks(8).tasks_of_array("1-" + std::to_string(state.range(0))));
+  std::size_t preempted = 0;
+  for (auto _ : state) preempted = w.plan().preempted.size();
+  state.counters["preempted"] = static_cast<double>(preempted);
+}
+BENCHMARK(preempt_array)->ArgName("tasks")->Arg(100)->Arg(1000)->Iterations(1)->Unit(benchmark::kMillisecond);
+
+/// A full cluster, and a thousand waiting jobs of up to so many whole nodes each.
+void wide_jobs(benchmark::State& state) {
+  constexpr int kNodes = 5000;
+  World w = make_cluster(kNodes);
+  fill(w, kNodes);
+  for (std::uint32_t i = 0; i < 1000; ++i)
+    w.submit(job().nodes(1 + i * 37 % static_cast<std::uint32_t>(state.range(0))).exclusive().minutes(10 + i % 100));
+  Planner planner;
+  w.apply(planner.plan(w.view, w.limits, w.now));
+  for (auto _ : state) {
+    w.now = w.now + 1;
+    w.apply(planner.plan(w.view, w.limits, w.now));
+  }
+}
+BENCHMARK(wide_jobs)->ArgName("nodes")->Arg(16)->Arg(256)->Iterations(3)->Unit(benchmark::kMillisecond);
+
 /// The pass after all jobs of a partition that is down were told so: it must not grow with their square.
 void closed_partition(benchmark::State& state) {
   World w;

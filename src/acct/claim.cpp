@@ -94,6 +94,11 @@ Claimant claimant(const model::Job& job, std::uint32_t partition_qos) {
           .nodes = {}};
 }
 
+std::int64_t remaining_s(const model::Job& job, TimeS now) {
+  if (job.time_limit == kInfinite32 || job.time_limit == kNoVal32) return -1;
+  return std::max<std::int64_t>(0, std::int64_t{job.time_limit} * 60 - job.run_time(now));
+}
+
 Claimant holder(const Books& books, const model::Job& job, const model::Settings& settings,
                 const model::Partition* partition) {
   Claimant out = claimant(job, partition_qos(books, partition));

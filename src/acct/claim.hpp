@@ -36,18 +36,17 @@ Claimant claimant(const model::Job& job, std::uint32_t partition_qos);
 Claimant holder(const Books& books, const model::Job& job, const model::Settings& settings,
                 const model::Partition* partition);
 
+inline bool counts_as_running(const model::Job& job) { return job.state.running() || job.state.suspended(); }
+/// Until its time limit; -1: it has none.
+std::int64_t remaining_s(const model::Job& job, TimeS now);
+
 /// What runs, as limits count it. `partition_named`: look-up by name, null for none.
 template <class PartitionNamed>
 void begin_active(Policy& policy, const Books& books, const PersistentMap<model::Job>& active,
                   const model::Settings& settings, TimeS now, PartitionNamed&& partition_named) {
   active.for_each([&](std::uint64_t, const auto& job) {
-    if (!job->state.running() && !job->state.suspended()) return true;
-    const model::Partition* partition = partition_named(job->partition);
-    const std::int64_t limit_s =
-        job->time_limit == kInfinite32 || job->time_limit == kNoVal32
-            ? -1
-            : std::max<std::int64_t>(0, std::int64_t{job->time_limit} * 60 - job->run_time(now));
-    policy.begin(holder(books, *job, settings, partition), limit_s);
+    if (counts_as_running(*job))
+      policy.begin(holder(books, *job, settings, partition_named(job->partition)), remaining_s(*job, now));
     return true;
   });
 }

@@ -4,18 +4,28 @@
 #include <algorithm>
 
 #include "acct/limit_reason.hpp"
+#include "acct/running.hpp"
 #include "acct/taken.hpp"
 
 namespace flurm::acct {
+
+/// Of one scope: what ran already, and what has begun since. Either may be null.
+struct Used {
+  const RunningJobs* running = nullptr;
+  const InUse* begun = nullptr;
+  TimeS now;
+
+  std::uint32_t jobs() const { return (running ? running->count() : 0) + (begun ? begun->jobs : 0); }
+  std::uint64_t held(std::uint32_t id) const { return (running ? running->held(id) : 0) + (begun ? amount(begun->tres, id) : 0); }
+  std::uint64_t to_run_s(std::uint32_t id) const {
+    return (running ? running->still_to_run_s(id, now) : 0) + (begun ? amount(begun->tres_run_s, id) : 0);
+  }
+  bool has_node(std::uint32_t node) const { return (running && running->has_node(node)) || (begun && begun->nodes.contains(node)); }
+};
+
 namespace {
 
 constexpr std::uint32_t kNone = kInfinite32;
-
-/// Of the QOS that the job asked for; 1 where it has none.
-double usage_factor(const Books& books, const Claimant& job) {
-  const Qos* qos = books.qos.find(job.qos);
-  return qos && qos->usage_factor >= 0 ? qos->usage_factor : 1;
-}
 
 /// Its time limit, as limits of used time count it.
 std::uint32_t counted_minutes(const Books& books, const Claimant& job, std::uint32_t minutes) {
@@ -35,27 +45,26 @@ std::uint32_t minutes_of(double seconds) { return static_cast<std::uint32_t>(sec
 
 /// What running jobs may still use of a resource, in minutes. A minute that has begun is one: else a job more would
 /// start a second after those that have taken all there is.
-std::uint64_t still_to_run(const InUse* used, std::uint32_t id, bool free_of_charge) {
-  return used && !free_of_charge ? (amount(used->tres_run_s, id) + 59) / 60 : 0;
+std::uint64_t still_to_run(const Used& used, std::uint32_t id, bool free_of_charge) {
+  return free_of_charge ? 0 : (used.to_run_s(id) + 59) / 60;
 }
 
 /// Nodes that the job would have and that none of the others has yet.
-std::uint64_t new_nodes(const Claimant& job, const InUse* used) {
+std::uint64_t new_nodes(const Claimant& job, const Used& used) {
   const std::uint64_t all = amount(job.tres, tres_node);
-  if (!used) return all;
-  const auto shared = std::ranges::count_if(job.nodes, [&](std::uint32_t node) { return used->nodes.contains(node); });
+  const auto shared = std::ranges::count_if(job.nodes, [&](std::uint32_t node) { return used.has_node(node); });
   return all - std::min(all, static_cast<std::uint64_t>(shared));
 }
 
 /// A group's limits on what its jobs have at one time. Returns the id of the resource at fault, or 0.
-std::uint32_t over_limit(const TresCounts& limits, const Claimant& job, const InUse* used, TresKind kind, Taken* sets,
+std::uint32_t over_limit(const TresCounts& limits, const Claimant& job, const Used& used, TresKind kind, Taken* sets,
                          const Taken& taken, double factor) {
   for (const auto& [id, limit] : limits) {
     if (taken.has(kind, id)) continue;
     if (sets) sets->take(kind, id);
     const std::uint64_t wanted = id == tres_node ? new_nodes(job, used) : amount(job.tres, id);
     const std::uint64_t most = factored(limit, factor);
-    const std::uint64_t held = used ? amount(used->tres, id) : 0;
+    const std::uint64_t held = used.held(id);
     if ((wanted > most || (wanted != 0 && wanted + held > most)) && taken.breaches.stop(kind, id, most, held, wanted))
       return id;
   }
@@ -77,7 +86,7 @@ std::uint32_t beyond(const TresCounts& limits, const TresCounts& wanted, std::ui
 }
 
 /// GrpTRESMins: what has been used, and with `safe` what the running ones and this one may still use.
-std::uint32_t used_up(const TresCounts& limits, const TresCounts& minutes, const Usage* usage, const InUse* used,
+std::uint32_t used_up(const TresCounts& limits, const TresCounts& minutes, const Usage* usage, const Used& used,
                       bool safe, bool free_of_charge, Taken* sets, const Taken& taken) {
   for (const auto& [id, limit] : limits) {
     if (taken.has(TresKind::grp_mins, id)) continue;
@@ -95,7 +104,7 @@ std::uint32_t used_up(const TresCounts& limits, const TresCounts& minutes, const
 }
 
 /// GrpTRESRunMins: what the running ones and this one may still use.
-std::uint32_t running_over(const TresCounts& limits, const TresCounts& minutes, const InUse* used, bool free_of_charge,
+std::uint32_t running_over(const TresCounts& limits, const TresCounts& minutes, const Used& used, bool free_of_charge,
                            Taken* sets, const Taken& taken) {
   for (const auto& [id, limit] : limits) {
     if (taken.has(TresKind::grp_run_mins, id)) continue;
@@ -123,6 +132,17 @@ bool has_no_time(const Taken& taken, std::uint32_t reason, std::uint32_t limit, 
 }
 
 }  // namespace
+
+double usage_factor(const Books& books, const Claimant& job) {
+  const Qos* qos = books.qos.find(job.qos);
+  return qos && qos->usage_factor >= 0 ? qos->usage_factor : 1;
+}
+
+std::uint64_t counted_s(const Claimant& job, std::int64_t remaining_s, double usage_factor) {
+  double seconds = static_cast<double>(remaining_s);
+  if (remaining_s < 0) seconds = job.time_limit == kInfinite32 ? 4294967295.0 * 60 : job.time_limit * 60.0;
+  return static_cast<std::uint64_t>(seconds * usage_factor);
+}
 
 QosOrder qos_order(const Books& books, const Claimant& job) {
   const Qos* own = books.qos.find_live(job.qos);
@@ -173,18 +193,20 @@ const InUse* Policy::in_use(std::uint64_t scope) const {
   return at == in_use_.end() ? nullptr : &at->second;
 }
 
+Used Policy::used_by(std::uint64_t scope) const { return {running_ ? running_->under(scope) : nullptr, in_use(scope), now_}; }
+
 void Policy::begin(const Claimant& job, std::int64_t remaining_s) {
   ++version_;
-  double seconds = static_cast<double>(remaining_s);
-  if (remaining_s < 0) seconds = job.time_limit == kInfinite32 ? 4294967295.0 * 60 : job.time_limit * 60.0;
-  const auto counted_s = static_cast<std::uint64_t>(seconds * usage_factor(*books_, job));
+  const std::uint64_t seconds = counted_s(job, remaining_s, usage_factor(*books_, job));
   for (std::uint64_t key : scopes_of(*books_, job)) {
+    const RunningJobs* running = used_by(key).running;
     InUse& used = in_use_[key];
     ++used.jobs;
-    for (std::uint32_t node : job.nodes) ++used.nodes[node];
+    for (std::uint32_t node : job.nodes)
+      if (!running || !running->has_node(node)) ++used.nodes[node];
     for (const auto& [id, count] : job.tres) {
       if (id == tres_energy) continue;
-      used.tres_run_s[id] += count * counted_s;
+      used.tres_run_s[id] += count * seconds;
       if (id != tres_node || job.nodes.empty()) used.tres[id] += count;
     }
     if (!used.nodes.empty()) used.tres[tres_node] = used.nodes.size();
@@ -193,8 +215,7 @@ void Policy::begin(const Claimant& job, std::int64_t remaining_s) {
 
 std::uint32_t Policy::before_qos(const Qos& qos, const Claimant& job, std::uint32_t time_limit, Taken& taken) const {
   const auto jobs = [&](Scope scope, std::uint32_t part = 0) {
-    const InUse* used = in_use(scope_key(scope, qos.id, part));
-    return used ? used->jobs : 0;
+    return used_by(scope_key(scope, qos.id, part)).jobs();
   };
   taken.breaches.qos = &qos;
   if (taken.take(Plain::grp_jobs, qos.grp_jobs) && has_all_jobs(taken, reason_qos_grp_jobs, qos.grp_jobs, jobs(Scope::qos)))
@@ -232,8 +253,7 @@ std::uint32_t Policy::before(const Claimant& job, std::vector<Breach>* all) cons
   for (const Assoc* assoc = books_->assocs().find(job.assoc); assoc;
        assoc = books_->assocs().find(assoc->parent_id), own = false) {
     const AssocLimits& limits = assoc->limits;
-    const InUse* used = in_use(scope_key(Scope::assoc, assoc->id));
-    const std::uint32_t jobs = used ? used->jobs : 0;
+    const std::uint32_t jobs = used_by(scope_key(Scope::assoc, assoc->id)).jobs();
     taken.breaches.assoc = assoc;
     if (!taken.has(Plain::grp_jobs) && limits.grp_jobs != kNone &&
         has_all_jobs(taken, reason_assoc_grp_jobs, limits.grp_jobs, jobs))
@@ -293,7 +313,7 @@ std::uint32_t Policy::after_qos(const Qos& qos, const Claimant& job, const TresC
     return limit_reason(limit, id, tres_type(*books_, id));
   };
   const bool free_of_charge = usage_factor(*books_, job) == 0;
-  const InUse* used = in_use(scope_key(Scope::qos, qos.id));
+  const Used used = used_by(scope_key(Scope::qos, qos.id));
   const std::uint64_t nodes = amount(job.tres, tres_node);
   taken.breaches.qos = &qos;
   if (const auto id =
@@ -314,10 +334,10 @@ std::uint32_t Policy::after_qos(const Qos& qos, const Claimant& job, const TresC
   const Assoc* own = books_->assocs().find(job.assoc);
   const Assoc* account = own ? books_->account_assoc(own->cluster, own->account) : nullptr;
   if (account)
-    if (const auto id = over_limit(qos.max_tres_pa, job, in_use(scope_key(Scope::qos_account, qos.id, account->id)),
+    if (const auto id = over_limit(qos.max_tres_pa, job, used_by(scope_key(Scope::qos_account, qos.id, account->id)),
                                    TresKind::max_account, &taken, taken, -1))
       return reason(TresLimit::qos_max_account, id);
-  if (const auto id = over_limit(qos.max_tres_pu, job, in_use(scope_key(Scope::qos_user, qos.id, job.user)),
+  if (const auto id = over_limit(qos.max_tres_pu, job, used_by(scope_key(Scope::qos_user, qos.id, job.user)),
                                  TresKind::max_user, &taken, taken, -1))
     return reason(TresLimit::qos_max_user, id);
   return reason_none;
@@ -341,7 +361,7 @@ std::uint32_t Policy::after(const Claimant& job, std::vector<Breach>* all) const
   for (const Assoc* assoc = books_->assocs().find(job.assoc); assoc;
        assoc = books_->assocs().find(assoc->parent_id), own = false) {
     const AssocLimits& limits = assoc->limits;
-    const InUse* used = in_use(scope_key(Scope::assoc, assoc->id));
+    const Used used = used_by(scope_key(Scope::assoc, assoc->id));
     taken.breaches.assoc = assoc;
     if (const auto id = used_up(limits.grp_tres_mins, minutes, assoc_usage_.find(assoc->id), used, safe_,
                                 free_of_charge, nullptr, taken))
@@ -375,7 +395,7 @@ bool Policy::exhausted(const Claimant& job, std::int64_t ran_s) const {
   for (const Qos* qos : {order.first, order.second}) {
     if (!qos) continue;
     const Usage* usage = qos_usage_.find(qos->id);
-    if (used_up(qos->grp_tres_mins, minutes, usage, nullptr, false, false, &taken, taken)) return true;
+    if (used_up(qos->grp_tres_mins, minutes, usage, {}, false, false, &taken, taken)) return true;
     if (taken.take(Plain::grp_wall, qos->grp_wall) && wall_gone(usage, qos->grp_wall)) return true;
     if (beyond(qos->max_tres_mins_pj, minutes, 0, TresKind::max_mins, &taken, taken)) return true;
   }
@@ -383,7 +403,7 @@ bool Policy::exhausted(const Claimant& job, std::int64_t ran_s) const {
        assoc = books_->assocs().find(assoc->parent_id)) {
     const AssocLimits& limits = assoc->limits;
     const Usage* usage = assoc_usage_.find(assoc->id);
-    if (used_up(limits.grp_tres_mins, minutes, usage, nullptr, false, false, nullptr, taken)) return true;
+    if (used_up(limits.grp_tres_mins, minutes, usage, {}, false, false, nullptr, taken)) return true;
     if (!taken.has(Plain::grp_wall) && limits.grp_wall != kNone && wall_gone(usage, limits.grp_wall)) return true;
     if (beyond(limits.max_tres_mins_pj, minutes, 0, TresKind::max_mins, nullptr, taken)) return true;
   }

@@ -42,6 +42,11 @@ struct InUse {
   std::map<std::uint32_t, std::uint32_t> nodes;  ///< and how many of the jobs have each
 };
 
+/// Of the QOS that the job asked for; 1 where it has none.
+double usage_factor(const Books& books, const Claimant& job);
+/// What each of its resources adds to InUse::tres_run_s. `remaining_s`: as for Policy::begin().
+std::uint64_t counted_s(const Claimant& job, std::int64_t remaining_s, double usage_factor);
+
 /// Who uses something, as one number: an association; a QOS; a user or an account (by its association) of a QOS.
 enum class Scope : std::uint8_t { assoc, qos, qos_user, qos_account };
 constexpr std::uint64_t scope_key(Scope scope, std::uint32_t id, std::uint32_t part = 0) {
@@ -57,6 +62,9 @@ using Submitted = PersistentMap<std::uint32_t>;
 /// Returns the reason why not, as a number (acct/limit_reason.hpp), or 0.
 std::uint32_t check_submission(const Books& books, const Submitted& submitted, Claimant& job);
 
+class Running;
+struct Used;
+
 /// What runs, and whether one job more may.
 class Policy {
  public:
@@ -65,6 +73,11 @@ class Policy {
   /// `safe`: a job starts only if what it may use up to its time limit is left (AccountingStorageEnforce=safe).
   Policy(std::shared_ptr<const Books> books, UsageById assoc_usage, UsageById qos_usage, bool safe);
 
+  /// These run, beside those of begin(), which comes later. They must outlive it, and stay as they are.
+  void count_in(const Running& running, TimeS now) {
+    running_ = &running;
+    now_ = now;
+  }
   /// The job runs, for another `remaining_s` at most; -1: as long as its time limit says.
   void begin(const Claimant& job, std::int64_t remaining_s = -1);
 
@@ -85,12 +98,13 @@ class Policy {
   /// MinPrioThreshold: jobs below keep nobody waiting. 0: there is none.
   std::uint32_t least_priority_that_reserves(const Claimant& job) const;
 
-  /// Of a scope; null: nothing.
+  /// What begin() has counted under a scope; null: nothing.
   const InUse* in_use(std::uint64_t scope) const;
   /// Changes with each begin(): an answer holds as long as this is the same.
   std::uint64_t version() const { return version_; }
 
  private:
+  Used used_by(std::uint64_t scope) const;
   std::uint32_t before_qos(const Qos& qos, const Claimant& job, std::uint32_t time_limit, struct Taken& taken) const;
   std::uint32_t after_qos(const Qos& qos, const Claimant& job, const TresCounts& minutes, struct Taken& taken) const;
 
@@ -98,6 +112,8 @@ class Policy {
   UsageById assoc_usage_, qos_usage_;
   bool safe_;
   std::map<std::uint64_t, InUse> in_use_;
+  const Running* running_ = nullptr;
+  TimeS now_;
   std::uint64_t version_ = 0;
 };
 

@@ -18,7 +18,7 @@ bool has_threshold(const acct::Qos& qos) {
 
 }  // namespace
 
-AssocLimits::AssocLimits(const View& view, const Cluster& cluster, TimeS now) : cluster_(cluster) {
+AssocLimits::AssocLimits(const View& view, const Cluster& cluster, acct::Running& running, TimeS now) : cluster_(cluster) {
   const model::Settings& settings = view.settings;
   if (!view.books || !(settings.enforce & (enforce::assocs | enforce::limits))) return;
   books_ = view.books;
@@ -35,7 +35,8 @@ AssocLimits::AssocLimits(const View& view, const Cluster& cluster, TimeS now) : 
     const std::size_t index = cluster.partition_index(name);
     return index < cluster.partitions().size() ? cluster.partitions()[index].config.get() : nullptr;
   };
-  acct::begin_active(*policy_, *books_, view.active, settings, now, partition_named);
+  running.update(books_, view.active, settings, partition_named);
+  policy_->count_in(running, now);
 }
 
 bool AssocLimits::uses_too_much(const model::Job& job) const {
@@ -45,7 +46,17 @@ bool AssocLimits::uses_too_much(const model::Job& job) const {
   return share != shares_.end() && share->second.factor < qos->usage_thres;
 }
 
-JobReason AssocLimits::before(const model::Job& job, std::size_t partition) {
+JobReason AssocLimits::before(const QueuedJob& queued, std::size_t partition) {
+  if (!books_) return JobReason::none;
+  std::vector<Known>& all = known_[policy_ ? partition_qos_[partition] : 0];
+  if (all.size() <= queued.claim_kind) all.resize(queued.claim_kind + 1);
+  Known& known = all[queued.claim_kind];
+  const std::uint64_t version = policy_ ? policy_->version() : 0;
+  if (known.at != version) known = {version, before(*queued.job, partition)};
+  return known.reason;
+}
+
+JobReason AssocLimits::before(const model::Job& job, std::size_t partition) const {
   if (!books_) return JobReason::none;
   const acct::Assoc* assoc = books_->assocs().find_live(job.assoc);
   if (!assoc) return JobReason::invalid_account;
@@ -56,15 +67,7 @@ JobReason AssocLimits::before(const model::Job& job, std::size_t partition) {
   }
   if (uses_too_much(job)) return JobReason::qos_usage_threshold;
   if (!policy_) return JobReason::none;
-  if (known_at_ != policy_->version()) {
-    known_.clear();
-    known_at_ = policy_->version();
-  }
-  const std::uint32_t partition_qos = partition_qos_[partition];
-  const Key key{job.assoc, job.qos, partition_qos, job.request->user_id, job.time_limit};
-  const auto [at, added] = known_.try_emplace(key);
-  if (added) at->second = static_cast<JobReason>(policy_->before(acct::claimant(job, partition_qos)));
-  return at->second;
+  return static_cast<JobReason>(policy_->before(acct::claimant(job, partition_qos_[partition])));
 }
 
 acct::Claimant AssocLimits::claim_of(const model::Job& job, std::size_t partition, const model::Amounts& amounts) const {

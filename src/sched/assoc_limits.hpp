@@ -4,25 +4,27 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <tuple>
 #include <vector>
 
 #include "acct/fair_share.hpp"
 #include "acct/policy.hpp"
+#include "acct/running.hpp"
 #include "model/tres.hpp"
 #include "sched/cluster.hpp"
 #include "sched/plan.hpp"
+#include "sched/queue.hpp"
 
 namespace flurm::sched {
 
 class AssocLimits {
  public:
-  /// Where AccountingStorageEnforce does not ask for associations nothing is ever in the way. `cluster` must outlive
-  /// it.
-  AssocLimits(const View& view, const Cluster& cluster, TimeS now);
+  /// Where AccountingStorageEnforce does not ask for associations nothing is ever in the way. `running` is brought up
+  /// to the view; it and `cluster` must outlive this.
+  AssocLimits(const View& view, const Cluster& cluster, acct::Running& running, TimeS now);
 
   /// Why the job may not start there now, whatever it would get; none when it may.
-  model::JobReason before(const model::Job& job, std::size_t partition);
+  model::JobReason before(const QueuedJob& queued, std::size_t partition);
+  model::JobReason before(const model::Job& job, std::size_t partition) const;
   /// The same with what it would get.
   model::JobReason after(const model::Job& job, std::size_t partition, const Holding& holding);
   /// The same with what it asks for, where no place is found for it: a job that a limit stops reserves no nodes, so that
@@ -54,10 +56,12 @@ class AssocLimits {
   std::optional<acct::Policy> policy_;        // where limits are enforced
   std::vector<std::uint32_t> partition_qos_;  // by partition
 
-  // Jobs of one user often come in rows: their answers, as long as nothing starts.
-  using Key = std::tuple<std::uint32_t, std::uint32_t, std::uint32_t, std::uint32_t, std::uint32_t>;
-  std::map<Key, model::JobReason> known_;
-  std::uint64_t known_at_ = 0;
+  /// What before() has said, which holds as long as nothing starts.
+  struct Known {
+    std::uint64_t at = kInfinite64;  // Policy::version()
+    model::JobReason reason = model::JobReason::none;
+  };
+  std::map<std::uint32_t, std::vector<Known>> known_;  // by the partition's QOS, and QueuedJob::claim_kind
 };
 
 }  // namespace flurm::sched

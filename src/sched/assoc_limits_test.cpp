@@ -46,6 +46,36 @@ class AssocLimitsTest : public testing::Test {
   acct::Books books;
 };
 
+TEST_F(AssocLimitsTest, a_planner_with_a_memory_sees_ends_and_the_passing_of_time) {
+  limit(2, [](acct::AssocLimits& l) { l.grp_tres_run_mins[acct::tres_cpu] = 150; });
+  limit(4, [](acct::AssocLimits& l) { l.grp_tres[acct::tres_node] = 1; });
+  Planner planner;
+  const auto starts = [&] {
+    const Plan plan = planner.plan(w.view, w.limits, w.now);
+    w.apply(plan);
+    return plan.starts.size();
+  };
+  const JobId first = submit(3, job());
+  for (int i = 0; i < 3; ++i) submit(3, job());
+  EXPECT_EQ(starts(), 2u);
+  EXPECT_EQ(starts(), 0u);
+  w.now = w.now + 15 * 60;
+  EXPECT_EQ(starts(), 1u) << "45 minutes are left of each";
+  w.finish(first);
+  EXPECT_EQ(starts(), 0u);
+  w.now = w.now + 8 * 60;
+  EXPECT_EQ(starts(), 1u) << "37 and 52 minutes";
+
+  limit(2, [](acct::AssocLimits& l) { l.grp_tres_run_mins.clear(); });
+  const JobId here = submit(4, job().on("n2")), beside = submit(4, job().on("n2"));
+  EXPECT_EQ(starts(), 2u) << "one node";
+  submit(4, job().on("n3"));
+  w.finish(here);
+  EXPECT_EQ(starts(), 0u);
+  w.finish(beside);
+  EXPECT_EQ(starts(), 1u);
+}
+
 TEST_F(AssocLimitsTest, a_pass_counts_what_it_starts) {
   limit(2, [](acct::AssocLimits& l) { l.grp_jobs = 3; });
   const JobId array = submit(3, job().tasks_of_array("1-10"));

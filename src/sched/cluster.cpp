@@ -237,6 +237,19 @@ void Usage::add(const Holding& holding) {
   if (counts_partitions_) add_to_partition(holding);
 }
 
+void Usage::follow(const Usage& other, const Bitmap& changed) {
+  const auto take = [&](std::size_t i) {
+    const auto node = static_cast<NodeIndex>(i);
+    nodes_[node] = other.nodes_[node];
+    std::ranges::copy(other.busy(node), busy(node).begin());
+  };
+  changed.for_each(take);
+  std::ranges::for_each(added_, take);
+  added_ = other.added_;
+  owners_ = other.owners_;
+  if (counts_partitions_) by_partition_ = other.by_partition_;
+}
+
 void Usage::clear(NodeIndex node) {
   nodes_[node] = {};
   std::ranges::fill(busy(node), 0);

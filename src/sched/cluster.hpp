@@ -171,6 +171,9 @@ class Usage {
   /// A node is in exclusive use by one user: what fits depends on whose the job is.
   bool has_owner() const { return owners_ != 0; }
 
+  /// Becomes as `other`, from which it differs in `changed` and in the nodes of added() alone.
+  void follow(const Usage& other, const Bitmap& changed);
+
   // the same in parts, for use that is brought up to date
   void clear(NodeIndex node);
   void add_to_node(const Holding& holding, const Share& share) {

@@ -96,6 +96,15 @@ void Inventory::update_use(const View& view, TimeS now) {
   for (const auto& [id, held] : held_) usage_->add_to_partition(held.holding);
 }
 
+Usage& Inventory::lend_usage() {
+  if (lent_)
+    lent_->follow(*usage_, recounted_);
+  else
+    lent_ = std::make_unique<Usage>(*usage_);
+  recounted_.clear_all();
+  return *lent_;
+}
+
 /// Compares nodes by identity first; a node in use changes with every job, but seldom what it is.
 bool Inventory::same_cluster(const View& view) {
   if (view.partitions != last_.partitions || view.settings != last_.settings) return false;
@@ -124,6 +133,8 @@ void Inventory::rebuild(const View& view) {
   cluster_ = std::make_unique<const Cluster>(view);
   usable_ = cluster_->usable();
   usage_ = std::make_unique<Usage>(*cluster_);
+  lent_.reset();
+  recounted_ = Bitmap(cluster_->size());
   licenses_ = LicensePool(view.settings.licenses);
   on_node_.assign(cluster_->size(), {});
   timelines_.assign(cluster_->size(), {});
@@ -170,6 +181,7 @@ void Inventory::count(const model::Job& job, bool running) {
 
 void Inventory::recount(NodeIndex node, TimeS now) {
   touched_[node] = false;
+  recounted_.set(node);
   usage_->clear(node);
   std::vector<HeldShare> held;
   first_end_[node] = known_until_[node] = kNever;

@@ -56,6 +56,8 @@ class Inventory {
   /// Nodes that may be given to jobs.
   const Bitmap& usable() const { return usable_; }
   const Usage& usage() const { return *usage_; }
+  /// The same, for a pass to add() to: without what the pass before has added. Costs what has changed since.
+  Usage& lend_usage();
   const std::vector<Timeline>& timelines() const { return timelines_; }
   /// What a job of the view's active ones holds, and until when by its time limit.
   const Holding& holding(JobId job) const { return held_.at(job.v).holding; }
@@ -101,7 +103,8 @@ class Inventory {
   std::uint64_t version_ = 0;
   std::unique_ptr<const Cluster> cluster_;
   Bitmap usable_;
-  std::unique_ptr<Usage> usage_;
+  std::unique_ptr<Usage> usage_, lent_;
+  Bitmap recounted_;  // since lend_usage()
   std::vector<Timeline> timelines_;
   LicensePool licenses_;
   std::unordered_map<std::uint32_t, std::uint32_t> running_tasks_;

@@ -9,7 +9,7 @@ namespace flurm::sched {
 
 using model::JobReason;
 
-Pass::Pass(const Inventory& inventory, const Queue& queue, Placer& placer, const Limits& limits, TimeS now,
+Pass::Pass(const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer, const Limits& limits, TimeS now,
            AssocLimits assoc_limits, std::optional<Preemption> preemption)
     : inventory_(inventory),
       queue_(queue),
@@ -18,7 +18,7 @@ Pass::Pass(const Inventory& inventory, const Queue& queue, Placer& placer, const
       limits_(limits),
       now_(now),
       reservations_(inventory.reservations(), cluster_, now),
-      usage_(inventory.usage()),
+      usage_(usage),
       licenses_(inventory.licenses()),
       assoc_limits_(std::move(assoc_limits)),
       preemption_(std::move(preemption)),
@@ -79,7 +79,7 @@ void Pass::consider(const QueueEntry& entry) {
   if (entry.component && job_of(entry).het->offset != 0) return;
   if (queued.begin > now_) return answer(entry.job, JobReason::begin_time);
   if (queued.throttled && !array_has_room(*queued.job)) return answer(entry.job, JobReason::array_task_limit);
-  if (const JobReason limit = assoc_limits_.before(*queued.job, entry.partition); limit != JobReason::none)
+  if (const JobReason limit = assoc_limits_.before(queued, entry.partition); limit != JobReason::none)
     return stop(entry, limit);
   const bool apart = entry.reservation != kNoReservation;
   if (apart && waits_for_reservation(entry)) return;
@@ -220,6 +220,20 @@ Outcome Pass::place_beside(const QueueEntry& entry, const Shape& shape, const Re
   return outcome;
 }
 
+/// The same without asking why it fails, which takes longer than the rest.
+bool Pass::fits_beside(const QueueEntry& entry, const Shape& shape, const ReservationAccess& access, const Usage& usage,
+                       const Bitmap& available, Holding& holding) {
+  Bitmap nodes = shape.nodes & available;
+  if (access.key != 0) {
+    if (access.closed != ReservationAccess::Closed::no) return false;
+    nodes &= access.nodes;
+    placer_.bar(access.barred.get());
+  }
+  const bool fits = placer_.fits(shape, job_of(entry).request->user_id, usage, nodes, holding);
+  placer_.bar(nullptr);
+  return fits;
+}
+
 /// Tasks of an array that this pass has not started yet, in another partition or reservation.
 model::TaskSet Pass::tasks_left(const QueueEntry& entry) const {
   model::TaskSet left = job_of(entry).array->pending;
@@ -312,7 +326,7 @@ std::optional<Preemption::Way> Pass::find_way(const QueueEntry& entry, const Bit
   const std::tuple key{&shape, access.key, job.request->user_id, job.qos, planned_s};
   if (no_way_.contains(key)) return std::nullopt;
   auto way = preemption_->find(entry, job, [&](const Usage& usage, Holding& holding) {
-    return place_beside(entry, shape, access, usage, available, holding) == Outcome::placed;
+    return fits_beside(entry, shape, access, usage, available, holding);
   });
   if (!way) no_way_.insert(key);
   return way;

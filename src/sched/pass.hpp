@@ -23,8 +23,8 @@ namespace flurm::sched {
 
 class Pass {
  public:
-  /// All must outlive the pass.
-  Pass(const Inventory& inventory, const Queue& queue, Placer& placer, const Limits& limits, TimeS now,
+  /// All must outlive the pass. `usage`: as the inventory's; the pass adds what it starts.
+  Pass(const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer, const Limits& limits, TimeS now,
        AssocLimits assoc_limits, std::optional<Preemption> preemption);
   Plan run();
   /// `last`: of a pass with the same inventory, limits, books and time, or empty. It goes out as this pass's.
@@ -85,6 +85,8 @@ class Pass {
   ReservationAccess access_for(const QueueEntry& entry, const Shape& shape);
   Outcome place_beside(const QueueEntry& entry, const Shape& shape, const ReservationAccess& access, const Usage& usage,
                        const Bitmap& available, Holding& holding);
+  bool fits_beside(const QueueEntry& entry, const Shape& shape, const ReservationAccess& access, const Usage& usage,
+                   const Bitmap& available, Holding& holding);
   /// A limit of accounting keeps it waiting with these resources: the reason.
   model::JobReason over_limit(const QueueEntry& entry, const Holding& holding);
   bool waits_for_reservation(const QueueEntry& entry);
@@ -138,7 +140,7 @@ class Pass {
   TimeS now_;
 
   Reservations reservations_;
-  Usage usage_;
+  Usage& usage_;
   LicensePool licenses_;
   AssocLimits assoc_limits_;
   std::optional<Preemption> preemption_;

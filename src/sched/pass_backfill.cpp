@@ -107,7 +107,9 @@ void Pass::plan_tasks(const QueueEntry& entry, Backfill& slots) {
     if (!starts) ++searches_;
     if (!starts && preemption_ && ways_left_ > 0) {  // not over those for whom the time is kept
       --ways_left_;
-      if (auto way = find_way(entry, inventory_.usable() & slots.unplanned(duration), duration)) {
+      std::optional<Preemption::Way> way;
+      if (preemption_->may_help(entry, job)) way = find_way(entry, slots.unplanned(duration), duration);
+      if (way) {
         if (const JobReason limit = over_limit(entry, way->holding); limit != JobReason::none)
           return stop_in_backfill(entry, limit);
         slots.take({now_, way->holding}, duration);

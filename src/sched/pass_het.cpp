@@ -12,6 +12,7 @@ namespace flurm::sched {
 using model::JobReason;
 
 void Pass::find_components() {
+  if (!queue_.has_components()) return;
   for (const QueueEntry& entry : queue_.entries()) {
     if (!entry.component) continue;
     const model::HetPart& het = *job_of(entry).het;
@@ -71,7 +72,7 @@ void Pass::start_together(const QueueEntry& first) {
       never = never && outcome == Outcome::never && taken.none();
       if (outcome == Outcome::busy && preemption) {
         auto way = preemption->find(*entry, job_of(*entry), [&](const Usage& usage, Holding& place) {
-          return place_beside(*entry, bootable(*entry), access, usage, nodes, place) == Outcome::placed;
+          return fits_beside(*entry, bootable(*entry), access, usage, nodes, place);
         });
         if (!way) continue;
         preemption->take(*way);

@@ -295,10 +295,20 @@ bool Placer::is_unfit(const Attempt& a, NodeIndex node) const {
   return d.sharing == Sharing::exclusive || a.usage.shared_here(node, a.partition);
 }
 
+/// As most nodes do. To see it takes a few bytes of each, where all else takes some lines of memory.
+bool Placer::lacks_cores(const Attempt& a, NodeIndex node) const {
+  if (a.demand.unit == Unit::node || a.demand.core_spec != kNoVal16) return false;
+  const ConstCores busy = a.usage.busy(node), all = cluster_.cores(node);
+  Word differing = 0;
+  for (std::size_t w = 0; w < all.size(); ++w) differing |= busy[w] ^ all[w];
+  return differing == 0;
+}
+
 Bitmap Placer::without_unfit(const Attempt& a) const {
   Bitmap nodes = a.nodes;
   a.nodes.for_each([&](std::size_t i) {
-    if (is_unfit(a, static_cast<NodeIndex>(i))) nodes.clear(i);
+    const auto node = static_cast<NodeIndex>(i);
+    if ((a.demand.sharing != Sharing::row && lacks_cores(a, node)) || is_unfit(a, node)) nodes.clear(i);
   });
   leave_closed_units(a, nodes);
   return nodes;
@@ -338,17 +348,19 @@ OneNodeOffers& Placer::one_node_offers(const Attempt& a) {
 
 bool Placer::attempt_one_node(const Attempt& a, Holding& holding) {
   const Demand& d = a.demand;
-  if (&a.usage != watched_ || a.passing || a.required || barred_ || !one_node_may_do(d) ||
+  if ((&a.usage != watched_ && &a.usage != &empty_) || a.passing || a.required || barred_ || !one_node_may_do(d) ||
       !cluster_.partitions()[a.partition].topology->is_flat_for(d))
     return false;
   const auto cpus_on = [&](NodeIndex node) -> std::uint32_t {
-    if (is_unfit(a, node)) return 0;
+    if (lacks_cores(a, node) || is_unfit(a, node)) return 0;
     const std::uint32_t cpus = offer_on(a, node, {}, Near::need_not, {free_.data(), cluster_.words()}).cpus;
     return is_too_much(d, cpus) ? 0 : cpus_for_tasks(d, cpus);
   };
   NodeIndex twin = kNoNode;
   std::uint32_t of_twin = 0;
-  const std::optional<NodeIndex> chosen = one_node_offers(a).choose(a.nodes, [&](NodeIndex node) {
+  std::optional<OneNodeOffers> once;  // of the empty cluster, for a shape that may be gone right after
+  OneNodeOffers& offers = &a.usage == watched_ ? one_node_offers(a) : once.emplace(cluster_, d.min_cpus);
+  const std::optional<NodeIndex> chosen = offers.choose(a.nodes, [&](NodeIndex node) {
     if (!a.usage.idle(node)) return cpus_on(node);
     if (twin != cluster_.node(node).twin) {
       twin = cluster_.node(node).twin;
@@ -468,8 +480,7 @@ Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near,
   const Demand& d = a.demand;
   const NodeInfo& info = cluster_.node(node);
   if (d.gres_unknown) return {};
-  const bool needs_free_cores = taken.by == Taken::By::all && d.unit != Unit::node && d.core_spec == kNoVal16;
-  if (needs_free_cores && std::ranges::equal(a.usage.busy(node), cluster_.cores(node))) return {};  // as most nodes are
+  if (taken.by == Taken::By::all && lacks_cores(a, node)) return {};
   own_cores(d, node, free);
   const std::uint32_t all = count(free);
   free_cores(a, node, taken, free);

@@ -115,6 +115,7 @@ class Placer {
   bool attempt_beside(const Attempt& attempt, const Bitmap& nodes, Taken taken, Holding& holding);
   bool attempt_near(const Attempt& attempt, const Bitmap& nodes, Taken taken, Near near, Holding& holding);
   bool is_unfit(const Attempt& attempt, NodeIndex node) const;
+  bool lacks_cores(const Attempt& attempt, NodeIndex node) const;
   Bitmap without_unfit(const Attempt& attempt) const;
   void leave_closed_units(const Attempt& attempt, Bitmap& nodes) const;
   void own_cores(const Demand& demand, NodeIndex node, Cores own) const;

@@ -44,6 +44,7 @@ struct Planner::Kept {
   PersistentMap<model::Job> pending;
   std::shared_ptr<const acct::Books> books;
   Queue queue;
+  acct::Running running;
   std::optional<model::PriorityScale> scale;  // with priority/multifactor
   TimeS scale_at, usage_counted;
   std::set<std::string> possible_shapes;  // by shape_key(): to find that out takes a look at every node
@@ -59,6 +60,7 @@ struct Planner::Kept {
     if (!inventory.update_cluster(view)) return;
     forget_queue();
     scale.reset();
+    running.clear();
     possible_shapes.clear();
     placer.emplace(inventory.cluster());
   }
@@ -74,7 +76,7 @@ struct Planner::Kept {
       scale_at = at;
       usage_counted = view.usage_counted;
     }
-    if (inventory.update_reservations(view) || queue.too_many_shapes()) forget_queue();
+    if (inventory.update_reservations(view) || queue.remembers_too_much()) forget_queue();
     if (books != view.books) forget_queue();  // QOS may free jobs of limits, and accounts be let in or not
     books = view.books;
     inventory.update_use(view, now);
@@ -95,7 +97,8 @@ struct Planner::Kept {
   Pass pass(const View& view, const Limits& limits, TimeS now) {
     std::optional<Preemption> preemption;
     if (view.settings.preempt.enabled()) preemption.emplace(view, inventory, scale ? &*scale : nullptr, now);
-    return {inventory, queue, *placer, limits, now, AssocLimits(view, inventory.cluster(), now), std::move(preemption)};
+    AssocLimits assoc_limits(view, inventory.cluster(), running, now);
+    return {inventory, inventory.lend_usage(), queue, *placer, limits, now, std::move(assoc_limits), std::move(preemption)};
   }
 };
 

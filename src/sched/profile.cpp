@@ -110,8 +110,8 @@ void Profile::reserve(const Holding& holding, TimeS from, TimeS until) {
 }
 
 bool Profile::reserved(NodeIndex node, TimeS from, TimeS until) const {
-  return std::ranges::any_of(line(node).reservations,
-                             [&](const auto& r) { return r.first < until && from < r.second; });
+  const auto meets = [&](const auto& r) { return r.first < until && from < r.second; };
+  return changed_[node] && std::ranges::any_of(changed_[node]->reservations, meets);
 }
 
 bool Profile::fits(const Timeline::Step& step, NodeIndex node, const NodeNeed& need) const {

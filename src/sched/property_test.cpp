@@ -301,6 +301,50 @@ RC_GTEST_PROP(PlanProperty, APlannerWithAMemoryPlansTheSame, ()) {
   }
 }
 
+/// Two users of one account, with limits on what runs; the second QOS preempts the first.
+void keep_books(World& w) {
+  acct::Books books;
+  for (std::uint32_t id = 1; id <= 3; ++id) {
+    acct::Assoc assoc{.id = id, .cluster = "c", .account = "root"};
+    if (id != 1) assoc.user = "u" + std::to_string(id);
+    assoc.parent_id = id == 1 ? 0 : 1;
+    if (pick(0, 3) == 0) assoc.limits.grp_jobs = pick<std::uint32_t>(1, 9);
+    if (pick(0, 3) == 0) assoc.limits.grp_tres[*rc::gen::element(acct::tres_cpu, acct::tres_node)] = pick<std::uint64_t>(1, 12);
+    if (pick(0, 3) == 0) assoc.limits.grp_tres_run_mins[acct::tres_cpu] = pick<std::uint64_t>(100, 1000);
+    books.set_assoc(std::move(assoc));
+  }
+  acct::Qos low{.id = 1, .name = "low"}, high{.id = 2, .name = "high"};
+  low.usage_factor = 0.37;
+  high.preempt.insert(low.id);
+  for (const acct::Qos& qos : {low, high}) books.qos.set(qos.id, qos);
+  w.view.books = std::make_shared<const acct::Books>(std::move(books));
+}
+
+RC_GTEST_PROP(PlanProperty, APlannerWithAMemoryCountsLimitsAndPreemptsTheSame, ()) {
+  World w = make_small_world();
+  keep_books(w);
+  w.view.settings.enforce = model::enforce_flag::assocs | model::enforce_flag::limits;
+  w.view.settings.preempt.by = model::PreemptRule::By::qos;
+  w.view.settings.preempt.mode = *rc::gen::element(model::preempt_mode::off, model::preempt_mode::cancel);
+  Planner planner;
+  for (int round = pick(1, 12); round > 0; --round) {
+    for (int left = pick(1, 10); left > 0; --left) {
+      auto job = std::make_shared<model::Job>(*w.view.pending.find(w.submit(make_spec()).v));
+      job->assoc = pick<std::uint32_t>(2, 4);
+      job->qos = pick<std::uint32_t>(1, 3);
+      w.view.pending.set(job->id.v, job);
+    }
+    const Plan kept = planner.plan(w.view, w.limits, w.now), fresh = w.plan();
+    RC_ASSERT(kept.starts == fresh.starts);
+    RC_ASSERT(kept.waiting == fresh.waiting);
+    RC_ASSERT(kept.preempted == fresh.preempted);
+    if (pick(0, 4) != 0) w.apply(fresh);
+    end_some(w);
+    if (pick(0, 4) == 0) change_something(w);
+    if (pick(0, 8) == 0) keep_books(w);
+  }
+}
+
 RC_GTEST_PROP(PlanProperty, ABackfillThatIsRepeatedSaysWhatANewOneWould, ()) {
   World w = make_small_world();
   w.limits.backfill_jobs_max = *rc::gen::element<std::uint32_t>(2, 5, 500);

@@ -133,6 +133,13 @@ void Queue::clear() {
   entries_.clear();
   untold_.clear();
   shapes_.clear();
+  claim_kinds_.clear();
+  components_ = 0;
+}
+
+std::uint32_t Queue::claim_kind_of(const model::Job& job) {
+  const std::array<std::uint32_t, 5> key{job.assoc, job.qos, job.request->user_id, job.time_limit, job.qos_by_operator};
+  return claim_kinds_.try_emplace(key, static_cast<std::uint32_t>(claim_kinds_.size())).first->second;
 }
 
 void Queue::add_limited(std::uint32_t place) {
@@ -169,9 +176,11 @@ std::uint32_t Queue::add(std::shared_ptr<const model::Job> shared, const Cluster
             .id = job.id,
             .throttled = job.array && job.array->max_running != 0,
             .begin = job.request->begin_time,
+            .claim_kind = books ? claim_kind_of(job) : 0,
             .told_reason = job.reason,
             .told_text = !job.state_desc.empty() || !job.sched_nodes.empty(),
             .told_start = job.start_time};
+  if (job.het) ++components_;
   const auto where = reservations_of(job, reservations, where_);
   if (where.empty()) {
     queued.limited = JobReason::reservation;
@@ -200,6 +209,7 @@ std::uint32_t Queue::add(std::shared_ptr<const model::Job> shared, const Cluster
                          .id = job.id,
                          .partition = static_cast<std::uint32_t>(index),
                          .job = place,
+                         .qos = job.qos,
                          .behind_already = behind_already && reservation == kNoReservation && !job.het,
                          .component = job.het.has_value(),
                          .shape = shape});
@@ -221,6 +231,7 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
     if (known != by_id_.end()) {
       QueuedJob& queued = jobs_[known->second];
       remove_limited(queued);
+      if (queued.job->het) --components_;
       const auto where = reservations_of(*queued.job, reservations, where_);
       for_each_name(queued.job->partition, [&](std::string_view name) {
         const std::size_t index = cluster.partition_index(name);

@@ -1,6 +1,8 @@
 // sched/queue.hpp — pending jobs in the order in which they are considered, brought from one view to the next by what
 // differs.
 #pragma once
+#include <array>
+#include <map>
 #include <memory>
 #include <memory_resource>
 #include <string>
@@ -44,6 +46,7 @@ struct QueuedJob {
   JobId id;
   bool throttled = false;  // an array with "%N"
   TimeS begin;
+  std::uint32_t claim_kind = 0;  // the same for jobs that AssocLimits::before() cannot tell apart
   model::JobReason limited = model::JobReason::none;  // keeps it out of every partition
   std::string limited_text;                           // and more about it
   std::uint32_t limited_at = kNoVal32;                // in Queue::untold(), if it is there
@@ -61,6 +64,7 @@ struct QueueEntry {
   JobId id;
   std::uint32_t partition = 0;
   std::uint32_t job = 0;         // in Queue::jobs()
+  std::uint32_t qos = 0;
   bool behind_already = false;   // told of nothing but jobs ahead of it: being so still is no news
   bool component = false;        // of a heterogeneous job, considered in the turn of its first one
   const Shape* shape = nullptr;  // null: unreadable request
@@ -78,8 +82,12 @@ class Queue {
               const model::Settings& settings, const Reservable& reservations,
               const model::PriorityScale* scale = nullptr, const acct::Books* books = nullptr);
   void clear();
-  /// Far more shapes are remembered than there are jobs: worth a clear().
-  bool too_many_shapes() const { return shapes_.size() > 2 * entries_.size() + 1000; }
+  /// Far more shapes or kinds of claims are remembered than there are jobs: worth a clear().
+  bool remembers_too_much() const {
+    return shapes_.size() > 2 * entries_.size() + 1000 || claim_kinds_.size() > 2 * entries_.size() + 10'000;
+  }
+  /// Some entry is of a heterogeneous job.
+  bool has_components() const { return components_ != 0; }
 
   const std::vector<QueuedJob>& jobs() const { return jobs_; }
   /// Those in reservations first; by tier, priority, and submit order; a job of several partitions in each that it may
@@ -89,6 +97,7 @@ class Queue {
   const std::vector<std::uint32_t>& untold() const { return untold_; }
 
  private:
+  std::uint32_t claim_kind_of(const model::Job& job);
   void add_limited(std::uint32_t place);
   void remove_limited(const QueuedJob& queued);
   void remove(std::vector<QueueEntry>& gone);
@@ -105,6 +114,8 @@ class Queue {
   std::vector<std::uint32_t> untold_;
   std::vector<ReservationIndex> where_;  // of one job, kept for its memory
   Shapes shapes_;
+  std::map<std::array<std::uint32_t, 5>, std::uint32_t> claim_kinds_;
+  std::size_t components_ = 0;  // in jobs_
 };
 
 }  // namespace flurm::sched
