@@ -9,6 +9,7 @@
 #include "io/worker.hpp"
 #include "leader/cron.hpp"
 #include "state/accrual.hpp"
+#include "state/format.hpp"
 #include "state/mail.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
@@ -53,7 +54,7 @@ bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_ove
   bool due = !state.active.for_each([&](std::uint64_t, const auto& job) {
     if (!job->state.running()) return true;
     if (job->preempt_time) return now < job->end_time;
-    if (job->time_limit == kInfinite32 || state::waits_for_power(*job)) return true;
+    if (!state::time_limit_runs(state, *job)) return true;
     const auto& request = *job->request;
     const bool warn = request.warn_signal && !job->time_limit_signaled && now >= job->end_time - request.warn_time;
     return !warn && now < job->end_time && !state::time_mails_due(state, *job, now);
@@ -83,6 +84,7 @@ LeaderTimer::LeaderTimer(ControllerContext& context, Scheduler& scheduler, Reser
 
 void LeaderTimer::start() {
   scripts_.start(*context_.replica.snapshot(), io::now());
+  absence_.lead(io::now());
   timer_.start(1000, 1000);
   started_ = true;
 }
@@ -93,6 +95,7 @@ void LeaderTimer::stop() {
 }
 
 void LeaderTimer::beat() {
+  absence_.beat(io::now());
   const auto state = context_.replica.snapshot();
   if (!ticking_) io::spawn(tick_if_due());
   scripts_.look(*state, io::now());
@@ -126,7 +129,10 @@ io::Task<> LeaderTimer::tick_if_due() {
   });
   const bool is_due = co_await looking;
   if (is_due && started_) {
-    auto proposal = context_.replica.propose(state::Tick{over_run, usage_reset_due(context_)});
+    state::Tick tick{over_run, usage_reset_due(context_)};
+    absence_.beat(io::now());  // it may have stood still while it looked
+    if (context_.replica.snapshot()->format >= state::kWaitsForNodes) tick.unheard_until = absence_.unheard_until(io::now());
+    auto proposal = context_.replica.propose(tick);
     const Result<state::Reply> reply = co_await proposal;
     if (!reply) log(Level::warn, "ctld.tick_not_committed", {{"error", reply.error().text}});
   }

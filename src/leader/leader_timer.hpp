@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "io/timer.hpp"
+#include "leader/absence.hpp"
 #include "leader/reservation_keeper.hpp"
 #include "leader/reservation_scripts.hpp"
 #include "leader/scheduler.hpp"
@@ -31,6 +32,7 @@ class LeaderTimer {
   ReservationKeeper& reservations_;
   ReservationScripts scripts_;
   io::Timer timer_;
+  Absence absence_;
   std::set<std::pair<std::string, std::string>> unknown_qos_;  // by partition; the log has them already
   bool started_ = false, ticking_ = false, setting_cron_ = false;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "io/clock.hpp"
+#include "leader/absence.hpp"
 #include "translate/info.hpp"
 #include "wire/msg/daemon_control.hpp"
 #include "wire/msg/node_registration.hpp"
@@ -14,9 +15,6 @@ namespace {
 
 using model::Node;
 using model::NodeBase;
-
-/// Beats are a second apart, which whole seconds may count as two.
-constexpr std::int64_t kBeatLateS = 2;
 
 bool watchable(const Node& node) {
   return !node.removed && !node.slurms && node.base != NodeBase::future && !node.asleep() &&

@@ -19,7 +19,7 @@ void log_power(Level level, std::string_view event, const state::ClusterState& s
 }  // namespace
 
 void PowerSaver::start() {
-  leading_since_ = io::now();
+  absence_.lead(io::now());
   timer_.start(1000, 1000);
 }
 
@@ -27,10 +27,11 @@ void PowerSaver::beat() {
   const auto state = context_.replica.snapshot();
   const conf::Config& config = *context_.config;
   ++beats_;
+  absence_.beat(io::now());
   if (!state->settings.power.enabled || committing_) return;
   if (beats_ - looked_ < config.slurmctld_params.power_save_min_interval) return;
   const PowerLook look{.now = io::now(),
-                       .leading_since = leading_since_,
+                       .leading_since = absence_.ended(),
                        .resume_max = resume_rate_.allowed(config.resume_rate, io::monotonic_ms()),
                        .suspend_max = suspend_rate_.allowed(config.suspend_rate, io::monotonic_ms()),
                        .times = beats_ - looked_at_times_ >= config.slurmctld_params.power_save_interval};

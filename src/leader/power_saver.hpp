@@ -1,6 +1,7 @@
 // leader/power_saver.hpp — looks once a second whether nodes are to be switched on or off, and proposes that.
 #pragma once
 #include "io/timer.hpp"
+#include "leader/absence.hpp"
 #include "leader/power_plan.hpp"
 #include "leader/scheduler.hpp"
 
@@ -22,7 +23,7 @@ class PowerSaver {
   Scheduler& scheduler_;
   io::Timer timer_;
   PowerRate resume_rate_, suspend_rate_;
-  TimeS leading_since_;
+  Absence absence_;
   std::uint64_t beats_ = 0, looked_ = 0, looked_at_times_ = 0;  // the last two: in which beat
   bool committing_ = false;
 };

@@ -69,6 +69,16 @@ void Registration::register_node(Errc status) {
 
 io::Task<void> Registration::run(Registration& self) {
   self.running_ = true;
+  // A controller that hears of a reboot first has these jobs run again.
+  std::vector<NodeJobPtr> ended;
+  for (const auto& [job_id, job] : self.node_.jobs.all())
+    if (job->end_is_untold) ended.push_back(job);
+  for (const NodeJobPtr& job : ended) {
+    while (job->end_is_untold) {
+      auto waiting = job->changed.changed();
+      (void)co_await waiting;
+    }
+  }
   while (std::exchange(self.again_, false)) {
     const Errc status = std::exchange(self.status_, Errc::success);
     if (!self.node_.setup.config.helpers.features.empty() || !self.features_.offered.empty()) {

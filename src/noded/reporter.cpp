@@ -70,6 +70,7 @@ void Reporter::step_over(NodeJobPtr job, StepLink::Ptr link) {
 
 void Reporter::step_found_dead(NodeJobPtr job, exec::StepState state, std::string directory) {
   ++job->reports;
+  if (state.end && state.key.step_id == kBatchStep) job->end_is_untold = true;
   io::spawn(report(*this, std::move(job), nullptr, std::move(state), std::move(directory)));
 }
 
@@ -166,6 +167,7 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
   const auto it = job->steps.find(state.key.step_id);
   if (it != job->steps.end() && it->second == link) job->steps.erase(it);
   if (state.key.step_id == kBatchStep) {
+    job->end_is_untold = false;
     job->wait_status = state.end ? state.end->wait_status : std::uint32_t{SIGKILL};
   }
   --job->reports;

@@ -42,6 +42,26 @@ TEST_F(StepRecoveryTest, an_end_without_a_daemon_is_reported_by_the_next) {
   EXPECT_EQ(WEXITSTATUS(controller_.last<wire::CompleteBatchScript>(MsgType::REQUEST_COMPLETE_BATCH_SCRIPT).job_rc), 6);
 }
 
+TEST_F(StepRecoveryTest, an_end_in_the_spool_is_told_before_the_news_of_a_reboot) {
+  crash();
+  exec::StepState ended;
+  ended.key = {.job_id = 7, .step_id = kBatchStep};
+  ended.uid = uid_;
+  ended.started_at = io::now();
+  ended.stage = exec::StepStage::ended;
+  ended.end.emplace();
+  const std::string directory = exec::job_directory(setup_.settings.spool_directory, 7);
+  ASSERT_TRUE(exec::write_step_order(directory, ended));
+  const std::string order = directory + "/" + exec::step_order_name(ended.key);
+  ASSERT_EQ(rename(order.c_str(), (directory + "/step_batch.state").c_str()), 0);
+  pass(50);
+  controller_.types.clear();
+  controller_.silences = 1;
+  start();
+  pass(500);
+  EXPECT_EQ(controller_.types, (std::vector{MsgType::REQUEST_COMPLETE_BATCH_SCRIPT, MsgType::MESSAGE_NODE_REGISTRATION_STATUS}));
+}
+
 /// The daemon died between its answer and the start of the script; where in between does not matter.
 class NeverStarted : public StepRecoveryTest {
  protected:

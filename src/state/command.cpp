@@ -284,6 +284,7 @@ void fields(codec::Archive& ar, Tick& c) {
   if (ar.version() < kOldestFormat) return;
   ar("resv_over_run_s", c.resv_over_run_s);
   ar("usage_reset_due", c.usage_reset_due);
+  ar("unheard_until", c.unheard_until, codec::since(kWaitsForNodes));
 }
 void fields(codec::Archive& ar, UseFormat& c) { ar("format", c.format); }
 

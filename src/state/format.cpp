@@ -81,6 +81,7 @@ std::uint16_t format_of(const Command& command) {
       std::holds_alternative<SettleDependencies>(command))
     return kMigrates;
   if (names_power_action<UpdateNodes>(command) || names_power_action<RebootNodes>(command)) return kChangesFeatures;
+  if (const auto* tick = std::get_if<Tick>(&command); tick && tick->unheard_until) return kWaitsForNodes;
   if (is_about_buffers(command)) return kHasBurstBuffers;
   return kIsNext && std::holds_alternative<SetDrain>(command) ? kFormat : kOldestFormat;
 }

@@ -66,6 +66,8 @@ inline constexpr std::uint16_t kHasBurstBuffers = 12;
 
 /// From which on a user's hold leaves an operator's as it is.
 inline constexpr std::uint16_t kKeepsOperatorsHolds = 13;
+/// From which on time limits wait for a job to be launched, and for what nodes have to tell after an outage.
+inline constexpr std::uint16_t kWaitsForNodes = 13;
 
 /// What a format brought that users can see.
 struct Feature {

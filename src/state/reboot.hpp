@@ -7,7 +7,10 @@ namespace flurm::state {
 /// Whether a node can be told to reboot now, or has not come back for too long.
 bool reboots_due(const ClusterState& state, TimeS now);
 /// Has nodes without jobs told to reboot, and gives those up that have not come back. Internal to the room.
-void reboot_nodes(ClusterState& state);
+void reboot_nodes(ClusterState& state, TimeS unheard_until);
+/// It has a limit, and does not wait for nodes to boot, for PrologSlurmctld or for its burst buffer.
+/// Source: slurm 22.05 src/slurmctld/job_mgr.c job_time_limit(), _het_job_configuring_test().
+bool time_limit_runs(const ClusterState& state, const model::Job& job);
 
 /// Down, or takes no new jobs: the reason is kept. Internal to the room.
 inline bool out_of_service(const model::Node& node) {

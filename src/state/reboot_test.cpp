@@ -66,6 +66,40 @@ TEST(Reboot, is_over_when_the_node_has_booted_since) {
   EXPECT_TRUE(w.n1().reason.empty());
 }
 
+TEST(Reboot, is_not_late_while_the_node_may_be_back_unheard) {
+  Reboot w;
+  w.use_newest_format();
+  w.ask();
+  w.tick();
+  w.now = w.now + 100'000;
+  w.run(Tick{.unheard_until = w.now});
+  EXPECT_TRUE(w.n1().has(node_flag::reboot_issued));
+  w.run(Tick{});
+  EXPECT_TRUE(w.n1().reason.ends_with("reboot timed out"));
+}
+
+TEST(Reboot, is_not_taken_from_the_time_limit_of_its_job) {
+  Reboot w;
+  w.use_newest_format();
+  w.state.settings.reboot_timeout_s = 600;
+  SubmitJob wish = w.job(1);
+  wish.request.reboot = 1;
+  const JobId id = w.run(std::move(wish)).job;
+  w.start(id);
+  w.now = w.now + 300;
+  w.run(Tick{});
+  ASSERT_TRUE(waits_for_reboot(*w.state.job(id)));
+  w.come_back(290);
+  w.now = w.now + 59;
+  w.run(Tick{});
+  EXPECT_TRUE(w.state.job(id)->state.running());
+  w.now = w.now + 1;
+  w.run(Tick{.unheard_until = w.now});
+  EXPECT_TRUE(w.state.job(id)->state.running()) << "it may have ended while nobody listened";
+  w.run(Tick{});
+  EXPECT_EQ(w.state.job(id)->state.base, model::JobBase::timeout);
+}
+
 TEST(Reboot, the_node_may_be_wanted_down_after_it) {
   Reboot w;
   w.ask(false, 1);

@@ -193,9 +193,10 @@ void suspend_steps(ClusterState& state, JobId id, bool resume) {
     });
 }
 
-void time_out_steps(ClusterState& state) {
+void time_out_steps(ClusterState& state, TimeS unheard_until) {
   std::vector<std::shared_ptr<const Step>> over;
   state.steps.for_each([&](std::uint64_t, const auto& step) {
+    if (step->start_time < unheard_until) return true;
     if (step->time_over(state.now) && state.job(step->job)->state.running()) over.push_back(step);
     return true;
   });

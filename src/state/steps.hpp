@@ -32,8 +32,8 @@ void tell_missing(ClusterState& state, const model::Node& node, const std::vecto
 
 /// Stops the clocks of the job's steps, or has them go on.
 void suspend_steps(ClusterState& state, JobId job, bool resume);
-/// Ends the steps of all jobs whose own time limit is over.
-void time_out_steps(ClusterState& state);
+/// Ends the steps of all jobs whose own time limit is over, but those that began before `unheard_until`: see Tick.
+void time_out_steps(ClusterState& state, TimeS unheard_until);
 
 /// What a client is told, as in Effect.
 struct Word {

@@ -7,6 +7,7 @@ import sys
 import time
 import unittest
 
+from cloud import Cloud
 from cluster import Cluster, REAL, REAL_CONTROLLER, kill, wait_for
 
 WAITS_FOR_GATE = "while [ ! -e gate ]; do sleep 0.1; done"
@@ -197,6 +198,50 @@ class Outages(unittest.TestCase):
         self.write(c, "gate")
         c.wait_state(job, "COMPLETED")
         self.assertEqual(c.job(job)["Restarts"], "0")
+
+    def daemon(self, c, program, *words):
+        daemon = subprocess.Popen([f"{c.bin}/{program}", "-D", "-f", c.conf, *words], stderr=subprocess.DEVNULL)
+        self.addCleanup(daemon.wait)
+        self.addCleanup(daemon.kill)
+
+    def test_a_pause_does_not_count_for_resume_timeout(self):
+        c = Cloud(1, "SuspendTime=3000\nResumeTimeout=5\nSlurmctldParameters=power_save_interval=1,cloud_reg_addrs\n")
+        self.addCleanup(c.__exit__)
+        c.up()
+        job = c.submit("-w", "c1", "--no-requeue")
+        c.wait_call("Resume", "c1")
+        self.stop(c.pid("flurmctld"))
+        c.boot("c1")
+        time.sleep(8)
+        os.kill(c.pid("flurmctld"), signal.SIGCONT)
+        self.assertEqual((c.wait_end(job)["JobState"], c.calls()), ("COMPLETED", [("Resume", "c1")]))
+
+    def test_a_node_that_reboots_while_no_controller_is_there_is_not_late(self):
+        c = self.start(extra="ResumeTimeout=5\nRebootProgram=/bin/true\nReturnToService=1\n")
+        job = c.submit("--reboot", "--no-requeue")
+        wait_for(lambda: "noded.reboot" in c.log("n1"), 10, "the order to reboot")
+        time.sleep(0.5)
+        kill(c.pid("flurmctld"))
+        kill(c.pid("n1"))
+        time.sleep(1)
+        self.daemon(c, "flurmnd", "-b", "-N", "n1")
+        time.sleep(7)
+        self.daemon(c, "flurmctld")
+        self.assertEqual(c.wait_end(job)["JobState"], "COMPLETED")
+
+    def test_a_job_that_ends_in_time_while_no_controller_is_there_has_no_timeout(self):
+        c = self.start()
+        ended = c.submit("--mem=1", script=f"echo begun > begun; {WAITS_FOR_GATE}")
+        late = c.submit("--mem=1", script="sleep 100")
+        c.wait_text("begun", "begun")
+        c.wait_state(late, "RUNNING")
+        for job in (ended, late):
+            c.run("scontrol", "update", "job", job, "EndTime=now+5")
+        kill(c.pid("flurmctld"))
+        self.write(c, "gate")
+        time.sleep(7)
+        c.up()
+        self.assertEqual([c.wait_end(job, seconds=60)["JobState"] for job in (ended, late)], ["COMPLETED", "TIMEOUT"])
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/features.hpp"
+#include "state/format.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/resize.hpp"
@@ -120,7 +121,10 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
   const bool rebooted =
       !woke && known->boot_time && report.boot_time > known->boot_time + 1 && report.boot_time > known->last_response;
   const bool same_boot = report.boot_time == known->boot_time;
-  const bool had_jobs = !known->jobs.empty();
+  // A node tells of ends that it has found before it registers, and may get a new job in between.
+  const bool had_jobs = std::ranges::any_of(known->jobs, [&](JobId job) {
+    return state.format < kWaitsForNodes || state.job(job)->start_time < report.boot_time;
+  });
   // A reboot ended whatever ran before it, also what this node was not the batch host of.
   std::vector<JobId> died;
   if (rebooted && known->features_wanted.empty())

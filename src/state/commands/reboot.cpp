@@ -7,6 +7,7 @@
 
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 #include "state/power.hpp"
 
 namespace flurm::state {
@@ -42,11 +43,11 @@ bool reboots_due(const ClusterState& state, TimeS now) {
       [&](std::uint64_t, const auto& node) { return !can_begin(*node) && !is_late(state, *node, now); });
 }
 
-void reboot_nodes(ClusterState& state) {
+void reboot_nodes(ClusterState& state, TimeS unheard_until) {
   std::vector<model::NodeId> begin, late;
   state.nodes.for_each([&](std::uint64_t, const auto& node) {
     if (can_begin(*node)) begin.push_back(node->id);
-    if (is_late(state, *node, state.now)) late.push_back(node->id);
+    if (is_late(state, *node, state.now) && node->reboot_asked >= unheard_until) late.push_back(node->id);
     return true;
   });
   for (model::NodeId id : begin) {
@@ -71,6 +72,11 @@ void reboot_nodes(ClusterState& state) {
     if (!node.jobs.empty() || !node.completing_jobs.empty())
       take_node_down(state, id, std::string(node.reason), state.settings.slurm_user);
   }
+}
+
+bool time_limit_runs(const ClusterState& state, const model::Job& job) {
+  if (job.time_limit == kInfinite32 || waits_for_power(job)) return false;
+  return state.format < kWaitsForNodes || !job.state.has(model::job_flag::configuring);
 }
 
 bool waits_for_reboot(const model::Job& job) {

@@ -85,8 +85,9 @@ Reply apply_to(ClusterState& state, const Tick& command) {
       if (state.now >= job->end_time) preempted.push_back(job->id);
       return true;
     }
-    if (!job->state.running() || job->time_limit == kInfinite32 || waits_for_power(*job)) return true;
-    if (state.now >= job->end_time + over_time_s(state, *job)) timed_out.push_back(job->id);
+    if (!job->state.running() || !time_limit_runs(state, *job)) return true;
+    const bool may_be_over = job->start_time < command.unheard_until;
+    if (!may_be_over && state.now >= job->end_time + over_time_s(state, *job)) timed_out.push_back(job->id);
     if (time_mails_due(state, *job, state.now)) to_mail.push_back(job->id);
     const auto& request = *job->request;
     if (request.warn_signal && !job->time_limit_signaled && state.now >= job->end_time - request.warn_time)
@@ -103,7 +104,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
   for (JobId id : timed_out)
     end_running(state, id, JobBase::timeout, JobReason::time_limit, Effect::End::time_limit);
 
-  time_out_steps(state);
+  time_out_steps(state, command.unheard_until);
 
   std::vector<JobId> late;
   state.timed.for_each([&](std::uint64_t, const auto& job) {
@@ -122,7 +123,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
   if (turns_due(state, state.now)) next_turns(state);
   let_accrue(state);
   forget_old_jobs(state);
-  reboot_nodes(state);
+  reboot_nodes(state, command.unheard_until);
   pull_triggers(state);
   return {};
 }
