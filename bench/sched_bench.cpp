@@ -245,6 +245,40 @@ void wide_jobs(benchmark::State& state) {
 }
 BENCHMARK(wide_jobs)->ArgName("nodes")->Arg(16)->Arg(256)->Iterations(3)->Unit(benchmark::kMillisecond);
 
+/// Half of the cores are free, and a job waits for the whole cluster.
+World draining_cluster() {
+  constexpr int kNodes = 5000;
+  World w = make_cluster(kNodes);
+  for (std::uint32_t i = 0; i < kNodes; ++i)
+    w.submit(job().tasks(8).on("n" + std::to_string(i + 1)).minutes(120 + i * 7 % 600));
+  w.step();
+  w.submit(job().nodes(kNodes).exclusive());
+  return w;
+}
+
+/// Jobs behind it, of a thousand requests, that are too long to pass it.
+void behind_the_widest(benchmark::State& state) {
+  World w = draining_cluster();
+  for (std::uint32_t i = 0; i < 1000; ++i) w.submit(job().tasks(1 + i % 8).minutes(800 + i));
+  Planner planner;
+  w.apply(planner.plan(w.view, w.limits, w.now));
+  for (auto _ : state) {
+    w.now = w.now + 1;
+    w.apply(planner.plan(w.view, w.limits, w.now));
+  }
+}
+BENCHMARK(behind_the_widest)->Iterations(3)->Unit(benchmark::kMillisecond);
+
+/// Short tasks of an array that do pass it.
+void past_the_widest(benchmark::State& state) {
+  World w = draining_cluster();
+  w.submit(job().minutes(30).tasks_of_array("1-10000"));
+  std::size_t starts = 0;
+  for (auto _ : state) starts = w.plan().starts.size();
+  state.counters["starts"] = static_cast<double>(starts);
+}
+BENCHMARK(past_the_widest)->Iterations(1)->Unit(benchmark::kMillisecond);
+
 /// The pass after all jobs of a partition that is down were told so: it must not grow with their square.
 void closed_partition(benchmark::State& state) {
   World w;

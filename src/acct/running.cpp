@@ -6,25 +6,33 @@
 
 namespace flurm::acct {
 
-std::uint64_t RunningJobs::held(std::uint32_t tres) const { return tres == tres_node ? nodes_.size() : amount(held_, tres); }
+std::uint64_t RunningJobs::held(std::uint32_t tres) const {
+  return tres == tres_node ? nodes_.size() : amount(held_, tres);
+}
 
 std::uint64_t RunningJobs::still_to_run_s(std::uint32_t tres, TimeS now) const {
   if (summed_at_ != now) {
     summed_at_ = now;
     to_run_s_.clear();
-    for (const auto& [id, each] : jobs_) {
-      const std::uint64_t seconds = counted_s(each->claim, remaining_s(*each->job, now), each->usage_factor);
-      for (const auto& [kind, count] : each->claim.tres) to_run_s_[kind] += count * seconds;
-    }
+    for (const auto& [id, each] : jobs_) sum_up(*each, true);
   }
   return amount(to_run_s_, tres);
+}
+
+void RunningJobs::sum_up(const Counted& counted, bool more) const {
+  if (!summed_at_) return;
+  const std::uint64_t seconds = counted_s(counted.claim, remaining_s(*counted.job, *summed_at_), counted.usage_factor);
+  for (const auto& [kind, count] : counted.claim.tres) {
+    std::uint64_t& sum = to_run_s_[kind];
+    sum = more ? sum + count * seconds : sum - count * seconds;
+  }
 }
 
 void RunningJobs::add(const Counted& counted) {
   jobs_.emplace(counted.job->id.v, &counted);
   for (const auto& [kind, count] : counted.claim.tres) held_[kind] += count;
   for (const std::uint32_t node : counted.claim.nodes) ++nodes_[node];
-  summed_at_.reset();
+  sum_up(counted, true);
 }
 
 void RunningJobs::remove(const Counted& counted) {
@@ -32,7 +40,7 @@ void RunningJobs::remove(const Counted& counted) {
   for (const auto& [kind, count] : counted.claim.tres) held_[kind] -= count;
   for (const std::uint32_t node : counted.claim.nodes)
     if (--nodes_[node] == 0) nodes_.erase(node);
-  summed_at_.reset();
+  sum_up(counted, false);
 }
 
 void Running::update(const std::shared_ptr<const Books>& books, const PersistentMap<model::Job>& active,

@@ -24,7 +24,7 @@ class RunningJobs {
   /// A node counts once, however many of them are on it.
   std::uint64_t held(std::uint32_t tres) const;
   bool has_node(std::uint32_t node) const { return nodes_.contains(node); }
-  /// As InUse::tres_run_s. It changes with the time, so it is summed up only where a limit asks.
+  /// As InUse::tres_run_s. It changes with the time, so it is summed up once a second, and only where a limit asks.
   std::uint64_t still_to_run_s(std::uint32_t tres, TimeS now) const;
 
  private:
@@ -34,6 +34,7 @@ class RunningJobs {
     Claimant claim;
     double usage_factor = 1;
   };
+  void sum_up(const Counted& counted, bool more) const;
   void add(const Counted& counted);
   void remove(const Counted& counted);
 

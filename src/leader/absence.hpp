@@ -11,7 +11,8 @@
 
 namespace flurm::ctld {
 
-/// Beats are a second apart, which whole seconds may count as two. More is a pause of this process, or a leap of its clock.
+/// Beats are a second apart, which whole seconds may count as two. More is a pause of this process, or a leap of its
+/// clock.
 inline constexpr std::int64_t kBeatLateS = 2;
 
 class Absence {

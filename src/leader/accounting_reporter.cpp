@@ -48,6 +48,7 @@ struct AccountingReporter::Batch {
   std::vector<std::shared_ptr<const Report>> reports;
   std::vector<std::uint64_t> db_index;  // of each one's job; 0: not known
   bool own_numbers = false;
+  std::shared_ptr<const model::PriorityScale> scale;  // null without priority/multifactor
 };
 
 /// Worker: the batch as the body of DBD_SEND_MULT_MSG. What does not fit waits for the next one.
@@ -55,11 +56,9 @@ std::string AccountingReporter::words_of(const state::ClusterState& state, const
                                          const HostSet& nodes, const conf::Config& config, std::uint16_t version) {
   wire::PackedMessageList out;
   std::size_t bytes = 0;
-  std::optional<model::PriorityScale> scale;
-  if (state.settings.multifactor) scale = state::priority_scale(state, state.now);
   for (std::size_t i = 0; i < batch.reports.size() && bytes < kBatchBytesMax; ++i) {
     const RecordContext context{
-        state, tres, nodes, config.store_job_comment, batch.db_index[i], scale ? &*scale : nullptr, batch.own_numbers};
+        state, tres, nodes, config.store_job_comment, batch.db_index[i], batch.scale.get(), batch.own_numbers};
     out.list.push_back({report_message(*batch.reports[i], context, version)});
     bytes += out.list.back().bytes.size();
   }
@@ -250,7 +249,18 @@ io::Task<> AccountingReporter::send() {
 io::Task<Result<void>> AccountingReporter::send_batch() {
   const std::uint64_t epoch = leadership_epoch_;
   const auto state = context_.replica.snapshot();
-  const Batch batch = next(*state);
+  Batch batch = next(*state);
+  if (state->settings.multifactor) {
+    // Fair shares of all associations take longer than the rest of a batch.
+    if (state::ScaleInputs of = state::scale_inputs(*state, state->now); !scale_ || of != scale_of_) {
+      auto making = io::on_worker(context_.loop, [state] {
+        return std::make_shared<const model::PriorityScale>(state::priority_scale(*state, state->now));
+      });
+      scale_ = co_await making;
+      scale_of_ = std::move(of);
+    }
+    batch.scale = scale_;
+  }
   auto packing = io::on_worker(context_.loop, [state, batch, tres = tres_, nodes = nodes_,
                                                   config = context_.config, version = link_.version()] {
     return words_of(*state, batch, tres, *nodes, *config, version);

@@ -9,6 +9,7 @@
 #include "leader/accounting_link.hpp"
 #include "leader/controller_context.hpp"
 #include "leader/pauses.hpp"
+#include "state/priority.hpp"
 #include "translate/accounting_records.hpp"
 
 namespace flurm::ctld {
@@ -50,6 +51,8 @@ class AccountingReporter {
   std::string told_;                       // nodes and TRES
   std::shared_ptr<const void> looked_at_;  // ClusterState::node_ids when they were
   TimeS looked_config_;
+  std::shared_ptr<const model::PriorityScale> scale_;
+  state::ScaleInputs scale_of_;
   std::vector<model::BufferPool> looked_pools_;
   std::map<Run, std::uint64_t> db_index_;  // of runs that are not over
   std::uint64_t leadership_epoch_ = 0;                // counts starts and stops

@@ -131,7 +131,8 @@ io::Task<> LeaderTimer::tick_if_due() {
   if (is_due && started_) {
     state::Tick tick{over_run, usage_reset_due(context_)};
     absence_.beat(io::now());  // it may have stood still while it looked
-    if (context_.replica.snapshot()->format >= state::kWaitsForNodes) tick.unheard_until = absence_.unheard_until(io::now());
+    if (context_.replica.snapshot()->format >= state::kWaitsForNodes)
+      tick.unheard_until = absence_.unheard_until(io::now());
     auto proposal = context_.replica.propose(tick);
     const Result<state::Reply> reply = co_await proposal;
     if (!reply) log(Level::warn, "ctld.tick_not_committed", {{"error", reply.error().text}});

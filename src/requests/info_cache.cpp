@@ -73,16 +73,12 @@ void InfoCache::clear() {
 }
 
 std::shared_ptr<InfoRecords> InfoCache::records(const state::ClusterState& state, TimeS now) {
-  std::array<TimeS, 4> of{};
-  if (state.settings.multifactor)
-    of = {model::PriorityScale::at(state.settings.priority, now), state.partitions_changed, state.config_changed,
-          state.usage_counted};
-  if (records_ && books_ == state.books && scale_of_ == of) return records_;
+  const state::ScaleInputs of = state::scale_inputs(state, now);
+  if (records_ && scale_of_ == of) return records_;
   std::shared_ptr<const model::PriorityScale> scale;
   if (state.settings.multifactor)
     scale = std::make_shared<const model::PriorityScale>(state::priority_scale(state, now));
   clear();
-  books_ = state.books;
   scale_of_ = of;
   records_ = std::make_shared<InfoRecords>(std::move(scale));
   return records_;

@@ -3,7 +3,6 @@
 // A repeated squeue then costs a copy, not an encoding, and the loop's thread does neither. A changed job is another
 // object, so the records follow the state by what differs between two of its snapshots.
 #pragma once
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -14,6 +13,7 @@
 
 #include "model/priority.hpp"
 #include "state/cluster_state.hpp"
+#include "state/priority.hpp"
 #include "translate/largest_nodes.hpp"
 
 namespace flurm::ctld {
@@ -76,8 +76,7 @@ class InfoCache {
  private:
   Discard discard_;
   std::shared_ptr<InfoRecords> records_;
-  std::shared_ptr<const acct::Books> books_;  // that they were made with
-  std::array<TimeS, 4> scale_of_;             // the moment of their scale, and when what it was made of changed
+  state::ScaleInputs scale_of_;  // that they were made with
 };
 
 }  // namespace flurm::ctld

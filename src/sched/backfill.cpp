@@ -22,6 +22,12 @@ NodeNeed least_need(const Demand& d, const NodeInfo& node) {
   return need;
 }
 
+/// What jobs of one partition share, or may use together, is known for the present only: where nothing is planned.
+bool is_beside_own(const Demand& d) {
+  return d.sharing == Sharing::row || d.partition_cpus_per_node_max != kInfinite32 ||
+         d.partition_cpus_per_socket_max != kInfinite32;
+}
+
 /// A bit for each of eight times that is not after `until`: without branches, which the processor could not foresee.
 Word at_most(const TimeS* times, TimeS until) {
   Word early = 0;
@@ -83,25 +89,31 @@ class FirstReady {
 
 bool Backfill::place_at(const Shape& shape, std::uint32_t user, const Bitmap& nodes, TimeS start,
                         std::int64_t duration_s, Holding& holding) {
-  // What jobs of one partition share, or may use together, is known for the present only: where nothing is planned.
-  const bool beside_own =
-      shape.demand.sharing == Sharing::row || shape.demand.partition_cpus_per_node_max != kInfinite32 ||
-      shape.demand.partition_cpus_per_socket_max != kInfinite32;
-  if (beside_own && start == now_) {
+  if (is_beside_own(shape.demand) && start == now_) {
     Bitmap unplanned = nodes;
     nodes.for_each([&](std::size_t i) {
       if (profile_.reserved(static_cast<NodeIndex>(i), start, start + duration_s)) unplanned.clear(i);
     });
     return placer_.fits(shape, user, usage_, unplanned, holding);
   }
-  const auto fill = [&](std::size_t i) {
-    profile_.fill(window_usage_, static_cast<NodeIndex>(i), start, start + duration_s);
-  };
+  const auto fill = [&](std::size_t i) { window_.show(static_cast<NodeIndex>(i)); };
   if (cluster_.partitions()[shape.partition].topology->has_units())
     for (std::size_t i = 0; i < cluster_.size(); ++i) fill(i);  // who is beside them in their blocks matters too
   else
     nodes.for_each(fill);
-  return placer_.fits(shape, user, window_usage_, nodes, holding);
+  return placer_.fits(shape, user, window_.usage(), nodes, holding);
+}
+
+bool Backfill::has_room(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s) {
+  return window_.has_room(node, needs_[cluster_.node(node).kind]) &&
+         (reservations_.empty() || reservations_.node_open(claim, node, from, duration_s) == from);
+}
+
+bool Backfill::place_as_before(const Claim& claim, std::int64_t duration_s, Slot& slot) {
+  window_.move(slot.start, slot.start + duration_s);
+  for (const NodeIndex node : profile_.touched_since(std::exchange(fit_in_, profile_.version())))
+    if (!has_room(claim, node, slot.start, duration_s)) fit_.clear(node);
+  return placer_.fits(*claim.shape, claim.request->user_id, window_.usage(), fit_, slot.holding);
 }
 
 /// When the node has room and no reservation bars it.
@@ -135,12 +147,16 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
   const bool repeats = same_for_all && reservations_.empty() && !now_only;
   if (const auto known = found_.find({key, user}); repeats && known != found_.end() && known->second.start == from) return known->second;
 
+  Slot slot{.start = from, .holding = {}};
+  const bool is_as_before = fit_for_ == key && same_for_all && (!now_only || from == now_);
+  if (is_as_before && place_as_before(claim, duration_s, slot)) return slot;
+  fit_for_.reset();
+
   ++searches_;
   needs_.clear();
   for (NodeIndex node : cluster_.kinds()) needs_.push_back(least_need(d, cluster_.node(node)));
   const Profile::Bounds& not_before = profile_.not_before(needs_);
   const TimeS limit = now_ + kFarAhead;
-  Slot slot;
   for (std::int64_t jump_s = 0; from < limit;) {
     if (now_only && from != now_) break;
     ReservationAccess access;
@@ -154,6 +170,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
       }
     }
     fit_.clear_all();
+    window_.move(from, from + duration_s);
     FirstReady first(d, first_ready_);
     const bool may_share = d.sharing == Sharing::row && from == now_;
     const auto latest = [&] { return may_share ? kNever : std::max(from, first.enough_at() - 1); };
@@ -162,8 +179,15 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
       const auto node = static_cast<NodeIndex>(i);
       const NodeNeed& need = needs_[cluster_.node(node).kind];
       Ready& known = ready_[i];
-      if (!may_share && (known.search != searches_ || known.at < from))
-        known = {searches_, ready_at(claim, node, need, from, duration_s)};
+      if (!may_share && (known.search != searches_ || known.at < from)) {
+        if (first.enough_at() == from) {  // when the others have room does not matter any more
+          if (has_room(claim, node, from, duration_s)) fit_.set(i);
+          return;
+        }
+        const TimeS least = profile_.past_walls(node, std::max(from, not_before.times[i]), duration_s);
+        if (least > latest()) return;
+        known = {searches_, ready_at(claim, node, need, least, duration_s)};
+      }
       TimeS ready = may_share ? from : known.at;
       if (may_share && access.key != 0 && !access.nodes.test(i)) ready = reservations_.next_end(from);
       if (ready == from) fit_.set(i);
@@ -179,6 +203,8 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
     placer_.bar(nullptr);
     if (placed) {
       if (!claim.without) searched_[key] = from;
+      if (same_for_all && reservations_.empty() && !is_beside_own(d)) fit_for_ = key;
+      fit_in_ = profile_.version();
       if (repeats && from != now_ && !last_was_taken) found_[{key, user}] = slot;
       return slot;
     }

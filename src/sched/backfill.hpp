@@ -9,6 +9,7 @@
 #include "sched/place.hpp"
 #include "sched/profile.hpp"
 #include "sched/reservations.hpp"
+#include "sched/window.hpp"
 
 namespace flurm::sched {
 
@@ -30,9 +31,14 @@ class Backfill {
         usage_(usage),
         now_(now),
         known_until_(known_until),
-        window_usage_(cluster),
+        window_(cluster, profile),
         fit_(cluster.size()),
-        ready_(cluster.size()) {}
+        ready_(cluster.size()) {
+    placer_.watch_also(&window_.usage());
+  }
+  ~Backfill() { placer_.watch_also(nullptr); }
+  Backfill(const Backfill&) = delete;
+  Backfill& operator=(const Backfill&) = delete;
 
   struct Slot {
     TimeS start;
@@ -58,6 +64,10 @@ class Backfill {
   };
 
   TimeS ready_at(const Claim& claim, NodeIndex node, const NodeNeed& need, TimeS from, std::int64_t duration_s) const;
+  /// In the window.
+  bool has_room(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s);
+  /// At the time of the last search, which had the same key: only nodes that have changed since may be others.
+  bool place_as_before(const Claim& claim, std::int64_t duration_s, Slot& slot);
   bool place_at(const Shape& shape, std::uint32_t user, const Bitmap& nodes, TimeS start, std::int64_t duration_s,
                 Holding& holding);
 
@@ -69,7 +79,7 @@ class Backfill {
   const Usage& usage_;
   TimeS now_;
   const std::vector<TimeS>& known_until_;
-  Usage window_usage_;
+  Window window_;
   std::map<SearchKey, TimeS> searched_;
   /// Slots that were not taken, such as guessed ones, are found again by the next job of their kind.
   std::map<std::pair<SearchKey, std::uint32_t>, Slot> found_;  // by user, too
@@ -77,6 +87,8 @@ class Backfill {
   int exact_tries_left_ = 4000;
   // Of one find(), kept so that the next needs no new memory.
   Bitmap allowed_, fit_;
+  std::optional<SearchKey> fit_for_;  // fit_ has the nodes with room for this key at its time in searched_,
+  std::size_t fit_in_ = 0;            // in this Profile::version()
   struct Ready {
     std::uint64_t search = 0;
     TimeS at;  // ready_at(), which stays the same until the search has passed it

@@ -180,6 +180,8 @@ class Usage {
     ++nodes_[share.node].version;
     add_use(nodes_[share.node], busy(share.node), holding, share);
   }
+  /// The node was changed through at() and busy().
+  void count_as_added(NodeIndex node) { added_.push_back(node); }
   void add_to_partition(const Holding& holding);
   void clear_partitions();
   void count_owner(bool more) { owners_ += more ? 1u : ~0u; }

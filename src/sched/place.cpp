@@ -184,6 +184,11 @@ void Placer::watch(const Usage& usage) {
   kept_for_one_.clear();
 }
 
+void Placer::watch_also(const Usage* usage) {
+  also_watched_ = usage;
+  also_kept_for_one_.clear();
+}
+
 Outcome Placer::place(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& available,
                       Holding& holding, const Bitmap* within) {
   const Demand& d = shape.demand;
@@ -336,10 +341,11 @@ OneNodeOffers& Placer::one_node_offers(const Attempt& a) {
   constexpr std::size_t kDemandsMax = 256;  // each takes four bytes for every node
   const std::pair key{&a.demand, a.demand.same_user_only || a.usage.has_owner() ? a.user : kNoVal32};
   const std::vector<NodeIndex>& added = a.usage.added();
-  auto at = kept_for_one_.find(key);
-  if (at == kept_for_one_.end()) {
-    if (kept_for_one_.size() == kDemandsMax) kept_for_one_.clear();
-    at = kept_for_one_.emplace(key, KeptForOne{OneNodeOffers(cluster_, a.demand.min_cpus), added.size()}).first;
+  AllKeptForOne& all = &a.usage == watched_ ? kept_for_one_ : also_kept_for_one_;
+  auto at = all.find(key);
+  if (at == all.end()) {
+    if (all.size() == kDemandsMax) all.clear();
+    at = all.emplace(key, KeptForOne{OneNodeOffers(cluster_, a.demand.min_cpus), added.size()}).first;
   }
   KeptForOne& kept = at->second;
   while (kept.added_seen < added.size()) kept.offers.forget(added[kept.added_seen++]);
@@ -348,7 +354,9 @@ OneNodeOffers& Placer::one_node_offers(const Attempt& a) {
 
 bool Placer::attempt_one_node(const Attempt& a, Holding& holding) {
   const Demand& d = a.demand;
-  if ((&a.usage != watched_ && &a.usage != &empty_) || a.passing || a.required || barred_ || !one_node_may_do(d) ||
+  constexpr std::size_t kMany = 32;  // among fewer nodes the long way is shorter than to begin keeping offers
+  const bool is_kept = &a.usage == watched_ || (&a.usage == also_watched_ && a.nodes.count() >= kMany);
+  if ((!is_kept && &a.usage != &empty_) || a.passing || a.required || barred_ || !one_node_may_do(d) ||
       !cluster_.partitions()[a.partition].topology->is_flat_for(d))
     return false;
   const auto cpus_on = [&](NodeIndex node) -> std::uint32_t {
@@ -359,7 +367,7 @@ bool Placer::attempt_one_node(const Attempt& a, Holding& holding) {
   NodeIndex twin = kNoNode;
   std::uint32_t of_twin = 0;
   std::optional<OneNodeOffers> once;  // of the empty cluster, for a shape that may be gone right after
-  OneNodeOffers& offers = &a.usage == watched_ ? one_node_offers(a) : once.emplace(cluster_, d.min_cpus);
+  OneNodeOffers& offers = is_kept ? one_node_offers(a) : once.emplace(cluster_, d.min_cpus);
   const std::optional<NodeIndex> chosen = offers.choose(a.nodes, [&](NodeIndex node) {
     if (!a.usage.idle(node)) return cpus_on(node);
     if (twin != cluster_.node(node).twin) {

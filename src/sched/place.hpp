@@ -66,6 +66,9 @@ class Placer {
   /// Offers of nodes that do not change in `usage` are kept from one job to the next of the same shape. It changes by
   /// Usage::add() alone, and shapes stay where they are, until the next call.
   void watch(const Usage& usage);
+  /// A second one, for jobs of one node that have many to choose from. What changes in it is in Usage::added().
+  /// Null: none any more.
+  void watch_also(const Usage* usage);
 
   /// On success `holding` is what a job of `user` gets, its shares in node order. `within`: the nodes that the job's
   /// reservation has; what does not fit there never fits.
@@ -144,10 +147,11 @@ class Placer {
   const Offer& kept_offer(const Attempt& attempt, NodeIndex node, Near near, Cores free);
 
   const Cluster& cluster_;
-  const Usage* watched_ = nullptr;
+  const Usage *watched_ = nullptr, *also_watched_ = nullptr;
   const std::vector<Word>* barred_ = nullptr;
   Kept kept_;
-  std::map<std::pair<const Demand*, std::uint32_t>, KeptForOne> kept_for_one_;  // by user too, where that matters
+  using AllKeptForOne = std::map<std::pair<const Demand*, std::uint32_t>, KeptForOne>;  // by user too, where that matters
+  AllKeptForOne kept_for_one_, also_kept_for_one_;
   Usage empty_;
   std::vector<Offer> offers_;
   std::vector<Word> free_;

@@ -104,19 +104,25 @@ void Profile::reserve(const Holding& holding, TimeS from, TimeS until) {
     const std::size_t first = split(line, from);
     add(line, first, split(line, until), holding, share);
     line.reservations.emplace_back(from, until);
+    if (holding.whole_node) add_wall(share.node, from, until);
     beginning.push_back(share.node);
     ending.push_back(share.node);
   }
 }
 
+void Profile::add_wall(NodeIndex node, TimeS from, TimeS until) {
+  walls_.resize(running_.size());
+  std::vector<std::pair<TimeS, TimeS>>& walls = walls_[node];
+  const auto after = std::ranges::upper_bound(walls, std::pair(from, until));
+  if (after != walls.begin() && std::prev(after)->second == from)
+    std::prev(after)->second = until;
+  else
+    walls.emplace(after, from, until);
+}
+
 bool Profile::reserved(NodeIndex node, TimeS from, TimeS until) const {
   const auto meets = [&](const auto& r) { return r.first < until && from < r.second; };
   return changed_[node] && std::ranges::any_of(changed_[node]->reservations, meets);
-}
-
-bool Profile::fits(const Timeline::Step& step, NodeIndex node, const NodeNeed& need) const {
-  if (step.free_cores < need.cores || step.use.exclusive_jobs != 0 || (need.idle && step.use.jobs != 0)) return false;
-  return step.use.memory_mib + need.memory_mib <= cluster_.node(node).memory_mib;
 }
 
 TimeS Profile::earliest(NodeIndex node, const NodeNeed& need, TimeS from, std::int64_t duration_s) const {
@@ -161,15 +167,19 @@ const Profile::Bounds& Profile::not_before(std::vector<NodeNeed> needs) {
   return bounds;
 }
 
-void Profile::fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const {
+Profile::Filled Profile::fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const {
   const Timeline& line = this->line(node);
   std::size_t step = step_at(line, from);
   const auto busy = [&](std::size_t s) { return ConstCores{line.busy.data() + s * words_, words_}; };
   NodeUse& use = usage.at(node) = line.steps[step].use;
   Cores all = usage.busy(node);
   std::ranges::copy(busy(step), all.begin());
+  const auto begin_of = [&](std::size_t s) { return s < line.steps.size() ? line.steps[s].from : kNever; };
+  Filled filled{begin_of(step), begin_of(step + 1), begin_of(step), kNever, line.steps[step].free_cores};
   if (!line.reservations.empty()) {
     for (++step; step < line.steps.size() && line.steps[step].from < until; ++step) {
+      filled.until_after = line.steps[step].from;
+      filled.free_cores = std::min(filled.free_cores, line.steps[step].free_cores);
       const NodeUse& more = line.steps[step].use;
       use.memory_mib = std::max(use.memory_mib, more.memory_mib);
       use.unshared_jobs = std::max(use.unshared_jobs, more.unshared_jobs);
@@ -184,7 +194,9 @@ void Profile::fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const 
       const ConstCores taken = busy(step);
       for (std::size_t w = 0; w < words_; ++w) all[w] |= taken[w];
     }
+    filled.until_most = begin_of(step);
   }
+  return filled;
 }
 
 TimeS Profile::next_change(const Bitmap& nodes, TimeS after) {

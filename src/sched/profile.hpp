@@ -1,7 +1,9 @@
 // sched/profile.hpp — what is held on every node from now on, as a step for each change.
 #pragma once
+#include <algorithm>
 #include <map>
 #include <memory>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -69,8 +71,31 @@ class Profile {
   const Bounds& not_before(std::vector<NodeNeed> needs);
   /// Grows with each hold() and reserve().
   std::size_t version() const { return touched_.size(); }
+  /// The nodes that these have changed since, some of them more than once.
+  std::span<const NodeIndex> touched_since(std::size_t version) const { return std::span(touched_).subspan(version); }
+  /// A time before which earliest() finds nothing, by the reservations of the whole node alone.
+  TimeS past_walls(NodeIndex node, TimeS from, std::int64_t duration_s) const {
+    if (walls_.empty()) return from;
+    for (const auto& [begin, end] : walls_[node]) {
+      if (from + duration_s <= begin) break;
+      from = std::max(from, end);
+    }
+    return from;
+  }
+  bool fits(std::uint32_t free_cores, const NodeUse& use, NodeIndex node, const NodeNeed& need) const {
+    if (free_cores < need.cores || use.exclusive_jobs != 0 || (need.idle && use.jobs != 0)) return false;
+    return use.memory_mib + need.memory_mib <= cluster_.node(node).memory_mib;
+  }
+  /// For which times fill() gives the same, as long as the node does not change.
+  struct Filled {
+    TimeS from_least, from_before, until_after, until_most;
+    std::uint32_t free_cores = 0;  ///< the fewest at one moment
+    bool covers(TimeS from, TimeS until) const {
+      return from_least <= from && from < from_before && until_after < until && until <= until_most;
+    }
+  };
   /// All that is held at any moment of that time, put into `usage`.
-  void fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const;
+  Filled fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const;
   /// The first change on any of `nodes` after `after`; kNever when there is none.
   TimeS next_change(const Bitmap& nodes, TimeS after);
 
@@ -78,7 +103,10 @@ class Profile {
   const Timeline& line(NodeIndex node) const { return changed_[node] ? *changed_[node] : running_[node]; }
   Timeline& own_line(NodeIndex node);
   void add(Timeline& line, std::size_t first, std::size_t end, const Holding& holding, const Share& share);
-  bool fits(const Timeline::Step& step, NodeIndex node, const NodeNeed& need) const;
+  bool fits(const Timeline::Step& step, NodeIndex node, const NodeNeed& need) const {
+    return fits(step.free_cores, step.use, node, need);
+  }
+  void add_wall(NodeIndex node, TimeS from, TimeS until);
   /// Makes a step begin at `time`; returns it.
   std::size_t split(Timeline& line, TimeS time) const;
 
@@ -87,6 +115,7 @@ class Profile {
   const std::vector<Timeline>& running_;
   std::vector<std::unique_ptr<Timeline>> changed_;  // null: as running_
   std::vector<NodeIndex> touched_;                  // by each change in turn
+  std::vector<std::vector<std::pair<TimeS, TimeS>>> walls_;  // by node, once there is one: when it is reserved whole, sorted
   std::map<std::vector<NodeNeed>, Bounds> bounds_;
   using Change = std::pair<TimeS, NodeIndex>;
   std::vector<Change> running_changes_;  // sorted, once next_change() was asked

@@ -55,7 +55,8 @@ bool Victims::may_have_some(const QueueEntry& entry, const model::Job& job) {
       return true;
     });
   }
-  return std::ranges::any_of(samples_, [&](const model::Job* running) { return by_rules(entry, job, *running) != May::never; });
+  return std::ranges::any_of(samples_,
+                             [&](const model::Job* running) { return by_rules(entry, job, *running) != May::never; });
 }
 
 /// Of the components of a heterogeneous job the mildest way goes for all.
@@ -69,7 +70,8 @@ std::uint16_t Victims::mode_of(const Victim& victim) const {
   return found;
 }
 
-std::optional<Victim> Victims::as_victim(const QueueEntry& entry, const model::Job& job, const model::Job& running) const {
+std::optional<Victim> Victims::as_victim(const QueueEntry& entry, const model::Job& job,
+                                         const model::Job& running) const {
   const model::PreemptRule& rule = view_.settings.preempt;
   Victim victim{.parts = with_components(view_, running), .nodes = {}};
   for (const model::Job* part : victim.parts) {
@@ -79,7 +81,8 @@ std::optional<Victim> Victims::as_victim(const QueueEntry& entry, const model::J
     const May may = borrows_from(entry, *part) ? May::always : by_rules(entry, job, *part);
     if (may == May::never || acct::preemptable_from(rule, *books_, *part, *partition) > now_) return std::nullopt;
     if (may == May::with_higher_priority)
-      victim.least_priority = std::max(victim.least_priority, std::uint64_t{model::priority_of(scale_, *part, *partition)} + 1);
+      victim.least_priority =
+          std::max(victim.least_priority, std::uint64_t{model::priority_of(scale_, *part, *partition)} + 1);
     for (const Share& share : inventory_.holding(part->id).shares) victim.nodes.push_back(share.node);
   }
   std::ranges::sort(victim.nodes);

@@ -57,7 +57,8 @@ class Victims {
   TimeS now_;
   std::shared_ptr<const acct::Books> books_;
   std::vector<const model::Job*> samples_;  // a running job of each partition and QOS, once somebody has asked
-  std::map<std::tuple<std::uint32_t, ReservationIndex, std::uint32_t>, std::vector<Victim>> known_;  // and partition, QOS
+  std::map<std::tuple<std::uint32_t, ReservationIndex, std::uint32_t>, std::vector<Victim>>
+      known_;  // and partition, QOS
 };
 
 }  // namespace flurm::sched

@@ -13,6 +13,13 @@ model::PriorityScale priority_scale(const ClusterState& state, TimeS now) {
           acct::account_factors(*state.books, state.assoc_usage, state.settings.priority)};
 }
 
+ScaleInputs scale_inputs(const ClusterState& state, TimeS now) {
+  if (!state.settings.multifactor) return {.books = state.books};
+  return {state.books,
+          {model::PriorityScale::at(state.settings.priority, now), state.partitions_changed, state.config_changed,
+           state.usage_counted}};
+}
+
 void keep_priorities(ClusterState& state) {
   const bool only_rise = state.settings.multifactor && state.settings.priority.flags & model::priority_flag::incr_only;
   if (!only_rise || state.format < kKeepsPriorities || state.pending.empty()) return;

@@ -1,0 +1,19 @@
+// sched/window.cpp — see window.hpp.
+#include "sched/window.hpp"
+
+namespace flurm::sched {
+
+void Window::move(TimeS from, TimeS until) {
+  from_ = from;
+  until_ = until;
+  for (const NodeIndex node : profile_.touched_since(version_)) shown_[node] = {};
+  version_ = profile_.version();
+}
+
+void Window::fill(NodeIndex node) {
+  shown_[node] = profile_.fill(usage_, node, from_, until_);
+  usage_.count_as_added(node);
+  if (usage_.at(node).user != kNoVal32 && !usage_.has_owner()) usage_.count_owner(true);
+}
+
+}  // namespace flurm::sched
