@@ -251,9 +251,11 @@ std::vector<GresHeld> Launcher::tell_devices(exec::StepLaunch& plan, const wire:
   const bool of_job = plan.key.step_id == kBatchStep || plan.key.step_id == kInteractiveStep;
   auto held = of_job ? gres_of_job(setup.gres, cred, setup.facts.node_name)
                      : gres_of_step(setup.gres, cred, setup.facts.node_name);
-  exec::Environment env(plan.env);
-  set_gres(env, setup.gres, held, of_job ? GresFor::job : GresFor::step, sees_own_devices());
-  plan.env = env.entries();
+  if (!setup.gres.kinds.empty()) {
+    exec::Environment env(plan.env);
+    set_gres(env, setup.gres, held, of_job ? GresFor::job : GresFor::step, sees_own_devices());
+    plan.env = env.entries();
+  }
   deny_devices(plan, held);
   return held;
 }

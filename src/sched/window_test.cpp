@@ -28,11 +28,12 @@ std::vector<std::pair<NodeIndex, std::vector<Word>>> cores_of(const Holding& hol
 }
 
 RC_GTEST_PROP(WindowProperty, ABackfillThatHasSearchedBeforeFindsWhatANewOneFinds, ()) {
-  const auto nodes = *rc::gen::element<std::uint32_t>(5, 40, 70);
+  const auto nodes = *rc::gen::element<std::uint32_t>(5, 70, 70);
   World w;
   w.nodes("n[1-" + std::to_string(nodes) + "]", 1, 4, 1);
   w.partition("debug", "n[1-" + std::to_string(nodes) + "]");
-  for (int left = pick(1, 40); left > 0; --left) w.submit(job_of_any_width(3));
+  for (int left = pick(1, 40); left > 0; --left)
+    w.submit(job_of_any_width(3).on("n" + std::to_string(pick<std::uint32_t>(1, nodes + 1))));
   w.step();
   Inventory inventory;
   inventory.update_cluster(w.view);
@@ -52,11 +53,12 @@ RC_GTEST_PROP(WindowProperty, ABackfillThatHasSearchedBeforeFindsWhatANewOneFind
   };
   Backfill slots = backfill(keeping);
   std::size_t kind = 0;
+  std::int64_t duration_s = 600;
   for (int left = pick(1, 60); left > 0; --left) {
     if (pick(0, 3) == 0) kind = pick<std::size_t>(0, kinds.size());
     const auto& [request, shape] = kinds[kind];
     const Claim claim{.shape = &shape, .request = &request};
-    const std::int64_t duration_s = std::int64_t{request.time_limit} * 60;
+    if (pick(0, 3) == 0) duration_s = 600 * pick<std::int64_t>(1, 12);
     for (NodeIndex node = 0; node < nodes; ++node)
       RC_ASSERT(profile.past_walls(node, w.now, duration_s).v <= profile.earliest(node, {}, w.now, duration_s).v);
     const auto expected = backfill(plain).find(claim, duration_s, false), got = slots.find(claim, duration_s, false);
