@@ -1,6 +1,7 @@
 // acct/running.hpp — what runs, as limits count it, brought from one state to the next by the jobs that differ.
 //
 // The planner asks in every pass, and to count ten thousand jobs anew would take longer than all the rest of it.
+// The hashed maps are only ever looked up, so their order decides nothing.
 #pragma once
 #include <cstdint>
 #include <functional>

@@ -31,11 +31,7 @@ AssocLimits::AssocLimits(const View& view, const Cluster& cluster, acct::Running
   for (const PartitionInfo& info : cluster.partitions())
     partition_qos_.push_back(acct::partition_qos(*books_, info.config.get()));
   policy_.emplace(books_, view.assoc_usage, view.qos_usage, settings.enforce & enforce::safe);
-  const auto partition_named = [&](std::string_view name) -> const model::Partition* {
-    const std::size_t index = cluster.partition_index(name);
-    return index < cluster.partitions().size() ? cluster.partitions()[index].config.get() : nullptr;
-  };
-  running.update(books_, view.active, settings, partition_named);
+  running.update(books_, view.active, settings, [&](std::string_view name) { return cluster.partition_named(name); });
   policy_->count_in(running, now);
 }
 

@@ -111,6 +111,7 @@ bool Backfill::has_room(const Claim& claim, NodeIndex node, TimeS from, std::int
 
 bool Backfill::place_as_before(const Claim& claim, std::int64_t duration_s, Slot& slot) {
   window_.move(slot.start, slot.start + duration_s);
+  // Also those outside fit_: the placer looks at all nodes of a block, and has_room() brings them up to date.
   for (const NodeIndex node : profile_.touched_since(std::exchange(fit_in_, profile_.version())))
     if (!has_room(claim, node, slot.start, duration_s)) fit_.clear(node);
   return placer_.fits(*claim.shape, claim.request->user_id, window_.usage(), fit_, slot.holding);

@@ -82,6 +82,11 @@ class Cluster {
   const std::vector<PartitionInfo>& partitions() const { return partitions_; }
   /// Position in partitions(), or their number.
   std::size_t partition_index(std::string_view name) const;
+  /// Null: there is none of that name.
+  const model::Partition* partition_named(std::string_view name) const {
+    const std::size_t index = partition_index(name);
+    return index < partitions_.size() ? partitions_[index].config.get() : nullptr;
+  }
 
   /// A partition's jobs have the cores of lower tiers, and theirs are safe from them.
   bool preempts_by_partition() const { return preempts_by_partition_; }

@@ -9,9 +9,7 @@ namespace flurm::sched {
 namespace {
 
 std::int64_t limit_s(const model::Job& job, const Cluster& cluster) {
-  const std::size_t partition = cluster.partition_index(job.partition);
-  const bool known = partition < cluster.partitions().size();
-  return duration_s(job.time_limit, known ? cluster.partitions()[partition].config.get() : nullptr);
+  return duration_s(job.time_limit, cluster.partition_named(job.partition));
 }
 
 /// When a job will let go of what it holds. One past its end, or ending, will any moment: at the next full minute, so

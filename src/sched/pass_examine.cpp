@@ -262,9 +262,7 @@ class Pass::Examination {
                             About::usage);
       if (breach.used == 0) continue;
       name_running(limit, [&](const model::Job& other) {
-        const std::size_t index = cluster_.partition_index(other.partition);
-        const model::Partition* config =
-            index < cluster_.partitions().size() ? cluster_.partitions()[index].config.get() : nullptr;
+        const model::Partition* config = cluster_.partition_named(other.partition);
         const auto scopes =
             acct::scopes_of(*view_.books, acct::claimant(other, acct::partition_qos(*view_.books, config)));
         return !other.state.completing() && std::ranges::find(scopes, breach.scope) != scopes.end();

@@ -27,9 +27,7 @@ Victims::Victims(const View& view, const Inventory& inventory, const model::Prio
       books_(view.books ? view.books : std::make_shared<const acct::Books>()) {}
 
 const model::Partition* Victims::partition_of(const model::Job& job) const {
-  const Cluster& cluster = inventory_.cluster();
-  const std::size_t index = cluster.partition_index(job.partition);
-  return index < cluster.partitions().size() ? cluster.partitions()[index].config.get() : nullptr;
+  return inventory_.cluster().partition_named(job.partition);
 }
 
 Victims::May Victims::by_rules(const QueueEntry& entry, const model::Job& job, const model::Job& running) const {
