@@ -18,7 +18,9 @@ class JobPrivacy {
  public:
   /// For one request of this user. Made on the loop's thread, asked on any.
   JobPrivacy(const Controller& controller, std::uint32_t uid);
-  bool shows(const model::Job& job) const { return shows(job.request->user_id, job.request->account, job.request->mcs_label); }
+  bool shows(const model::Job& job) const {
+    return shows_all_ || shows(job.request->user_id, job.request->account, job.request->mcs_label);
+  }
   bool shows(std::uint32_t owner, const std::string& account, const std::string& mcs_label) const;
   bool shows_all() const { return shows_all_; }
   bool operator==(const JobPrivacy&) const = default;

@@ -141,6 +141,9 @@ TEST(K12, test_vectors_of_rfc_9861) {
   EXPECT_EQ(hex(k12(pattern(17 * 17 * 17), "")), "cb552e2ec77d9910701d578b457ddf772c12e322e4ee7fe417f92c758f0d59d0");
   EXPECT_EQ(hex(k12(pattern(17 * 17 * 17 * 17), "")),
             "8701045e22205345ff4dda05555cbb5c3af1a771c2b89baef37db43d9998b9fe");
+  // Its chunks are taken by eights, by fours and one by one, as far as the processor can.
+  EXPECT_EQ(hex(k12(pattern(17 * 17 * 17 * 17 * 17), "")),
+            "844d610933b1b9963cbdeb5ae3b6b05cc7cbd67ceedf883eb678a0a8e0371682");
   EXPECT_EQ(hex(k12("", pattern(1))), "fab658db63e94a246188bf7af69a133045f46ee984c56e3c3328caaf1aa1a583");
 }
 

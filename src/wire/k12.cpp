@@ -94,41 +94,52 @@ class Sponge {
 };
 
 #if defined(__x86_64__)
-/// What four whole chunks in a row give to the final node, in the time of little more than one.
-[[gnu::target("avx2"), gnu::flatten]] std::array<std::uint64_t, 16> four_leaves(const char* chunks) {
-  using Lanes [[gnu::vector_size(32)]] = std::uint64_t;
-  const auto word = [chunks](std::size_t chunk, std::size_t at) {
+using FourLanes [[gnu::vector_size(32)]] = std::uint64_t;
+using EightLanes [[gnu::vector_size(64)]] = std::uint64_t;
+
+/// Gives `final` whole chunks, as many side by side as Lanes has, and takes them from `chunks` until too few are left.
+template <class Lanes, std::size_t... Chunk>
+void absorb_side_by_side(Sponge& final, std::string_view& chunks, std::index_sequence<Chunk...>) {
+  constexpr std::size_t kWide = sizeof...(Chunk);
+  const auto word = [&chunks](std::size_t chunk, std::size_t at) {
     std::uint64_t value = 0;
-    std::memcpy(&value, chunks + chunk * kChunk + at, 8);
+    std::memcpy(&value, chunks.data() + chunk * kChunk + at, 8);
     return value;
   };
-  Lanes state[25] = {};
-  for (std::size_t block = 0; block < kChunk; block += kRate) {
-    const std::size_t bytes = std::min(kRate, kChunk - block);
-    for (std::size_t at = block; at < block + bytes; at += 8)
-      state[(at - block) / 8] ^= Lanes{word(0, at), word(1, at), word(2, at), word(3, at)};
-    if (bytes < kRate) {  // the last block is such a one
-      state[bytes / 8] ^= kLeafDomain;
-      state[kRate / 8 - 1] ^= std::uint64_t{0x80} << 56;
+  for (; chunks.size() >= kWide * kChunk; chunks.remove_prefix(kWide * kChunk)) {
+    Lanes state[25] = {};
+    for (std::size_t block = 0; block < kChunk; block += kRate) {
+      const std::size_t bytes = std::min(kRate, kChunk - block);
+      for (std::size_t at = block; at < block + bytes; at += 8) state[(at - block) / 8] ^= Lanes{word(Chunk, at)...};
+      if (bytes < kRate) {  // the last block is such a one
+        state[bytes / 8] ^= kLeafDomain;
+        state[kRate / 8 - 1] ^= std::uint64_t{0x80} << 56;
+      }
+      permute(state);
     }
-    permute(state);
+    std::array<std::uint64_t, 4 * kWide> leaves{};
+    for (std::size_t i = 0; i < leaves.size(); ++i) leaves[i] = state[i % 4][i / 4];
+    final.absorb({reinterpret_cast<const char*>(leaves.data()), sizeof leaves});
   }
-  std::array<std::uint64_t, 16> out{};
-  for (std::size_t i = 0; i < out.size(); ++i) out[i] = state[i % 4][i / 4];
-  return out;
+}
+
+[[gnu::target("avx2"), gnu::flatten]] void absorb_in_fours(Sponge& final, std::string_view& chunks) {
+  absorb_side_by_side<FourLanes>(final, chunks, std::make_index_sequence<4>{});
+}
+
+[[gnu::target("avx512f"), gnu::flatten]] void absorb_in_eights(Sponge& final, std::string_view& chunks) {
+  absorb_side_by_side<EightLanes>(final, chunks, std::make_index_sequence<8>{});
 }
 #endif
 
-/// Gives `final` as many of the chunks as this processor takes four at a time, and says how many.
-std::size_t absorb_in_fours([[maybe_unused]] Sponge& final, [[maybe_unused]] std::string_view chunks) {
-  std::size_t done = 0;
+/// Gives `final` as many of the chunks as this processor takes several at a time, and says how many.
+std::size_t absorb_many([[maybe_unused]] Sponge& final, std::string_view chunks) {
+  const std::size_t size = chunks.size();
 #if defined(__x86_64__)
-  for (; (done + 4) * kChunk <= chunks.size() && __builtin_cpu_supports("avx2"); done += 4) {
-    const auto leaves = four_leaves(chunks.data() + done * kChunk);
-    final.absorb({reinterpret_cast<const char*>(leaves.data()), sizeof leaves});
-  }
+  if (size >= 8 * kChunk && __builtin_cpu_supports("avx512f")) absorb_in_eights(final, chunks);
+  if (__builtin_cpu_supports("avx2")) absorb_in_fours(final, chunks);
 #endif
-  return done;
+  return (size - chunks.size()) / kChunk;
 }
 
 /// The number's bytes, most significant first and without leading zeros, then how many they are.
@@ -166,7 +177,7 @@ std::array<std::uint8_t, 32> k12(std::string_view message, std::string_view cust
   }
   feed(final, 0, kChunk);
   final.absorb(std::string_view("\x03\0\0\0\0\0\0\0", 8));
-  std::size_t leaves = absorb_in_fours(final, message.substr(std::min(kChunk, message.size())));
+  std::size_t leaves = absorb_many(final, message.substr(std::min(kChunk, message.size())));
   for (std::size_t at = (1 + leaves) * kChunk; at < total; at += kChunk, ++leaves) {
     Sponge leaf;
     feed(leaf, at, std::min(at + kChunk, total));

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/large_text.hpp"
 #include "codec/pack.hpp"
 
 namespace flurm::wire {
@@ -26,7 +27,7 @@ std::string pack_with_records(const Reply& empty, std::span<const std::string_vi
   head.replace(0, 4, codec::pack(static_cast<std::uint32_t>(records.size()), version));
   std::size_t size = head.size();
   for (std::string_view record : records) size += record.size();
-  head.reserve(size);
+  reserve_large(head, size);
   for (std::string_view record : records) head += record;
   return head;
 }
