@@ -32,9 +32,10 @@ void split(const std::string& text, Each&& each) {
   }
 }
 
-std::string text_of(const Value& value) {
-  if (const auto* text = std::get_if<std::string>(&value)) return *text;
-  return {};
+const std::string& text_of(const Value& value) {
+  static const std::string kNone;
+  const auto* text = std::get_if<std::string>(&value);
+  return text ? *text : kNone;
 }
 
 std::uint32_t number_of(const std::string& text) {

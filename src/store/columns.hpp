@@ -2,6 +2,7 @@
 #pragma once
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <type_traits>
 #include <vector>
@@ -18,7 +19,8 @@ class Columns {
  public:
   enum class Way { names, values, assign };
   explicit Columns(Way way) : way_(way) {}
-  Columns(Way way, const Row& row) : row_(row), way_(way) {}
+  /// Assigns these values, which must outlive it.
+  explicit Columns(std::span<const Value> given) : given_(given), way_(Way::assign) {}
 
   template <class T>
   void operator()(const char* name, T& member) {
@@ -30,7 +32,7 @@ class Columns {
         row_.push_back(to_value(member));
         return;
       case Way::assign:
-        if (at_ < row_.size()) from_value(row_[at_++], member);
+        if (at_ < given_.size()) from_value(given_[at_++], member);
         return;
     }
   }
@@ -84,6 +86,7 @@ class Columns {
 
   std::vector<const char*> names_;
   Row row_;
+  std::span<const Value> given_;
   std::size_t at_ = 0;
   Way way_;
 };
@@ -126,14 +129,6 @@ Row to_row(const R& record) {
   return values.row();
 }
 
-template <class R>
-R from_row(const Row& row) {
-  R record;
-  Columns assign(Columns::Way::assign, row);
-  columns(assign, record);
-  return record;
-}
-
 /// Writes a record in place of the one with the same key, which `key_columns` names ("cluster = ? AND id = ?").
 template <class R>
 void replace(Session& session, const char* table, const R& record, const char* key_columns, const Row& key) {
@@ -150,12 +145,19 @@ void insert(Session& session, const char* table, const R& record) {
   session.execute(std::string("INSERT INTO ") + table + " (" + column_list<R>() + ") VALUES (" + marks + ")",
                   to_row(record));
 }
+/// Adds them to `records`.
+template <class R>
+void select_into(std::vector<R>& records, Session& session, const char* table, const std::string& where, const Row& values) {
+  session.for_each("SELECT " + column_list<R>() + " FROM " + table + (where.empty() ? "" : " WHERE ") + where, values,
+                   [&](const Row& row) {
+                     Columns assign(row);
+                     columns(assign, records.emplace_back());
+                   });
+}
 template <class R>
 std::vector<R> select(Session& session, const char* table, const std::string& where, const Row& values) {
   std::vector<R> records;
-  for (const Row& row : session.query(
-           "SELECT " + column_list<R>() + " FROM " + table + (where.empty() ? "" : " WHERE ") + where, values))
-    records.push_back(from_row<R>(row));
+  select_into(records, session, table, where, values);
   return records;
 }
 

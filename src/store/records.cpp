@@ -92,8 +92,7 @@ std::vector<acct::Job> Reader::jobs(const JobFilter& filter) {
     std::ranges::copy(where.values(), std::back_inserter(values));
   };
   const auto ask = [&] {
-    std::ranges::move(select<acct::Job>(session_, "jobs", std::exchange(questions, {}), std::exchange(values, {})),
-                      std::back_inserter(found));
+    select_into(found, session_, "jobs", std::exchange(questions, {}), std::exchange(values, {}));
   };
   if (filter.job_ids.empty() && filter.sluids.empty()) {
     find(kUnfinished, {});
@@ -129,19 +128,16 @@ std::vector<acct::Job> Reader::jobs_of(const std::string& cluster, std::span<con
   in_parts(job_ids, [&](const Row& ids) {
     Row values{cluster};
     std::ranges::copy(ids, std::back_inserter(values));
-    std::ranges::move(
-        select<acct::Job>(session_, "jobs", "cluster = ? AND job_id IN (" + placeholders(ids.size()) + ")", values),
-        std::back_inserter(found));
+    select_into(found, session_, "jobs", "cluster = ? AND job_id IN (" + placeholders(ids.size()) + ")", values);
   });
   return found;
 }
 
 std::vector<acct::Step> Reader::steps_of(std::span<const std::uint64_t> db_indices) {
   std::vector<acct::Step> found;
+  found.reserve(db_indices.size());
   in_parts(db_indices, [&](const Row& ids) {
-    std::ranges::move(
-        select<acct::Step>(session_, "steps", "db_index IN (" + placeholders(ids.size()) + ")" + kInOrder, ids),
-        std::back_inserter(found));
+    select_into(found, session_, "steps", "db_index IN (" + placeholders(ids.size()) + ")" + kInOrder, ids);
   });
   return found;
 }

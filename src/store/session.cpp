@@ -1,4 +1,4 @@
-// store/session.cpp — SOCI: binding values of any number, and rows of any shape.
+// store/session.cpp — database servers through SOCI: binding values of any number, and rows of any shape.
 #include "store/session.hpp"
 
 #include <unistd.h>
@@ -6,15 +6,16 @@
 #include <algorithm>
 #include <fstream>
 #include <map>
+#include <optional>
 #include <string_view>
 #include <utility>
 
 #include <soci/soci.h>
-#include <soci/sqlite3/soci-sqlite3.h>
 
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "fmt/format.h"
+#include "store/sqlite.hpp"
 #include "store/text.hpp"
 
 namespace flurm::store {
@@ -60,9 +61,7 @@ bool is_about_values(const std::exception& error) {
       "infinity or NaN",
       // PostgreSQL
       "value too long for type", "invalid byte sequence", "has no equivalent in encoding", "out of range for type",
-      "violates check constraint", "index row size",
-      // SQLite
-      "string or blob too big", "CHECK constraint failed"};
+      "violates check constraint", "index row size"};
   const auto* of_soci = dynamic_cast<const soci::soci_error*>(&error);
   if (!of_soci) return false;
   const std::string said = of_soci->get_error_message();  // what() also has the values, which users chose
@@ -83,13 +82,9 @@ std::size_t statement_bytes(const std::string& sql, const Row& values) {
 }  // namespace
 
 struct Session::Impl {
-  soci::session sql;
+  std::optional<Sqlite> file;
+  soci::session sql;  // to a server, if there is no file
   std::size_t statement_bytes_max = 0;  // 0: no limit is known
-
-  /// SQLite takes `?` as it is, and would compare each name with all before it.
-  std::string with_places(const std::string& text) const {
-    return sql.get_backend_name() == "sqlite3" ? text : numbered(text);
-  }
 
   /// A statement and what it is bound to, kept for the next time.
   struct Prepared {
@@ -138,17 +133,7 @@ Session::Session(const Place& place) : kind_(place.kind), impl_(std::make_unique
   try {
     switch (place.kind) {
       case Place::Kind::sqlite:
-        // SOCI has no way to write a quote within quotes.
-        if (place.path.contains(' ') && place.path.contains('"'))
-          throw DatabaseError("the path of an SQLite file cannot have both blanks and double quotes: " + place.path);
-        impl_->sql.open(soci::sqlite3, fmt::format("db=\"{}\" timeout=30", place.path));
-        // Of a new file: a row that takes more than a quarter of a page does not lie whole beside its neighbours.
-        impl_->sql << "PRAGMA page_size=8192";
-        // KiB at most: a batch of reports touches a page of each index for each of its jobs.
-        impl_->sql << "PRAGMA cache_size=-32768";
-        // A commit is on the disk when it returns; readers go on while one writes.
-        impl_->sql << "PRAGMA journal_mode=WAL";
-        impl_->sql << "PRAGMA synchronous=FULL";
+        impl_->file.emplace(place.path);
         return;
       // SOCI loads these from libraries of their own, when somebody asks for them.
       case Place::Kind::mysql:
@@ -198,6 +183,7 @@ void create_database(Place place) {
 
 void Session::execute(const std::string& sql, const Row& values) {
   FLURM_TRACE("db.query", {"sql", sql.substr(0, kTracedMax)});
+  if (impl_->file) return impl_->file->run(sql, values);
   // MariaDB would close the connection, which looks like a passing failure.
   if (const std::size_t most = impl_->statement_bytes_max; most != 0 && statement_bytes(sql, values) > most)
     throw ValuesRefused(fmt::format("the statement is longer than the database's max_allowed_packet of {} bytes", most));
@@ -205,7 +191,7 @@ void Session::execute(const std::string& sql, const Row& values) {
     Impl::Prepared prepared(impl_->sql);
     impl_->bind(prepared, values);
     prepared.statement.alloc();
-    prepared.statement.prepare(impl_->with_places(sql));
+    prepared.statement.prepare(numbered(sql));
     prepared.statement.define_and_bind();
     prepared.statement.execute(true);
   } catch (const std::exception& error) {
@@ -217,13 +203,14 @@ void Session::execute(const std::string& sql, const Row& values) {
 void Session::for_each(const std::string& sql, const Row& values, const std::function<void(const Row&)>& visit) {
   FLURM_TRACE("db.query", {"sql", sql.substr(0, kTracedMax)});
   if (watch_) watch_(sql, values);
+  if (impl_->file) return impl_->file->run(sql, values, visit);
   try {
     Impl::Prepared prepared(impl_->sql);
     soci::row row;
     prepared.statement.exchange(soci::into(row));
     impl_->bind(prepared, values);
     prepared.statement.alloc();
-    prepared.statement.prepare(impl_->with_places(sql));
+    prepared.statement.prepare(numbered(sql));
     prepared.statement.define_and_bind();
     if (!prepared.statement.execute(true)) return;
     Row out;

@@ -1,4 +1,4 @@
-// store/session.hpp — one connection to the database: statements with values, rows back. The only face of SOCI.
+// store/session.hpp — one connection to the database: statements with values, rows back.
 //
 // Errors are DatabaseError inside this room; Store turns them into Result.
 #pragma once

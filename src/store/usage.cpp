@@ -15,7 +15,7 @@ namespace flurm::store {
 
 namespace {
 
-/// Whatever the database makes of it: SQLite gives sums as text.
+/// Whatever the database makes of it: some give sums as text.
 double real(const Value& value) {
   if (const auto* text = std::get_if<std::string>(&value)) return std::strtod(text->c_str(), nullptr);
   if (const auto* whole = std::get_if<std::int64_t>(&value)) return static_cast<double>(*whole);
