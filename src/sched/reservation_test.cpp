@@ -152,6 +152,25 @@ TEST(Reserved, a_magnetic_one_draws_the_jobs_of_its_users) {
   EXPECT_FALSE(w.view.pending.find(array.v));
 }
 
+TEST(Reserved, a_job_that_is_too_wide_for_the_magnet_runs_beside_it) {
+  World w = four_nodes();
+  w.reserve("magnet", "n4", 0, kHour).flags = flag::magnetic;
+  const JobId wide = w.submit(job().nodes(2).of(1000));
+  w.step();
+  EXPECT_EQ(where(w, wide), "n[1-2]");
+}
+
+TEST(Reserved, who_waits_inside_keeps_no_job_of_the_same_size_waiting_outside) {
+  World w = four_nodes();
+  w.view.settings.backfill = false;
+  w.reserve("small", "n4", 0, kHour);
+  w.submit(job().exclusive().of(1000).within("small"));
+  const JobId inside = w.submit(job().exclusive().of(1000).within("small")), outside = w.submit(job().exclusive().of(1000));
+  w.step();
+  EXPECT_EQ(where(w, inside), "waits");
+  EXPECT_EQ(where(w, outside), "n1");
+}
+
 TEST(Reserved, one_of_several_is_enough) {
   World w = four_nodes();
   w.reserve("later", "n1", 600, kHour);

@@ -76,10 +76,7 @@ ReservationAccess Reservations::access(const Claim& claim, TimeS from, TimeS unt
   out.nodes = Bitmap(cluster_.size());
   out.nodes.set_all();
   std::vector<ReservationIndex> having_say;
-  if (claim.own != kNoReservation) {
-    stay_inside(claim, from, out);
-    having_say.push_back(claim.own);
-  }
+  if (claim.own != kNoReservation) stay_inside(claim, from, out);
   const Shape& shape = *claim.shape;
   const PartitionInfo& partition = cluster_.partitions()[shape.partition];
   std::shared_ptr<std::vector<Word>> barred;
@@ -114,25 +111,23 @@ ReservationAccess Reservations::access(const Claim& claim, TimeS from, TimeS unt
   if (barred) out.barred = std::move(barred);
   if (claim.own != kNoReservation && out.closed == ReservationAccess::Closed::no && out.overlap && out.nodes.none())
     out.closed = ReservationAccess::Closed::maintenance;
-  if (!having_say.empty()) out.key = key_of(out, having_say);
+  if (claim.own == kNoReservation && having_say.empty()) return out;
+  const auto next_key = static_cast<std::uint32_t>(keys_.size() + 1);
+  out.key = keys_.try_emplace({claim.own, std::move(having_say), out.closed}, next_key).first->second;
   return out;
 }
 
-std::uint32_t Reservations::key_of(const ReservationAccess& access, const std::vector<ReservationIndex>& having_say) {
-  const std::pair wanted(having_say, access.closed);
-  const auto found = std::ranges::find(keys_, wanted);
-  const auto place = static_cast<std::uint32_t>(found - keys_.begin());
-  if (found == keys_.end()) keys_.push_back(wanted);
-  return place + 1;
-}
-
-TimeS Reservations::node_open(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s) const {
+TimeS Reservations::node_open(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s) {
+  if (by_node_.empty()) {
+    by_node_.resize(cluster_.size());
+    for (ReservationIndex i = 0; i < all_.size(); ++i)
+      all_[i].nodes.for_each([&](std::size_t each) { by_node_[each].push_back(i); });
+  }
   for (bool moved = true; moved;) {
     moved = false;
-    for (ReservationIndex i = 0; i < all_.size(); ++i) {
+    for (const ReservationIndex i : by_node_[node]) {
       const Reserved& other = all_[i];
-      if (!other.nodes.test(node) || !other.period.meets(from, from + duration_s) || !concerns(claim, i)) continue;
-      if (!whole_for(claim, other)) continue;
+      if (!other.period.meets(from, from + duration_s) || !concerns(claim, i) || !whole_for(claim, other)) continue;
       from = other.period.end;
       moved = true;
     }

@@ -4,8 +4,10 @@
 // its cores and its times. Source: slurm 22.05 src/slurmctld/reservation.c job_test_resv().
 #pragma once
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -58,7 +60,7 @@ class Reservations {
   bool concerns(const Claim& claim, ReservationIndex index) const;
   ReservationAccess access(const Claim& claim, TimeS from, TimeS until);
   /// From when on, not before `from`, no reservation bars the node to the job for that long.
-  TimeS node_open(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s) const;
+  TimeS node_open(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s);
   /// The first end of a reservation after that time; kNever (sched/profile.hpp) when there is none.
   TimeS next_end(TimeS after) const;
   /// How many of a license those that are not the job's own keep, at some moment of that time.
@@ -73,12 +75,13 @@ class Reservations {
     std::vector<std::pair<std::string, std::uint32_t>> licenses;
   };
   bool whole_for(const Claim& claim, const Reserved& reserved) const;
-  std::uint32_t key_of(const ReservationAccess& access, const std::vector<ReservationIndex>& having_say);
   void stay_inside(const Claim& claim, TimeS from, ReservationAccess& access);
 
   const Cluster& cluster_;
   std::vector<Reserved> all_;
-  std::vector<std::pair<std::vector<ReservationIndex>, ReservationAccess::Closed>> keys_;  // key - 1 is the place
+  std::vector<std::vector<ReservationIndex>> by_node_;  // once node_open() was asked
+  /// By the job's own, the others that have a say, and what came of it.
+  std::map<std::tuple<ReservationIndex, std::vector<ReservationIndex>, ReservationAccess::Closed>, std::uint32_t> keys_;
 };
 
 }  // namespace flurm::sched
