@@ -2,6 +2,7 @@
 // a few jobs at every change.
 #include <benchmark/benchmark.h>
 
+#include "fmt/format.h"
 #include "sched/plan.hpp"
 #include "sched/world.hpp"
 
@@ -41,6 +42,22 @@ void queue(World& w, int jobs, int shapes) {
   }
 }
 
+/// A second after the pass before, so that backfill searches anew.
+void pass_after_pass(benchmark::State& state, World& w) {
+  Planner planner;
+  w.apply(planner.plan(w.view, w.limits, w.now));
+  for (auto _ : state) {
+    w.now = w.now + 1;
+    w.apply(planner.plan(w.view, w.limits, w.now));
+  }
+}
+
+void one_pass(benchmark::State& state, const World& w) {
+  std::size_t starts = 0;
+  for (auto _ : state) starts = w.plan().starts.size();
+  state.counters["starts"] = static_cast<double>(starts);
+}
+
 void full_cluster(benchmark::State& state) {
   const auto nodes = static_cast<int>(state.range(0)), jobs = static_cast<int>(state.range(1));
   World w = make_cluster(nodes);
@@ -69,9 +86,7 @@ void start_a_few(benchmark::State& state) {
     return running.size() < 4;
   });
   for (JobId id : running) w.finish(id);
-  std::size_t starts = 0;
-  for (auto _ : state) starts = w.plan().starts.size();
-  state.counters["starts"] = static_cast<double>(starts);
+  one_pass(state, w);
 }
 BENCHMARK(start_a_few)->Unit(benchmark::kMillisecond);
 
@@ -236,14 +251,117 @@ void wide_jobs(benchmark::State& state) {
   fill(w, kNodes);
   for (std::uint32_t i = 0; i < 1000; ++i)
     w.submit(job().nodes(1 + i * 37 % static_cast<std::uint32_t>(state.range(0))).exclusive().minutes(10 + i % 100));
+  pass_after_pass(state, w);
+}
+BENCHMARK(wide_jobs)->ArgName("nodes")->Arg(16)->Arg(256)->Iterations(3)->Unit(benchmark::kMillisecond);
+
+/// Nodes with four gpus each.
+World gpu_cluster(int nodes) {
+  World w = make_cluster(nodes);
+  w.view.settings.gres_types = "gpu";
+  for (int i = 1; i <= nodes; ++i)
+    w.change_node("n" + std::to_string(i), [](model::Node& node) {
+      node.config.gres = "gpu:a100:4";
+      for (const char* cores : {"0-3", "4-7"}) node.gres_reported.push_back({"gpu", "a100", 2, gres_flag::has_file, cores, ""});
+    });
+  return w;
+}
+
+test::JobSpec with_gpus(test::JobSpec spec, std::uint32_t each) {
+  spec.request.tres_per_node = "gres:gpu:" + std::to_string(each);
+  return spec;
+}
+
+/// All gpus are taken and most cores free. Jobs wait for one to sixteen gpus.
+void wait_for_gpus(benchmark::State& state) {
+  constexpr std::uint32_t kNodes = 2000;
+  World w = gpu_cluster(kNodes);
+  for (std::uint32_t i = 0; i < 2 * kNodes; ++i) w.submit(with_gpus(job().cpus_per_task(2).minutes(60 + i * 7 % 1400), 2));
+  w.step();
+  for (std::uint32_t i = 0; i < 1000; ++i) {
+    test::JobSpec spec = job().cpus_per_task(2).minutes(10 + i * 13 % 600);
+    if (i % 5 == 4)
+      spec.request.tres_per_job = "gres:gpu:16";
+    else
+      spec = with_gpus(std::move(spec).nodes(i % 5 == 3 ? 2 : 1), i % 5 == 3 ? 4 : 1U << i % 5);
+    w.submit(std::move(spec));
+  }
+  pass_after_pass(state, w);
+}
+BENCHMARK(wait_for_gpus)->Iterations(3)->Unit(benchmark::kMillisecond);
+
+void start_on_gpus(benchmark::State& state) {
+  World w = gpu_cluster(3000);
+  w.submit(with_gpus(job().cpus_per_task(2).tasks_of_array("1-6000"), 2));
+  one_pass(state, w);
+}
+BENCHMARK(start_on_gpus)->Iterations(1)->Unit(benchmark::kMillisecond);
+
+/// OverSubscribe=FORCE:2, and tasks for both rows.
+void start_in_rows(benchmark::State& state) {
+  World w;
+  w.nodes(range(3000), 2, 4, 2);
+  w.partition("debug", range(3000)).max_share = 2 | model::kShareForce;
+  w.submit(job().tasks(8).tasks_of_array("1-12000"));
+  one_pass(state, w);
+}
+BENCHMARK(start_in_rows)->Iterations(1)->Unit(benchmark::kMillisecond);
+
+/// Heterogeneous jobs of two components.
+void start_components(benchmark::State& state) {
+  World w = make_cluster(5000);
+  for (int i = 0; i < 1500; ++i) {
+    const std::vector<JobId> ids{w.submit(job().tasks(2)), w.submit(job().tasks(4))};
+    for (std::uint32_t offset = 0; offset < ids.size(); ++offset) {
+      auto component = std::make_shared<model::Job>(*w.view.pending.find(ids[offset].v));
+      component->het = model::HetPart{offset, ids};
+      w.view.pending.set(ids[offset].v, std::move(component));
+    }
+  }
+  one_pass(state, w);
+}
+BENCHMARK(start_components)->Iterations(1)->Unit(benchmark::kMillisecond);
+
+/// A full cluster, and for each node a job that names it, as for a check of health.
+void one_for_each_node(benchmark::State& state) {
+  constexpr int kNodes = 5000;
+  World w = make_cluster(kNodes);
+  fill(w, kNodes);
+  for (int i = 1; i <= kNodes; ++i) w.submit(job().cpus_per_task(8).on("n" + std::to_string(i)));
+  pass_after_pass(state, w);
+}
+BENCHMARK(one_for_each_node)->Iterations(3)->Unit(benchmark::kMillisecond);
+
+/// Jobs of days, 300 reservations of ten nodes in the next days, and then a maintenance of all.
+void among_reservations(benchmark::State& state) {
+  constexpr int kNodes = 3000;
+  constexpr std::int64_t kHour = 3600;
+  World w = make_cluster(kNodes);
+  fill(w, kNodes);
+  for (int i = 0; i < 300; ++i)
+    w.reserve(fmt::format("r{}", i), fmt::format("n[{}-{}]", 10 * i + 1, 10 * i + 10), (12 + i * 7 % 60) * kHour, 4 * kHour);
+  w.reserve("all", range(kNodes), 96 * kHour, 8 * kHour).flags = model::resv_flag::maint | model::resv_flag::all_nodes;
+  for (std::uint32_t i = 0; i < 1000; ++i) w.submit(job().tasks(1 + i % 32).minutes(1440 + i * 37 % 2880));
+  pass_after_pass(state, w);
+}
+BENCHMARK(among_reservations)->Iterations(3)->Unit(benchmark::kMillisecond);
+
+/// after_one_change, where the change is that a node has been switched off or on.
+void after_power_change(benchmark::State& state) {
+  constexpr int kNodes = 5000;
+  World w = make_cluster(kNodes);
+  w.view.settings.power.enabled = true;
+  fill(w, kNodes);
+  w.add_node("spare", 2, 4, 2).power.managed = true;
+  queue(w, 100'000, 1000);
   Planner planner;
-  w.apply(planner.plan(w.view, w.limits, w.now));
+  for (int i = 0; i < 2; ++i) w.apply(planner.plan(w.view, w.limits, w.now));
   for (auto _ : state) {
-    w.now = w.now + 1;
+    w.change_node("spare", [](model::Node& node) { node.flags ^= model::node_flag::powered_down; });
     w.apply(planner.plan(w.view, w.limits, w.now));
   }
 }
-BENCHMARK(wide_jobs)->ArgName("nodes")->Arg(16)->Arg(256)->Iterations(3)->Unit(benchmark::kMillisecond);
+BENCHMARK(after_power_change)->Iterations(10)->Unit(benchmark::kMillisecond);
 
 /// Half of the cores are free, and a job waits for the whole cluster.
 World draining_cluster() {
@@ -260,12 +378,7 @@ World draining_cluster() {
 void behind_the_widest(benchmark::State& state) {
   World w = draining_cluster();
   for (std::uint32_t i = 0; i < 1000; ++i) w.submit(job().tasks(1 + i % 8).minutes(800 + i));
-  Planner planner;
-  w.apply(planner.plan(w.view, w.limits, w.now));
-  for (auto _ : state) {
-    w.now = w.now + 1;
-    w.apply(planner.plan(w.view, w.limits, w.now));
-  }
+  pass_after_pass(state, w);
 }
 BENCHMARK(behind_the_widest)->Iterations(3)->Unit(benchmark::kMillisecond);
 
@@ -273,9 +386,7 @@ BENCHMARK(behind_the_widest)->Iterations(3)->Unit(benchmark::kMillisecond);
 void past_the_widest(benchmark::State& state) {
   World w = draining_cluster();
   w.submit(job().minutes(30).tasks_of_array("1-10000"));
-  std::size_t starts = 0;
-  for (auto _ : state) starts = w.plan().starts.size();
-  state.counters["starts"] = static_cast<double>(starts);
+  one_pass(state, w);
 }
 BENCHMARK(past_the_widest)->Iterations(1)->Unit(benchmark::kMillisecond);
 
@@ -295,9 +406,7 @@ BENCHMARK(closed_partition)->ArgName("jobs")->Arg(10000)->Arg(100000)->Iteration
 void start_array(benchmark::State& state) {
   World w = make_cluster(static_cast<int>(state.range(0)));
   w.submit(job().tasks_of_array("0-99999"));
-  std::size_t starts = 0;
-  for (auto _ : state) starts = w.plan().starts.size();
-  state.counters["starts"] = static_cast<double>(starts);
+  one_pass(state, w);
 }
 BENCHMARK(start_array)->ArgName("nodes")->Arg(8)->Arg(1000)->Arg(10000)->Unit(benchmark::kMillisecond);
 

@@ -19,6 +19,7 @@ NodeNeed least_need(const Demand& d, const NodeInfo& node) {
   if (d.whole_node) need.cores = 1;  // idle nodes have them all
   if (d.counts_memory) need.memory_mib = d.memory_per_cpu ? d.memory_mib * cpus : d.memory_mib;
   need.idle = d.whole_node || d.idle_nodes_only || d.sharing == Sharing::exclusive;
+  for (const model::GresRequest& wish : d.gres) need.gres.push_back(least_of(wish));
   return need;
 }
 
@@ -130,6 +131,14 @@ TimeS Backfill::ready_at(const Claim& claim, NodeIndex node, const NodeNeed& nee
   return ready;
 }
 
+TimeS Backfill::required_ready_at(const Claim& claim, TimeS from, std::int64_t duration_s) const {
+  claim.shape->required.for_each([&](std::size_t i) {
+    const auto node = static_cast<NodeIndex>(i);
+    if (from < kNever) from = ready_at(claim, node, needs_[cluster_.node(node).kind], from, duration_s);
+  });
+  return from;
+}
+
 std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t duration_s, bool now_only) {
   const Shape& shape = *claim.shape;
   const std::uint32_t user = claim.request->user_id;
@@ -138,11 +147,12 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
   allowed_ &= usable_;
   if (claim.without) allowed_.and_not(*claim.without);
   if (d.max_nodes < d.min_nodes || allowed_.count() < d.min_nodes || d.min_nodes == 0) return std::nullopt;
+  if (shape.required.size() != 0 && !shape.required.subset_of(allowed_)) return std::nullopt;
   const std::uint32_t warning = std::uint32_t{claim.request->warn_flags} << 16 | claim.request->warn_time;
   const SearchKey key{&shape, duration_s, claim.own, reservations_.empty() ? 0 : warning};
-  const bool same_for_all = !d.same_user_only && !usage_.has_owner() && !claim.without;
+  const bool for_any_user = !d.same_user_only && !usage_.has_owner(), same_for_all = for_any_user && !claim.without;
   TimeS from = now_;
-  if (const auto before = searched_.find(key); before != searched_.end() && same_for_all) from = before->second;
+  if (const auto before = searched_.find(key); before != searched_.end() && for_any_user) from = before->second;
   const bool last_was_taken = std::exchange(found_in_, profile_.version()) != profile_.version();
   if (last_was_taken) found_.clear();
   const bool repeats = same_for_all && reservations_.empty() && !now_only;
@@ -170,10 +180,14 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
         continue;
       }
     }
+    const bool may_share = d.sharing == Sharing::row && from == now_;
+    if (const TimeS least = may_share ? from : required_ready_at(claim, from, duration_s); least > from) {
+      from = least;
+      continue;
+    }
     fit_.clear_all();
     window_.move(from, from + duration_s);
     FirstReady first(d, first_ready_);
-    const bool may_share = d.sharing == Sharing::row && from == now_;
     const auto latest = [&] { return may_share ? kNever : std::max(from, first.enough_at() - 1); };
     for_each_until(allowed_, not_before, latest, [&](std::size_t i) {
       if (claim.own != kNoReservation && !access.nodes.test(i)) return;

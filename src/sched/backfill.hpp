@@ -64,6 +64,8 @@ class Backfill {
   };
 
   TimeS ready_at(const Claim& claim, NodeIndex node, const NodeNeed& need, TimeS from, std::int64_t duration_s) const;
+  /// Before that time one of the nodes that the job names has no room.
+  TimeS required_ready_at(const Claim& claim, TimeS from, std::int64_t duration_s) const;
   /// In the window.
   bool has_room(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s);
   /// At the time of the last search, which had the same key: only nodes that have changed since may be others.

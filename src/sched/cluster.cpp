@@ -45,12 +45,15 @@ void for_each_item(std::string_view list, F f) {
 /// Where some nodes are not on, weights become places in the order by wake_cost() and weight.
 void weigh_power(const View& view, std::vector<NodeInfo>& nodes) {
   if (!view.settings.power.enabled) return;
-  const auto key = [&](const NodeInfo& info) { return std::pair(wake_cost(*view.nodes.find(info.id)), info.weight); };
   std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint32_t> places;
-  for (const NodeInfo& info : nodes) places[key(info)] = 0;
+  std::vector<const std::uint32_t*> place_of;
+  for (const NodeInfo& info : nodes) {
+    const model::Node& node = *view.nodes.find(info.id);
+    place_of.push_back(&places[{wake_cost(node), node.config.weight}]);
+  }
   std::uint32_t next = 0;
   for (auto& each : places) each.second = ++next;
-  for (NodeInfo& info : nodes) info.weight = places[key(info)];
+  for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i].weight = *place_of[i];
 }
 
 }  // namespace
@@ -63,8 +66,7 @@ std::uint32_t wake_cost(const model::Node& node) {
 
 Cluster::Cluster(const View& view) : spec_cores_first_(view.settings.spec_cores_first) {
   add_nodes(view);
-  weigh_power(view, nodes_);
-  compare_neighbours();
+  weigh(view);
   add_features(view);
   add_partitions(view);
   const model::PreemptRule& preempt = view.settings.preempt;
@@ -123,16 +125,24 @@ void Cluster::add_nodes(const View& view) {
     const NodeInfo& node = nodes_[i];
     if (models.insert({node.kind, node.threads, node.cpus, node.real_memory_mib, node.tmp_disk_mib}).second) models_.push_back(i);
   }
+  find_twins(sorted);
 }
 
-void Cluster::compare_neighbours() {
+void Cluster::weigh(const View& view) {
+  weigh_power(view, nodes_);
   weight_changes_ = Bitmap(size());
+  for (NodeIndex i = 1; i < size(); ++i)
+    if (nodes_[i].weight != nodes_[i - 1].weight) weight_changes_.set(i);
+}
+
+void Cluster::find_twins(const std::vector<const model::Node*>& nodes) {
   for (NodeIndex i = 1; i < size(); ++i) {
     const NodeInfo& before = nodes_[i - 1];
     NodeInfo& node = nodes_[i];
-    if (node.weight != before.weight) weight_changes_.set(i);
     const bool same = node.kind == before.kind && node.threads == before.threads && node.cpus == before.cpus &&
-                      node.memory_mib == before.memory_mib && std::ranges::equal(cores(i), cores(i - 1));
+                      node.memory_mib == before.memory_mib && std::ranges::equal(cores(i), cores(i - 1)) &&
+                      nodes[i]->config.gres == nodes[i - 1]->config.gres &&
+                      nodes[i]->gres_reported == nodes[i - 1]->gres_reported;
     node.twin = same ? before.twin : i;
   }
 }

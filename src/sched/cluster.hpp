@@ -33,7 +33,7 @@ struct NodeInfo {
   bool usable = false;
   std::vector<model::GresPool> gres;
   std::uint32_t kind = 0;  // nodes of one kind have the same sockets, cores, and CPUs per core
-  NodeIndex twin = 0;      // the first of the nodes in a row that offer the same CPUs and memory when they are idle
+  NodeIndex twin = 0;      // the first of the nodes in a row that offer the same when they are idle
 
   std::uint32_t core_count() const { return std::uint32_t{sockets} * cores; }
 };
@@ -56,6 +56,8 @@ struct PartitionInfo {
 class Cluster {
  public:
   explicit Cluster(const View& view);
+  /// Of the same nodes, some of which have another wake_cost().
+  void weigh(const View& view);
 
   std::size_t size() const { return nodes_.size(); }
   std::size_t words() const { return words_; }  // per node, in every core array
@@ -100,7 +102,7 @@ class Cluster {
 
  private:
   void add_nodes(const View& view);
-  void compare_neighbours();
+  void find_twins(const std::vector<const model::Node*>& nodes);
   void add_features(const View& view);
   void add_partitions(const View& view);
   void keep_system_cores(NodeIndex index, const model::NodeConfig& config);

@@ -1,5 +1,6 @@
 // sched/demand.hpp — what a job asks of one partition, as plain numbers with all defaults filled in.
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -71,6 +72,11 @@ struct Demand {
   bool counts_memory = true;
   bool block_cores = false;  // cores of one socket before those of the next
 };
+
+/// A node that offers anything to the job has all the generic resources that the job wants in all.
+inline bool any_node_has_gres(const Demand& demand) {
+  return std::ranges::all_of(demand.gres, [](const model::GresRequest& wish) { return wish.per_job <= 1; });
+}
 
 /// Stands for the MCS label of a job that keeps its nodes apart; 0: it does not.
 std::uint64_t label_number(const model::JobRequest& request, model::McsSelect select);

@@ -300,7 +300,34 @@ class CoreLimit {
   bool has_cpus_each_ = false;
 };
 
+/// Of a device that has so many shares, or is one.
+std::uint64_t free_on(std::uint32_t device, std::uint64_t shares, const GresPool& pool, const NodeUse& use) {
+  for (const model::GresShare& share : use.gres) {
+    if (!model::has_device(share.devices, device) || share.count == model::kNeverUsedUp || share.name != pool.name) continue;
+    shares -= std::min(shares, pool.shared ? share.count / model::device_count(share.devices) : 1);
+  }
+  return shares;
+}
+
 }  // namespace
+
+bool has_free(const GresNeed& need, const NodeInfo& node, const NodeUse& use) {
+  const auto pool = std::ranges::find(node.gres, need.name, &GresPool::name);
+  if (pool == node.gres.end()) return false;
+  if (pool->devices == 0) {
+    std::uint64_t left = pool->count;
+    for (const model::GresShare& share : use.gres)
+      if (share.name == need.name) left -= std::min(left, share.used_up());
+    return left >= need.count;
+  }
+  std::uint64_t free = 0;
+  for (const GresGroup& group : pool->groups) {
+    if (!need.type.empty() && group.type != need.type) continue;
+    for (std::uint32_t device = group.first; device < group.first + group.devices && free < need.count; ++device)
+      free += free_on(device, pool->shared ? group.count : 1, *pool, use);
+  }
+  return free >= need.count;
+}
 
 std::vector<GresRoom> gres_rooms(const Demand& d, const NodeInfo& node, const NodeUse& use, Near near, Cores free) {
   std::vector<GresRoom> rooms;
@@ -315,7 +342,7 @@ std::vector<GresRoom> gres_rooms(const Demand& d, const NodeInfo& node, const No
     else
       count_types(use, std::max({wish.per_node, wish.per_socket, wish.per_task, std::uint64_t{1}}), room);
     keep_to_sockets(node, near, free, room);
-    if (room.total < std::max(wish.per_node, wish.per_task) || room.total == 0) return {};
+    if (room.total < least_of(wish).count) return {};
     if (!limit(d, node, use, near, free, room)) return {};
     rooms.push_back(std::move(room));
   }

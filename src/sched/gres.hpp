@@ -4,7 +4,9 @@
 // A device may lie near some sockets. Where it can, a job gets cores there; with --gres-flags=enforce-binding it must.
 // Source: slurm 22.05 select/cons_tres gres_sched.c, select/cons_common gres_select_filter.c.
 #pragma once
+#include <algorithm>
 #include <cstdint>
+#include <string_view>
 #include <vector>
 
 #include "model/gres.hpp"
@@ -25,6 +27,18 @@ struct GresRoom {
   std::vector<Word> any_devices;  // masks of free devices
   std::vector<std::vector<Word>> socket_devices;
 };
+
+/// The least of one wish that a job needs on a node, whichever nodes it gets. The texts are the wish's.
+struct GresNeed {
+  std::string_view name, type;
+  std::uint64_t count = 0;
+  auto operator<=>(const GresNeed&) const = default;
+};
+inline GresNeed least_of(const model::GresRequest& wish) {
+  return {wish.name, wish.type, std::max({wish.per_node, wish.per_task, std::uint64_t{1}})};
+}
+/// So many are free by their numbers alone, without which gres_rooms() finds none. It takes no memory.
+bool has_free(const GresNeed& need, const NodeInfo& node, const NodeUse& use);
 
 /// Whether cores must lie near devices, should, or need not.
 enum class Near : std::uint8_t { must, should, need_not };

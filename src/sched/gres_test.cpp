@@ -166,5 +166,19 @@ TEST_F(Gres, what_is_only_counted_does_not_move_cores) {
   EXPECT_EQ(place(with(job().tasks(4).nodes(1, 1).on("n2"), "gres:net:1")), "n2 0-1,4-5 net(CNT:1)");
 }
 
+/// Nodes have free cores all the time, and thousands of other jobs end before a gpu is free.
+TEST_F(Gres, the_last_of_many_jobs_is_planned_for_the_second_in_which_a_device_is_free) {
+  w.nodes("c[1-400]", 1, 8, 1);
+  w.view.partitions.clear();
+  w.partition("debug", "n[1-3],c[1-400]");
+  for (int i = 0; i < 3; ++i) w.submit(with(job().minutes(500), "gres:gpu:4"));
+  for (std::uint32_t i = 1; i <= 400; ++i) w.submit(job().on("c" + std::to_string(i)).minutes(i));
+  ASSERT_EQ(w.step().starts.size(), 403U);
+  JobId last;
+  for (std::uint32_t i = 0; i < 30; ++i) last = w.submit(with(job().minutes(100).memory(10 + i), "gres:gpu:4"));
+  w.step();
+  EXPECT_EQ(w.view.pending.find(last.v)->start_time - w.now, (500 + 9 * 100) * 60);
+}
+
 }  // namespace
 }  // namespace flurm::sched

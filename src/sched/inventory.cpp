@@ -27,10 +27,10 @@ TimeS expected_end(TimeS soft, TimeS hard, TimeS now) {
   return soft > now ? std::min(soft, hard) : hard;
 }
 
-/// All of a node that Cluster is made of.
+/// All of a node that Cluster is made of, but for its weight. One that sleeps loses the features it was booted with.
 bool same_hardware(const model::Node& a, const model::Node& b) {
   return a.removed == b.removed && a.features_active == b.features_active && a.config == b.config &&
-         a.gres_reported == b.gres_reported && wake_cost(a) == wake_cost(b);
+         a.gres_reported == b.gres_reported && (a.features_active.empty() || a.asleep() == b.asleep());
 }
 
 }  // namespace
@@ -106,12 +106,13 @@ Usage& Inventory::lend_usage() {
 /// Compares nodes by identity first; a node in use changes with every job, but seldom what it is.
 bool Inventory::same_cluster(const View& view) {
   if (view.partitions != last_.partitions || view.settings != last_.settings) return false;
-  bool same = true;
+  bool same = true, same_weights = true;
   PersistentMap<model::Node>::diff(last_.nodes, view.nodes, [&](std::uint64_t, const auto& before, const auto& after) {
     if (!before || !after || !same_hardware(*before, *after)) {
       same = false;
       return;
     }
+    same_weights = same_weights && wake_cost(*before) == wake_cost(*after);
     if (const NodeIndex node = cluster_->index_of(after->id); node != kNoNode && after->usable() != usable_.test(node)) {
       ++version_;
       if (after->usable())
@@ -120,6 +121,10 @@ bool Inventory::same_cluster(const View& view) {
         usable_.clear(node);
     }
   });
+  if (same && !same_weights) {
+    ++version_;
+    cluster_->weigh(view);
+  }
   return same;
 }
 
@@ -128,7 +133,7 @@ void Inventory::rebuild(const View& view) {
   last_.active = {};
   held_.clear();
   running_tasks_.clear();
-  cluster_ = std::make_unique<const Cluster>(view);
+  cluster_ = std::make_unique<Cluster>(view);
   usable_ = cluster_->usable();
   usage_ = std::make_unique<Usage>(*cluster_);
   lent_.reset();

@@ -101,7 +101,7 @@ class Inventory {
 
   View last_;
   std::uint64_t version_ = 0;
-  std::unique_ptr<const Cluster> cluster_;
+  std::unique_ptr<Cluster> cluster_;
   Bitmap usable_;
   std::unique_ptr<Usage> usage_, lent_;
   Bitmap recounted_;  // since lend_usage()

@@ -9,8 +9,14 @@ namespace flurm::sched {
 bool one_node_may_do(const Demand& d) {
   const bool tasks_fit_one = d.tasks_per_node == 0 || d.tasks <= d.tasks_per_node;
   const bool by_runs = !d.spread && !d.least_loaded && !d.from_end && !d.contiguous;
-  return d.min_nodes == 1 && d.wanted_nodes <= 1 && d.min_cpus != 0 && tasks_fit_one && by_runs && d.gres.empty() &&
-         d.unit != Unit::node && d.sharing != Sharing::row;
+  return d.min_nodes == 1 && d.wanted_nodes <= 1 && d.min_cpus != 0 && tasks_fit_one && by_runs &&
+         d.unit != Unit::node && any_node_has_gres(d);
+}
+
+bool OneNodeOffers::any_among(const Bitmap& nodes) const {
+  for (std::size_t word = 0; word < sums_.size(); ++word)
+    if ((nodes.words()[word] & sums_[word].offering) != 0) return true;
+  return false;
 }
 
 OneNodeOffers::OneNodeOffers(const Cluster& cluster, std::uint32_t cpus_wanted)

@@ -39,6 +39,8 @@ class OneNodeOffers {
     }
     return choose_known(nodes);
   }
+  /// After choose(): one of these nodes offers something.
+  bool any_among(const Bitmap& nodes) const;
 
  private:
   struct Sum {

@@ -21,13 +21,21 @@ World make_world_of_rows() {
     const auto threads = *rc::gen::element<std::uint16_t>(1, 2);
     const auto weight = *rc::gen::element<std::uint32_t>(1, 1, 5);
     const auto memory = *rc::gen::element<std::uint64_t>(8000, 8000, 1000);
+    const int gpus = pick(0, 3);  // 1: anywhere; 2: near the first and the last core
     for (int left = *rc::gen::element(1, 2, 3, 20, 63, 64, 130); left > 0; --left) {
       model::Node& added = w.add_node("n" + std::to_string(next++), sockets, cores, threads);
       added.config.weight = weight;
       added.config.real_memory = memory;
+      if (gpus == 0) continue;
+      added.config.gres = "gpu:4";
+      for (const int core : {0, sockets * cores - 1})
+        added.gres_reported.push_back(
+            {"gpu", "", 2, model::gres_flag::has_file, gpus == 2 ? std::to_string(core) : "", ""});
     }
   }
   model::Partition& all = w.partition("debug", "n[1-" + std::to_string(next - 1) + "]");
+  w.view.settings.gres_types = "gpu";
+  if (pick(0, 4) == 0) all.max_share = 2 | model::kShareForce;
   if (pick(0, 6) == 0) all.max_cpus_per_node = 3;
   w.view.settings.cr_type = *rc::gen::element<std::uint16_t>(0x14, 0x14, 0x11, 0x12, 0x4);
   return w;
@@ -41,6 +49,9 @@ model::JobRequest make_small_request() {
   if (pick(0, 6) == 0) spec = JobSpec(spec).per_node(pick<std::uint16_t>(1, 5));
   if (pick(0, 3) == 0) spec = JobSpec(spec).memory(*rc::gen::element<std::uint64_t>(0, 500, 4000));
   if (pick(0, 4) == 0) spec.request.shared = *rc::gen::element<std::uint16_t>(0, 2);
+  if (pick(0, 2) == 0)
+    (pick(0, 3) == 0 ? spec.request.tres_per_job : spec.request.tres_per_node) =
+        "gres:gpu:" + std::to_string(pick(1, 4));
   return spec.request;
 }
 

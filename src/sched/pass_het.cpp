@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "sched/pass.hpp"
+#include "sched/topology.hpp"
 
 namespace flurm::sched {
 
@@ -37,11 +38,14 @@ void Pass::start_together(const QueueEntry& first) {
   const auto tell_all = [&](JobReason reason) {
     for (const Component& component : *components) answer(component.front()->job, reason);
   };
-  Usage trial = usage_;
+  // Components are on different nodes: only rows and blocks make one a matter of the next.
+  const auto has_units = [](const PartitionInfo& partition) { return partition.topology->has_units(); };
+  std::optional<Usage> trial;
+  if (usage_.counts_partitions() || std::ranges::any_of(cluster_.partitions(), has_units)) trial = usage_;
   Bitmap taken(cluster_.size());
   LicensePool licenses = licenses_;
   std::vector<std::pair<const QueueEntry*, Holding>> places;
-  std::optional<Preemption> preemption = preemption_;  // kept if it lets all of them in
+  std::optional<Preemption> preemption;  // a copy once it is needed, kept if it lets all of them in
   std::vector<Preempted> preempted;
   bool at_once = true;
   for (const Component& component : *components) {
@@ -67,10 +71,12 @@ void Pass::start_together(const QueueEntry& first) {
       nodes.and_not(taken);
       Holding holding;
       placer_.bar(access.barred.get());
-      const Outcome outcome = placer_.place(bootable(*entry), job_of(*entry).request->user_id, trial, nodes, holding);
+      const Outcome outcome =
+          placer_.place(bootable(*entry), job_of(*entry).request->user_id, trial ? *trial : usage_, nodes, holding);
       placer_.bar(nullptr);
       never = never && outcome == Outcome::never && taken.none();
-      if (outcome == Outcome::busy && preemption) {
+      if (outcome == Outcome::busy && preemption_) {
+        if (!preemption) preemption.emplace(*preemption_);
         auto way = preemption->find(*entry, job_of(*entry), [&](const Usage& usage, Holding& place) {
           return fits_beside(*entry, bootable(*entry), access, usage, nodes, place);
         });
@@ -82,7 +88,7 @@ void Pass::start_together(const QueueEntry& first) {
       } else if (outcome != Outcome::placed) {
         continue;
       }
-      trial.add(holding);
+      if (trial) trial->add(holding);
       for (const Share& share : holding.shares) taken.set(share.node);
       licenses.take(entry->shape->licenses);
       places.emplace_back(entry, std::move(holding));
@@ -135,7 +141,7 @@ void Pass::plan_together(const QueueEntry& first, Backfill& slots) {
       ++searches_;
       ++plan_.backfill.tried;
       Claim claim = claim_of(*entry, bootable(*entry));
-      claim.without = &taken;
+      if (taken.any()) claim.without = &taken;
       auto slot = slots.find(claim, duration, false);
       if (!slot || (best && best->start <= slot->start)) continue;
       best = std::move(slot);

@@ -34,6 +34,15 @@ void keep_fit_nodes(Shape& shape, const Cluster& cluster) {
   if (shape.nodes.any()) shape.lack = Lack::nothing;
 }
 
+/// It gets the nodes that it names or none at all, so that no other needs a look.
+bool has_named_nodes_alone(const Shape& shape) {
+  const Demand& d = shape.demand;
+  if (shape.required.size() == 0 || !shape.required.subset_of(shape.nodes) || !shape.counted.empty() || d.whole_units)
+    return false;
+  const bool one_task = d.wanted_nodes <= 1 && d.min_nodes <= 1 && d.tasks <= 1 && d.min_cpus <= d.cpus_per_task;
+  return shape.required.any() && (shape.required.count() >= d.max_nodes || (one_task && any_node_has_gres(d)));
+}
+
 /// MaxCPUsPerSocket: leaves as many free cores as the partition, whose jobs hold `busy` (may be null), may still have.
 void limit_sockets(std::uint32_t cpus_max, const NodeInfo& node, const Word* busy, Cores free) {
   for (std::uint32_t first = 0; first < node.core_count(); first += node.cores) {
@@ -149,6 +158,7 @@ Result<Shape> shape_with(const model::JobRequest& request, const std::string& fe
     shape.counted_apart = constraint.counted_apart();
   }
   keep_fit_nodes(shape, cluster);
+  if (has_named_nodes_alone(shape)) shape.nodes = shape.required;
   FLURM_TRY(shape.licenses, parse_licenses(request.licenses));
   return shape;
 }
@@ -180,7 +190,7 @@ Placer::Placer(const Cluster& cluster)
 
 void Placer::watch(const Usage& usage) {
   watched_ = &usage;
-  kept_.demand = nullptr;
+  for (Kept& kept : kept_) kept.demand = nullptr;
   kept_for_one_.clear();
 }
 
@@ -296,6 +306,8 @@ bool Placer::is_unfit(const Attempt& a, NodeIndex node) const {
   const bool foreign = (d.same_user_only && use.only_user != a.user) || (use.user != kNoVal32 && use.user != a.user);
   const bool all_memory_taken = d.counts_memory && d.memory_mib == 0 && use.memory_mib != 0;
   if (foreign || use.label != d.label || all_memory_taken || d.idle_nodes_only || use.exclusive_jobs != 0) return true;
+  for (const model::GresRequest& wish : d.gres)
+    if (!has_free(least_of(wish), cluster_.node(node), use)) return true;
   if (d.sharing == Sharing::row) return use.unshared_jobs != 0;
   return d.sharing == Sharing::exclusive || a.usage.shared_here(node, a.partition);
 }
@@ -333,13 +345,12 @@ void Placer::leave_closed_units(const Attempt& a, Bitmap& nodes) const {
 }
 
 bool Placer::attempt(const Attempt& a, Holding& holding) {
-  if (a.demand.unit == Unit::node) return attempt_by_weight(a, holding);
-  return attempt_one_node(a, holding) || attempt_on(a, holding);
+  return a.demand.unit == Unit::node ? attempt_by_weight(a, holding) : attempt_on(a, holding);
 }
 
-OneNodeOffers& Placer::one_node_offers(const Attempt& a) {
+OneNodeOffers& Placer::one_node_offers(const Attempt& a, Taken taken, Near near) {
   constexpr std::size_t kDemandsMax = 256;  // each takes four bytes for every node
-  const std::pair key{&a.demand, a.demand.same_user_only || a.usage.has_owner() ? a.user : kNoVal32};
+  const std::tuple key{&a.demand, a.demand.same_user_only || a.usage.has_owner() ? a.user : kNoVal32, taken, near};
   const std::vector<NodeIndex>& added = a.usage.added();
   AllKeptForOne& all = &a.usage == watched_ ? kept_for_one_ : also_kept_for_one_;
   auto at = all.find(key);
@@ -352,22 +363,22 @@ OneNodeOffers& Placer::one_node_offers(const Attempt& a) {
   return kept.offers;
 }
 
-bool Placer::attempt_one_node(const Attempt& a, Holding& holding) {
+std::optional<bool> Placer::attempt_one_node(const Attempt& a, Taken taken, Near near, Holding& holding) {
   const Demand& d = a.demand;
   constexpr std::size_t kMany = 32;  // among fewer nodes the long way is shorter than to begin keeping offers
   const bool is_kept = &a.usage == watched_ || (&a.usage == also_watched_ && a.nodes.count() >= kMany);
   if ((!is_kept && &a.usage != &empty_) || a.passing || a.required || barred_ || !one_node_may_do(d) ||
       !cluster_.partitions()[a.partition].topology->is_flat_for(d))
-    return false;
+    return std::nullopt;
   const auto cpus_on = [&](NodeIndex node) -> std::uint32_t {
-    if (lacks_cores(a, node) || is_unfit(a, node)) return 0;
-    const std::uint32_t cpus = offer_on(a, node, {}, Near::need_not, {free_.data(), cluster_.words()}).cpus;
+    if ((taken.by == Taken::By::all && lacks_cores(a, node)) || is_unfit(a, node)) return 0;
+    const std::uint32_t cpus = offer_on(a, node, taken, near, {free_.data(), cluster_.words()}).cpus;
     return is_too_much(d, cpus) ? 0 : cpus_for_tasks(d, cpus);
   };
   NodeIndex twin = kNoNode;
   std::uint32_t of_twin = 0;
   std::optional<OneNodeOffers> once;  // of the empty cluster, for a shape that may be gone right after
-  OneNodeOffers& offers = is_kept ? one_node_offers(a) : once.emplace(cluster_, d.min_cpus);
+  OneNodeOffers& offers = is_kept ? one_node_offers(a, taken, near) : once.emplace(cluster_, d.min_cpus);
   const std::optional<NodeIndex> chosen = offers.choose(a.nodes, [&](NodeIndex node) {
     if (!a.usage.idle(node)) return cpus_on(node);
     if (twin != cluster_.node(node).twin) {
@@ -376,10 +387,19 @@ bool Placer::attempt_one_node(const Attempt& a, Holding& holding) {
     }
     return of_twin;
   });
-  if (!chosen) return false;
+  if (!chosen) return offers.any_among(a.nodes) ? std::nullopt : std::optional(false);
   Bitmap one(cluster_.size());
   one.set(*chosen);
-  return attempt_near({d, one, nullptr, a.usage, a.partition, a.user, a.nodes_only, true}, one, {}, Near::need_not, holding);
+  const Attempt there{d, one, nullptr, a.usage, a.partition, a.user, a.nodes_only, true};
+  return attempt_near(there, one, taken, near, holding) ? std::optional(true) : std::nullopt;
+}
+
+bool Placer::required_offer(const Attempt& a, Taken taken, Near near) {
+  for (std::size_t i = a.required->first(); i < a.required->size(); i = a.required->first(i + 1)) {
+    const auto node = static_cast<NodeIndex>(i);
+    if (is_unfit(a, node) || offer_on(a, node, taken, near, {free_.data(), cluster_.words()}).cpus == 0) return false;
+  }
+  return true;
 }
 
 /// select/linear does not look at weights when it chooses: it is given the lightest nodes, then heavier ones too.
@@ -399,8 +419,7 @@ bool Placer::attempt_by_weight(const Attempt& a, Holding& holding) {
 }
 
 bool Placer::attempt_on(const Attempt& a, Holding& holding) {
-  const Bitmap nodes = without_unfit(a);
-  if (nodes.count() < a.demand.min_nodes) return false;
+  std::optional<Bitmap> nodes;
   if (attempt_beside(a, nodes, {}, holding)) return true;
   if (a.demand.sharing != Sharing::row) return false;
   // Cores that others hold may be shared: first with partitions of other tiers, then row by row with one's own.
@@ -507,48 +526,60 @@ Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near,
   return offer;
 }
 
-const Offer& Placer::kept_offer(const Attempt& a, NodeIndex node, Near near, Cores free) {
-  const Cores kept{kept_.free.data() + node * cluster_.words(), cluster_.words()};
-  const std::uint32_t version = a.usage.at(node).version;
-  if (kept_.versions[node] != version) {
-    kept_.offers[node] = offer_on(a, node, {}, near, kept);
-    kept_.versions[node] = version;
+Placer::Kept* Placer::kept_for(const Attempt& a, Taken taken, Near near) {
+  if (&a.usage != watched_ || a.passing || taken.by != Taken::By::all || barred_) return nullptr;
+  Kept& kept = kept_[std::to_underlying(near)];
+  if (std::exchange(kept.demand, &a.demand) != &a.demand) {
+    kept.versions.assign(cluster_.size(), kNoVersion);
+    kept.offers.resize(cluster_.size());
+    kept.free.resize(free_.size());
   }
-  std::ranges::copy(kept, free.begin());
-  return kept_.offers[node];
+  return &kept;
 }
 
-bool Placer::attempt_beside(const Attempt& a, const Bitmap& nodes, Taken taken, Holding& holding) {
+void Placer::gather_offers(const Attempt& a, Bitmap& nodes, Taken taken, Near near) {
+  const std::size_t words = cluster_.words();
+  Kept* const kept = kept_for(a, taken, near);
+  const auto cores_in = [words](std::vector<Word>& all, NodeIndex node) { return Cores{all.data() + node * words, words}; };
+  NodeIndex last_idle = kNoNode;
+  Bitmap(nodes).for_each([&](std::size_t i) {
+    const auto node = static_cast<NodeIndex>(i);
+    const Cores free = cores_in(free_, node);
+    const bool idle = !barred_ && a.usage.idle(node);
+    if (idle && last_idle != kNoNode && cluster_.node(last_idle).twin == cluster_.node(node).twin) {
+      offers_[node] = offers_[last_idle];
+      std::ranges::copy(cores_in(free_, last_idle), free.begin());
+    } else if (kept) {
+      const std::uint32_t version = a.usage.at(node).version;
+      if (std::exchange(kept->versions[node], version) != version)
+        kept->offers[node] = offer_on(a, node, taken, near, cores_in(kept->free, node));
+      offers_[node] = kept->offers[node];
+      std::ranges::copy(cores_in(kept->free, node), free.begin());
+    } else {
+      offers_[node] = offer_on(a, node, taken, near, free);
+    }
+    if (idle) last_idle = node;
+    if (offers_[node].cpus == 0) nodes.clear(node);
+  });
+}
+
+bool Placer::attempt_beside(const Attempt& a, std::optional<Bitmap>& fit, Taken taken, Holding& holding) {
+  const auto with = [&](Near near) {
+    if (const std::optional<bool> known = attempt_one_node(a, taken, near, holding)) return *known;
+    if (a.required && !required_offer(a, taken, near)) return false;
+    if (!fit) fit = without_unfit(a);
+    return fit->count() >= a.demand.min_nodes && attempt_near(a, *fit, taken, near, holding);
+  };
   const Demand& d = a.demand;
-  if (d.gres.empty() || d.disable_binding) return attempt_near(a, nodes, taken, Near::need_not, holding);
-  if (d.enforce_binding) return attempt_near(a, nodes, taken, Near::must, holding);
-  return attempt_near(a, nodes, taken, Near::should, holding) || attempt_near(a, nodes, taken, Near::need_not, holding);
+  if (d.gres.empty() || d.disable_binding) return with(Near::need_not);
+  if (d.enforce_binding) return with(Near::must);
+  return with(Near::should) || with(Near::need_not);
 }
 
 bool Placer::attempt_near(const Attempt& a, const Bitmap& nodes, Taken taken, Near near, Holding& holding) {
-  const std::size_t words = cluster_.words();
   const Demand& d = a.demand;
   Bitmap candidates = nodes;
-  const bool keep = &a.usage == watched_ && !a.passing && taken.by == Taken::By::all && !barred_ && d.gres.empty();
-  if (keep && kept_.demand != &d) {
-    kept_.demand = &d;
-    kept_.versions.assign(cluster_.size(), kNoVersion);
-    kept_.offers.resize(cluster_.size());
-    kept_.free.resize(free_.size());
-  }
-  nodes.for_each([&](std::size_t i) {
-    const auto node = static_cast<NodeIndex>(i);
-    const Cores free{free_.data() + i * words, words};
-    if (keep) {
-      const Offer& kept = kept_offer(a, node, near, free);
-      offers_[i].cpus = kept.cpus;
-      offers_[i].max_cpus = kept.max_cpus;
-      offers_[i].gres.clear();
-    } else {
-      offers_[i] = offer_on(a, node, taken, near, free);
-    }
-    if (offers_[i].cpus == 0) candidates.clear(i);
-  });
+  gather_offers(a, candidates, taken, near);
   if (a.required && !a.required->subset_of(candidates)) return false;
   std::uint32_t min_nodes = d.min_nodes;
   if (d.tasks_per_node != 0 && d.tasks != 0)

@@ -1,9 +1,11 @@
 // sched/place.hpp — whether and where a job fits, given the use of the nodes at one moment.
 #pragma once
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -101,6 +103,7 @@ class Placer {
   struct Taken {
     enum class By : std::uint8_t { all, same_tier, row, nobody } by = By::all;
     std::size_t row = 0;
+    auto operator<=>(const Taken&) const = default;
   };
 
   bool place_in(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, bool nodes_only,
@@ -111,11 +114,13 @@ class Placer {
                      Holding& holding);
   bool attempt(const Attempt& attempt, Holding& holding);
   bool attempt_by_weight(const Attempt& attempt, Holding& holding);
-  /// On the node that attempt_on() would choose, if that is quickly known. False says nothing.
-  bool attempt_one_node(const Attempt& attempt, Holding& holding);
   bool attempt_on(const Attempt& attempt, Holding& holding);
-  /// Cores near devices are tried first, where they matter.
-  bool attempt_beside(const Attempt& attempt, const Bitmap& nodes, Taken taken, Holding& holding);
+  /// Cores near devices are tried first, where they matter. `fit`: without_unfit(), once it was needed.
+  bool attempt_beside(const Attempt& attempt, std::optional<Bitmap>& fit, Taken taken, Holding& holding);
+  /// What attempt_near() would say of all nodes, if that is quickly known.
+  std::optional<bool> attempt_one_node(const Attempt& attempt, Taken taken, Near near, Holding& holding);
+  /// Each node that the job names has something for it.
+  bool required_offer(const Attempt& attempt, Taken taken, Near near);
   bool attempt_near(const Attempt& attempt, const Bitmap& nodes, Taken taken, Near near, Holding& holding);
   bool is_unfit(const Attempt& attempt, NodeIndex node) const;
   bool lacks_cores(const Attempt& attempt, NodeIndex node) const;
@@ -142,15 +147,19 @@ class Placer {
     OneNodeOffers offers;
     std::size_t added_seen = 0;  // of Usage::added()
   };
-  OneNodeOffers& one_node_offers(const Attempt& attempt);
+  OneNodeOffers& one_node_offers(const Attempt& attempt, Taken taken, Near near);
   Offer offer_on(const Attempt& attempt, NodeIndex node, Taken taken, Near near, Cores free);
-  const Offer& kept_offer(const Attempt& attempt, NodeIndex node, Near near, Cores free);
+  /// Null: such offers are not kept.
+  Kept* kept_for(const Attempt& attempt, Taken taken, Near near);
+  /// Puts those of `nodes` into offers_ and free_, and leaves in `nodes` those that offer something.
+  void gather_offers(const Attempt& attempt, Bitmap& nodes, Taken taken, Near near);
 
   const Cluster& cluster_;
   const Usage *watched_ = nullptr, *also_watched_ = nullptr;
   const std::vector<Word>* barred_ = nullptr;
-  Kept kept_;
-  using AllKeptForOne = std::map<std::pair<const Demand*, std::uint32_t>, KeptForOne>;  // by user too, where that matters
+  std::array<Kept, 3> kept_;  // by Near
+  /// By user too, where that matters.
+  using AllKeptForOne = std::map<std::tuple<const Demand*, std::uint32_t, Taken, Near>, KeptForOne>;
   AllKeptForOne kept_for_one_, also_kept_for_one_;
   Usage empty_;
   std::vector<Offer> offers_;

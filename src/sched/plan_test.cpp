@@ -418,5 +418,22 @@ TEST(Plan, cores_left_to_the_system_are_nobodys) {
   EXPECT_TRUE(can_ever_run(w.view, with_spec(3).request, *w.view.partitions.front()));
 }
 
+TEST(KeptPlanner, takes_the_node_that_is_on_after_each_change_of_power) {
+  World w;
+  w.view.settings.power.enabled = true;
+  w.nodes("n[1-3]", 1, 1, 1);
+  w.partition("debug", "n[1-3]");
+  w.submit(job());
+  Planner planner;
+  for (const model::NodeId on : {2U, 0U, 1U}) {
+    for (const char* name : {"n1", "n2", "n3"})
+      w.change_node(name, [&](model::Node& node) {
+        node.power.managed = true;
+        node.flags = node.id == on ? 0 : model::node_flag::powered_down;
+      });
+    EXPECT_EQ(planner.plan(w.view, w.limits, w.now).starts.at(0).shares.at(0).node, on);
+  }
+}
+
 }  // namespace
 }  // namespace flurm::sched::test

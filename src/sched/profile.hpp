@@ -9,6 +9,7 @@
 
 #include "base/types.hpp"
 #include "sched/cluster.hpp"
+#include "sched/gres.hpp"
 
 namespace flurm::sched {
 
@@ -19,6 +20,7 @@ struct NodeNeed {
   std::uint32_t cores = 1;
   std::uint64_t memory_mib = 0;
   bool idle = false;  // no other job there
+  std::vector<GresNeed> gres;
   auto operator<=>(const NodeNeed&) const = default;
 };
 
@@ -67,7 +69,8 @@ class Profile {
     std::size_t version = 0;
   };
   /// For each node a time before which earliest() finds nothing, for whatever duration. `needs`: by NodeInfo::kind. It is
-  /// kept for all jobs that need as many cores, so that a search passes over most nodes without reading their timelines.
+  /// kept for all jobs that need as many cores and devices, so that a search passes over most nodes without reading their
+  /// timelines.
   const Bounds& not_before(std::vector<NodeNeed> needs);
   /// Grows with each hold() and reserve().
   std::size_t version() const { return touched_.size(); }
@@ -84,7 +87,9 @@ class Profile {
   }
   bool fits(std::uint32_t free_cores, const NodeUse& use, NodeIndex node, const NodeNeed& need) const {
     if (free_cores < need.cores || use.exclusive_jobs != 0 || (need.idle && use.jobs != 0)) return false;
-    return use.memory_mib + need.memory_mib <= cluster_.node(node).memory_mib;
+    const NodeInfo& info = cluster_.node(node);
+    return use.memory_mib + need.memory_mib <= info.memory_mib &&
+           std::ranges::all_of(need.gres, [&](const GresNeed& each) { return has_free(each, info, use); });
   }
   /// For which times fill() gives the same, as long as the node does not change.
   struct Filled {

@@ -22,7 +22,8 @@ class Window {
   void show(NodeIndex node) {
     if (!shown_[node].covers(from_, until_)) fill(node);
   }
-  /// As Profile::earliest() would find nothing later than the beginning.
+  /// As Profile::earliest() would find nothing later than the beginning, and the devices are the same ones all the
+  /// time.
   bool has_room(NodeIndex node, const NodeNeed& need) {
     show(node);
     return profile_.fits(shown_[node].free_cores, usage_.at(node), node, need);
