@@ -77,6 +77,19 @@ Dependency::State test(const ClusterState& state, const Job& self, const Depende
   }
 }
 
+/// Of ClusterState::tasks_among(), in its order, at least those that have ended since the last test.
+std::vector<const Job*> newly_ended(const ClusterState& state, const Due& due, JobId array, const model::TaskSet& tasks) {
+  if (due.all) return state.tasks_among(array, tasks);
+  std::vector<const Job*> some;
+  const auto add = [&](const Job* job) {
+    if (job && job->array && tasks.contains(job->array->task)) some.push_back(job);
+  };
+  add(state.job(array));
+  for (const auto& [of, task] : due.ended)
+    if (of == array) add(state.array_task(array, task));
+  return some;
+}
+
 /// A task of an array starts when the same task of the other array is over, so its record has to be split off.
 void split_corresponding(ClusterState& state, Due& due) {
   const JobId id = due.job;
@@ -85,7 +98,7 @@ void split_corresponding(ClusterState& state, Due& due) {
   std::vector<std::uint32_t> ready;
   for (const Dependency& dependency : job->dependencies) {
     if (dependency.type != Dependency::Type::after_correspond || !due.concerns(dependency)) continue;
-    for (const Job* other : state.tasks_among(dependency.job, job->array->pending))
+    for (const Job* other : newly_ended(state, due, dependency.job, job->array->pending))
       if (other->state.finished()) ready.push_back(other->array->task);
   }
   for (std::uint32_t task : ready)

@@ -69,10 +69,20 @@ struct DependencyWatch::Known {
 
   /// Those who wait for the tasks from `first` to `last`.
   void wake(JobId other, std::uint32_t first, std::uint32_t last) {
-    for (auto at = waiting.lower_bound({other.v, first, 0}); at != waiting.end(); at = waiting.erase(at)) {
+    for (auto at = waiting.lower_bound({other.v, first, 0}); at != waiting.end();) {
       const auto [job, task, who] = *at;
       if (job != other.v || task > last) return;
       due[who].others.push_back(other);
+      at = task == kAnyEnd ? std::next(at) : waiting.erase(at);
+    }
+  }
+
+  void tell_end(JobId array, std::uint32_t task) {
+    const auto end = waiting.lower_bound({array.v, kAnyEnd + 1, 0});
+    for (auto at = waiting.lower_bound({array.v, kAnyEnd, 0}); at != end; ++at) {
+      Due& waiter = due[std::get<2>(*at)];
+      waiter.others.push_back(array);
+      waiter.ended.emplace_back(array, task);
     }
   }
 
@@ -101,7 +111,7 @@ struct DependencyWatch::Known {
     wake(any.id, 0, kInfinite32);
     if (task_number(any) == kNoVal32) return;
     wake(any.array->array_job, any.array->task, any.array->task);
-    if (job && job->state.finished()) wake(any.array->array_job, kAnyEnd, kAnyEnd);
+    if (job && job->state.finished()) tell_end(any.array->array_job, any.array->task);
   }
 
   void follow_name(const Job* old, const Job* job) {
@@ -156,6 +166,7 @@ std::optional<DependencyWatch::Due> DependencyWatch::take_due(JobId after) {
   Due due = std::move(next->second);
   due.job = JobId{next->first};
   std::ranges::sort(due.others);
+  std::ranges::sort(due.ended);
   known_->due.erase(next);
   ++known_->effort;
   return due;

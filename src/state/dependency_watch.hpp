@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/persistent_map.hpp"
@@ -23,9 +24,11 @@ class DependencyWatch {
     JobId job;
     bool all = false;
     std::vector<JobId> others;  ///< those on these jobs and arrays; sorted
+    /// Tasks that have ended, by their array, of those where it waits for kAnyEnd; sorted.
+    std::vector<std::pair<JobId, std::uint32_t>> ended;
     bool concerns(const model::Dependency& dependency) const;
   };
-  /// For waits_for(), in place of a task: the end of any task.
+  /// For waits_for(), in place of a task: the end of any task, for as long as the job waits in the same way.
   static constexpr std::uint32_t kAnyEnd = kNoVal32 - 1;
 
   DependencyWatch();

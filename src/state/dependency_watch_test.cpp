@@ -162,6 +162,24 @@ TEST(DependencyWatch, a_task_does_not_concern_those_that_wait_for_the_array_or_a
   EXPECT_TRUE(w.state.dependent.empty());
 }
 
+TEST(DependencyWatch, tasks_that_end_together_or_apart_each_let_their_counterpart_go) {
+  World w(1, 32);
+  const JobId first = w.submit_array("0-9");
+  SubmitJob submit = w.job();
+  submit.array.emplace().pending = *model::TaskSet::parse("0-9", 10);
+  submit.dependencies = *model::parse_dependencies(fmt::format("aftercorr:{}", first.v));
+  const JobId second = w.run(std::move(submit)).job;
+  for (std::uint32_t task = 0; task < 8; ++task) w.start(first, 0, std::uint64_t{1} << task, task, 1);
+  w.finish(w.state.array_task(first, 6)->id);
+  EXPECT_TRUE(w.state.array_task(second, 6)->dependencies.empty());
+  w.cancel({{.job = first, .tasks = *model::TaskSet::parse("1-3", 10)}});
+  for (const std::uint32_t task : {3U, 1U, 2U}) w.clean(w.state.array_task(first, task)->id);
+  EXPECT_EQ(w.at(second).array->pending.text(), "0,4-5,7-9");
+  w.cancel({{.job = first, .tasks = {}, .whole_array = true}});
+  w.clean(w.state.array_task(first, 4)->id);
+  EXPECT_FALSE(w.at(second).array->pending.contains(4));
+}
+
 TEST(DependencyWatch, the_end_of_a_singleton_concerns_the_next_one_alone) {
   World w;
   const JobId first = w.submit();
