@@ -5,6 +5,8 @@
 #include <charconv>
 #include <iterator>
 #include <map>
+#include <optional>
+#include <set>
 
 #include "state/edit.hpp"
 #include "state/reports.hpp"
@@ -78,8 +80,27 @@ bool outstays(const ClusterState& state, const Job& job, TimeS now, std::int64_t
 
 enum class Due : std::uint8_t { nothing, used, idle, over };
 
+/// in_use() of many reservations, with one look at the queue.
+class Named {
+ public:
+  bool has(const ClusterState& state, const std::string& name) {
+    if (!names_) {
+      names_.emplace();
+      any_job(state, [&](const Job& job) {
+        if (!job.reservation.empty()) names_->emplace(job.reservation);
+        for (const std::string_view each : model::reservation_names(job.request->reservation)) names_->emplace(each);
+        return false;
+      });
+    }
+    return names_->contains(name);
+  }
+
+ private:
+  std::optional<std::set<std::string>> names_;
+};
+
 /// What has become of it, beside its jobs.
-Due due_of(const ClusterState& state, const Reservation& r, TimeS now) {
+Due due_of(const ClusterState& state, const Reservation& r, TimeS now, Named& named) {
   const bool purges = r.has(flag::purge_comp);
   const bool is_over = !r.has(flag::time_float) && r.end < now && !r.recurring();
   if (!is_over && !(purges && r.start <= now && !r.has(flag::time_float))) return Due::nothing;
@@ -87,7 +108,7 @@ Due due_of(const ClusterState& state, const Reservation& r, TimeS now) {
     const bool runs = r.binds() && any_job(state, [&](const Job& job) { return job.reservation == r.name; });
     return runs ? Due::nothing : Due::over;
   }
-  if (in_use(state, r)) return r.idle_since ? Due::used : Due::nothing;
+  if (named.has(state, r.name)) return r.idle_since ? Due::used : Due::nothing;
   if (!r.idle_since) return Due::idle;
   return !r.recurring() && r.end > now && now - r.idle_since >= r.purge_after_s ? Due::over : Due::nothing;
 }
@@ -277,8 +298,9 @@ void pass_time(ClusterState& state, std::int64_t over_run_s) {
   for (JobId id : late)
     end_running(state, id, model::JobBase::timeout, model::JobReason::time_limit, Effect::End::time_limit);
   const auto before = state.reservations;
+  Named named;
   for (const auto& each : before) {
-    switch (due_of(state, *each, state.now)) {
+    switch (due_of(state, *each, state.now, named)) {
       case Due::nothing:
         break;
       case Due::used:
@@ -289,6 +311,7 @@ void pass_time(ClusterState& state, std::int64_t over_run_s) {
         break;
       case Due::over:
         drop_reservation(state, *each);
+        named = {};
         break;
     }
   }
@@ -296,8 +319,9 @@ void pass_time(ClusterState& state, std::int64_t over_run_s) {
 
 bool reservations_due(const ClusterState& state, TimeS now, std::int64_t over_run_s) {
   if (state.reservations.empty()) return false;
+  Named named;
   for (const auto& each : state.reservations)
-    if (due_of(state, *each, now) != Due::nothing) return true;
+    if (due_of(state, *each, now, named) != Due::nothing) return true;
   return !state.active.for_each(
       [&](std::uint64_t, const auto& job) { return !outstays(state, *job, now, over_run_s); });
 }
