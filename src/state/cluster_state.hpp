@@ -27,6 +27,7 @@
 #include "state/report.hpp"
 #include "state/session.hpp"
 #include "state/totals.hpp"
+#include "state/turn_watch.hpp"
 
 namespace flurm::state {
 
@@ -175,6 +176,7 @@ struct ClusterState {
   std::uint64_t tasks_without_record = 0;  // of all arrays, beyond the one record that stands for them
   std::uint64_t pending_tasks = 0;         // jobs that wait, each task of an array counted
   DependencyWatch dependency_watch;
+  TurnWatch turn_watch;
   bool dependencies_stale = false;  // jobs changed such that dependencies must be tested; only set inside apply()
   bool turns_stale = false;         // and such that others may have their cores; only inside apply()
   std::shared_ptr<const std::map<std::string, model::NodeId, std::less<>>> node_ids;  // configured names

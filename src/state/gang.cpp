@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 #include <tuple>
+#include <utility>
 
 #include "acct/preemption.hpp"
 #include "state/edit.hpp"
@@ -44,11 +45,25 @@ struct Member {
   auto place() const { return std::tuple(~tier, waits, turn, id.v); }
 };
 
-void arrange(ClusterState& state, bool who_runs_stays) {
+bool somebody_waits(const ClusterState& state) {
+  return !state.active.for_each([](std::uint64_t, const auto& job) { return !job->waits_turn; });
+}
+
+std::vector<JobId> all_with_nodes(const ClusterState& state) {
+  std::vector<JobId> jobs;
+  state.active.for_each([&](std::uint64_t, const auto& job) {
+    if (job->allocation) jobs.push_back(job->id);
+    return true;
+  });
+  return jobs;
+}
+
+/// `jobs` have nodes, and none in common with others.
+void arrange(ClusterState& state, const std::vector<JobId>& jobs, bool who_runs_stays) {
   std::vector<Member> members;
   Taken taken;
-  state.active.for_each([&](std::uint64_t, const auto& job) {
-    if (!job->allocation) return true;
+  for (const JobId id : jobs) {
+    const Job* job = state.job(id);
     if (job->state.completing()) {
       for (const model::NodeShare& share : job->allocation->shares)
         if (std::ranges::find(job->completing_nodes, share.node) != job->completing_nodes.end()) take(taken, share);
@@ -60,22 +75,19 @@ void arrange(ClusterState& state, bool who_runs_stays) {
            .turn = job->turn,
            .id = job->id});
     }
-    return true;
-  });
+  }
   std::ranges::sort(members, {}, &Member::place);
-  bool some_waited = false, some_wait = false;
+  bool some_waited = std::ranges::any_of(members, [&](const Member& each) { return state.job(each.id)->waits_turn; });
   for (const Member& member : members) {
     const Job& job = *state.job(member.id);
     const bool waits = state.settings.preempt.gang() && overlaps(job, taken);
-    some_waited |= job.waits_turn;
-    some_wait |= waits;
     if (!waits)
       for (const model::NodeShare& share : job.allocation->shares) take(taken, share);
     if (waits == job.waits_turn) continue;
+    if (waits && !std::exchange(some_waited, true) && !somebody_waits(state)) state.slice_began = state.now;
     suspend_or_resume(state, member.id, !waits);
     if (waits) edit_job(state, member.id, [](Job& changed) { changed.waits_turn = true; });
   }
-  if (some_wait && !some_waited) state.slice_began = state.now;
 }
 
 }  // namespace
@@ -90,7 +102,11 @@ bool stands_aside(const ClusterState& state, const Job& job, const model::Partit
          acct::preemptable_from(rule, *state.books, other, *own) <= state.now;
 }
 
-void arrange_turns(ClusterState& state) { arrange(state, true); }
+void arrange_turns(ClusterState& state) {
+  if (state.settings.preempt.gang()) return arrange(state, state.turn_watch.take_concerned(state), true);
+  state.turn_watch.forget();
+  arrange(state, all_with_nodes(state), true);
+}
 
 void next_turns(ClusterState& state) {
   Taken wanted;
@@ -107,12 +123,12 @@ void next_turns(ClusterState& state) {
   std::ranges::sort(running, {}, [&](JobId id) { return std::pair(state.job(id)->turn, id.v); });
   for (JobId id : running) edit_job(state, id, [&](Job& job) { job.turn = state.next_turn++; });
   state.slice_began = state.now;
-  arrange(state, false);
+  arrange(state, all_with_nodes(state), false);
 }
 
 bool turns_due(const ClusterState& state, TimeS now) {
   if (!state.settings.preempt.gang() || now - state.slice_began < state.settings.preempt.time_slice_s) return false;
-  return !state.active.for_each([](std::uint64_t, const auto& job) { return !job->waits_turn; });
+  return somebody_waits(state);
 }
 
 }  // namespace flurm::state

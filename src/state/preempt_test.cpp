@@ -345,5 +345,62 @@ TEST_F(GangTest, cores_are_never_used_twice_nor_left_idle) {
   EXPECT_GT(jobs.size(), 100u);
 }
 
+/// Six nodes, and jobs on one or two of them.
+TEST_F(GangTest, looking_at_the_concerned_jobs_alone_gives_what_looking_at_all_gives) {
+  constexpr model::NodeId kNodes = 6;
+  for (auto node = static_cast<model::NodeId>(configuration.nodes.size()); node < kNodes; ++node) {
+    configuration.nodes.push_back(configuration.nodes.front());
+    configuration.nodes.back().name = "more" + std::to_string(node);
+    for (model::Partition& partition : configuration.partitions) partition.nodes_text += ",more" + std::to_string(node);
+  }
+  share_cores(4);
+  for (const model::NodeConfig& node : configuration.nodes) w.up(node.name);
+  ClusterState plain = w.state;
+  std::mt19937 random(11);
+  const auto run = [&](const Command& command) {
+    plain.turn_watch.forget();
+    apply(plain, {.now = w.now, .command = command});
+    return apply(w.state, {.now = w.now, .command = command});
+  };
+  const auto start = [&] {
+    SubmitJob submit = w.job();
+    submit.partitions = random() % 3 ? "all" : "high";
+    Schedule plan;
+    plan.starts.push_back({.job = run(submit).job, .partition = submit.partitions, .shares = {}});
+    for (model::NodeId node = random() % kNodes, left = random() % 4 ? 1 : 2; left > 0 && node < kNodes; --left)
+      plan.starts[0].shares.push_back({.node = node++, .cpus = 1, .memory_mib = 1, .cores = {random() % 7 + 1}});
+    run(plan);
+  };
+  int waits = 0;
+  for (int step = 0; step < 1500; ++step) {
+    w.now = w.now + static_cast<int>(random() % 4);
+    std::vector<const model::Job*> active;
+    w.state.active.for_each([&](std::uint64_t, const auto& job) {
+      active.push_back(job.get());
+      waits += job->waits_turn ? 1 : 0;
+      return true;
+    });
+    const model::Job* some = active.empty() ? nullptr : active[random() % active.size()];
+    const auto what = random() % 10;
+    if (!some || (what < 4 && active.size() < (step % 300 < 150 ? 3U : 16U)))
+      start();
+    else if (some->state.completing())
+      run(NodeCleaned{.job = some->id, .node = some->completing_nodes.front()});
+    else if (what < 7)
+      run(CancelJobs{.targets = {{.job = some->id}}});
+    else if (what == 7)
+      run(SuspendJobs{.targets = {{.job = some->id}}, .resume = random() % 2 != 0});
+    else if (what == 8)
+      run(Tick{});
+    else {
+      model::Partition other = *w.state.partitions[1];
+      other.priority_tier = static_cast<std::uint16_t>(random() % 3);
+      run(PutPartition{.partition = other});
+    }
+    ASSERT_EQ(state_hash(w.state), state_hash(plain)) << "step " << step;
+  }
+  EXPECT_GT(waits, 200) << "otherwise it has tested little";
+}
+
 }  // namespace
 }  // namespace flurm::state
