@@ -55,6 +55,7 @@ Answer reply_with_few(Controller& c, const Call& call, const state::ClusterState
   const auto records = c.info_cache.records(state, io::now());
   LargestNodes largest;
   std::vector<std::string> encoded;
+  encoded.reserve(jobs.size());
   for (const Job* job : jobs) encoded.push_back(records->encode(state, *job, {call.version, show_flags}, largest));
   const std::vector<std::string_view> views(encoded.begin(), encoded.end());
   Answer out;
@@ -134,6 +135,28 @@ wire::JobStateResponseJob state_record(const Job& job) {
   return out;
 }
 
+/// Those of the job's steps that have the number and the component of `wanted`, as of the response's time.
+void add_steps(wire::JobStepInfoResponse& response, const state::ClusterState& state, const Job& job,
+               const wire::StepId& wanted, std::uint16_t version) {
+  if (job.state.pending() || job.state.finished()) return;
+  const TimeS now = response.last_update;
+  const auto is_wanted = [&](std::uint32_t number) { return wanted.step_id == kNoVal32 || wanted.step_id == number; };
+  const bool script_ended = job.state.completing() && state.settings.accounting && !job.batch_step;
+  const bool has_script = job.request->batch && (!job.het || job.het->offset == 0) && !script_ended;
+  const auto add_own = [&](wire::JobStepInfo step) {
+    // What sstat is to speak with the nodes.
+    if (job.allocation) step.start_protocol_ver = oldest_version(state, job.allocation->shares, version);
+    response.job_steps.push_back(std::move(step));
+  };
+  if (has_script && is_wanted(kBatchStep)) add_own(batch_step_info(state, job, now));
+  if (state.settings.extern_step && job.allocation && is_wanted(kExternStep))
+    add_own(extern_step_info(state, job, now));
+  state.for_steps_of(job.id, [&](const auto& step) {
+    if (is_wanted(step->number()) && (wanted.step_het_comp == kNoVal32 || wanted.step_het_comp == step->component()))
+      response.job_steps.push_back(ctld::step_info(state, job, *step, now));
+  });
+}
+
 }  // namespace
 
 Answer job_info_all(Controller& c, const Call& call) {
@@ -161,12 +184,11 @@ Answer job_info_single(Controller& c, const Call& call) {
   const JobId id = request->step_id.job_id;
   std::vector<const Job*> jobs;
   const Job* named = state->job(id);
-  if (named && named->array && named->array->array_job != id) {
-    if (viewer.sees(*named)) jobs.push_back(named);
-  } else if (named && named->het && named->het->offset == 0) {
+  const bool is_task = named && named->array && named->array->array_job != id;
+  if (named && !is_task && named->het && named->het->offset == 0) {
     for (JobId component : named->het->components)
       if (const Job* job = state->job(component); job && viewer.sees(*job)) jobs.push_back(job);
-  } else if (named && request->step_id.sluid) {  // of an array that record alone
+  } else if (named && (is_task || request->step_id.sluid)) {  // of an array that record alone
     if (viewer.sees(*named)) jobs.push_back(named);
   } else {
     // After the record with the array's number the last one that was made comes first.
@@ -191,44 +213,32 @@ Answer step_info(Controller& c, const Call& call) {
   const auto state = c.state_for(call);
   if (request->last_update && request->last_update - 1 >= state->jobs_changed)
     return rc_answer(call, Errc::no_change_in_data);
+  const wire::StepId wanted = request->step_id;
+  const JobId id = wanted.job_id;
+  const bool of_all = id.v == kNoVal32 || id.v == 0;
+  if (!of_all && !state->first_of_array(id) && state->jobs.size() != 0) return rc_answer(call, Errc::invalid_job_id);
   const Viewer viewer(c, *state, call, request->show_flags);
-  const TimeS now = io::now();
-  wire::JobStepInfoResponse response;
-  response.last_update = now;
-  const auto add = [&](const Job& job) {
-    if (job.state.pending() || job.state.finished() || !viewer.sees(job)) return;
-    const std::uint32_t wanted = request->step_id.step_id;
-    const bool script_ended = job.state.completing() && state->settings.accounting && !job.batch_step;
-    const bool has_script = job.request->batch && (!job.het || job.het->offset == 0) && !script_ended;
-    const auto add_own = [&](wire::JobStepInfo step) {
-      // What sstat is to speak with the nodes.
-      if (job.allocation) step.start_protocol_ver = oldest_version(*state, job.allocation->shares, call.version);
-      response.job_steps.push_back(std::move(step));
+  const auto make = [state, viewer, wanted, id, of_all, version = call.version, now = io::now()] {
+    wire::JobStepInfoResponse response;
+    response.last_update = now;
+    const auto add = [&](const Job& job) {
+      if (viewer.sees(job)) add_steps(response, *state, job, wanted, version);
     };
-    if (has_script && (wanted == kNoVal32 || wanted == kBatchStep)) add_own(batch_step_info(*state, job, now));
-    if (state->settings.extern_step && job.allocation && (wanted == kNoVal32 || wanted == kExternStep))
-      add_own(extern_step_info(*state, job, now));
-    state->for_steps_of(job.id, [&](const auto& step) {
-      const std::uint32_t component = request->step_id.step_het_comp;
-      if ((wanted == kNoVal32 || wanted == step->number()) && (component == kNoVal32 || component == step->component()))
-        response.job_steps.push_back(step_info(*state, job, *step, now));
-    });
-  };
-  const JobId id = request->step_id.job_id;
-  if (id.v == kNoVal32 || id.v == 0) {
-    // 0 is what `scontrol show step` asks for. To Slurm that is the array of those that are in none.
-    state->active.for_each([&](std::uint64_t, const auto& job) {
-      if (id.v != 0 || !job->array) add(*job);
-      return true;
-    });
-  } else {
+    if (of_all) {
+      // 0 is what `scontrol show step` asks for. To Slurm that is the array of those that are in none.
+      state->active.for_each([&](std::uint64_t, const auto& job) {
+        if (id.v != 0 || !job->array) add(*job);
+        return true;
+      });
+      return response;
+    }
     auto jobs = state->with_array(id);
-    if (jobs.empty() && state->jobs.size() != 0) return rc_answer(call, Errc::invalid_job_id);
     std::ranges::sort(jobs, {}, [](const Job* job) { return job->array ? job->array->task : 0; });
     for (const Job* job : jobs)
-      if (!request->step_id.sluid || request->step_id.sluid == job->sluid) add(*job);
-  }
-  return answer(call, wire::MsgType::RESPONSE_JOB_STEP_INFO, response);
+      if (!wanted.sluid || wanted.sluid == job->sluid) add(*job);
+    return response;
+  };
+  return long_answer(call, wire::MsgType::RESPONSE_JOB_STEP_INFO, make);
 }
 
 Answer job_states(Controller& c, const Call& call) {
