@@ -363,6 +363,67 @@ void after_power_change(benchmark::State& state) {
 }
 BENCHMARK(after_power_change)->Iterations(10)->Unit(benchmark::kMillisecond);
 
+enum class Network : std::uint8_t { flat, tree, blocks };
+
+/// 5 120 nodes: 32 on a leaf switch, 16 of these on one above, and one at the top. Or in blocks of 32.
+constexpr int kWiredNodes = 5120;
+World wired_cluster(Network network) {
+  constexpr int kLeaf = 32, kIsland = 512;
+  World w = make_cluster(kWiredNodes);
+  const auto row = [](int first, int count) { return fmt::format("n[{}-{}]", first + 1, first + count); };
+  if (network == Network::tree) {
+    for (const int width : {kLeaf, kIsland, kWiredNodes}) {
+      const std::uint16_t level = width == kLeaf ? 0 : width == kIsland ? 1 : 2;
+      for (int first = 0; first < kWiredNodes; first += width)
+        w.view.settings.switches.push_back(
+            {.name = fmt::format("s{}_{}", level, first), .level = level, .nodes = row(first, width)});
+    }
+  } else if (network == Network::blocks) {
+    model::Topology blocks{.kind = model::Topology::Kind::block, .block_nodes = kLeaf, .block_groups = {1, 2, 4, 8, 16}};
+    for (int first = 0; first < kWiredNodes; first += kLeaf) blocks.units.push_back({fmt::format("b{}", first), row(first, kLeaf)});
+    w.view.settings.topologies = {blocks};
+  }
+  return w;
+}
+
+enum class Wish : std::uint8_t { cores, nodes, one_switch, contiguous };
+
+/// It is full, and a thousand jobs wait: for up to 32 cores, or for up to 16 whole nodes.
+void wait_in(benchmark::State& state, Network network, Wish wish) {
+  World w = wired_cluster(network);
+  fill(w, kWiredNodes);
+  w.view.settings.switch_wait_max_s = 86400;
+  if (wish == Wish::cores) queue(w, 1000, 1000);
+  for (std::uint32_t i = 0; i < 1000 && wish != Wish::cores; ++i) {
+    test::JobSpec spec = job().nodes(1 + i * 37 % 16).exclusive().minutes(10 + i % 100);
+    spec.request.req_switch = wish == Wish::one_switch ? 1 : 0;
+    spec.request.contiguous = wish == Wish::contiguous;
+    w.submit(std::move(spec));
+  }
+  pass_after_pass(state, w);
+}
+BENCHMARK_CAPTURE(wait_in, tree_for_cores, Network::tree, Wish::cores)->Iterations(3)->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(wait_in, tree_for_nodes, Network::tree, Wish::nodes)->Iterations(3)->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(wait_in, tree_for_a_switch, Network::tree, Wish::one_switch)->Iterations(3)->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(wait_in, blocks_for_cores, Network::blocks, Wish::cores)->Iterations(3)->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(wait_in, blocks_for_nodes, Network::blocks, Wish::nodes)->Iterations(3)->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(wait_in, flat_for_a_row, Network::flat, Wish::contiguous)->Iterations(3)->Unit(benchmark::kMillisecond);
+
+/// It is empty, and takes so many tasks of an array, of so many nodes each.
+void start_in(benchmark::State& state, Network network) {
+  World w = wired_cluster(network);
+  const auto nodes = static_cast<std::uint32_t>(state.range(1));
+  w.submit(job().nodes(nodes).tasks(4 * nodes).tasks_of_array("1-" + std::to_string(state.range(0))));
+  one_pass(state, w);
+}
+void array_sizes(benchmark::internal::Benchmark* each) {
+  each->ArgNames({"tasks", "nodes"})->Args({10000, 1})->Args({1000, 4})->Args({100, 64});
+  each->Iterations(1)->Unit(benchmark::kMillisecond);
+}
+BENCHMARK_CAPTURE(start_in, flat, Network::flat)->Apply(array_sizes);
+BENCHMARK_CAPTURE(start_in, tree, Network::tree)->Apply(array_sizes);
+BENCHMARK_CAPTURE(start_in, blocks, Network::blocks)->Apply(array_sizes);
+
 /// Half of the cores are free, and a job waits for the whole cluster.
 World draining_cluster() {
   constexpr int kNodes = 5000;

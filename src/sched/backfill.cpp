@@ -56,33 +56,38 @@ void for_each_until(const Bitmap& nodes, const Profile::Bounds& bounds, Latest l
   }
 }
 
-/// The nodes that have room first, as many as a job needs at least.
+/// In each part of the cluster the nodes that have room first, as many as a job needs at least.
 class FirstReady {
  public:
-  using Heap = std::vector<std::pair<TimeS, std::uint32_t>>;  // when, and CPUs; the latest in front
-  FirstReady(const Demand& d, Heap& memory)
-      : nodes_wanted_(d.min_nodes), cpus_wanted_(d.overcommit ? 0 : d.min_cpus), nodes_(memory) {
-    nodes_.clear();
+  FirstReady(const Demand& d, const Parts& parts, std::vector<ReadyNodes>& memory)
+      : nodes_wanted_(d.min_nodes), cpus_wanted_(d.overcommit ? 0 : d.min_cpus), parts_(parts), found_(memory) {
+    if (found_.size() < parts.count()) found_.resize(parts.count());
+    for (ReadyNodes& each : std::span(found_).first(parts.count())) {
+      each.heap.clear();
+      each.cpus = 0;
+    }
   }
 
-  void add(TimeS at, std::uint32_t cpus) {
+  void add(NodeIndex node, TimeS at, std::uint32_t its_cpus) {
     if (at >= enough_at_) return;
-    nodes_.emplace_back(at, cpus);
-    std::ranges::push_heap(nodes_);
-    cpus_ += cpus;
-    while (nodes_.size() > nodes_wanted_ && cpus_ - nodes_.front().second >= cpus_wanted_) {
-      cpus_ -= nodes_.front().second;
-      std::ranges::pop_heap(nodes_);
-      nodes_.pop_back();
+    auto& [nodes, cpus] = found_[parts_.of(node)];
+    nodes.emplace_back(at, its_cpus);
+    std::ranges::push_heap(nodes);
+    cpus += its_cpus;
+    while (nodes.size() > nodes_wanted_ && cpus - nodes.front().second >= cpus_wanted_) {
+      cpus -= nodes.front().second;
+      std::ranges::pop_heap(nodes);
+      nodes.pop_back();
     }
-    if (nodes_.size() >= nodes_wanted_ && cpus_ >= cpus_wanted_) enough_at_ = nodes_.front().first;
+    if (nodes.size() >= nodes_wanted_ && cpus >= cpus_wanted_) enough_at_ = std::min(enough_at_, nodes.front().first);
   }
-  /// Before that time there are too few nodes, or too few CPUs even if the nodes that have room were all free.
+  /// Before that time no part has enough nodes, and enough CPUs even if the nodes that have room were all free.
   TimeS enough_at() const { return enough_at_; }
 
  private:
-  std::uint64_t nodes_wanted_, cpus_wanted_, cpus_ = 0;
-  Heap& nodes_;
+  std::uint64_t nodes_wanted_, cpus_wanted_;
+  const Parts& parts_;
+  std::vector<ReadyNodes>& found_;
   TimeS enough_at_ = kNever;
 };
 
@@ -98,7 +103,8 @@ bool Backfill::place_at(const Shape& shape, std::uint32_t user, const Bitmap& no
     return placer_.fits(shape, user, usage_, unplanned, holding);
   }
   const auto fill = [&](std::size_t i) { window_.show(static_cast<NodeIndex>(i)); };
-  if (cluster_.partitions()[shape.partition].topology->has_units())
+  const Topology& topology = *cluster_.partitions()[shape.partition].topology;
+  if (topology.has_units() && (shape.demand.whole_units || usage_.has_closed_unit() || profile_.closes_unit()))
     for (std::size_t i = 0; i < cluster_.size(); ++i) fill(i);  // who is beside them in their blocks matters too
   else
     nodes.for_each(fill);
@@ -167,6 +173,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
   needs_.clear();
   for (NodeIndex node : cluster_.kinds()) needs_.push_back(least_need(d, cluster_.node(node)));
   const Profile::Bounds& not_before = profile_.not_before(needs_);
+  const Parts parts = shape.counted.empty() ? cluster_.partitions()[shape.partition].topology->parts_for(d) : Parts{};
   const TimeS limit = now_ + kFarAhead;
   for (std::int64_t jump_s = 0; from < limit;) {
     if (now_only && from != now_) break;
@@ -187,7 +194,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
     }
     fit_.clear_all();
     window_.move(from, from + duration_s);
-    FirstReady first(d, first_ready_);
+    FirstReady first(d, parts, first_ready_);
     const auto latest = [&] { return may_share ? kNever : std::max(from, first.enough_at() - 1); };
     for_each_until(allowed_, not_before, latest, [&](std::size_t i) {
       if (claim.own != kNoReservation && !access.nodes.test(i)) return;
@@ -206,7 +213,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
       TimeS ready = may_share ? from : known.at;
       if (may_share && access.key != 0 && !access.nodes.test(i)) ready = reservations_.next_end(from);
       if (ready == from) fit_.set(i);
-      first.add(ready, cluster_.node(node).cpus);
+      first.add(node, ready, cluster_.node(node).cpus);
     });
     if (const TimeS least = first.enough_at(); least > from) {
       from = least;

@@ -18,6 +18,12 @@ inline constexpr std::int64_t kFarAhead = 5 * 365 * std::int64_t{24} * 3600;
 /// Of an array's tasks that wait, as Slurm's bf_max_job_array_resv.
 inline constexpr int kTasksPlannedMax = 20;
 
+/// The nodes of a part of the cluster that a search has found to have room first.
+struct ReadyNodes {
+  std::vector<std::pair<TimeS, std::uint32_t>> heap;  ///< when, and CPUs; the latest in front
+  std::uint64_t cpus = 0;
+};
+
 class Backfill {
  public:
   /// `usage` is what is held at `now`, with the jobs that the pass has started. `known_until`: see Inventory.
@@ -98,7 +104,7 @@ class Backfill {
   std::vector<Ready> ready_;  // by node
   std::uint64_t searches_ = 0;
   std::vector<NodeNeed> needs_;
-  std::vector<std::pair<TimeS, std::uint32_t>> first_ready_;
+  std::vector<ReadyNodes> first_ready_;  // by part of the cluster
 };
 
 }  // namespace flurm::sched

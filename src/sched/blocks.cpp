@@ -16,16 +16,23 @@ class Blocks final : public Places {
   Blocks(const model::Topology& described, const Cluster& cluster)
       : size_(std::max(described.block_nodes, 1u)), groups_(described.block_groups) {
     for (const model::TopologyUnit& unit : described.units) {
-      blocks_.push_back(set_of(cluster, nodes_in_order(cluster, unit.nodes)));
-      add_members(blocks_.back());
+      blocks_.emplace_back(set_of(cluster, nodes_in_order(cluster, unit.nodes)));
+      add_members(cluster, blocks_.back().nodes());
     }
+    block_of_ = unit_of_each(cluster, blocks_);
     if (groups_.empty()) groups_ = {1};
+  }
+
+  Parts parts_for(const Demand& demand) const override {
+    if (demand.segment != 0 || blocks_.empty()) return {};
+    const std::size_t group = group_for(nodes_needed(least_nodes(demand), demand.min_cpus));
+    return {block_of_, static_cast<std::uint32_t>(blocks_.size()), static_cast<std::uint32_t>(group)};
   }
 
   Bitmap whole_units(const Bitmap& nodes) const override {
     Bitmap out = nodes;
-    for (const Bitmap& block : blocks_)
-      if (block.intersects(nodes)) out |= block;
+    for (const NodeGroup& block : blocks_)
+      if (block.count_in(nodes) != 0) out |= block.nodes();
     return out;
   }
 
@@ -33,15 +40,21 @@ class Blocks final : public Places {
   bool search(const Search& search, const Try& attempt) const override {
     const std::size_t group = group_for(search.count);
     std::vector<std::tuple<std::uint32_t, std::size_t, std::size_t>> order;  // weight, free nodes, last ones first
+    const bool weights_differ = search.cluster.weight_changes().any();
     std::vector<std::size_t> free(blocks_.size());
-    for (std::size_t i = 0; i < blocks_.size(); ++i) free[i] = search.free.count_and(blocks_[i]);
+    for (std::size_t i = 0; i < blocks_.size(); ++i) free[i] = blocks_[i].count_in(search.free);
     for (std::size_t first = 0; first < blocks_.size(); first += group) {
+      const std::size_t last = std::min(first + group, blocks_.size());
       std::size_t there = 0;
-      for (std::size_t i = first; i < std::min(first + group, blocks_.size()); ++i) there += free[i];
+      for (std::size_t i = first; i < last; ++i) there += free[i];
       if (there < search.count) continue;
-      const Bitmap all = search.free & nodes_of(first, group);
-      if (search.required && !search.required->subset_of(all)) continue;
-      order.emplace_back(lowest_weight(search.cluster, all), there, blocks_.size() - first);
+      if (search.required && !search.required->subset_of(search.free & nodes_of(first, group))) continue;
+      std::uint32_t weight = kInfinite32;
+      const auto weigh = [&](std::size_t i) {
+        weight = std::min(weight, search.cluster.node(static_cast<NodeIndex>(i)).weight);
+      };
+      for (std::size_t i = first; i < last && weights_differ; ++i) blocks_[i].for_each_in(search.free, weigh);
+      order.emplace_back(weight, there, blocks_.size() - first);
     }
     std::ranges::sort(order);
     return std::ranges::any_of(order, [&](const auto& each) {
@@ -77,8 +90,8 @@ class Blocks final : public Places {
   }
 
   Bitmap nodes_of(std::size_t first, std::size_t count) const {
-    Bitmap out(blocks_.front().size());
-    for (std::size_t i = first; i < std::min(first + count, blocks_.size()); ++i) out |= blocks_[i];
+    Bitmap out(blocks_.front().nodes().size());
+    for (std::size_t i = first; i < std::min(first + count, blocks_.size()); ++i) out |= blocks_[i].nodes();
     return out;
   }
 
@@ -99,7 +112,7 @@ class Blocks final : public Places {
     for (;;) {
       std::size_t best = last;
       const auto rank = [&](std::size_t i) {
-        const bool required = search.required && search.required->intersects(blocks_[i]);
+        const bool required = search.required && blocks_[i].count_in(*search.required) != 0;
         return std::tuple(required, bool{opened[i / smaller]}, fit(part_free[i / smaller]), i / smaller, fit(free[i]),
                           i);
       };
@@ -109,7 +122,7 @@ class Blocks final : public Places {
       if (best == last) return false;
       if (!opened[best / smaller]) --more;
       used[best] = opened[best / smaller] = true;
-      place |= search.free & blocks_[best];
+      place |= search.free & blocks_[best].nodes();
       missing -= std::min(missing, free[best]);
       if (missing == 0 && attempt(place)) return true;
     }
@@ -117,7 +130,8 @@ class Blocks final : public Places {
 
   std::uint32_t size_;                 // nodes of a block
   std::vector<std::uint32_t> groups_;  // in blocks, smallest first
-  std::vector<Bitmap> blocks_;
+  std::vector<NodeGroup> blocks_;
+  std::vector<std::uint32_t> block_of_;
 };
 
 }  // namespace

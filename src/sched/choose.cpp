@@ -324,6 +324,7 @@ bool choose(const Choice& choice, Bitmap& nodes, std::vector<Offer>& offers, Kep
 bool choose_nodes(const Choice& asked, Bitmap& nodes, std::vector<Offer>& offers) {
   Choice choice = asked;
   const Demand& d = *choice.demand;
+  if (choice.ask) choice.ask(nodes);
   bool lacking = false;
   nodes.for_each([&](std::size_t i) {
     if (offers[i].cpus != 0 && !is_too_much(d, offers[i].cpus)) return;
@@ -342,6 +343,27 @@ bool choose_nodes(const Choice& asked, Bitmap& nodes, std::vector<Offer>& offers
   for (std::size_t i = kept_back.size(); i-- > 0;) offers[kept_back[i].first].cpus = kept_back[i].second;
   nodes = all;
   return choose(choice, nodes, offers, nullptr);
+}
+
+std::uint64_t cpus_at_most(const Choice& choice, const Bitmap& some, const std::vector<Offer>& offers) {
+  if (choice.ask) choice.ask(some);
+  std::uint64_t cpus = 0;
+  some.for_each([&](std::size_t i) { cpus += std::max<std::uint32_t>(offers[i].cpus, choice.demand->cpus_per_node); });
+  return cpus;
+}
+
+bool choose_among(const Choice& choice, const Bitmap& some, Bitmap& nodes, std::vector<Offer>& offers) {
+  if (some.count() < choice.min_nodes || (choice.required && !choice.required->subset_of(some))) return false;
+  if (cpus_at_most(choice, some, offers) < choice.min_cpus) return false;
+  Bitmap chosen = some;
+  std::vector<std::uint32_t> offered;
+  some.for_each([&](std::size_t i) { offered.push_back(offers[i].cpus); });
+  if (choose_nodes(choice, chosen, offers) && chosen.count() <= choice.max_nodes) {
+    nodes = std::move(chosen);
+    return true;
+  }
+  some.for_each([&, next = offered.begin()](std::size_t i) mutable { offers[i].cpus = *next++; });
+  return false;
 }
 
 }  // namespace flurm::sched

@@ -244,6 +244,7 @@ void Usage::add(const Holding& holding) {
     added_.push_back(share.node);
   }
   if (holding.user_exclusive) count_owner(true);
+  if (holding.whole_units) count_unit_holder(true);
   if (counts_partitions_) add_to_partition(holding);
 }
 
@@ -257,6 +258,7 @@ void Usage::follow(const Usage& other, const Bitmap& changed) {
   std::ranges::for_each(added_, take);
   added_ = other.added_;
   owners_ = other.owners_;
+  unit_holders_ = other.unit_holders_;
   if (counts_partitions_) by_partition_ = other.by_partition_;
 }
 

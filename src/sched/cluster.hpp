@@ -177,6 +177,8 @@ class Usage {
   const std::vector<NodeIndex>& added() const { return added_; }
   /// A node is in exclusive use by one user: what fits depends on whose the job is.
   bool has_owner() const { return owners_ != 0; }
+  /// A job has whole blocks for itself: what fits on a node depends on the others of its block.
+  bool has_closed_unit() const { return unit_holders_ != 0; }
 
   /// Becomes as `other`, from which it differs in `changed` and in the nodes of added() alone.
   void follow(const Usage& other, const Bitmap& changed);
@@ -192,6 +194,7 @@ class Usage {
   void add_to_partition(const Holding& holding);
   void clear_partitions();
   void count_owner(bool more) { owners_ += more ? 1u : ~0u; }
+  void count_unit_holder(bool more) { unit_holders_ += more ? 1u : ~0u; }
   /// Some partition's jobs have to be told from the others' (rows, or MaxCPUsPerNode).
   bool counts_partitions() const { return counts_partitions_; }
 
@@ -218,6 +221,7 @@ class Usage {
   std::vector<NodeIndex> added_;
   bool counts_partitions_ = false;
   std::uint32_t owners_ = 0;  // jobs that want nodes for their user alone
+  std::uint32_t unit_holders_ = 0;
 };
 
 /// What `job` holds in `cluster` now: all of its nodes while it runs or is suspended, those not cleaned up yet while

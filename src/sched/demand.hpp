@@ -78,6 +78,11 @@ inline bool any_node_has_gres(const Demand& demand) {
   return std::ranges::all_of(demand.gres, [](const model::GresRequest& wish) { return wish.per_job <= 1; });
 }
 
+/// min_nodes, or more where --ntasks-per-node leaves no other way.
+inline std::uint32_t least_nodes(const Demand& d) {
+  return d.tasks_per_node == 0 ? d.min_nodes : std::max(d.min_nodes, (d.tasks + d.tasks_per_node - 1) / d.tasks_per_node);
+}
+
 /// Stands for the MCS label of a job that keeps its nodes apart; 0: it does not.
 std::uint64_t label_number(const model::JobRequest& request, model::McsSelect select);
 

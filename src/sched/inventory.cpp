@@ -155,6 +155,7 @@ void Inventory::add(const model::Job& job, TimeS now) {
                      soft ? job.start_time + std::int64_t{job.request->time_min} * 60 : TimeS{}});
   const Held& held = at->second;
   if (held.holding.user_exclusive) usage_->count_owner(true);
+  if (held.holding.whole_units) usage_->count_unit_holder(true);
   for (std::uint32_t share = 0; share < held.holding.shares.size(); ++share) {
     const NodeIndex node = held.holding.shares[share].node;
     on_node_[node].push_back({&held, share});
@@ -166,6 +167,7 @@ void Inventory::remove(const model::Job& job) {
   count(job, false);
   const auto at = held_.find(job.id.v);
   if (at->second.holding.user_exclusive) usage_->count_owner(false);
+  if (at->second.holding.whole_units) usage_->count_unit_holder(false);
   for (const Share& share : at->second.holding.shares) {
     std::erase_if(on_node_[share.node], [&](const OnNode& on) { return on.held == &at->second; });
     touched_[share.node] = true;

@@ -13,16 +13,11 @@ bool one_node_may_do(const Demand& d) {
          d.unit != Unit::node && any_node_has_gres(d);
 }
 
-bool OneNodeOffers::any_among(const Bitmap& nodes) const {
-  for (std::size_t word = 0; word < sums_.size(); ++word)
-    if ((nodes.words()[word] & sums_[word].offering) != 0) return true;
-  return false;
-}
-
 OneNodeOffers::OneNodeOffers(const Cluster& cluster, std::uint32_t cpus_wanted)
     : cluster_(cluster),
       cpus_wanted_(cpus_wanted),
       known_(cluster.size()),
+      offering_(cluster.size()),
       cpus_(known_.words().size() * 64),
       sums_(known_.words().size()) {}
 
@@ -30,7 +25,6 @@ void OneNodeOffers::sum_up(std::size_t word) {
   Sum sum;
   for (std::size_t bit = 0; bit < 64; ++bit) {
     const std::uint32_t cpus = cpus_[word * 64 + bit];
-    sum.offering |= Word{cpus != 0} << bit;
     sum.cpus += cpus;
     sum.tightest = std::min(sum.tightest, cpus >= cpus_wanted_ ? cpus : kInfinite32);
   }
@@ -44,7 +38,7 @@ OneNodeOffers::Run OneNodeOffers::run_from(std::size_t first, const Bitmap& node
           .cpus = cpus_[first]};
   while (run.end < nodes.size()) {
     const std::size_t word = run.end / 64;
-    const Word going_on = nodes.words()[word] & sums_[word].offering & ~cluster_.weight_changes().words()[word];
+    const Word going_on = nodes.words()[word] & offering_.words()[word] & ~cluster_.weight_changes().words()[word];
     const auto length = static_cast<std::size_t>(std::countr_one(going_on >> run.end % 64));
     if (length == 64)
       run.cpus += sums_[word].cpus;
@@ -73,10 +67,10 @@ std::optional<NodeIndex> OneNodeOffers::tightest_in(const Run& run) const {
   return best;
 }
 
-std::optional<NodeIndex> OneNodeOffers::choose_known(const Bitmap& nodes) const {
+std::optional<NodeIndex> OneNodeOffers::choose(const Bitmap& nodes) const {
   std::optional<Run> best;
   for (std::size_t at = 0; at < nodes.size();) {
-    const Word open = (nodes.words()[at / 64] & sums_[at / 64].offering) >> at % 64;
+    const Word open = (nodes.words()[at / 64] & offering_.words()[at / 64]) >> at % 64;
     if (open == 0) {
       at = (at / 64 + 1) * 64;
       continue;

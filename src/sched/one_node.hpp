@@ -4,6 +4,8 @@
 // what the nodes offer to a demand is kept, with a sum and a minimum for each 64. The answer is the one of
 // choose_nodes(): in the smallest run of the lightest nodes that has enough, the first node that fits tightest. Where
 // that rule does not settle it, there is no answer, and the placer takes the long way.
+//
+// Where a topology decides, what is kept only tells it which nodes offer something, for jobs of any width.
 #pragma once
 #include <optional>
 #include <vector>
@@ -27,24 +29,25 @@ class OneNodeOffers {
   /// `offer(node)`: the CPUs that the job can count on there, or 0. It is asked about those of `nodes` that are not
   /// known.
   template <class CpusOf>
-  std::optional<NodeIndex> choose(const Bitmap& nodes, CpusOf offer) {
+  void learn(const Bitmap& nodes, CpusOf offer) {
     for (std::size_t word = 0; word < sums_.size(); ++word) {
       const Word unknown = nodes.words()[word] & ~known_.words()[word];
       for (Word rest = unknown; rest != 0; rest &= rest - 1) {
         const auto node = static_cast<NodeIndex>(word * 64 + static_cast<std::size_t>(std::countr_zero(rest)));
         cpus_[node] = offer(node);
         known_.set(node);
+        cpus_[node] != 0 ? offering_.set(node) : offering_.clear(node);
       }
       if (unknown != 0) sum_up(word);
     }
-    return choose_known(nodes);
   }
-  /// After choose(): one of these nodes offers something.
-  bool any_among(const Bitmap& nodes) const;
+  /// These two are about nodes that were learnt.
+  std::optional<NodeIndex> choose(const Bitmap& nodes) const;
+  /// Those of them that offer something.
+  Bitmap offering(const Bitmap& nodes) const { return nodes & offering_; }
 
  private:
   struct Sum {
-    Word offering = 0;
     std::uint32_t cpus = 0;
     std::uint32_t tightest = kInfinite32;  // the least offer that is enough
   };
@@ -55,14 +58,13 @@ class OneNodeOffers {
   };
 
   void sum_up(std::size_t word);
-  std::optional<NodeIndex> choose_known(const Bitmap& nodes) const;
   /// The run that begins with `first`.
   Run run_from(std::size_t first, const Bitmap& nodes) const;
   std::optional<NodeIndex> tightest_in(const Run& run) const;
 
   const Cluster& cluster_;
   std::uint32_t cpus_wanted_;
-  Bitmap known_;
+  Bitmap known_, offering_;
   std::vector<std::uint32_t> cpus_;  // by node
   std::vector<Sum> sums_;            // by word of a Bitmap
 };

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "fmt/format.h"
 #include "sched/draw.hpp"
 #include "sched/inventory.hpp"
 #include "sched/place.hpp"
@@ -41,6 +42,21 @@ World make_world_of_rows() {
   return w;
 }
 
+/// Leaf switches below one at the top, blocks, or neither.
+void wire(World& w) {
+  const int nodes = static_cast<int>(w.view.nodes.size()), width = *rc::gen::element(2, 5, 32), kind = pick(0, 4);
+  const auto row = [&](int first, int count) {
+    return fmt::format("n[{}-{}]", first + 1, std::min(first + count, nodes));
+  };
+  model::Topology blocks{.kind = model::Topology::Kind::block, .block_nodes = static_cast<std::uint32_t>(width)};
+  for (int first = 0; first < nodes; first += width) {
+    blocks.units.push_back({std::to_string(first), row(first, width)});
+    if (kind == 0) w.view.settings.switches.push_back({.name = std::to_string(first), .nodes = row(first, width)});
+  }
+  if (kind == 0) w.view.settings.switches.push_back({.name = "top", .level = 1, .nodes = row(0, nodes)});
+  if (kind == 1) w.view.settings.topologies = {blocks};
+}
+
 model::JobRequest make_small_request() {
   JobSpec spec;
   if (pick(0, 2) == 0) spec = JobSpec(spec).tasks(pick<std::uint32_t>(1, 12));
@@ -63,7 +79,8 @@ std::vector<std::tuple<NodeIndex, std::uint16_t, std::uint64_t, std::vector<Word
 }
 
 RC_GTEST_PROP(OneNodeProperty, APlacerThatKeepsOffersGivesWhatOneGivesThatKeepsNone, ()) {
-  const World w = make_world_of_rows();
+  World w = make_world_of_rows();
+  wire(w);
   const Cluster cluster(w.view);
   std::vector<Shape> shapes;
   for (int left = pick(1, 5); left > 0; --left)
@@ -93,7 +110,8 @@ TEST(OneNodeOffers, AsksAboutANodeOnceUntilItsUseChanges) {
   std::vector<std::uint32_t> cpus(200, 4);
   int asked = 0;
   const auto choose = [&] {
-    return offers.choose(cluster.usable(), [&](NodeIndex node) { return ++asked, cpus[node]; });
+    offers.learn(cluster.usable(), [&](NodeIndex node) { return ++asked, cpus[node]; });
+    return offers.choose(cluster.usable());
   };
   EXPECT_EQ(choose(), 0u);
   cpus[150] = 3;

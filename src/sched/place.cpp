@@ -335,7 +335,7 @@ Bitmap Placer::without_unfit(const Attempt& a) const {
 /// Source: slurm 26.05 select/cons_tres job_test.c _exclude_topo().
 void Placer::leave_closed_units(const Attempt& a, Bitmap& nodes) const {
   const Topology& topology = *cluster_.partitions()[a.partition].topology;
-  if (!topology.has_units()) return;
+  if (!topology.has_units() || (!a.demand.whole_units && !a.usage.has_closed_unit())) return;
   Bitmap closed(nodes.size());
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const NodeUse& use = a.usage.at(static_cast<NodeIndex>(i));
@@ -363,23 +363,17 @@ OneNodeOffers& Placer::one_node_offers(const Attempt& a, Taken taken, Near near)
   return kept.offers;
 }
 
-std::optional<bool> Placer::attempt_one_node(const Attempt& a, Taken taken, Near near, Holding& holding) {
+void Placer::learn_offers(const Attempt& a, Taken taken, Near near, bool usable_only, OneNodeOffers& offers) {
   const Demand& d = a.demand;
-  constexpr std::size_t kMany = 32;  // among fewer nodes the long way is shorter than to begin keeping offers
-  const bool is_kept = &a.usage == watched_ || (&a.usage == also_watched_ && a.nodes.count() >= kMany);
-  if ((!is_kept && &a.usage != &empty_) || a.passing || a.required || barred_ || !one_node_may_do(d) ||
-      !cluster_.partitions()[a.partition].topology->is_flat_for(d))
-    return std::nullopt;
   const auto cpus_on = [&](NodeIndex node) -> std::uint32_t {
     if ((taken.by == Taken::By::all && lacks_cores(a, node)) || is_unfit(a, node)) return 0;
     const std::uint32_t cpus = offer_on(a, node, taken, near, {free_.data(), cluster_.words()}).cpus;
+    if (!usable_only) return cpus;
     return is_too_much(d, cpus) ? 0 : cpus_for_tasks(d, cpus);
   };
   NodeIndex twin = kNoNode;
   std::uint32_t of_twin = 0;
-  std::optional<OneNodeOffers> once;  // of the empty cluster, for a shape that may be gone right after
-  OneNodeOffers& offers = is_kept ? one_node_offers(a, taken, near) : once.emplace(cluster_, d.min_cpus);
-  const std::optional<NodeIndex> chosen = offers.choose(a.nodes, [&](NodeIndex node) {
+  offers.learn(a.nodes, [&](NodeIndex node) {
     if (!a.usage.idle(node)) return cpus_on(node);
     if (twin != cluster_.node(node).twin) {
       twin = cluster_.node(node).twin;
@@ -387,11 +381,35 @@ std::optional<bool> Placer::attempt_one_node(const Attempt& a, Taken taken, Near
     }
     return of_twin;
   });
-  if (!chosen) return offers.any_among(a.nodes) ? std::nullopt : std::optional(false);
+}
+
+std::optional<bool> Placer::attempt_shortly(const Attempt& a, Taken taken, Near near, Holding& holding) {
+  const Demand& d = a.demand;
+  constexpr std::size_t kMany = 32;  // among fewer nodes the long way is shorter than to begin keeping offers
+  const bool is_kept = &a.usage == watched_ || (&a.usage == also_watched_ && a.nodes.count() >= kMany);
+  if ((!is_kept && &a.usage != &empty_) || a.passing || barred_) return std::nullopt;
+  const bool is_flat = cluster_.partitions()[a.partition].topology->is_flat_for(d);
+  if (is_flat && (a.required || !one_node_may_do(d))) return std::nullopt;
+  std::optional<OneNodeOffers> once;  // of the empty cluster, for a shape that may be gone right after
+  OneNodeOffers& offers = is_kept ? one_node_offers(a, taken, near) : once.emplace(cluster_, d.min_cpus);
+  learn_offers(a, taken, near, is_flat, offers);
+  if (!is_flat) return attempt_in_places(a, offers.offering(a.nodes), taken, near, holding);
+  const std::optional<NodeIndex> chosen = offers.choose(a.nodes);
+  if (!chosen) return offers.offering(a.nodes).any() ? std::nullopt : std::optional(false);
   Bitmap one(cluster_.size());
   one.set(*chosen);
   const Attempt there{d, one, nullptr, a.usage, a.partition, a.user, a.nodes_only, true};
   return attempt_near(there, one, taken, near, holding) ? std::optional(true) : std::nullopt;
+}
+
+bool Placer::attempt_in_places(const Attempt& a, Bitmap offering, Taken taken, Near near, Holding& holding) {
+  leave_closed_units(a, offering);
+  Bitmap gathered(offering.size());
+  const auto ask = [&](Bitmap nodes) {
+    gathered |= nodes.and_not(gathered);
+    gather_offers(a, nodes, taken, near);
+  };
+  return choose(a, offering, ask) && give(a, offering, taken, near, holding);
 }
 
 bool Placer::required_offer(const Attempt& a, Taken taken, Near near) {
@@ -565,8 +583,8 @@ void Placer::gather_offers(const Attempt& a, Bitmap& nodes, Taken taken, Near ne
 
 bool Placer::attempt_beside(const Attempt& a, std::optional<Bitmap>& fit, Taken taken, Holding& holding) {
   const auto with = [&](Near near) {
-    if (const std::optional<bool> known = attempt_one_node(a, taken, near, holding)) return *known;
     if (a.required && !required_offer(a, taken, near)) return false;
+    if (const std::optional<bool> known = attempt_shortly(a, taken, near, holding)) return *known;
     if (!fit) fit = without_unfit(a);
     return fit->count() >= a.demand.min_nodes && attempt_near(a, *fit, taken, near, holding);
   };
@@ -577,27 +595,26 @@ bool Placer::attempt_beside(const Attempt& a, std::optional<Bitmap>& fit, Taken 
 }
 
 bool Placer::attempt_near(const Attempt& a, const Bitmap& nodes, Taken taken, Near near, Holding& holding) {
-  const Demand& d = a.demand;
   Bitmap candidates = nodes;
   gather_offers(a, candidates, taken, near);
-  if (a.required && !a.required->subset_of(candidates)) return false;
-  std::uint32_t min_nodes = d.min_nodes;
-  if (d.tasks_per_node != 0 && d.tasks != 0)
-    min_nodes = std::max(min_nodes, (d.tasks + d.tasks_per_node - 1) / d.tasks_per_node);
-  if (candidates.count() < min_nodes) return false;
+  return choose(a, candidates, {}) && give(a, candidates, taken, near, holding);
+}
+
+bool Placer::choose(const Attempt& a, Bitmap& nodes, std::function<void(const Bitmap&)> ask) {
+  const Demand& d = a.demand;
+  if ((a.required && !a.required->subset_of(nodes)) || nodes.count() < least_nodes(d)) return false;
   const Choice choice{.demand = &d,
                       .cluster = &cluster_,
                       .required = a.required,
-                      .min_nodes = min_nodes,
+                      .min_nodes = least_nodes(d),
                       .max_nodes = d.max_nodes,
                       .wanted_nodes = d.wanted_nodes,
                       .min_cpus = d.min_cpus,
-                      .weights = d.unit != Unit::node};
+                      .weights = d.unit != Unit::node,
+                      .ask = std::move(ask)};
   const std::uint32_t leaves_max = a.nodes_only ? 0 : d.leaf_switches_max;  // it gets over that by waiting
   const Topology& topology = *cluster_.partitions()[a.partition].topology;
-  const bool chosen = topology.choose(choice, leaves_max, candidates, offers_);
-  if (!chosen || candidates.count() > d.max_nodes) return false;
-  return give(a, candidates, taken, near, holding);
+  return topology.choose(choice, leaves_max, nodes, offers_) && nodes.count() <= d.max_nodes;
 }
 
 std::optional<std::vector<std::vector<model::GresShare>>> Placer::devices_of(const Attempt& a,

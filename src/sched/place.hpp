@@ -1,6 +1,7 @@
 // sched/place.hpp — whether and where a job fits, given the use of the nodes at one moment.
 #pragma once
 #include <array>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -118,7 +119,11 @@ class Placer {
   /// Cores near devices are tried first, where they matter. `fit`: without_unfit(), once it was needed.
   bool attempt_beside(const Attempt& attempt, std::optional<Bitmap>& fit, Taken taken, Holding& holding);
   /// What attempt_near() would say of all nodes, if that is quickly known.
-  std::optional<bool> attempt_one_node(const Attempt& attempt, Taken taken, Near near, Holding& holding);
+  std::optional<bool> attempt_shortly(const Attempt& attempt, Taken taken, Near near, Holding& holding);
+  /// Gathers offers only where the topology looks.
+  bool attempt_in_places(const Attempt& attempt, Bitmap offering, Taken taken, Near near, Holding& holding);
+  /// `nodes` come in as those that offer something, and go out as the ones chosen. `ask`: see Choice.
+  bool choose(const Attempt& attempt, Bitmap& nodes, std::function<void(const Bitmap&)> ask);
   /// Each node that the job names has something for it.
   bool required_offer(const Attempt& attempt, Taken taken, Near near);
   bool attempt_near(const Attempt& attempt, const Bitmap& nodes, Taken taken, Near near, Holding& holding);
@@ -148,6 +153,8 @@ class Placer {
     std::size_t added_seen = 0;  // of Usage::added()
   };
   OneNodeOffers& one_node_offers(const Attempt& attempt, Taken taken, Near near);
+  /// `usable_only`: an offer that the job's tasks cannot use counts as none.
+  void learn_offers(const Attempt& attempt, Taken taken, Near near, bool usable_only, OneNodeOffers& offers);
   Offer offer_on(const Attempt& attempt, NodeIndex node, Taken taken, Near near, Cores free);
   /// Null: such offers are not kept.
   Kept* kept_for(const Attempt& attempt, Taken taken, Near near);

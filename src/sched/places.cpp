@@ -2,20 +2,12 @@
 #include "sched/places.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/hostlist.hpp"
 
 namespace flurm::sched {
 namespace {
-
-/// Nodes that the job needs for its CPUs alone, whatever is free just now.
-std::uint32_t nodes_needed(const Choice& choice, const Bitmap& members) {
-  std::uint32_t most = 1;
-  members.for_each([&](std::size_t i) {
-    most = std::max<std::uint32_t>(most, choice.cluster->node(static_cast<NodeIndex>(i)).cpus);
-  });
-  return std::max(choice.min_nodes, (choice.min_cpus + most - 1) / most);
-}
 
 std::uint32_t part_of(std::uint32_t all, std::uint32_t parts) {
   return all == kNoVal32 ? all : (all + parts - 1) / parts;
@@ -41,18 +33,11 @@ bool Places::choose(const Choice& asked, std::uint32_t, Bitmap& nodes, std::vect
   if (segment != 0 && segment != asked.min_nodes) return in_segments(asked, segment, nodes, offers);
 
   Choice choice = asked;
-  choice.min_nodes = choice.wanted_nodes = nodes_needed(asked, members_);
+  choice.min_nodes = choice.wanted_nodes = nodes_needed(asked.min_nodes, asked.min_cpus);
   if (choice.min_nodes > choice.max_nodes) return false;
-  const std::vector<Offer> all = offers;
   const bool required = choice.required && choice.required->any();
   return search({*choice.cluster, free, choice.min_nodes, required ? choice.required : nullptr},
-                [&](const Bitmap& place) {
-                  Bitmap chosen = place;
-                  offers = all;
-                  if (!choose_nodes(choice, chosen, offers) || chosen.count() > choice.max_nodes) return false;
-                  nodes = std::move(chosen);
-                  return true;
-                });
+                [&](const Bitmap& place) { return choose_among(choice, place, nodes, offers); });
 }
 
 /// One place after the other; each is the best that is left. Nodes that are named have to be as many as the job wants.
@@ -67,7 +52,8 @@ bool Places::in_segments(const Choice& asked, std::uint32_t size, Bitmap& nodes,
                       .max_nodes = size,
                       .wanted_nodes = size,
                       .min_cpus = part_of(asked.min_cpus, segments),
-                      .weights = asked.weights};
+                      .weights = asked.weights,
+                      .ask = {}};
   Bitmap free = nodes & members_;
   if (asked.required && asked.required->any()) {
     if (asked.required->count() < asked.min_nodes) return false;
@@ -76,16 +62,13 @@ bool Places::in_segments(const Choice& asked, std::uint32_t size, Bitmap& nodes,
   std::vector<Bitmap> regions{free};
   if (asked.demand->consolidate_segments)
     regions = this->regions({*asked.cluster, free, size, nullptr}, segments, spread);
-  const std::vector<Offer> all = offers;
-  for (Bitmap& left : regions) {
-    std::vector<Offer> good = all;
+  if (asked.ask) asked.ask(free);
+  for (Bitmap& left : regions) {  // which have no node in common
     Bitmap taken(nodes.size());
     std::uint32_t found = 0;
     const auto attempt = [&](const Bitmap& place) {
-      Bitmap chosen = place;
-      offers = good;
-      if (!choose_nodes(choice, chosen, offers) || chosen.count() != size) return false;
-      good = offers;
+      Bitmap chosen;
+      if (!choose_among(choice, place, chosen, offers)) return false;
       taken |= chosen;
       left.and_not(spread ? whole_units(chosen) : chosen);
       return true;
@@ -94,7 +77,6 @@ bool Places::in_segments(const Choice& asked, std::uint32_t size, Bitmap& nodes,
       ++found;
     if (found < segments) continue;
     nodes = std::move(taken);
-    offers = std::move(good);
     return true;
   }
   return false;
@@ -102,9 +84,12 @@ bool Places::in_segments(const Choice& asked, std::uint32_t size, Bitmap& nodes,
 
 std::vector<Bitmap> Places::regions(const Search& segment, std::uint32_t, bool) const { return {segment.free}; }
 
-void Places::add_members(const Bitmap& nodes) {
+void Places::add_members(const Cluster& cluster, const Bitmap& nodes) {
   if (members_.size() == 0) members_ = Bitmap(nodes.size());
   members_ |= nodes;
+  nodes.for_each([&](std::size_t i) {
+    most_cpus_ = std::max<std::uint32_t>(most_cpus_, cluster.node(static_cast<NodeIndex>(i)).cpus);
+  });
 }
 
 std::vector<NodeIndex> nodes_in_order(const Cluster& cluster, const std::string& hostlist) {
@@ -120,6 +105,15 @@ Bitmap set_of(const Cluster& cluster, const std::vector<NodeIndex>& nodes) {
   Bitmap out(cluster.size());
   for (const NodeIndex node : nodes) out.set(node);
   return out;
+}
+
+std::vector<std::uint32_t> unit_of_each(const Cluster& cluster, const std::vector<NodeGroup>& units) {
+  const auto none = static_cast<std::uint32_t>(units.size());
+  std::vector<std::uint32_t> out(cluster.size(), none);
+  bool overlap = false;
+  for (std::uint32_t unit = 0; unit < none; ++unit)
+    units[unit].nodes().for_each([&](std::size_t i) { overlap |= std::exchange(out[i], unit) != none; });
+  return overlap ? std::vector<std::uint32_t>() : out;
 }
 
 std::uint32_t highest_weight(const Cluster& cluster, const Bitmap& nodes) {

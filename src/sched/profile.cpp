@@ -80,6 +80,7 @@ std::size_t Profile::split(Timeline& line, TimeS time) const {
 }
 
 void Profile::add(Timeline& line, std::size_t first, std::size_t end, const Holding& holding, const Share& share) {
+  closes_unit_ = closes_unit_ || holding.whole_units;
   for (std::size_t step = first; step < end; ++step) {
     const Cores busy{line.busy.data() + step * words_, words_};
     add_use(line.steps[step].use, busy, holding, share);

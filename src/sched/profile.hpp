@@ -72,6 +72,8 @@ class Profile {
   /// kept for all jobs that need as many cores and devices, so that a search passes over most nodes without reading their
   /// timelines.
   const Bounds& not_before(std::vector<NodeNeed> needs);
+  /// A hold() or reserve() was for whole blocks.
+  bool closes_unit() const { return closes_unit_; }
   /// Grows with each hold() and reserve().
   std::size_t version() const { return touched_.size(); }
   /// The nodes that these have changed since, some of them more than once.
@@ -125,6 +127,7 @@ class Profile {
   using Change = std::pair<TimeS, NodeIndex>;
   std::vector<Change> running_changes_;  // sorted, once next_change() was asked
   std::map<TimeS, std::vector<NodeIndex>> planned_changes_;
+  bool closes_unit_ = false;
 };
 
 }  // namespace flurm::sched

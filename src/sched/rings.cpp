@@ -27,7 +27,7 @@ class Rings final : public Places {
   Rings(const model::Topology& described, const Cluster& cluster) {
     for (const model::TopologyUnit& unit : described.units) {
       rings_.push_back(nodes_in_order(cluster, unit.nodes));
-      add_members(set_of(cluster, rings_.back()));
+      add_members(cluster, set_of(cluster, rings_.back()));
     }
   }
 
@@ -65,7 +65,7 @@ class Toruses final : public Places {
         if (known.nodes.back() != kNoNode) known.all.set(known.nodes.back());
       }
       known.torus.nodes.clear();
-      if (!torus.placements.empty()) add_members(known.all);
+      if (!torus.placements.empty()) add_members(cluster, known.all);
     }
   }
 

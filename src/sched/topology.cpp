@@ -20,8 +20,16 @@ class Flat final : public Topology {
 class Tree final : public Topology {
  public:
   Tree(const model::Topology& described, const Cluster& cluster, bool optional) : optional_(optional) {
-    for (const model::Switch& each : described.switches)
-      switches_.push_back({.level = each.level, .nodes = set_of(cluster, nodes_in_order(cluster, each.nodes))});
+    std::vector<NodeGroup> leaves;
+    for (const model::Switch& each : described.switches) {
+      switches_.push_back({each.level, NodeGroup(set_of(cluster, nodes_in_order(cluster, each.nodes)))});
+      if (each.level == 0) leaves.push_back(switches_.back().group);
+    }
+    leaves_ = static_cast<std::uint32_t>(leaves.size());
+    leaf_of_ = unit_of_each(cluster, leaves);
+  }
+  Parts parts_for(const Demand& demand) const override {
+    return demand.leaf_switches_max == 1 && !is_flat_for(demand) ? Parts{leaf_of_, leaves_} : Parts{};
   }
   bool has_switches() const override { return true; }
   bool is_flat_for(const Demand& demand) const override {
@@ -35,6 +43,8 @@ class Tree final : public Topology {
 
  private:
   std::vector<SwitchInfo> switches_;
+  std::uint32_t leaves_ = 0;
+  std::vector<std::uint32_t> leaf_of_;
   const bool optional_;  // only jobs that ask for few switches heed them
 };
 

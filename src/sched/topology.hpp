@@ -18,6 +18,7 @@
 // Source: slurm 26.05 src/plugins/topology/*/eval_nodes_*.c.
 #pragma once
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "base/bitmap.hpp"
@@ -25,6 +26,15 @@
 #include "sched/choose.hpp"
 
 namespace flurm::sched {
+
+/// Parts of the cluster, of which a job gets nodes in one alone.
+struct Parts {
+  std::span<const std::uint32_t> unit_of;  ///< by node; empty: the whole cluster is one part
+  std::uint32_t units = 0;                 ///< and the number of that of nodes which are in none
+  std::uint32_t units_each = 1;
+  std::size_t count() const { return units / units_each + 1; }
+  std::size_t of(std::size_t node) const { return unit_of.empty() ? 0 : unit_of[node] / units_each; }
+};
 
 class Topology {
  public:
@@ -35,6 +45,8 @@ class Topology {
                       std::vector<Offer>& offers) const = 0;
   /// choose() is choose_nodes() for such a job.
   virtual bool is_flat_for(const Demand&) const { return false; }
+  /// Backfill looks for a time at which one of them has enough nodes.
+  virtual Parts parts_for(const Demand&) const { return {}; }
   /// `nodes` and all that belong together with them: what --exclusive=topo takes.
   virtual Bitmap whole_units(const Bitmap& nodes) const { return nodes; }
   /// A job may wait for nodes that lie together though there are enough of them.

@@ -1,6 +1,8 @@
 // sched/topology_test.cpp — jobs on nodes that lie close together: topology/tree and --switches.
 #include <gtest/gtest.h>
 
+#include <array>
+
 #include "sched/world.hpp"
 
 namespace flurm::sched::test {
@@ -60,6 +62,18 @@ TEST_F(TopologyTest, few_switches_are_waited_for) {
   EXPECT_EQ(started(wants), Nodes{});
   w.now = w.now + 1;
   EXPECT_EQ(started(wants), (Nodes{6, 7, 8, 9})) << "it has waited long enough";
+}
+
+TEST_F(TopologyTest, it_is_planned_for_when_the_first_leaf_has_enough) {
+  w.view.settings.switch_wait_max_s = 86400;
+  const std::array<std::uint32_t, 10> minutes{10, 20, 90, 90, 10, 20, 70, 10, 50, 50};
+  for (std::size_t i = 0; i < minutes.size(); ++i) w.submit(job().exclusive().on("n" + std::to_string(i + 1)).minutes(minutes[i]));
+  ASSERT_EQ(w.step().starts.size(), 10u);
+  submit(3, 1);
+  const Plan plan = w.plan();
+  ASSERT_EQ(plan.waiting.size(), 1u);
+  EXPECT_EQ(plan.waiting[0].sched_nodes, "n[8-10]");
+  EXPECT_EQ((plan.waiting[0].expected_start.v - w.now.v) / 60, 50);
 }
 
 TEST_F(TopologyTest, the_job_may_say_how_long) {
