@@ -4,6 +4,7 @@
 
 #include "fmt/format.h"
 #include "sched/plan.hpp"
+#include "sched/step_place.hpp"
 #include "sched/world.hpp"
 
 namespace {
@@ -423,6 +424,28 @@ void array_sizes(benchmark::internal::Benchmark* each) {
 BENCHMARK_CAPTURE(start_in, flat, Network::flat)->Apply(array_sizes);
 BENCHMARK_CAPTURE(start_in, tree, Network::tree)->Apply(array_sizes);
 BENCHMARK_CAPTURE(start_in, blocks, Network::blocks)->Apply(array_sizes);
+
+/// A job has so many of its nodes, and a step with a task on each of so many is placed.
+void step_in(benchmark::State& state, Network network) {
+  World w = wired_cluster(network);
+  w.submit(job().nodes(static_cast<std::uint32_t>(state.range(0))).exclusive());
+  w.step();
+  const model::Job* running = w.view.active.find(1);
+  if (!running) return state.SkipWithError("the job did not start");
+  model::StepRequest request;
+  request.num_tasks = request.cpu_count = request.min_nodes = request.max_nodes = static_cast<std::uint32_t>(state.range(1));
+  request.task_dist = model::task_dist::block;
+  const model::StepUses none;
+  for (auto _ : state)
+    if (!place_step({.job = *running, .uses = none, .nodes = w.view.nodes, .settings = w.view.settings}, request))
+      return state.SkipWithError("the step was not placed");
+}
+void step_sizes(benchmark::internal::Benchmark* each) {
+  each->ArgNames({"job", "step"})->Args({8, 1})->Args({512, 512})->Unit(benchmark::kMillisecond);
+}
+BENCHMARK_CAPTURE(step_in, flat, Network::flat)->Apply(step_sizes)->Args({kWiredNodes, 1})->Args({kWiredNodes, kWiredNodes});
+BENCHMARK_CAPTURE(step_in, tree, Network::tree)->Apply(step_sizes)->Args({kWiredNodes, 1})->Args({kWiredNodes, kWiredNodes});
+BENCHMARK_CAPTURE(step_in, blocks, Network::blocks)->Apply(step_sizes);
 
 /// Half of the cores are free, and a job waits for the whole cluster.
 World draining_cluster() {

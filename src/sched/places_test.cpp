@@ -147,5 +147,25 @@ TEST(NodeRanks, by_unit) {
   EXPECT_EQ(node_ranks(t, names), (std::vector<std::uint32_t>{1 << 16, 2 << 16, 1 << 16, 0}));
 }
 
+TEST(NodeRanks, the_first_leaf_counts_and_no_switch_above) {
+  model::Topology t{.kind = Kind::tree};
+  t.switches = {{.name = "top", .level = 1, .nodes = "n[1-4]"},
+                {.name = "a", .nodes = "n[3-4]"},
+                {.name = "b", .nodes = "n[1-3]"}};
+  EXPECT_EQ(node_ranks(t, {"n1", "n3", "n03"}), (std::vector<std::uint32_t>{2 << 16, 1 << 16, 0}));
+}
+
+TEST(NodeRanks, rings_and_toruses_have_an_order_inside) {
+  model::Topology t{.kind = Kind::ring};
+  t.units = {{"r1", "n[5,4]"}, {"r2", "n3,n9,n1"}};
+  const std::vector<std::uint32_t> ranks{2 << 16 | 2, 0, 2 << 16, 1 << 16 | 1};
+  EXPECT_EQ(node_ranks(t, {"n1", "n2", "n3", "n4"}), ranks);
+  t.kind = Kind::torus3d;
+  t.toruses.resize(2);
+  t.toruses[0].nodes = {"", "n4"};
+  t.toruses[1].nodes = {"n3", "n9", "n1"};
+  EXPECT_EQ(node_ranks(t, {"n1", "n2", "n3", "n4"}), ranks);
+}
+
 }  // namespace
 }  // namespace flurm::sched::test

@@ -411,9 +411,11 @@ class NodeChoice {
     std::uint64_t cpus = 0;
     for (std::size_t i = 0; i < shares_.size(); ++i)
       if (picked_[i]) cpus += usable_[i];
+    std::uint32_t count = size(picked_);
     for (const std::size_t i : turn_)
-      if (available_[i] && cpus < r_.cpu_count && size(picked_) < r_.max_nodes) {
+      if (available_[i] && cpus < r_.cpu_count && count < r_.max_nodes) {
         picked_[i] = true;
+        ++count;
         cpus += usable_[i];
       }
     if (cpus >= r_.cpu_count) return {};

@@ -2,6 +2,8 @@
 #include "sched/topology.hpp"
 
 #include <algorithm>
+#include <ranges>
+#include <unordered_map>
 
 #include "base/hostlist.hpp"
 #include "sched/places.hpp"
@@ -48,36 +50,48 @@ class Tree final : public Topology {
   const bool optional_;  // only jobs that ask for few switches heed them
 };
 
-/// The number of the unit, from 1 on, with the node's place in it where that counts. 0: it is in none.
-template <class Units>
-std::vector<std::uint32_t> ranks_in(const Units& units, const std::vector<std::string_view>& names, bool ordered) {
-  std::vector<std::uint32_t> ranks(names.size());
+/// The number of each node's unit, from 1 on, with its place in it where that counts. 0: it is in none.
+/// Each step of a job asks for them, so each unit is read once, and none after the last that is needed.
+class Ranks {
+ public:
+  explicit Ranks(const std::vector<std::string_view>& names) : ranks_(names.size()) {
+    unranked_.reserve(names.size());
+    for (std::size_t i = 0; i < names.size(); ++i) unranked_.emplace(names[i], i);
+  }
+
+  /// A node stays in the first unit that has it.
+  void add(std::uint32_t number, const std::vector<std::string>& members, bool ordered) {
+    for (std::uint32_t place = 0; place < members.size() && !unranked_.empty(); ++place)
+      if (const auto node = unranked_.extract(members[place]))
+        ranks_[node.mapped()] = number << kRankUnitShift | (ordered ? place : 0);
+  }
+  bool complete() const { return unranked_.empty(); }
+  std::vector<std::uint32_t> take() { return std::move(ranks_); }
+
+ private:
+  std::unordered_map<std::string_view, std::size_t> unranked_;
+  std::vector<std::uint32_t> ranks_;
+};
+
+std::vector<std::uint32_t> ranks_in(std::ranges::range auto&& units, const std::vector<std::string_view>& names,
+                                    bool ordered) {
+  Ranks ranks(names);
   std::uint32_t number = 0;
   for (const auto& unit : units) {
+    if (ranks.complete()) break;
     ++number;
-    const auto members = HostSet::parse(unit.nodes);
-    if (!members) continue;
-    const auto order = ordered ? expand_hosts(unit.nodes) : std::vector<std::string>();
-    for (std::size_t i = 0; i < names.size(); ++i) {
-      if (ranks[i] != 0 || !members->contains(std::string(names[i]))) continue;
-      const auto place = ordered ? std::ranges::find(*order, names[i]) - order->begin() : 0;
-      ranks[i] = number << kRankUnitShift | static_cast<std::uint32_t>(place);
-    }
+    if (const auto members = expand_hosts(unit.nodes)) ranks.add(number, *members, ordered);
   }
-  return ranks;
+  return ranks.take();
 }
 
 std::vector<std::uint32_t> ranks_in(const std::vector<model::Torus>& toruses,
                                     const std::vector<std::string_view>& names) {
-  std::vector<std::uint32_t> ranks(names.size());
-  for (std::uint32_t t = 0; t < toruses.size(); ++t)
-    for (std::size_t i = 0; i < names.size(); ++i) {
-      const auto& nodes = toruses[t].nodes;
-      const auto found = std::ranges::find(nodes, names[i]);
-      if (found != nodes.end())
-        ranks[i] = (t + 1) << kRankUnitShift | static_cast<std::uint32_t>(found - nodes.begin());
-    }
-  return ranks;
+  Ranks ranks(names);
+  // Of two toruses that have a node the later one counts.
+  for (auto number = static_cast<std::uint32_t>(toruses.size()); number > 0; --number)
+    ranks.add(number, toruses[number - 1].nodes, true);
+  return ranks.take();
 }
 
 std::vector<std::uint32_t> ranks_by_name(const std::vector<std::string_view>& names) {
@@ -110,11 +124,9 @@ std::vector<std::uint32_t> node_ranks(const model::Topology& described, const st
   switch (described.kind) {
     case model::Topology::Kind::flat:
       return described.steps_by_name ? ranks_by_name(names) : std::vector<std::uint32_t>();
-    case model::Topology::Kind::tree: {
-      std::vector<model::Switch> leaves;
-      std::ranges::copy_if(described.switches, std::back_inserter(leaves), [](const auto& s) { return s.level == 0; });
-      return ranks_in(leaves, names, false);
-    }
+    case model::Topology::Kind::tree:
+      return ranks_in(described.switches | std::views::filter([](const auto& s) { return s.level == 0; }), names,
+                      false);
     case model::Topology::Kind::block:
       return ranks_in(described.units, names, false);
     case model::Topology::Kind::ring:
