@@ -35,6 +35,7 @@ class MariaDb:
     """A private database server in a folder."""
 
     memory = "64M"
+    port = None
     address, enter = "127.0.0.1", ()  # where it listens, and the words before a command that is to run there
 
     def __init__(self, folder):
@@ -48,6 +49,7 @@ class MariaDb:
     def start(self):
         shutil.chown(self.folder, "mysql", "mysql")
         if os.path.exists(self.folder + "/data/mysql"):
+            self.port = self.port or free_port()  # data that was kept from another run has none yet
             self.run()
             return
         # With a folder of temporary files of its own: several at once have failed in the usual one.
