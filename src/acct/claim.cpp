@@ -5,6 +5,7 @@
 
 #include "base/words.hpp"
 #include "fmt/core.h"
+#include "model/licenses.hpp"
 
 namespace flurm::acct {
 TresCounts count_tres(const Books& books, const model::Amounts& amounts, const model::Partition* partition,

@@ -7,6 +7,7 @@
 
 #include "conf/slurm_keys.hpp"
 #include "conf/words.hpp"
+#include "model/licenses.hpp"
 #include "model/tres.hpp"
 
 namespace flurm::conf {
@@ -190,11 +191,8 @@ Result<void> job_requeue(std::string_view value, Config& out) {
 }
 
 Result<void> licenses(std::string_view value, Config& out) {
-  for (const std::string_view part : split_list(value, ",;")) {
-    const std::size_t colon = part.find_first_of(":=");
-    if (colon != part.npos && part.find_first_not_of("0123456789", colon + 1) != part.npos)
-      return fail(Errc::einval, "'{}' is not allowed; allowed: name or name:count", part);
-  }
+  for (const std::string_view part : split_list(value, ",;"))
+    if (const auto read = model::parse_licenses(part); !read) return fail(Errc::einval, "{}", read.error().text);
   out.licenses = value;
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include "base/words.hpp"
 #include "model/gres_request.hpp"
+#include "model/licenses.hpp"
 #include "model/priority.hpp"
 #include "model/system_cpus.hpp"
 
@@ -122,18 +123,6 @@ std::uint64_t gres_count(const std::vector<GresCount>& counts, std::string_view 
   std::uint64_t sum = 0;
   for (const GresCount& each : counts)
     if (each.name == name.substr(0, colon) && (type.empty() || each.type == type)) sum += each.count;
-  return sum;
-}
-
-std::uint64_t license_count(std::string_view licenses, std::string_view name) {
-  std::uint64_t sum = 0;
-  for (std::string_view part : split_names(licenses)) {
-    const std::size_t colon = std::min(part.find_first_of(":="), part.size());
-    if (part.substr(0, colon) != name) continue;
-    std::uint64_t count = 1;
-    if (colon < part.size()) std::from_chars(part.data() + colon + 1, part.data() + part.size(), count);
-    sum += count;
-  }
   return sum;
 }
 

@@ -46,8 +46,6 @@ Amounts configured_amounts(const Partition& partition, const PersistentMap<Node>
 void add_gres(std::vector<GresCount>& sum, const GresCount& more);
 /// Of "gpu", or of "gpu:tesla" alone.
 std::uint64_t gres_count(const std::vector<GresCount>& counts, std::string_view name);
-/// How many of the license "a:2,b" has.
-std::uint64_t license_count(std::string_view licenses, std::string_view name);
 /// Of "cpu", "Mem" (MiB), "GRES/gpu:tesla", "license/matlab", "bb/lua" (MiB), in any case; 0 of what Amounts does not have.
 std::uint64_t count_of(const Amounts& amounts, std::string_view name);
 

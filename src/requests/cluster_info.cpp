@@ -1,10 +1,10 @@
 // requests/cluster_info.cpp — the cluster's statistics, configuration files, licenses, and the lists that are
 // empty, for there are no such things (federation, front ends).
 #include <algorithm>
-#include <charconv>
 #include <map>
 
 #include "io/clock.hpp"
+#include "model/licenses.hpp"
 #include "requests/handlers.hpp"
 #include "requests/web_pages.hpp"
 #include "translate/build_info.hpp"
@@ -21,21 +21,6 @@
 
 namespace flurm::ctld {
 namespace {
-
-/// "a:2,b" as counts.
-std::map<std::string, std::uint32_t> license_counts(std::string_view text) {
-  std::map<std::string, std::uint32_t> out;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find_first_of(",;"), text.size());
-    const std::string_view word = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    const std::size_t mark = std::min(word.find_first_of(":*"), word.size());
-    std::uint32_t count = 1;
-    if (mark < word.size()) std::from_chars(word.data() + mark + 1, word.data() + word.size(), count);
-    if (mark) out[std::string(word.substr(0, mark))] += count;
-  }
-  return out;
-}
 
 template <class Id, class Ids>
 void pack_counts(const std::map<Id, rpc::Count>& counts, Ids& ids, std::vector<std::uint32_t>& numbers,
@@ -173,17 +158,17 @@ Answer license_info(Controller& c, const Call& call) {
   const auto state = c.replica.snapshot();
   wire::LicenseInfoMsg response;
   response.last_update = state->now;
-  std::map<std::string, std::uint32_t> used;
+  model::Licenses used;
   state->active.for_each([&](std::uint64_t, const auto& job) {
     if (job->state.running() || job->state.suspended())
-      for (const auto& [name, count] : license_counts(job->request->licenses)) used[name] += count;
+      for (const auto& [name, count] : model::licenses_of(job->request->licenses)) used[name] += count;
     return true;
   });
-  for (const auto& [name, total] : license_counts(state->licenses())) {
+  for (const auto& [name, total] : model::licenses_of(state->licenses())) {
     wire::LicenseInfo info;
     info.name = name;
-    info.total = total;
-    info.in_use = used[name];
+    info.total = static_cast<std::uint32_t>(std::min<std::uint64_t>(total, kInfinite32));
+    info.in_use = static_cast<std::uint32_t>(std::min<std::uint64_t>(used[name], kInfinite32));
     info.remote = name.find('@') != name.npos;
     info.reserved = reserved_licenses(*state, name, io::now());
     response.lic_array.push_back(std::move(info));

@@ -43,23 +43,17 @@ std::int64_t duration_s(std::uint32_t time_limit, const model::Partition* partit
 }
 
 LicensePool::LicensePool(std::string_view configured) {
-  if (const auto licenses = parse_licenses(configured))
-    for (const auto& [name, count] : *licenses) counts_[name].total = count;
+  for (const auto& [name, count] : model::licenses_of(configured)) counts_[name].total = count;
 }
 
-void LicensePool::take(const Licenses& licenses) {
+void LicensePool::take(const model::Licenses& licenses) {
   for (const auto& [name, count] : licenses) counts_[name].used += count;
 }
 
-void LicensePool::take(std::string_view text) {
-  if (text.empty()) return;
-  if (const auto licenses = parse_licenses(text)) take(*licenses);
-}
+void LicensePool::take(std::string_view text) { take(model::licenses_of(text)); }
 
 void LicensePool::give_back(std::string_view text) {
-  if (text.empty()) return;
-  if (const auto licenses = parse_licenses(text))
-    for (const auto& [name, count] : *licenses) counts_[name].used -= count;
+  for (const auto& [name, count] : model::licenses_of(text)) counts_[name].used -= count;
 }
 
 bool Inventory::update_cluster(const View& view) {

@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "model/licenses.hpp"
 #include "sched/cluster.hpp"
 #include "sched/plan.hpp"
 #include "sched/profile.hpp"
@@ -16,24 +17,22 @@ namespace flurm::sched {
 /// Licenses configured, and those that running jobs use.
 class LicensePool {
  public:
-  using Licenses = std::vector<std::pair<std::string, std::uint32_t>>;
-
   explicit LicensePool(std::string_view configured = {});
   /// `kept`: how many of a license others have reserved.
   template <class Kept>
-  bool has(const Licenses& wanted, Kept kept) const {
+  bool has(const model::Licenses& wanted, Kept kept) const {
     return std::ranges::all_of(wanted, [&](const auto& license) {
       const auto found = counts_.find(license.first);
       return found != counts_.end() && found->second.used + license.second + kept(license.first) <= found->second.total;
     });
   }
-  void take(const Licenses& licenses);
+  void take(const model::Licenses& licenses);
   void take(std::string_view licenses);
   void give_back(std::string_view licenses);
 
  private:
   struct Count {
-    std::uint32_t total = 0, used = 0;
+    std::uint64_t total = 0, used = 0;
   };
   std::map<std::string, Count, std::less<>> counts_;
 };

@@ -5,6 +5,7 @@
 
 #include "acct/claim.hpp"
 #include "base/words.hpp"
+#include "model/licenses.hpp"
 #include "sched/explain.hpp"
 #include "sched/limits.hpp"
 #include "sched/pass.hpp"

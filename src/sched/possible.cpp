@@ -51,10 +51,10 @@ Result<void> check_batch_features(const model::JobRequest& r) {
 
 Result<void> check_licenses(const model::JobRequest& r, const model::Settings& settings) {
   if (r.licenses.empty()) return {};
-  FLURM_TRY(const auto asked, parse_licenses(r.licenses));
-  FLURM_TRY(const auto configured, parse_licenses(settings.licenses));
+  FLURM_TRY(const auto asked, model::parse_licenses(r.licenses));
+  const model::Licenses configured = model::licenses_of(settings.licenses);
   for (const auto& [name, count] : asked) {
-    const auto found = std::ranges::find(configured, name, [](const auto& license) { return license.first; });
+    const auto found = configured.find(name);
     if (found == configured.end() || found->second < count)
       return fail(Errc::invalid_licenses, "{} licenses {}", count, name);
   }

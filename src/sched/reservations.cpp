@@ -17,7 +17,7 @@ Reservations::Reservations(const std::vector<std::shared_ptr<const model::Reserv
                       .period = config->period(now),
                       .nodes = Bitmap(cluster.size()),
                       .cores = {},
-                      .licenses = {}};
+                      .licenses = model::licenses_of(config->licenses)};
     if (!config->whole_nodes) reserved.cores.assign(cluster.size() * cluster.words(), 0);
     for (const model::ReservedNode& node : config->nodes) {
       const NodeIndex index = cluster.index_of(node.node);
@@ -26,7 +26,6 @@ Reservations::Reservations(const std::vector<std::shared_ptr<const model::Reserv
       for (std::size_t w = 0; !config->whole_nodes && w < std::min(node.cores.size(), cluster.words()); ++w)
         reserved.cores[index * cluster.words() + w] = node.cores[w];
     }
-    if (auto licenses = parse_licenses(config->licenses)) reserved.licenses = std::move(*licenses);
     all_.push_back(std::move(reserved));
   }
 }
@@ -146,8 +145,7 @@ std::uint64_t Reservations::licenses_kept(const Claim& claim, std::string_view n
   std::uint64_t kept = 0;
   for (ReservationIndex i = 0; i < all_.size(); ++i) {
     if (i == claim.own || !all_[i].period.meets(from, until)) continue;
-    for (const auto& [license, count] : all_[i].licenses)
-      if (license == name) kept += count;
+    if (const auto found = all_[i].licenses.find(name); found != all_[i].licenses.end()) kept += found->second;
   }
   return kept;
 }

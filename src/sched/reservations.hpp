@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "model/licenses.hpp"
 #include "model/reservation.hpp"
 #include "sched/cluster.hpp"
 #include "sched/place.hpp"
@@ -72,7 +73,7 @@ class Reservations {
     model::Reservation::Period period;
     Bitmap nodes;
     std::vector<Word> cores;  // as Cluster::all_cores(); empty for whole nodes
-    std::vector<std::pair<std::string, std::uint32_t>> licenses;
+    model::Licenses licenses;
   };
   bool whole_for(const Claim& claim, const Reserved& reserved) const;
   void stay_inside(const Claim& claim, TimeS from, ReservationAccess& access);

@@ -2,7 +2,6 @@
 #include "sched/shape.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/words.hpp"
 #include "sched/gres.hpp"
@@ -105,7 +104,7 @@ Result<Shape> shape_with(const model::JobRequest& request, const std::string& fe
   }
   keep_fit_nodes(shape, cluster);
   if (has_named_nodes_alone(shape)) shape.nodes = shape.required;
-  FLURM_TRY(shape.licenses, parse_licenses(request.licenses));
+  FLURM_TRY(shape.licenses, model::parse_licenses(request.licenses));
   return shape;
 }
 
@@ -129,30 +128,6 @@ Result<Shape> make_shape(const model::JobRequest& request, std::size_t partition
   FLURM_TRY(Shape preferred, shape_with(request, request.prefer, partition, cluster, settings));
   shape.preferred = without_boots(std::move(preferred));  // a preference is not worth a reboot
   return shape;
-}
-
-Result<std::vector<std::pair<std::string, std::uint32_t>>> parse_licenses(std::string_view text) {
-  const std::string_view whole = text;
-  std::vector<std::pair<std::string, std::uint32_t>> licenses;
-  while (!text.empty()) {
-    std::string_view item = text.substr(0, text.find_first_of(",;"));
-    text.remove_prefix(std::min(item.size() + 1, text.size()));
-    std::uint32_t count = 1;
-    if (const std::size_t colon = item.find_first_of(":="); colon != item.npos) {
-      const std::string_view number = item.substr(colon + 1);
-      const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), count);
-      if (error != std::errc{} || end != number.data() + number.size())
-        return fail(Errc::invalid_licenses, "licenses '{}'", whole);
-      item = item.substr(0, colon);
-    }
-    if (item.empty()) return fail(Errc::invalid_licenses, "licenses '{}'", whole);
-    const auto same = std::ranges::find(licenses, item, [](const auto& l) { return std::string_view(l.first); });
-    if (same != licenses.end())
-      same->second += count;
-    else
-      licenses.emplace_back(item, count);
-  }
-  return licenses;
 }
 
 }  // namespace flurm::sched

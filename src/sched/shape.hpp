@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/bitmap.hpp"
+#include "model/licenses.hpp"
 #include "sched/cluster.hpp"
 #include "sched/demand.hpp"
 #include "sched/features.hpp"
@@ -24,7 +25,7 @@ struct Shape {
   std::vector<Bitmap> alternatives;  // all nodes from one of these, when there are any
   std::vector<Constraint::Counted> counted;
   bool counted_apart = false;
-  std::vector<std::pair<std::string, std::uint32_t>> licenses;
+  model::Licenses licenses;
   /// One way to fulfil a constraint by rebooting.
   struct Boot {
     std::string features;   // the changeable ones
@@ -41,8 +42,5 @@ struct Shape {
 /// Errors: invalid_feature, invalid_node_name, invalid_licenses for text in the request that cannot be read.
 Result<Shape> make_shape(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
                          const model::Settings& settings);
-
-/// Licenses as "a:2,b" says. Errors: invalid_licenses.
-Result<std::vector<std::pair<std::string, std::uint32_t>>> parse_licenses(std::string_view text);
 
 }  // namespace flurm::sched

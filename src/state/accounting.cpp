@@ -8,6 +8,7 @@
 #include "acct/claim.hpp"
 #include "acct/limit_reason.hpp"
 #include "base/words.hpp"
+#include "state/usage.hpp"
 
 namespace flurm::state {
 namespace {
@@ -174,6 +175,8 @@ Result<void> within_submit_limits(const ClusterState& state, const model::JobReq
     model::Amounts asked =
         model::asked_amounts(request, state.settings.gres_types, model::memory_of_a_node(partition, state.nodes));
     asked.buffer_mib = model::buffer_mib(buffer);
+    const std::string licenses = counted_licenses(state, asked.licenses);
+    asked.licenses = licenses;
     acct::Claimant job{.assoc = charged_to.assoc,
                        .qos = charged_to.qos,
                        .partition_qos = acct::partition_qos(*state.books, partition),

@@ -5,6 +5,7 @@
 
 #include "gtest/gtest.h"
 #include "state/accrual.hpp"
+#include "state/format.hpp"
 #include "state/world.hpp"
 
 namespace flurm::state {
@@ -258,6 +259,27 @@ TEST(Accounting, less_than_one_that_is_billed_counts) {
   s.finish(id);
   EXPECT_EQ(s.state.assoc_usage.find(3)->raw, 5);
   EXPECT_EQ(s.state.assoc_usage.find(3)->tres.at(acct::tres_cpu), 20);
+}
+
+TEST(Accounting, licenses_behind_a_semicolon_count_once_all_controllers_read_them) {
+  const auto billed = [](std::uint16_t format) {
+    Site s;
+    s.state.format = format;
+    s.state.settings.multifactor = true;
+    s.state.settings.priority.half_life_s = 0;
+    model::Partition priced = *s.state.partitions.front();
+    priced.billing_weights = "License/a=1,License/b=10,License/c=100";
+    s.state.partitions.front() = std::make_shared<const model::Partition>(priced);
+    SubmitJob submit = s.by_ann();
+    submit.request.licenses = "a:2;b,b;c,c";
+    const JobId id = s.run(submit).job;
+    s.start(id, 0, 0b11);
+    s.now = s.now + 1;
+    s.finish(id);
+    return s.state.assoc_usage.find(3)->raw;
+  };
+  EXPECT_EQ(billed(kOldestFormat), 102);
+  EXPECT_EQ(billed(kReadsLicensesAsSlurm), 222);
 }
 
 TEST(Accounting, a_job_ends_when_its_group_has_no_minutes_left) {

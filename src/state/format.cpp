@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "model/job_sharing.hpp"
+#include "model/licenses.hpp"
 #include "state/command.hpp"
 
 namespace flurm::state {
@@ -26,13 +27,24 @@ bool names_power_action(const Command& command) {
   return one && !one->power_action.empty();
 }
 
+template <class Test>
+bool submits_any(const Command& command, Test test) {
+  if (const auto* one = std::get_if<SubmitJob>(&command)) return test(*one);
+  if (const auto* het = std::get_if<SubmitHetJob>(&command)) return std::ranges::any_of(het->components, test);
+  const auto* crontab = std::get_if<UpdateCrontab>(&command);
+  return crontab != nullptr && std::ranges::any_of(crontab->jobs, test);
+}
+
 bool is_about_buffers(const Command& command) {
-  const auto has_one = [](const SubmitJob& job) { return job.buffer.has_value(); };
-  if (const auto* one = std::get_if<SubmitJob>(&command)) return has_one(*one);
-  if (const auto* het = std::get_if<SubmitHetJob>(&command)) return std::ranges::any_of(het->components, has_one);
-  if (const auto* crontab = std::get_if<UpdateCrontab>(&command)) return std::ranges::any_of(crontab->jobs, has_one);
-  return std::holds_alternative<SetBufferPools>(command) || std::holds_alternative<StageIn>(command) ||
+  return submits_any(command, [](const SubmitJob& job) { return job.buffer.has_value(); }) ||
+         std::holds_alternative<SetBufferPools>(command) || std::holds_alternative<StageIn>(command) ||
          std::holds_alternative<BufferStepEnded>(command);
+}
+
+bool has_plain_licenses(const Command& command) {
+  if (const auto* update = std::get_if<UpdateJobs>(&command)) return model::are_plain_licenses(update->licenses.value_or(""));
+  if (const auto* put = std::get_if<PutReservation>(&command)) return model::are_plain_licenses(put->reservation.licenses);
+  return !submits_any(command, [](const SubmitJob& job) { return !model::are_plain_licenses(job.request.licenses); });
 }
 
 }  // namespace
@@ -82,6 +94,7 @@ std::uint16_t format_of(const Command& command) {
     return kMigrates;
   if (names_power_action<UpdateNodes>(command) || names_power_action<RebootNodes>(command)) return kChangesFeatures;
   if (const auto* tick = std::get_if<Tick>(&command); tick && tick->unheard_until) return kWaitsForNodes;
+  if (!has_plain_licenses(command)) return kReadsLicensesAsSlurm;
   if (is_about_buffers(command)) return kHasBurstBuffers;
   return kIsNext && std::holds_alternative<SetDrain>(command) ? kFormat : kOldestFormat;
 }

@@ -68,6 +68,8 @@ inline constexpr std::uint16_t kHasBurstBuffers = 12;
 inline constexpr std::uint16_t kKeepsOperatorsHolds = 13;
 /// From which on time limits wait for a job to be launched, and for what nodes have to tell after an outage.
 inline constexpr std::uint16_t kWaitsForNodes = 13;
+/// From which on lists of licenses may have gaps, and those behind a semicolon count for usage and limits.
+inline constexpr std::uint16_t kReadsLicensesAsSlurm = 13;
 
 /// What a format brought that users can see.
 struct Feature {

@@ -2,12 +2,11 @@
 #include "state/reservations.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
-#include <map>
 #include <optional>
 #include <set>
 
+#include "model/licenses.hpp"
 #include "state/edit.hpp"
 #include "state/reports.hpp"
 
@@ -18,26 +17,6 @@ using model::Job;
 using model::Reservation;
 using model::ReservedNode;
 namespace flag = model::resv_flag;
-
-using Counts = std::map<std::string, std::uint64_t, std::less<>>;
-
-/// "a:2,b" to counts, added to `counts`. False for text out of form.
-bool add_licenses(Counts& counts, std::string_view text) {
-  while (!text.empty()) {
-    std::string_view item = text.substr(0, text.find_first_of(",;"));
-    text.remove_prefix(std::min(item.size() + 1, text.size()));
-    std::uint32_t count = 1;
-    if (const std::size_t colon = item.find_first_of(":="); colon != item.npos) {
-      const std::string_view number = item.substr(colon + 1);
-      const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), count);
-      if (error != std::errc{} || end != number.data() + number.size()) return false;
-      item = item.substr(0, colon);
-    }
-    if (item.empty()) return false;
-    counts[std::string(item)] += count;
-  }
-  return true;
-}
 
 bool subset(const std::vector<std::uint64_t>& a, const std::vector<std::uint64_t>& b) {
   for (std::size_t i = 0; i < a.size(); ++i)
@@ -151,16 +130,19 @@ std::vector<ReservedNode> all_nodes(const ClusterState& state) {
 
 bool licenses_left(const ClusterState& state, const Reservation& made, TimeS now) {
   if (made.licenses.empty()) return true;
-  Counts configured, wanted;
-  if (!add_licenses(configured, state.licenses()) || !add_licenses(wanted, made.licenses)) return false;
-  const Counts own = wanted;
+  const std::string all = state.licenses();
+  if (state.format < kReadsLicensesAsSlurm && !model::are_plain_licenses(all)) return false;
+  Result<model::Licenses> wanted = model::parse_licenses(made.licenses);
+  if (!wanted) return false;
   const auto period = made.period(now);
   for (const auto& other : state.reservations)
     if (other->name != made.name && other->period(now).meets(period.start, period.end))
-      add_licenses(wanted, other->licenses);
-  return std::ranges::all_of(own, [&](const auto& license) {
+      for (const auto& [name, count] : model::licenses_of(other->licenses))
+        if (const auto own = wanted->find(name); own != wanted->end()) own->second += count;
+  const model::Licenses configured = model::licenses_of(all);
+  return std::ranges::all_of(*wanted, [&](const auto& license) {
     const auto found = configured.find(license.first);
-    return found != configured.end() && wanted[license.first] <= found->second;
+    return found != configured.end() && license.second <= found->second;
   });
 }
 

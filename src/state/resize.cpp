@@ -1,11 +1,10 @@
 // state/resize.cpp — see resize.hpp.
 // Source: slurm 22.05 src/slurmctld/job_mgr.c _update_job(), excise_node_from_job(), job_pre_resize_acctg(),
 // _merge_job_licenses(); src/plugins/select/cons_common/cons_common.c select_p_job_expand().
+#include "model/licenses.hpp"
 #include "state/resize.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <map>
 
 #include "base/hostlist.hpp"
 #include "model/dependency.hpp"
@@ -81,19 +80,9 @@ void add_share(NodeShare& to, const NodeShare& from) {
 /// "a:1,b" and "a:2": "a:3,b:1".
 std::string sum_of_licenses(const std::string& some, const std::string& others) {
   if (some.empty() || others.empty()) return some + others;
-  std::map<std::string, std::uint64_t, std::less<>> counts;
-  std::string_view rest;
-  for (const std::string* list : {&some, &others})
-    for (rest = *list; !rest.empty();) {
-      const std::string_view each = rest.substr(0, rest.find_first_of(",;"));
-      rest.remove_prefix(std::min(each.size() + 1, rest.size()));
-      const std::size_t colon = std::min(each.find_first_of(":="), each.size());
-      std::uint64_t count = 1;
-      if (colon < each.size()) std::from_chars(each.data() + colon + 1, each.data() + each.size(), count);
-      counts[std::string(each.substr(0, colon))] += count;
-    }
   std::string out;
-  for (const auto& [name, count] : counts) out += fmt::format("{}{}:{}", out.empty() ? "" : ",", name, count);
+  for (const auto& [name, count] : model::licenses_of(some + "," + others))
+    out += fmt::format("{}{}:{}", out.empty() ? "" : ",", name, count);
   return out;
 }
 

@@ -2,6 +2,8 @@
 //
 // Members must come to the same bits: multiplications and additions only, in an order that the state gives, and no
 // contraction of the two (room.cmake).
+#include "base/words.hpp"
+#include "state/format.hpp"
 #include "state/usage.hpp"
 
 #include <algorithm>
@@ -61,7 +63,9 @@ void count(ClusterState& state, const Job& job, TimeS from, TimeS to) {
   if (delta_s <= 0 || !job.start_time || !job.allocation || waits_for_power(job)) return;
   const acct::Books& books = *state.books;
   const model::Partition* partition = state.partition(job.partition);
-  const model::Amounts held = model::held_amounts(job);
+  model::Amounts held = model::held_amounts(job);
+  const std::string licenses = counted_licenses(state, held.licenses);
+  held.licenses = licenses;
   const std::uint16_t flags = state.settings.priority.flags;
   const acct::TresCounts tres = acct::count_tres(books, held, partition, flags);
   const double billing = model::billing(held, partition, flags);
@@ -97,6 +101,15 @@ std::vector<JobId> exhausted(const ClusterState& state, const Running& running) 
 bool counts(const ClusterState& state) { return state.settings.multifactor && state.books->assocs().size() != 0; }
 
 }  // namespace
+
+std::string counted_licenses(const ClusterState& state, std::string_view licenses) {
+  if (state.format >= kReadsLicensesAsSlurm) return std::string(licenses);
+  // Earlier releases take a semicolon for a part of the name, or for the end of the count.
+  std::string counted;
+  for (const std::string_view part : split_names(licenses))
+    if (const std::size_t end = part.find(';'); part.find_first_of(":=") <= end) counted.append(part.substr(0, end)) += ',';
+  return counted;
+}
 
 void count_rest(ClusterState& state, const Job& job, TimeS end) {
   if (counts(state)) count(state, job, state.usage_counted, end);

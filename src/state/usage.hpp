@@ -5,6 +5,9 @@
 
 namespace flurm::state {
 
+/// Those of a job's licenses that count for usage and limits in the format in use.
+std::string counted_licenses(const ClusterState& state, std::string_view licenses);
+
 /// The run of `job` is over at `end`: what has not been counted yet is.
 void count_rest(ClusterState& state, const model::Job& job, TimeS end);
 

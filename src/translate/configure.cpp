@@ -8,6 +8,7 @@
 
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
+#include "conf/lines.hpp"
 #include "conf/power.hpp"
 #include "translate/job_defaults.hpp"
 #include "translate/mcs.hpp"
@@ -111,7 +112,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.def_mem_per_cpu = c.def_mem_per_cpu;
   s.max_mem_per_cpu = c.max_mem_per_cpu;
   s.max_tasks_per_node = c.max_tasks_per_node;
-  s.licenses = c.licenses;
+  s.licenses = fmt::format("{}", fmt::join(conf::split_list(c.licenses, ",;"), ","));  // without blanks and gaps
   s.select_linear = c.select_type == "select/linear";
   s.cr_type = c.select_type_param;
   s.mcs_select = mcs_rule(c).select;

@@ -7,6 +7,7 @@
 #include "base/bitmap.hpp"
 #include "base/hostlist.hpp"
 #include "fmt/format.h"
+#include "model/licenses.hpp"
 #include "sched/place.hpp"
 #include "translate/info.hpp"
 
@@ -103,10 +104,7 @@ std::uint32_t reserved_licenses(const state::ClusterState& state, const std::str
   std::uint32_t sum = 0;
   for (const auto& reservation : state.reservations) {
     if (reservation->binds() && (now < reservation->start || now > reservation->end)) continue;
-    const auto licenses = sched::parse_licenses(reservation->licenses);
-    if (!licenses) continue;
-    for (const auto& [license, number] : *licenses)
-      if (license == name) sum += number;
+    sum += static_cast<std::uint32_t>(model::license_count(reservation->licenses, name));
   }
   return sum;
 }

@@ -5,6 +5,7 @@
 
 #include "conf/lines.hpp"
 #include "fmt/core.h"
+#include "model/licenses.hpp"
 #include "model/tres.hpp"
 
 namespace flurm::ctld {
@@ -53,11 +54,8 @@ TresAmounts billed_amounts(const state::ClusterState& state, const model::Amount
   if (bill) out.push_back({"billing", bill});
   if (amounts.buffer_mib && state.books->find_tres("bb", "lua")) out.push_back({"bb/lua", amounts.buffer_mib});
   add_counted_gres(out, amounts.gres, state.settings);
-  for (std::string_view each : conf::split_list(amounts.licenses)) {
-    const std::string_view name = each.substr(0, each.find_first_of(":="));
-    if (state.books->find_tres("license", name))
-      out.push_back({fmt::format("license/{}", name), model::license_count(each, name)});
-  }
+  for (const auto& [name, count] : model::licenses_of(amounts.licenses))
+    if (count != 0 && state.books->find_tres("license", name)) out.push_back({"license/" + name, count});
   return out;
 }
 

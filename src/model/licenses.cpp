@@ -1,0 +1,68 @@
+// model/licenses.cpp — see licenses.hpp.
+#include "model/licenses.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+#include <optional>
+#include <utility>
+
+namespace flurm::model {
+namespace {
+
+struct LicenseItem {
+  std::string_view text, name;
+  std::optional<std::uint32_t> count;  ///< none: out of form
+  bool is_plain = false;
+};
+
+/// Takes the first item off the list.
+LicenseItem take_license(std::string_view& list) {
+  const std::string_view text = list.substr(0, list.find_first_of(",;"));
+  list.remove_prefix(std::min(text.size() + 1, list.size()));
+  const std::size_t mark = text.find_first_of(":=");
+  LicenseItem item{.text = text, .name = text.substr(0, mark), .count = 1, .is_plain = mark != 0 && !text.empty()};
+  if (mark == std::string_view::npos) return item;
+
+  const std::string_view written = text.substr(mark + 1);
+  std::string_view digits = written.substr(std::min(written.find_first_not_of(" \t"), written.size()));
+  if (digits.starts_with('+')) digits.remove_prefix(1);
+  std::uint32_t count = 0;
+  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), count);
+  item.count = error == std::errc::result_out_of_range ? std::numeric_limits<std::uint32_t>::max() : count;
+  if (end != digits.end() || (digits.empty() && !written.empty())) item.count.reset();
+  item.is_plain = item.is_plain && item.count && error == std::errc{} && digits == written;
+  return item;
+}
+
+}  // namespace
+
+Result<Licenses> parse_licenses(std::string_view text) {
+  Licenses licenses;
+  while (!text.empty()) {
+    const LicenseItem item = take_license(text);
+    if (!item.count) return fail(Errc::invalid_licenses, "'{}' is not allowed; allowed: name or name:count", item.text);
+    if (!item.text.empty()) licenses[std::string(item.name)] += *item.count;
+  }
+  return licenses;
+}
+
+Licenses licenses_of(std::string_view text) {
+  Result<Licenses> licenses = parse_licenses(text);
+  return licenses ? std::move(*licenses) : Licenses{};
+}
+
+std::uint64_t license_count(std::string_view text, std::string_view name) {
+  std::uint64_t sum = 0;
+  while (!text.empty())
+    if (const LicenseItem item = take_license(text); item.name == name) sum += item.count.value_or(0);
+  return sum;
+}
+
+bool are_plain_licenses(std::string_view text) {
+  while (!text.empty())
+    if (!take_license(text).is_plain) return false;
+  return true;
+}
+
+}  // namespace flurm::model
