@@ -2,6 +2,7 @@
 #include "sched/pass.hpp"
 
 #include <algorithm>
+#include <bit>
 
 #include "sched/topology.hpp"
 
@@ -41,23 +42,33 @@ Plan Pass::run() {
 
 Plan Pass::run(LastBackfill& last) {
   find_components();
-  std::uint32_t tested = 0;
   const auto test = [&](const QueueEntry& entry) {
     const bool apart = entry.reservation != kNoReservation;
     if (!apart && blocked_[entry.partition] && !stopped_[entry.partition] && entry.behind_already)
-      held_back_.push_back(&entry);
+      held_back_.add(entry);
     else if (!answers_[entry.job].started && !answers_[entry.job].makes_way)
       consider(entry);
   };
-  held_back_.reserve(std::min<std::size_t>(queue_.entries().size(), limits_.jobs_tested_max));
   std::vector<const QueueEntry*> order;
   if (preemption_) order = preemption_->order(queue_);
-  for (std::size_t i = 0; i < queue_.entries().size() && tested++ < limits_.jobs_tested_max; ++i)
-    test(order.empty() ? queue_.entries()[i] : *order[i]);
-  if (inventory_.settings().backfill && limits_.backfill_jobs_max != 0 && limits_.backfills_now && !held_back_.empty())
+  const auto tested = std::span(queue_.entries()).first(std::min<std::size_t>(queue_.entries().size(), limits_.jobs_tested_max));
+  for (std::size_t from = 0; from < tested.size(); from += Queue::kStretch) {
+    const std::size_t count = std::min(Queue::kStretch, tested.size() - from);
+    if (order.empty() && are_blocked(queue_.only_behind(from / Queue::kStretch)))
+      held_back_.add(tested.subspan(from, count));
+    else
+      for (std::size_t i = from; i < from + count; ++i) test(order.empty() ? tested[i] : *order[i]);
+  }
+  if (inventory_.settings().backfill && limits_.backfill_jobs_max != 0 && limits_.backfills_now && held_back_.size() != 0)
     backfill(last);
   tell();
   return std::move(plan_);
+}
+
+bool Pass::are_blocked(std::uint64_t partitions) const {
+  for (std::uint64_t left = partitions; left != 0; left &= left - 1)
+    if (const auto index = static_cast<std::size_t>(std::countr_zero(left)); !blocked_[index] || stopped_[index]) return false;
+  return partitions != 0;
 }
 
 bool Pass::array_has_room(const model::Job& job) const {
@@ -91,7 +102,7 @@ void Pass::consider(const QueueEntry& entry) {
       answer(entry.job, JobReason::priority);
     else if (!answers_[entry.job].given)
       answer(entry.job, queued.told_reason, queued.job->state_desc);
-    held_back_.push_back(&entry);
+    held_back_.add(entry);
     return;
   }
   if (!entry.shape) return answer(entry.job, JobReason::bad_constraints);
@@ -99,7 +110,7 @@ void Pass::consider(const QueueEntry& entry) {
   if (cluster_.partitions()[entry.partition].nodes.count_and(available_) < entry.shape->demand.min_nodes) {
     answer(entry.job, JobReason::resources,
            "Nodes required for job are DOWN, DRAINED or reserved for jobs in higher priority partitions");
-    held_back_.push_back(&entry);
+    held_back_.add(entry);
     if (apart)
       full_[entry.reservation] = true;
     else
@@ -121,7 +132,7 @@ bool Pass::waits_for_reservation(const QueueEntry& entry) {
   if (!full_[entry.reservation]) return false;
   if (asked_for) {
     answer(entry.job, JobReason::priority);
-    held_back_.push_back(&entry);
+    held_back_.add(entry);
   }
   return true;
 }
@@ -271,7 +282,7 @@ void Pass::start_tasks(const QueueEntry& entry) {
     if (const JobReason limit = over_limit(entry, holding); limit != JobReason::none) return stop(entry, limit);
     if (careful_[entry.partition] && entry.reservation == kNoReservation) {
       answer(entry.job, JobReason::priority);
-      return held_back_.push_back(&entry);
+      return held_back_.add(entry);
     }
     start(entry, many ? left.first() : kNoVal32, std::move(holding));
     if (many) left.erase(left.first());
@@ -362,19 +373,19 @@ void Pass::hold_back(const QueueEntry& entry, Outcome outcome) {
       break;
     case Outcome::not_available:
       answer(entry.job, JobReason::node_not_avail, unavailable_nodes(shape));
-      held_back_.push_back(&entry);  // its nodes may only be waited for by a job further up
+      held_back_.add(entry);  // its nodes may only be waited for by a job further up
       break;
     case Outcome::busy:
       answer(entry.job, JobReason::resources, scattered_nodes(shape));
-      held_back_.push_back(&entry);
+      held_back_.add(entry);
       break;
     case Outcome::maintenance:
       answer(entry.job, JobReason::node_not_avail, "ReqNodeNotAvail, Reserved for maintenance");
-      held_back_.push_back(&entry);
+      held_back_.add(entry);
       break;
     case Outcome::reserved:
       answer(entry.job, JobReason::reservation);
-      held_back_.push_back(&entry);
+      held_back_.add(entry);
       break;
   }
   if (assoc_limits_.too_low_to_reserve(job_of(entry), entry.partition, entry.priority)) return;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sched/backfill.hpp"
+#include "sched/held_back.hpp"
 #include "sched/inventory.hpp"
 #include "sched/last_backfill.hpp"
 #include "sched/place.hpp"
@@ -68,6 +69,8 @@ class Pass {
     std::vector<std::unique_ptr<std::array<Answer, kOnPage>>> pages_;
   };
 
+  /// Whether a job further up waits for resources in each of these, by Queue::only_behind().
+  bool are_blocked(std::uint64_t partitions) const;
   void consider(const QueueEntry& entry);
   void start_tasks(const QueueEntry& entry);
   /// `planned_s`: how long nothing planned may be in the way on the nodes that are available; 0: nothing is planned.
@@ -158,7 +161,7 @@ class Pass {
   int ways_left_ = 100;                                         // that backfill looks for
   std::vector<std::pair<Holding, TimeS>> started_;              // and until when
   std::map<std::uint32_t, std::vector<Component>> components_;  // by the first one's job
-  std::vector<const QueueEntry*> held_back_;                    // for want of resources, or behind such a job
+  HeldBack held_back_;                                          // for want of resources, or behind such a job
 
   Answers answers_;
   std::vector<std::uint32_t> answered_;

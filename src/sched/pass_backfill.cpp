@@ -23,17 +23,17 @@ void Pass::backfill(LastBackfill& last) {
                  inventory_.known_until());
   stopped_.assign(stopped_.size(), false);  // who is behind such a job is not here
   bool reads_further = false;               // the other components of a heterogeneous job may stand anywhere
-  for (const QueueEntry* entry : held_back_) {
+  for (const QueueEntry& entry : held_back_.entries()) {
     if (searches_ == limits_.backfill_jobs_max) break;
-    found_.entries.push_back({queue_.jobs()[entry->job].job, entry->partition, entry->reservation});
-    if (stopped_[entry->partition] && entry->reservation == kNoReservation) continue;
-    if (answers_[entry->job].started || answers_[entry->job].makes_way || !entry->shape) continue;
+    found_.entries.push_back({queue_.jobs()[entry.job].job, entry.partition, entry.reservation});
+    if (stopped_[entry.partition] && entry.reservation == kNoReservation) continue;
+    if (answers_[entry.job].started || answers_[entry.job].makes_way || !entry.shape) continue;
     ++plan_.backfill.looked;
-    if (entry->component) {
+    if (entry.component) {
       reads_further = true;
-      plan_together(*entry, slots);
+      plan_together(entry, slots);
     } else {
-      plan_tasks(*entry, slots);
+      plan_tasks(entry, slots);
     }
   }
   found_.had_time_left = searches_ != limits_.backfill_jobs_max;
@@ -44,19 +44,22 @@ void Pass::backfill(LastBackfill& last) {
 bool Pass::is_as_before(const LastBackfill& last) const {
   const std::size_t count = last.entries.size();
   if (count == 0 || held_back_.size() < count || (last.had_time_left && held_back_.size() != count)) return false;
-  return std::ranges::equal(last.entries, std::span(held_back_).first(count),
-                            [&](const auto& was, const QueueEntry* is) {
-                              return was.job == queue_.jobs()[is->job].job && was.partition == is->partition &&
-                                     was.reservation == is->reservation;
-                            });
+  const auto same = [&](const auto& was, const QueueEntry& is) {
+    return was.job == queue_.jobs()[is.job].job && was.partition == is.partition && was.reservation == is.reservation;
+  };
+  return std::ranges::equal(last.entries, held_back_.entries() | std::views::take(count), same);
 }
 
 void Pass::repeat(const LastBackfill& last) {
   plan_.backfill = last.count;
   plan_.backfill.queue = static_cast<std::uint32_t>(held_back_.size());
   plan_.backfill.repeated = true;
+  auto entries = held_back_.entries();
+  auto entry = entries.begin();
+  std::size_t at = 0;
   for (const LastBackfill::Finding& finding : last.findings) {
-    const std::uint32_t job = held_back_[finding.entry]->job;
+    for (; at < finding.entry; ++at) ++entry;
+    const std::uint32_t job = entry->job;
     if (const auto* limit = std::get_if<JobReason>(&finding.what))
       answer(job, *limit);
     else

@@ -274,7 +274,7 @@ class Pass::Examination {
   /// Only jobs that wait for nodes keep others waiting, unless assoc_limit_stop says otherwise.
   void check_order(const QueueEntry& own) {
     std::vector<bool> holds_back(pass_.answers_.size()), shares_nodes;
-    for (const QueueEntry* entry : pass_.held_back_) holds_back[entry->job] = true;
+    for (const QueueEntry& entry : pass_.held_back_.entries()) holds_back[entry.job] = true;
     for (const PartitionInfo& other : cluster_.partitions())
       shares_nodes.push_back(other.nodes.intersects(cluster_.partitions()[own.partition].nodes));
     std::vector<const QueueEntry*> order;

@@ -98,7 +98,7 @@ void Pass::start_together(const QueueEntry& first) {
     if (placed) continue;
     if (never) return tell_all(JobReason::bad_constraints);
     tell_all(JobReason::resources);
-    held_back_.push_back(&first);
+    held_back_.add(first);
     return block(first.partition);
   }
   AssocLimits assoc_limits = assoc_limits_;

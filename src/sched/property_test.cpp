@@ -387,6 +387,43 @@ TEST(Backfill, IsRepeatedForAJobBehindItsReachAndNotForOneBefore) {
   EXPECT_FALSE(is_repeated());
 }
 
+/// A pass skips stretches of the queue in which nothing is to be said; a new planner has to find them first.
+TEST(LongQueue, NoJobIsOverlookedWhereOthersOnlyWait) {
+  World w;
+  w.nodes("n[1-2]", 1, 1, 1);
+  w.partition("debug", "n1");
+  w.partition("other", "n2");
+  w.view.settings.backfill = false;
+  w.submit(job());
+  const JobId runs = w.submit(job().in("other"));
+  const JobId next = w.submit(job().in("other"));
+  for (std::size_t i = 0; i < 2 * Queue::kStretch; ++i) w.submit(job());
+  const JobId far = w.submit(job().in("other"));
+  for (std::size_t i = 0; i < 2 * Queue::kStretch; ++i) w.submit(job());
+  Planner planner;
+  const auto pass = [&] {
+    const Plan plan = planner.plan(w.view, w.limits, w.now);
+    w.apply(plan);
+    return plan;
+  };
+  pass();
+  EXPECT_TRUE(pass().waiting.empty());
+
+  for (const std::uint32_t priority : {1U, 1000U}) {  // at the end, then between the others and that one
+    const JobId late = w.submit(job().at_priority(priority));
+    const Plan plan = pass();
+    ASSERT_EQ(plan.waiting.size(), 1U);
+    EXPECT_EQ(plan.waiting.front().job, late);
+    EXPECT_TRUE(pass().waiting.empty());
+  }
+  w.finish(runs);
+  const Plan plan = pass();
+  ASSERT_EQ(plan.starts.size(), 1U);
+  EXPECT_EQ(plan.starts.front().job, next);
+  ASSERT_EQ(plan.waiting.size(), 1U) << "it has become the first of its partition";
+  EXPECT_EQ(plan.waiting.front().job, far);
+}
+
 /// When everything runs to its limit and nobody else comes, the first job that waits starts when it was told to, or
 /// before, whatever has been started beside it.
 RC_GTEST_PROP(PlanProperty, TheFirstThatWaitsIsNotDelayed, ()) {

@@ -131,6 +131,7 @@ void Queue::clear() {
   free_.clear();
   by_id_.clear();
   entries_.clear();
+  only_behind_.clear();
   untold_.clear();
   shapes_.clear();
   claim_kinds_.clear();
@@ -252,9 +253,10 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
   });
   remove(gone);
   if (jobs_.empty()) {
-    jobs_.reserve(coming.size());
-    by_id_.reserve(coming.size());
-    added.reserve(coming.size());
+    const std::size_t room = coming.size() + coming.size() / 8;  // or the next job to come would have all of them copied
+    jobs_.reserve(room);
+    by_id_.reserve(room);
+    added.reserve(room);
   }
   constexpr std::size_t kAhead = 4;
   for (std::size_t i = 0; i < coming.size(); ++i) {
@@ -266,6 +268,21 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
   insert(added);
 }
 
+std::uint64_t Queue::only_behind(std::size_t stretch) const {
+  while (only_behind_.size() <= stretch) {
+    const auto rest = std::span(entries_).subspan(only_behind_.size() * kStretch);
+    std::uint64_t partitions = 0;
+    const bool all = std::ranges::all_of(rest.first(std::min(kStretch, rest.size())), [&](const QueueEntry& entry) {
+      partitions |= std::uint64_t{1} << entry.partition % 64;
+      return entry.behind_already && entry.partition < 64;
+    });
+    only_behind_.push_back(all ? partitions : 0);
+  }
+  return only_behind_[stretch];
+}
+
+void Queue::changed_from(std::size_t entry) { only_behind_.resize(std::min(only_behind_.size(), entry / kStretch)); }
+
 /// In one sweep; an entry may be asked for that is not there.
 void Queue::remove(std::vector<QueueEntry>& gone) {
   std::ranges::sort(gone, before);
@@ -274,6 +291,7 @@ void Queue::remove(std::vector<QueueEntry>& gone) {
   for (const QueueEntry& entry : gone) {
     const auto at = std::lower_bound(from, entries_.end(), entry, before);
     if (at == entries_.end() || before(entry, *at)) continue;
+    if (!moving) changed_from(static_cast<std::size_t>(at - entries_.begin()));
     keep = moving ? std::move(from, at, keep) : at;
     moving = true;
     from = at + 1;
@@ -291,6 +309,7 @@ void Queue::insert(std::vector<QueueEntry>& added) {
     const bool take_old = old > 0 && before(added[fresh - 1], entries_[old - 1]);
     entries_[--to] = take_old ? entries_[--old] : added[--fresh];
   }
+  if (!added.empty()) changed_from(old);
 }
 
 }  // namespace flurm::sched

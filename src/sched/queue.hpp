@@ -93,6 +93,11 @@ class Queue {
   /// Those in reservations first; by tier, priority, and submit order; a job of several partitions in each that it may
   /// use, and in each reservation that it names, or that draws it.
   const std::vector<QueueEntry>& entries() const { return entries_; }
+  /// Of so many entries in a row a pass asks at once whether there is anything to do.
+  static constexpr std::size_t kStretch = 256;
+  /// Where all entries of that stretch are behind_already: their partitions, a bit for each. Else 0, as for partitions
+  /// past the 64th.
+  std::uint64_t only_behind(std::size_t stretch) const;
   /// Those that no partition takes and that do not say so yet, in jobs(); in no order. A pass costs nothing for the others.
   const std::vector<std::uint32_t>& untold() const { return untold_; }
 
@@ -100,6 +105,7 @@ class Queue {
   std::uint32_t claim_kind_of(const model::Job& job);
   void add_limited(std::uint32_t place);
   void remove_limited(const QueuedJob& queued);
+  void changed_from(std::size_t entry);
   void remove(std::vector<QueueEntry>& gone);
   void insert(std::vector<QueueEntry>& added);
   std::uint32_t add(std::shared_ptr<const model::Job> job, const Cluster& cluster,
@@ -111,6 +117,7 @@ class Queue {
   std::pmr::unsynchronized_pool_resource by_id_memory_;
   std::pmr::unordered_map<std::uint32_t, std::uint32_t> by_id_{&by_id_memory_};  // only ever looked up
   std::vector<QueueEntry> entries_;
+  mutable std::vector<std::uint64_t> only_behind_;  // of the first stretches, as far as passes have asked
   std::vector<std::uint32_t> untold_;
   std::vector<ReservationIndex> where_;  // of one job, kept for its memory
   Shapes shapes_;
