@@ -11,6 +11,7 @@
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "leader/plan_parts.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -25,29 +26,6 @@ constexpr std::uint32_t kWaitingMax = 5000;
 /// After a pass that started nothing: the planner takes a fifth of a core at most, and many submissions to a full or
 /// closed partition share one entry of the log.
 std::uint64_t pause_ms(std::uint64_t pass_us) { return std::clamp<std::uint64_t>(4 * pass_us / 1000, 10, 500); }
-
-state::Schedule command_of(sched::Plan plan) {
-  state::Schedule command;
-  command.starts.reserve(plan.starts.size());
-  for (sched::Placement& placement : plan.starts)
-    command.starts.push_back({.job = placement.job,
-                              .task = placement.task,
-                              .partition = std::move(placement.partition),
-                              .shares = std::move(placement.shares),
-                              .whole_node = placement.whole_node,
-                              .preferred = placement.preferred,
-                              .reservation = std::move(placement.reservation),
-                              .backfilled = placement.backfilled,
-                              .time_limit = placement.time_limit,
-                              .boot_features = std::move(placement.boot_features)});
-  for (sched::Waiting& waiting : plan.waiting)
-    command.waits.push_back({.job = waiting.job,
-                             .reason = waiting.reason,
-                             .desc = std::move(waiting.desc),
-                             .expected_start = waiting.expected_start,
-                             .sched_nodes = std::move(waiting.sched_nodes)});
-  return command;
-}
 
 state::PreemptJobs preempting(const sched::Plan& plan) {
   state::PreemptJobs command;
@@ -93,12 +71,12 @@ void count_pass(Statistics& statistics, std::uint64_t took_us, std::size_t queue
   statistics.pass_queue_length = static_cast<std::uint32_t>(queue);
 }
 
-std::uint32_t backfilled_components(const state::ClusterState& state, const sched::Plan& plan) {
-  const auto is_one = [&](const sched::Placement& each) {
+std::uint32_t backfilled_components(const state::ClusterState& state, const state::Schedule& part) {
+  const auto is_one = [&](const state::Schedule::Start& each) {
     const model::Job* job = each.backfilled ? state.job(each.job) : nullptr;
     return job && job->het;
   };
-  return static_cast<std::uint32_t>(std::ranges::count_if(plan.starts, is_one));
+  return static_cast<std::uint32_t>(std::ranges::count_if(part.starts, is_one));
 }
 
 void count_backfill(Statistics& statistics, const sched::BackfillCount& count, TimeS now) {
@@ -237,14 +215,22 @@ io::Task<bool> Scheduler::commit(sched::Plan plan, const state::ClusterState& pl
     if (!reply) log(Level::warn, "sched.preemption_not_committed", {{"error", reply.error().text}});
     if (!reply) co_return false;
   }
-  if (plan.starts.empty() && plan.waiting.empty()) co_return true;
-  const auto starts = static_cast<std::uint32_t>(plan.starts.size());
-  const auto backfilled =
-      static_cast<std::uint32_t>(std::ranges::count(plan.starts, true, &sched::Placement::backfilled));
-  const std::uint32_t backfilled_het = backfilled_components(planned_on, plan);
-  const bool in_reservation =
-      std::ranges::any_of(plan.starts, [](const sched::Placement& each) { return !each.reservation.empty(); });
-  auto proposal = context_.replica.propose(command_of(std::move(plan)));
+  for (state::Schedule& part : parts_of(std::move(plan), planned_on)) {
+    if (stopped_) co_return false;
+    if (drop_outdated(part, planned_on, *context_.replica.snapshot()) != 0) wanted_ = true;
+    auto committing = commit_part(std::move(part), planned_on);
+    if (!co_await committing) co_return false;
+  }
+  co_return true;
+}
+
+io::Task<bool> Scheduler::commit_part(state::Schedule part, const state::ClusterState& planned_on) {
+  using Start = state::Schedule::Start;
+  const auto starts = static_cast<std::uint32_t>(part.starts.size());
+  const auto backfilled = static_cast<std::uint32_t>(std::ranges::count(part.starts, true, &Start::backfilled));
+  const std::uint32_t backfilled_het = backfilled_components(planned_on, part);
+  const bool in_reservation = std::ranges::any_of(part.starts, [](const Start& each) { return !each.reservation.empty(); });
+  auto proposal = context_.replica.propose(std::move(part));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) log(Level::warn, "sched.plan_not_committed", {{"error", reply.error().text}});
   if (!reply) co_return false;

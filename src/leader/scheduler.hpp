@@ -67,6 +67,7 @@ class Scheduler {
   sched::Limits limits(std::uint64_t now_ms);
   /// Has the state follow the plan. False: it did not come into the log.
   io::Task<bool> commit(sched::Plan plan, const state::ClusterState& planned_on);
+  io::Task<bool> commit_part(state::Schedule part, const state::ClusterState& planned_on);
 
   ControllerContext& context_;
   ReservationKeeper& reservations_;
