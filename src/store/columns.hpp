@@ -9,6 +9,7 @@
 
 #include "acct/books.hpp"
 #include "acct/job.hpp"
+#include "store/select_list.hpp"
 #include "store/session.hpp"
 #include "store/text.hpp"
 
@@ -108,25 +109,28 @@ void columns(Columns& c, acct::Suspension& r);
 void columns(Columns& c, acct::Event& r);
 void columns(Columns& c, acct::Reservation& r);
 
-/// "a, b, c" of all columns of R.
-template <class R>
-const std::string& column_list() {
-  static const std::string list = [] {
-    R record;
-    Columns names(Columns::Way::names);
-    columns(names, record);
-    std::string text;
-    for (const char* name : names.names()) text += (text.empty() ? "" : ", ") + std::string(name);
-    return text;
-  }();
-  return list;
-}
-
 template <class R>
 Row to_row(const R& record) {
   Columns values(Columns::Way::values);
   columns(values, const_cast<R&>(record));  // only reads
   return values.row();
+}
+
+template <class R>
+const SelectList& select_list() {
+  static const SelectList all = [] {
+    R record;
+    Columns names(Columns::Way::names);
+    columns(names, record);
+    return SelectList(names.names(), to_row(record));
+  }();
+  return all;
+}
+
+/// "a, b, c" of all columns of R.
+template <class R>
+const std::string& column_list() {
+  return select_list<R>().names();
 }
 
 /// Writes a record in place of the one with the same key, which `key_columns` names ("cluster = ? AND id = ?").
@@ -148,9 +152,11 @@ void insert(Session& session, const char* table, const R& record) {
 /// Adds them to `records`.
 template <class R>
 void select_into(std::vector<R>& records, Session& session, const char* table, const std::string& where, const Row& values) {
-  session.for_each("SELECT " + column_list<R>() + " FROM " + table + (where.empty() ? "" : " WHERE ") + where, values,
+  const SelectList& all = select_list<R>();
+  Row spare;
+  session.for_each("SELECT " + all.text(session.kind()) + " FROM " + table + (where.empty() ? "" : " WHERE ") + where, values,
                    [&](const Row& row) {
-                     Columns assign(row);
+                     Columns assign(all.by_names(session.kind(), row, spare));
                      columns(assign, records.emplace_back());
                    });
 }

@@ -1,6 +1,7 @@
 // store/plans_test.cpp — the common questions are answered from indexes: the database's own plan for each statement has
 // no pass over all jobs or steps. tests/real-clients/test_query_plans.py runs it on the other databases.
 #include <algorithm>
+#include <numeric>
 #include <optional>
 
 #include "fmt/format.h"
@@ -152,6 +153,19 @@ TEST_F(Plans, of_sacct) {
     filter.unfinished_only = true;
     EXPECT_EQ(reader.jobs(filter).size(), kJobs / 1000);
   });
+}
+
+TEST_F(Plans, of_many_reports_do_not_hang_on_statistics) {
+  if (place_.kind != Place::Kind::mysql) GTEST_SKIP() << "MariaDB alone keeps them that long";
+  Session session(place_);
+  session.execute("ALTER TABLE jobs STATS_AUTO_RECALC = 0");
+  session.execute("UPDATE jobs SET priority = job_id, job_id = 0");
+  session.query("ANALYZE TABLE jobs");
+  session.execute("UPDATE jobs SET job_id = priority");
+  std::vector<std::uint32_t> fresh(1000);
+  std::iota(fresh.begin(), fresh.end(), kJobs + 1);
+  expect_indexed("new jobs", [&](Reader& reader) { EXPECT_TRUE(reader.jobs_of("c", fresh).empty()); });
+  session.query("ANALYZE TABLE jobs");
 }
 
 // What is old is found, and whether that takes long does not depend on how much has come since.

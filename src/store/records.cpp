@@ -51,7 +51,10 @@ class Where {
 };
 
 /// SQLite allows some ten thousand values per statement; questions about more are asked in parts.
-constexpr std::size_t kValuesMax = 5000, kIdsMax = 1000;
+constexpr std::size_t kValuesMax = 5000;
+/// For 200 and more MariaDB does not look into the index but at its statistics, and where these are from a time when the
+/// table was small, it reads all of it.
+constexpr std::size_t kIdsMax = 199;
 
 template <class Ids, class Ask>
 void in_parts(const Ids& ids, Ask&& ask) {
@@ -87,7 +90,7 @@ std::vector<acct::Job> Reader::jobs(const JobFilter& filter) {
     where.in("assoc_id", filter.assoc_ids);
     where.in("account", filter.accounts);
     if (filter.period_end) where.add("time_submit <= ?", {filter.period_end.v});
-    if (!questions.empty()) questions += " UNION ALL SELECT " + column_list<acct::Job>() + " FROM jobs WHERE ";
+    if (!questions.empty()) questions += " UNION ALL SELECT " + select_list<acct::Job>().text(session_.kind()) + " FROM jobs WHERE ";
     questions += where.text();
     std::ranges::copy(where.values(), std::back_inserter(values));
   };
