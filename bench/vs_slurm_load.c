@@ -3,14 +3,18 @@
  *   vs_slurm_load submit JOBS CLIENTS PARTITION   every client submits its part, one after the other
  *   vs_slurm_load loop JOBS CLIENTS PARTITION     the same with jobs as from a user's loop of sbatch: each has its own name,
  *                                                 and all bring a script of 1 KB and 50 variables of 80 bytes
- *   vs_slurm_load ping PINGS CLIENTS -            a connection and four MUNGE operations each, and no work: the bound
+ *   vs_slurm_load ping PINGS CLIENTS -            a connection and four MUNGE operations each, and no work
+ *   vs_slurm_load ping PINGS CLIENTS FOLDER       after each the client waits for a write to the disk there: the bound
  *   vs_slurm_load list LISTS                      the whole job list, as squeue fetches it
  *   vs_slurm_load life JOBS CLIENTS PARTITION     submits `exit 0`, then waits until none of them is left unfinished
  *
  * SLURM_CONF says which cluster. One line of "key=value" words goes to standard output; times are milliseconds.
  * Each client is a process, because libslurm keeps its configuration per process. bench/vs-slurm builds and runs it.
  */
+#define _GNU_SOURCE /* O_DIRECT, O_TMPFILE */
 #include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
 #include <signal.h>
 #include <slurm/slurm.h>
 #include <slurm/slurm_errno.h>
@@ -60,6 +64,56 @@ static double percentile(const double *sorted, unsigned count, unsigned percent)
   return sorted[rank ? rank - 1 : 0];
 }
 
+/* The disk's part of a submission without a controller: all who wait when a write begins share it. */
+enum { BLOCK = 4096, BLOCKS = 256 };
+static struct journal {
+  _Alignas(BLOCK) char block[BLOCK];
+  pthread_mutex_t mutex;
+  pthread_cond_t changed;
+  unsigned asked, written;
+  int file, writing;
+} *journal;
+
+static void write_block(unsigned number) {
+  if (pwrite(journal->file, journal->block, BLOCK, (off_t)(number % BLOCKS) * BLOCK) != BLOCK) die(strerror(errno));
+}
+
+static void open_journal(const char *folder) {
+  journal = mmap(NULL, sizeof *journal, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (journal == MAP_FAILED) die("no memory");
+  pthread_mutexattr_t of_mutex;
+  pthread_mutexattr_init(&of_mutex);
+  pthread_mutexattr_setpshared(&of_mutex, PTHREAD_PROCESS_SHARED);
+  pthread_mutex_init(&journal->mutex, &of_mutex);
+  pthread_condattr_t of_condition;
+  pthread_condattr_init(&of_condition);
+  pthread_condattr_setpshared(&of_condition, PTHREAD_PROCESS_SHARED);
+  pthread_cond_init(&journal->changed, &of_condition);
+  journal->file = open(folder, O_TMPFILE | O_WRONLY | O_DSYNC, 0600);
+  if (journal->file < 0) die("no file can be made in that folder");
+  fcntl(journal->file, F_SETFL, O_DIRECT); /* where the file system has it, as the controller does */
+  for (unsigned at = 0; at < BLOCKS; ++at) write_block(at); /* a file that grows costs a second write */
+}
+
+static void wait_for_the_disk(void) {
+  pthread_mutex_lock(&journal->mutex);
+  for (unsigned mine = ++journal->asked; journal->written < mine;) {
+    if (journal->writing) {
+      pthread_cond_wait(&journal->changed, &journal->mutex);
+      continue;
+    }
+    unsigned these = journal->asked;
+    journal->writing = 1;
+    pthread_mutex_unlock(&journal->mutex);
+    write_block(these);
+    pthread_mutex_lock(&journal->mutex);
+    journal->writing = 0;
+    journal->written = these;
+    pthread_cond_broadcast(&journal->changed);
+  }
+  pthread_mutex_unlock(&journal->mutex);
+}
+
 static enum { ALIKE, OF_A_LOOP, PINGS } kind = ALIKE;
 
 static void as_of_a_loop(job_desc_msg_t *job, unsigned number) {
@@ -81,7 +135,11 @@ static void as_of_a_loop(job_desc_msg_t *job, unsigned number) {
 }
 
 static int submit_one(char *partition, unsigned number) {
-  if (kind == PINGS) return slurm_ping(0) != 0;
+  if (kind == PINGS) {
+    int failed = slurm_ping(0) != 0;
+    if (journal) wait_for_the_disk();
+    return failed;
+  }
   static char script[] = "#!/bin/sh\nexit 0\n", where[] = "/tmp", nothing[] = "/dev/null", name[] = "load";
   static char path[] = "PATH=/usr/bin:/bin";
   char *environment[] = {path, NULL};
@@ -170,6 +228,7 @@ int main(int argc, char **argv) {
 
   if (strcmp(work, "loop") == 0) kind = OF_A_LOOP;
   if (strcmp(work, "ping") == 0) kind = PINGS;
+  if (kind == PINGS && argc == 5 && strcmp(argv[4], "-") != 0) open_journal(argv[4]);
   double begin = clock_ms();
   if (strcmp(work, "list") == 0) {
     unsigned records = 0;
