@@ -46,7 +46,8 @@ std::vector<state::Schedule> parts_of(sched::Plan plan, const state::ClusterStat
   return parts;
 }
 
-std::size_t drop_outdated(state::Schedule& part, const state::ClusterState& planned_on, const state::ClusterState& now) {
+std::size_t drop_outdated(state::Schedule& part, const state::ClusterState& planned_on,
+                          const state::ClusterState& now) {
   return std::erase_if(part.starts, [&](const state::Schedule::Start& start) {
     const model::Job* was = planned_on.job(start.job);
     const model::Job* is = now.job(start.job);

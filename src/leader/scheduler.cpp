@@ -8,6 +8,7 @@
 #include "base/debug_flags.hpp"
 #include "base/hostlist.hpp"
 #include "base/log_places.hpp"
+#include "fmt/format.h"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -81,7 +82,8 @@ std::uint32_t backfilled_components(const state::ClusterState& state, const stat
 
 void count_backfill(Statistics& statistics, const sched::BackfillCount& count, TimeS now) {
   if (!count.ran || count.repeated) return;
-  FLURM_TRACE("sched.backfill", {"queue", count.queue}, {"looked", count.looked}, {"tried", count.tried}, {"places", count.places});
+  FLURM_TRACE("sched.backfill", {"queue", count.queue}, {"looked", count.looked}, {"tried", count.tried},
+              {"places", count.places});
   ++statistics.backfill_passes;
   statistics.backfill_last_us = statistics.pass_last_us;
   statistics.backfill_max_us = std::max(statistics.backfill_max_us, statistics.pass_last_us);
@@ -110,7 +112,9 @@ sched::View scheduler_view(const state::ClusterState& state) {
   return view;
 }
 
-sched::Limits scheduler_limits(const conf::Config& config) { return {.stops_at_limits = config.sched_params.assoc_limit_stop}; }
+sched::Limits scheduler_limits(const conf::Config& config) {
+  return {.stops_at_limits = config.sched_params.assoc_limit_stop};
+}
 
 namespace {
 
@@ -171,10 +175,11 @@ io::Task<> Scheduler::run() {
     sched::Limits these = limits(begin_us / 1000);
     if (by_partition) these.closed_partitions = completing_partitions(*snapshot, context_.config->complete_wait);
     if (!these.closed_partitions.empty())
-      log(Level::debug, "sched.completing", {{"partitions", fmt::format("{}", fmt::join(these.closed_partitions, ","))}});
-    auto work = io::on_worker(
-        context_.loop, [planner = planner_, view = scheduler_view(*snapshot), limits = std::move(these),
-                           now = io::now()] { return planner->plan(view, limits, now); });
+      log(Level::debug, "sched.completing",
+          {{"partitions", fmt::format("{}", fmt::join(these.closed_partitions, ","))}});
+    auto work =
+        io::on_worker(context_.loop, [planner = planner_, view = scheduler_view(*snapshot), limits = std::move(these),
+                                      now = io::now()] { return planner->plan(view, limits, now); });
     sched::Plan plan = co_await work;
     if (stopped_) break;
     const std::uint64_t took_us = io::monotonic_us() - begin_us;
@@ -184,7 +189,8 @@ io::Task<> Scheduler::run() {
     const bool has_searched = plan.backfill.ran && !plan.backfill.repeated;
     if (has_searched) pace_.passed(io::monotonic_ms(), took_us / 1000);
     const bool puts_backfill_off = has_searched && !pace_.is_due(io::monotonic_ms());
-    if (puts_backfill_off) log(Level::debug, "sched.backfill_slow", {{"ms", took_us / 1000}, {"tried", plan.backfill.tried}});
+    if (puts_backfill_off)
+      log(Level::debug, "sched.backfill_slow", {{"ms", took_us / 1000}, {"tried", plan.backfill.tried}});
     const bool starts_some = !plan.starts.empty();
     if (plan.waiting.size() == kWaitingMax) wanted_ = true;
     patience_.passed(snapshot->active.size(), plan.starts.size());
@@ -229,7 +235,8 @@ io::Task<bool> Scheduler::commit_part(state::Schedule part, const state::Cluster
   const auto starts = static_cast<std::uint32_t>(part.starts.size());
   const auto backfilled = static_cast<std::uint32_t>(std::ranges::count(part.starts, true, &Start::backfilled));
   const std::uint32_t backfilled_het = backfilled_components(planned_on, part);
-  const bool in_reservation = std::ranges::any_of(part.starts, [](const Start& each) { return !each.reservation.empty(); });
+  const bool in_reservation =
+      std::ranges::any_of(part.starts, [](const Start& each) { return !each.reservation.empty(); });
   auto proposal = context_.replica.propose(std::move(part));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) log(Level::warn, "sched.plan_not_committed", {{"error", reply.error().text}});

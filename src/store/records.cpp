@@ -90,7 +90,8 @@ std::vector<acct::Job> Reader::jobs(const JobFilter& filter) {
     where.in("assoc_id", filter.assoc_ids);
     where.in("account", filter.accounts);
     if (filter.period_end) where.add("time_submit <= ?", {filter.period_end.v});
-    if (!questions.empty()) questions += " UNION ALL SELECT " + select_list<acct::Job>().text(session_.kind()) + " FROM jobs WHERE ";
+    if (!questions.empty())
+      questions += " UNION ALL SELECT " + select_list<acct::Job>().text(session_.kind()) + " FROM jobs WHERE ";
     questions += where.text();
     std::ranges::copy(where.values(), std::back_inserter(values));
   };

@@ -18,7 +18,7 @@ SelectList::SelectList(const std::vector<const char*>& names, Row example) : exa
   joined_ = (numbers.empty() ? "''" : "CONCAT_WS(' '" + numbers + ")") + others;
 }
 
-const Row& SelectList::by_names(Place::Kind kind, const Row& fetched, Row& spare) const {
+std::span<const Value> SelectList::by_names(Place::Kind kind, const Row& fetched, Row& spare) const {
   if (kind != Place::Kind::mysql) return fetched;
   std::string_view numbers = std::get<std::string>(fetched.at(0));
   spare.resize(example_.size());

@@ -12,11 +12,12 @@ TASKS = 2500
 
 class LargePlans(unittest.TestCase):
     def test_every_task_of_an_array_starts_once(self):
-        with socket.socket() as held:  # bound but not listening: nobody else is given the port, and the node can take it
+        with socket.socket() as held:  # not listening: nobody else is given the port, and the node can take it
             held.bind(("127.0.0.1", 0))
             held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            extra = (f"MaxArraySize={TASKS + 1}\nPartitionName=wide Nodes=e1\nNodeName=e1 NodeHostname=localhost NodeAddr=127.0.0.9 "
-                     f"Port={held.getsockname()[1]} CPUs={TASKS} Sockets=1 CoresPerSocket={TASKS} ThreadsPerCore=1 RealMemory=1000000\n")
+            extra = (f"MaxArraySize={TASKS + 1}\nPartitionName=wide Nodes=e1\n"
+                     f"NodeName=e1 NodeHostname=localhost NodeAddr=127.0.0.9 Port={held.getsockname()[1]} "
+                     f"CPUs={TASKS} Sockets=1 CoresPerSocket={TASKS} ThreadsPerCore=1 RealMemory=1000000\n")
             with Cluster(1, extra) as c, subprocess.Popen([c.bin + "/flurmnd", "-D", "-f", c.conf, "--emulate", "e1"],
                                                           stderr=subprocess.DEVNULL) as node:
                 try:

@@ -37,7 +37,8 @@ class Licenses(ClusterTest):
     def test_refused(self):
         for licenses in ("a:5", "a:3,a:3", "a:4294967295,a:2", "a, b", "a:-1", "a:2k", "a*2", "A", "none"):
             with self.subTest(licenses):
-                self.assertIn("Invalid license specification", self.c.refused("sbatch", "-L", licenses, "--wrap", "true"))
+                said = self.c.refused("sbatch", "-L", licenses, "--wrap", "true")
+                self.assertIn("Invalid license specification", said)
 
 
 if __name__ == "__main__":
