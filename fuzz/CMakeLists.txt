@@ -20,7 +20,7 @@ if(FLURM_FUZZ)
   target_link_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
   # One program for all parsers of texts, of as few files as it takes: each is compiled a second time for it.
   set(parsers sched/features http/request noded/container_config dbd/slurm_archive
-              store/archive store/columns acct/tres)
+              store/archive store/columns store/select_list acct/tres)
   list(TRANSFORM parsers REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cpp")
   add_executable(fuzz_texts fuzz_texts.cpp ${parsers})
   target_link_libraries(fuzz_texts PRIVATE flurm_conf)
