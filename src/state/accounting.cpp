@@ -170,12 +170,12 @@ Result<void> within_submit_limits(const ClusterState& state, const model::JobReq
                                   std::string_view partitions, std::uint32_t tasks, const model::BurstBuffer* buffer,
                                   std::uint32_t& time_limit) {
   if (!(state.settings.enforce & model::enforce_flag::limits)) return {};
+  const std::string licenses = counted_licenses(state, request.licenses);
   for (std::string_view name : split_names(partitions)) {
     const model::Partition* partition = state.partition(name);
     model::Amounts asked =
         model::asked_amounts(request, state.settings.gres_types, model::memory_of_a_node(partition, state.nodes));
     asked.buffer_mib = model::buffer_mib(buffer);
-    const std::string licenses = counted_licenses(state, asked.licenses);
     asked.licenses = licenses;
     acct::Claimant job{.assoc = charged_to.assoc,
                        .qos = charged_to.qos,

@@ -1,13 +1,13 @@
 // state/resize.cpp — see resize.hpp.
 // Source: slurm 22.05 src/slurmctld/job_mgr.c _update_job(), excise_node_from_job(), job_pre_resize_acctg(),
 // _merge_job_licenses(); src/plugins/select/cons_common/cons_common.c select_p_job_expand().
-#include "model/licenses.hpp"
 #include "state/resize.hpp"
 
 #include <algorithm>
 
 #include "base/hostlist.hpp"
 #include "model/dependency.hpp"
+#include "model/licenses.hpp"
 #include "state/power.hpp"
 #include "state/steps.hpp"
 #include "state/usage.hpp"

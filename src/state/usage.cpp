@@ -2,13 +2,13 @@
 //
 // Members must come to the same bits: multiplications and additions only, in an order that the state gives, and no
 // contraction of the two (room.cmake).
-#include "base/words.hpp"
-#include "state/format.hpp"
 #include "state/usage.hpp"
 
 #include <algorithm>
 
 #include "acct/claim.hpp"
+#include "base/words.hpp"
+#include "state/format.hpp"
 #include "state/power.hpp"
 
 namespace flurm::state {

@@ -3,13 +3,35 @@
 // SOCI reads each of MariaDB's numbers through a stream of its own, which takes longer than the server needs to find
 // the row. So there the whole numbers of a row come as one text.
 #pragma once
+#include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "store/session.hpp"
 
 namespace flurm::store {
+
+/// The expression that gives `columns` as one text, with blanks between.
+std::string as_one_text(Place::Kind kind, const std::vector<const char*>& columns);
+
+/// Reads the whole numbers at the front of such a text.
+class Numbers {
+ public:
+  explicit Numbers(std::string_view text) : whole_(text), rest_(text) {}
+  /// Throws DatabaseError where there is none.
+  template <class T = std::int64_t>
+  T next() {
+    return static_cast<T>(take());
+  }
+  std::string_view rest() const { return rest_; }
+
+ private:
+  std::int64_t take();
+
+  std::string_view whole_, rest_;
+};
 
 class SelectList {
  public:

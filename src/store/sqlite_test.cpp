@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "store/scratch_database.hpp"
+#include "store/select_list.hpp"
 
 namespace flurm::store {
 namespace {
@@ -35,6 +36,16 @@ TEST_F(SqliteFile, gives_back_each_value_whatever_the_row_before_had) {
   }
   EXPECT_EQ(rows("SELECT v FROM t ORDER BY n"), wanted);
   EXPECT_EQ(rows("SELECT max(n) FROM t WHERE n < 0"), std::vector<Row>{{0}});
+}
+
+TEST(Numbers, are_read_from_the_front_of_a_text_and_missed_where_there_is_none) {
+  Numbers numbers("7 -1 1=4,2=800");
+  EXPECT_EQ(numbers.next(), 7);
+  EXPECT_EQ(numbers.next<std::uint32_t>(), 0xffffffffU);
+  EXPECT_EQ(numbers.rest(), "1=4,2=800");
+  Numbers one("7");
+  one.next();
+  EXPECT_THROW(one.next(), DatabaseError);
 }
 
 TEST_F(SqliteFile, tells_refused_values_from_other_errors_and_goes_on) {

@@ -2,13 +2,12 @@
 #include "store/usage.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
-#include <initializer_list>
 #include <string_view>
 
 #include "store/columns.hpp"
 #include "store/rows.hpp"
+#include "store/select_list.hpp"
 #include "store/spans.hpp"
 
 namespace flurm::store {
@@ -23,31 +22,6 @@ double real(const Value& value) {
 }
 std::uint32_t small(const Value& value) { return static_cast<std::uint32_t>(whole(value)); }
 std::uint64_t large(const Value& value) { return static_cast<std::uint64_t>(whole(value)); }
-/// Columns as one text with blanks between: to read one costs the library as much as to read them all.
-std::string joined(const Session& session, std::initializer_list<const char*> columns) {
-  const bool sqlite = session.kind() == Place::Kind::sqlite;
-  std::string list;
-  for (const char* each : columns) list += (list.empty() ? "" : sqlite ? " || ' ' || " : ", ") + std::string(each);
-  return sqlite ? list : "CONCAT_WS(' ', " + list + ")";
-}
-
-/// Reads such a text.
-class Numbers {
- public:
-  explicit Numbers(std::string_view text) : rest_(text) {}
-  template <class T>
-  T next() {
-    T number{};
-    const char* const end = std::from_chars(rest_.data(), rest_.data() + rest_.size(), number).ptr;
-    rest_.remove_prefix(std::min(rest_.size(), static_cast<std::size_t>(end - rest_.data()) + 1));
-    return number;
-  }
-  std::string_view rest() const { return rest_; }
-
- private:
-  std::string_view rest_;
-};
-
 Value of(acct::Period period) { return static_cast<std::int64_t>(period); }
 
 }  // namespace
@@ -61,8 +35,9 @@ void UsageReader::for_jobs(const std::string& cluster, TimeS from, TimeS to,
   std::vector<Suspended> suspended;
   const std::string begin =
       "SELECT " +
-      joined(session_, {"db_index", "assoc_id", "wckey_id", "resv_id", "qos_id", "req_cpus", "array_task_pending",
-                        "time_eligible", "time_start", "time_end", "suspended", "tres_alloc"}) +
+      as_one_text(session_.kind(),
+                  {"db_index", "assoc_id", "wckey_id", "resv_id", "qos_id", "req_cpus", "array_task_pending",
+                   "time_eligible", "time_start", "time_end", "suspended", "tres_alloc"}) +
       " FROM jobs WHERE cluster = ? AND time_eligible > 0 AND time_eligible < ? AND ";
   // Rolled up are millions of jobs, and not much is allocated in many different ways.
   acct::JobUse job;

@@ -8,7 +8,6 @@
 #include "base/hostlist.hpp"
 #include "fmt/format.h"
 #include "model/licenses.hpp"
-#include "sched/place.hpp"
 #include "translate/info.hpp"
 
 namespace flurm::ctld {
