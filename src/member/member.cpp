@@ -21,6 +21,7 @@ Result<void> LogMember::restore(const raft::SnapshotId& snapshot, std::string_vi
     return fail(Errc::corrupt, "{}: {}", wal::snapshot_name(snapshot.index), restored.error().text);
   applied_ = snapshot_begun_ = snapshot.index;
   bytes_ = 0;
+  state_bytes_ = state.size();
   return {};
 }
 
@@ -64,6 +65,7 @@ Result<void> LogMember::take(Answer answer) {
     around_.send(std::move(read->message));
   } else if (const auto* saved = std::get_if<Saved>(&answer)) {
     taking_.reset();
+    state_bytes_ = saved->bytes;
     core_.snapshot_taken(saved->id, saved->bytes);
   } else if (std::holds_alternative<NotSaved>(answer)) {
     taking_.reset();
@@ -89,8 +91,14 @@ void LogMember::go() {
     for (const raft::Entry& entry : ready.committed) apply(entry);
     for (const raft::Read& read : ready.reads) around_.answer(read);
   }
-  const bool is_due = bytes_ >= options_.snapshot_bytes || applied_ - snapshot_begun_ >= options_.snapshot_entries;
-  if (is_due && !taking_) take_snapshot();
+  if (!taking_ && snapshot_is_due()) take_snapshot();
+}
+
+bool LogMember::snapshot_is_due() const {
+  const std::size_t times = std::max<std::size_t>(state_bytes_ / options_.small_state_bytes, 1);
+  // Entries stay in memory until the snapshot, so their bytes are allowed to grow half as fast as their number.
+  return bytes_ / ((times + 1) / 2) >= options_.snapshot_bytes ||
+         (applied_ - snapshot_begun_) / times >= options_.snapshot_entries;
 }
 
 void LogMember::apply(const raft::Entry& entry) {

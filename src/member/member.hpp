@@ -21,6 +21,8 @@ struct Options {
   std::size_t snapshot_bytes = std::size_t{64} << 20;  ///< of entries applied, after which a snapshot is taken
   raft::Index snapshot_entries = 10'000;               ///< or after so many of them
   unsigned reopen_ticks = 100;                         ///< between two tries to open a log that failed
+  /// A snapshot costs as much as the state is large, so a state of n times this size waits for n times the entries.
+  std::size_t small_state_bytes = std::size_t{32} << 20;
 };
 
 /// What the log drives. It may not call the member back before it returns.
@@ -82,6 +84,7 @@ class LogMember {
   Result<void> restore(const raft::SnapshotId& snapshot, std::string_view state);
   void go();
   void apply(const raft::Entry& entry);
+  bool snapshot_is_due() const;
   void take_snapshot();
 
   Options options_;
@@ -91,6 +94,7 @@ class LogMember {
   raft::Index applied_ = 0;         ///< of all kinds
   raft::Index snapshot_begun_ = 0;  ///< after this entry, whatever became of it
   std::size_t bytes_ = 0;           ///< applied since the last snapshot
+  std::size_t state_bytes_ = 0;     ///< of the last snapshot
   std::optional<raft::SnapshotId> taking_;
   std::string failure_;
   unsigned reopen_in_ = 0;  ///< ticks; 0: not wanted, or under way

@@ -15,13 +15,14 @@ using namespace testing;
 
 constexpr std::uint64_t kRoom = 1 << 20;
 
-/// Three that vote, with snapshots after every 2000 bytes of entries.
+/// Three that vote, with snapshots after every 2000 bytes of entries unless `sizes` says otherwise.
 class Three {
  public:
-  Three() {
+  explicit Three(const Options& sizes = {.snapshot_bytes = 2000}) {
     const std::vector<raft::Member> founders = {{1, "host1"}, {2, "host2"}, {3, "host3"}};
     for (MemberId id = 1; id <= 3; ++id) {
-      Options options{.snapshot_bytes = 2000, .reopen_ticks = 5};
+      Options options = sizes;
+      options.reopen_ticks = 5;
       options.core.self = id;
       options.core.election_ticks = 10;
       options.core.heartbeat_ticks = 2;
@@ -87,6 +88,25 @@ class Three {
   Cluster cluster_;
   std::uint64_t proposed_ = 0;
 };
+
+/// How many snapshots each member saves during 120 entries, once it knows its state of 2041 bytes.
+std::uint64_t snapshots_with(const Options& sizes, bool restart = false) {
+  Three three(sizes);
+  while (three.world().seen.saved < 3) three.propose(1), three.tick(3);
+  for (MemberId id = 1; restart && id <= 3; ++id) three.node(id).crash(false), three.node(id).start(id);
+  three.tick(50);
+  three.propose(120);
+  three.tick(3);
+  return (three.world().seen.saved - 3) / 3;
+}
+
+TEST(Member, ALargeStateIsSavedLessOften) {
+  EXPECT_EQ(snapshots_with({.snapshot_entries = 10}), 12);
+  EXPECT_EQ(snapshots_with({.snapshot_entries = 10, .small_state_bytes = 500}), 3);
+  EXPECT_EQ(snapshots_with({.snapshot_entries = 40, .small_state_bytes = 500}, true), 0);
+  EXPECT_EQ(snapshots_with({.snapshot_bytes = 1000}), 12);
+  EXPECT_EQ(snapshots_with({.snapshot_bytes = 1000, .small_state_bytes = 500}), 6);
+}
 
 TEST(Member, ASnapshotThatDoesNotFitIsAskedForUntilThereIsRoom) {
   Three three;

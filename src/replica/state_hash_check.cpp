@@ -1,6 +1,9 @@
 // replica/state_hash_check.cpp — see state_hash_check.hpp.
 #include "replica/state_hash_check.hpp"
 
+#include <algorithm>
+#include <bit>
+
 #include "base/log.hpp"
 #include "cluster/bytes.hpp"
 #include "io/timer.hpp"
@@ -35,7 +38,11 @@ StateHashCheck::StateHashCheck(io::Loop& loop, Options options, std::vector<std:
       on_diverged_(std::move(on_diverged)) {}
 
 void StateHashCheck::applied(std::uint64_t index, Replica& replica) {
-  if (index % options_.every == 0 && !others_.empty() && !stopping_) io::spawn(take(index, replica.snapshot()));
+  if (index % options_.every != 0 || others_.empty() || stopping_) return;
+  Replica::Snapshot state = replica.snapshot();
+  // A hash costs as much as the state is large. Powers of two, so that members who differ in their jobs still meet.
+  const std::uint64_t times = std::bit_floor(std::max<std::uint64_t>(state->jobs.size() / options_.few_jobs, 1));
+  if (index / options_.every % times == 0) io::spawn(take(index, std::move(state)));
 }
 
 io::Task<> StateHashCheck::take(std::uint64_t index, Replica::Snapshot state) {

@@ -25,6 +25,7 @@ class StateHashCheck {
     std::uint64_t every = 10'000;   // entries between comparisons
     std::uint64_t again_ms = 1000;  // between two questions to one who has not come so far
     int tries = 30;
+    std::uint64_t few_jobs = 100'000;  // with 2, 4, 8 … times as many, so many times the entries lie between
   };
 
   /// on_diverged: more than half of all members agree with each other and not with this one; called at most once.

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/bytes.hpp"
 #include "io/timer.hpp"
 #include "state/command.hpp"
 
@@ -26,7 +27,7 @@ class ConcordTest : public testing::Test {
       Member& member = members[id];
       member.replica = std::make_unique<Replica>(loop);
       member.state_hash_check = std::make_unique<StateHashCheck>(
-          loop, StateHashCheck::Options{.every = 5, .again_ms = 1, .tries = 10}, others,
+          loop, StateHashCheck::Options{.every = 5, .again_ms = 1, .tries = 10, .few_jobs = 10}, others,
           [this](std::uint64_t whom, std::string body) { return ask(whom, std::move(body)); },
           [&member](const Error&) { ++member.diverged; });
     }
@@ -85,6 +86,30 @@ TEST_F(ConcordTest, two_of_five_stop) {
   make(5);
   apply(5, {0, 3});
   EXPECT_EQ(diverged(), (std::vector<int>{1, 0, 0, 1, 0}));
+}
+
+TEST_F(ConcordTest, a_state_with_many_jobs_is_looked_at_less_often) {
+  make(2);
+  state::Configure configure;
+  configure.partitions.emplace_back().name = "all";
+  state::SubmitJob submit;
+  submit.request.min_cpus = submit.request.min_nodes = 1;
+  submit.partitions = "all";
+  Replica& replica = *members[0].replica;
+  for (std::uint64_t index = 1; index <= 80; ++index) {
+    const state::Command command = index == 1 ? state::Command(configure) : state::Command(submit);
+    replica.apply(index, state::encode({.now = TimeS{1}, .command = command}, replica.format()));
+    members[0].state_hash_check->applied(index, replica);
+  }
+  ASSERT_EQ(replica.snapshot()->jobs.size(), 79);
+  apply(0, {});
+  std::vector<std::uint64_t> known;
+  for (std::uint64_t index = 20; index <= 80; ++index) {
+    std::string body;
+    cluster::put(body, index);
+    if (members[0].state_hash_check->answer(body)) known.push_back(index);
+  }
+  EXPECT_EQ(known, (std::vector<std::uint64_t>{20, 30, 40, 60, 80}));
 }
 
 TEST_F(ConcordTest, a_state_that_was_not_looked_at_is_not_known) {
