@@ -21,7 +21,6 @@ Result<void> LogMember::restore(const raft::SnapshotId& snapshot, std::string_vi
     return fail(Errc::corrupt, "{}: {}", wal::snapshot_name(snapshot.index), restored.error().text);
   applied_ = snapshot_begun_ = snapshot.index;
   bytes_ = 0;
-  state_bytes_ = state.size();
   return {};
 }
 
@@ -65,7 +64,6 @@ Result<void> LogMember::take(Answer answer) {
     around_.send(std::move(read->message));
   } else if (const auto* saved = std::get_if<Saved>(&answer)) {
     taking_.reset();
-    state_bytes_ = saved->bytes;
     core_.snapshot_taken(saved->id, saved->bytes);
   } else if (std::holds_alternative<NotSaved>(answer)) {
     taking_.reset();
@@ -95,7 +93,7 @@ void LogMember::go() {
 }
 
 bool LogMember::snapshot_is_due() const {
-  const std::size_t times = std::max<std::size_t>(state_bytes_ / options_.small_state_bytes, 1);
+  const std::size_t times = std::max<std::size_t>(core_.snapshot_bytes() / options_.small_state_bytes, 1);
   // Entries stay in memory until the snapshot, so their bytes are allowed to grow half as fast as their number.
   return bytes_ / ((times + 1) / 2) >= options_.snapshot_bytes ||
          (applied_ - snapshot_begun_) / times >= options_.snapshot_entries;

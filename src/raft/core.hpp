@@ -192,6 +192,7 @@ class Core {
   /// Of a leader: its first entry. When that is applied, so is everything from before its election.
   Index first_of_term() const { return first_of_term_; }
   Index snapshot() const { return snapshot_.index; }
+  std::uint64_t snapshot_bytes() const { return snapshot_bytes_; }
   std::size_t bytes_kept() const { return entries_.bytes(); }
 
  private:
