@@ -53,17 +53,18 @@ void send_report(int fd, Errc code, std::string_view text, int stderr_fd) {
   (void)sendmsg(fd, &message, MSG_NOSIGNAL);
 }
 
-void set_default_signals() {
-  for (int signal = 1; signal < NSIG; ++signal) {
-    // The system call itself: posix_spawn() leaves the two signals ignored that the C library keeps from us.
-    struct {
-      void* handler = nullptr;  // SIG_DFL
-      unsigned long flags = 0;
-      void* restorer = nullptr;
-      std::uint64_t mask = 0;
-    } action;
-    syscall(SYS_rt_sigaction, signal, &action, nullptr, sizeof action.mask);
-  }
+/// For the system call itself: posix_spawn() leaves the two signals ignored that the C library keeps from us.
+struct KernelSignalAction {
+  void* handler = nullptr;  // SIG_DFL
+  unsigned long flags = 0;
+  void* restorer = nullptr;
+  std::uint64_t mask = 0;
+};
+
+void set_default_signals(const Signals& changed = Signals().set()) {
+  const KernelSignalAction action;
+  for (std::size_t signal = 1; signal < changed.size(); ++signal)
+    if (changed[signal]) syscall(SYS_rt_sigaction, signal, &action, nullptr, sizeof action.mask);
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -73,10 +74,10 @@ void set_default_signals() {
 class Child {
  public:
   Child(const TaskSpec& spec, OfAllTasks& of_all, int report_fd)
-      : spec_(spec), arguments_(of_all.arguments), env_(of_all.env), report_fd_(report_fd) {}
+      : spec_(spec), arguments_(of_all.arguments), env_(of_all.env), signals_(of_all.signals), report_fd_(report_fd) {}
 
   [[noreturn]] void run(ProcessTracker& tracker) {
-    set_default_signals();  // at once: a signal to end the step must end it, also while a file is being opened
+    set_default_signals(signals_);  // at once: a signal to end the step must end it, also while a file is being opened
     take_place();
     env_.merge(spec_.env.entries());
     (void)tracker_join(tracker);
@@ -279,10 +280,20 @@ class Child {
   const TaskSpec& spec_;
   std::vector<std::string>& arguments_;
   Environment& env_;  ///< fork has copied it; another copy would touch many pages, and each is a fault
+  const Signals& signals_;
   int report_fd_;
 };
 
 }  // namespace
+
+Signals caught_or_ignored_signals() {
+  Signals changed;
+  for (std::size_t signal = 1; signal < changed.size(); ++signal) {
+    KernelSignalAction action;
+    changed[signal] = syscall(SYS_rt_sigaction, signal, nullptr, &action, sizeof action.mask) != 0 || action.handler != nullptr;
+  }
+  return changed;
+}
 
 void write_error_line(int fd, const std::string& text) {
   (void)write_all(fd, fmt::format("slurmstepd: error: {}\n", text));

@@ -2,6 +2,8 @@
 #pragma once
 #include <sys/types.h>
 
+#include <bitset>
+#include <csignal>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -25,10 +27,17 @@ class TaskHooks {
   virtual bool task_as_user(std::size_t local_id, Environment& env) = 0;
 };
 
+using Signals = std::bitset<NSIG>;  ///< by their numbers
+
+/// Of this process, now.
+Signals caught_or_ignored_signals();
+
 /// What all tasks of a step have. It may be megabytes, and only fork copies it.
 struct OfAllTasks {
   Environment env;                     ///< a task's own variables go over it
   std::vector<std::string> arguments;  ///< behind a task's own
+  /// A task sets these back, and saves itself a system call for each of the others.
+  Signals signals = caught_or_ignored_signals();
 };
 
 struct TaskSpec {

@@ -104,7 +104,10 @@ TEST_F(TaskTest, finds_default_signals_and_no_other_files) {
   // No pipeline either: the shell holds an end of the pipe for a moment.
   write_script("s", "#!/bin/sh\nls -m /proc/$$/fd\nexec grep -E 'Sig(Blk|Ign)' /proc/self/status\n");
   spec_.argv = {dir_ + "/s"};
-  ASSERT_TRUE(run());
+  const auto first = std::signal(SIGHUP, SIG_IGN), last = std::signal(SIGRTMAX, SIG_IGN);
+  EXPECT_TRUE(run());
+  std::signal(SIGHUP, first);
+  std::signal(SIGRTMAX, last);
   EXPECT_EQ(output(), "0, 1, 10, 2\nSigBlk:\t0000000000000000\nSigIgn:\t0000000000000000\n");  // 10: the shell's script
 }
 
