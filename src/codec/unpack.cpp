@@ -9,6 +9,14 @@
 #include "fmt/format.h"
 
 namespace flurm::codec {
+namespace {
+
+/// Kept out of take(), so that the compiler finds that short enough to inline into each reader of a number.
+[[gnu::cold, gnu::noinline]] void reject_short(Unpacker& ar, std::size_t wanted) {
+  ar.reject(fmt::format("needs {} bytes, {} left", wanted, ar.left()));
+}
+
+}  // namespace
 
 std::string Unpacker::path() const {
   std::string text;
@@ -31,13 +39,13 @@ void Unpacker::reject(std::string_view why) {
   error_ = {Errc::corrupt, fmt::format("{} at byte {}: {}", path(), at_, why)};
 }
 
-std::string_view Unpacker::take(std::size_t n) {
+inline std::string_view Unpacker::take(std::size_t n) {
   if (failed_) return {};
   if (n > left()) {
-    reject(fmt::format("needs {} bytes, {} left", n, left()));
+    reject_short(*this, n);
     return {};
   }
-  std::string_view part = in_.substr(at_, n);
+  const std::string_view part(in_.data() + at_, n);
   at_ += n;
   return part;
 }
@@ -109,8 +117,11 @@ bool Unpacker::take_text(std::string_view& text) {
 
 void Unpacker::str(std::string& v) {
   std::string_view text;
-  take_text(text);
-  v.assign(text);
+  if (take_text(text)) {
+    v.assign(text);
+  } else {
+    v.clear();  // as most are; assign() is a call into the library even for nothing
+  }
 }
 
 void Unpacker::opt_str(std::optional<std::string>& v) {
