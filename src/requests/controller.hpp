@@ -12,6 +12,7 @@
 #include "requests/call.hpp"
 #include "requests/info_cache.hpp"
 #include "requests/next_job_guess.hpp"
+#include "requests/node_records.hpp"
 #include "requests/partition_records.hpp"
 #include "requests/sackd_hosts.hpp"
 #include "requests/sluids.hpp"
@@ -47,6 +48,7 @@ struct Controller : ControllerContext {
     loop.queue_work([outdated = std::move(outdated)]() mutable { outdated.reset(); }, [] {});
   }};
   std::shared_ptr<PartitionRecords> partition_records = std::make_shared<PartitionRecords>();  ///< and the workers'
+  std::shared_ptr<NodeRecords> node_records = std::make_shared<NodeRecords>();                 ///< the same
   NextJobGuess next_job;
   Sluids sluids;
   SackdHosts sackd_hosts;

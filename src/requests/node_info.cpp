@@ -3,7 +3,7 @@
 
 #include "io/clock.hpp"
 #include "requests/handlers.hpp"
-#include "translate/info.hpp"
+#include "requests/node_records.hpp"
 #include "translate/reservation.hpp"
 #include "translate/shown_flags.hpp"
 #include "wire/msg/job_requests.hpp"
@@ -11,34 +11,6 @@
 #include "wire/msg/partition_info.hpp"
 
 namespace flurm::ctld {
-namespace {
-
-bool shown(const model::Node& node, std::uint16_t show_flags) {
-  if (node.removed) return false;
-  return node.base != model::NodeBase::future || show_flags & wire::show_future;
-}
-
-/// It is in a cloud and switched off: clients before 23.02 see it only where PrivateData=cloud asks for that, which turns
-/// the word around.
-bool away(const model::Node& node) {
-  constexpr std::uint32_t kAway = model::node_flag::cloud | model::node_flag::powered_down;
-  return (node.flags & kAway) == kAway;
-}
-
-/// A node as a request with these flags is answered, to a client of `version`.
-wire::NodeInfo shown_info(const state::ClusterState& state, const model::Node& node, std::uint16_t show_flags,
-                          const std::vector<std::uint32_t>& reserved, std::uint16_t version) {
-  wire::NodeInfo info = node_info(state, node);
-  if (info.version.starts_with("flurm-")) info.version = wire::slurm_version(version);
-  if (node.id < reserved.size()) info.node_state |= reserved[node.id];
-  if (!(show_flags & wire::show_detail)) {
-    info.gres_drain.clear();
-    info.gres_used.clear();
-  }
-  return info;
-}
-
-}  // namespace
 
 Answer node_info_all(Controller& c, const Call& call) {
   const auto* request = call.as<wire::NodeInfoRequest>();
@@ -52,23 +24,9 @@ Answer node_info_all(Controller& c, const Call& call) {
   const bool shows_away = call.version >= wire::v23_02 || c.config->private_data & conf::kPrivateCloudNodes;
   Answer out;
   out.type = wire::MsgType::RESPONSE_NODE_INFO;
-  out.make_body = [state, now = io::now(), flags = request->show_flags, shows_away,
-                   version = call.version] {
-    const std::vector<std::uint32_t> reserved = shown_flags(*state, now);
-    wire::NodeInfoArray reply;
-    reply.last_update = state->now;
-    reply.hidden_nodes = wire::Bits(state->next_node_id);
-    reply.node_array.reserve(state->next_node_id);
-    for (model::NodeId id = 0; id < state->next_node_id; ++id) {
-      const model::Node* node = state->node(id);
-      if (node && shown(*node, flags) && (shows_away || !away(*node))) {
-        reply.node_array.push_back(shown_info(*state, *node, flags, reserved, version));
-      } else {  // node numbers in bit strings must stay right
-        reply.hidden_nodes.set(id);
-        reply.node_array.emplace_back();
-      }
-    }
-    return codec::pack(reply, version);
+  out.make_body = [state, kept = c.node_records, now = io::now(),
+                   view = NodeView{.version = call.version, .show_flags = request->show_flags, .shows_away = shows_away}] {
+    return kept->list(*state, view, now);
   };
   return out;
 }
@@ -82,7 +40,7 @@ Answer node_info_single(Controller& c, const Call& call) {
   wire::NodeInfoArray reply;
   reply.last_update = state->now;
   const model::Node* node = state->node(request->node_name);
-  if (node && shown(*node, request->show_flags)) {
+  if (node && is_shown(*node, request->show_flags)) {
     reply.hidden_nodes = wire::Bits(1);
     reply.node_array.push_back(
         shown_info(*state, *node, request->show_flags, shown_flags(*state, io::now()), call.version));

@@ -1,16 +1,20 @@
 // requests/requests_test.cpp — how jobs are named, whose report it is, records kept for clients, and the table of
 // requests.
 #include "base/testing/printed_page.hpp"
+#include "codec/pack.hpp"
 #include "gtest/gtest.h"
 #include "requests/handlers.hpp"
 #include "requests/info_cache.hpp"
 #include "requests/job_targets.hpp"
+#include "requests/node_records.hpp"
 #include "requests/partition_records.hpp"
 #include "requests/reported_run.hpp"
 #include "requests/request_table.hpp"
 #include "requests/sluids.hpp"
 #include "state/edit.hpp"
 #include "state/world.hpp"
+#include "translate/shown_flags.hpp"
+#include "wire/msg/job_requests.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -187,6 +191,81 @@ TEST(PartitionRecords, outlast_jobs_but_no_change_of_what_they_show) {
   changed->max_time = 77;
   w.state.partitions.front() = changed;
   EXPECT_EQ(kept.of(w.state)->front().max_time, 77U);
+}
+
+/// The list by the message's own description, with nothing kept.
+std::string plain_list(const state::ClusterState& state, const NodeView& view) {
+  wire::NodeInfoArray list{.last_update = state.now, .hidden_nodes = wire::Bits(state.next_node_id), .node_array = {}};
+  list.node_array.resize(state.next_node_id);
+  for (model::NodeId id = 0; id < state.next_node_id; ++id) {
+    if (is_shown(*state.node(id), view.show_flags))
+      list.node_array[id] =
+          shown_info(state, *state.node(id), view.show_flags, shown_flags(state, state.now), view.version);
+    else
+      list.hidden_nodes.set(id);
+  }
+  return codec::pack(list, view.version);
+}
+
+TEST(NodeRecords, are_made_anew_for_the_nodes_that_have_changed) {
+  World w;
+  NodeRecords kept;
+  const NodeView view{.version = wire::v24_11};
+  kept.list(w.state, view, w.now);
+  EXPECT_EQ(kept.made(), 4U);
+  const JobId job = w.submit();
+  kept.list(w.state, view, w.now);
+  EXPECT_EQ(kept.made(), 4U);
+  w.start(job);
+  kept.list(w.state, view, w.now);
+  EXPECT_EQ(kept.made(), 5U);
+}
+
+TEST(NodeRecords, show_each_change_in_each_form) {
+  World w;
+  NodeRecords kept;
+  std::string last;
+  const auto check = [&](const char* after) {
+    std::string all;
+    for (const std::uint16_t version : {wire::v22_05, wire::v24_11, wire::v26_05})
+      for (const int flags : {0, int{wire::show_detail}, int{wire::show_future}}) {
+        const NodeView view{.version = version, .show_flags = static_cast<std::uint16_t>(flags)};
+        const std::string list = kept.list(w.state, view, w.state.now);
+        EXPECT_TRUE(list == plain_list(w.state, view)) << after << ", version " << version << ", flags " << flags;
+        all += list;
+      }
+    EXPECT_TRUE(std::exchange(last, all) != all) << after << " shows nowhere";
+  };
+  state::edit_node(w.state, 0, [](model::Node& node) { node.config.gres = "gpu:2"; });
+  w.state.settings.gres_types = "gpu";
+  check("the beginning");
+  const state::ClusterState first = w.state;
+
+  const JobId job = w.submit();
+  w.start(job);
+  check("a start");
+  state::edit_job(w.state, job, [](model::Job& changed) {
+    auto allocation = std::make_shared<model::Allocation>(*changed.allocation);
+    model::GresShare& held = allocation->shares.front().gres.emplace_back();
+    held.name = "gpu";
+    held.count = 1;
+    changed.allocation = allocation;
+  });
+  check("what a job holds");
+  w.state.settings.counted_gres = "gpu";
+  check("a setting");
+  auto partition = std::make_shared<model::Partition>(*w.state.partitions.front());
+  partition->billing_weights = "CPU=3";
+  partition->suspend_time = 77;
+  w.state.partitions.front() = partition;
+  check("a partition");
+  state::edit_job(w.state, w.submit(),
+                  [&](model::Job& changed) { changed.sched_nodes = w.state.node(1)->config.name; });
+  check("a plan");
+  state::edit_node(w.state, 2, [](model::Node& node) { node.base = model::NodeBase::future; });
+  check("a hidden node");
+  w.state = first;
+  check("an earlier state");
 }
 
 TEST(Sluids, follow_jobs_that_come_and_start_over) {

@@ -118,9 +118,16 @@ void fields(Archive& ar, NodeInfoArray& m) {
 
 std::string pack_node_info(const NodeInfo& node, std::uint16_t version) { return pack_record(node, version); }
 
-std::string pack_node_info_array(TimeS last_update, std::span<const std::string_view> records, std::uint16_t version) {
+std::string pack_node_info_array(TimeS last_update, std::vector<std::string_view> records, std::uint16_t version) {
   NodeInfoArray empty;
   empty.last_update = last_update;
+  empty.hidden_nodes = Bits(static_cast<std::uint32_t>(records.size()));
+  const std::string nameless = version < v24_11 ? pack_node_info({}, version) : "";
+  for (std::uint32_t i = 0; i < records.size(); ++i) {
+    if (!records[i].empty()) continue;
+    empty.hidden_nodes.set(i);
+    records[i] = nameless;
+  }
   return pack_with_records(empty, records, version);
 }
 

@@ -1,7 +1,6 @@
 // wire/msg/node_info.hpp — a node as clients see it: RESPONSE_NODE_INFO.
 #pragma once
 #include <cstdint>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -66,8 +65,8 @@ struct NodeInfoArray {
 };
 void fields(codec::Archive& ar, NodeInfoArray& m);
 
-/// One record's bytes, and the body of RESPONSE_NODE_INFO from such bytes (no node hidden by hidden_nodes).
+/// One record's bytes, and the body of RESPONSE_NODE_INFO from such bytes; none stand for a node that is hidden.
 std::string pack_node_info(const NodeInfo& node, std::uint16_t version);
-std::string pack_node_info_array(TimeS last_update, std::span<const std::string_view> records, std::uint16_t version);
+std::string pack_node_info_array(TimeS last_update, std::vector<std::string_view> records, std::uint16_t version);
 
 }  // namespace flurm::wire
