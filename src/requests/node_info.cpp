@@ -25,7 +25,8 @@ Answer node_info_all(Controller& c, const Call& call) {
   Answer out;
   out.type = wire::MsgType::RESPONSE_NODE_INFO;
   out.make_body = [state, kept = c.node_records, now = io::now(),
-                   view = NodeView{.version = call.version, .show_flags = request->show_flags, .shows_away = shows_away}] {
+                   view =
+                       NodeView{.version = call.version, .show_flags = request->show_flags, .shows_away = shows_away}] {
     return kept->list(*state, view, now);
   };
   return out;
