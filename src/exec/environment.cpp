@@ -2,6 +2,7 @@
 #include "exec/environment.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace flurm::exec {
@@ -49,6 +50,7 @@ void Environment::unset_if(const std::function<bool(std::string_view)>& is_meant
 void Environment::merge(const std::vector<std::string>& entries) {
   constexpr std::size_t kFew = 8;  // to look for each of them is quicker than to sort all
   const bool few = entries.size() <= kFew;
+  if (entries_.empty()) entries_.reserve(entries.size());
   for (const std::string& entry : entries) {
     const std::string_view name = name_of(entry);
     if (name.empty()) continue;
@@ -62,10 +64,13 @@ void Environment::merge(const std::vector<std::string>& entries) {
 
 /// A name keeps its first place and its last value. By sorting, since names can be chosen so that their hashes are alike.
 void Environment::drop_repeats() {
-  std::vector<std::pair<std::string_view, std::size_t>> places;
+  using Place = std::pair<std::string_view, std::size_t>;
+  std::vector<Place> places;
   places.reserve(entries_.size());
   for (const std::string& entry : entries_) places.emplace_back(name_of(entry), places.size());
-  std::ranges::sort(places);
+  std::ranges::sort(places, [](const Place& a, const Place& b) {  // mostly the lengths decide, and no text is read
+    return a.first.size() != b.first.size() ? a.first.size() < b.first.size() : a < b;
+  });
   for (auto first = places.begin(); first != places.end();) {
     const auto end = std::find_if(first + 1, places.end(), [&](const auto& each) { return each.first != first->first; });
     for (auto later = first + 1; later != end; ++later)
@@ -83,8 +88,8 @@ void Environment::merge_harmless(const std::vector<std::string>& entries) {
   merge(harmless);
 }
 
-std::optional<std::string_view> Environment::get(std::string_view name) const {
-  for (const std::string& entry : entries_) {
+std::optional<std::string_view> value_in(const std::vector<std::string>& entries, std::string_view name) {
+  for (const std::string& entry : entries | std::views::reverse) {
     if (is_named(entry, name)) return std::string_view(entry).substr(name.size() + 1);
   }
   return std::nullopt;

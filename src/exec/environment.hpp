@@ -8,6 +8,9 @@
 
 namespace flurm::exec {
 
+/// The last value of that name in a list of NAME=VALUE.
+std::optional<std::string_view> value_in(const std::vector<std::string>& entries, std::string_view name);
+
 /// Keeps the order in which names first appeared; a name occurs once. Look-up is linear, and users
 /// choose how many variables there are: a list of theirs goes to merge() or unset_if(), never to set() or unset() in a loop.
 class Environment {
@@ -25,9 +28,10 @@ class Environment {
   void merge(const std::vector<std::string>& entries);
   /// What users chose, for programs that run as root: every name begins with SPANK_, or is made to.
   void merge_harmless(const std::vector<std::string>& entries);
-  std::optional<std::string_view> get(std::string_view name) const;
+  std::optional<std::string_view> get(std::string_view name) const { return value_in(entries_, name); }
 
   const std::vector<std::string>& entries() const { return entries_; }
+  std::vector<std::string> take_entries() && { return std::move(entries_); }
   /// Null-terminated view for execve; valid until the next change.
   std::vector<char*> pointers();
 

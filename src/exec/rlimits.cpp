@@ -1,8 +1,6 @@
 // exec/rlimits.cpp — see rlimits.hpp.
 #include "exec/rlimits.hpp"
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
@@ -23,22 +21,24 @@ constexpr Limit kLimits[] = {
     {"AS", RLIMIT_AS},     {"MEMLOCK", RLIMIT_MEMLOCK},
 };
 
-void apply(const Limit& limit, std::string_view text, bool in_mask, const std::function<void(std::string)>& complain) {
+std::optional<RlimitChange> change_of(const Limit& limit, std::string_view text, bool in_mask) {
   const bool by_user = text.starts_with('U');
   if (by_user) text.remove_prefix(1);
+  RlimitChange change{.resource = limit.resource, .wanted = {}, .complaint = {}};
   unsigned long long value = 0;
   const auto parsed = std::from_chars(text.data(), text.data() + text.size(), value);
   if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size()) {
-    complain(fmt::format("Invalid SLURM_RLIMIT_{} env var, value = `{}'", limit.name, text));
-    return;
+    change.complaint = fmt::format("Invalid SLURM_RLIMIT_{} env var, value = `{}'", limit.name, text);
+    return change;
   }
   rlimit now{};
-  if (!(by_user || in_mask) || getrlimit(limit.resource, &now) != 0 || now.rlim_cur == value) return;
-  now.rlim_cur = by_user ? value : std::min<rlim_t>(value, now.rlim_max);
-  if (setrlimit(limit.resource, &now) != 0 && by_user) {
-    complain(fmt::format("Can't propagate RLIMIT_{} of {} from submit host: {}", limit.name,
-                         value == RLIM_INFINITY ? "'unlimited'" : std::to_string(value), std::strerror(errno)));
+  if (!(by_user || in_mask) || getrlimit(limit.resource, &now) != 0 || now.rlim_cur == value) return std::nullopt;
+  change.wanted = {.rlim_cur = by_user ? value : std::min<rlim_t>(value, now.rlim_max), .rlim_max = now.rlim_max};
+  if (by_user) {
+    change.complaint = fmt::format("Can't propagate RLIMIT_{} of {} from submit host", limit.name,
+                                   value == RLIM_INFINITY ? "'unlimited'" : std::to_string(value));
   }
+  return change;
 }
 
 }  // namespace
@@ -48,15 +48,26 @@ std::uint32_t rlimit_bit(std::string_view name) {
   return found == std::end(kLimits) ? 0 : 1u << (found - std::begin(kLimits));
 }
 
-void apply_rlimits(Environment& env, std::uint32_t propagate_mask, std::uint64_t memory_mib,
-                   const std::function<void(std::string)>& complain) {
+std::vector<RlimitChange> take_rlimits(Environment& env, std::uint32_t propagate_mask) {
+  std::vector<RlimitChange> changes;
   for (const Limit& limit : kLimits) {
     const std::string variable = fmt::format("SLURM_RLIMIT_{}", limit.name);
     const auto value = env.get(variable);
     if (!value) continue;
-    const std::string text(*value);
+    if (auto change = change_of(limit, *value, (propagate_mask & rlimit_bit(limit.name)) != 0))
+      changes.push_back(std::move(*change));
     env.unset(variable);
-    apply(limit, text, (propagate_mask & rlimit_bit(limit.name)) != 0, complain);
+  }
+  return changes;
+}
+
+void apply_rlimits(std::span<const RlimitChange> changes, std::uint64_t memory_mib,
+                   const std::function<void(std::string)>& complain) {
+  for (const RlimitChange& change : changes) {
+    if (!change.wanted)
+      complain(change.complaint);
+    else if (setrlimit(static_cast<__rlimit_resource>(change.resource), &*change.wanted) != 0 && !change.complaint.empty())
+      complain(fmt::format("{}: {}", change.complaint, std::strerror(errno)));
   }
   // Linux does not act on RLIMIT_RSS; programs read it to learn their share.
   if (memory_mib != 0) lower_rlimit(RLIMIT_RSS, memory_mib << 20);

@@ -24,7 +24,6 @@
 #include <cerrno>
 #include <cstring>
 
-#include "exec/rlimits.hpp"
 #include "exec/task_prolog.hpp"
 #include "fmt/format.h"
 
@@ -74,15 +73,14 @@ void set_default_signals(const Signals& changed = Signals().set()) {
 class Child {
  public:
   Child(const TaskSpec& spec, OfAllTasks& of_all, int report_fd)
-      : spec_(spec), arguments_(of_all.arguments), env_(of_all.env), signals_(of_all.signals), report_fd_(report_fd) {}
+      : spec_(spec), of_all_(of_all), env_(of_all.env), report_fd_(report_fd) {}
 
   [[noreturn]] void run(ProcessTracker& tracker) {
-    set_default_signals(signals_);  // at once: a signal to end the step must end it, also while a file is being opened
+    set_default_signals(of_all_.signals);  // at once: a signal to end the step must end it, also while a file is being opened
     take_place();
     env_.merge(spec_.env.entries());
     (void)tracker_join(tracker);
     if (spec_.nice) (void)setpriority(PRIO_PROCESS, 0, *spec_.nice);
-    if (geteuid() == 0) (void)write_kernel_file("/proc/self/oom_score_adj", "0");
     if (spec_.gate_write >= 0) close(spec_.gate_write);
     if (spec_.umask) umask(static_cast<mode_t>(*spec_.umask));
     if (spec_.mount_namespace >= 0) enter_mount_namespace();
@@ -228,9 +226,9 @@ class Child {
     if (name.starts_with('/')) return name;
     if (name.starts_with('.')) return name;  // relative to the working directory, where we are
     std::string_view path = env_.get("PATH").value_or("");
-    while (!path.empty()) {
+    for (std::string candidate; !path.empty();) {
       const auto colon = path.find(':');
-      const std::string candidate = fmt::format("{}/{}", path.substr(0, colon), name);
+      candidate.assign(path.substr(0, colon)).append(1, '/').append(name);
       struct stat about {};
       if (stat(candidate.c_str(), &about) == 0 && !S_ISDIR(about.st_mode)) return candidate;
       path = colon == std::string_view::npos ? std::string_view{} : path.substr(colon + 1);
@@ -247,11 +245,12 @@ class Child {
     argv[0] = find_program(argv[0]);
     std::vector<char*> pointers;
     for (std::string& argument : argv) pointers.push_back(argument.data());
-    for (std::string& argument : arguments_) pointers.push_back(argument.data());
+    for (std::string& argument : of_all_.arguments) pointers.push_back(argument.data());
     pointers.push_back(nullptr);
     close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);  // whatever was not opened by us
     if (spec_.kept_fd >= 0) fcntl(spec_.kept_fd, F_SETFD, 0);
-    apply_rlimits(env_, spec_.rlimit_mask, spec_.memory_mib, [](std::string text) { complain(std::move(text)); });
+    if (!of_all_.rlimits) of_all_.rlimits = take_rlimits(env_, spec_.rlimit_mask);
+    apply_rlimits(*of_all_.rlimits, spec_.memory_mib, [](std::string text) { complain(std::move(text)); });
     if (spec_.virtual_bytes != 0) lower_rlimit(RLIMIT_AS, spec_.virtual_bytes);
     // A traced process stops when it has exec'd. Who watches it lets go of it so that it stays so.
     if (spec_.for_debugger) ptrace(PTRACE_TRACEME, 0, nullptr, nullptr);
@@ -278,9 +277,8 @@ class Child {
   static void complain(std::string text) { write_error_line(2, text); }
 
   const TaskSpec& spec_;
-  std::vector<std::string>& arguments_;
+  OfAllTasks& of_all_;
   Environment& env_;  ///< fork has copied it; another copy would touch many pages, and each is a fault
-  const Signals& signals_;
   int report_fd_;
 };
 

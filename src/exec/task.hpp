@@ -14,6 +14,7 @@
 #include "exec/fd.hpp"
 #include "exec/identity.hpp"
 #include "exec/process_tracker.hpp"
+#include "exec/rlimits.hpp"
 
 namespace flurm::exec {
 
@@ -38,6 +39,8 @@ struct OfAllTasks {
   std::vector<std::string> arguments;  ///< behind a task's own
   /// A task sets these back, and saves itself a system call for each of the others.
   Signals signals = caught_or_ignored_signals();
+  /// None: each task takes them out of its environment, as it must where hooks or prologs may change that or its limits.
+  std::optional<std::vector<RlimitChange>> rlimits = std::nullopt;
 };
 
 struct TaskSpec {

@@ -223,7 +223,7 @@ TEST_F(TaskTest, limits_come_from_the_environment) {
 TEST(Rlimits, a_wish_of_the_user_that_fails_is_told) {
   Environment env({"SLURM_RLIMIT_NOFILE=U99999999999", "SLURM_RLIMIT_CPU=xx", "SLURM_RLIMIT_STACK=1"});
   std::vector<std::string> said;
-  apply_rlimits(env, 0, 0, [&](std::string text) { said.push_back(std::move(text)); });
+  apply_rlimits(take_rlimits(env, 0), 0, [&](std::string text) { said.push_back(std::move(text)); });
   ASSERT_EQ(said.size(), 2u);
   EXPECT_EQ(said[0], "Invalid SLURM_RLIMIT_CPU env var, value = `xx'");
   EXPECT_TRUE(said[1].starts_with("Can't propagate RLIMIT_NOFILE of 99999999999 from submit host: ")) << said[1];

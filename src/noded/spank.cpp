@@ -43,8 +43,8 @@ exec::StepSpank common(const wire::Cred& cred, const NodeFacts& facts, const Ste
   return spank;
 }
 
-std::uint32_t number_in(const exec::Environment& env, std::string_view name, std::uint32_t otherwise) {
-  const auto text = env.get(name);
+std::uint32_t number_in(const std::vector<std::string>& env, std::string_view name, std::uint32_t otherwise) {
+  const auto text = exec::value_in(env, name);
   std::uint32_t value = 0;
   if (!text || std::from_chars(text->data(), text->data() + text->size(), value).ec != std::errc{}) return otherwise;
   return value;
@@ -86,9 +86,8 @@ exec::StepSpank spank_of(const wire::LaunchTasks& order, const NodeFacts& facts,
   spank.task_count = order.ntasks;
   spank.cpus = order.node_cpus;
   spank.cpus_per_task = order.cpus_per_task;
-  const exec::Environment env(order.env);
-  spank.array_job_id = number_in(env, "SLURM_ARRAY_JOB_ID", spank.array_job_id);
-  spank.array_task_id = number_in(env, "SLURM_ARRAY_TASK_ID", kNoVal32);
+  spank.array_job_id = number_in(order.env, "SLURM_ARRAY_JOB_ID", spank.array_job_id);
+  spank.array_task_id = number_in(order.env, "SLURM_ARRAY_TASK_ID", kNoVal32);
   return spank;
 }
 

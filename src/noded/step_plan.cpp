@@ -271,7 +271,7 @@ exec::StepLaunch plan_batch_step(const wire::BatchJobLaunch& job, exec::Identity
   exec::Environment env = batch_environment(job, plan.user, facts);
   plan_streams(plan, job, facts, env, config);
   take_shell_settings(plan, env, settings, config);
-  plan.env = env.entries();
+  plan.env = std::move(env).take_entries();
   plan.memory_mib = job_memory_mib(job.cred, facts.node_name);
   plan.spank = spank_of(job, plan, facts, settings);
   return plan;
@@ -319,7 +319,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
   plan.terminal = terminal_of(order, env);
   plan.spank = spank_of(order, facts, settings);
   take_shell_settings(plan, env, settings, config);
-  plan.env = env.entries();
+  plan.env = std::move(env).take_entries();
 
   const bool multi_prog = order.flags & wire::launch_multi_prog;
   if (multi_prog && order.argv.size() < 2) return fail(Errc::einval, "no --multi-prog configuration");
@@ -333,7 +333,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
   names.node_index = place.node_rank;
   names.host = facts.host_name;
   names.user = plan.user.name;
-  names.job_name = env.get("SLURM_JOB_NAME").value_or("");
+  names.job_name = exec::value_in(plan.env, "SLURM_JOB_NAME").value_or("");
   names.work_dir = plan.work_dir;
   for (const std::uint32_t global_id : order.tasks[place.node_rank].global_task_ids) {
     const auto local_id = static_cast<std::uint32_t>(plan.tasks.size());

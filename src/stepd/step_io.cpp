@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 
 #include "fmt/format.h"
@@ -20,6 +21,7 @@ namespace {
 constexpr std::size_t kBehindMax = 1u << 20;
 constexpr std::size_t kReadBytes = 64 * 1024;
 constexpr std::size_t kRecentMax = 128 * 1024;
+constexpr std::size_t kChunksAtOnce = 64;
 
 }  // namespace
 
@@ -78,6 +80,7 @@ bool StepIo::write_line(std::string_view text) {
   std::string frames, left = line;
   frame_output(left, false, true, output->type, output->global_task, output->local_task, frames);
   queue_for_clients(std::move(frames), true);
+  send_news();
   return true;
 }
 
@@ -121,6 +124,7 @@ void StepIo::handle(const std::vector<pollfd>& waits) {
   for (std::size_t i = 0; i < outputs; ++i) {
     if (waits[at++].revents != 0) read_output(outputs_[i]);
   }
+  send_news();
   if (eventfd_t count = 0; waits[at++].revents != 0) eventfd_read(files_progress_->get(), &count);
   for (std::size_t i = 0; i < inputs; ++i) {
     if (waits[at++].revents != 0) write_input(inputs_[i]);
@@ -143,6 +147,7 @@ void StepIo::end_lines() {
   for (Output& output : outputs_) {
     if (takes_lines(output) && !output.fd) pass_on(output);
   }
+  send_news();
 }
 
 // --- output -------------------------------------------------------------------------------------------------------
@@ -199,9 +204,8 @@ void StepIo::write_labelled(const Output& output, std::string_view text) {
 void StepIo::queue_for_clients(std::string bytes, bool remember) {
   const auto chunk = std::make_shared<const std::string>(std::move(bytes));
   for (Client& client : clients_) {
-    const bool idle = client.queue.empty();
+    client.has_news = client.has_news || client.queue.empty();
     queue_for(client, chunk);
-    if (idle) write_client(client);
   }
   if (!remember) return;
   recent_.push_back(chunk);
@@ -210,6 +214,11 @@ void StepIo::queue_for_clients(std::string bytes, bool remember) {
     recent_bytes_ -= recent_.front()->size();
     recent_.pop_front();
   }
+}
+
+void StepIo::send_news() {
+  for (Client& client : clients_)
+    if (std::exchange(client.has_news, false)) write_client(client);
 }
 
 void StepIo::queue_for(Client& client, const Chunk& chunk) {
@@ -222,9 +231,15 @@ void StepIo::queue_for(Client& client, const Chunk& chunk) {
 
 void StepIo::write_client(Client& client) {
   while (client.fd && !client.queue.empty()) {
-    const std::string& chunk = *client.queue.front();
-    const ssize_t n =
-        send(client.fd.get(), chunk.data() + client.sent, chunk.size() - client.sent, MSG_DONTWAIT | MSG_NOSIGNAL);
+    std::array<iovec, kChunksAtOnce> parts;
+    msghdr message{};
+    message.msg_iov = parts.data();
+    message.msg_iovlen = std::min(parts.size(), client.queue.size());
+    for (std::size_t i = 0; i < message.msg_iovlen; ++i) {
+      const std::string_view rest = std::string_view(*client.queue[i]).substr(i == 0 ? client.sent : 0);
+      parts[i] = {const_cast<char*>(rest.data()), rest.size()};
+    }
+    const ssize_t n = sendmsg(client.fd.get(), &message, MSG_DONTWAIT | MSG_NOSIGNAL);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0 && errno == EAGAIN) return;
     if (n < 0) {  // it is gone; the step goes on without it
@@ -234,10 +249,10 @@ void StepIo::write_client(Client& client) {
       return;
     }
     client.sent += static_cast<std::size_t>(n);
-    if (client.sent < chunk.size()) continue;
-    client.queued_bytes -= chunk.size();
-    client.sent = 0;
-    client.queue.pop_front();
+    for (; !client.queue.empty() && client.sent >= client.queue.front()->size(); client.queue.pop_front()) {
+      client.sent -= client.queue.front()->size();
+      client.queued_bytes -= client.queue.front()->size();
+    }
   }
 }
 

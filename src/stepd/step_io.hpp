@@ -74,6 +74,7 @@ class StepIo {
     exec::Fd fd;
     IoFrameReader reader;
     bool reading = true;
+    bool has_news = false;  ///< its queue was empty, and no try has been made to send what it has now
     std::deque<Chunk> queue;
     std::size_t sent = 0, queued_bytes = 0;
   };
@@ -84,6 +85,8 @@ class StepIo {
   void pass_on(Output& output);
   void write_labelled(const Output& output, std::string_view text);
   void queue_for_clients(std::string bytes, bool remember);
+  /// What several streams had to say at once goes in one packet, and wakes the client once.
+  void send_news();
   void queue_for(Client& client, const Chunk& chunk);
   void read_client(Client& client);
   void write_client(Client& client);

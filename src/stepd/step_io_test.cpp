@@ -28,9 +28,9 @@ class StepIoTest : public testing::Test {
     io_.add_output(type, task, task, std::move(read), -1);
     return std::move(write);
   }
-  Fd add_client(bool late = false) {
+  Fd add_client(bool late = false, int kind = SOCK_STREAM) {
     int ends[2];
-    EXPECT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends), 0);
+    EXPECT_EQ(socketpair(AF_UNIX, kind | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends), 0);
     io_.add_client(Fd(ends[0]), 0x2600, 0, "key", late);
     return Fd(ends[1]);
   }
@@ -90,6 +90,36 @@ TEST_F(StepIoTest, output_and_its_end) {
   EXPECT_EQ(payload(take(client), ends), "slurmstepd: last\n");
   EXPECT_EQ(ends, 2);
   EXPECT_TRUE(drained());
+}
+
+TEST_F(StepIoTest, what_several_tasks_say_at_once_is_one_packet) {
+  std::vector<Fd> outputs;
+  for (std::uint32_t task = 0; task < 3; ++task) outputs.push_back(add_output(IoType::stdout_data, task));
+  Fd client = add_client(false, SOCK_SEQPACKET);
+  take(client);
+  for (const Fd& each : outputs) ASSERT_TRUE(exec::write_all(each.get(), "line\n"));
+  pump();
+  char packet[256];
+  EXPECT_EQ(read(client.get(), packet, sizeof packet), static_cast<ssize_t>(3 * (kIoHeaderBytes + 5)));
+}
+
+TEST_F(StepIoTest, a_slow_client_gets_every_line_of_many_tasks_once_and_in_order) {
+  std::vector<Fd> outputs;
+  for (std::uint32_t task = 0; task < 100; ++task) outputs.push_back(add_output(IoType::stdout_data, task));
+  Fd client = add_client();
+  take(client);
+  std::string written, got;
+  for (int round = 0; round < 8; ++round) {
+    for (std::size_t task = 0; task < outputs.size(); ++task) {
+      const std::string line = std::to_string(written.size()) + std::string(900 + task, '.') + "\n";
+      ASSERT_TRUE(exec::write_all(outputs[task].get(), line));
+      written += line;
+    }
+    pump();
+  }
+  for (std::string more; !(more = take(client)).empty(); pump()) got += more;
+  int ends = 0;
+  EXPECT_TRUE(payload(got, ends) == written);
 }
 
 TEST_F(StepIoTest, a_client_that_does_not_read_stops_the_task) {

@@ -124,8 +124,7 @@ Result<void> Supervisor::set_up() {
   sigprocmask(SIG_BLOCK, &child, nullptr);
   children_ = exec::Fd(signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK));
   if (!children_) return fail(Errc::node_setup_environment, "signalfd: {}", std::strerror(errno));
-  // The step may be killed for its memory, its supervisor must not be.
-  if (geteuid() == 0) (void)exec::write_kernel_file("/proc/self/oom_score_adj", "-1000");
+  oom_shield_.raise();
 
   FLURM_TRY(directory_, StepDirectory::open(launch_));
   listener_ = directory_->take_listener();

@@ -18,6 +18,7 @@
 #include "exec/step_messages.hpp"
 #include "exec/task.hpp"
 #include "stepd/connection.hpp"
+#include "stepd/oom_shield.hpp"
 #include "stepd/pmi_server.hpp"
 #include "stepd/pmix_helper.hpp"
 #include "stepd/step_api.hpp"
@@ -108,6 +109,7 @@ class Supervisor {
   Result<void> start_tasks();
   void show_display();
   Result<void> fork_tasks(std::vector<exec::TaskSpec> specs);
+  Result<void> fork_each(std::vector<exec::TaskSpec>& specs, exec::OfAllTasks& of_all);
   Result<void> connect_streams(std::size_t at, exec::TaskSpec& spec, std::vector<exec::Fd>& theirs);
   Result<int> labelled_file(const std::string& path);
   Result<void> connect_terminal(exec::TaskSpec& spec, const exec::TaskLaunch& plan, std::vector<exec::Fd>& theirs);
@@ -175,6 +177,7 @@ class Supervisor {
   std::uint16_t slurmd_version_ = 0;  ///< of the slurmd that has the node; 0: none has
   bool has_deputy_ = false;           ///< it is the only one of connections_ then
   std::uint64_t deputy_at_ms_ = 0;    ///< no other is called before
+  OomShield oom_shield_;
   StepIo io_;
   WindowWatch window_;
   std::optional<PmiServer> pmi_;

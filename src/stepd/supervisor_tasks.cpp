@@ -39,7 +39,8 @@ Result<Pipe> make_pipe(std::uint32_t owner) {
   return Pipe{exec::Fd(ends[0]), exec::Fd(ends[1])};
 }
 
-void do_not_block(const exec::Fd& fd) { fcntl(fd.get(), F_SETFL, fcntl(fd.get(), F_GETFL) | O_NONBLOCK); }
+/// Of a new pipe or terminal, which has no other flags.
+void do_not_block(const exec::Fd& fd) { fcntl(fd.get(), F_SETFL, O_NONBLOCK); }
 
 }  // namespace
 
@@ -132,17 +133,14 @@ Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
     FLURM_TRY(gate, make_pipe(0));
   }
   exec::OfAllTasks of_all{.env = exec::Environment(launch_.env), .arguments = std::move(launch_.arguments)};
-  for (std::size_t i = 0; i < tasks_.size(); ++i) {
-    specs[i].hooks = has_plugins ? plugins_ : nullptr;
-    specs[i].gate_read = gate.read.get();
-    specs[i].gate_write = gate.write.get();
-    // The tasks are one process group, which is the first one's; so the step has one, as a shell's job has.
-    if (!is_batch() && !specs[i].terminal) specs[i].group = i == 0 || launch_.terminal ? 0 : tasks_.front().pid;
-    FLURM_TRY(exec::StartingTask starting, exec::start_task(specs[i], of_all, *tracker_));
-    tasks_[i].pid = starting.pid;
-    tasks_[i].state.pid = static_cast<std::uint32_t>(starting.pid);
-    tasks_[i].report = std::move(starting.report);
+  if (!has_plugins && launch_.admin_prolog.empty() && launch_.user_prolog.empty())
+    of_all.rlimits = exec::take_rlimits(of_all.env, launch_.rlimit_mask);
+  for (exec::TaskSpec& spec : specs) {
+    spec.hooks = has_plugins ? plugins_ : nullptr;
+    spec.gate_read = gate.read.get();
+    spec.gate_write = gate.write.get();
   }
+  FLURM_TRY_VOID(oom_shield_.without([&] { return fork_each(specs, of_all); }));
   const exec::InJobSpace inside(plugins_space());
   for (std::size_t i = 0; has_plugins && i < tasks_.size(); ++i) {
     if (plugins_->task_forked(static_cast<int>(i), tasks_[i].pid)) continue;
@@ -151,6 +149,18 @@ Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
     return fail(Errc::node_execve_failed, "a SPANK plugin refused the step");
   }
   if (plugins_ && is_extern()) (void)plugins_->task_forked(-1, 0);
+  return {};
+}
+
+Result<void> Supervisor::fork_each(std::vector<exec::TaskSpec>& specs, exec::OfAllTasks& of_all) {
+  for (std::size_t i = 0; i < tasks_.size(); ++i) {
+    // The tasks are one process group, which is the first one's; so the step has one, as a shell's job has.
+    if (!is_batch() && !specs[i].terminal) specs[i].group = i == 0 || launch_.terminal ? 0 : tasks_.front().pid;
+    FLURM_TRY(exec::StartingTask starting, exec::start_task(specs[i], of_all, *tracker_));
+    tasks_[i].pid = starting.pid;
+    tasks_[i].state.pid = static_cast<std::uint32_t>(starting.pid);
+    tasks_[i].report = std::move(starting.report);
+  }
   return {};
 }
 
@@ -356,8 +366,10 @@ void Supervisor::next_epilog() {
       exec::Environment env(launch_.env);
       env.merge(launch_.tasks[at].env);
       env.set("SLURM_SCRIPT_CONTEXT", "epilog_task");
-      auto pid = exec::start_as_user(launch_.user, program, std::move(env), launch_.work_dir, *tracker_,
-                                     tasks_[at].stderr_file ? tasks_[at].stderr_file->fd() : -1);
+      auto pid = oom_shield_.without([&] {
+        return exec::start_as_user(launch_.user, program, std::move(env), launch_.work_dir, *tracker_,
+                                   tasks_[at].stderr_file ? tasks_[at].stderr_file->fd() : -1);
+      });
       if (!pid) {
         log_line(pid.error().text);
         continue;

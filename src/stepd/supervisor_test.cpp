@@ -380,6 +380,35 @@ TEST_F(SupervisorTest, query_and_notify) {
   release();
 }
 
+// A score above 0 stands in for the supervisor's -1000, which takes a right that containers lack.
+TEST_F(SupervisorTest, neither_tasks_nor_their_epilogs_inherit_its_standing_with_the_oom_killer) {
+  if (geteuid() != 0) GTEST_SKIP() << "needs root";
+  const std::string own = exec::read_small_file("/proc/self/oom_score_adj");
+  ASSERT_TRUE(exec::replace_file(dir_ + "/epilog", "#!/bin/sh\ncat /proc/self/oom_score_adj\n", 0755));
+  launch_.user_epilog = dir_ + "/epilog";
+  ASSERT_TRUE(exec::write_kernel_file("/proc/self/oom_score_adj", "500"));
+  start("cat /proc/self/oom_score_adj; echo 500 > /proc/$PPID/oom_score_adj");
+  EXPECT_TRUE(exec::write_kernel_file("/proc/self/oom_score_adj", own));
+  expect_end();
+  EXPECT_EQ(output(), "0\n0\n");
+}
+
+TEST_F(SupervisorTest, limits_of_the_submitting_shell_leave_the_environment) {
+  launch_.env.push_back("SLURM_RLIMIT_NOFILE=U77");
+  start("ulimit -Sn; echo ${SLURM_RLIMIT_NOFILE-gone}");
+  expect_end();
+  EXPECT_EQ(output(), "77\ngone\n");
+}
+
+TEST_F(SupervisorTest, a_task_prolog_sees_those_limits_and_may_change_them) {
+  launch_.env.push_back("SLURM_RLIMIT_NOFILE=U77");
+  ASSERT_TRUE(exec::replace_file(dir_ + "/prolog", "#!/bin/sh\necho export SLURM_RLIMIT_NOFILE=${SLURM_RLIMIT_NOFILE}0\n", 0755));
+  launch_.admin_prolog = dir_ + "/prolog";
+  start("ulimit -Sn; echo ${SLURM_RLIMIT_NOFILE-gone}");
+  expect_end();
+  EXPECT_EQ(output(), "770\ngone\n");
+}
+
 TEST_F(SupervisorTest, task_epilogs_run_as_the_user) {
   ASSERT_TRUE(exec::replace_file(dir_ + "/epilog", "#!/bin/sh\necho epilog $SLURM_SCRIPT_CONTEXT\n", 0755));
   launch_.admin_epilog = dir_ + "/epilog";
