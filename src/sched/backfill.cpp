@@ -68,8 +68,8 @@ class FirstReady {
     }
   }
 
+  /// `at` is before enough_at().
   void add(NodeIndex node, TimeS at, std::uint32_t its_cpus) {
-    if (at >= enough_at_) return;
     auto& [nodes, cpus] = found_[parts_.of(node)];
     nodes.emplace_back(at, its_cpus);
     std::ranges::push_heap(nodes);
@@ -199,7 +199,6 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
     for_each_until(allowed_, not_before, latest, [&](std::size_t i) {
       if (claim.own != kNoReservation && !access.nodes.test(i)) return;
       const auto node = static_cast<NodeIndex>(i);
-      const NodeNeed& need = needs_[cluster_.node(node).kind];
       Ready& known = ready_[i];
       if (!may_share && (known.search != searches_ || known.at < from)) {
         if (first.enough_at() == from) {  // when the others have room does not matter any more
@@ -208,12 +207,12 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
         }
         const TimeS least = profile_.past_walls(node, std::max(from, not_before.times[i]), duration_s);
         if (least > latest()) return;
-        known = {searches_, ready_at(claim, node, need, least, duration_s)};
+        known = {searches_, ready_at(claim, node, needs_[cluster_.node(node).kind], least, duration_s)};
       }
       TimeS ready = may_share ? from : known.at;
       if (may_share && access.key != 0 && !access.nodes.test(i)) ready = reservations_.next_end(from);
       if (ready == from) fit_.set(i);
-      first.add(node, ready, cluster_.node(node).cpus);
+      if (ready < first.enough_at()) first.add(node, ready, cluster_.node(node).cpus);
     });
     if (const TimeS least = first.enough_at(); least > from) {
       from = least;

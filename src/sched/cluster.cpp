@@ -94,10 +94,12 @@ void Cluster::add_nodes(const View& view) {
     if (!node->removed) sorted.push_back(node.get());
     return true;
   });
-  std::sort(sorted.begin(), sorted.end(), [](const model::Node* a, const model::Node* b) {
+  const auto by_name = [](const model::Node* a, const model::Node* b) {
     const int order = compare_hosts(a->config.name, b->config.name);
     return order != 0 ? order < 0 : a->id < b->id;
-  });
+  };
+  if (!std::ranges::is_sorted(sorted, by_name)) std::ranges::sort(sorted, by_name);
+  nodes_.reserve(sorted.size());
   usable_ = none_ = Bitmap(sorted.size());
   std::size_t cores_max = 1;
   for (const model::Node* node : sorted) {

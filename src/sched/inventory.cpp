@@ -144,9 +144,10 @@ void Inventory::add(const model::Job& job, TimeS now) {
   count(job, true);
   const bool without_limit = !job.state.completing() && limit_s(job, *cluster_) >= kWithoutLimitS;
   const bool soft = last_.settings.time_min_as_soft_limit && job.request->time_min != 0 && !job.state.completing();
-  auto [at, added] = held_.try_emplace(
-      job.id.v, Held{job.id, holding_of(job, *cluster_), end_of(job, *cluster_, now), without_limit && !soft,
-                     soft ? job.start_time + std::int64_t{job.request->time_min} * 60 : TimeS{}});
+  const auto at = held_.try_emplace(  // mostly it is the youngest
+      held_.end(), job.id.v,
+      Held{job.id, holding_of(job, *cluster_), end_of(job, *cluster_, now), without_limit && !soft,
+           soft ? job.start_time + std::int64_t{job.request->time_min} * 60 : TimeS{}});
   const Held& held = at->second;
   if (held.holding.user_exclusive) usage_->count_owner(true);
   if (held.holding.whole_units) usage_->count_unit_holder(true);
@@ -182,7 +183,7 @@ void Inventory::recount(NodeIndex node, TimeS now) {
   touched_[node] = false;
   recounted_.set(node);
   usage_->clear(node);
-  std::vector<HeldShare> held;
+  of_node_.clear();
   first_end_[node] = known_until_[node] = kNever;
   const TimeS soon{(now.v / 60 + 1) * 60};
   for (const OnNode& on : on_node_[node]) {
@@ -191,9 +192,9 @@ void Inventory::recount(NodeIndex node, TimeS now) {
     const TimeS until = end > now ? end : soon;
     first_end_[node] = std::min(first_end_[node], until);
     if (on.held->without_limit) known_until_[node] = std::min(known_until_[node], until);
-    held.push_back({&on.held->holding, on.share, until});
+    of_node_.push_back({&on.held->holding, on.share, until});
   }
-  timelines_[node] = make_timeline(*cluster_, node, held);
+  timelines_[node] = make_timeline(*cluster_, node, of_node_);
 }
 
 }  // namespace flurm::sched

@@ -113,6 +113,7 @@ class Inventory {
   std::vector<TimeS> first_end_;              // by node: when its timeline is out of date
   std::vector<TimeS> known_until_;
   std::vector<bool> touched_;
+  std::vector<HeldShare> of_node_;  // of one recount(), kept for its memory
 };
 
 /// What a job without a time limit counts as, in seconds: a year.
