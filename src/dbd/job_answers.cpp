@@ -78,9 +78,11 @@ bool JobFilter::in_period(const acct::Job& job) const {
   return !to || (job.eligible && job.eligible.v < to);
 }
 
+bool is_given(std::uint32_t limit) { return limit != 0 && limit != kNoVal32; }
+
 bool within(std::uint64_t value, std::uint32_t low, std::uint32_t high) {
-  if (!low || low == kNoVal32) return true;
-  return high && high != kNoVal32 ? value >= low && value <= high : value == low;
+  if (!is_given(low)) return true;
+  return is_given(high) ? value >= low && value <= high : value == low;
 }
 
 /// One of the nodes asked for is in the list, or none is asked for.
@@ -100,9 +102,9 @@ bool JobFilter::passes(const acct::Job& job) const {
       !wanted(cond.userid_list, job.uid))
     return false;
   // What it ran on; one that never did has none.
-  const acct::TresCounts alloc = acct::parse_tres(job.tres_alloc);
-  const auto cpus = alloc.find(acct::tres_cpu);
-  if (!within(cpus == alloc.end() ? 0 : cpus->second, cond.cpus_min, cond.cpus_max)) return false;
+  if (is_given(cond.cpus_min) &&
+      !within(acct::parse_tres(job.tres_alloc)[acct::tres_cpu], cond.cpus_min, cond.cpus_max))
+    return false;
   if (!within(job.alloc_nodes, cond.nodes_min, cond.nodes_max)) return false;
   if (!within(job.timelimit, cond.timelimit_min, cond.timelimit_max)) return false;
   if (cond.db_flags != kNoVal32 && cond.db_flags != 1 && !(job.flags & cond.db_flags)) return false;

@@ -168,6 +168,24 @@ TEST_F(Plans, of_many_reports_do_not_hang_on_statistics) {
   session.query("ANALYZE TABLE jobs");
 }
 
+TEST_F(Plans, of_steps_do_not_hang_on_statistics) {
+  if (place_.kind != Place::Kind::mysql) GTEST_SKIP() << "MariaDB alone keeps them that long";
+  Session session(place_);
+  session.execute("ALTER TABLE steps STATS_AUTO_RECALC = 0");
+  session.execute("CREATE TEMPORARY TABLE put_aside AS SELECT * FROM steps");
+  session.execute("TRUNCATE TABLE steps");
+  session.execute("INSERT INTO steps SELECT * FROM put_aside LIMIT 40");
+  session.query("ANALYZE TABLE steps");
+  session.execute("INSERT IGNORE INTO steps SELECT * FROM put_aside");
+  // As after a restart, the server has forgotten the rows that it counted since.
+  session.execute("RENAME TABLE steps TO renamed");
+  session.execute("RENAME TABLE renamed TO steps");
+  std::vector<std::uint64_t> numbers;
+  for (const acct::Job& job : Reader(session).jobs(day())) numbers.push_back(job.db_index);
+  expect_indexed("a day's steps", [&](Reader& reader) { EXPECT_EQ(reader.steps_of(numbers).size(), numbers.size()); });
+  session.query("ANALYZE TABLE steps");
+}
+
 // What is old is found, and whether that takes long does not depend on how much has come since.
 TEST_F(Plans, of_what_is_old) {
   JobFilter filter = day();
@@ -195,6 +213,21 @@ TEST_F(Plans, of_what_is_old) {
   const auto jobs = Reader(session).jobs(filter);
   EXPECT_GT(jobs.size(), 1u);
   EXPECT_LT(looked_at, 3 * static_cast<std::int64_t>(jobs.size()) + 3);
+}
+
+TEST_F(Plans, of_a_day_read_little_more_of_an_index_than_they_find) {
+  if (place_.kind != Place::Kind::mysql) GTEST_SKIP() << "MariaDB alone gets all ranges in one condition";
+  Session session(place_);
+  const auto entries_read = [&] { return whole(session.query("SHOW STATUS LIKE 'Handler_icp_attempts'").at(0).at(1)); };
+  for (const std::vector<std::uint32_t>& uids : {std::vector<std::uint32_t>{}, {7}, {7, 8, 31}}) {
+    JobFilter filter = day();
+    filter.uids = uids;
+    const std::int64_t before = entries_read();
+    const auto found = std::ssize(Reader(session).jobs(filter));
+    const std::int64_t read = entries_read() - before;
+    EXPECT_GE(read, found) << uids.size() << " users";
+    EXPECT_LT(read, 2 * found + 20) << uids.size() << " users";
+  }
 }
 
 TEST_F(Plans, of_reports) {

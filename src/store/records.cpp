@@ -66,8 +66,16 @@ void in_parts(const Ids& ids, Ask&& ask) {
   }
 }
 
-/// Of those that begin at once the batch and extern steps first, which Slurm gives negative numbers.
-constexpr const char* kInOrder = " ORDER BY time_start, step_id < 2147483648, step_id";
+/// One condition that holds where any of them does.
+Condition any_of(std::vector<Condition> conditions) {
+  Condition all;
+  for (Condition& each : conditions) {
+    all.sql += (all.sql.empty() ? "((" : ") OR (") + each.sql;
+    std::ranges::move(each.values, std::back_inserter(all.values));
+  }
+  all.sql += "))";
+  return all;
+}
 
 template <class T>
 std::optional<T> first(std::vector<T> list) {
@@ -99,10 +107,12 @@ std::vector<acct::Job> Reader::jobs(const JobFilter& filter) {
     select_into(found, session_, "jobs", std::exchange(questions, {}), std::exchange(values, {}));
   };
   if (filter.job_ids.empty() && filter.sluids.empty()) {
-    find(kUnfinished, {});
-    if (!filter.unfinished_only)
-      for (Condition& each : ended_since(filter.period_start, filter.period_end))
-        find(each.sql, std::move(each.values));
+    std::vector<Condition> spans;
+    if (!filter.unfinished_only) spans = ended_since(filter.period_start, filter.period_end);
+    spans.push_back({kUnfinished, {}});
+    // These are ranges of one index, which MariaDB sees by itself; and it takes long to prepare each part of a union.
+    if (session_.kind() == Place::Kind::mysql) spans = {any_of(std::move(spans))};
+    for (Condition& each : spans) find(each.sql, std::move(each.values));
     ask();
   } else {
     const std::int64_t from = std::max<std::int64_t>(filter.period_start.v, 1);
@@ -140,8 +150,15 @@ std::vector<acct::Job> Reader::jobs_of(const std::string& cluster, std::span<con
 std::vector<acct::Step> Reader::steps_of(std::span<const std::uint64_t> db_indices) {
   std::vector<acct::Step> found;
   found.reserve(db_indices.size());
+  // MariaDB reads the whole table while its statistics say that it is small, as they may after an import.
+  const char* table = session_.kind() == Place::Kind::mysql ? "steps FORCE INDEX (PRIMARY)" : "steps";
   in_parts(db_indices, [&](const Row& ids) {
-    select_into(found, session_, "steps", "db_index IN (" + placeholders(ids.size()) + ")" + kInOrder, ids);
+    select_into(found, session_, table, "db_index IN (" + placeholders(ids.size()) + ")", ids);
+  });
+  // Not by the database, which reads each row twice for that. Of those that begin at once the batch and extern steps
+  // come first, which Slurm gives negative numbers.
+  std::ranges::sort(found, {}, [](const acct::Step& step) {
+    return std::tuple(step.db_index, step.start, static_cast<std::int32_t>(step.step_id), step.het_comp);
   });
   return found;
 }
@@ -152,10 +169,7 @@ std::optional<acct::Job> Reader::job(const std::string& cluster, std::uint32_t j
                                  {cluster, std::int64_t{job_id}, submit.v}));
 }
 
-std::vector<acct::Step> Reader::steps(std::uint64_t db_index) {
-  return select<acct::Step>(session_, "steps", std::string("db_index = ?") + kInOrder,
-                            {static_cast<std::int64_t>(db_index)});
-}
+std::vector<acct::Step> Reader::steps(std::uint64_t db_index) { return steps_of({&db_index, 1}); }
 
 std::optional<acct::Step> Reader::step(std::uint64_t db_index, std::uint32_t step_id, std::uint32_t het_comp) {
   return first(

@@ -57,6 +57,7 @@ class Reader {
   std::optional<acct::Job> job(std::uint64_t db_index);
   /// With these numbers, of any time; in no order.
   std::vector<acct::Job> jobs_of(const std::string& cluster, std::span<const std::uint32_t> job_ids);
+  /// By job, and those of a job as they began.
   std::vector<acct::Step> steps_of(std::span<const std::uint64_t> db_indices);
   /// Of the cluster; the latest with this id and submit time.
   std::optional<acct::Job> job(const std::string& cluster, std::uint32_t job_id, TimeS submit);

@@ -263,6 +263,28 @@ TEST_F(Database, steps_replace_their_former_selves) {
   }));
 }
 
+TEST_F(Database, steps_come_as_they_began_and_batch_and_extern_first) {
+  load(*store_);
+  const acct::Job job = add(1, {100}, {});
+  using Begun = std::pair<std::int64_t, std::uint32_t>;
+  const std::vector<Begun> in_order{{100, kBatchStep}, {100, kExternStep}, {100, 0}, {100, 2}, {101, 1}, {102, kInteractiveStep}};
+  ASSERT_TRUE(store_->write([&](Writer& writer) -> Result<void> {
+    for (const auto& [start, id] : in_order) {
+      acct::Step step;
+      step.db_index = job.db_index;
+      step.step_id = id;
+      step.start = TimeS{start};
+      writer.put(step);
+    }
+    return {};
+  }));
+  std::vector<Begun> found;
+  ASSERT_TRUE(store_->read([&](Reader& reader) {
+    for (const acct::Step& step : reader.steps(job.db_index)) found.emplace_back(step.start.v, step.step_id);
+  }));
+  EXPECT_EQ(found, in_order);
+}
+
 TEST_F(Database, a_transaction_finds_what_it_put) {
   load(*store_);
   const acct::Job old = add(1, {100}, {});
