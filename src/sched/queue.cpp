@@ -6,6 +6,7 @@
 #include <cstring>
 #include <span>
 #include <tuple>
+#include <utility>
 
 #include "acct/claim.hpp"
 #include "sched/limits.hpp"
@@ -112,17 +113,35 @@ const Shape* Shapes::find(const model::JobRequest& request, std::size_t partitio
                           const model::Settings& settings) {
   if (&request == last_request_ && partition == last_partition_) return last_shape_;
   write_shape_key(key_, request, partition);
-  auto [found, added] = by_key_.try_emplace(key_);
-  if (added)
-    if (auto shape = make_shape(request, partition, cluster, settings))
-      found->second = std::make_unique<const Shape>(std::move(*shape));
+  if (2 * size_ >= known_.size()) grow();
+  const std::size_t hash = std::hash<std::string>{}(key_);
+  Known& known = place_of(hash, key_);
+  if (known.key.empty()) {
+    auto shape = make_shape(request, partition, cluster, settings);
+    known = {hash, key_, shape ? std::make_unique<const Shape>(std::move(*shape)) : nullptr};
+    ++size_;
+  }
   last_request_ = &request;
   last_partition_ = partition;
-  return last_shape_ = found->second.get();
+  return last_shape_ = known.shape.get();
+}
+
+Shapes::Known& Shapes::place_of(std::size_t hash, const std::string& key) {
+  for (std::size_t at = hash;; ++at) {
+    Known& known = known_[at & (known_.size() - 1)];
+    if (known.key.empty() || (known.hash == hash && known.key == key)) return known;
+  }
+}
+
+void Shapes::grow() {
+  constexpr std::size_t kLeast = 16;
+  for (Known& each : std::exchange(known_, std::vector<Known>(std::max(kLeast, 2 * known_.size()))))
+    if (!each.key.empty()) place_of(each.hash, each.key) = std::move(each);
 }
 
 void Shapes::clear() {
-  by_key_.clear();
+  known_.clear();
+  size_ = 0;
   forget_last();
 }
 
@@ -229,9 +248,8 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
   // Where they stand in `after_jobs`: to copy one is to wait for its count, which the loop below fetches ahead.
   std::vector<const std::shared_ptr<const model::Job>*> coming;
   PersistentMap<model::Job>::diff(before_jobs, after_jobs, [&](std::uint64_t id, const auto&, const auto& after) {
-    const auto known = by_id_.find(static_cast<std::uint32_t>(id));
-    if (known != by_id_.end()) {
-      QueuedJob& queued = jobs_[known->second];
+    if (const auto place = by_id_.take(JobId{static_cast<std::uint32_t>(id)})) {
+      QueuedJob& queued = jobs_[*place];
       remove_limited(queued);
       if (queued.job->het) --components_;
       const auto where = reservations_of(*queued.job, reservations, where_);
@@ -247,8 +265,7 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
                           .partition = static_cast<std::uint32_t>(index)});
       });
       queued = {};
-      free_.push_back(known->second);
-      by_id_.erase(known);
+      free_.push_back(*place);
     }
     if (after) coming.push_back(&after);
   });
@@ -256,7 +273,6 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
   if (jobs_.empty()) {
     const std::size_t room = coming.size() + coming.size() / 8;  // or the next job to come would have all of them copied
     jobs_.reserve(room);
-    by_id_.reserve(room);
     added.reserve(room);
   }
   constexpr std::size_t kAhead = 4;
@@ -264,7 +280,7 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
     if (i + 2 * kAhead < coming.size()) prefetch(**coming[i + 2 * kAhead]);
     if (i + kAhead < coming.size()) prefetch(*(*coming[i + kAhead])->request);
     const std::shared_ptr<const model::Job>& job = *coming[i];
-    if (waits_for_nobody(*job)) by_id_[job->id.v] = add(job, cluster, settings, reservations, scale, books, added);
+    if (waits_for_nobody(*job)) by_id_.set(job->id, add(job, cluster, settings, reservations, scale, books, added));
   }
   insert(added);
 }

@@ -4,14 +4,13 @@
 #include <array>
 #include <map>
 #include <memory>
-#include <memory_resource>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "base/persistent_map.hpp"
 #include "model/priority.hpp"
 #include "sched/cluster.hpp"
+#include "sched/job_index.hpp"
 #include "sched/place.hpp"
 #include "sched/reservations.hpp"
 
@@ -23,15 +22,26 @@ class Shapes {
   /// Null when the request cannot be read. Shapes stay where they are until clear().
   const Shape* find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
                     const model::Settings& settings);
-  std::size_t size() const { return by_key_.size(); }
+  std::size_t size() const { return size_; }
   void clear();
   /// To be called when requests found before may be gone.
   void forget_last() { last_request_ = nullptr; }
 
  private:
-  std::unordered_map<std::string, std::unique_ptr<const Shape>> by_key_;  // only ever looked up
-  std::string key_;                                                       // of one find(), kept for its memory
-  const model::JobRequest* last_request_ = nullptr;                       // jobs in a row often share their request
+  struct Known {
+    std::size_t hash = 0;
+    std::string key;  // empty: a free place
+    std::unique_ptr<const Shape> shape;
+  };
+  /// Where that key stands, or would.
+  Known& place_of(std::size_t hash, const std::string& key);
+  void grow();
+
+  /// A hash table without links to follow: the jobs of a long queue push it out of the processor's cache all the time.
+  std::vector<Known> known_;  // a power of two, at most half full
+  std::size_t size_ = 0;
+  std::string key_;                                  // of one find(), kept for its memory
+  const model::JobRequest* last_request_ = nullptr;  // jobs in a row often share their request
   std::size_t last_partition_ = 0;
   const Shape* last_shape_ = nullptr;
 };
@@ -114,8 +124,7 @@ class Queue {
 
   std::vector<QueuedJob> jobs_;
   std::vector<std::uint32_t> free_;
-  std::pmr::unsynchronized_pool_resource by_id_memory_;
-  std::pmr::unordered_map<std::uint32_t, std::uint32_t> by_id_{&by_id_memory_};  // only ever looked up
+  JobIndex by_id_;  // in jobs_
   std::vector<QueueEntry> entries_;
   mutable std::vector<std::uint64_t> only_behind_;  // of the first stretches, as far as passes have asked
   std::vector<std::uint32_t> untold_;
