@@ -213,7 +213,7 @@ io::Task<Errc> Launcher::start_step(NodeJobPtr job, wire::BatchJobLaunch order) 
     if (login) {
       exec::Environment merged(*login);
       merged.merge(order.environment);
-      order.environment = merged.entries();
+      order.environment = std::move(merged).take_entries();
     } else {
       log(Level::error, "noded.user_environment", {{"job_id", job->id()}, {"error", login.error().text}});
     }
@@ -254,7 +254,7 @@ std::vector<GresHeld> Launcher::tell_devices(exec::StepLaunch& plan, const wire:
   if (!setup.gres.kinds.empty()) {
     exec::Environment env(plan.env);
     set_gres(env, setup.gres, held, of_job ? GresFor::job : GresFor::step, sees_own_devices());
-    plan.env = env.entries();
+    plan.env = std::move(env).take_entries();
   }
   deny_devices(plan, held);
   return held;

@@ -171,7 +171,7 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
     exec::Environment env(order.env);
     const auto path = env.get("LD_LIBRARY_PATH");
     env.set("LD_LIBRARY_PATH", path ? fmt::format("{}:{}", sent, *path) : sent);
-    order.env = env.entries();
+    order.env = std::move(env).take_entries();
   }
   auto plan = plan_task_step(order, std::move(*user), setup.facts, setup.settings, setup.config, place, version);
   if (!plan) {

@@ -53,7 +53,7 @@ void set_display(exec::StepLaunch& plan, const exec::StepState* extern_step) {
     env.set("DISPLAY", fmt::format("localhost:{}.0", extern_step->x11_display));
     env.set("XAUTHORITY", extern_step->xauthority);
   }
-  plan.env = env.entries();
+  plan.env = std::move(env).take_entries();
 }
 
 }  // namespace flurm::noded
