@@ -19,7 +19,7 @@ constexpr int kAnswerMs = 20'000;
 
 }  // namespace
 
-Result<Helper> start_helper(const char* name, const exec::Identity& user, int mount_namespace) {
+Result<Helper> start_helper(const char* name, const exec::Identity& user, const OomShield& shield, int mount_namespace) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
     return fail(Errc::node_fork_failed, "socketpair: {}", std::strerror(errno));
@@ -35,7 +35,7 @@ Result<Helper> start_helper(const char* name, const exec::Identity& user, int mo
                              .stdin_fd = theirs.get(),
                              .mount_namespace = mount_namespace,
                              .own_session = false};
-  FLURM_TRY(const pid_t pid, geteuid() == 0 ? exec::spawn_as(spec, user) : exec::spawn(spec));
+  FLURM_TRY(const pid_t pid, shield.without([&] { return geteuid() == 0 ? exec::spawn_as(spec, user) : exec::spawn(spec); }));
   return Helper{std::move(ours), pid};
 }
 

@@ -8,6 +8,7 @@
 
 #include "exec/fd.hpp"
 #include "exec/step_messages.hpp"
+#include "stepd/oom_shield.hpp"
 
 namespace flurm::stepd {
 
@@ -16,9 +17,10 @@ struct Helper {
   pid_t pid = 0;
 };
 
-/// name: of the program, in our directory. mount_namespace: where it is to live, -1: in ours.
+/// name: of the program, in our directory. mount_namespace: where it is to live, -1: in ours. It does not inherit
+/// `shield`: its user decides how much memory it takes.
 /// Errors: node_fork_failed, node_execve_failed.
-Result<Helper> start_helper(const char* name, const exec::Identity& user, int mount_namespace = -1);
+Result<Helper> start_helper(const char* name, const exec::Identity& user, const OomShield& shield, int mount_namespace = -1);
 
 /// Writes `setup` to it, and waits for a frame that begins its work. Errors: node_fork_failed.
 Result<exec::StepFrameReader::Frame> first_answer(const Helper& helper, exec::StepFrameReader& reader,

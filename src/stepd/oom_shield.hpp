@@ -15,7 +15,7 @@ class OomShield {
   /// Calls `start`; the processes that it makes are not spared. They inherit that: to say it for itself, each would
   /// have to look up its own folder in /proc.
   template <class Start>
-  auto without(Start start) {
+  auto without(Start start) const {
     write("0");
     auto started = start();
     write(kSpared);

@@ -66,7 +66,7 @@ bool Supervisor::ready_for_tasks() {
 
 /// Without it the job goes on, as in Slurm; its tasks find out by themselves.
 void Supervisor::show_display() {
-  auto helper = X11Helper::start(launch_, space_.get());
+  auto helper = X11Helper::start(launch_, oom_shield_, space_.get());
   launch_.x11.reset();  // the key is not kept
   if (!helper) return log_line("X11: " + helper.error().text);
   x11_.emplace(std::move(*helper));
@@ -79,7 +79,7 @@ Result<void> Supervisor::start_tasks() {
   std::vector<exec::TaskSpec> specs(tasks_.size());
   std::vector<exec::Fd> theirs;  // the tasks' ends, which only they keep
   if (launch_.pmix) {
-    FLURM_TRY(PmixHelper helper, PmixHelper::start(launch_));
+    FLURM_TRY(PmixHelper helper, PmixHelper::start(launch_, oom_shield_));
     pmix_.emplace(std::move(helper));
     tracker_->leave_out(pmix_->pid());
   }

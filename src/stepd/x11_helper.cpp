@@ -24,8 +24,8 @@ Result<exec::X11Ready> set_up(const Helper& helper, const exec::StepX11& x11) {
 
 }  // namespace
 
-Result<X11Helper> X11Helper::start(const exec::StepLaunch& launch, int mount_namespace) {
-  FLURM_TRY(Helper helper, start_helper(kX11Program, launch.user, mount_namespace));
+Result<X11Helper> X11Helper::start(const exec::StepLaunch& launch, const OomShield& shield, int mount_namespace) {
+  FLURM_TRY(Helper helper, start_helper(kX11Program, launch.user, shield, mount_namespace));
   auto ready = set_up(helper, *launch.x11);
   if (ready) return X11Helper(std::move(helper), std::move(*ready));
   kill(helper.pid, SIGKILL);

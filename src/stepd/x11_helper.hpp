@@ -13,7 +13,7 @@ class X11Helper {
  public:
   /// Starts it and waits for the display; launch.x11 is set. mount_namespace: of the job; -1: it has none.
   /// Errors: node_fork_failed, node_execve_failed; what it says is in the text.
-  static Result<X11Helper> start(const exec::StepLaunch& launch, int mount_namespace);
+  static Result<X11Helper> start(const exec::StepLaunch& launch, const OomShield& shield, int mount_namespace);
 
   pid_t pid() const { return helper_.pid; }
   std::uint16_t display() const { return ready_.display; }

@@ -72,6 +72,21 @@ def port_is_open(display):
         return client.connect_ex(("127.0.0.1", 6000 + display)) == 0
 
 
+@unittest.skipUnless(cluster.is_root(), "only root's supervisor sets a score")
+class Helpers(DisplayTest):
+    extra = "PrologFlags=X11\nProctrackType=proctrack/pgid\n"
+
+    def test_the_oom_killer_does_not_spare_what_runs_as_the_user(self):
+        # A score above 0 stands in for the supervisor's -1000, which takes a right that containers lack.
+        with open(f"/proc/{self.c.pid('n1')}/oom_score_adj", "w") as score:
+            score.write("500")
+        script = ("for each in flurmx11 flurmpmix; do for pid in $(pgrep -x $each); do "
+                  "echo $(ps -o ppid= -p $(ps -o ppid= -p $pid)) $each $(cat /proc/$pid/oom_score_adj); done; done")
+        said = self.x11("srun", "-wn1", "--x11", "--mpi=pmix", "sh", "-c", script)
+        of_node = [line.split()[1:] for line in said.splitlines() if line.split()[0] == str(self.c.pid("n1"))]
+        self.assertEqual(of_node, [["flurmx11", "0"], ["flurmpmix", "0"]])
+
+
 class Forwarding(DisplayTest):
     extra = "PrologFlags=X11\nProctrackType=proctrack/pgid\n"
 
