@@ -251,10 +251,7 @@ void Backfill::take(const Slot& slot, std::int64_t duration_s) {
   if (slot.holding.shares.size() == 1) return profile_.reserve(slot.holding, slot.start, end);
   Holding whole = slot.holding;
   whole.whole_node = true;
-  for (Share& share : whole.shares) {
-    const ConstCores cores = cluster_.cores(share.node);
-    share.cores.assign(cores.begin(), cores.end());
-  }
+  for (Share& share : whole.shares) share.cores = CoreSet(cluster_.cores(share.node));
   profile_.reserve(whole, slot.start, end);
 }
 

@@ -100,6 +100,7 @@ void Cluster::add_nodes(const View& view) {
   };
   if (!std::ranges::is_sorted(sorted, by_name)) std::ranges::sort(sorted, by_name);
   nodes_.reserve(sorted.size());
+  by_name_.reserve(sorted.size());
   usable_ = none_ = Bitmap(sorted.size());
   std::size_t cores_max = 1;
   for (const model::Node* node : sorted) {
@@ -179,7 +180,7 @@ void Cluster::add_features(const View& view) {
 }
 
 NodeIndex Cluster::index_of(std::string_view name) const {
-  const auto found = by_name_.find(name);
+  const auto found = by_name_.find(std::string(name));
   return found == by_name_.end() ? kNoNode : found->second;
 }
 
@@ -342,10 +343,10 @@ Holding holding_of(const model::Job& job, const Cluster& cluster) {
     if (cleaning_up && std::ranges::find(job.completing_nodes, share.node) == job.completing_nodes.end()) continue;
     const NodeIndex index = cluster.index_of(share.node);
     if (index == kNoNode) continue;
-    held.shares.push_back({index, share.cpus, share.memory_mib, share.cores, share.gres});
+    held.shares.push_back({index, share.cpus, share.memory_mib, CoreSet(share.cores), share.gres});
     if (!set_aside) continue;
     held.shares.back().cpus = 0;
-    held.shares.back().cores.clear();
+    held.shares.back().cores = {};
   }
   return held;
 }

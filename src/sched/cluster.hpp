@@ -5,12 +5,13 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "base/bitmap.hpp"
 #include "model/node.hpp"
 #include "model/partition.hpp"
-#include "sched/cores.hpp"
+#include "sched/core_set.hpp"
 #include "sched/demand.hpp"
 #include "sched/plan.hpp"
 
@@ -110,7 +111,7 @@ class Cluster {
   std::vector<NodeInfo> nodes_;
   std::vector<NodeIndex> kinds_, models_;
   std::vector<NodeIndex> by_id_;
-  std::map<std::string, NodeIndex, std::less<>> by_name_;
+  std::unordered_map<std::string, NodeIndex> by_name_;  // only ever looked up
   std::size_t words_ = 1;
   std::vector<Word> cores_;
   Bitmap usable_, none_, weight_changes_;
@@ -139,7 +140,7 @@ struct Share {
   NodeIndex node = 0;
   std::uint16_t cpus = 0;
   std::uint64_t memory_mib = 0;
-  std::vector<Word> cores;
+  CoreSet cores;
   std::vector<model::GresShare> gres;
 };
 

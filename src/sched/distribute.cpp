@@ -244,7 +244,7 @@ class NodeCores {
   const NodeInfo& node_;
   Chosen& chosen_;
   std::uint32_t per_core_;
-  std::vector<Word> taken_;
+  CoreSet taken_;
   std::vector<std::uint32_t> next_;  // by socket: the core to look at next
 };
 
@@ -260,8 +260,7 @@ bool takes_block(const Demand& d) {
 bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& nodes) {
   if (d.whole_node || d.sharing == Sharing::exclusive) {
     for (Chosen& chosen : nodes) {
-      const ConstCores cores = cluster.cores(chosen.node);
-      chosen.cores.assign(cores.begin(), cores.end());
+      chosen.cores = CoreSet(cluster.cores(chosen.node));
       chosen.cpus = cluster.node(chosen.node).cpus;
       chosen.tasks = std::max<std::uint32_t>(d.tasks_per_node, 1);
     }

@@ -11,7 +11,7 @@ namespace flurm::sched {
 struct Chosen {
   NodeIndex node = 0;
   std::uint32_t cpus = 0;   // in: usable ones; out: the job's
-  std::vector<Word> cores;  // in: those it may take; out: the job's
+  CoreSet cores;            // in: those it may take; out: the job's
   std::uint32_t tasks = 0;  // out: dealt to it
 };
 

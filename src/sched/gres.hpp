@@ -57,7 +57,7 @@ struct GresNode {
   const NodeInfo* node = nullptr;
   const NodeUse* use = nullptr;
   std::vector<GresRoom> rooms;
-  std::vector<Word> cores;              // the job's
+  CoreSet cores;                        // the job's
   std::uint32_t tasks = 0;              // the job's there
   std::vector<model::GresShare> taken;  // out
 };

@@ -71,8 +71,8 @@ model::JobRequest make_small_request() {
   return spec.request;
 }
 
-std::vector<std::tuple<NodeIndex, std::uint16_t, std::uint64_t, std::vector<Word>>> shares_of(const Holding& holding) {
-  std::vector<std::tuple<NodeIndex, std::uint16_t, std::uint64_t, std::vector<Word>>> out;
+std::vector<std::tuple<NodeIndex, std::uint16_t, std::uint64_t, CoreSet>> shares_of(const Holding& holding) {
+  std::vector<std::tuple<NodeIndex, std::uint16_t, std::uint64_t, CoreSet>> out;
   out.reserve(holding.shares.size());
   for (const Share& share : holding.shares) out.emplace_back(share.node, share.cpus, share.memory_mib, share.cores);
   return out;

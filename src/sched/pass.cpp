@@ -320,7 +320,8 @@ void Pass::start(const QueueEntry& entry, std::uint32_t task, Holding holding, s
   if (entry.reservation != kNoReservation) placement.reservation = reservations_.config(entry.reservation).name;
   placement.shares.reserve(holding.shares.size());
   for (const Share& share : holding.shares)
-    placement.shares.push_back({cluster_.node(share.node).id, share.cpus, share.memory_mib, share.cores, share.gres});
+    placement.shares.push_back(
+        {cluster_.node(share.node).id, share.cpus, share.memory_mib, {share.cores.begin(), share.cores.end()}, share.gres});
   std::ranges::sort(placement.shares, {}, &model::NodeShare::node);
   plan_.starts.push_back(std::move(placement));
   take_place(entry, std::move(holding));

@@ -479,7 +479,7 @@ std::optional<std::vector<std::vector<model::GresShare>>> Placer::devices_of(con
   };
   const bool picks = !d.gres.empty() && (!d.all_gres || std::ranges::any_of(chosen, on_request));
   std::vector<GresNode> nodes;
-  std::vector<Word> free(cluster_.words());
+  CoreSet free(cluster_.words());
   for (const Chosen& c : chosen) {
     if (!picks) break;
     const NodeInfo& info = cluster_.node(c.node);
@@ -505,8 +505,7 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
   const std::size_t words = cluster_.words();
   std::vector<Chosen> chosen;
   nodes.for_each([&](std::size_t i) {
-    const auto at = free_.begin() + static_cast<std::ptrdiff_t>(i * words);
-    chosen.push_back({static_cast<NodeIndex>(i), offers_[i].cpus, {at, at + static_cast<std::ptrdiff_t>(words)}});
+    chosen.push_back({static_cast<NodeIndex>(i), offers_[i].cpus, CoreSet(ConstCores(free_).subspan(i * words, words))});
   });
   if (!a.nodes_only && !distribute(d, cluster_, chosen)) return false;
 
@@ -520,6 +519,7 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
              .label = d.label};
   auto gres = devices_of(a, chosen, taken, near);
   if (!gres) return false;
+  holding.shares.reserve(chosen.size());
   for (std::size_t i = 0; i < chosen.size(); ++i) {
     Chosen& c = chosen[i];
     const NodeInfo& info = cluster_.node(c.node);

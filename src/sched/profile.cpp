@@ -2,6 +2,7 @@
 #include "sched/profile.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 namespace flurm::sched {
 namespace {
@@ -37,10 +38,10 @@ Timeline make_timeline(const Cluster& cluster, NodeIndex node, std::vector<HeldS
   line.steps.reserve(held.size() + 1);
   line.busy.reserve((held.size() + 1) * words);
   NodeUse use;
-  std::vector<Word> busy(words);
+  CoreSet busy(words);
   const auto add_step = [&](TimeS from) {
     line.steps.push_back({from, free_count(cluster.cores(node), busy), use});
-    line.busy.insert(line.busy.end(), busy.rbegin(), busy.rend());  // all is turned round in the end
+    std::ranges::reverse_copy(busy, std::back_inserter(line.busy));  // all is turned round in the end
   };
   for (std::size_t at = 0; at < held.size();) {
     const TimeS until = held[at].until;

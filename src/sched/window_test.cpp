@@ -20,8 +20,8 @@ JobSpec job_of_any_width(std::uint32_t nodes) {
   return JobSpec(spec).tasks(pick<std::uint32_t>(1, 6));
 }
 
-std::vector<std::pair<NodeIndex, std::vector<Word>>> cores_of(const Holding& holding) {
-  std::vector<std::pair<NodeIndex, std::vector<Word>>> out;
+std::vector<std::pair<NodeIndex, CoreSet>> cores_of(const Holding& holding) {
+  std::vector<std::pair<NodeIndex, CoreSet>> out;
   out.reserve(holding.shares.size());
   for (const Share& share : holding.shares) out.emplace_back(share.node, share.cores);
   return out;
