@@ -1,6 +1,7 @@
 // store/plans_test.cpp — the common questions are answered from indexes: the database's own plan for each statement has
 // no pass over all jobs or steps. tests/real-clients/test_query_plans.py runs it on the other databases.
 #include <algorithm>
+#include <concepts>
 #include <numeric>
 #include <optional>
 
@@ -76,6 +77,7 @@ class Plans : public ::testing::Test {
     Session session(place_), explaining(place_);
     int questions = 0;
     session.watch([&](const std::string& sql, const Row& values) {
+      if (sql.starts_with("INSERT")) return;
       ++questions;
       std::string whole;
       std::size_t next = 0;
@@ -83,10 +85,20 @@ class Plans : public ::testing::Test {
       const std::string plan = explain(explaining, whole);
       EXPECT_FALSE(scans(plan)) << what << ": " << whole << "\n" << plan;
     });
-    Reader reader(session);
-    ask(reader);
+    if constexpr (std::invocable<Ask, Reader&>) {
+      Reader reader(session);
+      ask(reader);
+    } else {
+      Writer writer(session);
+      ask(writer);
+    }
     EXPECT_GT(questions, 0) << what;
   }
+
+  void ask_as_sacct();
+  void ask_as_reports();
+  void ask_for_usage();
+  void change_jobs_and_steps();
 
  private:
   static std::string explain(Session& session, const std::string& sql) {
@@ -125,8 +137,7 @@ JobFilter day() {
 }
 
 // Those by node, state, name and partition are sifted from the same.
-TEST_F(Plans, of_sacct) {
-  expect_indexed("everybody's day", [](Reader& reader) { EXPECT_GT(reader.jobs(day()).size(), 100u); });
+void Plans::ask_as_sacct() {
   expect_indexed("a user's day", [](Reader& reader) {
     JobFilter filter = day();
     filter.uids = {7};
@@ -166,24 +177,6 @@ TEST_F(Plans, of_many_reports_do_not_hang_on_statistics) {
   std::iota(fresh.begin(), fresh.end(), kJobs + 1);
   expect_indexed("new jobs", [&](Reader& reader) { EXPECT_TRUE(reader.jobs_of("c", fresh).empty()); });
   session.query("ANALYZE TABLE jobs");
-}
-
-TEST_F(Plans, of_steps_do_not_hang_on_statistics) {
-  if (place_.kind != Place::Kind::mysql) GTEST_SKIP() << "MariaDB alone keeps them that long";
-  Session session(place_);
-  session.execute("ALTER TABLE steps STATS_AUTO_RECALC = 0");
-  session.execute("CREATE TEMPORARY TABLE put_aside AS SELECT * FROM steps");
-  session.execute("TRUNCATE TABLE steps");
-  session.execute("INSERT INTO steps SELECT * FROM put_aside LIMIT 40");
-  session.query("ANALYZE TABLE steps");
-  session.execute("INSERT IGNORE INTO steps SELECT * FROM put_aside");
-  // As after a restart, the server has forgotten the rows that it counted since.
-  session.execute("RENAME TABLE steps TO renamed");
-  session.execute("RENAME TABLE renamed TO steps");
-  std::vector<std::uint64_t> numbers;
-  for (const acct::Job& job : Reader(session).jobs(day())) numbers.push_back(job.db_index);
-  expect_indexed("a day's steps", [&](Reader& reader) { EXPECT_EQ(reader.steps_of(numbers).size(), numbers.size()); });
-  session.query("ANALYZE TABLE steps");
 }
 
 // What is old is found, and whether that takes long does not depend on how much has come since.
@@ -230,7 +223,7 @@ TEST_F(Plans, of_a_day_read_little_more_of_an_index_than_they_find) {
   }
 }
 
-TEST_F(Plans, of_reports) {
+void Plans::ask_as_reports() {
   const std::vector<std::uint32_t> numbers = {2, 3, 4, 5};
   expect_indexed("the jobs of a batch of reports",
                  [&](Reader& reader) { EXPECT_EQ(reader.jobs_of("c", numbers).size(), 4u); });
@@ -243,7 +236,7 @@ TEST_F(Plans, of_reports) {
   });
 }
 
-TEST_F(Plans, of_associations_and_rollup) {
+void Plans::ask_for_usage() {
   const std::vector<std::uint32_t> assocs = {17}, none = {9999};
   expect_indexed("whether an association has jobs", [&](Reader& reader) {
     EXPECT_TRUE(reader.has_jobs("c", assocs));
@@ -261,6 +254,58 @@ TEST_F(Plans, of_associations_and_rollup) {
     EXPECT_EQ(reader.usage().of_ids("c", UsageOf::associations, acct::Period::hour, from, to).size(), 24u);
     EXPECT_EQ(reader.usage().of_cluster("c", acct::Period::hour, from, to).size(), 24u);
   });
+}
+
+void Plans::change_jobs_and_steps() {
+  std::vector<std::uint32_t> numbers(100);
+  std::iota(numbers.begin(), numbers.end(), 500);
+  expect_indexed("a batch of jobs that change", [&](Writer& writer) {
+    writer.expect("c", numbers);
+    for (const std::uint32_t number : numbers) {
+      if (number % 10 == 1) continue;  // of the other cluster
+      const acct::Job job = writer.job("c", number, TimeS{kBegin + (number - 1) * kApart}).value();
+      writer.put(job);
+      writer.put(writer.step(job.db_index, 0, kNoVal32).value());
+    }
+    writer.flush();
+  });
+}
+
+TEST_F(Plans, of_sacct) {
+  expect_indexed("everybody's day", [](Reader& reader) { EXPECT_GT(reader.jobs(day()).size(), 100u); });
+  ask_as_sacct();
+}
+TEST_F(Plans, of_reports) { ask_as_reports(); }
+TEST_F(Plans, of_associations_and_rollup) { ask_for_usage(); }
+TEST_F(Plans, of_changes) { change_jobs_and_steps(); }
+
+/// MariaDB's statistics are those of a few rows, as after an import into a new database.
+void make_look_small(Session& session, const std::string& table) {
+  session.execute(fmt::format("ALTER TABLE {} STATS_AUTO_RECALC = 0", table));
+  session.execute(fmt::format("CREATE OR REPLACE TEMPORARY TABLE put_aside AS SELECT * FROM {}", table));
+  session.execute(fmt::format("TRUNCATE TABLE {}", table));
+  session.execute(fmt::format("INSERT IGNORE INTO {} SELECT * FROM put_aside LIMIT 40", table));
+  session.query(fmt::format("ANALYZE TABLE {}", table));
+  session.execute(fmt::format("INSERT IGNORE INTO {} SELECT * FROM put_aside", table));
+  // As after a restart, the server has forgotten the rows that it counted since.
+  session.execute(fmt::format("RENAME TABLE {} TO renamed", table));
+  session.execute(fmt::format("RENAME TABLE renamed TO {}", table));
+}
+
+// Everybody's day does: there the database has to choose between index and table.
+TEST_F(Plans, do_not_hang_on_statistics_of_small_tables) {
+  if (place_.kind != Place::Kind::mysql) GTEST_SKIP() << "MariaDB alone keeps them that long";
+  Session session(place_);
+  make_look_small(session, "jobs");
+  make_look_small(session, "steps");
+  std::vector<std::uint64_t> numbers;
+  for (const acct::Job& job : Reader(session).jobs(day())) numbers.push_back(job.db_index);
+  expect_indexed("a day's steps", [&](Reader& reader) { EXPECT_EQ(reader.steps_of(numbers).size(), numbers.size()); });
+  ask_as_sacct();
+  ask_as_reports();
+  ask_for_usage();
+  change_jobs_and_steps();
+  session.query("ANALYZE TABLE jobs, steps");
 }
 
 }  // namespace

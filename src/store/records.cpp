@@ -66,6 +66,12 @@ void in_parts(const Ids& ids, Ask&& ask) {
   }
 }
 
+/// MariaDB reads the whole table while its statistics say that it is small, as they may after an import. Only for
+/// questions that the index always serves best: for all jobs of some years, to read the table is right.
+std::string by_index(const Session& session, const std::string& table, const std::string& index) {
+  return session.kind() == Place::Kind::mysql ? table + " FORCE INDEX (" + index + ")" : table;
+}
+
 /// One condition that holds where any of them does.
 Condition any_of(std::vector<Condition> conditions) {
   Condition all;
@@ -139,10 +145,11 @@ std::optional<acct::Job> Reader::job(std::uint64_t db_index) {
 
 std::vector<acct::Job> Reader::jobs_of(const std::string& cluster, std::span<const std::uint32_t> job_ids) {
   std::vector<acct::Job> found;
+  const std::string table = by_index(session_, "jobs", "jobs_by_id");
   in_parts(job_ids, [&](const Row& ids) {
     Row values{cluster};
     std::ranges::copy(ids, std::back_inserter(values));
-    select_into(found, session_, "jobs", "cluster = ? AND job_id IN (" + placeholders(ids.size()) + ")", values);
+    select_into(found, session_, table.c_str(), "cluster = ? AND job_id IN (" + placeholders(ids.size()) + ")", values);
   });
   return found;
 }
@@ -150,10 +157,9 @@ std::vector<acct::Job> Reader::jobs_of(const std::string& cluster, std::span<con
 std::vector<acct::Step> Reader::steps_of(std::span<const std::uint64_t> db_indices) {
   std::vector<acct::Step> found;
   found.reserve(db_indices.size());
-  // MariaDB reads the whole table while its statistics say that it is small, as they may after an import.
-  const char* table = session_.kind() == Place::Kind::mysql ? "steps FORCE INDEX (PRIMARY)" : "steps";
+  const std::string table = by_index(session_, "steps", "PRIMARY");
   in_parts(db_indices, [&](const Row& ids) {
-    select_into(found, session_, table, "db_index IN (" + placeholders(ids.size()) + ")", ids);
+    select_into(found, session_, table.c_str(), "db_index IN (" + placeholders(ids.size()) + ")", ids);
   });
   // Not by the database, which reads each row twice for that. Of those that begin at once the batch and extern steps
   // come first, which Slurm gives negative numbers.
