@@ -39,6 +39,12 @@ std::size_t Bitmap::count() const {
   return sum;
 }
 
+bool Bitmap::has_at_least(std::size_t bits) const {
+  std::size_t sum = 0;
+  for (auto word = words_.begin(); word != words_.end() && sum < bits; ++word) sum += count_bits(*word);
+  return sum >= bits;
+}
+
 bool Bitmap::any() const {
   return std::ranges::any_of(words_, [](auto w) { return w != 0; });
 }

@@ -35,6 +35,7 @@ class Bitmap {
   void resize(std::size_t size);
 
   std::size_t count() const;
+  bool has_at_least(std::size_t bits) const;  ///< counts no further
   bool any() const;
   bool none() const { return !any(); }
   /// Lowest set bit ≥ `from`, or size() when there is none.

@@ -52,6 +52,7 @@ RC_GTEST_PROP(BitmapProp, behaves_like_a_set, ()) {
   x.for_each([&](std::size_t bit) { seen.insert(bit); });
   RC_ASSERT(seen == a);
   RC_ASSERT(x.count() == a.size());
+  RC_ASSERT(x.has_at_least(a.size()) && !x.has_at_least(a.size() + 1));
   RC_ASSERT(x.first() == (a.empty() ? size : *a.begin()));
   RC_ASSERT(x.last() == (a.empty() ? size : *a.rbegin()));
   RC_ASSERT(Bitmap::from_list(x.list(), size).value() == x);

@@ -152,7 +152,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
   allowed_ = shape.nodes;
   allowed_ &= usable_;
   if (claim.without) allowed_.and_not(*claim.without);
-  if (d.max_nodes < d.min_nodes || allowed_.count() < d.min_nodes || d.min_nodes == 0) return std::nullopt;
+  if (d.max_nodes < d.min_nodes || !allowed_.has_at_least(d.min_nodes) || d.min_nodes == 0) return std::nullopt;
   if (shape.required.size() != 0 && !shape.required.subset_of(allowed_)) return std::nullopt;
   const std::uint32_t warning = std::uint32_t{claim.request->warn_flags} << 16 | claim.request->warn_time;
   const SearchKey key{&shape, duration_s, claim.own, reservations_.empty() ? 0 : warning};

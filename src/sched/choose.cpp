@@ -42,7 +42,7 @@ class Picker {
   }
 
   bool pick() {
-    if (nodes_.count() < choice_.min_nodes) return false;
+    if (!nodes_.has_at_least(choice_.min_nodes)) return false;
     if (choice_.required && !choice_.required->subset_of(nodes_)) return false;
     if ((d_.spread || (d_.least_loaded && d_.unit != Unit::node)) && d_.tasks != 0)
       max_nodes_left_ = std::min<std::int64_t>(max_nodes_left_, d_.tasks);

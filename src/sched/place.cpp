@@ -85,7 +85,7 @@ bool Placer::fits(const Shape& shape, std::uint32_t user, const Usage& usage, co
 bool Placer::place_in(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, bool nodes_only,
                       Holding& holding) {
   const Demand& demand = shape.demand;
-  if (demand.max_nodes < demand.min_nodes || nodes.count() < std::max(demand.min_nodes, 1u)) return false;
+  if (demand.max_nodes < demand.min_nodes || !nodes.has_at_least(std::max(demand.min_nodes, 1u))) return false;
   if (shape.required.size() != 0 && !shape.required.subset_of(nodes)) return false;
   if (!shape.boots.empty()) return place_booting(shape, user, usage, nodes, nodes_only, holding);
   if (!shape.counted.empty()) return place_counted(shape, user, usage, nodes, nodes_only, holding);
@@ -237,7 +237,7 @@ void Placer::learn_offers(const Attempt& a, Taken taken, Near near, bool usable_
 std::optional<bool> Placer::attempt_shortly(const Attempt& a, Taken taken, Near near, Holding& holding) {
   const Demand& d = a.demand;
   constexpr std::size_t kMany = 32;  // among fewer nodes the long way is shorter than to begin keeping offers
-  const bool is_kept = &a.usage == watched_ || (&a.usage == also_watched_ && a.nodes.count() >= kMany);
+  const bool is_kept = &a.usage == watched_ || (&a.usage == also_watched_ && a.nodes.has_at_least(kMany));
   if ((!is_kept && &a.usage != &empty_) || a.passing || barred_) return std::nullopt;
   const bool is_flat = cluster_.partitions()[a.partition].topology->is_flat_for(d);
   if (is_flat && (a.required || !one_node_may_do(d))) return std::nullopt;
@@ -437,7 +437,7 @@ bool Placer::attempt_beside(const Attempt& a, std::optional<Bitmap>& fit, Taken 
     if (a.required && !required_offer(a, taken, near)) return false;
     if (const std::optional<bool> known = attempt_shortly(a, taken, near, holding)) return *known;
     if (!fit) fit = without_unfit(a);
-    return fit->count() >= a.demand.min_nodes && attempt_near(a, *fit, taken, near, holding);
+    return fit->has_at_least(a.demand.min_nodes) && attempt_near(a, *fit, taken, near, holding);
   };
   const Demand& d = a.demand;
   if (d.gres.empty() || d.disable_binding) return with(Near::need_not);
@@ -453,7 +453,7 @@ bool Placer::attempt_near(const Attempt& a, const Bitmap& nodes, Taken taken, Ne
 
 bool Placer::choose(const Attempt& a, Bitmap& nodes, std::function<void(const Bitmap&)> ask) {
   const Demand& d = a.demand;
-  if ((a.required && !a.required->subset_of(nodes)) || nodes.count() < least_nodes(d)) return false;
+  if ((a.required && !a.required->subset_of(nodes)) || !nodes.has_at_least(least_nodes(d))) return false;
   const Choice choice{.demand = &d,
                       .cluster = &cluster_,
                       .required = a.required,

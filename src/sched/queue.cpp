@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -15,14 +14,6 @@ namespace flurm::sched {
 namespace {
 
 using model::JobReason;
-
-template <class... Numbers>
-void append_numbers(std::string& key, Numbers... numbers) {
-  std::array<char, (sizeof(Numbers) + ...)> bytes;
-  char* at = bytes.data();
-  ((std::memcpy(at, &numbers, sizeof numbers), at += sizeof numbers), ...);
-  key.append(bytes.data(), bytes.size());
-}
 
 template <class F>
 void for_each_name(std::string_view list, F f) {
@@ -73,70 +64,43 @@ std::span<const ReservationIndex> reservations_of(const model::Job& job, const R
   return out;
 }
 
-/// Jobs and their requests lie all over the memory, and each is a dozen of its lines.
+/// Jobs and their requests lie all over the memory, and each is nine of its lines.
 template <class T>
 void prefetch(const T& object) {
   constexpr std::size_t kLineBytes = 64;
   for (std::size_t at = 0; at < sizeof object; at += kLineBytes) __builtin_prefetch(reinterpret_cast<const char*>(&object) + at);
 }
 
-void write_shape_key(std::string& key, const model::JobRequest& r, std::size_t partition) {
-  key.clear();
-  append_numbers(key, partition, r.num_tasks, r.min_cpus, r.max_cpus, r.min_nodes, r.max_nodes, r.cpus_per_task,
-                 r.ntasks_per_node, r.ntasks_per_socket, r.ntasks_per_core, r.sockets_per_node, r.cores_per_socket,
-                 r.threads_per_core, r.pn_min_cpus, r.core_spec, r.plane_size, r.pn_min_memory, r.pn_min_tmp_disk,
-                 r.task_dist, r.contiguous, r.shared, r.reboot, r.overcommit, r.req_switch, r.ntasks_per_tres,
-                 r.segment_size, r.any_of_nodes,
-                 r.bitflags & (model::job_bit::spread_segments | model::job_bit::consolidate_segments |
-                               model::job_bit::spread_job | model::job_bit::use_min_nodes |
-                               model::job_bit::gres_enforce_bind | kGresDisableBinding));
-  std::uint8_t which = 0;
-  for (const SharedText* text :
-       {&r.req_nodes, &r.exc_nodes, &r.features, &r.prefer, &r.licenses, &r.tres_per_job, &r.tres_per_node,
-        &r.tres_per_socket, &r.tres_per_task, &r.cpus_per_tres, &r.mem_per_tres, &r.mcs_label}) {
-    ++which;
-    if (text->empty()) continue;
-    append_numbers(key, which, text->size());
-    key += *text;
-  }
-}
-
 }  // namespace
-
-std::string shape_key(const model::JobRequest& request, std::size_t partition) {
-  std::string key;
-  write_shape_key(key, request, partition);
-  return key;
-}
 
 const Shape* Shapes::find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
                           const model::Settings& settings) {
   if (&request == last_request_ && partition == last_partition_) return last_shape_;
-  write_shape_key(key_, request, partition);
+  key_.assign(request, partition);
   if (2 * size_ >= known_.size()) grow();
-  const std::size_t hash = std::hash<std::string>{}(key_);
+  const std::size_t hash = key_.hash();
   Known& known = place_of(hash, key_);
-  if (known.key.empty()) {
-    auto shape = make_shape(request, partition, cluster, settings);
-    known = {hash, key_, shape ? std::make_unique<const Shape>(std::move(*shape)) : nullptr};
+  if (!known.prepared) {
+    known = {hash, std::make_unique<const Prepared>(key_, make_shape(request, partition, cluster, settings))};
     ++size_;
   }
   last_request_ = &request;
   last_partition_ = partition;
-  return last_shape_ = known.shape.get();
+  const Result<Shape>& shape = known.prepared->shape;
+  return last_shape_ = shape ? &*shape : nullptr;
 }
 
-Shapes::Known& Shapes::place_of(std::size_t hash, const std::string& key) {
+Shapes::Known& Shapes::place_of(std::size_t hash, const ShapeKey& key) {
   for (std::size_t at = hash;; ++at) {
     Known& known = known_[at & (known_.size() - 1)];
-    if (known.key.empty() || (known.hash == hash && known.key == key)) return known;
+    if (!known.prepared || (known.hash == hash && known.prepared->key == key)) return known;
   }
 }
 
 void Shapes::grow() {
   constexpr std::size_t kLeast = 16;
   for (Known& each : std::exchange(known_, std::vector<Known>(std::max(kLeast, 2 * known_.size()))))
-    if (!each.key.empty()) place_of(each.hash, each.key) = std::move(each);
+    if (each.prepared) place_of(each.hash, each.prepared->key) = std::move(each);
 }
 
 void Shapes::clear() {

@@ -13,6 +13,7 @@
 #include "sched/job_index.hpp"
 #include "sched/place.hpp"
 #include "sched/reservations.hpp"
+#include "sched/shape_key.hpp"
 
 namespace flurm::sched {
 
@@ -28,26 +29,26 @@ class Shapes {
   void forget_last() { last_request_ = nullptr; }
 
  private:
+  struct Prepared {
+    ShapeKey key;
+    Result<Shape> shape;
+  };
   struct Known {
     std::size_t hash = 0;
-    std::string key;  // empty: a free place
-    std::unique_ptr<const Shape> shape;
+    std::unique_ptr<const Prepared> prepared;  // null: a free place
   };
   /// Where that key stands, or would.
-  Known& place_of(std::size_t hash, const std::string& key);
+  Known& place_of(std::size_t hash, const ShapeKey& key);
   void grow();
 
   /// A hash table without links to follow: the jobs of a long queue push it out of the processor's cache all the time.
   std::vector<Known> known_;  // a power of two, at most half full
   std::size_t size_ = 0;
-  std::string key_;                                  // of one find(), kept for its memory
+  ShapeKey key_;                                     // of one find(), kept for its memory
   const model::JobRequest* last_request_ = nullptr;  // jobs in a row often share their request
   std::size_t last_partition_ = 0;
   const Shape* last_shape_ = nullptr;
 };
-
-/// Everything of a request that make_shape() reads, and the partition, as bytes.
-std::string shape_key(const model::JobRequest& request, std::size_t partition);
 
 /// A pending job that is neither held nor waits for other jobs.
 struct QueuedJob {
