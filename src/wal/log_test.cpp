@@ -29,6 +29,15 @@ TEST(ChecksumTest, IsCrc32c) {
   }
 }
 
+TEST(ChecksumTest, OfLongTextsIsTheSameWithoutTheInstruction) {
+  std::string bytes;
+  for (std::uint32_t i = 0; i < 10'000; ++i) bytes += static_cast<char>(i * i >> 5);
+  for (std::size_t cut = 0; cut <= bytes.size(); ++cut) {
+    const std::string_view rest = std::string_view(bytes).substr(cut);
+    ASSERT_EQ(crc32c(rest, 77), crc32c_portable(rest, 77)) << cut;
+  }
+}
+
 TEST(LogTest, EachWriteIsOneSync) {
   SimulatedDisk disk(1);
   auto log = Log::open(disk, small()).value();

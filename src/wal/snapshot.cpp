@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/crc32c.hpp"
+#include "base/large_text.hpp"
 #include "wal/format.hpp"
 
 namespace flurm::wal {
@@ -179,7 +180,7 @@ Result<std::string> SnapshotReader::read(std::uint64_t offset, std::size_t max) 
   const std::uint64_t end = offset + std::min<std::uint64_t>(max, size_ - offset);
   const std::uint64_t first = offset / kPiece, last = (end - 1) / kPiece;
   std::string state, piece;
-  state.reserve(end - offset);
+  reserve_large(state, end - offset);
   for (std::uint64_t number = first; number <= last; ++number) {
     const std::uint64_t at = begin_ + number * (kPiece + kChecksum);
     piece.resize(std::min<std::uint64_t>(kPiece, size_ - number * kPiece) + kChecksum);
