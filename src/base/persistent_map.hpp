@@ -34,7 +34,6 @@ class PersistentMap {
   }
 
   void set(Key key, Value value) {
-    if (!root_) root_ = std::make_shared<Node>();
     while (!covers(key)) grow();
     Value& slot = slot_for(key);
     if (!slot && value) ++size_;
@@ -75,54 +74,58 @@ class PersistentMap {
  private:
   static constexpr int kBits = 5;
   static constexpr Key kFanOut = Key{1} << kBits;
-  struct Node {
-    std::array<std::shared_ptr<Node>, kFanOut> children;  // inner nodes
-    std::unique_ptr<std::array<Value, kFanOut>> values;   // leaves
-    Node() = default;
-    Node(const Node& other)
-        : children(other.children),
-          values(other.values ? std::make_unique<std::array<Value, kFanOut>>(*other.values) : nullptr) {}
+  /// Its level says which of the two it is: those of the lowest are leaves.
+  struct Node {};
+  struct Inner : Node {
+    std::array<std::shared_ptr<Node>, kFanOut> children;
   };
+  struct Leaf : Node {
+    std::array<Value, kFanOut> values;
+  };
+  static const auto& children_of(const Node& node) { return static_cast<const Inner&>(node).children; }
+  static const auto& values_of(const Node& node) { return static_cast<const Leaf&>(node).values; }
 
   bool covers(Key key) const { return levels_ * kBits >= 64 || (key >> (levels_ * kBits)) == 0; }
   void grow() {
-    auto root = std::make_shared<Node>();
+    ++levels_;
+    if (!root_) return;
+    auto root = std::make_shared<Inner>();
     root->children[0] = std::move(root_);
     root_ = std::move(root);
-    ++levels_;
   }
   const Value* find_slot(Key key) const {
     if (!root_ || !covers(key)) return nullptr;
     const Node* node = root_.get();
     for (int level = levels_ - 1; level > 0; --level) {
-      node = node->children[(key >> (level * kBits)) & (kFanOut - 1)].get();
+      node = children_of(*node)[(key >> (level * kBits)) & (kFanOut - 1)].get();
       if (!node) return nullptr;
     }
-    return node->values ? &(*node->values)[key & (kFanOut - 1)] : nullptr;
+    return &values_of(*node)[key & (kFanOut - 1)];
+  }
+  /// The node in that place, which no copy shares from here on.
+  template <class Kind>
+  static Kind& own(std::shared_ptr<Node>& place) {
+    if (!place) {
+      place = std::make_shared<Kind>();
+    } else if (place.use_count() > 1) {
+      place = std::make_shared<Kind>(static_cast<const Kind&>(*place));
+    }
+    return static_cast<Kind&>(*place);
   }
   Value& slot_for(Key key) {
     std::shared_ptr<Node>* place = &root_;
-    for (int level = levels_ - 1;; --level) {
-      if (!*place) {
-        *place = std::make_shared<Node>();
-      } else if (place->use_count() > 1) {
-        *place = std::make_shared<Node>(**place);
-      }
-      if (level == 0) break;
-      place = &(*place)->children[(key >> (level * kBits)) & (kFanOut - 1)];
-    }
-    Node& leaf = **place;
-    if (!leaf.values) leaf.values = std::make_unique<std::array<Value, kFanOut>>();
-    return (*leaf.values)[key & (kFanOut - 1)];
+    for (int level = levels_ - 1; level > 0; --level)
+      place = &own<Inner>(*place).children[(key >> (level * kBits)) & (kFanOut - 1)];
+    return own<Leaf>(*place).values[key & (kFanOut - 1)];
   }
   /// Frees what is empty below `node` on the way to `key`, which nothing shares; true when that is all of it.
   static bool prune(Node& node, int levels, Key key) {
-    const Key i = (key >> ((levels - 1) * kBits)) & (kFanOut - 1);
-    if (levels > 1) {
-      if (prune(*node.children[i], levels - 1, key)) node.children[i].reset();
-      return std::none_of(node.children.begin(), node.children.end(), [](const auto& c) { return c != nullptr; });
-    }
-    return std::none_of(node.values->begin(), node.values->end(), [](const Value& v) { return v != nullptr; });
+    const auto is_set = [](const auto& each) { return each != nullptr; };
+    if (levels == 1) return std::ranges::none_of(values_of(node), is_set);
+    std::shared_ptr<Node>& next = static_cast<Inner&>(node).children[(key >> ((levels - 1) * kBits)) & (kFanOut - 1)];
+    if (!prune(*next, levels - 1, key)) return false;
+    next.reset();
+    return std::ranges::none_of(children_of(node), is_set);
   }
   template <class Visit>
   static void compare(const Node* a, int a_levels, const Node* b, int b_levels, Key prefix, Visit& visit) {
@@ -133,8 +136,8 @@ class PersistentMap {
       const Key key = prefix | (i << shift);
       if (levels == 1) {
         const Value none;
-        const Value& before = a && a->values ? (*a->values)[i] : none;
-        const Value& after = b && b->values ? (*b->values)[i] : none;
+        const Value& before = a ? values_of(*a)[i] : none;
+        const Value& after = b ? values_of(*b)[i] : none;
         if (before != after) visit(key, before, after);
       } else {
         compare(child(a, a_levels, levels, i), below(a_levels, levels), child(b, b_levels, levels, i),
@@ -144,7 +147,7 @@ class PersistentMap {
   }
   /// Child `i` of a tree seen as if it had `levels` levels.
   static const Node* child(const Node* node, int node_levels, int levels, Key i) {
-    if (!node || node_levels == levels) return node ? node->children[i].get() : nullptr;
+    if (!node || node_levels == levels) return node ? children_of(*node)[i].get() : nullptr;
     return i == 0 ? node : nullptr;
   }
   static int below(int node_levels, int levels) { return node_levels == levels ? levels - 1 : node_levels; }
@@ -154,12 +157,11 @@ class PersistentMap {
     for (Key i = 0; i < kFanOut; ++i) {
       const Key key = prefix | (i << shift);
       if (levels == 1) {
-        if (!node.values) return true;
-        const Value& value = (*node.values)[i];
+        const Value& value = values_of(node)[i];
         if (value && key >= first && !visit(key, value)) return false;
-      } else if (node.children[i]) {
+      } else if (const Node* next = children_of(node)[i].get()) {
         const Key last = key | ((Key{1} << shift) - 1);
-        if (last >= first && !walk(*node.children[i], levels - 1, key, first, visit)) return false;
+        if (last >= first && !walk(*next, levels - 1, key, first, visit)) return false;
       }
     }
     return true;
