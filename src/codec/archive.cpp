@@ -7,7 +7,7 @@ void Archive::shared(SharedText& text, void (Archive::*as)(std::string&)) {
   if (!fills()) return (this->*as)(const_cast<std::string&>(text.str()));  // only read
   std::string filled;
   (this->*as)(filled);
-  text = std::move(filled);
+  if (!filled.empty() || !text.empty()) text = std::move(filled);  // most texts of a job are not set
 }
 
 void Archive::shared(SharedTexts& list) {

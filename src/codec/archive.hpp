@@ -177,9 +177,9 @@ Unused<T> unused(T value = {}) {
   return {std::move(value)};
 }
 
-template <class T>
+template <class Optional>
 struct Present {
-  std::optional<T>& value;
+  Optional& value;
   std::uint8_t mark;
   void code(Archive& ar) {
     bool present = value.has_value() || ar.kind() == Kind::layout;
@@ -192,18 +192,19 @@ struct Present {
     if (value) {
       ar.item(*value);
     } else {
-      T shown{};
+      typename Optional::value_type shown{};
       ar.item(shown);
     }
   }
 };
 /// A byte `mark` (0 when absent), then the value. Any byte but 0 is read as present.
 template <class T>
-Present<T> present_u8(std::optional<T>& value, std::uint8_t mark = 1) {
+Present<std::optional<T>> present_u8(std::optional<T>& value, std::uint8_t mark = 1) {
   return {value, mark};
 }
-template <class T>
-Present<T> present_bool(std::optional<T>& value) {
+/// Of a std::optional or a Boxed.
+template <class Optional>
+Present<Optional> present_bool(Optional& value) {
   return {value, 1};
 }
 

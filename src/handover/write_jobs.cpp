@@ -125,7 +125,7 @@ void write_run(const Writing& to, const model::Job& ours, slurm::Job& s) {
   s.total_cpus = s.cpu_cnt = job.allocation->total_cpus();
   s.end_time_exp = job.end_time;
   s.start_protocol_ver = ctld::oldest_version(to.state, row.shares, s.start_protocol_ver);
-  if (!job.other_partitions.empty()) s.partition += "," + job.other_partitions;
+  if (!job.other_partitions.empty()) s.partition += "," + job.other_partitions.str();
   if (!job.reservation.empty()) s.resv_name = job.reservation;
   if (!job.reservation.empty() && job.request->reservation.empty()) s.bit_flags |= record_bit::magnetic;
   s.bit_flags |= record_bit::accrual_over | (job.state.ended() ? record_bit::tres_final : 0);

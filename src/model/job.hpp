@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/boxed.hpp"
 #include "base/shared_text.hpp"
 #include "base/slurm_numbers.hpp"
 #include "base/types.hpp"
@@ -149,25 +150,26 @@ struct JobUse {
   std::uint64_t node_memory_bytes = 0;  // of the step that had most, on one node
 };
 
+/// A million may wait, so what most jobs lack takes the room of a pointer.
 struct Job {
   JobId id;
   std::uint64_t sluid = 0;               // of this run (base/sluid.hpp); 0 before format 11
   std::shared_ptr<const JobRequest> request;
   std::shared_ptr<const JobPayload> payload;
-  std::optional<ArrayPart> array;
-  std::optional<HetPart> het;
+  Boxed<ArrayPart> array;
+  Boxed<HetPart> het;
   std::shared_ptr<const CronEntry> cron;  // of a line of a scrontab
 
   JobState state;
   JobReason reason = JobReason::none;
-  std::string state_desc;
+  SharedText state_desc;
   std::vector<Dependency> dependencies;  // the ones still in the way; also failed ones
 
   std::uint32_t priority = 0;            // 0 held
   bool direct_set_priority = false;      // by an operator: the scheduler leaves it alone
   std::uint32_t time_limit = kNoVal32;   // minutes, the resolved one; kInfinite32 without limit
   std::string partition;                 // the one it runs in or will; a comma list while several are possible
-  std::string other_partitions;          // of a run: where the next one may be as well
+  SharedText other_partitions;           // of a run: where the next one may be as well
 
   TimeS submit_time, eligible_time, accrue_time, start_time, end_time, suspend_time, resize_time, last_sched_eval,
       preempt_time;
@@ -179,8 +181,8 @@ struct Job {
   std::uint32_t derived_exit_code = 0;
   std::uint32_t cancelled_by = kNoVal32; // user id
   std::string batch_host;
-  std::string failed_node;
-  std::string sched_nodes;               // nodes planned for it
+  SharedText failed_node;
+  SharedText sched_nodes;                // nodes planned for it
   bool requeue_allowed = true;
   std::uint32_t launch_failures = 0;  // in a row; a job with too many of them is held
 
@@ -188,7 +190,7 @@ struct Job {
   std::vector<NodeId> completing_nodes;           // have not finished cleaning up
   bool preferred = false;                         // its nodes have the features of --prefer
   bool launched = false;                           // the batch host acknowledged the launch of this run
-  std::string reservation;                         // in which it runs or ran; of several that it named, or a magnetic one
+  SharedText reservation;                          // in which it runs or ran; of several that it named, or a magnetic one
   std::uint32_t next_step = 0;                     // number of the next step of this run
   bool start_awaited = false;                      // its client waits to be told that it starts
   bool controller_epilog = false;                  // EpilogSlurmctld of this run has not ended yet
@@ -224,7 +226,7 @@ struct Job {
   bool misses_deadline(TimeS now) const;
   /// The reservations that it is in or asked for, as clients see them.
   const std::string& shown_reservation() const {
-    return request->reservation.empty() ? reservation : request->reservation.str();
+    return request->reservation.empty() ? reservation : request->reservation;
   }
   /// Where a batch job writes: as asked for, or the pattern that stands for its usual file (slurm 24.05).
   std::string std_out_pattern() const {

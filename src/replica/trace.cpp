@@ -43,7 +43,7 @@ void trace_job(const state::ClusterState& state, const model::Job& old, const mo
   if (job.state.pending() && !job.sched_nodes.empty() &&
       (job.sched_nodes != old.sched_nodes || job.start_time != old.start_time))
     FLURM_TRACE("trace.planned", {"job_id", id}, {"start", job.start_time.v}, {"minutes", job.time_limit},
-                {"nodes", job.sched_nodes});
+                {"nodes", job.sched_nodes.str()});
 }
 
 /// Calls `tell(entity, "new" | "changed" | "gone")` for two lists of things with an id.
