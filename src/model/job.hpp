@@ -148,6 +148,7 @@ void fields(codec::Archive& ar, PriorityReached& reached);
 struct JobUse {
   std::uint64_t script_cpu_us = 0, steps_cpu_us = 0;
   std::uint64_t node_memory_bytes = 0;  // of the step that had most, on one node
+  bool operator==(const JobUse&) const = default;
 };
 
 /// A million may wait, so what most jobs lack takes the room of a pointer.
@@ -234,6 +235,8 @@ struct Job {
     return array ? "slurm-%A_%a.out" : "slurm-%j.out";
   }
   std::uint32_t pending_count() const { return array && array->task == kNoVal32 ? array->pending.count() : 1; }
+  /// Shared parts are compared by their address. A new one belongs into has_shared_parts() of job_sharing.cpp, too.
+  bool operator==(const Job&) const = default;
 };
 
 void fields(codec::Archive& ar, JobPayload& payload);

@@ -70,6 +70,32 @@ void payload_after(codec::Archive& ar, Job& job, const Job& earlier) {
   job.payload = std::make_shared<const JobPayload>(std::move(rest));
 }
 
+/// What differs between jobs that wait alike: `visit(name, member of Job)`.
+template <class Visit>
+void for_each_own(Visit visit) {
+  visit("sluid", &Job::sluid);
+  visit("priority", &Job::priority);
+  visit("submit_time", &Job::submit_time);
+  visit("eligible_time", &Job::eligible_time);
+  visit("accrue_time", &Job::accrue_time);
+  visit("last_sched_eval", &Job::last_sched_eval);
+  visit("dependencies", &Job::dependencies);
+}
+
+/// Whether two jobs have one of these at the same address may differ between members, whose snapshots must not.
+bool has_shared_parts(const Job& job) { return job.allocation || job.extern_usage || job.cron || job.buffer; }
+
+/// But for its number, request and payload, and for_each_own().
+bool is_alike(const Job& job, const Job& earlier) {
+  if (has_shared_parts(job)) return false;
+  Job like = earlier;
+  like.id = job.id;
+  like.request = job.request;
+  like.payload = job.payload;
+  for_each_own([&](const char*, auto member) { like.*member = job.*member; });
+  return like == job;
+}
+
 }  // namespace
 
 bool stores_differences(const codec::Archive& ar) {
@@ -98,10 +124,16 @@ std::shared_ptr<const JobPayload> shared_with(JobPayload payload, const Job* ear
 }
 
 void fields_after(codec::Archive& ar, Job& job, const Job& earlier) {
+  bool alike = !ar.fills() && ar.version() >= kStoresAlikeJobs && is_alike(job, earlier);
+  ar("alike", alike, codec::since(kStoresAlikeJobs));
+  if (alike && ar.fills()) job = earlier;
   ar("id", job.id);
   request_after(ar, job, earlier);
   payload_after(ar, job, earlier);
-  progress_fields(ar, job);
+  if (alike)
+    for_each_own([&](const char* name, auto member) { ar(name, job.*member); });
+  else
+    progress_fields(ar, job);
 }
 
 }  // namespace flurm::model

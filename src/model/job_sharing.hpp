@@ -13,12 +13,14 @@ namespace flurm::model {
 inline constexpr std::uint16_t kStoresDifferences = 13;
 /// Whether this archive does. Dumps show each job whole.
 bool stores_differences(const codec::Archive& ar);
+/// The first one in which a job that waits as the earlier one does is stored by little more than its times.
+inline constexpr std::uint16_t kStoresAlikeJobs = 14;
 
 /// The same value, in the memory of `earlier` as far as they are equal. `earlier` may be null.
 std::shared_ptr<const JobRequest> shared_with(JobRequest request, const Job* earlier);
 std::shared_ptr<const JobPayload> shared_with(JobPayload payload, const Job* earlier);
 
-/// As fields(), without the request, script and variables that `earlier` has too. Only for packing and unpacking.
+/// As fields(), without the request, script, variables and progress that `earlier` has too. Only for packing and unpacking.
 void fields_after(codec::Archive& ar, Job& job, const Job& earlier);
 
 }  // namespace flurm::model

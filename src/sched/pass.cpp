@@ -484,7 +484,9 @@ void Pass::tell() {
     const bool same_start = !queued.told_start || !limits_.report_starts;
     if (plain && same_start && answer.reason == queued.told_reason) continue;
     if (plain && !queued.told_start) {  // the reason is all the news
-      plan_.waiting.push_back({.job = queued.id, .reason = answer.reason, .desc = {}, .expected_start = {}, .sched_nodes = {}});
+      Waiting& news = plan_.waiting.emplace_back();
+      news.job = queued.id;
+      news.reason = answer.reason;
       continue;
     }
 

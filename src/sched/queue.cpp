@@ -143,28 +143,31 @@ void Queue::remove_limited(const QueuedJob& queued) {
   untold_.pop_back();
 }
 
+std::uint32_t Queue::free_place() {
+  if (free_.empty()) {
+    jobs_.emplace_back();
+    return static_cast<std::uint32_t>(jobs_.size() - 1);
+  }
+  const std::uint32_t place = free_.back();
+  free_.pop_back();
+  return place;
+}
+
 std::uint32_t Queue::add(std::shared_ptr<const model::Job> shared, const Cluster& cluster,
                          const model::Settings& settings, const Reservable& reservations,
                          const model::PriorityScale* scale, const acct::Books* books,
                          std::vector<QueueEntry>& entries) {
   const model::Job& job = *shared;
-  QueuedJob fresh{.job = std::move(shared),
-                  .id = job.id,
-                  .throttled = job.array && job.array->max_running != 0,
-                  .begin = job.request->begin_time,
-                  .claim_kind = books ? claim_kind_of(job) : 0,
-                  .told_reason = job.reason,
-                  .told_text = !job.state_desc.empty() || !job.sched_nodes.empty(),
-                  .told_start = job.start_time};
-  auto place = static_cast<std::uint32_t>(jobs_.size());
-  if (free_.empty()) {
-    jobs_.push_back(std::move(fresh));
-  } else {
-    place = free_.back();
-    free_.pop_back();
-    jobs_[place] = std::move(fresh);
-  }
+  const std::uint32_t place = free_place();
   QueuedJob& queued = jobs_[place];
+  queued.job = std::move(shared);
+  queued.id = job.id;
+  queued.throttled = job.array && job.array->max_running != 0;
+  queued.begin = job.request->begin_time;
+  queued.claim_kind = books ? claim_kind_of(job) : 0;
+  queued.told_reason = job.reason;
+  queued.told_text = !job.state_desc.empty() || !job.sched_nodes.empty();
+  queued.told_start = job.start_time;
   if (job.het) ++components_;
   const auto where = reservations_of(job, reservations, where_);
   if (where.empty()) {

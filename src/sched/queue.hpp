@@ -114,6 +114,8 @@ class Queue {
 
  private:
   std::uint32_t claim_kind_of(const model::Job& job);
+  /// In jobs_, with an empty record.
+  std::uint32_t free_place();
   void add_limited(std::uint32_t place);
   void remove_limited(const QueuedJob& queued);
   void changed_from(std::size_t entry);

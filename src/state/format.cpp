@@ -11,7 +11,7 @@
 namespace flurm::state {
 namespace {
 
-constexpr std::uint16_t kNewest = 13;
+constexpr std::uint16_t kNewest = 14;
 
 // Some programs of the tests are built as if they were the next release, with a format more in which drains are new
 // (src/programs/programs.cmake).
@@ -77,6 +77,7 @@ std::span<const Feature> features() {
     features.push_back({kHasBurstBuffers, "burst buffers"});
     features.push_back({model::kStoresDifferences, "smaller snapshots"});
     features.push_back({13, "starts of jobs for Kafka"});
+    features.push_back({model::kStoresAlikeJobs, "short records of waiting jobs"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();

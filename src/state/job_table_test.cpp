@@ -92,6 +92,47 @@ TEST(JobTable, reports_that_wait_hold_the_script_and_the_request_of_an_array_onc
   });
 }
 
+TEST(JobTable, a_job_that_waits_as_the_one_before_takes_a_few_bytes) {
+  World w;
+  w.use_newest_format();
+  w.submit();
+  const std::size_t with_one = save(w.state).size();
+  for (int i = 0; i < 100; ++i) w.submit();
+  EXPECT_LT((save(w.state).size() - with_one) / 100, 70u);
+}
+
+/// Ways in which a job may differ from the one before it.
+constexpr void (*kChanges[])(model::Job&) = {
+    [](model::Job&) {},
+    [](model::Job& job) { job.priority = job.id.v; },
+    [](model::Job& job) { job.eligible_time = job.accrue_time = job.last_sched_eval = TimeS{job.id.v}; },
+    [](model::Job& job) { job.dependencies.push_back({.job = JobId{1}}); },
+    [](model::Job& job) { job.reason = model::JobReason::priority; },
+    [](model::Job& job) { job.state_desc = "some words"; },
+    [](model::Job& job) { job.used.steps_cpu_us = 1; },
+    [](model::Job& job) { job.het = model::HetPart{0, {job.id}}; },
+    [](model::Job& job) {
+      static const auto kOne = std::make_shared<const model::Allocation>();  // two of them, once they are read
+      job.allocation = kOne;
+    },
+};
+
+TEST(JobTable, jobs_that_are_nearly_alike_are_read_as_they_were_in_each_format) {
+  std::mt19937 random(24);
+  World w;
+  w.use_newest_format();
+  for (int i = 0; i < 1000; ++i) {
+    model::Job job = w.at(w.submit());
+    kChanges[random() % std::size(kChanges)](job);
+    w.state.jobs.set(job.id.v, std::make_shared<const model::Job>(job));
+  }
+  for (w.state.format = kOldestFormat; w.state.format <= kFormat; ++w.state.format) {
+    const ClusterState read = load(save(w.state)).value();
+    EXPECT_TRUE(describe(read) == describe(w.state)) << w.state.format;
+    EXPECT_EQ(state_hash(read), state_hash(w.state)) << w.state.format;
+  }
+}
+
 TEST(JobTable, any_jobs_are_read_as_they_were) {
   std::mt19937 random(24);
   const auto text = [&] { return std::string(random() % 3, static_cast<char>('a' + random() % 2)); };
