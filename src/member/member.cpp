@@ -93,7 +93,8 @@ void LogMember::go() {
 }
 
 bool LogMember::snapshot_is_due() const {
-  const std::size_t times = std::max<std::size_t>(core_.snapshot_bytes() / options_.small_state_bytes, 1);
+  const std::size_t times = std::max<std::size_t>(
+      {core_.snapshot_bytes() / options_.small_state_bytes, machine_.records() / options_.small_state_records, 1});
   // Entries stay in memory until the snapshot, so their bytes are allowed to grow half as fast as their number.
   return bytes_ / ((times + 1) / 2) >= options_.snapshot_bytes ||
          (applied_ - snapshot_begun_) / times >= options_.snapshot_entries;

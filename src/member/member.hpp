@@ -23,6 +23,7 @@ struct Options {
   unsigned reopen_ticks = 100;                         ///< between two tries to open a log that failed
   /// A snapshot costs as much as the state is large, so a state of n times this size waits for n times the entries.
   std::size_t small_state_bytes = std::size_t{32} << 20;
+  std::size_t small_state_records = 200'000;  ///< the same for its records, which cost their time however short they are
 };
 
 /// What the log drives. It may not call the member back before it returns.
@@ -34,6 +35,8 @@ class Machine {
   /// The job makes the bytes of the state as it is now, at least one; it runs later, perhaps on another thread.
   virtual std::move_only_function<std::string()> take_snapshot() = 0;
   virtual Result<void> restore(std::string_view snapshot) = 0;
+  /// About how many records a snapshot would have to look at now.
+  virtual std::size_t records() const { return 0; }
 };
 
 /// Whom a member is connected to. Nothing here may call the member back before it returns.

@@ -104,6 +104,7 @@ TEST(Member, ALargeStateIsSavedLessOften) {
   EXPECT_EQ(snapshots_with({.snapshot_entries = 10}), 12);
   EXPECT_EQ(snapshots_with({.snapshot_entries = 10, .small_state_bytes = 500}), 3);
   EXPECT_EQ(snapshots_with({.snapshot_entries = 40, .small_state_bytes = 500}, true), 0);
+  EXPECT_EQ(snapshots_with({.snapshot_entries = 10, .small_state_records = 50}), 6);
   EXPECT_EQ(snapshots_with({.snapshot_bytes = 1000}), 12);
   EXPECT_EQ(snapshots_with({.snapshot_bytes = 1000, .small_state_bytes = 500}), 6);
 }

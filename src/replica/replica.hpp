@@ -65,6 +65,7 @@ class Replica final : public replog::Machine {
   void apply(std::uint64_t index, std::string_view entry) override;
   replog::SnapshotJob take_snapshot() override;
   Result<void> restore(std::uint64_t index, std::string_view snapshot) override;
+  std::size_t records() const override { return state_.jobs.size(); }
 
  private:
   void changed();

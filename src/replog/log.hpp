@@ -30,6 +30,8 @@ class Machine {
   virtual SnapshotJob take_snapshot() = 0;
   /// Replaces the state by one that take_snapshot() once gave, after `index` entries.
   virtual Result<void> restore(std::uint64_t index, std::string_view snapshot) = 0;
+  /// About how many records a snapshot would have to look at now.
+  virtual std::size_t records() const { return 0; }
 };
 
 /// One of the members as the log has them. Who is a member is an entry of the log, too.

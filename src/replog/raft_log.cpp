@@ -93,6 +93,7 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   void apply(std::string_view sealed) override;
   SnapshotJob take_snapshot() override;
   Result<void> restore(std::string_view sealed) override;
+  std::size_t records() const override { return machine_.records(); }
 
   void send(raft::Message message) override {
     if (network_) network_->send(message);

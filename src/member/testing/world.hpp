@@ -129,6 +129,7 @@ class Node final : public Surroundings, public Machine {
   std::move_only_function<std::string()> take_snapshot() override {
     return [count = count_, sum = sum_] { return fmt::format("{:020} {:020}{:>2000}", count, sum, "."); };
   }
+  std::size_t records() const override { return 100; }
   Result<void> restore(std::string_view snapshot) override {
     const std::string text(snapshot);
     count_ = std::stoull(text.substr(0, 20));
