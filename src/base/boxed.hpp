@@ -7,6 +7,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/result.hpp"
+
 namespace flurm {
 
 template <class T>
@@ -31,14 +33,20 @@ class Boxed {
 
   bool has_value() const { return value_ != nullptr; }
   explicit operator bool() const { return has_value(); }
-  T& operator*() { return *value_; }
-  const T& operator*() const { return *value_; }
-  T* operator->() { return value_.get(); }
-  const T* operator->() const { return value_.get(); }
+  T& operator*() { return *held(); }
+  const T& operator*() const { return *held(); }
+  T* operator->() { return held(); }
+  const T* operator->() const { return held(); }
 
   friend bool operator==(const Boxed& a, const Boxed& b) { return a && b ? *a == *b : !a && !b; }
 
  private:
+  T* held() const {
+    T* const value = value_.get();
+    FLURM_CHECK(value != nullptr, "an optional part is read that is not there");
+    return value;
+  }
+
   std::unique_ptr<T> value_;
 };
 

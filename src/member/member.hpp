@@ -23,7 +23,8 @@ struct Options {
   unsigned reopen_ticks = 100;                         ///< between two tries to open a log that failed
   /// A snapshot costs as much as the state is large, so a state of n times this size waits for n times the entries.
   std::size_t small_state_bytes = std::size_t{32} << 20;
-  std::size_t small_state_records = 200'000;  ///< the same for its records, which cost their time however short they are
+  /// The same for its records, which cost their time however short they are.
+  std::size_t small_state_records = 200'000;
 };
 
 /// What the log drives. It may not call the member back before it returns.

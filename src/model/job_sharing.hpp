@@ -20,7 +20,8 @@ inline constexpr std::uint16_t kStoresAlikeJobs = 14;
 std::shared_ptr<const JobRequest> shared_with(JobRequest request, const Job* earlier);
 std::shared_ptr<const JobPayload> shared_with(JobPayload payload, const Job* earlier);
 
-/// As fields(), without the request, script, variables and progress that `earlier` has too. Only for packing and unpacking.
+/// As fields(), without the request, script, variables and progress that `earlier` has too. Only for packing and
+/// unpacking.
 void fields_after(codec::Archive& ar, Job& job, const Job& earlier);
 
 }  // namespace flurm::model
