@@ -128,7 +128,9 @@ Result<const Job*> find_job(const State& state, const Viewer& viewer, std::strin
   if (has_part && label[mark] == '_')
     job = state.array_task({*id}, *part);
   else if (has_part)
-    job = job && job->het && *part < job->het->components.size() ? state.job(job->het->components[*part]) : nullptr;
+    job = job && job->het && *part < job->het->components.size()
+              ? state.component(*job->het, job->het->components[*part])
+              : nullptr;
   if (job && viewer.jobs.shows(*job)) return job;
   return fail(Errc::invalid_job_id,
               "job {} is not known; jobs are forgotten MinJobAge after their end, and sacct has them then", label);

@@ -68,7 +68,7 @@ void add_het(exec::Environment& env, const state::ClusterState& state, const mod
   if (job.het->offset != 0) return;
   std::vector<std::string> nodes;
   for (JobId id : job.het->components) {
-    const model::Job* component = state.job(id);
+    const model::Job* component = state.component(*job.het, id);
     if (!component || !component->allocation) continue;
     for (const model::NodeShare& share : component->allocation->shares)
       if (const model::Node* node = state.node(share.node)) nodes.push_back(node->config.name);

@@ -214,6 +214,7 @@ struct Job {
   std::uint64_t db_index = 0;  // of this run's record in accounting, where slurmctld began that; else 0
   std::shared_ptr<const BurstBuffer> buffer;  // null: it asked for none
 
+  bool is_component_of(const HetPart& other) const { return het && het->leader() == other.leader(); }
   /// It has no burst buffer, or one that is ready for it to start.
   bool staged_in() const { return !buffer || buffer->step == BufferStep::staged_in; }
   /// Nothing is left of a burst buffer.

@@ -187,7 +187,7 @@ Answer job_info_single(Controller& c, const Call& call) {
   const bool is_task = named && named->array && named->array->array_job != id;
   if (named && !is_task && named->het && named->het->offset == 0) {
     for (JobId component : named->het->components)
-      if (const Job* job = state->job(component); job && viewer.sees(*job)) jobs.push_back(job);
+      if (const Job* job = state->component(*named->het, component); job && viewer.sees(*job)) jobs.push_back(job);
   } else if (named && (is_task || request->step_id.sluid)) {  // of an array that record alone
     if (viewer.sees(*named)) jobs.push_back(named);
   } else {

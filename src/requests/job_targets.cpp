@@ -27,7 +27,9 @@ Result<std::vector<state::Target>> job_targets(const state::ClusterState& state,
         (leader->het && (leader->het->offset != 0 || offset >= leader->het->components.size())))
       return fail(Errc::invalid_job_id, "job '{}'", text);
     if (!leader->het) return fail(Errc::not_het_job, "job '{}'", text);
-    return one(leader->het->components[offset], false);
+    const model::Job* component = state.component(*leader->het, leader->het->components[offset]);
+    if (!component) return fail(Errc::invalid_job_id, "job '{}'", text);
+    return one(component->id, false);
   }
   const model::Job* first = state.first_of_array(id);
   if (rest.empty() || rest == "_*") {

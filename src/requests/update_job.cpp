@@ -174,7 +174,8 @@ void add_components(const state::ClusterState& state, std::vector<state::Target>
     const model::Job* job = state.job(target.job);
     if (!job || !job->het || job->het->offset != 0) continue;
     for (JobId component : job->het->components)
-      if (component != job->id && state.job(component)) targets.push_back({.job = component, .tasks = {}});
+      if (component != job->id && state.component(*job->het, component))
+        targets.push_back({.job = component, .tasks = {}});
   }
 }
 

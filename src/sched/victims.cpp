@@ -15,7 +15,8 @@ std::vector<const model::Job*> with_components(const View& view, const model::Jo
   if (!job.het) return {&job};
   std::vector<const model::Job*> parts;
   for (const JobId each : job.het->components)
-    if (const model::Job* part = view.active.find(each.v)) parts.push_back(part);
+    if (const model::Job* part = view.active.find(each.v); part && part->is_component_of(*job.het))
+      parts.push_back(part);
   return parts;
 }
 

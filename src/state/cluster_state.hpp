@@ -185,6 +185,11 @@ struct ClusterState {
   TimeS jobs_changed, nodes_changed, partitions_changed, config_changed, reservations_changed;
 
   const model::Job* job(JobId id) const { return jobs.find(id.v); }
+  /// One of `het`'s components. Null once it is forgotten, also when a later job has got its number.
+  const model::Job* component(const model::HetPart& het, JobId id) const {
+    const model::Job* found = job(id);
+    return found && found->is_component_of(het) ? found : nullptr;
+  }
   /// A step by its slot, which for most is its number; none that waits has one.
   const model::Step* step(JobId job, std::uint32_t slot) const { return steps.find(step_key(job, slot)); }
   /// Visits the job's steps in the order of their slots: `visit(const shared_ptr<const Step>&)`.

@@ -323,8 +323,7 @@ std::vector<JobId> components_of(const ClusterState& state, JobId id) {
   if (!job || !job->het) return {id};
   std::vector<JobId> out;
   for (JobId each : job->het->components)
-    if (const Job* one = state.job(each); one && one->het && one->het->leader() == job->het->leader())
-      out.push_back(each);
+    if (state.component(*job->het, each)) out.push_back(each);
   return out;
 }
 

@@ -73,7 +73,8 @@ wire::HetJobAllocation component_allocations(const state::ClusterState& state, c
     return out;
   }
   for (JobId id : job.het->components)
-    if (const model::Job* component = state.job(id)) out.components.push_back(allocation_response(state, *component));
+    if (const model::Job* component = state.component(*job.het, id))
+      out.components.push_back(allocation_response(state, *component));
   return out;
 }
 

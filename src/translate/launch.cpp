@@ -60,7 +60,7 @@ std::vector<std::uint16_t> tasks_per_node(const Job& job) {
 /// What the script is told of all components. Source: slurm 22.05 src/slurmctld/job_scheduler.c _set_het_job_env().
 void add_components(std::vector<std::string>& environment, const state::ClusterState& state, const Job& leader) {
   for (JobId id : leader.het->components) {
-    const Job* job = state.job(id);
+    const Job* job = state.component(*leader.het, id);
     if (!job || !job->allocation) continue;
     const model::JobRequest& r = *job->request;
     const auto set = [&](std::string_view name, const std::string& value) {

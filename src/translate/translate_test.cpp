@@ -4,6 +4,7 @@
 #include "conf/slurm_conf.hpp"
 #include "gtest/gtest.h"
 #include "state/world.hpp"
+#include "translate/allocation.hpp"
 #include "translate/configure.hpp"
 #include "translate/info.hpp"
 #include "translate/job_defaults.hpp"
@@ -18,6 +19,20 @@ namespace flurm::ctld {
 namespace {
 
 using state::test::World;
+
+TEST(HetJob, a_later_job_with_the_number_of_a_forgotten_component_is_none) {
+  World w;
+  const JobId leader = w.run(state::SubmitHetJob{{w.job(), w.job()}}).job, later = w.submit();
+  const JobId second = w.at(leader).het->components.at(1);
+  w.start(later, 0, 1);
+  model::Job stranger = w.at(later), running = w.at(leader);
+  stranger.id = second;
+  running.allocation = stranger.allocation;
+  w.state.jobs.set(second.v, std::make_shared<const model::Job>(stranger));
+  EXPECT_EQ(component_allocations(w.state, running).components.size(), 1u);
+  for (const std::string& variable : batch_launch(w.state, running, {.name = "u"}, w.now, wire::v22_05).environment)
+    EXPECT_FALSE(variable.contains("_GROUP_1")) << variable;
+}
 
 TEST(Configure, nodes_are_numbered_by_name_and_keep_their_states) {
   std::vector<conf::Diagnostic> said;
