@@ -91,6 +91,40 @@ TEST(HetJob, of_a_running_one_a_component_may_go) {
   EXPECT_EQ(w.cancel({{.job = w.leader, .tasks = {}}}).code, Errc::success);
 }
 
+TEST(HetJob, is_forgotten_as_a_whole) {
+  for (const std::uint16_t format : {std::uint16_t{13}, kFormat}) {
+    Het w;
+    w.run(UseFormat{format});
+    const auto after = [&](std::int64_t seconds) {
+      w.now = w.now + seconds;
+      w.run(Tick{});
+      return w.both();
+    };
+    const std::string second = format == 13 ? "gone" : "CANCELLED";
+    w.start_both();
+    w.cancel({{.job = w.second, .tasks = {}}});
+    w.clean(w.second, 1);
+    EXPECT_EQ(after(300), "RUNNING " + second);
+    w.finish(w.leader);
+    EXPECT_EQ(after(299), "COMPLETED " + second);
+    EXPECT_EQ(after(1), "gone gone");
+    EXPECT_EQ(w.state.finished.size(), 0u);
+  }
+}
+
+TEST(HetJob, its_first_component_is_kept_while_another_cleans_up) {
+  Het w;
+  w.use_newest_format();
+  w.start_both();
+  w.finish(w.leader);
+  w.now = w.now + 1000;
+  w.run(Tick{});
+  EXPECT_EQ(w.both(), "COMPLETED COMPLETING");
+  w.clean(w.second, 1);
+  w.run(Tick{});
+  EXPECT_EQ(w.both(), "gone gone");
+}
+
 TEST(HetJob, is_requeued_as_a_whole) {
   Het w;
   w.start_both();

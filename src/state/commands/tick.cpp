@@ -1,4 +1,5 @@
 // state/commands/tick.cpp — what happens because time has passed.
+#include <algorithm>
 #include <vector>
 
 #include "state/accrual.hpp"
@@ -22,6 +23,9 @@ using model::Job;
 using model::JobBase;
 using model::JobReason;
 
+/// Format from which on the components of a heterogeneous job are forgotten together.
+constexpr std::uint16_t kForgetsComponentsTogether = 14;
+
 std::int64_t over_time_s(const ClusterState& state, const Job& job) {
   std::uint32_t minutes = state.settings.over_time_limit;
   if (const model::Partition* partition = state.partition(job.partition);
@@ -39,6 +43,18 @@ void forget(ClusterState& state, const Job& job) {
   state.jobs.erase(job.id.v);
   state.dependencies_stale = true;
   state.jobs_changed = state.now;
+}
+
+bool is_old(const ClusterState& state, const Job& job) {
+  return job.state.finished() && job.staged_out() && state.now - job.end_time >= state.settings.min_job_age_s;
+}
+
+/// All or none, so that no other job gets a number that a component still names.
+/// Source: slurm 26.05 src/slurmctld/job_mgr.c _purge_complete_het_job().
+void forget_components(ClusterState& state, JobId one) {
+  const std::vector<JobId> components = components_of(state, one);
+  if (!std::ranges::all_of(components, [&](JobId each) { return is_old(state, *state.job(each)); })) return;
+  for (const JobId each : components) forget(state, *state.jobs.get(each.v));
 }
 
 /// By the array's own number its tasks are asked for: the record that has it stays as long as any other.
@@ -66,12 +82,15 @@ void forget_old_jobs(ClusterState& state) {
     const auto job = state.jobs.get(finished.job.v);
     if (!job || !job->state.finished() || job->end_time != finished.end_time) continue;
     if (!job->staged_out()) continue;  // it joins the queue again when its burst buffer is gone
+    if (job->het && state.format >= kForgetsComponentsTogether) {
+      forget_components(state, job->id);
+      continue;
+    }
     const JobId array = job->array ? job->array->array_job : job->id;
     if (array == job->id && others(array)) continue;
     forget(state, *job);
     const auto own = state.jobs.get(array.v);
-    if (own && own->state.finished() && own->staged_out() && state.now - own->end_time >= age_s && !others(array))
-      forget(state, *own);
+    if (own && is_old(state, *own) && !others(array)) forget(state, *own);
   }
 }
 
