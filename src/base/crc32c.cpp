@@ -31,6 +31,12 @@ constexpr std::array<Table, 8> make_tables() {
 
 constexpr auto kTables = make_tables();
 
+std::uint64_t word_at(const char* at) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, at, 8);
+  return word;
+}
+
 #ifdef __x86_64__
 constexpr std::size_t kLaneBytes = 1024;
 
@@ -49,12 +55,6 @@ constexpr std::array<Table, 4> make_lane_tables() {
 std::uint64_t past_a_lane(std::uint64_t state) {
   static constexpr auto kLane = make_lane_tables();
   return kLane[0][state & 0xff] ^ kLane[1][state >> 8 & 0xff] ^ kLane[2][state >> 16 & 0xff] ^ kLane[3][state >> 24];
-}
-
-std::uint64_t word_at(const char* at) {
-  std::uint64_t word = 0;
-  std::memcpy(&word, at, 8);
-  return word;
 }
 
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(std::string_view bytes, std::uint32_t crc) {
@@ -85,9 +85,7 @@ std::uint32_t crc32c_portable(std::string_view bytes, std::uint32_t crc) {
   const char* at = bytes.data();
   std::size_t left = bytes.size();
   for (; left >= 8; left -= 8, at += 8) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, at, 8);
-    word ^= crc;
+    const std::uint64_t word = word_at(at) ^ crc;
     crc = 0;
     for (std::size_t t = 0; t < 8; ++t) crc ^= kTables[7 - t][(word >> (8 * t)) & 0xff];
   }

@@ -30,7 +30,7 @@ constexpr Unread kUnread[] = {
      "bf_continue bf_max_job_start bf_max_time bf_yield_interval bf_yield_rpc_cnt bf_yield_sleep build_queue_timeout "
      "defer defer_batch max_rpc_cnt max_sched_time sched_max_job_start",
      "the planner works on a copy of the state and holds up no request"},
-    {kOfScheduler, "default_queue_depth partition_job_depth", "each pass looks at up to 100000 jobs"},
+    {kOfScheduler, "default_queue_depth partition_job_depth", "each pass looks at the whole queue"},
     {kOfScheduler, "bf_node_space_size bf_resolution bf_running_job_reserve bf_window bf_window_linear",
      "backfill keeps the exact use of each node over time, and no table of time slots"},
     {kOfScheduler, "enable_hetjob_steps", "steps may always span the components of a job"},

@@ -353,7 +353,7 @@ std::uint64_t cpus_at_most(const Choice& choice, const Bitmap& some, const std::
 }
 
 bool choose_among(const Choice& choice, const Bitmap& some, Bitmap& nodes, std::vector<Offer>& offers) {
-  if (some.count() < choice.min_nodes || (choice.required && !choice.required->subset_of(some))) return false;
+  if (!some.has_at_least(choice.min_nodes) || (choice.required && !choice.required->subset_of(some))) return false;
   if (cpus_at_most(choice, some, offers) < choice.min_cpus) return false;
   Bitmap chosen = some;
   std::vector<std::uint32_t> offered;

@@ -51,13 +51,14 @@ Plan Pass::run(LastBackfill& last) {
   };
   std::vector<const QueueEntry*> order;
   if (preemption_) order = preemption_->order(queue_);
-  const auto tested = std::span(queue_.entries()).first(std::min<std::size_t>(queue_.entries().size(), limits_.jobs_tested_max));
-  for (std::size_t from = 0; from < tested.size(); from += Queue::kStretch) {
-    const std::size_t count = std::min(Queue::kStretch, tested.size() - from);
+  // To its end: behind any number of jobs that have to wait there may be one that has not.
+  const std::span entries(queue_.entries());
+  for (std::size_t from = 0; from < entries.size() && plan_.starts.size() < limits_.starts_max; from += Queue::kStretch) {
+    const std::size_t count = std::min(Queue::kStretch, entries.size() - from);
     if (order.empty() && are_blocked(queue_.only_behind(from / Queue::kStretch)))
-      held_back_.add(tested.subspan(from, count));
+      held_back_.add(entries.subspan(from, count));
     else
-      for (std::size_t i = from; i < from + count; ++i) test(order.empty() ? tested[i] : *order[i]);
+      for (std::size_t i = from; i < from + count; ++i) test(order.empty() ? entries[i] : *order[i]);
   }
   if (inventory_.settings().backfill && limits_.backfill_jobs_max != 0 && limits_.backfills_now && held_back_.size() != 0)
     backfill(last);
@@ -480,10 +481,10 @@ void Pass::tell() {
     const QueuedJob& queued = queue_.jobs()[i];
     const Answer& answer = answers_[i];
     if (answer.started) continue;
-    const bool plain = answer.text == 0 && answer.planned == 0 && !queued.told_text;
-    const bool same_start = !queued.told_start || !limits_.report_starts;
-    if (plain && same_start && answer.reason == queued.told_reason) continue;
-    if (plain && !queued.told_start) {  // the reason is all the news
+    const bool without_text = answer.text == 0 && !queued.told_text;
+    const bool without_place = answer.planned == 0 && !queued.told_place;
+    if (without_text && (without_place || !limits_.report_starts) && answer.reason == queued.told_reason) continue;
+    if (without_text && without_place) {  // the reason is all the news
       Waiting& news = plan_.waiting.emplace_back();
       news.job = queued.id;
       news.reason = answer.reason;

@@ -23,8 +23,11 @@ void Pass::backfill(LastBackfill& last) {
                  inventory_.known_until());
   stopped_.assign(stopped_.size(), false);  // who is behind such a job is not here
   bool reads_further = false;               // the other components of a heterogeneous job may stand anywhere
+  const auto has_time = [&] {
+    return searches_ != limits_.backfill_jobs_max && found_.entries.size() != limits_.backfill_depth_max;
+  };
   for (const QueueEntry& entry : held_back_.entries()) {
-    if (searches_ == limits_.backfill_jobs_max) break;
+    if (!has_time()) break;
     found_.entries.push_back({queue_.jobs()[entry.job].job, entry.partition, entry.reservation});
     if (stopped_[entry.partition] && entry.reservation == kNoReservation) continue;
     if (answers_[entry.job].started || answers_[entry.job].makes_way || !entry.shape) continue;
@@ -36,7 +39,7 @@ void Pass::backfill(LastBackfill& last) {
       plan_tasks(entry, slots);
     }
   }
-  found_.had_time_left = searches_ != limits_.backfill_jobs_max;
+  found_.had_time_left = has_time();
   found_.count = plan_.backfill;
   last = has_given() || reads_further ? LastBackfill{} : std::move(found_);
 }

@@ -280,7 +280,7 @@ bool Placer::attempt_by_weight(const Attempt& a, Holding& holding) {
   for (const auto& [weight, group] : by_weight) {
     for (std::size_t i : group) nodes.set(i);
     const bool last = weight == by_weight.rbegin()->first;
-    if (!last && (nodes.count() < wanted || (a.required && !a.required->subset_of(nodes)))) continue;
+    if (!last && (!nodes.has_at_least(wanted) || (a.required && !a.required->subset_of(nodes)))) continue;
     if (attempt_on({a.demand, nodes, a.required, a.usage, a.partition, a.user, a.nodes_only, a.passing}, holding))
       return true;
   }

@@ -34,7 +34,8 @@ struct View {
 
 /// Budgets, so that a pass ends; counts, so that a pass can be repeated. Source: SchedulerParameters.
 struct Limits {
-  std::uint32_t jobs_tested_max = 100000;  // shapes are tested once, so most of these are cheap
+  std::uint32_t starts_max = 100'000;          // about so many end a pass; the next one goes on
+  std::uint32_t backfill_depth_max = 100'000;  // of the jobs held back: shapes are tested once, so most are cheap
   std::uint32_t backfill_jobs_max = 500;   // bf_max_job_test: jobs given a reservation in time; 0: no backfill
   bool backfills_now = true;  // false: a later pass does it; what has to pass backfill waits for that
   std::uint32_t forecast_places_max = 2000;  // jobs that a forecast plans; the others before its job are estimated

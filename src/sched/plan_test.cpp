@@ -63,6 +63,53 @@ TEST_F(PlanTest, many_jobs_are_told_some_at_a_time) {
   for (const JobId id : closed) EXPECT_EQ(reason(id), JobReason::part_down);
 }
 
+constexpr int kDeepQueue = 100'001;
+
+TEST_F(PlanTest, a_deep_queue_keeps_nobody_from_other_nodes) {
+  w.nodes("m1", 2, 4, 1);
+  w.partition("other", "m1");
+  w.submit(job().nodes(4).exclusive());
+  w.step();
+  JobId deep;
+  for (int i = 0; i < kDeepQueue; ++i) deep = w.submit(job());
+  const JobId last = w.submit(job().in("other"));
+  const Plan plan = w.step();
+  ASSERT_EQ(plan.starts.size(), 1u);
+  EXPECT_EQ(plan.starts[0].job, last);
+  EXPECT_EQ(reason(deep), JobReason::priority);
+}
+
+TEST_F(PlanTest, a_deep_queue_of_jobs_that_cannot_start_keeps_nobody_from_its_nodes) {
+  w.submit(job().licenses("licb:4"));
+  w.step();
+  for (int i = 0; i < kDeepQueue; ++i) w.submit(job().licenses("licb:1"));
+  const JobId last = w.submit(job());
+  const Plan plan = w.plan();
+  ASSERT_EQ(plan.starts.size(), 1u);
+  EXPECT_EQ(plan.starts[0].job, last);
+}
+
+TEST_F(PlanTest, a_pass_that_has_started_enough_leaves_the_rest_to_the_next) {
+  w.nodes("m[1-40]", 2, 4, 1);
+  w.partition("wide", "m[1-40]");
+  for (int i = 0; i < 300; ++i) w.submit(job().in("wide"));
+  w.limits.starts_max = 1;
+  const std::size_t first = w.step().starts.size();
+  EXPECT_LT(first, 300u);
+  EXPECT_EQ(first + w.step().starts.size(), 300u);
+}
+
+TEST_F(PlanTest, backfill_looks_at_the_first_jobs_that_are_held_back) {
+  w.submit(job().nodes(3).exclusive().minutes(60));
+  w.step();
+  for (int i = 0; i < 3; ++i) w.submit(job().nodes(4).exclusive().minutes(60));
+  w.submit(job().minutes(5));
+  w.limits.backfill_depth_max = 3;
+  EXPECT_EQ(w.plan().starts.size(), 0u);
+  w.limits.backfill_depth_max = 4;
+  EXPECT_EQ(w.plan().starts.size(), 1u);
+}
+
 TEST_F(PlanTest, a_closed_partition_is_news_only_when_the_job_may_begin) {
   w.partition("closed", "n[1-4]").state_up = model::partition_state::down;
   JobSpec later = job().in("closed");
@@ -294,8 +341,8 @@ TEST_F(PlanTest, ForecastEstimatesWhatItDoesNotPlan) {
   EXPECT_EQ(minutes_with(40), 30 + 600) << "all that count planned";
   EXPECT_EQ(minutes_with(8), 30 + 600);
   EXPECT_EQ(minutes_with(9), 30 + 180 + 31 * 15) << "the ninth has an hour to itself";
-  w.limits.jobs_tested_max = 20;
-  EXPECT_EQ(minutes_with(8), 30 + 600) << "beyond the jobs that a pass looks at";
+  w.limits.backfill_depth_max = 20;
+  EXPECT_EQ(minutes_with(8), 30 + 600) << "beyond the jobs that backfill looks at";
   model::Job limited = *w.view.pending.find(last.v);
   limited.reason = JobReason::licenses;
   w.view.pending.set(last.v, std::make_shared<const model::Job>(limited));

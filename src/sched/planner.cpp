@@ -26,13 +26,13 @@ struct BackfillInput {
   std::uint64_t inventory = 0;
   TimeS now;
   PersistentMap<acct::Usage> assoc_usage, qos_usage;
-  std::uint32_t jobs_max = 0;
+  std::uint32_t jobs_max = 0, depth_max = 0;
   bool stops_at_limits = false;
 
   bool operator==(const BackfillInput& other) const {
     return inventory == other.inventory && now == other.now && jobs_max == other.jobs_max &&
-           stops_at_limits == other.stops_at_limits && is_same(assoc_usage, other.assoc_usage) &&
-           is_same(qos_usage, other.qos_usage);
+           depth_max == other.depth_max && stops_at_limits == other.stops_at_limits &&
+           is_same(assoc_usage, other.assoc_usage) && is_same(qos_usage, other.qos_usage);
   }
 };
 
@@ -114,6 +114,7 @@ Plan Planner::plan(const View& view, const Limits& limits, TimeS now) {
                             .assoc_usage = view.assoc_usage,
                             .qos_usage = view.qos_usage,
                             .jobs_max = limits.backfill_jobs_max,
+                            .depth_max = limits.backfill_depth_max,
                             .stops_at_limits = limits.stops_at_limits};
   if (std::exchange(kept_->backfill_input, input) != input) kept_->last_backfill = {};
   return kept_->pass(view, limits, now).run(kept_->last_backfill);
@@ -155,7 +156,7 @@ Result<Forecast> Planner::forecast(const View& view, const Limits& limits, const
   with.settings.backfill = true;
   with.pending.set(job.id.v, std::make_shared<const model::Job>(job));
   Limits patient = limits;
-  patient.backfill_jobs_max = std::max(limits.backfill_jobs_max, limits.jobs_tested_max);
+  patient.backfill_jobs_max = std::max(limits.backfill_jobs_max, limits.backfill_depth_max);
   kept_->update(with, now);
   const Cluster& cluster = kept_->inventory.cluster();
   const auto shorter = short_queue(kept_->queue, with.pending, cluster, job.id, limits.forecast_places_max, now);

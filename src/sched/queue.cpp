@@ -166,8 +166,8 @@ std::uint32_t Queue::add(std::shared_ptr<const model::Job> shared, const Cluster
   queued.begin = job.request->begin_time;
   queued.claim_kind = books ? claim_kind_of(job) : 0;
   queued.told_reason = job.reason;
-  queued.told_text = !job.state_desc.empty() || !job.sched_nodes.empty();
-  queued.told_start = job.start_time;
+  queued.told_text = !job.state_desc.empty();
+  queued.told_place = job.start_time || !job.sched_nodes.empty();
   if (job.het) ++components_;
   const auto where = reservations_of(job, reservations, where_);
   if (where.empty()) {
@@ -175,7 +175,7 @@ std::uint32_t Queue::add(std::shared_ptr<const model::Job> shared, const Cluster
     add_limited(place);
     return place;
   }
-  const bool behind_already = job.reason == JobReason::priority && !queued.told_text && !queued.told_start && !queued.throttled;
+  const bool behind_already = job.reason == JobReason::priority && !queued.told_text && !queued.told_place && !queued.throttled;
   JobReason limited = JobReason::none;
   const std::size_t had = entries.size();
   for_each_name(job.partition, [&](std::string_view name) {

@@ -64,8 +64,8 @@ struct QueuedJob {
 
   // what the job says already
   model::JobReason told_reason = model::JobReason::none;
-  bool told_text = false;  // a description or nodes
-  TimeS told_start;
+  bool told_text = false;   // a description
+  bool told_place = false;  // an expected start or nodes
 };
 
 /// A queued job in one of its partitions, and in one of its reservations or none.
