@@ -4,17 +4,22 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstring>
+#include <optional>
 
 #include "base/log.hpp"
+#include "io/clock.hpp"
 #include "io/event.hpp"
 #include "io/stream_impl.hpp"
 #include "io/successor.hpp"
+#include "io/timer.hpp"
 
 namespace flurm::io {
 namespace {
 
 constexpr int kBacklog = 4096;
+constexpr std::uint64_t kRestMs = 100, kLogEveryMs = 60'000;  // while connections cannot be taken
 
 /// A numeric address; false when `host` is a name.
 bool parse_address(const std::string& host, std::uint16_t port, sockaddr_storage& out) {
@@ -35,8 +40,13 @@ struct Listener::Impl {
     uv_tcp_t tcp;
     uv_pipe_t pipe;
   } handle;
+  // Libuv only binds the socket. Its own accepting, up to release 1.44, tries again for ever while no descriptor is
+  // free, and so never comes to close one.
+  int fd = -1;
+  uv_poll_t* watch = nullptr;  // freed by the loop once libuv has let go of it
+  std::optional<Timer> again;  // runs after a failure
+  std::uint64_t silent_until_ms = 0;
   bool paused = false;
-  bool waiting = false;  // libuv holds a connection that was not taken
   bool closed = false;
   int noted = -1;  // the socket, as io/successor.hpp knows it
 
@@ -51,51 +61,76 @@ struct Listener::Impl {
   }
 
   int listen() {
-    return uv_listen(&handle.stream, kBacklog, [](uv_stream_t* server, int status) {
-      auto* self = static_cast<Impl*>(server->data);
-      if (status != 0) {
-        log(Level::error, "io.accept", {{"error", uv_strerror(status)}});
-        return;
-      }
-      self->waiting = true;
-      if (!self->paused) self->take();
-    });
+    if (!is_unix) {  // libuv keeps it for later that the port is taken
+      sockaddr_storage address{};
+      int size = sizeof address;
+      if (const int status = uv_tcp_getsockname(&handle.tcp, reinterpret_cast<sockaddr*>(&address), &size)) return status;
+    }
+    check_uv(uv_fileno(&handle.any, &fd), "uv_fileno");
+    if (::listen(fd, kBacklog) != 0) return -errno;
+    watch = new uv_poll_t;
+    check_uv(uv_poll_init(loop.raw(), watch, fd), "uv_poll_init");
+    watch->data = this;
+    start_watching();
+    return 0;
   }
 
-  void take() {
-    waiting = false;
+  void start_watching() {
+    if (paused || uv_is_active(reinterpret_cast<uv_handle_t*>(watch)) != 0) return;
+    const auto take_all = [](uv_poll_t* poll, int, int) {
+      auto* self = static_cast<Impl*>(poll->data);
+      int error = 0;
+      while (error == 0 && !self->paused && !self->closed) error = self->take();
+      if (error != 0 && error != EAGAIN) self->rest(error);
+    };
+    check_uv(uv_poll_start(watch, UV_READABLE, take_all), "uv_poll_start");
+  }
+
+  /// 0, or the errno that says why there is none to take.
+  int take() {
+    const int one = accept4(fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (one < 0) return errno == ECONNABORTED || errno == EINTR ? 0 : errno;
     auto stream = Stream::Impl::make(loop, is_unix);
-    if (int status = uv_accept(&handle.stream, &stream->handle.stream); status != 0) {
-      log(Level::error, "io.accept", {{"error", uv_strerror(status)}});
-      stream->close();
-      return;
-    }
+    check_uv(is_unix ? uv_pipe_open(&stream->handle.pipe, one) : uv_tcp_open(&stream->handle.tcp, one), "uv_open");
     stream->connected();
     on_connection(Stream(stream));
+    return 0;
   }
 
-  /// The kernel has accepted these and would reset them when the socket closes.
-  void take_waiting() {
-    uv_os_fd_t fd = -1;
-    if (is_unix || keeps_listening() || uv_fileno(&handle.any, &fd) != 0) return;
-    if (waiting) take();
-    for (int one; (one = accept4(fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0;)
-      if (Result<Stream> stream = adopt_socket(loop, one)) on_connection(std::move(*stream));
+  /// Connections wait in the kernel's backlog meanwhile.
+  void rest(int error) {
+    if (const std::uint64_t now_ms = monotonic_ms(); now_ms >= silent_until_ms) {
+      log(Level::error, "io.accept", {{"error", std::strerror(error)}});
+      silent_until_ms = now_ms + kLogEveryMs;
+    }
+    uv_poll_stop(watch);
+    if (!again) again.emplace(loop, [this] { start_watching(); });
+    again->start(kRestMs);
   }
 
   void close() {
-    take_waiting();
+    // The kernel has accepted these and would reset them when the socket closes.
+    if (watch != nullptr && !is_unix && !keeps_listening())
+      for (int error = 0; error == 0;) error = take();
     closed = true;
+    again.reset();
     if (noted >= 0) forget_listening(noted);
+    if (watch != nullptr)
+      uv_close(reinterpret_cast<uv_handle_t*>(watch), [](uv_handle_t* h) { delete reinterpret_cast<uv_poll_t*>(h); });
     uv_close(&handle.any, [](uv_handle_t* h) { delete static_cast<Impl*>(h->data); });
   }
 };
 
 Listener::~Listener() { impl_->close(); }
-void Listener::pause() { impl_->paused = true; }
+
+void Listener::pause() {
+  impl_->paused = true;
+  uv_poll_stop(impl_->watch);
+}
+
 void Listener::resume() {
   impl_->paused = false;
-  if (impl_->waiting) impl_->take();
+  impl_->start_watching();
 }
 
 std::uint16_t Listener::port() const {
@@ -128,7 +163,7 @@ Result<std::unique_ptr<Listener>> Listener::tcp(Loop& loop, const std::string& h
   if (status == 0) status = listener->impl_->listen();
   if (status != 0)
     return fail(Errc::io, "cannot listen on {}:{}: {}", host.empty() ? "*" : host, port, uv_strerror(status));
-  if (uv_os_fd_t fd = -1; uv_fileno(&listener->impl_->handle.any, &fd) == 0) note_listening(listener->impl_->noted = fd);
+  note_listening(listener->impl_->noted = listener->impl_->fd);
   return listener;
 }
 

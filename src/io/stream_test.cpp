@@ -1,4 +1,6 @@
 // io/stream_test.cpp — sockets: exact reads, deadlines, closing under a waiter, back-pressure.
+#include <netinet/in.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -232,6 +234,29 @@ TEST(Listener, pause_is_back_pressure) {
   listener->resume();
   run(loop, [](Loop& l) { return sleep(l, 20); });
   EXPECT_EQ(accepted, 3);
+}
+
+TEST(Listener, without_a_free_descriptor_the_loop_goes_on_and_the_connection_waits) {
+  Loop loop;
+  int accepted = 0;
+  const auto listener = Listener::tcp(loop, "127.0.0.1", 0, [&](Stream) { ++accepted; }).value();
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(listener->port());
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  const int client = socket(AF_INET, SOCK_STREAM, 0);
+  ASSERT_EQ(connect(client, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+
+  rlimit usual{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit none{0, usual.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+  run(loop, [](Loop& l) { return sleep(l, 20); });
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &usual), 0);
+  EXPECT_EQ(accepted, 0);
+  for (int i = 0; i < 500 && accepted == 0; ++i) run(loop, [](Loop& l) { return sleep(l, 10); });
+  EXPECT_EQ(accepted, 1);
+  close(client);
 }
 
 TEST(Listener, refuses_a_taken_port) {

@@ -1,6 +1,8 @@
 // rpc/courier.cpp — see courier.hpp.
 #include "rpc/courier.hpp"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 
 #include "base/log.hpp"
@@ -17,8 +19,16 @@ constexpr std::uint64_t kRefusedMs = 600'000, kClosedMs = 10'000;
 
 }  // namespace
 
-Courier::Courier(Client& client, std::size_t connections_max)
-    : client_(client), connections_max_(connections_max), sweeper_(client.loop(), [this] { sweep(); }) {}
+std::size_t Courier::affordable() {
+  rlimit limit{};
+  return getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur / 4 : 0;
+}
+
+Courier::Courier(Client& client, std::size_t connections_max, std::size_t kept_max)
+    : client_(client),
+      connections_max_(connections_max),
+      kept_max_(kept_max),
+      sweeper_(client.loop(), [this] { sweep(); }) {}
 Courier::~Courier() = default;
 
 io::Task<Result<Response>> Courier::call(Address to, wire::MsgType type, std::string body, std::uint16_t version,
@@ -49,15 +59,16 @@ io::Task<Result<Response>> Courier::call(Address to, wire::MsgType type, std::st
 io::Task<Result<std::shared_ptr<Courier::Connection>>> Courier::connection_for(std::shared_ptr<Peer> peer, Address to,
                                                                                std::uint16_t version,
                                                                                CallOptions options) {
-  std::erase_if(peer->connections, [](const auto& each) { return !each->client->is_open(); });
+  kept_ -= std::erase_if(peer->connections, [](const auto& each) { return !each->client->is_open(); });
   std::shared_ptr<Connection> best;
   for (const auto& each : peer->connections)
     if (!best || each->calls < best->calls) best = each;
   if (best && best->calls == 0) co_return best;
   // Those who come while the first ones are being opened do not wait for them.
-  if (peer->connections.size() + peer->opening >= connections_max_) co_return best;
+  if (peer->connections.size() + peer->opening >= connections_max_ || kept_ >= kept_max_) co_return best;
 
   ++peer->opening;
+  ++kept_;
   wire::PersistInit greeting;
   greeting.version = version;
   greeting.persist_type = wire::persist_ha_ctl;
@@ -65,6 +76,7 @@ io::Task<Result<std::shared_ptr<Courier::Connection>>> Courier::connection_for(s
       PersistentClient::open(client_.loop(), client_.authenticator(), to, std::move(greeting), std::move(options));
   auto opened = co_await opening;
   --peer->opening;
+  --kept_;
   if (!opened) {
     const Errc code = opened.error().code;
     if (code == Errc::communications_connection || code == Errc::auth_cred_invalid) co_return fail(opened.error());
@@ -84,6 +96,7 @@ io::Task<Result<std::shared_ptr<Courier::Connection>>> Courier::connection_for(s
   connection->client = std::move(*opened);
   connection->used_ms = io::monotonic_ms();
   peer->connections.push_back(connection);
+  ++kept_;
   co_return connection;
 }
 
@@ -91,8 +104,8 @@ void Courier::sweep() {
   const std::uint64_t now = io::monotonic_ms();
   for (auto at = peers_.begin(); at != peers_.end();) {
     Peer& peer = *at->second;
-    std::erase_if(peer.connections,
-                  [&](const auto& each) { return each->calls == 0 && now - each->used_ms >= kIdleMs; });
+    kept_ -= std::erase_if(peer.connections,
+                           [&](const auto& each) { return each->calls == 0 && now - each->used_ms >= kIdleMs; });
     const bool refused = peer.plain_until_ms != 0 && now < peer.plain_until_ms + kRefusedMs;
     const bool known = peer.opening > 0 || !peer.connections.empty() || refused;
     at = known ? std::next(at) : peers_.erase(at);

@@ -20,8 +20,11 @@ class Courier {
   /// A connection carries one request at a time, so a second one is there for those behind a slow answer.
   static constexpr std::size_t kConnections = 2;
 
-  /// `connections_max`: to each peer.
-  explicit Courier(Client& client, std::size_t connections_max = kConnections);
+  /// A quarter of the files that this process may open.
+  static std::size_t affordable();
+
+  /// `connections_max`: to each peer. `kept_max`: to all of them; calls to further ones are made as Client::call makes them.
+  explicit Courier(Client& client, std::size_t connections_max = kConnections, std::size_t kept_max = affordable());
   ~Courier();
 
   /// As Client::call(), with its errors. The message may arrive twice, when a connection breaks before the answer: only
@@ -55,7 +58,8 @@ class Courier {
   void sweep();
 
   Client& client_;
-  std::size_t connections_max_;
+  std::size_t connections_max_, kept_max_;
+  std::size_t kept_ = 0;  ///< of all peers, with those that are being opened
   std::map<Key, std::shared_ptr<Peer>> peers_;
   io::Timer sweeper_;
 };

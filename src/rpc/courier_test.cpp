@@ -78,7 +78,7 @@ class CourierTest : public testing::Test {
   io::Loop loop;
   auth::Munge munge{daemon->socket()};
   Client client{loop, munge};
-  Courier courier{client};
+  Courier courier{client, Courier::kConnections, 3};
   std::unique_ptr<Server> server;
   Address to{"127.0.0.1", 0};
   int persistent = 0, plain = 0;
@@ -93,6 +93,27 @@ TEST_F(CourierTest, calls_share_few_connections) {
   EXPECT_EQ(persistent, 101);
   EXPECT_EQ(plain, 0);
   EXPECT_EQ(server->stats().accepted, 2u);
+  stop();
+}
+
+TEST_F(CourierTest, peers_beyond_the_bound_on_connections_are_called_without) {
+  std::vector<std::unique_ptr<Server>> peers;
+  for (int i = 0; i < 5; ++i) {
+    start();
+    to.port = server->port();
+    EXPECT_EQ(right_of(1), 1);
+    peers.push_back(std::move(server));
+  }
+  EXPECT_EQ(persistent, 3);
+  EXPECT_EQ(plain, 2);
+
+  to.port = peers[0]->port();
+  server = std::move(peers[0]);
+  stop();
+  start(to.port);
+  EXPECT_EQ(right_of(1) + right_of(1), 2);
+  EXPECT_GT(persistent, 3) << "one that broke makes room";
+  peers.clear();
   stop();
 }
 

@@ -144,8 +144,7 @@ void Server::State::leave(std::list<Connection>::iterator at) {
   connections.erase(at);
   if (!listeners.empty() && connections.size() < options.connections_max) {
     crowded.stop();
-    for (const auto& listener : listeners)  // each may take a connection as it resumes
-      if (connections.size() < options.connections_max) listener->resume();
+    for (const auto& listener : listeners) listener->resume();
   }
   if (!connections.empty()) return;
   for (const io::Event& waiting : std::exchange(empty, {})) waiting.set({});
