@@ -40,6 +40,11 @@ wire::MsgType end_type(Effect::End end) {
 
 bool has_node(const model::Job& job, model::NodeId node) { return job.allocation && job.allocation->share_on(node); }
 
+std::uint32_t user_of(const state::ClusterState& state, const Effect& effect) {
+  const model::Job* job = state.job(effect.job);
+  return job ? job->request->user_id : 0;
+}
+
 /// `attempt`: how many there were before this one.
 void log_retry(std::string_view event, JobId job, const std::string& node, unsigned attempt, const Error& error) {
   log(Level::warn, event, {{"job_id", job.v}, {"node", node}, {"attempt", attempt + 1}, {"error", error.text}});
@@ -187,9 +192,20 @@ io::Task<> Effects::until_over(std::function<io::Task<Tried>(unsigned attempt)> 
   }
 }
 
+io::Task<Effects::Tried> Effects::in_turn(const Effect& effect, io::Task<Tried> trying) {
+  const std::uint64_t epoch = leadership_epoch_;
+  const std::uint32_t user = user_of(*context_.replica.snapshot(), effect);
+  auto turn = launch_gate_.enter(user);
+  co_await turn;
+  Tried tried{.over = true};
+  if (epoch == leadership_epoch_) tried = co_await trying;
+  launch_gate_.leave(user);
+  co_return tried;
+}
+
 io::Task<> Effects::launch(Effect effect) {
   unsigned refusals = 0;
-  auto launching = until_over([&](unsigned attempt) { return launch_once(effect, attempt, refusals); });
+  auto launching = until_over([&](unsigned attempt) { return in_turn(effect, launch_once(effect, attempt, refusals)); });
   co_await launching;
 }
 
@@ -265,7 +281,8 @@ io::Task<> Effects::launch_prolog(Effect effect) {
 
 io::Task<> Effects::prolog_on_node(Effect effect, model::NodeId node, io::Event told) {
   unsigned refusals = 0;
-  auto launching = until_over([&](unsigned attempt) { return prolog_once(effect, node, attempt, refusals); });
+  auto launching =
+      until_over([&](unsigned attempt) { return in_turn(effect, prolog_once(effect, node, attempt, refusals)); });
   co_await launching;
   told.set({});
 }

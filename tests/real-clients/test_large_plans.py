@@ -1,32 +1,55 @@
 """One pass that starts more jobs than go into one entry of the log."""
 
+import contextlib
 import re
+import signal
 import socket
 import subprocess
 import unittest
 
-from cluster import Cluster, main, wait_for
+import bystander
+from cluster import Cluster, is_root, main, wait_for
 
 TASKS = 2500
 
 
+@contextlib.contextmanager
+def wide_cluster():
+    """The cluster, and the process of its node e1, which has room for TASKS jobs and one more."""
+    with socket.socket() as held:  # not listening: nobody else is given the port, and the node can take it
+        held.bind(("127.0.0.1", 0))
+        held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        extra = (f"MaxArraySize={TASKS + 1}\nPartitionName=wide Nodes=e1\n"
+                 f"NodeName=e1 NodeHostname=localhost NodeAddr=127.0.0.9 Port={held.getsockname()[1]} "
+                 f"CPUs={TASKS + 1} Sockets=1 CoresPerSocket={TASKS + 1} ThreadsPerCore=1 RealMemory=1000000\n")
+        with Cluster(1, extra) as c, subprocess.Popen([c.bin + "/flurmnd", "-D", "-f", c.conf, "--emulate", "e1"],
+                                                      stderr=subprocess.DEVNULL) as node:
+            try:
+                wait_for(lambda: c.node("e1")["State"] == "IDLE", 30, "the node")
+                yield c, node
+            finally:
+                node.kill()
+
+
 class LargePlans(unittest.TestCase):
+    @unittest.skipUnless(is_root(), "needs a second user")
+    def test_another_users_job_is_launched_before_most_of_an_array(self):
+        with wide_cluster() as (c, node):
+            node.send_signal(signal.SIGSTOP)  # so the launches pile up
+            c.submit("-p", "wide", f"--array=1-{TASKS}", "-o", "/dev/null")
+            wait_for(lambda: len(c.squeue("%K", "-t", "R")) == TASKS, 120, "all tasks to start")
+            other = c.submit("-p", "wide", "-o", "/dev/null", user=bystander.USER)
+            c.wait_state(other, "RUNNING")
+            node.send_signal(signal.SIGCONT)
+            wait_for(lambda: not c.squeue("%A"), 120, "all jobs to end")
+            ended = re.findall(r"job.batch_complete job_id=(\d+)", c.log("flurmctld"))
+            self.assertLess(ended.index(str(other)), TASKS // 2)
+
     def test_every_task_of_an_array_starts_once(self):
-        with socket.socket() as held:  # not listening: nobody else is given the port, and the node can take it
-            held.bind(("127.0.0.1", 0))
-            held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            extra = (f"MaxArraySize={TASKS + 1}\nPartitionName=wide Nodes=e1\n"
-                     f"NodeName=e1 NodeHostname=localhost NodeAddr=127.0.0.9 Port={held.getsockname()[1]} "
-                     f"CPUs={TASKS} Sockets=1 CoresPerSocket={TASKS} ThreadsPerCore=1 RealMemory=1000000\n")
-            with Cluster(1, extra) as c, subprocess.Popen([c.bin + "/flurmnd", "-D", "-f", c.conf, "--emulate", "e1"],
-                                                          stderr=subprocess.DEVNULL) as node:
-                try:
-                    self.start_array(c)
-                finally:
-                    node.kill()
+        with wide_cluster() as (c, _):
+            self.start_array(c)
 
     def start_array(self, c):
-        wait_for(lambda: c.node("e1")["State"] == "IDLE", 30, "the node")
         c.submit("-p", "wide", f"--array=1-{TASKS}", "-o", "/dev/null", "--wrap", "sleep 1d")
         wait_for(lambda: len(c.squeue("%K", "-t", "R")) == TASKS, 120, "all tasks to run")
         self.assertEqual(sorted(int(row[0]) for row in c.squeue("%K", "-r")), list(range(1, TASKS + 1)))
