@@ -192,20 +192,21 @@ io::Task<> Effects::until_over(std::function<io::Task<Tried>(unsigned attempt)> 
   }
 }
 
-io::Task<Effects::Tried> Effects::in_turn(const Effect& effect, io::Task<Tried> trying) {
+io::Task<Effects::Tried> Effects::in_turn(io::FairGate& gate, const Effect& effect, io::Task<Tried> trying) {
   const std::uint64_t epoch = leadership_epoch_;
   const std::uint32_t user = user_of(*context_.replica.snapshot(), effect);
-  auto turn = launch_gate_.enter(user);
+  auto turn = gate.enter(user);
   co_await turn;
   Tried tried{.over = true};
   if (epoch == leadership_epoch_) tried = co_await trying;
-  launch_gate_.leave(user);
+  gate.leave(user);
   co_return tried;
 }
 
 io::Task<> Effects::launch(Effect effect) {
   unsigned refusals = 0;
-  auto launching = until_over([&](unsigned attempt) { return in_turn(effect, launch_once(effect, attempt, refusals)); });
+  auto launching = until_over(
+      [&](unsigned attempt) { return in_turn(launch_gate_, effect, launch_once(effect, attempt, refusals)); });
   co_await launching;
 }
 
@@ -281,8 +282,8 @@ io::Task<> Effects::launch_prolog(Effect effect) {
 
 io::Task<> Effects::prolog_on_node(Effect effect, model::NodeId node, io::Event told) {
   unsigned refusals = 0;
-  auto launching =
-      until_over([&](unsigned attempt) { return in_turn(effect, prolog_once(effect, node, attempt, refusals)); });
+  auto launching = until_over(
+      [&](unsigned attempt) { return in_turn(launch_gate_, effect, prolog_once(effect, node, attempt, refusals)); });
   co_await launching;
   told.set({});
 }
@@ -337,7 +338,8 @@ io::Task<> Effects::end_job(Effect effect) {
 }
 
 io::Task<> Effects::end_on_node(Effect effect, model::NodeId node) {
-  auto ending = until_over([&](unsigned attempt) { return end_once(effect, node, attempt); });
+  auto ending =
+      until_over([&](unsigned attempt) { return in_turn(end_gate_, effect, end_once(effect, node, attempt)); });
   co_await ending;
 }
 
@@ -363,7 +365,7 @@ io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId i
 
 io::Task<> Effects::leave_node(Effect effect) {
   const std::uint64_t epoch = leadership_epoch_;
-  auto leaving = until_over([&](unsigned attempt) { return leave_once(effect, attempt); });
+  auto leaving = until_over([&](unsigned attempt) { return in_turn(end_gate_, effect, leave_once(effect, attempt)); });
   co_await leaving;
   if (epoch != leadership_epoch_ || !open_effect(*context_.replica.snapshot(), effect)) co_return;
   auto closing = done(effect);

@@ -50,8 +50,8 @@ class Effects {
   /// Repeats an order until it is over or this controller leads no more. `try_once` is told how many tries there were.
   io::Task<> until_over(std::function<io::Task<Tried>(unsigned attempt)> try_once);
 
-  /// Makes a try of a launch when it is the turn of the job's user.
-  io::Task<Tried> in_turn(const state::Effect& effect, io::Task<Tried> trying);
+  /// Makes a try when it is the turn of the job's user.
+  io::Task<Tried> in_turn(io::FairGate& gate, const state::Effect& effect, io::Task<Tried> trying);
 
   static const state::Effect* open_effect(const state::ClusterState& state, const state::Effect& effect);
   /// The job, if the effect is still about its present run.
@@ -100,8 +100,10 @@ class Effects {
   Scheduler& scheduler_;
   /// A slow MailProg holds one worker, never all.
   io::FairGate mail_gate_{context_.loop, {.each_user = 1, .all = 1}};
-  /// Launches wait here before they are made, and not at the way to the nodes, where all other orders would stand behind them.
-  io::FairGate launch_gate_{context_.loop, {.each_user = 256, .all = 1024}};
+  /// Orders wait here before they are made, and not on the one way to the nodes, where all others would stand behind
+  /// them. Ends and signals have a gate of their own, so that they pass their user's launches.
+  static constexpr io::FairGate::Widths kOrdersAtOnce{.each_user = 256, .all = 1024};
+  io::FairGate launch_gate_{context_.loop, kOrdersAtOnce}, end_gate_{context_.loop, kOrdersAtOnce};
   /// Clients' credentials wait for the same workers as the launches of thousands of jobs that start at once.
   io::FairGate worker_gate_{context_.loop, {.each_user = 64, .all = 128}};
   std::uint64_t next_ = 1;              // the first effect not begun

@@ -38,12 +38,24 @@ class LargePlans(unittest.TestCase):
             node.send_signal(signal.SIGSTOP)  # so the launches pile up
             c.submit("-p", "wide", f"--array=1-{TASKS}", "-o", "/dev/null")
             wait_for(lambda: len(c.squeue("%K", "-t", "R")) == TASKS, 120, "all tasks to start")
-            other = c.submit("-p", "wide", "-o", "/dev/null", user=bystander.USER)
-            c.wait_state(other, "RUNNING")
-            node.send_signal(signal.SIGCONT)
-            wait_for(lambda: not c.squeue("%A"), 120, "all jobs to end")
-            ended = re.findall(r"job.batch_complete job_id=(\d+)", c.log("flurmctld"))
-            self.assertLess(ended.index(str(other)), TASKS // 2)
+            self.assertLess(self.ends_before_another_users(c, node), TASKS // 2)
+
+    @unittest.skipUnless(is_root(), "needs a second user")
+    def test_another_users_job_is_launched_before_most_of_a_cancelled_array_is_ended(self):
+        with wide_cluster() as (c, node):
+            self.start_array(c)
+            c.wait_end(c.submit("-p", "wide", "-o", "/dev/null"), 120)  # so the tasks before it are launched
+            node.send_signal(signal.SIGSTOP)
+            c.run("scancel", "-p", "wide")
+            self.assertLess(self.ends_before_another_users(c, node), TASKS // 2)
+
+    def ends_before_another_users(self, c, stopped_node):
+        other = c.submit("-p", "wide", "-o", "/dev/null", user=bystander.USER)
+        c.wait_state(other, "RUNNING")
+        c.run("scontrol", "setdebugflags", "+TraceJobs")
+        stopped_node.send_signal(signal.SIGCONT)
+        wait_for(lambda: not c.squeue("%A"), 120, "all jobs to end")
+        return re.findall(r"trace.job job_id=(\d+) .*state=(?:COMPLETED|CANCELLED)", c.log("flurmctld")).index(str(other))
 
     def test_every_task_of_an_array_starts_once(self):
         with wide_cluster() as (c, _):
