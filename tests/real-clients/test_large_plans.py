@@ -55,7 +55,8 @@ class LargePlans(unittest.TestCase):
         c.run("scontrol", "setdebugflags", "+TraceJobs")
         stopped_node.send_signal(signal.SIGCONT)
         wait_for(lambda: not c.squeue("%A"), 120, "all jobs to end")
-        return re.findall(r"trace.job job_id=(\d+) .*state=(?:COMPLETED|CANCELLED)", c.log("flurmctld")).index(str(other))
+        ended = re.findall(r"trace.job job_id=(\d+) .*state=(?:COMPLETED|CANCELLED)", c.log("flurmctld"))
+        return ended.index(str(other))
 
     def test_every_task_of_an_array_starts_once(self):
         with wide_cluster() as (c, _):
