@@ -181,32 +181,29 @@ io::Task<> Effects::propose(state::Command command) {
   scheduler_.request();
 }
 
-io::Task<> Effects::until_over(std::function<io::Task<Tried>(unsigned attempt)> try_once) {
+io::Task<> Effects::until_over(io::FairGate& gate, const Effect& effect,
+                               std::function<io::Task<Tried>(unsigned attempt)> try_once) {
   const std::uint64_t epoch = leadership_epoch_;
+  const std::uint32_t user = user_of(*context_.replica.snapshot(), effect);
   for (unsigned attempt = 0; epoch == leadership_epoch_; ++attempt) {
-    auto trying = try_once(attempt);
-    const Tried tried = co_await trying;
+    auto turn = gate.enter(user);
+    co_await turn;
+    Tried tried{.over = true};
+    if (epoch == leadership_epoch_) {
+      auto trying = try_once(attempt);
+      tried = co_await trying;
+    }
+    gate.leave(user);
     if (tried.over) co_return;
     auto pause = rest(tried.again_ms != 0 ? tried.again_ms : backoff_ms(attempt));
     co_await pause;
   }
 }
 
-io::Task<Effects::Tried> Effects::in_turn(io::FairGate& gate, const Effect& effect, io::Task<Tried> trying) {
-  const std::uint64_t epoch = leadership_epoch_;
-  const std::uint32_t user = user_of(*context_.replica.snapshot(), effect);
-  auto turn = gate.enter(user);
-  co_await turn;
-  Tried tried{.over = true};
-  if (epoch == leadership_epoch_) tried = co_await trying;
-  gate.leave(user);
-  co_return tried;
-}
-
 io::Task<> Effects::launch(Effect effect) {
   unsigned refusals = 0;
-  auto launching = until_over(
-      [&](unsigned attempt) { return in_turn(launch_gate_, effect, launch_once(effect, attempt, refusals)); });
+  auto launching =
+      until_over(launch_gate_, effect, [&](unsigned attempt) { return launch_once(effect, attempt, refusals); });
   co_await launching;
 }
 
@@ -282,8 +279,8 @@ io::Task<> Effects::launch_prolog(Effect effect) {
 
 io::Task<> Effects::prolog_on_node(Effect effect, model::NodeId node, io::Event told) {
   unsigned refusals = 0;
-  auto launching = until_over(
-      [&](unsigned attempt) { return in_turn(launch_gate_, effect, prolog_once(effect, node, attempt, refusals)); });
+  auto launching =
+      until_over(launch_gate_, effect, [&](unsigned attempt) { return prolog_once(effect, node, attempt, refusals); });
   co_await launching;
   told.set({});
 }
@@ -338,8 +335,7 @@ io::Task<> Effects::end_job(Effect effect) {
 }
 
 io::Task<> Effects::end_on_node(Effect effect, model::NodeId node) {
-  auto ending =
-      until_over([&](unsigned attempt) { return in_turn(end_gate_, effect, end_once(effect, node, attempt)); });
+  auto ending = until_over(end_gate_, effect, [&](unsigned attempt) { return end_once(effect, node, attempt); });
   co_await ending;
 }
 
@@ -365,7 +361,7 @@ io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId i
 
 io::Task<> Effects::leave_node(Effect effect) {
   const std::uint64_t epoch = leadership_epoch_;
-  auto leaving = until_over([&](unsigned attempt) { return in_turn(end_gate_, effect, leave_once(effect, attempt)); });
+  auto leaving = until_over(end_gate_, effect, [&](unsigned attempt) { return leave_once(effect, attempt); });
   co_await leaving;
   if (epoch != leadership_epoch_ || !open_effect(*context_.replica.snapshot(), effect)) co_return;
   auto closing = done(effect);

@@ -48,10 +48,9 @@ class Effects {
     std::uint64_t again_ms = 0;  ///< when to try again; 0: after pauses that grow
   };
   /// Repeats an order until it is over or this controller leads no more. `try_once` is told how many tries there were.
-  io::Task<> until_over(std::function<io::Task<Tried>(unsigned attempt)> try_once);
-
-  /// Makes a try when it is the turn of the job's user.
-  io::Task<Tried> in_turn(io::FairGate& gate, const state::Effect& effect, io::Task<Tried> trying);
+  /// Each try waits at `gate` for the turn of the job's user.
+  io::Task<> until_over(io::FairGate& gate, const state::Effect& effect,
+                        std::function<io::Task<Tried>(unsigned attempt)> try_once);
 
   static const state::Effect* open_effect(const state::ClusterState& state, const state::Effect& effect);
   /// The job, if the effect is still about its present run.

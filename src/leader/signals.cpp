@@ -130,8 +130,8 @@ io::Task<> Effects::signal_on_node(Effect effect, model::NodeId node, io::Event 
     co_await launch;
   }
   if (epoch == leadership_epoch_) {
-    auto signalling = until_over(
-        [&](unsigned attempt) { return in_turn(end_gate_, effect, signal_once(effect, node, attempt, deadline)); });
+    auto signalling =
+        until_over(end_gate_, effect, [&](unsigned attempt) { return signal_once(effect, node, attempt, deadline); });
     co_await signalling;
   }
   if (last_signals_[{effect.job, node}] == own) last_signals_.erase({effect.job, node});

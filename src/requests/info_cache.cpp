@@ -56,7 +56,14 @@ PersistentMap<InfoRecord> InfoRecords::of(const state::ClusterState& state, Info
 
 std::string_view InfoRecords::bytes(const state::ClusterState& state, const InfoRecord& record, InfoForm form,
                                     LargestNodes& largest) const {
-  std::call_once(record.made, [&] { record.bytes = encode(state, *record.job, form, largest); });
+  if (record.made.load(std::memory_order_acquire)) return record.bytes;
+  std::string encoded = encode(state, *record.job, form, largest);
+  const std::lock_guard lock(filling_);
+  if (!record.made.load(std::memory_order_relaxed)) {
+    record.bytes = std::move(encoded);
+    record.made.store(true, std::memory_order_release);
+  }
+  return record.bytes;
   return record.bytes;
 }
 

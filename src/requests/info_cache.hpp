@@ -3,6 +3,7 @@
 // A repeated squeue then costs a copy, not an encoding, and the loop's thread does neither. A changed job is another
 // object, so the records follow the state by what differs between two of its snapshots.
 #pragma once
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -28,7 +29,7 @@ struct InfoForm {
 struct InfoRecord {
   explicit InfoRecord(std::shared_ptr<const model::Job> of) : job(std::move(of)) {}
   const std::shared_ptr<const model::Job> job;
-  mutable std::once_flag made;
+  mutable std::atomic<bool> made = false;  ///< std::call_once would cost a system call for each job
   mutable std::string bytes;
 };
 
@@ -55,6 +56,7 @@ class InfoRecords {
   void follow(const state::ClusterState& state);
 
   const std::shared_ptr<const model::PriorityScale> scale_;
+  mutable std::mutex filling_;  // the bytes of any record
   std::mutex mutex_;
   PersistentMap<model::Job> jobs_;  // of which the records are
   std::vector<Form> forms_;         // the one that was last asked for comes last

@@ -18,7 +18,7 @@ std::string memory_text(std::uint64_t mib) {
     half = mib % 1024 != 0;
     mib /= 1024;
   }
-  return fmt::format("{}{}{}", mib, half ? ".50" : "", kUnits[unit]);
+  return std::to_string(mib).append(half ? ".50" : "").append(kUnits[unit]);
 }
 
 namespace {
@@ -63,9 +63,12 @@ TresAmounts billed_amounts(const state::ClusterState& state, const model::Amount
 
 std::string tres_text(const TresAmounts& amounts) {
   std::string out;
-  for (const auto& [name, count] : amounts)
-    out += fmt::format("{}{}={}", out.empty() ? "" : ",", name,
-                       name == "mem" || name == "bb/lua" ? memory_text(count) : std::to_string(count));
+  for (const auto& [name, count] : amounts) {
+    if (!out.empty()) out += ',';
+    out += name;
+    out += '=';
+    out += name == "mem" || name == "bb/lua" ? memory_text(count) : std::to_string(count);
+  }
   return out;
 }
 
