@@ -82,9 +82,11 @@ Session::Answer Session::modify_jobs(const rpc::Message& request) {
   wire::JobCond cond = message.cond;
   cond.flags |= wire::JobCond::no_steps | wire::JobCond::no_default_period;
   if (cond.cluster_list.empty()) cond.cluster_list = {cluster_};
-  const wire::JobList found = dbd::get_jobs(asked, cond);
+  constexpr std::size_t kJobsMax = 1'000'000;
+  const auto found = dbd::get_jobs(asked, cond, kJobsMax);
+  if (!found) return rc(found.error().code, found.error().text, DBD_MODIFY_JOB);
   std::map<std::string, std::set<Charged>> charged;
-  for (const wire::JobRec& job : found.list) {
+  for (const wire::JobRec& job : *found) {
     if (!may_all && job.uid != actor_.uid) return rc(Errc::access_denied, kNoRight, DBD_MODIFY_JOB);
     if (!wish.wckey.empty() && !job.user.empty() && !asked.books->find_wckey(job.cluster, job.user, wish.wckey))
       charged[job.cluster].insert({job.user, wish.wckey});
@@ -98,13 +100,13 @@ Session::Answer Session::modify_jobs(const rpc::Message& request) {
     written = common_.store.write([&](store::Writer& writer) -> Result<void> {
       Reporter reporter{writer, *books, cluster_, common_.now()};
       names.list.clear();
-      for (const wire::JobRec& each : found.list)
+      for (const wire::JobRec& each : *found)
         if (auto job = writer.job(each.db_index)) names.list.push_back(modify_job(reporter, *std::move(job), wish));
       return {};
     });
   if (written && !names.list.empty())
     written = common_.ledger.change([&](acct::Books&, std::vector<acct::Transaction>& log) {
-      for (const wire::JobRec& job : found.list)
+      for (const wire::JobRec& job : *found)
         log.push_back({0, common_.now(), static_cast<std::uint16_t>(DBD_MODIFY_JOB), actor_.name,
                        fmt::format("job_db_inx={}", job.db_index), changes_of(wish), job.cluster});
     });

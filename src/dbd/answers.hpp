@@ -39,7 +39,11 @@ wire::EventList get_events(const Question& question, const wire::EventCond& cond
 /// Cloud nodes from one powering down to the next.
 wire::InstanceList get_instances(const Question& question, const wire::InstanceCond& cond);
 wire::ReservationList get_reservations(const Question& question, const wire::ReservationCond& cond);
-wire::JobList get_jobs(const Question& question, const wire::JobCond& cond);
+/// Errors: db_connection, result_too_large (more than `most`).
+Result<std::vector<wire::JobRec>> get_jobs(const Question& question, const wire::JobCond& cond, std::size_t most);
+/// The same as the body of DBD_GOT_JOBS, in little more memory than that takes. Errors: db_connection,
+/// result_too_large (no client would take it).
+Result<std::string> packed_jobs(const Question& question, const wire::JobCond& cond);
 /// The record that was asked about, with what was used of it (usage_answers.cpp).
 wire::AssocUsage get_usage(const Question& question, wire::AssocUsage asked);
 wire::ClusterUsage get_usage(const Question& question, wire::ClusterUsage asked);

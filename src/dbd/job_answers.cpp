@@ -1,17 +1,23 @@
 // dbd/job_answers.cpp — DBD_GET_JOBS_COND: jobs found, sifted, and as sacct expects them.
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 
 #include "base/hostlist.hpp"
+#include "codec/pack.hpp"
 #include "dbd/answers.hpp"
 #include "dbd/records.hpp"
 #include "dbd/select.hpp"
 #include "dbd/translate.hpp"
+#include "wire/header.hpp"
 
 namespace flurm::dbd {
 
 namespace {
+
+/// So many are read at a time, however many a question finds.
+constexpr std::size_t kJobsAtOnce = 10'000, kStepsAtOnce = 50'000;
 
 /// All that decides about one job, prepared once.
 struct JobFilter {
@@ -192,8 +198,10 @@ wire::StepRec to_wire(const acct::Step& step, std::uint32_t job_id, TimeS job_en
 /// Jobs as clients get them. Times outside of the period asked for are cut off unless the client says otherwise.
 class JobRecords {
  public:
-  /// Of these jobs.
-  JobRecords(const JobFilter& job_filter, store::Reader& reader, const std::vector<acct::Job>& jobs);
+  JobRecords(const JobFilter& job_filter, store::Reader& reader)
+      : filter_(job_filter), cond_(job_filter.cond), reader_(reader) {}
+  /// These are told of next, in this order.
+  void expect(const std::vector<acct::Job>& jobs);
   wire::JobRec tell(const acct::Job& job);
 
  private:
@@ -211,16 +219,22 @@ class JobRecords {
   std::map<std::uint64_t, std::vector<acct::Step>> steps_;                // by db_index
   std::map<std::string, std::map<std::uint32_t, std::uint32_t>> places_;  // by cluster, once it was asked for
   std::map<std::string, std::vector<acct::Reservation>> reservations_;    // likewise
+  bool steps_singly_ = false;  // the expected jobs have too many to hold them all
 };
 
-JobRecords::JobRecords(const JobFilter& job_filter, store::Reader& reader, const std::vector<acct::Job>& jobs)
-    : filter_(job_filter), cond_(job_filter.cond), reader_(reader) {
+void JobRecords::expect(const std::vector<acct::Job>& jobs) {
+  steps_.clear();
+  steps_singly_ = false;
   // Who asks for waiting jobs alone is told of no steps, not even of those of an earlier run.
   const bool only_waiting = numbers(cond_.state_list) == std::vector<std::uint32_t>{acct::job_pending};
   if (only_waiting || cond_.flags & (wire::JobCond::no_steps | wire::JobCond::runaway)) return;
   std::vector<std::uint64_t> db_indices;
   for (const acct::Job& job : jobs) db_indices.push_back(job.db_index);
-  for (acct::Step& step : reader.steps_of(db_indices)) steps_[step.db_index].push_back(std::move(step));
+  std::ranges::sort(db_indices);
+  std::vector<acct::Step> steps = reader_.steps_of(db_indices, kStepsAtOnce);
+  steps_singly_ = steps.size() > kStepsAtOnce;
+  if (steps_singly_) return;
+  for (acct::Step& step : steps) steps_[step.db_index].push_back(std::move(step));
 }
 
 /// The name of the one that had this number when the job began; a number has several records when it was changed.
@@ -291,7 +305,8 @@ void JobRecords::steps(wire::JobRec& rec, const acct::Job& job) {
     rec.show_full = 0;
   }
   const Cut period = cond_.flags & wire::JobCond::no_truncation ? Cut{} : Cut{cond_.usage_start, last_moment()};
-  for (const acct::Step& step : steps_[job.db_index]) {
+  const std::vector<acct::Step> all = steps_singly_ ? reader_.steps(job.db_index) : std::move(steps_[job.db_index]);
+  for (const acct::Step& step : all) {
     if (!only.empty() && !only.contains(step.step_id)) continue;
     if (cond_.usage_end && step.start > cond_.usage_end) continue;
     if (step.end && step.end < cond_.usage_start) continue;
@@ -357,15 +372,7 @@ void drop_earlier_runs(std::vector<acct::Job>& jobs) {
   });
 }
 
-}  // namespace
-
-wire::JobList get_jobs(const Question& question, const wire::JobCond& cond) {
-  JobFilter job_filter{cond, *question.books, numbers(cond.state_list), std::nullopt, question.now};
-  if (!cond.used_nodes.empty())
-    if (auto list = HostSet::parse(cond.used_nodes)) {
-      const auto& names = list->names();
-      job_filter.nodes.emplace(names.begin(), names.end());
-    }
+store::JobFilter for_the_database(const Question& question, const wire::JobCond& cond) {
   store::JobFilter filter;
   filter.clusters = cond.cluster_list;
   if (filter.clusters.empty())  // named, for the database's indexes
@@ -385,39 +392,109 @@ wire::JobList get_jobs(const Question& question, const wire::JobCond& cond) {
     filter.period_start = cond.usage_start;
     filter.period_end = cond.usage_end;
   }
-  wire::JobList answer;
-  const auto read = question.store.read([&](store::Reader& reader) {
-    job_filter.reader = &reader;
-    if (cond.flags & wire::JobCond::whole_het_job && !cond.step_list.empty()) {
-      for (const acct::Job& job : reader.jobs(filter))
+  return filter;
+}
+
+/// What all jobs have that pass the filter.
+store::JobFilter::Hints hints_of(const JobFilter& job_filter) {
+  const wire::JobCond& cond = job_filter.cond;
+  if (cond.flags & wire::JobCond::runaway) return {};
+  // Whether a job waited or ran in a period does not show in its state.
+  const bool by_state = std::ranges::all_of(job_filter.states, [](auto state) { return state > acct::job_suspended; });
+  return {.names = cond.jobname_list,
+          .partitions = cond.partition_list,
+          .states = by_state ? job_filter.states : std::vector<std::uint32_t>{},
+          .qos_ids = numbers(cond.qos_list),
+          .gids = numbers(cond.groupid_list),
+          .resv_ids = numbers(cond.resvid_list)};
+}
+
+/// Leaves those that are asked for, and that the actor may see.
+void sift(std::vector<acct::Job>& jobs, const Question& question, const JobFilter& job_filter) {
+  const wire::JobCond& cond = job_filter.cond;
+  if (cond.flags & wire::JobCond::runaway) {
+    std::erase_if(jobs, [](const acct::Job& job) { return job.state > acct::job_suspended; });
+  } else {
+    std::erase_if(jobs, [&](const acct::Job& job) { return !job_filter.passes(job); });
+    if (!(cond.flags & wire::JobCond::all_runs)) drop_earlier_runs(jobs);
+  }
+  // Scripts and environments are nobody else's, whatever the configuration says.
+  if (question.hidden.jobs || (cond.flags & (wire::JobCond::scripts_only | wire::JobCond::environments_only) &&
+                               !is_operator(*question.books, question.actor))) {
+    const std::set<std::uint32_t> own = own_assocs(*question.books, question.actor);
+    std::erase_if(jobs, [&](const acct::Job& job) {
+      const acct::Assoc* assoc = question.books->find_assoc(job.cluster, job.assoc_id);
+      return job.uid != question.actor.uid && !(assoc && own.contains(assoc->id));
+    });
+  }
+}
+
+/// Gives `take` each job that is found. False: `take` said false, and the rest was not read.
+bool for_each_job(const Question& question, const wire::JobCond& cond, store::Reader& reader,
+                  const std::function<bool(wire::JobRec&)>& take) {
+  JobFilter job_filter{cond, *question.books, numbers(cond.state_list), std::nullopt, question.now, &reader};
+  if (!cond.used_nodes.empty())
+    if (auto list = HostSet::parse(cond.used_nodes)) {
+      const auto& names = list->names();
+      job_filter.nodes.emplace(names.begin(), names.end());
+    }
+  store::JobFilter filter = for_the_database(question, cond);
+  if (cond.flags & wire::JobCond::whole_het_job && !cond.step_list.empty()) {
+    reader.jobs_in_parts(filter, kJobsAtOnce, [&](const std::vector<acct::Job>& jobs) {
+      for (const acct::Job& job : jobs)
         if (job.het_job_id != 0) job_filter.het_jobs.insert(job.het_job_id);
-      filter.job_ids.insert(filter.job_ids.end(), job_filter.het_jobs.begin(), job_filter.het_jobs.end());
-    }
-    std::vector<acct::Job> jobs = reader.jobs(filter);
-    if (cond.flags & wire::JobCond::runaway) {
-      std::erase_if(jobs, [](const acct::Job& job) { return job.state > acct::job_suspended; });
-    } else {
-      std::erase_if(jobs, [&](const acct::Job& job) { return !job_filter.passes(job); });
-      if (!(cond.flags & wire::JobCond::all_runs)) drop_earlier_runs(jobs);
-    }
-    // Scripts and environments are nobody else's, whatever the configuration says.
-    if (question.hidden.jobs || (cond.flags & (wire::JobCond::scripts_only | wire::JobCond::environments_only) &&
-                                 !is_operator(*question.books, question.actor))) {
-      const std::set<std::uint32_t> own = own_assocs(*question.books, question.actor);
-      std::erase_if(jobs, [&](const acct::Job& job) {
-        const acct::Assoc* assoc = question.books->find_assoc(job.cluster, job.assoc_id);
-        return job.uid != question.actor.uid && !(assoc && own.contains(assoc->id));
-      });
-    }
-    JobRecords records(job_filter, reader, jobs);
-    answer.list.reserve(jobs.size());
-    for (const acct::Job& job : jobs) {
-      answer.list.push_back(records.tell(job));
-      if (question.own_numbers) answer.list.back().db_index = job.db_index;
-    }
+      return true;
+    });
+    filter.job_ids.insert(filter.job_ids.end(), job_filter.het_jobs.begin(), job_filter.het_jobs.end());
+  }
+  filter.hints = hints_of(job_filter);
+  JobRecords records(job_filter, reader);
+  bool taken = true;
+  reader.jobs_in_parts(filter, kJobsAtOnce, [&](std::vector<acct::Job> jobs) {
+    sift(jobs, question, job_filter);
+    records.expect(jobs);
+    taken = std::ranges::all_of(jobs, [&](const acct::Job& job) {
+      wire::JobRec rec = records.tell(job);
+      if (question.own_numbers) rec.db_index = job.db_index;
+      return take(rec);
+    });
+    return taken;
   });
-  if (!read) answer.return_code = static_cast<std::uint32_t>(read.error().code);
-  return answer;
+  return taken;
+}
+
+}  // namespace
+
+Result<std::vector<wire::JobRec>> get_jobs(const Question& question, const wire::JobCond& cond, std::size_t most) {
+  std::vector<wire::JobRec> found;
+  FLURM_TRY_VOID(question.store.read([&](store::Reader& reader) {
+    found.clear();  // after a lost connection it is asked again
+    for_each_job(question, cond, reader, [&](wire::JobRec& job) {
+      found.push_back(std::move(job));
+      return found.size() <= most;
+    });
+  }));
+  if (found.size() > most) return fail(Errc::result_too_large, "more than {} jobs are found", most);
+  return found;
+}
+
+Result<std::string> packed_jobs(const Question& question, const wire::JobCond& cond) {
+  const std::string empty = codec::pack(wire::JobList{}, question.version);  // the count, and what follows the jobs
+  std::uint32_t count = 0;
+  std::string body;
+  bool whole = false;
+  FLURM_TRY_VOID(question.store.read([&](store::Reader& reader) {
+    count = 0;  // after a lost connection it is asked again
+    body.assign(sizeof count, '\0');
+    whole = for_each_job(question, cond, reader, [&](const wire::JobRec& job) {
+      codec::pack_to(body, job, question.version);
+      ++count;
+      return body.size() <= wire::kFrameBytesMax;
+    });
+  }));
+  if (!whole) return fail(Errc::result_too_large);
+  body.replace(0, sizeof count, codec::pack(count, question.version)).append(empty, sizeof count);
+  return body;
 }
 
 }  // namespace flurm::dbd

@@ -88,6 +88,12 @@ Session::Answer Session::rc(Errc code, std::string comment, MsgType request) con
   return rc(static_cast<std::uint32_t>(code), std::move(comment), request);
 }
 
+Session::Answer Session::too_large(MsgType request) const {
+  log(Level::warn, "dbd.answer_too_large", {{"uid", actor_.uid}, {"type", rpc::type_text(request)}});
+  return rc(Errc::result_too_large,
+            "Query result exceeds size limit: clients take 1 GiB. Ask for a shorter period or fewer users", request);
+}
+
 Question Session::question() const {
   // What it has not committed, the connection itself sees.
   auto books = draft_ ? std::make_shared<const acct::Books>(draft_->books) : common_.ledger.books();
@@ -101,6 +107,7 @@ Session::Answer Session::answer(const rpc::Message& request) {
   rpc::trace_request(request, actor_.uid, host_);
   trace_topic(request, actor_.uid, cluster_);
   Answer result = dispatch(request);
+  if (sizeof result.type + result.body.size() > wire::kFrameBytesMax) result = too_large(request.type());
   FLURM_TRACE("rpc.handled", {"type", rpc::type_text(request.type())},
               {"answer", result.send ? rpc::type_text(result.type) : "none"}, {"took_us", io::monotonic_us() - begin});
   common_.statistics.count(request.type(), actor_.uid, io::monotonic_us() - begin);
@@ -222,9 +229,10 @@ Session::Answer Session::tell_jobs(const Question& asked, const rpc::Message& re
   const TimeS end = cond.usage_end ? cond.usage_end : asked.now;
   if (!is_op && cond.step_list.empty() && range != kInfinite32 && end - cond.usage_start > std::int64_t{range})
     return rc(Errc::db_query_too_wide, "Too wide of a date range in query", DBD_GET_JOBS_COND);
-  wire::JobList jobs = get_jobs(asked, with_default_period(cond, asked.now));
-  if (jobs.return_code != 0) return rc(jobs.return_code, "the accounting database cannot be read", DBD_GET_JOBS_COND);
-  return reply(DBD_GOT_JOBS, jobs);
+  Result<std::string> jobs = packed_jobs(asked, with_default_period(cond, asked.now));
+  if (jobs) return {DBD_GOT_JOBS, std::move(*jobs)};
+  if (jobs.error().code == Errc::result_too_large) return too_large(DBD_GET_JOBS_COND);
+  return rc(jobs.error().code, "the accounting database cannot be read", DBD_GET_JOBS_COND);
 }
 
 Session::Answer Session::record_all(const rpc::Message& request) {

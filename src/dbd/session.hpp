@@ -126,6 +126,8 @@ class Session {
     if (list.return_code != static_cast<std::uint32_t>(Errc::access_denied)) return reply(type, list);
     return rc(list.return_code, "Access/permission denied", request);
   }
+  /// In place of an answer that no client would take.
+  Answer too_large(wire::MsgType request) const;
   Question question() const;
 
   Common& common_;

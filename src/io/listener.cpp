@@ -90,10 +90,10 @@ struct Listener::Impl {
   int take() {
     const int one = accept4(fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (one < 0) return errno == ECONNABORTED || errno == EINTR ? 0 : errno;
-    auto stream = Stream::Impl::make(loop, is_unix);
-    check_uv(is_unix ? uv_pipe_open(&stream->handle.pipe, one) : uv_tcp_open(&stream->handle.tcp, one), "uv_open");
-    stream->connected();
-    on_connection(Stream(stream));
+    if (auto stream = Stream::Impl::of_socket(loop, one, is_unix))
+      on_connection(Stream(*stream));
+    else
+      ::close(one);
     return 0;
   }
 

@@ -336,20 +336,24 @@ std::optional<PeerCredentials> Stream::peer_credentials() const {
   return PeerCredentials{cred.pid, cred.uid, cred.gid};
 }
 
+Result<std::shared_ptr<Stream::Impl>> Stream::Impl::of_socket(Loop& loop, int fd, bool is_unix) {
+  auto impl = make(loop, is_unix);
+  const int status = is_unix ? uv_pipe_open(&impl->handle.pipe, fd) : uv_tcp_open(&impl->handle.tcp, fd);
+  if (status != 0) {
+    impl->close();
+    return fail(Errc::io, "descriptor {}: {}", fd, uv_strerror(status));
+  }
+  impl->connected();
+  return impl;
+}
+
 Result<Stream> adopt_socket(Loop& loop, int fd, std::string peer) {
   sockaddr_storage address{};
   socklen_t size = sizeof address;
   if (getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
     return fail(Errc::io, "descriptor {} is no socket: {}", fd, std::strerror(errno));
   }
-  bool is_unix = address.ss_family == AF_UNIX;
-  auto impl = Stream::Impl::make(loop, is_unix);
-  int status = is_unix ? uv_pipe_open(&impl->handle.pipe, fd) : uv_tcp_open(&impl->handle.tcp, fd);
-  if (status != 0) {
-    impl->close();
-    return fail(Errc::io, "descriptor {}: {}", fd, uv_strerror(status));
-  }
-  impl->connected();
+  FLURM_TRY(auto impl, Stream::Impl::of_socket(loop, fd, address.ss_family == AF_UNIX));
   if (!peer.empty()) impl->peer = std::move(peer);
   return Stream(impl);
 }

@@ -17,6 +17,9 @@ struct Stream::Impl {
   Impl(Loop& the_loop, bool is_unix);
   static std::shared_ptr<Impl> make(Loop& loop, bool is_unix);
 
+  /// Of a connected socket, which is the stream's unless this fails.
+  static Result<std::shared_ptr<Impl>> of_socket(Loop& loop, int fd, bool is_unix);
+
   /// Call when the handle has got its socket.
   void connected();
   void close();

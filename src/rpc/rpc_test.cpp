@@ -180,6 +180,18 @@ TEST_F(RpcTest, long_answers_unknown_types_and_no_answer) {
   EXPECT_EQ(silence.error().code, Errc::communications_receive);
 }
 
+TEST_F(RpcTest, an_answer_that_no_client_would_take_is_an_error) {
+  ServerOptions options;
+  options.answer_bytes_max = 3'000'000;
+  start(options);
+  for (std::uint16_t version : wire::kVersions) {
+    auto config = call(MsgType::REQUEST_CONFIG, codec::pack(wire::ConfigRequest{}, version), version);
+    ASSERT_TRUE(config) << config.error().text;
+    ASSERT_EQ(config->type(), MsgType::RESPONSE_SLURM_RC);
+    EXPECT_EQ(config->as<wire::ReturnCode>().return_code, 7006u);
+  }
+}
+
 TEST_F(RpcTest, client_tells_failures_apart) {
   start({}, naps());
   EXPECT_EQ(call(MsgType::REQUEST_PING, "", wire::v22_05, 50).error().code, Errc::timed_out);

@@ -316,6 +316,13 @@ io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connectio
                                        pieces]() mutable -> Result<std::vector<std::string>> {
       // What it holds may be a whole queue that nobody else holds any more, and is freed here as well.
       pieces[1] = moved.make_body ? std::exchange(moved.make_body, nullptr)() : std::move(moved.body);
+      if (pieces[1].size() > options.answer_bytes_max) {
+        log(Level::warn, "rpc.answer_too_large",
+            {{"uid", to.uid}, {"type", type_text(h.msg_type)}, {"bytes", pieces[1].size()}});
+        Reply refusal = Reply::rc(Errc::result_too_large, h.version);
+        h.msg_type = refusal.type;
+        pieces[1] = std::move(refusal.body);
+      }
       if (credential && by_token) {
         // Such a client has no key to check anything with, and reads no section of another kind.
         const wire::AuthSection blank{.plugin_id = wire::AuthSection::jwt, .credential = {}, .user_name = {}};

@@ -24,6 +24,8 @@ struct ServerOptions {
   std::uint16_t port_count = 1;               ///< it listens on so many, from `port` on
   std::size_t connections_max = 4096;         ///< beyond: the longest silent one is closed, else new ones wait
   std::uint32_t frame_bytes_max = 64u << 20;  ///< at most wire::kFrameBytesMax
+  /// Slurm's clients take no more. In place of a longer answer they are told so.
+  std::uint32_t answer_bytes_max = wire::kFrameBytesMax;
   std::uint64_t request_timeout_ms = 10'000;  ///< for a request to arrive whole
   std::uint64_t reply_timeout_ms = 60'000;    ///< for an answer to be taken
   std::uint64_t persistent_idle_ms = 0;       ///< 0: a persistent connection may be silent for ever

@@ -136,33 +136,42 @@ JobFilter day() {
   return filter;
 }
 
+std::vector<acct::Job> as_sacct(Reader& reader, const JobFilter& filter, std::size_t part = 10'000) {
+  std::vector<acct::Job> all;
+  reader.jobs_in_parts(filter, part, [&](const std::vector<acct::Job>& jobs) {
+    all.insert(all.end(), jobs.begin(), jobs.end());
+    return true;
+  });
+  return all;
+}
+
 // Those by node, state, name and partition are sifted from the same.
 void Plans::ask_as_sacct() {
   expect_indexed("a user's day", [](Reader& reader) {
     JobFilter filter = day();
     filter.uids = {7};
-    const auto jobs = reader.jobs(filter);
+    const auto jobs = as_sacct(reader, filter);
     ASSERT_FALSE(jobs.empty());
     std::vector<std::uint64_t> numbers;
     for (const acct::Job& job : jobs) numbers.push_back(job.db_index);
-    EXPECT_EQ(reader.steps_of(numbers).size(), numbers.size());
+    EXPECT_EQ(reader.steps_of(numbers, 50'000).size(), numbers.size());
   });
   expect_indexed("an association's day", [](Reader& reader) {
     JobFilter filter = day();
     filter.assoc_ids = {17};
-    EXPECT_FALSE(reader.jobs(filter).empty());
+    EXPECT_FALSE(as_sacct(reader, filter).empty());
   });
   expect_indexed("a job by its number", [](Reader& reader) {
     JobFilter filter;
     filter.clusters = {"c"};
     filter.job_ids = {778};
-    EXPECT_EQ(reader.jobs(filter).size(), 1u);
+    EXPECT_EQ(as_sacct(reader, filter).size(), 1u);
   });
   expect_indexed("what runs away", [](Reader& reader) {
     JobFilter filter;
     filter.clusters = {"other"};
     filter.unfinished_only = true;
-    EXPECT_EQ(reader.jobs(filter).size(), kJobs / 1000);
+    EXPECT_EQ(as_sacct(reader, filter).size(), kJobs / 1000);
   });
 }
 
@@ -272,7 +281,9 @@ void Plans::change_jobs_and_steps() {
 }
 
 TEST_F(Plans, of_sacct) {
-  expect_indexed("everybody's day", [](Reader& reader) { EXPECT_GT(reader.jobs(day()).size(), 100u); });
+  expect_indexed("everybody's day", [](Reader& reader) { EXPECT_GT(as_sacct(reader, day()).size(), 100u); });
+  expect_indexed("the same in parts",
+                 [](Reader& reader) { EXPECT_EQ(as_sacct(reader, day(), 20), reader.jobs(day())); });
   ask_as_sacct();
 }
 TEST_F(Plans, of_reports) { ask_as_reports(); }

@@ -1,9 +1,11 @@
 // store/records.cpp — jobs, steps, events: found and written.
 #include <algorithm>
+#include <map>
 #include <span>
 #include <tuple>
 #include <utility>
 
+#include "base/words.hpp"
 #include "store/columns.hpp"
 #include "store/spans.hpp"
 #include "store/store.hpp"
@@ -89,10 +91,31 @@ std::optional<T> first(std::vector<T> list) {
   return std::move(list.front());
 }
 
-}  // namespace
+/// Long lists are left out, and texts beyond ASCII, in which each database has its own idea of case.
+void add_hints(Where& where, Place::Kind kind, const JobFilter::Hints& hints) {
+  const auto numbers = [&](const char* column, const std::vector<std::uint32_t>& list) {
+    if (list.size() <= kIdsMax) where.in(column, list);
+  };
+  const auto words = [&](const std::string& column, std::vector<std::string> list) {
+    if (list.size() > kIdsMax) return;
+    for (std::string& word : list) {
+      if (std::ranges::any_of(word, [](unsigned char c) { return c < ' ' || c > '~'; })) return;
+      std::ranges::transform(word, word.begin(), lower_letter);
+    }
+    where.in("LOWER(" + column + (kind == Place::Kind::pgsql ? " COLLATE \"C\")" : ")"), list);
+  };
+  words("name", hints.names);
+  words("part", hints.partitions);
+  numbers("state", hints.states);
+  numbers("qos_id", hints.qos_ids);
+  numbers("gid", hints.gids);
+  numbers("resv_id", hints.resv_ids);
+}
 
-std::vector<acct::Job> Reader::jobs(const JobFilter& filter) {
-  std::vector<acct::Job> found;
+/// Calls `ask(where, values)` for each statement that it takes to find the filter's jobs, of which `columns` are
+/// wanted. A job may be found several times.
+template <class Ask>
+void ask_for_jobs(Place::Kind kind, const JobFilter& filter, const std::string& columns, Ask&& ask) {
   // Several questions in place of one with OR, and no order asked for: so the database takes an index for each.
   std::string questions;
   Row values;
@@ -104,39 +127,113 @@ std::vector<acct::Job> Reader::jobs(const JobFilter& filter) {
     where.in("assoc_id", filter.assoc_ids);
     where.in("account", filter.accounts);
     if (filter.period_end) where.add("time_submit <= ?", {filter.period_end.v});
-    if (!questions.empty())
-      questions += " UNION ALL SELECT " + select_list<acct::Job>().text(session_.kind()) + " FROM jobs WHERE ";
+    add_hints(where, kind, filter.hints);
+    if (!questions.empty()) questions += " UNION ALL SELECT " + columns + " FROM jobs WHERE ";
     questions += where.text();
     std::ranges::copy(where.values(), std::back_inserter(values));
-  };
-  const auto ask = [&] {
-    select_into(found, session_, "jobs", std::exchange(questions, {}), std::exchange(values, {}));
   };
   if (filter.job_ids.empty() && filter.sluids.empty()) {
     std::vector<Condition> spans;
     if (!filter.unfinished_only) spans = ended_since(filter.period_start, filter.period_end);
     spans.push_back({kUnfinished, {}});
     // These are ranges of one index, which MariaDB sees by itself; and it takes long to prepare each part of a union.
-    if (session_.kind() == Place::Kind::mysql) spans = {any_of(std::move(spans))};
+    if (kind == Place::Kind::mysql) spans = {any_of(std::move(spans))};
     for (Condition& each : spans) find(each.sql, std::move(each.values));
-    ask();
-  } else {
-    const std::int64_t from = std::max<std::int64_t>(filter.period_start.v, 1);
-    const std::string when = filter.unfinished_only ? " AND time_end = 0" : " AND (time_end = 0 OR time_end >= ?)";
-    const auto find_by = [&](std::initializer_list<const char*> columns, Row ids) {
-      const std::string in = " IN (" + placeholders(ids.size()) + ")" + when;
-      if (!filter.unfinished_only) ids.push_back(from);
-      for (const char* column : columns) find(column + in, ids);
-      ask();
-    };
-    in_parts(std::span(filter.job_ids), [&](Row ids) { find_by({"job_id", "array_job_id", "het_job_id"}, ids); });
-    in_parts(std::span(filter.sluids), [&](Row ids) { find_by({"sluid"}, ids); });
+    ask(questions, values);
+    return;
   }
-  const auto place = [](const acct::Job& job) { return std::tie(job.cluster, job.job_id, job.submit, job.db_index); };
-  std::ranges::sort(found, {}, place);
-  const auto again = std::ranges::unique(found, {}, &acct::Job::db_index);
-  found.erase(again.begin(), again.end());
+  const std::int64_t from = std::max<std::int64_t>(filter.period_start.v, 1);
+  const std::string when = filter.unfinished_only ? " AND time_end = 0" : " AND (time_end = 0 OR time_end >= ?)";
+  const auto find_by = [&](std::initializer_list<const char*> keys, Row ids) {
+    const std::string in = " IN (" + placeholders(ids.size()) + ")" + when;
+    if (!filter.unfinished_only) ids.push_back(from);
+    for (const char* key : keys) find(key + in, ids);
+    ask(std::exchange(questions, {}), std::exchange(values, {}));
+  };
+  in_parts(std::span(filter.job_ids), [&](Row ids) { find_by({"job_id", "array_job_id", "het_job_id"}, ids); });
+  in_parts(std::span(filter.sluids), [&](Row ids) { find_by({"sluid"}, ids); });
+}
+
+/// Adds what a statement finds, unless there are more than `most` already; so that this shows, one more is asked for.
+template <class R>
+void select_up_to(std::size_t most, std::vector<R>& found, Session& session, const std::string& table,
+                  const std::string& where, const Row& values) {
+  if (found.size() > most) return;
+  select_into(found, session, table.c_str(), most == kAll ? where : where + " LIMIT " + std::to_string(most + 1),
+              values);
+}
+
+/// Each once. Their places are sorted, for a job is large.
+std::vector<acct::Job> in_order(std::vector<acct::Job> jobs) {
+  std::vector<acct::Job*> places;
+  places.reserve(jobs.size());
+  for (acct::Job& job : jobs) places.push_back(&job);
+  std::ranges::sort(
+      places, {}, [](const acct::Job* job) { return std::tie(job->cluster, job->job_id, job->submit, job->db_index); });
+  std::vector<acct::Job> ordered;
+  ordered.reserve(jobs.size());
+  for (acct::Job* job : places)
+    if (ordered.empty() || ordered.back().db_index != job->db_index) ordered.push_back(std::move(*job));
+  return ordered;
+}
+
+/// Nothing, if more than `most` rows are found.
+std::optional<std::vector<acct::Job>> jobs_up_to(std::size_t most, Session& session, const JobFilter& filter) {
+  std::vector<acct::Job> found;
+  ask_for_jobs(
+      session.kind(), filter, select_list<acct::Job>().text(session.kind()),
+      [&](const std::string& where, const Row& values) { select_up_to(most, found, session, "jobs", where, values); });
+  if (found.size() > most) return std::nullopt;
+  return in_order(std::move(found));
+}
+
+struct JobKey {
+  std::uint32_t job_id;
+  std::uint64_t db_index;
+  auto operator<=>(const JobKey&) const = default;
+};
+
+/// By cluster; each once, in order.
+std::map<std::string, std::vector<JobKey>> job_keys(Session& session, const JobFilter& filter) {
+  const std::string columns = "cluster, job_id, db_index";
+  std::map<std::string, std::vector<JobKey>> found;
+  ask_for_jobs(session.kind(), filter, columns, [&](const std::string& where, const Row& values) {
+    session.for_each("SELECT " + columns + " FROM jobs WHERE " + where, values, [&](const Row& row) {
+      found[std::get<std::string>(row[0])].push_back(
+          {static_cast<std::uint32_t>(whole(row[1])), static_cast<std::uint64_t>(whole(row[2]))});
+    });
+  });
+  for (auto& [cluster, keys] : found) {
+    std::ranges::sort(keys);
+    keys.erase(std::ranges::unique(keys).begin(), keys.end());
+  }
   return found;
+}
+
+}  // namespace
+
+std::vector<acct::Job> Reader::jobs(const JobFilter& filter) { return *jobs_up_to(kAll, session_, filter); }
+
+void Reader::jobs_in_parts(const JobFilter& filter, std::size_t part,
+                           const std::function<bool(std::vector<acct::Job>)>& take) {
+  if (auto few = jobs_up_to(part, session_, filter)) {
+    take(std::move(*few));
+    return;
+  }
+  const std::string table = by_index(session_, "jobs", "PRIMARY");
+  for (const auto& [cluster, keys] : job_keys(session_, filter))
+    for (std::size_t at = 0; at < keys.size();) {
+      std::vector<std::uint64_t> db_indices;
+      do db_indices.push_back(keys[at++].db_index);
+      while (at < keys.size() && (db_indices.size() < part || keys[at].job_id == keys[at - 1].job_id));
+      std::ranges::sort(db_indices);  // as they lie on the disk
+      std::vector<acct::Job> found;
+      found.reserve(db_indices.size());
+      in_parts(std::span(db_indices), [&](const Row& ids) {
+        select_into(found, session_, table.c_str(), "db_index IN (" + placeholders(ids.size()) + ")", ids);
+      });
+      if (!take(in_order(std::move(found)))) return;
+    }
 }
 
 std::optional<acct::Job> Reader::job(std::uint64_t db_index) {
@@ -154,12 +251,12 @@ std::vector<acct::Job> Reader::jobs_of(const std::string& cluster, std::span<con
   return found;
 }
 
-std::vector<acct::Step> Reader::steps_of(std::span<const std::uint64_t> db_indices) {
+std::vector<acct::Step> Reader::steps_of(std::span<const std::uint64_t> db_indices, std::size_t most) {
   std::vector<acct::Step> found;
   found.reserve(db_indices.size());
   const std::string table = by_index(session_, "steps", "PRIMARY");
   in_parts(db_indices, [&](const Row& ids) {
-    select_into(found, session_, table.c_str(), "db_index IN (" + placeholders(ids.size()) + ")", ids);
+    select_up_to(most, found, session_, table, "db_index IN (" + placeholders(ids.size()) + ")", ids);
   });
   // Not by the database, which reads each row twice for that. Of those that begin at once the batch and extern steps
   // come first, which Slurm gives negative numbers.

@@ -40,6 +40,11 @@ struct JobFilter {
   std::vector<std::string> accounts;
   TimeS period_start, period_end;  ///< alive at some time in it; 0: open
   bool unfinished_only = false;
+  /// No index has these. They spare the reading of jobs that the caller would drop, and each may be ignored.
+  struct Hints {
+    std::vector<std::string> names, partitions;  ///< in any case
+    std::vector<std::uint32_t> states, qos_ids, gids, resv_ids;
+  } hints;
 };
 
 struct EventFilter {
@@ -48,17 +53,24 @@ struct EventFilter {
   bool open_only = false;
 };
 
+/// As a bound on rows: none.
+inline constexpr std::size_t kAll = static_cast<std::size_t>(-1);
+
 /// What one transaction reads.
 class Reader {
  public:
   explicit Reader(Session& session) : session_(session) {}
   /// By cluster, job id and submit time.
   std::vector<acct::Job> jobs(const JobFilter& filter);
+  /// The same in that order, about `part` at a time and all runs of a job together, until `take` says false. Of the
+  /// others only the numbers are in memory meanwhile.
+  void jobs_in_parts(const JobFilter& filter, std::size_t part,
+                     const std::function<bool(std::vector<acct::Job>)>& take);
   std::optional<acct::Job> job(std::uint64_t db_index);
   /// With these numbers, of any time; in no order.
   std::vector<acct::Job> jobs_of(const std::string& cluster, std::span<const std::uint32_t> job_ids);
-  /// By job, and those of a job as they began.
-  std::vector<acct::Step> steps_of(std::span<const std::uint64_t> db_indices);
+  /// By job, and those of a job as they began. Where more than `most` are returned, some may be missing.
+  std::vector<acct::Step> steps_of(std::span<const std::uint64_t> db_indices, std::size_t most = kAll);
   /// Of the cluster; the latest with this id and submit time.
   std::optional<acct::Job> job(const std::string& cluster, std::uint32_t job_id, TimeS submit);
   std::vector<acct::Step> steps(std::uint64_t db_index);

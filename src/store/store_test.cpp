@@ -386,6 +386,29 @@ TEST_F(Database, jobs_of_a_user_lie_side_by_side) {
   EXPECT_TRUE(in_order(session, "steps"));
 }
 
+TEST_F(Database, gives_the_same_jobs_in_parts_of_any_size) {
+  load(*store_);
+  for (std::uint32_t i = 0; i < 23; ++i) add(1 + i * 7 % 10, TimeS{100 + i}, TimeS{i % 4 == 0 ? 0 : 200 + i});
+  JobFilter by_number;
+  by_number.job_ids = {2, 3, 8};
+  for (const JobFilter& filter : {JobFilter{}, by_number})
+    for (const std::size_t part : {1u, 4u, 22u, 23u})
+      ASSERT_TRUE(store_->read([&](Reader& reader) {
+        std::vector<acct::Job> all;
+        reader.jobs_in_parts(filter, part, [&](std::vector<acct::Job> jobs) {
+          EXPECT_LE(jobs.size(), part + 2) << "no job has more than three runs";
+          EXPECT_TRUE(all.empty() || all.back().job_id != jobs.front().job_id) << "the runs of a job stay together";
+          all.insert(all.end(), jobs.begin(), jobs.end());
+          return true;
+        });
+        EXPECT_EQ(all, reader.jobs(filter)) << part;
+        EXPECT_GT(all.size(), 4u);
+        int parts = 0;
+        reader.jobs_in_parts(filter, part, [&](const std::vector<acct::Job>&) { return ++parts == 0; });
+        EXPECT_EQ(parts, 1);
+      }));
+}
+
 TEST_F(Database, what_is_archived_comes_back_as_it_was) {
   load(*store_);
   acct::Job old = add(1, TimeS{100}, TimeS{200});
