@@ -82,7 +82,7 @@ set_tests_properties(real_clients_every_update real_clients_every_query PROPERTI
 
 # Accounting in databases with a server as well as in SQLite.
 foreach(store mysql pgsql)
-  foreach(test accounting usage archive import shared_resources slurmdbd_conf refused_records long_sacct)
+  foreach(test accounting usage archive import shared_resources slurmdbd_conf refused_records long_history)
     add_test(NAME real_clients_${test}_${store}
       COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/real-clients/test_${test}.py)
     set_tests_properties(real_clients_${test}_${store} PROPERTIES LABELS interop TIMEOUT ${patience}

@@ -9,10 +9,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <chrono>
 #include <cstring>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
+#include <span>
+#include <thread>
+#include <utility>
 
 #include "base/log.hpp"
 #include "conf/lines.hpp"
@@ -30,6 +34,10 @@ using store::OldRecords;
 constexpr std::uint32_t kUnits = 0xffff, kHours = 0x10000, kDays = 0x20000, kMonths = 0x40000, kArchive = 0x80000;
 /// What is read back must fit into memory.
 constexpr std::uintmax_t kArchiveMax = std::uintmax_t{1} << 31;
+/// Between two batches.
+constexpr std::chrono::milliseconds kOthersWrite{50};
+/// To find out whether jobs that stay have a script too, all jobs are read; so that is done for many at once.
+constexpr std::size_t kTextsAtOnce = 1'000'000;
 
 /// Of each kind: names in archives' file names and in a script's environment.
 struct Kind {
@@ -130,18 +138,71 @@ Result<void> run_script(const std::string& script, const std::string& cluster, c
   return {};
 }
 
+/// One kind of one cluster's records.
+struct Purge {
+  store::Store& store;
+  const std::string& cluster;
+  const Kind& kind;
+  TimeS until;
+  const std::string* folder;  ///< of the archives; null: none are made
+
+  /// One transaction, in which `take(archiver, text)` takes records out.
+  template <class Take>
+  Result<store::TakenOut> batch(const Take& take) const {
+    store::TakenOut taken;
+    FLURM_TRY_VOID(store.write([&](store::Writer& writer) -> Result<void> {
+      std::string text;
+      taken = take(writer.archiver(), folder ? &text : nullptr);
+      return folder && taken.records != 0 ? keep_archive(*folder, cluster, kind, taken, text) : Result<void>();
+    }));
+    // Who lets go of a mutex and asks for it at once has it again before those who wait have woken up.
+    if (taken.records != 0) std::this_thread::sleep_for(kOthersWrite);
+    return taken;
+  }
+
+  /// These two return how many records went.
+  Result<std::uint64_t> by_time() const {
+    for (std::uint64_t records = 0;;) {
+      FLURM_TRY(const store::TakenOut taken, batch([&](store::Archiver archiver, std::string* text) {
+                  return archiver.take_out(kind.records, cluster, until, text);
+                }));
+      if (taken.records == 0) return records;
+      records += taken.records;
+    }
+  }
+
+  Result<std::uint64_t> by_keys() const {
+    std::vector<store::OldKey> keys;
+    FLURM_TRY_VOID(store.read([&](store::Reader& reader) { keys = reader.old_keys(kind.records, cluster, until); }));
+    std::uint64_t records = 0;
+    store::Hashes texts;
+    for (std::span<const store::OldKey> rest = keys; !rest.empty();) {
+      const auto part = rest.first(std::min<std::size_t>(rest.size(), store::kPurgedAtOnce));
+      rest = rest.subspan(part.size());
+      FLURM_TRY(store::TakenOut taken, batch([&](store::Archiver archiver, std::string* text) {
+                  store::TakenOut out = archiver.take_out(kind.records, part, until, text);
+                  if (rest.empty()) out.last = until;  // as the last archive is named by slurmdbd
+                  return out;
+                }));
+      records += taken.records;
+      texts.merge(taken.texts);
+      if (texts.size() < kTextsAtOnce && (!rest.empty() || texts.empty())) continue;
+      FLURM_TRY_VOID(store.write([&](store::Writer& writer) -> Result<void> {
+        writer.archiver().drop_unused_texts(std::exchange(texts, {}));
+        return {};
+      }));
+    }
+    return records;
+  }
+};
+
 Result<void> purge_kind(store::Store& store, const std::string& cluster, const Kind& kind, const PurgeRules& rules,
                         TimeS now) {
   const std::uint32_t age = rules.ages[index(kind.records)];
   if (age == kNoVal32) return {};
   FLURM_TRY(const TimeS until, limit(age, now));
-  std::uint64_t records = 0;
-  for (store::TakenOut taken{.records = 1}; taken.records != 0; records += taken.records)
-    FLURM_TRY_VOID(store.write([&](store::Writer& writer) -> Result<void> {
-      std::string text;
-      taken = writer.archiver().take_out(kind.records, cluster, until, age & kArchive ? &text : nullptr);
-      return text.empty() ? Result<void>() : keep_archive(rules.folder, cluster, kind, taken, text);
-    }));
+  const Purge going{store, cluster, kind, until, age & kArchive ? &rules.folder : nullptr};
+  FLURM_TRY(const std::uint64_t records, store::goes_by_keys(kind.records) ? going.by_keys() : going.by_time());
   if (records != 0)
     log(Level::info, "dbd.purged", {{"cluster", cluster}, {"records", records}, {"of", kind.file}, {"until", until.v}});
   return {};

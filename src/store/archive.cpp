@@ -7,6 +7,7 @@
 
 #include "fmt/format.h"
 #include "store/columns.hpp"
+#include "store/id_lists.hpp"
 #include "store/numbers.hpp"
 #include "store/spans.hpp"
 
@@ -117,45 +118,68 @@ struct Selection {
   Row values;
 };
 
-void append_rows(Session& session, const Selection& selection, std::string& text) {
-  const Table& table = *find_table(selection.table);
+/// Of one table.
+using Selections = std::vector<Selection>;
+
+void append_rows(Session& session, const Selections& selections, std::string& text) {
+  if (selections.empty()) return;
+  const Table& table = *find_table(selections.front().table);
   std::string rows;
   std::uint64_t count = 0;
-  session.for_each("SELECT " + table.columns + " FROM " + table.name + " WHERE " + selection.where, selection.values,
-                   [&](const Row& row) {
-                     for (std::size_t i = 0; i < row.size(); ++i) {
-                       if (i) rows += '\t';
-                       append_value(rows, row[i]);
-                     }
-                     rows += '\n';
-                     ++count;
-                   });
+  for (const Selection& each : selections)
+    session.for_each("SELECT " + table.columns + " FROM " + table.name + " WHERE " + each.where, each.values,
+                     [&](const Row& row) {
+                       for (std::size_t i = 0; i < row.size(); ++i) {
+                         if (i) rows += '\t';
+                         append_value(rows, row[i]);
+                       }
+                       rows += '\n';
+                       ++count;
+                     });
   if (count == 0) return;
   std::string names;
   for (const std::string& name : words(table.columns, ", ")) (names += names.empty() ? "" : "\t") += name;
   text += fmt::format("table {} {}\n{}\n{}", table.name, count, names, rows);
 }
 
+/// Deletes them, after they were appended to `text`, which may be null. Returns how many they were.
+std::uint64_t take_rows(Session& session, const Selections& selections, std::string* text) {
+  if (text) append_rows(session, selections, *text);
+  std::int64_t count = 0;
+  for (const Selection& each : selections) {
+    const std::string from = std::string(" FROM ") + each.table + " WHERE " + each.where;
+    count += session.number("SELECT COUNT(*)" + from, each.values);
+    session.execute("DELETE" + from, each.values);
+  }
+  return static_cast<std::uint64_t>(count);
+}
+
+/// The rows of these jobs; `more` is empty, or a further condition that begins with AND.
+Selections of_jobs(const char* table, std::span<const std::uint64_t> db_indices, const std::string& more = "",
+                   const Row& its_values = {}) {
+  Selections parts;
+  in_parts(db_indices, [&](Row ids) {
+    const std::string where = "db_index IN (" + placeholders(ids.size()) + ")" + more;
+    ids.insert(ids.end(), its_values.begin(), its_values.end());
+    parts.push_back({table, where, std::move(ids)});
+  });
+  return parts;
+}
+
+constexpr const char* kEnded = "time_end BETWEEN 1 AND ?";
 constexpr const char* kJobsOf = "db_index IN (SELECT db_index FROM jobs WHERE cluster = ?)";
 
 /// What `kind` takes from each table, up to a time of its own column `time`.
 struct Plan {
   const char* time;
-  std::vector<Selection> from;  // the first has the records that are counted, and the last goes last
+  std::vector<Selection> from;
 };
 
 Plan plan(OldRecords kind, const std::string& cluster, TimeS until) {
-  const std::string ended = "time_end BETWEEN 1 AND ?";
+  const std::string ended = kEnded;
   switch (kind) {
     case OldRecords::events:
       return {"time_start", {{"events", "cluster = ? AND " + ended, {cluster, until.v}}}};
-    case OldRecords::suspensions:
-      return {"time_start", {{"suspensions", kJobsOf + (" AND " + ended), {cluster, until.v}}}};
-    case OldRecords::steps:
-      return {"time_start", {{"steps", kJobsOf + (" AND " + ended), {cluster, until.v}}}};
-    case OldRecords::jobs:
-      return {"time_submit",
-              {{"jobs", std::string("cluster = ? AND ") + kWhatever + " AND " + ended, {cluster, until.v}}}};
     case OldRecords::reservations:
       return {"time_start", {{"reservations", "cluster = ? AND " + ended, {cluster, until.v}}}};
     case OldRecords::transactions:
@@ -165,22 +189,12 @@ Plan plan(OldRecords kind, const std::string& cluster, TimeS until) {
               {{"usage_of_ids", "cluster = ? AND kind IN (0, 1) AND period IN (0, 1, 2)", {cluster}},
                {"usage_of_clusters", "cluster = ? AND period IN (0, 1, 2)", {cluster}},
                {"usage_of_reservations", "cluster = ?", {cluster}}}};
+    case OldRecords::suspensions:
+    case OldRecords::steps:
+    case OldRecords::jobs:
+      break;
   }
-  return {};
-}
-
-/// What goes with jobs, and last these themselves.
-std::vector<Selection> with_companions(const Selection& jobs) {
-  const std::string chosen = " FROM jobs WHERE " + jobs.where + ")";
-  return {{"steps", "db_index IN (SELECT db_index" + chosen, jobs.values},
-          {"suspensions", "db_index IN (SELECT db_index" + chosen, jobs.values},
-          jobs};
-}
-
-std::vector<Selection> texts_of(const Selection& jobs) {
-  const std::string chosen = " FROM jobs WHERE " + jobs.where + ")";
-  return {{"texts", "kind = 1 AND hash IN (SELECT script_hash" + chosen, jobs.values},
-          {"texts", "kind = 2 AND hash IN (SELECT env_hash" + chosen, jobs.values}};
+  return {"", {}};
 }
 
 std::string text_of(const Value& value) {
@@ -188,36 +202,100 @@ std::string text_of(const Value& value) {
   return text ? *text : std::string();
 }
 
-/// Kind and hash of scripts and environments.
-using Hashes = std::vector<std::pair<std::int64_t, std::string>>;
-
-Hashes hashes_of(Session& session, const Selection& jobs) {
-  Hashes hashes;
-  for (const Selection& each : texts_of(jobs))
-    for (const Row& row : session.query("SELECT kind, hash FROM texts WHERE " + each.where, each.values))
-      hashes.emplace_back(whole(row[0]), text_of(row[1]));
-  return hashes;
+const char* table_of_keys(OldRecords kind) {
+  if (kind == OldRecords::jobs) return "jobs";
+  return kind == OldRecords::steps ? "steps" : "suspensions";
 }
 
-/// Those that only jobs had which are gone; jobs may share them.
-void drop_unused_texts(Session& session, const Hashes& hashes) {
-  for (const auto& [kind, hash] : hashes) {
-    const std::string column = kind == 1 ? "script_hash" : "env_hash";
-    if (session.query("SELECT 1 FROM jobs WHERE " + column + " = ? LIMIT 1", {hash}).empty())
-      session.execute("DELETE FROM texts WHERE kind = ? AND hash = ?", {kind, hash});
+/// Calls `visit(db_index, kind, hash)` for each job that `where` finds, once for its script and once for its
+/// environment.
+template <class Visit>
+void for_each_hash(Session& session, const std::string& where, const Row& values, Visit visit) {
+  session.for_each("SELECT db_index, script_hash, env_hash FROM jobs WHERE " + where, values, [&](const Row& row) {
+    for (const std::size_t kind : {1U, 2U}) visit(whole(row[0]), static_cast<std::int64_t>(kind), text_of(row[kind]));
+  });
+}
+
+/// Deletes the jobs with their steps and suspensions.
+TakenOut take_jobs(Session& session, const Selections& jobs, std::string* text) {
+  TakenOut taken;
+  std::vector<std::uint64_t> db_indices;
+  for (const Selection& each : jobs)
+    for_each_hash(session, each.where, each.values, [&](std::int64_t db_index, std::int64_t kind, std::string hash) {
+      if (kind == 1) db_indices.push_back(static_cast<std::uint64_t>(db_index));
+      if (!hash.empty()) taken.texts.emplace(kind, std::move(hash));
+    });
+  if (text) {
+    Selections texts;
+    for (const auto& [kind, hash] : taken.texts) texts.push_back({"texts", "kind = ? AND hash = ?", {kind, hash}});
+    append_rows(session, texts, *text);
   }
+  for (const char* table : {"steps", "suspensions", "jobs"})
+    taken.records += take_rows(session, of_jobs(table, db_indices), text);
+  return taken;
 }
 
 /// Jobs with all that goes with them.
 void delete_all(Session& session, const Selection& selection) {
-  const bool jobs = std::string_view(selection.table) == "jobs";
-  const Hashes hashes = jobs ? hashes_of(session, selection) : Hashes();
-  for (const Selection& each : jobs ? with_companions(selection) : std::vector<Selection>{selection})
-    session.execute(std::string("DELETE FROM ") + each.table + " WHERE " + each.where, each.values);
-  drop_unused_texts(session, hashes);
+  if (std::string_view(selection.table) == "jobs")
+    Archiver(session).drop_unused_texts(take_jobs(session, {selection}, nullptr).texts);
+  else
+    session.execute(std::string("DELETE FROM ") + selection.table + " WHERE " + selection.where, selection.values);
 }
 
 }  // namespace
+
+std::vector<OldKey> old_keys(Session& session, OldRecords kind, const std::string& cluster, TimeS until) {
+  const std::string sql =
+      kind == OldRecords::jobs
+          ? fmt::format("SELECT time_submit, db_index FROM jobs WHERE {} AND time_submit <= ? AND cluster = ? AND {}",
+                        kEnded, kWhatever)
+          : fmt::format(
+                "SELECT time_start, db_index FROM {0} WHERE {1} AND time_start <= ? AND "
+                "(SELECT cluster FROM jobs WHERE jobs.db_index = {0}.db_index) = ?",
+                table_of_keys(kind), kEnded);
+  std::vector<OldKey> keys;
+  session.for_each(sql, {until.v, until.v, cluster},
+                   [&](const Row& row) { keys.push_back({whole(row[0]), static_cast<std::uint64_t>(whole(row[1]))}); });
+  std::ranges::sort(keys);
+  return keys;
+}
+
+TakenOut Archiver::take_out(OldRecords kind, std::span<const OldKey> keys, TimeS until, std::string* text) {
+  if (keys.empty()) return {};
+  std::vector<std::uint64_t> db_indices;
+  for (const OldKey& key : keys) db_indices.push_back(key.db_index);
+  std::ranges::sort(db_indices);
+  db_indices.erase(std::ranges::unique(db_indices).begin(), db_indices.end());
+  if (text && text->empty()) *text = std::string(kFirstLine) + "\n";
+  // Asked once more: a record may have changed since its key was found.
+  const std::string ended = std::string(" AND ") + kEnded;
+  TakenOut taken;
+  if (kind == OldRecords::jobs)
+    taken = take_jobs(session_, of_jobs("jobs", db_indices, ended, {until.v}), text);
+  else
+    taken.records = take_rows(
+        session_, of_jobs(table_of_keys(kind), db_indices, ended + " AND time_start <= ?", {until.v, keys.back().time}),
+        text);
+  taken.first = TimeS{keys.front().time};
+  taken.last = TimeS{keys.back().time};
+  return taken;
+}
+
+void Archiver::drop_unused_texts(Hashes hashes) {
+  if (session_.query("SELECT 1 FROM texts LIMIT 1").empty()) return;
+  // No index has the hashes, so all are looked for in one walk. A server's answer is in memory as a whole.
+  const std::string next_jobs = "db_index > ? ORDER BY db_index LIMIT 100000";
+  for (std::int64_t before = -2, last = -1; !hashes.empty() && last != before;) {
+    before = last;
+    for_each_hash(session_, next_jobs, {before}, [&](std::int64_t db_index, std::int64_t kind, std::string hash) {
+      last = db_index;
+      hashes.erase({kind, std::move(hash)});
+    });
+  }
+  for (const auto& [kind, hash] : hashes)
+    session_.execute("DELETE FROM texts WHERE kind = ? AND hash = ?", {kind, hash});
+}
 
 TakenOut Archiver::take_out(OldRecords kind, const std::string& cluster, TimeS until, std::string* text) {
   Plan what = plan(kind, cluster, until);
@@ -243,23 +321,8 @@ TakenOut Archiver::take_out(OldRecords kind, const std::string& cluster, TimeS u
   for (Selection& each : what.from) {
     each.where += " AND " + time + " <= ?";
     each.values.push_back(last);
+    taken.records += take_rows(session_, {each}, text);
   }
-  std::vector<Selection> going = what.from;
-  Hashes hashes;
-  if (kind == OldRecords::jobs) {
-    const Selection jobs = what.from[0];
-    going = with_companions(jobs);
-    for (const Selection& each : texts_of(jobs))
-      if (text) append_rows(session_, each, *text);
-    hashes = hashes_of(session_, jobs);
-  }
-  for (const Selection& each : going) {
-    taken.records += static_cast<std::uint64_t>(
-        session_.number(std::string("SELECT COUNT(*) FROM ") + each.table + " WHERE " + each.where, each.values));
-    if (text) append_rows(session_, each, *text);
-    session_.execute(std::string("DELETE FROM ") + each.table + " WHERE " + each.where, each.values);
-  }
-  drop_unused_texts(session_, hashes);
   return taken;
 }
 

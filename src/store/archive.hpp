@@ -5,8 +5,12 @@
 // \t, \n, \r and \\ for what would divide).
 #pragma once
 #include <cstdint>
+#include <set>
+#include <span>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/result.hpp"
 #include "base/types.hpp"
@@ -17,12 +21,32 @@ namespace flurm::store {
 /// What is taken out together. Jobs bring their steps, suspensions, scripts and environments along.
 enum class OldRecords : std::uint8_t { events, suspensions, steps, jobs, reservations, transactions, usage };
 
+/// Of these there are millions, and no index has their times. So they are looked for once, beside the writers, and
+/// taken out by their keys.
+constexpr bool goes_by_keys(OldRecords kind) {
+  return kind == OldRecords::suspensions || kind == OldRecords::steps || kind == OldRecords::jobs;
+}
+
+/// A record's own time, start or submission, and its job.
+struct OldKey {
+  std::int64_t time;
+  std::uint64_t db_index;
+  auto operator<=>(const OldKey&) const = default;
+};
+
+/// Of the cluster's records that were over at `until`; the oldest first.
+std::vector<OldKey> old_keys(Session& session, OldRecords kind, const std::string& cluster, TimeS until);
+
+/// Kind and hash of scripts and environments.
+using Hashes = std::set<std::pair<std::int64_t, std::string>>;
+
 /// Records that one transaction takes out.
 inline constexpr std::int64_t kPurgedAtOnce = 20'000;
 
 struct TakenOut {
   std::uint64_t records = 0;
   TimeS first, last;  ///< of the records' own times: start, or submission
+  Hashes texts;       ///< that the jobs had; these are still there
 };
 
 /// As Store's: may throw DatabaseError inside Store::write().
@@ -33,6 +57,10 @@ class Archiver {
   /// Deletes the oldest records of the cluster that were over at `until`, some ten thousand at once; until a call takes
   /// none there may be more. Transactions are everybody's. `text`: what is deleted is appended to it; may be null.
   TakenOut take_out(OldRecords kind, const std::string& cluster, TimeS until, std::string* text);
+  /// The same where goes_by_keys(), for some of old_keys() in their order.
+  TakenOut take_out(OldRecords kind, std::span<const OldKey> keys, TimeS until, std::string* text);
+  /// Deletes those of them that no job has. May read all jobs.
+  void drop_unused_texts(Hashes hashes);
 
   /// Deletes all of the cluster, whether it is over or not, without an archive. Not of transactions, which are of no
   /// cluster, and of usage nothing: UsageWriter does that.

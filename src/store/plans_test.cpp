@@ -288,6 +288,21 @@ TEST_F(Plans, of_sacct) {
 }
 TEST_F(Plans, of_reports) { ask_as_reports(); }
 TEST_F(Plans, of_associations_and_rollup) { ask_for_usage(); }
+TEST_F(Plans, of_a_purge) {
+  const TimeS until{kBegin + 30 * kApart};
+  for (const OldRecords kind : {OldRecords::steps, OldRecords::jobs}) {
+    Session session(place_);
+    session.begin();
+    session.execute("UPDATE steps SET time_end = time_start + 1 WHERE time_start < ?", {until.v});
+    const std::vector<OldKey> keys = Reader(session).old_keys(kind, "c", until);
+    session.rollback();
+    EXPECT_EQ(keys.size(), 27u);
+    // None is that old, so all stay for the other tests.
+    expect_indexed("old records", [&](Writer& writer) {
+      EXPECT_EQ(writer.archiver().take_out(kind, keys, TimeS{kBegin}, nullptr).records, 0u);
+    });
+  }
+}
 TEST_F(Plans, of_changes) { change_jobs_and_steps(); }
 
 /// MariaDB's statistics are those of a few rows, as after an import into a new database.

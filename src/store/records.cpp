@@ -7,18 +7,13 @@
 
 #include "base/words.hpp"
 #include "store/columns.hpp"
+#include "store/id_lists.hpp"
 #include "store/spans.hpp"
 #include "store/store.hpp"
 
 namespace flurm::store {
 
 namespace {
-
-std::string placeholders(std::size_t n) {
-  std::string text;
-  for (std::size_t i = 0; i < n; ++i) text += i ? ", ?" : "?";
-  return text;
-}
 
 /// Conditions joined by AND, with their values.
 class Where {
@@ -54,19 +49,6 @@ class Where {
 
 /// SQLite allows some ten thousand values per statement; questions about more are asked in parts.
 constexpr std::size_t kValuesMax = 5000;
-/// For 200 and more MariaDB does not look into the index but at its statistics, and where these are from a time when the
-/// table was small, it reads all of it.
-constexpr std::size_t kIdsMax = 199;
-
-template <class Ids, class Ask>
-void in_parts(const Ids& ids, Ask&& ask) {
-  for (std::size_t at = 0; at < ids.size(); at += kIdsMax) {
-    Row part;
-    for (const auto id : ids.subspan(at, std::min(kIdsMax, ids.size() - at)))
-      part.push_back(static_cast<std::int64_t>(id));
-    ask(part);
-  }
-}
 
 /// MariaDB reads the whole table while its statistics say that it is small, as they may after an import. Only for
 /// questions that the index always serves best: for all jobs of some years, to read the table is right.

@@ -92,6 +92,10 @@ class Reader {
   /// All whose names begin so.
   std::map<std::string, std::int64_t> marks(const std::string& prefix);
 
+  std::vector<OldKey> old_keys(OldRecords kind, const std::string& cluster, TimeS until) {
+    return store::old_keys(session_, kind, cluster, until);
+  }
+
   UsageReader usage() { return UsageReader(session_); }
 
  protected:

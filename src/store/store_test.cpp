@@ -60,6 +60,11 @@ class Database : public ::testing::Test {
     EXPECT_TRUE(store_->read([&](Reader& reader) { jobs = reader.jobs(filter); }));
     return jobs;
   }
+  std::vector<OldKey> old_jobs(const std::string& cluster) {
+    std::vector<OldKey> keys;
+    EXPECT_TRUE(store_->read([&](Reader& reader) { keys = reader.old_keys(OldRecords::jobs, cluster, kNow); }));
+    return keys;
+  }
 
   std::string folder_;
   std::unique_ptr<Store> store_;
@@ -409,6 +414,33 @@ TEST_F(Database, gives_the_same_jobs_in_parts_of_any_size) {
       }));
 }
 
+TEST_F(Database, what_is_needed_again_stays_when_old_jobs_go) {
+  load(*store_);
+  std::vector<acct::Job> jobs;
+  for (std::uint32_t id = 1; id <= 3; ++id) jobs.push_back(add(id, TimeS{100}, TimeS{200}));
+  EXPECT_TRUE(old_jobs("other").empty());
+  const std::vector<OldKey> keys = old_jobs("c");
+  EXPECT_EQ(keys.size(), 3u);
+  ASSERT_TRUE(store_->write([&](Writer& writer) -> Result<void> {
+    jobs[0].script_hash = "own";
+    jobs[1].script_hash = jobs[2].script_hash = "shared";
+    jobs[2].env_hash = "own";  // of another kind
+    jobs[2].end = {};          // after its key was found
+    for (const acct::Job& job : jobs) writer.put(job);
+    for (const char* hash : {"own", "shared", "of no job"}) writer.add_text(1, hash, "#!/bin/sh\n");
+    writer.flush();
+    writer.archiver().drop_unused_texts(writer.archiver().take_out(OldRecords::jobs, keys, TimeS{1000}, nullptr).texts);
+    return {};
+  }));
+  ASSERT_TRUE(store_->read([](Reader& reader) {
+    EXPECT_FALSE(reader.text(1, "own"));
+    EXPECT_TRUE(reader.text(1, "shared"));
+    EXPECT_TRUE(reader.text(1, "of no job")) << "its job's archive may be loaded next";
+  }));
+  ASSERT_EQ(find({}).size(), 1u);
+  EXPECT_EQ(find({})[0].job_id, 3u);
+}
+
 TEST_F(Database, what_is_archived_comes_back_as_it_was) {
   load(*store_);
   acct::Job old = add(1, TimeS{100}, TimeS{200});
@@ -428,9 +460,11 @@ TEST_F(Database, what_is_archived_comes_back_as_it_was) {
   const std::vector<acct::Job> before = find({});
   std::string text;
   TakenOut taken;
+  const std::vector<OldKey> keys = old_jobs("c");
   ASSERT_TRUE(store_->write([&](Writer& writer) -> Result<void> {
-    taken = writer.archiver().take_out(OldRecords::jobs, "c", TimeS{1000}, &text);
-    EXPECT_EQ(writer.archiver().take_out(OldRecords::jobs, "c", TimeS{1000}, nullptr).records, 0u);
+    taken = writer.archiver().take_out(OldRecords::jobs, keys, TimeS{1000}, &text);
+    EXPECT_EQ(writer.archiver().take_out(OldRecords::jobs, keys, TimeS{1000}, nullptr).records, 0u);
+    writer.archiver().drop_unused_texts(taken.texts);
     return {};
   }));
   EXPECT_EQ(taken.records, 2u);

@@ -1,6 +1,7 @@
-"""Questions for more jobs and steps than flurmdbd reads at a time, and for more than sacct would take."""
+"""More jobs and steps than flurmdbd reads or purges at a time, and more than sacct would take."""
 
 import contextlib
+import glob
 import sqlite3
 import unittest
 
@@ -73,6 +74,35 @@ class LongSacct(unittest.TestCase):
             done = self.c.try_run("sacct", *ALL_TIME, "-B", "-j", ",".join(map(str, range(1, 301))), timeout=120)
         self.assertIn("Query result exceeds size limit", done.stderr)
         self.assertIn("dbd.answer_too_large uid=0 type=DBD_GET_JOBS_COND", self.c.log("flurmdbd"))
+
+
+class LongPurge(unittest.TestCase):
+    def test_more_than_one_batch_goes_and_comes_back(self):
+        c = self.enterContext(Accounted(1, ours=True))
+        assoc = past.accounts(c)["physics", "daemon"]
+        jobs = 20_500  # all submitted in one second, as the tasks of an array are
+        past.feed(c, "".join(
+            f"job id={number} account=physics assoc={assoc} uid=1 gid=1 submit={past.BEGIN} "
+            f"start={past.BEGIN + number % 3} end={past.BEGIN + 9} cpus=1 tres=1=1 nodes=n1 step=1\n"
+            for number in range(1, jobs + 1)))
+
+        def shown():
+            return sorted(c.run("sacct", "-P", "-n", *ALL_TIME, "-o", "jobid,start", timeout=120).splitlines())
+
+        before = shown()
+        self.assertEqual(len(before), 2 * jobs)
+        for kind, left in (("step", [line for line in before if ".batch" not in line]), ("job", [])):
+            c.sacctmgr("archive", "dump", "cluster=past", f"directory={c.folder}", f"{kind}s",
+                       f"purge{kind}after=1hours", timeout=120)
+            self.assertEqual(shown(), left)
+            self.assertRegex(c.log("flurmdbd"), f"dbd.purged cluster=past records={jobs} of={kind}_table")
+        archives = glob.glob(c.folder + "/past_*_archive_*")
+        self.assertEqual(len(archives), 4)
+        if c.database:  # loading takes a minute there
+            return
+        for path in archives:
+            c.sacctmgr("archive", "load", f"file={path}", timeout=120)
+        self.assertEqual(shown(), before)
 
 
 if __name__ == "__main__":

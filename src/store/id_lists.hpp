@@ -1,0 +1,33 @@
+// store/id_lists.hpp — statements about many ids, in parts that every database serves from an index.
+#pragma once
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "store/session.hpp"
+
+namespace flurm::store {
+
+inline std::string placeholders(std::size_t n) {
+  std::string text;
+  for (std::size_t i = 0; i < n; ++i) text += i ? ", ?" : "?";
+  return text;
+}
+
+/// For 200 and more MariaDB does not look into the index but at its statistics, and where these are from a time when
+/// the table was small, it reads all of it.
+inline constexpr std::size_t kIdsMax = 199;
+
+template <class Ids, class Ask>
+void in_parts(const Ids& ids, const Ask& ask) {
+  for (std::size_t at = 0; at < ids.size(); at += kIdsMax) {
+    Row part;
+    for (const auto id : ids.subspan(at, std::min(kIdsMax, ids.size() - at)))
+      part.emplace_back(static_cast<std::int64_t>(id));
+    ask(part);
+  }
+}
+
+}  // namespace flurm::store
