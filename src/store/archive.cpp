@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdlib>
+#include <limits>
+#include <optional>
 
 #include "fmt/format.h"
 #include "store/columns.hpp"
@@ -286,9 +288,10 @@ void Archiver::drop_unused_texts(Hashes hashes) {
   if (session_.query("SELECT 1 FROM texts LIMIT 1").empty()) return;
   // No index has the hashes, so all are looked for in one walk. A server's answer is in memory as a whole.
   const std::string next_jobs = "db_index > ? ORDER BY db_index LIMIT 100000";
-  for (std::int64_t before = -2, last = -1; !hashes.empty() && last != before;) {
+  std::int64_t last = std::numeric_limits<std::int64_t>::min();
+  for (std::optional<std::int64_t> before; !hashes.empty() && last != before;) {
     before = last;
-    for_each_hash(session_, next_jobs, {before}, [&](std::int64_t db_index, std::int64_t kind, std::string hash) {
+    for_each_hash(session_, next_jobs, {last}, [&](std::int64_t db_index, std::int64_t kind, std::string hash) {
       last = db_index;
       hashes.erase({kind, std::move(hash)});
     });
