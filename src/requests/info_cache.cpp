@@ -64,7 +64,6 @@ std::string_view InfoRecords::bytes(const state::ClusterState& state, const Info
     record.made.store(true, std::memory_order_release);
   }
   return record.bytes;
-  return record.bytes;
 }
 
 std::string InfoRecords::encode(const state::ClusterState& state, const model::Job& job, InfoForm form,

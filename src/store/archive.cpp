@@ -386,12 +386,8 @@ class Putting {
  public:
   Putting(Session& session, const Table& table, std::vector<std::string> names)
       : session_(session), table_(table), names_(std::move(names)) {
-    std::string marks;
-    for (const std::string& name : names_) {
-      (insert_ += insert_.empty() ? "" : ", ") += name;
-      marks += marks.empty() ? "?" : ", ?";
-    }
-    insert_ = std::string("INSERT INTO ") + table.name + " (" + insert_ + ") VALUES (" + marks + ")";
+    for (const std::string& name : names_) (insert_ += insert_.empty() ? "" : ", ") += name;
+    insert_ = std::string("INSERT INTO ") + table.name + " (" + insert_ + ") VALUES (" + placeholders(names_.size()) + ")";
     for (const char* key : table.key) {
       (where_ += where_.empty() ? "" : " AND ") += std::string(key) + " = ?";
       keys_.push_back(index(key));
