@@ -20,6 +20,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -31,11 +32,25 @@ namespace flurm::exec {
 namespace {
 
 constexpr std::size_t kReportTextMax = 4096;
+/// Siblings open their program one after the other, which takes its time on a file server; families do so side by side.
+constexpr std::size_t kSiblingsMax = 15;
+constexpr std::size_t kSiblingStackBytes = 256 << 10;
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+constexpr int kLendsMemory = 0;  // sanitizers would take the two processes for one
+#else
+constexpr int kLendsMemory = CLONE_VM;
+#endif
 
-/// One datagram: a code, then text. Code 0 carries the descriptor of standard error.
-void send_report(int fd, Errc code, std::string_view text, int stderr_fd) {
-  auto number = static_cast<std::int32_t>(code);
-  std::array<iovec, 2> parts{{{&number, sizeof number}, {const_cast<char*>(text.data()), text.size()}}};
+struct ReportHead {
+  std::int32_t code = 0;
+  std::uint32_t local_id = 0;
+  pid_t pid = 0;
+};
+
+/// One datagram: a head, then text. Code 0 carries the descriptor of standard error. False: nobody listens any more.
+bool send_report(int fd, Errc code, std::string_view text, int stderr_fd, std::size_t local_id = 0) {
+  ReportHead head{static_cast<std::int32_t>(code), static_cast<std::uint32_t>(local_id), getpid()};
+  std::array<iovec, 2> parts{{{&head, sizeof head}, {const_cast<char*>(text.data()), text.size()}}};
   alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
   msghdr message{};
   message.msg_iov = parts.data();
@@ -49,7 +64,7 @@ void send_report(int fd, Errc code, std::string_view text, int stderr_fd) {
     header->cmsg_len = CMSG_LEN(sizeof(int));
     std::memcpy(CMSG_DATA(header), &stderr_fd, sizeof(int));
   }
-  (void)sendmsg(fd, &message, MSG_NOSIGNAL);
+  return sendmsg(fd, &message, MSG_NOSIGNAL) >= 0;
 }
 
 /// For the system call itself: posix_spawn() leaves the two signals ignored that the C library keeps from us.
@@ -72,12 +87,13 @@ void set_default_signals(const Signals& changed = Signals().set()) {
 /// The child's way from fork to exec.
 class Child {
  public:
-  Child(const TaskSpec& spec, OfAllTasks& of_all, int report_fd)
-      : spec_(spec), of_all_(of_all), env_(of_all.env), report_fd_(report_fd) {}
+  Child(const TaskSpec& spec, OfAllTasks& of_all, Environment& env, int report_fd)
+      : spec_(spec), of_all_(of_all), env_(env), report_fd_(report_fd) {}
 
-  [[noreturn]] void run(ProcessTracker& tracker) {
+  [[noreturn]] void run(ProcessTracker& tracker, std::span<const TaskSpec> siblings) {
     set_default_signals(of_all_.signals);  // at once: a signal to end the step must end it, also while a file is being opened
     take_place();
+    const Environment common = siblings.empty() ? Environment() : env_;
     env_.merge(spec_.env.entries());
     (void)tracker_join(tracker);
     if (spec_.nice) (void)setpriority(PRIO_PROCESS, 0, *spec_.nice);
@@ -89,6 +105,7 @@ class Child {
     if (spec_.mount_namespace < 0) open_streams();
     enter_work_dir();
     env_.set("SLURM_TASK_PID", std::to_string(getpid()));
+    if (!siblings.empty()) run_with(siblings, common);
     bind();
     wait_at_gate();
     if (spec_.hooks && !spec_.hooks->task_as_user(spec_.local_id, env_)) {
@@ -102,6 +119,36 @@ class Child {
   }
 
  private:
+  /// The siblings inherit all that is done so far, and must not inherit our binding and limits.
+  [[noreturn]] void run_with(std::span<const TaskSpec> siblings, const Environment& common) {
+    if (spec_.makes_tmpdir) make_temporary_directory();
+    program_ = find_program(spec_.argv.front());
+    for (const TaskSpec& sibling : siblings) start_sibling(sibling, common);
+    bind();
+    execute();
+  }
+
+  /// It runs in our memory until its exec, and we wait so long. The supervisor cannot do this itself: it would share
+  /// root's memory with a process of the user, and hang with it in a folder that does not answer.
+  [[gnu::noinline]] void start_sibling(const TaskSpec& spec, Environment env) {
+    env.merge(spec.env.entries());
+    Child sibling(spec, of_all_, env, report_fd_);
+    sibling.not_in_work_dir_ = not_in_work_dir_;
+    if (spec.argv.front() == spec_.argv.front()) sibling.program_ = program_;
+    alignas(std::max_align_t) std::array<char, kSiblingStackBytes> stack;
+    const auto begin = [](void* child) -> int { static_cast<Child*>(child)->run_as_sibling(); };
+    if (clone(begin, stack.data() + stack.size(), kLendsMemory | CLONE_VFORK | CLONE_PARENT | SIGCHLD, &sibling) < 0)
+      give_up({Errc::node_fork_failed, fmt::format("fork of task {}: {}", spec.local_id, std::strerror(errno))});
+  }
+
+  [[noreturn]] void run_as_sibling() {
+    open_streams();
+    if (!not_in_work_dir_.empty()) complain(not_in_work_dir_);
+    env_.set("SLURM_TASK_PID", std::to_string(getpid()));
+    bind();
+    execute();
+  }
+
   Result<void> tracker_join(ProcessTracker& tracker) {
     auto joined = tracker.join();
     if (joined && !spec_.denied_devices.empty()) joined = tracker.deny_to_task(spec_.local_id, spec_.denied_devices);
@@ -159,7 +206,7 @@ class Child {
   }
 
   [[noreturn]] void give_up(const Error& error) {
-    send_report(report_fd_, error.code, error.text, -1);
+    send_report(report_fd_, error.code, error.text, -1, spec_.local_id);
     _exit(1);
   }
 
@@ -178,7 +225,8 @@ class Child {
     // A descriptor of the caller's is not sent back: it would be held open there, and its reader never see the end.
     // Nor is /dev/null, which the caller would close in a thread of its own like any file of a user.
     const bool is_wanted = spec_.stderr_fd < 0 && spec_.stderr_path != "/dev/null";
-    send_report(report_fd_, Errc::success, {}, is_wanted ? 2 : -1);
+    const bool is_heard = send_report(report_fd_, Errc::success, {}, is_wanted ? 2 : -1, spec_.local_id);
+    if (!is_heard && errno == EPIPE) _exit(1);  // it has been given up
   }
 
   [[noreturn]] void give_up_stream(std::string_view stream, const std::string& path) {
@@ -187,7 +235,9 @@ class Child {
 
   void enter_work_dir() {
     if (chdir(spec_.work_dir.c_str()) == 0) return;
-    complain(fmt::format("couldn't chdir to `{}': {}: going to /tmp instead", spec_.work_dir, std::strerror(errno)));
+    not_in_work_dir_ =
+        fmt::format("couldn't chdir to `{}': {}: going to /tmp instead", spec_.work_dir, std::strerror(errno));
+    complain(not_in_work_dir_);
     if (chdir("/tmp") == 0) return;
     complain("couldn't chdir to /tmp either. dying.");
     _exit(1);
@@ -241,23 +291,23 @@ class Child {
       complain("No executable program specified for this task");
       _exit(2);
     }
-    std::vector<std::string> argv = spec_.argv;
-    argv[0] = find_program(argv[0]);
-    std::vector<char*> pointers;
-    for (std::string& argument : argv) pointers.push_back(argument.data());
-    for (std::string& argument : of_all_.arguments) pointers.push_back(argument.data());
-    pointers.push_back(nullptr);
+    if (program_.empty()) program_ = find_program(spec_.argv.front());
+    words_ = {program_.data()};
+    for (std::size_t i = 1; i < spec_.argv.size(); ++i) words_.push_back(const_cast<char*>(spec_.argv[i].c_str()));
+    for (std::string& argument : of_all_.arguments) words_.push_back(argument.data());
+    words_.push_back(nullptr);
     close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);  // whatever was not opened by us
     if (spec_.kept_fd >= 0) fcntl(spec_.kept_fd, F_SETFD, 0);
     if (!of_all_.rlimits) of_all_.rlimits = take_rlimits(env_, spec_.rlimit_mask);
+    variables_ = env_.pointers();
     apply_rlimits(*of_all_.rlimits, spec_.memory_mib, [](std::string text) { complain(std::move(text)); });
     if (spec_.virtual_bytes != 0) lower_rlimit(RLIMIT_AS, spec_.virtual_bytes);
     // A traced process stops when it has exec'd. Who watches it lets go of it so that it stays so.
     if (spec_.for_debugger) ptrace(PTRACE_TRACEME, 0, nullptr, nullptr);
     prctl(PR_SET_PDEATHSIG, 0);
-    execve(argv[0].c_str(), pointers.data(), env_.pointers().data());
+    execve(program_.c_str(), words_.data(), variables_.data());
     const int error = errno;
-    explain_failed_exec(argv[0], error);
+    explain_failed_exec(program_, error);
     _exit(error);
   }
 
@@ -280,6 +330,10 @@ class Child {
   OfAllTasks& of_all_;
   Environment& env_;  ///< fork has copied it; another copy would touch many pages, and each is a fault
   int report_fd_;
+  std::string not_in_work_dir_;  ///< why; empty: it is there
+  std::string program_;          ///< empty: not looked for yet
+  /// For exec. Not its locals, which a sibling would leave behind in the memory that it has borrowed.
+  std::vector<char*> words_, variables_;
 };
 
 }  // namespace
@@ -297,7 +351,19 @@ void write_error_line(int fd, const std::string& text) {
   (void)write_all(fd, fmt::format("slurmstepd: error: {}\n", text));
 }
 
-Result<StartingTask> start_task(const TaskSpec& spec, OfAllTasks& of_all, ProcessTracker& tracker) {
+std::span<const TaskSpec> siblings_of_first(std::span<const TaskSpec> tasks) {
+  const auto is_plain = [](const TaskSpec& task) {
+    return task.stdin_fd >= 0 && task.stdout_fd >= 0 && task.stderr_fd >= 0 && !task.terminal && !task.hooks &&
+           task.denied_devices.empty() && task.admin_prolog.empty() && task.user_prolog.empty() && !task.for_debugger &&
+           !task.argv.empty();
+  };
+  tasks = tasks.first(std::min(tasks.size(), 1 + kSiblingsMax));
+  const auto end = std::ranges::find_if_not(tasks, is_plain);
+  return end == tasks.begin() ? std::span<const TaskSpec>() : std::span(tasks.begin() + 1, end);
+}
+
+Result<StartingTask> start_task(const TaskSpec& spec, OfAllTasks& of_all, ProcessTracker& tracker,
+                                std::span<const TaskSpec> siblings) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
     return fail(Errc::node_fork_failed, "socketpair: {}", std::strerror(errno));
@@ -306,7 +372,7 @@ Result<StartingTask> start_task(const TaskSpec& spec, OfAllTasks& of_all, Proces
   fcntl(ours.get(), F_SETFL, O_NONBLOCK);
   const pid_t pid = fork();
   if (pid < 0) return fail(Errc::node_fork_failed, "fork: {}", std::strerror(errno));
-  if (pid == 0) Child(spec, of_all, theirs.get()).run(tracker);
+  if (pid == 0) Child(spec, of_all, of_all.env, theirs.get()).run(tracker, siblings);
   // Here as well as there: whoever comes first, the group exists before the next task wants to join it.
   if (spec.group) setpgid(pid, *spec.group == 0 ? pid : *spec.group);
   return StartingTask{pid, std::move(ours)};
@@ -318,9 +384,9 @@ void wait_for_debugger(pid_t task, int wait_status) {
 }
 
 std::optional<TaskReport> read_report(int report_fd) {
-  std::int32_t number = 0;
+  ReportHead head;
   std::array<char, kReportTextMax> text{};
-  std::array<iovec, 2> parts{{{&number, sizeof number}, {text.data(), text.size()}}};
+  std::array<iovec, 2> parts{{{&head, sizeof head}, {text.data(), text.size()}}};
   alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
   msghdr message{};
   message.msg_iov = parts.data();
@@ -330,7 +396,7 @@ std::optional<TaskReport> read_report(int report_fd) {
   const ssize_t n = recvmsg(report_fd, &message, MSG_CMSG_CLOEXEC);
   if (n < 0 && (errno == EAGAIN || errno == EINTR)) return std::nullopt;
   TaskReport report;
-  if (n < static_cast<ssize_t>(sizeof number)) {
+  if (n < static_cast<ssize_t>(sizeof head)) {
     report.ended = true;
     return report;
   }
@@ -339,10 +405,12 @@ std::optional<TaskReport> read_report(int report_fd) {
     std::memcpy(&fd, CMSG_DATA(header), sizeof fd);
     report.stderr_fd = Fd(fd);
   }
-  report.opened = number == 0;
-  if (number != 0) {
+  report.local_id = head.local_id;
+  report.pid = head.pid;
+  report.opened = head.code == 0;
+  if (head.code != 0) {
     report.error =
-        Error{static_cast<Errc>(number), std::string(text.data(), static_cast<std::size_t>(n) - sizeof number)};
+        Error{static_cast<Errc>(head.code), std::string(text.data(), static_cast<std::size_t>(n) - sizeof head)};
   }
   return report;
 }

@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -69,12 +70,12 @@ struct TaskSpec {
   std::string admin_prolog, user_prolog;  ///< TaskProlog and --task-prolog, run as the user before the program
   int mount_namespace = -1;  ///< entered when the streams are open; needs root. -1: none
   TaskHooks* hooks = nullptr;
-  std::size_t local_id = 0;  ///< for the hooks
+  std::size_t local_id = 0;  ///< for the hooks, and in its reports
   /// A pipe: the task goes on when nobody has its end for writing any more. -1: at once.
   int gate_read = -1, gate_write = -1;
 };
 
-/// A task between fork and exec. Its report arrives on `report` once its files are open.
+/// A task between fork and exec. Its report arrives on `report` once its files are open, and so do its siblings'.
 struct StartingTask {
   pid_t pid = 0;
   Fd report;
@@ -83,15 +84,23 @@ struct StartingTask {
 /// How far the task came. Errors before its standard error was open can only be told here; later ones the task
 /// writes to its standard error itself and exits.
 struct TaskReport {
-  bool ended = false;          ///< the task left this stage: it runs its program, or has exited
+  bool ended = false;          ///< the task and its siblings left this stage: each runs its program, or is gone
+  std::size_t local_id = 0;    ///< of who says this
+  pid_t pid = 0;               ///< likewise
   bool opened = false;         ///< its streams are there
   Fd stderr_fd;                ///< the file that is its standard error, for messages of the supervisor; not /dev/null
   std::optional<Error> error;  ///< node_io_error: a file could not be opened; otherwise the set-up failed
 };
 
+/// Those behind the first of a step's `tasks` that it can start, which costs less than a fork each. They have its user,
+/// folder and group, need nothing done as root, and wait for no file or program before their own.
+std::span<const TaskSpec> siblings_of_first(std::span<const TaskSpec> tasks);
+
 /// Forks. The caller must be single-threaded; the child joins `tracker` and becomes the user before it touches any
-/// path. Only the child changes `of_all`. Errors: node_fork_failed.
-Result<StartingTask> start_task(const TaskSpec& spec, OfAllTasks& of_all, ProcessTracker& tracker);
+/// path. Only the child changes `of_all`. It starts `siblings` as further children of the caller, who learns of them
+/// from their reports; one that has not reported when the reports end never runs. Errors: node_fork_failed.
+Result<StartingTask> start_task(const TaskSpec& spec, OfAllTasks& of_all, ProcessTracker& tracker,
+                                std::span<const TaskSpec> siblings = {});
 
 /// A traced task has stopped, with this wait status: lets go of it so that it stays stopped for a debugger.
 void wait_for_debugger(pid_t task, int wait_status);

@@ -99,10 +99,10 @@ bool StepIo::inputs_behind() const {
                              [](const Input& input) { return input.queue.size() > kBehindMax / kIoPayloadMax; });
 }
 
-void StepIo::add_waits(std::vector<pollfd>& waits) {
+void StepIo::add_waits(std::vector<pollfd>& waits, bool for_output) {
   first_wait_ = waits.size();
   // An entry per end, in order, so that handle() finds them; those that wait for nothing have no descriptor there.
-  const bool may_read = !clients_behind();
+  const bool may_read = for_output && !clients_behind();
   for (const Output& output : outputs_) {
     const bool file_behind = output.file >= 0 && files_[static_cast<std::size_t>(output.file)].file.busy();
     waits.push_back({may_read && !file_behind ? output.fd.get() : -1, POLLIN, 0});

@@ -37,8 +37,8 @@ class StepIo {
   /// No more of them come. Until then clients are not told that this stream has ended.
   void end_lines();
 
-  /// Appends what to wait for; handle() gets the same list after poll(2).
-  void add_waits(std::vector<pollfd>& waits);
+  /// Appends what to wait for; handle() gets the same list after poll(2). Without `for_output`, it stays in the pipes.
+  void add_waits(std::vector<pollfd>& waits, bool for_output = true);
   void handle(const std::vector<pollfd>& waits);
 
   /// Every stream has ended, and every client's machine has got everything: closing a connection before that, with

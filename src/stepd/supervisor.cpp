@@ -199,6 +199,9 @@ void Supervisor::reap() {
     // The subreaper without children has no descendants.
     everyone_gone_ = waitid(P_ALL, 0, &next, WEXITED | WNOHANG | WNOWAIT) != 0 && errno == ECHILD;
     if (next.si_pid == 0 && !launch_.for_debugger) break;
+    if (!std::ranges::count(tasks_, next.si_pid, &Task::pid)) {  // a sibling may end before we have read who it is
+      for (Task& task : tasks_) take_reports(task);
+    }
     const auto ended = std::ranges::find(tasks_, next.si_pid, &Task::pid);
     if (next.si_pid != 0 && ended != tasks_.end()) measure_zombie(*ended);
     int status = 0;
@@ -440,7 +443,9 @@ void Supervisor::give_up() {
                              .node = launch_.node_name,
                              .local_time = time}));
   for (Task& task : tasks_) {
-    if (std::exchange(task.pid, 0) == 0) continue;
+    if (!task.lives()) continue;
+    task.pid = 0;
+    task.started_by = nullptr;
     task.state.exited = true;
     task.state.wait_status = SIGKILL;
   }
@@ -451,9 +456,13 @@ void Supervisor::give_up() {
 void Supervisor::loop() {
   while (!released_) {
     std::vector<pollfd> waiting{{children_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}, {window_.fd(), POLLIN, 0}};
-    for (const Task& task : tasks_) waiting.push_back({task.report.get(), POLLIN, 0});
+    // While siblings start, we wake for the end of their reports and not for each, and what they write waits.
+    const bool siblings_start =
+        std::ranges::any_of(tasks_, [](const Task& task) { return task.started_by != nullptr; });
+    const short of_reports = siblings_start ? 0 : POLLIN;
+    for (const Task& task : tasks_) waiting.push_back({task.report.get(), of_reports, 0});
     for (const Connection& connection : connections_) waiting.push_back(connection.wait());
-    io_.add_waits(waiting);
+    io_.add_waits(waiting, !siblings_start);
     if (pmi_) pmi_->add_waits(waiting);
     if (api_) api_->add_waits(waiting);
     if (pmi_api_) pmi_api_->add_waits(waiting);
@@ -466,7 +475,7 @@ void Supervisor::loop() {
     }
     std::size_t i = 3;
     for (Task& task : tasks_) {  // before what it writes: our own lines about its start come first
-      if (waiting[i++].revents != 0 && task.report) handle_report(task);
+      if (waiting[i++].revents != 0) take_reports(task);
     }
     io_.handle(waiting);
     if (pmi_) pmi_->handle(waiting);

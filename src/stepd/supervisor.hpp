@@ -60,7 +60,8 @@ class Supervisor {
  private:
   struct Task {
     pid_t pid = 0;  ///< 0: not started, or ended
-    exec::Fd report;
+    exec::Fd report;                   ///< its own reports and its siblings'
+    const Task* started_by = nullptr;  ///< a sibling, until it has said who it is
     std::optional<UserFile> stderr_file;
     exec::TaskState state;
     bool streams_open = false;
@@ -69,6 +70,8 @@ class Supervisor {
     std::uint64_t clocked_us = 0;    ///< of CPU time, for which `cycles` were counted
     double cycles = 0;               ///< microseconds times frequency
     unsigned last_cpu = 0;           ///< of one that has ended
+
+    bool lives() const { return pid > 0 || started_by != nullptr; }
   };
 
   // Lifecycle (supervisor.cpp)
@@ -116,7 +119,10 @@ class Supervisor {
   void connect_client();
   void handle_pmix();
   void tell_abort(const exec::PmixAbort& abort);
-  void handle_report(Task& task);
+  bool handle_report(Task& task);
+  void take_reports(Task& task);
+  void meet_sibling(const Task& first, const exec::TaskReport& report);
+  void end_reports(Task& task);
   void streams_are_open(Task& task);
   void task_ended(Task& task, int wait_status);
   void next_epilog();

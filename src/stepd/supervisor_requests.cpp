@@ -178,7 +178,7 @@ Errc Supervisor::signal_step(const exec::StepSignal& request) {
   if (suspended_ && request.signal != SIGKILL) return Errc::node_step_suspended;
   if (request.signal == 0) return Errc::success;
   if (request.signal == SIGTERM) {
-    for (Task& task : tasks_) task.killed_by_request = task.killed_by_request || task.pid > 0;
+    for (Task& task : tasks_) task.killed_by_request = task.killed_by_request || task.lives();
   }
   if (request.signal == SIGKILL && request.scope == exec::SignalScope::all) {
     begin_termination(0);
@@ -211,7 +211,7 @@ Errc Supervisor::terminate(const exec::StepTerminate& request) {
 void Supervisor::begin_termination(std::uint32_t grace_s) {
   if (stage_ == StepStage::ended) return;
   for (Task& task : tasks_) {
-    if (task.pid > 0) task.killed_by_request = true;
+    if (task.lives()) task.killed_by_request = true;
   }
   // Whoever wants the step gone does not wait for a client that takes nothing.
   end_ordered_ = true;

@@ -156,10 +156,14 @@ Result<void> Supervisor::fork_each(std::vector<exec::TaskSpec>& specs, exec::OfA
   for (std::size_t i = 0; i < tasks_.size(); ++i) {
     // The tasks are one process group, which is the first one's; so the step has one, as a shell's job has.
     if (!is_batch() && !specs[i].terminal) specs[i].group = i == 0 || launch_.terminal ? 0 : tasks_.front().pid;
-    FLURM_TRY(exec::StartingTask starting, exec::start_task(specs[i], of_all, *tracker_));
-    tasks_[i].pid = starting.pid;
-    tasks_[i].state.pid = static_cast<std::uint32_t>(starting.pid);
-    tasks_[i].report = std::move(starting.report);
+    const auto siblings = exec::siblings_of_first(std::span(specs).subspan(i));
+    FLURM_TRY(exec::StartingTask starting, exec::start_task(specs[i], of_all, *tracker_, siblings));
+    Task& task = tasks_[i];
+    task.pid = starting.pid;
+    task.state.pid = static_cast<std::uint32_t>(starting.pid);
+    task.report = std::move(starting.report);
+    for (const exec::TaskSpec& sibling : siblings) tasks_[sibling.local_id].started_by = &task;
+    i += siblings.size();
   }
   return {};
 }
@@ -286,11 +290,13 @@ void Supervisor::fail_launch(std::int32_t rc) {
   begin_termination(0);
 }
 
-void Supervisor::handle_report(Task& task) {
+/// False: there was none.
+bool Supervisor::handle_report(Task& task) {
   auto report = exec::read_report(task.report.get());
-  if (!report) return;
+  if (!report) return false;
   if (report->stderr_fd) task.stderr_file.emplace(std::move(report->stderr_fd));
-  if (report->opened) streams_are_open(task);
+  if (report->opened && report->pid == task.pid) streams_are_open(task);
+  if (report->opened && report->pid != task.pid) meet_sibling(task, *report);
   if (report->error) {
     log_line(report->error->text);
     const auto code = static_cast<std::int32_t>(report->error->code);
@@ -302,7 +308,36 @@ void Supervisor::handle_report(Task& task) {
       fail_launch(code);
     }
   }
-  if (report->ended) task.report.reset();
+  if (report->ended) end_reports(task);
+  return true;
+}
+
+void Supervisor::take_reports(Task& task) {
+  while (task.report && handle_report(task)) {
+  }
+}
+
+void Supervisor::meet_sibling(const Task& first, const exec::TaskReport& report) {
+  if (report.local_id >= tasks_.size() || tasks_[report.local_id].started_by != &first) return;
+  // A process of the user says this, and we will send signals there as root.
+  siginfo_t ignored{};
+  if (report.pid <= 0 || waitid(P_PID, static_cast<id_t>(report.pid), &ignored, WEXITED | WNOHANG | WNOWAIT) != 0)
+    return;
+  Task& sibling = tasks_[report.local_id];
+  sibling.started_by = nullptr;
+  sibling.pid = report.pid;
+  sibling.state.pid = static_cast<std::uint32_t>(report.pid);
+  streams_are_open(sibling);
+}
+
+/// Siblings that have not reported by now never run.
+void Supervisor::end_reports(Task& task) {
+  task.report.reset();
+  for (Task& sibling : tasks_) {
+    if (sibling.started_by != &task) continue;
+    sibling.started_by = nullptr;
+    task_ended(sibling, SIGKILL);
+  }
 }
 
 void Supervisor::streams_are_open(Task& task) {
@@ -325,14 +360,8 @@ void Supervisor::streams_are_open(Task& task) {
 // --- end ----------------------------------------------------------------------------------------------------------
 
 void Supervisor::task_ended(Task& task, int wait_status) {
-  while (task.report) {  // what the task said before it ended
-    const int fd = task.report.get();
-    handle_report(task);
-    if (task.report && task.report.get() == fd) {
-      pollfd more{fd, POLLIN, 0};
-      if (poll(&more, 1, 0) <= 0) task.report.reset();
-    }
-  }
+  take_reports(task);  // what it said before it ended
+  if (task.report) end_reports(task);
   task.pid = 0;
   task.state.exited = true;
   task.state.wait_status = static_cast<std::uint32_t>(wait_status);
