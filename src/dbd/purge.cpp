@@ -9,13 +9,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
-#include <chrono>
 #include <cstring>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <span>
-#include <thread>
 #include <utility>
 
 #include "base/log.hpp"
@@ -34,8 +32,6 @@ using store::OldRecords;
 constexpr std::uint32_t kUnits = 0xffff, kHours = 0x10000, kDays = 0x20000, kMonths = 0x40000, kArchive = 0x80000;
 /// What is read back must fit into memory.
 constexpr std::uintmax_t kArchiveMax = std::uintmax_t{1} << 31;
-/// Between two batches.
-constexpr std::chrono::milliseconds kOthersWrite{50};
 /// To find out whether jobs that stay have a script too, all jobs are read; so that is done for many at once.
 constexpr std::size_t kTextsAtOnce = 1'000'000;
 
@@ -155,8 +151,6 @@ struct Purge {
       taken = take(writer.archiver(), folder ? &text : nullptr);
       return folder && taken.records != 0 ? keep_archive(*folder, cluster, kind, taken, text) : Result<void>();
     }));
-    // Who lets go of a mutex and asks for it at once has it again before those who wait have woken up.
-    if (taken.records != 0) std::this_thread::sleep_for(kOthersWrite);
     return taken;
   }
 

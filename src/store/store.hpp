@@ -21,6 +21,7 @@
 #include "acct/job.hpp"
 #include "base/result.hpp"
 #include "store/archive.hpp"
+#include "store/fair_mutex.hpp"
 #include "store/session.hpp"
 #include "store/usage.hpp"
 
@@ -202,7 +203,7 @@ class Store {
   auto writing(Work&& work) -> decltype(work(std::declval<Session&>()));
 
   Place place_;
-  std::mutex writing_;
+  FairMutex writing_;
   std::unique_ptr<Session> writer_;  // none after an error: the next one who writes connects again
   std::mutex idle_mutex_;
   std::vector<std::unique_ptr<Session>> idle_readers_;
