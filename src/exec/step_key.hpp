@@ -32,5 +32,7 @@ inline constexpr std::string_view kScriptName = "slurm_script";
 std::string step_file_name(std::uint32_t step_id);
 /// The way back; nullopt for no such name.
 std::optional<std::uint32_t> step_of_file_name(std::string_view name);
+/// What ps shows: "flurmstepd: [12.batch]".
+std::string supervisor_title(const StepKey& key);
 
 }  // namespace flurm::exec

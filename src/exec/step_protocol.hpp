@@ -40,6 +40,7 @@ enum class StepFrame : std::uint16_t {  // NOLINT(performance-enum-size): two by
   ended = 103,
   parcel = 104,
   relayed = 105,
+  stays = 106,  ///< before the reply to `release`: a `launch` may follow on this socket. A daemon need not know it.
   // Between the supervisor and its PMIx server (flurmpmix).
   pmix_setup = 201,
   pmix_ready = 202,

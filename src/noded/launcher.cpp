@@ -295,7 +295,8 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   if (job->adopted_step_began && step_id != kBatchStep) plan.directory += kBesideSlurmstepd;
   std::string program = node_.setup.supervisor_program;
   if (node_.setup.config.use_pam && step_id != kExternStep) plan.pam_host = short_host_name();
-  if (!plan.pam_host.empty() || has_spank_plugins(node_.setup.settings))
+  const bool has_plugins = !plan.pam_host.empty() || has_spank_plugins(node_.setup.settings);
+  if (has_plugins)
     program = spank_program(program);
   else
     plan.spank.reset();
@@ -309,8 +310,10 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   plan.limit_adopted = options.ulimit_pam_adopt;
   plan.sluid = job->known_sluid();
   trace_plan(plan);
+  // The helpers of PMIx and X11 are started from the disk, where a later release may be than a spare's.
+  SpareSupervisors* const spares = has_plugins || plan.pmix || plan.x11 ? nullptr : node_.spares;
   auto launching = StepLink::launch(
-      node_.loop, std::move(program), std::move(plan),
+      node_.loop, std::move(program), spares, std::move(plan),
       [children](pid_t pid) { children->watch(pid, [](int, const rusage&) {}); },
       [this, job, step_id] { step_over(job, step_id); });
   auto link = co_await launching;

@@ -18,6 +18,7 @@
 #include "noded/node_job.hpp"
 #include "noded/peers.hpp"
 #include "noded/spank.hpp"
+#include "noded/spare_supervisors.hpp"
 #include "noded/step_plan.hpp"
 #include "wire/msg/node_info.hpp"
 
@@ -75,6 +76,7 @@ struct NodeContext {
   StepClients& clients;
   OtherNodes& nodes;
   CredentialVerifier& credentials;
+  SpareSupervisors* spares = nullptr;  ///< null: each step gets a new supervisor
   auth::Users users;
   JobTable jobs;
   EndedJobs ended;

@@ -144,6 +144,7 @@ class NodeWorld : public testing::Test {
   /// A daemon: the first one, or one after a restart.
   void start() {
     node_ = new NodeContext(loop_, children_, setup_, controller_, clients_, nodes_, credentials_);
+    node_->spares = &spares_;
     service_ = new NodeService(*node_, "test", {[] {}, [](const wire::ConfigResponse&) {}, [] {}});
     auto starting = service_->start();
     run(std::move(starting));
@@ -277,6 +278,7 @@ class NodeWorld : public testing::Test {
   NodeSetup setup_;
   io::Loop loop_;
   io::ChildWatch children_{loop_};
+  SpareSupervisors spares_{loop_};
   // Not deleted: coroutines of a daemon that "was killed" still refer to it.
   NodeContext* node_ = nullptr;
   NodeService* service_ = nullptr;

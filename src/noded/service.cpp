@@ -73,6 +73,7 @@ class Service {
         node_(loop_, children_, std::move(loaded.setup), controller_, clients_, nodes_, credentials_),
         forwarder_(client_, [this](const std::string& name) { return address_of(name); }),
         service_(node_, "flurm-" FLURM_VERSION, actions()) {
+    node_.spares = &spares_;
     signer_ = node_.setup.slurm_user_id;
   }
 
@@ -208,6 +209,7 @@ class Service {
   io::Loop loop_;
   std::unique_ptr<const auth::Authenticator> authenticator_;
   io::ChildWatch children_;
+  SpareSupervisors spares_{loop_};
   rpc::Client client_;
   RpcClients clients_;
   RpcNodes nodes_;

@@ -64,6 +64,8 @@ class OwnStep final : public StepLink {
   io::Event greeted_;
   bool writing_ = false, closed_ = false, is_late_ = false;
   std::function<void()> on_closed_ = [] {};
+  SpareSupervisors* spares_ = nullptr;
+  bool stays_ = false;
 };
 
 /// Through a descriptor: the path may be longer than a socket address.
@@ -71,28 +73,40 @@ std::string control_socket(const exec::Fd& directory, std::uint32_t step_id) {
   return fmt::format("/proc/self/fd/{}/{}.sock", directory.get(), exec::step_file_name(step_id));
 }
 
-}  // namespace
-
-io::Task<Result<StepLink::Ptr>> StepLink::launch(io::Loop& loop, std::string program, exec::StepLaunch orders,
-                                                 std::function<void(pid_t)> started, OnOver on_over) {
+/// Returns our end of its standard input.
+Result<exec::Fd> start_supervisor(const std::string& program, const exec::StepKey& key,
+                                  const std::function<void(pid_t)>& started) {
   int ends[2];
-  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
-    co_return fail(Errc::node_execve_failed, "socketpair: {}", std::strerror(errno));
-  }
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+    return fail(Errc::node_execve_failed, "socketpair: {}", std::strerror(errno));
   exec::Fd ours(ends[0]), theirs(ends[1]);
   exec::Fd log(fcntl(2, F_DUPFD_CLOEXEC, 3));  // what it says before it can read its orders
-  auto pid = exec::spawn({.program = program,
-                          .argv = {fmt::format("flurmstepd: [{}.{}]", orders.key.job_id,
-                                               exec::step_file_name(orders.key.step_id).substr(5))},
-                          .env = supervisor_environment(),
-                          .stdin_fd = theirs.get(),
-                          .stderr_fd = log.get()});
-  if (!pid) co_return std::unexpected(pid.error());
-  started(*pid);
-  theirs.reset();
+  FLURM_TRY(const pid_t pid, exec::spawn({.program = program,
+                                          .argv = {exec::supervisor_title(key)},
+                                          .env = supervisor_environment(),
+                                          .stdin_fd = theirs.get(),
+                                          .stderr_fd = log.get()}));
+  started(pid);
+  return ours;
+}
+
+}  // namespace
+
+io::Task<Result<StepLink::Ptr>> StepLink::launch(io::Loop& loop, std::string program, SpareSupervisors* spares,
+                                                 exec::StepLaunch orders, std::function<void(pid_t)> started,
+                                                 OnOver on_over) {
+  exec::Fd ours = spares ? spares->take(orders.user.uid) : exec::Fd();
+  log(Level::debug, "noded.supervisor",
+      {{"job_id", orders.key.job_id}, {"step_id", orders.key.step_id}, {"process", ours ? "spare" : "new"}});
+  if (!ours) {
+    auto socket = start_supervisor(program, orders.key, started);
+    if (!socket) co_return std::unexpected(socket.error());
+    ours = std::move(*socket);
+  }
   auto stream = io::adopt_socket(loop, ours.release());
   if (!stream) co_return std::unexpected(stream.error());
   auto link = std::make_shared<OwnStep>(loop, std::move(*stream), std::move(on_over));
+  link->spares_ = spares;
   link->state_.key = orders.key;
   link->state_.uid = orders.user.uid;
   link->state_.gid = orders.user.gid;
@@ -232,6 +246,9 @@ void OwnStep::handle(const exec::StepFrameReader::Frame& frame) {
       reply.set(codec::unpack<exec::StepReply>(frame.body, state_.protocol));
       break;
     }
+    case StepFrame::stays:
+      stays_ = true;
+      break;
     case StepFrame::parcel: {
       auto parcel = codec::unpack<exec::StepParcel>(frame.body, state_.protocol);
       if (!parcel) return;
@@ -282,6 +299,9 @@ void StepLink::finish() {
 
 void OwnStep::close() {
   over_ = true;
+  // A request without its answer would reach the next step.
+  if (spares_ && stays_ && replies_.empty() && stream_.is_open())
+    spares_->keep(state_.uid, exec::Fd(fcntl(stream_.fd(), F_DUPFD_CLOEXEC, 3)));
   stream_.close();
 }
 

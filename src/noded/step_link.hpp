@@ -13,6 +13,7 @@
 #include "exec/step_messages.hpp"
 #include "io/event.hpp"
 #include "io/stream.hpp"
+#include "noded/spare_supervisors.hpp"
 
 namespace flurm::noded {
 
@@ -30,9 +31,10 @@ class StepLink : public std::enable_shared_from_this<StepLink> {
 
   /// Starts a supervisor and hands it its orders; returns when it has set itself up. One that takes too long is told
   /// to end its step, and returned all the same; that of a batch script is given up.
-  /// pid: of the new process, to be reaped. Errors: node_execve_failed, closed, timed_out.
-  static io::Task<Result<Ptr>> launch(io::Loop& loop, std::string program, exec::StepLaunch orders,
-                                      std::function<void(pid_t)> started, OnOver on_over);
+  /// spares: is asked for one first, and gets it when it is released and would stay; may be null.
+  /// pid: of a new process, to be reaped. Errors: node_execve_failed, closed, timed_out.
+  static io::Task<Result<Ptr>> launch(io::Loop& loop, std::string program, SpareSupervisors* spares,
+                                      exec::StepLaunch orders, std::function<void(pid_t)> started, OnOver on_over);
   /// Finds the supervisor that listens in a job's directory. One that is there and says nothing is returned with the
   /// state that it `wrote` last. Errors: communications_connection, closed, timed_out.
   static io::Task<Result<Ptr>> connect(io::Loop& loop, std::string directory, exec::StepState wrote, OnOver on_over);

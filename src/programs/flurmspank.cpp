@@ -52,7 +52,7 @@ int main(int argc, char** argv) {
   if (argc == 1) {
     spank::leave_out_nss_slurm();
     spank::Step plugins;
-    return stepd::run_supervisor(&plugins);
+    return stepd::run_supervisor(argv, &plugins);
   }
   const std::string_view place = argv[1];
   if (argc == 4 && place == "slurmd") return beside_daemon(argv[2], argv[3]);

@@ -4,9 +4,9 @@
 
 #include "stepd/supervisor.hpp"
 
-int main() {
+int main(int, char** argv) {
   (void)mallopt(M_ARENA_MAX, 1);  // a thread that only closes a file would map a heap of its own first
   // The queue for a client fills and empties again and again; given back each time, its pages cost more than its bytes.
   (void)mallopt(M_TRIM_THRESHOLD, 4 << 20);
-  return flurm::stepd::run_supervisor(nullptr);
+  return flurm::stepd::run_supervisor(argv, nullptr);
 }

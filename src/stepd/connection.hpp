@@ -31,7 +31,10 @@ class Connection {
   void send(exec::StepFrame type, const M& message) {
     send_bytes(exec::step_frame(type, codec::pack(message, version_)));
   }
+  void send(exec::StepFrame type) { send_bytes(exec::step_frame(type, {})); }
   bool is_open() const { return static_cast<bool>(fd_); }
+  /// None where something is left to be sent.
+  exec::Fd take_socket() { return unsent_.empty() ? std::move(fd_) : exec::Fd(); }
 
  private:
   void send_bytes(std::string_view bytes);

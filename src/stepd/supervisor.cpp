@@ -22,6 +22,7 @@
 #include "exec/process_table.hpp"
 #include "fmt/format.h"
 #include "stepd/announcement.hpp"
+#include "stepd/process_title.hpp"
 
 namespace flurm::stepd {
 namespace {
@@ -45,17 +46,25 @@ std::uint64_t monotonic_ms() {
   return static_cast<std::uint64_t>(now.tv_sec) * 1000 + static_cast<std::uint64_t>(now.tv_nsec) / 1'000'000;
 }
 
-int run_supervisor(StepPlugins* plugins) {
+int run_supervisor(char** argv, StepPlugins* plugins) {
   exec::Fd daemon(fcntl(0, F_DUPFD_CLOEXEC, 3));
   exec::Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
   if (!daemon || !null || dup2(null.get(), 0) < 0) return 1;
-  if (!die_with_daemon(daemon.get())) return 1;
-  auto launch = read_launch(daemon.get());
-  if (!launch) {
-    (void)exec::write_all(2, fmt::format("flurmstepd: {}\n", launch.error().text));
-    return 1;
+  std::optional<ProcessTitle> title;  // of one that has had a step
+  while (die_with_daemon(daemon.get())) {
+    auto launch = read_launch(daemon.get());
+    if (!launch && title) return 0;  // we are not needed
+    if (!launch) {
+      (void)exec::write_all(2, fmt::format("flurmstepd: {}\n", launch.error().text));
+      return 1;
+    }
+    if (title) title->set(exec::supervisor_title(launch->key));
+    daemon = Supervisor(std::move(*launch), std::move(daemon), plugins).run();
+    if (!daemon) return 0;
+    if (!title) title.emplace(argv);
+    title->set("flurmstepd: [spare]");
   }
-  return Supervisor(std::move(*launch), std::move(daemon), plugins).run();
+  return 1;
 }
 
 bool die_with_daemon(int socket) {
@@ -88,6 +97,7 @@ Supervisor::Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* pl
       started_at_(wall_clock()),
       energy_(launch_.energy_types, monotonic_ms()) {
   connections_.emplace_back(std::move(daemon), launch_.protocol);
+  getrusage(RUSAGE_CHILDREN, &of_earlier_steps_);
   if (const char* conf_file = std::getenv("SLURM_CONF")) conf_file_ = conf_file;
   if (launch_.client) {
     clients_.push_back(*launch_.client);
@@ -102,7 +112,7 @@ Supervisor::Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* pl
 
 Supervisor::~Supervisor() = default;
 
-int Supervisor::run() {
+exec::Fd Supervisor::run() {
   if (auto ready = set_up(); !ready) {
     log_line(ready.error().text);
     finish(static_cast<std::int32_t>(ready.error().code));
@@ -112,7 +122,7 @@ int Supervisor::run() {
     fail_launch(static_cast<std::int32_t>(started.error().code));
   }
   loop();
-  return 0;
+  return stays_ ? connections_.front().take_socket() : exec::Fd();
 }
 
 Result<void> Supervisor::set_up() {
@@ -213,6 +223,7 @@ void Supervisor::reap() {
       exec::wait_for_debugger(pid, status);
       continue;
     }
+    reaped_rss_kib_ = std::max(reaped_rss_kib_, static_cast<std::uint64_t>(used.ru_maxrss));
     if ((pmix_ && pid == pmix_->pid()) || (x11_ && pid == x11_->pid())) tracker_->leave_out(0);
     if (x11_ && pid == x11_->pid()) x11_.reset();
     for (Task& task : tasks_) {
@@ -289,14 +300,14 @@ void Supervisor::finish(std::int32_t slurm_rc) {
 
 void Supervisor::close_files() {
   const auto deadline = UserFile::Clock::now() + kFilePatience;
-  bool all_done = !io_.files_behind();
+  files_are_done_ = !io_.files_behind();
   for (Task& task : tasks_) {
     if (!task.stderr_file) continue;
     task.stderr_file->close();
-    if (!task.stderr_file->wait_until(deadline)) all_done = false;
+    if (!task.stderr_file->wait_until(deadline)) files_are_done_ = false;
     task.stderr_file.reset();
   }
-  if (!all_done) log_line("an output file takes nothing: the step ends without its last lines");
+  if (!files_are_done_) log_line("an output file takes nothing: the step ends without its last lines");
 }
 
 // --- telling ------------------------------------------------------------------------------------------------------
@@ -483,6 +494,7 @@ void Supervisor::loop() {
     for (Connection& connection : connections_) {
       if (waiting[i++].revents != 0) handle_frames(connection);
     }
+    if (stays_) return;
     if (api_) api_->handle(waiting);
     if (pmi_api_) pmi_api_->handle(waiting);
     if (pmix_ && waiting.back().revents != 0) handle_pmix();

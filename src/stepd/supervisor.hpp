@@ -30,9 +30,10 @@
 
 namespace flurm::stepd {
 
-/// A supervisor's whole life: the launch request comes over the socket that is standard input. plugins: of the site, or
-/// null. Returns the exit status of the process.
-int run_supervisor(StepPlugins* plugins);
+/// A supervisor's whole life: the launch request comes over the socket that is standard input, and after a step that
+/// has left nothing behind perhaps another. argv: of main(). plugins: of the site, or null. Returns the exit status of
+/// the process.
+int run_supervisor(char** argv, StepPlugins* plugins);
 
 /// Until the step begins, this process dies with the daemon at the other end of the socket: the next daemon gives up
 /// what has not begun, and nothing of it may be left. False: that daemon is gone.
@@ -54,8 +55,8 @@ class Supervisor {
   Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* plugins = nullptr);
   ~Supervisor();
 
-  /// Returns the exit status of the process.
-  int run();
+  /// Returns the connection on which the next launch may come; none: the process is to end.
+  exec::Fd run();
 
  private:
   struct Task {
@@ -139,6 +140,7 @@ class Supervisor {
   Errc suspend();
   Errc resume();
   Errc release();
+  bool may_stay() const;
   Errc attach(const exec::StepAttach& request);
   Errc told(const exec::StepTold& request);
   Errc take_pmi(const exec::StepPmiData& request);
@@ -202,12 +204,17 @@ class Supervisor {
   bool suspended_ = false, announced_ = false, aborted_ = false, over_memory_ = false, released_ = false,
        adopted_ = false;
   bool end_ordered_ = false;
+  bool stays_ = false;          ///< the daemon was told so, and may rely on it
+  bool met_others_ = false;     ///< than the daemon that the launch came from
+  bool files_are_done_ = true;  ///< no thread hangs in one
   bool begun_ = false;  ///< the daemon cannot give the order up any more
   bool everyone_gone_ = false, wound_up_ = false, launch_told_ = false, kill_wanted_ = false,
        left_processes_ = false;
   std::size_t epilogs_done_ = 0;  ///< of the first task due
   TimeS started_at_;
   exec::StepUsage peak_;
+  rusage of_earlier_steps_{};         ///< which the kernel goes on counting as our children's
+  std::uint64_t reaped_rss_kib_ = 0;  ///< the largest of this step
   exec::EnergyMeter energy_;
   std::optional<exec::StepEnd> end_;
   std::uint32_t stream_error_ = 0;  ///< Errc of a batch step's streams, which takes the place of its status

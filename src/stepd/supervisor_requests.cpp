@@ -1,4 +1,5 @@
 // stepd/supervisor_requests.cpp — what the node daemon asks of a supervisor.
+#include <malloc.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -55,6 +56,7 @@ void Supervisor::accept_connection() {
 }
 
 void Supervisor::greet(exec::Fd fd) {
+  met_others_ = true;
   connections_.emplace_back(std::move(fd));
   connections_.back().send(StepFrame::state, state());
   if (end_) connections_.back().send(StepFrame::ended, state());
@@ -284,7 +286,20 @@ Errc Supervisor::release() {
   pmi_api_.reset();
   if (directory_) directory_->remove();
   released_ = true;
+  stays_ = may_stay();
+  if (stays_) connections_.front().send(StepFrame::stays);
   return Errc::success;
+}
+
+/// Whether this process is as good as a new one, and has no connection but to the daemon that started it.
+bool Supervisor::may_stay() const {
+  // A task begins as a copy of us, which counts for its MaxRSS.
+  constexpr std::size_t kHeapMax = 512 << 10;
+  const bool is_changed = plugins_ || launch_.locked_memory != exec::LockedMemory::none || launch_.space;
+  const bool had_company = met_others_ || slurmd_version_ != 0 || adopted_ || launch_.pmix || launch_.x11;
+  const bool may_hang = !files_are_done_ || !labelled_files_.empty();  // those are closed without a wait
+  return !is_changed && !had_company && !may_hang && everyone_gone_ && !left_processes_ && launch_rc_ == 0 &&
+         mallinfo2().arena <= kHeapMax;
 }
 
 }  // namespace flurm::stepd

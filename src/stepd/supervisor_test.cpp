@@ -82,7 +82,8 @@ class SupervisorTest : public testing::Test {
     if (pid_ == 0) {
       close(ends[0]);
       auto launch = read_launch(theirs.get());
-      _exit(launch ? Supervisor(std::move(*launch), std::move(theirs), plugins_).run() : 99);
+      if (launch) Supervisor(std::move(*launch), std::move(theirs), plugins_).run();
+      _exit(launch ? 0 : 99);
     }
     send(StepFrame::launch, launch_);
   }

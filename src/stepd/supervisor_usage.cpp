@@ -24,9 +24,9 @@ exec::StepUsage Supervisor::usage_now() {
   exec::StepUsage usage = peak_;
   rusage ended{};
   getrusage(RUSAGE_CHILDREN, &ended);
-  usage.user_us = microseconds(ended.ru_utime);
-  usage.system_us = microseconds(ended.ru_stime);
-  usage.rss_max_bytes = std::max(usage.rss_max_bytes, static_cast<std::uint64_t>(ended.ru_maxrss) * 1024);
+  usage.user_us = microseconds(ended.ru_utime) - microseconds(of_earlier_steps_.ru_utime);
+  usage.system_us = microseconds(ended.ru_stime) - microseconds(of_earlier_steps_.ru_stime);
+  usage.rss_max_bytes = std::max(usage.rss_max_bytes, reaped_rss_kib_ * 1024);
   if (stage_ != StepStage::ended && !everyone_gone_ && tracker_) {
     const exec::ResourceUsage living = tracker_->usage();
     usage.user_us += living.user_us;

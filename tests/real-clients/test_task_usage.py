@@ -8,7 +8,7 @@ import unittest
 from accounted import ORACLE, Accounted
 from cluster import REAL_NODES, main, need_slurms_nodes, wait_for
 
-# Writes and reads so many megabytes, works a moment, and waits.
+# Writes and reads so many megabytes, perhaps holds some in memory, works a moment, and waits.
 PROGRAM = """
 import sys, time
 megabytes, data, ready, wait = int(sys.argv[1]), sys.argv[2], sys.argv[3], float(sys.argv[4])
@@ -18,6 +18,7 @@ with open(data, "wb", buffering=0) as file:
 with open(data, "rb", buffering=0) as file:
     while file.read(1000000):
         pass
+held = b"x" * (int(sys.argv[5]) * 1000000 if sys.argv[5:] else 0)
 end = time.process_time() + 1.2
 while time.process_time() < end:
     pass
@@ -118,6 +119,20 @@ class TaskUsage(unittest.TestCase):
         row = self.recorded(job + ".0")
         self.about(self.tres(row["TRESUsageInTot"])["fs/disk"], 60)
         self.about(self.tres(row["TRESUsageOutTot"])["fs/disk"], 60)
+
+    @unittest.skipIf(ORACLE or REAL_NODES, "a slurmstepd has one step")
+    def test_a_step_is_not_charged_for_the_one_before(self):
+        job = self.c.submit("-n1", script="""
+            srun sh -c 'echo $PPID >first; exec /usr/bin/python3 -S program.py 0 none none 0 100'
+            until grep -q spare /proc/$(cat first)/cmdline; do sleep 0.02; done
+            srun sh -c 'echo $PPID >second'""")
+        self.c.wait_end(job)
+        self.assertEqual(self.c.read("first"), self.c.read("second"))
+        first, second = self.recorded(job + ".0"), self.recorded(job + ".1")
+        self.assertRegex(first["TotalCPU"], r"^00:0[1-9]")
+        self.assertRegex(second["TotalCPU"], r"^00:00(\.0|:00)")
+        self.assertGreater(int(first["MaxRSS"]), 100_000_000)
+        self.assertLess(int(second["MaxRSS"]), 20_000_000)
 
 
 if __name__ == "__main__":
