@@ -38,6 +38,10 @@ std::string TaskSamples::take(const exec::StepState& state, TimeS now) {
     const auto known = last_.find(task.global_id);
     const bool first = known == last_.end();
     if (!first && known->second.ended) continue;
+    if (state.stage == exec::StepStage::starting && task.pid == 0) {  // no process yet; what it uses counts from now
+      last_[task.global_id] = {.usage = {}, .at = now, .ended = false};
+      continue;
+    }
     const exec::StepUsage& usage = task.usage;
     const exec::StepUsage before = first ? usage : known->second.usage;
     const double cpu_s = grown(usage.user_us + usage.system_us, before.user_us + before.system_us) / 1e6;

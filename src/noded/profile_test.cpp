@@ -11,6 +11,7 @@ exec::StepState state_of(std::uint64_t cpu_us, std::uint64_t read_bytes) {
   state.key = {.job_id = 7, .step_id = kBatchStep};
   exec::TaskState& task = state.tasks.emplace_back();
   task.global_id = 3;
+  task.pid = 100;
   task.usage.user_us = cpu_us;
   task.usage.rss_total_bytes = 10 << 20;
   task.usage.virtual_total_bytes = 20 << 20;
@@ -43,6 +44,15 @@ TEST(TaskSamples, later_ones_say_what_grew) {
   EXPECT_TRUE(has(lines, "CPUTime,job=7,step=-5,task=3,host=n1 value=3.00 1010"));
   EXPECT_TRUE(has(lines, "CPUUtilization,job=7,step=-5,task=3,host=n1 value=30.00 1010"));
   EXPECT_TRUE(has(lines, "ReadMB,job=7,step=-5,task=3,host=n1 value=2.00 1010"));
+}
+
+TEST(TaskSamples, a_task_without_a_process_yet_has_none_and_loses_nothing) {
+  TaskSamples samples("n1");
+  exec::StepState starting = state_of(0, 0);
+  starting.tasks[0].pid = 0;
+  EXPECT_EQ(samples.take(starting, TimeS{1000}), "");
+  const std::string lines = samples.take(state_of(3'000'000, 0), TimeS{1010});
+  EXPECT_TRUE(has(lines, "CPUUtilization,job=7,step=-5,task=3,host=n1 value=30.00 1010"));
 }
 
 TEST(TaskSamples, a_task_that_ended_is_told_of_once_more) {

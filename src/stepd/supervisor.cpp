@@ -486,7 +486,7 @@ void Supervisor::loop() {
     }
     std::size_t i = 3;
     for (Task& task : tasks_) {  // before what it writes: our own lines about its start come first
-      if (waiting[i++].revents != 0) take_reports(task);
+      if (waiting[i++].revents != 0 || siblings_start) take_reports(task);
     }
     io_.handle(waiting);
     if (pmi_) pmi_->handle(waiting);
