@@ -1,4 +1,4 @@
-// noded/spare_supervisors.hpp — supervisors whose step is over and who wait for another: to start a new one is half of
+// noded/spare_supervisors.hpp — supervisors whose step is over and who wait for another: to start a new one is much of
 // what a short step costs its supervisor. One ends when its socket closes, so only the daemon decides when.
 #pragma once
 #include <cstdint>
