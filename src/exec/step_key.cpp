@@ -35,9 +35,11 @@ std::string step_file_name(std::uint32_t step_id) {
   return named != std::end(kNamedSteps) ? std::string(named->name) : fmt::format("step_{}", step_id);
 }
 
-std::string supervisor_title(const StepKey& key) {
-  return fmt::format("flurmstepd: [{}.{}]", key.job_id, step_file_name(key.step_id).substr(5));
+std::string step_text(const StepKey& key) {
+  return fmt::format("{}.{}", key.job_id, step_file_name(key.step_id).substr(5));
 }
+
+std::string supervisor_title(const StepKey& key) { return fmt::format("flurmstepd: [{}]", step_text(key)); }
 
 std::optional<std::uint32_t> step_of_file_name(std::string_view name) {
   const auto* named = std::ranges::find(kNamedSteps, name, &NamedStep::name);

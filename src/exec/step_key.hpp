@@ -32,6 +32,8 @@ inline constexpr std::string_view kScriptName = "slurm_script";
 std::string step_file_name(std::uint32_t step_id);
 /// The way back; nullopt for no such name.
 std::optional<std::uint32_t> step_of_file_name(std::string_view name);
+/// "12.batch", "12.0"
+std::string step_text(const StepKey& key);
 /// What ps shows: "flurmstepd: [12.batch]".
 std::string supervisor_title(const StepKey& key);
 

@@ -64,7 +64,7 @@ bool send_report(int fd, Errc code, std::string_view text, int stderr_fd, std::s
     header->cmsg_len = CMSG_LEN(sizeof(int));
     std::memcpy(CMSG_DATA(header), &stderr_fd, sizeof(int));
   }
-  return sendmsg(fd, &message, MSG_NOSIGNAL) >= 0;
+  return sendmsg(fd, &message, MSG_NOSIGNAL) >= 0 || errno != EPIPE;
 }
 
 /// For the system call itself: posix_spawn() leaves the two signals ignored that the C library keeps from us.
@@ -226,7 +226,7 @@ class Child {
     // Nor is /dev/null, which the caller would close in a thread of its own like any file of a user.
     const bool is_wanted = spec_.stderr_fd < 0 && spec_.stderr_path != "/dev/null";
     const bool is_heard = send_report(report_fd_, Errc::success, {}, is_wanted ? 2 : -1, spec_.local_id);
-    if (!is_heard && errno == EPIPE) _exit(1);  // it has been given up
+    if (!is_heard) _exit(1);  // it has been given up
   }
 
   [[noreturn]] void give_up_stream(std::string_view stream, const std::string& path) {

@@ -1,5 +1,5 @@
-// programs/flurmstepd.cpp — the supervisor of one job step. Started by flurmnd with a socket as standard input, over
-// which the launch request comes; it then stays until flurmnd says that the controller knows of the step's end.
+// programs/flurmstepd.cpp — the supervisor of one job step at a time. Started by flurmnd with a socket as standard
+// input, over which launch requests come; it keeps a step until flurmnd says that the controller knows of its end.
 #include <malloc.h>
 
 #include "stepd/supervisor.hpp"

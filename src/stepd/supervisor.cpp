@@ -209,10 +209,11 @@ void Supervisor::reap() {
     // The subreaper without children has no descendants.
     everyone_gone_ = waitid(P_ALL, 0, &next, WEXITED | WNOHANG | WNOWAIT) != 0 && errno == ECHILD;
     if (next.si_pid == 0 && !launch_.for_debugger) break;
-    if (!std::ranges::count(tasks_, next.si_pid, &Task::pid)) {  // a sibling may end before we have read who it is
+    auto ended = std::ranges::find(tasks_, next.si_pid, &Task::pid);
+    if (ended == tasks_.end()) {  // a sibling may end before we have read who it is
       for (Task& task : tasks_) take_reports(task);
+      ended = std::ranges::find(tasks_, next.si_pid, &Task::pid);
     }
-    const auto ended = std::ranges::find(tasks_, next.si_pid, &Task::pid);
     if (next.si_pid != 0 && ended != tasks_.end()) measure_zombie(*ended);
     int status = 0;
     rusage used{};
@@ -386,11 +387,6 @@ void Supervisor::tell_daemons() {
   exits_told_at_ms_ = 0;
   write_state();
   for (Connection& connection : connections_) connection.send(exec::StepFrame::state, state());
-}
-
-/// "12.batch", "12.0"
-std::string Supervisor::step_text() const {
-  return fmt::format("{}.{}", launch_.key.job_id, exec::step_file_name(launch_.key.step_id).substr(5));
 }
 
 // --- the loop -----------------------------------------------------------------------------------------------------

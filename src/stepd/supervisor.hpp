@@ -89,7 +89,7 @@ class Supervisor {
   exec::StepState state() const;
   bool is_extern() const { return launch_.key.step_id == kExternStep; }
   bool is_batch() const { return launch_.key.step_id == kBatchStep; }
-  std::string step_text() const;
+  std::string step_text() const { return exec::step_text(launch_.key); }
   void log_line(const std::string& text) const;
   void tell_user(const std::string& text);
   void write_to_user(const std::string& line);
