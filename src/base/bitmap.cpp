@@ -41,7 +41,8 @@ std::size_t Bitmap::count() const {
 
 bool Bitmap::has_at_least(std::size_t bits) const {
   std::size_t sum = 0;
-  for (auto word = words_.begin(); word != words_.end() && sum < bits; ++word) sum += count_bits(*word);
+  for (auto word = words_.begin(); word != words_.end() && sum < bits; ++word)
+    if (*word != 0) sum += count_bits(*word);
   return sum >= bits;
 }
 

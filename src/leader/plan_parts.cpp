@@ -39,9 +39,9 @@ std::vector<state::Schedule> parts_of(sched::Plan plan, const state::ClusterStat
     text_bytes += waiting.desc.size() + waiting.sched_nodes.size();
     parts.back().waits.push_back({.job = waiting.job,
                                   .reason = waiting.reason,
-                                  .desc = std::move(waiting.desc),
+                                  .desc = waiting.desc.str(),
                                   .expected_start = waiting.expected_start,
-                                  .sched_nodes = std::move(waiting.sched_nodes)});
+                                  .sched_nodes = waiting.sched_nodes.str()});
   }
   return parts;
 }

@@ -33,8 +33,11 @@ TEST(PlanParts, are_filled_by_nodes_and_by_text) {
   sched::Plan plan;
   for (const std::size_t nodes : {1U, 1U, 5U, 1U}) plan.starts.push_back(on_nodes(w.submit(), nodes));
   for (int i = 0; i < 3; ++i)
-    plan.waiting.push_back(
-        {.job = w.submit(), .reason = {}, .desc = "down", .expected_start = {}, .sched_nodes = "n1"});
+    plan.waiting.push_back({.job = w.submit(),
+                            .reason = {},
+                            .desc = SharedText("down"),
+                            .expected_start = {},
+                            .sched_nodes = SharedText("n1")});
   EXPECT_EQ(jobs_in(parts_of(plan, w.state)), "1 2 3 4 w5 w6 w7");
   EXPECT_EQ(jobs_in(parts_of(plan, w.state, {.shares = 2, .text_bytes = 10})), "1 2|3|4 w5 w6|w7");
 }

@@ -29,6 +29,11 @@ bool is_beside_own(const Demand& d) {
          d.partition_cpus_per_socket_max != kInfinite32;
 }
 
+/// The job gets no CPU but those of cores that are free, and needs as many as it asks for.
+bool needs_free_cores(const Demand& d) {
+  return d.unit != Unit::node && d.sharing != Sharing::row && d.core_spec == kNoVal16 && !d.overcommit;
+}
+
 /// A bit for each of eight times that is not after `until`: without branches, which the processor could not foresee.
 Word at_most(const TimeS* times, TimeS until) {
   Word early = 0;
@@ -102,12 +107,15 @@ bool Backfill::place_at(const Shape& shape, std::uint32_t user, const Bitmap& no
     });
     return placer_.fits(shape, user, usage_, unplanned, holding);
   }
-  const auto fill = [&](std::size_t i) { window_.show(static_cast<NodeIndex>(i)); };
+  std::uint64_t cpus = 0;
+  nodes.for_each([&](std::size_t i) {
+    const auto node = static_cast<NodeIndex>(i);
+    cpus += std::uint64_t{window_.free_cores(node)} * cluster_.node(node).cpus_per_core;
+  });
+  if (needs_free_cores(shape.demand) && cpus < shape.demand.min_cpus) return false;  // the placer would try many ways
   const Topology& topology = *cluster_.partitions()[shape.partition].topology;
   if (topology.has_units() && (shape.demand.whole_units || usage_.has_closed_unit() || profile_.closes_unit()))
-    for (std::size_t i = 0; i < cluster_.size(); ++i) fill(i);  // who is beside them in their blocks matters too
-  else
-    nodes.for_each(fill);
+    for (NodeIndex i = 0; i < cluster_.size(); ++i) window_.show(i);  // who is beside them in their blocks matters too
   return placer_.fits(shape, user, window_.usage(), nodes, holding);
 }
 
@@ -172,8 +180,10 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
   ++searches_;
   needs_.clear();
   for (NodeIndex node : cluster_.kinds()) needs_.push_back(least_need(d, cluster_.node(node)));
-  const Profile::Bounds& not_before = profile_.not_before(needs_);
+  const Profile::Bounds& not_before = profile_.not_before(needs_, now_, duration_s);
   const Parts parts = shape.counted.empty() ? cluster_.partitions()[shape.partition].topology->parts_for(d) : Parts{};
+  if (reservations_.empty() && d.sharing != Sharing::row)
+    from = std::max(from, std::ranges::min(not_before.least_of_64));
   const TimeS limit = now_ + kFarAhead;
   for (std::int64_t jump_s = 0; from < limit;) {
     if (now_only && from != now_) break;

@@ -166,7 +166,8 @@ class Picker {
   }
 
   void build_runs() {
-    runs_.clear();
+    constexpr std::size_t kUsualRuns = 16;
+    runs_.reserve(kUsualRuns);
     cpus_ = std::make_unique_for_overwrite<std::uint32_t[]>(nodes_.size());
     Run run;
     bool open = false, weighed = false;

@@ -8,6 +8,7 @@
 
 #include "base/hostlist.hpp"
 #include "model/system_cpus.hpp"
+#include "sched/fetch_ahead.hpp"
 #include "sched/topology.hpp"
 
 namespace flurm::sched {
@@ -104,6 +105,7 @@ void Cluster::add_nodes(const View& view) {
   usable_ = none_ = Bitmap(sorted.size());
   std::size_t cores_max = 1;
   for (const model::Node* node : sorted) {
+    if (const std::size_t soon = nodes_.size() + kFetchAhead; soon < sorted.size()) prefetch(*sorted[soon]);
     nodes_.push_back(make_info(*node, view.settings.gres_types));
     cores_max = std::max<std::size_t>(cores_max, nodes_.back().core_count());
     if (by_id_.size() <= node->id) by_id_.resize(node->id + 1, kNoNode);
@@ -201,8 +203,9 @@ std::size_t Cluster::partition_index(std::string_view name) const {
 
 std::string Cluster::hostlist(const Bitmap& nodes) const {
   std::vector<std::string> names;
+  names.reserve(nodes.count());
   nodes.for_each([&](std::size_t i) { names.push_back(nodes_[i].name); });
-  return compress_hosts_sorted(names);
+  return compress_hosts(names);  // the nodes are in that order
 }
 
 Result<Bitmap> Cluster::nodes_of(std::string_view hostlist) const {
@@ -339,6 +342,7 @@ Holding holding_of(const model::Job& job, const Cluster& cluster) {
   // One that a person suspended leaves its cores to others until it goes on, and keeps memory and devices.
   // Source: slurm 22.05 src/plugins/select/cons_tres/select_cons_tres.c select_p_job_suspend().
   const bool set_aside = job.state.suspended() && !job.waits_turn;
+  held.shares.reserve(cleaning_up ? job.completing_nodes.size() : job.allocation->shares.size());
   for (const model::NodeShare& share : job.allocation->shares) {
     if (cleaning_up && std::ranges::find(job.completing_nodes, share.node) == job.completing_nodes.end()) continue;
     const NodeIndex index = cluster.index_of(share.node);

@@ -267,6 +267,7 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
     return true;
   }
   std::vector<Hand> hands;
+  hands.reserve(nodes.size());
   for (const Chosen& chosen : nodes)
     hands.push_back({.usable = chosen.cpus, .cpus_per_core = cluster.node(chosen.node).cpus_per_core});
   const bool planes = (d.task_dist & kNodeMask) == dist::plane && !d.overcommit;

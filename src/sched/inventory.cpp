@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "sched/fetch_ahead.hpp"
 #include "sched/place.hpp"
 
 namespace flurm::sched {
@@ -74,11 +75,13 @@ bool Inventory::update_reservations(const View& view) {
 
 void Inventory::update_use(const View& view, TimeS now) {
   bool changed = false;
+  std::vector<const model::Job*> coming;
   PersistentMap<model::Job>::diff(last_.active, view.active, [&](std::uint64_t, const auto& before, const auto& after) {
     if (before) remove(*before);
-    if (after) add(*after, now);
+    if (after) coming.push_back(after.get());
     changed = true;
   });
+  for_each_fetched(coming, [&](const model::Job& job) { add(job, now); });
   last_.active = view.active;
   if (changed) ++version_;
   for (NodeIndex node = 0; node < touched_.size(); ++node)

@@ -28,7 +28,7 @@ void Pass::backfill(LastBackfill& last) {
   };
   for (const QueueEntry& entry : held_back_.entries()) {
     if (!has_time()) break;
-    found_.entries.push_back({queue_.jobs()[entry.job].job, entry.partition, entry.reservation});
+    found_.entries.push_back({queue_.pending().get(entry.id.v), entry.partition, entry.reservation});
     if (stopped_[entry.partition] && entry.reservation == kNoReservation) continue;
     if (answers_[entry.job].started || answers_[entry.job].makes_way || !entry.shape) continue;
     ++plan_.backfill.looked;
@@ -48,7 +48,8 @@ bool Pass::is_as_before(const LastBackfill& last) const {
   const std::size_t count = last.entries.size();
   if (count == 0 || held_back_.size() < count || (last.had_time_left && held_back_.size() != count)) return false;
   const auto same = [&](const auto& was, const QueueEntry& is) {
-    return was.job == queue_.jobs()[is.job].job && was.partition == is.partition && was.reservation == is.reservation;
+    return was.job.get() == queue_.jobs()[is.job].job && was.partition == is.partition &&
+           was.reservation == is.reservation;
   };
   return std::ranges::equal(last.entries, held_back_.entries() | std::views::take(count), same);
 }

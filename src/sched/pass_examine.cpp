@@ -338,7 +338,7 @@ Explanation Pass::examine(const View& view, JobId job) {
   Explanation out;
   out.starts_now = std::ranges::find(plan.starts, job, &Placement::job) != plan.starts.end();
   for (std::uint32_t place = 0; place < queue_.jobs().size() && !out.starts_now; ++place)
-    if (const auto& queued = queue_.jobs()[place].job; queued && queued->id == job)
+    if (const model::Job* queued = queue_.jobs()[place].job; queued && queued->id == job)
       return Examination(*this, view, plan, place).run();
   return out;
 }

@@ -411,7 +411,7 @@ void Placer::gather_offers(const Attempt& a, Bitmap& nodes, Taken taken, Near ne
   Kept* const kept = kept_for(a, taken, near);
   const auto cores_in = [words](std::vector<Word>& all, NodeIndex node) { return Cores{all.data() + node * words, words}; };
   NodeIndex last_idle = kNoNode;
-  Bitmap(nodes).for_each([&](std::size_t i) {
+  nodes.for_each([&](std::size_t i) {
     const auto node = static_cast<NodeIndex>(i);
     const Cores free = cores_in(free_, node);
     const bool idle = !barred_ && a.usage.idle(node);
@@ -504,6 +504,7 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
   const Demand& d = a.demand;
   const std::size_t words = cluster_.words();
   std::vector<Chosen> chosen;
+  chosen.reserve(nodes.count());
   nodes.for_each([&](std::size_t i) {
     chosen.push_back({static_cast<NodeIndex>(i), offers_[i].cpus, CoreSet(ConstCores(free_).subspan(i * words, words))});
   });

@@ -65,9 +65,9 @@ struct Placement {
 struct Waiting {
   JobId job;
   model::JobReason reason = model::JobReason::none;
-  std::string desc;         // Job::state_desc for this reason, usually empty
+  SharedText desc;          // Job::state_desc for this reason, usually empty
   TimeS expected_start;     // 0: unknown; as the view's job says when not asked for (Limits::report_starts)
-  std::string sched_nodes;  // hostlist planned for it, empty when unknown
+  SharedText sched_nodes;   // hostlist planned for it, empty when unknown
   bool operator==(const Waiting&) const = default;
 };
 

@@ -41,7 +41,6 @@ struct BackfillInput {
 struct Planner::Kept {
   Inventory inventory;
   std::optional<Placer> placer;
-  PersistentMap<model::Job> pending;
   std::shared_ptr<const acct::Books> books;
   Queue queue;
   acct::Running running;
@@ -54,7 +53,6 @@ struct Planner::Kept {
   void forget_queue() {
     queue.clear();
     last_backfill = {};
-    pending = {};
   }
   void update_cluster(const View& view) {
     if (!inventory.update_cluster(view)) return;
@@ -80,9 +78,8 @@ struct Planner::Kept {
     if (books != view.books) forget_queue();  // QOS may free jobs of limits, and accounts be let in or not
     books = view.books;
     inventory.update_use(view, now);
-    queue.update(pending, view.pending, inventory.cluster(), view.settings, inventory.reservations(),
-                 scale ? &*scale : nullptr, books.get());
-    pending = view.pending;
+    queue.update(view.pending, inventory.cluster(), view.settings, inventory.reservations(), scale ? &*scale : nullptr,
+                 books.get());
   }
   Result<void> is_possible(const model::JobRequest& request, std::size_t partition, const model::Settings& settings) {
     constexpr std::size_t kShapesMax = 1000, kKeyBytesMax = 4096;

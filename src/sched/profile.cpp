@@ -2,6 +2,7 @@
 #include "sched/profile.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <iterator>
 
 namespace flurm::sched {
@@ -28,6 +29,12 @@ std::size_t step_at(const Timeline& line, TimeS time) {
   return after == line.steps.begin() ? 0 : static_cast<std::size_t>(after - line.steps.begin()) - 1;
 }
 
+TimeS least_of_eight(std::span<const TimeS> times, std::size_t eight) {
+  std::int64_t least = kNever.v;
+  for (const TimeS time : times.subspan(eight * 8, 8)) least = std::min(least, time.v);
+  return TimeS{least};
+}
+
 }  // namespace
 
 /// From the last end backwards: each step holds what the one after it holds, and what ends in between.
@@ -35,13 +42,15 @@ Timeline make_timeline(const Cluster& cluster, NodeIndex node, std::vector<HeldS
   std::ranges::sort(held, [](const HeldShare& a, const HeldShare& b) { return b.until < a.until; });
   const std::size_t words = cluster.words();
   Timeline line;
-  line.steps.reserve(held.size() + 1);
-  line.busy.reserve((held.size() + 1) * words);
+  std::size_t step = 1;
+  for (std::size_t at = 0; at < held.size(); ++at) step += at == 0 || held[at].until != held[at - 1].until ? 1U : 0U;
+  line.steps.resize(step);
+  line.busy.resize(step * words);
   NodeUse use;
   CoreSet busy(words);
   const auto add_step = [&](TimeS from) {
-    line.steps.push_back({from, free_count(cluster.cores(node), busy), use});
-    std::ranges::reverse_copy(busy, std::back_inserter(line.busy));  // all is turned round in the end
+    line.steps[--step] = {from, free_count(cluster.cores(node), busy), use};
+    std::ranges::copy(busy, &line.busy[step * words]);
   };
   for (std::size_t at = 0; at < held.size();) {
     const TimeS until = held[at].until;
@@ -50,8 +59,6 @@ Timeline make_timeline(const Cluster& cluster, NodeIndex node, std::vector<HeldS
       add_use(use, busy, *held[at].holding, held[at].holding->shares[held[at].share]);
   }
   add_step(TimeS{0});
-  std::ranges::reverse(line.steps);
-  std::ranges::reverse(line.busy);
   return line;
 }
 
@@ -142,29 +149,42 @@ TimeS Profile::earliest(NodeIndex node, const NodeNeed& need, TimeS from, std::i
   return kNever;
 }
 
-const Profile::Bounds& Profile::not_before(std::vector<NodeNeed> needs) {
-  for (NodeNeed& need : needs) need.memory_mib = 0;
-  Bounds& bounds = bounds_[needs];
-  const auto bound = [&](NodeIndex node) {
-    for (const Timeline::Step& step : line(node).steps)
-      if (fits(step, node, needs[cluster_.node(node).kind])) return step.from;
-    return kNever;
-  };
-  const auto least = [](std::span<const TimeS> times, std::size_t eight) { return std::ranges::min(times.subspan(eight * 8, 8)); };
-  if (bounds.times.empty()) {
-    const std::size_t words = (running_.size() + 63) / 64;
-    bounds.version = version();
-    bounds.times.assign(words * 64, kNever);
-    for (NodeIndex node = 0; node < running_.size(); ++node) bounds.times[node] = bound(node);
-    for (std::size_t eight = 0; eight < words * 8; ++eight) bounds.least_of_8.push_back(least(bounds.times, eight));
-    for (std::size_t word = 0; word < words; ++word) bounds.least_of_64.push_back(least(bounds.least_of_8, word));
+Profile::Bounds Profile::bounds_of_running(const std::vector<NodeNeed>& needs) const {
+  const std::size_t words = (running_.size() + 63) / 64;
+  Bounds bounds;
+  bounds.times.assign(words * 64, kNever);
+  for (NodeIndex node = 0; node < running_.size(); ++node) {
+    const std::vector<Timeline::Step>& steps = running_[node].steps;
+    const NodeNeed& need = needs[cluster_.node(node).kind];
+    const auto first = std::ranges::find_if(steps, [&](const Timeline::Step& step) { return fits(step, node, need); });
+    if (first != steps.end()) bounds.times[node] = first->from;
   }
-  while (bounds.version < version()) {
-    const NodeIndex node = touched_[bounds.version++];
-    const TimeS time = bound(node);
-    if (std::exchange(bounds.times[node], time) == time) continue;
-    bounds.least_of_8[node / 8] = least(bounds.times, node / 8);
-    bounds.least_of_64[node / 64] = least(bounds.least_of_8, node / 64);
+  for (std::size_t eight = 0; eight < words * 8; ++eight)
+    bounds.least_of_8.push_back(least_of_eight(bounds.times, eight));
+  for (std::size_t word = 0; word < words; ++word)
+    bounds.least_of_64.push_back(least_of_eight(bounds.least_of_8, word));
+  return bounds;
+}
+
+const Profile::Bounds& Profile::not_before(std::vector<NodeNeed> needs, TimeS now, std::int64_t duration_s) {
+  for (NodeNeed& need : needs) need.memory_mib = 0;
+  const auto [at, is_new] = bounds_.try_emplace(std::move(needs));
+  auto& [by_kind, kept] = *at;
+  if (is_new) kept.of_running = bounds_of_running(by_kind);
+  const auto least_s = static_cast<std::int64_t>(std::bit_floor(static_cast<std::uint64_t>(duration_s)));
+  Bounds& bounds = kept.by_duration.try_emplace(least_s, kept.of_running).first->second;
+  const auto renew = [&](NodeIndex node) {
+    const TimeS time = earliest(node, by_kind[cluster_.node(node).kind], std::max(now, bounds.times[node]), least_s);
+    if (std::exchange(bounds.times[node], time) == time) return;
+    bounds.least_of_8[node / 8] = least_of_eight(bounds.times, node / 8);
+    bounds.least_of_64[node / 64] = least_of_eight(bounds.least_of_8, node / 64);
+  };
+  const std::span<const NodeIndex> touched = touched_since(std::exchange(bounds.version, version()));
+  if (touched.size() <= changed_.size()) {
+    std::ranges::for_each(touched, renew);
+  } else {
+    for (NodeIndex node = 0; node < changed_.size(); ++node)
+      if (changed_[node]) renew(node);
   }
   return bounds;
 }
@@ -204,7 +224,8 @@ Profile::Filled Profile::fill(Usage& usage, NodeIndex node, TimeS from, TimeS un
 TimeS Profile::next_change(const Bitmap& nodes, TimeS after) {
   if (running_changes_.empty()) {
     for (NodeIndex node = 0; node < running_.size(); ++node)
-      for (const Timeline::Step& step : running_[node].steps) running_changes_.emplace_back(step.from, node);
+      for (const Timeline::Step& step : std::span(running_[node].steps).subspan(1))
+        running_changes_.emplace_back(step.from, node);
     std::ranges::sort(running_changes_, {}, &Change::first);
   }
   const auto is_meant = [&](NodeIndex node) { return nodes.test(node); };

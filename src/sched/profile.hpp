@@ -68,10 +68,10 @@ class Profile {
     std::vector<TimeS> least_of_8, least_of_64;  ///< of so many in a row; 64 are a word of a Bitmap
     std::size_t version = 0;
   };
-  /// For each node a time before which earliest() finds nothing, for whatever duration. `needs`: by NodeInfo::kind. It is
-  /// kept for all jobs that need as many cores and devices, so that a search passes over most nodes without reading their
-  /// timelines.
-  const Bounds& not_before(std::vector<NodeNeed> needs);
+  /// For each node a time before which earliest() finds nothing from `now` on, which is the same in all calls. `needs`:
+  /// by NodeInfo::kind. It is kept for all jobs that need as many cores and devices for about as long, so that a search
+  /// passes over most nodes without reading their timelines.
+  const Bounds& not_before(std::vector<NodeNeed> needs, TimeS now, std::int64_t duration_s);
   /// A hold() or reserve() was for whole blocks.
   bool closes_unit() const { return closes_unit_; }
   /// Grows with each hold() and reserve().
@@ -113,6 +113,7 @@ class Profile {
   bool fits(const Timeline::Step& step, NodeIndex node, const NodeNeed& need) const {
     return fits(step.free_cores, step.use, node, need);
   }
+  Bounds bounds_of_running(const std::vector<NodeNeed>& needs) const;
   void add_wall(NodeIndex node, TimeS from, TimeS until);
   /// Makes a step begin at `time`; returns it.
   std::size_t split(Timeline& line, TimeS time) const;
@@ -123,7 +124,11 @@ class Profile {
   std::vector<std::unique_ptr<Timeline>> changed_;  // null: as running_
   std::vector<NodeIndex> touched_;                  // by each change in turn
   std::vector<std::vector<std::pair<TimeS, TimeS>>> walls_;  // by node, once there is one: when it is reserved whole, sorted
-  std::map<std::vector<NodeNeed>, Bounds> bounds_;
+  struct BoundsOfNeeds {
+    Bounds of_running;                           // at version 0, where the duration does not matter
+    std::map<std::int64_t, Bounds> by_duration;  // a power of two: for those of up to twice as many seconds
+  };
+  std::map<std::vector<NodeNeed>, BoundsOfNeeds> bounds_;
   using Change = std::pair<TimeS, NodeIndex>;
   std::vector<Change> running_changes_;  // sorted, once next_change() was asked
   std::map<TimeS, std::vector<NodeIndex>> planned_changes_;

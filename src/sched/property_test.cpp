@@ -482,7 +482,7 @@ RC_GTEST_PROP(BackfillProperty, SlotsNeverOverlap, ()) {
   inventory.update_cluster(w.view);
   inventory.update_use(w.view, w.now);
   Queue queue;
-  queue.update({}, w.view.pending, inventory.cluster(), w.view.settings, {});
+  queue.update(w.view.pending, inventory.cluster(), w.view.settings, {});
   Placer placer(inventory.cluster());
   Profile profile(inventory.cluster(), inventory.timelines());
   Reservations reservations(w.view.reservations, inventory.cluster(), w.now);
@@ -521,6 +521,32 @@ RC_GTEST_PROP(BackfillProperty, SlotsNeverOverlap, ()) {
         }
         RC_ASSERT(memory <= inventory.cluster().node(share.node).memory_mib);
       }
+    }
+  }
+}
+
+RC_GTEST_PROP(BackfillProperty, NoNodeHasRoomBeforeItsBound, ()) {
+  World w = make_small_world();
+  submit_some(w, 12);
+  w.step();
+  Inventory inventory;
+  inventory.update_cluster(w.view);
+  inventory.update_use(w.view, w.now);
+  const Cluster& cluster = inventory.cluster();
+  Profile profile(cluster, inventory.timelines());
+  for (int round = 0; round < 30; ++round) {
+    for (int i = pick(0, 4); i > 0; --i) {
+      const auto node = pick<NodeIndex>(0, static_cast<NodeIndex>(cluster.size()));
+      const TimeS from = w.now + pick(1, 9000);
+      profile.reserve({.shares = {{.node = node, .cores = CoreSet(cluster.cores(node))}}}, from, from + pick(60, 3000));
+    }
+    const NodeNeed need{.cores = pick<std::uint32_t>(1, 3), .memory_mib = pick<std::uint64_t>(0, 4000)};
+    const std::int64_t duration_s = pick(60, 5000);
+    const Profile::Bounds& bounds = profile.not_before(std::vector(cluster.kinds().size(), need), w.now, duration_s);
+    for (NodeIndex node = 0; node < cluster.size(); ++node) {
+      RC_ASSERT(bounds.times[node].v <= profile.earliest(node, need, w.now, duration_s).v);
+      RC_ASSERT(bounds.least_of_8[node / 8].v <= bounds.times[node].v);
+      RC_ASSERT(bounds.least_of_64[node / 64].v <= bounds.times[node].v);
     }
   }
 }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "acct/claim.hpp"
+#include "sched/fetch_ahead.hpp"
 #include "sched/limits.hpp"
 
 namespace flurm::sched {
@@ -43,11 +44,14 @@ std::uint16_t tier_in(const model::Job& job, const model::Partition& partition) 
 }
 
 /// Where the job looks for nodes: in the reservations that it names; or in none, and those that draw jobs. Empty when
-/// one that it names is not there, or not for it. It stands in `out`, which keeps its memory from one job to the next.
+/// one that it names is not there, or not for it. It may stand in `out`, which keeps its memory from one job to the
+/// next.
 std::span<const ReservationIndex> reservations_of(const model::Job& job, const Reservable& reservations,
                                                   std::vector<ReservationIndex>& out) {
-  out.clear();
+  static constexpr std::array kInNone{kNoReservation};
   const model::JobRequest& request = *job.request;
+  if (reservations.empty() && request.reservation.empty()) return kInNone;
+  out.clear();
   const auto admits = [&](const auto& each) {
     return each->admits(request.user_id, request.account) && each->admits_qos(request.qos);
   };
@@ -64,52 +68,46 @@ std::span<const ReservationIndex> reservations_of(const model::Job& job, const R
   return out;
 }
 
-/// Jobs and their requests lie all over the memory, and each is nine of its lines.
-template <class T>
-void prefetch(const T& object) {
-  constexpr std::size_t kLineBytes = 64;
-  for (std::size_t at = 0; at < sizeof object; at += kLineBytes) __builtin_prefetch(reinterpret_cast<const char*>(&object) + at);
-}
-
 }  // namespace
 
 const Shape* Shapes::find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
                           const model::Settings& settings) {
   if (&request == last_request_ && partition == last_partition_) return last_shape_;
   key_.assign(request, partition);
-  if (2 * size_ >= known_.size()) grow();
-  const std::size_t hash = key_.hash();
-  Known& known = place_of(hash, key_);
-  if (!known.prepared) {
-    known = {hash, std::make_unique<const Prepared>(key_, make_shape(request, partition, cluster, settings))};
-    ++size_;
+  if (4 * known_.size() >= places_.size()) grow();
+  const auto hash = static_cast<std::uint32_t>(key_.hash());
+  Place& place = place_of(hash, key_);
+  if (place.known == kNoVal32) {
+    place = {hash, static_cast<std::uint32_t>(known_.size())};
+    Result<Shape> shape = make_shape(request, partition, cluster, settings);
+    known_.push_back({key_, shape ? std::make_unique<const Shape>(std::move(*shape)) : nullptr});
   }
   last_request_ = &request;
   last_partition_ = partition;
-  const Result<Shape>& shape = known.prepared->shape;
-  return last_shape_ = shape ? &*shape : nullptr;
+  return last_shape_ = known_[place.known].shape.get();
 }
 
-Shapes::Known& Shapes::place_of(std::size_t hash, const ShapeKey& key) {
+Shapes::Place& Shapes::place_of(std::uint32_t hash, const ShapeKey& key) {
   for (std::size_t at = hash;; ++at) {
-    Known& known = known_[at & (known_.size() - 1)];
-    if (!known.prepared || (known.hash == hash && known.prepared->key == key)) return known;
+    Place& place = places_[at & (places_.size() - 1)];
+    if (place.known == kNoVal32 || (place.hash == hash && known_[place.known].key == key)) return place;
   }
 }
 
 void Shapes::grow() {
   constexpr std::size_t kLeast = 16;
-  for (Known& each : std::exchange(known_, std::vector<Known>(std::max(kLeast, 2 * known_.size()))))
-    if (each.prepared) place_of(each.hash, each.prepared->key) = std::move(each);
+  for (const Place& each : std::exchange(places_, std::vector<Place>(std::max(kLeast, 2 * places_.size()))))
+    if (each.known != kNoVal32) place_of(each.hash, known_[each.known].key) = each;
 }
 
 void Shapes::clear() {
+  places_.clear();
   known_.clear();
-  size_ = 0;
   forget_last();
 }
 
 void Queue::clear() {
+  pending_ = {};
   jobs_.clear();
   free_.clear();
   by_id_.clear();
@@ -153,14 +151,12 @@ std::uint32_t Queue::free_place() {
   return place;
 }
 
-std::uint32_t Queue::add(std::shared_ptr<const model::Job> shared, const Cluster& cluster,
-                         const model::Settings& settings, const Reservable& reservations,
-                         const model::PriorityScale* scale, const acct::Books* books,
+std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const model::Settings& settings,
+                         const Reservable& reservations, const model::PriorityScale* scale, const acct::Books* books,
                          std::vector<QueueEntry>& entries) {
-  const model::Job& job = *shared;
   const std::uint32_t place = free_place();
   QueuedJob& queued = jobs_[place];
-  queued.job = std::move(shared);
+  queued.job = &job;
   queued.id = job.id;
   queued.throttled = job.array && job.array->max_running != 0;
   queued.begin = job.request->begin_time;
@@ -207,15 +203,14 @@ std::uint32_t Queue::add(std::shared_ptr<const model::Job> shared, const Cluster
   return place;
 }
 
-void Queue::update(const PersistentMap<model::Job>& before_jobs, const PersistentMap<model::Job>& after_jobs,
-                   const Cluster& cluster, const model::Settings& settings, const Reservable& reservations,
-                   const model::PriorityScale* scale, const acct::Books* books) {
+void Queue::update(const PersistentMap<model::Job>& pending, const Cluster& cluster, const model::Settings& settings,
+                   const Reservable& reservations, const model::PriorityScale* scale, const acct::Books* books) {
   shapes_.forget_last();
   std::vector<QueueEntry> gone, added;
-  // Where they stand in `after_jobs`: to copy one is to wait for its count, which the loop below fetches ahead.
-  std::vector<const std::shared_ptr<const model::Job>*> coming;
-  PersistentMap<model::Job>::diff(before_jobs, after_jobs, [&](std::uint64_t id, const auto&, const auto& after) {
-    if (const auto place = by_id_.take(JobId{static_cast<std::uint32_t>(id)})) {
+  std::vector<const model::Job*> coming;
+  if (pending_.empty()) coming.reserve(pending.size());
+  PersistentMap<model::Job>::diff(pending_, pending, [&](std::uint64_t id, const auto& before, const auto& after) {
+    if (const auto place = before ? by_id_.take(JobId{static_cast<std::uint32_t>(id)}) : std::nullopt) {
       QueuedJob& queued = jobs_[*place];
       remove_limited(queued);
       if (queued.job->het) --components_;
@@ -234,7 +229,7 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
       queued = {};
       free_.push_back(*place);
     }
-    if (after) coming.push_back(&after);
+    if (after) coming.push_back(after.get());
   });
   remove(gone);
   if (jobs_.empty()) {
@@ -242,14 +237,11 @@ void Queue::update(const PersistentMap<model::Job>& before_jobs, const Persisten
     jobs_.reserve(room);
     added.reserve(room);
   }
-  constexpr std::size_t kAhead = 4;
-  for (std::size_t i = 0; i < coming.size(); ++i) {
-    if (i + 2 * kAhead < coming.size()) prefetch(**coming[i + 2 * kAhead]);
-    if (i + kAhead < coming.size()) prefetch(*(*coming[i + kAhead])->request);
-    const std::shared_ptr<const model::Job>& job = *coming[i];
-    if (waits_for_nobody(*job)) by_id_.set(job->id, add(job, cluster, settings, reservations, scale, books, added));
-  }
+  for_each_fetched(coming, [&](const model::Job& job) {
+    if (waits_for_nobody(job)) by_id_.set(job.id, add(job, cluster, settings, reservations, scale, books, added));
+  });
   insert(added);
+  pending_ = pending;
 }
 
 std::uint64_t Queue::only_behind(std::size_t stretch) const {

@@ -23,27 +23,28 @@ class Shapes {
   /// Null when the request cannot be read. Shapes stay where they are until clear().
   const Shape* find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
                     const model::Settings& settings);
-  std::size_t size() const { return size_; }
+  std::size_t size() const { return known_.size(); }
   void clear();
   /// To be called when requests found before may be gone.
   void forget_last() { last_request_ = nullptr; }
 
  private:
-  struct Prepared {
-    ShapeKey key;
-    Result<Shape> shape;
-  };
   struct Known {
-    std::size_t hash = 0;
-    std::unique_ptr<const Prepared> prepared;  // null: a free place
+    ShapeKey key;
+    std::unique_ptr<const Shape> shape;  // null: the request cannot be read
+  };
+  struct Place {
+    std::uint32_t hash = 0;
+    std::uint32_t known = kNoVal32;  // in known_; kNoVal32: a free place
   };
   /// Where that key stands, or would.
-  Known& place_of(std::size_t hash, const ShapeKey& key);
+  Place& place_of(std::uint32_t hash, const ShapeKey& key);
   void grow();
 
-  /// A hash table without links to follow: the jobs of a long queue push it out of the processor's cache all the time.
-  std::vector<Known> known_;  // a power of two, at most half full
-  std::size_t size_ = 0;
+  /// A small hash table without links to follow: the jobs of a long queue push it out of the processor's cache all the
+  /// time.
+  std::vector<Place> places_;  // a power of two, at most a quarter full
+  std::vector<Known> known_;
   ShapeKey key_;                                     // of one find(), kept for its memory
   const model::JobRequest* last_request_ = nullptr;  // jobs in a row often share their request
   std::size_t last_partition_ = 0;
@@ -52,14 +53,14 @@ class Shapes {
 
 /// A pending job that is neither held nor waits for other jobs.
 struct QueuedJob {
-  std::shared_ptr<const model::Job> job;  // null: free place
+  const model::Job* job = nullptr;  // of Queue::pending(); null: free place
   // of the job, so that a pass over a long queue need not fetch it from memory
   JobId id;
   bool throttled = false;  // an array with "%N"
   TimeS begin;
   std::uint32_t claim_kind = 0;  // the same for jobs that AssocLimits::before() cannot tell apart
   model::JobReason limited = model::JobReason::none;  // keeps it out of every partition
-  std::string limited_text;                           // and more about it
+  SharedText limited_text;                            // and more about it
   std::uint32_t limited_at = kNoVal32;                // in Queue::untold(), if it is there
 
   // what the job says already
@@ -85,13 +86,13 @@ using Reservable = std::vector<std::shared_ptr<const model::Reservation>>;
 
 class Queue {
  public:
-  /// From `before` to `after`. All derived from a cluster is for that cluster: after a change of it, clear() first.
+  /// From pending() to these. All derived from a cluster is for that cluster: after a change of it, clear() first.
   /// The same holds for a change of the reservations.
   /// The same for one of `books`, which may be null.
   /// And for one of `scale`, the rule of priority/multifactor, if that is in force.
-  void update(const PersistentMap<model::Job>& before, const PersistentMap<model::Job>& after, const Cluster& cluster,
-              const model::Settings& settings, const Reservable& reservations,
-              const model::PriorityScale* scale = nullptr, const acct::Books* books = nullptr);
+  void update(const PersistentMap<model::Job>& pending, const Cluster& cluster, const model::Settings& settings,
+              const Reservable& reservations, const model::PriorityScale* scale = nullptr,
+              const acct::Books* books = nullptr);
   void clear();
   /// Far more shapes or kinds of claims are remembered than there are jobs: worth a clear().
   bool remembers_too_much() const {
@@ -100,6 +101,8 @@ class Queue {
   /// Some entry is of a heterogeneous job.
   bool has_components() const { return components_ != 0; }
 
+  /// Of the last update(), also those that are not queued.
+  const PersistentMap<model::Job>& pending() const { return pending_; }
   const std::vector<QueuedJob>& jobs() const { return jobs_; }
   /// Those in reservations first; by tier, priority, and submit order; a job of several partitions in each that it may
   /// use, and in each reservation that it names, or that draws it.
@@ -121,10 +124,11 @@ class Queue {
   void changed_from(std::size_t entry);
   void remove(std::vector<QueueEntry>& gone);
   void insert(std::vector<QueueEntry>& added);
-  std::uint32_t add(std::shared_ptr<const model::Job> job, const Cluster& cluster,
-                    const model::Settings& settings, const Reservable& reservations, const model::PriorityScale* scale,
-                    const acct::Books* books, std::vector<QueueEntry>& entries);
+  std::uint32_t add(const model::Job& job, const Cluster& cluster, const model::Settings& settings,
+                    const Reservable& reservations, const model::PriorityScale* scale, const acct::Books* books,
+                    std::vector<QueueEntry>& entries);
 
+  PersistentMap<model::Job> pending_;
   std::vector<QueuedJob> jobs_;
   std::vector<std::uint32_t> free_;
   JobIndex by_id_;  // in jobs_

@@ -63,11 +63,14 @@ void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
 std::size_t ShapeKey::hash() const {
   constexpr std::uint64_t kOdd = 0x9e3779b97f4a7c15;
   std::uint64_t sum = texts.empty() ? 0 : std::hash<std::string>{}(texts);
-  for (const std::uint64_t word : numbers) {
-    sum = (sum ^ word) * kOdd;
-    sum ^= sum >> 32;  // a product's low bits know nothing of the high ones
+  std::uint64_t factor = kOdd;
+#pragma GCC unroll 16
+  for (const std::uint64_t word : numbers) {  // no product waits for another
+    const auto wide = __extension__ static_cast<unsigned __int128>(word) * factor;
+    sum += static_cast<std::uint64_t>(wide >> 64) ^ static_cast<std::uint64_t>(wide);
+    factor *= kOdd;
   }
-  return sum;
+  return sum ^ sum >> 32;
 }
 
 std::string shape_key(const model::JobRequest& request, std::size_t partition) {

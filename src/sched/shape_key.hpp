@@ -16,7 +16,11 @@ struct ShapeKey {
   /// Keeps the memory of `texts`.
   void assign(const model::JobRequest& request, std::size_t partition);
   std::size_t hash() const;
-  bool operator==(const ShapeKey&) const = default;
+  bool operator==(const ShapeKey& other) const {
+    std::uint64_t differing = 0;  // a call of memcmp() takes longer than all of this
+    for (std::size_t i = 0; i < numbers.size(); ++i) differing |= numbers[i] ^ other.numbers[i];
+    return differing == 0 && texts == other.texts;
+  }
 };
 
 /// The same as bytes.

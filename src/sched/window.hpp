@@ -28,6 +28,11 @@ class Window {
     show(node);
     return profile_.fits(shown_[node].free_cores, usage_.at(node), node, need);
   }
+  /// No more of them are free all the time.
+  std::uint32_t free_cores(NodeIndex node) {
+    show(node);
+    return shown_[node].free_cores;
+  }
   const Usage& usage() const { return usage_; }
 
  private:
