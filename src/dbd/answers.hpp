@@ -6,6 +6,7 @@
 #include "acct/books.hpp"
 #include "dbd/draft.hpp"
 #include "dbd/privacy.hpp"
+#include "dbd/tree_places.hpp"
 #include "store/store.hpp"
 #include "wire/msg/dbd_messages.hpp"
 
@@ -15,6 +16,7 @@ namespace flurm::dbd {
 struct Question {
   std::shared_ptr<const acct::Books> books;  ///< the connection's own, with what it has not committed
   store::Store& store;
+  TreePlaces& tree_places;
   const Actor& actor;
   std::string cluster;  ///< that the connection named
   TimeS now;

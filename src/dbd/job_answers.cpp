@@ -198,8 +198,8 @@ wire::StepRec to_wire(const acct::Step& step, std::uint32_t job_id, TimeS job_en
 /// Jobs as clients get them. Times outside of the period asked for are cut off unless the client says otherwise.
 class JobRecords {
  public:
-  JobRecords(const JobFilter& job_filter, store::Reader& reader)
-      : filter_(job_filter), cond_(job_filter.cond), reader_(reader) {}
+  JobRecords(const Question& question, const JobFilter& job_filter, store::Reader& reader)
+      : question_(question), filter_(job_filter), cond_(job_filter.cond), reader_(reader) {}
   /// These are told of next, in this order.
   void expect(const std::vector<acct::Job>& jobs);
   wire::JobRec tell(const acct::Job& job);
@@ -213,11 +213,12 @@ class JobRecords {
   std::uint32_t place(const acct::Assoc& assoc);
   std::string reservation(const acct::Job& job);
 
+  const Question& question_;
   const JobFilter& filter_;
   const wire::JobCond& cond_;
   store::Reader& reader_;
   std::map<std::uint64_t, std::vector<acct::Step>> steps_;                // by db_index
-  std::map<std::string, std::map<std::uint32_t, std::uint32_t>> places_;  // by cluster, once it was asked for
+  std::map<std::string, std::shared_ptr<const TreePlaces::Lefts>> places_;  // by cluster, once it was asked for
   std::map<std::string, std::vector<acct::Reservation>> reservations_;    // likewise
   bool steps_singly_ = false;  // the expected jobs have too many to hold them all
 };
@@ -251,10 +252,10 @@ std::string JobRecords::reservation(const acct::Job& job) {
 
 /// Its left number in the cluster's tree, by which clients before 23.11 tell what lies below an account.
 std::uint32_t JobRecords::place(const acct::Assoc& assoc) {
-  const auto [at, fresh] = places_.try_emplace(assoc.cluster);
-  if (fresh)
-    for (const acct::Books::Placed& each : filter_.books.tree(assoc.cluster)) at->second[each.assoc->id] = each.left;
-  return at->second[assoc.id];
+  auto& lefts = places_[assoc.cluster];
+  if (!lefts) lefts = question_.tree_places.of(question_.books, assoc.cluster);
+  const auto found = lefts->find(assoc.id);
+  return found == lefts->end() ? 0 : found->second;
 }
 
 void JobRecords::times(wire::JobRec& rec, const acct::Job& job) {
@@ -334,8 +335,10 @@ wire::JobRec JobRecords::tell(const acct::Job& job) {
   if (const acct::Assoc* assoc = filter_.books.find_assoc(job.cluster, job.assoc_id)) {
     rec.user = assoc->user;
     if (rec.account.empty()) rec.account = assoc->account;
-    rec.lft = place(*assoc);
-    rec.lineage = lineage(filter_.books, *assoc);
+    if (question_.version < wire::v23_11)
+      rec.lft = place(*assoc);
+    else
+      rec.lineage = lineage(filter_.books, *assoc);
   }
   if (rec.user.empty()) rec.user = job.user;
   rec.nodes = job.nodes.empty() ? "None assigned" : job.nodes;
@@ -448,7 +451,7 @@ bool for_each_job(const Question& question, const wire::JobCond& cond, store::Re
     filter.job_ids.insert(filter.job_ids.end(), job_filter.het_jobs.begin(), job_filter.het_jobs.end());
   }
   filter.hints = hints_of(job_filter);
-  JobRecords records(job_filter, reader);
+  JobRecords records(question, job_filter, reader);
   bool taken = true;
   reader.jobs_in_parts(filter, kJobsAtOnce, [&](std::vector<acct::Job> jobs) {
     sift(jobs, question, job_filter);

@@ -32,6 +32,7 @@ struct Common {
   std::function<void()> shut_down;                  ///< any thread
   std::function<void()> reread;                     ///< the configuration; any thread
   std::function<bool(const std::string&)> is_user;  ///< of this machine; may block
+  TreePlaces tree_places;
 };
 
 class Session {
