@@ -151,6 +151,23 @@ TEST_F(Accounts, coordinators_have_what_is_below_too) {
   EXPECT_EQ(coordinators(books_, "aa"), (std::map<std::string, bool>{{"boss", false}}));
 }
 
+TEST(Table, finds_the_records_of_a_user_after_any_change) {
+  Table<std::uint32_t, Wckey> table;
+  const auto ids_of = [&](const std::string& user) {
+    std::vector<std::uint32_t> ids;
+    for (const Wckey* each : table.of_user(user)) ids.push_back(each->id);
+    return ids;
+  };
+  for (const std::uint32_t id : {7U, 2U, 5U, 2U, 9U}) table.set(id, {.id = id, .user = "ann"});
+  table.set(5, {.id = 5, .user = "bob"});
+  table.erase(9);
+  table.erase(100);
+  EXPECT_EQ(ids_of("ann"), (std::vector<std::uint32_t>{2, 7}));
+  EXPECT_EQ(ids_of("bob"), std::vector<std::uint32_t>{5});
+  table.erase(5);
+  EXPECT_TRUE(ids_of("bob").empty());
+}
+
 TEST_F(Accounts, a_copy_does_not_see_later_changes) {
   const Books before = books_;
   change(a_, [](Assoc& a) { a.shares = 9; });

@@ -114,8 +114,8 @@ const Tres* Books::find_tres(std::string_view type, std::string_view name) const
 }
 
 const Wckey* Books::find_wckey(const std::string& cluster, const std::string& user, const std::string& name) const {
-  for (const auto& [id, each] : wckeys.rows())
-    if (each->cluster == cluster && each->user == user && each->name == name) return each.get();
+  for (const Wckey* each : wckeys.of_user(user))
+    if (each->cluster == cluster && each->name == name) return each;
   return nullptr;
 }
 
@@ -134,8 +134,8 @@ std::string Books::remote_licenses(const std::string& cluster) const {
 }
 
 const Assoc* Books::default_assoc(const std::string& cluster, const std::string& user) const {
-  for (const auto& [id, each] : assocs_.rows())
-    if (each->is_default && !each->deleted && each->user == user && each->cluster == cluster) return each.get();
+  for (const Assoc* each : assocs_.of_user(user))
+    if (each->is_default && !each->deleted && each->cluster == cluster) return each;
   return nullptr;
 }
 
@@ -147,6 +147,9 @@ constexpr std::uint32_t AssocLimits::*kInherited[] = {&AssocLimits::max_jobs,   
                                                       &AssocLimits::def_qos_id};
 constexpr TresCounts AssocLimits::*kInheritedTres[] = {&AssocLimits::max_tres_pj, &AssocLimits::max_tres_pn,
                                                        &AssocLimits::max_tres_mins_pj, &AssocLimits::max_tres_run_mins};
+
+/// Of two below the same account.
+bool stands_before(const Assoc* a, const Assoc* b) { return a->rank != b->rank ? a->rank > b->rank : a->id < b->id; }
 
 }  // namespace
 
@@ -185,13 +188,24 @@ bool Books::below(const Assoc& assoc, std::uint32_t ancestor) const {
   return false;
 }
 
+std::vector<const Assoc*> Books::children(const Assoc& account) const {
+  std::vector<const Assoc*> found = assocs_.of_user("");
+  for (auto at = assoc_by_name_.lower_bound({account.cluster, account.account, "", ""}); at != assoc_by_name_.end();
+       ++at) {
+    const auto& [cluster, name, user, partition] = at->first;
+    if (cluster != account.cluster || name != account.account) break;
+    if (!user.empty()) found.push_back(assocs_.find(at->second));
+  }
+  std::erase_if(found, [&](const Assoc* each) { return !each || each->parent_id != account.id; });
+  std::ranges::sort(found, stands_before);
+  return found;
+}
+
 std::vector<Books::Placed> Books::tree(const std::string& cluster) const {
   std::map<std::uint32_t, std::vector<const Assoc*>> children;
   for (const auto& [id, each] : assocs_.rows())
     if (each->cluster == cluster) children[each->parent_id].push_back(each.get());
-  for (auto& [parent, list] : children)
-    std::ranges::sort(
-        list, [](const Assoc* a, const Assoc* b) { return a->rank != b->rank ? a->rank > b->rank : a->id < b->id; });
+  for (auto& [parent, list] : children) std::ranges::sort(list, stands_before);
   std::vector<Placed> placed;
   std::uint32_t number = 0;
   struct Open {

@@ -9,38 +9,10 @@
 #include <tuple>
 
 #include "acct/records.hpp"
+#include "acct/table.hpp"
 #include "base/result.hpp"
 
 namespace flurm::acct {
-
-/// Records under a key, shared between copies.
-template <class Key, class T>
-class Table {
- public:
-  using Map = std::map<Key, std::shared_ptr<const T>>;
-
-  const T* find(const Key& key) const {
-    auto at = rows_.find(key);
-    return at == rows_.end() ? nullptr : at->second.get();
-  }
-  /// The same, unless it is marked as deleted.
-  const T* find_live(const Key& key) const {
-    const T* row = find(key);
-    return row && !row->deleted ? row : nullptr;
-  }
-  void set(const Key& key, T row) { rows_[key] = std::make_shared<const T>(std::move(row)); }
-  void erase(const Key& key) { rows_.erase(key); }
-  std::size_t size() const { return rows_.size(); }
-  const Map& rows() const { return rows_; }
-  /// To go through while the table changes.
-  Map copy() const { return rows_; }
-  std::uint32_t last_id() const requires std::is_same_v<Key, std::uint32_t> {
-    return rows_.empty() ? 0 : rows_.rbegin()->first;
-  }
-
- private:
-  Map rows_;
-};
 
 class Books {
  public:
@@ -90,6 +62,8 @@ class Books {
     std::uint32_t left, right;
   };
   std::vector<Placed> tree(const std::string& cluster) const;
+  /// Those right below it, in that order.
+  std::vector<const Assoc*> children(const Assoc& account) const;
 
   /// Gives a new record its id and its cluster's next number.
   void give_number(Assoc& assoc);

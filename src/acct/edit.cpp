@@ -74,8 +74,8 @@ Result<void> move_account(Books& books, std::uint32_t id, const std::string& par
 void make_default(Books& books, std::uint32_t id, TimeS now) {
   const Assoc chosen = *books.assocs().find(id);
   std::vector<Assoc> changed;
-  for (const auto& [other_id, each] : books.assocs().rows()) {
-    if (each->user != chosen.user || each->cluster != chosen.cluster || each->user.empty()) continue;
+  for (const Assoc* each : books.assocs().of_user(chosen.user)) {
+    if (each->cluster != chosen.cluster || each->user.empty()) continue;
     const bool wanted = each->account == chosen.account && !each->deleted;
     if (each->is_default != wanted) changed.push_back(*each);
   }
@@ -92,9 +92,9 @@ void ensure_default(Books& books, const std::string& cluster, const std::string&
   const auto before = [](const Assoc& a, const Assoc& b) {
     return a.created != b.created ? a.created > b.created : a.account < b.account;
   };
-  for (const auto& [id, each] : books.assocs().rows()) {
-    if (each->deleted || each->user != user || each->cluster != cluster) continue;
-    if (!chosen || before(*each, *chosen)) chosen = &*each;
+  for (const Assoc* each : books.assocs().of_user(user)) {
+    if (each->deleted || each->cluster != cluster) continue;
+    if (!chosen || before(*each, *chosen)) chosen = each;
   }
   if (chosen) make_default(books, chosen->id, now);
 }
@@ -181,17 +181,19 @@ void forget_qos(Books& books, std::uint32_t id, TimeS now) {
 
 std::map<std::string, bool> coordinated(const Books& books, const std::string& user) {
   std::map<std::string, bool> result;
-  std::set<std::uint32_t> tops;
   for (const auto& [name, each] : books.accounts.rows()) {
     if (each->deleted || !each->coordinators.contains(user)) continue;
     result[name] = true;
   }
   if (result.empty()) return result;
-  for (const auto& [id, each] : books.assocs().rows())
-    if (each->user.empty() && !each->deleted && result.contains(each->account)) tops.insert(id);
-  for (std::uint32_t id : with_below(books, tops)) {
-    const Assoc* assoc = books.assocs().find(id);
-    if (assoc->user.empty()) result.emplace(assoc->account, false);
+  const auto is_own = [&](const Assoc& assoc) {
+    const auto found = result.find(assoc.account);
+    return found != result.end() && found->second;
+  };
+  for (const Assoc* each : books.assocs().of_user("")) {
+    const Assoc* at = each;
+    while (at && !at->deleted && !is_own(*at)) at = books.assocs().find(at->parent_id);
+    if (at && !at->deleted) result.emplace(each->account, false);
   }
   return result;
 }
@@ -201,8 +203,8 @@ std::map<std::string, bool> coordinators(const Books& books, const std::string& 
   // A controller's books only have accounts that somebody coordinates.
   if (const Account* own = books.accounts.find_live(account))
     for (const std::string& user : own->coordinators) result[user] = true;
-  for (const auto& [id, each] : books.assocs().rows()) {
-    if (each->deleted || !each->user.empty() || each->account != account) continue;
+  for (const Assoc* each : books.assocs().of_user("")) {
+    if (each->deleted || each->account != account) continue;
     for (const Assoc* at = books.assocs().find(each->parent_id); at; at = books.assocs().find(at->parent_id)) {
       const Account* above = books.accounts.find_live(at->account);
       if (!above) continue;

@@ -91,13 +91,13 @@ class Reader {
     if (assoc.is_default) {
       std::vector<Assoc> others;
       const auto unmark = [&](const Assoc& other) {
-        if (other.user != assoc.user || !other.is_default || other.id == assoc.id) return;
+        if (!other.is_default || other.id == assoc.id) return;
         others.push_back(other);
         others.back().is_default = false;
       };
-      for (const auto& [id, other] : books_.assocs().rows())
-        if (!news_.records.assocs().find(id)) unmark(*other);
-      for (const auto& [id, other] : news_.records.assocs().rows()) unmark(*other);
+      for (const Assoc* other : books_.assocs().of_user(assoc.user))
+        if (!news_.records.assocs().find(other->id)) unmark(*other);
+      for (const Assoc* other : news_.records.assocs().of_user(assoc.user)) unmark(*other);
       for (Assoc& other : others) news_.records.set_assoc(std::move(other));
     }
     std::erase(news_.assocs_gone, assoc.id);
@@ -195,11 +195,11 @@ class Reader {
     changed.cluster = cluster_;
     if (rec.is_def != kNoVal16) changed.is_default = rec.is_def == 1;
     if (changed.is_default)
-      for (const auto& [id, other] : books_.wckeys.rows())
-        if (other->user == changed.user && other->is_default && id != changed.id) {
+      for (const Wckey* other : books_.wckeys.of_user(changed.user))
+        if (other->is_default && other->id != changed.id) {
           Wckey unmarked = *other;
           unmarked.is_default = false;
-          fresh.set(id, std::move(unmarked));
+          fresh.set(other->id, std::move(unmarked));
         }
     fresh.set(rec.id, std::move(changed));
   }

@@ -52,9 +52,8 @@ wire::UserRec tell_user(const acct::Books& books, const acct::User& user, const 
     if (rec.default_acct.empty())
       if (const acct::Assoc* assoc = books.default_assoc(name, user.name)) rec.default_acct = assoc->account;
     if (!rec.default_wckey.empty()) continue;
-    for (const auto& [id, wckey] : books.wckeys.rows())
-      if (!wckey->deleted && wckey->is_default && wckey->user == user.name && wckey->cluster == name)
-        rec.default_wckey = wckey->name;
+    for (const acct::Wckey* wckey : books.wckeys.of_user(user.name))
+      if (!wckey->deleted && wckey->is_default && wckey->cluster == name) rec.default_wckey = wckey->name;
   }
   return rec;
 }
@@ -156,8 +155,8 @@ wire::UserList get_users(const Question& question, const wire::UserCond& cond) {
       for (const auto& [account, direct] : acct::coordinated(books, name))
         rec.coord_accts.push_back({account, static_cast<std::uint16_t>(direct)});
     if (cond.with_wckeys)
-      for (const auto& [id, wckey] : books.wckeys.rows())
-        if (wckey->user == name && (!wckey->deleted || cond.with_deleted) && wanted(clusters, wckey->cluster))
+      for (const acct::Wckey* wckey : books.wckeys.of_user(name))
+        if ((!wckey->deleted || cond.with_deleted) && wanted(clusters, wckey->cluster))
           rec.wckey_list.push_back(to_wire(*wckey));
     in_order(rec.wckey_list);
     if (auto at = assocs.find(name); at != assocs.end()) rec.assoc_list = std::move(at->second);
@@ -200,10 +199,14 @@ wire::AssocList get_problems(const Question& question, const wire::AssocCond& co
   };
   std::set<std::string> with_assoc, users_with_assoc;
   std::set<std::pair<std::string, std::string>> with_users;
+  std::set<std::uint32_t> with_accounts;
   for (const auto& [id, assoc] : books.assocs().rows()) {
     if (assoc->deleted) continue;
     with_assoc.insert(assoc->account);
-    if (assoc->user.empty()) continue;
+    if (assoc->user.empty()) {
+      with_accounts.insert(assoc->parent_id);
+      continue;
+    }
     users_with_assoc.insert(assoc->user);
     with_users.emplace(assoc->cluster, assoc->account);
   }
@@ -216,10 +219,7 @@ wire::AssocList get_problems(const Question& question, const wire::AssocCond& co
     if (!of_accounts || row->deleted || !wanted(cond.cluster_list, cluster)) continue;
     for (const acct::Books::Placed& each : books.tree(cluster))
       if (!each.assoc->deleted && each.assoc->user.empty() && wanted(cond.acct_list, each.assoc->account) &&
-          !with_users.contains({cluster, each.assoc->account}) &&
-          std::ranges::none_of(books.assocs().rows(), [&](const auto& other) {
-            return !other.second->deleted && other.second->user.empty() && other.second->parent_id == each.assoc->id;
-          }))
+          !with_users.contains({cluster, each.assoc->account}) && !with_accounts.contains(each.assoc->id))
         tell(account_no_users, cluster, each.assoc->account, "");
   }
   for (const auto& [name, user] : books.users.rows()) {

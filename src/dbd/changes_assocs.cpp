@@ -111,11 +111,9 @@ namespace {
 /// called is appended.
 void name_heirs(const acct::Books& books, const acct::Assoc& account, const wire::AssocRec& wish,
                 std::vector<std::string>& names) {
-  std::vector<acct::Books::Placed> below;
-  for (const acct::Books::Placed& each : books.tree(account.cluster))
-    if (each.assoc->parent_id == account.id && !each.assoc->deleted) below.push_back(each);
-  for (const acct::Books::Placed& each : below) {
-    const acct::AssocLimits& own = each.assoc->limits;
+  for (const acct::Assoc* each : books.children(account)) {
+    if (each->deleted) continue;
+    const acct::AssocLimits& own = each->limits;
     wire::AssocRec inherited;
     bool any = false;
     const auto number = [&](std::uint32_t has, std::uint32_t wire::AssocRec::*member) {
@@ -135,15 +133,15 @@ void name_heirs(const acct::Books& books, const acct::Assoc& account, const wire
       inherited.*member = wish.*member;
       any |= !(wish.*member).empty();
     }
-    if (each.assoc->qos.empty() && wish.qos_list && !wish.qos_list->empty()) {
+    if (each->qos.empty() && wish.qos_list && !wish.qos_list->empty()) {
       inherited.qos_list = wish.qos_list;
       any = true;
     }
     if (!any) continue;
-    if (each.assoc->user.empty())
-      name_heirs(books, *each.assoc, inherited, names);
+    if (each->user.empty())
+      name_heirs(books, *each, inherited, names);
     else
-      names.push_back(describe(books, *each.assoc, false));
+      names.push_back(describe(books, *each, false));
   }
 }
 

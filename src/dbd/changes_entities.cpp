@@ -297,8 +297,7 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
       changed.name = wish.name;
       books.users.erase(name);
       std::vector<acct::Assoc> renamed;
-      for (const auto& [id, each] : books.assocs().rows())
-        if (each->user == name) renamed.push_back(*each);
+      for (const acct::Assoc* each : books.assocs().of_user(name)) renamed.push_back(*each);
       for (acct::Assoc& each : renamed) {
         books.erase_assoc(each.id);
         each.user = wish.name;
@@ -374,11 +373,7 @@ Outcome remove_users(const Change& change, const wire::UserCond& cond) {
   }
   for (const auto& [cluster, ids_there] : wckeys)
     change.as(wire::MsgType::DBD_REMOVE_WCKEYS).note(named(ids_there, "id_wckey"), "", cluster);
-  for (const std::string& name : names) {
-    const bool referred =
-        std::ranges::any_of(books.assocs().rows(), [&](const auto& row) { return row.second->user == name; });
-    retire(change, books.users, name, referred);
-  }
+  for (const std::string& name : names) retire(change, books.users, name, !books.assocs().of_user(name).empty());
   change.note(named(names), "");
   return Outcome::list(std::move(names));
 }

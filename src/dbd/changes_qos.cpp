@@ -96,8 +96,9 @@ bool make_default_wckey(const Change& change, const std::string& cluster, const 
   const acct::Wckey* chosen = change.books.find_wckey(cluster, user, name);
   if (!chosen || chosen->deleted) return false;
   const std::uint32_t chosen_id = chosen->id;
-  for (const auto& [id, each] : change.books.wckeys.copy()) {
-    if (each->cluster != cluster || each->user != user || each->is_default == (id == chosen_id)) continue;
+  for (const acct::Wckey* each : change.books.wckeys.of_user(user)) {
+    const std::uint32_t id = each->id;
+    if (each->cluster != cluster || each->is_default == (id == chosen_id)) continue;
     acct::Wckey changed = *each;
     changed.is_default = id == chosen_id;
     changed.modified = change.now;

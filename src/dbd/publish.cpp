@@ -55,11 +55,30 @@ wire::AssocRec difference(const wire::AssocRec& before, const wire::AssocRec& no
   return rec;
 }
 
-std::map<std::uint32_t, wire::AssocRec> told(const acct::Books& books, const std::string& cluster) {
-  std::map<std::uint32_t, wire::AssocRec> records;
+/// Those that are not deleted, by id.
+std::map<std::uint32_t, acct::Books::Placed> places(const acct::Books& books, const std::string& cluster) {
+  std::map<std::uint32_t, acct::Books::Placed> found;
   for (const acct::Books::Placed& placed : books.tree(cluster))
-    if (!placed.assoc->deleted) records.emplace(placed.assoc->id, tell_assoc(books, placed));
-  return records;
+    if (!placed.assoc->deleted) found.emplace(placed.assoc->id, placed);
+  return found;
+}
+
+/// It is the very record that it was, and so is each above it. It may stand elsewhere.
+bool is_untouched(const acct::Books& before, const acct::Books& now, const acct::Assoc& assoc) {
+  for (const acct::Assoc* at = &assoc; at; at = now.assocs().find(at->parent_id))
+    if (before.assocs().find(at->id) != at) return false;
+  return true;
+}
+
+/// Who it is and where it stands, without its limits.
+wire::AssocRec tell_place(const acct::Books& books, const acct::Books::Placed& placed) {
+  wire::AssocRec rec;
+  rec.id = placed.assoc->number();
+  rec.cluster = placed.assoc->cluster;
+  rec.lft = placed.left;
+  rec.rgt = placed.right;
+  rec.lineage = lineage(books, *placed.assoc);
+  return rec;
 }
 
 /// Collects records of one kind.
@@ -84,10 +103,13 @@ void user_updates(Collected& out, const acct::Books& before, const acct::Books& 
       rec.coord_accts.push_back({account, static_cast<std::uint16_t>(direct)});
     return rec;
   };
+  const bool same_accounts =
+      before.accounts.rows() == now.accounts.rows() && before.assocs().of_user("") == now.assocs().of_user("");
   for (const auto& [name, user] : now.users.rows()) {
     if (user->deleted) continue;
-    wire::UserRec rec = tell(now, *user);
     const acct::User* old = before.users.find_live(name);
+    if (old && same_accounts && tell_user(before, *old, {cluster}) == tell_user(now, *user, {cluster})) continue;
+    wire::UserRec rec = tell(now, *user);
     if (!old) {
       out.of(UpdateType::add_user).users.push_back(std::move(rec));
       continue;
@@ -106,19 +128,23 @@ void user_updates(Collected& out, const acct::Books& before, const acct::Books& 
 }
 
 void assoc_updates(Collected& out, const acct::Books& before, const acct::Books& now, const std::string& cluster) {
-  const auto old = told(before, cluster), fresh = told(now, cluster);
-  for (const auto& [id, rec] : fresh) {
-    auto was = old.find(id);
+  const auto old = places(before, cluster), fresh = places(now, cluster);
+  for (const auto& [id, placed] : fresh) {
+    const auto was = old.find(id);
     if (was == old.end()) {
-      out.of(UpdateType::add_assoc).assocs.push_back(rec);
-    } else if (!(was->second == rec)) {
-      out.of(UpdateType::modify_assoc).assocs.push_back(difference(was->second, rec));
+      out.of(UpdateType::add_assoc).assocs.push_back(tell_assoc(now, placed));
+      continue;
     }
+    const bool untouched = is_untouched(before, now, *placed.assoc);
+    if (untouched && was->second.left == placed.left && was->second.right == placed.right) continue;
+    const wire::AssocRec rec = untouched ? tell_place(now, placed) : tell_assoc(now, placed);
+    const wire::AssocRec told = untouched ? tell_place(before, was->second) : tell_assoc(before, was->second);
+    if (!(told == rec)) out.of(UpdateType::modify_assoc).assocs.push_back(difference(told, rec));
   }
-  for (const auto& [id, rec] : old) {
+  for (const auto& [id, placed] : old) {
     if (fresh.contains(id)) continue;
     wire::AssocRec gone;
-    gone.id = rec.id;
+    gone.id = placed.assoc->number();
     gone.cluster = cluster;
     out.of(UpdateType::remove_assoc).assocs.push_back(std::move(gone));
   }

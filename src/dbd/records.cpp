@@ -66,9 +66,8 @@ Charged charged(const acct::Books& books, const std::string& cluster, const wire
   if (const acct::Assoc* assoc = books.find_assoc(cluster, message.assoc_id)) found.user = assoc->user;
   if (!found.wckey.empty()) return found;
   found.wckey = "*";
-  for (const auto& [id, wckey] : books.wckeys.rows())
-    if (wckey->is_default && !wckey->deleted && wckey->user == found.user && wckey->cluster == cluster)
-      found.wckey += wckey->name;
+  for (const acct::Wckey* wckey : books.wckeys.of_user(found.user))
+    if (wckey->is_default && !wckey->deleted && wckey->cluster == cluster) found.wckey += wckey->name;
   return found;
 }
 

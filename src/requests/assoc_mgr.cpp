@@ -98,8 +98,8 @@ class Report {
     out.uid = uid_of(user.name);
     if (const acct::Assoc* usual = books_.default_assoc(state_.settings.cluster_name, user.name))
       out.default_acct = usual->account;
-    for (const auto& [id, wckey] : books_.wckeys.rows())
-      if (wckey->user == user.name && wckey->is_default) out.default_wckey = wckey->name;
+    for (const acct::Wckey* wckey : books_.wckeys.of_user(user.name))
+      if (wckey->is_default) out.default_wckey = wckey->name;
     for (const auto& [account, direct] : acct::coordinated(books_, user.name))
       out.coord_accts.push_back({account, static_cast<std::uint16_t>(direct)});
     return out;

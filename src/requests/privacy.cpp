@@ -22,9 +22,8 @@ std::optional<std::set<std::string>> labels_of(const Controller& c, std::uint32_
   if (plugin == "mcs/account") {
     if (!(c.config->accounting_storage_enforce & enforce_flag::assocs)) return std::nullopt;
     const auto state = c.replica.snapshot();
-    for (const auto& [id, assoc] : state->books->assocs().rows())
-      if (!assoc->deleted && assoc->user == user->name && assoc->cluster == c.config->cluster_name)
-        labels.insert(assoc->account);
+    for (const acct::Assoc* assoc : state->books->assocs().of_user(user->name))
+      if (!assoc->deleted && assoc->cluster == c.config->cluster_name) labels.insert(assoc->account);
   }
   return labels;
 }

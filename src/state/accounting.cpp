@@ -27,8 +27,8 @@ Result<void> settle_wckey(const ClusterState& state, model::JobRequest& request)
   const bool enforced = state.settings.enforce & model::enforce_flag::wckeys;
   if (request.wckey.empty()) {
     const acct::Wckey* usual = nullptr;
-    for (const auto& [id, each] : state.books->wckeys.rows())
-      if (each->user == request.user_name && each->is_default && !each->deleted) usual = each.get();
+    for (const acct::Wckey* each : state.books->wckeys.of_user(request.user_name))
+      if (each->is_default && !each->deleted) usual = each;
     if (!usual && enforced) return fail(Errc::invalid_wckey, "user {} has no default wckey", request.user_name);
     request.wckey = usual ? "*" + usual->name : "*";
     return {};
