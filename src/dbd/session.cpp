@@ -99,7 +99,8 @@ Question Session::question() const {
   auto books = draft_ ? std::make_shared<const acct::Books>(draft_->books) : common_.ledger.books();
   const PrivateData hidden =
       is_operator(*books, actor_) ? PrivateData() : PrivateData::of(common_.settings.now()->conf.private_data);
-  return {std::move(books), common_.store, common_.tree_places, actor_, cluster_, common_.now(), common_.is_user, hidden, version_};
+  return {std::move(books), common_.store, common_.tree_places, actor_, cluster_, common_.now(), common_.is_user,
+          hidden,           version_};
 }
 
 Session::Answer Session::answer(const rpc::Message& request) {

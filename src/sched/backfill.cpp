@@ -108,7 +108,7 @@ bool Backfill::place_at(const Shape& shape, std::uint32_t user, const Bitmap& no
     return placer_.fits(shape, user, usage_, unplanned, holding);
   }
   std::uint64_t cpus = 0;
-  nodes.for_each([&](std::size_t i) {
+  nodes.for_each([&](std::size_t i) {  // this also shows them in the window
     const auto node = static_cast<NodeIndex>(i);
     cpus += std::uint64_t{window_.free_cores(node)} * cluster_.node(node).cpus_per_core;
   });

@@ -28,7 +28,7 @@ class Window {
     show(node);
     return profile_.fits(shown_[node].free_cores, usage_.at(node), node, need);
   }
-  /// No more of them are free all the time.
+  /// The fewest that are free at any moment of the time.
   std::uint32_t free_cores(NodeIndex node) {
     show(node);
     return shown_[node].free_cores;
