@@ -7,6 +7,7 @@
 #include "dbd/answers.hpp"
 #include "dbd/translate.hpp"
 #include "fmt/format.h"
+#include "wire/versions.hpp"
 
 namespace flurm::dbd {
 
@@ -127,7 +128,10 @@ void user_updates(Collected& out, const acct::Books& before, const acct::Books& 
   }
 }
 
-void assoc_updates(Collected& out, const acct::Books& before, const acct::Books& now, const std::string& cluster) {
+void assoc_updates(Collected& out, const acct::Books& before, const acct::Books& now, const std::string& cluster,
+                   std::uint16_t version) {
+  // One new association gives most others new left and right numbers, which later releases do not have.
+  const bool has_numbers = version < wire::v23_11;
   const auto old = places(before, cluster), fresh = places(now, cluster);
   for (const auto& [id, placed] : fresh) {
     const auto was = old.find(id);
@@ -136,9 +140,11 @@ void assoc_updates(Collected& out, const acct::Books& before, const acct::Books&
       continue;
     }
     const bool untouched = is_untouched(before, now, *placed.assoc);
-    if (untouched && was->second.left == placed.left && was->second.right == placed.right) continue;
+    acct::Books::Placed stood = was->second;
+    if (!has_numbers) stood = {stood.assoc, placed.left, placed.right};
+    if (untouched && stood.left == placed.left && stood.right == placed.right) continue;
     const wire::AssocRec rec = untouched ? tell_place(now, placed) : tell_assoc(now, placed);
-    const wire::AssocRec told = untouched ? tell_place(before, was->second) : tell_assoc(before, was->second);
+    const wire::AssocRec told = untouched ? tell_place(before, stood) : tell_assoc(before, stood);
     if (!(told == rec)) out.of(UpdateType::modify_assoc).assocs.push_back(difference(told, rec));
   }
   for (const auto& [id, placed] : old) {
@@ -187,7 +193,8 @@ void table_updates(const acct::Table<std::uint32_t, T>& before, const acct::Tabl
 
 }  // namespace
 
-wire::AccountingUpdate updates(const acct::Books& before, const acct::Books& now, const std::string& cluster) {
+wire::AccountingUpdate updates(const acct::Books& before, const acct::Books& now, const std::string& cluster,
+                               std::uint16_t version) {
   Collected out;
   for (const auto& [id, tres] : now.tres.rows())
     if (!before.tres.find(id)) out.of(UpdateType::add_tres).tres.push_back(to_wire(*tres));
@@ -205,7 +212,7 @@ wire::AccountingUpdate updates(const acct::Books& before, const acct::Books& now
     out.of(kQos[kind]).qos.push_back(std::move(rec));
   });
   user_updates(out, before, now, cluster);
-  assoc_updates(out, before, now, cluster);
+  assoc_updates(out, before, now, cluster, version);
   constexpr UpdateType kWckey[] = {UpdateType::add_wckey, UpdateType::modify_wckey, UpdateType::remove_wckey};
   table_updates(before.wckeys, now.wckeys, [&](int kind, const acct::Wckey& wckey, const acct::Wckey*) {
     if (wckey.cluster == cluster) out.of(kWckey[kind]).wckeys.push_back(to_wire(wckey));

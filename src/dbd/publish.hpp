@@ -5,7 +5,9 @@
 
 namespace flurm::dbd {
 
-/// What the controller of `cluster` must hear to know `now` when it knew `before`. Empty: nothing.
-wire::AccountingUpdate updates(const acct::Books& before, const acct::Books& now, const std::string& cluster);
+/// What the controller of `cluster`, which speaks `version`, must hear to know `now` when it knew `before`. Empty:
+/// nothing.
+wire::AccountingUpdate updates(const acct::Books& before, const acct::Books& now, const std::string& cluster,
+                               std::uint16_t version);
 
 }  // namespace flurm::dbd

@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "acct/edit.hpp"
+#include "wire/versions.hpp"
 
 namespace flurm::dbd {
 namespace {
@@ -58,10 +59,29 @@ TEST(Publish, tells_the_same_whether_or_not_records_are_shared) {
   for (const auto& change : changes) {
     const acct::Books before = books;
     change();
-    const wire::AccountingUpdate told = updates(before, books, "c");
-    EXPECT_FALSE(told.update_list.empty());
-    EXPECT_TRUE(told == updates(sharing_nothing(before), books, "c")) << "change " << &change - changes.data();
+    for (const std::uint16_t version : {wire::v22_05, wire::kNewestVersion}) {
+      const wire::AccountingUpdate told = updates(before, books, "c", version);
+      EXPECT_FALSE(told.update_list.empty());
+      EXPECT_TRUE(told == updates(sharing_nothing(before), books, "c", version))
+          << "change " << &change - changes.data();
+    }
   }
+}
+
+TEST(Publish, only_releases_before_23_11_hear_of_those_that_a_new_association_has_moved) {
+  acct::Books books = acct::founding_books(kNow);
+  acct::add_cluster(books, {.name = "c"}, {}, kNow);
+  add(books, "arts", "", "root");
+  add(books, "arts", "ann");
+  const acct::Books before = books;
+  add(books, "arts", "bob");
+  const auto assocs_told = [&](std::uint16_t version) {
+    std::size_t count = 0;
+    for (const wire::UpdateObject& each : updates(before, books, "c", version).update_list) count += each.assocs.size();
+    return count;
+  };
+  EXPECT_EQ(assocs_told(wire::v23_02), 5U);  // the two of root, arts, ann and bob
+  EXPECT_EQ(assocs_told(wire::v23_11), 1U);
 }
 
 }  // namespace

@@ -229,7 +229,7 @@ io::Task<void> Server::serve_requests(Place at) {
 void Server::publish(const acct::Books& before, const acct::Books& now) {
   for (const auto& [name, cluster] : now.clusters.rows()) {
     if (cluster->deleted || cluster->control_port == 0 || !wire::supported(cluster->rpc_version)) continue;
-    const wire::AccountingUpdate update = updates(before, now, name);
+    const wire::AccountingUpdate update = updates(before, now, name, cluster->rpc_version);
     if (update.update_list.empty()) continue;
     if (log_enabled(Level::debug2)) {
       const wire::MessageInfo* info = wire::find_message(wire::MsgType::ACCOUNTING_UPDATE_MSG);
