@@ -50,6 +50,11 @@ std::shared_ptr<const acct::Books> Ledger::books() const {
   return books_;
 }
 
+std::uint64_t Ledger::revision() const {
+  std::lock_guard lock(mutex_);
+  return revision_;
+}
+
 Draft Ledger::draft() const {
   std::lock_guard lock(mutex_);
   Draft draft;
@@ -77,10 +82,7 @@ Result<void> Ledger::reload() {
 
 Result<void> Ledger::refresh() {
   FLURM_TRY(const std::uint64_t revision, store_.revision());
-  {
-    std::lock_guard lock(mutex_);
-    if (revision == revision_) return {};
-  }
+  if (revision == this->revision()) return {};
   std::lock_guard lock(committing_);
   return reload();
 }
@@ -103,8 +105,8 @@ Result<void> Ledger::save(const std::function<Result<Draft>()>& make) {
 Result<void> Ledger::commit(const Draft& wish, TimeS now) {
   if (wish.steps.empty()) return {};
   return save([&]() -> Result<Draft> {
+    if (revision() == wish.revision) return wish;
     Draft fresh = this->draft();
-    if (fresh.revision == wish.revision) return wish;
     for (const Draft::Step& step : wish.steps) {
       const Change change{fresh.books, fresh.log, store_, step.actor, now, step.type, policy_};
       const Outcome outcome = step.make(change);

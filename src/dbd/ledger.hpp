@@ -33,6 +33,7 @@ class Ledger {
  private:
   Ledger(store::Store& store, Policy policy, OnChange on_change)
       : store_(store), policy_(std::move(policy)), on_change_(std::move(on_change)) {}
+  std::uint64_t revision() const;
   Result<void> reload();
   /// What `make` makes of the books in force becomes the books; made again while others come first.
   Result<void> save(const std::function<Result<Draft>()>& make);

@@ -189,13 +189,14 @@ io::Task<Answer> assoc_mgr_info(Controller& c, Call call) {
   const auto sender = c.users.cached_by_uid(call.uid);
   const std::string self = sender ? sender->name : "";
   const bool privileged = c.is_operator(call.uid);
+  const auto coordinated = sender ? acct::coordinated(books, self) : std::map<std::string, bool>();
   if (request->flags & kAssocs)
     for (const acct::Assoc* each : by_name(books)) {
       const acct::Assoc& assoc = *each;
       if (!assoc.user.empty() && !wanted(request->user_list, assoc.user)) continue;
       if (!wanted(request->acct_list, assoc.account)) continue;
       if (c.config->private_data & conf::kPrivateUsage && !privileged && assoc.user != self &&
-          !c.coordinates(call.uid, assoc.account))
+          !coordinated.contains(assoc.account))
         continue;
       response.assoc_list.push_back(report.assoc(assoc));
     }

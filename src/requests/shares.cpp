@@ -1,6 +1,7 @@
 // requests/shares.cpp — who has used how much of their share (sshare).
 // Source: slurm 22.05 src/common/assoc_mgr.c assoc_mgr_get_shares().
 #include "acct/claim.hpp"
+#include "acct/edit.hpp"
 #include "acct/fair_share.hpp"
 #include "auth/users.hpp"
 #include "requests/accounts.hpp"
@@ -14,27 +15,27 @@ bool wanted(const std::optional<std::vector<std::string>>& names, std::string_vi
   return !names || ctld::wanted(*names, name);
 }
 
-}  // namespace
+struct Viewer {
+  bool own_only = false;            // and those of the accounts that they coordinate
+  std::optional<std::string> name;  // none: this machine does not know them
+};
 
-Answer share_info(Controller& c, const Call& call) {
-  const auto* request = call.as<wire::SharesRequest>();
-  if (!request) return rc_answer(call, Errc::communications_receive);
-  const auto state = c.replica.snapshot();
-  const acct::Books& books = *state->books;
+wire::SharesResponse shares_for(const state::ClusterState& state, const wire::SharesRequest& request,
+                                const Viewer& viewer) {
+  const acct::Books& books = *state.books;
   wire::SharesResponse response;
   for (const auto& [id, tres] : books.tres.rows()) response.tres_names.push_back(tres_name(*tres));
-  acct::Policy policy(state->books, state->assoc_usage, state->qos_usage, false);
-  acct::begin_active(policy, books, state->active, state->settings, state->now,
-                     [&](std::string_view name) { return state->partition(name); });
-  const auto shares = acct::fair_shares(books, state->assoc_usage, state->settings.priority);
-  const auto sender = c.users.cached_by_uid(call.uid);
-  const bool own_only = c.config->private_data & conf::kPrivateUsage && !c.is_operator(call.uid);
+  acct::Policy policy(state.books, state.assoc_usage, state.qos_usage, false);
+  acct::begin_active(policy, books, state.active, state.settings, state.now,
+                     [&](std::string_view name) { return state.partition(name); });
+  const auto shares = acct::fair_shares(books, state.assoc_usage, state.settings.priority);
+  const auto coordinated = viewer.name ? acct::coordinated(books, *viewer.name) : std::map<std::string, bool>();
 
   for (const acct::Assoc* each : by_name(books)) {
     const acct::Assoc& assoc = *each;
-    if (assoc.deleted || !wanted(request->acct_list, assoc.account)) continue;
-    if (!assoc.user.empty() && !wanted(request->user_list, assoc.user)) continue;
-    if (own_only && !(sender && assoc.user == sender->name) && !c.coordinates(call.uid, assoc.account)) continue;
+    if (assoc.deleted || !wanted(request.acct_list, assoc.account)) continue;
+    if (!assoc.user.empty() && !wanted(request.user_list, assoc.user)) continue;
+    if (viewer.own_only && assoc.user != viewer.name && !coordinated.contains(assoc.account)) continue;
     wire::AssocSharesObject& told = response.assoc_shares_list.emplace_back();
     const acct::Assoc* above = books.assocs().find(assoc.parent_id);
     told.assoc_id = assoc.id;
@@ -51,7 +52,7 @@ Answer share_info(Controller& c, const Call& call) {
       told.level_fs = at->second.level;
       told.fs_factor = at->second.factor;
     }
-    const acct::Usage* past = state->assoc_usage.find(assoc.id);
+    const acct::Usage* past = state.assoc_usage.find(assoc.id);
     const acct::InUse* now = policy.in_use(acct::scope_key(acct::Scope::assoc, assoc.id));
     if (past) told.usage_raw = static_cast<std::uint64_t>(past->raw);
     const auto amount = [](const auto& amounts, std::uint32_t id, auto missing) {
@@ -64,7 +65,19 @@ Answer share_info(Controller& c, const Call& call) {
       told.tres_grp_mins.push_back(amount(assoc.limits.grp_tres_mins, id, kInfinite64));
     }
   }
-  return answer(call, wire::MsgType::RESPONSE_SHARE_INFO, response);
+  return response;
+}
+
+}  // namespace
+
+Answer share_info(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::SharesRequest>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  Viewer viewer{.own_only = c.config->private_data & conf::kPrivateUsage && !c.is_operator(call.uid)};
+  if (const auto sender = c.users.cached_by_uid(call.uid)) viewer.name = sender->name;
+  return long_answer(
+      call, wire::MsgType::RESPONSE_SHARE_INFO,
+      [state = c.replica.snapshot(), asked = *request, viewer] { return shares_for(*state, asked, viewer); });
 }
 
 }  // namespace flurm::ctld
