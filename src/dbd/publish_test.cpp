@@ -57,6 +57,7 @@ TEST(Publish, tells_the_same_whether_or_not_records_are_shared) {
       [&] { acct::remove_assocs(books, {id_of("physics", "ann")}, {}, kNow); },
   };
   for (const auto& change : changes) {
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the change alters `books`
     const acct::Books before = books;
     change();
     for (const std::uint16_t version : {wire::v22_05, wire::kNewestVersion}) {
