@@ -303,8 +303,8 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
         each.user = wish.name;
         books.set_assoc(std::move(each));
       }
-      for (const auto& [id, each] : books.wckeys.copy()) {
-        if (each->user != name) continue;
+      for (const acct::Wckey* each : books.wckeys.of_user(name)) {
+        const std::uint32_t id = each->id;
         acct::Wckey wckey = *each;
         wckey.user = wish.name;
         books.wckeys.set(id, std::move(wckey));

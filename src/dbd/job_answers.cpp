@@ -22,7 +22,6 @@ constexpr std::size_t kJobsAtOnce = 10'000, kStepsAtOnce = 50'000;
 /// All that decides about one job, prepared once.
 struct JobFilter {
   const wire::JobCond& cond;
-  const acct::Books& books;
   std::vector<std::uint32_t> states;
   std::optional<std::set<std::string>> nodes;
   TimeS now;
@@ -332,13 +331,13 @@ wire::JobRec JobRecords::tell(const acct::Job& job) {
   rec.exitcode = static_cast<std::uint32_t>(job.exit_code);
   rec.jobid = job.job_id;
   rec.jobname = job.name;
-  if (const acct::Assoc* assoc = filter_.books.find_assoc(job.cluster, job.assoc_id)) {
+  if (const acct::Assoc* assoc = question_.books->find_assoc(job.cluster, job.assoc_id)) {
     rec.user = assoc->user;
     if (rec.account.empty()) rec.account = assoc->account;
     if (question_.version < wire::v23_11)
       rec.lft = place(*assoc);
     else
-      rec.lineage = lineage(filter_.books, *assoc);
+      rec.lineage = lineage(*question_.books, *assoc);
   }
   if (rec.user.empty()) rec.user = job.user;
   rec.nodes = job.nodes.empty() ? "None assigned" : job.nodes;
@@ -435,7 +434,7 @@ void sift(std::vector<acct::Job>& jobs, const Question& question, const JobFilte
 /// Gives `take` each job that is found. False: `take` said false, and the rest was not read.
 bool for_each_job(const Question& question, const wire::JobCond& cond, store::Reader& reader,
                   const std::function<bool(wire::JobRec&)>& take) {
-  JobFilter job_filter{cond, *question.books, numbers(cond.state_list), std::nullopt, question.now, &reader};
+  JobFilter job_filter{cond, numbers(cond.state_list), std::nullopt, question.now, &reader};
   if (!cond.used_nodes.empty())
     if (auto list = HostSet::parse(cond.used_nodes)) {
       const auto& names = list->names();
