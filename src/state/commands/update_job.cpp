@@ -1,6 +1,7 @@
 // state/commands/update_job.cpp — scontrol update job, hold and release.
 // What may change when follows slurm 22.05 src/slurmctld/job_mgr.c _update_job().
 #include <algorithm>
+#include <optional>
 
 #include "base/words.hpp"
 #include "model/gres_request.hpp"
@@ -76,10 +77,26 @@ void change_request(JobRequest& r, const UpdateJobs& c) {
 
 namespace {
 
+/// The scale takes a look at all associations, and serves all records of an array.
+class SharedScale {
+ public:
+  const model::PriorityScale& of(const ClusterState& state) {
+    // A job that is resized has its usage counted.
+    PersistentMap<acct::Usage>::diff(usage_, state.assoc_usage, [&](auto&&...) { scale_.reset(); });
+    usage_ = state.assoc_usage;
+    if (!scale_) scale_.emplace(priority_scale(state, state.now));
+    return *scale_;
+  }
+
+ private:
+  PersistentMap<acct::Usage> usage_;
+  std::optional<model::PriorityScale> scale_;
+};
+
 /// The least of those that it has in its partitions.
-std::uint32_t priority_now(const ClusterState& state, const Job& job) {
+std::uint32_t priority_now(const ClusterState& state, const Job& job, SharedScale& shared) {
   if (!state.settings.multifactor) return job.priority;
-  const model::PriorityScale scale = priority_scale(state, state.now);
+  const model::PriorityScale& scale = shared.of(state);
   std::uint32_t least = kNoVal32;
   for (const auto& partition : state.partitions)
     if (("," + job.partition + ",").find("," + partition->name + ",") != std::string::npos)
@@ -87,7 +104,7 @@ std::uint32_t priority_now(const ClusterState& state, const Job& job) {
   return least;
 }
 
-Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c) {
+Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c, SharedScale& scale) {
   const std::uint32_t asked = *c.priority;
   if (job.state.ended()) return Errc::job_finished;
   if (asked == 0) {
@@ -109,7 +126,7 @@ Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c) {
     job.direct_set_priority = false;
   } else {
     if (job.priority == 0) return Errc::job_held;
-    if (!c.by_operator && asked > priority_now(state, job)) return Errc::access_denied;
+    if (!c.by_operator && asked > priority_now(state, job, scale)) return Errc::access_denied;
     job.priority = asked;
     job.direct_set_priority = c.by_operator;
   }
@@ -193,15 +210,21 @@ class Circles {
   Errc code_ = Errc::success;
 };
 
-Errc update(ClusterState& state, JobId id, const UpdateJobs& c, Circles& circles);
+/// What is found out once for all jobs of a command.
+struct Shared {
+  Circles circles;
+  SharedScale scale;
+};
+
+Errc update(ClusterState& state, JobId id, const UpdateJobs& c, Shared& shared);
 
 /// With all else that is asked, or not at all.
-Errc update_with_size(ClusterState& state, JobId id, const UpdateJobs& c, Circles& circles) {
+Errc update_with_size(ClusterState& state, JobId id, const UpdateJobs& c, Shared& shared) {
   const ClusterState before = state;
   UpdateJobs others = c;
   others.min_nodes.reset();
   others.req_nodes.reset();
-  Errc code = update(state, id, others, circles);
+  Errc code = update(state, id, others, shared);
   if (code == Errc::success) code = resize(state, id, c);
   if (code != Errc::success) roll_back(state, before);
   return code;
@@ -217,13 +240,13 @@ void set_end_time(Job& job, TimeS end) {
     job.time_limit = static_cast<std::uint32_t>(std::max<std::int64_t>(job.time_limit + (moved_s + 30) / 60, 0));
 }
 
-Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Circles& circles) {
+Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shared) {
   Job job = *state.job(id);
   UpdateJobs c = asked;
   leave_out(c, job);
   if (job.state.ended()) return Errc::job_finished;
   if ((c.min_nodes || c.req_nodes) && (job.state.running() || job.state.suspended()))
-    return update_with_size(state, id, c, circles);
+    return update_with_size(state, id, c, shared);
   if (only_pending(c) && !job.state.pending()) return Errc::job_not_pending;
   if (c.licenses && !job.state.pending()) {
     if (!job.state.running()) return Errc::job_not_pending_nor_running;
@@ -257,7 +280,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Circles& cir
     job.priority = static_cast<std::uint32_t>(std::clamp<std::int64_t>(priority, 1, 0xfffffffd));
   }
   if (c.priority)
-    if (const Errc code = set_priority(state, job, c); code != Errc::success) return code;
+    if (const Errc code = set_priority(state, job, c, shared.scale); code != Errc::success) return code;
   if (c.time_limit)
     if (const Errc code = set_time_limit(state, job, c); code != Errc::success) return code;
   if (c.time_min && job.time_limit != kNoVal32 && *c.time_min > job.time_limit) return Errc::invalid_time_min_limit;
@@ -284,7 +307,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Circles& cir
     auto dependencies = c.dependencies;
     const JobId self = job.array ? job.array->array_job : job.id;
     bind_dependencies(state, dependencies);
-    if (const Errc code = circles.of(state, self, dependencies); code != Errc::success) return code;
+    if (const Errc code = shared.circles.of(state, self, dependencies); code != Errc::success) return code;
     if (auto able = check_expansion(state, dependencies, job.partition, job.qos); !able) return able.error().code;
     job.dependencies = std::move(dependencies);
     if (job.priority != 0) {
@@ -305,7 +328,7 @@ Reply apply_to(ClusterState& state, const UpdateJobs& command) {
   Reply reply;
   UpdateJobs change = command;  // each job has its own copy: without the names of all
   change.targets.clear();
-  Circles circles;
+  Shared shared;
   for (const Target& target : command.targets) {
     const auto jobs = resolve(state, target);
     if (jobs.empty()) reply.results.push_back({.job = target.job, .code = Errc::invalid_job_id});
@@ -313,7 +336,7 @@ Reply apply_to(ClusterState& state, const UpdateJobs& command) {
       const Job& job = *state.job(id);
       TargetResult result{.job = job.array ? job.array->array_job : id};
       if (job.array) result.task = job.array->task;
-      result.code = update(state, id, change, circles);
+      result.code = update(state, id, change, shared);
       reply.results.push_back(result);
     }
   }
