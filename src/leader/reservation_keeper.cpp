@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <ctime>
+#include <memory>
+#include <optional>
 
 #include "io/clock.hpp"
 #include "io/worker.hpp"
@@ -85,14 +87,16 @@ io::Task<> ReservationKeeper::keep() {
   const TimeS now = io::now();
   const bool exchange = now - exchanged_ >= kExchangeEveryS;
   if (exchange) exchanged_ = now;
+  const auto cluster = std::make_shared<std::optional<sched::Cluster>>();  // made when the first one needs it
   for (const auto& reservation : state->reservations) {
     state::PutReservation command{.reservation = *reservation, .replaces = reservation->version, .moved_only = true};
     if (turn_over(*reservation, now)) {
       if (!move_to_next_occurrence(command.reservation, now)) continue;
       command.next_occurrence = true;
     } else if (exchange && looks_for_nodes(*state, *reservation)) {
-      auto work = io::on_worker(context_.loop, [view = scheduler_view(*state), reservation, now] {
-        return sched::exchanged(view, *reservation, now);
+      auto work = io::on_worker(context_.loop, [view = scheduler_view(*state), cluster, reservation, now] {
+        if (!*cluster) cluster->emplace(view);
+        return sched::exchanged(view, **cluster, *reservation, now);
       });
       command.reservation.nodes = co_await work;
       if (command.reservation.nodes == reservation->nodes) continue;

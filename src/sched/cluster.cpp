@@ -65,7 +65,8 @@ std::uint32_t wake_cost(const model::Node& node) {
   return (coming ? 1u : 2u) + 2u * node.power.failures;
 }
 
-Cluster::Cluster(const View& view) : spec_cores_first_(view.settings.spec_cores_first) {
+Cluster::Cluster(const View& view)
+    : licenses_(model::licenses_of(view.settings.licenses)), spec_cores_first_(view.settings.spec_cores_first) {
   add_nodes(view);
   weigh(view);
   add_features(view);

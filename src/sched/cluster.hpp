@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/bitmap.hpp"
+#include "model/licenses.hpp"
 #include "model/node.hpp"
 #include "model/partition.hpp"
 #include "sched/core_set.hpp"
@@ -95,6 +96,7 @@ class Cluster {
   bool preempts_by_partition() const { return preempts_by_partition_; }
   model::McsSelect mcs_select() const { return mcs_select_; }
   bool spec_cores_first() const { return spec_cores_first_; }
+  const model::Licenses& licenses() const { return licenses_; }
 
   /// The hostlist of a set of nodes.
   std::string hostlist(const Bitmap& nodes) const;
@@ -117,6 +119,7 @@ class Cluster {
   Bitmap usable_, none_, weight_changes_;
   std::map<std::string, Bitmap, std::less<>> features_, changeable_;
   std::vector<PartitionInfo> partitions_;
+  model::Licenses licenses_;
   bool preempts_by_partition_ = false, spec_cores_first_ = false;
   model::McsSelect mcs_select_ = model::McsSelect::never;
 };

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "acct/fair_share.hpp"
+#include "acct/same_books.hpp"
 #include "sched/explain.hpp"
 #include "sched/limits.hpp"
 #include "sched/pass.hpp"
@@ -64,9 +65,9 @@ struct Planner::Kept {
   }
   void update(const View& view, TimeS now) {
     update_cluster(view);
+    const bool other_books = !acct::same_for_jobs(std::exchange(books, view.books), view.books);
     const TimeS at = model::PriorityScale::at(view.settings.priority, now);
-    if (view.settings.multifactor &&
-        (!scale || scale_at != at || usage_counted != view.usage_counted || books != view.books)) {
+    if (view.settings.multifactor && (!scale || scale_at != at || usage_counted != view.usage_counted || other_books)) {
       forget_queue();
       scale.emplace(view.settings, view.nodes, view.partitions, now,
                     view.books ? acct::account_factors(*view.books, view.assoc_usage, view.settings.priority)
@@ -75,8 +76,7 @@ struct Planner::Kept {
       usage_counted = view.usage_counted;
     }
     if (inventory.update_reservations(view) || queue.remembers_too_much()) forget_queue();
-    if (books != view.books) forget_queue();  // QOS may free jobs of limits, and accounts be let in or not
-    books = view.books;
+    if (other_books) forget_queue();  // QOS may free jobs of limits, and accounts be let in or not
     inventory.update_use(view, now);
     queue.update(view.pending, inventory.cluster(), view.settings, inventory.reservations(), scale ? &*scale : nullptr,
                  books.get());
@@ -85,7 +85,7 @@ struct Planner::Kept {
     constexpr std::size_t kShapesMax = 1000, kKeyBytesMax = 4096;
     std::string key = shape_key(request, partition);
     if (!settings.features.lets_boot(request)) key += '!';
-    if (possible_shapes.contains(key)) return sched::knows_names(request, inventory.cluster(), settings);
+    if (possible_shapes.contains(key)) return sched::knows_names(request, inventory.cluster());
     FLURM_TRY_VOID(possible(request, partition, inventory.cluster(), settings, *placer, nullptr));
     if (possible_shapes.size() == kShapesMax) possible_shapes.clear();
     if (key.size() <= kKeyBytesMax) possible_shapes.insert(std::move(key));
@@ -133,7 +133,7 @@ Result<void> Planner::within_limits(const View& view, const model::JobRequest& r
 
 Result<void> Planner::knows_names(const View& view, const model::JobRequest& request) {
   kept_->update_cluster(view);
-  return sched::knows_names(request, kept_->inventory.cluster(), view.settings);
+  return sched::knows_names(request, kept_->inventory.cluster());
 }
 
 Result<void> Planner::can_ever_run(const View& view, const model::JobRequest& request,
@@ -144,7 +144,12 @@ Result<void> Planner::can_ever_run(const View& view, const model::JobRequest& re
   if (index == cluster.partitions().size()) return fail(Errc::invalid_partition_name, "partition {}", partition.name);
   const std::vector<std::string_view> names = model::reservation_names(request.reservation);
   if (!now || names.empty()) return kept_->is_possible(request, index, view.settings);
-  Reservations reservations(view.reservations, cluster, now);
+  // It is asked about this moment alone, and a site may have thousands for later.
+  std::vector<std::shared_ptr<const model::Reservation>> at_stake;
+  for (const auto& each : view.reservations)
+    if (each->period(now).meets(now, now + 1) || std::ranges::find(names, each->name) != names.end())
+      at_stake.push_back(each);
+  Reservations reservations(at_stake, cluster, now);
   return possible_in(request, index, cluster, view.settings, *kept_->placer, reservations, names, now);
 }
 

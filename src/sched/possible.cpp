@@ -49,13 +49,12 @@ Result<void> check_batch_features(const model::JobRequest& r) {
   return {};
 }
 
-Result<void> check_licenses(const model::JobRequest& r, const model::Settings& settings) {
+Result<void> check_licenses(const model::JobRequest& r, const Cluster& cluster) {
   if (r.licenses.empty()) return {};
   FLURM_TRY(const auto asked, model::parse_licenses(r.licenses));
-  const model::Licenses configured = model::licenses_of(settings.licenses);
   for (const auto& [name, count] : asked) {
-    const auto found = configured.find(name);
-    if (found == configured.end() || found->second < count)
+    const auto found = cluster.licenses().find(name);
+    if (found == cluster.licenses().end() || found->second < count)
       return fail(Errc::invalid_licenses, "{} licenses {}", count, name);
   }
   return {};
@@ -80,16 +79,16 @@ std::string_view words(Lack lack) {
 
 }  // namespace
 
-Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster, const model::Settings& settings) {
+Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster) {
   if (request.min_nodes == 0) return fail(Errc::invalid_node_count, "a job without nodes");
   FLURM_TRY_VOID(check_names(request, cluster));
   FLURM_TRY_VOID(check_batch_features(request));
-  return check_licenses(request, settings);
+  return check_licenses(request, cluster);
 }
 
 Result<void> possible(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
                       const model::Settings& settings, Placer& placer, const Bitmap* within) {
-  FLURM_TRY_VOID(knows_names(request, cluster, settings));
+  FLURM_TRY_VOID(knows_names(request, cluster));
   FLURM_TRY(const Shape made, make_shape(request, partition, cluster, settings));
   const Shape& anywhere = made.preferred && !settings.ignore_prefer_validation ? *made.preferred : made;
   std::optional<Shape> inside;

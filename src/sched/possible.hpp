@@ -7,7 +7,7 @@
 namespace flurm::sched {
 
 /// knows_names() with the cluster prepared.
-Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster, const model::Settings& settings);
+Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster);
 
 /// can_ever_run() with the cluster prepared. `within`: only on these nodes; null: on all.
 Result<void> possible(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,

@@ -217,6 +217,9 @@ TEST(Reserved, a_request_too_large_for_it_is_never_possible) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Errc::requested_node_config_unavailable);
   EXPECT_TRUE(can_ever_run(w.view, three.request, partition, w.now - 1)) << "it may change before it begins";
+  w.reserve("later", "n2", 600, kHour).flags = flag::maint;
+  EXPECT_TRUE(can_ever_run(w.view, two.request, partition, w.now));
+  EXPECT_FALSE(can_ever_run(w.view, two.request, partition, w.now + 600)) << "another one has taken a node";
 }
 
 std::string chosen(const World& w, const Wish& wish) {
@@ -263,6 +266,14 @@ TEST(Reserve, nodes_by_count_are_free_ones) {
   EXPECT_EQ(chosen(w, wish(w, {4}, {}, flag::ignore_jobs | flag::maint)), "n1 n2 n3 n4");
 }
 
+TEST(Reserve, no_more_jobs_are_ignored_than_it_takes) {
+  World w = four_nodes();
+  for (const char* node : {"n3", "n3", "n2", "n1"}) w.submit(job().on(node).minutes(60));
+  w.step();
+  EXPECT_EQ(chosen(w, wish(w, {2}, {}, flag::ignore_jobs)), "n3 n4");
+  EXPECT_EQ(chosen(w, wish(w, {3}, {}, flag::ignore_jobs)), "n2 n3 n4");
+}
+
 TEST(Reserve, cores_by_count) {
   World w = four_nodes();
   EXPECT_EQ(chosen(w, wish(w, {}, {6})), "n1:f n2:3");
@@ -292,14 +303,14 @@ TEST(Reserve, features_choose_too) {
 TEST(Reserve, nodes_that_fail_are_exchanged) {
   World w = four_nodes();
   model::Reservation& r = w.reserve("a", "n[1-2]", 0, kHour);
-  EXPECT_EQ(exchanged(w.view, r, w.now), r.nodes);
+  EXPECT_EQ(exchanged(w.view, Cluster(w.view), r, w.now), r.nodes);
   w.change_node("n1", [](model::Node& node) { node.flags |= model::node_flag::drain; });
-  const auto better = exchanged(w.view, r, w.now);
+  const auto better = exchanged(w.view, Cluster(w.view), r, w.now);
   ASSERT_EQ(better.size(), 2u);
   EXPECT_EQ(w.view.nodes.find(better[0].node)->config.name, "n2");
   EXPECT_EQ(w.view.nodes.find(better[1].node)->config.name, "n3");
   r.flags = flag::spec_nodes;
-  EXPECT_EQ(exchanged(w.view, r, w.now), r.nodes) << "nodes that were named stay";
+  EXPECT_EQ(exchanged(w.view, Cluster(w.view), r, w.now), r.nodes) << "nodes that were named stay";
 }
 
 /// No job is started on nodes or cores that others have reserved for any moment of its time limit; one in a reservation

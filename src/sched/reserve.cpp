@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "sched/cluster.hpp"
 #include "sched/features.hpp"
 
 namespace flurm::sched {
@@ -22,7 +21,8 @@ struct Level {
 
 class Chooser {
  public:
-  Chooser(const View& view, const Wish& wish, TimeS now) : view_(view), wish_(wish), now_(now), cluster_(view) {}
+  Chooser(const View& view, const Cluster& cluster, const Wish& wish, TimeS now)
+      : view_(view), wish_(wish), now_(now), cluster_(cluster) {}
 
   Result<ReservedNodes> run() {
     FLURM_TRY_VOID(find_partition());
@@ -143,11 +143,10 @@ class Chooser {
     });
   }
 
-  Bitmap nodes_of(const model::Job& job) const {
-    Bitmap nodes(cluster_.size());
+  template <class F>
+  void for_each_node(const model::Job& job, F f) const {
     for (const model::NodeShare& share : job.allocation->shares)
-      if (const NodeIndex index = cluster_.index_of(share.node); index != kNoNode) nodes.set(index);
-    return nodes;
+      if (const NodeIndex index = cluster_.index_of(share.node); index != kNoNode) f(index);
   }
 
   void pick_nodes(std::uint32_t count) {
@@ -165,10 +164,16 @@ class Chooser {
     count = std::min(count, there);
     Bitmap free = level.nodes;
     if (!(count == there && has(flag::ignore_jobs))) {
-      for_each_job([&](const model::Job& job) { free.and_not(nodes_of(job)); });
+      for_each_job([&](const model::Job& job) { for_each_node(job, [&](NodeIndex node) { free.clear(node); }); });
+      std::size_t found = free.count();
       if (has(flag::ignore_jobs))
         for_each_job([&](const model::Job& job) {
-          if (free.count() < count) free |= level.nodes & nodes_of(job);
+          if (found >= count) return;
+          for_each_node(job, [&](NodeIndex node) {
+            if (!level.nodes.test(node) || free.test(node)) return;
+            free.set(node);
+            ++found;
+          });
         });
     }
     if (free.count() < count) return 0;
@@ -276,7 +281,7 @@ class Chooser {
   const View& view_;
   const Wish& wish_;
   const TimeS now_;
-  const Cluster cluster_;
+  const Cluster& cluster_;
   const PartitionInfo* partition_ = nullptr;
   std::vector<Level> levels_;
   Bitmap picked_;
@@ -300,10 +305,11 @@ Wish wish_of(const model::Reservation& r) {
 }
 
 Result<ReservedNodes> choose_reserved(const View& view, const Wish& wish, TimeS now) {
-  return Chooser(view, wish, now).run();
+  const Cluster cluster(view);
+  return Chooser(view, cluster, wish, now).run();
 }
 
-ReservedNodes exchanged(const View& view, const model::Reservation& r, TimeS now) {
+ReservedNodes exchanged(const View& view, const Cluster& cluster, const model::Reservation& r, TimeS now) {
   if (r.nodes.empty() || r.has(flag::spec_nodes | flag::static_nodes) || (!r.whole_nodes && r.nodes.size() > 1))
     return r.nodes;
   const auto good = [&](const model::ReservedNode& reserved) {
@@ -328,7 +334,7 @@ ReservedNodes exchanged(const View& view, const model::Reservation& r, TimeS now
   const bool piecemeal = r.has(flag::replace | flag::replace_down);
   for (std::size_t count = poor.size(); count > 0; count = piecemeal ? count / 2 : 0) {
     wish.node_counts = {static_cast<std::uint32_t>(count)};
-    auto found = choose_reserved(view, wish, now);
+    auto found = Chooser(view, cluster, wish, now).run();
     if (!found || (!piecemeal && found->size() < count)) continue;
     for (model::ReservedNode& node : *found) kept.push_back(std::move(node));
     for (std::size_t i = 0; kept.size() < r.nodes.size(); ++i) kept.push_back(poor[i]);

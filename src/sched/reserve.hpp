@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "sched/cluster.hpp"
 #include "sched/plan.hpp"
 
 namespace flurm::sched {
@@ -33,6 +34,8 @@ Result<std::vector<model::ReservedNode>> choose_reserved(const View& view, const
 /// The nodes that a reservation by counts is to have from now on: those that cannot be used are exchanged, and with
 /// Flags=REPLACE those that jobs use. Its present ones when there are no better ones.
 /// Source: slurm 22.05 src/slurmctld/reservation.c _validate_node_choice(), _resv_node_replace().
-std::vector<model::ReservedNode> exchanged(const View& view, const model::Reservation& reservation, TimeS now);
+/// `cluster`: made of the view; one serves for all reservations.
+std::vector<model::ReservedNode> exchanged(const View& view, const Cluster& cluster,
+                                           const model::Reservation& reservation, TimeS now);
 
 }  // namespace flurm::sched
