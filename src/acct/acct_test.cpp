@@ -1,6 +1,10 @@
 // acct/acct_test.cpp — the tree, what is inherited, and changes that keep both whole.
+#include <random>
+
 #include "acct/books.hpp"
+#include "acct/coordinators.hpp"
 #include "acct/edit.hpp"
+#include "acct/same_books.hpp"
 #include "gtest/gtest.h"
 
 namespace flurm::acct {
@@ -146,9 +150,54 @@ TEST_F(Accounts, coordinators_have_what_is_below_too) {
   account.coordinators = {"boss"};
   books_.accounts.set("a", account);
   EXPECT_EQ(coordinated(books_, "boss"), (std::map<std::string, bool>{{"a", true}, {"aa", false}}));
-  EXPECT_EQ(coordinators(books_, "aa"), (std::map<std::string, bool>{{"boss", false}}));
+  EXPECT_EQ(Coordinators(books_).users_of("aa"), (Coordinated{{"boss", false}}));
   books_.accounts.erase("aa");  // as a controller knows it, where nobody coordinates just this one
-  EXPECT_EQ(coordinators(books_, "aa"), (std::map<std::string, bool>{{"boss", false}}));
+  EXPECT_EQ(Coordinators(books_).users_of("aa"), (Coordinated{{"boss", false}}));
+  EXPECT_TRUE(coordinates(books_, "c", "boss", "aa"));
+  EXPECT_FALSE(coordinates(books_, "c", "boss", "b"));
+  EXPECT_FALSE(coordinates(books_, "c", "boss", "root"));
+}
+
+TEST_F(Accounts, coordinators_are_the_same_by_user_by_account_and_by_pair) {
+  std::mt19937 random(7);
+  const std::vector<std::string> users = {"ann", "bob", "cy", "nobody"};
+  std::vector<std::string> accounts = {"root", "a", "aa", "b"};
+  while (accounts.size() < 60) {
+    Account account{.name = "x" + std::to_string(accounts.size())};
+    for (std::size_t user = 0; user < 3; ++user)
+      if (random() % 5 == 0) account.coordinators.insert(users[user]);
+    books_.accounts.set(account.name, account);
+    ASSERT_NE(add(account.name, "", accounts[random() % accounts.size()]), 0u);
+    accounts.push_back(account.name);
+  }
+  const Coordinators all(books_);
+  std::size_t from_above = 0;
+  for (const std::string& user : users)
+    for (const std::string& account : accounts) {
+      const Coordinated own = all.accounts_of(user), its = all.users_of(account);
+      const bool does = coordinates(books_, "c", user, account);
+      ASSERT_EQ(own.contains(account), does) << user << " " << account;
+      ASSERT_EQ(its.contains(user), does) << user << " " << account;
+      if (!does) continue;
+      const bool is_named = books_.accounts.find(account)->coordinators.contains(user);
+      EXPECT_EQ(own.at(account), is_named);
+      EXPECT_EQ(its.at(user), is_named);
+      from_above += !is_named;
+    }
+  EXPECT_GT(from_above, 5u);
+}
+
+TEST_F(Accounts, a_wckey_leaves_the_books_the_same_for_jobs) {
+  const auto is_same_after = [&](auto edit) {
+    const auto before = std::make_shared<const Books>(books_);
+    edit();
+    return same_for_jobs(before, std::make_shared<const Books>(books_));
+  };
+  EXPECT_TRUE(is_same_after([&] { books_.wckeys.set(1, {.id = 1}); }));
+  EXPECT_FALSE(is_same_after([&] { change(u_b_, [](Assoc& assoc) { assoc.limits.max_jobs = 1; }); }));
+  EXPECT_FALSE(is_same_after([&] { books_.qos.set(1, {.id = 1, .priority = 5}); }));
+  EXPECT_FALSE(is_same_after([&] { books_.tres.erase(tres_pages); }));
+  EXPECT_FALSE(same_for_jobs(nullptr, std::make_shared<const Books>(books_)));
 }
 
 TEST(Table, finds_the_records_of_a_user_after_any_change) {

@@ -179,39 +179,4 @@ void forget_qos(Books& books, std::uint32_t id, TimeS now) {
   }
 }
 
-std::map<std::string, bool> coordinated(const Books& books, const std::string& user) {
-  std::map<std::string, bool> result;
-  for (const auto& [name, each] : books.accounts.rows()) {
-    if (each->deleted || !each->coordinators.contains(user)) continue;
-    result[name] = true;
-  }
-  if (result.empty()) return result;
-  const auto is_own = [&](const Assoc& assoc) {
-    const auto found = result.find(assoc.account);
-    return found != result.end() && found->second;
-  };
-  for (const Assoc* each : books.assocs().of_user("")) {
-    const Assoc* at = each;
-    while (at && !at->deleted && !is_own(*at)) at = books.assocs().find(at->parent_id);
-    if (at && !at->deleted) result.emplace(each->account, false);
-  }
-  return result;
-}
-
-std::map<std::string, bool> coordinators(const Books& books, const std::string& account) {
-  std::map<std::string, bool> result;
-  // A controller's books only have accounts that somebody coordinates.
-  if (const Account* own = books.accounts.find_live(account))
-    for (const std::string& user : own->coordinators) result[user] = true;
-  for (const Assoc* each : books.assocs().of_user("")) {
-    if (each->deleted || each->account != account) continue;
-    for (const Assoc* at = books.assocs().find(each->parent_id); at; at = books.assocs().find(at->parent_id)) {
-      const Account* above = books.accounts.find_live(at->account);
-      if (!above) continue;
-      for (const std::string& user : above->coordinators) result.emplace(user, false);
-    }
-  }
-  return result;
-}
-
 }  // namespace flurm::acct

@@ -46,9 +46,4 @@ bool preemption_loop(const Books& books, std::uint32_t id, const std::set<std::u
 /// that afterwards, and takes the removal back.
 void forget_qos(Books& books, std::uint32_t id, TimeS now);
 
-/// Accounts that the user coordinates, and whether directly (or as one below such an account).
-std::map<std::string, bool> coordinated(const Books& books, const std::string& user);
-/// Users that coordinate the account, and whether directly.
-std::map<std::string, bool> coordinators(const Books& books, const std::string& account);
-
 }  // namespace flurm::acct

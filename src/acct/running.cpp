@@ -2,6 +2,7 @@
 #include "acct/running.hpp"
 
 #include "acct/claim.hpp"
+#include "acct/same_books.hpp"
 #include "acct/taken.hpp"
 
 namespace flurm::acct {
@@ -45,7 +46,7 @@ void RunningJobs::remove(const Counted& counted) {
 
 void Running::update(const std::shared_ptr<const Books>& books, const PersistentMap<model::Job>& active,
                      const model::Settings& settings, const PartitionNamed& partition_named) {
-  if (books != books_) clear();
+  if (!same_for_jobs(books, books_)) clear();
   books_ = books;
   PersistentMap<model::Job>::diff(active_, active, [&](std::uint64_t, const auto& before, const auto& after) {
     if (before) remove(before->id.v);

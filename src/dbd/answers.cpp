@@ -9,7 +9,7 @@
 #include <set>
 #include <tuple>
 
-#include "acct/edit.hpp"
+#include "acct/coordinators.hpp"
 #include "base/hostlist.hpp"
 #include "dbd/periods.hpp"
 #include "dbd/select.hpp"
@@ -99,8 +99,7 @@ wire::ClusterList get_clusters(const Question& question, const wire::ClusterCond
 wire::AccountList get_accounts(const Question& question, const wire::AccountCond& cond) {
   const acct::Books& books = *question.books;
   wire::AccountList answer;
-  const auto own =
-      question.hidden.accounts ? acct::coordinated(books, question.actor.name) : std::map<std::string, bool>();
+  const auto own = question.hidden.accounts ? acct::coordinated(books, question.actor.name) : acct::Coordinated();
   if (question.hidden.accounts && own.empty()) {
     answer.return_code = static_cast<std::uint32_t>(Errc::access_denied);
     return answer;
@@ -113,14 +112,16 @@ wire::AccountList get_accounts(const Question& question, const wire::AccountCond
     answer.return_code = found.return_code;
     for (wire::AssocRec& rec : found.list) assocs[rec.acct].push_back(std::move(rec));
   }
+  std::optional<acct::Coordinators> coordinators;
+  if (cond.with_coords) coordinators.emplace(books);
   for (const auto& [name, each] : books.accounts.rows()) {
     if ((each->deleted && !cond.with_deleted) || !wanted(cond.assoc_cond.acct_list, name)) continue;
     if (question.hidden.accounts && !own.contains(name)) continue;
     if (!wanted(cond.description_list, each->description) || !wanted(cond.organization_list, each->organization))
       continue;
     wire::AccountRec rec = to_wire(*each);
-    if (cond.with_coords)
-      for (const auto& [user, direct] : acct::coordinators(books, name))
+    if (coordinators)
+      for (const auto& [user, direct] : coordinators->users_of(name))
         rec.coordinators.push_back({user, static_cast<std::uint16_t>(direct)});
     if (auto at = assocs.find(name); at != assocs.end()) rec.assoc_list = std::move(at->second);
     answer.list.push_back(std::move(rec));
@@ -143,6 +144,8 @@ wire::UserList get_users(const Question& question, const wire::UserCond& cond) {
     answer.return_code = found.return_code;
     for (wire::AssocRec& rec : found.list) assocs[rec.user].push_back(std::move(rec));
   }
+  std::optional<acct::Coordinators> coordinators;
+  if (cond.with_coords) coordinators.emplace(books);
   for (const auto& [name, each] : books.users.rows()) {
     if (each->deleted && !cond.with_deleted) continue;
     if (question.hidden.users && name != question.actor.name) continue;
@@ -151,8 +154,8 @@ wire::UserList get_users(const Question& question, const wire::UserCond& cond) {
     wire::UserRec rec = tell_user(books, *each, clusters);
     if (!cond.def_acct_list.empty() && !wanted(cond.def_acct_list, rec.default_acct)) continue;
     if (!cond.def_wckey_list.empty() && !wanted(cond.def_wckey_list, rec.default_wckey)) continue;
-    if (cond.with_coords)
-      for (const auto& [account, direct] : acct::coordinated(books, name))
+    if (coordinators)
+      for (const auto& [account, direct] : coordinators->accounts_of(name))
         rec.coord_accts.push_back({account, static_cast<std::uint16_t>(direct)});
     if (cond.with_wckeys)
       for (const acct::Wckey* wckey : books.wckeys.of_user(name))

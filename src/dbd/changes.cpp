@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 
+#include "acct/coordinators.hpp"
 #include "acct/edit.hpp"
 #include "dbd/select.hpp"
 #include "fmt/format.h"

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "acct/coordinators.hpp"
 #include "acct/edit.hpp"
 #include "base/words.hpp"
 #include "dbd/changes.hpp"

@@ -3,7 +3,7 @@
 // src/plugins/accounting_storage/mysql/as_mysql_acct.c, as_mysql_user.c, as_mysql_assoc.c, as_mysql_wckey.c.
 #include <algorithm>
 
-#include "acct/edit.hpp"
+#include "acct/coordinators.hpp"
 #include "dbd/changes.hpp"
 #include "fmt/format.h"
 

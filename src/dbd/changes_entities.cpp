@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "acct/coordinators.hpp"
 #include "acct/edit.hpp"
 #include "dbd/changes.hpp"
 #include "dbd/select.hpp"

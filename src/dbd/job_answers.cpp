@@ -218,7 +218,7 @@ class JobRecords {
   store::Reader& reader_;
   std::map<std::uint64_t, std::vector<acct::Step>> steps_;                // by db_index
   std::map<std::string, std::shared_ptr<const TreePlaces::Lefts>> places_;  // by cluster, once it was asked for
-  std::map<std::string, std::vector<acct::Reservation>> reservations_;    // likewise
+  std::map<std::pair<std::string, std::uint32_t>, std::vector<acct::Reservation>> reservations_;  // by cluster, id
   bool steps_singly_ = false;  // the expected jobs have too many to hold them all
 };
 
@@ -240,12 +240,12 @@ void JobRecords::expect(const std::vector<acct::Job>& jobs) {
 /// The name of the one that had this number when the job began; a number has several records when it was changed.
 std::string JobRecords::reservation(const acct::Job& job) {
   if (job.resv_id == 0) return {};
-  const auto [at, fresh] = reservations_.try_emplace(job.cluster);
-  if (fresh) at->second = reader_.reservations({job.cluster});
+  const auto [at, fresh] = reservations_.try_emplace({job.cluster, job.resv_id});
+  if (fresh) at->second = reader_.reservations({job.cluster}, {job.resv_id});
   const TimeS moment = job.start ? job.start : job.submit;
   std::string name;
   for (const acct::Reservation& each : at->second)
-    if (each.id == job.resv_id && (name.empty() || each.start <= moment)) name = each.name;
+    if (name.empty() || each.start <= moment) name = each.name;
   return name;
 }
 
@@ -397,6 +397,17 @@ store::JobFilter for_the_database(const Question& question, const wire::JobCond&
   return filter;
 }
 
+/// The numbers of the tasks, where nothing but tasks of arrays is asked for: `sacct -j 123_7`.
+std::vector<std::uint32_t> named_tasks(const JobFilter& job_filter) {
+  if (!job_filter.het_jobs.empty()) return {};
+  std::vector<std::uint32_t> tasks;
+  for (const wire::SelectedStep& each : job_filter.cond.step_list) {
+    if (each.step_id.sluid || each.array_task_id == kNoVal32) return {};
+    tasks.push_back(each.array_task_id);
+  }
+  return tasks;
+}
+
 /// What all jobs have that pass the filter.
 store::JobFilter::Hints hints_of(const JobFilter& job_filter) {
   const wire::JobCond& cond = job_filter.cond;
@@ -408,7 +419,8 @@ store::JobFilter::Hints hints_of(const JobFilter& job_filter) {
           .states = by_state ? job_filter.states : std::vector<std::uint32_t>{},
           .qos_ids = numbers(cond.qos_list),
           .gids = numbers(cond.groupid_list),
-          .resv_ids = numbers(cond.resvid_list)};
+          .resv_ids = numbers(cond.resvid_list),
+          .array_tasks = named_tasks(job_filter)};
 }
 
 /// Leaves those that are asked for, and that the actor may see.
@@ -423,10 +435,10 @@ void sift(std::vector<acct::Job>& jobs, const Question& question, const JobFilte
   // Scripts and environments are nobody else's, whatever the configuration says.
   if (question.hidden.jobs || (cond.flags & (wire::JobCond::scripts_only | wire::JobCond::environments_only) &&
                                !is_operator(*question.books, question.actor))) {
-    const std::set<std::uint32_t> own = own_assocs(*question.books, question.actor);
+    const OwnAssocs own(*question.books, question.actor);
     std::erase_if(jobs, [&](const acct::Job& job) {
       const acct::Assoc* assoc = question.books->find_assoc(job.cluster, job.assoc_id);
-      return job.uid != question.actor.uid && !(assoc && own.contains(assoc->id));
+      return job.uid != question.actor.uid && !(assoc && own.contains(*assoc));
     });
   }
 }

@@ -9,9 +9,10 @@ namespace flurm::dbd {
 
 namespace {
 
-std::vector<acct::Event> open_events(Reporter& reporter) {
+std::vector<acct::Event> open_events(Reporter& reporter, std::vector<std::string> nodes = {}) {
   store::EventFilter filter;
   filter.clusters = {reporter.cluster};
+  filter.nodes = std::move(nodes);
   filter.open_only = true;
   return reporter.writer.events(filter);
 }
@@ -21,9 +22,9 @@ std::vector<acct::Event> open_events(Reporter& reporter) {
 void record_node_state(Reporter& reporter, const wire::DbdNodeState& m) {
   const auto nodes = HostSet::parse(m.hostlist);
   if (!nodes) return;
-  std::vector<acct::Event> open = open_events(reporter);
   reporter.touch(m.event_time);
   for (const std::string& node : nodes->names()) {
+    std::vector<acct::Event> open = open_events(reporter, {node});
     auto old = std::ranges::find(open, node, &acct::Event::node);
     if (m.new_state == wire::DbdNodeState::down) {
       if (old != open.end() && old->state == m.state && old->reason == m.reason) continue;
@@ -126,8 +127,7 @@ void record_reservation(Reporter& reporter, wire::MsgType type, const wire::Rese
   wish.cluster = reporter.cluster;
   reporter.touch(wish.start);
   if (type == wire::MsgType::DBD_ADD_RESV) return reporter.writer.put(wish);
-  for (acct::Reservation& each : reporter.writer.reservations({reporter.cluster})) {
-    if (each.id != wish.id) continue;
+  for (acct::Reservation& each : reporter.writer.reservations({reporter.cluster}, {wish.id})) {
     const bool meant = each.start == wish.start || each.start == m.time_start_prev;
     if (!meant) continue;
     if (type == wire::MsgType::DBD_REMOVE_RESV) {

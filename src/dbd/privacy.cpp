@@ -1,7 +1,6 @@
 // dbd/privacy.cpp — see the header.
 #include "dbd/privacy.hpp"
 
-#include "acct/edit.hpp"
 #include "conf/lines.hpp"
 
 namespace flurm::dbd {
@@ -23,19 +22,13 @@ PrivateData PrivateData::of(std::string_view text) {
   return hidden;
 }
 
-std::set<std::uint32_t> own_assocs(const acct::Books& books, const Actor& actor) {
-  const auto coordinated = acct::coordinated(books, actor.name);
-  std::set<std::uint32_t> own;
-  for (const auto& [id, each] : books.assocs().rows())
-    if (each->user == actor.name || coordinated.contains(each->account)) own.insert(id);
-  return own;
-}
-
 std::set<std::uint32_t> own_branches(const acct::Books& books, const Actor& actor) {
+  const OwnAssocs own(books, actor);
   std::set<std::uint32_t> seen;
-  for (const std::uint32_t id : own_assocs(books, actor))
-    for (const acct::Assoc* at = books.assocs().find(id); at && seen.insert(at->id).second;)
-      at = books.assocs().find(at->parent_id);
+  for (const auto& [id, each] : books.assocs().rows()) {
+    if (!own.contains(*each)) continue;
+    for (const acct::Assoc* at = each.get(); at && seen.insert(at->id).second;) at = books.assocs().find(at->parent_id);
+  }
   return seen;
 }
 

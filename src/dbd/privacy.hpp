@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "acct/books.hpp"
+#include "acct/coordinators.hpp"
 #include "dbd/draft.hpp"
 
 namespace flurm::dbd {
@@ -18,7 +19,17 @@ struct PrivateData {
 };
 
 /// Associations that are the user's, or in accounts that he coordinates.
-std::set<std::uint32_t> own_assocs(const acct::Books& books, const Actor& actor);
+class OwnAssocs {
+ public:
+  OwnAssocs(const acct::Books& books, const Actor& actor)
+      : user_(actor.name), accounts_(acct::coordinated(books, actor.name)) {}
+  bool contains(const acct::Assoc& assoc) const { return assoc.user == user_ || accounts_.contains(assoc.account); }
+
+ private:
+  std::string user_;
+  acct::Coordinated accounts_;
+};
+
 /// The same and all above them: what of the tree he may see.
 std::set<std::uint32_t> own_branches(const acct::Books& books, const Actor& actor);
 /// May he see what `user` used, or (user empty or another) the account?

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "acct/edit.hpp"
+#include "acct/coordinators.hpp"
 #include "dbd/answers.hpp"
 #include "dbd/translate.hpp"
 #include "fmt/format.h"
@@ -98,9 +98,10 @@ class Collected {
 };
 
 void user_updates(Collected& out, const acct::Books& before, const acct::Books& now, const std::string& cluster) {
-  const auto tell = [&](const acct::Books& books, const acct::User& user) {
+  const acct::Coordinators coordinators_before(before), coordinators_now(now);
+  const auto tell = [&](const acct::Books& books, const acct::Coordinators& coordinators, const acct::User& user) {
     wire::UserRec rec = tell_user(books, user, {cluster});
-    for (const auto& [account, direct] : acct::coordinated(books, user.name))
+    for (const auto& [account, direct] : coordinators.accounts_of(user.name))
       rec.coord_accts.push_back({account, static_cast<std::uint16_t>(direct)});
     return rec;
   };
@@ -110,12 +111,12 @@ void user_updates(Collected& out, const acct::Books& before, const acct::Books& 
     if (user->deleted) continue;
     const acct::User* old = before.users.find_live(name);
     if (old && same_accounts && tell_user(before, *old, {cluster}) == tell_user(now, *user, {cluster})) continue;
-    wire::UserRec rec = tell(now, *user);
+    wire::UserRec rec = tell(now, coordinators_now, *user);
     if (!old) {
       out.of(UpdateType::add_user).users.push_back(std::move(rec));
       continue;
     }
-    const wire::UserRec was = tell(before, *old);
+    const wire::UserRec was = tell(before, coordinators_before, *old);
     if (was.coord_accts != rec.coord_accts) out.of(UpdateType::add_coord).users.push_back(rec);
     rec.coord_accts = was.coord_accts;
     if (!(was == rec)) out.of(UpdateType::modify_user).users.push_back(std::move(rec));

@@ -252,13 +252,14 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
   Batch batch = next(*state);
   if (state->settings.multifactor) {
     // Fair shares of all associations take longer than the rest of a batch.
-    if (state::ScaleInputs of = state::scale_inputs(*state, state->now); !scale_ || of != scale_of_) {
+    state::ScaleInputs of = state::scale_inputs(*state, state->now);
+    if (!scale_ || of != scale_of_) {
       auto making = io::on_worker(context_.loop, [state] {
         return std::make_shared<const model::PriorityScale>(state::priority_scale(*state, state->now));
       });
       scale_ = co_await making;
-      scale_of_ = std::move(of);
     }
+    scale_of_ = std::move(of);
     batch.scale = scale_;
   }
   auto packing = io::on_worker(context_.loop, [state, batch, tres = tres_, nodes = nodes_,

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "acct/claim.hpp"
-#include "acct/edit.hpp"
+#include "acct/coordinators.hpp"
 #include "acct_wire/translate.hpp"
 #include "auth/users.hpp"
 #include "io/worker.hpp"
@@ -27,8 +27,12 @@ const std::vector<std::string>& usual_tres() {
 
 class Report {
  public:
-  Report(Controller& c, const state::ClusterState& state)
-      : c_(c), state_(state), books_(*state.books), policy_(state.books, state.assoc_usage, state.qos_usage, false) {
+  Report(auth::Users& users, const state::ClusterState& state)
+      : users_(users),
+        state_(state),
+        books_(*state.books),
+        coordinators_(books_),
+        policy_(state.books, state.assoc_usage, state.qos_usage, false) {
     for (const auto& [id, tres] : books_.tres.rows()) {
       ids_.push_back(id);
       names_.push_back(tres_name(*tres));
@@ -100,7 +104,7 @@ class Report {
       out.default_acct = usual->account;
     for (const acct::Wckey* wckey : books_.wckeys.of_user(user.name))
       if (wckey->is_default) out.default_wckey = wckey->name;
-    for (const auto& [account, direct] : acct::coordinated(books_, user.name))
+    for (const auto& [account, direct] : coordinators_.accounts_of(user.name))
       out.coord_accts.push_back({account, static_cast<std::uint16_t>(direct)});
     return out;
   }
@@ -159,17 +163,50 @@ class Report {
     return highest;
   }
   std::uint32_t uid_of(const std::string& name) const {
-    const auto user = c_.users.cached_by_name(name);
+    const auto user = users_.cached_by_name(name);
     return user ? user->uid : kNoVal32;
   }
 
-  Controller& c_;
+  auth::Users& users_;
   const state::ClusterState& state_;
   const acct::Books& books_;
+  acct::Coordinators coordinators_;
   acct::Policy policy_;
   std::vector<std::uint32_t> ids_;
   std::vector<std::string> names_;
 };
+
+struct Viewer {
+  bool own_usage_only = false;  // and that of the accounts that they coordinate
+  bool own_user_only = false;
+  std::string name;  // empty: this machine does not know them
+};
+
+wire::AssocMgrInfo info_for(auth::Users& users, const state::ClusterState& state,
+                            const wire::AssocMgrInfoRequest& request, const Viewer& viewer) {
+  const acct::Books& books = *state.books;
+  const Report report(users, state);
+  wire::AssocMgrInfo response;
+  response.tres_names = report.tres_names();
+  const auto coordinated = viewer.own_usage_only ? acct::coordinated(books, viewer.name) : acct::Coordinated();
+  if (request.flags & kAssocs)
+    for (const acct::Assoc* each : by_name(books)) {
+      const acct::Assoc& assoc = *each;
+      if (!assoc.user.empty() && !wanted(request.user_list, assoc.user)) continue;
+      if (!wanted(request.acct_list, assoc.account)) continue;
+      if (viewer.own_usage_only && assoc.user != viewer.name && !coordinated.contains(assoc.account)) continue;
+      response.assoc_list.push_back(report.assoc(assoc));
+    }
+  if (request.flags & kQos)
+    for (const auto& [id, qos] : books.qos.rows())
+      if (wanted(request.qos_list, qos->name)) response.qos_list.push_back(report.qos(*qos));
+  if (request.flags & kUsers)
+    for (const auto& [name, user] : books.users.rows()) {
+      if (!wanted(request.user_list, name) || (viewer.own_user_only && name != viewer.name)) continue;
+      response.user_list.push_back(report.user(*user));
+    }
+  return response;
+}
 
 }  // namespace
 
@@ -182,34 +219,13 @@ io::Task<Answer> assoc_mgr_info(Controller& c, Call call) {
     return true;
   });
   co_await numbers;
-  const acct::Books& books = *state->books;
-  const Report report(c, *state);
-  wire::AssocMgrInfo response;
-  response.tres_names = report.tres_names();
   const auto sender = c.users.cached_by_uid(call.uid);
-  const std::string self = sender ? sender->name : "";
   const bool privileged = c.is_operator(call.uid);
-  const auto coordinated = sender ? acct::coordinated(books, self) : std::map<std::string, bool>();
-  if (request->flags & kAssocs)
-    for (const acct::Assoc* each : by_name(books)) {
-      const acct::Assoc& assoc = *each;
-      if (!assoc.user.empty() && !wanted(request->user_list, assoc.user)) continue;
-      if (!wanted(request->acct_list, assoc.account)) continue;
-      if (c.config->private_data & conf::kPrivateUsage && !privileged && assoc.user != self &&
-          !coordinated.contains(assoc.account))
-        continue;
-      response.assoc_list.push_back(report.assoc(assoc));
-    }
-  if (request->flags & kQos)
-    for (const auto& [id, qos] : books.qos.rows())
-      if (wanted(request->qos_list, qos->name)) response.qos_list.push_back(report.qos(*qos));
-  if (request->flags & kUsers)
-    for (const auto& [name, user] : books.users.rows()) {
-      if (!wanted(request->user_list, name)) continue;
-      if (c.config->private_data & conf::kPrivateUsers && !privileged && name != self) continue;
-      response.user_list.push_back(report.user(*user));
-    }
-  co_return answer(call, wire::MsgType::RESPONSE_ASSOC_MGR_INFO, response);
+  const Viewer viewer{.own_usage_only = c.config->private_data & conf::kPrivateUsage && !privileged,
+                      .own_user_only = c.config->private_data & conf::kPrivateUsers && !privileged,
+                      .name = sender ? sender->name : ""};
+  auto make = [&users = c.users, state, asked = *request, viewer] { return info_for(users, *state, asked, viewer); };
+  co_return long_answer(call, wire::MsgType::RESPONSE_ASSOC_MGR_INFO, std::move(make));
 }
 
 io::Task<Answer> accounting_update(Controller& c, Call call) {

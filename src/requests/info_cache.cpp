@@ -80,12 +80,11 @@ void InfoCache::clear() {
 
 std::shared_ptr<InfoRecords> InfoCache::records(const state::ClusterState& state, TimeS now) {
   const state::ScaleInputs of = state::scale_inputs(state, now);
-  if (records_ && scale_of_ == of) return records_;
+  if (std::exchange(scale_of_, of) == of && records_) return records_;
   std::shared_ptr<const model::PriorityScale> scale;
   if (state.settings.multifactor)
     scale = std::make_shared<const model::PriorityScale>(state::priority_scale(state, now));
   clear();
-  scale_of_ = of;
   records_ = std::make_shared<InfoRecords>(std::move(scale));
   return records_;
 }

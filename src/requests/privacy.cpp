@@ -1,7 +1,6 @@
 // requests/privacy.cpp — see privacy.hpp.
 #include "requests/privacy.hpp"
 
-#include "acct/edit.hpp"
 #include "auth/users.hpp"
 #include "translate/mcs.hpp"
 
@@ -38,14 +37,14 @@ JobPrivacy::JobPrivacy(const Controller& controller, std::uint32_t uid) : uid_(u
     if (!labels_) return;
   }
   shows_all_ = false;
-  books_ = controller.replica.snapshot()->books;
-  if (const auto user = controller.users.cached_by_uid(uid)) user_name_ = user->name;
+  if (const auto user = controller.users.cached_by_uid(uid); user && !labels_)
+    accounts_ = acct::coordinated(*controller.replica.snapshot()->books, user->name);
 }
 
 bool JobPrivacy::shows(std::uint32_t owner, const std::string& account, const std::string& mcs_label) const {
   if (shows_all_ || owner == uid_) return true;
   if (labels_) return mcs_label.empty() || labels_->contains(mcs_label);
-  return !account.empty() && !user_name_.empty() && acct::coordinators(*books_, account).contains(user_name_);
+  return accounts_.contains(account);
 }
 
 }  // namespace flurm::ctld

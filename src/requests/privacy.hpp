@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "acct/coordinators.hpp"
 #include "model/job.hpp"
 #include "requests/controller.hpp"
 
@@ -26,8 +27,7 @@ class JobPrivacy {
   bool operator==(const JobPrivacy&) const = default;
 
  private:
-  std::shared_ptr<const acct::Books> books_;
-  std::string user_name_;  // empty: not known
+  acct::Coordinated accounts_;
   std::uint32_t uid_;
   bool shows_all_ = true;
   std::optional<std::set<std::string>> labels_;  // that the user may use; none: labels are of no concern

@@ -1,6 +1,6 @@
 // requests/privileges.cpp — who may do what: SlurmUser, the levels that accounting gives to users, and coordinators of
 // accounts. Source: slurm 22.05 src/slurmctld/slurmctld.h validate_*(), src/common/assoc_mgr.c.
-#include "acct/edit.hpp"
+#include "acct/coordinators.hpp"
 #include "auth/users.hpp"
 #include "requests/controller.hpp"
 #include "translate/mcs.hpp"
@@ -32,7 +32,7 @@ bool Controller::coordinates(std::uint32_t uid, const std::string& account) cons
   if (account.empty() || state->books->accounts.size() == 0) return false;
   const auto user = users.cached_by_uid(uid);
   if (!user) return false;
-  return acct::coordinators(*state->books, account).contains(user->name);
+  return acct::coordinates(*state->books, state->settings.cluster_name, user->name, account);
 }
 
 bool Controller::levels_matter(std::uint32_t uid) const {

@@ -1,7 +1,7 @@
 // requests/shares.cpp — who has used how much of their share (sshare).
 // Source: slurm 22.05 src/common/assoc_mgr.c assoc_mgr_get_shares().
 #include "acct/claim.hpp"
-#include "acct/edit.hpp"
+#include "acct/coordinators.hpp"
 #include "acct/fair_share.hpp"
 #include "auth/users.hpp"
 #include "requests/accounts.hpp"
@@ -29,7 +29,8 @@ wire::SharesResponse shares_for(const state::ClusterState& state, const wire::Sh
   acct::begin_active(policy, books, state.active, state.settings, state.now,
                      [&](std::string_view name) { return state.partition(name); });
   const auto shares = acct::fair_shares(books, state.assoc_usage, state.settings.priority);
-  const auto coordinated = viewer.name ? acct::coordinated(books, *viewer.name) : std::map<std::string, bool>();
+  const auto coordinated =
+      viewer.own_only && viewer.name ? acct::coordinated(books, *viewer.name) : acct::Coordinated();
 
   for (const acct::Assoc* each : by_name(books)) {
     const acct::Assoc& assoc = *each;

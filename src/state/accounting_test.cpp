@@ -2,10 +2,13 @@
 #include "state/accounting.hpp"
 
 #include <cmath>
+#include <functional>
+#include <map>
 
 #include "gtest/gtest.h"
 #include "state/accrual.hpp"
 #include "state/format.hpp"
+#include "state/priority.hpp"
 #include "state/world.hpp"
 
 namespace flurm::state {
@@ -56,6 +59,43 @@ struct Site : World {
     return count ? *count : 0;
   }
 };
+
+TEST(Books, news_leave_the_counts_of_submitted_jobs_as_a_recount_has_them) {
+  const auto all_counts = [](const ClusterState& state) {
+    std::map<std::uint64_t, std::uint32_t> counts;
+    state.submitted.for_each(
+        [&](std::uint64_t scope, const auto& count) { return counts.emplace(scope, *count).second; });
+    return counts;
+  };
+  for (const bool running : {false, true}) {
+    Site s;
+    const JobId job = s.run(s.by_ann()).job;
+    if (running) s.start(job);
+    const acct::Assoc physics = *s.state.books->assocs().find(2), ann = *s.state.books->assocs().find(3);
+    const auto under = [](acct::Assoc assoc, std::uint32_t parent) {
+      assoc.parent_id = parent;
+      return assoc;
+    };
+    const std::vector<std::function<void(PutBooks&)>> changes = {
+        [&](PutBooks& news) { news.records.wckeys.set(1, {.id = 1}); },
+        [&](PutBooks& news) { news.records.set_assoc({.id = 6, .account = "biology", .user = "bob", .parent_id = 4}); },
+        [&](PutBooks& news) { news.records.set_assoc(under(physics, 4)); },
+        [&](PutBooks& news) { news.records.set_assoc(under(ann, 1)); },
+        [&](PutBooks& news) { news.assocs_gone = {3}; },
+        [&](PutBooks& news) { news.records.set_assoc(ann); },
+        [&](PutBooks& news) { news.qos_gone = {1}; },
+        [&](PutBooks& news) { news.records.qos.set(1, {.id = 1, .name = "normal"}); }};
+    for (std::size_t turn = 0; turn < changes.size(); ++turn) {
+      PutBooks news{.made_for = s.state.books_version};
+      changes[turn](news);
+      ASSERT_EQ(s.run(news).code, Errc::success);
+      ClusterState recounted = s.state;
+      recount_submitted(recounted);
+      EXPECT_EQ(all_counts(s.state), all_counts(recounted)) << "change " << turn << ", running " << running;
+    }
+    EXPECT_EQ(s.submitted(4), 1u);
+  }
+}
 
 TEST(Accrual, so_many_jobs_grow_older_at_a_time) {
   Site s;
@@ -244,6 +284,26 @@ TEST(Accounting, what_runs_at_the_first_count_is_counted_from_its_start) {
   s.now = s.now + 1;
   s.finish(id);
   EXPECT_EQ(s.state.qos_usage.find(1)->wall, 3);
+}
+
+TEST(Accounting, a_user_lowers_priorities_each_against_the_fair_share_of_its_job) {
+  Site s;
+  s.state.settings.multifactor = true;
+  s.state.settings.priority.fair_share = 1000;
+  s.state.settings.priority.half_life_s = 0;
+  const JobId used = s.run(s.by_ann()).job;
+  s.start(used);
+  s.now = s.now + 100;
+  s.finish(used);
+  const JobId low = s.run(s.by_ann()).job, high = s.run(s.by_ann("biology")).job;
+  const model::PriorityScale scale = priority_scale(s.state, s.now);
+  UpdateJobs update;
+  update.targets = {{.job = low}, {.job = high}};
+  update.priority = model::priority_of(&scale, *s.state.job(high), *s.state.partitions.front());
+  const Reply reply = s.run(update);
+  ASSERT_EQ(reply.results.size(), 2u);
+  EXPECT_EQ(reply.results[0].code, Errc::access_denied);
+  EXPECT_EQ(reply.results[1].code, Errc::success);
 }
 
 TEST(Accounting, less_than_one_that_is_billed_counts) {

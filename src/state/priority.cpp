@@ -2,6 +2,7 @@
 #include "state/priority.hpp"
 
 #include "acct/fair_share.hpp"
+#include "acct/same_books.hpp"
 #include "base/words.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
@@ -11,6 +12,10 @@ namespace flurm::state {
 model::PriorityScale priority_scale(const ClusterState& state, TimeS now) {
   return {state.settings, state.nodes, state.partitions, now,
           acct::account_factors(*state.books, state.assoc_usage, state.settings.priority)};
+}
+
+bool ScaleInputs::operator==(const ScaleInputs& other) const {
+  return times == other.times && acct::same_for_jobs(books, other.books);
 }
 
 ScaleInputs scale_inputs(const ClusterState& state, TimeS now) {

@@ -92,6 +92,7 @@ void add_hints(Where& where, Place::Kind kind, const JobFilter::Hints& hints) {
   numbers("qos_id", hints.qos_ids);
   numbers("gid", hints.gids);
   numbers("resv_id", hints.resv_ids);
+  numbers("array_task_id", hints.array_tasks);
 }
 
 /// Calls `ask(where, values)` for each statement that it takes to find the filter's jobs, of which `columns` are
@@ -270,15 +271,18 @@ std::vector<acct::Suspension> Reader::suspensions(std::uint64_t db_index) {
 std::vector<acct::Event> Reader::events(const EventFilter& filter) {
   Where where;
   where.in("cluster", filter.clusters);
+  where.in("node", filter.nodes);
   where.period("time_start", "time_end", filter.period_start, filter.period_end);
   if (filter.open_only) where.add("time_end = 0");
   return select<acct::Event>(session_, "events", where.text() + " ORDER BY cluster, node, time_start", where.values());
 }
 
-std::vector<acct::Reservation> Reader::reservations(const std::vector<std::string>& clusters) {
+std::vector<acct::Reservation> Reader::reservations(const std::vector<std::string>& clusters,
+                                                    const std::vector<std::uint32_t>& ids) {
   Where where;
   where.add("deleted = 0");
   where.in("cluster", clusters);
+  where.in("id", ids);
   return select<acct::Reservation>(session_, "reservations", where.text() + " ORDER BY cluster, time_start, id",
                                    where.values());
 }

@@ -44,7 +44,7 @@ struct JobFilter {
   /// No index has these. They spare the reading of jobs that the caller would drop, and each may be ignored.
   struct Hints {
     std::vector<std::string> names, partitions;  ///< in any case
-    std::vector<std::uint32_t> states, qos_ids, gids, resv_ids;
+    std::vector<std::uint32_t> states, qos_ids, gids, resv_ids, array_tasks;
   } hints;
 };
 
@@ -52,6 +52,7 @@ struct EventFilter {
   std::vector<std::string> clusters;
   TimeS period_start, period_end;
   bool open_only = false;
+  std::vector<std::string> nodes;  ///< empty: of all, and of the cluster itself
 };
 
 /// As a bound on rows: none.
@@ -78,7 +79,9 @@ class Reader {
   std::optional<acct::Step> step(std::uint64_t db_index, std::uint32_t step_id, std::uint32_t het_comp);
   std::vector<acct::Suspension> suspensions(std::uint64_t db_index);
   std::vector<acct::Event> events(const EventFilter& filter);
-  std::vector<acct::Reservation> reservations(const std::vector<std::string>& clusters);
+  /// By their start; one that was changed has several records. An empty list asks for all.
+  std::vector<acct::Reservation> reservations(const std::vector<std::string>& clusters,
+                                              const std::vector<std::uint32_t>& ids = {});
   std::vector<acct::Transaction> transactions(TimeS from, TimeS to);
   /// A script (kind 1) or environment (2).
   std::optional<std::string> text(int kind, const std::string& hash);

@@ -192,6 +192,62 @@ TEST_F(Database, jobs_are_found_by_number_and_time) {
   EXPECT_EQ(find(filter)[0].job_id, 2u);
 }
 
+TEST_F(Database, a_task_is_read_without_the_rest_of_its_array) {
+  load(*store_);
+  ASSERT_TRUE(store_->write([&](Writer& writer) -> Result<void> {
+    for (std::uint32_t task = 0; task < 3; ++task) {
+      acct::Job job;
+      job.cluster = "c";
+      job.job_id = 10 + task;
+      job.array_job_id = 10;
+      job.array_task_id = task;
+      writer.add(job);
+    }
+    return {};
+  }));
+  JobFilter filter;
+  filter.job_ids = {10};
+  EXPECT_EQ(find(filter).size(), 3u);
+  filter.hints.array_tasks = {1};
+  ASSERT_EQ(find(filter).size(), 1u);
+  EXPECT_EQ(find(filter)[0].job_id, 11u);
+}
+
+TEST_F(Database, the_open_event_of_a_node_is_read_without_those_of_others) {
+  ASSERT_TRUE(store_->write([&](Writer& writer) -> Result<void> {
+    for (const char* node : {"", "n1", "n2"}) writer.put(acct::Event{.cluster = "c", .node = node, .start = kNow});
+    writer.put(acct::Event{.cluster = "c", .node = "n1", .start = kNow - 9, .end = kNow});
+    return {};
+  }));
+  ASSERT_TRUE(store_->read([&](Reader& reader) {
+    EXPECT_EQ(reader.events({.clusters = {"c"}, .open_only = true}).size(), 3u);
+    const auto own = reader.events({.clusters = {"c"}, .open_only = true, .nodes = {"n1"}});
+    ASSERT_EQ(own.size(), 1u);
+    EXPECT_EQ(own[0].node, "n1");
+    EXPECT_EQ(own[0].start, kNow);
+  }));
+}
+
+TEST_F(Database, the_records_of_a_reservation_are_read_without_those_of_others) {
+  ASSERT_TRUE(store_->write([&](Writer& writer) -> Result<void> {
+    for (const std::uint32_t turn : {3u, 2u, 1u}) {
+      acct::Reservation reservation;
+      reservation.cluster = "c";
+      reservation.id = 7 + turn % 2;
+      reservation.start = kNow + turn;
+      writer.put(reservation);
+    }
+    return {};
+  }));
+  ASSERT_TRUE(store_->read([&](Reader& reader) {
+    EXPECT_EQ(reader.reservations({"c"}).size(), 3u);
+    const auto own = reader.reservations({"c"}, {8});
+    ASSERT_EQ(own.size(), 2u);
+    EXPECT_EQ(own[0].start, kNow + 1);
+    EXPECT_EQ(own[1].start, kNow + 3);
+  }));
+}
+
 TEST_F(Database, jobs_of_all_lives_are_found_by_time) {
   load(*store_);
   constexpr std::int64_t kLives[] = {0,     1,      7199,   7200,    7201,    86399,

@@ -1,6 +1,9 @@
 // state/commands/books.cpp — the accounting daemon's books come, or news of them; jobs whose place in them has gone, or
 // has come, are told.
 #include <algorithm>
+#include <optional>
+#include <set>
+#include <tuple>
 
 #include "state/accounting.hpp"
 #include "state/commands/handlers.hpp"
@@ -75,6 +78,21 @@ void drop_usage(PersistentMap<acct::Usage>& usage, Known&& known) {
   for (std::uint64_t id : gone) usage.erase(id);
 }
 
+/// Users' associations that come, go or move: their jobs count under other scopes afterwards. None: any job may.
+std::optional<std::set<std::uint32_t>> displaced_by(const PutBooks& command, const acct::Books& before) {
+  if (command.whole || command.records.qos.size() != 0 || !command.qos_gone.empty()) return {};
+  const auto place = [](const acct::Assoc& a) {
+    return std::tie(a.parent_id, a.cluster, a.account, a.user, a.deleted);
+  };
+  std::set<std::uint32_t> ids(command.assocs_gone.begin(), command.assocs_gone.end());
+  for (const auto& [id, row] : command.records.assocs().rows())
+    if (const acct::Assoc* old = before.assocs().find(id); !old || place(*old) != place(*row)) ids.insert(id);
+  for (const std::uint32_t id : ids)
+    for (const acct::Assoc* each : {before.assocs().find(id), command.records.assocs().find(id)})
+      if (each && each->user.empty()) return {};
+  return ids;
+}
+
 /// Whether settle() may have something to do for it.
 bool is_unsettled(const ClusterState& state, const Job& job) {
   if (job.reason == JobReason::invalid_account || job.reason == JobReason::invalid_qos) return true;
@@ -109,6 +127,7 @@ bool settle(const ClusterState& state, Job& job) {
 
 Reply apply_to(ClusterState& state, const PutBooks& command) {
   if (command.made_for != state.books_version) return {.code = Errc::outdated};
+  const auto displaced = displaced_by(command, *state.books);
   acct::Books books;
   if (!command.whole) books = *state.books;
   merge(books, command);
@@ -118,15 +137,18 @@ Reply apply_to(ClusterState& state, const PutBooks& command) {
   for (std::uint32_t id : command.qos_unused) state.qos_usage.erase(id);
   drop_usage(state.assoc_usage, [&](std::uint32_t id) { return state.books->assocs().find(id); });
   drop_usage(state.qos_usage, [&](std::uint32_t id) { return state.books->qos.find(id); });
+  const auto stays = [&](std::uint64_t, const auto& job) { return !displaced->contains(job->assoc); };
+  bool counts_hold = displaced && (displaced->empty() || state.active.for_each(stays));
   std::vector<Job> changed;
-  state.pending.for_each([&](std::uint64_t, const auto& job) {
+  state.pending.for_each([&](std::uint64_t id, const auto& job) {
+    counts_hold = counts_hold && stays(id, job);
     if (!is_unsettled(state, *job)) return true;
     Job copy = *job;
     if (settle(state, copy)) changed.push_back(std::move(copy));
     return true;
   });
   for (Job& job : changed) put_job(state, std::move(job));
-  recount_submitted(state);
+  if (!counts_hold) recount_submitted(state);
   return {};
 }
 
