@@ -165,8 +165,13 @@ TEST(InfoCache, leaves_the_freeing_of_outdated_records_to_another) {
   InfoCache cache([&](std::shared_ptr<InfoRecords> records) { discarded.push_back(std::move(records)); });
   listed(cache, w, id);
   listed(cache, w, id);
-  EXPECT_TRUE(discarded.empty());
-  w.state.books = std::make_shared<acct::Books>();
+  acct::Books books = *w.state.books;
+  books.wckeys.set(1, {.id = 1});
+  w.state.books = std::make_shared<const acct::Books>(books);
+  listed(cache, w, id);
+  EXPECT_TRUE(discarded.empty()) << "no record of a job depends on the wckeys in the books";
+  books.tres.set(1001, {.id = 1001, .type = "license", .name = "lic"});
+  w.state.books = std::make_shared<const acct::Books>(books);
   listed(cache, w, id);
   cache.clear();
   ASSERT_EQ(discarded.size(), 2U);
