@@ -132,6 +132,44 @@ TEST_F(Accounts, what_has_jobs_stays_marked_with_all_above_it) {
   EXPECT_EQ(add("a", "", "root"), a_);
 }
 
+TEST_F(Accounts, an_account_stays_marked_above_one_that_is_not_removed) {
+  remove_assocs(books_, {a_, aa_}, {}, kNow);
+  ASSERT_TRUE(books_.assocs().find(a_) && books_.assocs().find(aa_));
+  EXPECT_TRUE(at(a_).deleted && at(aa_).deleted);
+  EXPECT_FALSE(at(u_aa_).deleted);
+}
+
+TEST_F(Accounts, a_copy_keeps_its_tree_and_its_users) {
+  const Books before = books_;
+  const auto order_before = order();
+  ASSERT_TRUE(move_account(books_, aa_, "b", kNow));
+  change(u_b_, [](Assoc& a) { a.user = "v"; });
+  books_.erase_assoc(u_aa_);
+  EXPECT_TRUE(books_.children(a_).empty());
+  EXPECT_TRUE(books_.children(aa_).empty());
+  EXPECT_EQ(books_.children(b_), (std::vector{&at(aa_), &at(u_b_)}));
+  EXPECT_EQ(books_.sub_accounts(b_), std::vector{&at(aa_)});
+  EXPECT_TRUE(books_.assocs().of_user("u").empty());
+  books_ = before;
+  EXPECT_EQ(order(), order_before);
+  EXPECT_EQ(books_.assocs().of_user("u"), (std::vector{&at(u_aa_), &at(u_b_)}));
+}
+
+TEST_F(Accounts, an_account_is_found_on_each_cluster) {
+  for (const char* name : {"b", "c2", "d"}) add_cluster(books_, {.name = name}, {}, kNow);
+  std::vector<std::string> clusters;
+  for (const Assoc* each : books_.account_assocs("root")) clusters.push_back(each->cluster);
+  EXPECT_EQ(clusters, (std::vector<std::string>{"b", "c", "c2", "d"}));
+  EXPECT_EQ(books_.account_assocs("aa"), std::vector{&at(aa_)});
+  EXPECT_EQ(books_.tree("c2").size(), 2u);
+}
+
+TEST_F(Accounts, who_has_no_name_owns_no_account) {
+  EXPECT_FALSE(OwnAssocs(books_, "").contains(at(a_)));
+  EXPECT_TRUE(OwnAssocs(books_, "u").contains(at(u_b_)));
+  EXPECT_FALSE(OwnAssocs(books_, "u").contains(at(b_)));
+}
+
 TEST_F(Accounts, qos_do_not_preempt_in_a_circle) {
   for (std::uint32_t id : {2u, 3u}) {
     Qos qos;
@@ -150,9 +188,9 @@ TEST_F(Accounts, coordinators_have_what_is_below_too) {
   account.coordinators = {"boss"};
   books_.accounts.set("a", account);
   EXPECT_EQ(coordinated(books_, "boss"), (std::map<std::string, bool>{{"a", true}, {"aa", false}}));
-  EXPECT_EQ(Coordinators(books_).users_of("aa"), (Coordinated{{"boss", false}}));
+  EXPECT_EQ(coordinators_of(books_, "aa"), (Coordinated{{"boss", false}}));
   books_.accounts.erase("aa");  // as a controller knows it, where nobody coordinates just this one
-  EXPECT_EQ(Coordinators(books_).users_of("aa"), (Coordinated{{"boss", false}}));
+  EXPECT_EQ(coordinators_of(books_, "aa"), (Coordinated{{"boss", false}}));
   EXPECT_TRUE(coordinates(books_, "c", "boss", "aa"));
   EXPECT_FALSE(coordinates(books_, "c", "boss", "b"));
   EXPECT_FALSE(coordinates(books_, "c", "boss", "root"));
@@ -174,7 +212,7 @@ TEST_F(Accounts, coordinators_are_the_same_by_user_by_account_and_by_pair) {
   std::size_t from_above = 0;
   for (const std::string& user : users)
     for (const std::string& account : accounts) {
-      const Coordinated own = all.accounts_of(user), its = all.users_of(account);
+      const Coordinated own = all.accounts_of(user), its = coordinators_of(books_, account);
       const bool does = coordinates(books_, "c", user, account);
       ASSERT_EQ(own.contains(account), does) << user << " " << account;
       ASSERT_EQ(its.contains(user), does) << user << " " << account;

@@ -30,22 +30,14 @@ std::uint64_t Resource::shared() const {
   return sum;
 }
 
-void Books::set_assoc(Assoc assoc) {
-  assoc_by_name_[{assoc.cluster, assoc.account, assoc.user, assoc.partition}] = assoc.id;
-  if (assoc.number() != assoc.id) assoc_by_number_[{assoc.cluster, assoc.number()}] = assoc.id;
-  const std::uint32_t id = assoc.id;
-  assocs_.set(id, std::move(assoc));
-}
-
-void Books::erase_assoc(std::uint32_t id) {
-  const Assoc* assoc = assocs_.find(id);
-  if (!assoc) return;
-  assoc_by_name_.erase({assoc->cluster, assoc->account, assoc->user, assoc->partition});
-  assoc_by_number_.erase({assoc->cluster, assoc->number()});
-  assocs_.erase(id);
-}
-
 namespace {
+
+const std::string kNoName;
+
+auto name_of(const Assoc& assoc) { return std::tie(assoc.cluster, assoc.account, assoc.user, assoc.partition); }
+std::tuple<std::string, std::uint32_t> number_of(const Assoc& assoc) { return {assoc.cluster, assoc.number()}; }
+/// Below one account higher ranks go first.
+std::array<std::uint32_t, 3> place_of(const Assoc& assoc) { return {assoc.parent_id, ~assoc.rank, assoc.id}; }
 
 std::uint32_t next_number(Table<std::string, LastNumbers>& table, const std::string& cluster,
                           std::uint32_t LastNumbers::*kind) {
@@ -57,6 +49,28 @@ std::uint32_t next_number(Table<std::string, LastNumbers>& table, const std::str
 }
 
 }  // namespace
+
+void Books::set_assoc(Assoc assoc) { share_assoc(std::make_shared<const Assoc>(std::move(assoc))); }
+
+void Books::share_assoc(std::shared_ptr<const Assoc> assoc) {
+  const std::uint32_t id = assoc->id;
+  if (const Assoc* old = assocs_.find(id); old && place_of(*old) != place_of(*assoc))
+    assoc_by_place_.erase(place_of(*old));
+  assoc_by_place_.set(place_of(*assoc), {assoc.get(), assoc->user.empty()});
+  if (const std::uint32_t* named = assoc_by_name_.find(name_of(*assoc)); !named || *named != id)
+    assoc_by_name_.set(name_of(*assoc), id);
+  if (assoc->number() != id) assoc_by_number_.set(number_of(*assoc), id);
+  assocs_.share(id, std::move(assoc));
+}
+
+void Books::erase_assoc(std::uint32_t id) {
+  const Assoc* assoc = assocs_.find(id);
+  if (!assoc) return;
+  assoc_by_name_.erase(name_of(*assoc));
+  assoc_by_place_.erase(place_of(*assoc));
+  assoc_by_number_.erase(number_of(*assoc));
+  assocs_.erase(id);
+}
 
 // A flurmdbd of the first release that still ran on the database has given its ids as numbers, without counting them.
 void Books::give_number(Assoc& assoc) {
@@ -76,19 +90,20 @@ void Books::give_number(Wckey& wckey) {
 }
 
 const Assoc* Books::find_assoc(const std::string& cluster, std::uint32_t number) const {
-  const auto at = assoc_by_number_.find({cluster, number});
-  const Assoc* assoc = assocs_.find(at == assoc_by_number_.end() ? number : at->second);
+  const std::uint32_t* id = assoc_by_number_.find(std::tie(cluster, number));
+  const Assoc* assoc = assocs_.find(id ? *id : number);
   return assoc && assoc->cluster == cluster && assoc->number() == number ? assoc : nullptr;
 }
 
 const Assoc* Books::find_assoc(const std::string& cluster, const std::string& account, const std::string& user,
                                const std::string& partition) const {
-  auto at = assoc_by_name_.find({cluster, account, user, partition});
-  return at == assoc_by_name_.end() ? nullptr : assocs_.find(at->second);
+  const std::uint32_t* id = assoc_by_name_.find(std::tie(cluster, account, user, partition));
+  return id ? assocs_.find(*id) : nullptr;
 }
 
 const Assoc* Books::user_assoc(const std::string& cluster, const std::string& account, const std::string& user) const {
-  for (auto at = assoc_by_name_.lower_bound({cluster, account, user, ""}); at != assoc_by_name_.end(); ++at) {
+  for (auto at = assoc_by_name_.lower_bound(std::tie(cluster, account, user, kNoName)); at != assoc_by_name_.end();
+       ++at) {
     const auto& [its_cluster, its_account, its_user, partition] = at->first;
     if (std::tie(its_cluster, its_account, its_user) != std::tie(cluster, account, user)) break;
     if (const Assoc* assoc = assocs_.find(at->second); assoc && !assoc->deleted) return assoc;
@@ -99,6 +114,17 @@ const Assoc* Books::user_assoc(const std::string& cluster, const std::string& ac
 const Assoc* Books::account_assoc(const std::string& cluster, const std::string& account) const {
   const Assoc* assoc = find_assoc(cluster, account, "", "");
   return assoc && !assoc->deleted ? assoc : nullptr;
+}
+
+std::vector<const Assoc*> Books::account_assocs(const std::string& account) const {
+  std::vector<const Assoc*> found;
+  // A controller's books have no records of clusters, so this leaps from one name of a cluster to the next.
+  for (auto at = assoc_by_name_.begin(); at != assoc_by_name_.end();) {
+    const std::string& cluster = std::get<0>(at->first);
+    if (const Assoc* assoc = account_assoc(cluster, account)) found.push_back(assoc);
+    at = assoc_by_name_.lower_bound(Name{cluster + '\0', {}, {}, {}});
+  }
+  return found;
 }
 
 const Qos* Books::find_qos(std::string_view name) const {
@@ -148,9 +174,6 @@ constexpr std::uint32_t AssocLimits::*kInherited[] = {&AssocLimits::max_jobs,   
 constexpr TresCounts AssocLimits::*kInheritedTres[] = {&AssocLimits::max_tres_pj, &AssocLimits::max_tres_pn,
                                                        &AssocLimits::max_tres_mins_pj, &AssocLimits::max_tres_run_mins};
 
-/// Of two below the same account.
-bool stands_before(const Assoc* a, const Assoc* b) { return a->rank != b->rank ? a->rank > b->rank : a->id < b->id; }
-
 }  // namespace
 
 Assoc Books::effective(const Assoc& assoc) const {
@@ -188,42 +211,50 @@ bool Books::below(const Assoc& assoc, std::uint32_t ancestor) const {
   return false;
 }
 
-std::vector<const Assoc*> Books::children(const Assoc& account) const {
-  std::vector<const Assoc*> found = assocs_.of_user("");
-  for (auto at = assoc_by_name_.lower_bound({account.cluster, account.account, "", ""}); at != assoc_by_name_.end();
-       ++at) {
-    const auto& [cluster, name, user, partition] = at->first;
-    if (cluster != account.cluster || name != account.account) break;
-    if (!user.empty()) found.push_back(assocs_.find(at->second));
-  }
-  std::erase_if(found, [&](const Assoc* each) { return !each || each->parent_id != account.id; });
-  std::ranges::sort(found, stands_before);
+std::vector<Books::Child> Books::right_below(std::uint32_t id) const {
+  std::vector<Child> found;
+  for (auto at = assoc_by_place_.lower_bound(Place{id, 0, 0}); at != assoc_by_place_.end() && at->first[0] == id; ++at)
+    found.push_back(at->second);
+  return found;
+}
+
+std::vector<const Assoc*> Books::children(std::uint32_t id) const {
+  std::vector<const Assoc*> found;
+  for (const Child& each : right_below(id)) found.push_back(each.assoc);
+  return found;
+}
+
+std::vector<const Assoc*> Books::sub_accounts(std::uint32_t id) const {
+  std::vector<const Assoc*> found;
+  for (const Child& each : right_below(id))
+    if (each.is_account) found.push_back(each.assoc);
   return found;
 }
 
 std::vector<Books::Placed> Books::tree(const std::string& cluster) const {
-  std::map<std::uint32_t, std::vector<const Assoc*>> children;
-  for (const auto& [id, each] : assocs_.rows())
-    if (each->cluster == cluster) children[each->parent_id].push_back(each.get());
-  for (auto& [parent, list] : children) std::ranges::sort(list, stands_before);
-  std::vector<Placed> placed;
-  std::uint32_t number = 0;
   struct Open {
-    const std::vector<const Assoc*>* list;
+    std::vector<Child> list;
     std::size_t next, self;  // self: index in `placed` of the one whose children these are
   };
   constexpr std::size_t kNone = static_cast<std::size_t>(-1);
-  std::vector<Open> open = {{&children[0], 0, kNone}};
+  std::vector<Open> open = {{right_below(0), 0, kNone}};
+  // The id 0 would be its own parent.
+  std::erase_if(open[0].list, [&](const Child& root) { return root.assoc->cluster != cluster || root.assoc->id == 0; });
+  std::vector<Placed> placed;
+  std::uint32_t number = 0;
   while (!open.empty()) {
     Open& top = open.back();
-    if (top.next == top.list->size()) {
+    if (top.next == top.list.size()) {
       if (top.self != kNone) placed[top.self].right = ++number;
       open.pop_back();
       continue;
     }
-    const Assoc* assoc = (*top.list)[top.next++];
-    placed.push_back({assoc, ++number, 0});
-    open.push_back({&children[assoc->id], 0, placed.size() - 1});
+    const Child child = top.list[top.next++];
+    placed.push_back({child.assoc, ++number, 0});
+    if (child.is_account)
+      open.push_back({right_below(child.assoc->id), 0, placed.size() - 1});
+    else
+      placed.back().right = ++number;
   }
   return placed;
 }

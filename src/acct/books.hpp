@@ -1,8 +1,9 @@
 // acct/books.hpp — all that accounting knows besides jobs, as one value.
 //
-// A copy shares the records and is cheap beside a transaction of a database: a request that changes something works on
-// a copy, and the copy takes the place of the original when the change is committed.
+// A copy shares records and indexes, and costs a few pointers: a request that changes something works on a copy, and
+// the copy takes the place of the original when the change is committed.
 #pragma once
+#include <array>
 #include <map>
 #include <memory>
 #include <span>
@@ -28,6 +29,8 @@ class Books {
 
   const Table<std::uint32_t, Assoc>& assocs() const { return assocs_; }
   void set_assoc(Assoc assoc);
+  /// The same with a record of other books.
+  void share_assoc(std::shared_ptr<const Assoc> assoc);
   void erase_assoc(std::uint32_t id);
 
   /// With `partition` empty: that of all partitions. Deleted ones too.
@@ -39,6 +42,8 @@ class Books {
   const Assoc* user_assoc(const std::string& cluster, const std::string& account, const std::string& user) const;
   /// The account's own association, if it is not deleted.
   const Assoc* account_assoc(const std::string& cluster, const std::string& account) const;
+  /// The same on each cluster.
+  std::vector<const Assoc*> account_assocs(const std::string& account) const;
   const Qos* find_qos(std::string_view name) const;
   const Tres* find_tres(std::string_view type, std::string_view name) const;
   const Wckey* find_wckey(const std::string& cluster, const std::string& user, const std::string& name) const;
@@ -63,7 +68,9 @@ class Books {
   };
   std::vector<Placed> tree(const std::string& cluster) const;
   /// Those right below it, in that order.
-  std::vector<const Assoc*> children(const Assoc& account) const;
+  std::vector<const Assoc*> children(std::uint32_t id) const;
+  /// Those of them that are no user's.
+  std::vector<const Assoc*> sub_accounts(std::uint32_t id) const;
 
   /// Gives a new record its id and its cluster's next number.
   void give_number(Assoc& assoc);
@@ -75,10 +82,19 @@ class Books {
 
  private:
   using Name = std::tuple<std::string, std::string, std::string, std::string>;
+  /// The parent's id, and then the order of the tree.
+  using Place = std::array<std::uint32_t, 3>;
+  struct Child {
+    const Assoc* assoc;
+    bool is_account;  // so that a walk need not fetch the records of users
+  };
+  std::vector<Child> right_below(std::uint32_t id) const;
+
   Table<std::uint32_t, Assoc> assocs_;
-  std::map<Name, std::uint32_t> assoc_by_name_;
-  /// Only those whose number is not their id: a controller, which copies its books often, has none.
-  std::map<std::pair<std::string, std::uint32_t>, std::uint32_t> assoc_by_number_;
+  SharedMap<Name, std::uint32_t> assoc_by_name_;
+  SharedMap<Place, Child> assoc_by_place_;
+  /// Only those whose number is not their id.
+  SharedMap<std::tuple<std::string, std::uint32_t>, std::uint32_t> assoc_by_number_;
 };
 
 /// What an empty set of books begins with: the TRES that always exist, the QOS "normal", the account and the user root.

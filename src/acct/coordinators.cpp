@@ -2,21 +2,30 @@
 // coordinator, but the associations of all.
 #include "acct/coordinators.hpp"
 
-#include <algorithm>
-#include <ranges>
 #include <vector>
 
 namespace flurm::acct {
 namespace {
 
-template <class Map, class Key>
-auto values_at(const Map& map, const Key& key) {
-  const auto [first, last] = map.equal_range(key);
-  return std::ranges::subrange(first, last) | std::views::values;
-}
-
 bool names(const Account* account, const std::string& user) {
   return account && !account->deleted && account->coordinators.contains(user);
+}
+
+/// The accounts that name a user, with all below them.
+Coordinated with_sub_accounts(const Books& books, Coordinated accounts) {
+  std::vector<const Assoc*> open;
+  for (const auto& [account, direct] : accounts)
+    for (const Assoc* each : books.account_assocs(account)) open.push_back(each);
+  while (!open.empty()) {
+    const std::uint32_t parent = open.back()->id;
+    open.pop_back();
+    for (const Assoc* below : books.sub_accounts(parent)) {
+      if (below->deleted) continue;
+      const bool is_named = accounts.emplace(below->account, false).first->second;
+      if (!is_named) open.push_back(below);  // the others were there from the beginning
+    }
+  }
+  return accounts;
 }
 
 }  // namespace
@@ -25,48 +34,32 @@ Coordinators::Coordinators(const Books& books) : books_(books) {
   for (const auto& [name, account] : books.accounts.rows())
     if (!account->deleted)
       for (const std::string& user : account->coordinators) named_in_.emplace(user, name);
-  if (named_in_.empty()) return;
-  for (const Assoc* each : books.assocs().of_user("")) {
-    if (each->deleted) continue;
-    by_account_.emplace(each->account, each);
-    by_parent_.emplace(each->parent_id, each);
-  }
 }
 
 Coordinated Coordinators::accounts_of(const std::string& user) const {
-  Coordinated accounts;
-  std::vector<const Assoc*> open;
-  for (const std::string_view account : values_at(named_in_, user)) {
-    accounts.emplace(account, true);
-    for (const Assoc* each : values_at(by_account_, account)) open.push_back(each);
-  }
-  while (!open.empty()) {
-    const std::uint32_t parent = open.back()->id;
-    open.pop_back();
-    for (const Assoc* below : values_at(by_parent_, parent)) {
-      const bool is_named = accounts.emplace(below->account, false).first->second;
-      if (!is_named) open.push_back(below);  // the others were there from the beginning
-    }
-  }
-  return accounts;
-}
-
-Coordinated Coordinators::users_of(const std::string& account) const {
-  Coordinated users;
-  const auto add = [&](const std::string& name, bool direct) {
-    if (const Account* found = books_.accounts.find_live(name))
-      for (const std::string& user : found->coordinators) users.emplace(user, direct);
-  };
-  add(account, true);
-  for (const Assoc* each : values_at(by_account_, account))
-    for (const Assoc* at = books_.assocs().find(each->parent_id); at; at = books_.assocs().find(at->parent_id))
-      add(at->account, false);
-  return users;
+  Coordinated named;
+  for (auto [at, last] = named_in_.equal_range(user); at != last; ++at) named.emplace(at->second, true);
+  return with_sub_accounts(books_, std::move(named));
 }
 
 Coordinated coordinated(const Books& books, const std::string& user) {
-  const auto names_user = [&](const auto& row) { return names(row.second.get(), user); };
-  return std::ranges::any_of(books.accounts.rows(), names_user) ? Coordinators(books).accounts_of(user) : Coordinated();
+  Coordinated named;
+  for (const auto& [name, account] : books.accounts.rows())
+    if (names(account.get(), user)) named.emplace_hint(named.end(), name, true);
+  return with_sub_accounts(books, std::move(named));
+}
+
+Coordinated coordinators_of(const Books& books, const std::string& account) {
+  Coordinated users;
+  const auto add = [&](const std::string& name, bool direct) {
+    if (const Account* found = books.accounts.find_live(name))
+      for (const std::string& user : found->coordinators) users.emplace(user, direct);
+  };
+  add(account, true);
+  for (const Assoc* each : books.account_assocs(account))
+    for (const Assoc* at = books.assocs().find(each->parent_id); at; at = books.assocs().find(at->parent_id))
+      add(at->account, false);
+  return users;
 }
 
 bool coordinates(const Books& books, const std::string& cluster, const std::string& user, const std::string& account) {

@@ -100,27 +100,26 @@ void ensure_default(Books& books, const std::string& cluster, const std::string&
 }
 
 std::set<std::uint32_t> with_below(const Books& books, const std::set<std::uint32_t>& ids) {
-  std::map<std::uint32_t, std::vector<std::uint32_t>> children;
-  for (const auto& [id, each] : books.assocs().rows())
-    if (!each->deleted) children[each->parent_id].push_back(id);
   std::set<std::uint32_t> all;
   std::vector<std::uint32_t> open(ids.begin(), ids.end());
   while (!open.empty()) {
     const std::uint32_t id = open.back();
     open.pop_back();
     if (!all.insert(id).second) continue;
-    const auto& below = children[id];
-    open.insert(open.end(), below.begin(), below.end());
+    for (const Assoc* each : books.children(id))
+      if (!each->deleted) open.push_back(each->id);
   }
   return all;
 }
 
 void remove_assocs(Books& books, const std::set<std::uint32_t>& ids, const std::set<std::uint32_t>& used, TimeS now) {
   // What stays needs what is above it.
-  std::set<std::uint32_t> needed = used;
-  for (const auto& [id, each] : books.assocs().rows()) {
-    if (ids.contains(id) && !used.contains(id) && !each->deleted) continue;
-    for (const Assoc* at = each.get(); at; at = books.assocs().find(at->parent_id)) needed.insert(at->id);
+  std::set<std::uint32_t> needed;
+  const auto is_not_named = [&](const Assoc* each) { return !ids.contains(each->id); };
+  for (const std::uint32_t id : ids) {
+    const Assoc* at = books.assocs().find(id);
+    if (at && !used.contains(id) && !at->deleted && std::ranges::none_of(books.children(id), is_not_named)) continue;
+    while (at && needed.insert(at->id).second) at = books.assocs().find(at->parent_id);
   }
   for (std::uint32_t id : ids) {
     const Assoc* old = books.assocs().find(id);
@@ -166,12 +165,13 @@ void forget_qos(Books& books, std::uint32_t id, TimeS now) {
     books.qos.set(each.id, std::move(each));
   }
   const std::string plus = fmt::format("+{}", id), minus = fmt::format("-{}", id);
+  const auto names_it = [&](const std::string& delta) { return delta == plus || delta == minus; };
   std::vector<Assoc> changed;
   for (const auto& [assoc_id, each] : books.assocs().rows()) {
-    Assoc copy = *each;
+    if (std::ranges::count(each->qos, id) == 0 && std::ranges::none_of(each->delta_qos, names_it)) continue;
+    Assoc& copy = changed.emplace_back(*each);
     std::erase(copy.qos, id);
-    std::erase_if(copy.delta_qos, [&](const std::string& delta) { return delta == plus || delta == minus; });
-    if (!(copy == *each)) changed.push_back(std::move(copy));
+    std::erase_if(copy.delta_qos, names_it);
   }
   for (Assoc& each : changed) {
     each.modified = now;

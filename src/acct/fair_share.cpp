@@ -47,7 +47,9 @@ double log2_of(double x) {
 constexpr double kNoLevel = kNoVal32;
 
 struct Node {
-  const Assoc* assoc = nullptr;
+  // What is needed of the record, which is large and would have to be fetched again at each step.
+  std::uint32_t id = 0, parent_id = 0, shares = 0;
+  bool of_user = false;
   Node* parent = nullptr;        // the account above
   Node* share_parent = nullptr;  // the first one above that has shares of its own
   std::vector<Node*> children;   // whose share_parent it is, in the order of the tree
@@ -55,51 +57,48 @@ struct Node {
   std::uint64_t level_shares = 0;  // of itself and its siblings
   FairShare share;
 
-  bool is_user() const { return !assoc->user.empty(); }
-  bool of_parent() const { return assoc->shares == kSharesOfParent; }
+  bool is_user() const { return of_user; }
+  bool of_parent() const { return shares == kSharesOfParent; }
   /// Its part among its siblings.
-  double part() const {
-    return level_shares ? static_cast<double>(assoc->shares) / static_cast<double>(level_shares) : 0;
-  }
+  double part() const { return level_shares ? static_cast<double>(shares) / static_cast<double>(level_shares) : 0; }
 };
 
 class Tree {
  public:
   Tree(const Books& books, const PersistentMap<Usage>& usage) {
+    nodes_.reserve(books.assocs().size());
     for (const auto& [id, assoc] : books.assocs().rows()) {
       if (assoc->deleted) continue;
-      Node& node = nodes_[id];
-      node.assoc = assoc.get();
+      ids_.push_back(id);
+      Node& node = nodes_.emplace_back(
+          Node{.id = id, .parent_id = assoc->parent_id, .shares = assoc->shares, .of_user = !assoc->user.empty()});
       if (const Usage* used = usage.find(id)) node.used = used->raw;
       users_ += node.is_user();
     }
-    for (auto& [id, node] : nodes_) {
-      auto above = nodes_.find(node.assoc->parent_id);
-      if (above != nodes_.end() && above->first != id)
-        node.parent = &above->second;
+    for (Node& node : nodes_) {
+      if (Node* above = find(node.parent_id); above && above != &node)
+        node.parent = above;
       else if (!node.is_user() && !root_)
         root_ = &node;
     }
-    for (auto& [id, node] : nodes_) {
+    for (Node& node : nodes_) {
       node.share_parent = node.parent;
       for (std::size_t depth = 0; node.share_parent && node.share_parent->of_parent() && !too_deep(depth); ++depth)
         node.share_parent = node.share_parent->parent;
     }
     if (!root_) return;
-    for (const Books::Placed& placed : books.tree(root_->assoc->cluster)) {
-      auto at = nodes_.find(placed.assoc->id);
-      if (at != nodes_.end() && at->second.share_parent) at->second.share_parent->children.push_back(&at->second);
-    }
-    for (auto& [id, node] : nodes_) {
+    for (const Books::Placed& placed : books.tree(books.assocs().find(root_->id)->cluster))
+      if (Node* node = find(placed.assoc->id); node && node->share_parent) node->share_parent->children.push_back(node);
+    for (Node& node : nodes_) {
       std::uint64_t sum = 0;
       for (const Node* child : node.children)
-        if (!child->of_parent()) sum += child->assoc->shares;
+        if (!child->of_parent()) sum += child->shares;
       for (Node* child : node.children) child->level_shares = sum;
     }
   }
 
   void rank_fairly() {
-    for (auto& [id, node] : nodes_) node.share.shares_norm = sharing(node).part();
+    for (Node& node : nodes_) node.share.shares_norm = sharing(node).part();
     if (!root_) return;
     rank_ = next_rank_ = users_;
     root_->share.level = kNoLevel;
@@ -108,27 +107,32 @@ class Tree {
   }
 
   void classic(const model::PriorityRule& rule) {
-    for (auto& [id, node] : nodes_) {
+    for (Node& node : nodes_) {
       normalize_usage(node);
       normalize_whole(node);
     }
     if (!root_) return;
     root_->share.usage_efctv = 1;
     lay(*root_, rule, 0);
-    for (auto& [id, node] : nodes_) {
+    for (Node& node : nodes_) {
       const FairShare& of = sharing(node).share;
       if (of.shares_norm > 0)
         node.share.factor = half_to_the(of.usage_efctv / of.shares_norm / std::max<int>(rule.damping, 1));
     }
   }
 
-  std::map<std::uint32_t, FairShare> result() const {
-    std::map<std::uint32_t, FairShare> out;
-    for (const auto& [id, node] : nodes_) out[id] = node.share;
+  FairShares result() const {
+    FairShares out;
+    for (const Node& node : nodes_) out.set(node.id, node.share);
     return out;
   }
 
  private:
+  Node* find(std::uint32_t id) {
+    const auto at = std::ranges::lower_bound(ids_, id);
+    return at != ids_.end() && *at == id ? &nodes_[static_cast<std::size_t>(at - ids_.begin())] : nullptr;
+  }
+
   /// No tree is deeper than it has nodes; books from elsewhere might hold a circle.
   bool too_deep(std::size_t depth) const { return depth > nodes_.size(); }
 
@@ -219,15 +223,15 @@ class Tree {
     return of_above * (bent < 0 ? half_to_the(-bent) : 1 / half_to_the(bent)) * share.shares_norm;
   }
 
-  std::map<std::uint32_t, Node> nodes_;
+  std::vector<Node> nodes_;         // by id
+  std::vector<std::uint32_t> ids_;  // theirs, close together for the search
   Node* root_ = nullptr;
   std::uint32_t users_ = 0, rank_ = 0, next_rank_ = 0;
 };
 
 }  // namespace
 
-std::map<std::uint32_t, FairShare> fair_shares(const Books& books, const PersistentMap<Usage>& usage,
-                                               const model::PriorityRule& rule) {
+FairShares fair_shares(const Books& books, const PersistentMap<Usage>& usage, const model::PriorityRule& rule) {
   Tree tree(books, usage);
   if (rule.flags & flag::fair_tree)
     tree.rank_fairly();
@@ -246,12 +250,15 @@ model::AccountFactors account_factors(const Books& books, const PersistentMap<Us
     };
     for (const auto& [id, assoc] : books.assocs().rows()) highest = std::max(highest, priority(*assoc));
     const bool plain = rule.flags & flag::no_normal_association;
-    for (const auto& [id, assoc] : books.assocs().rows())
-      if (priority(*assoc) != 0)
-        out.associations[id].priority = plain ? priority(*assoc) : static_cast<double>(priority(*assoc)) / highest;
+    const FairShares shares = rule.fair_share ? fair_shares(books, usage, rule) : FairShares();
+    auto share = shares.begin();
+    for (const auto& [id, assoc] : books.assocs().rows()) {
+      model::AccountFactors::OfAssociation factors;
+      if (share != shares.end() && share->first == id) factors.fair_share = (share++)->second.factor;
+      if (highest != 0) factors.priority = plain ? priority(*assoc) : static_cast<double>(priority(*assoc)) / highest;
+      if (factors.fair_share != 0 || factors.priority != 0) out.associations.set(id, factors);
+    }
   }
-  if (rule.fair_share)
-    for (const auto& [id, share] : fair_shares(books, usage, rule)) out.associations[id].fair_share = share.factor;
   if (rule.qos) {
     std::uint32_t highest = 0;
     for (const auto& [id, qos] : books.qos.rows()) highest = std::max(highest, qos->priority);
@@ -260,6 +267,32 @@ model::AccountFactors account_factors(const Books& books, const PersistentMap<Us
         out.qos[id] = rule.flags & flag::no_normal_qos ? qos->priority : static_cast<double>(qos->priority) / highest;
   }
   return out;
+}
+
+struct KeptFactors::Kept {
+  Table<std::uint32_t, Assoc>::Map assocs;
+  Table<std::uint32_t, Qos>::Map qos;
+  PersistentMap<Usage> usage;
+  model::PriorityRule rule;
+  model::AccountFactors factors;
+};
+
+model::AccountFactors KeptFactors::of(const Books& books, const PersistentMap<Usage>& usage,
+                                      const model::PriorityRule& rule) {
+  std::shared_ptr<const Kept> kept;
+  {
+    const std::lock_guard lock(mutex_);
+    kept = kept_;
+  }
+  bool holds = kept && kept->rule == rule && kept->assocs == books.assocs().rows() && kept->qos == books.qos.rows();
+  if (holds && rule.fair_share) PersistentMap<Usage>::diff(kept->usage, usage, [&](const auto&...) { holds = false; });
+  if (holds) return kept->factors;
+  // Without the lock, so that the controller's loop never waits for a worker.
+  const auto fresh = std::make_shared<const Kept>(
+      Kept{books.assocs().rows(), books.qos.rows(), usage, rule, account_factors(books, usage, rule)});
+  const std::lock_guard lock(mutex_);
+  kept_ = fresh;
+  return fresh->factors;
 }
 
 }  // namespace flurm::acct

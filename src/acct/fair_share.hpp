@@ -2,11 +2,13 @@
 // classic way. Pure. Source: slurm 22.05 src/plugins/priority/multifactor/{fair_tree,priority_multifactor}.c.
 #pragma once
 #include <cstdint>
-#include <map>
+#include <memory>
+#include <mutex>
 
 #include "acct/books.hpp"
 #include "acct/usage.hpp"
 #include "base/persistent_map.hpp"
+#include "base/shared_map.hpp"
 #include "model/priority.hpp"
 
 namespace flurm::acct {
@@ -23,13 +25,26 @@ struct FairShare {
   double factor = 0;       ///< 0 … 1: what the weight is multiplied with for its jobs
 };
 
+using FairShares = SharedMap<std::uint32_t, FairShare>;
+
 /// Of all associations of the books, by id. Members of any machine come to the same numbers, so that these may be
 /// compared in apply().
-std::map<std::uint32_t, FairShare> fair_shares(const Books& books, const PersistentMap<Usage>& usage,
-                                               const model::PriorityRule& rule);
+FairShares fair_shares(const Books& books, const PersistentMap<Usage>& usage, const model::PriorityRule& rule);
 
 /// What associations and QOS add to the priority of their jobs. Nothing that weighs nothing is computed.
 model::AccountFactors account_factors(const Books& books, const PersistentMap<Usage>& usage,
                                       const model::PriorityRule& rule);
+
+/// account_factors() that remembers its last result, so that a user's repeated commands do not compute all shares
+/// again. The result does not depend on what it remembers. For any thread.
+class KeptFactors {
+ public:
+  model::AccountFactors of(const Books& books, const PersistentMap<Usage>& usage, const model::PriorityRule& rule);
+
+ private:
+  struct Kept;
+  std::mutex mutex_;
+  std::shared_ptr<const Kept> kept_;
+};
 
 }  // namespace flurm::acct

@@ -53,7 +53,9 @@ class Shares : public ::testing::Test {
     model::PriorityRule rule;
     rule.flags = flags;
     rule.damping = damping;
-    return fair_shares(books_, usage_, rule);
+    std::map<std::uint32_t, FairShare> all;
+    for (const auto& [id, share] : fair_shares(books_, usage_, rule)) all[id] = share;
+    return all;
   }
 
   Books books_ = founding_books(kToday);
@@ -131,9 +133,33 @@ TEST_F(Shares, priorities_count_by_the_highest_or_as_they_are) {
   rule.qos = rule.fair_share = 1;
   rule.flags = model::priority_flag::fair_tree;
   EXPECT_DOUBLE_EQ(account_factors(books_, usage_, rule).qos.at(8), 0.25);
-  EXPECT_DOUBLE_EQ(account_factors(books_, usage_, rule).associations.at(bob_).fair_share, 1);
+  EXPECT_DOUBLE_EQ(account_factors(books_, usage_, rule).associations.find(bob_)->fair_share, 1);
   rule.flags |= model::priority_flag::no_normal_qos;
   EXPECT_DOUBLE_EQ(account_factors(books_, usage_, rule).qos.at(8), 10);
+}
+
+TEST_F(Shares, kept_factors_are_computed_again_only_for_other_inputs) {
+  model::PriorityRule rule{.flags = model::priority_flag::fair_tree, .fair_share = 1, .qos = 1};
+  KeptFactors kept;
+  auto is_new = [&, last = model::AccountFactors()]() mutable {
+    const model::AccountFactors now = kept.of(books_, usage_, rule), right = account_factors(books_, usage_, rule);
+    EXPECT_EQ(now.qos, right.qos);
+    EXPECT_EQ(now.associations.find(alice_)->fair_share, right.associations.find(alice_)->fair_share);
+    return std::exchange(last, now).associations.find(alice_) != now.associations.find(alice_);
+  };
+  EXPECT_TRUE(is_new());
+  EXPECT_FALSE(is_new());
+  books_.wckeys.set(1, {.id = 1});
+  EXPECT_FALSE(is_new());
+  use(alice_, 5);
+  EXPECT_TRUE(is_new());
+  add("arts", "emil", 1);
+  EXPECT_TRUE(is_new());
+  books_.qos.set(7, {.id = 7, .priority = 3});
+  EXPECT_TRUE(is_new());
+  rule.flags = kClassic;
+  EXPECT_TRUE(is_new());
+  EXPECT_FALSE(is_new());
 }
 
 TEST_F(Shares, a_circle_in_the_books_ends) {

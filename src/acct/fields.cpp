@@ -22,8 +22,10 @@ struct Exact {
 template <class Rows, class T, class Put>
 void table(codec::Archive& ar, const char* name, const Rows& rows, Put&& put, T) {
   std::vector<T> list;
-  if (!ar.fills())
+  if (!ar.fills()) {
+    list.reserve(rows.size());
     for (const auto& [key, row] : rows) list.push_back(*row);
+  }
   ar(name, list);
   if (ar.fills())
     for (T& each : list) put(std::move(each));

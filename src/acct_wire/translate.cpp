@@ -16,6 +16,12 @@ wire::TresRec to_wire(const Tres& tres) {
 
 namespace {
 
+std::optional<std::uint32_t> number_in(std::string_view text) {
+  std::uint32_t value = 0;
+  if (std::from_chars(text.data(), text.data() + text.size(), value).ec != std::errc()) return {};
+  return value;
+}
+
 /// `name`: of slurmdbd's column, by which the transaction log tells of changes.
 struct QosNumber {
   std::uint32_t Qos::*ours;
@@ -207,7 +213,7 @@ void change(Assoc& assoc, const wire::AssocRec& wish) {
         assoc.qos.clear();
         assoc.delta_qos.clear();
       }
-      for (std::uint32_t id : numbers({item})) assoc.qos.push_back(id);
+      if (const auto id = number_in(item)) assoc.qos.push_back(*id);
       continue;
     }
     const auto ids = numbers({item.substr(1)});
@@ -372,6 +378,12 @@ wire::AccountRec to_wire(const Account& account) {
   return rec;
 }
 
+std::vector<wire::CoordRec> to_wire(const Coordinated& names) {
+  std::vector<wire::CoordRec> list;
+  for (const auto& [name, direct] : names) list.push_back({name, static_cast<std::uint16_t>(direct)});
+  return list;
+}
+
 wire::UserRec to_wire(const User& user) {
   wire::UserRec rec;
   rec.name = user.name;
@@ -442,10 +454,8 @@ Reservation to_acct(const wire::ReservationRec& rec) {
 
 std::vector<std::uint32_t> numbers(const std::vector<std::string>& list) {
   std::vector<std::uint32_t> result;
-  for (const std::string& text : list) {
-    std::uint32_t value = 0;
-    if (std::from_chars(text.data(), text.data() + text.size(), value).ec == std::errc()) result.push_back(value);
-  }
+  for (const std::string& text : list)
+    if (const auto number = number_in(text)) result.push_back(*number);
   return result;
 }
 

@@ -1,6 +1,7 @@
 // acct_wire/translate.hpp — accounting's records as Slurm's messages carry them, and back.
 #pragma once
 #include "acct/books.hpp"
+#include "acct/coordinators.hpp"
 #include "acct/job.hpp"
 #include "wire/msg/dbd_messages.hpp"
 
@@ -14,6 +15,7 @@ wire::AssocRec to_wire(const Assoc& assoc);
 wire::ClusterRec to_wire(const Cluster& cluster);
 wire::AccountRec to_wire(const Account& account);
 wire::UserRec to_wire(const User& user);
+std::vector<wire::CoordRec> to_wire(const Coordinated& names);
 wire::WckeyRec to_wire(const Wckey& wckey);
 /// Without the clusters' shares.
 wire::ResRec to_wire(const Resource& resource);

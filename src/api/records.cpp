@@ -266,18 +266,18 @@ Report account_list(const State& state, const Viewer& viewer) {
   std::set<std::string> own;
   for (const auto& [id, assoc] : rows)
     if (!assoc->deleted && viewer.is_known() && assoc->user == viewer.name) own.insert(assoc->account);
-  auto shares = acct::fair_shares(*state.books, state.assoc_usage, state.settings.priority);
+  const auto shares = acct::fair_shares(*state.books, state.assoc_usage, state.settings.priority);
   Report out{Json::list(), ""};
   for (const auto& [id, assoc] : rows) {
     if (assoc->deleted || !assoc->user.empty()) continue;
     if (!viewer.sees(conf::kPrivateUsage | conf::kPrivateAccounts) && !own.contains(assoc->account)) continue;
     const acct::Usage* usage = state.assoc_usage.find(id);
-    if (assoc->parent_id == 0) shares[id] = {.shares_norm = 1, .usage_norm = 1};
+    const auto share = assoc->parent_id == 0 ? acct::FairShare{.shares_norm = 1, .usage_norm = 1} : *shares.find(id);
     out.json.add(Json::object()
                      .set("name", assoc->account)
                      .set("billed_hours", usage ? usage->raw / 3600 : 0.0)
-                     .set("usage", shares[id].usage_norm)
-                     .set("shares", shares[id].shares_norm));
+                     .set("usage", share.usage_norm)
+                     .set("shares", share.shares_norm));
   }
   return out;
 }

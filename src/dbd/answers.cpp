@@ -112,17 +112,13 @@ wire::AccountList get_accounts(const Question& question, const wire::AccountCond
     answer.return_code = found.return_code;
     for (wire::AssocRec& rec : found.list) assocs[rec.acct].push_back(std::move(rec));
   }
-  std::optional<acct::Coordinators> coordinators;
-  if (cond.with_coords) coordinators.emplace(books);
   for (const auto& [name, each] : books.accounts.rows()) {
     if ((each->deleted && !cond.with_deleted) || !wanted(cond.assoc_cond.acct_list, name)) continue;
     if (question.hidden.accounts && !own.contains(name)) continue;
     if (!wanted(cond.description_list, each->description) || !wanted(cond.organization_list, each->organization))
       continue;
     wire::AccountRec rec = to_wire(*each);
-    if (coordinators)
-      for (const auto& [user, direct] : coordinators->users_of(name))
-        rec.coordinators.push_back({user, static_cast<std::uint16_t>(direct)});
+    if (cond.with_coords) rec.coordinators = acct::to_wire(acct::coordinators_of(books, name));
     if (auto at = assocs.find(name); at != assocs.end()) rec.assoc_list = std::move(at->second);
     answer.list.push_back(std::move(rec));
   }
@@ -154,9 +150,7 @@ wire::UserList get_users(const Question& question, const wire::UserCond& cond) {
     wire::UserRec rec = tell_user(books, *each, clusters);
     if (!cond.def_acct_list.empty() && !wanted(cond.def_acct_list, rec.default_acct)) continue;
     if (!cond.def_wckey_list.empty() && !wanted(cond.def_wckey_list, rec.default_wckey)) continue;
-    if (coordinators)
-      for (const auto& [account, direct] : coordinators->accounts_of(name))
-        rec.coord_accts.push_back({account, static_cast<std::uint16_t>(direct)});
+    if (coordinators) rec.coord_accts = acct::to_wire(coordinators->accounts_of(name));
     if (cond.with_wckeys)
       for (const acct::Wckey* wckey : books.wckeys.of_user(name))
         if ((!wckey->deleted || cond.with_deleted) && wanted(clusters, wckey->cluster))

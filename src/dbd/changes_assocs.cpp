@@ -112,7 +112,7 @@ namespace {
 /// called is appended.
 void name_heirs(const acct::Books& books, const acct::Assoc& account, const wire::AssocRec& wish,
                 std::vector<std::string>& names) {
-  for (const acct::Assoc* each : books.children(account)) {
+  for (const acct::Assoc* each : books.children(account.id)) {
     if (each->deleted) continue;
     const acct::AssocLimits& own = each->limits;
     wire::AssocRec inherited;

@@ -181,11 +181,10 @@ Outcome remove_accounts(const Change& change, const wire::AccountCond& cond) {
   const std::set<std::string> going(names.begin(), names.end());
   const auto ids = assocs_where(change.books, [&](const acct::Assoc& a) { return going.contains(a.account); });
   if (auto refused = take_assocs(change, ids, ids)) return *refused;
-  for (const std::string& name : names) {
-    const bool referred =
-        std::ranges::any_of(change.books.assocs().rows(), [&](const auto& row) { return row.second->account == name; });
-    retire(change, change.books.accounts, name, referred);
-  }
+  std::set<std::string> referred;
+  for (const auto& [id, each] : change.books.assocs().rows())
+    if (going.contains(each->account)) referred.insert(each->account);
+  for (const std::string& name : names) retire(change, change.books.accounts, name, referred.contains(name));
   change.as(wire::MsgType::DBD_REMOVE_ACCOUNT_COORDS).note("(" + named(names, "acct") + ")", "");
   change.note(named(names), "");
   return Outcome::list(std::move(names));

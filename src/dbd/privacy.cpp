@@ -23,7 +23,7 @@ PrivateData PrivateData::of(std::string_view text) {
 }
 
 std::set<std::uint32_t> own_branches(const acct::Books& books, const Actor& actor) {
-  const OwnAssocs own(books, actor);
+  const acct::OwnAssocs own(books, actor.name);
   std::set<std::uint32_t> seen;
   for (const auto& [id, each] : books.assocs().rows()) {
     if (!own.contains(*each)) continue;

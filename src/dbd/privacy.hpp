@@ -18,19 +18,7 @@ struct PrivateData {
   static PrivateData of(std::string_view text);
 };
 
-/// Associations that are the user's, or in accounts that he coordinates.
-class OwnAssocs {
- public:
-  OwnAssocs(const acct::Books& books, const Actor& actor)
-      : user_(actor.name), accounts_(acct::coordinated(books, actor.name)) {}
-  bool contains(const acct::Assoc& assoc) const { return assoc.user == user_ || accounts_.contains(assoc.account); }
-
- private:
-  std::string user_;
-  acct::Coordinated accounts_;
-};
-
-/// The same and all above them: what of the tree he may see.
+/// His acct::OwnAssocs and all above them: what of the tree he may see.
 std::set<std::uint32_t> own_branches(const acct::Books& books, const Actor& actor);
 /// May he see what `user` used, or (user empty or another) the account?
 bool may_see_usage(const acct::Books& books, const Actor& actor, const PrivateData& hidden, const std::string& user,

@@ -2,8 +2,11 @@
 #include "dbd/publish.hpp"
 
 #include <map>
+#include <optional>
+#include <set>
 
 #include "acct/coordinators.hpp"
+#include "acct/edit.hpp"
 #include "dbd/answers.hpp"
 #include "dbd/translate.hpp"
 #include "fmt/format.h"
@@ -56,19 +59,21 @@ wire::AssocRec difference(const wire::AssocRec& before, const wire::AssocRec& no
   return rec;
 }
 
-/// Those that are not deleted, by id.
-std::map<std::uint32_t, acct::Books::Placed> places(const acct::Books& books, const std::string& cluster) {
-  std::map<std::uint32_t, acct::Books::Placed> found;
-  for (const acct::Books::Placed& placed : books.tree(cluster))
-    if (!placed.assoc->deleted) found.emplace(placed.assoc->id, placed);
-  return found;
+/// Ids of the records that are not the very ones that they were, and of all below them.
+std::set<std::uint32_t> touched_assocs(const acct::Books& before, const acct::Books& now) {
+  std::set<std::uint32_t> ids;
+  now.assocs().changes_since(before.assocs(), [&](std::uint32_t id, const auto&...) { ids.insert(id); });
+  return acct::with_below(now, ids);
 }
 
-/// It is the very record that it was, and so is each above it. It may stand elsewhere.
-bool is_untouched(const acct::Books& before, const acct::Books& now, const acct::Assoc& assoc) {
-  for (const acct::Assoc* at = &assoc; at; at = now.assocs().find(at->parent_id))
-    if (before.assocs().find(at->id) != at) return false;
-  return true;
+/// Those that are not deleted and that `is_wanted`, by id.
+template <class Wanted>
+std::map<std::uint32_t, acct::Books::Placed> places(const acct::Books& books, const std::string& cluster,
+                                                    const Wanted& is_wanted) {
+  std::map<std::uint32_t, acct::Books::Placed> found;
+  for (const acct::Books::Placed& placed : books.tree(cluster))
+    if (is_wanted(placed.assoc->id) && !placed.assoc->deleted) found.emplace(placed.assoc->id, placed);
+  return found;
 }
 
 /// Who it is and where it stands, without its limits.
@@ -97,20 +102,33 @@ class Collected {
   wire::AccountingUpdate update_;
 };
 
+/// Users of whom something else may have to be told than before. None: any.
+std::optional<std::set<std::string>> touched_users(const acct::Books& before, const acct::Books& now) {
+  std::set<std::string> names;
+  const auto add_owner = [&](std::uint32_t, const auto* old, const auto* fresh) {
+    for (const auto* each : {old, fresh})
+      if (each) names.insert(each->user);
+  };
+  now.assocs().changes_since(before.assocs(), add_owner);
+  const bool same_accounts = !names.contains("") && before.accounts.rows() == now.accounts.rows();
+  if (!same_accounts || before.clusters.rows() != now.clusters.rows()) return {};
+  now.wckeys.changes_since(before.wckeys, add_owner);
+  now.users.changes_since(before.users, [&](const std::string& name, const auto&...) { names.insert(name); });
+  return names;
+}
+
 void user_updates(Collected& out, const acct::Books& before, const acct::Books& now, const std::string& cluster) {
+  const auto touched = touched_users(before, now);
+  if (touched && touched->empty()) return;
   const acct::Coordinators coordinators_before(before), coordinators_now(now);
   const auto tell = [&](const acct::Books& books, const acct::Coordinators& coordinators, const acct::User& user) {
     wire::UserRec rec = tell_user(books, user, {cluster});
-    for (const auto& [account, direct] : coordinators.accounts_of(user.name))
-      rec.coord_accts.push_back({account, static_cast<std::uint16_t>(direct)});
+    rec.coord_accts = acct::to_wire(coordinators.accounts_of(user.name));
     return rec;
   };
-  const bool same_accounts =
-      before.accounts.rows() == now.accounts.rows() && before.assocs().of_user("") == now.assocs().of_user("");
   for (const auto& [name, user] : now.users.rows()) {
-    if (user->deleted) continue;
+    if ((touched && !touched->contains(name)) || user->deleted) continue;
     const acct::User* old = before.users.find_live(name);
-    if (old && same_accounts && tell_user(before, *old, {cluster}) == tell_user(now, *user, {cluster})) continue;
     wire::UserRec rec = tell(now, coordinators_now, *user);
     if (!old) {
       out.of(UpdateType::add_user).users.push_back(std::move(rec));
@@ -121,26 +139,27 @@ void user_updates(Collected& out, const acct::Books& before, const acct::Books& 
     rec.coord_accts = was.coord_accts;
     if (!(was == rec)) out.of(UpdateType::modify_user).users.push_back(std::move(rec));
   }
-  for (const auto& [name, user] : before.users.rows()) {
-    if (user->deleted || now.users.find_live(name)) continue;
-    wire::UserRec rec;
-    rec.name = name;
-    out.of(UpdateType::remove_user).users.push_back(std::move(rec));
-  }
+  now.users.changes_since(before.users, [&](const std::string& name, const auto&...) {
+    if (!before.users.find_live(name) || now.users.find_live(name)) return;
+    out.of(UpdateType::remove_user).users.emplace_back().name = name;
+  });
 }
 
 void assoc_updates(Collected& out, const acct::Books& before, const acct::Books& now, const std::string& cluster,
                    std::uint16_t version) {
   // One new association gives most others new left and right numbers, which later releases do not have.
   const bool has_numbers = version < wire::v23_11;
-  const auto old = places(before, cluster), fresh = places(now, cluster);
+  const std::set<std::uint32_t> touched = touched_assocs(before, now);
+  if (touched.empty()) return;
+  const auto may_differ = [&](std::uint32_t id) { return has_numbers || touched.contains(id); };
+  const auto old = places(before, cluster, may_differ), fresh = places(now, cluster, may_differ);
   for (const auto& [id, placed] : fresh) {
     const auto was = old.find(id);
     if (was == old.end()) {
       out.of(UpdateType::add_assoc).assocs.push_back(tell_assoc(now, placed));
       continue;
     }
-    const bool untouched = is_untouched(before, now, *placed.assoc);
+    const bool untouched = !touched.contains(id);
     acct::Books::Placed stood = was->second;
     if (!has_numbers) stood = {stood.assoc, placed.left, placed.right};
     if (untouched && stood.left == placed.left && stood.right == placed.right) continue;
@@ -180,16 +199,14 @@ void resource_updates(Collected& out, const acct::Books& before, const acct::Boo
 
 template <class T, class Tell>
 void table_updates(const acct::Table<std::uint32_t, T>& before, const acct::Table<std::uint32_t, T>& now, Tell&& tell) {
-  for (const auto& [id, row] : now.rows()) {
-    const T* old = before.find_live(id);
-    if (row->deleted) continue;
-    if (!old)
-      tell(0, *row, nullptr);
-    else if (!(*old == *row))
-      tell(1, *row, old);
-  }
-  for (const auto& [id, row] : before.rows())
-    if (!row->deleted && !now.find_live(id)) tell(2, *row, row.get());
+  now.changes_since(before, [&](std::uint32_t id, const auto&...) {
+    const T *old = before.find_live(id), *row = now.find_live(id);
+    if (row && !old) tell(0, *row, nullptr);
+    if (row && old && !(*old == *row)) tell(1, *row, old);
+  });
+  now.changes_since(before, [&](std::uint32_t id, const auto&...) {
+    if (const T* old = before.find_live(id); old && !now.find_live(id)) tell(2, *old, old);
+  });
 }
 
 }  // namespace

@@ -55,6 +55,10 @@ TEST(Publish, tells_the_same_whether_or_not_records_are_shared) {
       [&] { books.accounts.set("arts", {.name = "arts", .coordinators = {"bob"}}); },
       [&] { ASSERT_TRUE(acct::move_account(books, id_of("physics", ""), "arts", kNow)); },
       [&] { acct::remove_assocs(books, {id_of("physics", "ann")}, {}, kNow); },
+      [&] { books.wckeys.set(1, {.id = 1, .cluster = "c", .user = "bob", .name = "key", .is_default = true}); },
+      [&] { books.users.set("ann", {.name = "ann", .admin_level = acct::AdminLevel::admin}); },
+      [&] { add(books, "music", "", "arts"); },
+      [&] { books.users.erase("ann"); },
   };
   for (const auto& change : changes) {
     // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the change alters `books`

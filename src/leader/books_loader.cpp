@@ -4,6 +4,7 @@
 #include "acct/fields.hpp"
 #include "acct_wire/received.hpp"
 #include "codec/pack.hpp"
+#include "io/worker.hpp"
 #include "wire/msg/dbd_jobs.hpp"
 #include "wire/msg/dbd_messages.hpp"
 
@@ -98,9 +99,14 @@ io::Task<Result<acct::Books>> BooksLoader::ask() {
   wire::AssocCond assoc_cond;
   assoc_cond.cluster_list = {cluster};
   auto asking_assocs = link_.ask(MsgType::DBD_GET_ASSOCS, assoc_cond);
-  auto assocs = list_of<wire::AssocList>(co_await asking_assocs);
-  if (!assocs) co_return std::unexpected(assocs.error());
-  for (const wire::AssocRec& rec : assocs->list) books.set_assoc(acct::received(rec));
+  Result<rpc::Response> assocs = co_await asking_assocs;
+  auto reading = io::on_worker(context_.loop, [&books, &assocs]() -> Result<void> {
+    FLURM_TRY(const wire::AssocList told, list_of<wire::AssocList>(std::move(assocs)));
+    for (const wire::AssocRec& rec : told.list) books.set_assoc(acct::received(rec));
+    return {};
+  });
+  const Result<void> read = co_await reading;
+  if (!read) co_return std::unexpected(read.error());
 
   wire::WckeyCond wckey_cond;
   wckey_cond.cluster_list = {cluster};
@@ -133,7 +139,10 @@ io::Task<Result<void>> BooksLoader::load() {
         context_.give_up(known.error());
         co_return known;
       }
-    const bool same = codec::pack(*books, before->format) == codec::pack(*before->books, before->format);
+    auto comparing = io::on_worker(context_.loop, [fresh = *books, before] {
+      return codec::pack(fresh, before->format) == codec::pack(*before->books, before->format);
+    });
+    const bool same = co_await comparing;
     if (same && before->books_version != 0) co_return Result<void>();
     state::PutBooks command{.made_for = before->books_version, .whole = true, .records = std::move(*books)};
     const std::size_t assocs = command.records.assocs().size();
@@ -159,10 +168,13 @@ Result<void> check_partition_qos(const conf::Config& config, const acct::Books& 
   return {};
 }
 
-io::Task<Result<Errc>> take_accounting_news(ControllerContext& c, wire::AccountingUpdate update) {
+io::Task<Result<Errc>> take_accounting_news(ControllerContext& c, const wire::AccountingUpdate& update) {
   for (int tries = 0; tries < kTriesMax; ++tries) {
     const auto before = c.replica.snapshot();
-    acct::News news = acct::read_update(*before->books, update, c.config->cluster_name);
+    auto reading = io::on_worker(c.loop, [books = before->books, &update, config = c.config] {
+      return acct::read_update(*books, update, config->cluster_name);
+    });
+    acct::News news = co_await reading;
     if (news.empty()) co_return Errc::success;
     state::PutBooks command = command_of(std::move(news));
     command.made_for = before->books_version;

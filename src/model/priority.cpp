@@ -92,9 +92,9 @@ PriorityFactors priority_factors(const PriorityScale& scale, const Job& job, con
     const auto waited = static_cast<double>(at.v - since.v);
     out.age = rule.age * (waited < rule.max_age_s ? share(waited, rule.max_age_s) : 1.0);
   }
-  if (auto of = scale.accounts_.associations.find(job.assoc); of != scale.accounts_.associations.end()) {
-    out.fair_share = rule.fair_share * of->second.fair_share;
-    out.association = rule.association * of->second.priority;
+  if (const AccountFactors::OfAssociation* of = scale.accounts_.associations.find(job.assoc)) {
+    out.fair_share = rule.fair_share * of->fair_share;
+    out.association = rule.association * of->priority;
   }
   if (auto of = scale.accounts_.qos.find(job.qos); of != scale.accounts_.qos.end()) out.qos = rule.qos * of->second;
   if (rule.job_size) {

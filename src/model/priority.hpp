@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/persistent_map.hpp"
+#include "base/shared_map.hpp"
 #include "base/types.hpp"
 #include "model/job.hpp"
 #include "model/node.hpp"
@@ -25,7 +26,7 @@ struct AccountFactors {
   struct OfAssociation {
     double fair_share = 0, priority = 0;
   };
-  std::map<std::uint32_t, OfAssociation> associations;
+  SharedMap<std::uint32_t, OfAssociation> associations;
   std::map<std::uint32_t, double> qos;
 };
 

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <tuple>
 
 #include "conf/lines.hpp"
@@ -11,19 +10,22 @@
 namespace flurm::ctld {
 
 std::vector<const acct::Assoc*> by_name(const acct::Books& books) {
-  std::map<std::uint32_t, std::vector<const acct::Assoc*>> children;
-  for (const auto& [id, assoc] : books.assocs().rows()) children[assoc->parent_id].push_back(assoc.get());
-  for (auto& [parent, list] : children)  // backwards: the last one is taken first
-    std::ranges::sort(list, std::ranges::greater(), [](const acct::Assoc* assoc) {
-      return std::tuple(assoc->user.empty(), assoc->user, assoc->account, ~assoc->id);  // of one name the newest first
+  std::vector<const acct::Assoc*> out, open;
+  const auto open_children = [&](std::uint32_t id) {
+    std::vector<const acct::Assoc*> below = books.children(id);
+    // Backwards, because the last one is taken first. Of one name the newest goes first.
+    std::ranges::sort(below, std::ranges::greater(), [](const acct::Assoc* assoc) {
+      return std::tuple(assoc->user.empty(), std::string_view(assoc->user), std::string_view(assoc->account),
+                        ~assoc->id);
     });
-  std::vector<const acct::Assoc*> out, open = children[0];
+    open.insert(open.end(), below.begin(), below.end());
+  };
+  open_children(0);
   while (!open.empty()) {
     const acct::Assoc* next = open.back();
     open.pop_back();
     out.push_back(next);
-    const std::vector<const acct::Assoc*>& below = children[next->id];
-    open.insert(open.end(), below.begin(), below.end());
+    if (next->user.empty()) open_children(next->id);
   }
   return out;
 }

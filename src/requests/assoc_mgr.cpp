@@ -104,8 +104,7 @@ class Report {
       out.default_acct = usual->account;
     for (const acct::Wckey* wckey : books_.wckeys.of_user(user.name))
       if (wckey->is_default) out.default_wckey = wckey->name;
-    for (const auto& [account, direct] : coordinators_.accounts_of(user.name))
-      out.coord_accts.push_back({account, static_cast<std::uint16_t>(direct)});
+    out.coord_accts = acct::to_wire(coordinators_.accounts_of(user.name));
     return out;
   }
 
@@ -188,13 +187,13 @@ wire::AssocMgrInfo info_for(auth::Users& users, const state::ClusterState& state
   const Report report(users, state);
   wire::AssocMgrInfo response;
   response.tres_names = report.tres_names();
-  const auto coordinated = viewer.own_usage_only ? acct::coordinated(books, viewer.name) : acct::Coordinated();
+  const acct::OwnAssocs own(books, viewer.name);
   if (request.flags & kAssocs)
     for (const acct::Assoc* each : by_name(books)) {
       const acct::Assoc& assoc = *each;
       if (!assoc.user.empty() && !wanted(request.user_list, assoc.user)) continue;
       if (!wanted(request.acct_list, assoc.account)) continue;
-      if (viewer.own_usage_only && assoc.user != viewer.name && !coordinated.contains(assoc.account)) continue;
+      if (viewer.own_usage_only && !own.contains(assoc)) continue;
       response.assoc_list.push_back(report.assoc(assoc));
     }
   if (request.flags & kQos)
@@ -231,8 +230,13 @@ io::Task<Answer> assoc_mgr_info(Controller& c, Call call) {
 io::Task<Answer> accounting_update(Controller& c, Call call) {
   const auto* update = call.as<wire::AccountingUpdate>();
   if (!update) co_return rc_answer(call, Errc::communications_receive);
+  auto turn = c.accounting_news.enter();
+  co_await turn;
   auto taking = take_accounting_news(c, *update);
   const Result<Errc> taken = co_await taking;
+  c.accounting_news.leave();
+  // A change that all associations inherit has a record for each, and freeing these takes long too.
+  c.loop.queue_work([read = std::move(call.request.message)]() mutable { read.reset(); }, [] {});
   if (!taken) co_return error_answer(call, taken.error());
   c.leader.schedule_soon();
   co_return rc_answer(call, *taken);

@@ -17,7 +17,7 @@ bool wanted(const std::optional<std::vector<std::string>>& names, std::string_vi
 
 struct Viewer {
   bool own_only = false;            // and those of the accounts that they coordinate
-  std::optional<std::string> name;  // none: this machine does not know them
+  std::string name;                 // empty: this machine does not know them
 };
 
 wire::SharesResponse shares_for(const state::ClusterState& state, const wire::SharesRequest& request,
@@ -29,14 +29,13 @@ wire::SharesResponse shares_for(const state::ClusterState& state, const wire::Sh
   acct::begin_active(policy, books, state.active, state.settings, state.now,
                      [&](std::string_view name) { return state.partition(name); });
   const auto shares = acct::fair_shares(books, state.assoc_usage, state.settings.priority);
-  const auto coordinated =
-      viewer.own_only && viewer.name ? acct::coordinated(books, *viewer.name) : acct::Coordinated();
+  const acct::OwnAssocs own(books, viewer.name);
 
   for (const acct::Assoc* each : by_name(books)) {
     const acct::Assoc& assoc = *each;
     if (assoc.deleted || !wanted(request.acct_list, assoc.account)) continue;
     if (!assoc.user.empty() && !wanted(request.user_list, assoc.user)) continue;
-    if (viewer.own_only && assoc.user != viewer.name && !coordinated.contains(assoc.account)) continue;
+    if (viewer.own_only && !own.contains(assoc)) continue;
     wire::AssocSharesObject& told = response.assoc_shares_list.emplace_back();
     const acct::Assoc* above = books.assocs().find(assoc.parent_id);
     told.assoc_id = assoc.id;
@@ -46,12 +45,12 @@ wire::SharesResponse shares_for(const state::ClusterState& state, const wire::Sh
     told.parent = told.user ? assoc.account : above ? above->account : "";
     told.partition = assoc.partition;
     told.shares_raw = above ? assoc.shares : kNoVal32;
-    if (auto at = shares.find(assoc.id); at != shares.end()) {
-      told.shares_norm = at->second.shares_norm;
-      told.usage_norm = above ? at->second.usage_norm : kNoVal32;
-      told.usage_efctv = at->second.usage_efctv;
-      told.level_fs = at->second.level;
-      told.fs_factor = at->second.factor;
+    if (const acct::FairShare* share = shares.find(assoc.id)) {
+      told.shares_norm = share->shares_norm;
+      told.usage_norm = above ? share->usage_norm : kNoVal32;
+      told.usage_efctv = share->usage_efctv;
+      told.level_fs = share->level;
+      told.fs_factor = share->factor;
     }
     const acct::Usage* past = state.assoc_usage.find(assoc.id);
     const acct::InUse* now = policy.in_use(acct::scope_key(acct::Scope::assoc, assoc.id));

@@ -38,8 +38,8 @@ AssocLimits::AssocLimits(const View& view, const Cluster& cluster, acct::Running
 bool AssocLimits::uses_too_much(const model::Job& job) const {
   const acct::Qos* qos = shares_.empty() ? nullptr : books_->qos.find_live(job.qos);
   if (!qos || !has_threshold(*qos)) return false;
-  const auto share = shares_.find(job.assoc);
-  return share != shares_.end() && share->second.factor < qos->usage_thres;
+  const acct::FairShare* share = shares_.find(job.assoc);
+  return share && share->factor < qos->usage_thres;
 }
 
 JobReason AssocLimits::before(const QueuedJob& queued, std::size_t partition) {

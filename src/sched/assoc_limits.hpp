@@ -52,7 +52,7 @@ class AssocLimits {
   std::uint16_t priority_flags_ = 0;
   std::string gres_types_;
   bool needs_qos_ = false;
-  std::map<std::uint32_t, acct::FairShare> shares_;  // by association, where a QOS has a threshold of usage
+  acct::FairShares shares_;                   // by association, where a QOS has a threshold of usage
   std::optional<acct::Policy> policy_;        // where limits are enforced
   std::vector<std::uint32_t> partition_qos_;  // by partition
 

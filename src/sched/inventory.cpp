@@ -43,8 +43,8 @@ std::int64_t duration_s(std::uint32_t time_limit, const model::Partition* partit
   return std::max<std::int64_t>(time_limit, 1) * 60;
 }
 
-LicensePool::LicensePool(std::string_view configured) {
-  for (const auto& [name, count] : model::licenses_of(configured)) counts_[name].total = count;
+LicensePool::LicensePool(const model::Licenses& configured) {
+  for (const auto& [name, count] : configured) counts_[name].total = count;
 }
 
 void LicensePool::take(const model::Licenses& licenses) {
@@ -135,7 +135,7 @@ void Inventory::rebuild(const View& view) {
   usage_ = std::make_unique<Usage>(*cluster_);
   lent_.reset();
   recounted_ = Bitmap(cluster_->size());
-  licenses_ = LicensePool(view.settings.licenses);
+  licenses_ = LicensePool(cluster_->licenses());
   on_node_.assign(cluster_->size(), {});
   timelines_.assign(cluster_->size(), {});
   first_end_.assign(cluster_->size(), kNever);

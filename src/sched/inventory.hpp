@@ -17,7 +17,7 @@ namespace flurm::sched {
 /// Licenses configured, and those that running jobs use.
 class LicensePool {
  public:
-  explicit LicensePool(std::string_view configured = {});
+  explicit LicensePool(const model::Licenses& configured = {});
   /// `kept`: how many of a license others have reserved.
   template <class Kept>
   bool has(const model::Licenses& wanted, Kept kept) const {

@@ -60,6 +60,28 @@ struct Site : World {
   }
 };
 
+TEST(Books, an_account_whose_usage_is_reset_takes_that_of_its_users_along) {
+  Site s;
+  for (const std::uint32_t id : {1u, 2u, 3u, 4u, 5u})
+    s.state.assoc_usage.set(id, std::make_shared<const acct::Usage>(acct::Usage{.raw = id == 1 ? 20.0 : 10.0}));
+  s.run(PutBooks{.made_for = s.state.books_version, .assocs_unused = {2}});
+  EXPECT_FALSE(s.state.assoc_usage.find(2));
+  EXPECT_FALSE(s.state.assoc_usage.find(3));
+  EXPECT_EQ(s.state.assoc_usage.size(), 3u);
+  EXPECT_EQ(s.state.assoc_usage.find(1)->raw, 10);
+}
+
+TEST(Books, a_renamed_association_is_not_found_by_its_old_name) {
+  Site s;
+  PutBooks news{.made_for = s.state.books_version};
+  acct::Assoc renamed = *s.state.books->assocs().find(3);
+  renamed.user = "anna";
+  news.records.set_assoc(std::move(renamed));
+  s.run(news);
+  EXPECT_FALSE(s.state.books->find_assoc("test", "physics", "ann", ""));
+  EXPECT_TRUE(s.state.books->find_assoc("test", "physics", "anna", ""));
+}
+
 TEST(Books, news_leave_the_counts_of_submitted_jobs_as_a_recount_has_them) {
   const auto all_counts = [](const ClusterState& state) {
     std::map<std::uint64_t, std::uint32_t> counts;

@@ -11,7 +11,7 @@ namespace flurm::state {
 
 model::PriorityScale priority_scale(const ClusterState& state, TimeS now) {
   return {state.settings, state.nodes, state.partitions, now,
-          acct::account_factors(*state.books, state.assoc_usage, state.settings.priority)};
+          state.kept_factors->of(*state.books, state.assoc_usage, state.settings.priority)};
 }
 
 bool ScaleInputs::operator==(const ScaleInputs& other) const {

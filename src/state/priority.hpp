@@ -14,7 +14,6 @@ model::PriorityScale priority_scale(const ClusterState& state, TimeS now);
 struct ScaleInputs {
   std::shared_ptr<const acct::Books> books;
   std::array<TimeS, 4> times{};  // all 0 without priority/multifactor
-  /// Other books that are the same for jobs take a look at all associations: keep the newer of two equal inputs.
   bool operator==(const ScaleInputs& other) const;
 };
 ScaleInputs scale_inputs(const ClusterState& state, TimeS now);

@@ -49,22 +49,15 @@ void load_table(Session& session, const char* table, acct::Table<Key, T>& out, K
 template <class Key, class T>
 void save_table(Session& session, const char* table, const char* key, const acct::Table<Key, T>& before,
                 const acct::Table<Key, T>& after) {
-  auto old = before.rows().begin();
-  auto now = after.rows().begin();
   const std::string where = std::string(key) + " = ?";
-  while (old != before.rows().end() || now != after.rows().end()) {
-    if (now == after.rows().end() || (old != before.rows().end() && old->first < now->first)) {
-      session.execute(std::string("DELETE FROM ") + table + " WHERE " + where, key_of(old->first));
-      ++old;
-    } else if (old == before.rows().end() || now->first < old->first) {
-      insert(session, table, *now->second);
-      ++now;
-    } else {
-      if (old->second != now->second) replace(session, table, *now->second, where.c_str(), key_of(now->first));
-      ++old;
-      ++now;
-    }
-  }
+  after.changes_since(before, [&](const Key& at, const T* old, const T* now) {
+    if (!now)
+      session.execute(std::string("DELETE FROM ") + table + " WHERE " + where, key_of(at));
+    else if (!old)
+      insert(session, table, *now);
+    else
+      replace(session, table, *now, where.c_str(), key_of(at));
+  });
 }
 
 struct Counter {

@@ -17,8 +17,10 @@ using model::JobReason;
 
 template <class Rows, class Into>
 void put_all(const Rows& rows, Into& into) {
-  for (const auto& [key, row] : rows.rows()) into.set(key, *row);
+  for (const auto& [key, row] : rows.rows()) into.share(key, row);
 }
+
+auto names_of(const acct::Assoc& a) { return std::tie(a.cluster, a.account, a.user, a.partition, a.cluster_number); }
 
 void merge(acct::Books& books, const PutBooks& command) {
   put_all(command.records.accounts, books.accounts);
@@ -30,8 +32,9 @@ void merge(acct::Books& books, const PutBooks& command) {
   // Those that go make room for names that others take.
   for (std::uint32_t id : command.assocs_gone) books.erase_assoc(id);
   for (const auto& [id, row] : command.records.assocs().rows()) {
-    books.erase_assoc(id);
-    books.set_assoc(*row);
+    const acct::Assoc* old = books.assocs().find(id);
+    if (old && names_of(*old) != names_of(*row)) books.erase_assoc(id);
+    books.share_assoc(row);
   }
   for (std::uint32_t id : command.qos_gone) books.qos.erase(id);
   for (std::uint32_t id : command.wckeys_gone) books.wckeys.erase(id);
@@ -63,8 +66,12 @@ void forget_usage(ClusterState& state, std::uint32_t id) {
     subtract(rest, gone);
     state.assoc_usage.set(at->id, std::make_shared<const acct::Usage>(std::move(rest)));
   }
-  for (const auto& [other, row] : state.books->assocs().rows())
-    if (state.books->below(*row, id)) state.assoc_usage.erase(other);
+  for (std::vector open = {assoc}; !open.empty();) {
+    const std::uint32_t next = open.back()->id;
+    open.pop_back();
+    state.assoc_usage.erase(next);
+    for (const acct::Assoc* each : state.books->children(next)) open.push_back(each);
+  }
 }
 
 /// What is not in the books any more has used nothing.
