@@ -278,21 +278,15 @@ struct KeptFactors::Kept {
 };
 
 model::AccountFactors KeptFactors::of(const Books& books, const PersistentMap<Usage>& usage,
-                                      const model::PriorityRule& rule) {
-  std::shared_ptr<const Kept> kept;
-  {
-    const std::lock_guard lock(mutex_);
-    kept = kept_;
-  }
-  bool holds = kept && kept->rule == rule && kept->assocs == books.assocs().rows() && kept->qos == books.qos.rows();
-  if (holds && rule.fair_share) PersistentMap<Usage>::diff(kept->usage, usage, [&](const auto&...) { holds = false; });
-  if (holds) return kept->factors;
-  // Without the lock, so that the controller's loop never waits for a worker.
-  const auto fresh = std::make_shared<const Kept>(
-      Kept{books.assocs().rows(), books.qos.rows(), usage, rule, account_factors(books, usage, rule)});
-  const std::lock_guard lock(mutex_);
-  kept_ = fresh;
-  return fresh->factors;
+                                      const model::PriorityRule& rule) const {
+  bool holds = kept_ && kept_->rule == rule && kept_->assocs == books.assocs().rows() && kept_->qos == books.qos.rows();
+  if (holds && rule.fair_share) PersistentMap<Usage>::diff(kept_->usage, usage, [&](const auto&...) { holds = false; });
+  return holds ? kept_->factors : account_factors(books, usage, rule);
+}
+
+void KeptFactors::keep(const Books& books, const PersistentMap<Usage>& usage, const model::PriorityRule& rule) {
+  kept_ =
+      std::make_shared<const Kept>(Kept{books.assocs().rows(), books.qos.rows(), usage, rule, of(books, usage, rule)});
 }
 
 }  // namespace flurm::acct

@@ -3,7 +3,6 @@
 #pragma once
 #include <cstdint>
 #include <memory>
-#include <mutex>
 
 #include "acct/books.hpp"
 #include "acct/usage.hpp"
@@ -35,15 +34,17 @@ FairShares fair_shares(const Books& books, const PersistentMap<Usage>& usage, co
 model::AccountFactors account_factors(const Books& books, const PersistentMap<Usage>& usage,
                                       const model::PriorityRule& rule);
 
-/// account_factors() that remembers its last result, so that a user's repeated commands do not compute all shares
-/// again. The result does not depend on what it remembers. For any thread.
+/// One result of account_factors() with what it was made of, so that a user's repeated commands do not compute all
+/// shares again. A copy costs a pointer.
 class KeptFactors {
  public:
-  model::AccountFactors of(const Books& books, const PersistentMap<Usage>& usage, const model::PriorityRule& rule);
+  /// As account_factors(), whatever is kept.
+  model::AccountFactors of(const Books& books, const PersistentMap<Usage>& usage,
+                           const model::PriorityRule& rule) const;
+  void keep(const Books& books, const PersistentMap<Usage>& usage, const model::PriorityRule& rule);
 
  private:
   struct Kept;
-  std::mutex mutex_;
   std::shared_ptr<const Kept> kept_;
 };
 

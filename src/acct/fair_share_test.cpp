@@ -141,11 +141,12 @@ TEST_F(Shares, priorities_count_by_the_highest_or_as_they_are) {
 TEST_F(Shares, kept_factors_are_computed_again_only_for_other_inputs) {
   model::PriorityRule rule{.flags = model::priority_flag::fair_tree, .fair_share = 1, .qos = 1};
   KeptFactors kept;
-  auto is_new = [&, last = model::AccountFactors()]() mutable {
+  const auto is_new = [&] {
     const model::AccountFactors now = kept.of(books_, usage_, rule), right = account_factors(books_, usage_, rule);
     EXPECT_EQ(now.qos, right.qos);
     EXPECT_EQ(now.associations.find(alice_)->fair_share, right.associations.find(alice_)->fair_share);
-    return std::exchange(last, now).associations.find(alice_) != now.associations.find(alice_);
+    kept.keep(books_, usage_, rule);
+    return now.associations.find(alice_) != kept.of(books_, usage_, rule).associations.find(alice_);
   };
   EXPECT_TRUE(is_new());
   EXPECT_FALSE(is_new());

@@ -326,6 +326,11 @@ TEST(Accounting, a_user_lowers_priorities_each_against_the_fair_share_of_its_job
   ASSERT_EQ(reply.results.size(), 2u);
   EXPECT_EQ(reply.results[0].code, Errc::access_denied);
   EXPECT_EQ(reply.results[1].code, Errc::success);
+  const auto factors = [&] {
+    return s.state.kept_factors.of(*s.state.books, s.state.assoc_usage, s.state.settings.priority);
+  };
+  const model::AccountFactors first = factors(), second = factors();
+  EXPECT_EQ(first.associations.begin(), second.associations.begin()) << "the next command computes no shares";
 }
 
 TEST(Accounting, less_than_one_that_is_billed_counts) {

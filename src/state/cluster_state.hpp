@@ -181,7 +181,7 @@ struct ClusterState {
   bool dependencies_stale = false;  // jobs changed such that dependencies must be tested; only set inside apply()
   bool turns_stale = false;         // and such that others may have their cores; only inside apply()
   std::shared_ptr<const std::map<std::string, model::NodeId, std::less<>>> node_ids;  // configured names
-  std::shared_ptr<acct::KeptFactors> kept_factors = std::make_shared<acct::KeptFactors>();  // one for all copies
+  acct::KeptFactors kept_factors;  // of the last command that asked; they may be outdated
 
   // When something last changed, for clients that ask "anything new since?".
   TimeS jobs_changed, nodes_changed, partitions_changed, config_changed, reservations_changed;

@@ -11,7 +11,12 @@ namespace flurm::state {
 
 model::PriorityScale priority_scale(const ClusterState& state, TimeS now) {
   return {state.settings, state.nodes, state.partitions, now,
-          state.kept_factors->of(*state.books, state.assoc_usage, state.settings.priority)};
+          state.kept_factors.of(*state.books, state.assoc_usage, state.settings.priority)};
+}
+
+model::PriorityScale scale_for_command(ClusterState& state) {
+  state.kept_factors.keep(*state.books, state.assoc_usage, state.settings.priority);
+  return priority_scale(state, state.now);
 }
 
 bool ScaleInputs::operator==(const ScaleInputs& other) const {

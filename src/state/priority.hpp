@@ -9,6 +9,8 @@
 namespace flurm::state {
 
 model::PriorityScale priority_scale(const ClusterState& state, TimeS now);
+/// The same at the time of the command that is being applied. The state keeps the fair shares for the next one.
+model::PriorityScale scale_for_command(ClusterState& state);
 
 /// While these stay the same, a scale may be used again: priorities follow usage when it is counted, not job by job.
 struct ScaleInputs {

@@ -18,7 +18,7 @@ using model::Job;
 class Places {
  public:
   explicit Places(ClusterState& state) : state_(state) {
-    if (state.settings.multifactor) scale_.emplace(priority_scale(state, state.now));
+    if (state.settings.multifactor) scale_.emplace(scale_for_command(state));
   }
   std::int64_t of(const Job& job) const {
     const model::Partition* partition = state_.partition(job.partition);

@@ -77,14 +77,14 @@ void change_request(JobRequest& r, const UpdateJobs& c) {
 
 namespace {
 
-/// The scale takes a look at all associations, and serves all records of an array.
+/// The scale takes a look at all nodes, and serves all records of an array.
 class SharedScale {
  public:
-  const model::PriorityScale& of(const ClusterState& state) {
+  const model::PriorityScale& of(ClusterState& state) {
     // A job that is resized has its usage counted.
     PersistentMap<acct::Usage>::diff(usage_, state.assoc_usage, [&](auto&&...) { scale_.reset(); });
     usage_ = state.assoc_usage;
-    if (!scale_) scale_.emplace(priority_scale(state, state.now));
+    if (!scale_) scale_.emplace(scale_for_command(state));
     return *scale_;
   }
 
@@ -94,7 +94,7 @@ class SharedScale {
 };
 
 /// The least of those that it has in its partitions.
-std::uint32_t priority_now(const ClusterState& state, const Job& job, SharedScale& shared) {
+std::uint32_t priority_now(ClusterState& state, const Job& job, SharedScale& shared) {
   if (!state.settings.multifactor) return job.priority;
   const model::PriorityScale& scale = shared.of(state);
   std::uint32_t least = kNoVal32;
