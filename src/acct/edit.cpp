@@ -99,6 +99,34 @@ void ensure_default(Books& books, const std::string& cluster, const std::string&
   if (chosen) make_default(books, chosen->id, now);
 }
 
+void rename_user(Books& books, const std::string& from, const std::string& to) {
+  if (const User* user = books.users.find(from)) {
+    User renamed = *user;
+    renamed.name = to;
+    books.users.erase(from);
+    books.users.set(to, std::move(renamed));
+  }
+  for (const Assoc* each : books.assocs().of_user(from)) {
+    Assoc renamed = *each;
+    renamed.user = to;
+    books.erase_assoc(renamed.id);
+    books.set_assoc(std::move(renamed));
+  }
+  for (const Wckey* each : books.wckeys.of_user(from)) {
+    Wckey renamed = *each;
+    renamed.user = to;
+    const std::uint32_t id = renamed.id;
+    books.wckeys.set(id, std::move(renamed));
+  }
+  for (const auto& [name, each] : books.accounts.copy()) {
+    if (!each->coordinators.contains(from)) continue;
+    Account account = *each;
+    account.coordinators.erase(from);
+    account.coordinators.insert(to);
+    books.accounts.set(name, std::move(account));
+  }
+}
+
 std::set<std::uint32_t> with_below(const Books& books, const std::set<std::uint32_t>& ids) {
   std::set<std::uint32_t> all;
   std::vector<std::uint32_t> open(ids.begin(), ids.end());

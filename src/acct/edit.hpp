@@ -35,6 +35,9 @@ void make_default(Books& books, std::uint32_t id, TimeS now);
 /// account whose name comes first.
 void ensure_default(Books& books, const std::string& cluster, const std::string& user, TimeS now);
 
+/// The user's record, if there is one, with their associations and wckeys and their place among coordinators.
+void rename_user(Books& books, const std::string& from, const std::string& to);
+
 /// Associations and all below them. Those in `used` stay, marked as deleted and without limits; the others go.
 void remove_assocs(Books& books, const std::set<std::uint32_t>& ids, const std::set<std::uint32_t>& used, TimeS now);
 /// `ids` and all live ones below them.

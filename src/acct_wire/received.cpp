@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "acct/edit.hpp"
 #include "acct_wire/translate.hpp"
 
 namespace flurm::acct {
@@ -135,6 +136,7 @@ class Reader {
     Table<std::string, User>& fresh = news_.records.users;
     switch (type) {
       case UpdateType::add_user:
+        std::erase(news_.users_gone, rec.name);
         fresh.set(rec.name, received(rec));
         coordinate(rec);
         return;
@@ -143,15 +145,11 @@ class Reader {
         coordinate(rec);
         return;
       case UpdateType::modify_user: {
-        const std::string& name = rec.old_name.empty() ? rec.name : rec.old_name;
-        const User* known = find(fresh, books_.users, name);
+        if (!rec.old_name.empty() && !rec.name.empty() && rec.old_name != rec.name) rename(rec.old_name, rec.name);
+        const User* known = find(fresh, books_.users, rec.name);
         User changed = known ? *known : User{};
         changed.name = rec.name;
         if (rec.admin_level != 0) changed.admin_level = static_cast<AdminLevel>(rec.admin_level);
-        if (name != rec.name) {
-          news_.users_gone.push_back(name);
-          fresh.erase(name);
-        }
         fresh.set(rec.name, std::move(changed));
         return;
       }
@@ -164,12 +162,33 @@ class Reader {
         return;
     }
   }
+  /// All that names the user becomes news, and is renamed there: the daemon tells nothing of it.
+  /// Source: slurm 22.05 src/common/assoc_mgr.c _change_user_name().
+  void rename(const std::string& from, const std::string& to) {
+    Books& fresh = news_.records;
+    if (const User* user = find(fresh.users, books_.users, from)) fresh.users.set(from, *user);
+    for (const Assoc* each : books_.assocs().of_user(from))
+      if (!fresh.assocs().find(each->id) && std::ranges::count(news_.assocs_gone, each->id) == 0)
+        fresh.set_assoc(*each);
+    for (const Wckey* each : books_.wckeys.of_user(from))
+      if (!fresh.wckeys.find(each->id)) fresh.wckeys.set(each->id, *each);
+    fetch_accounts_of(from);
+    rename_user(fresh, from, to);
+    std::erase(news_.users_gone, to);
+    news_.users_gone.push_back(from);
+  }
+  /// Those that named the user as a coordinator are among the news afterwards.
+  void fetch_accounts_of(const std::string& user) {
+    for (const auto& [name, account] : books_.accounts.rows())
+      if (account->coordinators.contains(user) && !news_.records.accounts.find(name))
+        news_.records.accounts.share(name, account);
+  }
   /// The user's list, in place of the one before.
   void coordinate(const wire::UserRec& rec) {
-    for (const auto& [name, account] : books_.accounts.rows()) {
+    fetch_accounts_of(rec.name);
+    for (const auto& [name, account] : news_.records.accounts.copy()) {
       if (!account->coordinators.contains(rec.name)) continue;
-      const Account* known = find(news_.records.accounts, books_.accounts, name);
-      Account changed = *known;
+      Account changed = *account;
       changed.coordinators.erase(rec.name);
       news_.records.accounts.set(name, std::move(changed));
     }

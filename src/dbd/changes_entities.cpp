@@ -295,27 +295,7 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
     changed.modified = change.now;
     if (!wish.name.empty() && wish.name != name) {
       changed.name = wish.name;
-      books.users.erase(name);
-      std::vector<acct::Assoc> renamed;
-      for (const acct::Assoc* each : books.assocs().of_user(name)) renamed.push_back(*each);
-      for (acct::Assoc& each : renamed) {
-        books.erase_assoc(each.id);
-        each.user = wish.name;
-        books.set_assoc(std::move(each));
-      }
-      for (const acct::Wckey* each : books.wckeys.of_user(name)) {
-        const std::uint32_t id = each->id;
-        acct::Wckey wckey = *each;
-        wckey.user = wish.name;
-        books.wckeys.set(id, std::move(wckey));
-      }
-      for (const auto& [account, each] : books.accounts.copy()) {
-        if (!each->coordinators.contains(name)) continue;
-        acct::Account coordinated = *each;
-        coordinated.coordinators.erase(name);
-        coordinated.coordinators.insert(wish.name);
-        books.accounts.set(account, std::move(coordinated));
-      }
+      acct::rename_user(books, name, wish.name);
     }
     const std::string now_called = changed.name;
     books.users.set(now_called, std::move(changed));

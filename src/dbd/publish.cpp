@@ -44,6 +44,7 @@ wire::AssocRec difference(const wire::AssocRec& before, const wire::AssocRec& no
                       &wire::AssocRec::max_tres_pj, &wire::AssocRec::max_tres_pn, &wire::AssocRec::max_tres_mins_pj,
                       &wire::AssocRec::max_tres_run_mins})
     rec.*member = change_text(before.*member, now.*member);
+  if (before.comment != now.comment) rec.comment = now.comment;
   if (before.is_def != now.is_def) rec.is_def = now.is_def;
   if (before.parent_id != now.parent_id) {
     rec.parent_acct = now.parent_acct;
@@ -101,6 +102,32 @@ class Collected {
  private:
   wire::AccountingUpdate update_;
 };
+
+/// Tells of users who have another name, and gives the books as a controller has them then. They are known by their
+/// associations and wckeys, which keep their ids; who has none is told as one user who goes and one who comes.
+acct::Books rename_updates(Collected& out, const acct::Books& before, const acct::Books& now) {
+  std::map<std::string, std::string> old_names;  // by the new one
+  const auto note = [&](std::uint32_t, const auto* old, const auto* fresh) {
+    if (old && fresh && old->user != fresh->user) old_names.emplace(fresh->user, old->user);
+  };
+  now.assocs().changes_since(before.assocs(), note);
+  now.wckeys.changes_since(before.wckeys, note);
+  acct::Books told = before;
+  const auto rename = [&](const std::string& from, const std::string& to) {
+    out.of(UpdateType::modify_user).users.push_back({.name = to, .old_name = from});
+    acct::rename_user(told, from, to);
+  };
+  for (const auto& [name, old_name] : old_names) {
+    if (told.users.find_live(name)) {  // who had the name has got another, or has gone
+      const std::string aside = name + " before";
+      rename(name, aside);
+      for (auto& [later, from] : old_names)
+        if (from == name) from = aside;
+    }
+    if (told.users.find_live(old_name)) rename(old_name, name);
+  }
+  return told;
+}
 
 /// Users of whom something else may have to be told than before. None: any.
 std::optional<std::set<std::string>> touched_users(const acct::Books& before, const acct::Books& now) {
@@ -229,7 +256,7 @@ wire::AccountingUpdate updates(const acct::Books& before, const acct::Books& now
     }
     out.of(kQos[kind]).qos.push_back(std::move(rec));
   });
-  user_updates(out, before, now, cluster);
+  user_updates(out, rename_updates(out, before, now), now, cluster);
   assoc_updates(out, before, now, cluster, version);
   constexpr UpdateType kWckey[] = {UpdateType::add_wckey, UpdateType::modify_wckey, UpdateType::remove_wckey};
   table_updates(before.wckeys, now.wckeys, [&](int kind, const acct::Wckey& wckey, const acct::Wckey*) {

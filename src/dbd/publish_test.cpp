@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "acct/edit.hpp"
+#include "acct_wire/received.hpp"
 #include "wire/versions.hpp"
 
 namespace flurm::dbd {
@@ -70,6 +71,35 @@ TEST(Publish, tells_the_same_whether_or_not_records_are_shared) {
       EXPECT_TRUE(told == updates(sharing_nothing(before), books, "c", version))
           << "change " << &change - changes.data();
     }
+  }
+}
+
+TEST(Publish, a_controller_follows_renamed_users_also_where_two_change_names) {
+  acct::Books books = acct::founding_books(kNow);
+  acct::add_cluster(books, {.name = "c"}, {}, kNow);
+  add(books, "arts", "", "root");
+  add(books, "arts", "ann");
+  add(books, "arts", "bob");
+  books.users.set("ann", {.name = "ann", .admin_level = acct::AdminLevel::admin});
+  books.accounts.set("arts", {.name = "arts", .coordinators = {"ann"}});
+  books.wckeys.set(1, {.id = 1, .cluster = "c", .user = "ann", .name = "key"});
+  const std::uint32_t anns = books.find_assoc("c", "arts", "ann", "")->id;
+  using Renames = std::vector<std::pair<std::string, std::string>>;
+  for (const Renames& renames : {Renames{{"ann", "zoe"}}, Renames{{"bob", "cy"}, {"ann", "bob"}},
+                                 Renames{{"ann", "x"}, {"bob", "ann"}, {"x", "bob"}}}) {
+    acct::Books now = books;
+    for (const auto& [from, to] : renames) acct::rename_user(now, from, to);
+    const std::string& name = renames.back().second;
+    const acct::News news = acct::read_update(books, updates(books, now, "c", wire::kNewestVersion), "c");
+    ASSERT_EQ(news.records.assocs().size(), std::min<std::size_t>(renames.size(), 2));
+    for (const auto& [id, assoc] : news.records.assocs().rows()) EXPECT_EQ(assoc->user, now.assocs().find(id)->user);
+    EXPECT_EQ(news.records.assocs().find(anns)->user, name);
+    EXPECT_EQ(news.records.wckeys.find(1)->user, name);
+    EXPECT_EQ(news.records.accounts.find("arts")->coordinators, std::set{name});
+    EXPECT_EQ(news.records.users.find(name)->admin_level, acct::AdminLevel::admin);
+    for (const std::string each : {"ann", "bob", "cy", "zoe"})
+      EXPECT_EQ(std::ranges::count(news.users_gone, each) != 0, books.users.find(each) && !now.users.find(each))
+          << each;
   }
 }
 

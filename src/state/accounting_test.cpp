@@ -82,6 +82,18 @@ TEST(Books, a_renamed_association_is_not_found_by_its_old_name) {
   EXPECT_TRUE(s.state.books->find_assoc("test", "physics", "anna", ""));
 }
 
+TEST(Books, two_associations_change_names) {
+  Site s;
+  PutBooks news{.made_for = s.state.books_version};
+  acct::Assoc one = *s.state.books->assocs().find(3), other = *s.state.books->assocs().find(5);
+  std::swap(one.account, other.account);
+  news.records.set_assoc(std::move(one));
+  news.records.set_assoc(std::move(other));
+  s.run(news);
+  EXPECT_EQ(s.state.books->find_assoc("test", "biology", "ann", ""), s.state.books->assocs().find(3));
+  EXPECT_EQ(s.state.books->find_assoc("test", "physics", "ann", ""), s.state.books->assocs().find(5));
+}
+
 TEST(Books, news_leave_the_counts_of_submitted_jobs_as_a_recount_has_them) {
   const auto all_counts = [](const ClusterState& state) {
     std::map<std::uint64_t, std::uint32_t> counts;

@@ -29,13 +29,12 @@ void merge(acct::Books& books, const PutBooks& command) {
   put_all(command.records.tres, books.tres);
   put_all(command.records.wckeys, books.wckeys);
   put_all(command.records.resources, books.resources);
-  // Those that go make room for names that others take.
+  // Those that go or are renamed make room for names that others take.
   for (std::uint32_t id : command.assocs_gone) books.erase_assoc(id);
-  for (const auto& [id, row] : command.records.assocs().rows()) {
-    const acct::Assoc* old = books.assocs().find(id);
-    if (old && names_of(*old) != names_of(*row)) books.erase_assoc(id);
-    books.share_assoc(row);
-  }
+  for (const auto& [id, row] : command.records.assocs().rows())
+    if (const acct::Assoc* old = books.assocs().find(id); old && names_of(*old) != names_of(*row))
+      books.erase_assoc(id);
+  for (const auto& [id, row] : command.records.assocs().rows()) books.share_assoc(row);
   for (std::uint32_t id : command.qos_gone) books.qos.erase(id);
   for (std::uint32_t id : command.wckeys_gone) books.wckeys.erase(id);
   for (std::uint32_t id : command.tres_gone) books.tres.erase(id);
