@@ -149,21 +149,32 @@ void insert(Session& session, const char* table, const R& record) {
   session.execute(std::string("INSERT INTO ") + table + " (" + column_list<R>() + ") VALUES (" + marks + ")",
                   to_row(record));
 }
-/// Adds them to `records`.
+/// Adds to `records` what each of the conditions finds.
 template <class R>
-void select_into(std::vector<R>& records, Session& session, const char* table, const std::string& where, const Row& values) {
+void select_into(std::vector<R>& records, Session& session, const std::string& table,
+                 const std::vector<std::string>& conditions, const Row& values) {
   const SelectList& all = select_list<R>();
-  Row spare;
-  session.for_each("SELECT " + all.text(session.kind()) + " FROM " + table + (where.empty() ? "" : " WHERE ") + where, values,
-                   [&](const Row& row) {
-                     Columns assign(all.by_names(session.kind(), row, spare));
-                     columns(assign, records.emplace_back());
-                   });
+  const auto add = [&](const Row& row) {
+    Columns assign(row);
+    columns(assign, records.emplace_back());
+  };
+  if (session.kind() == Place::Kind::mysql) {
+    const std::size_t had = records.size();
+    bool readable = true;
+    Row row;
+    session.for_each(select_text(all.joined(), table, conditions), values, [&](const Row& joined) {
+      readable = readable && all.split(joined[0], row);
+      if (readable) add(row);
+    });
+    if (readable) return;
+    records.resize(had);
+  }
+  session.for_each(select_text(all.names(), table, conditions), values, add);
 }
 template <class R>
 std::vector<R> select(Session& session, const char* table, const std::string& where, const Row& values) {
   std::vector<R> records;
-  select_into(records, session, table, where, values);
+  select_into(records, session, table, {where}, values);
   return records;
 }
 

@@ -6,7 +6,34 @@
 #include <string_view>
 #include <utility>
 
+#include "fmt/format.h"
+
 namespace flurm::store {
+namespace {
+
+constexpr char kBetween = 0x1f;  // ASCII's unit separator
+
+bool read(std::string_view text, std::string& into) {
+  into = text;
+  return true;
+}
+
+template <class Number>
+bool read(std::string_view text, Number& into) {
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), into);
+  return error == std::errc{} && end == text.end();
+}
+
+}  // namespace
+
+std::string select_text(const std::string& columns, const std::string& table,
+                        const std::vector<std::string>& conditions) {
+  std::string text;
+  for (const std::string& each : conditions)
+    text += fmt::format("{}SELECT {} FROM {}{}{}", text.empty() ? "" : " UNION ALL ", columns, table,
+                        each.empty() ? "" : " WHERE ", each);
+  return text;
+}
 
 std::string as_one_text(Place::Kind kind, const std::vector<const char*>& columns) {
   if (columns.empty()) return "''";
@@ -26,29 +53,23 @@ std::int64_t Numbers::take() {
 }
 
 SelectList::SelectList(const std::vector<const char*>& names, Row example) : example_(std::move(example)) {
-  std::vector<const char*> numbers;
-  std::string others;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    plain_.append(i == 0 ? "" : ", ").append(names[i]);
-    if (std::holds_alternative<std::int64_t>(example_[i]))
-      numbers.push_back(names[i]);
-    else
-      others.append(", ").append(names[i]);
-  }
-  joined_ = as_one_text(Place::Kind::mysql, numbers) + others;
+  for (const char* name : names) plain_.append(plain_.empty() ? "" : ", ").append(name);
+  joined_ = fmt::format("CONCAT_WS(_utf8mb4 x'{:02x}', {})", int{kBetween}, plain_);
 }
 
-std::span<const Value> SelectList::by_names(Place::Kind kind, const Row& fetched, Row& spare) const {
-  if (kind != Place::Kind::mysql) return fetched;
-  Numbers numbers(std::get<std::string>(fetched.at(0)));
-  spare.resize(example_.size());
-  for (std::size_t i = 0, other = 1; i < example_.size(); ++i) {
-    if (std::holds_alternative<std::int64_t>(example_[i]))
-      spare[i] = numbers.next();
-    else
-      spare[i] = fetched.at(other++);
+bool SelectList::split(const Value& joined, Row& row) const {
+  const auto* text = std::get_if<std::string>(&joined);
+  if (!text) return false;
+  if (row.empty()) row = example_;
+  std::size_t at = 0;
+  for (Value& value : row) {
+    if (at > text->size()) return false;
+    const std::size_t end = std::min(text->find(kBetween, at), text->size());
+    const std::string_view part = std::string_view(*text).substr(at, end - at);
+    if (!std::visit([&](auto& into) { return read(part, into); }, value)) return false;
+    at = end + 1;
   }
-  return spare;
+  return at > text->size();
 }
 
 }  // namespace flurm::store

@@ -1,10 +1,9 @@
 // store/select_list.hpp — how all columns of a record are asked for.
 //
-// SOCI reads each of MariaDB's numbers through a stream of its own, which takes longer than the server needs to find
-// the row. So there the whole numbers of a row come as one text.
+// For each of MariaDB's values SOCI has the lengths of the whole row counted, and it reads each number through a stream
+// of its own: that takes longer than the server needs to find the row. So there a row comes as one text.
 #pragma once
 #include <cstdint>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +11,10 @@
 #include "store/session.hpp"
 
 namespace flurm::store {
+
+/// "SELECT columns FROM table WHERE …" for each of the conditions, as one union. An empty condition asks for all rows.
+std::string select_text(const std::string& columns, const std::string& table,
+                        const std::vector<std::string>& conditions);
 
 /// The expression that gives `columns` as one text, with blanks between.
 std::string as_one_text(Place::Kind kind, const std::vector<const char*>& columns);
@@ -35,16 +38,16 @@ class Numbers {
 
 class SelectList {
  public:
-  /// `example`: a value of the right kind for each of `names`. No column of whole numbers may hold NULL.
+  /// `example`: a value of the right kind for each of `names`. No column may hold NULL.
   SelectList(const std::vector<const char*>& names, Row example);
 
   /// "a, b, c"
   const std::string& names() const { return plain_; }
-  /// What stands between SELECT and FROM.
-  const std::string& text(Place::Kind kind) const { return kind == Place::Kind::mysql ? joined_ : plain_; }
-  /// A row of the answer with a value for each name: `fetched` itself, or `spare`. Throws DatabaseError where they are
-  /// too few.
-  std::span<const Value> by_names(Place::Kind kind, const Row& fetched, Row& spare) const;
+  /// MariaDB's expression for all of them as one value.
+  const std::string& joined() const { return joined_; }
+  /// Puts a value for each name into `row`. False: it cannot be told apart, since a text holds what stands between the
+  /// values, or the whole is longer than the server's max_allowed_packet.
+  bool split(const Value& joined, Row& row) const;
 
  private:
   Row example_;

@@ -1,4 +1,5 @@
-"""The plans of MariaDB and PostgreSQL for the common questions have indexes: src/store/plans_test.cpp on a private server of each."""
+"""The plans of MariaDB and PostgreSQL for the common questions have indexes: src/store/plans_test.cpp on a private server of each.
+And MariaDB's rows are read whole: src/store/select_list_test.cpp."""
 
 import unittest
 
@@ -12,6 +13,11 @@ class Plans(unittest.TestCase):
 
     def test_of_postgresql(self):
         store_test("Plans", PostgreSql)
+
+
+class WholeRows(unittest.TestCase):
+    def test_of_mariadb(self):
+        store_test("WholeRows", MariaDb)
 
 
 if __name__ == "__main__":
