@@ -155,6 +155,12 @@ TEST_F(Accounts, a_copy_keeps_its_tree_and_its_users) {
   EXPECT_EQ(books_.assocs().of_user("u"), (std::vector{&at(u_aa_), &at(u_b_)}));
 }
 
+TEST_F(Accounts, an_association_is_not_found_by_the_name_it_had) {
+  change(u_b_, [](Assoc& a) { a.user = "v"; });
+  EXPECT_EQ(books_.find_assoc("c", "b", "u", ""), nullptr);
+  EXPECT_EQ(books_.find_assoc("c", "b", "v", ""), &at(u_b_));
+}
+
 TEST_F(Accounts, an_account_is_found_on_each_cluster) {
   for (const char* name : {"b", "c2", "d"}) add_cluster(books_, {.name = name}, {}, kNow);
   std::vector<std::string> clusters;

@@ -39,6 +39,12 @@ std::tuple<std::string, std::uint32_t> number_of(const Assoc& assoc) { return {a
 /// Below one account higher ranks go first.
 std::array<std::uint32_t, 3> place_of(const Assoc& assoc) { return {assoc.parent_id, ~assoc.rank, assoc.id}; }
 
+/// Another association may have taken the key already, as where two exchange their names.
+template <class Index, class Key>
+void give_up(Index& index, const Key& key, std::uint32_t id) {
+  if (const std::uint32_t* holder = index.find(key); holder && *holder == id) index.erase(key);
+}
+
 std::uint32_t next_number(Table<std::string, LastNumbers>& table, const std::string& cluster,
                           std::uint32_t LastNumbers::*kind) {
   const LastNumbers* old = table.find(cluster);
@@ -54,8 +60,11 @@ void Books::set_assoc(Assoc assoc) { share_assoc(std::make_shared<const Assoc>(s
 
 void Books::share_assoc(std::shared_ptr<const Assoc> assoc) {
   const std::uint32_t id = assoc->id;
-  if (const Assoc* old = assocs_.find(id); old && place_of(*old) != place_of(*assoc))
-    assoc_by_place_.erase(place_of(*old));
+  if (const Assoc* old = assocs_.find(id)) {
+    if (place_of(*old) != place_of(*assoc)) assoc_by_place_.erase(place_of(*old));
+    if (name_of(*old) != name_of(*assoc)) give_up(assoc_by_name_, name_of(*old), id);
+    if (number_of(*old) != number_of(*assoc)) give_up(assoc_by_number_, number_of(*old), id);
+  }
   assoc_by_place_.set(place_of(*assoc), {assoc.get(), assoc->user.empty()});
   if (const std::uint32_t* named = assoc_by_name_.find(name_of(*assoc)); !named || *named != id)
     assoc_by_name_.set(name_of(*assoc), id);
@@ -66,9 +75,9 @@ void Books::share_assoc(std::shared_ptr<const Assoc> assoc) {
 void Books::erase_assoc(std::uint32_t id) {
   const Assoc* assoc = assocs_.find(id);
   if (!assoc) return;
-  assoc_by_name_.erase(name_of(*assoc));
+  give_up(assoc_by_name_, name_of(*assoc), id);
   assoc_by_place_.erase(place_of(*assoc));
-  assoc_by_number_.erase(number_of(*assoc));
+  give_up(assoc_by_number_, number_of(*assoc), id);
   assocs_.erase(id);
 }
 

@@ -109,7 +109,6 @@ void rename_user(Books& books, const std::string& from, const std::string& to) {
   for (const Assoc* each : books.assocs().of_user(from)) {
     Assoc renamed = *each;
     renamed.user = to;
-    books.erase_assoc(renamed.id);
     books.set_assoc(std::move(renamed));
   }
   for (const Wckey* each : books.wckeys.of_user(from)) {

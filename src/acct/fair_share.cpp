@@ -49,7 +49,7 @@ constexpr double kNoLevel = kNoVal32;
 struct Node {
   // What is needed of the record, which is large and would have to be fetched again at each step.
   std::uint32_t id = 0, parent_id = 0, shares = 0;
-  bool of_user = false;
+  bool is_user = false;
   Node* parent = nullptr;        // the account above
   Node* share_parent = nullptr;  // the first one above that has shares of its own
   std::vector<Node*> children;   // whose share_parent it is, in the order of the tree
@@ -57,7 +57,6 @@ struct Node {
   std::uint64_t level_shares = 0;  // of itself and its siblings
   FairShare share;
 
-  bool is_user() const { return of_user; }
   bool of_parent() const { return shares == kSharesOfParent; }
   /// Its part among its siblings.
   double part() const { return level_shares ? static_cast<double>(shares) / static_cast<double>(level_shares) : 0; }
@@ -71,14 +70,14 @@ class Tree {
       if (assoc->deleted) continue;
       ids_.push_back(id);
       Node& node = nodes_.emplace_back(
-          Node{.id = id, .parent_id = assoc->parent_id, .shares = assoc->shares, .of_user = !assoc->user.empty()});
+          Node{.id = id, .parent_id = assoc->parent_id, .shares = assoc->shares, .is_user = !assoc->user.empty()});
       if (const Usage* used = usage.find(id)) node.used = used->raw;
-      users_ += node.is_user();
+      users_ += node.is_user;
     }
     for (Node& node : nodes_) {
       if (Node* above = find(node.parent_id); above && above != &node)
         node.parent = above;
-      else if (!node.is_user() && !root_)
+      else if (!node.is_user && !root_)
         root_ = &node;
     }
     for (Node& node : nodes_) {
@@ -159,7 +158,7 @@ class Tree {
     normalize_usage(node);
     share.usage_efctv = node.share_parent && node.share_parent->used > 0 ? node.used / node.share_parent->used : 0;
     if (node.of_parent())
-      share.level = node.is_user() ? std::numeric_limits<double>::infinity() : kNoLevel;
+      share.level = node.is_user ? std::numeric_limits<double>::infinity() : kNoLevel;
     else
       share.level = share.shares_norm == 0 ? 0 : share.shares_norm / share.usage_efctv;
   }
@@ -170,13 +169,13 @@ class Tree {
     for (Node* node : siblings) level(*node);
     std::ranges::stable_sort(siblings, [](const Node* a, const Node* b) {
       if (a->share.level != b->share.level) return a->share.level > b->share.level;
-      return a->is_user() && !b->is_user();
+      return a->is_user && !b->is_user;
     });
     double before = kNoLevel;
     for (std::size_t i = 0; i < siblings.size(); ++i) {
       Node& node = *siblings[i];
       const bool tied = (i == 0 && tied_with_before) || before == node.share.level;
-      if (node.is_user()) {
+      if (node.is_user) {
         if (!tied) rank_ = next_rank_;
         node.share.factor = static_cast<double>(rank_) / static_cast<double>(users_);
         --next_rank_;

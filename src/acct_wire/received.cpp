@@ -102,7 +102,6 @@ class Reader {
       for (Assoc& other : others) news_.records.set_assoc(std::move(other));
     }
     std::erase(news_.assocs_gone, assoc.id);
-    news_.records.erase_assoc(assoc.id);
     news_.records.set_assoc(std::move(assoc));
   }
 

@@ -290,14 +290,11 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
   const auto& clusters = message.cond.assoc_cond.cluster_list;
   Touched now_default;
   for (const std::string& name : names) {
-    acct::User changed = *books.users.find(name);
+    const std::string& now_called = wish.name.empty() ? name : wish.name;
+    if (now_called != name) acct::rename_user(books, name, now_called);
+    acct::User changed = *books.users.find(now_called);
     if (wish.admin_level != 0) changed.admin_level = static_cast<acct::AdminLevel>(wish.admin_level);
     changed.modified = change.now;
-    if (!wish.name.empty() && wish.name != name) {
-      changed.name = wish.name;
-      acct::rename_user(books, name, wish.name);
-    }
-    const std::string now_called = changed.name;
     books.users.set(now_called, std::move(changed));
     if (!wish.default_acct.empty()) {
       for (const auto& [cluster, row] : books.clusters.rows()) {

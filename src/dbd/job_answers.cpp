@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "acct/coordinators.hpp"
 #include "base/hostlist.hpp"
 #include "codec/pack.hpp"
 #include "dbd/answers.hpp"

@@ -1,6 +1,7 @@
 // dbd/privacy.cpp — see the header.
 #include "dbd/privacy.hpp"
 
+#include "acct/coordinators.hpp"
 #include "conf/lines.hpp"
 
 namespace flurm::dbd {

@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "acct/books.hpp"
-#include "acct/coordinators.hpp"
 #include "dbd/draft.hpp"
 
 namespace flurm::dbd {

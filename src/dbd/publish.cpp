@@ -130,7 +130,8 @@ acct::Books rename_updates(Collected& out, const acct::Books& before, const acct
 }
 
 /// Users of whom something else may have to be told than before. None: any.
-std::optional<std::set<std::string>> touched_users(const acct::Books& before, const acct::Books& now) {
+std::optional<std::set<std::string>> touched_users(const acct::Books& before, const acct::Books& now,
+                                                   const std::string& cluster) {
   std::set<std::string> names;
   const auto add_owner = [&](std::uint32_t, const auto* old, const auto* fresh) {
     for (const auto* each : {old, fresh})
@@ -138,14 +139,14 @@ std::optional<std::set<std::string>> touched_users(const acct::Books& before, co
   };
   now.assocs().changes_since(before.assocs(), add_owner);
   const bool same_accounts = !names.contains("") && before.accounts.rows() == now.accounts.rows();
-  if (!same_accounts || before.clusters.rows() != now.clusters.rows()) return {};
+  if (!same_accounts || !before.clusters.find_live(cluster) != !now.clusters.find_live(cluster)) return {};
   now.wckeys.changes_since(before.wckeys, add_owner);
   now.users.changes_since(before.users, [&](const std::string& name, const auto&...) { names.insert(name); });
   return names;
 }
 
 void user_updates(Collected& out, const acct::Books& before, const acct::Books& now, const std::string& cluster) {
-  const auto touched = touched_users(before, now);
+  const auto touched = touched_users(before, now, cluster);
   if (touched && touched->empty()) return;
   const acct::Coordinators coordinators_before(before), coordinators_now(now);
   const auto tell = [&](const acct::Books& books, const acct::Coordinators& coordinators, const acct::User& user) {

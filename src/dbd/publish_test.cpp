@@ -103,6 +103,18 @@ TEST(Publish, a_controller_follows_renamed_users_also_where_two_change_names) {
   }
 }
 
+TEST(Publish, a_controller_hears_of_a_comment) {
+  acct::Books books = acct::founding_books(kNow);
+  acct::add_cluster(books, {.name = "c"}, {}, kNow);
+  const acct::Books before = books;
+  acct::Assoc root = *books.account_assoc("c", "root");
+  root.comment = "paid until May";
+  books.set_assoc(root);
+  const acct::News news = acct::read_update(before, updates(before, books, "c", wire::kNewestVersion), "c");
+  ASSERT_NE(news.records.assocs().find(root.id), nullptr);
+  EXPECT_EQ(news.records.assocs().find(root.id)->comment, root.comment);
+}
+
 TEST(Publish, only_releases_before_23_11_hear_of_those_that_a_new_association_has_moved) {
   acct::Books books = acct::founding_books(kNow);
   acct::add_cluster(books, {.name = "c"}, {}, kNow);

@@ -187,13 +187,14 @@ wire::AssocMgrInfo info_for(auth::Users& users, const state::ClusterState& state
   const Report report(users, state);
   wire::AssocMgrInfo response;
   response.tres_names = report.tres_names();
-  const acct::OwnAssocs own(books, viewer.name);
+  std::optional<acct::OwnAssocs> own;
+  if (viewer.own_usage_only) own.emplace(books, viewer.name);
   if (request.flags & kAssocs)
     for (const acct::Assoc* each : by_name(books)) {
       const acct::Assoc& assoc = *each;
       if (!assoc.user.empty() && !wanted(request.user_list, assoc.user)) continue;
       if (!wanted(request.acct_list, assoc.account)) continue;
-      if (viewer.own_usage_only && !own.contains(assoc)) continue;
+      if (own && !own->contains(assoc)) continue;
       response.assoc_list.push_back(report.assoc(assoc));
     }
   if (request.flags & kQos)

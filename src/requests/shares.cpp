@@ -29,13 +29,14 @@ wire::SharesResponse shares_for(const state::ClusterState& state, const wire::Sh
   acct::begin_active(policy, books, state.active, state.settings, state.now,
                      [&](std::string_view name) { return state.partition(name); });
   const auto shares = acct::fair_shares(books, state.assoc_usage, state.settings.priority);
-  const acct::OwnAssocs own(books, viewer.name);
+  std::optional<acct::OwnAssocs> own;
+  if (viewer.own_only) own.emplace(books, viewer.name);
 
   for (const acct::Assoc* each : by_name(books)) {
     const acct::Assoc& assoc = *each;
     if (assoc.deleted || !wanted(request.acct_list, assoc.account)) continue;
     if (!assoc.user.empty() && !wanted(request.user_list, assoc.user)) continue;
-    if (viewer.own_only && !own.contains(assoc)) continue;
+    if (own && !own->contains(assoc)) continue;
     wire::AssocSharesObject& told = response.assoc_shares_list.emplace_back();
     const acct::Assoc* above = books.assocs().find(assoc.parent_id);
     told.assoc_id = assoc.id;

@@ -20,8 +20,6 @@ void put_all(const Rows& rows, Into& into) {
   for (const auto& [key, row] : rows.rows()) into.share(key, row);
 }
 
-auto names_of(const acct::Assoc& a) { return std::tie(a.cluster, a.account, a.user, a.partition, a.cluster_number); }
-
 void merge(acct::Books& books, const PutBooks& command) {
   put_all(command.records.accounts, books.accounts);
   put_all(command.records.users, books.users);
@@ -29,11 +27,7 @@ void merge(acct::Books& books, const PutBooks& command) {
   put_all(command.records.tres, books.tres);
   put_all(command.records.wckeys, books.wckeys);
   put_all(command.records.resources, books.resources);
-  // Those that go or are renamed make room for names that others take.
   for (std::uint32_t id : command.assocs_gone) books.erase_assoc(id);
-  for (const auto& [id, row] : command.records.assocs().rows())
-    if (const acct::Assoc* old = books.assocs().find(id); old && names_of(*old) != names_of(*row))
-      books.erase_assoc(id);
   for (const auto& [id, row] : command.records.assocs().rows()) books.share_assoc(row);
   for (std::uint32_t id : command.qos_gone) books.qos.erase(id);
   for (std::uint32_t id : command.wckeys_gone) books.wckeys.erase(id);
