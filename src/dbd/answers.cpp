@@ -14,6 +14,7 @@
 #include "dbd/periods.hpp"
 #include "dbd/select.hpp"
 #include "dbd/translate.hpp"
+#include "dbd/wanted.hpp"
 #include "fmt/format.h"
 #include "model/node.hpp"
 #include "wire/plugin_data.hpp"
@@ -112,8 +113,9 @@ wire::AccountList get_accounts(const Question& question, const wire::AccountCond
     answer.return_code = found.return_code;
     for (wire::AssocRec& rec : found.list) assocs[rec.acct].push_back(std::move(rec));
   }
+  const Wanted named(cond.assoc_cond.acct_list);
   for (const auto& [name, each] : books.accounts.rows()) {
-    if ((each->deleted && !cond.with_deleted) || !wanted(cond.assoc_cond.acct_list, name)) continue;
+    if ((each->deleted && !cond.with_deleted) || !named(name)) continue;
     if (question.hidden.accounts && !own.contains(name)) continue;
     if (!wanted(cond.description_list, each->description) || !wanted(cond.organization_list, each->organization))
       continue;
@@ -142,14 +144,15 @@ wire::UserList get_users(const Question& question, const wire::UserCond& cond) {
   }
   std::optional<acct::Coordinators> coordinators;
   if (cond.with_coords) coordinators.emplace(books);
+  const Wanted named(cond.assoc_cond.user_list), default_accounts(cond.def_acct_list),
+      default_wckeys(cond.def_wckey_list);
   for (const auto& [name, each] : books.users.rows()) {
     if (each->deleted && !cond.with_deleted) continue;
     if (question.hidden.users && name != question.actor.name) continue;
-    if (cond.assoc_cond.user_list && !wanted(*cond.assoc_cond.user_list, name)) continue;
+    if (!named(name)) continue;
     if (cond.admin_level != 0 && static_cast<std::uint16_t>(each->admin_level) != cond.admin_level) continue;
     wire::UserRec rec = tell_user(books, *each, clusters);
-    if (!cond.def_acct_list.empty() && !wanted(cond.def_acct_list, rec.default_acct)) continue;
-    if (!cond.def_wckey_list.empty() && !wanted(cond.def_wckey_list, rec.default_wckey)) continue;
+    if (!default_accounts(rec.default_acct) || !default_wckeys(rec.default_wckey)) continue;
     if (coordinators) rec.coord_accts = acct::to_wire(coordinators->accounts_of(name));
     if (cond.with_wckeys)
       for (const acct::Wckey* wckey : books.wckeys.of_user(name))
@@ -207,20 +210,20 @@ wire::AssocList get_problems(const Question& question, const wire::AssocCond& co
     users_with_assoc.insert(assoc->user);
     with_users.emplace(assoc->cluster, assoc->account);
   }
+  const Wanted accounts(cond.acct_list), users(cond.user_list);
   for (const auto& [name, account] : books.accounts.rows())
-    if (!account->deleted && wanted(cond.acct_list, name) && !with_assoc.contains(name))
-      tell(account_no_assoc, "", name, "");
+    if (!account->deleted && accounts(name) && !with_assoc.contains(name)) tell(account_no_assoc, "", name, "");
   // Accounts have neither a user nor a partition.
   const bool of_accounts = (!cond.user_list || cond.user_list->empty()) && cond.partition_list.empty();
   for (const auto& [cluster, row] : books.clusters.rows()) {
     if (!of_accounts || row->deleted || !wanted(cond.cluster_list, cluster)) continue;
     for (const acct::Books::Placed& each : books.tree(cluster))
-      if (!each.assoc->deleted && each.assoc->user.empty() && wanted(cond.acct_list, each.assoc->account) &&
+      if (!each.assoc->deleted && each.assoc->user.empty() && accounts(each.assoc->account) &&
           !with_users.contains({cluster, each.assoc->account}) && !with_accounts.contains(each.assoc->id))
         tell(account_no_users, cluster, each.assoc->account, "");
   }
   for (const auto& [name, user] : books.users.rows()) {
-    if (user->deleted || (cond.user_list && !wanted(*cond.user_list, name))) continue;
+    if (user->deleted || !users(name)) continue;
     if (!question.is_user(name))
       tell(user_no_uid, "", "", name);
     else if (!users_with_assoc.contains(name))
@@ -231,12 +234,10 @@ wire::AssocList get_problems(const Question& question, const wire::AssocCond& co
 
 wire::WckeyList get_wckeys(const Question& question, const wire::WckeyCond& cond) {
   wire::WckeyList answer;
+  const WckeyFilter filter{cond};
   for (const auto& [id, each] : question.books->wckeys.rows()) {
     if (each->deleted && !cond.with_deleted) continue;
-    if (!wanted(cond.cluster_list, each->cluster) || !wanted(cond.user_list, each->user) ||
-        !wanted(cond.name_list, each->name) || !wanted(cond.id_list, each->number()) ||
-        (cond.only_defs && !each->is_default))
-      continue;
+    if (!filter.matches(*each) || (cond.only_defs && !each->is_default)) continue;
     answer.list.push_back(to_wire(*each));
   }
   in_order(answer.list);

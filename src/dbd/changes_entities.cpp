@@ -7,6 +7,7 @@
 #include "dbd/changes.hpp"
 #include "dbd/select.hpp"
 #include "dbd/translate.hpp"
+#include "dbd/wanted.hpp"
 #include "fmt/format.h"
 
 namespace flurm::dbd {
@@ -148,8 +149,9 @@ namespace {
 
 std::vector<std::string> select_accounts(const acct::Books& books, const wire::AccountCond& cond) {
   std::vector<std::string> names;
+  const Wanted named(cond.assoc_cond.acct_list);
   for (const auto& [name, each] : books.accounts.rows())
-    if (!each->deleted && wanted(cond.assoc_cond.acct_list, name) && wanted(cond.description_list, each->description) &&
+    if (!each->deleted && named(name) && wanted(cond.description_list, each->description) &&
         wanted(cond.organization_list, each->organization))
       names.push_back(name);
   return names;
@@ -241,9 +243,10 @@ std::vector<std::string> select_users(const acct::Books& books, const wire::User
   if (!by_default && !names_users(cond)) return {};
   std::vector<std::string> names;
   std::set<std::string> seen;
+  const Wanted named(where.user_list);
   const auto add = [&](const std::string& name) {
     const acct::User* user = books.users.find_live(name);
-    if (!user || (where.user_list && !wanted(*where.user_list, name))) return;
+    if (!user || !named(name)) return;
     if (cond.admin_level != 0 && static_cast<std::uint16_t>(user->admin_level) != cond.admin_level) return;
     if (seen.insert(name).second) names.push_back(name);
   };
@@ -377,11 +380,12 @@ Outcome remove_coordinators(const Change& change, const wire::AcctCoord& message
   if (!is_operator(change.books, change.actor) && acct::coordinated(change.books, change.actor.name).empty())
     return Outcome::no_right();
   std::vector<std::string> names;
+  const Wanted accounts(message.acct_list), leaving(message.cond.assoc_cond.user_list);
   for (const auto& [name, each] : change.books.accounts.copy()) {
-    if (each->deleted || !wanted(message.acct_list, name)) continue;
+    if (each->deleted || !accounts(name)) continue;
     acct::Account left = *each;
     for (const std::string& user : each->coordinators) {
-      if (message.cond.assoc_cond.user_list && !wanted(*message.cond.assoc_cond.user_list, user)) continue;
+      if (!leaving(user)) continue;
       if (!may_change(change, name)) return Outcome::no_right();
       left.coordinators.erase(user);
       names.push_back(fmt::format("U = {:<9} A = {:<10}", user, name));

@@ -131,10 +131,9 @@ Outcome add_wckeys(const Change& change, const wire::WckeyList& message) {
 
 Outcome remove_wckeys(const Change& change, const wire::WckeyCond& cond) {
   std::vector<std::string> names;
+  const WckeyFilter filter{cond};
   for (const auto& [id, each] : change.books.wckeys.copy()) {
-    if (each->deleted || !wanted(cond.cluster_list, each->cluster) || !wanted(cond.user_list, each->user) ||
-        !wanted(cond.name_list, each->name) || !wanted(cond.id_list, each->number()))
-      continue;
+    if (each->deleted || !filter.matches(*each)) continue;
     acct::Wckey kept = *each;
     kept.deleted = true;
     kept.is_default = false;

@@ -9,8 +9,8 @@
 #include "codec/pack.hpp"
 #include "dbd/answers.hpp"
 #include "dbd/records.hpp"
-#include "dbd/select.hpp"
 #include "dbd/translate.hpp"
+#include "dbd/wanted.hpp"
 #include "wire/header.hpp"
 
 namespace flurm::dbd {
@@ -28,6 +28,10 @@ struct JobFilter {
   TimeS now;
   store::Reader* reader = nullptr;
   std::set<std::uint32_t> het_jobs;  // of which all components are wanted
+  NamedSteps named{cond.step_list};
+  Wanted names{cond.jobname_list}, partitions{cond.partition_list}, qos{cond.qos_list}, wckeys{cond.wckey_list};
+  Wanted reasons{cond.reason_list}, constraints{cond.constraint_list}, reservations{cond.resvid_list};
+  Wanted groups{cond.groupid_list}, accounts{cond.acct_list}, assocs{cond.associd_list}, users{cond.userid_list};
 
   bool selected(const acct::Job& job) const;
   bool in_state(const acct::Job& job) const;
@@ -39,10 +43,11 @@ struct JobFilter {
 /// Named by one of the steps asked for, if any are.
 bool JobFilter::selected(const acct::Job& job) const {
   if (cond.step_list.empty() || het_jobs.contains(job.het_job_id)) return true;
-  return std::ranges::any_of(cond.step_list, [&](const wire::SelectedStep& step) {
+  return std::ranges::any_of(named.of(job), [&](const wire::SelectedStep* each) {
+    const wire::SelectedStep& step = *each;
     const std::uint32_t id = step.step_id.job_id.v;
-    if (step.step_id.sluid) return job.sluid == step.step_id.sluid;
-    if (step.array_task_id != kNoVal32) return job.array_job_id == id && job.array_task_id == step.array_task_id;
+    if (step.step_id.sluid) return true;
+    if (step.array_task_id != kNoVal32) return job.array_job_id == id;
     if (step.het_job_offset != kNoVal32) return job.het_job_id == id && job.het_job_offset == step.het_job_offset;
     if (job.job_id == id || job.array_job_id == id) return true;
     return job.het_job_id == id && !(cond.flags & wire::JobCond::no_whole_het_job);
@@ -100,12 +105,9 @@ bool JobFilter::on_nodes(const std::string& list) const {
 
 bool JobFilter::passes(const acct::Job& job) const {
   if (!selected(job) || !in_period(job)) return false;
-  if (!wanted(cond.jobname_list, job.name) || !wanted(cond.partition_list, job.partition) ||
-      !wanted(cond.qos_list, job.qos_id) || !wanted(cond.wckey_list, job.wckey) ||
-      !wanted(cond.reason_list, job.state_reason_prev) || !wanted(cond.constraint_list, job.constraints) ||
-      !wanted(cond.groupid_list, job.gid) || !wanted(cond.resvid_list, job.resv_id) ||
-      !wanted(cond.acct_list, job.account) || !wanted(cond.associd_list, job.assoc_id) ||
-      !wanted(cond.userid_list, job.uid))
+  if (!names(job.name) || !partitions(job.partition) || !qos(job.qos_id) || !wckeys(job.wckey) ||
+      !reasons(job.state_reason_prev) || !constraints(job.constraints) || !groups(job.gid) ||
+      !reservations(job.resv_id) || !accounts(job.account) || !assocs(job.assoc_id) || !users(job.uid))
     return false;
   // What it ran on; one that never did has none.
   if (is_given(cond.cpus_min) &&
@@ -291,18 +293,14 @@ void JobRecords::times(wire::JobRec& rec, const acct::Job& job) {
 
 void JobRecords::steps(wire::JobRec& rec, const acct::Job& job) {
   std::set<std::uint32_t> only;
-  for (const wire::SelectedStep& each : cond_.step_list) {
-    const std::uint32_t id = each.step_id.job_id.v;
-    if (each.step_id.sluid ? each.step_id.sluid != job.sluid
-                           : id != job.job_id && id != job.array_job_id && id != job.het_job_id)
-      continue;
-    if (each.array_task_id != kNoVal32 && each.array_task_id != job.array_task_id) continue;
-    if (each.het_job_offset != kNoVal32 && each.het_job_offset != job.het_job_offset) continue;
-    if (each.step_id.step_id == kNoVal32) {
+  for (const wire::SelectedStep* each : filter_.named.of(job)) {
+    if (each->array_task_id != kNoVal32 && each->array_task_id != job.array_task_id) continue;
+    if (each->het_job_offset != kNoVal32 && each->het_job_offset != job.het_job_offset) continue;
+    if (each->step_id.step_id == kNoVal32) {
       rec.show_full = 1;
       break;
     }
-    only.insert(each.step_id.step_id);
+    only.insert(each->step_id.step_id);
     rec.show_full = 0;
   }
   const Cut period = cond_.flags & wire::JobCond::no_truncation ? Cut{} : Cut{cond_.usage_start, last_moment()};

@@ -21,17 +21,25 @@ bool wanted(const std::vector<std::string>& list, const std::string& item) {
 
 namespace {
 
-bool matches(const acct::Books& books, const acct::Assoc& assoc, const wire::AssocCond& cond) {
+struct AssocFilter {
+  const acct::Books& books;
+  const wire::AssocCond& cond;
+  Wanted accounts{cond.acct_list}, users{cond.user_list}, ids{cond.id_list}, parents{cond.parent_acct_list};
+
+  bool matches(const acct::Assoc& assoc) const;
+};
+
+bool AssocFilter::matches(const acct::Assoc& assoc) const {
   if (cond.only_defs && !assoc.is_default) return false;
-  if (!wanted(cond.acct_list, assoc.account) || !wanted(cond.partition_list, assoc.partition)) return false;
-  if (!wanted(cond.id_list, assoc.number()) || !wanted(cond.def_qos_id_list, assoc.limits.def_qos_id)) return false;
+  if (!accounts(assoc.account) || !wanted(cond.partition_list, assoc.partition)) return false;
+  if (!ids(assoc.number()) || !wanted(cond.def_qos_id_list, assoc.limits.def_qos_id)) return false;
   if (cond.user_list) {
-    if (cond.user_list->empty() ? assoc.user.empty() : !wanted(*cond.user_list, assoc.user)) return false;
+    if (cond.user_list->empty() ? assoc.user.empty() : !users(assoc.user)) return false;
   }
   if (!cond.parent_acct_list.empty()) {
     // Only accounts have a parent by name.
     const acct::Assoc* above = assoc.user.empty() ? books.assocs().find(assoc.parent_id) : nullptr;
-    if (!wanted(cond.parent_acct_list, above ? above->account : std::string())) return false;
+    if (!parents(above ? above->account : std::string())) return false;
   }
   if (!cond.qos_list.empty() && std::ranges::none_of(cond.qos_list, [&](const std::string& item) {
         const auto id = numbers({item});
@@ -46,13 +54,14 @@ bool matches(const acct::Books& books, const acct::Assoc& assoc, const wire::Ass
 
 std::vector<acct::Books::Placed> select_assocs(const acct::Books& books, const wire::AssocCond& cond) {
   std::vector<acct::Books::Placed> result;
+  const AssocFilter filter{books, cond};
   const bool with_below = cond.with_sub_accts || !cond.qos_list.empty();
   for (const auto& [name, cluster] : books.clusters.rows()) {
     if (!wanted(cond.cluster_list, name) || (cluster->deleted && cond.cluster_list.empty())) continue;
     std::vector<std::uint32_t> open_until;  // right ends of those that were found and bring what is below them
     for (const acct::Books::Placed& placed : books.tree(name)) {
       while (!open_until.empty() && open_until.back() < placed.left) open_until.pop_back();
-      const bool found = matches(books, *placed.assoc, cond);
+      const bool found = filter.matches(*placed.assoc);
       if (found && with_below) open_until.push_back(placed.right);
       if (placed.assoc->deleted && !cond.with_deleted) continue;
       if (found || !open_until.empty()) result.push_back(placed);

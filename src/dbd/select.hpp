@@ -4,13 +4,24 @@
 #include <vector>
 
 #include "acct/books.hpp"
+#include "dbd/wanted.hpp"
 #include "wire/msg/dbd_conditions.hpp"
 
 namespace flurm::dbd {
 
-/// Empty: everything.
+/// Empty: everything. Where both the list and the table may be long, see wanted.hpp.
 bool wanted(const std::vector<std::string>& list, const std::string& item);
 bool wanted(const std::vector<std::string>& list, std::uint32_t number);
+
+/// Whether a condition means a wckey, be it deleted or not.
+struct WckeyFilter {
+  const wire::WckeyCond& cond;
+  Wanted users{cond.user_list}, names{cond.name_list}, ids{cond.id_list};
+
+  bool matches(const acct::Wckey& wckey) const {
+    return wanted(cond.cluster_list, wckey.cluster) && users(wckey.user) && names(wckey.name) && ids(wckey.number());
+  }
+};
 
 /// In the order of the clusters' names, each cluster's as its tree is written.
 std::vector<acct::Books::Placed> select_assocs(const acct::Books& books, const wire::AssocCond& cond);

@@ -1,6 +1,7 @@
 // requests/assoc_mgr.cpp — scontrol show assoc_mgr: associations, QOS and users as the controller knows them, with
 // what is in use of their limits. Source: slurm 22.05 src/common/assoc_mgr.c assoc_mgr_info_get_pack_msg().
 #include <algorithm>
+#include <optional>
 
 #include "acct/claim.hpp"
 #include "acct/coordinators.hpp"

@@ -1,5 +1,7 @@
 // requests/shares.cpp — who has used how much of their share (sshare).
 // Source: slurm 22.05 src/common/assoc_mgr.c assoc_mgr_get_shares().
+#include <optional>
+
 #include "acct/claim.hpp"
 #include "acct/coordinators.hpp"
 #include "acct/fair_share.hpp"

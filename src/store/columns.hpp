@@ -149,10 +149,9 @@ void insert(Session& session, const char* table, const R& record) {
   session.execute(std::string("INSERT INTO ") + table + " (" + column_list<R>() + ") VALUES (" + marks + ")",
                   to_row(record));
 }
-/// Adds to `records` what each of the conditions finds.
+/// Adds to `records` what is found.
 template <class R>
-void select_into(std::vector<R>& records, Session& session, const std::string& table,
-                 const std::vector<std::string>& conditions, const Row& values) {
+void select_into(std::vector<R>& records, Session& session, const Search& search) {
   const SelectList& all = select_list<R>();
   const auto add = [&](const Row& row) {
     Columns assign(row);
@@ -162,19 +161,19 @@ void select_into(std::vector<R>& records, Session& session, const std::string& t
     const std::size_t had = records.size();
     bool readable = true;
     Row row;
-    session.for_each(select_text(all.joined(), table, conditions), values, [&](const Row& joined) {
+    session.for_each(search.text(all.joined()), search.values, [&](const Row& joined) {
       readable = readable && all.split(joined[0], row);
       if (readable) add(row);
     });
     if (readable) return;
     records.resize(had);
   }
-  session.for_each(select_text(all.names(), table, conditions), values, add);
+  session.for_each(search.text(all.names()), search.values, add);
 }
 template <class R>
 std::vector<R> select(Session& session, const char* table, const std::string& where, const Row& values) {
   std::vector<R> records;
-  select_into(records, session, table, {where}, values);
+  select_into(records, session, {table, {where}, values});
   return records;
 }
 

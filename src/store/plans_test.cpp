@@ -188,6 +188,21 @@ TEST_F(Plans, of_many_reports_do_not_hang_on_statistics) {
   session.query("ANALYZE TABLE jobs");
 }
 
+TEST_F(Plans, name_the_index_for_the_jobs_of_one_user_only) {
+  const auto names_it = [](std::vector<std::uint32_t> uids) {
+    Session session(place_);
+    bool named = false;
+    session.watch([&](const std::string& sql, const Row&) { named = sql.contains("jobs_of_users_time"); });
+    JobFilter filter = day();
+    filter.uids = std::move(uids);
+    Reader(session).jobs(filter);
+    return named;
+  };
+  EXPECT_EQ(names_it({7}), place_.kind == Place::Kind::mysql);
+  EXPECT_FALSE(names_it({7, 8}));
+  EXPECT_FALSE(names_it({}));
+}
+
 // What is old is found, and whether that takes long does not depend on how much has come since.
 TEST_F(Plans, of_what_is_old) {
   JobFilter filter = day();

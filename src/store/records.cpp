@@ -95,14 +95,12 @@ void add_hints(Where& where, Place::Kind kind, const JobFilter::Hints& hints) {
   numbers("array_task_id", hints.array_tasks);
 }
 
-/// Calls `ask(table, conditions, values)` for each statement that it takes to find the filter's jobs. A job may be
-/// found several times.
+/// Calls `ask(search)` for each statement that it takes to find the filter's jobs. A job may be found several times.
 template <class Ask>
 void ask_for_jobs(const Session& session, const JobFilter& filter, Ask&& ask) {
   const Place::Kind kind = session.kind();
   // Several questions in place of one with OR, and no order asked for: so the database takes an index for each.
-  std::vector<std::string> questions;
-  Row values;
+  Search search{.table = "jobs"};
   const auto find = [&](const std::string& condition, Row its_values) {
     Where where;
     where.in("cluster", filter.clusters);
@@ -112,8 +110,8 @@ void ask_for_jobs(const Session& session, const JobFilter& filter, Ask&& ask) {
     where.in("account", filter.accounts);
     if (filter.period_end) where.add("time_submit <= ?", {filter.period_end.v});
     add_hints(where, kind, filter.hints);
-    questions.push_back(where.text());
-    std::ranges::copy(where.values(), std::back_inserter(values));
+    search.conditions.push_back(where.text());
+    std::ranges::copy(where.values(), std::back_inserter(search.values));
   };
   if (filter.job_ids.empty() && filter.sluids.empty()) {
     std::vector<Condition> spans;
@@ -122,9 +120,10 @@ void ask_for_jobs(const Session& session, const JobFilter& filter, Ask&& ask) {
     // These are ranges of one index, which MariaDB sees by itself; and it takes long to prepare each part of a union.
     if (kind == Place::Kind::mysql) spans = {any_of(std::move(spans))};
     for (Condition& each : spans) find(each.sql, std::move(each.values));
-    // To weigh the index of everybody's jobs, MariaDB would read pages of it from the disk.
+    // This spares MariaDB the weighing of the other indexes.
     const bool of_one_user = !filter.clusters.empty() && filter.uids.size() == 1 && filter.assoc_ids.empty();
-    ask(of_one_user ? by_index(session, "jobs", "jobs_of_users_time") : "jobs", questions, values);
+    if (of_one_user) search.table = by_index(session, "jobs", "jobs_of_users_time");
+    ask(std::move(search));
     return;
   }
   const std::int64_t from = std::max<std::int64_t>(filter.period_start.v, 1);
@@ -133,19 +132,22 @@ void ask_for_jobs(const Session& session, const JobFilter& filter, Ask&& ask) {
     const std::string in = " IN (" + placeholders(ids.size()) + ")" + when;
     if (!filter.unfinished_only) ids.push_back(from);
     for (const char* key : keys) find(key + in, ids);
-    ask("jobs", std::exchange(questions, {}), std::exchange(values, {}));
+    ask(std::exchange(search, {.table = "jobs"}));
   };
-  in_parts(std::span(filter.job_ids), [&](Row ids) { find_by({"job_id", "array_job_id", "het_job_id"}, ids); });
+  // An array's number comes once for each task that is named, and each part would read the whole array.
+  std::vector<std::uint32_t> job_ids = filter.job_ids;
+  std::ranges::sort(job_ids);
+  job_ids.erase(std::ranges::unique(job_ids).begin(), job_ids.end());
+  in_parts(std::span(job_ids), [&](Row ids) { find_by({"job_id", "array_job_id", "het_job_id"}, ids); });
   in_parts(std::span(filter.sluids), [&](Row ids) { find_by({"sluid"}, ids); });
 }
 
 /// Adds what a statement finds, unless there are more than `most` already; so that this shows, one more is asked for.
 template <class R>
-void select_up_to(std::size_t most, std::vector<R>& found, Session& session, const std::string& table,
-                  std::vector<std::string> conditions, const Row& values) {
+void select_up_to(std::size_t most, std::vector<R>& found, Session& session, Search search) {
   if (found.size() > most) return;
-  if (most != kAll) conditions.back() += " LIMIT " + std::to_string(most + 1);
-  select_into(found, session, table, conditions, values);
+  if (most != kAll) search.conditions.back() += " LIMIT " + std::to_string(most + 1);
+  select_into(found, session, search);
 }
 
 /// Each once. Their places are sorted, for a job is large.
@@ -165,10 +167,7 @@ std::vector<acct::Job> in_order(std::vector<acct::Job> jobs) {
 /// Nothing, if more than `most` rows are found.
 std::optional<std::vector<acct::Job>> jobs_up_to(std::size_t most, Session& session, const JobFilter& filter) {
   std::vector<acct::Job> found;
-  ask_for_jobs(session, filter,
-               [&](const std::string& table, const std::vector<std::string>& conditions, const Row& values) {
-                 select_up_to(most, found, session, table, conditions, values);
-               });
+  ask_for_jobs(session, filter, [&](Search search) { select_up_to(most, found, session, std::move(search)); });
   if (found.size() > most) return std::nullopt;
   return in_order(std::move(found));
 }
@@ -182,13 +181,13 @@ struct JobKey {
 /// By cluster; each once, in order.
 std::map<std::string, std::vector<JobKey>> job_keys(Session& session, const JobFilter& filter) {
   std::map<std::string, std::vector<JobKey>> found;
-  ask_for_jobs(
-      session, filter, [&](const std::string& table, const std::vector<std::string>& conditions, const Row& values) {
-        session.for_each(select_text("cluster, job_id, db_index", table, conditions), values, [&](const Row& row) {
+  ask_for_jobs(session, filter, [&](const Search& search) {
+    session.for_each(
+        search.text("cluster, job_id, db_index"), search.values, [&](const Row& row) {
           found[std::get<std::string>(row[0])].push_back(
               {static_cast<std::uint32_t>(whole(row[1])), static_cast<std::uint64_t>(whole(row[2]))});
         });
-      });
+  });
   for (auto& [cluster, keys] : found) {
     std::ranges::sort(keys);
     keys.erase(std::ranges::unique(keys).begin(), keys.end());
@@ -216,7 +215,7 @@ void Reader::jobs_in_parts(const JobFilter& filter, std::size_t part,
       std::vector<acct::Job> found;
       found.reserve(db_indices.size());
       in_parts(std::span(db_indices), [&](const Row& ids) {
-        select_into(found, session_, table, {"db_index IN (" + placeholders(ids.size()) + ")"}, ids);
+        select_into(found, session_, {table, {"db_index IN (" + placeholders(ids.size()) + ")"}, ids});
       });
       if (!take(in_order(std::move(found)))) return;
     }
@@ -232,7 +231,7 @@ std::vector<acct::Job> Reader::jobs_of(const std::string& cluster, std::span<con
   in_parts(job_ids, [&](const Row& ids) {
     Row values{cluster};
     std::ranges::copy(ids, std::back_inserter(values));
-    select_into(found, session_, table, {"cluster = ? AND job_id IN (" + placeholders(ids.size()) + ")"}, values);
+    select_into(found, session_, {table, {"cluster = ? AND job_id IN (" + placeholders(ids.size()) + ")"}, values});
   });
   return found;
 }
@@ -242,7 +241,7 @@ std::vector<acct::Step> Reader::steps_of(std::span<const std::uint64_t> db_indic
   found.reserve(db_indices.size());
   const std::string table = by_index(session_, "steps", "PRIMARY");
   in_parts(db_indices, [&](const Row& ids) {
-    select_up_to(most, found, session_, table, {"db_index IN (" + placeholders(ids.size()) + ")"}, ids);
+    select_up_to(most, found, session_, {table, {"db_index IN (" + placeholders(ids.size()) + ")"}, ids});
   });
   // Not by the database, which reads each row twice for that. Of those that begin at once the batch and extern steps
   // come first, which Slurm gives negative numbers.

@@ -26,17 +26,15 @@ bool read(std::string_view text, Number& into) {
 
 }  // namespace
 
-std::string select_text(const std::string& columns, const std::string& table,
-                        const std::vector<std::string>& conditions) {
-  std::string text;
+std::string Search::text(const std::string& columns) const {
+  std::string sql;
   for (const std::string& each : conditions)
-    text += fmt::format("{}SELECT {} FROM {}{}{}", text.empty() ? "" : " UNION ALL ", columns, table,
-                        each.empty() ? "" : " WHERE ", each);
-  return text;
+    sql += fmt::format("{}SELECT {} FROM {}{}{}", sql.empty() ? "" : " UNION ALL ", columns, table,
+                       each.empty() ? "" : " WHERE ", each);
+  return sql;
 }
 
 std::string as_one_text(Place::Kind kind, const std::vector<const char*>& columns) {
-  if (columns.empty()) return "''";
   const bool sqlite = kind == Place::Kind::sqlite;
   const std::string_view between = sqlite ? " || ' ' || " : ", ";
   std::string list;

@@ -12,9 +12,14 @@
 
 namespace flurm::store {
 
-/// "SELECT columns FROM table WHERE …" for each of the conditions, as one union. An empty condition asks for all rows.
-std::string select_text(const std::string& columns, const std::string& table,
-                        const std::vector<std::string>& conditions);
+/// The rows that each of the conditions finds, asked for as one union.
+struct Search {
+  std::string table;
+  std::vector<std::string> conditions;  ///< an empty one finds all rows
+  Row values;                           ///< of all conditions, in their order
+
+  std::string text(const std::string& columns) const;
+};
 
 /// The expression that gives `columns` as one text, with blanks between.
 std::string as_one_text(Place::Kind kind, const std::vector<const char*>& columns);

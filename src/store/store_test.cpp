@@ -213,6 +213,17 @@ TEST_F(Database, a_task_is_read_without_the_rest_of_its_array) {
   EXPECT_EQ(find(filter)[0].job_id, 11u);
 }
 
+TEST_F(Database, an_array_is_read_once_however_many_of_its_tasks_are_named) {
+  load(*store_);
+  Session session(place());
+  int asked = 0;
+  session.watch([&](const auto&...) { ++asked; });
+  JobFilter filter;
+  filter.job_ids.assign(1000, 10);
+  Reader(session).jobs(filter);
+  EXPECT_EQ(asked, 1);
+}
+
 TEST_F(Database, the_open_event_of_a_node_is_read_without_those_of_others) {
   ASSERT_TRUE(store_->write([&](Writer& writer) -> Result<void> {
     for (const char* node : {"", "n1", "n2"}) writer.put(acct::Event{.cluster = "c", .node = node, .start = kNow});
