@@ -70,7 +70,7 @@ TEST(NamedSteps, of_a_job_come_once_each_and_in_the_order_given) {
     std::vector<const wire::SelectedStep*> expected;
     for (wire::SelectedStep& each : list) {
       each.step_id.job_id.v = chance.below(5);
-      each.step_id.sluid = chance.below(2) * chance.below(3);
+      each.step_id.sluid = chance.below(2) == 0 ? 0 : chance.below(3);
       each.array_task_id = chance.task();
       if (names(each, job)) expected.push_back(&each);
     }

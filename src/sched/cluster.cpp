@@ -343,9 +343,11 @@ Holding holding_of(const model::Job& job, const Cluster& cluster) {
   // One that a person suspended leaves its cores to others until it goes on, and keeps memory and devices.
   // Source: slurm 22.05 src/plugins/select/cons_tres/select_cons_tres.c select_p_job_suspend().
   const bool set_aside = job.state.suspended() && !job.waits_turn;
-  held.shares.reserve(cleaning_up ? job.completing_nodes.size() : job.allocation->shares.size());
+  std::vector<model::NodeId> cleaning = job.completing_nodes;
+  std::ranges::sort(cleaning);
+  held.shares.reserve(cleaning_up ? cleaning.size() : job.allocation->shares.size());
   for (const model::NodeShare& share : job.allocation->shares) {
-    if (cleaning_up && std::ranges::find(job.completing_nodes, share.node) == job.completing_nodes.end()) continue;
+    if (cleaning_up && !std::ranges::binary_search(cleaning, share.node)) continue;
     const NodeIndex index = cluster.index_of(share.node);
     if (index == kNoNode) continue;
     held.shares.push_back({index, share.cpus, share.memory_mib, CoreSet(share.cores), share.gres});

@@ -65,8 +65,8 @@ void arrange(ClusterState& state, const std::vector<JobId>& jobs, bool who_runs_
   for (const JobId id : jobs) {
     const Job* job = state.job(id);
     if (job->state.completing()) {
-      for (const model::NodeShare& share : job->allocation->shares)
-        if (std::ranges::find(job->completing_nodes, share.node) != job->completing_nodes.end()) take(taken, share);
+      for (const model::NodeId node : job->completing_nodes)
+        if (const model::NodeShare* share = job->allocation->share_on(node)) take(taken, *share);
     } else if (takes_part(*job)) {
       const model::Partition* partition = state.partition(job->partition);
       members.push_back(

@@ -2,6 +2,7 @@
 #include "state/step_ports.hpp"
 
 #include <algorithm>
+#include <vector>
 
 #include "base/bitmap.hpp"
 
@@ -17,10 +18,16 @@ std::size_t wanted_ports(const model::Settings& settings, const model::StepReque
   return tasks + 1;
 }
 
-bool share_a_node(const model::StepPlacement& one, const model::StepPlacement& other) {
-  return std::ranges::any_of(one.shares, [&](const model::StepShare& share) {
-    return std::ranges::find(other.shares, share.node, &model::StepShare::node) != other.shares.end();
-  });
+std::vector<model::NodeId> sorted_nodes(const model::StepPlacement& placement) {
+  std::vector<model::NodeId> nodes;
+  for (const model::StepShare& share : placement.shares) nodes.push_back(share.node);
+  std::ranges::sort(nodes);
+  return nodes;
+}
+
+bool is_on_one_of(const model::StepPlacement& placement, const std::vector<model::NodeId>& sorted) {
+  return std::ranges::any_of(
+      placement.shares, [&](const model::StepShare& share) { return std::ranges::binary_search(sorted, share.node); });
 }
 
 constexpr std::size_t kPorts = 65'536;  // numbers of ports are below
@@ -36,9 +43,10 @@ Result<StepPorts> find_step_ports(const ClusterState& state, const model::StepRe
       settings.step_port_max < settings.step_port_min ? 0 : settings.step_port_max - settings.step_port_min + 1u;
   if (wanted > all) return fail(Errc::ports_invalid, "{} ports of {}", wanted, all);
 
+  const std::vector<model::NodeId> nodes = sorted_nodes(placement);
   Bitmap used(kPorts), ports(kPorts);
   state.steps.for_each([&](std::uint64_t, const auto& step) {
-    if (!step->resv_ports.empty() && share_a_node(*step->placement, placement))
+    if (!step->resv_ports.empty() && is_on_one_of(*step->placement, nodes))
       if (const auto its = Bitmap::from_list(step->resv_ports, kPorts)) used |= *its;
     return true;
   });

@@ -121,6 +121,12 @@ TEST(StepPorts, are_counted_on_each_node_by_itself) {
   EXPECT_EQ(w.run(w.with_ports(1, 2, {0, 1})).code, Errc::ports_busy);
 }
 
+TEST(StepPorts, are_counted_whatever_the_order_of_the_nodes) {
+  Ports w;
+  EXPECT_EQ(w.run(w.with_ports(5, 1, {0})).code, Errc::success);
+  EXPECT_EQ(w.run(w.with_ports(1, 2, {1, 0})).code, Errc::ports_busy);
+}
+
 TEST(StepPorts, more_than_there_are) {
   Ports w;
   EXPECT_EQ(w.run(w.with_ports(6, 1)).code, Errc::ports_invalid);

@@ -2,6 +2,7 @@
 #include "translate/cred.hpp"
 
 #include <algorithm>
+#include <vector>
 
 #include "translate/gres.hpp"
 #include "translate/info.hpp"
@@ -73,12 +74,16 @@ wire::Cred job_cred(const state::ClusterState& state, const Job& job, const User
 wire::Bits step_cores(const state::ClusterState& state, const Job& job, const model::Step& step,
                       const wire::Bits& of_job) {
   wire::Bits out(of_job.size());
+  const auto& shares = job.allocation->shares;
+  std::vector<const model::StepShare*> of_step(shares.size());  // in the job's order, which the step need not have
+  for (const model::StepShare& mine : step.placement->shares)
+    if (const model::NodeShare* share = job.allocation->share_on(mine.node))
+      of_step[static_cast<std::size_t>(share - shares.data())] = &mine;
   std::uint32_t first = 0;
-  for (const model::NodeShare& share : job.allocation->shares) {
-    const model::NodeConfig& node = state.node(share.node)->config;
+  for (std::size_t i = 0; i < shares.size(); ++i) {
+    const model::NodeConfig& node = state.node(shares[i].node)->config;
     const std::uint32_t cores = std::uint32_t{node.sockets} * node.cores;
-    const auto mine = std::ranges::find(step.placement->shares, share.node, &model::StepShare::node);
-    if (mine != step.placement->shares.end())
+    if (const model::StepShare* mine = of_step[i])
       for (std::uint32_t core = 0; core < cores; ++core) {
         const bool told_apart = !mine->cores.empty();
         if (told_apart ? core / 64 < mine->cores.size() && mine->cores[core / 64] >> (core % 64) & 1

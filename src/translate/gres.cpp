@@ -2,6 +2,7 @@
 #include "translate/gres.hpp"
 
 #include <algorithm>
+#include <unordered_map>
 
 #include "model/gres_request.hpp"
 
@@ -47,6 +48,17 @@ std::vector<ByNode> by_node(const model::Job& job) {
   for (std::size_t i = 0; i < shares.size(); ++i)
     for (const model::GresShare& share : shares[i].gres) add(out, share, i, shares.size());
   return out;
+}
+
+/// Where the job has each of the step's nodes; at its end, if it has lost it. Not by share_on(): a job that is written
+/// for slurmctld has its nodes in slurmctld's order.
+std::unordered_map<model::NodeId, std::size_t> places_in_job(const model::Job& job, const model::Step& step) {
+  const auto& shares = job.allocation->shares;
+  std::unordered_map<model::NodeId, std::size_t> places;
+  for (const model::StepShare& mine : step.placement->shares) places[mine.node] = shares.size();
+  for (std::size_t i = 0; i < shares.size(); ++i)
+    if (const auto place = places.find(shares[i].node); place != places.end()) place->second = i;
+  return places;
 }
 
 const model::GresRequest* wish_for(const std::vector<model::GresRequest>& wishes, const ByNode& each) {
@@ -103,10 +115,10 @@ std::vector<wire::GresStepState> step_gres(const model::Job& job, const model::S
   const auto& shares = job.allocation->shares;
   std::vector<ByNode> held;
   wire::Bits in_use(static_cast<std::uint32_t>(shares.size()));
+  const auto places = places_in_job(job, step);
   for (const model::StepShare& mine : step.placement->shares) {
-    const auto at = std::ranges::find(shares, mine.node, &model::NodeShare::node);
-    if (at == shares.end()) continue;
-    const auto index = static_cast<std::size_t>(at - shares.begin());
+    const std::size_t index = places.at(mine.node);
+    if (index == shares.size()) continue;
     in_use.set(static_cast<std::uint32_t>(index));
     for (const model::GresShare& share : mine.gres) add(held, share, index, shares.size());
   }
