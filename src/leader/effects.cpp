@@ -262,11 +262,12 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
 io::Task<> Effects::launch_prolog(Effect effect) {
   const std::uint64_t epoch = leadership_epoch_;
   const auto state = context_.replica.snapshot();
+  PrologOrder order{.making = io::Gate(context_.loop, 1)};
   std::vector<io::Event> told;
   if (const auto job = job_of(*state, effect))
     for (model::NodeId node : nodes_of(*job)) {
       told.emplace_back(context_.loop);
-      io::spawn(prolog_on_node(effect, node, told.back()));
+      io::spawn(prolog_on_node(effect, node, order, told.back()));
     }
   for (const io::Event& one : told) {
     auto waiting = one.wait(io::Deadline::never());
@@ -277,16 +278,33 @@ io::Task<> Effects::launch_prolog(Effect effect) {
   co_await closing;
 }
 
-io::Task<> Effects::prolog_on_node(Effect effect, model::NodeId node, io::Event told) {
+io::Task<> Effects::prolog_on_node(Effect effect, model::NodeId node, PrologOrder& order, io::Event told) {
   unsigned refusals = 0;
-  auto launching =
-      until_over(launch_gate_, effect, [&](unsigned attempt) { return prolog_once(effect, node, attempt, refusals); });
+  auto launching = until_over(launch_gate_, effect,
+                              [&](unsigned attempt) { return prolog_once(effect, node, order, attempt, refusals); });
   co_await launching;
   told.set({});
 }
 
-io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeId id, unsigned attempt,
-                                              unsigned& refusals) {
+template <class Sign>
+io::Task<Result<std::string>> Effects::signed_for_all(PrologOrder& order, std::uint32_t uid, TimeS time,
+                                                      std::uint16_t version, Sign sign) {
+  auto turn = order.making.enter();
+  co_await turn;
+  Result<std::string> body;
+  if (const std::string* kept = order.shared.find(time, version)) {
+    body = *kept;
+  } else {
+    auto work = worker_gate_.on_worker(uid, std::move(sign));
+    body = co_await work;
+    if (body) order.shared.keep(time, version, *body);
+  }
+  order.making.leave();
+  co_return body;
+}
+
+io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeId id, PrologOrder& order,
+                                              unsigned attempt, unsigned& refusals) {
   const std::uint64_t epoch = leadership_epoch_;
   auto state = context_.replica.snapshot();
   auto job = job_of(*state, effect);
@@ -296,8 +314,11 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   // The node will speak to the client in the same version.
   if (job->request->x11 != 0 && job->request->client_version != 0)
     version = std::min(version, job->request->client_version);
-  auto work =
-      worker_gate_.on_worker(job->request->user_id, signing(prolog_launch, context_, state, job, version, refusals));
+  const std::uint32_t uid = job->request->user_id;
+  auto sign = signing(prolog_launch, context_, state, job, version, refusals);
+  // A node may have seen the credential of an earlier try, and slurmd takes none twice.
+  auto work = attempt == 0 ? signed_for_all(order, uid, credential_time(*state, refusals), version, std::move(sign))
+                           : worker_gate_.on_worker(uid, std::move(sign));
   Result<std::string> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   Result<Errc> answered = body ? Result<Errc>(Errc::success) : Result<Errc>(std::unexpected(body.error()));
@@ -331,22 +352,28 @@ io::Task<> Effects::end_job(Effect effect) {
     }
     co_return;
   }
-  for (model::NodeId node : job->completing_nodes) io::spawn(end_on_node(effect, node));
+  const auto order = std::make_shared<SharedOrder>();
+  for (model::NodeId node : job->completing_nodes) io::spawn(end_on_node(effect, node, order));
 }
 
-io::Task<> Effects::end_on_node(Effect effect, model::NodeId node) {
-  auto ending = until_over(end_gate_, effect, [&](unsigned attempt) { return end_once(effect, node, attempt); });
+io::Task<> Effects::end_on_node(Effect effect, model::NodeId node, std::shared_ptr<SharedOrder> order) {
+  auto ending =
+      until_over(end_gate_, effect, [&](unsigned attempt) { return end_once(effect, node, *order, attempt); });
   co_await ending;
 }
 
-io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId id, unsigned attempt) {
+io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId id, SharedOrder& order,
+                                           unsigned attempt) {
   auto state = context_.replica.snapshot();
   auto job = job_of(*state, effect);
   const model::Node* node = state->node(id);
   if (!job || !node || !job->state.completing() ||
       std::ranges::find(job->completing_nodes, id) == job->completing_nodes.end())
     co_return Tried{.over = true};
-  auto ordering = delivery_.order(*node, end_type(effect.end), kill_job_message(*job, state->now));
+  const std::uint16_t version = node_version(*node);
+  const std::string* body = order.find(state->now, version);
+  if (!body) body = &order.keep(state->now, version, codec::pack(kill_job_message(*job, state->now), version));
+  auto ordering = delivery_.order(node_address(*node), end_type(effect.end), *body, version);
   const Result<Errc> answered = co_await ordering;
   const bool nothing_there = answered && *answered == Errc::kill_job_already_complete;
   if (nothing_there || (answered && *answered == Errc::success && effect.end == Effect::End::abort)) {

@@ -19,6 +19,7 @@
 #include "leader/delivery.hpp"
 #include "leader/pauses.hpp"
 #include "leader/scheduler.hpp"
+#include "leader/shared_order.hpp"
 
 namespace flurm::ctld {
 
@@ -47,6 +48,11 @@ class Effects {
     bool over = false;           ///< the node has it, or there is no need for it any more
     std::uint64_t again_ms = 0;  ///< when to try again; 0: after pauses that grow
   };
+  /// A worker makes it for one node, while the others wait at the gate.
+  struct PrologOrder {
+    SharedOrder shared;
+    io::Gate making;
+  };
   /// Repeats an order until it is over or this controller leads no more. `try_once` is told how many tries there were.
   /// Each try waits at `gate` for the turn of the job's user.
   io::Task<> until_over(io::FairGate& gate, const state::Effect& effect,
@@ -60,11 +66,15 @@ class Effects {
   io::Task<> launch(state::Effect effect);
   io::Task<Tried> launch_once(const state::Effect& effect, unsigned attempt, unsigned& refusals);
   io::Task<> launch_prolog(state::Effect effect);
-  io::Task<> prolog_on_node(state::Effect effect, model::NodeId node, io::Event told);
-  io::Task<Tried> prolog_once(const state::Effect& effect, model::NodeId node, unsigned attempt, unsigned& refusals);
+  io::Task<> prolog_on_node(state::Effect effect, model::NodeId node, PrologOrder& order, io::Event told);
+  io::Task<Tried> prolog_once(const state::Effect& effect, model::NodeId node, PrologOrder& order, unsigned attempt,
+                              unsigned& refusals);
+  template <class Sign>
+  io::Task<Result<std::string>> signed_for_all(PrologOrder& order, std::uint32_t uid, TimeS time, std::uint16_t version,
+                                               Sign sign);
   io::Task<> end_job(state::Effect effect);
-  io::Task<> end_on_node(state::Effect effect, model::NodeId node);
-  io::Task<Tried> end_once(const state::Effect& effect, model::NodeId node, unsigned attempt);
+  io::Task<> end_on_node(state::Effect effect, model::NodeId node, std::shared_ptr<SharedOrder> order);
+  io::Task<Tried> end_once(const state::Effect& effect, model::NodeId node, SharedOrder& order, unsigned attempt);
   io::Task<> leave_node(state::Effect effect);
   io::Task<Tried> leave_once(const state::Effect& effect, unsigned attempt);
   /// Waits while the run's launch is under way: before it, the node knows nothing of the job.

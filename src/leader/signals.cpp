@@ -39,8 +39,7 @@ io::Task<Result<Errc>> order_signal(Delivery& delivery, const model::Node& node,
     return delivery.order(node, wire::MsgType::REQUEST_SUSPEND_INT, message);
   }
   if (effect.kind == Effect::Kind::time_out_step) {
-    wire::KillJob message = kill_job_message(job, io::now());
-    message.step_id = step_id(effect.job, effect.step);
+    const wire::KillJob message = kill_step_message(job, step_id(effect.job, effect.step), io::now());
     return delivery.order(node, wire::MsgType::REQUEST_KILL_TIMELIMIT, message);
   }
   wire::CancelTasks message;

@@ -199,9 +199,9 @@ bool lost_a_node(const Job& job) {
   return nodes && !job.failed_node.empty() && nodes->index(job.failed_node);
 }
 
-wire::KillJob kill_job_message(const Job& job, TimeS now) {
+wire::KillJob kill_step_message(const Job& job, const wire::StepId& step, TimeS now) {
   wire::KillJob m;
-  m.step_id.job_id = job.id;
+  m.step_id = step;
   if (job.het) m.het_job_id = job.het->leader();
   m.exit_code = job.exit_code;
   m.derived_ec = job.derived_exit_code;
@@ -212,10 +212,17 @@ wire::KillJob kill_job_message(const Job& job, TimeS now) {
   m.job_gid = job.request->group_id;
   m.nodes = job.allocation ? job.allocation->nodes : std::string();
   m.spank_job_env = job.payload->spank_environment;
-  m.job_gres_prep = gres_for_scripts(job);
   m.start_time = job.start_time;
   m.time = now;
   m.work_dir = job.request->work_dir;
+  return m;
+}
+
+wire::KillJob kill_job_message(const Job& job, TimeS now) {
+  wire::StepId whole;
+  whole.job_id = job.id;
+  wire::KillJob m = kill_step_message(job, whole, now);
+  m.job_gres_prep = gres_for_scripts(job);
   return m;
 }
 

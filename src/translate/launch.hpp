@@ -22,5 +22,7 @@ bool lost_a_node(const model::Job& job);
 
 /// REQUEST_TERMINATE_JOB and kin.
 wire::KillJob kill_job_message(const model::Job& job, TimeS now);
+/// The same for one step. No epilog runs then, so it tells of no devices.
+wire::KillJob kill_step_message(const model::Job& job, const wire::StepId& step, TimeS now);
 
 }  // namespace flurm::ctld

@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import unittest
+from pathlib import Path
 
 from cluster import REAL, Cluster, ClusterTest, REAL_CONTROLLER, REAL_NODES, main, wait_for
 
@@ -322,6 +323,37 @@ class Lacking(GresTest):
         self.write_gres_conf(GRES_CONF)
         self.c.run("scontrol", "reconfigure")
         wait_for(lambda: "INVALID_REG" not in self.c.node("n1")["State"], what="the node to be back")
+
+
+class Scripts(GresTest):
+    """All nodes of a job get the same orders, and each finds its own part in them."""
+
+    extra = GresTest.extra + "PrologFlags=Alloc\n"
+
+    @classmethod
+    def write_gres_conf(cls, text):
+        super().write_gres_conf(text)
+        for name in ("Prolog", "Epilog"):
+            program = Path(cls.cluster.folder, name)
+            program.write_text('#!/bin/sh\necho "$SLURMD_NODENAME $CUDA_VISIBLE_DEVICES" >> "$0.$SLURM_JOB_ID"\n')
+            program.chmod(0o755)
+            with open(cls.cluster.extra, "a") as file:
+                file.write(f"{name}={program}\n")
+
+    def test_prolog_and_epilog_are_told_the_devices_of_their_node(self):
+        self.running("-w", "n2", "--gres=gpu:1", "--mem=10")
+        job = self.running("-N3", "--gres=gpu:1", "--mem=10")
+        taken = re.search(r"IDX:(\d)", self.held(job)["n2"][1])[1]
+        self.assertNotEqual(taken, "0")
+
+        def told(name):
+            file = Path(self.c.folder, f"{name}.{job}")
+            wait_for(lambda: file.exists() and file.read_text().count("\n") >= 3, 30, f"the {name} of each node")
+            return sorted(file.read_text().splitlines())
+
+        self.assertEqual(told("Prolog"), ["n1 0", f"n2 {taken}", "n3 0"])
+        self.c.run("scancel", job)
+        self.assertEqual(told("Epilog"), ["n1 0", f"n2 {taken}", "n3 0"])
 
 
 if __name__ == "__main__":
