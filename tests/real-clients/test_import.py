@@ -166,6 +166,8 @@ class Import(unittest.TestCase):
                 os.remove(c.bin + "/flurmdbd")
                 os.symlink(self.program(), c.bin + "/flurmdbd")
                 c.local_up()
+                # The daemon first rolls up the time since the story, and would sum up days of which only a part is loaded.
+                c.run("sacctmgr", "-i", "roll", timeout=300)
                 for _ in range(2):  # a second time it changes nothing
                     for file in files:
                         c.sacctmgr("archive", "load", file)
