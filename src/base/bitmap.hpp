@@ -29,6 +29,7 @@ class Bitmap {
   void set(std::size_t bit) { word(bit) |= std::uint64_t{1} << (bit % 64); }
   void clear(std::size_t bit) { word(bit) &= ~(std::uint64_t{1} << (bit % 64)); }
   void set_range(std::size_t first, std::size_t last);  ///< both ends included
+  void set_word(std::size_t index, std::uint64_t bits) { word(64 * index + 63) = bits; }  ///< all 64 must exist
   void set_all();
   void clear_all() { words_.assign(words_.size(), 0); }
   /// Grows (new bits clear) or cuts.

@@ -301,10 +301,11 @@ wire::TxnList get_transactions(const Question& question, const wire::TxnCond& co
   const auto read =
       question.store.read([&](store::Reader& reader) { log = reader.transactions(cond.time_start, cond.time_end); });
   if (!read) answer.return_code = static_cast<std::uint32_t>(read.error().code);
+  const Wanted actors(cond.actor_list), ids(cond.id_list);
   for (const acct::Transaction& each : log) {
-    if (!wanted(cond.actor_list, each.actor) || !wanted(cond.action_list, std::uint32_t{each.action}) ||
-        !wanted(cond.id_list, each.id) || !contains_one(each.where, cond.name_list) ||
-        !contains_one(each.info, cond.info_list) || !is_about(books, each, cond))
+    if (!actors(each.actor) || !wanted(cond.action_list, std::uint32_t{each.action}) || !ids(each.id) ||
+        !contains_one(each.where, cond.name_list) || !contains_one(each.info, cond.info_list) ||
+        !is_about(books, each, cond))
       continue;
     wire::TxnRec rec;
     rec.id = each.id;

@@ -259,11 +259,12 @@ std::vector<std::string> select_users(const acct::Books& books, const wire::User
     defaults.only_defs = true;
     for (const acct::Books::Placed& placed : select_assocs(books, defaults)) add(placed.assoc->user);
   }
-  if (!cond.def_wckey_list.empty())
+  if (!cond.def_wckey_list.empty()) {
+    const Wanted wckeys(cond.def_wckey_list);
     for (const auto& [id, each] : books.wckeys.rows())
-      if (!each->deleted && each->is_default && wanted(cond.def_wckey_list, each->name) &&
-          wanted(where.cluster_list, each->cluster))
+      if (!each->deleted && each->is_default && wckeys(each->name) && wanted(where.cluster_list, each->cluster))
         add(each->user);
+  }
   return names;
 }
 

@@ -189,6 +189,7 @@ Task<Result<void>> read_exactly_task(ImplPtr impl, std::span<char> buffer, Deadl
 struct PendingWrite {
   uv_write_t request;
   std::vector<std::string> pieces;
+  SharedBytes last;
   ImplPtr impl;
 };
 
@@ -196,12 +197,13 @@ struct PendingWrite {
 struct WriteRest {
   ImplPtr impl;
   std::vector<std::string> pieces;
+  SharedBytes last;
   std::vector<uv_buf_t> rest;
   Deadline deadline;
 
   bool await_ready() const { return false; }
   bool await_suspend(std::coroutine_handle<> h) {
-    auto* pending = new PendingWrite{{}, std::move(pieces), impl};
+    auto* pending = new PendingWrite{{}, std::move(pieces), std::move(last), impl};
     pending->request.data = pending;
     int status = uv_write(&pending->request, &impl->handle.stream, rest.data(), static_cast<unsigned>(rest.size()),
                           [](uv_write_t* request, int result) {
@@ -222,17 +224,20 @@ struct WriteRest {
   void await_resume() const {}
 };
 
-Task<Result<void>> write_task(ImplPtr impl, std::vector<std::string> pieces, Deadline deadline) {
+/// `last` may be null.
+Task<Result<void>> write_task(ImplPtr impl, std::vector<std::string> pieces, SharedBytes last, Deadline deadline) {
   if (!impl->open) co_return fail(error_of(UV_ECANCELED, *impl));
   FLURM_CHECK(!impl->writer, "two writes to one stream");
   std::vector<uv_buf_t> buffers;
   for (std::string& piece : pieces) {
     if (!piece.empty()) buffers.push_back(uv_buf_init(piece.data(), static_cast<unsigned>(piece.size())));
   }
+  if (last && !last->empty())  // libuv only reads it
+    buffers.push_back(uv_buf_init(const_cast<char*>(last->data()), static_cast<unsigned>(last->size())));
   while (!buffers.empty()) {
     int n = uv_try_write(&impl->handle.stream, buffers.data(), static_cast<unsigned>(buffers.size()));
     if (n == UV_EAGAIN) {
-      WriteRest rest{impl, std::move(pieces), std::move(buffers), deadline};
+      WriteRest rest{impl, std::move(pieces), std::move(last), std::move(buffers), deadline};
       co_await rest;
       if (impl->write_result < 0) co_return fail(error_of(impl->write_result, *impl));
       break;
@@ -291,10 +296,15 @@ Task<Result<void>> Stream::read_exactly(std::span<char> buffer, Deadline deadlin
 Task<Result<void>> Stream::write_all(std::string data, Deadline deadline) {
   std::vector<std::string> pieces;
   pieces.push_back(std::move(data));
-  return write_task(impl_, std::move(pieces), deadline);
+  return write_task(impl_, std::move(pieces), nullptr, deadline);
 }
 Task<Result<void>> Stream::write_pieces(std::vector<std::string> pieces, Deadline deadline) {
-  return write_task(impl_, std::move(pieces), deadline);
+  return write_task(impl_, std::move(pieces), nullptr, deadline);
+}
+Task<Result<void>> Stream::write_shared(std::string head, SharedBytes body, Deadline deadline) {
+  std::vector<std::string> pieces;
+  pieces.push_back(std::move(head));
+  return write_task(impl_, std::move(pieces), std::move(body), deadline);
 }
 
 void Stream::close() {

@@ -25,6 +25,10 @@ struct PeerCredentials {
   gid_t gid = 0;
 };
 
+/// Bytes that many connections may send at once.
+using SharedBytes = std::shared_ptr<const std::string>;
+inline SharedBytes share(std::string bytes) { return std::make_shared<const std::string>(std::move(bytes)); }
+
 /// One connection. At most one read and one write may be under way at a time. Errors of all operations: closed (the
 /// peer or close() ended it), timed_out, io. After an error the stream is only good for close().
 class Stream {
@@ -45,6 +49,8 @@ class Stream {
   Task<Result<void>> write_all(std::string data, Deadline deadline);
   /// All pieces in order, in as few system calls as possible.
   Task<Result<void>> write_pieces(std::vector<std::string> pieces, Deadline deadline);
+  /// `head`, then `body`, which is not copied and must not be null.
+  Task<Result<void>> write_shared(std::string head, SharedBytes body, Deadline deadline);
 
   /// Any time; operations under way end with `closed` later in this iteration.
   void close();

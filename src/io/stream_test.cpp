@@ -109,6 +109,39 @@ TEST(Stream, round_trips) {
   run(loop, [&](Loop& l) { return round_trips(l, server.listener->port(), big); });
 }
 
+Task<void> send_shared(Stream stream, SharedBytes body) {
+  auto sending = stream.write_shared("head", std::move(body), Deadline::in_ms(20'000));
+  const Result<void> sent = co_await sending;
+  EXPECT_TRUE(sent);
+}
+
+Task<void> receive_shared(Loop& loop, std::string big) {
+  SharedBytes body = share(big);
+  const std::weak_ptr<const std::string> held = body;
+  std::vector<Stream> receivers;
+  for (int i = 0; i < 2; ++i) {
+    int ends[2];
+    EXPECT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+    receivers.push_back(*adopt_socket(loop, ends[0]));
+    spawn(send_shared(*adopt_socket(loop, ends[1]), body));
+  }
+  body.reset();
+  for (Stream& each : receivers) {
+    EXPECT_FALSE(held.expired());
+    std::string got(4 + big.size(), ' ');
+    auto reading = each.read_exactly(got, Deadline::in_ms(20'000));
+    const Result<void> read = co_await reading;
+    EXPECT_TRUE(read && got == "head" + big);
+  }
+}
+
+TEST(Stream, shared_bytes_are_held_until_the_last_connection_has_sent_them) {
+  Loop loop;
+  std::string big(8 << 20, 'x');
+  for (std::size_t i = 0; i < big.size(); i += 97) big[i] = static_cast<char>(i);
+  run(loop, [&](Loop& l) { return receive_shared(l, big); });
+}
+
 Task<void> expect_errors(Loop& loop, std::uint16_t port) {
   auto connecting = connect_tcp(loop, "127.0.0.1", port, Deadline::in_ms(2000));
   Result<Stream> stream = co_await connecting;

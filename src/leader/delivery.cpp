@@ -37,7 +37,8 @@ rpc::CallOptions Delivery::node_options() const {
   return options;
 }
 
-io::Task<Result<Errc>> Delivery::order(rpc::Address node, wire::MsgType type, std::string body, std::uint16_t version) {
+io::Task<Result<Errc>> Delivery::order(rpc::Address node, wire::MsgType type, io::SharedBytes body,
+                                       std::uint16_t version) {
   auto turn = node_gate_.enter();
   co_await turn;
   auto call = courier_.call(node, type, std::move(body), version, node_options());
@@ -73,7 +74,7 @@ io::Task<Result<rpc::Response>> Delivery::ask_in_any_version(rpc::Address node, 
 }
 
 io::Task<> Delivery::tell(rpc::Address node, wire::MsgType type, std::string body, std::uint16_t version) {
-  auto ordering = order(node, type, std::move(body), version);
+  auto ordering = order(node, type, io::share(std::move(body)), version);
   const Result<Errc> answered = co_await ordering;
   if (!answered)
     log(Level::warn, "node.not_told",

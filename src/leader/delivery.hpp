@@ -35,11 +35,11 @@ class Delivery {
         client_gate_(context.loop, {.each_user = 64, .all = 1024}) {}
 
   /// An order to a node's daemon: its return code, or why there is none. The message may arrive twice.
-  io::Task<Result<Errc>> order(rpc::Address node, wire::MsgType type, std::string body, std::uint16_t version);
+  io::Task<Result<Errc>> order(rpc::Address node, wire::MsgType type, io::SharedBytes body, std::uint16_t version);
   template <class M>
   io::Task<Result<Errc>> order(const model::Node& node, wire::MsgType type, const M& message) {
     const std::uint16_t version = node_version(node);
-    return order(node_address(node), type, codec::pack(message, version), version);
+    return order(node_address(node), type, io::share(codec::pack(message, version)), version);
   }
 
   /// A question to a node's daemon, and its answer. Whoever asks many nodes lets some of them pass at a time.

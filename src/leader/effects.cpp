@@ -60,20 +60,19 @@ TimeS credential_time(const state::ClusterState& state, unsigned refusals) {
 /// A batch job's goes to the node in our own message and to nobody else, so under MUNGE it has no signature, as in
 /// Slurm (slurm 22.05 to 26.05 src/slurmctld/job_scheduler.c, make_batch_job_cred). A token is its own signature.
 template <class M>
-Result<std::string> signed_order(M message, const auth::Authenticator& authenticator, std::uint16_t version) {
+Result<io::SharedBytes> signed_order(M message, const auth::Authenticator& authenticator, std::uint16_t version) {
   if (!std::is_same_v<M, wire::BatchJobLaunch> || authenticator.plugin() != wire::AuthSection::munge) {
     FLURM_TRY(message.cred.signature, authenticator.sign(message.cred));
   }
-  return codec::pack(message, version);
+  return io::share(codec::pack(message, version));
 }
 
 /// For a worker: makes the order by `make`, batch_launch() or prolog_launch(), and signs it.
 template <class Make>
 auto signing(Make* make, ControllerContext& context, const std::shared_ptr<const state::ClusterState>& state,
-             const std::shared_ptr<const model::Job>& job, std::uint16_t version, unsigned refusals) {
-  return [make, state, job, version, &users = context.users, &authenticator = context.authenticator,
-          options = conf::LaunchOptions(context.config->launch_params),
-          made_at = credential_time(*state, refusals)]() -> Result<std::string> {
+             const std::shared_ptr<const model::Job>& job, std::uint16_t version, TimeS made_at) {
+  return [make, state, job, version, made_at, &users = context.users, &authenticator = context.authenticator,
+          options = conf::LaunchOptions(context.config->launch_params)]() -> Result<io::SharedBytes> {
     const UserRecord user = user_record(users, *job, options);
     return signed_order(make(*state, *job, user, made_at, version), authenticator, version);
   };
@@ -174,8 +173,7 @@ void Effects::look() {
     }
 }
 
-io::Task<> Effects::propose(state::Command command) {
-  auto proposal = context_.replica.propose(std::move(command));
+io::Task<> Effects::plan_after(io::Task<Result<state::Reply>> proposal) {
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) log(Level::warn, "effect.not_committed", {{"error", reply.error().text}});
   scheduler_.request();
@@ -220,9 +218,9 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
     co_return Tried{.over = true};
   }
   const std::uint16_t version = node_version(*node);
-  auto work =
-      worker_gate_.on_worker(job->request->user_id, signing(batch_launch, context_, state, job, version, refusals));
-  Result<std::string> body = co_await work;
+  auto work = worker_gate_.on_worker(
+      job->request->user_id, signing(batch_launch, context_, state, job, version, credential_time(*state, refusals)));
+  Result<io::SharedBytes> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   Result<Errc> answered = fail(Errc::error);
   if (body) {
@@ -287,14 +285,12 @@ io::Task<> Effects::prolog_on_node(Effect effect, model::NodeId node, PrologOrde
 }
 
 template <class Sign>
-io::Task<Result<std::string>> Effects::signed_for_all(PrologOrder& order, std::uint32_t uid, TimeS time,
-                                                      std::uint16_t version, Sign sign) {
+io::Task<Result<io::SharedBytes>> Effects::signed_for_all(PrologOrder& order, std::uint32_t uid, TimeS time,
+                                                          std::uint16_t version, Sign sign) {
   auto turn = order.making.enter();
   co_await turn;
-  Result<std::string> body;
-  if (const std::string* kept = order.shared.find(time, version)) {
-    body = *kept;
-  } else {
+  Result<io::SharedBytes> body = order.shared.find(time, version);
+  if (!*body) {
     auto work = worker_gate_.on_worker(uid, std::move(sign));
     body = co_await work;
     if (body) order.shared.keep(time, version, *body);
@@ -315,11 +311,12 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   if (job->request->x11 != 0 && job->request->client_version != 0)
     version = std::min(version, job->request->client_version);
   const std::uint32_t uid = job->request->user_id;
-  auto sign = signing(prolog_launch, context_, state, job, version, refusals);
+  const TimeS made_at = credential_time(*state, refusals);
+  auto sign = signing(prolog_launch, context_, state, job, version, made_at);
   // A node may have seen the credential of an earlier try, and slurmd takes none twice.
-  auto work = attempt == 0 ? signed_for_all(order, uid, credential_time(*state, refusals), version, std::move(sign))
+  auto work = attempt == 0 ? signed_for_all(order, uid, made_at, version, std::move(sign))
                            : worker_gate_.on_worker(uid, std::move(sign));
-  Result<std::string> body = co_await work;
+  Result<io::SharedBytes> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   Result<Errc> answered = body ? Result<Errc>(Errc::success) : Result<Errc>(std::unexpected(body.error()));
   if (body) {
@@ -371,9 +368,12 @@ io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId i
       std::ranges::find(job->completing_nodes, id) == job->completing_nodes.end())
     co_return Tried{.over = true};
   const std::uint16_t version = node_version(*node);
-  const std::string* body = order.find(state->now, version);
-  if (!body) body = &order.keep(state->now, version, codec::pack(kill_job_message(*job, state->now), version));
-  auto ordering = delivery_.order(node_address(*node), end_type(effect.end), *body, version);
+  io::SharedBytes body = order.find(state->now, version);
+  if (!body) {
+    body = io::share(codec::pack(kill_job_message(*job, state->now), version));
+    order.keep(state->now, version, body);
+  }
+  auto ordering = delivery_.order(node_address(*node), end_type(effect.end), std::move(body), version);
   const Result<Errc> answered = co_await ordering;
   const bool nothing_there = answered && *answered == Errc::kill_job_already_complete;
   if (nothing_there || (answered && *answered == Errc::success && effect.end == Effect::End::abort)) {

@@ -70,8 +70,8 @@ class Effects {
   io::Task<Tried> prolog_once(const state::Effect& effect, model::NodeId node, PrologOrder& order, unsigned attempt,
                               unsigned& refusals);
   template <class Sign>
-  io::Task<Result<std::string>> signed_for_all(PrologOrder& order, std::uint32_t uid, TimeS time, std::uint16_t version,
-                                               Sign sign);
+  io::Task<Result<io::SharedBytes>> signed_for_all(PrologOrder& order, std::uint32_t uid, TimeS time,
+                                                   std::uint16_t version, Sign sign);
   io::Task<> end_job(state::Effect effect);
   io::Task<> end_on_node(state::Effect effect, model::NodeId node, std::shared_ptr<SharedOrder> order);
   io::Task<Tried> end_once(const state::Effect& effect, model::NodeId node, SharedOrder& order, unsigned attempt);
@@ -98,7 +98,8 @@ class Effects {
   /// no more. Errors: node_execve_failed, timed_out, closed (we lead no more).
   io::Task<Result<int>> run_program(exec::SpawnSpec spec, std::int64_t patience_ms);
   io::Task<Result<int>> program_ended(pid_t pid, std::int64_t patience_ms, std::uint64_t epoch);
-  io::Task<> propose(state::Command command);
+  io::Task<> propose(state::Command command) { return plan_after(context_.replica.propose(std::move(command))); }
+  io::Task<> plan_after(io::Task<Result<state::Reply>> proposal);
   /// It is carried out, and goes from the state.
   io::Task<> done(state::Effect effect) { return propose(state::EffectsDone{.effects = {effect.id}}); }
   /// Sleeps, at most until this controller stops to lead.

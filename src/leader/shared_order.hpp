@@ -5,28 +5,28 @@
 #pragma once
 #include <cstdint>
 #include <map>
-#include <string>
 #include <utility>
 
 #include "base/types.hpp"
+#include "io/stream.hpp"
 
 namespace flurm::ctld {
 
 class SharedOrder {
  public:
   /// Null: it has to be made.
-  const std::string* find(TimeS time, std::uint16_t version) const {
+  io::SharedBytes find(TimeS time, std::uint16_t version) const {
     const auto at = packed_.find(version);
-    return time == time_ && at != packed_.end() ? &at->second : nullptr;
+    return time == time_ && at != packed_.end() ? at->second : nullptr;
   }
-  const std::string& keep(TimeS time, std::uint16_t version, std::string packed) {
+  void keep(TimeS time, std::uint16_t version, io::SharedBytes packed) {
     if (std::exchange(time_, time) != time) packed_.clear();
-    return packed_[version] = std::move(packed);
+    packed_[version] = std::move(packed);
   }
 
  private:
   TimeS time_;
-  std::map<std::uint16_t, std::string> packed_;  // by the version of the protocol
+  std::map<std::uint16_t, io::SharedBytes> packed_;  // by the version of the protocol
 };
 
 }  // namespace flurm::ctld

@@ -36,6 +36,12 @@ Result<std::uint64_t> take_number(std::string_view& bytes) {
 /// Whether another attempt, perhaps with another leader, may do better.
 bool may_pass(const Error& error) { return error.code != Errc::einval && error.code != Errc::corrupt; }
 
+io::Task<Result<state::Reply>> reply_to(io::Task<Result<Replica::Committed>> committing) {
+  auto committed = co_await committing;
+  if (!committed) co_return fail(committed.error());
+  co_return std::move(committed->reply);
+}
+
 }  // namespace
 
 /// One count of who confirms.
@@ -71,12 +77,10 @@ LeaderProxy::LeaderProxy(io::Loop& loop, replog::Log& log, Replica& replica, Opt
 
 io::Task<Result<state::Reply>> LeaderProxy::propose(state::Command command) {
   state::Entry entry{.now = io::now(), .command = std::move(command)};
-  if (others_.empty()) {
-    auto committing = replica_.commit(std::move(entry));
-    auto committed = co_await committing;
-    if (!committed) co_return fail(committed.error());
-    co_return std::move(committed->reply);
-  }
+  return others_.empty() ? reply_to(replica_.commit(entry)) : propose_among_others(std::move(entry));
+}
+
+io::Task<Result<state::Reply>> LeaderProxy::propose_among_others(state::Entry entry) {
   const std::uint64_t number = next_number_++;
   open_.insert(number);
   entry.id = {.session = options_.session, .number = number, .answered = *open_.begin() - 1};
@@ -102,13 +106,11 @@ io::Task<Result<state::Reply>> LeaderProxy::propose(state::Command command) {
   co_return reply;
 }
 
-io::Task<Result<state::Reply>> LeaderProxy::attempt(state::Entry entry, io::Deadline deadline) {
+io::Task<Result<state::Reply>> LeaderProxy::attempt(state::Entry& entry, io::Deadline deadline) {
   if (log_.leads()) {
     entry.now = io::now();
-    auto committing = replica_.commit(std::move(entry));
-    auto committed = co_await committing;
-    if (!committed) co_return fail(committed.error());
-    co_return std::move(committed->reply);
+    auto committing = reply_to(replica_.commit(entry));
+    co_return co_await committing;
   }
   auto asking = ask_leader(Ask::propose, state::encode(entry, replica_.format_for(entry.command)), std::min(kQuestionMs, deadline.left_ms() + 1));
   const Result<std::string> answered = co_await asking;
@@ -263,7 +265,7 @@ io::Task<Result<std::string>> LeaderProxy::answer(std::uint64_t from, Ask ask, s
       if (!entry) co_return fail(entry.error());
       if (!log_.leads()) co_return fail(Errc::not_leader);
       entry->now = io::now();
-      auto committing = replica_.commit(std::move(*entry));
+      auto committing = replica_.commit(*entry);
       const Result<Replica::Committed> committed = co_await committing;
       if (!committed) co_return fail(committed.error());
       log_.tell_committed(from);

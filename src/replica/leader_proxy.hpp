@@ -74,7 +74,9 @@ class LeaderProxy {
   };
   struct Poll;
 
-  io::Task<Result<state::Reply>> attempt(state::Entry entry, io::Deadline deadline);
+  io::Task<Result<state::Reply>> propose_among_others(state::Entry entry);
+  /// `entry` must live until it ends.
+  io::Task<Result<state::Reply>> attempt(state::Entry& entry, io::Deadline deadline);
   /// Asks the leader, and gives up as soon as another one leads.
   io::Task<Result<std::string>> ask_leader(Ask ask, std::string body, std::uint64_t timeout_ms);
   io::Task<> carry_into(std::uint64_t member, Ask ask, std::string body, std::uint64_t timeout_ms,

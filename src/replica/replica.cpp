@@ -11,6 +11,17 @@ namespace {
 /// Replies are fetched right after their entry was applied; more than there are proposers belong to nobody.
 constexpr std::size_t kRepliesSpare = 1024;
 
+io::Task<Result<state::Reply>> not_while_mixed() {
+  co_return fail(Errc::not_supported, "not while there are controllers of an earlier release: see 'flurm versions'");
+}
+
+/// A log that cannot be written decides nothing: nodes say it again, as when no controller is there.
+io::Task<Result<state::Reply>> unreachable_if_unwritten(io::Task<Result<state::Reply>> proposing) {
+  Result<state::Reply> reply = co_await proposing;
+  if (!reply && reply.error().code == Errc::io) reply.error().code = Errc::controller_unreachable;
+  co_return reply;
+}
+
 }  // namespace
 
 Replica::Snapshot Replica::snapshot() {
@@ -18,19 +29,20 @@ Replica::Snapshot Replica::snapshot() {
   return published_;
 }
 
+// A command has the size of the largest one. These are no coroutines, so that it is not kept in the frame of each.
 io::Task<Result<state::Reply>> Replica::propose(state::Command command) {
   if (state::format_of(command) > state_.format && !std::holds_alternative<state::UseFormat>(command))
-    co_return fail(Errc::not_supported, "not while there are controllers of an earlier release: see 'flurm versions'");
-  auto proposing = leader_proxy_->propose(std::move(command));
-  Result<state::Reply> reply = co_await proposing;
-  // A log that cannot be written decides nothing: nodes say it again, as when no controller is there.
-  if (!reply && reply.error().code == Errc::io) reply.error().code = Errc::controller_unreachable;
-  co_return reply;
+    return not_while_mixed();
+  return unreachable_if_unwritten(leader_proxy_->propose(std::move(command)));
 }
 
-io::Task<Result<Replica::Committed>> Replica::commit(state::Entry entry) {
+io::Task<Result<Replica::Committed>> Replica::commit(const state::Entry& entry) {
+  return commit_encoded(state::encode(entry, format_for(entry.command)));
+}
+
+io::Task<Result<Replica::Committed>> Replica::commit_encoded(std::string entry) {
   std::vector<std::string> entries;
-  entries.push_back(state::encode(entry, format_for(entry.command)));
+  entries.push_back(std::move(entry));
   auto committing = log_->commit(std::move(entries));
   ++proposing_;
   const std::uint64_t begin_us = io::monotonic_us();

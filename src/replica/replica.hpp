@@ -51,7 +51,7 @@ class Replica final : public replog::Machine {
     state::Reply reply;
   };
   /// Gives an entry to this member's own log and waits until it is applied. Errors: not_leader, io, closed, einval.
-  io::Task<Result<Committed>> commit(state::Entry entry);
+  io::Task<Result<Committed>> commit(const state::Entry& entry);
   /// How long these took.
   const Histogram& commit_us() const { return commit_us_; }
   /// Waits until entry `index` is applied here. Errors: timed_out.
@@ -68,6 +68,7 @@ class Replica final : public replog::Machine {
   std::size_t records() const override { return state_.jobs.size(); }
 
  private:
+  io::Task<Result<Committed>> commit_encoded(std::string entry);
   void changed();
   void wake_waiting();
 

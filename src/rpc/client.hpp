@@ -91,7 +91,10 @@ class PersistentClient {
   /// The peer has ended it, between two calls.
   bool peer_left() const;
   /// At most 1000 calls may wait; beyond: communications_send.
-  io::Task<Result<Response>> call(wire::MsgType type, std::string body, std::uint64_t timeout_ms);
+  io::Task<Result<Response>> call(wire::MsgType type, io::SharedBytes body, std::uint64_t timeout_ms);
+  io::Task<Result<Response>> call(wire::MsgType type, std::string body, std::uint64_t timeout_ms) {
+    return call(type, io::share(std::move(body)), timeout_ms);
+  }
   template <class M>
   io::Task<Result<Response>> call(wire::MsgType type, const M& message, std::uint64_t timeout_ms) {
     return call(type, codec::pack(message, version()), timeout_ms);

@@ -31,7 +31,7 @@ Courier::Courier(Client& client, std::size_t connections_max, std::size_t kept_m
       sweeper_(client.loop(), [this] { sweep(); }) {}
 Courier::~Courier() = default;
 
-io::Task<Result<Response>> Courier::call(Address to, wire::MsgType type, std::string body, std::uint16_t version,
+io::Task<Result<Response>> Courier::call(Address to, wire::MsgType type, io::SharedBytes body, std::uint16_t version,
                                          CallOptions options) {
   const Key key{to.host, to.port, version, options.restrict_uid.value_or(static_cast<uid_t>(-1))};
   std::shared_ptr<Peer>& entry = peers_[key];
@@ -52,7 +52,7 @@ io::Task<Result<Response>> Courier::call(Address to, wire::MsgType type, std::st
       // The peer was restarted, or gave the connection back: say it again on one of its own.
     }
   }
-  auto calling = client_.call(std::move(to), type, std::move(body), version, std::move(options));
+  auto calling = client_.call(std::move(to), type, *body, version, std::move(options));
   co_return co_await calling;
 }
 

@@ -29,8 +29,12 @@ class Courier {
 
   /// As Client::call(), with its errors. The message may arrive twice, when a connection breaks before the answer: only
   /// for requests whose repetition does nothing.
-  io::Task<Result<Response>> call(Address to, wire::MsgType type, std::string body, std::uint16_t version,
+  io::Task<Result<Response>> call(Address to, wire::MsgType type, io::SharedBytes body, std::uint16_t version,
                                   CallOptions options);
+  io::Task<Result<Response>> call(Address to, wire::MsgType type, std::string body, std::uint16_t version,
+                                  CallOptions options) {
+    return call(std::move(to), type, io::share(std::move(body)), version, std::move(options));
+  }
 
  private:
   struct Connection {

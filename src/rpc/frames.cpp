@@ -155,14 +155,18 @@ void trace_request(const Message& request, uid_t uid, const std::string& peer) {
   log(Level::debug, "rpc.raw", {{"type", type_text(request.type())}, {"bytes", request.body().size()}, {"body", hex}});
 }
 
-std::string bare_frame(wire::MsgType type, std::string_view body) {
-  auto length = static_cast<std::uint32_t>(body.size() + 2);
+std::string bare_head(wire::MsgType type, std::size_t body_bytes) {
+  auto length = static_cast<std::uint32_t>(body_bytes + 2);
   auto number = static_cast<std::uint16_t>(type);
   std::string frame;
-  frame.reserve(body.size() + 6);
   for (int shift = 24; shift >= 0; shift -= 8) frame.push_back(static_cast<char>(length >> shift));
   frame.push_back(static_cast<char>(number >> 8));
   frame.push_back(static_cast<char>(number));
+  return frame;
+}
+
+std::string bare_frame(wire::MsgType type, std::string_view body) {
+  std::string frame = bare_head(type, body.size());
   frame.append(body);
   return frame;
 }

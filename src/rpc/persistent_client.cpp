@@ -46,8 +46,9 @@ struct PersistentClient::State {
     }
   }
 
-  static io::Task<Result<Response>> exchange(std::shared_ptr<State> self, std::string frame, io::Deadline deadline) {
-    auto writing = self->stream.write_all(std::move(frame), deadline);
+  static io::Task<Result<Response>> exchange(std::shared_ptr<State> self, wire::MsgType type, io::SharedBytes body,
+                                             io::Deadline deadline) {
+    auto writing = self->stream.write_shared(bare_head(type, body->size()), body, deadline);
     Result<void> written = co_await writing;
     if (!written) co_return fail(written.error());
     auto reading = read_frame(self->stream, self->buffer, self->bytes_max, deadline);
@@ -56,7 +57,7 @@ struct PersistentClient::State {
     co_return open_bare_frame(std::move(*answer), self->version);
   }
 
-  static io::Task<Result<Response>> call(std::shared_ptr<State> self, wire::MsgType type, std::string body,
+  static io::Task<Result<Response>> call(std::shared_ptr<State> self, wire::MsgType type, io::SharedBytes body,
                                          io::Deadline deadline) {
     if (self->busy) {
       if (self->waiting.size() >= kWaitingMax) {
@@ -74,8 +75,8 @@ struct PersistentClient::State {
       co_return fail(Errc::closed, "{}: the connection is closed", self->to.text());
     }
     FLURM_TRACE(wire::msg_type_name(type).starts_with("DBD_") ? "accounting.call" : "rpc.call",
-                {"type", type_text(type)}, {"to", self->to.text()}, {"bytes", body.size()});
-    auto exchanging = exchange(self, bare_frame(type, body), deadline);
+                {"type", type_text(type)}, {"to", self->to.text()}, {"bytes", body->size()});
+    auto exchanging = exchange(self, type, std::move(body), deadline);
     Result<Response> response = co_await exchanging;
     // A late answer would be taken for that of the next call; and a late request would come after its repetition.
     if (!response) self->stream.abandon();
@@ -138,7 +139,7 @@ bool PersistentClient::peer_left() const {
   return there == 0 || (there < 0 && errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR);
 }
 
-io::Task<Result<Response>> PersistentClient::call(wire::MsgType type, std::string body, std::uint64_t timeout_ms) {
+io::Task<Result<Response>> PersistentClient::call(wire::MsgType type, io::SharedBytes body, std::uint64_t timeout_ms) {
   return State::call(state_, type, std::move(body), io::Deadline::in_ms(timeout_ms));
 }
 

@@ -84,8 +84,9 @@ void Inventory::update_use(const View& view, TimeS now) {
   for_each_fetched(coming, [&](const model::Job& job) { add(job, now); });
   last_.active = view.active;
   if (changed) ++version_;
-  for (NodeIndex node = 0; node < touched_.size(); ++node)
-    if (touched_[node] || first_end_[node] <= now) recount(node, now);
+  if (no_end_before_ <= now) touch_outdated(now);
+  touched_.for_each([&](std::size_t node) { recount(static_cast<NodeIndex>(node), now); });
+  touched_.clear_all();
   if (!changed || !usage_->counts_partitions()) return;
   usage_->clear_partitions();
   for (const auto& [id, held] : held_) usage_->add_to_partition(held.holding);
@@ -140,7 +141,9 @@ void Inventory::rebuild(const View& view) {
   timelines_.assign(cluster_->size(), {});
   first_end_.assign(cluster_->size(), kNever);
   known_until_.assign(cluster_->size(), kNever);
-  touched_.assign(cluster_->size(), true);
+  no_end_before_ = kNever;
+  touched_ = Bitmap(cluster_->size());
+  touched_.set_all();
 }
 
 void Inventory::add(const model::Job& job, TimeS now) {
@@ -157,7 +160,7 @@ void Inventory::add(const model::Job& job, TimeS now) {
   for (std::uint32_t share = 0; share < held.holding.shares.size(); ++share) {
     const NodeIndex node = held.holding.shares[share].node;
     on_node_[node].push_back({&held, share});
-    touched_[node] = true;
+    touched_.set(node);
   }
 }
 
@@ -168,7 +171,7 @@ void Inventory::remove(const model::Job& job) {
   if (at->second.holding.whole_units) usage_->count_unit_holder(false);
   for (const Share& share : at->second.holding.shares) {
     std::erase_if(on_node_[share.node], [&](const OnNode& on) { return on.held == &at->second; });
-    touched_[share.node] = true;
+    touched_.set(share.node);
   }
   held_.erase(at);
 }
@@ -182,8 +185,17 @@ void Inventory::count(const model::Job& job, bool running) {
   if (job.array) running_tasks_[job.array->array_job.v] += running ? 1u : ~0u;
 }
 
+void Inventory::touch_outdated(TimeS now) {
+  no_end_before_ = kNever;
+  for (NodeIndex node = 0; node < first_end_.size(); ++node) {
+    if (first_end_[node] <= now)
+      touched_.set(node);
+    else
+      no_end_before_ = std::min(no_end_before_, first_end_[node]);
+  }
+}
+
 void Inventory::recount(NodeIndex node, TimeS now) {
-  touched_[node] = false;
   recounted_.set(node);
   usage_->clear(node);
   of_node_.clear();
@@ -197,6 +209,7 @@ void Inventory::recount(NodeIndex node, TimeS now) {
     if (on.held->without_limit) known_until_[node] = std::min(known_until_[node], until);
     of_node_.push_back({&on.held->holding, on.share, until});
   }
+  no_end_before_ = std::min(no_end_before_, first_end_[node]);
   timelines_[node] = make_timeline(*cluster_, node, of_node_);
 }
 

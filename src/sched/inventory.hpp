@@ -96,6 +96,7 @@ class Inventory {
   void add(const model::Job& job, TimeS now);
   void remove(const model::Job& job);
   void count(const model::Job& job, bool running);
+  void touch_outdated(TimeS now);
   void recount(NodeIndex node, TimeS now);
 
   View last_;
@@ -111,8 +112,9 @@ class Inventory {
   std::map<std::uint32_t, Held> held_;        // by job
   std::vector<std::vector<OnNode>> on_node_;  // sorted by nothing: what is counted does not depend on the order
   std::vector<TimeS> first_end_;              // by node: when its timeline is out of date
+  TimeS no_end_before_;                       // none of those is earlier
   std::vector<TimeS> known_until_;
-  std::vector<bool> touched_;
+  Bitmap touched_;
   std::vector<HeldShare> of_node_;  // of one recount(), kept for its memory
 };
 

@@ -21,6 +21,21 @@ OneNodeOffers::OneNodeOffers(const Cluster& cluster, std::uint32_t cpus_wanted)
       cpus_(known_.words().size() * 64),
       sums_(known_.words().size()) {}
 
+bool OneNodeOffers::are_idle_twins(std::size_t word, const Usage& usage) const {
+  const auto first = static_cast<NodeIndex>(word * 64), last = first + 63;
+  if (cluster_.node(last).twin > first) return false;
+  for (NodeIndex node = first; node <= last; ++node)
+    if (!usage.idle(node)) return false;
+  return true;
+}
+
+void OneNodeOffers::learn_all(std::size_t word, std::uint32_t cpus) {
+  std::fill_n(&cpus_[word * 64], 64, cpus);
+  known_.set_word(word, ~Word{0});
+  offering_.set_word(word, cpus != 0 ? ~Word{0} : 0);
+  sums_[word] = {.cpus = 64 * cpus, .tightest = cpus >= cpus_wanted_ ? cpus : kInfinite32};
+}
+
 void OneNodeOffers::sum_up(std::size_t word) {
   Sum sum;
   for (std::size_t bit = 0; bit < 64; ++bit) {

@@ -27,11 +27,15 @@ class OneNodeOffers {
   void forget(NodeIndex node) { known_.clear(node); }
 
   /// `offer(node)`: the CPUs that the job can count on there, or 0. It is asked about those of `nodes` that are not
-  /// known.
+  /// known, and about one alone of 64 twins that are idle in `usage`.
   template <class CpusOf>
-  void learn(const Bitmap& nodes, CpusOf offer) {
+  void learn(const Bitmap& nodes, const Usage& usage, CpusOf offer) {
     for (std::size_t word = 0; word < sums_.size(); ++word) {
       const Word unknown = nodes.words()[word] & ~known_.words()[word];
+      if (unknown == ~Word{0} && are_idle_twins(word, usage)) {
+        learn_all(word, offer(static_cast<NodeIndex>(word * 64)));
+        continue;
+      }
       for (Word rest = unknown; rest != 0; rest &= rest - 1) {
         const auto node = static_cast<NodeIndex>(word * 64 + static_cast<std::size_t>(std::countr_zero(rest)));
         cpus_[node] = offer(node);
@@ -57,6 +61,8 @@ class OneNodeOffers {
     std::uint64_t cpus = 0;
   };
 
+  bool are_idle_twins(std::size_t word, const Usage& usage) const;
+  void learn_all(std::size_t word, std::uint32_t cpus);
   void sum_up(std::size_t word);
   /// The run that begins with `first`.
   Run run_from(std::size_t first, const Bitmap& nodes) const;

@@ -108,9 +108,11 @@ TEST(OneNodeOffers, AsksAboutANodeOnceUntilItsUseChanges) {
   const Cluster cluster(w.view);
   OneNodeOffers offers(cluster, 2);
   std::vector<std::uint32_t> cpus(200, 4);
+  Usage usage(cluster);
+  for (NodeIndex node = 0; node < 200; ++node) usage.at(node).jobs = 1;
   int asked = 0;
   const auto choose = [&] {
-    offers.learn(cluster.usable(), [&](NodeIndex node) { return ++asked, cpus[node]; });
+    offers.learn(cluster.usable(), usage, [&](NodeIndex node) { return ++asked, cpus[node]; });
     return offers.choose(cluster.usable());
   };
   EXPECT_EQ(choose(), 0u);
@@ -120,6 +122,24 @@ TEST(OneNodeOffers, AsksAboutANodeOnceUntilItsUseChanges) {
   offers.forget(70);
   EXPECT_EQ(choose(), 150u);
   EXPECT_EQ(asked, 202);
+}
+
+TEST(OneNodeOffers, AsksAboutOneOfAWordOfIdleTwins) {
+  World w;
+  w.nodes("n[1-191]", 1, 4, 1);
+  w.nodes("n[192-256]", 1, 8, 1);
+  const Cluster cluster(w.view);
+  Usage usage(cluster);
+  usage.at(127).jobs = 1;
+  OneNodeOffers offers(cluster, 5);
+  std::vector<int> asked(4);
+  offers.learn(cluster.usable(), usage, [&](NodeIndex node) {
+    ++asked[node / 64];
+    return node < 64 ? 0u : cluster.node(node).cpus;
+  });
+  EXPECT_EQ(asked, (std::vector{1, 64, 64, 1}));
+  EXPECT_EQ(offers.offering(cluster.usable()).list(), "64-255");
+  EXPECT_EQ(offers.choose(cluster.usable()), 191u);
 }
 
 }  // namespace

@@ -224,7 +224,7 @@ void Placer::learn_offers(const Attempt& a, Taken taken, Near near, bool usable_
   };
   NodeIndex twin = kNoNode;
   std::uint32_t of_twin = 0;
-  offers.learn(a.nodes, [&](NodeIndex node) {
+  offers.learn(a.nodes, a.usage, [&](NodeIndex node) {
     if (!a.usage.idle(node)) return cpus_on(node);
     if (twin != cluster_.node(node).twin) {
       twin = cluster_.node(node).twin;

@@ -256,6 +256,9 @@ Task<Result<void>> Stream::read_exactly(std::span<char> buffer, Deadline deadlin
   return read_all(impl_, buffer, deadline);
 }
 Task<Result<void>> Stream::write_all(std::string data, Deadline) { return write(impl_, std::move(data)); }
+Task<Result<void>> Stream::write_shared(std::string head, SharedBytes body, Deadline) {
+  return write(impl_, head + *body);
+}
 Task<Result<void>> Stream::write_pieces(std::vector<std::string> pieces, Deadline) {
   std::string all;
   for (const std::string& piece : pieces) all += piece;

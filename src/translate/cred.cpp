@@ -1,7 +1,6 @@
 // translate/cred.cpp — see cred.hpp.
 #include "translate/cred.hpp"
 
-#include <algorithm>
 #include <vector>
 
 #include "translate/gres.hpp"
@@ -76,9 +75,9 @@ wire::Bits step_cores(const state::ClusterState& state, const Job& job, const mo
   wire::Bits out(of_job.size());
   const auto& shares = job.allocation->shares;
   std::vector<const model::StepShare*> of_step(shares.size());  // in the job's order, which the step need not have
+  const auto places = places_in_job(job, step);
   for (const model::StepShare& mine : step.placement->shares)
-    if (const model::NodeShare* share = job.allocation->share_on(mine.node))
-      of_step[static_cast<std::size_t>(share - shares.data())] = &mine;
+    if (const std::size_t place = places.at(mine.node); place < shares.size()) of_step[place] = &mine;
   std::uint32_t first = 0;
   for (std::size_t i = 0; i < shares.size(); ++i) {
     const model::NodeConfig& node = state.node(shares[i].node)->config;

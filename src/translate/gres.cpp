@@ -2,9 +2,9 @@
 #include "translate/gres.hpp"
 
 #include <algorithm>
-#include <unordered_map>
 
 #include "model/gres_request.hpp"
+#include "translate/step.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -48,17 +48,6 @@ std::vector<ByNode> by_node(const model::Job& job) {
   for (std::size_t i = 0; i < shares.size(); ++i)
     for (const model::GresShare& share : shares[i].gres) add(out, share, i, shares.size());
   return out;
-}
-
-/// Where the job has each of the step's nodes; at its end, if it has lost it. Not by share_on(): a job that is written
-/// for slurmctld has its nodes in slurmctld's order.
-std::unordered_map<model::NodeId, std::size_t> places_in_job(const model::Job& job, const model::Step& step) {
-  const auto& shares = job.allocation->shares;
-  std::unordered_map<model::NodeId, std::size_t> places;
-  for (const model::StepShare& mine : step.placement->shares) places[mine.node] = shares.size();
-  for (std::size_t i = 0; i < shares.size(); ++i)
-    if (const auto place = places.find(shares[i].node); place != places.end()) place->second = i;
-  return places;
 }
 
 const model::GresRequest* wish_for(const std::vector<model::GresRequest>& wishes, const ByNode& each) {

@@ -23,7 +23,8 @@ wire::JobStepInfo batch_step_info(const state::ClusterState& state, const model:
 /// The one for what is started from outside (PrologFlags=Contain). Source: build_extern_step() there.
 wire::JobStepInfo extern_step_info(const state::ClusterState& state, const model::Job& job, TimeS now);
 
-/// The nodes as a bit string over all node numbers.
+/// The nodes as a bit string over node numbers, for a `node_inx`. It ends with the last of them: clients make ranges of
+/// it at once, and each four nodes more would cost them a byte in every record.
 wire::Bits node_bits(const state::ClusterState& state, const std::vector<model::NodeId>& nodes);
 /// The same for a hostlist; names that are no nodes are left out.
 wire::Bits node_bits(const state::ClusterState& state, const std::string& hostlist);

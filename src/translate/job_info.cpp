@@ -204,9 +204,10 @@ void set_gres(wire::JobInfo& info, const Job& job, bool detail) {
 }  // namespace
 
 wire::Bits node_bits(const state::ClusterState& state, const std::vector<model::NodeId>& nodes) {
-  wire::Bits bits(state.next_node_id);
+  const model::NodeId last = nodes.empty() ? 0 : std::ranges::max(nodes);
+  wire::Bits bits(last < state.next_node_id ? last + 1 : state.next_node_id);
   for (model::NodeId id : nodes)
-    if (id < state.next_node_id) bits.set(id);
+    if (id < bits.size()) bits.set(id);
   return bits;
 }
 

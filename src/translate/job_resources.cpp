@@ -45,10 +45,10 @@ wire::JobResources job_resources(const state::ClusterState& state, const model::
   }
   out.core_bitmap = wire::Bits(cores);
   out.core_bitmap_used = wire::Bits(cores);
-  std::vector<model::NodeId> ids;
+  out.node_bitmap = wire::Bits(state.next_node_id);
   for (std::size_t i = 0; i < allocation.shares.size(); ++i) {
     const model::NodeShare& share = allocation.shares[i];
-    ids.push_back(share.node);
+    if (share.node < state.next_node_id) out.node_bitmap.set(share.node);
     const std::uint32_t end = i + 1 < first_core.size() ? first_core[i + 1] : cores;
     for (std::uint32_t bit = 0; first_core[i] + bit < end; ++bit) {
       const bool taken = share.cores.empty()
@@ -57,7 +57,6 @@ wire::JobResources job_resources(const state::ClusterState& state, const model::
       if (taken) out.core_bitmap.set(first_core[i] + bit);
     }
   }
-  out.node_bitmap = node_bits(state, ids);
   out.node_ranks.resize(allocation.shares.size());
   for (std::uint32_t i = 0; i < out.node_ranks.size(); ++i) out.node_ranks[i] = i;
   return out;

@@ -156,6 +156,15 @@ model::StepRequest step_request(const wire::JobStepCreateRequest& m, const Job& 
   return r;
 }
 
+std::unordered_map<model::NodeId, std::size_t> places_in_job(const model::Job& job, const model::Step& step) {
+  const auto& shares = job.allocation->shares;
+  std::unordered_map<model::NodeId, std::size_t> places;
+  for (const model::StepShare& mine : step.placement->shares) places[mine.node] = shares.size();
+  for (std::size_t i = 0; i < shares.size(); ++i)
+    if (const auto place = places.find(shares[i].node); place != places.end()) place->second = i;
+  return places;
+}
+
 std::string step_nodes(const state::ClusterState& state, const model::StepPlacement& placement) {
   std::vector<std::string> names;
   for (const model::StepShare& share : placement.shares) names.push_back(state.node(share.node)->config.name);

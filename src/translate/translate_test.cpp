@@ -133,6 +133,23 @@ TEST(StepInfo, the_batch_step_is_on_the_first_node) {
   EXPECT_EQ(step.start_time, task.start_time);
 }
 
+TEST(JobInfo, node_bits_end_with_the_last_node_but_in_the_resources) {
+  World w;
+  ASSERT_GT(w.state.next_node_id, 1u);
+  const JobId array = w.submit_array("0-1");
+  w.start(array, 0, 1, 1);
+  const model::Job& task = *w.state.array_task(array, 1);
+  const wire::Bits shown = job_info(w.state, task, 0).node_inx;
+  EXPECT_EQ(shown.size(), 1u);
+  EXPECT_TRUE(shown.test(0));
+  const wire::Bits held = job_resources(w.state, task).node_bitmap;
+  EXPECT_EQ(held.size(), w.state.next_node_id);
+  EXPECT_TRUE(held.test(0));
+  EXPECT_EQ(node_bits(w.state, std::vector<model::NodeId>{1, 0}).count(), 2u);
+  EXPECT_EQ(node_bits(w.state, std::vector<model::NodeId>{kNoVal32, 1}).count(), 1u);
+  EXPECT_EQ(node_bits(w.state, std::string()).count(), 0u);
+}
+
 TEST(Launch, an_array_task_knows_its_place) {
   World w;
   state::SubmitJob submit = w.job();
