@@ -243,7 +243,12 @@ class Cluster:
                 return text in self.read(name)
             return False
 
-        wait_for(there, seconds, f"{text!r} in {name}")
+        try:
+            wait_for(there, seconds, f"{text!r} in {name}")
+        except AssertionError as error:
+            with contextlib.suppress(OSError):
+                raise AssertionError(f"{error}; the file ends with {self.read(name)[-2000:]!r}") from None
+            raise
 
 
 def fields(line):

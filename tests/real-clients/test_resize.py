@@ -56,8 +56,10 @@ class ResizeTest(StepTest):
 
 class Shrink(ResizeTest):
     def test_a_job_of_sbatch_gives_up_a_node(self):
+        # slurmd kills one process after the other: a shell whose `sleep` was first must not end before its own turn.
+        task = "echo on $SLURMD_NODENAME; sleep 8 || exec sleep 60; echo over"
         job = self.c.submit("-N3", "-n6", "-L", "lic:1", "-t10", "-o", "job.out",
-                            script="srun -l sh -c 'echo on $SLURMD_NODENAME; sleep 8; echo over'; echo code $?; exit 0")
+                            script=f"srun -l sh -c '{task}'; echo code $?; exit 0")
         self.c.wait_text("job.out", "5: on n3")
         before = self.show(job)
         self.assertIn(INVALID_COUNT, self.refused(job, "NumNodes=4"))

@@ -13,7 +13,8 @@ import unittest
 from cluster import REAL, REAL_NODES, is_root, main
 from steps import StepTest
 
-TRAP = "trap 'echo got INT' INT; echo up > up; sleep 6; echo end"
+# slurmd signals one process after the other: a shell whose `sleep` was first must not end before its own turn.
+TRAP = "trap 'echo got INT' INT; echo up > up; sleep 6 || sleep 2; echo end"
 PMI_LIBRARY = "/usr/lib/x86_64-linux-gnu/libpmi.so.0"
 
 # Speaks PMI 1 through Slurm's library, which keeps the key-value space in srun.
@@ -88,6 +89,7 @@ class Interrupts(StepTest):
         code, out = self.interrupted(1, "--disable-status")
         self.assertRegex(out, r"srun: sending Ctrl-C to StepId=\d+\.0")
         self.assertNotIn("one more within", out)
+        self.assertIn("got INT", out)
         self.assertEqual(code, 0)
 
 
@@ -169,8 +171,8 @@ class Options(StepTest):
     def test_files_of_all_nodes_are_gathered(self):
         """As sgather does it: each task puts the file of its node beside the others."""
         self.c.run("sbatch", "--wait", "-N2", "-o", "gather.out", "--wrap", f"""
-            srun -N2 sh -c 'echo of $SLURMD_NODENAME > /tmp/gather.$SLURM_JOB_ID.$SLURMD_NODENAME'
-            srun -N2 sh -c 'f=/tmp/gather.$SLURM_JOB_ID.$SLURMD_NODENAME; cp $f {self.c.work}/gathered.$SLURMD_NODENAME; rm $f'""")
+            srun -N2 sh -c 'echo of $SLURMD_NODENAME > {self.c.work}/part.$SLURM_JOB_ID.$SLURMD_NODENAME'
+            srun -N2 sh -c 'f={self.c.work}/part.$SLURM_JOB_ID.$SLURMD_NODENAME; cp $f {self.c.work}/gathered.$SLURMD_NODENAME; rm $f'""")
         self.assertEqual([self.c.read(f"gathered.n{n}") for n in (1, 2)], ["of n1\n", "of n2\n"])
 
 
