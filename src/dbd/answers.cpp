@@ -355,10 +355,12 @@ wire::EventList get_events(const Question& question, const wire::EventCond& cond
   filter.period_start = cond.period_start;
   filter.period_end = cond.period_end;
   filter.open_only = cond.cond_flags & 1;
+  const std::set<std::string> nodes = node_names(cond.node_list);
+  filter.nodes.assign(nodes.begin(), nodes.end());
+  const std::vector<std::uint32_t> states = numbers(cond.state_list);
   std::vector<acct::Event> events;
   const auto read = question.store.read([&](store::Reader& reader) { events = reader.events(filter); });
   if (!read) answer.return_code = static_cast<std::uint32_t>(read.error().code);
-  const std::set<std::string> nodes = node_names(cond.node_list);
   for (const acct::Event& each : events) {
     if (cond.event_type == 1 && !each.node.empty()) continue;
     if (cond.event_type == 2 && each.node.empty()) continue;
@@ -372,7 +374,7 @@ wire::EventList get_events(const Question& question, const wire::EventCond& cond
     }
     // Of those that last still, those that began in the time asked for.
     if (cond.cond_flags & 1 && each.start < cond.period_start) continue;
-    if (!cond.state_list.empty() && std::ranges::none_of(numbers(cond.state_list), [&](std::uint32_t state) {
+    if (!cond.state_list.empty() && std::ranges::none_of(states, [&](std::uint32_t state) {
           return state <= 0xf ? (each.state & 0xf) == state : (each.state & state) != 0;
         }))
       continue;
@@ -391,10 +393,11 @@ wire::InstanceList get_instances(const Question& question, const wire::InstanceC
   filter.clusters = cond.cluster_list;
   filter.period_start = cond.time_start ? cond.time_start : before(acct::Period::day, question.now, 1);
   filter.period_end = cond.time_end ? cond.time_end : question.now;
+  const std::set<std::string> nodes = node_names(cond.node_list);
+  filter.nodes.assign(nodes.begin(), nodes.end());
   std::vector<acct::Event> events;
   const auto read = question.store.read([&](store::Reader& reader) { events = reader.events(filter); });
   if (!read) answer.return_code = static_cast<std::uint32_t>(read.error().code);
-  const std::set<std::string> nodes = node_names(cond.node_list);
   std::erase_if(events, [&](const acct::Event& each) {
     return each.node.empty() || !(each.state & model::node_flag::powered_down) ||
            (!nodes.empty() && !nodes.contains(each.node)) || !wanted(cond.extra_list, each.extra) ||

@@ -301,6 +301,23 @@ TEST_F(Plans, of_sacct) {
                  [](Reader& reader) { EXPECT_EQ(as_sacct(reader, day(), 20), reader.jobs(day())); });
   ask_as_sacct();
 }
+// PostgreSQL takes 65 535 values in a statement, and Debian's SQLite 250 000.
+TEST_F(Plans, of_more_users_and_accounts_than_a_statement_takes) {
+  Session session(place_);
+  Reader reader(session);
+  const std::vector<acct::Job> all = reader.jobs(day());
+  std::vector<std::uint32_t> many(50'000);
+  std::iota(many.begin(), many.end(), 0);
+  JobFilter users = day(), assocs = day(), accounts = day();
+  users.uids = assocs.assoc_ids = many;
+  for (const std::uint32_t each : many) accounts.accounts.push_back(std::to_string(each));
+  accounts.accounts.push_back(all.at(0).account);
+  for (const JobFilter& filter : {users, assocs, accounts}) EXPECT_EQ(as_sacct(reader, filter), all);
+
+  accounts.uids = {7};  // the short list counts still
+  users.uids = {7};
+  EXPECT_EQ(as_sacct(reader, accounts), as_sacct(reader, users));
+}
 TEST_F(Plans, of_reports) { ask_as_reports(); }
 TEST_F(Plans, of_associations_and_rollup) { ask_for_usage(); }
 TEST_F(Plans, of_a_purge) {

@@ -34,6 +34,13 @@ class Where {
     }
     add(column + " IN (" + placeholders(list.size()) + ")", std::move(values));
   }
+  /// For lists that the caller sifts by anyway. SQLite may take no more than 32 766 values in a statement, and a
+  /// question for jobs has its conditions six times.
+  template <class T>
+  void in_if_room(const std::string& column, const std::vector<T>& list) {
+    constexpr std::size_t kRoom = 3000;
+    if (values_.size() + list.size() <= kRoom) in(column, list);
+  }
   /// Alive at some time between the two; 0: open.
   void period(const std::string& start, const std::string& end, TimeS from, TimeS to) {
     if (from) add("(" + end + " >= ? OR " + end + " = 0)", {from.v});
@@ -105,9 +112,9 @@ void ask_for_jobs(const Session& session, const JobFilter& filter, Ask&& ask) {
     Where where;
     where.in("cluster", filter.clusters);
     where.add(condition, std::move(its_values));
-    where.in("uid", filter.uids);
-    where.in("assoc_id", filter.assoc_ids);
-    where.in("account", filter.accounts);
+    where.in_if_room("uid", filter.uids);
+    where.in_if_room("assoc_id", filter.assoc_ids);
+    where.in_if_room("account", filter.accounts);
     if (filter.period_end) where.add("time_submit <= ?", {filter.period_end.v});
     add_hints(where, kind, filter.hints);
     search.conditions.push_back(where.text());
@@ -273,7 +280,7 @@ std::vector<acct::Suspension> Reader::suspensions(std::uint64_t db_index) {
 std::vector<acct::Event> Reader::events(const EventFilter& filter) {
   Where where;
   where.in("cluster", filter.clusters);
-  where.in("node", filter.nodes);
+  where.in_if_room("node", filter.nodes);
   where.period("time_start", "time_end", filter.period_start, filter.period_end);
   if (filter.open_only) where.add("time_end = 0");
   return select<acct::Event>(session_, "events", where.text() + " ORDER BY cluster, node, time_start", where.values());

@@ -33,6 +33,7 @@ struct Loaded {
 };
 
 /// Which jobs; empty lists and unset numbers ask for all. What SQL finds fast; the rest is for the caller to sift.
+/// Lists of thousands of users, associations or accounts are left to the caller, too.
 struct JobFilter {
   std::vector<std::string> clusters;
   std::vector<std::uint32_t> job_ids;  ///< also of arrays and heterogeneous jobs that these began
@@ -52,7 +53,7 @@ struct EventFilter {
   std::vector<std::string> clusters;
   TimeS period_start, period_end;
   bool open_only = false;
-  std::vector<std::string> nodes;  ///< empty: of all, and of the cluster itself
+  std::vector<std::string> nodes;  ///< empty, or thousands: of all, and of the cluster itself
 };
 
 /// As a bound on rows: none.

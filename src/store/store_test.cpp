@@ -236,6 +236,7 @@ TEST_F(Database, the_open_event_of_a_node_is_read_without_those_of_others) {
     ASSERT_EQ(own.size(), 1u);
     EXPECT_EQ(own[0].node, "n1");
     EXPECT_EQ(own[0].start, kNow);
+    EXPECT_EQ(reader.events({.nodes = std::vector<std::string>(300'000, "n1")}).size(), 4u);
   }));
 }
 
