@@ -218,8 +218,8 @@ io::Task<void> Server::serve_requests(Place at) {
       co_return;
     }
     if (!answer->send) co_return;
-    auto writing =
-        connection.stream.write_all(rpc::bare_frame(answer->type, answer->body), io::Deadline::in_ms(kReplyMs));
+    auto writing = rpc::write_bare_frame(connection.stream, answer->type, io::share(std::move(answer->body)),
+                                         io::Deadline::in_ms(kReplyMs));
     Result<void> written = co_await writing;
     connection.busy = false;
     if (!written || answer->close) co_return;

@@ -73,12 +73,12 @@ wire::Header request_header(wire::MsgType type, std::uint16_t version, wire::For
   return header;
 }
 
-io::Task<Result<Response>> call_task(io::Loop& loop, const auth::Authenticator& authenticator, Address to, wire::Header header,
-                                     std::string body, CallOptions options) {
+io::Task<Result<Response>> call_task(io::Loop& loop, const auth::Authenticator& authenticator, Address to,
+                                     wire::Header header, io::SharedBytes body, CallOptions options) {
   io::Deadline deadline = io::Deadline::in_ms(options.timeout_ms);
-  auto sealing =
-      io::on_worker(loop, [h = std::move(header), b = std::move(body), &authenticator, uid = options.restrict_uid]() mutable {
-        return seal_frame(std::move(h), b, authenticator, uid);
+  auto sealing = io::on_worker(
+      loop, [h = std::move(header), b = std::move(body), &authenticator, uid = options.restrict_uid]() mutable {
+        return seal_frame(std::move(h), *b, authenticator, uid);
       });
   Result<std::string> frame = co_await sealing;
   if (!frame) co_return fail(frame.error());
@@ -110,10 +110,10 @@ io::Task<Result<void>> send_task(io::Loop& loop, const auth::Authenticator& auth
 
 }  // namespace
 
-io::Task<Result<Response>> Client::call(Address to, wire::MsgType type, std::string body, std::uint16_t version,
+io::Task<Result<Response>> Client::call(Address to, wire::MsgType type, io::SharedBytes body, std::uint16_t version,
                                         CallOptions options) {
   wire::Header header = request_header(type, version, std::move(options.forward));
-  FLURM_TRACE("rpc.call", {"type", type_text(type)}, {"to", to.text()}, {"bytes", body.size()});
+  FLURM_TRACE("rpc.call", {"type", type_text(type)}, {"to", to.text()}, {"bytes", body->size()});
   return call_task(loop_, authenticator_, std::move(to), std::move(header), std::move(body), std::move(options));
 }
 

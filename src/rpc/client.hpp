@@ -46,8 +46,12 @@ class Client {
   /// Errors: communications_connection (nobody there), communications_send, communications_receive (no or a broken
   /// answer), timed_out, protocol_authentication (the answer's credential), protocol_version, auth_cred_invalid (no
   /// munged here).
-  io::Task<Result<Response>> call(Address to, wire::MsgType type, std::string body, std::uint16_t version,
+  io::Task<Result<Response>> call(Address to, wire::MsgType type, io::SharedBytes body, std::uint16_t version,
                                   CallOptions options);
+  io::Task<Result<Response>> call(Address to, wire::MsgType type, std::string body, std::uint16_t version,
+                                  CallOptions options) {
+    return call(std::move(to), type, io::share(std::move(body)), version, std::move(options));
+  }
   template <class M>
   io::Task<Result<Response>> call(Address to, wire::MsgType type, const M& message, std::uint16_t version,
                                   CallOptions options) {

@@ -52,7 +52,7 @@ io::Task<Result<Response>> Courier::call(Address to, wire::MsgType type, io::Sha
       // The peer was restarted, or gave the connection back: say it again on one of its own.
     }
   }
-  auto calling = client_.call(std::move(to), type, *body, version, std::move(options));
+  auto calling = client_.call(std::move(to), type, std::move(body), version, std::move(options));
   co_return co_await calling;
 }
 

@@ -155,6 +155,8 @@ void trace_request(const Message& request, uid_t uid, const std::string& peer) {
   log(Level::debug, "rpc.raw", {{"type", type_text(request.type())}, {"bytes", request.body().size()}, {"body", hex}});
 }
 
+namespace {
+
 std::string bare_head(wire::MsgType type, std::size_t body_bytes) {
   auto length = static_cast<std::uint32_t>(body_bytes + 2);
   auto number = static_cast<std::uint16_t>(type);
@@ -165,10 +167,18 @@ std::string bare_head(wire::MsgType type, std::size_t body_bytes) {
   return frame;
 }
 
+}  // namespace
+
 std::string bare_frame(wire::MsgType type, std::string_view body) {
   std::string frame = bare_head(type, body.size());
   frame.append(body);
   return frame;
+}
+
+io::Task<Result<void>> write_bare_frame(io::Stream& stream, wire::MsgType type, io::SharedBytes body,
+                                        io::Deadline deadline) {
+  std::string head = bare_head(type, body->size());
+  return stream.write_shared(std::move(head), std::move(body), deadline);
 }
 
 wire::MsgType bare_frame_type(std::string_view frame) {

@@ -44,8 +44,9 @@ void trace_request(const Message& request, uid_t uid, const std::string& peer);
 
 /// u32 length, u16 type, body: a frame of a persistent connection.
 std::string bare_frame(wire::MsgType type, std::string_view body);
-/// What comes before a body of so many bytes in such a frame.
-std::string bare_head(wire::MsgType type, std::size_t body_bytes);
+/// Sends such a frame without a copy of its body.
+io::Task<Result<void>> write_bare_frame(io::Stream& stream, wire::MsgType type, io::SharedBytes body,
+                                        io::Deadline deadline);
 /// Takes such a frame apart and unpacks it. Errors: corrupt.
 Result<Message> open_bare_frame(std::string frame, std::uint16_t version);
 /// What open_bare_frame() will find it to be.

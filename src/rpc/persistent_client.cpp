@@ -48,7 +48,7 @@ struct PersistentClient::State {
 
   static io::Task<Result<Response>> exchange(std::shared_ptr<State> self, wire::MsgType type, io::SharedBytes body,
                                              io::Deadline deadline) {
-    auto writing = self->stream.write_shared(bare_head(type, body->size()), body, deadline);
+    auto writing = write_bare_frame(self->stream, type, std::move(body), deadline);
     Result<void> written = co_await writing;
     if (!written) co_return fail(written.error());
     auto reading = read_frame(self->stream, self->buffer, self->bytes_max, deadline);

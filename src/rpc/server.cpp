@@ -427,8 +427,8 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
       auto making = io::on_worker(loop, [make = std::move(reply.make_body)]() mutable { return make(); });
       reply.body = co_await making;
     }
-    auto writing =
-        connection.stream.write_all(bare_frame(reply.type, reply.body), io::Deadline::in_ms(options.reply_timeout_ms));
+    auto writing = write_bare_frame(connection.stream, reply.type, io::share(std::move(reply.body)),
+                                    io::Deadline::in_ms(options.reply_timeout_ms));
     Result<void> written = co_await writing;
     if (!written) co_return;
   }

@@ -27,18 +27,28 @@ class OneNodeOffers {
   void forget(NodeIndex node) { known_.clear(node); }
 
   /// `offer(node)`: the CPUs that the job can count on there, or 0. It is asked about those of `nodes` that are not
-  /// known, and about one alone of 64 twins that are idle in `usage`.
+  /// known, and about one alone of twins that are idle in `usage`.
   template <class CpusOf>
   void learn(const Bitmap& nodes, const Usage& usage, CpusOf offer) {
+    NodeIndex twin = kNoNode;
+    std::uint32_t of_twin = 0;
+    const auto cpus_on = [&](NodeIndex node) -> std::uint32_t {
+      if (!usage.idle(node)) return offer(node);
+      if (twin != cluster_.node(node).twin) {
+        twin = cluster_.node(node).twin;
+        of_twin = offer(node);
+      }
+      return of_twin;
+    };
     for (std::size_t word = 0; word < sums_.size(); ++word) {
       const Word unknown = nodes.words()[word] & ~known_.words()[word];
       if (unknown == ~Word{0} && are_idle_twins(word, usage)) {
-        learn_all(word, offer(static_cast<NodeIndex>(word * 64)));
+        learn_all(word, cpus_on(static_cast<NodeIndex>(word * 64)));
         continue;
       }
       for (Word rest = unknown; rest != 0; rest &= rest - 1) {
         const auto node = static_cast<NodeIndex>(word * 64 + static_cast<std::size_t>(std::countr_zero(rest)));
-        cpus_[node] = offer(node);
+        cpus_[node] = cpus_on(node);
         known_.set(node);
         cpus_[node] != 0 ? offering_.set(node) : offering_.clear(node);
       }

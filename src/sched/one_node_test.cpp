@@ -124,9 +124,10 @@ TEST(OneNodeOffers, AsksAboutANodeOnceUntilItsUseChanges) {
   EXPECT_EQ(asked, 202);
 }
 
-TEST(OneNodeOffers, AsksAboutOneOfAWordOfIdleTwins) {
+TEST(OneNodeOffers, AsksAboutOneOfIdleTwins) {
   World w;
-  w.nodes("n[1-191]", 1, 4, 1);
+  w.nodes("n[1-64]", 1, 2, 1);
+  w.nodes("n[65-191]", 1, 4, 1);
   w.nodes("n[192-256]", 1, 8, 1);
   const Cluster cluster(w.view);
   Usage usage(cluster);
@@ -137,7 +138,7 @@ TEST(OneNodeOffers, AsksAboutOneOfAWordOfIdleTwins) {
     ++asked[node / 64];
     return node < 64 ? 0u : cluster.node(node).cpus;
   });
-  EXPECT_EQ(asked, (std::vector{1, 64, 64, 1}));
+  EXPECT_EQ(asked, (std::vector{1, 2, 1, 0}));
   EXPECT_EQ(offers.offering(cluster.usable()).list(), "64-255");
   EXPECT_EQ(offers.choose(cluster.usable()), 191u);
 }

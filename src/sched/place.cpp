@@ -216,21 +216,11 @@ OneNodeOffers& Placer::one_node_offers(const Attempt& a, Taken taken, Near near)
 
 void Placer::learn_offers(const Attempt& a, Taken taken, Near near, bool usable_only, OneNodeOffers& offers) {
   const Demand& d = a.demand;
-  const auto cpus_on = [&](NodeIndex node) -> std::uint32_t {
+  offers.learn(a.nodes, a.usage, [&](NodeIndex node) -> std::uint32_t {
     if ((taken.by == Taken::By::all && lacks_cores(a, node)) || is_unfit(a, node)) return 0;
     const std::uint32_t cpus = offer_on(a, node, taken, near, {free_.data(), cluster_.words()}).cpus;
     if (!usable_only) return cpus;
     return is_too_much(d, cpus) ? 0 : cpus_for_tasks(d, cpus);
-  };
-  NodeIndex twin = kNoNode;
-  std::uint32_t of_twin = 0;
-  offers.learn(a.nodes, a.usage, [&](NodeIndex node) {
-    if (!a.usage.idle(node)) return cpus_on(node);
-    if (twin != cluster_.node(node).twin) {
-      twin = cluster_.node(node).twin;
-      of_twin = cpus_on(node);
-    }
-    return of_twin;
   });
 }
 

@@ -76,8 +76,8 @@ wire::Bits step_cores(const state::ClusterState& state, const Job& job, const mo
   const auto& shares = job.allocation->shares;
   std::vector<const model::StepShare*> of_step(shares.size());  // in the job's order, which the step need not have
   const auto places = places_in_job(job, step);
-  for (const model::StepShare& mine : step.placement->shares)
-    if (const std::size_t place = places.at(mine.node); place < shares.size()) of_step[place] = &mine;
+  for (std::size_t i = 0; i < places.size(); ++i)
+    if (places[i] < shares.size()) of_step[places[i]] = &step.placement->shares[i];
   std::uint32_t first = 0;
   for (std::size_t i = 0; i < shares.size(); ++i) {
     const model::NodeConfig& node = state.node(shares[i].node)->config;

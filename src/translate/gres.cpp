@@ -105,11 +105,11 @@ std::vector<wire::GresStepState> step_gres(const model::Job& job, const model::S
   std::vector<ByNode> held;
   wire::Bits in_use(static_cast<std::uint32_t>(shares.size()));
   const auto places = places_in_job(job, step);
-  for (const model::StepShare& mine : step.placement->shares) {
-    const std::size_t index = places.at(mine.node);
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    const std::size_t index = places[i];
     if (index == shares.size()) continue;
     in_use.set(static_cast<std::uint32_t>(index));
-    for (const model::GresShare& share : mine.gres) add(held, share, index, shares.size());
+    for (const model::GresShare& share : step.placement->shares[i].gres) add(held, share, index, shares.size());
   }
   const model::StepRequest& r = *step.request;
   const auto wishes = model::gres_requests({.per_job = r.tres_per_step,

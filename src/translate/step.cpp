@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <numeric>
 
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
@@ -156,12 +157,18 @@ model::StepRequest step_request(const wire::JobStepCreateRequest& m, const Job& 
   return r;
 }
 
-std::unordered_map<model::NodeId, std::size_t> places_in_job(const model::Job& job, const model::Step& step) {
+std::vector<std::size_t> places_in_job(const model::Job& job, const model::Step& step) {
   const auto& shares = job.allocation->shares;
-  std::unordered_map<model::NodeId, std::size_t> places;
-  for (const model::StepShare& mine : step.placement->shares) places[mine.node] = shares.size();
-  for (std::size_t i = 0; i < shares.size(); ++i)
-    if (const auto place = places.find(shares[i].node); place != places.end()) place->second = i;
+  const auto node_at = [&](std::size_t place) { return shares[place].node; };
+  std::vector<std::size_t> by_node(shares.size());
+  std::iota(by_node.begin(), by_node.end(), 0);
+  if (!std::ranges::is_sorted(shares, {}, &model::NodeShare::node)) std::ranges::sort(by_node, {}, node_at);
+  std::vector<std::size_t> places;
+  places.reserve(step.placement->shares.size());
+  for (const model::StepShare& mine : step.placement->shares) {
+    const auto at = std::ranges::lower_bound(by_node, mine.node, {}, node_at);
+    places.push_back(at != by_node.end() && node_at(*at) == mine.node ? *at : shares.size());
+  }
   return places;
 }
 

@@ -1,7 +1,6 @@
 // translate/step.hpp — steps between srun's words and the state's.
 #pragma once
 #include <algorithm>
-#include <unordered_map>
 
 #include "conf/config.hpp"
 #include "state/cluster_state.hpp"
@@ -21,9 +20,9 @@ const model::Step* named_step(const state::ClusterState& state, JobId job, const
 /// What a REQUEST_JOB_STEP_CREATE asks for; what it leaves out comes from the job.
 model::StepRequest step_request(const wire::JobStepCreateRequest& request, const model::Job& job);
 
-/// Where the job has each of the step's nodes; at its end, if it has lost it. Not by share_on(): a job that is written
-/// for slurmctld has its nodes in slurmctld's order.
-std::unordered_map<model::NodeId, std::size_t> places_in_job(const model::Job& job, const model::Step& step);
+/// For each of the step's shares, where the job has its node; at its end, if it has lost it. The job's nodes may be in
+/// any order: one that is written for slurmctld has them in slurmctld's.
+std::vector<std::size_t> places_in_job(const model::Job& job, const model::Step& step);
 /// The nodes of a placement, in the order of their ranks.
 std::string step_nodes(const state::ClusterState& state, const model::StepPlacement& placement);
 /// The oldest protocol among the nodes of a job's or a step's shares, and `version`.
