@@ -37,6 +37,7 @@ struct JobFilter {
   bool in_state(const acct::Job& job) const;
   bool in_period(const acct::Job& job) const;
   bool on_nodes(const std::string& list) const;
+  bool of_owners(const acct::Job& job) const { return accounts(job.account) && assocs(job.assoc_id) && users(job.uid); }
   bool passes(const acct::Job& job) const;
 };
 
@@ -107,7 +108,7 @@ bool JobFilter::passes(const acct::Job& job) const {
   if (!selected(job) || !in_period(job)) return false;
   if (!names(job.name) || !partitions(job.partition) || !qos(job.qos_id) || !wckeys(job.wckey) ||
       !reasons(job.state_reason_prev) || !constraints(job.constraints) || !groups(job.gid) ||
-      !reservations(job.resv_id) || !accounts(job.account) || !assocs(job.assoc_id) || !users(job.uid))
+      !reservations(job.resv_id) || !of_owners(job))
     return false;
   // What it ran on; one that never did has none.
   if (is_given(cond.cpus_min) &&
@@ -426,7 +427,8 @@ store::JobFilter::Hints hints_of(const JobFilter& job_filter) {
 void sift(std::vector<acct::Job>& jobs, const Question& question, const JobFilter& job_filter) {
   const wire::JobCond& cond = job_filter.cond;
   if (cond.flags & wire::JobCond::runaway) {
-    std::erase_if(jobs, [](const acct::Job& job) { return job.state > acct::job_suspended; });
+    std::erase_if(jobs,
+                  [&](const acct::Job& job) { return job.state > acct::job_suspended || !job_filter.of_owners(job); });
   } else {
     std::erase_if(jobs, [&](const acct::Job& job) { return !job_filter.passes(job); });
     if (!(cond.flags & wire::JobCond::all_runs)) drop_earlier_runs(jobs);

@@ -3,9 +3,12 @@
 #include <map>
 #include <set>
 #include <tuple>
+#include <unordered_map>
+#include <utility>
 
 #include "dbd/answers.hpp"
 #include "dbd/periods.hpp"
+#include "dbd/select.hpp"
 #include "dbd/translate.hpp"
 
 namespace flurm::dbd {
@@ -28,29 +31,32 @@ using ById = std::map<std::uint32_t, std::vector<wire::AccountingRec>>;
 Result<ById> usage_by_id(const Question& question, const std::string& cluster, store::UsageOf kind,
                          const std::set<std::uint32_t>& wanted, TimeS start, TimeS end, bool own_only) {
   const Window asked = window(start, end, question.now);
+  const bool grouped = kind == store::UsageOf::associations && !own_only;
+  const std::vector<std::uint32_t> counted =
+      grouped ? with_those_below(*question.books, cluster, wanted) : std::vector(wanted.begin(), wanted.end());
   std::vector<store::IdUsage> rows;
   FLURM_TRY_VOID(question.store.read([&](store::Reader& reader) {
-    rows = reader.usage().of_ids(cluster, kind, asked.period, asked.start, asked.end);
+    rows = reader.usage().of_ids(cluster, kind, asked.period, asked.start, asked.end, counted);
   }));
-  struct Key {
-    std::uint32_t id;
-    TimeS start;
-    std::uint32_t tres;
-    auto operator<=>(const Key&) const = default;
+  const auto wanted_from = [&](std::uint32_t id) {
+    std::vector<std::uint32_t> upwards{id};
+    const acct::Assoc* at = grouped ? question.books->find_assoc(cluster, id) : nullptr;
+    while (at && (at = question.books->assocs().find(at->parent_id))) upwards.push_back(at->number());
+    std::erase_if(upwards, [&](std::uint32_t number) { return number == 0 || !wanted.contains(number); });
+    return upwards;
   };
-  std::map<Key, std::uint64_t> sums;
-  const bool grouped = kind == store::UsageOf::associations && !own_only;
-  for (const store::IdUsage& row : rows) {
-    const auto add = [&](std::uint32_t number) {
-      if (number != 0 && wanted.contains(number)) sums[{number, row.start, row.tres}] += row.alloc;
-    };
-    add(row.id);
-    const acct::Assoc* at = grouped ? question.books->find_assoc(cluster, row.id) : nullptr;
-    while (at && (at = question.books->assocs().find(at->parent_id))) add(at->number());
-  }
+  std::unordered_map<std::uint32_t, std::vector<std::uint32_t>> counts_for;
   ById found;
-  for (const auto& [key, alloc] : sums)
-    found[key.id].push_back({alloc, tell_tres(*question.books, key.tres), key.id, 0, key.start});
+  // Period by period, which keeps the sums few.
+  std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t> sums;  // by id and TRES
+  for (auto row = rows.begin(); row != rows.end(); ++row) {
+    const auto [known, is_new] = counts_for.try_emplace(row->id);
+    if (is_new) known->second = wanted_from(row->id);
+    for (const std::uint32_t number : known->second) sums[{number, row->tres}] += row->alloc;
+    if (const auto next = std::next(row); next != rows.end() && next->start == row->start) continue;
+    for (const auto& [key, alloc] : std::exchange(sums, {}))
+      found[key.first].push_back({alloc, tell_tres(*question.books, key.second), key.first, 0, row->start});
+  }
   return found;
 }
 
@@ -146,13 +152,16 @@ std::uint32_t add_usage(const Question& question, std::vector<wire::ReservationR
       to = std::max(to, each->time_end);
     }
     std::vector<std::map<std::uint32_t, std::uint64_t>> used(reservations.size());
+    std::map<std::uint32_t, std::vector<std::size_t>> by_id;  // one that was changed or repeats has several records
+    for (std::size_t i = 0; i < reservations.size(); ++i) by_id[reservations[i]->id].push_back(i);
     const auto add = [&](const acct::JobUse& job) {
-      if (job.resv_id == 0 || !job.start) return;
-      for (std::size_t i = 0; i < reservations.size(); ++i) {
+      const auto own = by_id.find(job.resv_id);
+      if (job.resv_id == 0 || !job.start || own == by_id.end()) return;
+      for (const std::size_t i : own->second) {
         const wire::ReservationRec& each = *reservations[i];
         const TimeS end = job.end ? std::min(job.end, each.time_end) : each.time_end;
         const std::int64_t seconds = end - std::max(job.start, each.time_start);
-        if (each.id != job.resv_id || seconds < 1) continue;
+        if (seconds < 1) continue;
         for (const auto& [tres, count] : job.tres) used[i][tres] += count * static_cast<std::uint64_t>(seconds);
       }
     };

@@ -276,6 +276,8 @@ void Plans::ask_for_usage() {
     const TimeS from{kBegin};
     const TimeS to{from.v + kDay};
     EXPECT_EQ(reader.usage().of_ids("c", UsageOf::associations, acct::Period::hour, from, to).size(), 24u);
+    EXPECT_EQ(reader.usage().of_ids("c", UsageOf::associations, acct::Period::hour, from, to, {3, 17}).size(), 24u);
+    EXPECT_EQ(reader.usage().of_ids("c", UsageOf::associations, acct::Period::hour, from, to, {3}).size(), 0u);
     EXPECT_EQ(reader.usage().of_cluster("c", acct::Period::hour, from, to).size(), 24u);
   });
 }

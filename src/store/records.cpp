@@ -34,12 +34,10 @@ class Where {
     }
     add(column + " IN (" + placeholders(list.size()) + ")", std::move(values));
   }
-  /// For lists that the caller sifts by anyway. SQLite may take no more than 32 766 values in a statement, and a
-  /// question for jobs has its conditions six times.
+  /// For lists that the caller sifts by anyway.
   template <class T>
   void in_if_room(const std::string& column, const std::vector<T>& list) {
-    constexpr std::size_t kRoom = 3000;
-    if (values_.size() + list.size() <= kRoom) in(column, list);
+    if (values_.size() + list.size() <= kNarrowingMax) in(column, list);
   }
   /// Alive at some time between the two; 0: open.
   void period(const std::string& start, const std::string& end, TimeS from, TimeS to) {

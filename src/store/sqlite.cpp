@@ -44,6 +44,8 @@ void Sqlite::Close::operator()(sqlite3* file) const { sqlite3_close(file); }
 void Sqlite::Close::operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
 
 Sqlite::Sqlite(const std::string& path) {
+  // To count its memory, SQLite would take one lock of the whole process for each allocation.
+  [[maybe_unused]] static const int uncounted = sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
   sqlite3* file = nullptr;
   const int code =
       sqlite3_open_v2(path.c_str(), &file, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr);

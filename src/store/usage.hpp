@@ -43,8 +43,9 @@ class UsageReader {
   /// When a controller of the cluster registered first.
   std::optional<TimeS> first_registration(const std::string& cluster);
 
-  /// Periods that begin in [from, to), in the order of their time.
-  std::vector<IdUsage> of_ids(const std::string& cluster, UsageOf kind, acct::Period period, TimeS from, TimeS to);
+  /// Periods that begin in [from, to), in the order of their time. No `ids`, or thousands: of all.
+  std::vector<IdUsage> of_ids(const std::string& cluster, UsageOf kind, acct::Period period, TimeS from, TimeS to,
+                              const std::vector<std::uint32_t>& ids = {});
   std::vector<ClusterUsage> of_cluster(const std::string& cluster, acct::Period period, TimeS from, TimeS to);
 
  private:

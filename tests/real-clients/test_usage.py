@@ -58,6 +58,19 @@ class Usage(AsSlurmdbd):
             c.sacctmgr("roll", "2025-01-30T05:00:00", "2025-02-04", "0")
             self.assertEqual(self.reports(c), first)
 
+    def test_an_account_has_the_usage_of_a_deleted_user(self):
+        with Accounted(1) as c:
+            assocs = accounts(c)
+            feed(c, f"tres time={BEGIN} tres=1=64,2=256000 nodes=n[1-8]\n" + "".join(
+                f"job id={uid} account={account} assoc={assocs[account, user]} uid={uid} gid=1 submit={BEGIN} start={BEGIN} "
+                f"end={BEGIN + 3600} cpus={uid} tres=1={uid} nodes=n1\n"
+                for uid, account, user in ((1, "physics", "daemon"), (5, "physics", "games"))))
+            c.sacctmgr("roll", "2025-01-30", "2025-01-31", "0")
+            c.sacctmgr("delete", "user", "daemon", "cluster=past")
+            rows = c.run("sreport", "-P", "-n", "-t", "seconds", "-M", "past", "cluster", "accountutilizationbyuser", "start=2025-01-30",
+                         "end=2025-01-31", "accounts=physics", "format=account,login,used")
+            self.assertEqual(rows, "physics||21600\nphysics|daemon|3600\nphysics|games|18000\n")
+
     @unittest.skipIf(ORACLE, "ours")
     def test_what_comes_late_is_counted(self):
         with Accounted(1) as c:
