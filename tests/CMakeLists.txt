@@ -148,12 +148,13 @@ if(uid STREQUAL "0")
   endforeach()
 endif()
 
-# The benchmarks of accounting run, too. They start MariaDB as its user.
+# Benchmarks that need root run, too: those of accounting start MariaDB as its user.
 if(uid STREQUAL "0" AND EXISTS /usr/sbin/mariadbd AND EXISTS /usr/sbin/slurmctld)
   add_test(NAME bench_smoke_accounting COMMAND ${CMAKE_SOURCE_DIR}/bench/accounting --smoke --only mysql)
   add_test(NAME bench_smoke_associations COMMAND ${CMAKE_SOURCE_DIR}/bench/associations --users 10 --only ours)
-  set_tests_properties(bench_smoke_accounting bench_smoke_associations PROPERTIES LABELS bench-smoke TIMEOUT ${patience}
-    ENVIRONMENT "FLURM_BIN=${CMAKE_BINARY_DIR}/bin;PYTHONDONTWRITEBYTECODE=1")
+  add_test(NAME bench_smoke_many_steps COMMAND ${CMAKE_SOURCE_DIR}/bench/many-steps --nodes 4 --only ours)
+  set_tests_properties(bench_smoke_accounting bench_smoke_associations bench_smoke_many_steps PROPERTIES
+    LABELS bench-smoke TIMEOUT ${patience} ENVIRONMENT "FLURM_BIN=${CMAKE_BINARY_DIR}/bin;PYTHONDONTWRITEBYTECODE=1")
 endif()
 
 # Jobs of one number on nodes of one name have one control group.

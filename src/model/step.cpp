@@ -1,81 +1,9 @@
-// model/step.cpp — the field lists of steps, and the sums over the steps of a job.
+// model/step.cpp — the field lists of steps.
 #include "model/step.hpp"
-
-#include <algorithm>
 
 #include "codec/archive.hpp"
 
 namespace flurm::model {
-namespace {
-
-bool overlap(const std::vector<std::uint64_t>& a, const std::vector<std::uint64_t>& b) {
-  for (std::size_t i = 0; i < a.size() && i < b.size(); ++i)
-    if (a[i] & b[i]) return true;
-  return false;
-}
-
-bool within(const std::vector<std::uint64_t>& inner, const std::vector<std::uint64_t>& outer) {
-  for (std::size_t i = 0; i < inner.size(); ++i)
-    if (inner[i] & ~(i < outer.size() ? outer[i] : 0)) return false;
-  return true;
-}
-
-}  // namespace
-
-void add_use(StepUses& uses, const Step& step) {
-  if (!step.running() || !step.placement || step.reserved()) return;
-  for (const StepShare& share : step.placement->shares) {
-    StepUse& use = uses[share.node];
-    use.busy = true;
-    if (step.counts_memory()) use.memory_mib += share.memory_mib;
-    if (!step.counts_cpus()) continue;
-    use.cpus += share.cpus;
-    if (use.cores.size() < share.cores.size()) use.cores.resize(share.cores.size());
-    for (std::size_t i = 0; i < share.cores.size(); ++i) use.cores[i] |= share.cores[i];
-    use.gres.insert(use.gres.end(), share.gres.begin(), share.gres.end());
-  }
-}
-
-namespace {
-
-/// What is wanted is the job's, and of no other step when it is to be kept from those.
-bool gres_fits(const NodeShare& given, const StepUse& use, const StepShare& wanted, bool apart) {
-  return std::ranges::all_of(wanted.gres, [&](const GresShare& mine) {
-    const auto of_kind = [&](const GresShare& share) { return share.name == mine.name && share.type == mine.type; };
-    const auto of_job = std::ranges::find_if(given.gres, of_kind);
-    if (of_job == given.gres.end() || !within(mine.devices, of_job->devices)) return false;
-    if (of_job->count == kNeverUsedUp) return true;
-    std::uint64_t count = mine.count;
-    for (const GresShare& held : use.gres) {
-      if (!apart || !of_kind(held)) continue;
-      count += held.count;
-      if (!is_shared_gres(mine.name) && overlap(held.devices, mine.devices)) return false;
-    }
-    return count <= of_job->count;
-  });
-}
-
-}  // namespace
-
-bool fits(const Allocation& allocation, const StepUses& uses, const StepRequest& request,
-          const StepPlacement& placement, bool memory_counts) {
-  static const StepUse kNone;
-  for (const StepShare& share : placement.shares) {
-    const NodeShare* given = allocation.share_on(share.node);
-    if (!given || !within(share.cores, given->cores)) return false;
-    const auto found = uses.find(share.node);
-    const StepUse& use = found == uses.end() ? kNone : found->second;
-    const bool overcommit = request.flags & step_flag::overcommit;
-    if (placement.counts_cpus && !overcommit && use.cpus + share.cpus > given->cpus) return false;
-    if (!gres_fits(*given, use, share, placement.counts_cpus)) return false;
-    // Steps that take whole nodes do not mind the cores of those that take no CPUs.
-    const bool any_core = overcommit || request.flags & step_flag::whole;
-    if (placement.counts_cpus && !any_core && overlap(use.cores, share.cores)) return false;
-    if (placement.counts_memory && memory_counts && use.memory_mib + share.memory_mib > given->memory_mib) return false;
-  }
-  return true;
-}
-
 void fields(codec::Archive& ar, StepRequest& r) {
   ar("user_id", r.user_id);
   ar("name", r.name);

@@ -4,7 +4,6 @@
 // the decision. Steps of one job are told apart by their slot: the step's number, or for one that waits its place in line.
 #pragma once
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -129,22 +128,6 @@ struct Step {
   bool counts_cpus() const { return running() && placement && placement->counts_cpus; }
   bool counts_memory() const { return running() && placement && placement->counts_memory; }
 };
-
-/// What steps have taken of one node's share.
-struct StepUse {
-  std::uint32_t cpus = 0;
-  std::uint64_t memory_mib = 0;
-  std::vector<std::uint64_t> cores;
-  std::vector<GresShare> gres;        // of each step
-  bool busy = false;                  // a step runs there, be it one that shares
-};
-using StepUses = std::map<NodeId, StepUse>;
-
-/// Adds what `step` takes.
-void add_use(StepUses& uses, const Step& step);
-/// Whether the placement leaves to other steps what is theirs, and asks for no more than the job has.
-bool fits(const Allocation& allocation, const StepUses& uses, const StepRequest& request, const StepPlacement& placement,
-          bool memory_counts);
 
 void fields(codec::Archive& ar, StepRequest& request);
 void fields(codec::Archive& ar, StepShare& share);

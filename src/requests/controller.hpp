@@ -16,6 +16,7 @@
 #include "requests/partition_records.hpp"
 #include "requests/sackd_hosts.hpp"
 #include "requests/sluids.hpp"
+#include "requests/step_rounds.hpp"
 #include "rpc/stats.hpp"
 #include "sched/plan.hpp"
 #include "translate/build_info.hpp"
@@ -52,6 +53,7 @@ struct Controller : ControllerContext {
   NextJobGuess next_job;
   Sluids sluids;
   SackdHosts sackd_hosts;
+  StepRounds step_rounds{loop, replica};
   sched::Planner admission;                                  ///< whether a submitted job could ever run
   io::FairGate forecasts{loop, {.each_user = 1, .all = 2}};  ///< each is a plan from nothing
   io::Gate accounting_news{loop, 1};                         ///< they are taken in the order of their coming

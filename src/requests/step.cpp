@@ -25,7 +25,7 @@ namespace {
 
 using model::Job;
 
-/// Steps of one job that are asked for at once may be placed in each other's way; every try lets one of them pass.
+/// Controllers may place steps of one job in each other's way; at every try those of one of them pass.
 constexpr unsigned kPlaceTries = 200;
 
 /// A node takes a credential for two minutes (slurm 22.05 src/common/slurm_cred.c DEFAULT_EXPIRATION_WINDOW).
@@ -126,25 +126,25 @@ bool may_come_later(Errc code) { return code == Errc::nodes_busy || code == Errc
 /// Creates the step, or lines it up. Errors: as placed(); nodes_busy: it is to wait.
 io::Task<Result<std::uint32_t>> create(Controller& c, JobId id, wire::JobStepCreateRequest request,
                                        std::uint16_t version) {
-  bool in_line = false;
+  bool in_line = false, lines_up = false;
+  const StepRounds::Decide decide = [&](const state::ClusterState& state) -> Result<state::Command> {
+    const Job* job = state.job(id);
+    if (!job) return fail(Errc::invalid_job_id);
+    Result<state::CreateStep> command = placed(c, state, *job, request, version);
+    lines_up = !command;
+    if (command) return std::move(*command);
+    if (!may_come_later(command.error().code) || in_line || request.host.empty() || request.port == 0)
+      return std::unexpected(command.error());
+    return state::QueueStep{.job = id, .restart_count = job->restart_count, .request = step_request(request, *job)};
+  };
   for (unsigned tries = 0; tries < kPlaceTries; ++tries) {
-    const auto snapshot = c.replica.snapshot();
-    const Job* job = snapshot->job(id);
-    if (!job) co_return fail(Errc::invalid_job_id);
-    Result<state::CreateStep> command = placed(c, *snapshot, *job, request, version);
-    if (!command && !may_come_later(command.error().code)) co_return std::unexpected(command.error());
-    if (!command && (in_line || request.host.empty() || request.port == 0)) co_return std::unexpected(command.error());
-    if (!command) {
-      auto queueing = c.replica.propose(
-          state::QueueStep{.job = id, .restart_count = job->restart_count, .request = step_request(request, *job)});
-      const Result<state::Reply> queued = co_await queueing;
-      if (!queued) co_return std::unexpected(queued.error());
+    auto proposal = c.step_rounds.propose(id, decide);
+    const Result<state::Reply> reply = co_await proposal;
+    if (!reply) co_return std::unexpected(reply.error());
+    if (lines_up) {
       in_line = true;  // a step may have ended before it stood in line: once more
       continue;
     }
-    auto proposal = c.replica.propose(std::move(*command));
-    const Result<state::Reply> reply = co_await proposal;
-    if (!reply) co_return std::unexpected(reply.error());
     if (reply->code == Errc::success) co_return reply->step;
     const bool overtaken = reply->code == Errc::duplicate_step_id && request.step_id.step_id == kNoVal32;
     if (!may_come_later(reply->code) && !overtaken) co_return fail(reply->code, "{}", reply->text);

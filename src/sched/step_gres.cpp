@@ -69,9 +69,7 @@ Result<StepGres> StepGres::make(const StepView& view, const model::StepRequest& 
 std::vector<std::uint64_t> StepGres::used(const model::NodeShare& share, const GresShare& of,
                                           std::uint64_t& count) const {
   std::vector<std::uint64_t> mask(of.devices.size());
-  const auto found = view_->uses.find(share.node);
-  if (found == view_->uses.end()) return mask;
-  for (const GresShare& held : found->second.gres) {
+  for (const GresShare& held : view_->uses.on(share.node).gres) {
     if (held.name != of.name || held.type != of.type) continue;
     count += held.count;
     for (std::size_t w = 0; w < mask.size() && w < held.devices.size(); ++w) mask[w] |= held.devices[w];

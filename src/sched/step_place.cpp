@@ -53,8 +53,8 @@ std::uint32_t cpus_per_task(const model::StepRequest& request, const model::Allo
 std::uint32_t slots_on(const StepView& view, const model::StepRequest& r, const NodeShare& share,
                        std::uint32_t per_task) {
   const model::Node& node = *view.nodes.find(share.node);
-  const auto found = view.uses.find(share.node);
-  const StepUse use = found == view.uses.end() || r.flags & step_flag::overlap ? StepUse{} : found->second;
+  static const StepUse kUnused;
+  const StepUse& use = r.flags & step_flag::overlap ? kUnused : view.uses.on(share.node);
   std::uint32_t cpus = share.cpus - std::min<std::uint32_t>(share.cpus, use.cpus);
   std::uint32_t each = std::max<std::uint32_t>(per_task, 1);
   if (one_thread_per_core(view, r)) {
@@ -276,11 +276,7 @@ class NodeChoice {
     return false;
   }
 
-  const StepUse& use_of(std::size_t i) const {
-    static const StepUse kUnused;
-    const auto found = view_.uses.find(shares_[i].node);
-    return found == view_.uses.end() ? kUnused : found->second;
-  }
+  const StepUse& use_of(std::size_t i) const { return view_.uses.on(shares_[i].node); }
 
   Result<void> take_named() {
     picked_.assign(shares_.size(), false);
@@ -312,7 +308,7 @@ class NodeChoice {
       std::fill_n(available_.begin(), r_.relative, false);
       return {};
     }
-    for (std::size_t i = 0; i < shares_.size(); ++i) idle_[i] = available_[i] && !use_of(i).busy;
+    for (std::size_t i = 0; i < shares_.size(); ++i) idle_[i] = available_[i] && use_of(i).steps == 0;
     return {};
   }
 
@@ -555,7 +551,6 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
     mine.cpus = static_cast<std::uint16_t>(std::min<std::uint32_t>(cpus, 0xffff));
     out.cpu_count += mine.cpus;
     mine.memory_mib = memory_of(view, r, share, asked, node);
-    const auto use = view.uses.find(share.node);
     const CoreWish wish{.tasks = count,
                         .cpus_per_task = out.cpus_per_task,
                         .all = everything || (r.flags & step_flag::whole) != 0,
@@ -563,7 +558,7 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
                         .shares = (r.flags & step_flag::overlap) != 0,
                         .task_dist = r.task_dist,
                         .cpus_per_core = cpus_per_core(view, r, node)};
-    FLURM_TRY(mine.cores, take_cores(node.config, share, use == view.uses.end() ? StepUse{} : use->second, wish));
+    FLURM_TRY(mine.cores, take_cores(node.config, share, view.uses.on(share.node), wish));
     if (!gres.wanted()) continue;
     FLURM_TRY(mine.gres, gres.take(share, mine.cores, count, static_cast<std::uint32_t>(chosen.size() - i)));
     if (const std::uint64_t memory = gres.memory_for(mine.gres)) {

@@ -8,6 +8,7 @@
 #include "model/node.hpp"
 #include "model/partition.hpp"
 #include "model/step.hpp"
+#include "model/step_uses.hpp"
 
 namespace flurm::sched {
 

@@ -107,7 +107,7 @@ struct World {
   }
   model::StepUses uses() const {
     model::StepUses sum;
-    for (const model::Step& step : steps) model::add_use(sum, step);
+    for (const model::Step& step : steps) sum.add(step);
     return sum;
   }
   Result<model::StepPlacement> place(const model::StepRequest& request) const {

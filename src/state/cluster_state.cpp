@@ -337,8 +337,9 @@ bool is_timed(const Job& job) {
 }
 
 model::StepUses step_uses(const ClusterState& state, JobId job) {
+  if (const model::StepUses* kept = state.step_sums.find(job.v)) return *kept;
   model::StepUses uses;
-  state.for_steps_of(job, [&](const auto& step) { model::add_use(uses, *step); });
+  state.for_steps_of(job, [&](const auto& step) { uses.add(*step); });
   return uses;
 }
 

@@ -21,6 +21,7 @@
 #include "model/partition.hpp"
 #include "model/reservation.hpp"
 #include "model/step.hpp"
+#include "model/step_uses.hpp"
 #include "model/trigger.hpp"
 #include "state/array_progress.hpp"
 #include "state/dependency_watch.hpp"
@@ -172,6 +173,7 @@ struct ClusterState {
   PersistentMap<JobId> array_tasks;        // (array job << 32 | task) of the tasks with a record of their own
   PersistentMap<ArrayCounts> array_counts;  // of those, by array job
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)
+  PersistentMap<model::StepUses> step_sums;  // by job; kept from the second step on that runs at the same time
   std::uint64_t step_reports = 0;          // among the reports
   PersistentMap<std::uint32_t> submitted;  // jobs that have not ended, by acct::scope_key(), tasks counted
   std::uint64_t tasks_without_record = 0;  // of all arrays, beyond the one record that stands for them
@@ -194,14 +196,22 @@ struct ClusterState {
   }
   /// A step by its slot, which for most is its number; none that waits has one.
   const model::Step* step(JobId job, std::uint32_t slot) const { return steps.find(step_key(job, slot)); }
-  /// Visits the job's steps in the order of their slots: `visit(const shared_ptr<const Step>&)`.
+  /// Visits the job's steps in the order of their slots, from `first_slot` on: `visit(const shared_ptr<const Step>&)`.
   template <class Visit>
-  void for_steps_of(JobId job, Visit&& visit) const {
-    steps.for_each_from(step_key(job, 0), [&](std::uint64_t key, const auto& step) {
+  void for_steps_of(JobId job, Visit&& visit, std::uint32_t first_slot = 0) const {
+    steps.for_each_from(step_key(job, first_slot), [&](std::uint64_t key, const auto& step) {
       if (key >> 32 != job.v) return false;
       visit(step);
       return true;
     });
+  }
+  /// The same for those that wait, as they stand in line.
+  template <class Visit>
+  void for_waiting_steps_of(JobId job, Visit&& visit) const {
+    const auto if_waiting = [&](const auto& step) {
+      if (!step->running()) visit(step);
+    };
+    for_steps_of(job, if_waiting, model::kFirstStepInLine);
   }
   const model::Node* node(model::NodeId id) const { return nodes.find(id); }
   /// Those of slurm.conf and the cluster's share of those that accounting keeps for several: "a:2,b@server:5".

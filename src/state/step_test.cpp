@@ -1,6 +1,8 @@
 // state/step_test.cpp — allocations that clients hold, and the life of steps in them.
 #include <gtest/gtest.h>
 
+#include <random>
+
 #include "state/world.hpp"
 
 namespace flurm::state {
@@ -391,6 +393,49 @@ TEST(Step, interactive_steps_take_nothing) {
   EXPECT_EQ(w.run(w.step(0xf)).step, 0u);
 }
 
+/// Steps come and go by chance, with all ways of sharing a core.
+TEST(Step, what_is_kept_of_a_jobs_steps_is_their_sum) {
+  const auto told = [](const model::StepUse& use) {
+    return std::tuple(use.steps, use.cpus, use.memory_mib, use.cores.empty() ? 0 : use.cores[0]);
+  };
+  std::mt19937 random(7);
+  Held w;
+  w.begin();
+  std::size_t most = 0;
+  for (int turn = 0; turn < 2000; ++turn) {
+    std::vector<std::shared_ptr<const model::Step>> running;
+    w.state.for_steps_of(w.id, [&](const auto& step) { running.push_back(step); });
+    most = std::max(most, running.size());
+    if (random() % 8 < running.size()) {
+      const model::Step& step = *running[random() % running.size()];
+      const auto rank = static_cast<std::uint32_t>(random() % step.placement->shares.size());
+      w.end_step(step.slot, rank, rank);
+    } else {
+      const std::vector<std::vector<model::NodeId>> nodes{{0}, {1}, {0, 1}};
+      CreateStep create = w.step(1 + random() % 15, nodes[random() % 3]);
+      create.request.flags = random() % 2 ? model::step_flag::overcommit : 0;
+      create.placement.counts_cpus = create.placement.counts_memory = random() % 4 != 0;
+      for (model::StepShare& share : create.placement.shares) share.memory_mib = random() % 50;
+      w.run(std::move(create));
+    }
+    if (turn % 50 == 0) w.state = *load(save(w.state));
+    ClusterState summed = w.state;
+    summed.step_sums = {};
+    for (const model::NodeId node : {0U, 1U})
+      ASSERT_EQ(told(step_uses(w.state, w.id).on(node)), told(step_uses(summed, w.id).on(node))) << turn;
+  }
+  EXPECT_GE(most, 5U);
+  for (int i = 0; i < 2; ++i) {
+    CreateStep sharing = w.step();
+    sharing.placement.counts_cpus = false;
+    w.run(std::move(sharing));
+  }
+  EXPECT_EQ(w.state.step_sums.size(), 1U);
+  w.cancel({{.job = w.id, .tasks = {}}});
+  for (const model::NodeId node : {0U, 1U}) w.clean(w.id, node);
+  EXPECT_TRUE(w.state.step_sums.empty());
+}
+
 TEST(Step, is_stored) {
   Held w;
   w.begin();
@@ -401,7 +446,7 @@ TEST(Step, is_stored) {
   ASSERT_TRUE(loaded) << loaded.error().text;
   EXPECT_EQ(state_hash(*loaded), state_hash(w.state));
   EXPECT_EQ(*loaded->step(w.id, 0)->placement, *w.state.step(w.id, 0)->placement);
-  EXPECT_EQ(step_uses(*loaded, w.id).at(0).cpus, 1u);
+  EXPECT_EQ(step_uses(*loaded, w.id).on(0).cpus, 1u);
 }
 
 }  // namespace

@@ -16,8 +16,28 @@ using model::Step;
 constexpr std::uint32_t kTriesPerEnd = 8;
 constexpr std::int64_t kOldS = 60;
 
+void keep_uses(ClusterState& state, JobId job, model::StepUses uses) {
+  if (uses.empty())
+    state.step_sums.erase(job.v);
+  else
+    state.step_sums.set(job.v, std::make_shared<const model::StepUses>(std::move(uses)));
+}
+
+/// Before the step is in the state. Most jobs run one step at a time, and nothing is kept for them.
+void count_in(ClusterState& state, const Step& step) {
+  if (!step.running()) return;
+  model::StepUses uses = step_uses(state, step.job);
+  if (uses.empty()) return;
+  uses.add(step);
+  keep_uses(state, step.job, std::move(uses));
+}
 
 void erase_step(ClusterState& state, const Step& step) {
+  if (step.running() && state.step_sums.find(step.job.v)) {
+    model::StepUses uses = step_uses(state, step.job);
+    uses.remove(step);
+    keep_uses(state, step.job, std::move(uses));
+  }
   state.steps.erase(step_key(step.job, step.slot));
   state.jobs_changed = state.now;
 }
@@ -48,8 +68,8 @@ void wake_waiting(ClusterState& state, JobId id) {
   const Job* job = state.job(id);
   if (!job || !job->state.running()) return;
   std::vector<std::shared_ptr<const Step>> told;
-  state.for_steps_of(id, [&](const auto& step) {
-    if (!step->running() && (told.size() < kTriesPerEnd || state.now - step->start_time >= kOldS)) told.push_back(step);
+  state.for_waiting_steps_of(id, [&](const auto& step) {
+    if (told.size() < kTriesPerEnd || state.now - step->start_time >= kOldS) told.push_back(step);
   });
   for (const auto& step : told) {
     tell_step(state, *step, {.news = Effect::News::try_again});
@@ -77,6 +97,10 @@ void put_step(ClusterState& state, Step step) {
   const std::uint64_t key = step_key(step.job, step.slot);
   const Step* before = state.steps.find(key);
   const bool begins = step.running() && !(before && before->running());
+  if (!before)
+    count_in(state, step);
+  else if (before->placement != step.placement)
+    state.step_sums.erase(step.job.v);
   auto shared = std::make_shared<const Step>(std::move(step));
   state.steps.set(key, shared);
   state.jobs_changed = state.now;

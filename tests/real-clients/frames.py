@@ -1,4 +1,4 @@
-"""Messages of release 22.05 that no command of Slurm's sends, for the daemons of a test's own cluster."""
+"""Messages of release 22.05 that no command of Slurm's sends, or not so quickly, for the daemons of a test's own cluster."""
 
 import re
 import socket
@@ -8,6 +8,8 @@ VERSION = 38 << 8
 MUNGE = 101
 NO_VAL = 0xfffffffe
 RESPONSE_SLURM_RC = 8001
+REQUEST_JOB_STEP_CREATE, RESPONSE_JOB_STEP_CREATE, REQUEST_STEP_COMPLETE = 5001, 5002, 5016
+NO_FORWARD = b"\0\0"
 
 
 def setting(cluster, key, file="slurm.conf"):
@@ -23,12 +25,35 @@ def packed(text):
     return struct.pack(">I", len(text) + 1) + text.encode() + b"\0"
 
 
-def frame(cluster, kind, body, user=None, forward=b"\0\0"):
+def step_of_one_cpu(job, srun, port):
+    """What root's `srun -n1 --exact` asks for. Each `srun` has a loopback address of its own."""
+    no_text, no_val16, exclusive, block = bytes(4), 0xfffe, 1, 2
+    numbers = struct.pack(">6I", job, NO_VAL, NO_VAL, 0, 1, 1) + no_text + struct.pack(
+        ">5IQI2HI4H2I", 1, NO_VAL, NO_VAL, NO_VAL, 1, 0, NO_VAL, no_val16, no_val16, block, no_val16, port, 0,
+        no_val16, srun, exclusive)
+    host = packed(f"127.{1 + srun // 65536}.{srun // 256 % 256}.{srun % 256}")
+    return numbers + host + packed("true") + no_text * 8 + struct.pack(">H", no_val16) + no_text * 7
+
+
+def end_of_step(job, step):
+    """Of its only node, without figures."""
+    return struct.pack(">6IB", job, step, NO_VAL, 0, 0, 0, 0)
+
+
+def signed_part(kind):
+    return struct.pack(">BH", 1, kind)
+
+
+def frame(cluster, kind, body, user=None, forward=NO_FORWARD):
     """With a credential of `user`."""
     signed = f"{cluster.work}/signed"
     with open(signed, "wb") as file:
-        file.write(struct.pack(">BH", 1, kind))
+        file.write(signed_part(kind))
     credential = cluster.run("munge", "-S", setting(cluster, "socket"), "-i", signed, user=user).strip()
+    return with_credential(kind, body, credential, forward)
+
+
+def with_credential(kind, body, credential, forward=NO_FORWARD):
     header = struct.pack(">HHHI", VERSION, 0, kind, len(body)) + forward + struct.pack(">HH", 0, 0)
     whole = header + struct.pack(">I", MUNGE) + packed(credential) + body
     return struct.pack(">I", len(whole)) + whole

@@ -49,6 +49,7 @@ void forget_what_slurm_has(ClusterState& state) {
   state.dependency_watch.forget();
   state.finished = {};
   state.steps = {};
+  state.step_sums = {};
   state.submitted = {};
   state.crontabs = {};
   state.reports = {};

@@ -31,14 +31,14 @@ Errc refuses_steps(const Job* job, std::uint32_t restart_count) {
 }
 
 bool same_srun(const Step& step, const model::StepRequest& request) {
-  return step.request->host == request.host && step.request->port == request.port;
+  return step.request->port == request.port && step.request->host == request.host;
 }
 
 /// The place in line of the srun, if it has one.
 std::vector<std::uint32_t> places_of(const ClusterState& state, JobId job, const model::StepRequest& request) {
   std::vector<std::uint32_t> out;
-  state.for_steps_of(job, [&](const auto& step) {
-    if (!step->running() && same_srun(*step, request)) out.push_back(step->slot);
+  state.for_waiting_steps_of(job, [&](const auto& step) {
+    if (same_srun(*step, request)) out.push_back(step->slot);
   });
   return out;
 }
@@ -46,9 +46,11 @@ std::vector<std::uint32_t> places_of(const ClusterState& state, JobId job, const
 /// The running step of this slot, or those of which it is the number.
 std::vector<std::uint32_t> slots_of(const ClusterState& state, JobId job, std::uint32_t slot) {
   std::vector<std::uint32_t> out;
-  state.for_steps_of(job, [&](const auto& step) {
-    if (step->running() && (step->slot == slot || step->number() == slot)) out.push_back(step->slot);
-  });
+  if (const Step* own = state.step(job, slot); own && own->running()) out.push_back(slot);
+  const auto if_component = [&](const auto& step) {
+    if (step->running() && step->slot != slot && step->number() == slot) out.push_back(step->slot);
+  };
+  state.for_steps_of(job, if_component, model::step_slot(0, 0));
   return out;
 }
 
@@ -132,15 +134,15 @@ Reply apply_to(ClusterState& state, const CreateStep& command) {
 Reply apply_to(ClusterState& state, const QueueStep& command) {
   const Job* job = state.job(command.job);
   if (const Errc code = refuses_steps(job, command.restart_count); code != Errc::success) return {.code = code};
-  if (!places_of(state, command.job, command.request).empty()) return {};
   std::uint32_t slot = kFirstStepInLine;
   std::uint32_t waiting = 0;
-  state.for_steps_of(command.job, [&](const auto& step) {
-    if (step->running()) return;
+  bool has_place = false;
+  state.for_waiting_steps_of(command.job, [&](const auto& step) {
+    has_place = has_place || same_srun(*step, command.request);
     slot = step->slot + 1;
     ++waiting;
   });
-  if (waiting >= kInLineMax || slot >= model::kFirstReservedStep) return {};
+  if (has_place || waiting >= kInLineMax || slot >= model::kFirstReservedStep) return {};
   Step step;
   step.job = command.job;
   step.slot = slot;
