@@ -70,19 +70,23 @@ std::vector<acct::Books::Placed> select_assocs(const acct::Books& books, const w
   return result;
 }
 
-std::vector<std::uint32_t> with_those_below(const acct::Books& books, const std::string& cluster,
-                                            const std::set<std::uint32_t>& named) {
-  std::set<std::uint32_t> numbers = named;
+Owners owners_of_usage(const acct::Books& books, const std::string& cluster, const std::set<std::uint32_t>& named) {
+  Owners owners;
   std::vector<const acct::Assoc*> open;
-  for (const std::uint32_t number : named)
-    if (const acct::Assoc* assoc = books.find_assoc(cluster, number)) open.push_back(assoc);
-  while (!open.empty()) {
-    const std::uint32_t parent = open.back()->id;
-    open.pop_back();
-    for (const acct::Assoc* each : books.children(parent))
-      if (numbers.insert(each->number()).second) open.push_back(each);
+  for (const std::uint32_t owner : named) {
+    owners[owner].push_back(owner);
+    if (const acct::Assoc* assoc = books.find_assoc(cluster, owner)) open.push_back(assoc);
+    while (!open.empty()) {
+      const std::uint32_t parent = open.back()->id;
+      open.pop_back();
+      for (const acct::Assoc* each : books.children(parent)) {
+        owners[each->number()].push_back(owner);
+        open.push_back(each);
+      }
+    }
   }
-  return {numbers.begin(), numbers.end()};
+  owners.erase(0);  // of jobs without an association
+  return owners;
 }
 
 std::vector<std::uint32_t> select_qos(const acct::Books& books, const wire::QosCond& cond, bool with_deleted) {

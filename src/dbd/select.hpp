@@ -2,6 +2,7 @@
 #pragma once
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "acct/books.hpp"
@@ -27,9 +28,10 @@ struct WckeyFilter {
 /// In the order of the clusters' names, each cluster's as its tree is written.
 std::vector<acct::Books::Placed> select_assocs(const acct::Books& books, const wire::AssocCond& cond);
 
-/// The numbers of `named`, and of the cluster's associations below them, deleted ones too.
-std::vector<std::uint32_t> with_those_below(const acct::Books& books, const std::string& cluster,
-                                            const std::set<std::uint32_t>& named);
+/// For the numbers of `named` and of the cluster's associations below them, deleted ones too: to which of `named` their
+/// usage belongs.
+using Owners = std::unordered_map<std::uint32_t, std::vector<std::uint32_t>>;
+Owners owners_of_usage(const acct::Books& books, const std::string& cluster, const std::set<std::uint32_t>& named);
 
 /// Their ids: in the order of their names where names are asked for, as slurmdbd's index has them, else of the ids.
 std::vector<std::uint32_t> select_qos(const acct::Books& books, const wire::QosCond& cond, bool with_deleted);

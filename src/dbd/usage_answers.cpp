@@ -1,9 +1,9 @@
 // dbd/usage_answers.cpp — rolled-up usage as clients ask for it.
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <tuple>
-#include <unordered_map>
 #include <utility>
 
 #include "dbd/answers.hpp"
@@ -31,28 +31,26 @@ using ById = std::map<std::uint32_t, std::vector<wire::AccountingRec>>;
 Result<ById> usage_by_id(const Question& question, const std::string& cluster, store::UsageOf kind,
                          const std::set<std::uint32_t>& wanted, TimeS start, TimeS end, bool own_only) {
   const Window asked = window(start, end, question.now);
-  const bool grouped = kind == store::UsageOf::associations && !own_only;
-  const std::vector<std::uint32_t> counted =
-      grouped ? with_those_below(*question.books, cluster, wanted) : std::vector(wanted.begin(), wanted.end());
+  Owners owners;
+  if (kind == store::UsageOf::associations && !own_only) {
+    owners = owners_of_usage(*question.books, cluster, wanted);
+  } else {
+    for (const std::uint32_t id : wanted)
+      if (id != 0) owners[id] = {id};
+  }
+  if (owners.empty()) return ById();
+  const auto ids = std::views::keys(owners);
+  const std::vector<std::uint32_t> counted(ids.begin(), ids.end());
   std::vector<store::IdUsage> rows;
   FLURM_TRY_VOID(question.store.read([&](store::Reader& reader) {
     rows = reader.usage().of_ids(cluster, kind, asked.period, asked.start, asked.end, counted);
   }));
-  const auto wanted_from = [&](std::uint32_t id) {
-    std::vector<std::uint32_t> upwards{id};
-    const acct::Assoc* at = grouped ? question.books->find_assoc(cluster, id) : nullptr;
-    while (at && (at = question.books->assocs().find(at->parent_id))) upwards.push_back(at->number());
-    std::erase_if(upwards, [&](std::uint32_t number) { return number == 0 || !wanted.contains(number); });
-    return upwards;
-  };
-  std::unordered_map<std::uint32_t, std::vector<std::uint32_t>> counts_for;
   ById found;
   // Period by period, which keeps the sums few.
   std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t> sums;  // by id and TRES
   for (auto row = rows.begin(); row != rows.end(); ++row) {
-    const auto [known, is_new] = counts_for.try_emplace(row->id);
-    if (is_new) known->second = wanted_from(row->id);
-    for (const std::uint32_t number : known->second) sums[{number, row->tres}] += row->alloc;
+    if (const auto known = owners.find(row->id); known != owners.end())
+      for (const std::uint32_t number : known->second) sums[{number, row->tres}] += row->alloc;
     if (const auto next = std::next(row); next != rows.end() && next->start == row->start) continue;
     for (const auto& [key, alloc] : std::exchange(sums, {}))
       found[key.first].push_back({alloc, tell_tres(*question.books, key.second), key.first, 0, row->start});
@@ -67,12 +65,12 @@ Result<ById> usage_by_qos(const Question& question, const std::string& cluster, 
   const std::vector<std::uint32_t> qos = acct::numbers(cond.qos_list);
   using Key = std::tuple<std::uint32_t, std::uint32_t, std::uint32_t>;  // association, QOS, TRES
   std::map<Key, std::uint64_t> sums;
+  const Owners owners = owners_of_usage(*question.books, cluster, wanted);
   const auto add = [&](const acct::JobUse& job) {
-    if (!qos.empty() && std::ranges::find(qos, job.qos_id) == qos.end()) return;
+    const auto known = owners.find(job.assoc_id);
+    if (known == owners.end() || (!qos.empty() && std::ranges::find(qos, job.qos_id) == qos.end())) return;
     acct::used_between(job, asked.start, asked.end, [&](std::uint32_t tres, std::uint64_t amount) {
-      for (const acct::Assoc* at = question.books->find_assoc(cluster, job.assoc_id); at;
-           at = question.books->assocs().find(at->parent_id))
-        if (wanted.contains(at->number())) sums[{at->number(), job.qos_id, tres}] += amount;
+      for (const std::uint32_t number : known->second) sums[{number, job.qos_id, tres}] += amount;
     });
   };
   FLURM_TRY_VOID(question.store.read([&](store::Reader& reader) {

@@ -20,9 +20,9 @@ inline std::string placeholders(std::size_t n) {
 /// the table was small, it reads all of it.
 inline constexpr std::size_t kIdsMax = 199;
 
-/// A longer list that only narrows a question is left out of it. SQLite may take no more than 32 766 values in a
-/// statement, and a question for jobs has its conditions six times.
-inline constexpr std::size_t kNarrowingMax = 3000;
+/// The longest list in a statement. SQLite may take no more than 32 766 values, and a question for jobs has its
+/// conditions six times.
+inline constexpr std::size_t kValuesMax = 3000;
 
 template <class Ids, class Ask>
 void in_parts(const Ids& ids, const Ask& ask) {

@@ -10,50 +10,11 @@
 #include "store/id_lists.hpp"
 #include "store/spans.hpp"
 #include "store/store.hpp"
+#include "store/where.hpp"
 
 namespace flurm::store {
 
 namespace {
-
-/// Conditions joined by AND, with their values.
-class Where {
- public:
-  void add(const std::string& condition, Row values = {}) {
-    text_ += " AND " + condition;
-    for (Value& each : values) values_.push_back(std::move(each));
-  }
-  template <class T>
-  void in(const std::string& column, const std::vector<T>& list) {
-    if (list.empty()) return;
-    Row values;
-    for (const T& each : list) {
-      if constexpr (std::is_same_v<T, std::string>)
-        values.push_back(each);
-      else
-        values.push_back(std::int64_t{each});
-    }
-    add(column + " IN (" + placeholders(list.size()) + ")", std::move(values));
-  }
-  /// For lists that the caller sifts by anyway.
-  template <class T>
-  void in_if_room(const std::string& column, const std::vector<T>& list) {
-    if (values_.size() + list.size() <= kNarrowingMax) in(column, list);
-  }
-  /// Alive at some time between the two; 0: open.
-  void period(const std::string& start, const std::string& end, TimeS from, TimeS to) {
-    if (from) add("(" + end + " >= ? OR " + end + " = 0)", {from.v});
-    if (to) add(start + " <= ?", {to.v});
-  }
-  const std::string& text() const { return text_; }
-  const Row& values() const { return values_; }
-
- private:
-  std::string text_ = "1 = 1";
-  Row values_;
-};
-
-/// SQLite allows some ten thousand values per statement; questions about more are asked in parts.
-constexpr std::size_t kValuesMax = 5000;
 
 /// MariaDB reads the whole table while its statistics say that it is small, as they may after an import. Only for
 /// questions that the index always serves best: for all jobs of some years, to read the table is right.

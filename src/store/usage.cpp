@@ -6,10 +6,10 @@
 #include <string_view>
 
 #include "store/columns.hpp"
-#include "store/id_lists.hpp"
 #include "store/rows.hpp"
 #include "store/select_list.hpp"
 #include "store/spans.hpp"
+#include "store/where.hpp"
 
 namespace flurm::store {
 
@@ -102,17 +102,14 @@ std::optional<TimeS> UsageReader::first_registration(const std::string& cluster)
 
 std::vector<IdUsage> UsageReader::of_ids(const std::string& cluster, UsageOf kind, acct::Period period, TimeS from,
                                          TimeS to, const std::vector<std::uint32_t>& ids) {
-  Row values{cluster, static_cast<std::int64_t>(kind), of(period), from.v, to.v};
-  std::string only;
-  if (!ids.empty() && ids.size() <= kNarrowingMax) {
-    only = " AND id IN (" + placeholders(ids.size()) + ")";
-    for (const std::uint32_t id : ids) values.emplace_back(std::int64_t{id});
-  }
+  Where where;
+  where.in_if_room("id", ids);
+  where.add("cluster = ? AND kind = ? AND period = ? AND time_start >= ? AND time_start < ?",
+            {cluster, static_cast<std::int64_t>(kind), of(period), from.v, to.v});
   std::vector<IdUsage> found;
   const std::string sql = "SELECT " + as_one_text(session_.kind(), {"id", "tres", "time_start", "alloc"}) +
-                          " FROM usage_of_ids WHERE cluster = ? AND kind = ? AND period = ? AND time_start >= ? AND "
-                          "time_start < ?";
-  session_.for_each(sql + only + " ORDER BY time_start, id, tres", values, [&](const Row& row) {
+                          " FROM usage_of_ids WHERE " + where.text() + " ORDER BY time_start, id, tres";
+  session_.for_each(sql, where.values(), [&](const Row& row) {
     Numbers numbers(std::get<std::string>(row[0]));
     found.push_back({.id = numbers.next<std::uint32_t>(),
                      .tres = numbers.next<std::uint32_t>(),
