@@ -101,6 +101,8 @@ std::vector<wire::GresJobState> job_gres(const model::Job& job, const model::Set
 
 std::vector<wire::GresStepState> step_gres(const model::Job& job, const model::Step& step,
                                            const model::Settings& settings) {
+  if (std::ranges::all_of(step.placement->shares, [](const model::StepShare& mine) { return mine.gres.empty(); }))
+    return {};
   const auto& shares = job.allocation->shares;
   std::vector<ByNode> held;
   wire::Bits in_use(static_cast<std::uint32_t>(shares.size()));
