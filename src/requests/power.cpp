@@ -7,6 +7,7 @@
 #include "base/hostlist.hpp"
 #include "fmt/format.h"
 #include "requests/handlers.hpp"
+#include "requests/in_turn.hpp"
 #include "wire/msg/daemon_control.hpp"
 
 namespace flurm::ctld {
@@ -58,28 +59,35 @@ Result<model::PowerExceptions> updated_exceptions(const state::ClusterState& sta
   return out;
 }
 
-}  // namespace
-
-io::Task<Answer> set_power_exceptions(Controller& c, Call call) {
-  constexpr int kTries = 100;  // scripts of many nodes may add themselves at once
-  const auto* request = call.as<wire::SuspendExcUpdate>();
-  if (!request) co_return rc_answer(call, Errc::communications_receive);
+io::Task<Result<state::Reply>> change_exceptions(Controller& c, wire::MsgType type, wire::SuspendExcUpdate request,
+                                                 std::uint32_t uid) {
+  constexpr int kTries = 100;  // scripts of many nodes may add themselves at other controllers
   for (int tries = 0; tries < kTries; ++tries) {
     const auto snapshot = c.replica.snapshot();
-    const auto after = updated_exceptions(*snapshot, call.type, *request);
+    const auto after = updated_exceptions(*snapshot, type, request);
     if (!after) {
-      log(Level::info, "power.exceptions_refused", {{"uid", call.uid}, {"error", after.error().text}});
-      co_return error_answer(call, after.error());
+      log(Level::info, "power.exceptions_refused", {{"uid", uid}, {"error", after.error().text}});
+      co_return std::unexpected(after.error());
     }
     auto proposal = c.replica.propose(state::SetPowerExceptions{snapshot->settings.power.exceptions, *after});
     const Result<state::Reply> reply = co_await proposal;
-    if (!reply) co_return error_answer(call, reply.error());
-    if (reply->code == Errc::outdated) continue;
-    log(Level::info, "power.exceptions",
-        {{"uid", call.uid}, {"nodes", after->nodes}, {"partitions", after->partitions}, {"states", after->states}});
-    co_return rc_answer(call, public_code(reply->code));
+    if (reply && reply->code == Errc::outdated) continue;
+    if (reply)
+      log(Level::info, "power.exceptions",
+          {{"uid", uid}, {"nodes", after->nodes}, {"partitions", after->partitions}, {"states", after->states}});
+    co_return reply;
   }
-  co_return rc_answer(call, Errc::eagain);
+  co_return fail(Errc::eagain);
+}
+
+}  // namespace
+
+io::Task<Answer> set_power_exceptions(Controller& c, Call call) {
+  const auto* request = call.as<wire::SuspendExcUpdate>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  auto changing = in_turn(c, c.power_exception_changes, change_exceptions(c, call.type, *request, call.uid));
+  const Result<state::Reply> reply = co_await changing;
+  co_return reply ? rc_answer(call, public_code(reply->code)) : error_answer(call, reply.error());
 }
 
 }  // namespace flurm::ctld

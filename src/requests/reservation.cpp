@@ -7,6 +7,7 @@
 #include "io/clock.hpp"
 #include "io/worker.hpp"
 #include "requests/handlers.hpp"
+#include "requests/in_turn.hpp"
 #include "requests/reservation_request.hpp"
 #include "translate/reservation.hpp"
 #include "wire/msg/job_requests.hpp"
@@ -106,7 +107,7 @@ io::Task<Result<state::Reply>> put(Controller& c, wire::UpdateReservation asked,
 io::Task<Answer> create_reservation(Controller& c, Call call) {
   const auto* asked = call.as<wire::UpdateReservation>();
   if (!asked) co_return rc_answer(call, Errc::communications_receive);
-  auto putting = put(c, *asked, true);
+  auto putting = in_turn(c, c.reservation_changes, put(c, *asked, true));
   const Result<state::Reply> reply = co_await putting;
   const Errc code = reply ? reply->code : reply.error().code;
   log(Level::info, "reservation.create",
@@ -130,7 +131,7 @@ io::Task<Answer> update_reservation(Controller& c, Call call) {
     asked.flags = model::resv_flag::skip;
   }
   const std::string name = asked.name.value_or("");
-  auto putting = put(c, std::move(asked), false);
+  auto putting = in_turn(c, c.reservation_changes, put(c, std::move(asked), false));
   const Result<state::Reply> reply = co_await putting;
   const Errc code = reply ? reply->code : reply.error().code;
   log(Level::info, "reservation.update", {{"name", name}, {"uid", call.uid}, {"rc", errc_name(code)}});

@@ -44,17 +44,17 @@ def signed_part(kind):
     return struct.pack(">BH", 1, kind)
 
 
-def frame(cluster, kind, body, user=None, forward=NO_FORWARD):
+def frame(cluster, kind, body, user=None, forward=NO_FORWARD, version=VERSION):
     """With a credential of `user`."""
     signed = f"{cluster.work}/signed"
     with open(signed, "wb") as file:
         file.write(signed_part(kind))
     credential = cluster.run("munge", "-S", setting(cluster, "socket"), "-i", signed, user=user).strip()
-    return with_credential(kind, body, credential, forward)
+    return with_credential(kind, body, credential, forward, version)
 
 
-def with_credential(kind, body, credential, forward=NO_FORWARD):
-    header = struct.pack(">HHHI", VERSION, 0, kind, len(body)) + forward + struct.pack(">HH", 0, 0)
+def with_credential(kind, body, credential, forward=NO_FORWARD, version=VERSION):
+    header = struct.pack(">HHHI", version, 0, kind, len(body)) + forward + struct.pack(">HH", 0, 0)
     whole = header + struct.pack(">I", MUNGE) + packed(credential) + body
     return struct.pack(">I", len(whole)) + whole
 

@@ -1,9 +1,14 @@
-"""Hundreds of sruns of one job ask for their steps in the same moment, as from a node with many processors."""
+"""Requests that want the same things come in the same moment, as from a node with many processors."""
 
 import contextlib
+import os
 import re
+import signal
 import socket
 import struct
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import frames
 from cluster import REAL, Cluster, ClusterTest, main
@@ -14,20 +19,23 @@ MORE = 40
 
 class AtOnce(ClusterTest):
     nodes = 2
-    extra = "NodeName=DEFAULT CPUs=256 CoresPerSocket=256 RealMemory=262144\n"
 
-    def ask_all(self, kind, bodies):
+    def ask_all(self, kind, bodies, **how):
         """Of the controllers in turn. Returns the kinds of the answers."""
         with open(self.c.conf) as conf:
             hosts = re.findall(r"^SlurmctldHost=.*\((.*)\)", conf.read(), re.M)
         port = int(frames.setting(self.c, "SlurmctldPort"))
-        requests = [frames.frame(self.c, kind, body) for body in bodies]
+        requests = [frames.frame(self.c, kind, body, **how) for body in bodies]
         with contextlib.ExitStack() as stack:
             connections = [stack.enter_context(socket.create_connection((hosts[at % len(hosts)], port), timeout=120))
                            for at in range(len(requests))]
             for connection, request in zip(connections, requests, strict=True):
                 connection.sendall(request)
             return [struct.unpack_from(">H", frames.receive(each), 4)[0] for each in connections]
+
+
+class Steps(AtOnce):
+    extra = "NodeName=DEFAULT CPUs=256 CoresPerSocket=256 RealMemory=262144\n"
 
     def steps(self):
         """Numbers and nodes of those that run."""
@@ -53,10 +61,42 @@ class AtOnce(ClusterTest):
         self.assertEqual(made(range(1000, 1000 + MORE)), CPUS // 64, "as many as have ended")
 
 
-class AtThreeControllers(AtOnce):
+class StepsAtThreeControllers(Steps):
     @staticmethod
     def cluster_type(nodes, extra):
         return Cluster(nodes, extra, controllers=3)
+
+
+class Reservations(ClusterTest):
+    nodes = 12
+
+    def test_each_gets_a_node(self):
+        def create(number):
+            return self.c.try_run("scontrol", "create", "reservation", f"reservationname=r{number}", "users=root",
+                                  "starttime=now", "duration=5", "nodecnt=1").stderr
+
+        controller = self.c.pid("flurmctld")
+        with ThreadPoolExecutor(self.nodes) as pool:
+            os.kill(controller, signal.SIGSTOP)
+            try:
+                complaints = pool.map(create, range(self.nodes))
+                time.sleep(2)  # until they have asked
+            finally:
+                os.kill(controller, signal.SIGCONT)
+        self.assertEqual(set(complaints), {""})
+        nodes = re.findall(r"\bNodes=(\S+)", self.c.run("scontrol", "show", "reservation"))
+        self.assertEqual(len(set(nodes)), self.nodes, nodes)
+
+
+@unittest.skipIf(REAL, "a request of 23.02")
+class NodesThatStayOn(AtOnce):
+    extra = ("SuspendProgram=/bin/true\nResumeProgram=/bin/true\nSuspendTime=3000\n"
+             "NodeName=c[1-300] NodeAddr=127.0.0.9 State=CLOUD\n")
+
+    def test_each_adds_itself(self):
+        bodies = [frames.packed(f"c{number}") + struct.pack(">I", 1) for number in range(1, 301)]  # UPDATE_ADD
+        self.ask_all(1025, bodies, version=39 << 8)  # REQUEST_SET_SUSPEND_EXC_NODES
+        self.assertEqual(re.findall(r"SuspendExcNodes += (.*)", self.c.run("scontrol", "show", "config")), ["c[1-300]"])
 
 
 if __name__ == "__main__":
