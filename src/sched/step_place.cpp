@@ -390,8 +390,9 @@ class NodeChoice {
     const std::uint32_t part = cpus > count ? (cpus + count - 1) / count : 0;
     std::vector<std::size_t> order;
     std::ranges::copy_if(turn_, std::back_inserter(order), [&](std::size_t i) { return set[i]; });
-    std::ranges::stable_sort(
-        order, [&](std::size_t a, std::size_t b) { return std::min(usable_[a], part) > std::min(usable_[b], part); });
+    if (part > 0)
+      std::ranges::stable_sort(
+          order, [&](std::size_t a, std::size_t b) { return std::min(usable_[a], part) > std::min(usable_[b], part); });
     if (order.size() < count) return std::nullopt;
     Set out(shares_.size());
     std::uint64_t sum = 0;

@@ -82,13 +82,11 @@ wire::Bits step_cores(const state::ClusterState& state, const Job& job, const mo
   for (std::size_t i = 0; i < shares.size(); ++i) {
     const model::NodeConfig& node = state.node(shares[i].node)->config;
     const std::uint32_t cores = std::uint32_t{node.sockets} * node.cores;
-    if (const model::StepShare* mine = of_step[i])
-      for (std::uint32_t core = 0; core < cores; ++core) {
-        const bool told_apart = !mine->cores.empty();
-        if (told_apart ? core / 64 < mine->cores.size() && mine->cores[core / 64] >> (core % 64) & 1
-                       : of_job.test(first + core))
-          out.set(first + core);
-      }
+    if (const model::StepShare* mine = of_step[i]) {
+      out.set_from(first, cores, mine->cores);
+      for (std::uint32_t core = first; mine->cores.empty() && core < first + cores; ++core)
+        if (of_job.test(core)) out.set(core);
+    }
     first += cores;
   }
   return out;

@@ -50,12 +50,9 @@ wire::JobResources job_resources(const state::ClusterState& state, const model::
     const model::NodeShare& share = allocation.shares[i];
     if (share.node < state.next_node_id) out.node_bitmap.set(share.node);
     const std::uint32_t end = i + 1 < first_core.size() ? first_core[i + 1] : cores;
-    for (std::uint32_t bit = 0; first_core[i] + bit < end; ++bit) {
-      const bool taken = share.cores.empty()
-                             ? bit < share.cpus
-                             : bit / 64 < share.cores.size() && (share.cores[bit / 64] >> (bit % 64) & 1);
-      if (taken) out.core_bitmap.set(first_core[i] + bit);
-    }
+    out.core_bitmap.set_from(first_core[i], end - first_core[i], share.cores);
+    for (std::uint32_t bit = 0; share.cores.empty() && bit < share.cpus && first_core[i] + bit < end; ++bit)
+      out.core_bitmap.set(first_core[i] + bit);
   }
   out.node_ranks.resize(allocation.shares.size());
   for (std::uint32_t i = 0; i < out.node_ranks.size(); ++i) out.node_ranks[i] = i;

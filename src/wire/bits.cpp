@@ -1,6 +1,7 @@
 // wire/bits.cpp — bit strings as hexadecimal text, in both directions.
 #include "wire/bits.hpp"
 
+#include <algorithm>
 #include <bit>
 #include <string>
 
@@ -15,6 +16,16 @@ int hex_value(char c) {
 }
 
 }  // namespace
+
+void Bits::set_from(std::uint32_t first, std::uint32_t count, const std::vector<std::uint64_t>& mask) {
+  const std::uint32_t shift = first % 64;
+  for (std::size_t i = 0; i < mask.size() && i * 64 < count; ++i) {
+    const std::size_t left = count - i * 64, at = first / 64 + i;
+    const std::uint64_t word = left < 64 ? mask[i] & ((std::uint64_t{1} << left) - 1) : mask[i];
+    words_[at] |= word << shift;
+    if (shift != 0 && word >> (64 - shift) != 0) words_[at + 1] |= word >> (64 - shift);
+  }
+}
 
 std::uint32_t Bits::count() const {
   std::uint32_t n = 0;
@@ -40,12 +51,19 @@ void fields(codec::Archive& ar, Bits& m) {
   }
   std::string mask;
   if (ar.kind() != codec::Kind::unpack) {
-    std::uint32_t digits = (m.size_ + 3) / 4;
-    mask.resize(2 + digits);
-    mask[0] = '0';
+    std::size_t left = (std::size_t{m.size_} + 3) / 4;
+    mask.assign(2 + left, '0');
     mask[1] = 'x';
-    for (std::uint32_t d = 0; d < digits; ++d) {
-      mask[2 + digits - 1 - d] = "0123456789ABCDEF"[m.words_[d / 16] >> (d % 16 * 4) & 15];
+    char* end = mask.data() + mask.size();
+    for (std::uint64_t word : m.words_) {
+      // Among the cores of thousands of nodes most words are alike: none is taken, or all are.
+      const std::size_t digits = std::min<std::size_t>(left, 16);
+      if (word == ~std::uint64_t{0})
+        std::fill_n(end - digits, digits, 'F');
+      else
+        for (char* at = end; word != 0 && at != end - digits; word >>= 4) *--at = "0123456789ABCDEF"[word & 15];
+      end -= digits;
+      left -= digits;
     }
     return ar("mask", mask);
   }

@@ -20,6 +20,8 @@ class Bits {
   bool test(std::uint32_t bit) const { return bit < size_ && (words_[bit / 64] >> (bit % 64) & 1); }
   /// `bit` must be below size().
   void set(std::uint32_t bit) { words_[bit / 64] |= 1ull << (bit % 64); }
+  /// Sets, from `first` on, those of the lowest `count` bits of `mask` that are set. They must end within size().
+  void set_from(std::uint32_t first, std::uint32_t count, const std::vector<std::uint64_t>& mask);
   std::uint32_t count() const;
 
   bool operator==(const Bits&) const = default;

@@ -110,6 +110,20 @@ TEST(Bits, masks_are_slurms) {
   EXPECT_EQ(forty.count(), 1u);
 }
 
+TEST(Bits, masks_at_every_place) {
+  for (const std::vector<std::uint64_t>& mask :
+       {std::vector<std::uint64_t>{}, {0x8000000000000001}, {~0ULL, ~0ULL, ~0ULL}, {0, 0xf00d00000000c0de}})
+    for (std::uint32_t first = 0; first < 130; ++first)
+      for (std::uint32_t count = 0; count < 200; ++count) {
+        Bits at_once(first + count), one_by_one(first + count);
+        at_once.set_from(first, count, mask);
+        for (std::uint32_t bit = 0; bit < count && bit / 64 < mask.size(); ++bit)
+          if (mask[bit / 64] >> (bit % 64) & 1) one_by_one.set(first + bit);
+        ASSERT_EQ(at_once, one_by_one) << first << " " << count;
+        ASSERT_EQ(codec::unpack<Bits>(codec::pack(at_once, v22_05), v22_05).value_or(Bits()), one_by_one);
+      }
+}
+
 TEST(Bits, size_and_mask_must_agree) {
   EXPECT_FALSE(codec::unpack<Bits>(std::string("\x40\0\0\0\0\0\0\x04"
                                                "0x1\0",
