@@ -10,6 +10,7 @@
 #include "state/format.hpp"
 #include "state/job_table.hpp"
 #include "state/report_table.hpp"
+#include "state/step_ports.hpp"
 
 namespace flurm::state {
 namespace {
@@ -85,6 +86,10 @@ void rebuild_indexes(ClusterState& state) {
                             std::make_shared<const JobId>(job->id));
     count_in_array(state, nullptr, job.get());
     state.tasks_without_record += job->pending_count() - 1;
+    return true;
+  });
+  state.steps.for_each([&](std::uint64_t, const auto& step) {
+    hold_step_ports(state, *step);
     return true;
   });
   state.effects.for_each([&](std::uint64_t, const auto& effect) {

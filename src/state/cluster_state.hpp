@@ -174,6 +174,7 @@ struct ClusterState {
   PersistentMap<ArrayCounts> array_counts;  // of those, by array job
   PersistentMap<Effect> job_effects;       // (job << 32 | low half of the effect's id)
   PersistentMap<model::StepUses> step_sums;  // by job; kept from the second step on that runs at the same time
+  PersistentMap<std::vector<std::uint64_t>> steps_with_ports;  // their keys, by node
   std::uint64_t step_reports = 0;          // among the reports
   PersistentMap<std::uint32_t> submitted;  // jobs that have not ended, by acct::scope_key(), tasks counted
   std::uint64_t tasks_without_record = 0;  // of all arrays, beyond the one record that stands for them

@@ -18,16 +18,31 @@ std::size_t wanted_ports(const model::Settings& settings, const model::StepReque
   return tasks + 1;
 }
 
-std::vector<model::NodeId> sorted_nodes(const model::StepPlacement& placement) {
-  std::vector<model::NodeId> nodes;
-  for (const model::StepShare& share : placement.shares) nodes.push_back(share.node);
-  std::ranges::sort(nodes);
-  return nodes;
+using StepKeys = std::vector<std::uint64_t>;
+
+/// Each once.
+StepKeys holders_on(const ClusterState& state, const model::StepPlacement& placement) {
+  StepKeys keys;
+  for (const model::StepShare& share : placement.shares)
+    if (const StepKeys* there = state.steps_with_ports.find(share.node))
+      keys.insert(keys.end(), there->begin(), there->end());
+  std::ranges::sort(keys);
+  keys.erase(std::ranges::unique(keys).begin(), keys.end());
+  return keys;
 }
 
-bool is_on_one_of(const model::StepPlacement& placement, const std::vector<model::NodeId>& sorted) {
-  return std::ranges::any_of(
-      placement.shares, [&](const model::StepShare& share) { return std::ranges::binary_search(sorted, share.node); });
+template <class Change>
+void change_holders(ClusterState& state, const model::Step& step, const Change& change) {
+  if (step.resv_ports.empty() || !step.placement) return;
+  for (const model::StepShare& share : step.placement->shares) {
+    const StepKeys* before = state.steps_with_ports.find(share.node);
+    StepKeys keys = before ? *before : StepKeys();
+    change(keys, step_key(step.job, step.slot));
+    if (keys.empty())
+      state.steps_with_ports.erase(share.node);
+    else
+      state.steps_with_ports.set(share.node, std::make_shared<const StepKeys>(std::move(keys)));
+  }
 }
 
 constexpr std::size_t kPorts = 65'536;  // numbers of ports are below
@@ -43,13 +58,9 @@ Result<StepPorts> find_step_ports(const ClusterState& state, const model::StepRe
       settings.step_port_max < settings.step_port_min ? 0 : settings.step_port_max - settings.step_port_min + 1u;
   if (wanted > all) return fail(Errc::ports_invalid, "{} ports of {}", wanted, all);
 
-  const std::vector<model::NodeId> nodes = sorted_nodes(placement);
   Bitmap used(kPorts), ports(kPorts);
-  state.steps.for_each([&](std::uint64_t, const auto& step) {
-    if (!step->resv_ports.empty() && is_on_one_of(*step->placement, nodes))
-      if (const auto its = Bitmap::from_list(step->resv_ports, kPorts)) used |= *its;
-    return true;
-  });
+  for (const std::uint64_t key : holders_on(state, placement))
+    if (const auto its = Bitmap::from_list(state.steps.find(key)->resv_ports, kPorts)) used |= *its;
   std::size_t found = 0, at = state.last_step_port;
   for (std::size_t i = 0; i < all && found < wanted; ++i) {
     at = at + 1 < all ? at + 1 : 0;
@@ -59,6 +70,14 @@ Result<StepPorts> find_step_ports(const ClusterState& state, const model::StepRe
   }
   if (found < wanted) return fail(Errc::ports_busy, "{} ports of {}", found, wanted);
   return StepPorts{.text = ports.list(), .last_given = static_cast<std::uint16_t>(at)};
+}
+
+void hold_step_ports(ClusterState& state, const model::Step& step) {
+  change_holders(state, step, [](StepKeys& keys, std::uint64_t key) { keys.push_back(key); });
+}
+
+void release_step_ports(ClusterState& state, const model::Step& step) {
+  change_holders(state, step, [](StepKeys& keys, std::uint64_t key) { std::erase(keys, key); });
 }
 
 }  // namespace flurm::state

@@ -18,4 +18,8 @@ struct StepPorts {
 Result<StepPorts> find_step_ports(const ClusterState& state, const model::StepRequest& request,
                                   const model::StepPlacement& placement);
 
+/// Keep ClusterState::steps_with_ports, for each step that comes into the state and goes.
+void hold_step_ports(ClusterState& state, const model::Step& step);
+void release_step_ports(ClusterState& state, const model::Step& step);
+
 }  // namespace flurm::state

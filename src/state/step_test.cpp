@@ -129,6 +129,16 @@ TEST(StepPorts, are_counted_whatever_the_order_of_the_nodes) {
   EXPECT_EQ(w.run(w.with_ports(1, 2, {1, 0})).code, Errc::ports_busy);
 }
 
+TEST(StepPorts, are_still_taken_after_a_restart_and_free_after_the_job) {
+  Ports w;
+  EXPECT_EQ(w.run(w.with_ports(5, 1, {0, 1})).code, Errc::success);
+  w.state = *load(save(w.state));
+  EXPECT_EQ(w.run(w.with_ports(1, 2, {1})).code, Errc::ports_busy);
+  w.cancel({{.job = w.id, .tasks = {}}});
+  for (const model::NodeId node : {0U, 1U}) w.clean(w.id, node);
+  EXPECT_TRUE(w.state.steps_with_ports.empty());
+}
+
 TEST(StepPorts, more_than_there_are) {
   Ports w;
   EXPECT_EQ(w.run(w.with_ports(6, 1)).code, Errc::ports_invalid);

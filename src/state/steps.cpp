@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "state/reports.hpp"
+#include "state/step_ports.hpp"
 
 namespace flurm::state {
 namespace {
@@ -38,6 +39,7 @@ void erase_step(ClusterState& state, const Step& step) {
     uses.remove(step);
     keep_uses(state, step.job, std::move(uses));
   }
+  release_step_ports(state, step);
   state.steps.erase(step_key(step.job, step.slot));
   state.jobs_changed = state.now;
 }
@@ -97,10 +99,11 @@ void put_step(ClusterState& state, Step step) {
   const std::uint64_t key = step_key(step.job, step.slot);
   const Step* before = state.steps.find(key);
   const bool begins = step.running() && !(before && before->running());
-  if (!before)
+  if (!before || before->placement != step.placement) {
+    if (before) erase_step(state, *before);
     count_in(state, step);
-  else if (before->placement != step.placement)
-    state.step_sums.erase(step.job.v);
+    hold_step_ports(state, step);
+  }
   auto shared = std::make_shared<const Step>(std::move(step));
   state.steps.set(key, shared);
   state.jobs_changed = state.now;

@@ -45,7 +45,8 @@ class Steps(AtOnce):
     def test_each_cpu_gets_one_and_the_rest_wait(self):
         nobody = self.enterContext(socket.socket())
         nobody.bind(("", 0))
-        job = int(re.search(r"allocation (\d+)", self.c.try_run("salloc", "--no-shell", "-N2", "--exclusive").stderr)[1])
+        said = self.c.try_run("salloc", "--no-shell", "-N2", "--exclusive").stderr
+        job = int(re.search(r"allocation (\d+)", said)[1])
 
         def made(sruns):
             bodies = [frames.step_of_one_cpu(job, srun, nobody.getsockname()[1]) for srun in sruns]

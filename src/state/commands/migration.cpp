@@ -50,6 +50,7 @@ void forget_what_slurm_has(ClusterState& state) {
   state.finished = {};
   state.steps = {};
   state.step_sums = {};
+  state.steps_with_ports = {};
   state.submitted = {};
   state.crontabs = {};
   state.reports = {};
