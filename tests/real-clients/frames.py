@@ -1,4 +1,4 @@
-"""Messages of release 22.05 that no command of Slurm's sends, or not so quickly, for the daemons of a test's own cluster."""
+"""Messages of release 22.05 that Slurm's commands do not send, or too slowly, for the daemons of a test's cluster."""
 
 import re
 import socket
