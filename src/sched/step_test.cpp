@@ -174,7 +174,7 @@ TEST(StepPlace, overlap_shares_and_takes_nothing) {
   beside.flags |= flag::overlap;
   ASSERT_EQ(w.run(beside), Errc::success);
   EXPECT_FALSE(w.last().counts_cpus);
-  EXPECT_EQ(w.uses()[0].cpus, 4u);
+  EXPECT_EQ(w.uses().on(0).cpus, 4u);
 }
 
 TEST(StepPlace, what_can_never_be_is_told_at_once) {
