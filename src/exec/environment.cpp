@@ -8,7 +8,7 @@
 namespace flurm::exec {
 namespace {
 
-bool is_named(std::string_view entry, std::string_view name) {
+inline bool is_named(std::string_view entry, std::string_view name) {
   return entry.size() > name.size() && entry[name.size()] == '=' && entry.starts_with(name);
 }
 
@@ -19,6 +19,11 @@ std::string_view name_of(std::string_view entry) {
 }
 
 }  // namespace
+
+Environment::Environment(std::vector<std::string> entries) : entries_(std::move(entries)) {
+  std::erase_if(entries_, [](const std::string& entry) { return name_of(entry).empty(); });
+  drop_repeats();
+}
 
 std::vector<std::string>::iterator Environment::find(std::string_view name) {
   return std::ranges::find_if(entries_, [&](const std::string& entry) { return is_named(entry, name); });

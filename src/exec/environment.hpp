@@ -17,7 +17,7 @@ class Environment {
  public:
   Environment() = default;
   /// Entries without '=' are dropped; of a repeated name the last value stays.
-  explicit Environment(const std::vector<std::string>& entries) { merge(entries); }
+  explicit Environment(std::vector<std::string> entries);
 
   void set(std::string_view name, std::string_view value);
   /// Sets `name` only where it is not there yet.

@@ -26,6 +26,8 @@ void fields(codec::Archive& ar, StepKey& m);
 /// Names below the spool directory, and inside a job's directory.
 std::string job_directory(std::string_view spool, std::uint32_t job_id);
 inline constexpr std::string_view kScriptName = "slurm_script";
+/// Begins the names of files that a supervisor keeps between two steps (stepd/spare_files.hpp).
+inline constexpr std::string_view kSparePrefix = "spare_";
 /// "step_batch", "step_extern", "step_interactive" or "step_7": the base name of the socket (.sock) and of the state
 /// file
 /// (.state).

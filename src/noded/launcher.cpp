@@ -252,7 +252,7 @@ std::vector<GresHeld> Launcher::tell_devices(exec::StepLaunch& plan, const wire:
   auto held = of_job ? gres_of_job(setup.gres, cred, setup.facts.node_name)
                      : gres_of_step(setup.gres, cred, setup.facts.node_name);
   if (!setup.gres.kinds.empty()) {
-    exec::Environment env(plan.env);
+    exec::Environment env(std::move(plan.env));
     set_gres(env, setup.gres, held, of_job ? GresFor::job : GresFor::step, sees_own_devices());
     plan.env = std::move(env).take_entries();
   }

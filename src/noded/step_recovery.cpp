@@ -35,14 +35,14 @@ std::vector<std::string> names_in(const std::string& directory) {
   return names;
 }
 
-/// The files "<spool>/job<id>/step_*" with the suffix.
-std::vector<Found> find_files(const std::string& spool, std::string_view suffix) {
+/// The files "<spool>/job<id>/<prefix>*<suffix>".
+std::vector<Found> find_files(const std::string& spool, std::string_view suffix, std::string_view prefix = "step_") {
   std::vector<Found> found;
   for (const std::string& job : names_in(spool)) {
     if (!job.starts_with("job")) continue;
     const std::string directory = spool + "/" + job;
     for (const std::string& name : names_in(directory)) {
-      if (name.starts_with("step_") && name.ends_with(suffix)) found.push_back({directory, name});
+      if (name.starts_with(prefix) && name.ends_with(suffix)) found.push_back({directory, name});
     }
   }
   return found;
@@ -76,6 +76,10 @@ bool runs_anew(const JobTable& jobs, const exec::StepKey& step) {
 io::Task<void> Launcher::find_running() {
   const std::string spool = node_.setup.settings.spool_directory;
   node_.cred_state.load(spool + "/cred_state", node_.ended, TimeS{boot_time_s()}, io::now());
+  for (const Found& found : find_files(spool, "", exec::kSparePrefix)) {  // of a supervisor that was killed
+    unlink((found.directory + "/" + found.file).c_str());
+    rmdir(found.directory.c_str());
+  }
   auto adopting = adopt_steps(names_in(spool));
   co_await adopting;
   for (const std::string_view suffix : {exec::kOrderSuffix, exec::kGivenUpSuffix}) {

@@ -168,7 +168,7 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
     order.argv[0] = broadcast_path(std::move(order.argv[0]), job->id(), order.step_id.step_id, setup.facts.node_name);
   }
   if (const std::string sent = files_.libraries(user->uid, job->id(), order.step_id.step_id); !sent.empty()) {
-    exec::Environment env(order.env);
+    exec::Environment env(std::move(order.env));
     const auto path = env.get("LD_LIBRARY_PATH");
     env.set("LD_LIBRARY_PATH", path ? fmt::format("{}:{}", sent, *path) : sent);
     order.env = std::move(env).take_entries();

@@ -130,6 +130,7 @@ TEST_F(TaskLaunchTest, a_step_from_launch_to_acknowledged_end) {
   }
   std::ranges::sort(exited);
   EXPECT_EQ(exited, (std::vector<std::uint32_t>{0, 1})) << "each once";
+  until([&] { return spool_is_empty(7); });  // its supervisor waits for a further step
   EXPECT_TRUE(spool_is_empty(7));
 }
 

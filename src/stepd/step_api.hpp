@@ -11,6 +11,7 @@
 
 #include "base/result.hpp"
 #include "exec/fd.hpp"
+#include "stepd/spare_files.hpp"
 
 namespace flurm::stepd {
 
@@ -29,13 +30,15 @@ class StepApi {
   /// Takes one request from `received`, if it is whole, and appends to `unsent`. False: the conversation is over.
   using Serve = std::function<bool(Caller&)>;
 
-  /// request_max: bytes, of all unfinished requests of one user.
+  /// request_max: bytes, of all unfinished requests of one user. spare: may have a socket for it, or be null.
   /// Errors: io; einval (the path does not fit into an address).
-  static Result<StepApi> listen(std::string path, std::size_t request_max, Serve serve);
+  static Result<StepApi> listen(std::string path, std::size_t request_max, Serve serve, SpareFiles* spare = nullptr);
   StepApi(StepApi&&) = default;
   StepApi& operator=(StepApi&&) = delete;
   /// Takes the name away.
   ~StepApi();
+  /// The socket becomes spare; nothing but the destructor may follow.
+  void leave_to(SpareFiles& spare) { spare.keep(SpareFiles::Kind::slurm_socket, std::move(listener_), path_); }
 
   /// Appends what to wait for; handle() gets the same list after poll(2).
   void add_waits(std::vector<pollfd>& waits);

@@ -19,11 +19,11 @@ namespace flurm::stepd {
 
 using exec::Fd;
 
-Result<StepDirectory> StepDirectory::open(const exec::StepLaunch& launch) {
-  return exec::enter_shared_directory([&] { return try_open(launch); });
+Result<StepDirectory> StepDirectory::open(const exec::StepLaunch& launch, SpareFiles* spare) {
+  return exec::enter_shared_directory([&] { return try_open(launch, spare); });
 }
 
-Result<StepDirectory> StepDirectory::try_open(const exec::StepLaunch& launch) {
+Result<StepDirectory> StepDirectory::try_open(const exec::StepLaunch& launch, SpareFiles* spare) {
   const std::string& path = launch.directory;
   if (mkdir(path.c_str(), 0750) != 0 && errno != EEXIST) {
     return fail(Errc::node_create_batch_dir, "mkdir {}: {}", path, std::strerror(errno));
@@ -32,7 +32,7 @@ Result<StepDirectory> StepDirectory::try_open(const exec::StepLaunch& launch) {
   if (!fd || (geteuid() == 0 && fchown(fd.get(), 0, launch.user.gid) != 0) || fchmod(fd.get(), 0750) != 0) {
     return fail(Errc::node_create_batch_dir, "{}: {}", path, std::strerror(errno));
   }
-  StepDirectory directory(path, std::move(fd), exec::step_file_name(launch.key.step_id));
+  StepDirectory directory(path, std::move(fd), exec::step_file_name(launch.key.step_id), spare);
   FLURM_TRY_VOID(directory.listen());
   return directory;
 }
@@ -50,6 +50,8 @@ Result<std::string> StepDirectory::write_script(const exec::StepLaunch& launch) 
 
 Result<void> StepDirectory::listen() {
   const std::string name = base_ + ".sock";
+  if (spare_) listener_ = spare_->take(SpareFiles::Kind::control_socket, path_ + "/" + name);
+  if (listener_) return {};
   unlinkat(fd_.get(), name.c_str(), 0);
   // Through the open directory: a spool path of any length fits into the address.
   const std::string path = fmt::format("/proc/self/fd/{}/{}", fd_.get(), name);
@@ -70,6 +72,7 @@ Result<void> StepDirectory::begin(const exec::StepKey& key) { return exec::begin
 
 Result<void> StepDirectory::write_state(const exec::StepState& state) {
   const std::string name = base_ + ".state";
+  if (!state_file_ && spare_) state_file_ = spare_->take(SpareFiles::Kind::state, path_ + "/" + name);
   if (!state_file_) {
     // Not emptied: whoever reads it now finds what the order said.
     state_file_ = Fd(openat(fd_.get(), name.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
@@ -93,6 +96,11 @@ void StepDirectory::remove() {
   unlinkat(fd_.get(), (base_ + ".sock").c_str(), 0);
   unlinkat(fd_.get(), (base_ + ".state").c_str(), 0);
   rmdir(path_.c_str());
+}
+
+void StepDirectory::leave_to(SpareFiles& spare, Fd listener) {
+  spare.keep(SpareFiles::Kind::control_socket, std::move(listener), path_ + "/" + base_ + ".sock");
+  spare.keep(SpareFiles::Kind::state, std::move(state_file_), path_ + "/" + base_ + ".state");
 }
 
 }  // namespace flurm::stepd

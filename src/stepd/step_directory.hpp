@@ -6,14 +6,16 @@
 #include "base/result.hpp"
 #include "exec/fd.hpp"
 #include "exec/step_messages.hpp"
+#include "stepd/spare_files.hpp"
 
 namespace flurm::stepd {
 
 /// All names are resolved against the open directory, which only we (and the user's group, to read) can enter.
 class StepDirectory {
  public:
-  /// Makes or takes over the directory, and listens in it. Errors: node_create_batch_dir.
-  static Result<StepDirectory> open(const exec::StepLaunch& launch);
+  /// Makes or takes over the directory, and listens in it. spare: of this directory, and outlives the result; may be null.
+  /// Errors: node_create_batch_dir.
+  static Result<StepDirectory> open(const exec::StepLaunch& launch, SpareFiles* spare = nullptr);
   /// The listening socket, which only our own uid can connect to; once.
   exec::Fd take_listener() { return std::move(listener_); }
 
@@ -26,11 +28,13 @@ class StepDirectory {
   void remove_script();
   /// Takes back all of the above, and the directory when that leaves it empty.
   void remove();
+  /// In place of remove(): socket and state file become spare. listener: of take_listener().
+  void leave_to(SpareFiles& spare, exec::Fd listener);
 
  private:
-  StepDirectory(std::string path, exec::Fd fd, std::string base)
-      : path_(std::move(path)), fd_(std::move(fd)), base_(std::move(base)) {}
-  static Result<StepDirectory> try_open(const exec::StepLaunch& launch);
+  StepDirectory(std::string path, exec::Fd fd, std::string base, SpareFiles* spare)
+      : path_(std::move(path)), fd_(std::move(fd)), base_(std::move(base)), spare_(spare) {}
+  static Result<StepDirectory> try_open(const exec::StepLaunch& launch, SpareFiles* spare);
   Result<void> listen();
 
   std::string path_;
@@ -38,6 +42,7 @@ class StepDirectory {
   exec::Fd state_file_;
   std::size_t state_bytes_ = 0;  ///< in the state file
   std::string base_;  ///< "step_batch"
+  SpareFiles* spare_;
 };
 
 }  // namespace flurm::stepd

@@ -38,6 +38,16 @@ constexpr std::chrono::seconds kFilePatience{2};
 
 TimeS wall_clock() { return TimeS{std::time(nullptr)}; }
 
+/// Waits without dying with the daemon, so that a spare can tidy up when that is gone. Errors: as read_launch().
+Result<exec::StepLaunch> await_launch(int daemon) {
+  pollfd news{daemon, POLLIN, 0};
+  while (poll(&news, 1, -1) < 0 && errno == EINTR) {
+  }
+  if ((news.revents & POLLHUP) != 0 || !die_with_daemon(daemon))
+    return fail(Errc::closed, "no node daemon at the other end of standard input");
+  return read_launch(daemon);
+}
+
 }  // namespace
 
 std::uint64_t monotonic_ms() {
@@ -47,24 +57,23 @@ std::uint64_t monotonic_ms() {
 }
 
 int run_supervisor(char** argv, StepPlugins* plugins) {
-  exec::Fd daemon(fcntl(0, F_DUPFD_CLOEXEC, 3));
+  Supervisor::Spare spare{.daemon = exec::Fd(fcntl(0, F_DUPFD_CLOEXEC, 3)), .files = nullptr};
   exec::Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
-  if (!daemon || !null || dup2(null.get(), 0) < 0) return 1;
+  if (!spare.daemon || !null || dup2(null.get(), 0) < 0 || !die_with_daemon(spare.daemon.get())) return 1;
   std::optional<ProcessTitle> title;  // of one that has had a step
-  while (die_with_daemon(daemon.get())) {
-    auto launch = read_launch(daemon.get());
+  while (true) {
+    auto launch = title ? await_launch(spare.daemon.get()) : read_launch(spare.daemon.get());
     if (!launch && title) return 0;  // we are not needed
     if (!launch) {
       (void)exec::write_all(2, fmt::format("flurmstepd: {}\n", launch.error().text));
       return 1;
     }
     if (title) title->set(exec::supervisor_title(launch->key));
-    daemon = Supervisor(std::move(*launch), std::move(daemon), plugins).run();
-    if (!daemon) return 0;
+    spare = Supervisor(std::move(*launch), std::move(spare.daemon), plugins, std::move(spare.files)).run();
+    if (!spare.daemon) return 0;
     if (!title) title.emplace(argv);
     title->set("flurmstepd: [spare]");
   }
-  return 1;
 }
 
 bool die_with_daemon(int socket) {
@@ -90,13 +99,15 @@ Result<exec::StepLaunch> read_launch(int fd) {
   }
 }
 
-Supervisor::Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* plugins)
+Supervisor::Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* plugins, std::unique_ptr<SpareFiles> files)
     : launch_(std::move(launch)),
       plugins_(launch_.spank ? plugins : nullptr),
       io_(launch_.line_buffered),
       started_at_(wall_clock()),
       energy_(launch_.energy_types, monotonic_ms()) {
   connections_.emplace_back(std::move(daemon), launch_.protocol);
+  if (files && files->directory() == launch_.directory && is_one_of_many()) spare_files_ = std::move(files);
+  files.reset();  // now, for a parameter may live as long as the step
   getrusage(RUSAGE_CHILDREN, &of_earlier_steps_);
   if (const char* conf_file = std::getenv("SLURM_CONF")) conf_file_ = conf_file;
   if (launch_.client) {
@@ -112,7 +123,7 @@ Supervisor::Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* pl
 
 Supervisor::~Supervisor() = default;
 
-exec::Fd Supervisor::run() {
+Supervisor::Spare Supervisor::run() {
   if (auto ready = set_up(); !ready) {
     log_line(ready.error().text);
     finish(static_cast<std::int32_t>(ready.error().code));
@@ -122,7 +133,8 @@ exec::Fd Supervisor::run() {
     fail_launch(static_cast<std::int32_t>(started.error().code));
   }
   loop();
-  return stays_ ? connections_.front().take_socket() : exec::Fd();
+  if (!stays_) return {};
+  return {.daemon = connections_.front().take_socket(), .files = std::move(spare_files_)};
 }
 
 Result<void> Supervisor::set_up() {
@@ -136,7 +148,7 @@ Result<void> Supervisor::set_up() {
   if (!children_) return fail(Errc::node_setup_environment, "signalfd: {}", std::strerror(errno));
   oom_shield_.raise();
 
-  FLURM_TRY(directory_, StepDirectory::open(launch_));
+  FLURM_TRY(directory_, StepDirectory::open(launch_, spare_files_.get()));
   listener_ = directory_->take_listener();
   // nss_slurm would ask here for the programs that we wait for before the tasks begin, and nobody would answer.
   if (!launch_.names) open_api();
@@ -295,8 +307,7 @@ void Supervisor::finish(std::int32_t slurm_rc) {
   kill_at_ms_ = stop_at_ms_ = sample_at_ms_ = exits_told_at_ms_ = drained_by_ms_ = look_again_at_ms_ = energy_at_ms_ =
       give_up_at_ms_ = 0;
   if (directory_ && is_batch()) directory_->remove_script();
-  write_state();
-  for (Connection& connection : connections_) connection.send(exec::StepFrame::ended, state());
+  publish(exec::StepFrame::ended);
 }
 
 void Supervisor::close_files() {
@@ -340,9 +351,9 @@ exec::StepState Supervisor::state() const {
   return state;
 }
 
-void Supervisor::write_state() {
+void Supervisor::write_state(const exec::StepState& now) {
   if (!directory_) return;
-  if (auto written = directory_->write_state(state()); !written) log_line(written.error().text);
+  if (auto written = directory_->write_state(now); !written) log_line(written.error().text);
 }
 
 void Supervisor::log_line(const std::string& text) const {
@@ -385,8 +396,14 @@ void Supervisor::write_to_user(const std::string& line) {
 
 void Supervisor::tell_daemons() {
   exits_told_at_ms_ = 0;
-  write_state();
-  for (Connection& connection : connections_) connection.send(exec::StepFrame::state, state());
+  publish(exec::StepFrame::state);
+}
+
+/// The spool first: a daemon acts on what it is told, and the next one must find as much.
+void Supervisor::publish(exec::StepFrame as) {
+  const exec::StepState now = state();
+  write_state(now);
+  for (Connection& connection : connections_) connection.send(as, now);
 }
 
 // --- the loop -----------------------------------------------------------------------------------------------------

@@ -51,12 +51,17 @@ Result<exec::StepLaunch> read_launch(int fd);
 /// release.
 class Supervisor {
  public:
-  /// `daemon`: the connection the launch came on. plugins: may be null.
-  Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* plugins = nullptr);
+  /// `daemon`: the connection the launch came on. plugins, files (of the step before): may be null.
+  Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* plugins = nullptr,
+             std::unique_ptr<SpareFiles> files = nullptr);
   ~Supervisor();
 
-  /// Returns the connection on which the next launch may come; none: the process is to end.
-  exec::Fd run();
+  /// What a step leaves to the next one of this process.
+  struct Spare {
+    exec::Fd daemon;  ///< on which the next launch may come; none: the process is to end
+    std::unique_ptr<SpareFiles> files;
+  };
+  Spare run();
 
  private:
   struct Task {
@@ -85,7 +90,8 @@ class Supervisor {
   void clean_up();
   void finish(std::int32_t slurm_rc);
   void close_files();
-  void write_state();
+  void write_state(const exec::StepState& now);
+  void publish(exec::StepFrame as);
   exec::StepState state() const;
   bool is_extern() const { return launch_.key.step_id == kExternStep; }
   bool is_batch() const { return launch_.key.step_id == kBatchStep; }
@@ -141,6 +147,7 @@ class Supervisor {
   Errc resume();
   Errc release();
   bool may_stay() const;
+  bool is_one_of_many() const;
   Errc attach(const exec::StepAttach& request);
   Errc told(const exec::StepTold& request);
   Errc take_pmi(const exec::StepPmiData& request);
@@ -175,6 +182,7 @@ class Supervisor {
   int plugins_space() const { return launch_.spank && launch_.spank->in_space ? space_.get() : -1; }
   bool plugins_begun_ = false;
   std::vector<std::string> early_lines_;  ///< for the user, when nothing takes them yet
+  std::unique_ptr<SpareFiles> spare_files_;  ///< null, or in the directory of this step
   std::optional<StepDirectory> directory_;
   std::unique_ptr<exec::ProcessTracker> tracker_;
   exec::Fd listener_, children_;  ///< children_: signalfd for SIGCHLD

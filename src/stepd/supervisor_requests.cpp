@@ -267,7 +267,7 @@ Errc Supervisor::told(const exec::StepTold& request) {
   for (Task& task : tasks_) {
     if (std::ranges::find(request.exits, task.state.global_id) != request.exits.end()) task.state.told = true;
   }
-  write_state();
+  write_state(state());
   return Errc::success;
 }
 
@@ -282,14 +282,24 @@ Errc Supervisor::take_pmi(const exec::StepPmiData& request) {
 
 Errc Supervisor::release() {
   if (stage_ != StepStage::ended) return Errc::einval;
-  api_.reset();  // first: without our own socket beside it, it would pass for a slurmstepd's
-  pmi_api_.reset();
-  if (directory_) directory_->remove();
   released_ = true;
   stays_ = may_stay();
-  if (stays_) connections_.front().send(StepFrame::stays);
+  const bool keeps_files = stays_ && directory_ && is_one_of_many() && !end_ordered_;
+  if (keeps_files && !spare_files_) spare_files_ = std::make_unique<SpareFiles>(launch_.directory);
+  // Slurm's socket goes first: without our own beside it, it would pass for a slurmstepd's.
+  if (keeps_files && api_) api_->leave_to(*spare_files_);
+  api_.reset();
+  pmi_api_.reset();
+  if (keeps_files)
+    directory_->leave_to(*spare_files_, std::move(listener_));
+  else if (directory_)
+    directory_->remove();
+  if (stays_) connections_.front().send_with_next(StepFrame::stays);  // the reply
   return Errc::success;
 }
+
+/// Most jobs end with their first step; after a second one a third is likely.
+bool Supervisor::is_one_of_many() const { return launch_.key.step_id > 0 && launch_.key.step_id < kInteractiveStep; }
 
 /// Whether this process is as good as a new one, and has no connection but to the daemon that started it.
 bool Supervisor::may_stay() const {

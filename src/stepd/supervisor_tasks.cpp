@@ -134,8 +134,10 @@ Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
   }
   // Only plugins change them, and a process that has had those takes no further step.
   static const exec::Signals signals = exec::caught_or_ignored_signals();
-  exec::OfAllTasks of_all{
-      .env = exec::Environment(launch_.env), .arguments = std::move(launch_.arguments), .signals = signals};
+  const bool needs_env_again = plugins_ || !launch_.user_epilog.empty() || !launch_.admin_epilog.empty();
+  exec::OfAllTasks of_all{.env = exec::Environment(needs_env_again ? launch_.env : std::exchange(launch_.env, {})),
+                          .arguments = std::move(launch_.arguments),
+                          .signals = signals};
   if (!has_plugins && launch_.admin_prolog.empty() && launch_.user_prolog.empty())
     of_all.rlimits = exec::take_rlimits(of_all.env, launch_.rlimit_mask);
   for (exec::TaskSpec& spec : specs) {

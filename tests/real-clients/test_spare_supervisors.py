@@ -1,6 +1,8 @@
 """A supervisor takes the next step of its user, and neither step can tell."""
 
 import collections
+import glob
+import os
 import subprocess
 import unittest
 
@@ -64,6 +66,54 @@ class SpareSupervisors(ClusterTest):
     def test_a_spare_ends_when_no_step_comes(self):
         self.a_spare()
         wait_for(lambda: not self.spares(), 30, "the end of all spares")
+
+    def job_directories(self):
+        return glob.glob(self.c.dir + "/spool/n1/job*")
+
+    def a_kept_directory(self):
+        """Of a job whose steps have ended."""
+        def after_two_steps():
+            self.c.run("salloc", "-Q", "sh", "-c", "srun true && srun true")
+            wait_for(lambda: not glob.glob(self.c.dir + "/spool/n1/job*/step_*"), 30, "the release of the steps")
+            return self.spares() and self.job_directories()
+        return wait_for(after_two_steps, 60, "a directory that outlasts its steps")[0]
+
+    def test_a_jobs_directory_goes_with_its_spare(self):
+        self.a_kept_directory()
+        wait_for(lambda: not self.job_directories(), 30, "an empty spool")
+
+    def test_a_jobs_directory_goes_when_its_spare_takes_another_job(self):
+        directory = self.a_kept_directory()
+        self.c.run("srun", "true")
+        wait_for(lambda: not os.path.exists(directory), 30, "the end of " + directory)
+
+    def test_a_jobs_directory_goes_when_the_daemon_is_killed(self):
+        self.a_kept_directory()
+        self.addCleanup(self.c.up)
+        kill(self.c.pid("n1"))
+        wait_for(lambda: not self.job_directories(), 30, "an empty spool")
+
+    def test_the_next_daemon_removes_what_a_killed_spare_has_kept(self):
+        self.a_kept_directory()
+        for pid in [*self.spares(), self.c.pid("n1")]:
+            kill(pid)
+        self.c.up()
+        wait_for(lambda: not self.job_directories(), 30, "an empty spool")
+
+    def test_a_step_with_the_files_of_an_earlier_one_is_found_by_slurm_and_by_the_next_daemon(self):
+        # A socket keeps the name with which it was bound. Steps end at once until one has inherited its own.
+        step = ('grep -q "n1_$SLURM_JOB_ID.$SLURM_STEP_ID$" /proc/net/unix && exit; '
+                'echo $$ $SLURM_STEP_ID waits; until [ -e go ]; do sleep 0.1; done; exit 7')
+        job = self.c.submit("--wrap", f"while :; do srun sh -c '{step}' || exit; done")
+        self.c.wait_text(f"slurm-{job}.out", "waits", 60)
+        pid, number, _ = self.c.read(f"slurm-{job}.out").split()
+        self.assertIn(pid, self.c.run("scontrol", "listpids", f"{job}.{number}", "n1").split())
+        kill(self.c.pid("n1"))
+        self.c.up()
+        self.c.run("touch", "go")
+        self.c.wait_end(job, 60)
+        self.assertEqual(self.c.job(job)["ExitCode"], "7:0")
+        wait_for(lambda: not self.job_directories(), 30, "an empty spool")
 
     def test_a_spare_that_was_killed_gets_no_step(self):
         kill(self.a_spare())
