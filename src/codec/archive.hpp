@@ -281,6 +281,8 @@ template <class T, class Each>
 void list_items(Archive& ar, std::vector<T>& list, std::uint32_t n, Each&& each) {
   if (ar.fills()) {
     list.clear();
+    constexpr std::size_t kTrusted = 4096 / sizeof(T);  // the count is the sender's word until the items have come
+    list.reserve(n < kTrusted ? n : kTrusted);
     for (std::uint32_t i = 0; i < n && ar.ok(); ++i) {
       ar.next_item();
       each(list.emplace_back());

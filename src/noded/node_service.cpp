@@ -289,7 +289,7 @@ io::Task<Reply> NodeService::daemon_status(Request request) {
 
 io::Task<Reply> NodeService::launch_batch(Request request) {
   if (!request.is<wire::BatchJobLaunch>()) co_return Reply::rc(Errc::einval, request.version());
-  auto launching = launcher_.launch_batch(request.as<wire::BatchJobLaunch>());
+  auto launching = launcher_.launch_batch(request.take<wire::BatchJobLaunch>());
   const Errc rc = co_await launching;
   co_return Reply::rc(rc, request.version());
 }
@@ -343,7 +343,7 @@ io::Task<Reply> NodeService::notify(Request request) {
 io::Task<Reply> NodeService::launch_tasks(Request request) {
   const std::uint16_t version = request.version();
   if (!request.is<wire::LaunchTasks>()) co_return Reply::rc(Errc::einval, version);
-  auto launching = launcher_.launch_tasks(request.as<wire::LaunchTasks>(), version, request.identity.uid,
+  auto launching = launcher_.launch_tasks(request.take<wire::LaunchTasks>(), version, request.identity.uid,
                                           rpc::numeric_host(rpc::origin(request)));
   const Result<void> launched = co_await launching;
   if (launched) co_return Reply::rc(Errc::success, version);

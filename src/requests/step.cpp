@@ -152,6 +152,24 @@ io::Task<Result<std::uint32_t>> create(Controller& c, JobId id, wire::JobStepCre
   co_return fail(Errc::nodes_busy, "the places of {} tries were taken", kPlaceTries);
 }
 
+/// What srun is told of its new step; for a worker. Errors: of signing.
+Result<Answer> step_granted(Controller& c, const conf::Config& config, const state::ClusterState& state, const Job& job,
+                            const model::Step& step, TimeS now) {
+  const std::uint16_t version = step.protocol_version;
+  wire::JobStepCreateResponse response = step_created(state, config, job, step);
+  wire::Cred cred = step_cred(state, job, step, user_record(c.users, job, config.launch_params), now);
+  cred.signed_bytes = wire::pack_cred_body(cred, version);
+  FLURM_TRY(cred.signature, c.authenticator.sign(cred));
+  response.cred = std::move(cred);
+  if (response.step_layout && version >= wire::v23_11 && needs_addresses(state, step.nodes)) {
+    if (Result<std::string> told = address_credential(state, step.nodes, c.authenticator, version))
+      response.step_layout->network_alias = std::move(*told);
+  }
+  Answer out = rpc::Reply::of(wire::MsgType::RESPONSE_JOB_STEP_CREATE, response, version);
+  out.version = version;
+  return out;
+}
+
 }  // namespace
 
 io::Task<Answer> create_step(Controller& c, Call call) {
@@ -184,18 +202,14 @@ io::Task<Answer> create_step(Controller& c, Call call) {
   const auto job = snapshot->jobs.get(id.v);
   const auto step = snapshot->steps.get(state::step_key(id, *number));
   if (!job || !step) co_return rc_answer(call, Errc::already_done);
-  wire::JobStepCreateResponse response = step_created(*snapshot, *c.config, *job, *step);
-  auto work =
-      io::on_worker(c.loop, [&c, config = c.config, snapshot, job, step,
-                             now = credential_time(*snapshot)]() -> Result<wire::Cred> {
-        wire::Cred cred = step_cred(*snapshot, *job, *step, user_record(c.users, *job, config->launch_params), now);
-        cred.signed_bytes = wire::pack_cred_body(cred, step->protocol_version);
-        FLURM_TRY(cred.signature, c.authenticator.sign(cred));
-        return cred;
-      });
-  Result<wire::Cred> cred = co_await work;
-  if (!cred) {
-    log(Level::error, "step.no_credential", {{"job_id", id.v}, {"error", cred.error().text}});
+  auto work = io::on_worker(c.loop, [&, config = c.config, now = credential_time(*snapshot)] {
+    Result<Answer> made = step_granted(c, *config, *snapshot, *job, *step, now);
+    if (made && call.request.seal_answer) call.request.seal_answer(*made);
+    return made;
+  });
+  Result<Answer> granted = co_await work;
+  if (!granted) {
+    log(Level::error, "step.no_credential", {{"job_id", id.v}, {"error", granted.error().text}});
     auto ending =
         c.replica.propose(state::EndStep{.job = id,
                                          .step = *number,
@@ -205,17 +219,8 @@ io::Task<Answer> create_step(Controller& c, Call call) {
     (void)co_await ending;
     co_return rc_answer(call, Errc::invalid_job_credential);
   }
-  response.cred = std::move(*cred);
-  if (response.step_layout && step->protocol_version >= wire::v23_11 && needs_addresses(*snapshot, step->nodes)) {
-    auto addresses = io::on_worker(c.loop, [&c, snapshot, step] {
-      return address_credential(*snapshot, step->nodes, c.authenticator, step->protocol_version);
-    });
-    if (Result<std::string> told = co_await addresses) response.step_layout->network_alias = std::move(*told);
-  }
   log(Level::verbose, "step.created", {{"job_id", id.v}, {"step", *number}, {"nodes", step->nodes}});
-  Answer out = rpc::Reply::of(wire::MsgType::RESPONSE_JOB_STEP_CREATE, response, step->protocol_version);
-  out.version = step->protocol_version;
-  co_return out;
+  co_return std::move(*granted);
 }
 
 io::Task<Answer> complete_step(Controller& c, Call call) {

@@ -40,6 +40,14 @@ struct Message {
   const T& as() const {
     return *static_cast<const T*>(checked(codec::detail::type_name<T>()));
   }
+  /// As as(), without a copy unless another message shares it. This one has no unpacked body afterwards.
+  template <class T>
+  T take() {
+    const T& unpacked = as<T>();
+    const wire::AnyMessage held = std::move(message);
+    if (held.use_count() > 1) return unpacked;
+    return std::move(*static_cast<T*>(held.get()));
+  }
   template <class T>
   bool is() const {
     const wire::MessageInfo* info = message ? wire::find_message(type()) : nullptr;
@@ -61,6 +69,9 @@ struct Request : Message {
   /// A handler that is about to wait may say what it will probably answer, and the credential for that is made
   /// meanwhile. It is sent only with that very answer. Empty where answers need none.
   std::function<void(Reply)> expect_answer;
+  /// A handler that makes its answer on a worker may have the credential made there too, which spares a second visit.
+  /// The answer must not change afterwards. Empty where answers need none.
+  std::function<void(Reply&)> seal_answer;
 };
 
 using Response = Message;
@@ -78,6 +89,8 @@ struct Reply {
   bool credential = false;
   /// false: close without an answer.
   bool send = true;
+  /// Of Request::seal_answer: what goes before the body.
+  std::string head;
 
   static Reply rc(std::uint32_t code, std::uint16_t version) {
     return of(wire::MsgType::RESPONSE_SLURM_RC, wire::ReturnCode{code}, version);

@@ -167,6 +167,32 @@ TEST_F(RpcTest, an_answer_has_its_own_credential_whichever_was_expected) {
   EXPECT_FALSE(call(MsgType::REQUEST_RECONFIGURE)) << "what was only expected is not sent";
 }
 
+io::Task<Reply> sealed_early(Request request) {
+  Reply reply = Reply::rc(7u, request.version());
+  if (request.seal_answer) request.seal_answer(reply);
+  if (request.type() != MsgType::REQUEST_PING) reply.body = Reply::rc(8u, request.version()).body;
+  co_return reply;
+}
+
+TEST_F(RpcTest, an_answer_goes_with_the_credential_that_its_handler_had_made) {
+  start({}, sealed_early);
+  for (const std::uint16_t version : {wire::v22_05, wire::v24_11}) {
+    auto response = call(MsgType::REQUEST_PING, "", version);
+    ASSERT_TRUE(response) << response.error().text;
+    EXPECT_EQ(response->as<wire::ReturnCode>().return_code, 7u);
+    EXPECT_EQ(response->authenticated, version == wire::v22_05);
+  }
+  EXPECT_FALSE(call(MsgType::REQUEST_RECONFIGURE)) << "it is bound to the body of that moment";
+}
+
+TEST_F(RpcTest, a_body_that_is_taken_stays_whole_in_a_copy_of_its_message) {
+  start();
+  auto config = call(MsgType::REQUEST_CONFIG, codec::pack(wire::ConfigRequest{}, wire::v22_05));
+  ASSERT_TRUE(config) << config.error().text;
+  Response copy = *config;
+  for (Response* each : {&*config, &copy}) EXPECT_FALSE(each->take<wire::ConfigResponse>().config_files->empty());
+}
+
 TEST_F(RpcTest, long_answers_unknown_types_and_no_answer) {
   start();
   auto config = call(MsgType::REQUEST_CONFIG, codec::pack(wire::ConfigRequest{}, wire::v22_05));

@@ -43,6 +43,12 @@ struct ExpectedAnswer {
   }
 };
 
+wire::Header header_of(const Reply& reply, wire::Header header) {
+  header.msg_type = reply.type;
+  if (reply.version != 0) header.version = reply.version;
+  return header;
+}
+
 io::Task<void> seal_expected(io::Loop& loop, const auth::Authenticator& authenticator, wire::Header header, uid_t to,
                              ExpectedAnswer expected) {
   header.msg_type = expected.type;
@@ -245,6 +251,10 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
       *expected = {probable.type, std::move(probable.body), io::OneShot<Result<std::string>>(loop)};
       io::spawn(seal_expected(loop, authenticator, header, to, **expected));
     };
+  if (request->expect_answer && request->header.forward.cnt == 0)
+    request->seal_answer = [this, &header, to = identity.uid](Reply& reply) {
+      reply.head = seal_head(header_of(reply, header), reply.body, authenticator, to).value_or("");  // else send() tries
+    };
   auto handling = handle(self, std::move(*request));
   Reply reply = co_await handling;
   if (*expected) {
@@ -301,8 +311,7 @@ io::Task<Reply> Server::State::handle(std::shared_ptr<State>, Request request) {
 
 io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connection, wire::Header header, Identity to,
                                    bool by_token, Reply reply) {
-  header.msg_type = reply.type;
-  if (reply.version != 0) header.version = reply.version;
+  header = header_of(reply, std::move(header));
   header.ret_list = std::move(reply.ret_list);
   bool credential = reply.credential || header.version < wire::v23_02;
   std::vector<std::string> pieces(2);  // a long body is not copied behind its head
@@ -311,7 +320,10 @@ io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connectio
     auto turn = long_answers.enter(to.uid);
     co_await turn;
   }
-  if (credential || is_long) {
+  if (!reply.head.empty() && !is_long && reply.body.size() <= options.answer_bytes_max) {
+    pieces[0] = std::move(reply.head);
+    pieces[1] = std::move(reply.body);
+  } else if (credential || is_long) {
     auto making = io::on_worker(loop, [this, credential, by_token, to, moved = std::move(reply), h = std::move(header),
                                        pieces]() mutable -> Result<std::vector<std::string>> {
       // What it holds may be a whole queue that nobody else holds any more, and is freed here as well.

@@ -12,8 +12,7 @@ namespace {
 wire::Bits device_bits(const model::GresShare& share) {
   if (share.device_count == 0) return {};
   wire::Bits bits(share.device_count);
-  for (std::uint32_t device = 0; device < share.device_count; ++device)
-    if (model::has_device(share.devices, device)) bits.set(device);
+  bits.set_from(0, share.device_count, share.devices);
   return bits;
 }
 
