@@ -26,6 +26,8 @@ namespace {
 constexpr std::size_t kProposedBytesMax = std::size_t{32} << 20;  ///< of one entry
 constexpr std::size_t kBatchBytes = std::size_t{4} << 20;
 constexpr unsigned kReopenMs = 1000;
+/// The only member, while it leads, has no election to time and nobody to send a heartbeat to.
+constexpr unsigned kAloneTickMs = 250;
 
 unsigned tick_ms(const RaftOptions& options) {
   return std::max(std::min(options.heartbeat_ms / 5, options.election_timeout_ms / 15), 1U);
@@ -116,6 +118,7 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   void defer(io::Callback fn);
 
   void tick();
+  void set_clock();
   void receive(raft::Message message);
   void take(member::Answer answer);
   void submit();
@@ -136,6 +139,7 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   std::unique_ptr<member::LogMember> member_;
   std::shared_ptr<Network> network_;
   io::Timer clock_;
+  unsigned clock_ms_ = 0;           // between its ticks; 0: it stands
   std::vector<member::Work> work_;  // for the disk, until carry_out()
 
   std::deque<Proposal> queue_;    // not yet given to the member
@@ -192,7 +196,6 @@ Result<void> RaftLog::open() {
     carry_out();
   });
   if (options_.transport) connect();
-  clock_.start(tick_ms(options_), tick_ms(options_));
   tick();
   return {};
 }
@@ -232,6 +235,7 @@ io::Task<Result<void>> RaftLog::start() {
 
 void RaftLog::close() {
   clock_.stop();
+  clock_ms_ = 0;
   if (network_) {
     options_.transport->on_gone(nullptr);
     std::exchange(network_, nullptr)->stop();
@@ -273,6 +277,12 @@ void RaftLog::tick() {
   if (runs()) member_->tick();
   look();
   carry_out();
+}
+
+void RaftLog::set_clock() {
+  const bool is_alone = leads_ && has_settled() && core().members().list.size() == 1;
+  const unsigned ms = is_alone ? kAloneTickMs : tick_ms(options_);
+  if (std::exchange(clock_ms_, ms) != ms) clock_.start(ms, ms);
 }
 
 void RaftLog::receive(raft::Message message) {
@@ -332,6 +342,7 @@ void RaftLog::look() {
   }
   if (runs() && !core().joins()) look_at_members();
   if (runs() && joining_ && !core().joins()) mark_as_joined();
+  if (disk_thread_) set_clock();
   submit_soon();
 }
 

@@ -145,6 +145,20 @@ TEST(RaftLog, keeps_entries_over_a_restart) {
   EXPECT_EQ(*again.commit({"c"}), 4u);
 }
 
+TEST(RaftLog, the_only_member_sleeps_while_nothing_is_proposed) {
+  Place place;
+  Session session(place.options());
+  ASSERT_TRUE(session.started);
+  const auto sleeps = [] {
+    rusage used{};
+    getrusage(RUSAGE_THREAD, &used);
+    return used.ru_nvcsw;
+  };
+  const long before = sleeps();
+  io::run_task(session.loop, [&] { return io::sleep(session.loop, 1000); });
+  EXPECT_LT(sleeps() - before, 40) << "a member of several wakes a hundred times";
+}
+
 io::Task<void> flood(io::Loop& loop, Log& log, int count) {
   io::Event all(loop);
   auto left = std::make_shared<int>(count);
