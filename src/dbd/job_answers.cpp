@@ -220,14 +220,14 @@ class JobRecords {
   const JobFilter& filter_;
   const wire::JobCond& cond_;
   store::Reader& reader_;
-  std::map<std::uint64_t, std::vector<acct::Step>> steps_;                // by db_index
+  std::vector<acct::Step> steps_;                                           // sorted by db_index
   std::map<std::string, std::shared_ptr<const TreePlaces::Lefts>> places_;  // by cluster, once it was asked for
   std::map<std::pair<std::string, std::uint32_t>, std::vector<acct::Reservation>> reservations_;  // by cluster, id
   bool steps_singly_ = false;  // the expected jobs have too many to hold them all
 };
 
 void JobRecords::expect(const std::vector<acct::Job>& jobs) {
-  steps_.clear();
+  steps_ = std::vector<acct::Step>();  // with its memory, before the next ones are read
   steps_singly_ = false;
   // Who asks for waiting jobs alone is told of no steps, not even of those of an earlier run.
   const bool only_waiting = numbers(cond_.state_list) == std::vector<std::uint32_t>{acct::job_pending};
@@ -237,8 +237,7 @@ void JobRecords::expect(const std::vector<acct::Job>& jobs) {
   std::ranges::sort(db_indices);
   std::vector<acct::Step> steps = reader_.steps_of(db_indices, kStepsAtOnce);
   steps_singly_ = steps.size() > kStepsAtOnce;
-  if (steps_singly_) return;
-  for (acct::Step& step : steps) steps_[step.db_index].push_back(std::move(step));
+  if (!steps_singly_) steps_ = std::move(steps);
 }
 
 /// The name of the one that had this number when the job began; a number has several records when it was changed.
@@ -305,7 +304,9 @@ void JobRecords::steps(wire::JobRec& rec, const acct::Job& job) {
     rec.show_full = 0;
   }
   const Cut period = cond_.flags & wire::JobCond::no_truncation ? Cut{} : Cut{cond_.usage_start, last_moment()};
-  const std::vector<acct::Step> all = steps_singly_ ? reader_.steps(job.db_index) : std::move(steps_[job.db_index]);
+  if (steps_singly_) steps_ = reader_.steps(job.db_index);
+  const auto all = std::ranges::equal_range(steps_, job.db_index, {}, &acct::Step::db_index);
+  if (only.empty()) rec.steps.reserve(all.size());
   for (const acct::Step& step : all) {
     if (!only.empty() && !only.contains(step.step_id)) continue;
     if (cond_.usage_end && step.start > cond_.usage_end) continue;

@@ -116,23 +116,33 @@ void select_up_to(std::size_t most, std::vector<R>& found, Session& session, Sea
   select_into(found, session, search);
 }
 
-/// Each once. Their places are sorted, for a job is large.
-std::vector<acct::Job> in_order(std::vector<acct::Job> jobs) {
-  std::vector<acct::Job*> places;
-  places.reserve(jobs.size());
-  for (acct::Job& job : jobs) places.push_back(&job);
-  std::ranges::sort(
-      places, {}, [](const acct::Job* job) { return std::tie(job->cluster, job->job_id, job->submit, job->db_index); });
-  std::vector<acct::Job> ordered;
-  ordered.reserve(jobs.size());
-  for (acct::Job* job : places)
-    if (ordered.empty() || ordered.back().db_index != job->db_index) ordered.push_back(std::move(*job));
+/// Their places are sorted, for jobs and steps are large.
+template <class R, class Key>
+std::vector<R> in_order_of(std::vector<R> records, Key key) {
+  if (std::ranges::is_sorted(records, {}, key)) return records;
+  std::vector<R*> places;
+  places.reserve(records.size());
+  for (R& record : records) places.push_back(&record);
+  std::ranges::sort(places, {}, [&](const R* record) { return key(*record); });
+  std::vector<R> ordered;
+  ordered.reserve(records.size());
+  for (R* record : places) ordered.push_back(std::move(*record));
   return ordered;
+}
+
+/// Each once.
+std::vector<acct::Job> in_order(std::vector<acct::Job> jobs) {
+  jobs = in_order_of(std::move(jobs),
+                     [](const acct::Job& job) { return std::tie(job.cluster, job.job_id, job.submit, job.db_index); });
+  jobs.erase(std::ranges::unique(jobs, {}, &acct::Job::db_index).begin(), jobs.end());
+  return jobs;
 }
 
 /// Nothing, if more than `most` rows are found.
 std::optional<std::vector<acct::Job>> jobs_up_to(std::size_t most, Session& session, const JobFilter& filter) {
+  constexpr std::size_t kUsualMax = 512;  // room that stays unused costs nothing, and a job is slow to move
   std::vector<acct::Job> found;
+  found.reserve(kUsualMax);
   ask_for_jobs(session, filter, [&](Search search) { select_up_to(most, found, session, std::move(search)); });
   if (found.size() > most) return std::nullopt;
   return in_order(std::move(found));
@@ -211,10 +221,9 @@ std::vector<acct::Step> Reader::steps_of(std::span<const std::uint64_t> db_indic
   });
   // Not by the database, which reads each row twice for that. Of those that begin at once the batch and extern steps
   // come first, which Slurm gives negative numbers.
-  std::ranges::sort(found, {}, [](const acct::Step& step) {
+  return in_order_of(std::move(found), [](const acct::Step& step) {
     return std::tuple(step.db_index, step.start, static_cast<std::int32_t>(step.step_id), step.het_comp);
   });
-  return found;
 }
 
 std::optional<acct::Job> Reader::job(const std::string& cluster, std::uint32_t job_id, TimeS submit) {

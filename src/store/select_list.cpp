@@ -13,15 +13,20 @@ namespace {
 
 constexpr char kBetween = 0x1f;  // ASCII's unit separator
 
-bool read(std::string_view text, std::string& into) {
-  into = text;
-  return true;
+/// These read the first value of `text`, and give its length; npos where it is not of that kind.
+std::size_t read(std::string_view text, std::string& into) {
+  if (text.starts_with(kBetween))  // as most are
+    into.clear();
+  else
+    into = text.substr(0, text.find(kBetween));
+  return into.size();
 }
 
 template <class Number>
-bool read(std::string_view text, Number& into) {
+std::size_t read(std::string_view text, Number& into) {
   const auto [end, error] = std::from_chars(text.begin(), text.end(), into);
-  return error == std::errc{} && end == text.end();
+  if (error != std::errc{} || (end != text.end() && *end != kBetween)) return std::string_view::npos;
+  return static_cast<std::size_t>(end - text.begin());
 }
 
 }  // namespace
@@ -62,10 +67,10 @@ bool SelectList::split(const Value& joined, Row& row) const {
   std::size_t at = 0;
   for (Value& value : row) {
     if (at > text->size()) return false;
-    const std::size_t end = std::min(text->find(kBetween, at), text->size());
-    const std::string_view part = std::string_view(*text).substr(at, end - at);
-    if (!std::visit([&](auto& into) { return read(part, into); }, value)) return false;
-    at = end + 1;
+    const std::string_view rest = std::string_view(*text).substr(at);
+    const std::size_t length = std::visit([&](auto& into) { return read(rest, into); }, value);
+    if (length == std::string_view::npos) return false;
+    at += length + 1;
   }
   return at > text->size();
 }
