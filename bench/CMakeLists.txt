@@ -6,6 +6,11 @@ target_link_libraries(rpc_bench PRIVATE flurm_rpc)
 add_executable(wal_bench EXCLUDE_FROM_ALL wal_bench.cpp)
 target_link_libraries(wal_bench PRIVATE flurm_wal)
 
+# Started by bench/vs-slurm, which the tests run.
+add_executable(bare_steps bare_steps.cpp)
+target_link_libraries(bare_steps PRIVATE flurm_rpc flurm_stepd)
+set_target_properties(bare_steps PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
 find_package(benchmark QUIET)
 if(benchmark_FOUND)
   add_executable(codec_bench EXCLUDE_FROM_ALL codec_bench.cpp)

@@ -8,7 +8,9 @@ A row "bound" stands below the row that it bounds: what would be left if the clu
                 connected for output, before it reads any (slurm 22.05 api/step_io.c, _is_fd_ready). About 1 ms of
                 that time falls into the wait and is counted twice; munged's, which is more, is not counted.
   64 tasks      The same, and the processor time of munged and of as many `true`, shared among the processors.
-  eight shells  The processors, by the time that srun, munged and `true` take of them; the waits overlap.
+  eight shells  The same shells with a server that does only what srun, munged and the disk demand (bare_steps.cpp).
+                Below it: the processors, divided by the time that srun, munged and `true` take of them. That leaves
+                out the other end of each connection, the disk, and what the kernel does for them in its own threads.
   output        srun's own processor time: one thread of it makes four system calls for each 1024 bytes.
   Open MPI      The same program under Open MPI's own launcher, without a cluster: a comparison, not a limit.
 """
@@ -16,17 +18,16 @@ A row "bound" stands below the row that it bounds: what would be left if the clu
 import contextlib
 import os
 import re
-import resource
-import select
 import shutil
 import statistics
 import subprocess
 import tempfile
-import time
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from pathlib import Path
+from typing import Any
 
 import vs_slurm_rival
+from timing import Took, munged_cpu, took
 
 MPI_PROGRAM = """
 #include <mpi.h>
@@ -35,34 +36,10 @@ int main(int argc, char** argv) { MPI_Init(&argc, &argv); MPI_Barrier(MPI_COMM_W
 SRUN_WAITS_S = 0.010
 WIDE_TASKS = 64
 SHELLS = 8
+TRUE = shutil.which("true") or "/bin/true"
 CPUS = len(os.sched_getaffinity(0))
 
 Rows = dict[str, tuple[float, str, bool]]
-
-
-class Took(NamedTuple):
-    """Seconds. cpu: of the command and its children, which tasks are not."""
-
-    wall: float
-    cpu: float
-
-
-def took(env: dict[str, str], argv: list[str], limit: float) -> Took:
-    before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    begin = time.monotonic()
-    with subprocess.Popen(argv, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, cwd="/tmp") as child:
-        # Not wait(limit), which looks for the end between sleeps of up to 50 ms.
-        ended = os.pidfd_open(child.pid)
-        in_time = select.select([ended], [], [], limit)[0]
-        wall = time.monotonic() - begin
-        os.close(ended)
-        if not in_time:
-            child.kill()
-            raise subprocess.TimeoutExpired(argv, limit)
-    if child.returncode != 0:
-        raise subprocess.CalledProcessError(child.returncode, argv)
-    after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return Took(wall, after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime)
 
 
 def middle(env: dict[str, str], command: str, times: int, limit: float) -> Took:
@@ -78,12 +55,6 @@ def in_shells(env: dict[str, str], command: str, shells: int, times: int, limit:
     return Took(whole.wall / (shells * times), whole.cpu / (shells * times))
 
 
-def munged_cpu(cluster: Any) -> float:
-    """Seconds since it started."""
-    with open(os.path.join(cluster.dir, "munge", "pid")) as file:
-        return time.clock_gettime(~int(file.read()) << 3 | 2)  # what clock_getcpuclockid(3) gives
-
-
 @contextlib.contextmanager
 def allocation(cluster: Any, size: str, limit: float) -> Iterator[dict[str, str]]:
     """The environment in which srun starts steps of a new job."""
@@ -96,10 +67,33 @@ def allocation(cluster: Any, size: str, limit: float) -> Iterator[dict[str, str]
         subprocess.run(["scancel", job], env=cluster.env, check=True, timeout=limit)
 
 
+def bare_server(programs: str) -> str:
+    """Where a build with these programs has it. Beside Slurm's there is none."""
+    return os.path.normpath(programs + "/../tests/bare_steps")
+
+
+@contextlib.contextmanager
+def bare_cluster(cluster: Any, env: dict[str, str], server: str, task: str) -> Iterator[dict[str, str]]:
+    """The environment in which srun takes bench/bare_steps.cpp for its job's controller and nodes."""
+    conf = Path(env["SLURM_CONF"])
+    settings = conf.read_text()
+    words = [server, cluster.dir + "/munge/socket", re.findall(r"SlurmctldPort=(\d+)", settings)[0], cluster.dir, task]
+    # In a session of its own, as daemons are: Linux shares the processors among sessions first.
+    with subprocess.Popen(words, stdout=subprocess.PIPE, start_new_session=True) as bare:
+        try:
+            assert bare.stdout
+            port = int(bare.stdout.readline())
+            other = conf.with_name("bare.conf")
+            other.write_text(re.sub(r"\b(SlurmctldPort|Port)=\S+", rf"\1={port}", settings))
+            yield env | {"SLURM_CONF": str(other)}
+        finally:
+            bare.kill()
+
+
 def short_steps(cluster: Any, plan: dict[str, Any], limit: float) -> Rows:
     rows: Rows = {}
     # So often that the start of the shell does not count; its fork does, which any launcher has to make.
-    task = in_shells(cluster.env, shutil.which("true") or "/bin/true", 1, 500, limit).cpu
+    task = in_shells(cluster.env, TRUE, 1, 500, limit).cpu
 
     step = middle(cluster.env, "srun -n1 true", plan["srun"], limit)
     rows["srun -n1 true, p50"] = (1000 * step.wall, "ms", False)
@@ -118,15 +112,30 @@ def short_steps(cluster: Any, plan: dict[str, Any], limit: float) -> Rows:
         step = in_shells(env, "srun -n1 true", 1, plan["steps"], limit)
         rows[f"{plan['steps']} steps in one allocation"] = (1 / step.wall, "/s", True)
         rows["  bound of one shell"] = (1 / (step.cpu + SRUN_WAITS_S), "/s", True)
+    return rows | many_shells(cluster, plan, task, limit)
 
-    with allocation(cluster, f"-N{cluster.nodes}", limit) as env:
-        times = max(1, plan["steps"] // SHELLS)
-        before = munged_cpu(cluster)
-        step = in_shells(env, "srun -Q --overlap -N1 -n1 true", SHELLS, times, limit)
-        others = step.cpu + task + (munged_cpu(cluster) - before) / (SHELLS * times)
-        rows[f"steps from {SHELLS} shells at once"] = (1 / step.wall, "/s", True)
-        rows[f"  bound of {SHELLS} shells"] = (min(CPUS / others, SHELLS / (step.cpu + SRUN_WAITS_S)), "/s", True)
-    return rows
+
+def many_shells(cluster: Any, plan: dict[str, Any], task_cpu: float, limit: float) -> Rows:
+    """In turns with the bound, since a machine's speed changes by more than the two differ."""
+    command = "srun -Q --overlap -N1 -n1 true"
+    times = plan["in_turn"]
+    server = bare_server(os.path.dirname(cluster.flurm))
+    real, bare, munged = [], [], 0.0
+    with allocation(cluster, f"-N{cluster.nodes}", limit) as env, contextlib.ExitStack() as stack:
+        bare_env = stack.enter_context(bare_cluster(cluster, env, server, TRUE)) if os.path.exists(server) else None
+        for _ in range(plan["turns"]):
+            before = munged_cpu(cluster)
+            real.append(in_shells(env, command, SHELLS, times, limit))
+            munged += munged_cpu(cluster) - before
+            if bare_env:
+                bare.append(in_shells(bare_env, command, SHELLS, times, limit).wall)
+    srun = statistics.mean(turn.cpu for turn in real)
+    others = srun + task_cpu + munged / (len(real) * SHELLS * times)
+    rates = {f"steps from {SHELLS} shells at once": 1 / statistics.mean(turn.wall for turn in real)}
+    if bare:
+        rates["  bound: with a bare server"] = 1 / statistics.mean(bare)
+    rates["  by others' processor time alone"] = min(CPUS / others, SHELLS / (srun + SRUN_WAITS_S))
+    return {row: (rate, "/s", True) for row, rate in rates.items()}
 
 
 def output(cluster: Any, plan: dict[str, Any], limit: float) -> Rows:
