@@ -57,7 +57,7 @@ sockaddr_in loopback(std::uint16_t port) {
 Fd send_to(std::uint16_t port, std::string_view bytes) {
   Fd peer(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const sockaddr_in address = loopback(port);
-  require(connect(peer.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0, "connect");
+  require(peer && connect(peer.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0, "connect");
   require(exec::write_all(peer.get(), bytes), "send");
   return peer;
 }
@@ -198,7 +198,7 @@ int main(int argc, char** argv) {
   sockaddr_in address = loopback(0);
   socklen_t size = sizeof address;
   auto* const any = reinterpret_cast<sockaddr*>(&address);
-  require(bind(listener.get(), any, size) == 0 && listen(listener.get(), SOMAXCONN) == 0 &&
+  require(listener && bind(listener.get(), any, size) == 0 && listen(listener.get(), SOMAXCONN) == 0 &&
               getsockname(listener.get(), any, &size) == 0,
           "listen");
   require(exec::write_all(STDOUT_FILENO, fmt::format("{}\n", ntohs(address.sin_port))), "say the port");

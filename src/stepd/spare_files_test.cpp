@@ -24,12 +24,12 @@ class SpareFilesTest : public testing::Test {
     sockaddr_un address{.sun_family = AF_UNIX};
     path.copy(address.sun_path, sizeof address.sun_path - 1);
     exec::Fd made(socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0));
-    if (how(made.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) return {};
+    if (!made || how(made.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) return {};
     return made;
   }
   exec::Fd listener() const {
     exec::Fd made = socket_at(first, ::bind);
-    EXPECT_EQ(listen(made.get(), 1), 0);
+    EXPECT_TRUE(made && listen(made.get(), 1) == 0);
     return made;
   }
 

@@ -1,6 +1,7 @@
 """A supervisor takes the next step of its user, and neither step can tell."""
 
 import collections
+import contextlib
 import glob
 import os
 import subprocess
@@ -96,7 +97,8 @@ class SpareSupervisors(ClusterTest):
     def test_the_next_daemon_removes_what_a_killed_spare_has_kept(self):
         self.a_kept_directory()
         for pid in [*self.spares(), self.c.pid("n1")]:
-            kill(pid)
+            with contextlib.suppress(ProcessLookupError):  # a spare ends by itself, too
+                kill(pid)
         self.c.up()
         wait_for(lambda: not self.job_directories(), 30, "an empty spool")
 
