@@ -29,8 +29,9 @@ std::string outcome_of(Errc rc) { return exec::outcome(static_cast<std::int32_t>
 void Supervisor::open_api() {
   if (std::exchange(api_opened_, true)) return;
   const std::string spool = launch_.directory.substr(0, launch_.directory.rfind('/') + 1);
-  auto api = StepApi::listen(spool + exec::slurm_socket_name(launch_.node_name, launch_.key), kSlurmRequestMax,
-                             [this](StepApi::Caller& caller) { return serve(caller); }, spare_files_.get());
+  auto api = StepApi::listen(
+      spool + exec::slurm_socket_name(launch_.node_name, launch_.key), kSlurmRequestMax,
+      [this](StepApi::Caller& caller) { return serve(caller); }, spare_files_.get());
   if (!api) return log_line(api.error().text);  // under flurmnd the step needs it for nothing
   api_.emplace(std::move(*api));
   if (!launch_.pmi && !launch_.pmix) return;
