@@ -85,10 +85,6 @@ io::Task<void> ClientReporter::tell(ClientReporter& self, NodeJobPtr job, StepLi
     auto telling = self.tell_next(link->state());
     const auto told = co_await telling;
     if (!told) break;
-    if (link->end_is_reported && link->answers_owed == 0) {
-      link->note_told(*told);
-      if (exits_due(link->state()).tasks.empty()) break;  // the release follows at once, and removes the note
-    }
     auto noting = link->ask(exec::StepFrame::told, *told);
     (void)co_await noting;  // a supervisor that is gone has nothing to be told again
     link->note_told(*told);

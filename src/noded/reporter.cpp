@@ -152,7 +152,6 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
       log(Level::error, "noded.step_complete_refused", {{"job_id", state.key.job_id}, {"code", code}});
     }
   }
-  if (link) link->end_is_reported = true;
   auto waiting = wait_for_clients(job, told);
   co_await waiting;
   if (link && directory.empty()) {

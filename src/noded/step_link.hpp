@@ -67,7 +67,6 @@ class StepLink : public std::enable_shared_from_this<StepLink> {
   virtual void close() = 0;
 
   bool telling = false;                 ///< ClientReporter's: it is at work on this step
-  bool end_is_reported = false;         ///< Reporter's: only the clients are left to be told before the release
   bool kill_asked = false;              ///< Reporter's: the controller was asked to end the step
   int answers_owed = 0;                 ///< the deputy's: the supervisor is not released before it has them
 
