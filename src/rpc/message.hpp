@@ -89,7 +89,7 @@ struct Reply {
   bool credential = false;
   /// false: close without an answer.
   bool send = true;
-  /// Of Request::seal_answer: what goes before the body.
+  /// What goes before the body, where its credential was made ahead.
   std::string head;
 
   static Reply rc(std::uint32_t code, std::uint16_t version) {

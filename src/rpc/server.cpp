@@ -92,7 +92,6 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   io::Task<Reply> handle(std::shared_ptr<State> self, Request request);
   io::Task<void> send(std::shared_ptr<State> self, Connection& connection, wire::Header header, Identity to,
                       bool by_token, Reply reply);
-  io::Task<void> write_answer(Connection& connection, std::vector<std::string> pieces);
   void refuse(const Connection& connection, const Error& error);
   bool is_prepared(wire::MsgType type) const {
     return options.prepare && (options.prepared.empty() || std::ranges::count(options.prepared, type) != 0);
@@ -260,14 +259,7 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
   if (*expected) {
     auto sealing = (*expected)->head.wait(io::Deadline::never());  // also in vain: the server outlasts its work
     Result<Result<std::string>> head = co_await sealing;
-    if (reply.send && *head && (*expected)->is(reply)) {
-      std::vector<std::string> pieces;
-      pieces.push_back(std::move(**head));
-      pieces.push_back(std::move(reply.body));
-      auto writing = write_answer(connection, std::move(pieces));
-      co_await writing;
-      co_return;
-    }
+    if (*head && (*expected)->is(reply)) reply.head = std::move(**head);
   }
   if (!reply.send) co_return;
   auto sending = send(self, connection, std::move(header), identity, by_token, std::move(reply));
@@ -357,11 +349,6 @@ io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connectio
     pieces[0] = wire::frame_head(std::move(header), std::nullopt, reply.body.size());
     pieces[1] = std::move(reply.body);
   }
-  auto writing = write_answer(connection, std::move(pieces));
-  co_await writing;
-}
-
-io::Task<void> Server::State::write_answer(Connection& connection, std::vector<std::string> pieces) {
   auto writing = connection.stream.write_pieces(std::move(pieces), io::Deadline::in_ms(options.reply_timeout_ms));
   Result<void> written = co_await writing;
   if (!written) log(Level::verbose, "rpc.answer", {{"error", written.error().text}});
