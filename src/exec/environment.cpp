@@ -20,10 +20,7 @@ std::string_view name_of(std::string_view entry) {
 
 }  // namespace
 
-Environment::Environment(std::vector<std::string> entries) : entries_(std::move(entries)) {
-  std::erase_if(entries_, [](const std::string& entry) { return name_of(entry).empty(); });
-  drop_repeats();
-}
+Environment::Environment(std::vector<std::string> entries) { merge(std::move(entries)); }
 
 std::vector<std::string>::iterator Environment::find(std::string_view name) {
   return std::ranges::find_if(entries_, [&](const std::string& entry) { return is_named(entry, name); });
@@ -52,17 +49,17 @@ void Environment::unset_if(const std::function<bool(std::string_view)>& is_meant
   std::erase_if(entries_, [&](const std::string& entry) { return is_meant(name_of(entry)); });
 }
 
-void Environment::merge(const std::vector<std::string>& entries) {
+void Environment::merge(std::vector<std::string> entries) {
   constexpr std::size_t kFew = 8;  // to look for each of them is quicker than to sort all
   const bool few = entries.size() <= kFew;
   if (entries_.empty()) entries_.reserve(entries.size());
-  for (const std::string& entry : entries) {
+  for (std::string& entry : entries) {
     const std::string_view name = name_of(entry);
     if (name.empty()) continue;
-    if (few)
-      set(name, std::string_view(entry).substr(name.size() + 1));
+    if (const auto known = few ? find(name) : entries_.end(); known != entries_.end())
+      *known = std::move(entry);
     else
-      entries_.push_back(entry);
+      entries_.push_back(std::move(entry));
   }
   if (!few) drop_repeats();
 }
@@ -90,7 +87,7 @@ void Environment::merge_harmless(const std::vector<std::string>& entries) {
   std::vector<std::string> harmless = entries;
   for (std::string& entry : harmless)
     if (!entry.starts_with(kPrefix)) entry.insert(0, kPrefix);
-  merge(harmless);
+  merge(std::move(harmless));
 }
 
 std::optional<std::string_view> value_in(const std::vector<std::string>& entries, std::string_view name) {

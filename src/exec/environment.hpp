@@ -25,7 +25,7 @@ class Environment {
   void unset(std::string_view name);
   /// Those for whose name `is_meant` is true.
   void unset_if(const std::function<bool(std::string_view)>& is_meant);
-  void merge(const std::vector<std::string>& entries);
+  void merge(std::vector<std::string> entries);
   /// What users chose, for programs that run as root: every name begins with SPANK_, or is made to.
   void merge_harmless(const std::vector<std::string>& entries);
   std::optional<std::string_view> get(std::string_view name) const { return value_in(entries_, name); }
