@@ -73,11 +73,11 @@ def bare_server(programs: str) -> str:
 
 
 @contextlib.contextmanager
-def bare_cluster(cluster: Any, env: dict[str, str], server: str, task: str) -> Iterator[dict[str, str]]:
+def bare_cluster(cluster: Any, env: dict[str, str], server: str) -> Iterator[dict[str, str]]:
     """The environment in which srun takes bench/bare_steps.cpp for its job's controller and nodes."""
     conf = Path(env["SLURM_CONF"])
     settings = conf.read_text()
-    words = [server, cluster.dir + "/munge/socket", re.findall(r"SlurmctldPort=(\d+)", settings)[0], cluster.dir, task]
+    words = [server, cluster.dir + "/munge/socket", re.findall(r"SlurmctldPort=(\d+)", settings)[0], cluster.dir, TRUE]
     # In a session of its own, as daemons are: Linux shares the processors among sessions first.
     with subprocess.Popen(words, stdout=subprocess.PIPE, start_new_session=True) as bare:
         try:
@@ -122,7 +122,7 @@ def many_shells(cluster: Any, plan: dict[str, Any], task_cpu: float, limit: floa
     server = bare_server(os.path.dirname(cluster.flurm))
     real, bare, munged = [], [], 0.0
     with allocation(cluster, f"-N{cluster.nodes}", limit) as env, contextlib.ExitStack() as stack:
-        bare_env = stack.enter_context(bare_cluster(cluster, env, server, TRUE)) if os.path.exists(server) else None
+        bare_env = stack.enter_context(bare_cluster(cluster, env, server)) if os.path.exists(server) else None
         for _ in range(plan["turns"]):
             before = munged_cpu(cluster)
             real.append(in_shells(env, command, SHELLS, times, limit))

@@ -10,7 +10,8 @@
 
 namespace flurm::stepd {
 
-/// All names are resolved against the open directory, which only we (and the user's group, to read) can enter.
+/// Only we (and the user's group, to read) can enter the directory. Names are resolved against the open one; spare
+/// files outlive that, and are renamed by path.
 class StepDirectory {
  public:
   /// Makes or takes over the directory, and listens in it. spare: of this directory, and outlives the result; may be null.
