@@ -362,17 +362,15 @@ wire::JobRec JobRecords::tell(const acct::Job& job) {
   return rec;
 }
 
-/// Of the runs of one job only the latest, unless all are asked for.
+/// Of the runs of one job only the latest, unless all are asked for. They come one after the other, the latest last.
 void drop_earlier_runs(std::vector<acct::Job>& jobs) {
-  std::map<std::pair<std::string, std::uint32_t>, std::pair<std::int64_t, std::uint64_t>> latest;
-  for (const acct::Job& job : jobs) {
-    auto& last = latest[{job.cluster, job.job_id}];
-    last = std::max(last, {job.submit.v, job.db_index});
+  std::set<std::uint64_t> earlier;
+  for (std::size_t next = 1; next < jobs.size(); ++next) {
+    const acct::Job& job = jobs[next - 1];
+    if (job.state == acct::job_resizing_flag) continue;  // a part of the same run
+    if (job.job_id == jobs[next].job_id && job.cluster == jobs[next].cluster) earlier.insert(job.db_index);
   }
-  std::erase_if(jobs, [&](const acct::Job& job) {
-    if (job.state == acct::job_resizing_flag) return false;  // a part of the same run
-    return latest[{job.cluster, job.job_id}] != std::pair{job.submit.v, job.db_index};
-  });
+  std::erase_if(jobs, [&](const acct::Job& job) { return earlier.contains(job.db_index); });
 }
 
 store::JobFilter for_the_database(const Question& question, const wire::JobCond& cond) {

@@ -32,12 +32,6 @@ void split(const std::string& text, Each&& each) {
   }
 }
 
-const std::string& text_of(const Value& value) {
-  static const std::string kNone;
-  const auto* text = std::get_if<std::string>(&value);
-  return text ? *text : kNone;
-}
-
 std::uint32_t number_of(const std::string& text) {
   return static_cast<std::uint32_t>(std::strtoul(text.c_str(), nullptr, 10));
 }
@@ -55,34 +49,27 @@ Value Columns::text_or_number(const std::map<std::string, std::uint32_t>& v) {
   return joined(items);
 }
 
-void Columns::assign(const Value& value, std::string& v) { v = text_of(value); }
-void Columns::assign(const Value& value, double& v) {
-  if (const auto* real = std::get_if<double>(&value))
-    v = *real;
-  else
-    v = static_cast<double>(whole(value));
-}
-void Columns::assign(const Value& value, acct::TresCounts& v) { v = acct::parse_tres(text_of(value)); }
-void Columns::assign(const Value& value, std::vector<std::uint32_t>& v) {
+void Columns::assign(const std::string& text, acct::TresCounts& v) { v = acct::parse_tres(text); }
+void Columns::assign(const std::string& text, std::vector<std::uint32_t>& v) {
   v.clear();
-  split(text_of(value), [&](const std::string& item) { v.push_back(number_of(item)); });
+  split(text, [&](const std::string& item) { v.push_back(number_of(item)); });
 }
-void Columns::assign(const Value& value, std::set<std::uint32_t>& v) {
+void Columns::assign(const std::string& text, std::set<std::uint32_t>& v) {
   v.clear();
-  split(text_of(value), [&](const std::string& item) { v.insert(number_of(item)); });
+  split(text, [&](const std::string& item) { v.insert(number_of(item)); });
 }
-void Columns::assign(const Value& value, std::vector<std::string>& v) {
+void Columns::assign(const std::string& text, std::vector<std::string>& v) {
   v.clear();
-  split(text_of(value), [&](const std::string& item) { v.push_back(item); });
+  split(text, [&](const std::string& item) { v.push_back(item); });
 }
-void Columns::assign(const Value& value, std::set<std::string>& v) {
+void Columns::assign(const std::string& text, std::set<std::string>& v) {
   v.clear();
-  split(text_of(value), [&](const std::string& item) { v.insert(item); });
+  split(text, [&](const std::string& item) { v.insert(item); });
 }
 
-void Columns::assign(const Value& value, std::map<std::string, std::uint32_t>& v) {
+void Columns::assign(const std::string& text, std::map<std::string, std::uint32_t>& v) {
   v.clear();
-  split(text_of(value), [&](const std::string& item) {
+  split(text, [&](const std::string& item) {
     const std::size_t mark = std::min(item.rfind('='), item.size());
     v[item.substr(0, mark)] = mark < item.size() ? number_of(item.substr(mark + 1)) : 0;
   });

@@ -2,7 +2,6 @@
 #pragma once
 #include <map>
 #include <set>
-#include <span>
 #include <string>
 #include <type_traits>
 #include <vector>
@@ -21,21 +20,14 @@ class Columns {
   enum class Way { names, values, assign };
   explicit Columns(Way way) : way_(way) {}
   /// Assigns these values, which must outlive it.
-  explicit Columns(std::span<const Value> given) : given_(given), way_(Way::assign) {}
+  explicit Columns(Fields& given) : given_(&given), way_(Way::assign) {}
 
   template <class T>
   void operator()(const char* name, T& member) {
-    switch (way_) {
-      case Way::names:
-        names_.push_back(name);
-        return;
-      case Way::values:
-        row_.push_back(to_value(member));
-        return;
-      case Way::assign:
-        if (at_ < given_.size()) from_value(given_[at_++], member);
-        return;
-    }
+    if (way_ == Way::assign)
+      read(member);
+    else
+      collect(name, member);
   }
 
   /// A text of a report in a column of limited length: what is longer would be refused again and again.
@@ -59,12 +51,24 @@ class Columns {
     }
   }
   template <class T>
-  static void from_value(const Value& value, T& v) {
+  [[gnu::noinline]] void collect(const char* name, const T& member) {  // so that reading stays a few instructions
+    if (way_ == Way::names)
+      names_.push_back(name);
+    else
+      row_.push_back(to_value(member));
+  }
+  template <class T>
+  void read(T& v) {
     if constexpr (std::is_enum_v<T> || std::is_integral_v<T>) {
-      v = static_cast<T>(whole(value));
+      v = static_cast<T>(given_->whole());
     } else {
-      assign(value, v);
+      assign(std::string(given_->text()), v);
     }
+  }
+  void read(double& v) { v = given_->real(); }
+  void read(TimeS& v) { v.v = given_->whole(); }
+  void read(std::string& v) {
+    if (const std::string_view text = given_->text(); text != v) v = text;  // most are empty
   }
   static Value text_or_number(const std::string& v) { return v; }
   static Value text_or_number(const double& v) { return v; }
@@ -75,20 +79,16 @@ class Columns {
   static Value text_or_number(const std::vector<std::string>& v);
   static Value text_or_number(const std::set<std::string>& v);
   static Value text_or_number(const std::map<std::string, std::uint32_t>& v);
-  static void assign(const Value& value, std::string& v);
-  static void assign(const Value& value, double& v);
-  static void assign(const Value& value, TimeS& v) { v.v = whole(value); }
-  static void assign(const Value& value, acct::TresCounts& v);
-  static void assign(const Value& value, std::vector<std::uint32_t>& v);
-  static void assign(const Value& value, std::set<std::uint32_t>& v);
-  static void assign(const Value& value, std::vector<std::string>& v);
-  static void assign(const Value& value, std::set<std::string>& v);
-  static void assign(const Value& value, std::map<std::string, std::uint32_t>& v);
+  static void assign(const std::string& text, acct::TresCounts& v);
+  static void assign(const std::string& text, std::vector<std::uint32_t>& v);
+  static void assign(const std::string& text, std::set<std::uint32_t>& v);
+  static void assign(const std::string& text, std::vector<std::string>& v);
+  static void assign(const std::string& text, std::set<std::string>& v);
+  static void assign(const std::string& text, std::map<std::string, std::uint32_t>& v);
 
   std::vector<const char*> names_;
   Row row_;
-  std::span<const Value> given_;
-  std::size_t at_ = 0;
+  Fields* given_ = nullptr;
   Way way_;
 };
 
@@ -122,7 +122,7 @@ const SelectList& select_list() {
     R record;
     Columns names(Columns::Way::names);
     columns(names, record);
-    return SelectList(names.names(), to_row(record));
+    return SelectList(names.names());
   }();
   return all;
 }
@@ -153,22 +153,23 @@ void insert(Session& session, const char* table, const R& record) {
 template <class R>
 void select_into(std::vector<R>& records, Session& session, const Search& search) {
   const SelectList& all = select_list<R>();
-  const auto add = [&](const Row& row) {
+  const auto add = [&](Fields& row) {
     Columns assign(row);
     columns(assign, records.emplace_back());
   };
   if (session.kind() == Place::Kind::mysql) {
     const std::size_t had = records.size();
     bool readable = true;
-    Row row;
-    session.for_each(search.text(all.joined()), search.values, [&](const Row& joined) {
-      readable = readable && all.split(joined[0], row);
-      if (readable) add(row);
+    session.read_each(search.text(all.joined()), search.values, [&](Fields& joined) {
+      if (!readable) return;
+      JoinedFields row(joined.text());
+      add(row);
+      readable = row.were_told_apart();
     });
     if (readable) return;
     records.resize(had);
   }
-  session.for_each(search.text(all.names()), search.values, add);
+  session.read_each(search.text(all.names()), search.values, add);
 }
 template <class R>
 std::vector<R> select(Session& session, const char* table, const std::string& where, const Row& values) {

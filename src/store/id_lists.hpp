@@ -24,12 +24,17 @@ inline constexpr std::size_t kIdsMax = 199;
 /// conditions six times.
 inline constexpr std::size_t kValuesMax = 3000;
 
+/// The last id of a longer list is repeated up to a round number: a statement is prepared once for each length.
+inline constexpr std::size_t kIdsRound = 16;
+
 template <class Ids, class Ask>
 void in_parts(const Ids& ids, const Ask& ask) {
   for (std::size_t at = 0; at < ids.size(); at += kIdsMax) {
     Row part;
     for (const auto id : ids.subspan(at, std::min(kIdsMax, ids.size() - at)))
       part.emplace_back(static_cast<std::int64_t>(id));
+    while (part.size() > kIdsRound && part.size() % kIdsRound != 0 && part.size() < kIdsMax)
+      part.push_back(part.back());
     ask(part);
   }
 }

@@ -1,6 +1,7 @@
 // store/records.cpp — jobs, steps, events: found and written.
 #include <algorithm>
 #include <map>
+#include <numeric>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -116,18 +117,22 @@ void select_up_to(std::size_t most, std::vector<R>& found, Session& session, Sea
   select_into(found, session, search);
 }
 
-/// Their places are sorted, for jobs and steps are large.
+/// Jobs and steps are large, so their places are sorted, and then each is moved once.
 template <class R, class Key>
 std::vector<R> in_order_of(std::vector<R> records, Key key) {
   if (std::ranges::is_sorted(records, {}, key)) return records;
-  std::vector<R*> places;
-  places.reserve(records.size());
-  for (R& record : records) places.push_back(&record);
-  std::ranges::sort(places, {}, [&](const R* record) { return key(*record); });
-  std::vector<R> ordered;
-  ordered.reserve(records.size());
-  for (R* record : places) ordered.push_back(std::move(*record));
-  return ordered;
+  std::vector<std::size_t> from(records.size());
+  std::iota(from.begin(), from.end(), 0);
+  std::ranges::sort(from, {}, [&](std::size_t at) { return key(records[at]); });
+  for (std::size_t begin = 0; begin < from.size(); ++begin) {
+    if (from[begin] == begin) continue;
+    R lifted = std::move(records[begin]);
+    std::size_t gap = begin;
+    for (; from[gap] != begin; gap = std::exchange(from[gap], gap)) records[gap] = std::move(records[from[gap]]);
+    records[gap] = std::move(lifted);
+    from[gap] = gap;
+  }
+  return records;
 }
 
 /// Each once.
@@ -142,7 +147,7 @@ std::vector<acct::Job> in_order(std::vector<acct::Job> jobs) {
 std::optional<std::vector<acct::Job>> jobs_up_to(std::size_t most, Session& session, const JobFilter& filter) {
   constexpr std::size_t kUsualMax = 512;  // room that stays unused costs nothing, and a job is slow to move
   std::vector<acct::Job> found;
-  found.reserve(kUsualMax);
+  if (filter.job_ids.empty() && filter.sluids.empty()) found.reserve(kUsualMax);
   ask_for_jobs(session, filter, [&](Search search) { select_up_to(most, found, session, std::move(search)); });
   if (found.size() > most) return std::nullopt;
   return in_order(std::move(found));

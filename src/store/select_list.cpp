@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <charconv>
 #include <string_view>
-#include <utility>
 
 #include "fmt/format.h"
 
@@ -12,22 +11,6 @@ namespace flurm::store {
 namespace {
 
 constexpr char kBetween = 0x1f;  // ASCII's unit separator
-
-/// These read the first value of `text`, and give its length; npos where it is not of that kind.
-std::size_t read(std::string_view text, std::string& into) {
-  if (text.starts_with(kBetween))  // as most are
-    into.clear();
-  else
-    into = text.substr(0, text.find(kBetween));
-  return into.size();
-}
-
-template <class Number>
-std::size_t read(std::string_view text, Number& into) {
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), into);
-  if (error != std::errc{} || (end != text.end() && *end != kBetween)) return std::string_view::npos;
-  return static_cast<std::size_t>(end - text.begin());
-}
 
 }  // namespace
 
@@ -55,24 +38,31 @@ std::int64_t Numbers::take() {
   return number;
 }
 
-SelectList::SelectList(const std::vector<const char*>& names, Row example) : example_(std::move(example)) {
+SelectList::SelectList(const std::vector<const char*>& names) {
   for (const char* name : names) plain_.append(plain_.empty() ? "" : ", ").append(name);
   joined_ = fmt::format("CONCAT_WS(_utf8mb4 x'{:02x}', {})", int{kBetween}, plain_);
 }
 
-bool SelectList::split(const Value& joined, Row& row) const {
-  const auto* text = std::get_if<std::string>(&joined);
-  if (!text) return false;
-  if (row.empty()) row = example_;
-  std::size_t at = 0;
-  for (Value& value : row) {
-    if (at > text->size()) return false;
-    const std::string_view rest = std::string_view(*text).substr(at);
-    const std::size_t length = std::visit([&](auto& into) { return read(rest, into); }, value);
-    if (length == std::string_view::npos) return false;
-    at += length + 1;
+std::string_view JoinedFields::text() {
+  if (at_ > joined_.size()) {
+    sound_ = false;
+    return {};
   }
-  return at > text->size();
+  const std::string_view rest = joined_.substr(at_), value(rest.begin(), std::ranges::find(rest, kBetween));
+  at_ += value.size() + 1;
+  return value;
 }
+
+template <class Number>
+Number JoinedFields::number() {
+  const std::string_view digits = text();
+  Number value = 0;
+  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), value);
+  if (error != std::errc{} || end != digits.end()) sound_ = false;
+  return value;
+}
+
+std::int64_t JoinedFields::whole() { return number<std::int64_t>(); }
+double JoinedFields::real() { return number<double>(); }
 
 }  // namespace flurm::store

@@ -43,20 +43,37 @@ class Numbers {
 
 class SelectList {
  public:
-  /// `example`: a value of the right kind for each of `names`. No column may hold NULL.
-  SelectList(const std::vector<const char*>& names, Row example);
+  /// No column may hold NULL.
+  explicit SelectList(const std::vector<const char*>& names);
 
   /// "a, b, c"
   const std::string& names() const { return plain_; }
   /// MariaDB's expression for all of them as one value.
   const std::string& joined() const { return joined_; }
-  /// Puts a value for each name into `row`. False: it cannot be told apart, since a text holds what stands between the
-  /// values, or the whole is longer than the server's max_allowed_packet.
-  bool split(const Value& joined, Row& row) const;
 
  private:
-  Row example_;
   std::string plain_, joined_;
+};
+
+/// Of the value of SelectList::joined().
+class JoinedFields final : public Fields {
+ public:
+  explicit JoinedFields(std::string_view joined) : joined_(joined) {}
+  std::int64_t whole() override;
+  double real() override;
+  std::string_view text() override;
+
+  /// After the last column. False: what was read means nothing, since a text holds what stands between the values, or
+  /// the whole is longer than the server's max_allowed_packet.
+  bool were_told_apart() const { return sound_ && at_ > joined_.size(); }
+
+ private:
+  template <class Number>
+  Number number();
+
+  std::string_view joined_;
+  std::size_t at_ = 0;
+  bool sound_ = true;
 };
 
 }  // namespace flurm::store

@@ -47,14 +47,15 @@ void expect_jobs(const Place& place, const std::vector<acct::Job>& written, int 
 }
 
 TEST(WholeRows, are_split_only_where_each_value_is_there_and_of_its_kind) {
-  const SelectList list({"number", "text", "real"}, {0, "", 0.0});
-  Row row;
-  EXPECT_TRUE(list.split("-7\037a b\0370.25", row));
-  EXPECT_EQ(row, (Row{-7, "a b", 0.25}));
-  EXPECT_TRUE(list.split("1\037\0371e20", row));
-  EXPECT_EQ(row, (Row{1, "", 1e20}));
-  for (const Value& wrong : Row{0, "", "1\037a", "1\037a\0372\037", "1\037a\0372\0373", "1x\037a\0372"})
-    EXPECT_FALSE(list.split(wrong, row));
+  const auto split = [](const std::string& joined) {
+    JoinedFields fields(joined);
+    const Row row{fields.whole(), std::string(fields.text()), fields.real()};
+    return fields.were_told_apart() ? row : Row();
+  };
+  EXPECT_EQ(split("-7\037a b\0370.25"), (Row{-7, "a b", 0.25}));
+  EXPECT_EQ(split("1\037\0371e20"), (Row{1, "", 1e20}));
+  for (const char* wrong : {"", "1\037a", "1\037a\0372\037", "1\037a\0372\0373", "1x\037a\0372"})
+    EXPECT_EQ(split(wrong), Row()) << wrong;
 }
 
 TEST(WholeRows, with_usual_texts_are_asked_for_once) {

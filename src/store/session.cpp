@@ -52,6 +52,25 @@ Value value_of(const soci::row& row, std::size_t column) {
   }
 }
 
+class RowFields final : public Fields {
+ public:
+  explicit RowFields(const Row& row) : row_(row) {}
+  std::int64_t whole() override { return store::whole(row_.at(at_++)); }
+  double real() override {
+    const Value& value = row_.at(at_++);
+    const auto* real = std::get_if<double>(&value);
+    return real ? *real : static_cast<double>(store::whole(value));
+  }
+  std::string_view text() override {
+    const auto* text = std::get_if<std::string>(&row_.at(at_++));
+    return text ? *text : std::string_view();
+  }
+
+ private:
+  const Row& row_;
+  std::size_t at_ = 0;
+};
+
 /// Whether the error is about the values. SOCI has the codes only in the parts that it loads when they are needed, so the
 /// databases' words have to tell. Whatever is not known here counts as passing: a full disk must not cost records.
 bool is_about_values(const std::exception& error) {
@@ -200,9 +219,24 @@ void Session::execute(const std::string& sql, const Row& values) {
   }
 }
 
-void Session::for_each(const std::string& sql, const Row& values, const std::function<void(const Row&)>& visit) {
+void Session::note_question(const std::string& sql, const Row& values) const {
   FLURM_TRACE("db.query", {"sql", sql.substr(0, kTracedMax)});
   if (watch_) watch_(sql, values);
+}
+
+void Session::read_each(const std::string& sql, const Row& values, const std::function<void(Fields&)>& visit) {
+  if (impl_->file) {
+    note_question(sql, values);
+    return impl_->file->read_each(sql, values, visit);
+  }
+  for_each(sql, values, [&](const Row& row) {
+    RowFields fields(row);
+    visit(fields);
+  });
+}
+
+void Session::for_each(const std::string& sql, const Row& values, const std::function<void(const Row&)>& visit) {
+  note_question(sql, values);
   if (impl_->file) return impl_->file->run(sql, values, visit);
   try {
     Impl::Prepared prepared(impl_->sql);

@@ -10,6 +10,8 @@
 #include <variant>
 #include <vector>
 
+#include "store/fields.hpp"
+
 namespace flurm::store {
 
 using Value = std::variant<std::int64_t, double, std::string>;
@@ -50,6 +52,8 @@ class Session {
   std::vector<Row> query(const std::string& sql, const Row& values = {});
   /// The rows one by one, each gone with the next; `visit` asks nothing of this session.
   void for_each(const std::string& sql, const Row& values, const std::function<void(const Row&)>& visit);
+  /// The same for a caller who knows the kind of each column, which spares a copy of each value.
+  void read_each(const std::string& sql, const Row& values, const std::function<void(Fields&)>& visit);
   Place::Kind kind() const { return kind_; }
   /// The first column of the first row as a number; 0 when there is none.
   std::int64_t number(const std::string& sql, const Row& values = {});
@@ -63,6 +67,8 @@ class Session {
   void rollback();
 
  private:
+  void note_question(const std::string& sql, const Row& values) const;
+
   Place::Kind kind_;
   std::function<void(const std::string&, const Row&)> watch_;
   struct Impl;

@@ -21,6 +21,23 @@ int bind(sqlite3_stmt* statement, int place, const Value& value) {
   return sqlite3_bind_text64(statement, place, text.data(), text.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
 }
 
+std::string_view text_of(sqlite3_value* value) {
+  const auto size = static_cast<std::size_t>(sqlite3_value_bytes(value));
+  return {size == 0 ? "" : static_cast<const char*>(sqlite3_value_blob(value)), size};
+}
+
+class StatementFields final : public Fields {
+ public:
+  explicit StatementFields(sqlite3_stmt* statement) : statement_(statement) {}
+  std::int64_t whole() override { return sqlite3_column_int64(statement_, column_++); }
+  double real() override { return sqlite3_column_double(statement_, column_++); }
+  std::string_view text() override { return text_of(sqlite3_column_value(statement_, column_++)); }
+
+ private:
+  sqlite3_stmt* statement_;
+  int column_ = 0;
+};
+
 /// Into the value of the row before, whose text has room already.
 void read(sqlite3_value* from, Value& value) {
   const int type = sqlite3_value_type(from);
@@ -29,8 +46,7 @@ void read(sqlite3_value* from, Value& value) {
   } else if (type == SQLITE_FLOAT) {
     value = sqlite3_value_double(from);
   } else {
-    const auto* bytes = static_cast<const char*>(sqlite3_value_blob(from));
-    const std::string_view text(bytes, static_cast<std::size_t>(sqlite3_value_bytes(from)));
+    const std::string_view text = text_of(from);
     if (auto* before = std::get_if<std::string>(&value))
       *before = text;
     else
@@ -77,18 +93,29 @@ Sqlite::Statement Sqlite::take(const std::string& sql) {
 }
 
 void Sqlite::run(const std::string& sql, const Row& values, const std::function<void(const Row&)>& visit) {
+  Row row;
+  step_through(sql, values, [&](sqlite3_stmt* statement) {
+    if (!visit) return;
+    row.resize(static_cast<std::size_t>(sqlite3_column_count(statement)));
+    int column = 0;
+    for (Value& value : row) read(sqlite3_column_value(statement, column++), value);
+    visit(row);
+  });
+}
+
+void Sqlite::read_each(const std::string& sql, const Row& values, const std::function<void(Fields&)>& visit) {
+  step_through(sql, values, [&](sqlite3_stmt* statement) {
+    StatementFields fields(statement);
+    visit(fields);
+  });
+}
+
+void Sqlite::step_through(const std::string& sql, const Row& values, const std::function<void(sqlite3_stmt*)>& at_row) {
   Statement statement = take(sql);  // after an error it is not kept
   int place = 0;
   for (const Value& value : values) check(bind(statement.get(), ++place, value));
-  Row row;
   int code = SQLITE_OK;
-  while ((code = sqlite3_step(statement.get())) == SQLITE_ROW) {
-    if (!visit) continue;
-    row.resize(static_cast<std::size_t>(sqlite3_column_count(statement.get())));
-    int column = 0;
-    for (Value& value : row) read(sqlite3_column_value(statement.get(), column++), value);
-    visit(row);
-  }
+  while ((code = sqlite3_step(statement.get())) == SQLITE_ROW) at_row(statement.get());
   check(code);
   sqlite3_reset(statement.get());
   sqlite3_clear_bindings(statement.get());

@@ -23,6 +23,8 @@ class Sqlite {
 
   /// As Session::for_each(); without `visit` the rows are passed over.
   void run(const std::string& sql, const Row& values = {}, const std::function<void(const Row&)>& visit = {});
+  /// As Session::read_each().
+  void read_each(const std::string& sql, const Row& values, const std::function<void(Fields&)>& visit);
 
  private:
   struct Close {
@@ -33,6 +35,7 @@ class Sqlite {
 
   /// Out of prepared_, or a new one.
   Statement take(const std::string& sql);
+  void step_through(const std::string& sql, const Row& values, const std::function<void(sqlite3_stmt*)>& at_row);
   void check(int code) const;
 
   std::unique_ptr<sqlite3, Close> file_;

@@ -224,6 +224,34 @@ TEST_F(Database, an_array_is_read_once_however_many_of_its_tasks_are_named) {
   EXPECT_EQ(asked, 1);
 }
 
+TEST_F(Database, lists_of_any_length_find_their_jobs_in_order_with_few_statements) {
+  load(*store_);
+  constexpr std::uint32_t kJobs = 210;
+  Session session(place());
+  session.begin();
+  for (std::uint32_t i = 1; i <= kJobs; ++i) {
+    acct::Job job;
+    job.cluster = "c";
+    job.db_index = i;
+    job.job_id = i * 58 % (kJobs + 1);
+    job.name = std::to_string(job.job_id);
+    insert(session, "jobs", job);
+  }
+  session.commit();
+  std::set<std::string> statements;
+  session.watch([&](const std::string& sql, const Row&) { statements.insert(sql); });
+  JobFilter filter;
+  std::vector<std::string> wanted;
+  for (std::uint32_t id = 1; id <= kJobs; ++id) {
+    filter.job_ids.push_back(id);
+    wanted.push_back(std::to_string(id));
+    std::vector<std::string> found;
+    for (const acct::Job& job : Reader(session).jobs(filter)) found.push_back(job.name);
+    ASSERT_EQ(found, wanted);
+  }
+  EXPECT_LT(statements.size(), 32u);
+}
+
 TEST_F(Database, the_open_event_of_a_node_is_read_without_those_of_others) {
   ASSERT_TRUE(store_->write([&](Writer& writer) -> Result<void> {
     for (const char* node : {"", "n1", "n2"}) writer.put(acct::Event{.cluster = "c", .node = node, .start = kNow});
