@@ -1,6 +1,6 @@
 // dbd/ledger.hpp — the books in force, and commits that follow each other.
 //
-// All members block (they ask the database) and may be called from any worker thread.
+// Any thread. What returns a Result asks the database, and is for workers.
 #pragma once
 #include <functional>
 #include <memory>

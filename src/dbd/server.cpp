@@ -22,6 +22,8 @@ constexpr std::uint32_t kFirstFrameMax = 64 * 1024, kUsersFrameMax = 64u << 20, 
 constexpr std::uint64_t kIdleMs = 500, kTurnMs = 5'000, kCrowdedLookMs = 100;
 /// Of one controller that does not answer. Beyond, the oldest are dropped: it asks for everything when it comes back.
 constexpr std::size_t kOutboxMax = 1000;
+/// Of one connection, and more than a command has. Whoever sends quick requests without a pause must not keep the loop.
+constexpr unsigned kOnLoopMax = 8;
 
 /// What the sender of a first frame is told if its token is refused; empty where it has none. Without an answer sacct of
 /// 22.05 would print no jobs and end with 0.
@@ -109,6 +111,7 @@ io::Task<void> Server::stop() {
 /// Reads the first message, which alone has a credential, and makes the session.
 io::Task<Result<void>> Server::greet(Place at) {
   Connection& connection = *at;
+  connection.stream.keep_alive();  // while the peer waits for its credential
   auto reading =
       rpc::read_frame(connection.stream, connection.buffer, kFirstFrameMax, io::Deadline::in_ms(kGreetingMs));
   Result<std::string> frame = co_await reading;
@@ -161,7 +164,6 @@ io::Task<Result<void>> Server::greet(Place at) {
   Result<void> greeted = co_await greeting;
   connection.busy = false;
   if (!connection.session) co_return fail(Errc::protocol_version, "protocol version {:#06x}", wish.version);
-  connection.stream.keep_alive();
   co_return greeted;
 }
 
@@ -182,10 +184,15 @@ io::Task<void> Server::serve(Place at) {
 }
 
 io::Task<Result<Session::Answer>> Server::answer_in_turn(Connection& connection, std::string frame) {
+  const bool on_loop = connection.answered_on_loop < kOnLoopMax && connection.session->is_quick(frame);
   auto answer = [session = connection.session.get(), bytes = std::move(frame)]() mutable -> Result<Session::Answer> {
     FLURM_TRY(rpc::Message message, rpc::open_bare_frame(std::move(bytes), session->version()));
     return session->answer(message);
   };
+  if (on_loop) {
+    ++connection.answered_on_loop;
+    co_return answer();
+  }
   if (connection.of_controller) {
     auto working = io::on_worker(loop_, std::move(answer));
     co_return co_await working;

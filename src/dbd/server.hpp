@@ -50,6 +50,7 @@ class Server {
     bool working = false;              // a worker has that request, or it waits for one
     std::optional<std::uint32_t> uid;  // once the credential has been read
     bool of_controller = false;
+    unsigned answered_on_loop = 0;
     std::uint32_t frame_bytes_max = 0;
     std::uint64_t opened_ms = io::monotonic_ms(), heard_ms = opened_ms;
   };

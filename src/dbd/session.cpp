@@ -115,6 +115,21 @@ Session::Answer Session::answer(const rpc::Message& request) {
   return result;
 }
 
+bool Session::is_quick(std::string_view frame) const {
+  constexpr std::size_t kBytesMax = 128, kRowsMax = 64;
+  if (frame.size() > kBytesMax || draft_ || !archives_.empty()) return false;
+  switch (rpc::bare_frame_type(frame)) {
+    case DBD_GET_TRES:
+      return common_.ledger.books()->tres.rows().size() <= kRowsMax;
+    case DBD_GET_QOS:
+      return common_.ledger.books()->qos.rows().size() <= kRowsMax;
+    case DBD_FINI:
+      return true;  // there is nothing to commit
+    default:
+      return false;
+  }
+}
+
 Session::Answer Session::dispatch(const rpc::Message& request) {
   const MsgType type = request.type();
   const wire::MessageInfo* info = wire::find_message(type);

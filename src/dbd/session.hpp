@@ -1,4 +1,5 @@
-// dbd/session.hpp — one connection's requests, answered. Runs on workers; a session serves one request at a time.
+// dbd/session.hpp — one connection's requests, answered. A session serves one request at a time, on a worker unless
+// it says that the request is quick.
 #pragma once
 #include <map>
 #include <optional>
@@ -48,6 +49,8 @@ class Session {
     bool send = true;    ///< false: it ends without; the peer repeats the request elsewhere or later
   };
   Answer answer(const rpc::Message& request);
+  /// Whether the answer to this frame waits for nothing and takes about as long as waking a worker would.
+  bool is_quick(std::string_view frame) const;
   /// The connection has ended: uncommitted changes are forgotten, a controller is no longer registered.
   void end();
   std::uint16_t version() const { return version_; }

@@ -2,6 +2,7 @@
 
 import contextlib
 import resource
+import select
 import sqlite3
 import struct
 import time
@@ -68,6 +69,23 @@ class Crowded(unittest.TestCase):
         with self.slow_requests(24) as changes:
             bystander.is_served(self.c, "sacct", patience=PROMPT_S)
         self.assertEqual({each.result().returncode for each in changes}, {0})
+
+    def test_only_a_few_small_questions_pass_their_users_slow_requests(self):
+        all_tres = struct.pack(">HQ4IH", 1486, 0, *[frames.NO_VAL] * 4, 0)  # DBD_GET_TRES
+        asking = self.session("root")
+        frames.receive(asking)
+
+        def ask():
+            asking.sendall(struct.pack(">I", len(all_tres)) + all_tres)
+
+        with self.slow_requests(4):
+            for _ in range(8):
+                ask()
+                self.assertTrue(select.select([asking], [], [], PROMPT_S)[0], "it needs no worker")
+                self.assertIn(b"billing", frames.receive(asking))
+            ask()
+            self.assertFalse(select.select([asking], [], [], 0.5)[0], "without end they would keep the loop")
+        self.assertIn(b"billing", frames.receive(asking))
 
     def test_more_requests_to_accounting_than_may_wait(self):
         with self.slow_requests(4):
