@@ -1,6 +1,7 @@
 """One user's many connections and long lists hold up nobody else."""
 
 import contextlib
+import itertools
 import resource
 import select
 import sqlite3
@@ -16,6 +17,7 @@ from cluster import ClusterTest, main, wait_for
 
 GREEDY, OTHER = "daemon", bystander.USER
 PROMPT_S = bystander.PROMPT_S or 6  # shorter than the daemons' own deadlines
+ACCOUNTS = itertools.count()  # to add one that is there writes nothing, and so does not wait
 
 
 class Crowded(unittest.TestCase):
@@ -60,8 +62,8 @@ class Crowded(unittest.TestCase):
         database = sqlite3.connect(self.c.dir + "/state/accounting.sqlite", timeout=30, isolation_level=None)
         with ThreadPoolExecutor(count) as pool, contextlib.closing(database):
             database.execute("BEGIN IMMEDIATE")
-            changes = [pool.submit(self.c.try_run, "sacctmgr", "-i", "add", "account", f"slow{count}_{number}")
-                       for number in range(count)]
+            changes = [pool.submit(self.c.try_run, "sacctmgr", "-i", "add", "account", f"slow{next(ACCOUNTS)}")
+                       for _ in range(count)]
             time.sleep(2)  # until they have arrived
             yield changes
 
