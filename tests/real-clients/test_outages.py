@@ -118,9 +118,9 @@ class Outages(unittest.TestCase):
 
     def test_signals_reach_a_node_that_was_away_once_and_in_their_order(self):
         c = self.start()
-        job = c.submit(script=f"trap 'echo hup >> got' HUP; srun sleep 100 & echo $$ > pid; {WAITS_FOR_GATE}")
+        job = c.submit(script=f"trap 'echo hup >> got' HUP; srun -vv sleep 100 2> said & echo $$ > pid; {WAITS_FOR_GATE}")
         c.wait_text("pid", "\n")
-        wait_for(lambda: "step_launch" in c.log("n1"), 10, "the step")
+        c.wait_text("said", "launch returned msg_rc=0")  # without the node's answer srun would give up the step
         kill(c.pid("n1"))
         for name in ("STOP", "HUP", "CONT"):
             c.run("scancel", "-b", "-s", name, job)
