@@ -20,7 +20,7 @@ option(BUILD_TESTING "Build the tests, which need more libraries" ON)
 option(FLURM_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 
 add_compile_options(-Wall -Wextra -Wshadow -Wnon-virtual-dtor -Wno-missing-field-initializers)
-# Messages name files as the tree does, wherever it was built, and so checkouts can share what ccache has.
+# Messages name files as the tree does, wherever it was built.
 add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 # g++ would look for its garbage again and again from 128 MB on: a tenth of its time. tools/build allows for the memory.
 # Files that are compiled alone need less, and clang-tidy, which reads those commands, does not know the option.
