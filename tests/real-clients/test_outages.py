@@ -118,7 +118,8 @@ class Outages(unittest.TestCase):
 
     def test_signals_reach_a_node_that_was_away_once_and_in_their_order(self):
         c = self.start()
-        job = c.submit(script=f"trap 'echo hup >> got' HUP; srun -vv sleep 100 2> said & echo $$ > pid; {WAITS_FOR_GATE}")
+        job = c.submit(script="trap 'echo hup >> got' HUP; srun -vv sleep 100 2> said & "
+                              f"echo $$ > pid; {WAITS_FOR_GATE}")
         c.wait_text("pid", "\n")
         c.wait_text("said", "launch returned msg_rc=0")  # without the node's answer srun would give up the step
         kill(c.pid("n1"))
