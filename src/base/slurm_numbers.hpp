@@ -60,6 +60,8 @@ enum CpuBind : std::uint16_t {
 /// CPU_BIND_OFF, of a node or partition; CPU_AUTO_BIND_TO_*, of TaskPluginParam alone.
 inline constexpr std::uint32_t kCpuBindOff = 0x80000, kAutoBindThreads = 0x4000, kAutoBindCores = 0x10000,
                                kAutoBindSockets = 0x20000;
+/// TaskPluginParam=OOMKillStep.
+inline constexpr std::uint32_t kOomKillStep = 0x100000;
 
 /// CR_*: SelectTypeParameters.
 namespace cr_bit {

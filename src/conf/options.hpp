@@ -68,7 +68,7 @@ struct TopologyOptions {
   bool no_in_addr_any = false, no_ctld_in_addr_any = false, optional = false;
 };
 struct JobAccountingOptions {
-  bool no_shared = false, over_memory_kill = false, use_pss = false;
+  bool no_file_cache = false, no_shared = false, over_memory_kill = false, use_pss = false;
 };
 struct LaunchOptions {
   bool disable_send_gids = false, enable_nss_slurm = false;

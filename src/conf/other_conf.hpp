@@ -43,14 +43,14 @@ Result<GresConf> parse_gres_conf(std::string_view text, const std::string& file,
 /// cgroup.conf. Percentages are of the amount allocated to the job unless the name says otherwise.
 struct CgroupConf {
   bool automount = false;
-  std::string mountpoint = "/sys/fs/cgroup", plugin = "autodetect", slice;
+  std::string mountpoint = "/sys/fs/cgroup", plugin = "autodetect", slice = "system.slice";
   bool constrain_cores = false, constrain_devices = false, constrain_ram = false, constrain_swap = false;
   double allowed_ram_percent = 100, max_ram_percent_of_node = 100;
   double allowed_swap_percent = 0, max_swap_percent_of_node = 100;
   std::uint64_t min_ram_mib = 30;
   std::uint64_t memory_swappiness = kNoVal64;  ///< 0 to 100, or kNoVal64: as the kernel has it
   bool ignore_systemd = false, ignore_systemd_on_failure = false, enable_controllers = false;
-  bool signal_children_processes = false, cgroup_job_id_paths = false, root_owned_cgroups = true;
+  bool signal_children_processes = false, cgroup_job_id_paths = true, root_owned_cgroups = true;
   std::string enable_extra_controllers;
   std::uint64_t systemd_timeout_ms = 1000;
   bool operator==(const CgroupConf&) const = default;

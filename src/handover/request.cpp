@@ -147,6 +147,7 @@ model::JobRequest read_request(Reading& in, const slurm::Job& s) {
   pair_request(s, r, kInward);
   pair_details(d, r, kInward);
   copy_tres_texts(s, r, wire::old_tres_words);
+  if (in.out.protocol >= wire::v24_11) r.oom_kill_step = d.oom_kill_step;
   if (d.mc) read_multi_core(*d.mc, r);
   if (r.user_name.empty()) r.user_name = s.identity ? s.identity->pw_name : name_of_user(in, r.user_id);
   const acct::Qos* qos = in.state.books->qos.find(s.qos_id);
@@ -186,7 +187,8 @@ void write_request(const Writing& to, const model::JobRequest& r, slurm::Job& s)
   s.reboot = r.reboot != 0;
   s.limit_set.time = r.time_limit == kNoVal32 ? kSetBySite : 0;
   s.limit_set.tres.resize(to.tres_count);
-  s.resv_port_cnt = d.oom_kill_step = kNoVal16;
+  s.resv_port_cnt = kNoVal16;
+  d.oom_kill_step = r.oom_kill_step;
   d.min_cpus = r.min_cpus;
   d.max_cpus = r.max_cpus;
   d.cpus_per_task = r.cpus_per_task == kNoVal16 ? 1 : r.cpus_per_task;

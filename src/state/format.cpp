@@ -11,7 +11,7 @@
 namespace flurm::state {
 namespace {
 
-constexpr std::uint16_t kNewest = 14;
+constexpr std::uint16_t kNewest = 15;
 
 // Some programs of the tests are built as if they were the next release, with a format more in which drains are new
 // (src/programs/programs.cmake).
@@ -78,6 +78,7 @@ std::span<const Feature> features() {
     features.push_back({model::kStoresDifferences, "smaller snapshots"});
     features.push_back({13, "starts of jobs for Kafka"});
     features.push_back({model::kStoresAlikeJobs, "short records of waiting jobs"});
+    features.push_back({15, "--oom-kill-step"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();

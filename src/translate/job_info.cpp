@@ -254,7 +254,6 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.exit_code = job.exit_code;
   info.derived_ec = job.derived_exit_code;
   info.requeue = job.requeue_allowed;
-  info.oom_kill_step = kNoVal16;
   if (job.allocation) info.licenses_allocated = r.licenses;
   if (job.state.running() || job.state.suspended()) info.bitflags |= model::job_bit::was_running;
   if (job.cron) {

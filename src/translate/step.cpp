@@ -34,7 +34,7 @@ std::uint32_t default_cpu_bind(const state::ClusterState& state, const conf::Con
   if (same && of_nodes != 0) return verbose | of_nodes;
   const model::Partition* partition = state.partition(job.partition);
   if (partition && partition->cpu_bind != 0) return verbose | partition->cpu_bind;
-  return verbose | config.task_plugin_param;
+  return verbose | (config.task_plugin_param & ~kOomKillStep);
 }
 
 }  // namespace
