@@ -4,6 +4,7 @@ project(flurm VERSION 0.1.0 LANGUAGES C CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(options)
+include(suite)
 include(flurm)
 
 enable_testing()

@@ -41,7 +41,7 @@ function(flurm_unity target together)
   endif()
 endfunction()
 
-# Each header of the folder is compiled by itself when `all_verify_interface_header_sets` is built, as ./test does: one that
+# Each header of the folder is compiled by itself when `all_verify_interface_header_sets` is built (./test --all): one that
 # counts on what others include before it breaks where they do not, and several files at once hide that.
 function(flurm_headers target dir)
   file(GLOB_RECURSE headers CONFIGURE_DEPENDS ${dir}/*.hpp)
@@ -108,8 +108,7 @@ function(flurm_library)
     target_link_libraries(${ARG_NAME}_test PRIVATE flurm_${ARG_NAME} ${ARG_TEST_EXTERNAL} GTest::gtest_main)
     target_compile_definitions(${ARG_NAME}_test PRIVATE FLURM_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
     set_target_properties(${ARG_NAME}_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-    add_test(NAME ${ARG_NAME}_test COMMAND ${ARG_NAME}_test)
-    set_tests_properties(${ARG_NAME}_test PROPERTIES LABELS unit TIMEOUT 300 PROCESSORS 2)
+    flurm_test(NAME ${ARG_NAME}_test KIND unit COMMAND ${ARG_NAME}_test)
   endif()
 endfunction()
 

@@ -40,6 +40,5 @@ endif()
 
 find_program(CLANG19 clang++-19)
 if(CLANG19)
-  add_test(NAME fuzz COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run 60)
-  set_tests_properties(fuzz PROPERTIES LABELS fuzz TIMEOUT 1500 COST 200 PROCESSORS 2)  # it builds, too: both CPUs have enough to do
+  flurm_test(NAME fuzz KIND fuzz COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run 60)
 endif()

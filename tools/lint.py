@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Linters for the files that did not exist at the first release: `lint.py ROOT BUILD_FOLDER`.
+"""Linters for the files that did not exist at the first release: `lint.py ROOT BUILD_FOLDER [--changed]`.
 
 clang-format and clang-tidy for C++, flake8 for Python, and mypy, with annotations, for Python that is no test.
 Older files get none of it. Prints what is wrong and fails; ends with 77 where the first release is not in the history.
 clang-tidy takes long, so what it once found clean is remembered in ~/.cache/flurm/lint, for every checkout.
+With --changed, clang-tidy only reads the files that changed since the last release.
 """
 
 import functools
@@ -21,6 +22,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 FIRST_RELEASE = "cdc7535a5c2b301088d2825e253cc047128ff91c"
+LAST_RELEASE = "6ac2109e80eb8eb281ed473b20984f382df10dd9"
 NOT_HERE = 77
 # A seventh of the usual number of steps for each function: with all of them one file can take 40 s.
 ANALYZER_BUDGET = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=32000")
@@ -33,10 +35,26 @@ def git(root: Path, *words: str) -> list[str]:
     return done.stdout.splitlines()
 
 
+def untracked(root: Path) -> list[str]:
+    return git(root, "ls-files", "--others", "--exclude-standard")
+
+
 def new_files(root: Path) -> list[str]:
     """What was added since, committed or not; what was only moved is as old as it was."""
     added = git(root, "diff", "--name-only", "--find-renames", "--diff-filter=A", FIRST_RELEASE)
-    return sorted({*added, *git(root, "ls-files", "--others", "--exclude-standard")})
+    return sorted({*added, *untracked(root)})
+
+
+def changed_sources(root: Path, sources: list[str], headers: list[str]) -> list[str]:
+    """The sources that changed since the last release and, for each header that did, one source that includes it."""
+    changed = {*git(root, "diff", "--name-only", LAST_RELEASE), *untracked(root)}
+    chosen = changed.intersection(sources)
+    for header in sorted(changed.intersection(headers)):
+        include = f'#include "{header.removeprefix("src/")}"'
+        users = [name for name in sources if include in (root / name).read_text(encoding="utf-8")]
+        if chosen.isdisjoint(users):
+            chosen.update(users[:1])
+    return sorted(chosen)
 
 
 def is_python(path: Path) -> bool:
@@ -49,14 +67,17 @@ def is_test(name: str) -> bool:
     return name.startswith("tests/") or os.path.basename(name).startswith("test_")
 
 
-def commands(root: Path, build: Path, names: list[str]) -> list[list[str]]:
+def commands(root: Path, build: Path, names: list[str], changed_only: bool) -> list[list[str]]:
     """One command for each that can run beside the others."""
     out: list[list[str]] = []
     cpp = [name for name in names if name.endswith((".cpp", ".hpp", ".c", ".h"))]
     python = [name for name in names if is_python(root / name)]
     if cpp:
         out.append(["clang-format-19", "--dry-run", "--Werror", *cpp])
-    if sources := [name for name in cpp if name.endswith(".cpp")]:
+    sources = [name for name in cpp if name.endswith(".cpp")]
+    if changed_only:
+        sources = changed_sources(root, sources, [name for name in cpp if name.endswith(".hpp")])
+    if sources:
         # The build compiles several files at once; clang-tidy wants to know how each is compiled alone.
         subprocess.run(["cmake", "-S", root, "-B", build, "-G", "Ninja", "-DFLURM_UNITY=OFF", "-DFLURM_WERROR=OFF"],
                        check=True, stdout=subprocess.DEVNULL)
@@ -163,7 +184,7 @@ def forget_old() -> None:
             mark.unlink(missing_ok=True)
 
 
-def main(root: Path, build: Path) -> int:
+def main(root: Path, build: Path, changed_only: bool) -> int:
     try:
         names = [name for name in new_files(root) if (root / name).is_file()]
     except subprocess.CalledProcessError as error:
@@ -171,7 +192,7 @@ def main(root: Path, build: Path) -> int:
         return NOT_HERE
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         complaints = 0
-        for text in filter(None, run_all(root, commands(root, build, names), pool)):
+        for text in filter(None, run_all(root, commands(root, build, names, changed_only), pool)):
             print(text, flush=True)
             complaints += 1
     forget_old()
@@ -180,4 +201,4 @@ def main(root: Path, build: Path) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve()))
+    sys.exit(main(Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve(), "--changed" in sys.argv[3:]))

@@ -17,6 +17,8 @@ import tempfile
 import time
 import unittest
 
+import runner
+
 REAL = os.environ.get("FLURM_REAL") == "1"
 REAL_NODES = os.environ.get("FLURM_REAL") == "nodes"
 REAL_CONTROLLER = os.environ.get("FLURM_REAL") == "controller"
@@ -25,14 +27,16 @@ ENDED = {"COMPLETED", "FAILED", "CANCELLED", "TIMEOUT", "NODE_FAIL", "OUT_OF_MEM
 
 def wait_for(condition, seconds=20, what="condition"):
     """Calls condition() until it returns something true, and returns that."""
-    deadline = time.monotonic() + seconds
+    start = time.monotonic()
+    deadline = start + seconds
     while True:
         value = condition()
         if value:
             return value
         if time.monotonic() > deadline:
             raise AssertionError(f"{what} did not come within {seconds} s; last value: {value!r}")
-        time.sleep(0.05)
+        # Most conditions run a client. Long waits poll less often, which leaves the CPUs to other tests.
+        time.sleep(0.05 if time.monotonic() - start < 3 else 0.2)
 
 
 def kill(pid):
@@ -302,4 +306,4 @@ def main():
     if (REAL or REAL_NODES or REAL_CONTROLLER) and not is_root():
         print("Not run: Slurm's own daemons need root here.", file=sys.stderr)
         sys.exit(77)
-    unittest.main(verbosity=2, argv=[sys.argv[0], *sys.argv[1:]])
+    runner.main()

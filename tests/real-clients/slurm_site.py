@@ -30,6 +30,7 @@ import tempfile
 import unittest
 
 import debian13
+import runner
 from accounted import Accounted, MariaDb
 from cluster import Cluster, need_slurms_nodes, wait_for
 
@@ -370,4 +371,4 @@ def site_or_stop():
 
 def main():
     site_or_stop()
-    unittest.main(verbosity=2)
+    runner.main()

@@ -5,6 +5,7 @@ import os
 import unittest
 from unittest import mock
 
+import runner
 from accounted import Accounted
 from cluster import wait_for
 from observed import OPENAPI, Observed, events, ours_only, promised
@@ -217,4 +218,4 @@ class ClosedCluster(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    runner.main()

@@ -8,6 +8,7 @@ import subprocess
 import time
 import unittest
 
+import runner
 from cluster import Cluster, REAL, REAL_CONTROLLER, kill, wait_for
 
 NAMES = ("ctl1", "ctl2", "ctl3")
@@ -139,4 +140,4 @@ class Controllers(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    runner.main()

@@ -7,6 +7,7 @@ import threading
 import time
 import unittest
 
+import runner
 from cluster import Cluster, REAL, kill, wait_for
 
 CRASHES = int(os.environ.get("FLURM_CRASHES", "50"))
@@ -122,4 +123,4 @@ class Crash(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    runner.main()

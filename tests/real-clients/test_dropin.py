@@ -18,6 +18,7 @@ import tempfile
 import time
 import unittest
 
+import runner
 from accounted import MariaDb
 from cluster import fields, is_root, kill, wait_for
 
@@ -494,7 +495,7 @@ def main():
     for name in [name for name in os.environ if name.startswith("FLURM_") and name not in (APART, "FLURM_BIN")]:
         del os.environ[name]
     tempfile.tempdir = "/tmp"
-    unittest.main(verbosity=2, argv=[sys.argv[0], *sys.argv[1:]])
+    runner.main()
 
 
 if __name__ == "__main__":

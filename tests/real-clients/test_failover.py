@@ -21,6 +21,7 @@ import threading
 import time
 import unittest
 
+import runner
 from cluster import REAL, REAL_CONTROLLER, wait_for
 from field import Field, can_make_namespaces
 from linear import NEW_JOB, Op, explain, job_step, wrong_end
@@ -339,4 +340,4 @@ if __name__ == "__main__":
     if REAL or REAL_CONTROLLER or not can_make_namespaces():
         print("Not run: needs root, network namespaces, and FLURM's own controllers.", file=sys.stderr)
         sys.exit(77)
-    unittest.main(verbosity=2)
+    runner.main()

@@ -3,6 +3,7 @@
 import random
 import unittest
 
+import runner
 from linear import NEW_JOB, Op, explain, job_step, wrong_end
 
 
@@ -104,4 +105,4 @@ class Linear(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    runner.main()

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import unittest
 
+import runner
 from observed import ROOT, Observed, ours_only
 
 FOLDER = os.path.join(ROOT, "tests/page")
@@ -23,6 +24,6 @@ class Page(unittest.TestCase):
 
 if __name__ == "__main__":
     if not (shutil.which("chromium") and shutil.which("npm")):
-        print("needs chromium and npm")
+        print("Not run: needs chromium and npm")
         sys.exit(77)
-    unittest.main()
+    runner.main()

@@ -13,6 +13,7 @@ import threading
 import time
 import unittest
 
+import runner
 from cluster import Cluster, REAL, REAL_CONTROLLER, kill, wait_for
 
 
@@ -337,4 +338,4 @@ class Members(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    runner.main()

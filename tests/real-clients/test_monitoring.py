@@ -10,6 +10,7 @@ import unittest
 import urllib.parse
 from unittest import mock
 
+import runner
 from accounted import free_port
 from cluster import kill, wait_for
 from observed import ROOT, Observed, ours_only, promised, read
@@ -167,4 +168,4 @@ class Running(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    runner.main()

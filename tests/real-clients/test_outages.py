@@ -8,6 +8,7 @@ import time
 import unittest
 
 from cloud import Cloud
+import runner
 from cluster import Cluster, REAL, REAL_CONTROLLER, kill, wait_for
 
 WAITS_FOR_GATE = "while [ ! -e gate ]; do sleep 0.1; done"
@@ -246,4 +247,4 @@ class Outages(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    runner.main()

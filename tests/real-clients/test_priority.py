@@ -2,6 +2,7 @@
 
 import unittest
 
+import runner
 from cluster import Cluster, wait_for
 
 CONFIG = """PriorityType=priority/multifactor
@@ -123,4 +124,4 @@ class OnlyRising(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    runner.main()
