@@ -1,7 +1,7 @@
 """What a release stored opens whole: a controller's data directory, accounting's database and a backup, each with what
-Slurm's clients said of it then. The examples lie beside the checkout (../shared/released), one folder a release.
+Slurm's clients said of it then. The examples are in tests/data/released, one archive per release.
 
-Ends with 77 where there are none, or without root: the clusters have a host and a user of their own names.
+Ends with 77 without root: the clusters have a host and a user of their own names.
 """
 
 import contextlib
@@ -17,7 +17,8 @@ import unittest
 from administered import Administered
 from cluster import REAL, is_root, main, wait_for
 
-RELEASED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../shared/released")
+RELEASED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../data/released")
+RELEASES = sorted(name.removesuffix(".tar.xz") for name in os.listdir(RELEASED) if name.endswith(".tar.xz"))
 APART = "FLURM_TEST_IS_APART"  # set once this runs in namespaces of its own
 KEPT = ("Licenses=", "GresTypes=", "AccountingStorageEnforce=", "MinJobAge=")  # of its slurm.conf
 # Made by scontrol then. A controller that starts knows the partitions of the file, as Slurm's does.
@@ -69,7 +70,9 @@ class Released(unittest.TestCase):
     maxDiff = None
 
     def restarted(self, release):
-        c = Restarted(f"{RELEASED}/{release}")
+        unpacked = self.enterContext(tempfile.TemporaryDirectory())
+        shutil.unpack_archive(f"{RELEASED}/{release}.tar.xz", unpacked)
+        c = Restarted(f"{unpacked}/{release}")
         self.addCleanup(c.__exit__)
         return c
 
@@ -90,7 +93,7 @@ class Released(unittest.TestCase):
                     self.assertEqual(told(), expected)
 
     def test_data_directory_and_database(self):
-        for release in sorted(os.listdir(RELEASED)):
+        for release in RELEASES:
             c = self.restarted(release)
 
             def copy(state, example=c.example):
@@ -112,7 +115,7 @@ class Released(unittest.TestCase):
                 *kept, f"local|{following}|later|", "new|1|root|", "new|2|root|root", "new|3|later|"])
 
     def test_backup(self):
-        for release in sorted(os.listdir(RELEASED)):
+        for release in RELEASES:
             c = self.restarted(release)
 
             def restore(state, c=c):
@@ -128,15 +131,15 @@ def with_the_examples_names():
     socket.sethostname("vm")
     with tempfile.NamedTemporaryFile("w") as users:
         with open("/etc/passwd") as file:
-            users.write(file.read() + "fixuser:x:54321:54321::/tmp:/bin/sh\n")
+            users.write("fixuser:x:1006:1006::/tmp:/bin/sh\n" + file.read())  # the UID of the stored pending jobs
         users.flush()
         os.chmod(users.name, 0o644)
         subprocess.run(["mount", "--bind", users.name, "/etc/passwd"], check=True)
 
 
 if __name__ == "__main__":
-    if not os.path.isdir(RELEASED) or not is_root():
-        print("Not run: needs root, and what releases stored, in ../shared/released", file=sys.stderr)
+    if not is_root():
+        print("Not run: needs root", file=sys.stderr)
         sys.exit(77)
     if APART not in os.environ:
         os.environ[APART] = "1"
