@@ -26,7 +26,7 @@ constexpr std::uint32_t kTorusPointsMax = 1 << 16;
 /// A topology as its file describes it.
 struct Described {
   struct Region {
-    Torus::Point first, size;
+    model::Torus::Point first, size;
     std::string nodes;
   };
   struct Torus {

@@ -1,2 +1,6 @@
 # The cluster's entities as values: jobs, nodes, partitions, and the commands' vocabulary.
 flurm_library(NAME model TIER 1 DEPS base codec)
+# Its records hold SharedText, which {fmt} 10 formats through format_as(). fmt/core.h alone does not support that.
+if(FMT_VERSION VERSION_GREATER_EQUAL 10)
+  target_compile_options(flurm_model INTERFACE "SHELL:-include fmt/format.h")
+endif()

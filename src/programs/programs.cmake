@@ -1,9 +1,9 @@
 # The programs. Each is src/programs/<name>.cpp and a list of rooms.
 
 # The supervisor starts once per job: it is linked statically (half the start-up time of a dynamic program), from the
-# rooms' archives themselves, because the targets would bring shared libraries along. Not with sanitizers or {fmt} ≥ 10.
+# rooms' archives themselves, because the targets would bring shared libraries along. Not with sanitizers or {fmt} ≥ 11.
 find_package(fmt REQUIRED)
-if(FLURM_SANITIZE OR NOT fmt_VERSION VERSION_LESS 10)
+if(FLURM_SANITIZE OR NOT fmt_VERSION VERSION_LESS 11)
   flurm_program(NAME flurmstepd DEPS stepd)
 else()
   add_executable(flurmstepd ${CMAKE_SOURCE_DIR}/src/programs/flurmstepd.cpp
