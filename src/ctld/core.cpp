@@ -179,6 +179,7 @@ Result<void> Core::open() {
   replica_.on_change([this] {
     follow_migration();
     leader_.look();
+    failure_log_.state_changed();
     look_ready();
   });
   log_->on_fatal([this](Error error) {
@@ -419,7 +420,7 @@ io::Task<> Core::lead() {
     if (const migrate::StateFolder folder(controller_.config->state_save_location); folder.is_fenced())
       co_return end(fail(Errc::einval,
                          "this cluster was taken over, but {} knows nothing of it, and Slurm's files are out of date: name the "
-                         "right RaDataDir, or restore a backup. To begin without jobs, remove {} and leave out --shadow",
+                         "right RaDataDir, or restore a backup. To begin without jobs, remove {} and use -c instead of --shadow",
                          flurm_conf_.ra_data_dir, folder.own_folder()));
     migration_.start();
   }
@@ -444,6 +445,7 @@ void Core::follow_migration() {
   const Work work = rests ? Work::none : migration.beside_slurm() ? Work::beside_slurm : Work::all;
   if (work == work_) return;
   if (std::exchange(work_, work) != Work::none) leader_.stop();
+  failure_log_.enable(work != Work::none);
   if (work != Work::none) leader_.start();
   primary_programs_.set(work == Work::all, *controller_.config);
 }

@@ -25,6 +25,7 @@
 #include "migrate/router.hpp"
 #include "replica/cluster_orders.hpp"
 #include "replica/cluster_status.hpp"
+#include "replica/failure_log.hpp"
 #include "replica/formats.hpp"
 #include "replica/leader_proxy.hpp"
 #include "replica/membership.hpp"
@@ -89,7 +90,7 @@ class Core final : private ControllerProcess {
 
   /// After open(): orders about the controllers.
   ClusterOrders& cluster_orders() { return *cluster_orders_; }
-  const MembershipTracker& membership_tracker() const { return *membership_tracker_; }
+  MembershipTracker& membership_tracker() { return *membership_tracker_; }
   /// After open(): how all controllers stand.
   io::Task<ClusterStatus> status();
   /// After open(): for metrics and health; asks nobody.
@@ -150,6 +151,7 @@ class Core final : private ControllerProcess {
   std::unique_ptr<const auth::Authenticator> authenticator_;
   mutable auth::Hosts hosts_;
   Replica replica_;
+  FailureLog failure_log_{loop_, replica_};
   rpc::Client client_;
   Controller controller_;
   Leader leader_;
