@@ -29,6 +29,7 @@
 #include "io/successor.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "migrate/empty_start.hpp"
 #include "replica/json_text.hpp"
 #include "replica/restore.hpp"
 #include "replog/directory.hpp"
@@ -42,6 +43,8 @@ constexpr std::uint64_t kAnswerFirstMs = 10, kUpgradePatienceMs = 5'000, kInheri
 /// A long log takes its time to read; and one controller of several has begun when it only lacks the others.
 constexpr unsigned kReadingS = 600;
 constexpr std::uint64_t kAloneMs = 5'000;
+/// How long a controller that may only join an existing cluster looks for one.
+constexpr std::uint64_t kFindClusterMs = 5'000;
 /// What `flurmctld -T` says of itself, and what an older or newer one may say.
 std::string own_facts() { return fmt::format("flurmctld version {} newest-format {}", FLURM_VERSION, state::kFormat); }
 struct ProgramFacts {
@@ -149,6 +152,7 @@ class Service {
 
   Result<void> clear_state() const {
     const std::size_t controllers = core_.membership().members.size();
+    if (controllers > 1 && !replog::directory_owner(data_dir_)) return {};
     if (controllers > 1)
       return fail(Errc::einval, "-c would clear one controller of {}: stop all, and remove {} on each", controllers, data_dir_);
     // What is in it: the folder itself may stand in one of root's.
@@ -161,11 +165,24 @@ class Service {
     return {};
   }
 
+  /// Refuses to bootstrap a cluster over Slurm's unfinished jobs. Joining is safe: Slurm's files are stale then.
+  io::Task<Result<void>> protect_slurm_jobs() {
+    if (options_.clear_state || core_.began_migrating() || replog::directory_owner(data_dir_)) co_return Result<void>{};
+    Result<void> allowed = migrate::check_empty_start(core_.controller().config->state_save_location);
+    if (allowed || core_.membership().members.size() == 1) co_return allowed;
+    auto searching = core_.membership_tracker().find_existing_cluster(kFindClusterMs);
+    if (const bool found = co_await searching; found) co_return Result<void>{};
+    allowed.error().text += " on every controller. To join an existing FLURM cluster, start its controllers first";
+    co_return allowed;
+  }
+
   io::Task<Result<void>> start_steps() {
     if (options_.clear_state)
       if (Result<void> cleared = clear_state(); !cleared) co_return cleared;
     daemon::notify_waiting("reads its log", kReadingS);
     if (Result<void> opened = core_.open(); !opened) co_return opened;
+    auto checking = protect_slurm_jobs();
+    if (Result<void> allowed = co_await checking; !allowed) co_return allowed;
     add_cluster_orders(control_, core_.cluster_orders());
     listen_for_http();
     signals_.emplace(loop_, daemon::Signals::Actions{.end = [this] { stop(); }, .reread = [this] { io::spawn(reconfigure()); }});

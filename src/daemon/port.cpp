@@ -94,8 +94,12 @@ std::string holder(std::uint16_t port) {
     std::ifstream comm(entry.path() / "comm");
     std::getline(comm, name);
     const bool is_service = std::ranges::find(kServices, name) != kServices.end();
-    return fmt::format("{} (process {}): stop that first{}", name, pid,
-                       is_service ? fmt::format(", 'systemctl stop {}' or 'kill {}'", name, pid) : "");
+    // flurmctld may be installed under Slurm's name.
+    const std::string program = std::filesystem::read_symlink(entry.path() / "exe", error).filename().string();
+    const bool is_slurmctld = name == "slurmctld" && !program.starts_with("flurm");
+    return fmt::format("{} (process {}): stop that first{}{}", name, pid,
+                       is_service ? fmt::format(", 'systemctl stop {}' or 'kill {}'", name, pid) : "",
+                       is_slurmctld ? ". To keep its jobs, run 'flurm migrate take-over' instead" : "");
   }
   return "another process: stop that first";
 }

@@ -77,6 +77,16 @@ Result<handover::Files> StateFolder::read(bool with_scripts) const {
   return files;
 }
 
+Result<std::optional<std::string>> StateFolder::read_job_state() const {
+  for (const char* name : {"/job_state", "/job_state.old"}) {
+    std::error_code error;
+    if (fs::symlink_status(path_ + name, error).type() == fs::file_type::not_found) continue;
+    FLURM_TRY(std::string bytes, exec::read_file(path_ + name, kFileMax));
+    return std::optional(std::move(bytes));
+  }
+  return std::nullopt;
+}
+
 Result<std::uint16_t> StateFolder::protocol() const {
   const std::string path = path_ + "/last_config_lite";  // the one file that it writes at each start
   const exec::Fd fd(open(path.c_str(), O_RDONLY | O_CLOEXEC));

@@ -20,6 +20,8 @@ class StateFolder {
 
   /// Slurm's files, as they would be without the fence.
   Result<handover::Files> read(bool with_scripts) const;
+  /// The job state that slurmctld would load: job_state, or else its backup. nullopt: neither exists.
+  Result<std::optional<std::string>> read_job_state() const;
   /// Of the slurmctld that ran last.
   Result<std::uint16_t> protocol() const;
   /// A slurmctld has started here, and has had no job to save yet.

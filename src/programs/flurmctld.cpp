@@ -31,7 +31,7 @@ flurm::daemon::CommandLine command_line(flurm::ctld::ServiceOptions& options, bo
   line.options.insert(
       line.options.end(),
       {{.letter = 'c',
-        .help = "clear all previous state: jobs are forgotten, nodes start as configured",
+        .help = "clear all previous state: jobs are discarded, also those that Slurm left; nodes start as configured",
         .act = [&](const std::string&) { options.clear_state = true; }},
        {.letter = 'd',
         .help = "run in the background, as without it",

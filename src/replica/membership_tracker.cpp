@@ -22,7 +22,10 @@ std::string names_of(const std::vector<cluster::Member>& members) {
   return fmt::format("{}", fmt::join(names, ","));
 }
 
-io::Task<Result<std::string>> tell(const replog::Log& log) { co_return pack(facts_of(log)); }
+io::Task<Result<std::string>> tell(const replog::Log& log, bool refuses) {
+  if (refuses) co_return fail(Errc::einval, "this controller may only join an existing cluster");
+  co_return pack(facts_of(log));
+}
 
 }  // namespace
 
@@ -32,7 +35,8 @@ MembershipTracker::MembershipTracker(io::Loop& loop, cluster::Link& link, replog
       }) {
   self_ = *std::ranges::find(configured_, link_.self(), &cluster::Member::id);
   link_.on_call(
-      cluster::CallKind::members, [&log](std::uint64_t, std::string) { return tell(log); }, cluster::Guests::yes);
+      cluster::CallKind::members, [this](std::uint64_t, std::string) { return tell(log_, blocks_bootstrap_); },
+      cluster::Guests::yes);
   log_.on_members([this] { follow_log(); });
 }
 
@@ -56,6 +60,20 @@ io::Task<std::map<std::uint64_t, LogFacts>> MembershipTracker::ask_all() {
     if (facts && *facts) told.emplace(id, std::move(**facts));
   }
   co_return told;
+}
+
+io::Task<bool> MembershipTracker::find_existing_cluster(std::uint64_t timeout_ms) {
+  blocks_bootstrap_ = true;
+  for (const io::Deadline deadline = io::Deadline::in_ms(timeout_ms); deadline.left_ms() != 0;) {
+    auto asking = ask_all();
+    const std::map<std::uint64_t, LogFacts> responses = co_await asking;
+    for (const auto& response : responses)
+      if (response.second.stored > 1) blocks_bootstrap_ = false;  // the first entry is the bootstrap itself
+    if (!blocks_bootstrap_) co_return true;
+    auto pause = io::sleep(loop_, 50);
+    co_await pause;
+  }
+  co_return false;
 }
 
 io::Task<bool> MembershipTracker::wait_to_begin(bool has_log) {

@@ -22,6 +22,9 @@ class MembershipTracker {
   /// configured: this one and the others as the configuration names them.
   MembershipTracker(io::Loop& loop, cluster::Link& link, replog::Log& log, std::vector<cluster::Member> configured);
 
+  /// Whether another controller reports an existing cluster within the timeout. Until one does, this controller does not
+  /// respond to the others' queries, so they cannot bootstrap a new cluster with it.
+  io::Task<bool> find_existing_cluster(std::uint64_t timeout_ms);
   /// Waits until this controller may begin, and tells the log how. has_log: its directory has one. False: stopped.
   io::Task<bool> wait_to_begin(bool has_log);
   /// After the log was started: from now on the members are followed. Its listener of members is this.
@@ -67,6 +70,7 @@ class MembershipTracker {
   std::function<void()> changed_, removed_;
   io::Timer timer_;
   bool looking_ = false, was_member_ = false, is_stranger_ = false, stopping_ = false;
+  bool blocks_bootstrap_ = false;
   std::uint64_t goal_ = 0;  // entries that a new member must have applied to vote
 };
 
