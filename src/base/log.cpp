@@ -8,7 +8,9 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <ctime>
+#include <filesystem>
 #include <memory>
 #include <mutex>
 #include <vector>
@@ -16,8 +18,9 @@
 #include "base/debug_flags.hpp"
 #include "base/log_file.hpp"
 #include "base/log_places.hpp"
+#include "spdlog/details/file_helper.h"
 #include "spdlog/pattern_formatter.h"
-#include "spdlog/sinks/basic_file_sink.h"
+#include "spdlog/sinks/base_sink.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
 
@@ -59,13 +62,63 @@ std::unique_ptr<spdlog::formatter> line_formatter() {
   return formatter;
 }
 
+/// Reopens its file when that was renamed or removed: a site's logrotate rule may only signal Slurm's daemons.
+class FileSink final : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  explicit FileSink(const std::string& path) {
+    std::error_code error;
+    path_ = std::filesystem::absolute(path, error).string();
+    create();
+    open_file();
+  }
+
+ private:
+  /// spdlog would create it for everybody to read.
+  void create() const {
+    if (const int fd = open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, new_log_mode(path_)); fd >= 0) close(fd);
+  }
+
+  void open_file() {
+    spdlog::file_event_handlers handlers;
+    handlers.after_open = [this](const std::string&, std::FILE* file) { fstat(fileno(file), &opened_); };
+    auto file = std::make_unique<spdlog::details::file_helper>(handlers);
+    file->open(path_);
+    file_ = std::move(file);
+  }
+
+  void reopen_if_rotated() {
+    struct stat named{};
+    const bool rotated = stat(path_.c_str(), &named) == 0 ? named.st_ino != opened_.st_ino : errno == ENOENT;
+    if (!rotated) return;
+    create();
+    try {
+      if (access(path_.c_str(), W_OK) == 0) open_file();
+    } catch (const spdlog::spdlog_ex&) {  // the old file stays in use
+    }
+  }
+
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    if (std::chrono::abs(message.time - checked_) >= std::chrono::milliseconds(10)) {
+      checked_ = message.time;
+      reopen_if_rotated();
+    }
+    spdlog::memory_buf_t line;
+    formatter_->format(message, line);
+    file_->write(line);
+  }
+
+  void flush_() override { file_->flush(); }
+
+  std::string path_;
+  std::unique_ptr<spdlog::details::file_helper> file_;
+  struct stat opened_{};
+  spdlog::log_clock::time_point checked_;
+};
+
 std::shared_ptr<spdlog::logger> make_sink(const std::string& program, const std::string& file, LogCopy copy) {
   std::vector<spdlog::sink_ptr> places;
-  // spdlog would create it for everybody to read.
-  if (!file.empty())
-    if (const int fd = open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, new_log_mode(file)); fd >= 0) close(fd);
   try {
-    if (!file.empty()) places.push_back(std::make_shared<spdlog::sinks::basic_file_sink_mt>(file));
+    if (!file.empty()) places.push_back(std::make_shared<FileSink>(file));
     if (file.empty() || copy == LogCopy::standard_error)
       places.push_back(std::make_shared<spdlog::sinks::stderr_sink_mt>());
   } catch (const spdlog::spdlog_ex&) {

@@ -57,6 +57,26 @@ def own_syslog():
 
 
 class Logs(unittest.TestCase):
+    @unittest.skipIf(REAL, "Slurm's daemons need a signal")
+    def test_rotation_without_a_signal(self):
+        """As by a site's logrotate rule that only signals Slurm's daemons."""
+        with Cluster(1) as c:
+            logs = [Path(c.dir, "log", name + ".log") for name in ("flurmctld", "n1")]
+
+            def written():
+                c.wait_end(c.submit())
+                return all(log.exists() and log.read_text() for log in logs)
+
+            for creates in (False, True):
+                for log in logs:
+                    old = log.stat()
+                    log.rename(log.with_suffix(".1"))
+                    if creates:
+                        log.touch(0o600)
+                        os.chown(log, old.st_uid, old.st_gid)
+                wait_for(written, 20, "lines in the new logs")
+                self.assertEqual([log.stat().st_mode & 0o777 for log in logs], [0o600] * 2)
+
     def test_syslog_has_a_level_of_its_own(self):
         with own_syslog() as lines:
             with with_lines("SlurmctldDebug=error\nSlurmctldSyslogDebug=info\nSlurmdSyslogDebug=error\n") as c:
