@@ -31,6 +31,15 @@
 namespace flurm::exec {
 namespace {
 
+/// Opens an output file and creates its missing directories. The caller has become the user. -1 and errno on failure.
+int open_output(const std::string& path, bool append) {
+  const int flags = O_CREAT | O_WRONLY | O_APPEND | O_CLOEXEC | (append ? 0 : O_TRUNC);
+  if (const int fd = open(path.c_str(), flags, 0666); fd >= 0 || errno != ENOENT) return fd;
+  for (std::size_t slash = path.find('/', 1); slash != path.npos; slash = path.find('/', slash + 1))
+    if (mkdir(path.substr(0, slash).c_str(), 0755) != 0 && errno != EEXIST) return -1;
+  return open(path.c_str(), flags, 0666);
+}
+
 constexpr std::size_t kReportTextMax = 4096;
 /// Siblings open their program one after the other, which takes its time on a file server; families do so side by side.
 constexpr std::size_t kSiblingsMax = 15;
@@ -215,11 +224,10 @@ class Child {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     const int in = spec_.stdin_fd >= 0 ? spec_.stdin_fd : open(spec_.stdin_path.c_str(), O_RDONLY | O_CLOEXEC);
     if (in < 0) give_up_stream("stdin", spec_.stdin_path);
-    const int flags = O_CREAT | O_WRONLY | O_APPEND | O_CLOEXEC | (spec_.append ? 0 : O_TRUNC);
-    const int out = spec_.stdout_fd >= 0 ? spec_.stdout_fd : open(spec_.stdout_path.c_str(), flags, 0666);
+    const int out = spec_.stdout_fd >= 0 ? spec_.stdout_fd : open_output(spec_.stdout_path, spec_.append);
     if (out < 0) give_up_stream("stdout", spec_.stdout_path);
     const bool same = spec_.stdout_fd < 0 && spec_.stderr_path == spec_.stdout_path;
-    const int err = spec_.stderr_fd >= 0 ? spec_.stderr_fd : same ? out : open(spec_.stderr_path.c_str(), flags, 0666);
+    const int err = spec_.stderr_fd >= 0 ? spec_.stderr_fd : same ? out : open_output(spec_.stderr_path, spec_.append);
     if (err < 0) give_up_stream("stderr", spec_.stderr_path);
     if (dup2(in, 0) < 0 || dup2(out, 1) < 0 || dup2(err, 2) < 0) give_up({Errc::node_io_error, std::strerror(errno)});
     // A descriptor of the caller's is not sent back: it would be held open there, and its reader never see the end.
@@ -431,7 +439,7 @@ Result<Fd> open_as_user(const Identity& user, const std::string& path, bool appe
       _exit(1);
     }
     if (mask) umask(static_cast<mode_t>(*mask));
-    const int fd = open(path.c_str(), O_CREAT | O_WRONLY | O_APPEND | O_CLOEXEC | (append ? 0 : O_TRUNC), 0666);
+    const int fd = open_output(path, append);
     if (fd < 0) {
       send_report(theirs.get(), Errc::node_io_error,
                   fmt::format("Could not open output file {}: {}", path, std::strerror(errno)), -1);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include "handover/job_fields.hpp"
 #include "state/reservations.hpp"
+#include "sched/step_place.hpp"
 #include "translate/gres.hpp"
 #include "translate/step.hpp"
 #include "translate/tres.hpp"
@@ -13,8 +14,6 @@ namespace {
 
 namespace step_flag = model::step_flag;
 
-/// Of Step::flags: it takes nothing of its job (slurm 23.11 SSF_EXT_LAUNCHER).
-constexpr std::uint32_t kExternalLauncher = 1U << 8;
 constexpr std::uint32_t kNoSwitchPlugin = 100;
 
 constexpr std::uint16_t step_state(model::JobBase base) { return static_cast<std::uint16_t>(base); }
@@ -76,7 +75,7 @@ Result<model::StepPlacement> read_placement(const Reading& in, const slurm::Step
   if (ids.empty() || ids.size() != s.layout->tids.size())
     return fail(Errc::einval, "the nodes of step {} are not those of its tasks", s.step_id);
   model::StepPlacement out{.num_tasks = s.layout->task_cnt, .cpus_per_task = s.cpus_per_task, .cpu_count = s.cpu_count};
-  out.counts_cpus = s.step_id != kInteractiveStep && !(s.flags & (step_flag::overlap | kExternalLauncher));
+  out.counts_cpus = s.step_id != kInteractiveStep && !(s.flags & (step_flag::overlap | sched::kExternalLauncher));
   out.counts_memory = out.counts_cpus && !(s.flags & step_flag::memory_zero);
   for (std::size_t i = 0; i < ids.size(); ++i) out.shares.push_back({.node = ids[i], .tasks = s.layout->tids[i]});
   std::vector<std::uint16_t> cpus;

@@ -3,6 +3,7 @@
 #include "noded/batch_environment.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <map>
 #include <numeric>
 
@@ -10,6 +11,7 @@
 #include "base/sluid.hpp"
 #include "base/slurm_numbers.hpp"
 #include "fmt/format.h"
+#include "model/job_size.hpp"
 #include "wire/versions.hpp"
 
 namespace flurm::noded {
@@ -76,17 +78,29 @@ void set_allocation(exec::Environment& env, const wire::BatchJobLaunch& job, con
   env.set("SLURM_NODELIST", job.nodes);
 }
 
+/// Since 23.02 slurmctld sends no task count for --ntasks-per-node alone. 0: the job has none.
+std::uint32_t implied_tasks(const exec::Environment& env, const wire::BatchJobLaunch& job) {
+  const std::string_view text = env.get("SLURM_NTASKS_PER_NODE").value_or("");
+  std::uint16_t per_node = 0;
+  std::from_chars(text.data(), text.data() + text.size(), per_node);
+  return model::count32(per_node, std::accumulate(job.cpu_count_reps.begin(), job.cpu_count_reps.end(), 0u));
+}
+
 void set_tasks(exec::Environment& env, const wire::BatchJobLaunch& job) {
   const std::uint16_t cpus_per_task =
       job.cpus_per_task == 0 || job.cpus_per_task == kNoVal16 ? std::uint16_t{1} : job.cpus_per_task;
   if (env.get("SLURM_CPUS_PER_TASK")) env.set("SLURM_CPUS_PER_TASK", std::to_string(cpus_per_task));
-  if (job.ntasks != 0) {
-    env.set_default("SLURM_NTASKS", std::to_string(job.ntasks));
-    env.set_default("SLURM_NPROCS", std::to_string(job.ntasks));
+  // The variables may be those of the job that submitted this one, or predate an update of the job.
+  if (const auto tres = env.get("SLURM_TRES_PER_TASK"))
+    env.set("SLURM_TRES_PER_TASK", model::with_cpus_per_task(*tres, cpus_per_task));
+  const std::uint32_t ntasks = job.ntasks != 0 ? job.ntasks : implied_tasks(env, job);
+  if (ntasks != 0) {
+    env.set("SLURM_NTASKS", std::to_string(ntasks));
+    env.set("SLURM_NPROCS", std::to_string(ntasks));
   }
   std::vector<std::uint16_t> tasks;
   if (const auto list = env.get("SLURM_ARBITRARY_NODELIST")) tasks = tasks_by_list(*list);
-  if (tasks.empty()) tasks = tasks_per_node(job.ntasks, cpus_per_task, job.cpus_per_node, job.cpu_count_reps);
+  if (tasks.empty()) tasks = tasks_per_node(ntasks, cpus_per_task, job.cpus_per_node, job.cpu_count_reps);
   env.set("SLURM_TASKS_PER_NODE", run_lengths(tasks));
 }
 

@@ -246,11 +246,11 @@ io::Task<Errc> Launcher::start_step(NodeJobPtr job, wire::BatchJobLaunch order) 
 }
 
 /// Batch scripts, and salloc's shell, have what the job has; other steps what they took of it.
-std::vector<GresHeld> Launcher::tell_devices(exec::StepLaunch& plan, const wire::Cred& cred) const {
+std::vector<GresHeld> Launcher::tell_devices(exec::StepLaunch& plan, const wire::Cred& cred, bool is_launcher) const {
   const NodeSetup& setup = node_.setup;
   const bool of_job = plan.key.step_id == kBatchStep || plan.key.step_id == kInteractiveStep;
-  auto held = of_job ? gres_of_job(setup.gres, cred, setup.facts.node_name)
-                     : gres_of_step(setup.gres, cred, setup.facts.node_name);
+  auto held = of_job || is_launcher ? gres_of_job(setup.gres, cred, setup.facts.node_name)
+                                    : gres_of_step(setup.gres, cred, setup.facts.node_name);
   if (!setup.gres.kinds.empty()) {
     exec::Environment env(std::move(plan.env));
     set_gres(env, setup.gres, held, of_job ? GresFor::job : GresFor::step, sees_own_devices());

@@ -62,7 +62,8 @@ class Launcher {
   io::Task<Errc> start_extern_step(NodeJobPtr job, std::optional<exec::StepX11> x11);
   io::Task<Result<exec::StepLaunch>> in_container(exec::StepLaunch plan, std::string bundle);
   io::Task<Result<StepLink::Ptr>> supervise(NodeJobPtr job, exec::StepLaunch plan);
-  std::vector<GresHeld> tell_devices(exec::StepLaunch& plan, const wire::Cred& cred) const;
+  /// `is_launcher`: srun --external-launcher has the job's devices, though slurmctld lists none for the step.
+  std::vector<GresHeld> tell_devices(exec::StepLaunch& plan, const wire::Cred& cred, bool is_launcher = false) const;
   Result<void> bind_memory_of(exec::StepLaunch& plan, const wire::LaunchTasks& order) const;
   void bind_devices(exec::StepLaunch& plan, const wire::LaunchTasks& order, const std::vector<GresHeld>& held) const;
   void deny_devices(exec::StepLaunch& plan, std::span<const GresHeld> held) const;

@@ -132,7 +132,8 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
   if (cores) place.cpus = step_cpus(order.cred, *cores, setup.hardware.cpus);
   order.node_cpus = static_cast<std::uint16_t>(place.cpus);
   order.job_core_spec = order.cred.job_core_spec;
-  if (order.step_id.step_id == kInteractiveStep) {
+  const bool is_launcher = version >= wire::v23_11 && order.flags & wire::launch_external_launcher;
+  if (order.step_id.step_id == kInteractiveStep || is_launcher) {
     order.cpu_bind_type = cpu_bind_none;
     order.mem_bind_type = mem_bind_none;
     order.cpu_bind.clear();
@@ -178,7 +179,7 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
     log(Level::error, "noded.step_plan", {{"job_id", job->id()}, {"error", plan.error().text}});
     co_return fail(plan.error());
   }
-  const std::vector<GresHeld> held = tell_devices(*plan, order.cred);
+  const std::vector<GresHeld> held = tell_devices(*plan, order.cred, is_launcher);
   for (std::size_t i = 0; binding && i < plan->tasks.size(); ++i) {
     plan->tasks[i].cpus = binding->cpus[i];
     plan->tasks[i].cpu_bind_report =
@@ -190,7 +191,9 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
       co_return bound;
     }
   }
-  bind_devices(*plan, order, held);
+  // Before 26.05 a node's only task keeps all GPUs of the step.
+  const bool binds_one = version >= wire::v26_05 && !is_launcher && order.step_id.step_id != kInteractiveStep;
+  if (plan->tasks.size() > 1 || binds_one) bind_devices(*plan, order, held);
   if (shows_display(order.cred.job_x11, order.cred.job_hostlist, setup.facts.node_name)) {
     while (job->extern_awaited) {  // it has the display
       auto waiting = job->changed.changed();
@@ -228,10 +231,9 @@ Result<void> Launcher::bind_memory_of(exec::StepLaunch& plan, const wire::Launch
   return {};
 }
 
-/// --gpu-bind, which means something between several tasks only.
+/// --gpu-bind.
 void Launcher::bind_devices(exec::StepLaunch& plan, const wire::LaunchTasks& order,
                             const std::vector<GresHeld>& held) const {
-  if (plan.tasks.size() < 2) return;
   const NodeSetup& setup = node_.setup;
   const GpuBinding binding = parse_gpu_binding(order.accel_bind_type, order.tres_bind);
   for (std::size_t i = 0; i < plan.tasks.size(); ++i) {

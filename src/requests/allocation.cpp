@@ -67,7 +67,6 @@ io::Task<Answer> allocate_resources(Controller& c, Call call) {
   auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, *received, Submission::interactive);
   auto [checked, words] = co_await checking;
   if (!checked) co_return refusal(call, checked.error(), std::move(words));
-  checked->request.client_version = call.version;
   if (checked->request.resp_host.empty()) checked->request.resp_host = host_of(call.peer);
   const std::uint32_t job_uid = checked->request.user_id;
 

@@ -128,7 +128,6 @@ io::Task<Answer> allocate_het_job(Controller& c, Call call) {
   auto command = co_await checking;
   if (!command) co_return refusal(call, command.error(), std::move(words));
   for (state::SubmitJob& component : command->components) {
-    component.request.client_version = call.version;
     if (component.request.resp_host.empty()) component.request.resp_host = host_of(call.peer);
   }
   auto submitting = submitted(c, std::move(*command));

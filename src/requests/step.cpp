@@ -112,7 +112,8 @@ Result<state::CreateStep> placed(const Controller& c, const state::ClusterState&
                                                     .uses = uses,
                                                     .nodes = state.nodes,
                                                     .settings = state.settings,
-                                                    .topology = partition ? partition->topology : std::string_view()},
+                                                    .topology = partition ? partition->topology : std::string_view(),
+                                                    .tasks_per_core = request.ntasks_per_core},
                                                    command.request));
     FLURM_TRY_VOID(state::find_step_ports(state, command.request, command.placement));
   }

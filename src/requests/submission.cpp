@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <set>
 
 #include "auth/hosts.hpp"
 #include "auth/users.hpp"
@@ -17,7 +16,6 @@
 #include "leader/mail.hpp"
 #include "model/bounds.hpp"
 #include "model/dependency.hpp"
-#include "model/gres_request.hpp"
 #include "model/tres_words.hpp"
 #include "requests/admission.hpp"
 #include "requests/array_copies.hpp"
@@ -29,6 +27,7 @@
 #include "translate/job_defaults.hpp"
 #include "translate/job_request.hpp"
 #include "translate/mcs.hpp"
+#include "translate/normalize.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -107,43 +106,6 @@ Result<void> fit_texts(model::JobRequest& request, std::uint32_t tasks, std::siz
   return model::check_length("extra", request.extra, model::share_of_text(tasks));
 }
 
-/// Two requests that Slurm takes, though their numbers disagree. Not in settle_gres(), which apply() calls and which
-/// therefore has to stay what it was for older formats.
-void correct_gpu_tasks(model::JobRequest& r, const model::Settings& settings) {
-  const auto wishes = model::gres_requests(r, settings.gres_types);
-  if (!wishes || !r.tres_per_job.empty()) return;
-  // --ntasks-per-gpu=2 -n1: the tasks do not fill one GPU, and get none.
-  if (wishes->empty() && r.num_tasks < r.ntasks_per_tres) r.ntasks_per_tres = kNoVal16;
-  // --gpus-per-node=2 --gpus-per-task=1 -N2: the client guesses one task for each node.
-  if (r.min_nodes != r.max_nodes || r.num_tasks != r.min_nodes || r.bitflags & model::job_bit::ntasks_set) return;
-  for (const model::GresRequest& wish : *wishes)
-    if (wish.per_task != 0 && wish.per_node > wish.per_task) r.num_tasks = kNoVal32;
-}
-
-/// GPUs of tasks that do not make up those of whole nodes or sockets. settle_gres() would call the request invalid; Slurm
-/// takes it, and then finds no nodes.
-Result<void> check_gpus_of_tasks(const model::JobRequest& r, const model::Settings& settings) {
-  const auto wishes = model::gres_requests(r, settings.gres_types);
-  if (!wishes || !r.tres_per_job.empty() || settings.select_linear) return {};
-  for (const model::GresRequest& wish : *wishes) {
-    const std::uint64_t all = wish.per_job, part = wish.per_node ? wish.per_node : wish.per_socket;
-    if (all == 0 || part == 0 || wish.per_task == 0 || part % wish.per_task != 0) continue;
-    const bool other_nodes = all % part != 0 || all / part < r.min_nodes || (r.max_nodes && all / part > r.max_nodes);
-    if (all < part || (wish.per_node && other_nodes))
-      return fail(Errc::requested_node_config_unavailable, "{}: {} for all tasks, but {} for each {}", wish.name, all, part,
-                  wish.per_node ? "node" : "socket");
-  }
-  return {};
-}
-
-/// Since 23.02 a job that names more nodes than it wants gets some of them; before that it had them all.
-/// Source: slurm 23.02 src/slurmctld/job_mgr.c _job_create().
-bool wants_some_of_named(const wire::JobDesc& desc, std::uint16_t client_version) {
-  if (client_version < wire::v23_02 || !desc.req_nodes || desc.min_nodes == kNoVal32) return false;
-  const auto named = expand_hosts(*desc.req_nodes);
-  return named && std::set<std::string>(named->begin(), named->end()).size() > desc.min_nodes;
-}
-
 /// What users may not ask for; the site's plugins may give it to them. Source: slurm 26.05 src/slurmctld/job_mgr.c
 /// validate_job_create_req().
 Result<void> within_rights(const state::ClusterState& state, wire::JobDesc& desc, bool is_operator,
@@ -184,7 +146,8 @@ Result<state::SubmitJob> check(Controller& c, const state::ClusterState& state, 
   state::SubmitJob command;
   FLURM_TRY(command.request, job_request(desc, state.settings, partitions.front()));
   model::JobRequest& request = command.request;
-  request.any_of_nodes = wants_some_of_named(desc, from.version);
+  request.client_version = from.version;
+  FLURM_TRY_VOID(normalize_nodes(request, desc));
   if (batch && !desc.script) return fail(Errc::job_script_missing);
   trim(request, desc, *c.config);
   apply_gpu_defaults(request, *partitions.front(), *c.config, desc.cpus_per_task != kNoVal16,
@@ -205,10 +168,9 @@ Result<state::SubmitJob> check(Controller& c, const state::ClusterState& state, 
   FLURM_TRY_VOID(check_times(desc, partitions, io::now()));
   if (const Errc code = state::may_use(state, request.reservation, request, partition_names(partitions)); code != Errc::success)
     return fail(code, "reservation {}", request.reservation);
+  const Result<void> normalized = normalize_tasks(request, state.settings);  // it may add licenses
   FLURM_TRY_VOID(admission.knows_names(request));
-  correct_gpu_tasks(request, state.settings);
-  FLURM_TRY_VOID(check_gpus_of_tasks(request, state.settings));
-  FLURM_TRY_VOID(model::settle_gres(request, state.settings));
+  if (!normalized) return fail(normalized.error());
   FLURM_TRY_VOID(model::check_tres_binding(request.tres_bind));
   FLURM_TRY_VOID(model::check_tres_frequency(request.tres_freq));
   command.time_limit = desc.time_limit == kNoVal32 ? partitions.front()->default_time : desc.time_limit;

@@ -67,7 +67,6 @@ io::Task<Answer> submit_batch_job(Controller& c, Call call) {
   auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, *received, Submission::batch);
   auto [checked, words] = co_await checking;
   if (!checked) co_return refusal(call, checked.error(), std::move(words));
-  checked->request.client_version = call.version;
   const std::string name = checked->request.name;
   const std::uint32_t job_uid = checked->request.user_id;
 

@@ -19,6 +19,7 @@
 #include "requests/site_rules.hpp"
 #include "requests/submission.hpp"
 #include "translate/job_request.hpp"
+#include "translate/normalize.hpp"
 #include "wire/msg/job_desc.hpp"
 
 namespace flurm::ctld {
@@ -287,6 +288,9 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   if (const Errc code = refuses_size(c, *snapshot, command, *targets); code != Errc::success)
     co_return rc_answer(call, code);
   if (first && !fit_texts(*snapshot, *first, command)) co_return rc_answer(call, Errc::pathname_too_long);
+  if (waits)
+    if (auto normalized = normalize_update(command, waiting_records(*snapshot, *targets)); !normalized)
+      co_return error_answer(call, normalized.error());
   if (first && (command.partitions || command.account || command.qos || command.reservation)) {
     auto looking = owner_of(c, first->request->user_id, false);
     const Owner owner = co_await looking;

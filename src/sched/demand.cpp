@@ -1,6 +1,7 @@
 // sched/demand.cpp — requests with their defaults.
 #include "sched/demand.hpp"
 
+#include "model/job_size.hpp"
 #include "model/step.hpp"
 
 #include <algorithm>
@@ -27,30 +28,20 @@ Unit unit_of(std::uint16_t cr_type, const model::Settings& settings) {
   return cr_type & model::cr_bit::core ? Unit::core : Unit::cpu;
 }
 
-/// MaxMemPerCPU holds a job's memory per CPU down by giving each task more CPUs, as many as the memory is worth.
-/// Source: slurm 22.05 src/slurmctld/job_mgr.c _valid_pn_min_mem().
-void spread_memory_over_cpus(Demand& demand, std::uint64_t limit) {
-  if (limit == 0 || limit == model::kMemoryPerCpu || !(limit & model::kMemoryPerCpu) || demand.memory_mib == 0) return;
-  limit &= ~model::kMemoryPerCpu;
-  if (demand.memory_per_cpu) {
-    if (demand.memory_mib <= limit) return;
-    const std::uint64_t factor = (demand.memory_mib + limit - 1) / limit;
-    demand.cpus_per_task = static_cast<std::uint16_t>(demand.cpus_per_task * factor);
-    demand.memory_mib = (demand.memory_mib + factor - 1) / factor;
-    if (demand.tasks != 0) {
-      demand.min_cpus = demand.tasks * demand.cpus_per_task;
-      if (demand.max_cpus != kNoVal32) demand.max_cpus = std::max(demand.max_cpus, demand.min_cpus);
-    } else {
-      demand.cpus_per_node = demand.cpus_per_task;
-    }
-    return;
-  }
-  const auto cpus =
-      static_cast<std::uint16_t>(std::min<std::uint64_t>((demand.memory_mib + limit - 1) / limit, 0xfff0));
-  if (demand.cpus_per_node >= cpus) return;
-  demand.cpus_per_node = cpus;
-  if (demand.tasks_per_node != 0)
-    demand.cpus_per_task = static_cast<std::uint16_t>((cpus + demand.tasks_per_node - 1) / demand.tasks_per_node);
+/// CPUs and memory, once the tasks are known.
+void set_cpus_and_memory(Demand& demand, const model::JobRequest& request, const model::JobSize& size) {
+  demand.cpus_per_task = size.cpus_per_task;
+  demand.min_cpus = size.min_cpus;
+  demand.max_cpus = size.min_cpus > request.min_cpus ? std::max(request.max_cpus, size.min_cpus) : request.max_cpus;
+  demand.cpus_per_node = std::max(size.pn_min_cpus, size.cpus_per_task);
+  demand.memory_mib = size.pn_min_memory & ~model::kMemoryPerCpu;
+  demand.memory_per_cpu = size.pn_min_memory > model::kMemoryPerCpu;
+  if (demand.tasks_per_node == 0) return;
+  const bool follow = model::tasks_follow_nodes(request);
+  if (!demand.overcommit && demand.tasks != 1)
+    demand.cpus_per_node = std::max(demand.cpus_per_node, model::count16(size.cpus_per_task, demand.tasks_per_node));
+  if (follow && demand.asked_max_nodes > demand.min_nodes) demand.tasks = 0;  // it does not limit the nodes
+  demand.partial_nodes = model::gets_partial_nodes(request);
 }
 
 /// CPUs that go with devices: of a node, and of the job.
@@ -75,6 +66,11 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
       demand.memory_by_gres = true;
       demand.memory_per_cpu = false;
       demand.memory_mib = wish.memory_each_mib * std::max<std::uint64_t>({wish.per_node, wish.per_task, 1});
+    }
+    if (wish.tasks_each != 0 && wish.name == "gpu" && !demand.overcommit && model::has_current_client(request)) {
+      demand.tasks_by_gres = true;
+      const std::uint32_t tasks = model::count32(wish.tasks_each, std::max<std::uint64_t>(wish.per_node, 1));
+      demand.cpus_per_node = std::max(demand.cpus_per_node, model::count16(tasks, demand.cpus_per_task));
     }
     if (wish.cpus_each == 0) continue;
     const std::uint32_t sockets = std::max<std::uint32_t>(demand.sockets, 1);
@@ -151,10 +147,7 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
   const bool fewest = demand.asked_max_nodes == 0 || (request.bitflags & model::job_bit::use_min_nodes);
   demand.wanted_nodes = fewest ? demand.min_nodes : demand.max_nodes;
 
-  demand.min_cpus = request.min_cpus == kNoVal32 ? min_nodes : request.min_cpus;
-  demand.max_cpus = request.max_cpus;
   demand.overcommit = request.overcommit;
-  demand.cpus_per_task = std::max<std::uint16_t>(asked(request.cpus_per_task), 1);
   demand.tasks_per_node = asked(request.ntasks_per_node);
   demand.tasks_per_socket = asked(request.ntasks_per_socket);
   demand.tasks_per_core = asked(request.ntasks_per_core);
@@ -163,19 +156,8 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
   demand.sockets = asked(request.sockets_per_node);
   demand.cores = asked(request.cores_per_socket);
   demand.threads = asked(request.threads_per_core);
-  demand.cpus_per_node = std::max<std::uint16_t>(asked(request.pn_min_cpus), 1);
-  if (demand.tasks_per_node != 0 && !demand.overcommit && demand.tasks > 1)
-    demand.cpus_per_node = std::max<std::uint16_t>(
-        demand.cpus_per_node, static_cast<std::uint16_t>(demand.cpus_per_task * demand.tasks_per_node));
-  demand.cpus_per_node = std::max(demand.cpus_per_node, demand.cpus_per_task);
   demand.core_spec = request.core_spec;
-
-  std::uint64_t memory = request.pn_min_memory;
-  if (memory == kNoVal64) memory = partition.def_mem_per_cpu ? partition.def_mem_per_cpu : settings.def_mem_per_cpu;
-  demand.memory_per_cpu = memory & model::kMemoryPerCpu;
-  demand.memory_mib = memory & ~model::kMemoryPerCpu;
-  if (demand.memory_mib == 0) demand.memory_per_cpu = false;
-  spread_memory_over_cpus(demand, partition.max_mem_per_cpu ? partition.max_mem_per_cpu : settings.max_mem_per_cpu);
+  set_cpus_and_memory(demand, request, model::job_size(request, &partition, settings));
   demand.tmp_disk_mib = asked(request.pn_min_tmp_disk);
 
   demand.task_dist = request.task_dist == kNoVal32 ? model::task_dist::cyclic : request.task_dist;

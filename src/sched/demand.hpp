@@ -45,6 +45,7 @@ struct Demand {
   std::uint32_t task_dist = 0;  // SLURM_DIST_*
   std::uint16_t plane_size = 0;
   bool overcommit = false, contiguous = false, spread = false;
+  bool partial_nodes = false;           // tasks_per_node is a maximum: a node with fewer tasks gets fewer CPUs
   std::uint32_t leaf_switches_max = 0;  // 0: as many as it takes
   std::uint32_t segment = 0;            // nodes that have to lie together; 0: all of them
   bool spread_segments = false, consolidate_segments = false;
@@ -52,6 +53,7 @@ struct Demand {
   std::vector<model::GresRequest> gres;
   bool gres_unknown = false;      // the cluster has no such kind, so that no node can serve
   bool memory_by_gres = false;    // what each device brings along, in place of memory_mib
+  bool tasks_by_gres = false;     // --ntasks-per-gpu holds on each node, not only for the job
   bool all_gres = false;          // whatever was asked for, the job has all that its nodes have
   bool enforce_binding = false;   // cores lie near devices or the job does not start
   bool disable_binding = false;   // or it does not matter where they lie

@@ -27,6 +27,9 @@ std::uint32_t cpus_to_deal(const Demand& d, const std::vector<Chosen>& nodes) {
 }
 
 std::uint32_t tasks_to_deal(const Demand& d, const std::vector<Chosen>& nodes) {
+  const bool only_tasks_need_cpus =
+      d.cpus_per_node <= d.tasks_per_node * d.cpus_per_task && d.min_cpus <= d.tasks * d.cpus_per_task;
+  if (d.partial_nodes && only_tasks_need_cpus) return std::max(d.tasks, static_cast<std::uint32_t>(nodes.size()));
   std::uint32_t tasks = cpus_to_deal(d, nodes);
   if (!d.overcommit && d.cpus_per_task > 1)
     tasks =

@@ -180,6 +180,8 @@ class CoreLimit {
     if (usable == 0 || wish.per_node > usable || wish.per_task > usable) return false;
     if (wish.per_task != 0)
       tasks_max_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(tasks_max_, usable / wish.per_task));
+    if (d_.tasks_by_gres && wish.name == "gpu")
+      tasks_max_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(tasks_max_, usable * wish.tasks_each));
     tasks_max_ -= tasks_max_ % tasks_min_;
     if (tasks_max_ == 0) return false;
     if (near != Near::need_not)

@@ -5,6 +5,7 @@
 #include <functional>
 #include <limits>
 
+#include "model/job_size.hpp"
 #include "sched/demand.hpp"
 
 namespace flurm::sched {
@@ -51,7 +52,8 @@ void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
              in_one_word(r.sockets_per_node, r.cores_per_socket, r.threads_per_core, r.pn_min_cpus),
              in_one_word(r.core_spec, r.plane_size, r.pn_min_tmp_disk),
              in_one_word(r.task_dist, r.req_switch),
-             in_one_word(r.ntasks_per_tres, r.segment_size, r.shared),
+             in_one_word(r.ntasks_per_tres, r.segment_size, r.shared, model::has_current_client(r),
+                         model::tasks_follow_nodes(r), model::gets_partial_nodes(r)),
              in_one_word(r.contiguous, r.reboot, r.overcommit, r.any_of_nodes),
              r.pn_min_memory,
              r.bitflags & kBits};

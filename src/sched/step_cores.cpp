@@ -84,6 +84,8 @@ Result<std::vector<std::uint64_t>> take_cores(const model::NodeConfig& node, con
     const std::uint32_t per_core = std::max<std::uint32_t>(wish.cpus_per_core, 1);
     wanted = wish.cpus_per_task > per_core ? wish.tasks * ((wish.cpus_per_task + per_core - 1) / per_core)
                                            : (wish.tasks * wish.cpus_per_task + per_core - 1) / per_core;
+    // The job's own tasks share cores, so the step would wait for ever.
+    if (wanted > count(share.cores)) wanted = (wish.tasks * wish.cpus_per_task + per_core - 1) / per_core;
   }
   if (wanted > share.cpus && !wish.overcommit)
     return fail(Errc::too_many_requested_cpus, "{} cores of {} CPUs on {}", wanted, share.cpus, node.name);

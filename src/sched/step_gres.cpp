@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "model/gres.hpp"
+#include "model/job_size.hpp"
 
 namespace flurm::sched {
 namespace {
@@ -42,6 +43,31 @@ Result<void> check(const GresRequest& step, const std::vector<GresRequest>& job,
   return {};
 }
 
+/// What steps may ask for. In 22.05 that is the job's request; in current releases its allocation, which has more with
+/// --exclusive, and may be divided in another way.
+Result<std::vector<GresRequest>> limits_of_steps(const StepView& view, const GresRequest& step) {
+  if (!model::has_current_client(*view.job.request))
+    return model::gres_requests(*view.job.request, view.settings.gres_types);
+  GresRequest held{.name = step.name, .type = step.type};
+  for (const model::NodeShare& share : view.job.allocation->shares)
+    for (const GresShare& given : share.gres) {
+      if (!serves(given, step)) continue;
+      if (given.count == model::kNeverUsedUp) return std::vector{step};
+      held.per_job += given.count;
+    }
+  if (held.per_job == 0) return fail(Errc::invalid_gres, "The step requests {}, but its job has no such resource", step.name);
+  return std::vector{held};
+}
+
+/// The total of something that goes with each device.
+std::uint64_t sum_for(const std::vector<GresRequest>& wishes, const std::vector<GresShare>& taken, auto each) {
+  std::uint64_t sum = 0;
+  for (const GresRequest& wish : wishes)
+    for (const GresShare& share : taken)
+      if (serves(share, wish)) sum += wish.*each * share.used_up();
+  return sum;
+}
+
 }  // namespace
 
 Result<StepGres> StepGres::make(const StepView& view, const model::StepRequest& r) {
@@ -58,8 +84,13 @@ Result<StepGres> StepGres::make(const StepView& view, const model::StepRequest& 
     return !wish.per_job && !wish.per_node && !wish.per_socket && !wish.per_task;
   });
   if (out.wishes_.empty()) return out;
-  FLURM_TRY(const std::vector<GresRequest> job, model::gres_requests(*view.job.request, view.settings.gres_types));
-  for (const GresRequest& wish : out.wishes_) FLURM_TRY_VOID(check(wish, job, r.min_nodes));
+  for (const GresRequest& wish : out.wishes_) {
+    FLURM_TRY(const std::vector<GresRequest> job, limits_of_steps(view, wish));
+    FLURM_TRY_VOID(check(wish, job, r.min_nodes));
+    if (r.num_tasks != kNoVal32 && model::has_current_client(*view.job.request) && job.front().per_job != 0 &&
+        wish.per_task > job.front().per_job / r.num_tasks)
+      return fail(Errc::invalid_gres, "The step's {} tasks need more {} than its job has", r.num_tasks, wish.name);
+  }
   out.overlap_ = r.flags & model::step_flag::overlap;
   out.total_.resize(out.wishes_.size());
   return out;
@@ -173,12 +204,24 @@ Result<std::vector<GresShare>> StepGres::take(const model::NodeShare& share, con
   return out;
 }
 
-std::uint64_t StepGres::memory_for(const std::vector<GresShare>& taken) const {
-  std::uint64_t memory = 0;
+bool StepGres::brings_cpus() const {
+  return std::ranges::any_of(wishes_, [](const GresRequest& wish) { return wish.cpus_each != 0; });
+}
+
+std::uint64_t StepGres::cpus_for(const std::vector<GresShare>& taken) const {
+  return sum_for(wishes_, taken, &GresRequest::cpus_each);
+}
+
+std::uint32_t StepGres::implied_tasks(std::uint32_t nodes) const {
+  std::uint64_t tasks = 0;
   for (const GresRequest& wish : wishes_)
-    for (const GresShare& share : taken)
-      if (serves(share, wish)) memory += wish.memory_each_mib * share.used_up();
-  return memory;
+    if (wish.name == "gpu")
+      tasks += model::count32(wish.tasks_each, wish.per_job != 0 ? wish.per_job : model::count32(wish.per_node, nodes));
+  return model::count32(tasks, 1);
+}
+
+std::uint64_t StepGres::memory_for(const std::vector<GresShare>& taken) const {
+  return sum_for(wishes_, taken, &GresRequest::memory_each_mib);
 }
 
 }  // namespace flurm::sched

@@ -29,6 +29,11 @@ class StepGres {
 
   /// MiB that go with what was taken; 0: nothing was said.
   std::uint64_t memory_for(const std::vector<model::GresShare>& taken) const;
+  /// --cpus-per-gpu: whether it is given, and the CPUs that go with what was taken.
+  bool brings_cpus() const;
+  std::uint64_t cpus_for(const std::vector<model::GresShare>& taken) const;
+  /// --ntasks-per-gpu times the GPUs that are requested for `nodes` nodes; 0 without that option.
+  std::uint32_t implied_tasks(std::uint32_t nodes) const;
 
  private:
   explicit StepGres(const StepView& view) : view_(&view) {}

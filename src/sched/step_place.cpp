@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "base/hostlist.hpp"
+#include "model/job_size.hpp"
 #include "sched/step_cores.hpp"
 #include "sched/step_gres.hpp"
 #include "sched/task_layout.hpp"
@@ -482,9 +483,88 @@ std::uint64_t memory_of(const StepView& view, const model::StepRequest& r, const
   return (r.pn_min_memory & ~model::kMemoryPerCpu) * cpus;
 }
 
+/// srun --external-launcher: one task on each node, with all that the job has there. No other step is kept out.
+Result<model::StepPlacement> place_launcher(const StepView& view, model::StepRequest r) {
+  r.flags |= step_flag::overlap;
+  r.num_tasks = 1;  // not to be counted from the CPUs
+  FLURM_TRY(const StepGres gres, StepGres::make(view, r));
+  const NodeOrder order(view);
+  FLURM_TRY(const std::vector<bool> picked, NodeChoice(view, r, 0, gres, order.turn()).choose());
+  model::StepPlacement out;
+  out.counts_cpus = out.counts_memory = false;
+  out.next_node = order.after(picked);
+  for (std::size_t i = 0; i < picked.size(); ++i) {
+    if (!picked[i]) continue;
+    const NodeShare& all = view.job.allocation->shares[i];
+    out.shares.push_back({.node = all.node,
+                          .cpus = all.cpus,
+                          .memory_mib = all.memory_mib,
+                          .cores = all.cores,
+                          .tasks = {out.num_tasks++},
+                          .gres = all.gres});
+    out.cpu_count += all.cpus;
+  }
+  if (out.shares.empty()) return fail(Errc::requested_node_config_unavailable, "no node of the job matches the step");
+  return out;
+}
+
+/// srun --ntasks-per-core: the CPUs of a task are rounded up to its part of a core, if the job has enough for that.
+std::uint32_t padded_cpus(const StepView& view, const model::StepRequest& r, const NodeShare& share,
+                          std::uint32_t tasks, std::uint32_t per_task) {
+  if (view.tasks_per_core == 0) return per_task;
+  const std::uint32_t part = std::max(cpus_per_core(view, r, *view.nodes.find(share.node)) / view.tasks_per_core, 1u);
+  const std::uint32_t padded = (per_task + part - 1) / part * part;
+  return tasks * padded <= share.cpus ? padded : per_task;
+}
+
+/// Adds to `out` what the step takes on one node. `nodes_left` includes this one.
+Result<void> add_share(const StepView& view, const model::StepRequest& r, const NodeShare& share,
+                       std::vector<std::uint32_t> tasks, std::size_t nodes_left, StepGres& gres,
+                       model::StepPlacement& out) {
+  const model::Node& node = *view.nodes.find(share.node);
+  const bool whole = r.flags & step_flag::whole, overcommit = r.flags & step_flag::overcommit;
+  const auto count = static_cast<std::uint32_t>(tasks.size()), left = static_cast<std::uint32_t>(nodes_left);
+  model::StepShare& mine = out.shares.emplace_back();
+  mine.node = share.node;
+  mine.tasks = std::move(tasks);
+  CoreWish wish{.tasks = count,
+                .cpus_per_task = padded_cpus(view, r, share, count, out.cpus_per_task),
+                .all = whole || (!overcommit && r.cpu_count == view.job.allocation->total_cpus()),
+                .overcommit = overcommit,
+                .shares = (r.flags & step_flag::overlap) != 0,
+                .task_dist = r.task_dist,
+                .cpus_per_core = cpus_per_core(view, r, node)};
+  // With --cpus-per-gpu the CPUs follow from the devices. Otherwise the devices are chosen near the cores.
+  const bool devices_first = gres.brings_cpus() && !overcommit && model::has_current_client(*view.job.request);
+  if (devices_first) {
+    FLURM_TRY(mine.gres, gres.take(share, share.cores, count, left));
+    wish.tasks = 1;
+    wish.cpus_per_task = std::max(model::count32(gres.cpus_for(mine.gres), 1), count);
+    if (wish.cpus_per_task > share.cpus)
+      return fail(Errc::too_many_requested_cpus, "{} CPUs for the GPUs of {}", wish.cpus_per_task, node.config.name);
+  }
+  const std::uint32_t asked = whole ? share.cpus : wish.tasks * wish.cpus_per_task;
+  std::uint32_t cpus = asked;
+  const std::uint32_t used = used_threads_per_core(view, r, node);
+  if (!whole && used < node.config.threads) cpus = (cpus + used - 1) / used * node.config.threads;
+  mine.cpus = static_cast<std::uint16_t>(std::min<std::uint32_t>(cpus, 0xffff));
+  out.cpu_count += mine.cpus;
+  mine.memory_mib = memory_of(view, r, share, asked, node);
+  FLURM_TRY(mine.cores, take_cores(node.config, share, view.uses.on(share.node), wish));
+  if (gres.wanted() && !devices_first) {
+    FLURM_TRY(mine.gres, gres.take(share, mine.cores, count, left));
+  }
+  if (const std::uint64_t memory = gres.memory_for(mine.gres)) {
+    mine.memory_mib = memory;
+    out.counts_memory = out.counts_cpus;
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest r) {
+  if (r.flags & kExternalLauncher) return place_launcher(view, std::move(r));
   const model::Allocation& allocation = *view.job.allocation;
   if (r.threads_per_core != kNoVal16) {
     std::uint32_t most = 0;
@@ -505,6 +585,10 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
   out.counts_memory = out.counts_cpus && r.pn_min_memory != 0;
 
   FLURM_TRY(StepGres gres, StepGres::make(view, r));
+  if (const std::uint32_t tasks = gres.implied_tasks(r.min_nodes); tasks > r.num_tasks) {
+    r.num_tasks = tasks;
+    r.cpu_count = model::count32(tasks, out.cpus_per_task);
+  }
   const NodeOrder order(view);
   FLURM_TRY(const std::vector<bool> picked, NodeChoice(view, r, out.cpus_per_task, gres, order.turn()).choose());
   out.next_node = order.after(picked);
@@ -537,35 +621,8 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
   std::vector<std::vector<std::uint32_t>> tasks(laid_out.size());
   for (std::size_t i = 0; i < ranked.size(); ++i) tasks[ranked[i]] = std::move(laid_out[i]);
 
-  const bool everything = !(r.flags & step_flag::overcommit) && r.cpu_count == allocation.total_cpus();
   for (std::size_t i = 0; i < chosen.size(); ++i) {
-    const NodeShare& share = chosen[i];
-    const model::Node& node = *view.nodes.find(share.node);
-    model::StepShare& mine = out.shares.emplace_back();
-    mine.node = share.node;
-    mine.tasks = std::move(tasks[i]);
-    const auto count = static_cast<std::uint32_t>(mine.tasks.size());
-    const std::uint32_t asked = r.flags & step_flag::whole ? share.cpus : count * out.cpus_per_task;
-    std::uint32_t cpus = asked;
-    const std::uint32_t used = used_threads_per_core(view, r, node);
-    if (!(r.flags & step_flag::whole) && used < node.config.threads) cpus = (cpus + used - 1) / used * node.config.threads;
-    mine.cpus = static_cast<std::uint16_t>(std::min<std::uint32_t>(cpus, 0xffff));
-    out.cpu_count += mine.cpus;
-    mine.memory_mib = memory_of(view, r, share, asked, node);
-    const CoreWish wish{.tasks = count,
-                        .cpus_per_task = out.cpus_per_task,
-                        .all = everything || (r.flags & step_flag::whole) != 0,
-                        .overcommit = (r.flags & step_flag::overcommit) != 0,
-                        .shares = (r.flags & step_flag::overlap) != 0,
-                        .task_dist = r.task_dist,
-                        .cpus_per_core = cpus_per_core(view, r, node)};
-    FLURM_TRY(mine.cores, take_cores(node.config, share, view.uses.on(share.node), wish));
-    if (!gres.wanted()) continue;
-    FLURM_TRY(mine.gres, gres.take(share, mine.cores, count, static_cast<std::uint32_t>(chosen.size() - i)));
-    if (const std::uint64_t memory = gres.memory_for(mine.gres)) {
-      mine.memory_mib = memory;
-      out.counts_memory = out.counts_cpus;
-    }
+    FLURM_TRY_VOID(add_share(view, r, chosen[i], std::move(tasks[i]), chosen.size() - i, gres, out));
   }
   // The rule by which the state will take it: what it would refuse is not proposed.
   if (!model::fits(allocation, view.uses, r, out, (view.settings.cr_type & cr_bit::memory) != 0))

@@ -12,6 +12,9 @@
 
 namespace flurm::sched {
 
+/// Of StepRequest::flags: srun --external-launcher (slurm 23.11 slurm/slurm.h SSF_EXT_LAUNCHER).
+inline constexpr std::uint32_t kExternalLauncher = 1U << 8;
+
 /// A running job as its steps see it.
 struct StepView {
   const model::Job& job;
@@ -19,6 +22,7 @@ struct StepView {
   const PersistentMap<model::Node>& nodes;
   const model::Settings& settings;
   std::string_view topology = {};  // Partition::topology of where the job runs
+  std::uint16_t tasks_per_core = 0;  // --ntasks-per-core of the step, which is not stored; 0, NO_VAL, INFINITE: none
 };
 
 /// The nodes, cores, memory and tasks of a new step.

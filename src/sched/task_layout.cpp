@@ -98,6 +98,15 @@ Layout planes(const Counts& slots, std::uint32_t tasks, std::uint16_t size) {
 
 }  // namespace
 
+Counts block_task_counts(const Counts& slots, std::uint32_t tasks) {
+  const std::uint64_t all = std::accumulate(slots.begin(), slots.end(), std::uint64_t{0});
+  const auto nodes = static_cast<std::uint32_t>(slots.size());
+  const auto extra = static_cast<std::uint32_t>(tasks > all ? (tasks - all) / nodes : 0);
+  Counts counts = deal(slots, tasks - extra * nodes);
+  for (std::uint32_t& count : counts) count += extra;
+  return counts;
+}
+
 Result<Layout> lay_out_tasks(const TaskLayoutRequest& request) {
   if (request.slots.empty()) return fail(Errc::bad_task_count, "tasks on no node");
   const std::uint32_t base = request.task_dist & dist::base_mask;

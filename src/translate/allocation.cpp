@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <bit>
 
+#include "model/job_size.hpp"
 #include "translate/cred.hpp"
+#include "translate/tres.hpp"
 #include "wire/versions.hpp"
 
 namespace flurm::ctld {
@@ -54,9 +56,10 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
   m.ntasks_per_tres = r.ntasks_per_tres;
   m.segment_size = r.segment_size;
   m.tres_per_node = r.tres_per_node;
-  m.tres_per_task = r.tres_per_task;
+  const model::JobSize size = model::job_size(r, partition_of(state, job), state.settings);
+  m.tres_per_task = model::with_cpus_per_task(r.tres_per_task, size.cpus_per_task);
   m.start_protocol_ver = r.client_version;
-  if (r.bitflags & model::job_bit::memory_set) m.pn_min_memory = r.pn_min_memory;
+  if (r.bitflags & model::job_bit::memory_set) m.pn_min_memory = size.pn_min_memory;
   if (!job.allocation || job.state.pending()) return m;
   m.node_cnt = static_cast<std::uint32_t>(job.allocation->shares.size());
   m.node_list = job.allocation->nodes;

@@ -5,8 +5,8 @@
 #include "base/hostlist.hpp"
 #include "model/dependency.hpp"
 #include "model/job_attributes.hpp"
+#include "model/job_size.hpp"
 #include "model/tres.hpp"
-#include "sched/demand.hpp"
 #include "state/burst_buffers.hpp"
 #include "translate/info.hpp"
 #include "translate/sharing.hpp"
@@ -42,7 +42,8 @@ std::uint32_t expected_nodes(const state::ClusterState& state, const Job& job, L
   if (tasks <= 1 && per_task == 1) return std::max(tasks, r.min_nodes);
   const model::Partition* partition = partition_of(state, job);
   const std::uint32_t per_node = std::max((partition ? largest.cpus(state, *partition) : 1) / per_task, 1u);
-  if (per_task > 1)  // Slurm counts one more where tasks do not fill the last node, and be it the first
+  if (per_task > 1 && model::has_current_client(r)) return std::max(tasks / per_node, r.min_nodes);
+  if (per_task > 1)  // Slurm 22.05 counts one more where tasks do not fill the last node, and be it the first
     return std::max(tasks / per_node, r.min_nodes) + (tasks % per_node ? 1 : 0);
   return std::max((tasks + per_node - 1) / per_node, r.min_nodes);
 }
@@ -114,14 +115,22 @@ void set_times(const state::ClusterState& state, wire::JobInfo& info, const Job&
 
 /// Where MaxMemPerCPU gives each task more CPUs with less memory each, that is shown, as in Slurm.
 void show_spread_memory(const state::ClusterState& state, wire::JobInfo& info, const Job& job) {
-  const model::Partition* partition = partition_of(state, job);
-  if (!partition || !(info.pn_min_memory & model::kMemoryPerCpu)) return;
-  const std::uint64_t limit = partition->max_mem_per_cpu ? partition->max_mem_per_cpu : state.settings.max_mem_per_cpu;
-  if (!(limit & model::kMemoryPerCpu) || info.pn_min_memory <= limit) return;
-  const sched::Demand demand = sched::make_demand(*job.request, *partition, state.settings);
-  info.pn_min_memory = demand.memory_mib | model::kMemoryPerCpu;
-  info.cpus_per_task = demand.cpus_per_task;
-  if (job.state.pending()) info.num_cpus = std::max(info.num_tasks, 1u) * demand.cpus_per_task;
+  const JobRequest& r = *job.request;
+  const model::JobSize size = model::job_size(r, partition_of(state, job), state.settings);
+  if (!r.tres_per_task.empty()) info.tres_per_task = model::with_cpus_per_task(r.tres_per_task, size.cpus_per_task);
+  if (model::has_current_client(r)) info.pn_min_cpus = size.pn_min_cpus;
+  if (size.cpus_per_task == info.cpus_per_task) return;
+  info.pn_min_memory = size.pn_min_memory;
+  info.cpus_per_task = size.cpus_per_task;
+  if (job.state.pending()) info.num_cpus = std::max(info.num_tasks, 1u) * size.cpus_per_task;
+}
+
+/// The upper end of NumNodes for a pending job that gave none; 0: no range is shown.
+std::uint32_t implied_max_nodes(const JobRequest& r, const wire::JobInfo& info) {
+  if (r.client_version >= wire::v26_05 && r.num_tasks != kNoVal32)
+    return r.ntasks_per_node != 0 ? info.num_nodes : std::max(r.num_tasks, info.num_nodes);
+  const bool plain = r.ntasks_per_node == 0 && info.cpus_per_task == 1 && r.ntasks_per_core >= kNoVal16;
+  return plain && model::has_current_client(r) ? info.num_nodes : 0;
 }
 
 void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& job, LargestNodes& largest) {
@@ -152,6 +161,7 @@ void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& 
   info.exclusive = sharing.exclusive;
   info.mc_ptr = multi_core(r);
   show_spread_memory(state, info, job);
+  if (job.state.pending() && r.max_nodes == 0) info.max_nodes = implied_max_nodes(r, info);
 }
 
 void set_place(const state::ClusterState& state, wire::JobInfo& info, const Job& job) {

@@ -2,10 +2,14 @@
 #include "translate/launch.hpp"
 
 #include "base/hostlist.hpp"
+#include "model/job_size.hpp"
+#include "sched/task_layout.hpp"
 #include "translate/allocation.hpp"
 #include "translate/gres.hpp"
 #include "translate/info.hpp"
+#include "translate/request_variables.hpp"
 #include "translate/sharing.hpp"
+#include "translate/tres.hpp"
 #include "wire/versions.hpp"
 
 namespace flurm::ctld {
@@ -20,14 +24,6 @@ void set_variable(std::vector<std::string>& environment, std::string_view name, 
   environment.push_back(fmt::format("{}={}", name, value));
 }
 
-/// What clients before 24.05 put into the environment themselves, and later ones leave to the controller.
-/// Source: slurm 24.11 src/slurmctld/job_scheduler.c _set_job_env().
-void add_request(std::vector<std::string>& environment, const model::JobRequest& r) {
-  if (!r.name.empty()) set_variable(environment, "SLURM_JOB_NAME", r.name);
-  if (r.open_mode != 0) set_variable(environment, "SLURM_OPEN_MODE", r.open_mode == open_mode::append ? "a" : "t");
-  if (!r.acctg_freq.empty()) set_variable(environment, "SLURM_ACCTG_FREQ", r.acctg_freq);
-}
-
 /// "2(x2),1"
 template <class T>
 std::string run_lengths(const std::vector<T>& values) {
@@ -40,21 +36,12 @@ std::string run_lengths(const std::vector<T>& values) {
   return out;
 }
 
-/// How many of the job's tasks a node has, dealt out by blocks.
-std::vector<std::uint16_t> tasks_per_node(const Job& job) {
-  const model::JobRequest& r = *job.request;
-  const std::uint32_t each = r.cpus_per_task == kNoVal16 || r.cpus_per_task == 0 ? 1 : r.cpus_per_task;
-  std::vector<std::uint16_t> tasks;
-  std::uint32_t left = r.num_tasks == kNoVal32 || r.num_tasks == 0 ? job.allocation->total_cpus() / each : r.num_tasks;
-  const auto nodes = static_cast<std::uint32_t>(job.allocation->shares.size());
-  left -= std::min(left, nodes);  // one for each node first
-  for (const model::NodeShare& share : job.allocation->shares) {
-    const std::uint32_t more = std::min(left, std::max(share.cpus / each, 1u) - 1);
-    tasks.push_back(static_cast<std::uint16_t>(1 + more));
-    left -= more;
-  }
-  for (std::size_t i = 0; left > 0; i = (i + 1) % tasks.size(), --left) ++tasks[i];  // more than there are CPUs
-  return tasks;
+/// The value of SLURM_TASKS_PER_NODE.
+std::string tasks_per_node(const Job& job, std::uint16_t cpus_per_task) {
+  std::vector<std::uint32_t> slots;
+  for (const std::uint16_t cpus : usable_cpus(job)) slots.push_back(std::max(cpus / cpus_per_task, 1));
+  const std::uint32_t tasks = model::task_count(*job.request, slots.size());
+  return run_lengths(tasks == 0 || slots.empty() ? slots : sched::block_task_counts(slots, tasks));
 }
 
 /// What the script is told of all components. Source: slurm 22.05 src/slurmctld/job_scheduler.c _set_het_job_env().
@@ -76,12 +63,13 @@ void add_components(std::vector<std::string>& environment, const state::ClusterS
     set("SLURM_JOB_PARTITION", job->partition);
     if (!r.qos.empty()) set("SLURM_JOB_QOS", r.qos);
     if (!job->reservation.empty()) set("SLURM_JOB_RESERVATION", job->reservation);
+    const model::JobSize size = model::job_size(r, state.partition(job->partition), state.settings);
     if (r.pn_min_memory & model::kMemoryPerCpu) {
-      set("SLURM_MEM_PER_CPU", std::to_string(r.pn_min_memory & ~model::kMemoryPerCpu));
+      set("SLURM_MEM_PER_CPU", std::to_string(size.pn_min_memory & ~model::kMemoryPerCpu));
     } else if (r.pn_min_memory != 0) {
       set("SLURM_MEM_PER_NODE", std::to_string(r.pn_min_memory));
     }
-    set("SLURM_TASKS_PER_NODE", run_lengths(tasks_per_node(*job)));
+    set("SLURM_TASKS_PER_NODE", tasks_per_node(*job, size.cpus_per_task));
   }
   for (const char* word : {"PACK", "HET"})
     set_variable(environment, fmt::format("SLURM_{}_SIZE", word), std::to_string(leader.het->components.size()));
@@ -99,8 +87,10 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.user_name = user.name;
   m.gids = user.gids;
   m.partition = job.partition;
-  m.ntasks = r.num_tasks == kNoVal32 ? 0 : r.num_tasks;  // 0: the job did not say, and SLURM_NTASKS is not set
-  m.pn_min_memory = r.pn_min_memory;
+  const model::JobSize size = model::job_size(r, partition_of(state, job), state.settings);
+  m.ntasks = model::task_count(r, job.allocation->shares.size());  // 0: SLURM_NTASKS is not set
+  if (job.het && model::tasks_follow_nodes(r)) m.ntasks = 0;       // srun would apply it to every component
+  m.pn_min_memory = size.pn_min_memory;
   m.open_mode = r.open_mode;
   m.overcommit = r.overcommit;
   if (job.array) {
@@ -111,7 +101,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.container = r.container;
   m.cpu_bind_type = r.cpu_bind_type;
   m.cpu_bind = r.cpu_bind;
-  m.cpus_per_task = r.cpus_per_task == kNoVal16 || r.cpus_per_task == 0 ? 1 : r.cpus_per_task;
+  m.cpus_per_task = size.cpus_per_task;
   m.restart_cnt = static_cast<std::uint16_t>(job.restart_count);
   m.job_core_spec = r.core_spec;
   run_length(usable_cpus(job), m.cpus_per_node, m.cpu_count_reps);
@@ -125,7 +115,12 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.argv = job.payload->argv;
   m.spank_job_env = job.payload->spank_environment;
   m.environment = job.payload->environment.strings();
-  add_request(m.environment, r);
+  for (const auto& [name, value] : request_variables(r)) set_variable(m.environment, name, value);
+  // sbatch exports it, but slurmrestd does not, and scontrol may have changed it since.
+  if (r.ntasks_per_node != 0 && !job.het && model::has_current_client(r))
+    set_variable(m.environment, "SLURM_NTASKS_PER_NODE", std::to_string(r.ntasks_per_node));
+  if (version >= wire::v26_05)  // its slurmd leaves this to the controller
+    set_variable(m.environment, "SLURM_TASKS_PER_NODE", tasks_per_node(job, size.cpus_per_task));
   if (job.buffer)
     for (const std::string_view entry : job.buffer->environment)
       set_variable(m.environment, entry.substr(0, entry.find('=')), entry.substr(entry.find('=') + 1));
@@ -148,7 +143,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
     m.het_job_id = job.het->leader();
     add_components(m.environment, state, job);
   }
-  m.job_mem = r.pn_min_memory;
+  m.job_mem = size.pn_min_memory;
   m.cred_version = version;
   m.account = r.account;
   m.qos = r.qos;
@@ -156,7 +151,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.profile = r.profile;
   m.tres_bind = r.tres_bind;
   m.tres_freq = r.tres_freq;
-  m.tres_per_task = r.tres_per_task;
+  m.tres_per_task = model::with_cpus_per_task(r.tres_per_task, size.cpus_per_task);
   m.cpu_freq_min = r.cpu_freq_min;
   m.cpu_freq_max = r.cpu_freq_max;
   m.cpu_freq_gov = r.cpu_freq_gov;

@@ -7,6 +7,7 @@
 
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
+#include "sched/step_place.hpp"
 #include "translate/info.hpp"
 #include "translate/tres.hpp"
 
@@ -94,6 +95,19 @@ void set_counts(const wire::JobStepCreateRequest& m, const Job& job, model::Step
   r.cpu_count = r.num_tasks;
 }
 
+/// srun --external-launcher chooses nodes only; the rest it has inherited from the job's variables.
+/// Source: slurm 24.11 src/stepmgr/stepmgr.c _build_ext_launcher_step().
+void drop_resources(model::StepRequest& r) {
+  r.flags &= sched::kExternalLauncher | model::step_flag::no_kill;
+  r.cpu_count = 0;
+  r.pn_min_memory = 0;
+  r.ntasks_per_tres = r.resv_port_cnt = 0;
+  r.threads_per_core = kNoVal16;
+  for (std::string* text : {&r.cpus_per_tres, &r.mem_per_tres, &r.tres_bind, &r.tres_per_step, &r.tres_per_node,
+                            &r.tres_per_socket, &r.tres_per_task})
+    text->clear();
+}
+
 }  // namespace
 
 std::uint32_t slot_of(const wire::StepId& id) {
@@ -154,6 +168,7 @@ model::StepRequest step_request(const wire::JobStepCreateRequest& m, const Job& 
   r.host = m.host;
   r.port = m.port;
   r.srun_pid = m.srun_pid;
+  if (r.flags & sched::kExternalLauncher) drop_resources(r);
   return r;
 }
 

@@ -34,6 +34,7 @@ enum LaunchFlag : std::uint32_t {
   launch_pty = 1u << 2,
   launch_buffered_io = 1u << 3,
   launch_label_io = 1u << 4,
+  launch_external_launcher = 1u << 5,  // since 23.11; before, the bit had another meaning
   launch_no_alloc = 1u << 6,
   launch_overcommit = 1u << 7,
 };

@@ -1,0 +1,108 @@
+// model/job_size.cpp — see job_size.hpp.
+#include "model/job_size.hpp"
+
+#include <algorithm>
+
+#include "base/words.hpp"
+
+namespace flurm::model {
+namespace {
+
+constexpr std::uint16_t kProtocolOf2302 = 0x2700, kProtocolOf2605 = 0x2d00;  // this library does not use `wire`
+
+std::uint64_t divided_up(std::uint64_t a, std::uint64_t b) { return (a + b - 1) / b; }
+
+std::uint16_t at_least_one(std::uint16_t count) { return count == 0 || count >= kNoVal16 ? 1 : count; }
+
+bool has_tasks_per_node(const JobRequest& r) { return r.ntasks_per_node != 0 && r.ntasks_per_node < kNoVal16; }
+
+std::uint32_t minimum_nodes(const JobRequest& r) { return r.min_nodes == kNoVal32 ? 1 : r.min_nodes; }
+
+/// --mem-per-cpu is `factor` times the limit: each task gets that many times the CPUs, with less memory each.
+void multiply_cpus(JobSize& size, const JobRequest& r, std::uint64_t factor) {
+  size.cpus_per_task = count16(size.cpus_per_task, factor);
+  size.pn_min_memory = divided_up(size.pn_min_memory & ~kMemoryPerCpu, factor) | kMemoryPerCpu;
+  if (const std::uint32_t tasks = task_count(r, minimum_nodes(r))) {
+    size.min_cpus = count32(tasks, size.cpus_per_task);
+  } else {
+    size.pn_min_cpus = std::max(size.pn_min_cpus, size.cpus_per_task);
+  }
+}
+
+/// --mem is worth `cpus` CPUs on each node: they are divided among the tasks.
+void raise_node_cpus(JobSize& size, const JobRequest& r, std::uint16_t cpus) {
+  size.pn_min_cpus = cpus;
+  if (!has_current_client(r) && !has_tasks_per_node(r)) return;
+  const std::uint64_t nodes = has_tasks_per_node(r) ? 1 : std::max(minimum_nodes(r), 1U);
+  const std::uint32_t all_tasks = task_count(r, minimum_nodes(r));
+  const std::uint64_t tasks = has_tasks_per_node(r) ? r.ntasks_per_node : std::max<std::uint64_t>(all_tasks, nodes);
+  const std::uint16_t per_task = count16(divided_up(cpus * nodes, tasks), 1);
+  if (per_task <= size.cpus_per_task) return;
+  size.cpus_per_task = per_task;
+  if (r.overcommit) return;
+  size.pn_min_cpus = count16(per_task * tasks / nodes, 1);
+  size.min_cpus = std::max(size.min_cpus, count32(std::max(all_tasks, 1U), per_task));
+}
+
+}  // namespace
+
+bool has_current_client(const JobRequest& request) { return request.client_version >= kProtocolOf2302; }
+
+bool tasks_follow_nodes(const JobRequest& request) {
+  if (!has_tasks_per_node(request)) return false;
+  // `scontrol update NumTasks=` changes the count without setting the flag.
+  return request.num_tasks == kNoVal32 || (!(request.bitflags & job_bit::ntasks_set) &&
+                                           request.num_tasks == count32(request.min_nodes, request.ntasks_per_node));
+}
+
+bool gets_partial_nodes(const JobRequest& request) {
+  return has_current_client(request) && request.client_version < kProtocolOf2605 && has_tasks_per_node(request) &&
+         !tasks_follow_nodes(request);
+}
+
+std::uint32_t task_count(const JobRequest& request, std::size_t nodes) {
+  if (tasks_follow_nodes(request)) return count32(nodes, request.ntasks_per_node);
+  return request.num_tasks == kNoVal32 ? 0 : request.num_tasks;
+}
+
+std::uint32_t count32(std::uint64_t a, std::uint64_t b) {
+  constexpr std::uint64_t kMost = 0x7fffffff;
+  return static_cast<std::uint32_t>(std::min(std::min(a, kMost) * std::min(b, kMost), kMost));
+}
+
+std::uint16_t count16(std::uint64_t a, std::uint64_t b) {
+  return static_cast<std::uint16_t>(std::min(count32(a, b), 0xfff0U));
+}
+
+JobSize job_size(const JobRequest& request, const Partition* partition, const Settings& settings) {
+  JobSize size{.cpus_per_task = at_least_one(request.cpus_per_task),
+               .pn_min_cpus = at_least_one(request.pn_min_cpus),
+               .min_cpus = request.min_cpus == kNoVal32 ? minimum_nodes(request) : request.min_cpus,
+               .pn_min_memory = request.pn_min_memory};
+  if (size.pn_min_memory == kNoVal64)
+    size.pn_min_memory =
+        partition && partition->def_mem_per_cpu ? partition->def_mem_per_cpu : settings.def_mem_per_cpu;
+  const std::uint64_t limit =
+      partition && partition->max_mem_per_cpu ? partition->max_mem_per_cpu : settings.max_mem_per_cpu;
+  if (limit <= kMemoryPerCpu) return size;  // none, or MaxMemPerNode
+  const std::uint64_t factor = divided_up(size.pn_min_memory & ~kMemoryPerCpu, limit & ~kMemoryPerCpu);
+  if (size.pn_min_memory & kMemoryPerCpu) {
+    if (factor > 1) multiply_cpus(size, request, factor);
+  } else if (factor > size.pn_min_cpus) {
+    raise_node_cpus(size, request, count16(factor, 1));
+  }
+  return size;
+}
+
+std::string with_cpus_per_task(std::string_view tres_per_task, std::uint16_t cpus) {
+  std::string out;
+  for (const std::string_view entry : split_names(tres_per_task)) {
+    if (!out.empty()) out += ',';
+    const bool is_cpu = entry.starts_with("cpu=") || entry.starts_with("cpu:");  // the latter in 23.11
+    out += is_cpu ? entry.substr(0, 4) : entry;
+    if (is_cpu) out += std::to_string(cpus);
+  }
+  return out;
+}
+
+}  // namespace flurm::model

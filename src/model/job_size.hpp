@@ -1,0 +1,45 @@
+// model/job_size.hpp — the task, CPU and memory figures that follow from a job's request and its partition.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "model/job.hpp"
+#include "model/partition.hpp"
+
+namespace flurm::model {
+
+/// Whether the job was submitted by a client of 23.02 or later. Where the releases size a job differently, it is sized
+/// as by Slurm 24.11, and any other job as by 22.05.
+bool has_current_client(const JobRequest& request);
+
+/// --ntasks-per-node without --ntasks: the job has that many tasks on however many nodes it gets.
+/// JobRequest::num_tasks is then the count for the minimum number of nodes, or unset.
+bool tasks_follow_nodes(const JobRequest& request);
+
+/// `-n5 --ntasks-per-node=2` gets 5 CPUs from Slurm 24.11 (true), and 6 from 22.05 and 26.05.
+bool gets_partial_nodes(const JobRequest& request);
+
+/// The job's tasks on an allocation of `nodes` nodes; 0 if the request does not say.
+std::uint32_t task_count(const JobRequest& request, std::size_t nodes);
+
+/// Products that saturate below NO_VAL, so that an oversized request is rejected and does not wrap around.
+std::uint16_t count16(std::uint64_t a, std::uint64_t b);
+std::uint32_t count32(std::uint64_t a, std::uint64_t b);
+
+/// The members of JobRequest that MaxMemPerCPU changes. None is NO_VAL.
+struct JobSize {
+  std::uint16_t cpus_per_task = 1, pn_min_cpus = 1;
+  std::uint32_t min_cpus = 1;
+  std::uint64_t pn_min_memory = 0;  ///< MiB; kMemoryPerCpu may be set
+};
+
+/// A job that exceeds MaxMemPerCPU gets more CPUs. The stored request is not changed, because the limit depends on the
+/// partition (which may be null). Source: slurm 22.05, 24.11 src/slurmctld/job_mgr.c _valid_pn_min_mem().
+JobSize job_size(const JobRequest& request, const Partition* partition, const Settings& settings);
+
+/// A --tres-per-task list with `cpus` as the count of its "cpu" entry, if it has one. srun exits if that entry and
+/// --cpus-per-task disagree.
+std::string with_cpus_per_task(std::string_view tres_per_task, std::uint16_t cpus);
+
+}  // namespace flurm::model

@@ -1,0 +1,166 @@
+// translate/normalize.cpp — see normalize.hpp.
+#include "translate/normalize.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+
+#include "base/hostlist.hpp"
+#include "base/words.hpp"
+#include "model/gres_request.hpp"
+#include "model/job_size.hpp"
+#include "model/task_set.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// Two requests that Slurm takes, though their numbers disagree. Not in settle_gres(), which apply() calls and which
+/// therefore has to stay what it was for older formats.
+void correct_gpu_tasks(model::JobRequest& r, const model::Settings& settings) {
+  const auto wishes = model::gres_requests(r, settings.gres_types);
+  if (!wishes || !r.tres_per_job.empty()) return;
+  // --ntasks-per-gpu=2 -n1: the tasks do not fill one GPU, and get none.
+  if (wishes->empty() && r.num_tasks < r.ntasks_per_tres) r.ntasks_per_tres = kNoVal16;
+  // --gpus-per-node=2 --gpus-per-task=1 -N2: the client guesses one task for each node.
+  if (r.min_nodes != r.max_nodes || r.num_tasks != r.min_nodes || r.bitflags & model::job_bit::ntasks_set) return;
+  for (const model::GresRequest& wish : *wishes)
+    if (wish.per_task != 0 && wish.per_node > wish.per_task) r.num_tasks = kNoVal32;
+}
+
+/// GPUs of tasks that do not make up those of whole nodes or sockets. settle_gres() would call the request invalid;
+/// Slurm takes it, and then finds no nodes.
+Result<void> check_gpus_of_tasks(const model::JobRequest& r, const model::Settings& settings) {
+  const auto wishes = model::gres_requests(r, settings.gres_types);
+  if (!wishes || !r.tres_per_job.empty() || settings.select_linear) return {};
+  for (const model::GresRequest& wish : *wishes) {
+    const std::uint64_t all = wish.per_job, part = wish.per_node ? wish.per_node : wish.per_socket;
+    if (all == 0 || part == 0 || wish.per_task == 0 || part % wish.per_task != 0) continue;
+    const bool other_nodes = all % part != 0 || all / part < r.min_nodes || (r.max_nodes && all / part > r.max_nodes);
+    if (all < part || (wish.per_node && other_nodes))
+      return fail(Errc::requested_node_config_unavailable, "{}: {} for all tasks, but {} for each {}", wish.name, all,
+                  part, wish.per_node ? "node" : "socket");
+  }
+  return {};
+}
+
+/// Since 23.11 -c also appears in tres_per_task, as "cpu=N". That is no generic resource: select/linear accepts it.
+Result<void> derive_from_gres(model::JobRequest& r, const model::Settings& settings) {
+  const SharedText per_task = r.tres_per_task;
+  if (!per_task.str().contains("gres")) r.tres_per_task = "";
+  Result<void> derived = model::settle_gres(r, settings);
+  r.tres_per_task = per_task;
+  return derived;
+}
+
+std::uint16_t task_cpus(const model::JobRequest& r) { return r.cpus_per_task == kNoVal16 ? 1 : r.cpus_per_task; }
+
+/// The CPUs that the tasks of one node need.
+std::uint16_t node_cpus(const model::JobRequest& r) {
+  return model::count16(task_cpus(r),
+                        r.overcommit || r.num_tasks == 1 ? 1 : std::max<std::uint16_t>(r.ntasks_per_node, 1));
+}
+
+/// The CPUs that all tasks need.
+std::uint32_t job_cpus(const model::JobRequest& r) {
+  return r.overcommit ? r.min_nodes : model::count32(task_cpus(r), r.num_tasks == kNoVal32 ? r.min_nodes : r.num_tasks);
+}
+
+/// --cpus-per-gpu times the GPUs.
+std::uint32_t cpus_for_gres(const model::JobRequest& r, const model::Settings& settings) {
+  std::uint64_t cpus = 0;
+  if (const auto all = model::gres_requests(r, settings.gres_types))
+    for (const model::GresRequest& gres : *all)
+      cpus +=
+          model::count32(gres.cpus_each, gres.per_job != 0 ? gres.per_job : model::count32(gres.per_node, r.min_nodes));
+  return model::count32(cpus, 1);
+}
+
+/// --tres-per-task=license/NAME=COUNT.
+Result<void> add_licenses_of_tasks(model::JobRequest& r) {
+  constexpr std::string_view kPrefix = "license/";
+  for (std::string_view entry : split_names(r.tres_per_task.str())) {
+    if (!entry.starts_with(kPrefix)) continue;
+    entry.remove_prefix(kPrefix.size());
+    const std::size_t separator = entry.find_first_of("=:");
+    std::uint32_t count = 1;
+    if (separator != std::string_view::npos) {
+      const auto [end, error] = std::from_chars(entry.begin() + separator + 1, entry.end(), count);
+      if (error != std::errc{} || end != entry.end()) return fail(Errc::invalid_licenses, "{}", entry);
+    }
+    r.licenses = fmt::format("{}{}{}:{}", r.licenses.str(), r.licenses.empty() ? "" : ",", entry.substr(0, separator),
+                             model::count32(count, r.num_tasks == kNoVal32 ? r.min_nodes : r.num_tasks));
+  }
+  return {};
+}
+
+struct UpdatedCounts {
+  std::optional<std::uint32_t> num_tasks, min_cpus;
+  std::optional<std::uint16_t> pn_min_cpus;
+  bool operator==(const UpdatedCounts&) const = default;
+};
+
+/// Counts that were derived are derived again. Those that the user chose only grow.
+UpdatedCounts updated_counts(const model::JobRequest& before, const state::UpdateJobs& update) {
+  UpdatedCounts out{.num_tasks = update.num_tasks, .min_cpus = update.min_cpus, .pn_min_cpus = update.pn_min_cpus};
+  if (!model::has_current_client(before)) return out;
+  model::JobRequest after = before;
+  state::change_request(after, update);
+  const bool fills_nodes =
+      before.num_tasks == kNoVal32 || before.num_tasks == model::count32(before.min_nodes, before.ntasks_per_node);
+  if (!out.num_tasks && after.ntasks_per_node != 0 && fills_nodes)
+    out.num_tasks = after.num_tasks = model::count32(after.min_nodes, after.ntasks_per_node);
+  if (!out.pn_min_cpus && (before.pn_min_cpus <= node_cpus(before) || after.pn_min_cpus < node_cpus(after)))
+    out.pn_min_cpus = node_cpus(after);
+  if (!out.min_cpus)
+    out.min_cpus = before.min_cpus <= job_cpus(before) ? job_cpus(after) : std::max(after.min_cpus, job_cpus(after));
+  return out;
+}
+
+}  // namespace
+
+Result<void> normalize_nodes(model::JobRequest& request, const wire::JobDesc& desc) {
+  if (desc.job_size_str && !desc.job_size_str->empty()) {
+    constexpr std::uint32_t kLargestSize = 16384;  // as in Slurm
+    const auto sizes = model::TaskSet::parse(*desc.job_size_str, kLargestSize);
+    if (!sizes || sizes->count() != sizes->last() - sizes->first() + 1)
+      return fail(Errc::einval, "--nodes: a list of node counts is not implemented; give one count or a range MIN-MAX");
+  }
+  if (!model::has_current_client(request) || request.req_nodes.empty()) return {};
+  const auto named = expand_hosts(request.req_nodes.str());
+  if (!named) return {};  // rejected together with unknown names
+  const auto count = static_cast<std::uint32_t>(std::set<std::string>(named->begin(), named->end()).size());
+  if (desc.min_nodes == kNoVal32) request.min_nodes = count;
+  request.any_of_nodes = count > request.min_nodes;  // in 22.05 the job gets them all
+  return {};
+}
+
+Result<void> normalize_tasks(model::JobRequest& request, const model::Settings& settings) {
+  const bool current = model::has_current_client(request);
+  correct_gpu_tasks(request, settings);
+  if (current && request.num_tasks != kNoVal32) request.bitflags |= model::job_bit::ntasks_set;
+  if (current && model::tasks_follow_nodes(request)) request.num_tasks = model::task_count(request, request.min_nodes);
+  FLURM_TRY_VOID(check_gpus_of_tasks(request, settings));
+  FLURM_TRY_VOID(derive_from_gres(request, settings));
+  if (!current) return {};
+  request.pn_min_cpus = std::max(request.pn_min_cpus, node_cpus(request));
+  if (request.num_tasks != kNoVal32) request.min_cpus = std::max(request.min_cpus, job_cpus(request));
+  request.min_cpus = std::max(request.min_cpus, cpus_for_gres(request, settings));
+  request.max_cpus = std::max(request.max_cpus, request.min_cpus);
+  return add_licenses_of_tasks(request);
+}
+
+Result<void> normalize_update(state::UpdateJobs& update, const std::vector<const model::Job*>& pending) {
+  if (pending.empty() || !(update.min_nodes || update.num_tasks || update.ntasks_per_node || update.cpus_per_task))
+    return {};
+  const model::JobRequest& first = *pending.front()->request;
+  const UpdatedCounts counts = updated_counts(first, update);
+  for (const model::Job* job : pending)
+    if (*job->request != first && updated_counts(*job->request, update) != counts)
+      return fail(Errc::not_supported, "the jobs differ in size: update them one at a time");
+  update.num_tasks = counts.num_tasks;
+  update.min_cpus = counts.min_cpus;
+  update.pn_min_cpus = counts.pn_min_cpus;
+  return {};
+}
+
+}  // namespace flurm::ctld

@@ -1,0 +1,16 @@
+// translate/request_variables.hpp — the variables by which a batch job's options reach the srun in its script.
+#pragma once
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "model/job.hpp"
+
+namespace flurm::ctld {
+
+/// Names and values. sbatch before 24.05 exports them itself; later ones leave most of them to the controller.
+/// Source: slurm 26.05 src/slurmctld/job_scheduler.c _set_job_env().
+std::vector<std::pair<std::string_view, std::string>> request_variables(const model::JobRequest& request);
+
+}  // namespace flurm::ctld
