@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cli/site.hpp"
+#include "conf/confinement.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/support.hpp"
 #include "conf/topology.hpp"
@@ -38,6 +39,10 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     if (flurm_conf) site::check_controllers(*config, *flurm_conf, {out, file, 0});
     if (config->acct_gather_profile_type == "acct_gather_profile/influxdb")
       check_file(folder + std::string(kGather), kGather, out);
+    const std::string cgroup_file = folder + "cgroup.conf";
+    std::vector<Diagnostic> reported_below;
+    if (const auto cgroup = conf::parse_cgroup_conf(read_conf(cgroup_file).value_or(""), cgroup_file, read_conf, reported_below))
+      conf::check_confinement(*config, *cgroup, {out, file, 0});
   }
   for (const char* other : {"gres.conf", "cgroup.conf", "job_container.conf", "namespace.yaml", "oci.conf"})
     if (access((folder + other).c_str(), F_OK) == 0) check_file(folder + other, other, out);

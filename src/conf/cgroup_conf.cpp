@@ -7,6 +7,18 @@ namespace {
 
 constexpr Word kPlugins[] = {{"autodetect", 0}, {"cgroup/v1", 0}, {"cgroup/v2", 0}, {"disabled", 0}};
 
+Result<void> cgroup_slice(std::string_view value, CgroupConf& out) {
+  if (!value.ends_with(".slice") || value.contains('/') || value.starts_with('-'))
+    return fail(Errc::einval, "'{}' is not the name of a systemd slice, such as system.slice", value);
+  out.slice = value;
+  return {};
+}
+
+Result<void> extra_controllers(std::string_view value, CgroupConf& out) {
+  out.enable_extra_controllers = same_word(value, "all") ? "io,pids,rdma,hugetlb,misc" : lower(value);
+  return {};
+}
+
 std::span<const Key<CgroupConf>> cgroup_keys() {
   using C = CgroupConf;
   constexpr Support kUsed = Support::acted, kNot = Support::later;
@@ -14,7 +26,7 @@ std::span<const Key<CgroupConf>> cgroup_keys() {
       {.name = "CgroupAutomount", .support = kUsed, .field = &C::automount},
       {.name = "CgroupMountpoint", .support = kUsed, .field = &C::mountpoint},
       {.name = "CgroupPlugin", .support = kUsed, .field = &C::plugin, .choices = kPlugins},
-      {.name = "CgroupSlice", .support = kNot, .field = &C::slice},
+      {.name = "CgroupSlice", .support = kUsed, .custom = cgroup_slice},
       {.name = "ConstrainCores", .support = kUsed, .field = &C::constrain_cores},
       {.name = "ConstrainDevices", .support = kUsed, .field = &C::constrain_devices},
       {.name = "ConstrainRAMSpace", .support = kUsed, .field = &C::constrain_ram},
@@ -28,10 +40,10 @@ std::span<const Key<CgroupConf>> cgroup_keys() {
       {.name = "IgnoreSystemd", .support = kUsed, .field = &C::ignore_systemd},
       {.name = "IgnoreSystemdOnFailure", .support = kUsed, .field = &C::ignore_systemd_on_failure},
       {.name = "EnableControllers", .support = kUsed, .field = &C::enable_controllers},
-      {.name = "EnableExtraControllers", .support = kNot, .field = &C::enable_extra_controllers},
-      {.name = "SignalChildrenProcesses", .support = kNot, .field = &C::signal_children_processes},
-      {.name = "SystemdTimeout", .support = kNot, .field = &C::systemd_timeout_ms},
-      {.name = "CgroupJobIdPaths", .support = kNot, .field = &C::cgroup_job_id_paths},
+      {.name = "EnableExtraControllers", .support = kUsed, .custom = extra_controllers},
+      {.name = "SignalChildrenProcesses", .support = kUsed, .field = &C::signal_children_processes},
+      {.name = "SystemdTimeout", .support = kUsed, .field = &C::systemd_timeout_ms},
+      {.name = "CgroupJobIdPaths", .support = kUsed, .field = &C::cgroup_job_id_paths},
       {.name = "RootOwnedCgroups", .support = kNot, .field = &C::root_owned_cgroups},
   };
   return kKeys;

@@ -103,6 +103,7 @@ constexpr Option<TopologyOptions> kOptions<TopologyOptions>[] = {
 };
 template <>
 constexpr Option<JobAccountingOptions> kOptions<JobAccountingOptions>[] = {
+    {"no_file_cache", &JobAccountingOptions::no_file_cache},
     {"NoShared", &JobAccountingOptions::no_shared},
     {"OverMemoryKill", &JobAccountingOptions::over_memory_kill},
     {"UsePss", &JobAccountingOptions::use_pss},

@@ -1,20 +1,48 @@
-// exec/cgroup.hpp — tracking by control groups, version 2 and version 1.
+// exec/cgroup.hpp — tracks, confines and measures a step with cgroups of version 1 or 2.
 #pragma once
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "exec/process_tracker.hpp"
 
 namespace flurm::exec {
 
-/// `<root>/<job_path>/<step_name>` on the unified hierarchy; a task that is denied more devices than its step has
-/// a group of its own in there. Errors: io (not mounted, no permission).
-Result<std::unique_ptr<ProcessTracker>> make_cgroup_v2_tracker(const TrackerOptions& options);
-/// The same below `<root>/freezer` and, as needed, `<root>/memory` and `<root>/devices`. Errors: io.
-Result<std::unique_ptr<ProcessTracker>> make_cgroup_v1_tracker(const TrackerOptions& options);
+class CgroupTracker : public ProcessTracker {
+ public:
+  /// options.cgroup is set. Nothing is created yet.
+  explicit CgroupTracker(TrackerOptions options) : options_(std::move(options)) {}
 
-/// A step's group whose supervisor was killed: SIGKILLs what is in it and gives it back, as well as the groups above it
-/// that this leaves empty. path: `<job_path>/<step_name>`. False while something is there still; to be called again.
-bool clear_cgroup(const std::string& root, const std::string& path);
+  /// Creates the cgroups and sets their limits. Errors: as write_cgroup(); io (a device filter).
+  virtual Result<void> create() = 0;
+  /// One attempt to remove them, and to kill what is still in them. False while some are left.
+  virtual bool clear() = 0;
+
+  Result<void> join(TaskIndex task) final { return attach(0, separates_tasks() ? task : std::nullopt); }
+  Result<void> adopt(pid_t pid) final { return attach(pid, std::nullopt); }
+  bool separates_tasks() const final { return spec().per_task; }
+  void remove() final;
+
+ protected:
+  virtual Result<void> move(pid_t pid, TaskIndex task) = 0;
+
+  const StepCgroup& spec() const { return *options_.cgroup; }
+  std::string job_and_step() const { return spec().path.job + "/" + spec().path.step; }
+  std::string task_name(std::size_t task) const { return "task_" + std::to_string(options_.tasks[task].global_id); }
+
+  TrackerOptions options_;
+
+ private:
+  Result<void> attach(pid_t pid, TaskIndex task);
+};
+
+std::unique_ptr<CgroupTracker> make_cgroup_v1_tracker(TrackerOptions options);
+std::unique_ptr<CgroupTracker> make_cgroup_v2_tracker(TrackerOptions options);
+
+/// With its cgroups; none is left after an error. Errors: as CgroupTracker::create().
+Result<std::unique_ptr<ProcessTracker>> create_cgroup_tracker(const TrackerOptions& options);
+
+/// For a step whose supervisor was killed: see CgroupTracker::clear().
+bool clear_cgroup(const CgroupPath& path);
 
 }  // namespace flurm::exec

@@ -30,22 +30,40 @@ std::optional<ProcessInfo> process_info(pid_t pid) {
   ProcessInfo info;
   info.pid = pid;
   unsigned long long user = 0, system = 0, start = 0, virtual_bytes = 0, major_faults = 0, childrens_faults = 0;
+  unsigned long long childrens_user = 0, childrens_system = 0;
   long long rss_pages = 0;
   const int fields = std::sscanf(text.c_str() + name_end + 1,
-                                 " %c %d %d %d %*d %*d %*u %*u %*u %llu %llu %llu %llu %*d %*d %*d %*d %*d %*d %llu "
+                                 " %c %d %d %d %*d %*d %*u %*u %*u %llu %llu %llu %llu %llu %llu %*d %*d %*d %*d %llu "
                                  "%llu %lld %*u %*u %*u %*u %*u %*u "
                                  "%*u %*u %*u %*u %*u %*u %*u %*d %u",
                                  &info.state, &info.parent, &info.group, &info.session, &major_faults,
-                                 &childrens_faults, &user, &system, &start, &virtual_bytes, &rss_pages, &info.cpu);
-  if (fields != 12) return std::nullopt;
+                                 &childrens_faults, &user, &system, &childrens_user, &childrens_system, &start,
+                                 &virtual_bytes, &rss_pages, &info.cpu);
+  if (fields != 14) return std::nullopt;
   static const long page_bytes = sysconf(_SC_PAGESIZE);
-  info.user_ticks = user;
-  info.system_ticks = system;
+  info.user_ticks = user + childrens_user;
+  info.system_ticks = system + childrens_system;
   info.start_ticks = start;
   info.virtual_bytes = virtual_bytes;
   info.major_faults = major_faults + childrens_faults;
   info.rss_bytes = static_cast<std::uint64_t>(std::max(rss_pages, 0LL)) * static_cast<std::uint64_t>(page_bytes);
   return info;
+}
+
+std::uint64_t resident_bytes(const ProcessInfo& process, MemoryMeasure measure) {
+  if (measure == MemoryMeasure::pss) {
+    const std::string text = read_small_file(fmt::format("/proc/{}/smaps_rollup", process.pid));
+    unsigned long long kib = 0;
+    const auto line = text.find("\nPss:");
+    if (line != std::string::npos && std::sscanf(text.c_str() + line, " Pss: %llu", &kib) == 1) return kib * 1024;
+    const auto again = process_info(process.pid);  // it may have exited meanwhile
+    return again ? again->rss_bytes : 0;
+  }
+  if (measure != MemoryMeasure::unshared) return process.rss_bytes;
+  unsigned long long resident = 0, shared = 0;
+  const std::string text = read_small_file(fmt::format("/proc/{}/statm", process.pid));
+  (void)std::sscanf(text.c_str(), "%*u %llu %llu", &resident, &shared);
+  return (resident - std::min(shared, resident)) * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
 ProcessIo process_io(pid_t pid) {

@@ -12,7 +12,7 @@ struct ProcessInfo {
   pid_t pid = 0, parent = 0, group = 0, session = 0;
   char state = '?';               ///< 'Z' is a zombie
   std::uint64_t start_ticks = 0;  ///< since boot; with the pid it names a process for good
-  std::uint64_t user_ticks = 0, system_ticks = 0;
+  std::uint64_t user_ticks = 0, system_ticks = 0;  ///< also of children that were waited for
   std::uint64_t rss_bytes = 0, virtual_bytes = 0;
   std::uint64_t major_faults = 0;  ///< pages that had to be read in, also by children that were waited for
   unsigned cpu = 0;                ///< on which it ran last
@@ -33,6 +33,17 @@ bool scales_frequencies();
 std::uint32_t cpu_frequency(unsigned cpu);
 
 std::optional<ProcessInfo> process_info(pid_t pid);
+
+/// How memory use is measured: JobAcctGatherType and JobAcctGatherParams.
+enum class MemoryMeasure : std::uint8_t {
+  rss,
+  pss,              ///< UsePss: a shared page is divided among the processes that map it
+  unshared,         ///< NoShared: without mapped files and shared memory
+  cgroup,           ///< the cgroup's counters
+  cgroup_no_cache,  ///< no_file_cache
+};
+/// The RSS, unless `measure` is pss or unshared.
+std::uint64_t resident_bytes(const ProcessInfo& process, MemoryMeasure measure);
 
 /// All living descendants of `root`, without itself and without zombies. What is forked meanwhile may be missing.
 std::vector<ProcessInfo> descendants(pid_t root);

@@ -1,27 +1,37 @@
-// exec/process_tracker.cpp — choice of the mechanism.
+// exec/process_tracker.cpp — what all mechanisms share, and the choice of one.
 #include "exec/process_tracker.hpp"
 
+#include <signal.h>
 #include <sys/prctl.h>
 
 #include "exec/cgroup.hpp"
 #include "exec/session_tracker.hpp"
-#include "fmt/format.h"
 
 namespace flurm::exec {
+
+int ProcessTracker::signal(int signal) {
+  int sent = 0;
+  for (const pid_t pid : pids()) sent += ::kill(pid, signal) == 0;
+  return sent;
+}
+
+std::vector<ProcessInfo> ProcessTracker::processes() {
+  std::vector<ProcessInfo> found;
+  for (const pid_t pid : pids())
+    if (const auto info = process_info(pid)) found.push_back(*info);
+  return found;
+}
 
 Result<std::unique_ptr<ProcessTracker>> make_tracker(const TrackerOptions& options, std::string* note) {
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   note->clear();
-  std::string why = "devices can be denied to control groups only";
-  if (options.kind == TrackerKind::cgroup) {
-    auto v2 = make_cgroup_v2_tracker(options);
-    if (v2) return std::move(*v2);
-    auto v1 = make_cgroup_v1_tracker(options);
-    if (v1) return std::move(*v1);
-    why = fmt::format("cgroups cannot be used ({}; {})", v2.error().text, v1.error().text);
-    *note = why + ", following processes by descent";
+  if (options.cgroup) {
+    auto created = create_cgroup_tracker(options);
+    if (created) return created;
+    if (options.cgroup->required || !options.denied_devices.empty()) return created;
+    *note = "cgroups cannot be used (" + created.error().text + "), following processes by descent";
   }
-  if (!options.denied_devices.empty()) return fail(Errc::io, "{}", why);
+  if (!options.denied_devices.empty()) return fail(Errc::io, "devices cannot be constrained without cgroups");
   return std::make_unique<SessionTracker>();
 }
 

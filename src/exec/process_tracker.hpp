@@ -4,19 +4,33 @@
 
 #include <cstdint>
 #include <memory>
-#include <span>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.hpp"
+#include "exec/cgroup_spec.hpp"
 #include "exec/device_filter.hpp"
+#include "exec/process_table.hpp"
 
 namespace flurm::exec {
 
-struct ResourceUsage {
-  std::uint64_t user_us = 0, system_us = 0;
-  std::uint64_t rss_bytes = 0, virtual_bytes = 0;  ///< now
+/// What the kernel has counted, including processes that have exited. A part is missing if its controller is.
+struct CgroupCounters {
+  struct Cpu {
+    std::uint64_t user_us, system_us;
+  };
+  struct Memory {
+    std::uint64_t resident_bytes, total_bytes;  ///< now; without and with the page cache
+    std::optional<std::uint64_t> peak_bytes;    ///< with the page cache; cgroup v2 has it since Linux 5.19
+    std::uint64_t major_faults;
+  };
+  std::optional<Cpu> cpu;
+  std::optional<Memory> memory;
 };
+
+/// A task's local ID, or none for the step itself.
+using TaskIndex = std::optional<std::size_t>;
 
 /// Follows the processes below the calling supervisor. One supervisor, one tracker; not thread-safe.
 class ProcessTracker {
@@ -25,29 +39,28 @@ class ProcessTracker {
 
   /// A child of the supervisor's that serves it and is not of the step, nor what it starts; 0: none.
   void leave_out(pid_t pid) { left_out_ = pid; }
-  /// Called in the forked child while it is still privileged, before it becomes the user. Errors: io.
-  virtual Result<void> join() = 0;
-  /// Called there after join(): the task cannot use these devices either. local_id: its number among those of this
-  /// node. Errors: io.
-  virtual Result<void> deny_to_task(std::size_t local_id, std::span<const DeviceNumber> devices) = 0;
+  /// Called in the forked child while it is still privileged, before it becomes the user. Errors: as write_cgroup().
+  virtual Result<void> join(TaskIndex task) = 0;
+  /// Each task must call join() itself, so none can be started by another.
+  virtual bool separates_tasks() const { return false; }
   /// Makes a process that somebody else started one of the step, with all that it starts from now on. Any process: the
   /// caller knows who asks. Errors: io.
   virtual Result<void> adopt(pid_t pid) = 0;
   /// Living processes of the step, without the supervisor.
   virtual std::vector<pid_t> pids() = 0;
+  virtual std::vector<ProcessInfo> processes();
   /// Sends `signal` to each of them; returns how many got it.
-  virtual int signal(int signal) = 0;
+  int signal(int signal);
   /// One attempt to SIGKILL everything, against fork bombs as well as the mechanism can; repeat until empty().
   virtual void kill_all() = 0;
   virtual bool empty() { return pids().empty(); }
   /// Keeps all processes from running, and lets them run again, without their noticing where the kernel can.
   virtual void freeze() = 0;
   virtual void thaw() = 0;
-  virtual ResourceUsage usage() = 0;
+  /// Of a task, or of the whole step.
+  virtual CgroupCounters counters(TaskIndex) { return {}; }
   /// Whether the kernel killed a process for exceeding the memory limit.
   virtual bool out_of_memory() { return false; }
-  /// Whether the memory limit given at creation is enforced by the kernel.
-  virtual bool limits_memory() const { return false; }
   /// Gives back what the kernel keeps for the step; the step must be empty.
   virtual void remove() {}
 
@@ -55,24 +68,19 @@ class ProcessTracker {
   pid_t left_out_ = 0;
 };
 
-enum class TrackerKind : std::uint8_t {
-  session,  ///< descendants found in /proc; the supervisor is the subreaper, so none can get away
-  cgroup,   ///< cgroup v2, else v1, else as `session`
-};
-
 struct TrackerOptions {
-  TrackerKind kind = TrackerKind::session;
-  std::string cgroup_root = "/sys/fs/cgroup";
-  std::string job_path;                  ///< below the root, e.g. "flurm_cluster_n1/job_12"
-  std::string step_name;                 ///< e.g. "step_batch"
-  std::uint64_t memory_limit_bytes = 0;  ///< of the job on this node; 0 is none
-  std::uint64_t step_limit_bytes = 0;    ///< of this step, where it is less; 0 is none
+  struct Task {
+    std::uint32_t global_id = 0;
+    std::vector<DeviceNumber> denied_devices;  ///< in addition to the step's; needs StepCgroup::per_task
+  };
+  std::optional<StepCgroup> cgroup;          ///< none: the supervisor's descendants are found in /proc
   std::vector<DeviceNumber> denied_devices;  ///< which the processes of this step cannot open
+  std::vector<Task> tasks;                   ///< by local ID
 };
 
 /// Makes the calling process the reaper of orphaned descendants (all kinds need it) and sets the mechanism up.
-/// Falls back to `session` where cgroups cannot be used; `note` then says why. Errors: io (there are devices to be
-/// denied, and that cannot be done).
+/// Falls back to /proc if cgroups cannot be used and no limit needs them; `note` then says why. Errors: a limit cannot
+/// be applied; node_fork_failed if that is for lack of memory.
 Result<std::unique_ptr<ProcessTracker>> make_tracker(const TrackerOptions& options, std::string* note);
 
 }  // namespace flurm::exec

@@ -14,6 +14,7 @@
 #include <cstring>
 #include <functional>
 
+#include "exec/cgroup_files.hpp"
 #include "exec/process_table.hpp"
 #include "fmt/format.h"
 #include "gtest/gtest.h"
@@ -36,7 +37,7 @@ bool in_child(const std::function<bool()>& body) {
 pid_t fork_task_with_daemon(ProcessTracker& tracker) {
   const pid_t task = fork();
   if (task != 0) return task;
-  if (!tracker.join()) _exit(9);
+  if (!tracker.join(0)) _exit(9);
   setsid();
   if (fork() == 0) {
     setsid();
@@ -89,12 +90,23 @@ TEST(SessionTracker, usage_counts_descendants) {
     bool counted = false;
     for (int i = 0; i < 200 && !counted; ++i) {
       wait_ms(10);
-      const ResourceUsage usage = tracker->usage();
-      counted = usage.user_us > 0 && usage.rss_bytes > 0;
+      const std::vector<ProcessInfo> found = tracker->processes();
+      counted = found.size() == 1 && found[0].user_ticks > 0 && found[0].rss_bytes > 0;
     }
     kill(task, SIGKILL);
     return counted && waitpid(task, nullptr, 0) == task;
   }));
+}
+
+/// controller: beside those that the version needs no name for.
+StepCgroup cgroup_at(const std::string& root, const std::string& controller = "") {
+  StepCgroup cgroup{.path = {.version = cgroup_version_at(root),
+                             .root = root,
+                             .job = fmt::format("flurm_test_{}/job_7", getpid()),
+                             .step = "step_0"}};
+  if (!controller.empty() && (controller != "devices" || cgroup.path.version == CgroupVersion::v1))
+    cgroup.controllers = {controller};
+  return cgroup;
 }
 
 TEST(CgroupTracker, finds_and_kills_daemons) {
@@ -102,12 +114,7 @@ TEST(CgroupTracker, finds_and_kills_daemons) {
   for (const std::string root : {"/sys/fs/cgroup/unified", "/sys/fs/cgroup"}) {
     EXPECT_TRUE(in_child([&] {
       std::string note;
-      auto tracker = *make_tracker({.kind = TrackerKind::cgroup,
-                                    .cgroup_root = root,
-                                    .job_path = fmt::format("flurm_test_{}/job_7", getpid()),
-                                    .step_name = "step_batch",
-                                    .memory_limit_bytes = 64u << 20},
-                                   &note);
+      auto tracker = *make_tracker({.cgroup = cgroup_at(root)}, &note);
       return daemon_is_killed(*tracker);
     })) << root;
   }
@@ -117,16 +124,14 @@ TEST(CgroupTracker, finds_and_kills_daemons) {
 bool is_killed_for_memory(std::uint64_t job_limit, std::uint64_t step_limit) {
   return in_child([=] {
     std::string note;
-    auto tracker = *make_tracker({.kind = TrackerKind::cgroup,
-                                  .job_path = fmt::format("flurm_test_{}/job_8", getpid()),
-                                  .step_name = "step_batch",
-                                  .memory_limit_bytes = job_limit,
-                                  .step_limit_bytes = step_limit},
-                                 &note);
-    if (!tracker->limits_memory()) return false;
+    StepCgroup cgroup = cgroup_at("/sys/fs/cgroup", "memory");
+    cgroup.job = {.memory_bytes = job_limit, .swap_bytes = 0};
+    cgroup.step.memory_bytes = step_limit;
+    auto tracker = *make_tracker({.cgroup = cgroup}, &note);
+    if (!note.empty()) return false;
     const pid_t task = fork();
     if (task == 0) {
-      if (!tracker->join()) _exit(9);
+      if (!tracker->join(0)) _exit(9);
       std::string much(96u << 20, 'x');
       _exit(much[5] == 'x' ? 0 : 1);
     }
@@ -139,8 +144,9 @@ bool is_killed_for_memory(std::uint64_t job_limit, std::uint64_t step_limit) {
 }
 
 TEST(CgroupTracker, memory_limit_is_noticed) {
-  if (geteuid() != 0 || access("/sys/fs/cgroup/memory/memory.limit_in_bytes", F_OK) != 0)
-    GTEST_SKIP() << "no v1 memory";
+  if (geteuid() != 0 ||
+      !(is_cgroup("/sys/fs/cgroup/memory") || read_cgroup("/sys/fs/cgroup", "cgroup.controllers").contains("memory")))
+    GTEST_SKIP() << "needs root and the memory controller";
   EXPECT_TRUE(is_killed_for_memory(32u << 20, 0));
   EXPECT_TRUE(is_killed_for_memory(1u << 30, 32u << 20)) << "a step may have less than its job";
   EXPECT_FALSE(is_killed_for_memory(1u << 30, 512u << 20));
@@ -164,18 +170,19 @@ bool is_forbidden(const Error& error) {
 /// Of /dev/full and /dev/zero the step is denied the first, and its second task the other as well. What is another's
 /// stays as it was.
 void devices_are_denied(const std::string& root) {
-  const std::string job = fmt::format("flurm_test_{}/job_9", getpid());
+  const DeviceNumber full{.is_block = false, .major = 1, .minor = 7}, zero{.is_block = false, .major = 1, .minor = 5};
+  const DeviceNumber block_of_that_number{.is_block = true, .major = 1, .minor = 3};
+  TrackerOptions options{.cgroup = cgroup_at(root, "devices"),
+                         .denied_devices = {full},
+                         .tasks = {{.global_id = 4}, {.global_id = 5, .denied_devices = {zero, block_of_that_number}}}};
+  options.cgroup->per_task = true;
+  const std::string job = options.cgroup->path.job;
   const auto look = [&](const std::function<bool(ProcessTracker&)>& task) {
     return in_child([&] {
       std::string note;
-      auto tracker = make_tracker({.kind = TrackerKind::cgroup,
-                                   .cgroup_root = root,
-                                   .job_path = job,
-                                   .step_name = "step_0",
-                                   .denied_devices = {{.is_block = false, .major = 1, .minor = 7}}},
-                                  &note);
+      auto tracker = make_tracker(options, &note);
       if (!tracker) return is_forbidden(tracker.error());
-      const bool right = in_child([&] { return (*tracker)->join() && task(**tracker); });
+      const bool right = in_child([&] { return (*tracker)->join(0) && task(**tracker); });
       (*tracker)->remove();
       return right && opening("/dev/full") == 0 && access((root + "/" + job).c_str(), F_OK) != 0;
     });
@@ -184,9 +191,7 @@ void devices_are_denied(const std::string& root) {
     return opening("/dev/full") == EPERM && opening("/dev/zero") == 0 && opening("/dev/null") == 0;
   })) << root;
   EXPECT_TRUE(look([](ProcessTracker& tracker) {
-    const DeviceNumber zero{.is_block = false, .major = 1, .minor = 5};
-    const DeviceNumber block_of_that_number{.is_block = true, .major = 1, .minor = 3};
-    return tracker.deny_to_task(1, std::vector{zero, block_of_that_number}) && opening("/dev/zero") == EPERM &&
+    return tracker.join(1) && opening("/dev/zero") == EPERM &&
            opening("/dev/full") == EPERM && opening("/dev/null") == 0 && tracker.pids() == std::vector<pid_t>{getpid()};
   })) << root;
 }
@@ -203,8 +208,7 @@ TEST(MakeTracker, devices_that_cannot_be_denied_are_an_error) {
   EXPECT_TRUE(in_child([] {
     std::string note;
     const std::vector<DeviceNumber> denied = {{.is_block = false, .major = 1, .minor = 7}};
-    return !make_tracker({.kind = TrackerKind::cgroup, .cgroup_root = "/nonexistent", .denied_devices = denied},
-                         &note) &&
+    return !make_tracker({.cgroup = cgroup_at("/nonexistent"), .denied_devices = denied}, &note) &&
            !make_tracker({.denied_devices = denied}, &note);
   }));
 }
@@ -212,7 +216,7 @@ TEST(MakeTracker, devices_that_cannot_be_denied_are_an_error) {
 TEST(MakeTracker, falls_back_with_a_note) {
   EXPECT_TRUE(in_child([] {
     std::string note;
-    auto tracker = *make_tracker({.kind = TrackerKind::cgroup, .cgroup_root = "/nonexistent"}, &note);
+    auto tracker = *make_tracker({.cgroup = cgroup_at("/nonexistent")}, &note);
     return note.find("/nonexistent") != std::string::npos && tracker->empty();
   }));
 }

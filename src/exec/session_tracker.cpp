@@ -38,12 +38,6 @@ std::vector<pid_t> SessionTracker::pids() {
   return pids;
 }
 
-int SessionTracker::signal(int signal) {
-  int sent = 0;
-  for (const pid_t pid : pids()) sent += ::kill(pid, signal) == 0;
-  return sent;
-}
-
 void SessionTracker::kill_all() {
   // Stopped processes cannot fork, so a second look after stopping the first lot finds what a fork bomb made
   // meanwhile; SIGKILL ends stopped processes too.
@@ -53,16 +47,5 @@ void SessionTracker::kill_all() {
 
 void SessionTracker::freeze() { signal(SIGSTOP); }
 void SessionTracker::thaw() { signal(SIGCONT); }
-
-ResourceUsage SessionTracker::usage() {
-  ResourceUsage usage;
-  for (const ProcessInfo& info : processes()) {
-    usage.user_us += info.user_ticks * 1'000'000 / ticks_per_second();
-    usage.system_us += info.system_ticks * 1'000'000 / ticks_per_second();
-    usage.rss_bytes += info.rss_bytes;
-    usage.virtual_bytes += info.virtual_bytes;
-  }
-  return usage;
-}
 
 }  // namespace flurm::exec

@@ -9,21 +9,15 @@ namespace flurm::exec {
 /// whatever session it moved to: the descendants are exactly the step.
 class SessionTracker final : public ProcessTracker {
  public:
-  Result<void> join() override { return {}; }
-  Result<void> deny_to_task(std::size_t, std::span<const DeviceNumber>) override {
-    return fail(Errc::io, "devices can be denied to control groups only");
-  }
+  Result<void> join(TaskIndex) override { return {}; }
   Result<void> adopt(pid_t pid) override;
   std::vector<pid_t> pids() override;
-  int signal(int signal) override;
+  std::vector<ProcessInfo> processes() override;
   void kill_all() override;
   void freeze() override;
   void thaw() override;
-  ResourceUsage usage() override;
 
  private:
-  std::vector<ProcessInfo> processes();
-
   struct Adopted {
     pid_t pid = 0;
     std::uint64_t start_ticks = 0;  ///< tells it from a later process of that number

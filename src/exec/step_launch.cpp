@@ -127,6 +127,32 @@ void fields(codec::Archive& ar, StepNames& m) {
   ar("hosts", m.hosts);
 }
 
+void fields(codec::Archive& ar, CgroupPath& m) {
+  ar("version", m.version);
+  ar("root", m.root);
+  ar("base", m.base);
+  ar("job", m.job);
+  ar("step", m.step);
+}
+
+void fields(codec::Archive& ar, CgroupLimits& m) {
+  ar("cpus", m.cpus);
+  ar("memory_bytes", m.memory_bytes);
+  ar("soft_bytes", m.soft_bytes);
+  ar("swap_bytes", m.swap_bytes);
+}
+
+void fields(codec::Archive& ar, StepCgroup& m) {
+  ar("path", m.path);
+  ar("controllers", m.controllers);
+  ar("job", m.job);
+  ar("step", m.step);
+  ar("swappiness", m.swappiness);
+  ar("required", m.required);
+  ar("per_task", m.per_task);
+  ar("oom_kill_step", m.oom_kill_step);
+}
+
 void fields(codec::Archive& ar, Identity& m) {
   ar("uid", m.uid);
   ar("gid", m.gid);
@@ -152,10 +178,10 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("user_prolog", m.user_prolog);
   ar("admin_epilog", m.admin_epilog);
   ar("user_epilog", m.user_epilog);
-  ar("tracker", m.tracker);
-  ar("cgroup_root", m.cgroup_root);
-  ar("cgroup_path", m.cgroup_path);
-  ar("limit_memory", m.limit_memory);
+  ar("tracker", m.old_cgroup.is_used, codec::until(8));
+  ar("cgroup_root", m.old_cgroup.root, codec::until(8));
+  ar("cgroup_path", m.old_cgroup.job, codec::until(8));
+  ar("limit_memory", m.old_cgroup.limit_memory, codec::until(8));
   ar("kill_over_memory", m.kill_over_memory);
   ar("sample_interval_s", m.sample_interval_s);
   ar("log_file", m.log_file);
@@ -187,6 +213,11 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("locked_memory", m.locked_memory, codec::since(7));
   ar("limit_adopted", m.limit_adopted, codec::since(7));
   ar("arguments", m.arguments, codec::since(7));
+  ar("cgroup", codec::present_u8(m.cgroup), codec::since(8));
+  ar("supervisor_cgroups", m.supervisor_cgroups, codec::since(8));
+  ar("node_fault", m.node_fault, codec::since(8));
+  ar("signal_children", m.signal_children, codec::since(8));
+  ar("memory_measure", m.memory_measure, codec::since(8));
 }
 
 Result<StepLaunch> unpack_launch(std::string_view body) { return unpack_greeting<StepLaunch>(body); }

@@ -134,6 +134,12 @@ struct StepNames {
 /// Which of the supervisor's memory is never paged out.
 enum class LockedMemory : std::uint8_t { none, present, all };
 
+/// What protocol 7 and older have in place of StepCgroup.
+struct OldCgroup {
+  bool is_used = false, limit_memory = false;
+  std::string root, job;
+};
+
 struct StepLaunch {
   std::uint16_t protocol = kStepProtocol;
   StepKey key;
@@ -152,9 +158,7 @@ struct StepLaunch {
   std::uint32_t rlimit_mask = 0;
   std::uint64_t memory_mib = 0;  ///< allocated to the step on this node; 0: no limit known
   std::string admin_prolog, user_prolog, admin_epilog, user_epilog;
-  std::string cgroup_root, cgroup_path;
-  TrackerKind tracker = TrackerKind::session;
-  bool limit_memory = false;                    ///< let the kernel enforce memory_mib, where the tracker can
+  OldCgroup old_cgroup;
   bool kill_over_memory = false;                ///< kill when a sample exceeds memory_mib
   std::uint32_t sample_interval_s = 0;          ///< 0: no sampling
   std::string log_file;                         ///< of the daemon; empty: the supervisor's standard error
@@ -183,6 +187,11 @@ struct StepLaunch {
   std::uint32_t kill_wait_s = 30;            ///< KillWait, which the orders of a slurmd do not bring
   std::uint64_t sluid = 0;                   ///< for StepState
   std::optional<StepNames> names;
+  std::optional<StepCgroup> cgroup;
+  std::vector<std::string> supervisor_cgroups;  ///< directories that the supervisor moves to, out of the daemon's unit
+  std::string node_fault;                       ///< why the step's limits cannot be applied; the launch fails then
+  bool signal_children = true;                  ///< else signals that can be caught go to the tasks alone
+  MemoryMeasure memory_measure = MemoryMeasure::rss;
 };
 
 void fields(codec::Archive& ar, TaskStream& m);
@@ -200,6 +209,9 @@ void fields(codec::Archive& ar, StepSpank& m);
 void fields(codec::Archive& ar, NamedGroup& m);
 void fields(codec::Archive& ar, NamedHost& m);
 void fields(codec::Archive& ar, StepNames& m);
+void fields(codec::Archive& ar, CgroupPath& m);
+void fields(codec::Archive& ar, CgroupLimits& m);
+void fields(codec::Archive& ar, StepCgroup& m);
 void fields(codec::Archive& ar, Identity& m);
 void fields(codec::Archive& ar, StepLaunch& m);
 

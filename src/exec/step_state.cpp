@@ -39,6 +39,7 @@ void fields(codec::Archive& ar, StepEnd& m) {
   ar("ended_at", m.ended_at);
   ar("usage", m.usage);
   ar("left_processes", m.left_processes);
+  ar("node_fault", m.node_fault, codec::since(8));
 }
 
 void fields(codec::Archive& ar, StepState& m) {
@@ -65,6 +66,7 @@ void fields(codec::Archive& ar, StepState& m) {
   ar("node_above", m.node_above);
   ar("profile_interval_s", m.profile_interval_s);
   ar("sluid", m.sluid, codec::since(7));
+  ar("cgroup", codec::present_u8(m.cgroup), codec::since(8));
 }
 
 void fields(codec::Archive& ar, StepReply& m) {

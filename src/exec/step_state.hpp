@@ -46,6 +46,7 @@ struct StepEnd {
   TimeS ended_at;
   StepUsage usage;
   bool left_processes = false;  ///< that SIGKILL does not end
+  std::string node_fault;       ///< as in StepLaunch; the node is to be drained
 };
 
 struct StepState {
@@ -70,6 +71,7 @@ struct StepState {
   std::string node_above;                ///< as in StepLaunch
   std::uint32_t profile_interval_s = 0;  ///< between samples that the daemon takes of the tasks; 0: none
   std::uint64_t sluid = 0;               ///< the job's, from 25.11 on; else 0
+  std::optional<CgroupPath> cgroup;
 };
 
 /// Answer to a request: an Errc, and for `query` the state.

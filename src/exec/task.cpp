@@ -25,6 +25,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "exec/pass_fd.hpp"
 #include "exec/task_prolog.hpp"
 #include "fmt/format.h"
 
@@ -59,21 +60,8 @@ struct ReportHead {
 /// One datagram: a head, then text. Code 0 carries the descriptor of standard error. False: nobody listens any more.
 bool send_report(int fd, Errc code, std::string_view text, int stderr_fd, std::size_t local_id = 0) {
   ReportHead head{static_cast<std::int32_t>(code), static_cast<std::uint32_t>(local_id), getpid()};
-  std::array<iovec, 2> parts{{{&head, sizeof head}, {const_cast<char*>(text.data()), text.size()}}};
-  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
-  msghdr message{};
-  message.msg_iov = parts.data();
-  message.msg_iovlen = parts.size();
-  if (stderr_fd >= 0) {
-    message.msg_control = control;
-    message.msg_controllen = sizeof control;
-    cmsghdr* header = CMSG_FIRSTHDR(&message);
-    header->cmsg_level = SOL_SOCKET;
-    header->cmsg_type = SCM_RIGHTS;
-    header->cmsg_len = CMSG_LEN(sizeof(int));
-    std::memcpy(CMSG_DATA(header), &stderr_fd, sizeof(int));
-  }
-  return sendmsg(fd, &message, MSG_NOSIGNAL) >= 0 || errno != EPIPE;
+  const std::string bytes = std::string(reinterpret_cast<const char*>(&head), sizeof head).append(text);
+  return send_with_fd(fd, bytes, stderr_fd) >= 0 || errno != EPIPE;
 }
 
 /// For the system call itself: posix_spawn() leaves the two signals ignored that the C library keeps from us.
@@ -104,7 +92,7 @@ class Child {
     take_place();
     const Environment common = siblings.empty() ? Environment() : env_;
     env_.merge(spec_.env.entries());
-    (void)tracker_join(tracker);
+    if (auto joined = tracker.join(spec_.local_id); !joined) give_up(joined.error());
     if (spec_.nice) (void)setpriority(PRIO_PROCESS, 0, *spec_.nice);
     if (spec_.gate_write >= 0) close(spec_.gate_write);
     if (spec_.umask) umask(static_cast<mode_t>(*spec_.umask));
@@ -156,13 +144,6 @@ class Child {
     env_.set("SLURM_TASK_PID", std::to_string(getpid()));
     bind();
     execute();
-  }
-
-  Result<void> tracker_join(ProcessTracker& tracker) {
-    auto joined = tracker.join();
-    if (joined && !spec_.denied_devices.empty()) joined = tracker.deny_to_task(spec_.local_id, spec_.denied_devices);
-    if (!joined) give_up(joined.error());
-    return joined;
   }
 
   void take_place() {
@@ -362,7 +343,7 @@ void write_error_line(int fd, const std::string& text) {
 std::span<const TaskSpec> siblings_of_first(std::span<const TaskSpec> tasks) {
   const auto is_plain = [](const TaskSpec& task) {
     return task.stdin_fd >= 0 && task.stdout_fd >= 0 && task.stderr_fd >= 0 && !task.terminal && !task.hooks &&
-           task.denied_devices.empty() && task.admin_prolog.empty() && task.user_prolog.empty() && !task.for_debugger &&
+           task.admin_prolog.empty() && task.user_prolog.empty() && !task.for_debugger &&
            !task.argv.empty();
   };
   tasks = tasks.first(std::min(tasks.size(), 1 + kSiblingsMax));
@@ -465,7 +446,7 @@ Result<pid_t> start_as_user(const Identity& user, const std::string& program, En
   if (pid < 0) return fail(Errc::node_fork_failed, "fork: {}", std::strerror(errno));
   if (pid > 0) return pid;
   setsid();
-  if (!tracker.join() || !become(user)) _exit(127);
+  if (!tracker.join(std::nullopt) || !become(user)) _exit(127);
   const int null = open("/dev/null", O_RDWR);
   dup2(null, 0);
   dup2(stderr_fd >= 0 ? stderr_fd : null, 1);

@@ -72,9 +72,15 @@ template <class Make>
 auto signing(Make* make, ControllerContext& context, const std::shared_ptr<const state::ClusterState>& state,
              const std::shared_ptr<const model::Job>& job, std::uint16_t version, TimeS made_at) {
   return [make, state, job, version, made_at, &users = context.users, &authenticator = context.authenticator,
+          oom_default = (context.config->task_plugin_param & kOomKillStep) != 0,
           options = conf::LaunchOptions(context.config->launch_params)]() -> Result<io::SharedBytes> {
     const UserRecord user = user_record(users, *job, options);
-    return signed_order(make(*state, *job, user, made_at, version), authenticator, version);
+    auto order = make(*state, *job, user, made_at, version);
+    if constexpr (std::is_same_v<decltype(order), wire::BatchJobLaunch>) {
+      const std::uint16_t requested = job->request->oom_kill_step;
+      order.oom_kill_step = requested == kNoVal16 ? oom_default : requested != 0;
+    }
+    return signed_order(std::move(order), authenticator, version);
   };
 }
 

@@ -78,12 +78,35 @@ std::vector<std::uint64_t> words(const Cpus& cpus) {
   return out;
 }
 
+/// The credential knows cores alone, of a node that may look larger than it is: numbers wrap around at `size`.
+Cpus abstract_cpus(const wire::Bits& allocated, const CoreRange& cores, std::uint16_t core_spec, const NodeShape& node,
+                   std::size_t size) {
+  Cpus cpus(size);
+  const std::size_t threads = std::max<std::size_t>(node.threads_per_core, 1);
+  const std::size_t real = std::size_t{node.sockets} * node.cores_per_socket;
+  const std::size_t known = std::min<std::size_t>(std::size_t{cores.sockets} * cores.cores_per_socket, real);
+  for (std::uint32_t i = 0; i < cores.count && known > 0; ++i) {
+    if (!allocated.test(cores.first + i)) continue;
+    for (std::size_t t = 0; t < threads; ++t) cpus[((i % known) % size * threads + t) % size] = true;
+  }
+  // Threads that the job set aside for the system, from the last of each kind on.
+  if (core_spec == kNoVal16 || !(core_spec & kCoreSpecThread)) return cpus;
+  std::size_t spared = core_spec & ~kCoreSpecThread;
+  for (std::size_t t = threads; t-- > 0;) {
+    for (std::size_t c = node.cores_per_socket; c-- > 0;) {
+      for (std::size_t s = node.sockets; s-- > 0 && spared > 0; --spared) {
+        cpus[((s * node.cores_per_socket + c) * threads + t) % size] = false;
+      }
+    }
+  }
+  return cpus;
+}
+
 class Binder {
  public:
   Binder(const wire::LaunchTasks& order, std::uint32_t node_rank, const CoreRange& cores, const NodeShape& node,
          const CpuMap& map, const BindDefaults& defaults)
       : order_(order),
-        cores_(cores),
         node_(node),
         map_(map),
         defaults_(defaults),
@@ -92,7 +115,7 @@ class Binder {
         cpus_per_task_(std::max<std::size_t>(order.cpus_per_task == kNoVal16 ? 1 : order.cpus_per_task, 1)),
         type_(order.cpu_bind_type) {
     if (node_.cpus == node_.sockets * node_.cores_per_socket) type_ |= cpu_bind_one_thread_per_core;
-    find_available();
+    available_ = abstract_cpus(order.cred.step_core_bitmap, cores, order.job_core_spec, node, size_);
     count_whole();
   }
 
@@ -109,29 +132,6 @@ class Binder {
  private:
   std::size_t threads() const { return std::max<std::size_t>(node_.threads_per_core, 1); }
   std::size_t per_socket() const { return node_.cores_per_socket * threads(); }
-
-  /// The step's CPUs. The credential knows cores alone, of a node that may look larger than it is: numbers wrap around.
-  void find_available() {
-    available_.assign(size_, false);
-    const std::size_t real = std::size_t{node_.sockets} * node_.cores_per_socket;
-    const std::size_t known = std::min<std::size_t>(std::size_t{cores_.sockets} * cores_.cores_per_socket, real);
-    for (std::uint32_t i = 0; i < cores_.count && known > 0; ++i) {
-      if (!order_.cred.step_core_bitmap.test(cores_.first + i)) continue;
-      for (std::size_t t = 0; t < threads(); ++t) {
-        available_[((i % known) % size_ * threads() + t) % size_] = true;
-      }
-    }
-    // Threads that the job set aside for the system, from the last of each kind on.
-    if (order_.job_core_spec == kNoVal16 || !(order_.job_core_spec & kCoreSpecThread)) return;
-    std::size_t spared = order_.job_core_spec & ~kCoreSpecThread;
-    for (std::size_t t = threads(); t-- > 0;) {
-      for (std::size_t c = node_.cores_per_socket; c-- > 0;) {
-        for (std::size_t s = node_.sockets; s-- > 0 && spared > 0; --spared) {
-          available_[((s * node_.cores_per_socket + c) * threads() + t) % size_] = false;
-        }
-      }
-    }
-  }
 
   void count_whole() {
     std::size_t i = 0;
@@ -412,7 +412,6 @@ class Binder {
   }
 
   const wire::LaunchTasks& order_;
-  const CoreRange& cores_;
   const NodeShape& node_;
   const CpuMap& map_;
   const BindDefaults& defaults_;
@@ -425,6 +424,23 @@ class Binder {
 };
 
 }  // namespace
+
+NodeShape shape_of(const Hardware& hardware) {
+  return {.cpus = hardware.cpus,
+          .sockets = hardware.sockets,
+          .cores_per_socket = hardware.cores_per_socket,
+          .threads_per_core = hardware.threads_per_core};
+}
+
+Bitmap allocated_cpus(const wire::Bits& allocated, const CoreRange& cores, std::uint16_t core_spec,
+                      const NodeShape& node, const CpuMap& map) {
+  if (map.system_number.empty()) return {};
+  const Cpus abstract = abstract_cpus(allocated, cores, core_spec, node, map.system_number.size());
+  Bitmap cpus(std::ranges::max(map.system_number) + 1);
+  for (std::size_t i = 0; i < abstract.size(); ++i)
+    if (abstract[i]) cpus.set(map.system_number[i]);
+  return cpus;
+}
 
 Result<Binding> bind_tasks(const wire::LaunchTasks& order, std::uint32_t node_rank, const CoreRange& cores,
                            const NodeShape& node, const CpuMap& map, const BindDefaults& defaults) {

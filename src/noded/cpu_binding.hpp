@@ -4,7 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "base/bitmap.hpp"
 #include "base/result.hpp"
+#include "noded/hardware.hpp"
 #include "noded/step_plan.hpp"
 #include "wire/msg/launch_tasks.hpp"
 
@@ -23,6 +25,12 @@ Result<CpuMap> detect_cpus();
 struct NodeShape {
   std::uint16_t cpus = 1, sockets = 1, cores_per_socket = 1, threads_per_core = 1;
 };
+
+NodeShape shape_of(const Hardware& hardware);
+
+/// The CPUs, by the system's numbers, of this node's part of a credential's core bitmap. core_spec: the job's.
+Bitmap allocated_cpus(const wire::Bits& allocated, const CoreRange& cores, std::uint16_t core_spec,
+                      const NodeShape& node, const CpuMap& map);
 
 struct BindDefaults {
   bool block_by_default = false;  ///< SelectTypeParameters=CR_CORE_DEFAULT_DIST_BLOCK

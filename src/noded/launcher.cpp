@@ -6,8 +6,10 @@
 #include "base/debug_flags.hpp"
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
+#include "conf/confinement.hpp"
 #include "exec/step_order.hpp"
 #include "io/worker.hpp"
+#include "noded/confinement.hpp"
 #include "noded/container.hpp"
 #include "noded/gres_environment.hpp"
 #include "noded/node_config.hpp"
@@ -55,8 +57,10 @@ bool wants_login_environment(const std::vector<std::string>& environment) {
 void trace_plan(const exec::StepLaunch& plan) {
   if (debug_flags() == 0) return;
   const LogField job{"job_id", plan.key.job_id}, step{"step", exec::step_file_name(plan.key.step_id)};
-  FLURM_TRACE("noded.cgroup", job, step, {"path", plan.tracker == exec::TrackerKind::cgroup ? plan.cgroup_path : "none"},
-              {"memory_mib", plan.limit_memory ? plan.memory_mib : 0}, {"denied_devices", plan.denied_devices.size()});
+  FLURM_TRACE("noded.cgroup", job, step, {"path", plan.cgroup ? plan.cgroup->path.base + "/" + plan.cgroup->path.job : "none"},
+              {"cpus", plan.cgroup ? plan.cgroup->step.cpus : ""},
+              {"memory_mib", plan.cgroup ? plan.cgroup->step.memory_bytes >> 20 : 0},
+              {"denied_devices", plan.denied_devices.size()});
   if (plan.pmi || plan.pmix) FLURM_TRACE("noded.mpi", job, step, {"kind", plan.pmix ? "pmix" : "pmi2"});
   if (plan.space)
     for (const std::string& directory : plan.space->directories)
@@ -223,6 +227,8 @@ io::Task<Errc> Launcher::start_step(NodeJobPtr job, wire::BatchJobLaunch order) 
   exec::StepLaunch plan =
       plan_batch_step(order, std::move(*user), node_.setup.facts, node_.setup.settings, node_.setup.config);
   tell_devices(plan, order.cred);
+  bind_script(plan, order.cred, node_.setup);
+  confine(plan, order.cred, order.oom_kill_step, node_.setup, node_.cgroups.tree());
   auto enclosing = in_container(std::move(plan), order.container);
   auto enclosed = co_await enclosing;
   if (!enclosed) co_return enclosed.error().code;
@@ -260,16 +266,13 @@ std::vector<GresHeld> Launcher::tell_devices(exec::StepLaunch& plan, const wire:
   return held;
 }
 
-/// cgroup.conf ConstrainDevices. Only control groups can do it, whatever else follows the processes.
+/// cgroup.conf ConstrainDevices.
 void Launcher::deny_devices(exec::StepLaunch& plan, std::span<const GresHeld> held) const {
-  const NodeResources& resources = node_.setup.gres;
-  if (!sees_own_devices() || denied_devices(resources, {}).empty()) return;
-  plan.denied_devices = denied_devices(resources, held);
-  plan.tracker = exec::TrackerKind::cgroup;
+  if (sees_own_devices()) plan.denied_devices = denied_devices(node_.setup.gres, held);
 }
 
 bool Launcher::sees_own_devices() const {
-  return node_.setup.settings.constrain_devices && node_.setup.config.task_plugin.find("cgroup") != std::string::npos;
+  return conf::confinement_of(node_.setup.config, node_.setup.settings.cgroup).devices;
 }
 
 /// The plan itself where no container is asked for, or none can be run here.

@@ -11,6 +11,7 @@
 
 #include "base/bitmap.hpp"
 #include "base/hostlist.hpp"
+#include "conf/confinement.hpp"
 #include "conf/detected_gpus.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/slurm_conf.hpp"
@@ -54,10 +55,7 @@ Result<void> read_cgroup_conf(const std::string& conf_file, StepSettings& settin
                               std::vector<conf::Diagnostic>& problems) {
   const std::string file = conf_file.substr(0, conf_file.rfind('/') + 1) + "cgroup.conf";
   const auto text = read_conf_file(file);
-  FLURM_TRY(const conf::CgroupConf cgroup, conf::parse_cgroup_conf(text.value_or(""), file, read_conf_file, problems));
-  settings.cgroup_root = cgroup.mountpoint;
-  settings.constrain_memory = cgroup.constrain_ram;
-  settings.constrain_devices = cgroup.constrain_devices;
+  FLURM_TRY(settings.cgroup, conf::parse_cgroup_conf(text.value_or(""), file, read_conf_file, problems));
   return {};
 }
 
@@ -236,7 +234,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
                 options.node_name.empty() ? host_name() : options.node_name, options.conf_file);
   }
   loaded.node = setup.config.nodes[*index];
-  loaded.shares_machine = std::ranges::count(setup.config.nodes, loaded.node.hostname, &conf::NodeDef::hostname) > 1;
+  setup.shares_machine = std::ranges::count(setup.config.nodes, loaded.node.hostname, &conf::NodeDef::hostname) > 1;
 
   FLURM_TRY(setup.slurm_user_id, user_id(setup.config.slurm_user_name));
   loaded.authentication = authentication(setup.config, options.conf_file, setup.slurm_user_id);
@@ -267,6 +265,10 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
                                  : options.conf_file.substr(0, options.conf_file.rfind('/') + 1) + "plugstack.conf";
   setup.settings.plugin_dir = setup.config.plugindir;
   FLURM_TRY_VOID(read_cgroup_conf(options.conf_file, setup.settings, problems));
+  conf::check_confinement(setup.config, setup.settings.cgroup, {problems, options.conf_file, 0});
+  // RealMemory=1 is the default, and would limit every job to MinRAMSpace.
+  setup.settings.real_memory_mib = loaded.node.real_memory > 1 ? loaded.node.real_memory : setup.hardware.memory_mib;
+  setup.settings.mem_spec_limit_mib = loaded.node.mem_spec_limit;
   FLURM_TRY_VOID(read_oci_conf(options.conf_file, setup.settings, problems));
   FLURM_TRY_VOID(read_influx_conf(options.conf_file, setup.config, setup.settings, problems));
   FLURM_TRY_VOID(read_job_container_conf(options.conf_file, setup.config, loaded.node, setup.settings, problems));

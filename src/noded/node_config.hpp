@@ -25,7 +25,6 @@ struct NodeOptions {
 struct LoadedNode {
   NodeSetup setup;
   conf::NodeDef node;           ///< our line of slurm.conf
-  bool shares_machine = false;  ///< other nodes of the cluster are this host too
   daemon::AuthenticationSettings authentication;
 };
 

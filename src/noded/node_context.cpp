@@ -26,6 +26,13 @@ Result<exec::Identity> look_up(auth::Users& users, std::uint32_t uid, std::uint3
 
 }  // namespace
 
+void NodeContext::limit_own_memory() {
+  bool has_unconfined_steps = false;
+  for (const auto& [job_id, job] : jobs.all())
+    for (const auto& [step_id, link] : job->steps) has_unconfined_steps |= !link->state().cgroup;
+  cgroups.limit_daemon(has_unconfined_steps);
+}
+
 void NodeContext::measure_energy() {
   if (energy_types_ == setup.config.acct_gather_energy_type) return;
   energy_types_ = setup.config.acct_gather_energy_type;

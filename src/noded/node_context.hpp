@@ -15,6 +15,7 @@
 #include "noded/ended_jobs.hpp"
 #include "noded/gres.hpp"
 #include "noded/hardware.hpp"
+#include "noded/node_cgroups.hpp"
 #include "noded/node_job.hpp"
 #include "noded/peers.hpp"
 #include "noded/spank.hpp"
@@ -53,6 +54,7 @@ struct NodeSetup {
   std::string dynamic_line;  ///< NodeName line of a node that no file names, with which it registers
   NodeInstance instance;
   bool booted = false;       ///< the machine is to be taken for booted when this daemon started
+  bool shares_machine = false;  ///< other nodes of the cluster are this host too
 };
 
 /// One per daemon; its parts refer to each other and live on the loop's thread.
@@ -82,9 +84,13 @@ struct NodeContext {
   EndedJobs ended;
   CredState cred_state;
   SpankScripts spank;
+  NodeCgroups cgroups{setup, children};
   exec::EnergyMeter energy{"", 0};
 
   bool may_command(std::uint32_t uid) const { return uid == 0 || uid == setup.slurm_user_id; }
+
+  /// Applies MemSpecLimit, unless that could hit a job. The running steps must have been found.
+  void limit_own_memory();
 
   /// Begins to measure what the configuration says, where that is new, and logs what cannot be measured.
   void measure_energy();

@@ -13,10 +13,12 @@
 
 #include "base/log.hpp"
 #include "exec/cgroup.hpp"
+#include "exec/cgroup_files.hpp"
 #include "exec/fd.hpp"
+#include "exec/slurm_socket.hpp"
 #include "fmt/format.h"
 #include "noded/batch_environment.hpp"
-#include "noded/step_plan.hpp"
+#include "noded/step_link.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -59,8 +61,21 @@ int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid)
   return killed;
 }
 
-bool clear_cgroup_of(const NodeFacts& node, const std::string& cgroup_root, const exec::StepKey& step) {
-  return exec::clear_cgroup(cgroup_root, job_cgroup(node, step.job_id) + "/" + exec::step_file_name(step.step_id));
+bool clear_cgroup_of(const NodeFacts& node, const std::string& cgroup_root, const exec::StepState& step) {
+  if (step.cgroup) return exec::clear_cgroup(*step.cgroup);
+  constexpr std::uint16_t kRecordsCgroup = 8;
+  return step.protocol >= kRecordsCgroup ||
+         exec::clear_cgroup({.version = exec::cgroup_version_at(cgroup_root),
+                             .root = cgroup_root,
+                             .job = fmt::format("flurm_{}_{}/job_{}", node.cluster_name, node.node_name, step.key.job_id),
+                             .step = exec::step_file_name(step.key.step_id)});
+}
+
+void remove_dead_sockets(const std::string& spool, const std::string& node_name, const exec::StepKey& step) {
+  for (const std::string& name : {exec::slurm_socket_name(node_name, step), exec::pmi_socket_name(step)}) {
+    const std::string path = spool + "/" + name;
+    if (probe_socket(path) == ECONNREFUSED) unlink(path.c_str());
+  }
 }
 
 std::string step_directory(std::string_view spool, std::uint32_t job_id, std::uint32_t step_id) {

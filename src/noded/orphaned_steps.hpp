@@ -16,7 +16,10 @@ int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid)
 
 /// Does the same to all processes in the control group that such a step may have, and gives the group back. False while
 /// some have not ended yet; to be called again.
-bool clear_cgroup_of(const NodeFacts& node, const std::string& cgroup_root, const exec::StepKey& step);
+bool clear_cgroup_of(const NodeFacts& node, const std::string& cgroup_root, const exec::StepState& step);
+
+/// Removes the sockets that a step has under Slurm's names in the spool, unless a process still listens on them.
+void remove_dead_sockets(const std::string& spool, const std::string& node_name, const exec::StepKey& step);
 
 /// Behind the job's directory, for our steps of a job that has a slurmstepd: that removes the directory itself, and
 /// complains in the user's output when it cannot.

@@ -96,7 +96,8 @@ io::Task<std::optional<std::uint32_t>> Reporter::ask_while_wanted(NodeJobPtr job
 io::Task<void> Reporter::clean_up_after(exec::StepState state) {
   const NodeSetup& setup = node_.setup;
   kill_orphans(setup.facts, state.key.job_id, state.uid);
-  for (int i = 0; i < kCgroupTries && !clear_cgroup_of(setup.facts, setup.settings.cgroup_root, state.key); ++i) {
+  remove_dead_sockets(setup.settings.spool_directory, setup.facts.node_name, state.key);
+  for (int i = 0; i < kCgroupTries && !clear_cgroup_of(setup.facts, setup.settings.cgroup.mountpoint, state); ++i) {
     auto pausing = io::sleep(node_.loop, kCgroupPauseMs);
     co_await pausing;
   }
@@ -122,6 +123,11 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
   }
   if (state.end && state.end->left_processes) {  // first: the job's end makes room for others
     auto draining = self.kill_failed(state.key);
+    co_await draining;
+  }
+  if (state.end && !state.end->node_fault.empty()) {
+    log(Level::error, "noded.confinement_failed", {{"job_id", state.key.job_id}, {"error", state.end->node_fault}});
+    auto draining = self.drain("Cannot confine jobs: " + state.end->node_fault);
     co_await draining;
   }
   const bool batch = state.key.step_id == kBatchStep;
@@ -370,10 +376,15 @@ io::Task<void> Reporter::kill_failed(exec::StepKey step) {
     auto running = run_script(node_.loop, node_.children, std::move(call));
     (void)co_await running;
   }
+  auto draining = drain("Kill task failed");
+  co_await draining;
+}
+
+io::Task<void> Reporter::drain(std::string reason) {
   wire::UpdateNode update;
   update.node_names = node_.setup.facts.node_name;
   update.node_state = node_flag::drain;
-  update.reason = "Kill task failed";
+  update.reason = std::move(reason);
   auto asking = node_.ask_until_answered(Outgoing::of(wire::MsgType::REQUEST_UPDATE_NODE, std::move(update)));
   (void)co_await asking;
 }

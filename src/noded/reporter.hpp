@@ -49,6 +49,7 @@ class Reporter {
   io::Task<std::optional<std::uint32_t>> ask_while_wanted(NodeJobPtr job, Outgoing message);
   static io::Task<void> report(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
                                std::string directory);
+  io::Task<void> drain(std::string reason);
   io::Task<void> clean_up_after(exec::StepState state);
   io::Task<std::optional<std::uint32_t>> report_step(NodeJobPtr job, wire::StepComplete report);
   static io::Task<void> report_again(Reporter& self, NodeJobPtr job);

@@ -41,7 +41,7 @@
 namespace flurm::noded {
 namespace {
 
-constexpr std::uint64_t kDrainMs = 1000, kUpgradeDrainMs = 5000;
+constexpr std::uint64_t kDrainMs = 1000, kUpgradeDrainMs = 5000, kOwnMemoryMs = 30'000;
 
 /// Makes the spool directory and holds a lock in it: two daemons would take each other's steps.
 Result<exec::Fd> lock_spool(const std::string& spool) {
@@ -69,7 +69,7 @@ class Service {
         controller_(client_, loaded.setup.config, loaded.setup.slurm_user_id),
         credentials_(loop_, *authenticator_, signer_),
         port_(loaded.node.port),
-        accept_replayed_(loaded.shares_machine),
+        accept_replayed_(loaded.setup.shares_machine),
         node_(loop_, children_, std::move(loaded.setup), controller_, clients_, nodes_, credentials_),
         forwarder_(client_, [this](const std::string& name) { return address_of(name); }),
         service_(node_, "flurm-" FLURM_VERSION, actions()) {
@@ -100,9 +100,11 @@ class Service {
     node_.measure_energy();
     io::Timer energy(loop_, [this] { node_.energy.read(io::monotonic_ms()); });
     energy.start(exec::EnergyMeter::kPauseMaxMs, exec::EnergyMeter::kPauseMaxMs);
-    io::spawn(service_.start());
+    node_.cgroups.configure();
+    io::spawn(start(*this));
     tell_ready();
     loop_.run();
+    if (!successor_) node_.cgroups.release();
     // What is still under way refers to this object: end the process with it rather than take it apart.
     log(Level::info, "noded.stopped", {{"node", node_.setup.facts.node_name}});
     return {};
@@ -112,6 +114,13 @@ class Service {
   const std::optional<io::Successor>& successor() const { return successor_; }
 
  private:
+  static io::Task<void> start(Service& self) {
+    auto starting = self.service_.start();
+    co_await starting;
+    self.node_.limit_own_memory();
+    self.memory_timer_.start(kOwnMemoryMs, kOwnMemoryMs);
+  }
+
   NodeActions actions() {
     return {.reconfigure = [this] { reconfigure(); },
             .take_configuration = [this](const wire::ConfigResponse& files) { take(files); },
@@ -161,6 +170,8 @@ class Service {
     daemon::open_log(manner_, needs_);
     set_debug_flags(node_.setup.config.debug_flags);
     choose_own_cpus(node_.setup);
+    node_.cgroups.configure();
+    if (memory_timer_.running()) node_.limit_own_memory();
     log(Level::info, "noded.reconfigured");
     service_.registration().register_node();
   }
@@ -224,6 +235,7 @@ class Service {
   std::unique_ptr<rpc::Server> server_;
   std::unique_ptr<daemon::SackServer> sack_server_;  // users' programs get their credentials there
   SpankHost spank_;
+  io::Timer memory_timer_{loop_, [this] { node_.limit_own_memory(); }};
   std::optional<io::Successor> successor_;
   bool stopping_ = false, trying_ = false;
 };
@@ -342,7 +354,7 @@ Result<void> run_service(const ServiceOptions& options) {
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   set_debug_flags(setup.config.debug_flags);
   choose_own_cpus(setup);
-  if (!options.conf_server.empty() && !loaded->shares_machine) link_configuration(node.conf_file);
+  if (!options.conf_server.empty() && !setup.shares_machine) link_configuration(node.conf_file);
   if (options.locks_memory && mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
     log(Level::warn, "noded.not_locked", {{"error", std::strerror(errno)}});
   // Left alone at the end: coroutines under way refer to it.

@@ -33,6 +33,7 @@ io::Task<void> Launcher::adopt_step(exec::StepKey key, io::Event done) {
     } else {
       log(met.error().code == Errc::communications_connection ? Level::verbose : Level::error, "noded.step_not_adopted",
           {{"job_id", key.job_id}, {"step", exec::step_file_name(key.step_id)}, {"error", met.error().text}});
+      remove_dead_sockets(spool, node_.setup.facts.node_name, key);
     }
   }
   done.set({});

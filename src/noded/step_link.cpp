@@ -133,11 +133,16 @@ io::Task<Result<StepLink::Ptr>> StepLink::connect(io::Loop& loop, std::string di
 bool StepLink::listens(const std::string& directory, std::uint32_t step_id) {
   const exec::Fd opened(open(directory.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   if (!opened) return false;
+  const int error = probe_socket(control_socket(opened, step_id));
+  return error == 0 || error == EAGAIN;
+}
+
+int probe_socket(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
-  control_socket(opened, step_id).copy(address.sun_path, sizeof address.sun_path - 1);
+  if (path.copy(address.sun_path, sizeof address.sun_path - 1) < path.size()) return ENAMETOOLONG;
   const exec::Fd probe(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  return ::connect(probe.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 || errno == EAGAIN;
+  return connect(probe.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 ? 0 : errno;
 }
 
 io::Task<Result<StepLink::Ptr>> StepLink::as_deputy(io::Loop& loop, io::Stream stream, OnOver on_over,

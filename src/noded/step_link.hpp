@@ -17,6 +17,9 @@
 
 namespace flurm::noded {
 
+/// Connects to a Unix socket without waiting, and disconnects. Returns 0 or the errno.
+int probe_socket(const std::string& path);
+
 class StepLink : public std::enable_shared_from_this<StepLink> {
  public:
   using Ptr = std::shared_ptr<StepLink>;

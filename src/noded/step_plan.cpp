@@ -61,13 +61,20 @@ void plan_streams(exec::StepLaunch& plan, const wire::BatchJobLaunch& job, const
   plan.append = appends(job.open_mode, config);
 }
 
-}  // namespace
-
-std::string job_cgroup(const NodeFacts& facts, std::uint32_t job_id) {
-  return fmt::format("flurm_{}_{}/job_{}", facts.cluster_name, facts.node_name, job_id);
+exec::MemoryMeasure memory_measure(const conf::Config& config) {
+  using exec::MemoryMeasure;
+  const conf::JobAccountingOptions& options = config.job_acct_gather_params;
+  if (config.job_acct_gather_type == "jobacct_gather/cgroup")
+    return options.no_file_cache ? MemoryMeasure::cgroup_no_cache : MemoryMeasure::cgroup;
+  return options.use_pss ? MemoryMeasure::pss : options.no_shared ? MemoryMeasure::unshared : MemoryMeasure::rss;
 }
 
-namespace {
+/// srun inherits the option through this variable. Slurm always sets it from 24.11 on.
+void export_oom_kill_step(exec::Environment& env, bool is_on, bool always, const conf::Config& config) {
+  constexpr const char* kName = "SLURM_OOM_KILL_STEP";
+  if (always || is_on || (config.task_plugin_param & kOomKillStep) != 0 || env.get(kName))
+    env.set(kName, is_on ? "1" : "0");
+}
 
 /// What every kind of step takes from the configuration.
 void plan_common(exec::StepLaunch& plan, std::uint32_t job_id, const NodeFacts& facts, const StepSettings& settings,
@@ -77,10 +84,7 @@ void plan_common(exec::StepLaunch& plan, std::uint32_t job_id, const NodeFacts& 
   plan.rlimit_mask = rlimit_mask(config.propagate_rlimits, config.propagate_rlimits_except);
   plan.admin_prolog = config.task_prolog;
   plan.admin_epilog = config.task_epilog;
-  plan.tracker = config.proctrack_type == "proctrack/cgroup" ? exec::TrackerKind::cgroup : exec::TrackerKind::session;
-  plan.cgroup_root = settings.cgroup_root;
-  plan.cgroup_path = job_cgroup(facts, job_id);
-  plan.limit_memory = settings.constrain_memory && config.task_plugin.find("task/cgroup") != std::string::npos;
+  plan.memory_measure = memory_measure(config);
   plan.kill_over_memory = config.job_acct_gather_params.over_memory_kill;
   const bool gathers = config.job_acct_gather_type != "jobacct_gather/none";
   if (gathers || plan.kill_over_memory) {
@@ -270,6 +274,7 @@ exec::StepLaunch plan_batch_step(const wire::BatchJobLaunch& job, exec::Identity
   plan.work_dir = job.work_dir;
   exec::Environment env = batch_environment(job, plan.user, facts);
   plan_streams(plan, job, facts, env, config);
+  export_oom_kill_step(env, job.oom_kill_step, false, config);
   take_shell_settings(plan, env, settings, config);
   plan.env = std::move(env).take_entries();
   plan.memory_mib = job_memory_mib(job.cred, facts.node_name);
@@ -315,6 +320,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
   if (order.mpi_plugin_id >= kMpiPmixFirst && order.mpi_plugin_id <= kMpiPmixLast &&
       order.step_id.step_id != kInteractiveStep)
     plan.pmix = pmix_of(order, env);
+  export_oom_kill_step(env, order.oom_kill_step, version >= wire::v24_11, config);
   plan.opening = opening_line(order, config, version);
   plan.terminal = terminal_of(order, env);
   plan.spank = spank_of(order, facts, settings);

@@ -19,9 +19,8 @@ namespace flurm::noded {
 struct StepSettings {
   std::string spool_directory;
   std::string log_file;  ///< of this daemon
-  std::string cgroup_root = "/sys/fs/cgroup";
-  bool constrain_memory = false;   ///< cgroup.conf ConstrainRAMSpace
-  bool constrain_devices = false;  ///< cgroup.conf ConstrainDevices
+  conf::CgroupConf cgroup;
+  std::uint64_t real_memory_mib = 0, mem_spec_limit_mib = 0;  ///< of this node, as configured
   /// job_container.conf; without a base_path jobs have no directories for themselves. %h and %n are expanded.
   conf::JobContainerConf job_container;
   std::optional<conf::OciConf> oci;        ///< without it, steps that ask for a container run without one, as in Slurm
@@ -43,9 +42,6 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
 /// The orders for the step that holds what is started for the job from outside (PrologFlags=Contain).
 exec::StepLaunch plan_extern_step(const wire::Cred& cred, exec::Identity user, const NodeFacts& facts,
                                   const StepSettings& settings, const conf::Config& config);
-
-/// The job's control group, below the root: "flurm_cluster_n1/job_12". A machine may be in several clusters.
-std::string job_cgroup(const NodeFacts& facts, std::uint32_t job_id);
 
 /// MiB that the credential gives the job on `node_name`; 0 where it says nothing.
 std::uint64_t job_memory_mib(const wire::Cred& cred, std::string_view node_name);

@@ -50,7 +50,6 @@ TEST(StepPlan, batch_step) {
   EXPECT_TRUE(has(plan, "SLURM_PRIO_PROCESS"));
   EXPECT_EQ(plan.memory_mib, 300u);
   EXPECT_EQ(plan.rlimit_mask, exec::kAllRlimits);
-  EXPECT_EQ(plan.tracker, exec::TrackerKind::session);
   EXPECT_EQ(plan.sample_interval_s, 0u);
   EXPECT_FALSE(plan.append);
 }
@@ -89,10 +88,7 @@ TEST(StepPlan, memory_enforcement) {
   f.job.acctg_freq = "task=5";
   EXPECT_TRUE(f.plan().kill_over_memory);
   EXPECT_EQ(f.plan().sample_interval_s, 5u);
-  EXPECT_FALSE(f.plan().limit_memory);
-  f.config.task_plugin = "task/affinity,task/cgroup";
-  f.settings.constrain_memory = true;
-  EXPECT_TRUE(f.plan().limit_memory);
+  EXPECT_EQ(f.plan().memory_measure, exec::MemoryMeasure::pss);
 }
 
 TEST(StepPlan, memory_of_a_node) {

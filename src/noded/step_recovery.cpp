@@ -131,6 +131,8 @@ io::Task<void> Launcher::recover_step(std::string directory, std::uint32_t step_
   }
   if (!state) {
     log(Level::error, "noded.step_state", {{"file", file}, {"error", state.error().text}});
+    // A power failure leaves files empty that were not synced.
+    if (exec::read_file(file, 0) && !StepLink::listens(directory, step_id)) remove_step_files(directory, step_id);
     co_return;
   }
   if (runs_anew(node_.jobs, state->key)) {

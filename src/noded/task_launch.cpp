@@ -4,6 +4,7 @@
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
 #include "conf/lines.hpp"
+#include "noded/confinement.hpp"
 #include "noded/cpu_binding.hpp"
 #include "noded/gres_environment.hpp"
 #include "noded/launch_bounds.hpp"
@@ -141,14 +142,8 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
   }
   std::optional<Binding> binding;
   if (cores && setup.config.task_plugin.find("task/affinity") != std::string::npos) {
-    const Hardware& node = setup.hardware;
     auto bound =
-        bind_tasks(order, place.node_rank, *cores,
-                   {.cpus = node.cpus,
-                    .sockets = node.sockets,
-                    .cores_per_socket = node.cores_per_socket,
-                    .threads_per_core = node.threads_per_core},
-                   setup.cpus,
+        bind_tasks(order, place.node_rank, *cores, shape_of(setup.hardware), setup.cpus,
                    {.block_by_default = (setup.config.select_type_param & cr_bit::core_default_dist_block) != 0,
                     .task_plugin_param = setup.config.task_plugin_param});
     if (!bound) {
@@ -202,11 +197,15 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
     const auto found = job->steps.find(kExternStep);
     set_display(*plan, found == job->steps.end() ? nullptr : &found->second->state());
   }
+  confine(*plan, order.cred, order.oom_kill_step, setup, node_.cgroups.tree());
   auto enclosing = in_container(std::move(*plan), order.container);
   plan = co_await enclosing;
   if (!plan) co_return fail(plan.error());
   auto supervising = supervise(job, std::move(*plan));
   auto link = co_await supervising;
+  // srun exits with 0 if it learns of a failed launch only after this response.
+  if (link && (*link)->state().end && !(*link)->state().end->node_fault.empty())
+    co_return fail(Errc::node_setup_environment, "cannot confine the step: {}", (*link)->state().end->node_fault);
   if (link) co_return Result<void>{};
   log(Level::error, "noded.supervisor", {{"job_id", job->id()}, {"error", link.error().text}});
   co_return fail(Errc::node_execve_failed);
@@ -268,6 +267,7 @@ io::Task<Errc> Launcher::start_extern_step(NodeJobPtr job, std::optional<exec::S
   const wire::Cred& credential = *job->facts.credential;
   exec::StepLaunch plan = plan_extern_step(credential, std::move(*user), setup.facts, setup.settings, setup.config);
   deny_devices(plan, gres_of_job(setup.gres, credential, setup.facts.node_name));
+  confine(plan, credential, false, setup, node_.cgroups.tree());
   plan.x11 = std::move(x11);
   auto supervising = supervise(job, std::move(plan));
   auto link = co_await supervising;

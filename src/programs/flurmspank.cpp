@@ -3,6 +3,7 @@
 // ("flurmspank prolog …", "… epilog …"). Never in the daemon itself, which no plugin can take down.
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <string_view>
@@ -24,6 +25,7 @@ int beside_daemon(const char* plugstack, const char* plugin_dir) {
   std::printf("prolog=%d epilog=%d\n", (*stack)->has(spank::Phase::job_prolog),
               (*stack)->has(spank::Phase::job_epilog));
   std::fflush(stdout);
+  for (const int for_daemon : {SIGHUP, SIGUSR1, SIGUSR2}) std::signal(for_daemon, SIG_IGN);  // `systemctl kill`
   char nothing;
   while (read(0, &nothing, 1) > 0) {
   }

@@ -11,6 +11,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "exec/pass_fd.hpp"
+
 namespace flurm::stepd {
 namespace {
 
@@ -18,10 +20,15 @@ constexpr std::size_t kCallersMax = 64;
 
 /// As much as it takes now. False: it is gone.
 bool send_unsent(StepApi::Caller& caller) {
-  if (caller.unsent.empty()) return true;
-  const ssize_t sent = send(caller.fd.get(), caller.unsent.data(), caller.unsent.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-  if (sent < 0) return errno == EAGAIN || errno == EINTR;
-  caller.unsent.erase(0, static_cast<std::size_t>(sent));
+  while (!caller.unsent.empty()) {
+    // A descriptor is lost if the peer takes any byte of its message with a plain read.
+    const bool holds_back = caller.passed_fd >= 0 && caller.unsent.size() > 1;
+    const std::string_view bytes(caller.unsent.data(), caller.unsent.size() - holds_back);
+    const ssize_t sent = exec::send_with_fd(caller.fd.get(), bytes, holds_back ? -1 : caller.passed_fd);
+    if (sent < 0) return errno == EAGAIN || errno == EINTR;
+    caller.unsent.erase(0, static_cast<std::size_t>(sent));
+  }
+  caller.passed_fd = -1;
   return true;
 }
 

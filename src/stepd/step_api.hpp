@@ -26,6 +26,7 @@ class StepApi {
     std::uint16_t version = 0;  ///< that it was told to speak; 0: not yet
     bool put_off = false;       ///< its answer comes through answer()
     std::string received, unsent;
+    int passed_fd = -1;  ///< not owned; sent with the last byte of `unsent`
   };
   /// Takes one request from `received`, if it is whole, and appends to `unsent`. False: the conversation is over.
   using Serve = std::function<bool(Caller&)>;

@@ -138,11 +138,13 @@ Supervisor::Spare Supervisor::run() {
 }
 
 Result<void> Supervisor::set_up() {
-  for (const int ignored : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGPIPE, SIGTSTP, SIGTTIN, SIGTTOU})
+  // `systemctl kill` sends the daemon's signals to every process of its unit.
+  for (const int ignored : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGPIPE, SIGTSTP, SIGTTIN, SIGTTOU, SIGUSR1, SIGUSR2})
     signal(ignored, SIG_IGN);
   sigset_t child;
   sigemptyset(&child);
   sigaddset(&child, SIGCHLD);
+  sigaddset(&child, SIGTERM);
   sigprocmask(SIG_BLOCK, &child, nullptr);
   children_ = exec::Fd(signalfd(-1, &child, SFD_CLOEXEC | SFD_NONBLOCK));
   if (!children_) return fail(Errc::node_setup_environment, "signalfd: {}", std::strerror(errno));
@@ -174,19 +176,8 @@ void Supervisor::lock_memory() const {
 
 Result<void> Supervisor::start() {
   if (!launch_.script.empty()) FLURM_TRY_VOID(directory_->write_script(launch_));
-  std::string note;
-  const std::uint64_t of_step = launch_.limit_memory ? launch_.memory_mib << 20 : 0;
-  const std::uint64_t of_job = launch_.limit_memory ? launch_.job_memory_mib << 20 : 0;
-  FLURM_TRY(tracker_, exec::make_tracker({.kind = launch_.tracker,
-                                          .cgroup_root = launch_.cgroup_root,
-                                          .job_path = launch_.cgroup_path,
-                                          .step_name = exec::step_file_name(launch_.key.step_id),
-                                          .memory_limit_bytes = of_job != 0 ? of_job : of_step,
-                                          .step_limit_bytes = of_step < of_job ? of_step : 0,
-                                          .denied_devices = launch_.denied_devices},
-                                         &note));
-  if (!note.empty()) log_line(note);
   FLURM_TRY_VOID(begin());
+  FLURM_TRY_VOID(confine());
   if (launch_.space && geteuid() == 0) {
     FLURM_TRY(space_, exec::open_job_space(*launch_.space, launch_.key.job_id, launch_.user));
   }
@@ -215,6 +206,7 @@ Result<void> Supervisor::begin() {
 void Supervisor::reap() {
   signalfd_siginfo drained;
   while (read(children_.get(), &drained, sizeof drained) > 0) {
+    if (drained.ssi_signo == SIGTERM && drained.ssi_code == SI_USER && drained.ssi_pid == 1) shut_down();
   }
   while (true) {
     siginfo_t next{};
@@ -251,6 +243,7 @@ void Supervisor::reap() {
       next_epilog();
     }
   }
+  check_oom_kill_step();
 }
 
 /// The tasks have ended: kills what they left behind, then waits for the streams.
@@ -295,6 +288,8 @@ void Supervisor::finish(std::int32_t slurm_rc) {
   end_->ended_at = wall_clock();
   end_->aborted = aborted_;
   end_->left_processes = left_processes_;
+  end_->node_fault = launch_.node_fault;
+  for (std::size_t task = 0; task < tasks_.size(); ++task) read_counters(task, tasks_[task].state.usage);
   end_->usage = usage_now();
   end_->usage.rss_total_bytes = 0;
   end_->wait_status = over_memory_ ? std::uint32_t{exec::kSignalOutOfMemory} : step_status();
@@ -305,7 +300,7 @@ void Supervisor::finish(std::int32_t slurm_rc) {
   window_.close();
   stage_ = StepStage::ended;
   kill_at_ms_ = stop_at_ms_ = sample_at_ms_ = exits_told_at_ms_ = drained_by_ms_ = look_again_at_ms_ = energy_at_ms_ =
-      give_up_at_ms_ = 0;
+      give_up_at_ms_ = oom_check_at_ms_ = 0;
   if (directory_ && is_batch()) directory_->remove_script();
   publish(exec::StepFrame::ended);
 }
@@ -338,6 +333,7 @@ exec::StepState Supervisor::state() const {
   state.node_above = launch_.node_above;
   state.profile_interval_s = launch_.profile_interval_s;
   state.sluid = launch_.sluid;
+  if (launch_.cgroup) state.cgroup = launch_.cgroup->path;
   state.clients = clients_;
   state.launch_told = launch_told_;
   state.kill_wanted = kill_wanted_;
@@ -412,7 +408,7 @@ int Supervisor::poll_timeout_ms() const {
   std::uint64_t next = ~std::uint64_t{0};
   for (const std::uint64_t at : {kill_at_ms_, stop_at_ms_, sample_at_ms_, epilog_kill_at_ms_, exits_told_at_ms_,
                                  wound_up_ ? drained_by_ms_ : 0, look_again_at_ms_, energy_at_ms_, give_up_at_ms_,
-                                 deputy_at_ms_}) {
+                                 deputy_at_ms_, oom_check_at_ms_}) {
     if (at != 0) next = std::min(next, at);
   }
   if (next == ~std::uint64_t{0}) return -1;
@@ -432,6 +428,7 @@ void Supervisor::handle_timers() {
     stop_at_ms_ = 0;
     if (suspended_) tracker_->freeze();
   }
+  if (oom_check_at_ms_ != 0 && oom_check_at_ms_ <= now) check_oom_kill_step();
   if (exits_told_at_ms_ != 0 && exits_told_at_ms_ <= now) tell_daemons();
   if (sample_at_ms_ != 0 && sample_at_ms_ <= now) {
     sample_at_ms_ = now + launch_.sample_interval_s * 1000;
@@ -493,6 +490,7 @@ void Supervisor::loop() {
     if (pmix_) waiting.push_back(pmix_->wait());
     // Without a socket nobody could come back to release us.
     if (!listener_ && connections_.empty()) return;
+    if (shutting_down_ && end_ && connections_.empty()) return;  // the next daemon reads the state file
     if (poll(waiting.data(), waiting.size(), poll_timeout_ms()) < 0) {
       if (errno != EINTR) return;
       continue;

@@ -103,11 +103,17 @@ class Supervisor {
   int poll_timeout_ms() const;
   void handle_timers();
 
+  // cgroups (supervisor_confinement.cpp)
+  Result<void> confine();
+  void check_oom_kill_step();
+
   // What is used (supervisor_usage.cpp)
   exec::StepUsage usage_now();
   void measure_tasks();
   static void measure_zombie(Task& task);
-  static void measure_ended(Task& task, const rusage& used);
+  void measure_ended(Task& task, const rusage& used) const;
+  void read_counters(exec::TaskIndex task, exec::StepUsage& usage);
+  bool needs_maxrss(const exec::StepUsage& usage) const;
   static void note_frequency(Task& task, unsigned cpu);
   void sample();
   std::uint64_t virtual_limit() const { return (launch_.memory_mib << 20) * launch_.virtual_percent / 100; }
@@ -153,6 +159,8 @@ class Supervisor {
   Errc take_pmi(const exec::StepPmiData& request);
   void announce(std::uint16_t signal, const std::string& details);
   void begin_termination(std::uint32_t grace_s);
+  void kill_after(std::uint32_t grace_s);
+  void shut_down();
   void kill_everything();
   void give_up();
   int deliver(int signal);
@@ -185,7 +193,7 @@ class Supervisor {
   std::unique_ptr<SpareFiles> spare_files_;  ///< null, or in the directory of this step
   std::optional<StepDirectory> directory_;
   std::unique_ptr<exec::ProcessTracker> tracker_;
-  exec::Fd listener_, children_;  ///< children_: signalfd for SIGCHLD
+  exec::Fd listener_, children_;  ///< children_: signalfd for SIGCHLD and SIGTERM
   std::list<Connection> connections_;
   std::optional<StepApi> api_, pmi_api_;
   bool api_opened_ = false;
@@ -212,6 +220,7 @@ class Supervisor {
   bool suspended_ = false, announced_ = false, aborted_ = false, over_memory_ = false, released_ = false,
        adopted_ = false;
   bool end_ordered_ = false;
+  bool shutting_down_ = false;  ///< systemd is stopping our unit
   bool stays_ = false;          ///< the daemon was told so, and may rely on it
   bool met_others_ = false;     ///< than the daemon that the launch came from
   bool files_are_done_ = true;  ///< no thread hangs in one
@@ -229,7 +238,7 @@ class Supervisor {
   std::int32_t launch_rc_ = 0;
 
   std::uint64_t kill_at_ms_ = 0, stop_at_ms_ = 0, sample_at_ms_ = 0, epilog_kill_at_ms_ = 0, exits_told_at_ms_ = 0,
-                drained_by_ms_ = 0, look_again_at_ms_ = 0, energy_at_ms_ = 0, give_up_at_ms_ = 0;
+                drained_by_ms_ = 0, look_again_at_ms_ = 0, energy_at_ms_ = 0, give_up_at_ms_ = 0, oom_check_at_ms_ = 0;
   std::uint64_t drain_pause_ms_ = 1;  ///< between looks whether the clients have got everything; grows
   std::uint64_t kill_pause_ms_ = 0;   ///< between attempts; grows
 };

@@ -1,6 +1,7 @@
 // stepd/supervisor_api.cpp — what Slurm's programs ask of a supervisor, and what a slurmd orders that has taken the
 // node; see exec/slurm_socket.hpp. Each caller is answered in its own release.
 #include <arpa/inet.h>
+#include <sched.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -140,8 +141,9 @@ std::optional<std::string> Supervisor::answer(SlurmRequest question, exec::Value
                           [&] { return std::ranges::count(processes(), caller.pid) != 0; });
     case SlurmRequest::name_space:
     case SlurmRequest::name_spaces:
-      append_value(answer, std::int32_t{0});  // the machine's
-      return answer;
+      if (!space_ || !caller.may_command) return exec::values(0);  // the machine's
+      caller.passed_fd = space_.get();
+      return (question == SlurmRequest::name_space ? exec::values(space_.get()) : exec::values(1, CLONE_NEWNS)) + '\0';
     default:
       return caller.may_command ? obey(question, in, caller) : std::nullopt;
   }

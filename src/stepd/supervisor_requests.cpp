@@ -152,7 +152,13 @@ void Supervisor::announce(std::uint16_t signal, const std::string& details) {
 }
 
 int Supervisor::deliver(int signal) {
-  const int sent = tracker_->signal(signal);
+  int sent = 0;
+  if (launch_.signal_children || signal == SIGKILL || signal == SIGSTOP || signal == SIGCONT) {
+    sent = tracker_->signal(signal);
+  } else {
+    for (const exec::ProcessInfo& process : tracker_->processes())
+      sent += process.parent == getpid() && kill(process.pid, signal) == 0;
+  }
   if (sent > 0) return sent;
   return static_cast<int>(std::ranges::count_if(tasks_, [&](const Task& task) {
     return task.pid > 0 && kill(task.pid, signal) == 0;  // still on its way into the tracker
@@ -215,16 +221,29 @@ void Supervisor::begin_termination(std::uint32_t grace_s) {
   for (Task& task : tasks_) {
     if (task.lives()) task.killed_by_request = true;
   }
-  // Whoever wants the step gone does not wait for a client that takes nothing.
-  end_ordered_ = true;
-  drained_by_ms_ = monotonic_ms() + grace_s * 1000 + kDrainWhenKilledMs;
-  if (grace_s == 0 || suspended_) return kill_everything();
+  const bool has_grace = grace_s != 0 && !suspended_;
+  kill_after(grace_s);
+  if (!has_grace) return;
   // What waits for a debugger finds its end when it wakes up, and does nothing before.
   if (launch_.for_debugger) deliver(SIGTERM);
   deliver(SIGCONT);
   if (!launch_.for_debugger) deliver(SIGTERM);
+}
+
+void Supervisor::kill_after(std::uint32_t grace_s) {
   const std::uint64_t at = monotonic_ms() + grace_s * 1000;
+  // Whoever wants the step gone does not wait for a client that takes nothing.
+  end_ordered_ = true;
+  drained_by_ms_ = at + kDrainWhenKilledMs;
+  if (grace_s == 0 || suspended_) return kill_everything();
   if (kill_at_ms_ == 0 || at < kill_at_ms_) kill_at_ms_ = at;
+}
+
+/// SIGTERM from init, which sends it to the tasks as well: the host or the scope is stopping.
+void Supervisor::shut_down() {
+  if (std::exchange(shutting_down_, true) || end_) return;
+  log_line("terminating the step: the node is shutting down, or its scope was stopped");
+  kill_after(launch_.kill_wait_s);
 }
 
 Errc Supervisor::suspend() {
@@ -309,7 +328,7 @@ bool Supervisor::may_stay() const {
   const bool had_company = met_others_ || slurmd_version_ != 0 || adopted_ || launch_.pmix || launch_.x11;
   const bool may_hang = !files_are_done_ || !labelled_files_.empty();  // those are closed without a wait
   return !is_changed && !had_company && !may_hang && everyone_gone_ && !left_processes_ && launch_rc_ == 0 &&
-         mallinfo2().arena <= kHeapMax;
+         !shutting_down_ && mallinfo2().arena <= kHeapMax;
 }
 
 }  // namespace flurm::stepd

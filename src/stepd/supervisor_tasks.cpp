@@ -103,7 +103,6 @@ Result<void> Supervisor::start_tasks() {
     spec.cpus = plan.cpus;
     spec.memory_nodes = plan.memory_nodes;
     spec.memory_preferred = plan.memory_preferred;
-    spec.denied_devices = plan.denied_devices;
     spec.for_debugger = launch_.for_debugger;
     spec.makes_tmpdir = i == 0;
     spec.local_id = i;
@@ -161,7 +160,8 @@ Result<void> Supervisor::fork_each(std::vector<exec::TaskSpec>& specs, exec::OfA
   for (std::size_t i = 0; i < tasks_.size(); ++i) {
     // The tasks are one process group, which is the first one's; so the step has one, as a shell's job has.
     if (!is_batch() && !specs[i].terminal) specs[i].group = i == 0 || launch_.terminal ? 0 : tasks_.front().pid;
-    const auto siblings = exec::siblings_of_first(std::span(specs).subspan(i));
+    const auto siblings =
+        exec::siblings_of_first(std::span(specs).subspan(i, tracker_->separates_tasks() ? 1 : specs.size() - i));
     FLURM_TRY(exec::StartingTask starting, exec::start_task(specs[i], of_all, *tracker_, siblings));
     Task& task = tasks_[i];
     task.pid = starting.pid;
@@ -305,7 +305,9 @@ bool Supervisor::handle_report(Task& task) {
   if (report->error) {
     log_line(report->error->text);
     const auto code = static_cast<std::int32_t>(report->error->code);
-    if (is_batch()) {
+    const bool is_unconfined = report->error->code == Errc::node_setup_environment;
+    if (is_unconfined) launch_.node_fault = report->error->text;
+    if (is_batch() && !is_unconfined) {
       // The controller learns of streams that cannot be opened through the exit status, as from slurmstepd.
       stream_error_ = static_cast<std::uint32_t>(code);
     } else {
@@ -419,6 +421,7 @@ void Supervisor::next_epilog() {
 /// How the step ended here, from how its tasks did. (slurm 22.05 slurmstepd/mgr.c, _get_exit_code)
 std::uint32_t Supervisor::step_status() const {
   if (stream_error_ != 0) return stream_error_;
+  if (!launch_.node_fault.empty()) return W_EXITCODE(1, 0);  // slurmctld does not requeue a job that "succeeded"
   if (is_extern()) return 0;
   std::optional<std::uint32_t> status;
   for (const Task& task : tasks_) {

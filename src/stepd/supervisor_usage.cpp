@@ -26,21 +26,55 @@ exec::StepUsage Supervisor::usage_now() {
   getrusage(RUSAGE_CHILDREN, &ended);
   usage.user_us = microseconds(ended.ru_utime) - microseconds(of_earlier_steps_.ru_utime);
   usage.system_us = microseconds(ended.ru_stime) - microseconds(of_earlier_steps_.ru_stime);
-  usage.rss_max_bytes = std::max(usage.rss_max_bytes, reaped_rss_kib_ * 1024);
+  usage.rss_total_bytes = 0;
   if (stage_ != StepStage::ended && !everyone_gone_ && tracker_) {
-    const exec::ResourceUsage living = tracker_->usage();
-    usage.user_us += living.user_us;
-    usage.system_us += living.system_us;
-    usage.rss_total_bytes = living.rss_bytes;
-    usage.rss_max_bytes = std::max(usage.rss_max_bytes, living.rss_bytes);
-    usage.virtual_max_bytes = std::max(usage.virtual_max_bytes, living.virtual_bytes);
+    const std::uint64_t tick_us = 1'000'000 / exec::ticks_per_second();
+    std::uint64_t virtual_bytes = 0;
+    for (const exec::ProcessInfo& process : tracker_->processes()) {
+      usage.user_us += process.user_ticks * tick_us;
+      usage.system_us += process.system_ticks * tick_us;
+      usage.rss_total_bytes += exec::resident_bytes(process, launch_.memory_measure);
+      virtual_bytes += process.virtual_bytes;
+    }
+    usage.virtual_max_bytes = std::max(usage.virtual_max_bytes, virtual_bytes);
   }
+  if (adopted_) {  // a login takes its CPU time with it when it exits
+    usage.user_us = std::max(usage.user_us, peak_.user_us);
+    usage.system_us = std::max(usage.system_us, peak_.system_us);
+  }
+  if (needs_maxrss(usage)) usage.rss_max_bytes = std::max(usage.rss_max_bytes, reaped_rss_kib_ * 1024);
+  read_counters(std::nullopt, usage);
   const exec::EnergyUse& energy = energy_.read(monotonic_ms());
   usage.energy_j = energy.joules;
   if (energy.watts != kNoVal32) usage.power_w = energy.watts;
   usage.power_max_w = std::max(usage.power_max_w, usage.power_w);
   usage.power_mean_w = energy.mean_watts;
   return usage;
+}
+
+/// ru_maxrss catches peaks between samples, but includes shared pages. With another measure than RSS it only stands in
+/// for a step that was too short for any sample.
+bool Supervisor::needs_maxrss(const exec::StepUsage& usage) const {
+  return launch_.memory_measure == exec::MemoryMeasure::rss || (usage.rss_max_bytes == 0 && usage.rss_total_bytes == 0);
+}
+
+/// Replaces the figures from /proc by the cgroup's where it has them, and updates the peak of memory.
+void Supervisor::read_counters(exec::TaskIndex task, exec::StepUsage& usage) {
+  using exec::MemoryMeasure;
+  const exec::CgroupCounters counters = tracker_ ? tracker_->counters(task) : exec::CgroupCounters{};
+  if (counters.cpu) {
+    usage.user_us = counters.cpu->user_us;
+    usage.system_us = counters.cpu->system_us;
+  }
+  const MemoryMeasure measure = launch_.memory_measure;
+  if (counters.memory && (measure == MemoryMeasure::cgroup || measure == MemoryMeasure::cgroup_no_cache)) {
+    const exec::CgroupCounters::Memory& memory = *counters.memory;
+    usage.rss_total_bytes = memory.resident_bytes;  // OverMemoryKill must not kill for cache that can be reclaimed
+    usage.major_faults = memory.major_faults;
+    if (measure == MemoryMeasure::cgroup)
+      usage.rss_max_bytes = memory.peak_bytes.value_or(std::max(usage.rss_max_bytes, memory.total_bytes));
+  }
+  usage.rss_max_bytes = std::max(usage.rss_max_bytes, usage.rss_total_bytes);
 }
 
 /// What each living task uses, with the processes below it. Those that left it for a session of their own count for
@@ -58,7 +92,7 @@ void Supervisor::measure_tasks() {
     exec::StepUsage& usage = used[top];
     usage.user_us += info.user_ticks * tick_us;
     usage.system_us += info.system_ticks * tick_us;
-    usage.rss_total_bytes += info.rss_bytes;
+    usage.rss_total_bytes += exec::resident_bytes(info, launch_.memory_measure);
     usage.virtual_total_bytes += info.virtual_bytes;
     usage.major_faults += info.major_faults;
     const exec::ProcessIo io = exec::process_io(pid);
@@ -72,12 +106,12 @@ void Supervisor::measure_tasks() {
     usage.user_us = now->second.user_us;
     usage.system_us = now->second.system_us;
     usage.rss_total_bytes = now->second.rss_total_bytes;
-    usage.rss_max_bytes = std::max(usage.rss_max_bytes, now->second.rss_total_bytes);
     usage.virtual_total_bytes = now->second.virtual_total_bytes;
     usage.virtual_max_bytes = std::max(usage.virtual_max_bytes, usage.virtual_total_bytes);
     usage.major_faults = std::max(usage.major_faults, now->second.major_faults);
     usage.read_bytes = std::max(usage.read_bytes, now->second.read_bytes);
     usage.written_bytes = std::max(usage.written_bytes, now->second.written_bytes);
+    read_counters(static_cast<std::size_t>(&task - tasks_.data()), usage);
     note_frequency(task, processes[task.pid].cpu);
   }
 }
@@ -93,11 +127,12 @@ void Supervisor::measure_zombie(Task& task) {
 }
 
 /// used: of a task, and what it waited for.
-void Supervisor::measure_ended(Task& task, const rusage& used) {
+void Supervisor::measure_ended(Task& task, const rusage& used) const {
   exec::StepUsage& usage = task.state.usage;
   usage.user_us = microseconds(used.ru_utime);
   usage.system_us = microseconds(used.ru_stime);
-  usage.rss_max_bytes = std::max(usage.rss_max_bytes, static_cast<std::uint64_t>(used.ru_maxrss) * 1024);
+  if (needs_maxrss(usage))
+    usage.rss_max_bytes = std::max(usage.rss_max_bytes, static_cast<std::uint64_t>(used.ru_maxrss) * 1024);
   usage.major_faults = std::max(usage.major_faults, static_cast<std::uint64_t>(used.ru_majflt));
   note_frequency(task, task.last_cpu);
 }

@@ -6,6 +6,7 @@ import shutil
 import unittest
 from pathlib import Path
 
+import cgroups
 from cluster import REAL, Cluster, ClusterTest, REAL_CONTROLLER, REAL_NODES, main, wait_for
 
 # Devices that every machine has. Two of a node's gpus are near its first socket, two near its second.
@@ -205,8 +206,7 @@ class Steps(GresTest):
                 self.assertEqual(",".join(self.c.read(f"bound.{job}").splitlines()), lines)
 
 
-@unittest.skipUnless(os.geteuid() == 0 and os.access("/sys/fs/cgroup/devices/cgroup.procs", os.W_OK),
-                     "needs device cgroups of its own")
+@unittest.skipUnless(cgroups.has("devices"), "needs device cgroups of its own")
 class Constrained(GresTest):
     """ConstrainDevices: who has not been given a device cannot open it."""
 
@@ -253,12 +253,12 @@ class Constrained(GresTest):
 
 
 @unittest.skipIf(REAL or REAL_NODES, "Debian's slurmd does not start there")
-@unittest.skipUnless(os.geteuid() == 0 and os.access("/sys/fs/cgroup/unified/cgroup.procs", os.W_OK),
+@unittest.skipUnless(os.geteuid() == 0 and os.access(cgroups.UNIFIED + "/cgroup.procs", os.W_OK),
                      "needs control groups of version 2 of its own")
 class ConstrainedByProgram(Constrained):
     """The same with version 2 of control groups, where a BPF program decides."""
 
-    mountpoint = "/sys/fs/cgroup/unified"
+    mountpoint = cgroups.UNIFIED
 
 
 class Parts(GresTest):

@@ -17,6 +17,7 @@ import threading
 import time
 import unittest
 
+import cgroups
 from cluster import REAL, REAL_CONTROLLER, REAL_NODES, Cluster, ClusterTest, is_root, kill, main, wait_for
 
 
@@ -370,7 +371,7 @@ class Contained(ClusterTest):
         self.assertEqual(sorted(self.c.read("contain.out").split()), [job + ".batch", job + ".extern"])
 
 
-@unittest.skipUnless(is_root() and os.access("/sys/fs/cgroup/memory/cgroup.procs", os.W_OK), "needs cgroups of its own")
+@unittest.skipUnless(cgroups.has("memory"), "needs cgroups of its own")
 class Memory(ClusterTest):
     """Memory limits of steps, by the kernel."""
 

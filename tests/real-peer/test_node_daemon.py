@@ -243,7 +243,7 @@ class Cgroups(PeerTest):
         job = self.c.submit("-w", "n1", "--mem=40", "-o", f"{self.c.work}/%j", script="setsid sleep 300 & echo $!; cat /proc/self/cgroup")
         self.c.wait_state(job, "COMPLETED")
         sleeper, groups = self.c.read(job).split("\n", 1)
-        self.assertRegex(groups, rf"/flurm_.+_n1/job_{job}/step_batch\n")
+        self.assertRegex(groups, rf"/(slurm_n1\w*/uid_\d+|n1\w*_slurmstepd.scope)/job_{job}/step_batch(/user)?/task_0\n")
         self.assertFalse(os.path.exists(f"/proc/{sleeper}"))
         self.assertEqual(self.groups(job), "")
 
@@ -262,7 +262,7 @@ class Cgroups(PeerTest):
 
     @staticmethod
     def groups(job):
-        found = subprocess.run(["find", "/sys/fs/cgroup", "-maxdepth", "3", "-path", f"*/flurm_*_n1/job_{job}"],
+        found = subprocess.run(["find", "/sys/fs/cgroup", "-maxdepth", "4", "-path", f"*n1*/job_{job}"],
                                capture_output=True, text=True)
         return found.stdout
 

@@ -1,0 +1,71 @@
+// stepd/supervisor_confinement.cpp — puts a step into its cgroups, and reacts when the kernel enforces them.
+#include <algorithm>
+
+#include "exec/cgroup_files.hpp"
+#include "stepd/supervisor.hpp"
+
+namespace flurm::stepd {
+namespace {
+
+constexpr std::uint64_t kOomCheckMs = 1000;
+
+/// During an upgrade, a node daemon that speaks protocol 7 or older starts this program.
+exec::StepCgroup cgroup_of_old_launch(const exec::StepLaunch& launch) {
+  const exec::OldCgroup& old = launch.old_cgroup;
+  exec::StepCgroup cgroup;
+  cgroup.path = {.version = exec::cgroup_version_at(old.root),
+                 .root = old.root,
+                 .job = old.job,
+                 .step = exec::step_file_name(launch.key.step_id)};
+  if (old.limit_memory && launch.memory_mib != 0) {
+    cgroup.controllers.emplace_back("memory");
+    cgroup.job.memory_bytes = std::max(launch.job_memory_mib, launch.memory_mib) << 20;
+    cgroup.step.memory_bytes = launch.memory_mib << 20;
+  }
+  cgroup.per_task = std::ranges::any_of(launch.tasks, [](const auto& task) { return !task.denied_devices.empty(); });
+  cgroup.required = cgroup.per_task || !launch.denied_devices.empty();
+  if (cgroup.required && cgroup.path.version == exec::CgroupVersion::v1) cgroup.controllers.emplace_back("devices");
+  return cgroup;
+}
+
+}  // namespace
+
+Result<void> Supervisor::confine() {
+  // Moving between cgroups takes milliseconds, which a spare process has already spent.
+  static std::vector<std::string> entered;
+  if (std::exchange(entered, launch_.supervisor_cgroups) != launch_.supervisor_cgroups) {
+    for (const std::string& directory : launch_.supervisor_cgroups)
+      if (const auto moved = exec::move_to_cgroup(directory, 0); !moved) log_line(moved.error().text);
+  }
+  if (!launch_.node_fault.empty()) return fail(Errc::node_setup_environment, "{}", launch_.node_fault);
+  if (launch_.old_cgroup.is_used) launch_.cgroup = cgroup_of_old_launch(launch_);
+
+  exec::TrackerOptions options{.cgroup = launch_.cgroup, .denied_devices = launch_.denied_devices};
+  for (const exec::TaskLaunch& task : launch_.tasks) options.tasks.push_back({task.global_id, task.denied_devices});
+  std::string note;
+  auto tracker = exec::make_tracker(options, &note);
+  if (!tracker && tracker.error().code == Errc::node_fork_failed) return fail(tracker.error());
+  if (!tracker) {
+    launch_.node_fault = tracker.error().text;
+    return fail(Errc::node_setup_environment, "{}", launch_.node_fault);
+  }
+  tracker_ = std::move(*tracker);
+  if (!note.empty()) log_line(note);
+  check_oom_kill_step();
+  return {};
+}
+
+/// --oom-kill-step. With cgroup v2 the kernel has killed the processes on this node already.
+void Supervisor::check_oom_kill_step() {
+  if (!launch_.cgroup || !launch_.cgroup->oom_kill_step || end_) return;
+  oom_check_at_ms_ = monotonic_ms() + kOomCheckMs;
+  if (!tracker_->out_of_memory()) return;
+  launch_.cgroup->oom_kill_step = false;
+  oom_check_at_ms_ = 0;
+  tracker_->kill_all();
+  if (launch_.node_count == 1) return;
+  kill_wanted_ = true;
+  tell_daemons();
+}
+
+}  // namespace flurm::stepd
