@@ -125,11 +125,11 @@ TEST_F(TaskTest, open_mode) {
 
 TEST_F(TaskTest, file_that_cannot_be_opened_is_reported) {
   spec_.argv = {"/bin/true"};
-  spec_.stdout_path = spec_.stderr_path = "/nonexistent/out";
+  spec_.stdout_path = spec_.stderr_path = "/proc/nonexistent/out";
   const auto status = run();
   ASSERT_FALSE(status);
   EXPECT_EQ(status.error().code, Errc::node_io_error);
-  EXPECT_EQ(status.error().text, "Could not open stdout file /nonexistent/out: No such file or directory");
+  EXPECT_EQ(status.error().text, "Could not open stdout file /proc/nonexistent/out: No such file or directory");
 }
 
 TEST_F(TaskTest, files_are_opened_with_the_users_rights) {

@@ -93,6 +93,7 @@ void set_tasks(exec::Environment& env, const wire::BatchJobLaunch& job) {
   // The variables may be those of the job that submitted this one, or predate an update of the job.
   if (const auto tres = env.get("SLURM_TRES_PER_TASK"))
     env.set("SLURM_TRES_PER_TASK", model::with_cpus_per_task(*tres, cpus_per_task));
+  if (job.overcommit) env.set("SLURM_OVERCOMMIT", "1");
   const std::uint32_t ntasks = job.ntasks != 0 ? job.ntasks : implied_tasks(env, job);
   if (ntasks != 0) {
     env.set("SLURM_NTASKS", std::to_string(ntasks));

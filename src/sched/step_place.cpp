@@ -248,7 +248,8 @@ class NodeChoice {
     if (usable_[i] / per_task > 0) return true;
     const bool possible = gres_.enough_on(shares_[i], alone, true);
     if (r_.min_nodes == kInfinite32 || r_.min_nodes == shares_.size())  // every node is needed
-      return fail(possible ? Errc::nodes_busy : Errc::invalid_gres, "generic resources of {}", node(i).config.name);
+      return fail(possible ? Errc::nodes_busy : Errc::invalid_gres,
+                  "The step requests more generic resources than its job has on {}", node(i).config.name);
     if (!possible) ++gres_lacking_;
     ++memory_blocked_nodes_;
     return false;

@@ -296,7 +296,7 @@ TEST_F(SupervisorTest, suspend_and_resume) {
 }
 
 TEST_F(SupervisorTest, streams_that_cannot_be_opened) {
-  launch_.tasks[0].out.path = "/nonexistent/out";
+  launch_.tasks[0].out.path = "/proc/nonexistent/out";
   start("exit 0");
   const exec::StepEnd end = expect_end();
   EXPECT_EQ(end.wait_status, static_cast<std::uint32_t>(Errc::node_io_error));

@@ -5,11 +5,27 @@
 #include <bit>
 
 #include "model/job_size.hpp"
+#include "sched/task_layout.hpp"
 #include "translate/cred.hpp"
 #include "translate/tres.hpp"
 #include "wire/versions.hpp"
 
 namespace flurm::ctld {
+namespace {
+
+/// "2(x2),1"
+template <class T>
+std::string run_lengths(const std::vector<T>& values) {
+  std::vector<T> each;
+  std::vector<std::uint32_t> counts;
+  run_length(values, each, counts);
+  std::string out;
+  for (std::size_t i = 0; i < each.size(); ++i)
+    out += fmt::format("{}{}{}", i ? "," : "", each[i], counts[i] > 1 ? fmt::format("(x{})", counts[i]) : "");
+  return out;
+}
+
+}  // namespace
 
 std::vector<std::uint16_t> usable_cpus(const model::Job& job) {
   const std::uint16_t threads = job.request->threads_per_core;
@@ -21,6 +37,15 @@ std::vector<std::uint16_t> usable_cpus(const model::Job& job) {
     usable.push_back(fewer ? static_cast<std::uint16_t>(std::min<int>(share.cpus, cores * threads)) : share.cpus);
   }
   return usable;
+}
+
+std::string cpus_per_node(const model::Job& job) { return run_lengths(usable_cpus(job)); }
+
+std::string tasks_per_node(const model::Job& job, std::uint16_t cpus_per_task) {
+  std::vector<std::uint32_t> slots;
+  for (const std::uint16_t cpus : usable_cpus(job)) slots.push_back(std::max(cpus / cpus_per_task, 1));
+  const std::uint32_t tasks = model::task_count(*job.request, slots.size());
+  return run_lengths(tasks == 0 || slots.empty() ? slots : sched::block_task_counts(slots, tasks));
 }
 
 std::string node_aliases(const state::ClusterState& state, const model::Job& job) {
@@ -64,6 +89,8 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
   m.node_cnt = static_cast<std::uint32_t>(job.allocation->shares.size());
   m.node_list = job.allocation->nodes;
   if (job.buffer) m.environment.insert(m.environment.end(), job.buffer->environment.begin(), job.buffer->environment.end());
+  if (r.client_version >= wire::v26_05)  // earlier clients compute it
+    m.environment.push_back("SLURM_TASKS_PER_NODE=" + tasks_per_node(job, size.cpus_per_task));
   m.alias_list = node_aliases(state, job);
   run_length(usable_cpus(job), m.cpus_per_node, m.cpu_count_reps);
   return m;

@@ -3,10 +3,12 @@
 
 #include <vector>
 
+#include "sched/step_place.hpp"
 #include "translate/gres.hpp"
 #include "translate/info.hpp"
 #include "translate/sharing.hpp"
 #include "translate/step.hpp"
+#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -116,7 +118,9 @@ wire::Cred step_cred(const state::ClusterState& state, const Job& job, const mod
   cred.step_id = step_id(job, step.slot);
   cred.step_hostlist = step.nodes;
   cred.step_core_bitmap = step_cores(state, job, step, cred.job_core_bitmap);
-  cred.step_gres_list = step_gres(job, step, state.settings);
+  // Nodes give a launcher the job's devices. If the step lists them too, slurmd 26.05 binds it to those of one task.
+  if (!(step.request->flags & sched::kExternalLauncher) || step.protocol_version < wire::v26_05)
+    cred.step_gres_list = step_gres(job, step, state.settings);
   if (step.reserved()) return cred;  // salloc's shell has the job's memory
   std::vector<std::uint64_t> memory;
   for (const model::StepShare& share : step.placement->shares) memory.push_back(share.memory_mib);

@@ -119,7 +119,7 @@ void show_spread_memory(const state::ClusterState& state, wire::JobInfo& info, c
   const model::JobSize size = model::job_size(r, partition_of(state, job), state.settings);
   if (!r.tres_per_task.empty()) info.tres_per_task = model::with_cpus_per_task(r.tres_per_task, size.cpus_per_task);
   if (model::has_current_client(r)) info.pn_min_cpus = size.pn_min_cpus;
-  if (size.cpus_per_task == info.cpus_per_task) return;
+  if (size.cpus_per_task == std::max<std::uint16_t>(info.cpus_per_task, 1)) return;
   info.pn_min_memory = size.pn_min_memory;
   info.cpus_per_task = size.cpus_per_task;
   if (job.state.pending()) info.num_cpus = std::max(info.num_tasks, 1u) * size.cpus_per_task;

@@ -3,7 +3,6 @@
 
 #include "base/hostlist.hpp"
 #include "model/job_size.hpp"
-#include "sched/task_layout.hpp"
 #include "translate/allocation.hpp"
 #include "translate/gres.hpp"
 #include "translate/info.hpp"
@@ -24,26 +23,6 @@ void set_variable(std::vector<std::string>& environment, std::string_view name, 
   environment.push_back(fmt::format("{}={}", name, value));
 }
 
-/// "2(x2),1"
-template <class T>
-std::string run_lengths(const std::vector<T>& values) {
-  std::vector<T> each;
-  std::vector<std::uint32_t> counts;
-  run_length(values, each, counts);
-  std::string out;
-  for (std::size_t i = 0; i < each.size(); ++i)
-    out += fmt::format("{}{}{}", i ? "," : "", each[i], counts[i] > 1 ? fmt::format("(x{})", counts[i]) : "");
-  return out;
-}
-
-/// The value of SLURM_TASKS_PER_NODE.
-std::string tasks_per_node(const Job& job, std::uint16_t cpus_per_task) {
-  std::vector<std::uint32_t> slots;
-  for (const std::uint16_t cpus : usable_cpus(job)) slots.push_back(std::max(cpus / cpus_per_task, 1));
-  const std::uint32_t tasks = model::task_count(*job.request, slots.size());
-  return run_lengths(tasks == 0 || slots.empty() ? slots : sched::block_task_counts(slots, tasks));
-}
-
 /// What the script is told of all components. Source: slurm 22.05 src/slurmctld/job_scheduler.c _set_het_job_env().
 void add_components(std::vector<std::string>& environment, const state::ClusterState& state, const Job& leader) {
   for (JobId id : leader.het->components) {
@@ -55,7 +34,7 @@ void add_components(std::vector<std::string>& environment, const state::ClusterS
         set_variable(environment, fmt::format("{}_{}_GROUP_{}", name, word, job->het->offset), value);
     };
     if (!r.account.empty()) set("SLURM_JOB_ACCOUNT", r.account);
-    set("SLURM_JOB_CPUS_PER_NODE", run_lengths(usable_cpus(*job)));
+    set("SLURM_JOB_CPUS_PER_NODE", cpus_per_node(*job));
     set("SLURM_JOB_ID", std::to_string(id.v));
     set("SLURM_JOB_NAME", r.name);
     set("SLURM_JOB_NODELIST", job->allocation->nodes);

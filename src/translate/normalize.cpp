@@ -52,7 +52,9 @@ Result<void> derive_from_gres(model::JobRequest& r, const model::Settings& setti
   return derived;
 }
 
-std::uint16_t task_cpus(const model::JobRequest& r) { return r.cpus_per_task == kNoVal16 ? 1 : r.cpus_per_task; }
+std::uint16_t task_cpus(const model::JobRequest& r) {
+  return r.cpus_per_task == kNoVal16 || r.cpus_per_task == 0 ? 1 : r.cpus_per_task;
+}
 
 /// The CPUs that the tasks of one node need.
 std::uint16_t node_cpus(const model::JobRequest& r) {

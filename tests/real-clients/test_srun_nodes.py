@@ -85,8 +85,8 @@ class Launch(ClusterTest):
         self.assertEqual(self.c.read("lab.1"), "1: one\n1: two\n")
 
     def test_a_file_that_cannot_be_written(self):
-        done = self.c.try_run("srun", "--output=/no/such/dir/%t", "true")
-        self.assertRegex(done.stderr, "task 0 launch failed|Could not open stdout file /no/such/dir/0")
+        done = self.c.try_run("srun", "--output=/proc/no/such/dir/%t", "true")
+        self.assertRegex(done.stderr, "task 0 launch failed|Could not open stdout file /proc/no/such/dir/0")
 
     def test_unbuffered(self):
         self.assertEqual(self.c.run("srun", "-u", "printf", "no newline"), "no newline")
