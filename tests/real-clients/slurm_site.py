@@ -163,6 +163,9 @@ class SlurmSite(Cluster):
         self.programs = dict.fromkeys(self.names, "slurmd")  # what was started last under each name
         self.keeper, self.gates, self.children = None, {}, []
 
+    def hardware(self):
+        return f"CPUs={self.cpus} CoresPerSocket={self.cpus}"
+
     def machines(self):
         """The lines of slurm.conf that say where controller and nodes are."""
         host = socket.gethostname().split(".")[0]
@@ -179,7 +182,7 @@ class SlurmSite(Cluster):
             shutil.chown(path, "slurm", "slurm")
 
     def configure(self):
-        lines = SLURM_CONF + f"NodeName=DEFAULT CPUs={self.cpus} CoresPerSocket={self.cpus} RealMemory=16000"
+        lines = SLURM_CONF + f"NodeName=DEFAULT {self.hardware()} RealMemory=16000"
         lines += f" Gres=gpu:{self.gpus}\nGresTypes=gpu\n" if self.gpus else "\n"
         lines += self.machines()
         if self.gpus:
