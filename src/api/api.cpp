@@ -49,6 +49,9 @@ std::optional<http::Response> file_at(const std::string& path) {
   return std::nullopt;
 }
 
+}  // namespace
+
+// Not in the unnamed namespace: g++ 14.2 then crashes on the function pointer in Route.
 /// A request that was let in. Workers read it while its coroutine waits.
 struct Asked {
   http::Request request;
@@ -66,8 +69,6 @@ struct Asked {
     return {report->status, "application/json", report->json.text() + "\n"};
   }
 };
-
-}  // namespace
 
 class Api::Routes {
  public:
