@@ -28,7 +28,7 @@ BIN = os.path.abspath(os.environ.get("FLURM_BIN") or SOURCE + "/build/release/bi
 CODENAMES = {12: "bookworm", 13: "trixie"}
 DEBIAN = int(os.environ.get("FLURM_GUEST", 13))
 DAEMONS = ("flurmdbd", "flurmctld", "flurmnd")
-BOOT_TIMEOUT = 600
+BOOT_TIMEOUT = 1200
 # These only slow down an emulated boot.
 MASKED = ("ldconfig", "systemd-binfmt", "systemd-journal-catalog-update", "systemd-hwdb-update", "systemd-sysusers",
           "modprobe@", "systemd-pstore")
@@ -174,7 +174,7 @@ class Guest:
     def install_packages(self):
         """Returns the output of dpkg."""
         self.share_packages()
-        return self.run("dpkg -i /share/packages/*.deb 2>&1")
+        return self.run("dpkg -i /share/packages/*.deb 2>&1", timeout=BOOT_TIMEOUT)
 
     def install_host_build(self, programs=BIN):
         """Installs this machine's programs, the shared libraries that the guest lacks, and this checkout's units.

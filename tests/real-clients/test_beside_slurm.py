@@ -15,26 +15,27 @@ SlurmdLogFile=/var/log/slurm/slurmd.log
 MessageTimeout=60
 ProctrackType=proctrack/linuxproc
 ReturnToService=2
-NodeName=guest CPUs=2
+NodeName=guest CPUs=1
 PartitionName=main Nodes=ALL Default=YES
 """
 OURS, SLURMS = "flurmctld flurmnd flurmdbd", "slurmctld slurmd slurmdbd"
+SYSTEMCTL = "SYSTEMCTL_SKIP_SYSV=1 systemctl --no-reload"  # each reload of systemd is slow under emulation
 
 
 class BesideSlurm(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.guest = cls.enterClassContext(Guest())
+        cls.guest = cls.enterClassContext(Guest(smp=1))
         cls.guest.write("/etc/slurm/slurm.conf", SLURM_CONF)
 
-    def tearDown(self):
-        self.guest.run(f"dpkg --purge flurm {OURS}; systemctl disable --now {SLURMS}; rm -rf /var/lib/flurm")
+    def setUp(self):
+        self.guest.run(f"dpkg --purge flurm {OURS}; {SYSTEMCTL} disable --now {SLURMS}; rm -rf /var/lib/flurm")
 
     def units(self, query):
         return self.guest.try_run(f"systemctl {query} {OURS}").stdout.split()
 
     def test_enabled_slurm_units_keep_ours_disabled(self):
-        self.guest.run("systemctl enable " + SLURMS)
+        self.guest.run(f"{SYSTEMCTL} enable {SLURMS}")
         self.assertIn("slurmd is enabled or running here", self.guest.install_packages())
         self.assertEqual(self.units("is-enabled"), ["disabled"] * 3)
         self.assertEqual(self.units("is-active"), ["inactive"] * 3)
