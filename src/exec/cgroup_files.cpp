@@ -23,7 +23,10 @@ namespace {
 
 constexpr std::size_t kCgroupFileMax = std::size_t{32} << 20;  // a list of all possible process IDs
 
-Errc cgroup_errc() { return errno == ENOMEM ? Errc::node_fork_failed : Errc::node_setup_environment; }
+Errc cgroup_errc(std::string_view file = {}) {
+  const bool is_over_limit = errno == EBUSY && file.starts_with("memory.");  // v1 refuses a limit below the usage
+  return errno == ENOMEM || is_over_limit ? Errc::node_fork_failed : Errc::node_setup_environment;
+}
 
 }  // namespace
 
@@ -76,7 +79,7 @@ Result<void> create_cgroups(const std::string& top, std::string_view below) {
 
 Result<void> write_cgroup(const std::string& directory, std::string_view file, std::string_view value) {
   const auto written = write_kernel_file(cgroup_child(directory, file), value);
-  if (!written) return fail(cgroup_errc(), "cannot write '{}' to {}", value, written.error().text);
+  if (!written) return fail(cgroup_errc(file), "cannot write '{}' to {}", value, written.error().text);
   return {};
 }
 

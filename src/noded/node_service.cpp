@@ -349,8 +349,8 @@ io::Task<Reply> NodeService::launch_tasks(Request request) {
   if (launched) co_return Reply::rc(Errc::success, version);
   const Error& error = launched.error();
   // Of bindings slurmd says more than the code does, and srun prints it. Of our bounds its user must know as much.
-  const bool explains =
-      error.code == Errc::node_cpu_bind || error.code == Errc::node_cpu_layout || error.code == Errc::pathname_too_long;
+  const bool explains = error.code == Errc::node_cpu_bind || error.code == Errc::node_cpu_layout ||
+                        error.code == Errc::pathname_too_long || error.code == Errc::node_setup_environment;
   if (!explains) co_return Reply::rc(launch_code(error.code), version);
   wire::ReturnCode2 explained;
   explained.return_code = static_cast<std::uint32_t>(error.code);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
@@ -286,6 +287,9 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
                                         const StepSettings& settings, const conf::Config& config,
                                         const StepPlace& place, std::uint16_t version) {
   if (place.node_rank >= order.tasks.size()) return fail(Errc::einval, "node rank {}", place.node_rank);
+  // Tasks with one ID would share a cgroup, and failing to set it up would drain the node.
+  if (const auto& ids = order.tasks[place.node_rank].global_task_ids; std::set(ids.begin(), ids.end()).size() < ids.size())
+    return fail(Errc::einval, "two tasks have the same ID");
   const std::uint32_t job_id = order.step_id.job_id.v;
   exec::StepLaunch plan;
   plan.key = {.job_id = job_id,

@@ -103,6 +103,12 @@ TEST_F(TaskLaunchTest, more_than_a_launch_may_bring_is_refused) {
   }
 }
 
+TEST_F(TaskLaunchTest, tasks_with_the_same_id_are_refused) {
+  wire::LaunchTasks order = step(3, "true");
+  order.tasks[0].global_task_ids = {1, 1};
+  EXPECT_EQ(launch_step(order, uid_), launch_code(Errc::einval));
+}
+
 TEST_F(TaskLaunchTest, a_step_from_launch_to_acknowledged_end) {
   EXPECT_EQ(
       launch_step(step(3, "echo $SLURM_PROCID $SLURM_LOCALID $SLURM_GTIDS $SLURM_STEP_ID; exit $SLURM_PROCID"), uid_),
