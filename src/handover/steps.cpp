@@ -1,8 +1,8 @@
 // handover/steps.cpp — the steps of a job. Slurm has records of its batch and extern step as well.
 #include <algorithm>
 #include "handover/job_fields.hpp"
-#include "state/reservations.hpp"
 #include "sched/step_place.hpp"
+#include "state/reservations.hpp"
 #include "translate/gres.hpp"
 #include "translate/step.hpp"
 #include "translate/tres.hpp"

@@ -33,7 +33,9 @@ void set_cpus_and_memory(Demand& demand, const model::JobRequest& request, const
   demand.cpus_per_task = size.cpus_per_task;
   demand.min_cpus = size.min_cpus;
   demand.max_cpus = size.min_cpus > request.min_cpus ? std::max(request.max_cpus, size.min_cpus) : request.max_cpus;
-  demand.cpus_per_node = std::max(size.pn_min_cpus, size.cpus_per_task);
+  // Slurm 22.05 does not require each node to have the CPUs that MaxMemPerCPU adds to a task.
+  const std::uint16_t of_one_task = model::has_current_client(request) ? size.cpus_per_task : asked(request.cpus_per_task);
+  demand.cpus_per_node = std::max(size.pn_min_cpus, of_one_task);
   demand.memory_mib = size.pn_min_memory & ~model::kMemoryPerCpu;
   demand.memory_per_cpu = size.pn_min_memory > model::kMemoryPerCpu;
   if (demand.tasks_per_node == 0) return;

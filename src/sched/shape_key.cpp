@@ -5,7 +5,6 @@
 #include <functional>
 #include <limits>
 
-#include "model/job_size.hpp"
 #include "sched/demand.hpp"
 
 namespace flurm::sched {
@@ -43,7 +42,7 @@ void append_texts(std::string& to, const std::same_as<SharedText> auto&... texts
 void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
   namespace bit = model::job_bit;
   constexpr std::uint64_t kBits = bit::spread_segments | bit::consolidate_segments | bit::spread_job |
-                                  bit::use_min_nodes | bit::gres_enforce_bind | kGresDisableBinding;
+                                  bit::use_min_nodes | bit::ntasks_set | bit::gres_enforce_bind | kGresDisableBinding;
   const model::JobRequest& r = request;
   numbers = {in_one_word(static_cast<std::uint32_t>(partition), r.num_tasks),
              in_one_word(r.min_cpus, r.max_cpus),
@@ -52,8 +51,7 @@ void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
              in_one_word(r.sockets_per_node, r.cores_per_socket, r.threads_per_core, r.pn_min_cpus),
              in_one_word(r.core_spec, r.plane_size, r.pn_min_tmp_disk),
              in_one_word(r.task_dist, r.req_switch),
-             in_one_word(r.ntasks_per_tres, r.segment_size, r.shared, model::has_current_client(r),
-                         model::tasks_follow_nodes(r), model::gets_partial_nodes(r)),
+             in_one_word(r.ntasks_per_tres, r.segment_size, r.shared, r.client_version),
              in_one_word(r.contiguous, r.reboot, r.overcommit, r.any_of_nodes),
              r.pn_min_memory,
              r.bitflags & kBits};

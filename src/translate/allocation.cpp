@@ -61,7 +61,8 @@ std::string node_aliases(const state::ClusterState& state, const model::Job& job
   return out;
 }
 
-wire::ResourceAllocationResponse allocation_response(const state::ClusterState& state, const model::Job& job, Errc code) {
+wire::ResourceAllocationResponse allocation_response(const state::ClusterState& state, const model::Job& job,
+                                                     Errc code) {
   const model::JobRequest& r = *job.request;
   wire::ResourceAllocationResponse m;
   m.error_code = static_cast<std::uint32_t>(code);
@@ -88,7 +89,8 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
   if (!job.allocation || job.state.pending()) return m;
   m.node_cnt = static_cast<std::uint32_t>(job.allocation->shares.size());
   m.node_list = job.allocation->nodes;
-  if (job.buffer) m.environment.insert(m.environment.end(), job.buffer->environment.begin(), job.buffer->environment.end());
+  if (job.buffer)
+    m.environment.insert(m.environment.end(), job.buffer->environment.begin(), job.buffer->environment.end());
   if (r.client_version >= wire::v26_05)  // earlier clients compute it
     m.environment.push_back("SLURM_TASKS_PER_NODE=" + tasks_per_node(job, size.cpus_per_task));
   m.alias_list = node_aliases(state, job);
