@@ -65,8 +65,8 @@ def seconds(text):
 
 
 def allocate(mib):
-    """A command that uses this much memory for a moment."""
-    return f"dd if=/dev/zero of=/dev/null bs={mib}M count=1 iflag=fullblock status=none"
+    """A command that uses this much memory for a moment. Not zeros: since Linux 6.12 those can be reclaimed."""
+    return f"dd if=/dev/urandom of=/dev/null bs={mib}M count=1 iflag=fullblock status=none"
 
 
 @unittest.skipUnless(has("freezer", "cpuset", "memory", "devices", "cpuacct") and os.cpu_count() > 1,
