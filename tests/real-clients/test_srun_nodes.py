@@ -394,7 +394,7 @@ class Memory(ClusterTest):
             file.write("x=$(head -c 60000000 /dev/zero | tr '\\0' a)\necho took\n")
         job = self.c.submit("-n2", "--mem=400", "-o", "memory.out",
                             script="srun -n1 --mem=30 sh take; echo code $?; srun -n1 --mem=300 sh take")
-        self.c.wait_end(job)
+        self.c.wait_end(job, seconds=180)  # it also runs under emulation
         text = self.c.read("memory.out")
         self.assertIn("Out Of Memory", text)
         self.assertEqual(text.count("took\n"), 1)
