@@ -90,12 +90,14 @@ struct Site : state::test::World {
 struct History {
   Site site;
   std::mt19937 random;
+  std::uint16_t client_version = 0;
 
   std::uint32_t below(std::size_t bound) { return static_cast<std::uint32_t>(random() % bound); }
 
   void submit(JobId other) {
     state::SubmitJob job = site.job(1 + below(100));
     job.request.user_name = "ann";
+    job.request.client_version = client_version;
     job.request.std_out = "out";
     job.request.nice += below(5);
     job.request.pn_min_memory = below(100);
@@ -156,8 +158,8 @@ struct History {
   }
 };
 
-Site random_site(std::uint32_t seed) {
-  History history{.random = std::mt19937(seed)};
+Site random_site(std::uint32_t seed, std::uint16_t client_version = 0) {
+  History history{.random = std::mt19937(seed), .client_version = client_version};
   for (int i = 0; i < 120; ++i) history.go_on();
   return history.site;
 }
@@ -166,7 +168,7 @@ TEST(Handover, AnyHistoryComesBackAlsoWhenTheImportIsInterrupted) {
   for (std::uint32_t seed = 0; seed < 64; ++seed) {
     SCOPED_TRACE(seed);
     const std::uint16_t protocol = wire::kVersions[seed % wire::kVersions.size()];
-    const Site before = random_site(seed);
+    const Site before = random_site(seed, protocol);
     const Files files = before.files(protocol);
     Site after;
     after.now = before.now;
