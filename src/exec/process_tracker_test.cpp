@@ -47,7 +47,7 @@ pid_t fork_task_with_daemon(ProcessTracker& tracker) {
     }
     _exit(0);
   }
-  wait_ms(50);
+  wait(nullptr);
   _exit(3);
 }
 
@@ -59,7 +59,8 @@ bool daemon_is_killed(ProcessTracker& tracker) {
   tracker.freeze();
   wait_ms(20);
   tracker.thaw();
-  for (int i = 0; i < 200 && !tracker.empty(); ++i) {
+  // A process leaves its cgroup before it can be reaped.
+  for (int i = 0; i < 200 && !(tracker.empty() && waitpid(-1, nullptr, WNOHANG) == -1); ++i) {
     tracker.kill_all();
     wait_ms(5);
     while (waitpid(-1, nullptr, WNOHANG) > 0) {
