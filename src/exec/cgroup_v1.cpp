@@ -2,6 +2,7 @@
 // <controller>/<base>/uid_<uid>/job_<id>/<step>[/task_<id>]. The freezer tracks the processes and has no task level.
 #include <algorithm>
 #include <csignal>
+#include <tuple>
 
 #include "exec/cgroup.hpp"
 #include "exec/cgroup_files.hpp"
@@ -43,8 +44,8 @@ class CgroupV1Tracker final : public CgroupTracker {
     signal(SIGKILL);
     thaw();
   }
-  void freeze() override { (void)write_cgroup(step("freezer"), "freezer.state", "FROZEN"); }
-  void thaw() override { (void)write_cgroup(step("freezer"), "freezer.state", "THAWED"); }
+  void freeze() override { std::ignore = write_cgroup(step("freezer"), "freezer.state", "FROZEN"); }
+  void thaw() override { std::ignore = write_cgroup(step("freezer"), "freezer.state", "THAWED"); }
 
   CgroupCounters counters(TaskIndex task) override {
     if (task && !separates_tasks()) return {};
@@ -96,7 +97,7 @@ class CgroupV1Tracker final : public CgroupTracker {
   Result<void> create_step(std::string_view controller) const {
     FLURM_TRY_VOID(create_cgroups(mount(controller), spec().path.base));
     // Both are inherited. The first cannot be changed once there are children, or at all since Linux 5.11.
-    if (controller == "memory") (void)write_cgroup(base(controller), "memory.use_hierarchy", "1");
+    if (controller == "memory") std::ignore = write_cgroup(base(controller), "memory.use_hierarchy", "1");
     if (controller == "cpuset") FLURM_TRY_VOID(write_cgroup(base(controller), "cgroup.clone_children", "0"));
     return create_cgroups(base(controller), job_and_step());
   }
@@ -124,7 +125,7 @@ class CgroupV1Tracker final : public CgroupTracker {
     FLURM_TRY_VOID(write_cgroup(directory, "memory.limit_in_bytes", std::to_string(limits.memory_bytes)));
     // Only a hint, and real-time kernels refuse it.
     if (limits.soft_bytes != 0)
-      (void)write_cgroup(directory, "memory.soft_limit_in_bytes", std::to_string(limits.soft_bytes));
+      std::ignore = write_cgroup(directory, "memory.soft_limit_in_bytes", std::to_string(limits.soft_bytes));
     if (limits.swap_bytes == kNoVal64) return {};
     if (spec().swappiness != kNoVal64)
       FLURM_TRY_VOID(write_cgroup(directory, "memory.swappiness", std::to_string(spec().swappiness)));

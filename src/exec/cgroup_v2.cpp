@@ -8,6 +8,7 @@
 //   <base>/<job>/<step>/user/task_special   other processes: adopted logins, task epilogs
 #include <algorithm>
 #include <csignal>
+#include <tuple>
 
 #include "base/bitmap.hpp"
 #include "exec/cgroup.hpp"
@@ -28,7 +29,7 @@ class CgroupV2Tracker final : public CgroupTracker {
     FLURM_TRY_VOID(set_limits(cgroup_child(base_, spec().path.job), spec().job));
     FLURM_TRY_VOID(set_limits(user_, spec().step));
     // Before Linux 4.19 there is no such file, and the step daemon kills the step when it sees the event.
-    if (spec().oom_kill_step) (void)write_cgroup(user_, "memory.oom.group", "1");
+    if (spec().oom_kill_step) std::ignore = write_cgroup(user_, "memory.oom.group", "1");
     if (!options_.denied_devices.empty()) FLURM_TRY_VOID(deny_devices_v2(user_, options_.denied_devices));
     for (std::size_t task = 0; separates_tasks() && task < options_.tasks.size(); ++task) {
       FLURM_TRY_VOID(create_cgroups(user_, task_name(task)));
@@ -41,7 +42,7 @@ class CgroupV2Tracker final : public CgroupTracker {
   }
 
   bool clear() override {
-    for (const pid_t pid : cgroup_members(step_ + "/slurm")) (void)move_to_cgroup(base_ + "/system", pid);
+    for (const pid_t pid : cgroup_members(step_ + "/slurm")) std::ignore = move_to_cgroup(base_ + "/system", pid);
     if (remove_cgroups(base_, job_and_step())) return true;
     kill_below(is_cgroup(step_ + "/slurm") ? user_ : step_);  // earlier releases have no "user"
     return false;
@@ -49,8 +50,8 @@ class CgroupV2Tracker final : public CgroupTracker {
 
   std::vector<pid_t> pids() override { return cgroup_processes(user_); }
   void kill_all() override { kill_below(user_); }
-  void freeze() override { (void)write_cgroup(user_, "cgroup.freeze", "1"); }
-  void thaw() override { (void)write_cgroup(user_, "cgroup.freeze", "0"); }
+  void freeze() override { std::ignore = write_cgroup(user_, "cgroup.freeze", "1"); }
+  void thaw() override { std::ignore = write_cgroup(user_, "cgroup.freeze", "0"); }
 
   CgroupCounters counters(TaskIndex task) override {
     if (task && !separates_tasks()) return {};
@@ -103,9 +104,9 @@ class CgroupV2Tracker final : public CgroupTracker {
 
   static void kill_below(const std::string& directory) {
     if (write_cgroup(directory, "cgroup.kill", "1")) return;
-    (void)write_cgroup(directory, "cgroup.freeze", "1");  // before Linux 5.14
+    std::ignore = write_cgroup(directory, "cgroup.freeze", "1");  // before Linux 5.14
     for (const pid_t pid : cgroup_processes(directory)) kill(pid, SIGKILL);
-    (void)write_cgroup(directory, "cgroup.freeze", "0");
+    std::ignore = write_cgroup(directory, "cgroup.freeze", "0");
   }
 
   std::string base_ = cgroup_child(spec().path.root, spec().path.base);

@@ -140,7 +140,7 @@ struct OldCgroup {
   std::string root, job;
 };
 
-struct StepLaunch {
+struct StepLaunch {  // NOLINT(clang-analyzer-optin.performance.Padding): there is one per step
   std::uint16_t protocol = kStepProtocol;
   StepKey key;
   Identity user;

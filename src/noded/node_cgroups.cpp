@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <tuple>
 
 #include "base/log.hpp"
 #include "conf/confinement.hpp"
@@ -44,7 +45,7 @@ void mount_controller(const std::string& directory, const char* controller) {
 void vacate_container_root(const std::string& root) {
   if (exec::read_cgroup(root, "cgroup.type").empty()) return;  // the real root
   for (const pid_t pid : exec::cgroup_members(root))
-    if (exec::create_cgroups(root, "system")) (void)exec::move_to_cgroup(root + "/system", pid);
+    if (exec::create_cgroups(root, "system")) std::ignore = exec::move_to_cgroup(root + "/system", pid);
 }
 
 /// v2. from_root: in all ancestors of the scope as well.
@@ -52,8 +53,8 @@ bool enable_for_jobs(CgroupTree& tree, std::string_view controller, bool from_ro
   const std::vector<std::string> one{std::string(controller)};
   const std::vector<std::string> chain = exec::cgroup_chain(tree.path.root, tree.path.base);
   if (from_root) {
-    (void)exec::enable_controllers(tree.path.root, one);
-    for (const std::string& directory : chain) (void)exec::enable_controllers(directory, one);
+    std::ignore = exec::enable_controllers(tree.path.root, one);
+    for (const std::string& directory : chain) std::ignore = exec::enable_controllers(directory, one);
   }
   if (!exec::enable_controllers(chain.back(), one)) return false;
   tree.controllers.push_back(one.front());
@@ -224,7 +225,8 @@ void NodeCgroups::limit_daemon(bool has_unconfined_steps) {
   const bool constrains = conf::confinement_of(setup_.config, setup_.settings.cgroup).memory;
   const std::uint64_t bytes = constrains ? setup_.settings.mem_spec_limit_mib << 20 : 0;
   if (bytes == 0) {
-    if (!limit_file_.empty()) (void)exec::write_kernel_file(limit_file_, limit_file_.ends_with(".max") ? "max" : "-1");
+    if (!limit_file_.empty())
+      std::ignore = exec::write_kernel_file(limit_file_, limit_file_.ends_with(".max") ? "max" : "-1");
     limit_file_.clear();
     return;
   }
@@ -258,7 +260,7 @@ void NodeCgroups::release() {
   if (path.version == exec::CgroupVersion::v1) {
     const std::string system = fmt::format("{}/memory/{}/system", path.root, path.base);
     if (std::ranges::count(exec::cgroup_members(system), getpid()) != 0)
-      (void)exec::move_to_cgroup(path.root + "/memory", 0);
+      std::ignore = exec::move_to_cgroup(path.root + "/memory", 0);
     rmdir(system.c_str());
     for (const std::string& controller : tree_->controllers)
       rmdir(fmt::format("{}/{}/{}", path.root, controller, path.base).c_str());
