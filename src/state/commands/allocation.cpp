@@ -32,9 +32,10 @@ Reply apply_to(ClusterState& state, const EndAllocation& command) {
   const Job* job = state.job(command.job);
   if (!job) return {.code = Errc::invalid_job_id};
   if (job->state.ended()) {  // only how its client ended is news
+    const Errc code = job->state.completing() ? Errc::success : Errc::already_done;  // edit_job() frees *job
     if (job->exit_code == 0 && command.wait_status != kNoVal32)
       edit_job(state, command.job, [&](Job& changed) { changed.exit_code = command.wait_status; });
-    return {.code = job->state.completing() ? Errc::success : Errc::already_done};
+    return {.code = code};
   }
   const bool cancelled = command.wait_status == kNoVal32;
   if (job->state.pending() || cancelled)
