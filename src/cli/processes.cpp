@@ -165,7 +165,8 @@ std::string link_target(pid_t pid, const char* name) {
 
 /// A step's supervisor has a bare environment, but works in the folder that its node daemon works in.
 bool is_supervisor(const Layout& layout, pid_t pid) {
-  return link_target(pid, "exe").ends_with("/flurmstepd") && link_target(pid, "cwd") == layout.dir;
+  const std::string program = link_target(pid, "exe");
+  return (program.ends_with("/flurmstepd") || program.ends_with("/flurmspank")) && link_target(pid, "cwd") == layout.dir;
 }
 
 }  // namespace
