@@ -426,7 +426,10 @@ TEST_F(LinkTest, members_come_and_go_and_guests_may_ask_only_what_is_for_them) {
   a.set_members({all[0]});
   EXPECT_TRUE(a.peers().empty());
   EXPECT_EQ(call(a, b.self(), kEcho, "you").error().code, Errc::communications_connection);
-  ASSERT_TRUE(wait_for(loop_, [&] { return call(b, a.self(), kEcho, "who", 500).error().code == Errc::eperm; }));
+  ASSERT_TRUE(wait_for(loop_, [&] {
+    const auto answer = call(b, a.self(), kEcho, "who", 500);
+    return !answer && answer.error().code == Errc::eperm;
+  }));
 }
 
 // What a stranger learns is nothing: no proof before his own.

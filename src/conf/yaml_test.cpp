@@ -43,7 +43,7 @@ TEST(Yaml, refuses) {
 
 RC_GTEST_PROP(Yaml, any_text_is_read_or_refused, (const std::string& text)) {
   const auto read = parse_yaml(text);
-  RC_ASSERT(read || !read.error().text.empty());
+  if (!read) RC_ASSERT(!read.error().text.empty());
 }
 
 }  // namespace

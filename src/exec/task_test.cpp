@@ -35,7 +35,7 @@ class TaskTest : public testing::Test {
     spec_.stderr_path = dir_ + "/out";
     spec_.env = Environment({"PATH=/usr/bin:/bin"});
   }
-  void TearDown() override { std::system(("rm -rf " + dir_).c_str()); }
+  void TearDown() override { (void)!std::system(("rm -rf " + dir_).c_str()); }
 
   void write_script(const std::string& name, const std::string& text) {
     ASSERT_TRUE(replace_file(dir_ + "/" + name, text, 0755));

@@ -138,7 +138,7 @@ class NodeWorld : public testing::Test {
       for (const auto& [step, link] : job->steps) kill(static_cast<pid_t>(link->state().supervisor_pid), SIGKILL);
       kill_orphans(setup_.facts, id, uid_);
     }
-    std::system(("rm -rf " + dir_).c_str());
+    (void)!std::system(("rm -rf " + dir_).c_str());
   }
 
   /// A daemon: the first one, or one after a restart.

@@ -97,8 +97,16 @@ class ColleaguesTest : public testing::Test {
     catch_up();
   }
 
+  /// A call that never ends would leak its coroutines.
+  ~ColleaguesTest() override {
+    lagging = false;
+    turn([&] { return calls.use_count() == 1; });
+  }
+
+  std::shared_ptr<int> calls = std::make_shared<int>();  // each call in progress holds a copy
   io::Task<Result<std::string>> carry(std::uint64_t from, std::uint64_t to, Ask ask, std::string body) {
     ++carried;
+    const auto in_progress = calls;
     auto pausing = io::sleep(loop, 1);
     co_await pausing;
     if (members[from - 1]->log.cut_off || members[to - 1]->log.cut_off) {

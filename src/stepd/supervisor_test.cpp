@@ -68,7 +68,7 @@ class SupervisorTest : public testing::Test {
       kill(pid_, SIGKILL);
       waitpid(pid_, nullptr, 0);
     }
-    std::system(("rm -rf " + dir_).c_str());
+    (void)!std::system(("rm -rf " + dir_).c_str());
   }
 
   void start(const std::string& script) {
