@@ -10,29 +10,25 @@ import shutil
 import signal
 import subprocess
 import time
+import unittest
 
 from cluster import Cluster, wait_for
+from namespaces import private_network
 
 
 def ip(*words):
     return subprocess.run(["ip", *words], check=True, capture_output=True, text=True)
 
 
-def can_make_namespaces():
-    """Whether this machine lets us make namespaces, bridges and cables; leaves nothing behind."""
-    space, bridge, cable = (f"fl{word}{os.getpid() % 100000}" for word in ("try", "b", "c"))
-    if os.geteuid() != 0 or not shutil.which("ip"):
-        return False
+def isolate():
+    """Gives this process its own network, so that the bridge is not the host's. Skips the test if it cannot."""
+    private_network()
     try:
-        ip("netns", "add", space)
-        ip("link", "add", bridge, "type", "bridge")
-        ip("link", "add", cable, "type", "veth", "peer", "name", "eth0", "netns", space)
-        return True
-    except subprocess.CalledProcessError:
-        return False
-    finally:
-        subprocess.run(["ip", "netns", "del", space], capture_output=True)
-        subprocess.run(["ip", "link", "del", bridge], capture_output=True)
+        for kind in ("bridge", "veth"):
+            ip("link", "add", "probe", "type", kind)
+            ip("link", "del", "probe")
+    except subprocess.CalledProcessError as error:
+        raise unittest.SkipTest("needs a kernel with bridge and veth devices") from error
 
 
 class Field(Cluster):

@@ -14,15 +14,15 @@ from unittest import mock
 
 import bystander
 from cluster import Cluster, main, wait_for
+from namespaces import private_mounts
 
 LIBC = ctypes.CDLL(None)
 LOOKUP, FORGET, GETATTR, SETATTR, OPEN, WRITE, FLUSH, INIT, INTERRUPT, BATCH_FORGET = 1, 2, 3, 4, 14, 16, 25, 26, 36, 42
-DIRECT_IO, NO_FLUSH, CLONE_NEWNS, MNT_DETACH = 1, 32, 0x20000, 2
+DIRECT_IO, NO_FLUSH, MNT_DETACH = 1, 32, 2
 
 
 def setUpModule():
-    if LIBC.unshare(CLONE_NEWNS) != 0 or subprocess.run(["mount", "--make-rprivate", "/"]).returncode:
-        raise unittest.SkipTest("needs mounts of its own")
+    private_mounts()
 
 
 class DyingServer:

@@ -23,7 +23,7 @@ import unittest
 
 import runner
 from cluster import REAL, REAL_CONTROLLER, wait_for
-from field import Field, can_make_namespaces
+from field import Field, isolate
 from linear import NEW_JOB, Op, explain, job_step, wrong_end
 
 ROUNDS = int(os.environ.get("FLURM_ROUNDS", "12"))
@@ -336,8 +336,12 @@ def table(what, gaps):
         print(f"    {kind}: {len(times)}, {spread(times)}", flush=True)
 
 
+def setUpModule():
+    isolate()
+
+
 if __name__ == "__main__":
-    if REAL or REAL_CONTROLLER or not can_make_namespaces():
-        print("Not run: needs root, network namespaces, and FLURM's own controllers.", file=sys.stderr)
+    if REAL or REAL_CONTROLLER:
+        print("Not run: only applies to FLURM's controllers.", file=sys.stderr)
         sys.exit(77)
     runner.main()

@@ -1,6 +1,5 @@
 """LaunchParameters, TaskPluginParam=SlurmdOffSpec and `scontrol callerid`; with FLURM_REAL=1 of Debian's daemons."""
 
-import ctypes
 import glob
 import grp
 import os
@@ -14,6 +13,7 @@ from unittest import mock
 
 import cluster
 from cluster import Cluster, ClusterTest, main, wait_for
+from namespaces import private_mounts
 
 SLURMS_NODES = cluster.REAL or cluster.REAL_NODES
 USER = "daemon" if cluster.is_root() else cluster.me()
@@ -102,9 +102,7 @@ class Names(ClusterTest):
 @unittest.skipIf(SLURMS_NODES, "slurmstepd answers from a thread of its own")
 class Module(unittest.TestCase):
     def test_a_supervisor_with_plugins_does_not_wait_for_itself(self):
-        if ctypes.CDLL(None).unshare(0x20000) != 0:  # CLONE_NEWNS
-            self.skipTest("needs a mount namespace")
-        subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+        private_mounts()
         c = Cluster(1, "LaunchParameters=enable_nss_slurm\n")
         library = glob.glob("/usr/lib/*/slurm-wlm/libslurmfull.so")[0]
         module = c.folder + "/libnss_slurm.so.2"

@@ -1,7 +1,6 @@
 """Where the daemons log and how, and the programs that tell which controller leads; also with FLURM_REAL=1."""
 
 import contextlib
-import ctypes
 import os
 import re
 import socket
@@ -13,8 +12,8 @@ from pathlib import Path
 
 from accounted import Accounted
 from cluster import REAL, Cluster, main, wait_for
+from namespaces import private_mounts
 
-CLONE_NEWNS = 0x20000
 DEVICES = ("null", "zero", "random", "urandom")
 
 
@@ -29,9 +28,7 @@ def with_lines(lines, **options):
 @contextlib.contextmanager
 def own_syslog():
     """A /dev/log that only this process and what it starts can see; gives the lines that come there."""
-    if ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
-        raise unittest.SkipTest("needs a mount namespace")
-    subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+    private_mounts()
     lines = []
     with tempfile.TemporaryDirectory() as own, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as listener:
         os.chmod(own, 0o755)

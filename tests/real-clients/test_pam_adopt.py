@@ -8,9 +8,14 @@ import unittest
 
 import cgroups
 from cluster import main, wait_for
+from namespaces import private_directory
 
 MODULE = next(iter(glob.glob("/usr/lib/security/pam_slurm_adopt.so") + glob.glob("/usr/lib/*/security/pam_slurm_adopt.so")), "")
 USER = "nobody"
+
+
+def setUpModule():
+    private_directory("/etc/pam.d")
 
 
 class OutsideTmp(cgroups.WithAccounting):
@@ -31,11 +36,6 @@ class Login(cgroups.CgroupTest):
             file.write(f"account requisite {MODULE} service=* nodename=n1 action_adopt_failure=deny "
                        "action_generic_failure=deny action_unknown=newest\n"
                        f"account required pam_exec.so {cls.login} {cls.cluster.work}/pid\n")
-
-    @classmethod
-    def tearDownClass(cls):
-        os.unlink("/etc/pam.d/" + cls.service)
-        super().tearDownClass()
 
     def log_in(self, script='echo $$ > "$1"; exec sleep 300'):
         with open(self.login, "w") as file:

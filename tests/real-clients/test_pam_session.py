@@ -1,14 +1,17 @@
 """UsePAM: each step has a session of the PAM service "slurm", whose limits its tasks inherit."""
 
 import os
-import unittest
 
-import cluster
 from cluster import Cluster, ClusterTest, main, wait_for
+from namespaces import private_directory
 
 SERVICE = "/etc/pam.d/slurm"
 USER = "nobody"
 LOOK = "ulimit -n; ulimit -Hn; ulimit -c; nice; echo ${FROM_PAM-none}"
+
+
+def setUpModule():
+    private_directory("/etc/pam.d")
 
 
 class PamCluster(Cluster):
@@ -33,12 +36,7 @@ class PamCluster(Cluster):
         with open(SERVICE, "w") as file:
             file.write("".join(f"session required {line}\n" for line in lines))
 
-    def __exit__(self, *exception):
-        os.unlink(SERVICE)
-        super().__exit__(*exception)
 
-
-@unittest.skipUnless(cluster.is_root() and not os.path.exists(SERVICE), f"needs root, and to make {SERVICE}")
 class Session(ClusterTest):
     nodes = 1
     extra = "UsePAM=1\nPrologFlags=contain\n"

@@ -9,6 +9,7 @@ import unittest
 
 from peer import Peer, USER, alive
 from cluster import ClusterTest, main, wait_for
+from namespaces import private_mounts
 
 
 def has_memory_cgroup():
@@ -269,9 +270,15 @@ class Cgroups(PeerTest):
 
 class Configless(unittest.TestCase):
     def setUp(self):
-        # A node without files knows only the system's munged.
-        if subprocess.run(["munge", "-n"], capture_output=True).returncode != 0:
-            self.skipTest("no munged on the system's socket")
+        """A node without files knows only the system's MUNGE socket, so this test has a /run of its own."""
+        private_mounts()
+        subprocess.run("mount -t tmpfs -o mode=755 tmpfs /run && mkdir /run/munge && mungekey --keyfile=/run/munge/key",
+                       shell=True, check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", "/run"], check=True)
+        munged = self.enterContext(subprocess.Popen(
+            ["munged", "--foreground", "--force", "--key-file=/run/munge/key", "--seed-file=/run/munge/seed"]))
+        self.addCleanup(munged.terminate)
+        wait_for(lambda: subprocess.run(["munge", "-n"], capture_output=True).returncode == 0, 10, "munged")
 
     def test_start_without_files(self):
         # Of two nodes on one machine none touches its /run/slurm/conf.
