@@ -42,10 +42,24 @@ def mounts_or_stop():
         sys.exit(SKIPPED)
 
 
+def release_in(root):
+    """The Slurm release that is installed in a Debian directory, e.g. "26.05"."""
+    query = ["dpkg-query", f"--admindir={root}/var/lib/dpkg", "-W", "-f", "${source:Upstream-Version}", "slurm-client"]
+    return subprocess.check_output(query, text=True)[:5]
+
+
+def expect_release(root, release):
+    """Debian sid changes. A test of another release than it has would claim, or fail for, the wrong thing."""
+    if (found := release_in(root)) != release:
+        print(f"Not run: Debian now has Slurm {found} instead of {release}; see docs/TESTING.md.", file=sys.stderr)
+        sys.exit(SKIPPED)
+    return root
+
+
 def folder_or_none():
     """Path of the folder, made when it is not there; None, with the reason printed, when it cannot be made."""
     done = subprocess.run(FOLDERS[RELEASE], stdout=subprocess.PIPE, text=True)
-    return None if done.returncode else done.stdout.strip()
+    return None if done.returncode else expect_release(done.stdout.strip(), RELEASE)
 
 
 def folder():

@@ -107,7 +107,7 @@ def release_folder(release):
                           stdout=subprocess.PIPE, text=True)
     if done.returncode:
         raise unittest.SkipTest(f"no daemons of release {release} here; the reason is above")
-    return done.stdout.strip()
+    return debian13.expect_release(done.stdout.strip(), release)
 
 
 def reserve_ports():
