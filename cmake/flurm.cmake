@@ -3,13 +3,13 @@
 #   flurm_library(NAME sched TIER 1 DEPS base model acct [EXTERNAL libs...])
 #       src/<name>/*.cpp becomes flurm_<name>; *_test.cpp beside it become <name>_test (ctest label "unit").
 #       A DEPS entry of a higher tier stops the configure step. SELDOM: its code runs now and then, or mostly waits,
-#       so it is not worth the third of compiling that -O2 takes.
+#       so development presets compile it with FLURM_LESS_OPTIMIZED.
 #   flurm_program(NAME flurmctld DEPS ctld)
 #       src/programs/<name>.cpp becomes the program.
 
-set(FLURM_LESS_OPTIMIZED -O1 CACHE STRING "How tests and rooms that say SELDOM are optimized")
+set(FLURM_LESS_OPTIMIZED "" CACHE STRING "A cheaper optimization level for tests and SELDOM libraries; not for packages")
 
-set(FLURM_ROOM_ORDER base codec raft wal member oldlog wire model conf acct acct_wire state sched translate slurmstate handover io jobsubmit lua auth daemon rpc replog cluster exec site pmix x11 http jobcomp store replica
+set(FLURM_ROOM_ORDER base version codec raft wal member oldlog wire model conf acct acct_wire state sched translate slurmstate handover io jobsubmit lua auth daemon rpc replog cluster exec site pmix x11 http jobcomp store replica
     leader requests migrate api ctld stepd spank noded dbd cli)
 
 # Rooms in the order of FLURM_ROOM_ORDER. One that has only headers yet is left out: it has nothing to build.
@@ -37,7 +37,7 @@ endfunction()
 function(flurm_unity target together)
   if(FLURM_UNITY)
     set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${together})
-    target_compile_options(${target} PRIVATE -Wno-subobject-linkage)
+    target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
   endif()
 endfunction()
 

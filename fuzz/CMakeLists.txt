@@ -1,5 +1,5 @@
 # Bytes from strangers. With the preset "fuzz" (clang-19) the targets themselves; in other builds a test that builds
-# and runs them for a minute, where clang-19 is installed.
+# and runs them for a minute.
 if(FLURM_FUZZ)
   foreach(library flurm_base flurm_codec flurm_wire flurm_slurmstate)
     target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
@@ -26,11 +26,9 @@ if(FLURM_FUZZ)
   target_link_libraries(fuzz_texts PRIVATE flurm_conf)
   # Optimizing these takes longer than ./test runs them, and pays only in long runs.
   set(FLURM_FUZZ_LEVEL -O0 CACHE STRING "How the parsers of texts are optimized")
-  set(quickly -fno-sanitize-recover=undefined ${FLURM_FUZZ_LEVEL})
-  target_compile_options(fuzz_texts PRIVATE -fsanitize=fuzzer ${quickly})
+  target_compile_options(fuzz_texts PRIVATE -fsanitize=fuzzer ${FLURM_FUZZ_LEVEL})
   foreach(library flurm_model flurm_conf)
-    set_target_properties(${library} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)  # as in the release
-    target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link -Wno-deprecated-declarations ${quickly})
+    target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link ${FLURM_FUZZ_LEVEL})
   endforeach()
   target_link_options(fuzz_texts PRIVATE -fsanitize=fuzzer)
   add_executable(fuzz_seeds fuzz_seeds.cpp)
@@ -38,7 +36,4 @@ if(FLURM_FUZZ)
   return()
 endif()
 
-find_program(CLANG19 clang++-19)
-if(CLANG19)
-  flurm_test(NAME fuzz KIND fuzz COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run 60)
-endif()
+flurm_test(NAME fuzz KIND fuzz COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run 60)

@@ -35,11 +35,20 @@ def page(name: str, section: int, version: str, body: list[str], see_also: str) 
                       ".PP\nThe documentation is in the folder doc/flurm beside that of the manual.\n"])
 
 
+def classic_layout(text: str) -> str:
+    """Converts the help of CLI11 2.5 and later to the layout of earlier versions."""
+    if "\nOPTIONS:\n" not in text:
+        return text
+    about, rest = re.sub(r" +\n", "\n", text).split("\n\nflurm ", 1)
+    rest = re.sub(r"\n  (-\w,)? {5,8}--", r"\n  \1--", rest).replace("\nSUBCOMMANDS:", "\nSubcommands:")
+    return " ".join(about.split()) + "\nUsage: flurm " + rest
+
+
 def help_of(program: Path, *command: str) -> tuple[str, list[str], list[str]]:
     """What -h prints: the line before "Usage:", what follows that word, and the rest."""
     done = subprocess.run([program, *command, "-h"], stdout=subprocess.PIPE, text=True, check=True,
                           env={"HOME": "~"})  # the builder's own is in defaults
-    lines = done.stdout.rstrip().split("\n")
+    lines = classic_layout(done.stdout).rstrip().split("\n")
     begin = next(i for i, line in enumerate(lines) if line.startswith("Usage: "))
     end = begin + 1
     while end < len(lines) and re.match(r" {7}\S", lines[end]):

@@ -1,7 +1,6 @@
 # Tests that need more than one library. tests/suite.txt has their areas, tiers and variants.
 add_subdirectory(interop)
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(python ${Python3_EXECUTABLE})
 set(tools ${CMAKE_SOURCE_DIR}/tools)
 
@@ -13,6 +12,9 @@ flurm_test(NAME new_files_all KIND shape COMMAND ${lint})
 flurm_test(NAME headers KIND shape
   COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target all_verify_interface_header_sets)
 flurm_test(NAME install_packages KIND unit COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/test_install_packages.py)
+foreach(preset asan tsan)
+  flurm_test(NAME sanitize_${preset} KIND preset COMMAND ${tools}/test-preset ${preset})
+endforeach()
 
 # Each library links with only what it says it needs. Built by `ninja link_tests` and with everything else.
 get_property(link_tests GLOBAL PROPERTY flurm_link_tests)
@@ -73,3 +75,13 @@ endif()
 add_executable(feed ${CMAKE_CURRENT_SOURCE_DIR}/feed/feed.cpp)
 target_link_libraries(feed PRIVATE flurm_rpc)
 set_target_properties(feed PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
+# Programs that end-to-end tests start.
+add_executable(planted_fault EXCLUDE_FROM_ALL planted_fault.cpp)
+set_target_properties(planted_fault PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+add_dependencies(asan_tests feed flurmctld-next planted_fault)
+add_dependencies(tsan_tests feed planted_fault)
+if(FLURM_SANITIZE)
+  flurm_test(NAME sanitizer_reports KIND harness
+    COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/test_sanitizer_reports.py ${FLURM_SANITIZE} ${CMAKE_BINARY_DIR})
+endif()

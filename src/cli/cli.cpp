@@ -15,6 +15,7 @@
 #include "cli/observe.hpp"
 #include "cli/recover.hpp"
 #include "cli/upgrade.hpp"
+#include "version/version.hpp"
 
 namespace flurm::cli {
 namespace {
@@ -233,7 +234,7 @@ void history_commands(CLI::App& app, int& status) {
 
 int run(int argc, char** argv) {
   CLI::App app{"flurm: tool of the FLURM workload manager", "flurm"};
-  app.set_version_flag("-V,--version", "flurm " FLURM_VERSION);
+  app.set_version_flag("-V,--version", std::string(version_with_commit()));
   app.require_subcommand(1);
   int status = 0;
 

@@ -12,6 +12,7 @@
 #include "cli/site.hpp"
 #include "conf/confinement.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/required_features.hpp"
 #include "conf/support.hpp"
 #include "conf/topology.hpp"
 #include "site/files.hpp"
@@ -36,6 +37,7 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     const std::string* yaml = loaded->file("topology.yaml");
     if (const auto read = conf::read_topologies(*config, yaml, loaded->file("topology.conf"), out); !read)
       conf::Report{out, folder + (yaml ? "topology.yaml" : "topology.conf"), 0}.error("", read.error().text);
+    conf::check_node_features(*config, {out, file, 0});
     if (flurm_conf) site::check_controllers(*config, *flurm_conf, {out, file, 0});
     if (config->acct_gather_profile_type == "acct_gather_profile/influxdb")
       check_file(folder + std::string(kGather), kGather, out);

@@ -1,4 +1,5 @@
 // conf/slurmdbd_conf.cpp — slurmdbd.conf(5).
+#include "base/build_features.hpp"
 #include "conf/key_file.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/slurm_keys.hpp"
@@ -90,6 +91,10 @@ Result<SlurmdbdConf> parse_slurmdbd_conf(std::string_view text, const std::strin
                                    .why = "is accepted but has no effect in FLURM"};
   FLURM_TRY(SlurmdbdConf conf, parse_key_file(kind, text, file, include, out));
   read_log_keys(conf, {out, file, 0});
+  if (conf.storage_type != "accounting_storage/sqlite" && !is_built_with(BuildFeature::sql_servers)) {
+    Report{out, file, 0}.error("StorageType", missing_feature_message(BuildFeature::sql_servers));
+    return fail(Errc::einval, "{}", to_string(out.back()));
+  }
   return conf;
 }
 

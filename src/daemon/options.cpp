@@ -84,7 +84,8 @@ std::string help(const CommandLine& line) {
   std::vector<std::pair<std::string, std::string>> rows;
   rows.reserve(line.options.size() + 2);
   for (const Option& option : line.options) rows.emplace_back(label(option), option.help);
-  rows.emplace_back("-V, --version", "print the version and exit");
+  rows.emplace_back("-V", "print the Slurm version that this daemon presents, and exit");
+  rows.emplace_back("--version", "print that, FLURM's version and its commit, and exit");
   rows.emplace_back("-h, --help", "print this and exit");
   std::size_t width = 0;
   for (const auto& [name, text] : rows) width = std::max(width, name.size());
@@ -116,7 +117,7 @@ std::optional<int> parse(const CommandLine& line, int argc, char** argv) {
       return 0;
     }
     if (code == 'V' || code == kVersion) {
-      std::printf("%s\n", line.version.c_str());
+      std::puts((code == 'V' ? line.version : line.version + " " + line.build).c_str());
       return 0;
     }
     const Option* row = code == '?' ? nullptr : row_of(line, code);

@@ -29,8 +29,9 @@ struct Option {
 };
 
 struct CommandLine {
-  std::string program;  ///< as it calls itself
-  std::string version;
+  std::string program;          ///< as it calls itself
+  std::string version;          ///< all that -V prints: scripts compare it with Slurm's versions
+  std::string build;            ///< --version appends it
   std::string usage;            ///< what comes before the options, and
   std::string more;             ///< behind them
   std::vector<Option> options;  ///< -h, --help, -V and --version come by themselves

@@ -19,6 +19,7 @@ Given give(std::vector<std::string> words) {
   Given given;
   CommandLine line{.program = "flurmxd",
                    .version = "flurm 1.2.3",
+                   .build = "(commit abc)",
                    .usage = "Usage: flurmxd\n",
                    .more = "Read the manual.\n",
                    .options = options_of(given.manner)};
@@ -93,6 +94,7 @@ TEST(Options, WhatMeansNothingIsSaidAndPassedOver) {
 
 TEST(Options, EndsAtOnce) {
   EXPECT_EQ(give({"-V"}).out, "flurm 1.2.3\n");
+  EXPECT_EQ(give({"--version"}).out, "flurm 1.2.3 (commit abc)\n");
   EXPECT_EQ(give({"--version", "-x"}).status, 0);
   const Given help = give({"--help"});
   EXPECT_EQ(help.status, 0);

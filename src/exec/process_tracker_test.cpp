@@ -147,7 +147,7 @@ bool is_killed_for_memory(std::uint64_t job_limit, std::uint64_t step_limit) {
 TEST(CgroupTracker, memory_limit_is_noticed) {
   if (geteuid() != 0 ||
       !(is_cgroup("/sys/fs/cgroup/memory") || read_cgroup("/sys/fs/cgroup", "cgroup.controllers").contains("memory")))
-    GTEST_SKIP() << "needs root and the memory controller";
+    GTEST_SKIP() << "needs root and the memory cgroup controller";
   EXPECT_TRUE(is_killed_for_memory(32u << 20, 0));
   EXPECT_TRUE(is_killed_for_memory(1u << 30, 32u << 20)) << "a step may have less than its job";
   EXPECT_FALSE(is_killed_for_memory(1u << 30, 512u << 20));

@@ -25,6 +25,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/sanitizers.hpp"
 #include "exec/pass_fd.hpp"
 #include "exec/task_prolog.hpp"
 #include "fmt/format.h"
@@ -45,11 +46,7 @@ constexpr std::size_t kReportTextMax = 4096;
 /// Siblings open their program one after the other, which takes its time on a file server; families do so side by side.
 constexpr std::size_t kSiblingsMax = 15;
 constexpr std::size_t kSiblingStackBytes = 256 << 10;
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr int kLendsMemory = 0;  // sanitizers would take the two processes for one
-#else
-constexpr int kLendsMemory = CLONE_VM;
-#endif
+constexpr int kLendsMemory = kHasShadowMemory ? 0 : CLONE_VM;  // sanitizers would take the two processes for one
 
 struct ReportHead {
   std::int32_t code = 0;

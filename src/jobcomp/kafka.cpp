@@ -1,4 +1,7 @@
 // jobcomp/kafka.cpp — the only place that knows librdkafka; see receivers.hpp.
+#include "jobcomp/receivers.hpp"
+
+#if FLURM_WITH_KAFKA
 #include <librdkafka/rdkafka.h>
 
 #include <algorithm>
@@ -10,7 +13,6 @@
 
 #include "base/log.hpp"
 #include "base/result.hpp"
-#include "jobcomp/receivers.hpp"
 
 namespace flurm::jobcomp {
 namespace {
@@ -149,3 +151,12 @@ Delivered produce_to_kafka(const std::string& properties_file, std::span<const s
 }
 
 }  // namespace flurm::jobcomp
+
+#else
+#include "base/build_features.hpp"
+
+flurm::jobcomp::Delivered flurm::jobcomp::produce_to_kafka(const std::string&, std::span<const std::string>,
+                                                           std::span<const std::string>, const Interruption&) {
+  return {.trouble = missing_feature_message(BuildFeature::kafka)};
+}
+#endif

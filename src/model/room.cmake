@@ -4,3 +4,7 @@ flurm_library(NAME model TIER 1 DEPS base codec)
 if(FMT_VERSION VERSION_GREATER_EQUAL 10)
   target_compile_options(flurm_model INTERFACE "SHELL:-include fmt/format.h")
 endif()
+# {fmt} 11 moved fmt::join(). Older versions compile a file that forgets the new header, so all users of the model get it.
+if(FMT_VERSION VERSION_GREATER_EQUAL 11)
+  target_compile_options(flurm_model PUBLIC "SHELL:-include fmt/ranges.h")
+endif()

@@ -29,7 +29,8 @@ Result<Topology> load(const std::string* synthetic) {
   if (hwloc_topology_init(&raw) != 0) return fail(Errc::io, "hwloc: {}", std::strerror(errno));
   Topology topology(raw);
   // This part would have us run on each CPU in turn, behind whatever keeps it busy, for what /sys says, too.
-  if (hwloc_topology_set_components(raw, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86") != 0)
+  // EINVAL: on other architectures hwloc has no such component.
+  if (hwloc_topology_set_components(raw, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86") != 0 && errno != EINVAL)
     return fail(Errc::io, "hwloc: {}", std::strerror(errno));
   // CPUs that our own cgroup keeps from us still belong to the node.
   if (hwloc_topology_set_flags(raw, HWLOC_TOPOLOGY_FLAG_INCLUDE_DISALLOWED) != 0 ||

@@ -14,6 +14,7 @@
 #include "conf/confinement.hpp"
 #include "conf/detected_gpus.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/required_features.hpp"
 #include "conf/slurm_conf.hpp"
 #include "daemon/folders.hpp"
 #include "daemon/log_dir.hpp"
@@ -218,6 +219,9 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   LoadedNode loaded;
   NodeSetup& setup = loaded.setup;
   FLURM_TRY(setup.config, conf::parse_slurm_conf(text, options.conf_file, read_conf_file, problems));
+  const std::size_t earlier_problems = problems.size();
+  conf::check_node_features(setup.config, {problems, options.conf_file, 0});
+  if (const auto error = conf::first_error(problems, earlier_problems); !error.empty()) return fail(Errc::einval, "{}", error);
   setup.booted = options.booted;
   setup.instance = options.instance;
   if (options.dynamic) {

@@ -1,6 +1,7 @@
 // noded/task_launch.cpp — the part of Launcher for steps that are no batch scripts: srun's, and the extern step.
 #include <algorithm>
 
+#include "base/build_features.hpp"
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
 #include "conf/lines.hpp"
@@ -185,6 +186,10 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
       log(Level::error, "noded.binding", {{"job_id", job->id()}, {"error", bound.error().text}});
       co_return bound;
     }
+  }
+  if (plan->pmix && !is_built_with(BuildFeature::pmix)) {
+    log(Level::error, "noded.missing_feature", {{"job_id", job->id()}, {"error", missing_feature_message(BuildFeature::pmix)}});
+    co_return fail(Errc::not_supported);
   }
   // Before 26.05 a node's only task keeps all GPUs of the step.
   const bool binds_one = version >= wire::v26_05 && !is_launcher && order.step_id.step_id != kInteractiveStep;

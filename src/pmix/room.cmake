@@ -1,5 +1,8 @@
 # The PMIx server of one node's tasks: OpenPMIx towards them, letters to the other nodes' servers through the supervisor.
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(pmix REQUIRED IMPORTED_TARGET pmix)
+if(NOT FLURM_WITH_PMIX)
+  return()
+endif()
+pkg_check_modules(pmix IMPORTED_TARGET pmix)
+flurm_feature_needs(PMIX OpenPMIx pmix_FOUND)
 pkg_check_modules(HWLOC REQUIRED IMPORTED_TARGET hwloc)
 flurm_library(NAME pmix SELDOM TIER 3 DEPS base codec exec EXTERNAL PkgConfig::pmix PkgConfig::HWLOC)

@@ -19,6 +19,7 @@
 #include "codec/unpack.hpp"
 #include "exec/fd.hpp"
 #include "fmt/format.h"
+#include "fmt/ranges.h"
 
 #ifndef PMIX_PROC_INFO_ARRAY
 #define PMIX_PROC_INFO_ARRAY PMIX_PROC_DATA  // its name until PMIx 4

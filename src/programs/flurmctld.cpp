@@ -10,6 +10,7 @@
 #include "daemon/notify.hpp"
 #include "daemon/options.hpp"
 #include "fmt/format.h"
+#include "version/version.hpp"
 #include "wire/versions.hpp"
 
 namespace {
@@ -25,6 +26,7 @@ flurm::daemon::CommandLine command_line(flurm::ctld::ServiceOptions& options, bo
   using Value = flurm::daemon::Option::Value;
   flurm::daemon::CommandLine line{.program = "flurmctld",
                                   .version = fmt::format("slurm {}", flurm::wire::slurm_version()),
+                                  .build = std::string(flurm::version_with_commit()),
                                   .usage = "Usage: flurmctld [OPTIONS]\n",
                                   .more = {},
                                   .options = flurm::daemon::options_of(options.manner)};

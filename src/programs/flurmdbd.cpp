@@ -10,6 +10,7 @@
 #include "dbd/import.hpp"
 #include "dbd/service.hpp"
 #include "fmt/format.h"
+#include "version/version.hpp"
 #include "wire/versions.hpp"
 
 namespace {
@@ -34,6 +35,7 @@ flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, boo
   using Value = flurm::daemon::Option::Value;
   flurm::daemon::CommandLine line{.program = "flurmdbd",
                                   .version = fmt::format("slurm {}", flurm::wire::slurm_version()),
+                                  .build = std::string(flurm::version_with_commit()),
                                   .usage = kUsage,
                                   .more = kImport,
                                   .options = flurm::daemon::options_of(options.manner)};

@@ -12,6 +12,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/sanitizers.hpp"
 #include "lua/buffer_function.hpp"
 #include "lua/script.hpp"
 
@@ -93,7 +94,7 @@ int main(int argc, char** argv) {
     return 1;
   }
   const rlimit memory{kMemoryMax, kMemoryMax};
-  setrlimit(RLIMIT_AS, &memory);
+  if (!kHasShadowMemory) setrlimit(RLIMIT_AS, &memory);
   lua::Script script(argv[1], argv[2], ask_controller);
   while (const auto body = receive(jobsubmit::Kind::question)) {
     auto question = codec::unpack<jobsubmit::Question>(*body, wire::kNewestVersion);

@@ -12,6 +12,7 @@
 #include "noded/deputy.hpp"
 #include "noded/service.hpp"
 #include "fmt/format.h"
+#include "version/version.hpp"
 #include "wire/versions.hpp"
 
 namespace {
@@ -60,6 +61,7 @@ flurm::daemon::CommandLine command_line(flurm::noded::ServiceOptions& options, W
   using flurm::daemon::Option;
   flurm::daemon::CommandLine line{.program = "flurmnd",
                                   .version = fmt::format("slurm {}", flurm::wire::slurm_version()),
+                                  .build = std::string(flurm::version_with_commit()),
                                   .usage = "Usage: flurmnd [OPTIONS]\n",
                                   .more = {},
                                   .options = flurm::daemon::options_of(options.manner)};

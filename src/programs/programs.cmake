@@ -14,40 +14,57 @@ else()
     add_dependencies(flurmstepd flurm_${room})
     target_link_libraries(flurmstepd PRIVATE $<TARGET_FILE:flurm_${room}>)
   endforeach()
-  target_link_options(flurmstepd PRIVATE -static -fuse-ld=bfd)  # mold may take base/log.cpp unasked, and so spdlog
+  set_target_properties(flurmstepd PROPERTIES FLURM_STATIC ON)
+  target_link_options(flurmstepd PRIVATE -fuse-ld=bfd)  # mold may take base/log.cpp unasked, and so spdlog
   target_link_options(flurmstepd PRIVATE -Wl,--gc-sections)  # each 64 KiB of code that it touches is a page fault, in each task too
 endif()
-flurm_program(NAME flurmpmix DEPS pmix)
+if(FLURM_WITH_PMIX)
+  flurm_program(NAME flurmpmix DEPS pmix)
+  add_dependencies(flurmstepd flurmpmix)
+endif()
 flurm_program(NAME flurmx11 DEPS x11)
 # The supervisor again, for steps with SPANK plugins or a PAM session: plugins call functions of the program that loaded them.
 flurm_program(NAME flurmspank DEPS spank)
 target_link_options(flurmspank PRIVATE -Wl,--dynamic-list=${CMAKE_SOURCE_DIR}/src/spank/exported.txt
                     -Wl,--undefined=spank_get_item -Wl,--undefined=spank_getenv)
 set_target_properties(flurmspank PROPERTIES LINK_DEPENDS ${CMAKE_SOURCE_DIR}/src/spank/exported.txt)
-add_dependencies(flurmstepd flurmpmix flurmspank flurmx11)
+add_dependencies(flurmstepd flurmspank flurmx11)
 flurm_program(NAME flurm DEPS cli)
-flurm_program(NAME flurmlua DEPS lua)
-flurm_program(NAME flurmctld DEPS ctld)
-add_dependencies(flurmctld flurmlua)
-target_compile_definitions(flurmctld PRIVATE FLURM_VERSION="${PROJECT_VERSION}")
+flurm_program(NAME flurmctld DEPS ctld version)
+if(FLURM_WITH_LUA)
+  flurm_program(NAME flurmlua DEPS lua)
+  add_dependencies(flurmctld flurmlua)
+endif()
+
+flurm_program(NAME flurmnd DEPS noded version)
+add_dependencies(flurmnd flurmstepd)
+
+flurm_program(NAME flurmdbd DEPS dbd version)
+
+# Where the build and the tests can run the programs. In a cross build these are scripts that call the emulator.
+set(flurm_runnable ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+if(CMAKE_CROSSCOMPILING_EMULATOR)
+  set(flurm_runnable ${CMAKE_BINARY_DIR}/emulated)
+  list(JOIN CMAKE_CROSSCOMPILING_EMULATOR " " emulator)
+  foreach(program flurm flurmctld flurmnd flurmstepd flurmdbd)
+    file(GENERATE OUTPUT ${flurm_runnable}/${program} CONTENT "#!/bin/sh\nexec ${emulator} '$<TARGET_FILE:${program}>' \"$@\"\n"
+      FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+  endforeach()
+endif()
+
+if(NOT BUILD_TESTING)
+  return()
+endif()
+
+add_dependencies(noded_test flurmstepd)  # it drives real supervisors
+target_compile_definitions(noded_test PRIVATE FLURM_STEPD="${flurm_runnable}/flurmstepd")
 
 # For the test of rolling upgrades: the same program as the next release, which will know one format of the state more. All
 # that differs is state/format.cpp, whose symbols here come before those of the library.
 add_executable(flurmctld-next ${CMAKE_SOURCE_DIR}/src/programs/flurmctld.cpp ${CMAKE_SOURCE_DIR}/src/state/format.cpp)
-target_link_libraries(flurmctld-next PRIVATE flurm_ctld)
-target_compile_definitions(flurmctld-next PRIVATE FLURM_VERSION="${PROJECT_VERSION}" FLURM_NEXT_FORMAT)
+target_link_libraries(flurmctld-next PRIVATE flurm_ctld flurm_version)
+target_compile_definitions(flurmctld-next PRIVATE FLURM_NEXT_FORMAT)
 set_target_properties(flurmctld-next PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-
-flurm_program(NAME flurmnd DEPS noded)
-add_dependencies(flurmnd flurmstepd)
-target_compile_definitions(flurmnd PRIVATE FLURM_VERSION="${PROJECT_VERSION}")
-if(TARGET noded_test)  # drives real supervisors
-  add_dependencies(noded_test flurmstepd)
-  target_compile_definitions(noded_test PRIVATE FLURM_STEPD="$<TARGET_FILE:flurmstepd>")
-endif()
-
-flurm_program(NAME flurmdbd DEPS dbd)
-target_compile_definitions(flurmdbd PRIVATE FLURM_VERSION="${PROJECT_VERSION}")
 
 # The simulation: the controller's rooms with another world beneath them. Its objects stand before the archives, so what
 # they define is never looked for in io, auth and replog; a definition forgotten here shows as a double one.

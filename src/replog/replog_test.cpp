@@ -25,9 +25,6 @@
 #include "replog/storage.hpp"
 #include "wal/replay.hpp"
 
-// The tests fork children that run a log of their own.
-extern "C" const char* __tsan_default_options() { return "die_after_fork=0"; }
-
 namespace flurm::replog {
 namespace {
 

@@ -634,7 +634,7 @@ TEST_F(RpcTest, two_may_wait_for_the_end_of_all_connections) {
 
 // Debian's scontrol, unmodified, against the toy.
 TEST_F(RpcTest, scontrol_ping) {
-  if (access("/usr/bin/scontrol", X_OK) != 0) GTEST_SKIP() << "slurm-client is not installed";
+  if (access("/usr/bin/scontrol", X_OK) != 0) GTEST_SKIP() << "needs slurm-client";
   start();
   std::string conf = daemon->directory() + "/slurm.conf", out = daemon->directory() + "/out";
   char host[256] = "localhost";

@@ -1,9 +1,7 @@
-// slurmstate/files_test.cpp — against files that Slurm's daemons wrote, which lie beside the checkout where there are
-// any.
+// slurmstate/files_test.cpp — against files that Slurm's daemons wrote (tests/data/slurm-state).
 #include "slurmstate/files.hpp"
 #include <gtest/gtest.h>
 #include <algorithm>
-#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include "slurmstate/plain_files.hpp"
@@ -11,23 +9,9 @@
 namespace flurm::slurmstate {
 namespace {
 
-constexpr std::string_view kTools = FLURM_SOURCE_DIR "/../shared/tools/state";
-
 std::string content_of(const std::filesystem::path& path) {
   std::ifstream file(path);
   return {std::istreambuf_iterator<char>(file), {}};
-}
-
-/// By a program that shares no code with us.
-std::string converted(const std::filesystem::path& path, std::uint16_t protocol) {
-  const std::string command = fmt::format("python3 -S '{}/read-slurm-state.py' --convert {} '{}'", kTools,
-                                          wire::release_name(protocol), path.string());
-  std::string out;
-  FILE* pipe = popen(command.c_str(), "r");
-  if (!pipe) return out;
-  for (int c = std::getc(pipe); c != EOF; c = std::getc(pipe)) out += static_cast<char>(c);
-  EXPECT_EQ(pclose(pipe), 0);
-  return out;
 }
 
 template <class File>
@@ -43,10 +27,7 @@ void expect_same_again(const std::string& bytes) {
 }
 
 struct Samples : testing::TestWithParam<const char*> {
-  std::filesystem::path folder = std::filesystem::path(kTools) / "samples" / GetParam();
-  void SetUp() override {
-    if (!std::filesystem::exists(folder)) GTEST_SKIP() << "no " << folder;
-  }
+  std::filesystem::path folder = std::filesystem::path(FLURM_SAMPLES) / GetParam();
 };
 INSTANTIATE_TEST_SUITE_P(Releases, Samples, testing::Values("22.05.8", "24.11.5", "26.05.5"));
 
@@ -64,7 +45,7 @@ TEST_P(Samples, AlsoInTheFormsOfOtherReleases) {
   for (const std::uint16_t protocol : wire::kVersions) {
     SCOPED_TRACE(wire::release_name(protocol));
     const auto check = [&]<class... File>(const File&...) {
-      (expect_same_again<File>(converted(folder / File::name, protocol)), ...);
+      (expect_same_again<File>(content_of(folder / "converted" / wire::release_name(protocol) / File::name)), ...);
     };
     check(JobFile{}, NodeFile{}, PartitionFile{}, ReservationFile{}, BooksFile{});  // the others have one form
   }

@@ -1,6 +1,7 @@
 // spank/pam_session.cpp — see pam_session.hpp. (slurm 22.05 slurmstepd/pam_ses.c)
 #include "spank/pam_session.hpp"
 
+#if FLURM_WITH_PAM
 #include <security/pam_appl.h>
 #include <security/pam_misc.h>
 
@@ -37,3 +38,17 @@ void PamSession::Close::operator()(pam_handle* handle) const {
 }
 
 }  // namespace flurm::spank
+
+#else
+#include "base/build_features.hpp"
+
+namespace flurm::spank {
+
+Result<PamSession> PamSession::open(const std::string&, const std::string&) {
+  return fail(Errc::node_execve_failed, "{}", missing_feature_message(BuildFeature::pam));
+}
+
+void PamSession::Close::operator()(pam_handle*) const {}
+
+}  // namespace flurm::spank
+#endif

@@ -1,4 +1,4 @@
-// store/session.cpp — database servers through SOCI: binding values of any number, and rows of any shape.
+// store/session.cpp — see session.hpp.
 #include "store/session.hpp"
 
 #include <unistd.h>
@@ -10,47 +10,17 @@
 #include <string_view>
 #include <utility>
 
-#include <soci/soci.h>
-
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "fmt/format.h"
+#include "store/sql_server.hpp"
 #include "store/sqlite.hpp"
-#include "store/text.hpp"
 
 namespace flurm::store {
 
 namespace {
 
 constexpr std::size_t kTracedMax = 4096;
-
-/// `?` becomes :v0, :v1, …, as all of SOCI's databases understand.
-std::string numbered(const std::string& sql) {
-  std::string out;
-  int n = 0;
-  for (char c : sql)
-    if (c == '?')
-      out += fmt::format(":v{}", n++);
-    else
-      out += c;
-  return out;
-}
-
-Value value_of(const soci::row& row, std::size_t column) {
-  if (row.get_indicator(column) == soci::i_null) return std::int64_t{0};
-  switch (row.get_properties(column).get_data_type()) {
-    case soci::dt_double:
-      return row.get<double>(column);
-    case soci::dt_integer:
-      return std::int64_t{row.get<int>(column)};
-    case soci::dt_long_long:
-      return static_cast<std::int64_t>(row.get<long long>(column));
-    case soci::dt_unsigned_long_long:
-      return static_cast<std::int64_t>(row.get<unsigned long long>(column));
-    default:
-      return row.get<std::string>(column);
-  }
-}
 
 class RowFields final : public Fields {
  public:
@@ -71,22 +41,6 @@ class RowFields final : public Fields {
   std::size_t at_ = 0;
 };
 
-/// Whether the error is about the values. SOCI has the codes only in the parts that it loads when they are needed, so the
-/// databases' words have to tell. Whatever is not known here counts as passing: a full disk must not cost records.
-bool is_about_values(const std::exception& error) {
-  static constexpr std::string_view kWords[] = {
-      // MariaDB and MySQL
-      "Data too long for column", "Incorrect string value", "Out of range value", "CONSTRAINT `", "Check constraint '",
-      "infinity or NaN",
-      // PostgreSQL
-      "value too long for type", "invalid byte sequence", "has no equivalent in encoding", "out of range for type",
-      "violates check constraint", "index row size"};
-  const auto* of_soci = dynamic_cast<const soci::soci_error*>(&error);
-  if (!of_soci) return false;
-  const std::string said = of_soci->get_error_message();  // what() also has the values, which users chose
-  return std::ranges::any_of(kWords, [&](std::string_view words) { return said.contains(words); });
-}
-
 /// At most so many bytes go to MariaDB, where the values are written into the statement.
 std::size_t statement_bytes(const std::string& sql, const Row& values) {
   constexpr std::size_t kNumberBytes = 32;
@@ -102,75 +56,17 @@ std::size_t statement_bytes(const std::string& sql, const Row& values) {
 
 struct Session::Impl {
   std::optional<Sqlite> file;
-  soci::session sql;  // to a server, if there is no file
+  std::unique_ptr<SqlServer> server;    // if there is no file
   std::size_t statement_bytes_max = 0;  // 0: no limit is known
-
-  /// A statement and what it is bound to, kept for the next time.
-  struct Prepared {
-    explicit Prepared(soci::session& session) : statement(session) {}
-    soci::statement statement;
-    std::vector<long long> integers;
-    std::vector<double> doubles;
-    std::vector<std::string> texts;
-  };
-
-  void bind(Prepared& prepared, const Row& values) {
-    // The places must not move while they are bound.
-    prepared.integers.resize(values.size());
-    prepared.doubles.resize(values.size());
-    prepared.texts.resize(values.size());
-    for (std::size_t i = 0; i < values.size(); ++i) {
-      if (const auto* number = std::get_if<std::int64_t>(&values[i])) {
-        prepared.integers[i] = *number;
-        prepared.statement.exchange(soci::use(prepared.integers[i]));
-      } else if (const auto* real = std::get_if<double>(&values[i])) {
-        prepared.doubles[i] = *real;
-        prepared.statement.exchange(soci::use(prepared.doubles[i]));
-      } else {
-        prepared.texts[i] = as_utf8(std::get<std::string>(values[i]));  // else some refuse the statement
-        prepared.statement.exchange(soci::use(prepared.texts[i]));
-      }
-    }
-  }
 };
 
-namespace {
-
-/// A value for a connection string, whatever it holds.
-std::string quoted(const std::string& value) {
-  std::string out = "'";
-  for (char c : value) {
-    if (c == '\'' || c == '\\') out += '\\';
-    out += c;
-  }
-  return out + "'";
-}
-
-}  // namespace
-
 Session::Session(const Place& place) : kind_(place.kind), impl_(std::make_unique<Impl>()) {
-  try {
-    switch (place.kind) {
-      case Place::Kind::sqlite:
-        impl_->file.emplace(place.path);
-        return;
-      // SOCI loads these from libraries of their own, when somebody asks for them.
-      case Place::Kind::mysql:
-        impl_->sql.open("mysql", fmt::format("{} user={} password={} host={} port={} charset='utf8mb4'",
-                                             place.name.empty() ? "" : "db=" + quoted(place.name), quoted(place.user),
-                                             quoted(place.password), quoted(place.host),
-                                             place.port ? place.port : 3306));
-        impl_->statement_bytes_max = static_cast<std::size_t>(number("SELECT @@max_allowed_packet"));
-        return;
-      case Place::Kind::pgsql:
-        impl_->sql.open("postgresql", fmt::format("dbname={} user={} password={} host={} port={}", quoted(place.name),
-                                                  quoted(place.user), quoted(place.password), quoted(place.host),
-                                                  place.port ? place.port : 5432));
-        return;
-    }
-  } catch (const std::exception& error) {
-    throw DatabaseError(error.what());
-  }
+  if (place.kind == Place::Kind::sqlite)
+    impl_->file.emplace(place.path);
+  else
+    impl_->server = connect_to_server(place);
+  if (place.kind == Place::Kind::mysql)
+    impl_->statement_bytes_max = static_cast<std::size_t>(number("SELECT @@max_allowed_packet"));
 }
 
 Session::~Session() = default;
@@ -206,17 +102,7 @@ void Session::execute(const std::string& sql, const Row& values) {
   // MariaDB would close the connection, which looks like a passing failure.
   if (const std::size_t most = impl_->statement_bytes_max; most != 0 && statement_bytes(sql, values) > most)
     throw ValuesRefused(fmt::format("the statement is longer than the database's max_allowed_packet of {} bytes", most));
-  try {
-    Impl::Prepared prepared(impl_->sql);
-    impl_->bind(prepared, values);
-    prepared.statement.alloc();
-    prepared.statement.prepare(numbered(sql));
-    prepared.statement.define_and_bind();
-    prepared.statement.execute(true);
-  } catch (const std::exception& error) {
-    if (is_about_values(error)) throw ValuesRefused(static_cast<const soci::soci_error&>(error).get_error_message());
-    throw DatabaseError(error.what());
-  }
+  impl_->server->execute(sql, values);
 }
 
 void Session::note_question(const std::string& sql, const Row& values) const {
@@ -238,24 +124,7 @@ void Session::read_each(const std::string& sql, const Row& values, const std::fu
 void Session::for_each(const std::string& sql, const Row& values, const std::function<void(const Row&)>& visit) {
   note_question(sql, values);
   if (impl_->file) return impl_->file->run(sql, values, visit);
-  try {
-    Impl::Prepared prepared(impl_->sql);
-    soci::row row;
-    prepared.statement.exchange(soci::into(row));
-    impl_->bind(prepared, values);
-    prepared.statement.alloc();
-    prepared.statement.prepare(numbered(sql));
-    prepared.statement.define_and_bind();
-    if (!prepared.statement.execute(true)) return;
-    Row out;
-    do {
-      out.clear();
-      for (std::size_t i = 0; i < row.size(); ++i) out.push_back(value_of(row, i));
-      visit(out);
-    } while (prepared.statement.fetch());
-  } catch (const std::exception& error) {
-    throw DatabaseError(error.what());
-  }
+  impl_->server->for_each(sql, values, visit);
 }
 
 std::vector<Row> Session::query(const std::string& sql, const Row& values) {

@@ -12,7 +12,7 @@ namespace {
 class SqliteFile : public testing::Test {
  protected:
   void SetUp() override {
-    if (scratch.place().kind != Place::Kind::sqlite) GTEST_SKIP();
+    if (scratch.place().kind != Place::Kind::sqlite) GTEST_SKIP() << "only applies to SQLite";
     file.emplace(path);
     file->run("CREATE TABLE t (n BIGINT CHECK (n < 1000), v)");
   }

@@ -13,7 +13,6 @@ instead of building packages for the guest's release.
 import glob
 import json
 import os
-import platform
 import re
 import shlex
 import shutil
@@ -45,6 +44,11 @@ def tool(name, *arguments):
     if done.returncode:
         raise AssertionError(f"{name} exited with {done.returncode}:\n{done.stdout[-6000:]}{done.stderr[-6000:]}")
     return done.stdout.strip()
+
+
+def build_root(release):
+    """The Debian directory of `tool("debian-build", release, ...)`."""
+    return f"{os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache')}/flurm/build-{release}"
 
 
 class Guest:
@@ -163,12 +167,7 @@ class Guest:
     def share_packages(self):
         """Builds the packages for the guest's release, and puts them in its /share/packages."""
         packages = self.share + "/packages"
-        if os.path.isdir(packages):
-            return
-        if platform.freedesktop_os_release().get("VERSION_CODENAME") == self.codename:
-            built = tool("make-packages", os.path.dirname(BIN)).splitlines()
-            shutil.copytree(os.path.dirname(built[0]), packages)
-        else:
+        if not os.path.isdir(packages):
             tool("debian-build", self.codename, "--packages", packages)
 
     def install_packages(self):

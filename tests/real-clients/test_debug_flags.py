@@ -46,7 +46,7 @@ class DebugFlags(unittest.TestCase):
                 self.assertEqual(f"trace.job job_id={c.submit('-H')} state=PENDING" in c.log("flurmctld"), on)
             c.root = debian13.folder_or_none()
             if not c.root or c.try_run("unshare", "--mount", "true").returncode:
-                self.skipTest("nodes= needs a newer scontrol")
+                self.skipTest("needs a newer scontrol for nodes=")
             wait_for(lambda: all("noded.reconfigured" in c.log(node) for node in ("n1", "n2")), 60, "the nodes")
             for words, user in (("setdebugflags +CPU_Bind nodes=n2", None), ("setdebug verbose nodes=n2", None),
                                 ("setdebugflags +CPU_Bind nodes=n1", "daemon")):

@@ -1,11 +1,9 @@
-"""Installed where there is no checkout, FLURM runs jobs: from the Debian packages, with systemd, and from a clone of
-the repository, started by hand. Each in a minimal Debian 12 of its own that systemd-nspawn enters, with the
-configuration that Debian's slurm-client brings as its example. What is compiled already (FLURM_BIN) serves.
-
-Ends with 77, and the reason, where no such folder can be made or entered: without root or a Debian mirror."""
+"""Installed where there is no checkout, FLURM runs jobs: from the Debian packages with systemd, from the RPMs, and
+from a clone of the repository. Each case has a minimal Debian of its own (FLURM_GUEST: 12 or 13) under systemd-nspawn,
+with the example configuration of Debian's slurm-client."""
 
 import contextlib
-import filecmp
+import glob
 import os
 import re
 import shutil
@@ -15,10 +13,10 @@ import tempfile
 import unittest
 
 from cluster import main, wait_for
+from guest import CODENAMES, DEBIAN, SOURCE, build_root, tool
 
 SKIPPED = 77
-SOURCE = os.path.realpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
-BUILD = os.path.dirname(os.path.realpath(os.environ.get("FLURM_BIN", SOURCE + "/build/release/bin")))
+CODENAME = CODENAMES[DEBIAN]
 
 SCRIPT = """exec >/test/out 2>&1 </dev/null
 set -eux
@@ -104,26 +102,36 @@ runuser -u munge munged
 flurmctld
 flurmnd
 """ + RUN_JOB + r"""
+flurm --version
 flurm local up
 eval "$(flurm local env)"
 srun echo also alone
 flurm local down
 """
 
-# $1: the checkout, $2: a clone of it, $3: what CMake built in the checkout, $4: where to install. The clone takes the
-# checkout's place, for this process alone, so that what was compiled there is up to date.
-INSTALL_CLONE = r"""
-set -eux
-built=$2/${3#"$1"/} layers=$2.layers
-mkdir -p "$built" "$layers"
-mount -t tmpfs none "$layers"
-mkdir "$layers/new" "$layers/work"
-mount -t overlay -o "lowerdir=$3,upperdir=$layers/new,workdir=$layers/work" none "$built"
-mount --rbind "$2" "$1"
-cd "$1"
-cmake -S . -B "$3"
-ninja -C "$3" programs
-DESTDIR=$4 cmake --install "$3" --prefix /opt/flurm --strip
+RPMS = r"""
+install_rpms() { rpm --upgrade --replacepkgs --nodeps --force-debian /packages/flurm{,ctld,nd,dbd}-[0-9]*.rpm; }
+install_rpms
+[ "$(systemctl is-enabled flurmctld flurmnd flurmdbd | sort -u)" = disabled ]
+""" + CONFIGURE + "systemctl enable --now flurmctld flurmnd" + RUN_JOB + r"""
+daemons=$(systemctl show --value -p MainPID flurmctld flurmnd)
+install_rpms
+wait_for '[ "$(readlink $(printf "/proc/%s/exe " $daemons) | xargs)" = "/usr/sbin/flurmctld /usr/sbin/flurmnd" ]'
+rpm --erase --force-debian flurmctld flurmnd flurmdbd flurm
+wait_for '[ -z "$(pgrep flurm)" ]'
+"""
+
+# The flags of the Debian packages: the compiler cache then has every object.
+FLAGS = "$(DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags --get CXXFLAGS) $(dpkg-buildflags --get CPPFLAGS)"
+
+# As docs/install.md says.
+INSTALL_CLONE = f"""
+git clone --quiet file:///srv/install/origin /tmp/flurm && cd /tmp/flurm
+export CXXFLAGS="{FLAGS}"
+cmake -B build/install -G Ninja -DBUILD_TESTING=OFF
+ninja -C build/install -j"$(tools/build-jobs 3072)"
+DESTDIR=/srv/install cmake --install build/install --prefix /opt/flurm
+rm -rf /tmp/flurm /srv/install/origin
 """
 
 
@@ -178,17 +186,19 @@ def control_group():
 class Install(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.packages = run(SOURCE + "/tools/make-packages", BUILD).splitlines()
-        depends = [name for package in cls.packages for name in names(run("dpkg-deb", "-f", package, "Depends"))]
-        # debootstrap knows no packages by what they provide; those that are meant are installed here, too.
+        cls.packages = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="flurm-packages-"))
+        tool("debian-build", CODENAME, "--packages", cls.packages)
+        depends = [name for package in glob.glob(cls.packages + "/*.deb")
+                   for name in names(run("dpkg-deb", "-f", package, "Depends"))]
+        # debootstrap knows no packages by what they provide; those that are meant are installed where we built.
         provided = {}
-        for line in run("dpkg-query", "-W", "-f", "${Package}: ${Provides}\n").splitlines():
-            package, provides = line.split(": ")
+        for line in tool("debian-build", CODENAME, "dpkg-query", "-W", "-f", "${Package}:${Provides}\n").splitlines():
+            package, provides = line.split(":", 1)
             provided |= dict.fromkeys(names(provides), package)
         needed = {provided.get(name, name) for name in depends if not name.startswith("flurm")}
-        needed |= {"slurm-client", "systemd-sysv", "dbus", "logrotate"}
-        folder = os.environ.get("FLURM_DEBIAN12") or os.path.expanduser("~/.cache/flurm/debian12")
-        cls.debian = run(SOURCE + "/tools/debian-folder", "bookworm", folder, *sorted(needed)).strip()
+        needed |= {"slurm-client", "systemd-sysv", "dbus", "logrotate", "rpm"}
+        folder = os.path.expanduser(f"~/.cache/flurm/debian{DEBIAN}")
+        cls.debian = run(SOURCE + "/tools/debian-folder", CODENAME, folder, *sorted(needed)).strip()
 
     def setUp(self):
         self.dir = tempfile.mkdtemp(prefix="flurm-install-")
@@ -239,26 +249,33 @@ class Install(unittest.TestCase):
         return said
 
     def test_packages_with_systemd(self):
-        said = self.machine(UNITS, "--bind-ro=" + os.path.dirname(self.packages[0]) + ":/packages", boot=True)
+        said = self.machine(UNITS, f"--bind-ro={self.packages}:/packages", boot=True)
         self.assertIn("\njob 1 on workstation\n", said)
         self.assertIn("\nsurvived\n", said)
 
+    @unittest.skipIf(DEBIAN != 12, "the RPMs are tested on Debian 12")
+    def test_rpms(self):
+        flags = FLAGS.replace("DEB_", "DEB_BUILD_PATH=$PWD/build/rpm/BUILD/flurm-$(tools/version --package) DEB_")
+        rpms = tool("debian-build", CODENAME, "bash", "-c", f'CXXFLAGS="{flags}" tools/make-rpms').splitlines()
+        self.assertEqual(len([path for path in rpms if "-debuginfo-" in path]), 4, rpms)
+        directory = f"{build_root(CODENAME)}/srv/flurm/{os.path.dirname(rpms[0])}"
+        self.assertIn("\njob 1 on workstation\n", self.machine(RPMS, f"--bind-ro={directory}:/packages", boot=True))
+
     def test_clone_by_hand(self):
-        clone, tree = self.dir + "/clone", self.dir + "/tree"
-        run("git", "clone", "--quiet", "file://" + SOURCE, clone)
-        for name in run("git", "-C", clone, "ls-files", "-z").split("\0")[:-1]:
-            ours, theirs = os.path.join(SOURCE, name), os.path.join(clone, name)
-            if os.path.isfile(ours) and filecmp.cmp(ours, theirs, shallow=False):
-                os.utime(theirs, ns=(os.stat(ours).st_atime_ns, os.stat(ours).st_mtime_ns))
-        run("unshare", "--mount", "sh", "-c", INSTALL_CLONE, "install", SOURCE, clone, BUILD, tree)
-        shutil.rmtree(clone)
+        tree = build_root(CODENAME) + "/srv/install"
+        shutil.rmtree(tree, ignore_errors=True)
+        self.addCleanup(shutil.rmtree, tree)
+        run("git", "clone", "--quiet", "--bare", "--depth=1", "file://" + SOURCE, tree + "/origin")
+        commit = run("git", "-C", tree + "/origin", "rev-parse", "HEAD")[:12]
+        tool("debian-build", CODENAME, "bash", "-ec", INSTALL_CLONE)
         said = self.machine(BY_HAND, f"--bind-ro={tree}/opt/flurm:/opt/flurm", boot=False)
         self.assertIn("\njob 1 on workstation\n", said)
+        self.assertIn(f" (commit {commit})\n", said)
         self.assertIn("\nalso alone\n", said)
 
 
 if __name__ == "__main__":
     if not shutil.which("systemd-nspawn") or os.geteuid() != 0:
-        print("Not run: a Debian of its own needs root and systemd-nspawn (systemd-container).", file=sys.stderr)
+        print("Not run: needs root and systemd-nspawn (systemd-container).", file=sys.stderr)
         sys.exit(SKIPPED)
     main()

@@ -84,8 +84,8 @@ class Containers(Cluster):
         return found
 
 
-@unittest.skipUnless(cluster.is_root() and os.path.exists("/usr/sbin/runc") and containers_work(),
-                     "needs root, runc and name spaces for users")
+@unittest.skipUnless(os.path.exists("/usr/sbin/runc"), "needs runc")
+@unittest.skipUnless(cluster.is_root() and containers_work(), "needs root and user namespaces")
 class AtOnce(ClusterTest):
     nodes = 1
     cluster_type = Containers

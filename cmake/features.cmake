@@ -1,0 +1,21 @@
+# Optional features. One that is enabled needs its library: a build never loses a feature because a package was missing.
+option(FLURM_WITH_KAFKA "JobCompType=jobcomp/kafka (librdkafka)" ON)
+option(FLURM_WITH_LUA "job_submit.lua and burst_buffer.lua (Lua 5.3 or 5.4)" ON)
+option(FLURM_WITH_PMIX "srun --mpi=pmix (OpenPMIx)" ON)
+option(FLURM_WITH_PAM "UsePAM (Linux-PAM)" ON)
+option(FLURM_WITH_SQL_SERVERS "Accounting in MariaDB, MySQL or PostgreSQL (SOCI)" ON)
+
+# Stops unless the variable `found` is true.
+function(flurm_feature_needs feature library found)
+  if(NOT ${found})
+    message(FATAL_ERROR "${library} was not found. Install its development package, or configure with -DFLURM_WITH_${feature}=OFF.")
+  endif()
+endfunction()
+
+# Defines FLURM_WITH_<feature> as 0 or 1 for one source file, so that changing an option recompiles little.
+function(flurm_feature_source source)
+  set_property(SOURCE ${source} PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
+  foreach(feature IN LISTS ARGN)
+    set_property(SOURCE ${source} APPEND PROPERTY COMPILE_DEFINITIONS FLURM_WITH_${feature}=$<BOOL:${FLURM_WITH_${feature}}>)
+  endforeach()
+endfunction()

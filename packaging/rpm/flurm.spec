@@ -1,0 +1,130 @@
+# tools/make-rpms builds this. It uses only rpm's own macros, so Debian's rpm can build it too.
+%bcond_without kafka
+%bcond_without lua
+%bcond_without pmix
+%bcond_without pam
+%bcond_without sql_servers
+
+%global units %{_prefix}/lib/systemd/system
+
+Name:           flurm
+Version:        @VERSION@
+Release:        1%{?dist}
+Summary:        Workload manager for Slurm's clients: administration tool
+License:        GPL-3.0-or-later
+Source0:        flurm-%{version}.tar.gz
+
+BuildRequires:  cmake >= 3.25, ninja-build, pkgconf-pkg-config, python3, gcc-c++, glibc-static, libstdc++-static
+BuildRequires:  cli11-devel, cpp-httplib-devel, fmt-devel, hwloc-devel, json-devel, libuv-devel, munge-devel
+BuildRequires:  openssl-devel, spdlog-devel, sqlite-devel, systemd-devel
+%{?with_kafka:BuildRequires: librdkafka-devel}
+%{?with_lua:BuildRequires: lua-devel}
+%{?with_pmix:BuildRequires: pmix-devel}
+%{?with_pam:BuildRequires: pam-devel}
+%{?with_sql_servers:BuildRequires: soci-devel, boost-devel}
+
+%description
+FLURM replaces Slurm's daemons. Users keep Slurm's commands and job scripts.
+This package has the flurm command, the manual and example configuration files.
+
+%package -n flurmctld
+Summary:        Workload manager for Slurm's clients: controller
+Requires:       flurm, munge, procps-ng
+
+%description -n flurmctld
+FLURM's replacement for slurmctld. It reads the same slurm.conf.
+
+%package -n flurmnd
+Summary:        Workload manager for Slurm's clients: node daemon
+Requires:       munge, procps-ng
+
+%description -n flurmnd
+FLURM's replacement for slurmd. It reads the same slurm.conf.
+
+%package -n flurmdbd
+Summary:        Workload manager for Slurm's clients: accounting daemon
+Requires:       munge, procps-ng
+%{?with_sql_servers:Suggests: soci-mysql, soci-postgresql}
+
+%description -n flurmdbd
+FLURM's replacement for slurmdbd.
+
+# Red Hat's macros, and rpm itself from 4.20, add the debuginfo packages automatically.
+%if %{undefined _enable_debug_packages}
+%debug_package
+%endif
+
+%prep
+%setup -q
+
+%build
+%set_build_flags
+cmake -B build/package -G Ninja -DCMAKE_BUILD_TYPE=None -DBUILD_TESTING=OFF \
+  -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_SBINDIR=%{_sbindir} \
+  -DFLURM_WITH_KAFKA=%{with kafka} -DFLURM_WITH_LUA=%{with lua} -DFLURM_WITH_PMIX=%{with pmix} \
+  -DFLURM_WITH_PAM=%{with pam} -DFLURM_WITH_SQL_SERVERS=%{with sql_servers}
+ninja -C build/package %{?_smp_mflags} programs
+
+%install
+for component in flurm flurmctld flurmnd flurmdbd; do
+  DESTDIR=%{buildroot} cmake --install build/package --component $component
+done
+# Our rules need logrotate 3.21 to coexist with a site's rules for the same files, so they are only examples here.
+mv %{buildroot}/etc/logrotate.d %{buildroot}%{_datadir}/doc/flurm/examples/
+
+# An installation neither enables nor starts a unit. An upgrade makes a running daemon use the new program.
+%define exit_unless_active() systemctl daemon-reload 2>/dev/null && systemctl --quiet is-active %1.service || exit 0
+%define stop_on_removal() [ "$1" != 0 ] || systemctl disable --now %1.service 2>/dev/null || :
+
+%posttrans -n flurmctld
+%exit_unless_active flurmctld
+name=$(sed -n 's/^FLURM_NODE_NAME=//p' /etc/flurm/flurm.env 2>/dev/null)
+flurm upgrade --controller "${name:-$(uname -n | cut -d. -f1)}" || :
+
+%posttrans -n flurmnd
+%exit_unless_active flurmnd
+systemctl kill --kill-who=main --signal=USR1 flurmnd.service || :
+
+%posttrans -n flurmdbd
+%exit_unless_active flurmdbd
+systemctl restart flurmdbd.service || :
+
+%preun -n flurmctld
+%stop_on_removal flurmctld
+
+%preun -n flurmnd
+%stop_on_removal flurmnd
+
+%preun -n flurmdbd
+%stop_on_removal flurmdbd
+
+%files
+%license LICENSE
+%{_bindir}/flurm
+%{_datadir}/bash-completion/completions/flurm
+%doc %{_datadir}/doc/flurm
+%{_mandir}/man1/flurm.1*
+%{_mandir}/man5/flurm.conf.5*
+
+%files -n flurmctld
+%{_sbindir}/flurmctld
+%{?with_lua:%{_sbindir}/flurmlua}
+%{units}/flurmctld.service
+%{_datadir}/flurm
+%{_mandir}/man8/flurmctld.8*
+
+%files -n flurmnd
+%license LICENSE
+%{_sbindir}/flurmnd
+%{_sbindir}/flurmstepd
+%{_sbindir}/flurmspank
+%{_sbindir}/flurmx11
+%{?with_pmix:%{_sbindir}/flurmpmix}
+%{units}/flurmnd.service
+%{_mandir}/man8/flurmnd.8*
+
+%files -n flurmdbd
+%license LICENSE
+%{_sbindir}/flurmdbd
+%{units}/flurmdbd.service
+%{_mandir}/man8/flurmdbd.8*

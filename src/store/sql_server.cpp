@@ -1,0 +1,171 @@
+// store/sql_server.cpp — database servers through SOCI; see sql_server.hpp.
+#include "store/sql_server.hpp"
+
+#if FLURM_WITH_SQL_SERVERS
+#include <soci/soci.h>
+
+#include <algorithm>
+#include <string_view>
+
+#include "fmt/format.h"
+#include "store/text.hpp"
+
+namespace flurm::store {
+namespace {
+
+/// `?` becomes :v0, :v1, …, as all of SOCI's databases understand.
+std::string numbered(const std::string& sql) {
+  std::string out;
+  int n = 0;
+  for (char c : sql)
+    if (c == '?')
+      out += fmt::format(":v{}", n++);
+    else
+      out += c;
+  return out;
+}
+
+Value value_of(const soci::row& row, std::size_t column) {
+  if (row.get_indicator(column) == soci::i_null) return std::int64_t{0};
+  switch (row.get_properties(column).get_data_type()) {
+    case soci::dt_double:
+      return row.get<double>(column);
+    case soci::dt_integer:
+      return std::int64_t{row.get<int>(column)};
+    case soci::dt_long_long:
+      return static_cast<std::int64_t>(row.get<long long>(column));
+    case soci::dt_unsigned_long_long:
+      return static_cast<std::int64_t>(row.get<unsigned long long>(column));
+    default:
+      return row.get<std::string>(column);
+  }
+}
+
+/// Whether the error is about the values. SOCI has the codes only in the parts that it loads when they are needed, so
+/// the databases' words have to tell. Whatever is not known here counts as passing: a full disk must not cost records.
+bool is_about_values(const std::exception& error) {
+  static constexpr std::string_view kWords[] = {
+      // MariaDB and MySQL
+      "Data too long for column", "Incorrect string value", "Out of range value", "CONSTRAINT `", "Check constraint '",
+      "infinity or NaN",
+      // PostgreSQL
+      "value too long for type", "invalid byte sequence", "has no equivalent in encoding", "out of range for type",
+      "violates check constraint", "index row size"};
+  const auto* of_soci = dynamic_cast<const soci::soci_error*>(&error);
+  if (!of_soci) return false;
+  const std::string said = of_soci->get_error_message();  // what() also has the values, which users chose
+  return std::ranges::any_of(kWords, [&](std::string_view words) { return said.contains(words); });
+}
+
+/// A value for a connection string, whatever it holds.
+std::string quoted(const std::string& value) {
+  std::string out = "'";
+  for (char c : value) {
+    if (c == '\'' || c == '\\') out += '\\';
+    out += c;
+  }
+  return out + "'";
+}
+
+class SociServer final : public SqlServer {
+ public:
+  /// SOCI loads each backend from a shared library of its own, on first use.
+  explicit SociServer(const Place& place) {
+    const std::string login =
+        fmt::format("user={} password={} host={}", quoted(place.user), quoted(place.password), quoted(place.host));
+    if (place.kind == Place::Kind::mysql) {
+      session_.open("mysql",
+                    fmt::format("{} {} port={} charset='utf8mb4'", place.name.empty() ? "" : "db=" + quoted(place.name),
+                                login, place.port ? place.port : 3306));
+    } else {
+      session_.open("postgresql",
+                    fmt::format("dbname={} {} port={}", quoted(place.name), login, place.port ? place.port : 5432));
+    }
+  }
+
+  void execute(const std::string& sql, const Row& values) override {
+    try {
+      Prepared prepared(session_);
+      bind(prepared, values);
+      prepared.statement.alloc();
+      prepared.statement.prepare(numbered(sql));
+      prepared.statement.define_and_bind();
+      prepared.statement.execute(true);
+    } catch (const std::exception& error) {
+      if (is_about_values(error)) throw ValuesRefused(static_cast<const soci::soci_error&>(error).get_error_message());
+      throw DatabaseError(error.what());
+    }
+  }
+
+  void for_each(const std::string& sql, const Row& values, const std::function<void(const Row&)>& visit) override {
+    try {
+      Prepared prepared(session_);
+      soci::row row;
+      prepared.statement.exchange(soci::into(row));
+      bind(prepared, values);
+      prepared.statement.alloc();
+      prepared.statement.prepare(numbered(sql));
+      prepared.statement.define_and_bind();
+      if (!prepared.statement.execute(true)) return;
+      Row out;
+      do {
+        out.clear();
+        for (std::size_t i = 0; i < row.size(); ++i) out.push_back(value_of(row, i));
+        visit(out);
+      } while (prepared.statement.fetch());
+    } catch (const std::exception& error) {
+      throw DatabaseError(error.what());
+    }
+  }
+
+ private:
+  /// A statement and what it is bound to, kept for the next time.
+  struct Prepared {
+    explicit Prepared(soci::session& session) : statement(session) {}
+    soci::statement statement;
+    std::vector<long long> integers;
+    std::vector<double> doubles;
+    std::vector<std::string> texts;
+  };
+
+  static void bind(Prepared& prepared, const Row& values) {
+    // The places must not move while they are bound.
+    prepared.integers.resize(values.size());
+    prepared.doubles.resize(values.size());
+    prepared.texts.resize(values.size());
+    for (std::size_t i = 0; i < values.size(); ++i) {
+      if (const auto* number = std::get_if<std::int64_t>(&values[i])) {
+        prepared.integers[i] = *number;
+        prepared.statement.exchange(soci::use(prepared.integers[i]));
+      } else if (const auto* real = std::get_if<double>(&values[i])) {
+        prepared.doubles[i] = *real;
+        prepared.statement.exchange(soci::use(prepared.doubles[i]));
+      } else {
+        prepared.texts[i] = as_utf8(std::get<std::string>(values[i]));  // else some refuse the statement
+        prepared.statement.exchange(soci::use(prepared.texts[i]));
+      }
+    }
+  }
+
+  soci::session session_;
+};
+
+}  // namespace
+
+std::unique_ptr<SqlServer> connect_to_server(const Place& place) {
+  try {
+    return std::make_unique<SociServer>(place);
+  } catch (const std::exception& error) {
+    throw DatabaseError(error.what());
+  }
+}
+
+}  // namespace flurm::store
+
+#else
+#include "base/build_features.hpp"
+
+std::unique_ptr<flurm::store::SqlServer> flurm::store::connect_to_server(const Place&) {
+  throw DatabaseError(missing_feature_message(BuildFeature::sql_servers));
+}
+#endif

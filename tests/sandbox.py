@@ -1,0 +1,89 @@
+#!/usr/bin/env python3
+"""sandbox.py [--reports DIR] COMMAND…: runs a test so that it cannot leave changes on the host.
+
+The test fails if it leaves processes behind; they are killed. As root, it also gets a mount namespace in which /etc is
+read-only. With --reports, it fails if any of its processes wrote a sanitizer report (sanitizer_options.cpp).
+"""
+
+import contextlib
+import ctypes
+import os
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+CLONE_NEWNS, PR_SET_CHILD_SUBREAPER = 0x20000, 36
+EXIT_TIMEOUT = float(os.environ.get("FLURM_EXIT_TIMEOUT", 20))  # for processes that are already on their way out
+LIBC = ctypes.CDLL(None)
+
+
+def isolate_mounts(reports):
+    if LIBC.unshare(CLONE_NEWNS) or subprocess.run(["mount", "--make-rslave", "/"], capture_output=True).returncode:
+        return  # not root, or in a chroot
+    subprocess.run(["mount", "--rbind", "/etc", "/etc"], check=True)
+    subprocess.run(["mount", "-o", "remount,bind,ro", "/etc"], check=True)
+    if reports:
+        subprocess.run(["mount", "--mkdir", "-t", "tmpfs", "tmpfs", reports], check=True)
+        (reports / "collect").touch()
+
+
+def has_children():
+    """Reaps those that have exited."""
+    try:
+        while os.waitpid(-1, os.WNOHANG)[0]:
+            pass
+    except ChildProcessError:
+        return False
+    return True
+
+
+def kill_leftovers(timeout):
+    """Returns the command lines of the processes that were still running after the timeout."""
+    killed = {}
+    deadline = time.monotonic() + timeout
+    while has_children() and time.monotonic() < deadline + 10:
+        if time.monotonic() > deadline:
+            for line in subprocess.run(["pgrep", "-aP", str(os.getpid())], capture_output=True).stdout.splitlines():
+                pid, _, command = line.decode(errors="replace").partition(" ")
+                killed.setdefault(pid, command)
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(int(pid), signal.SIGKILL)
+        time.sleep(0.05)
+    return killed.values()
+
+
+def run(command):
+    """Returns the exit status. Daemons that the test starts become our children, and are reaped at once."""
+    test = os.posix_spawnp(command[0], command, os.environ, setsigdef=(signal.SIGPIPE, signal.SIGXFSZ))
+    while (ended := os.wait())[0] != test:
+        pass
+    status = os.waitstatus_to_exitcode(ended[1])
+    if status < 0:
+        print(f"The test was killed by signal {-status}.")
+    return status if status >= 0 else 128 - status
+
+
+def main(arguments):
+    reports, command = (Path(arguments[1]), arguments[2:]) if arguments[0] == "--reports" else (None, arguments)
+    isolate_mounts(reports)
+    LIBC.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    try:
+        status = run(command)
+    except KeyboardInterrupt:
+        kill_leftovers(2)
+        return 130
+    # Slurm's own supervisor keeps retrying its report after its cluster has been stopped.
+    subprocess.run(["pkill", "-KILL", "-x", "slurmstepd", "-P", str(os.getpid())])
+    faults = [f"The test left a process running: {each}" for each in kill_leftovers(EXIT_TIMEOUT)]
+    if reports:
+        faults += [text for path in sorted(reports.glob("report.*")) if (text := path.read_text(errors="replace"))]
+    for fault in faults:
+        print(fault)
+    return 1 if faults else status
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
