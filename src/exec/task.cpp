@@ -290,7 +290,8 @@ class Child {
     if (spec_.virtual_bytes != 0) lower_rlimit(RLIMIT_AS, spec_.virtual_bytes);
     // A traced process stops when it has exec'd. Who watches it lets go of it so that it stays so.
     if (spec_.for_debugger) ptrace(PTRACE_TRACEME, 0, nullptr, nullptr);
-    prctl(PR_SET_PDEATHSIG, 0);
+    prctl(PR_SET_PDEATHSIG, spec_.dies_with != 0 ? SIGKILL : 0);
+    if (spec_.dies_with != 0 && getppid() != spec_.dies_with) _exit(1);
     execve(program_.c_str(), words_.data(), variables_.data());
     const int error = errno;
     explain_failed_exec(program_, error);

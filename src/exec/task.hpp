@@ -60,6 +60,7 @@ struct TaskSpec {
   std::vector<std::uint64_t> memory_nodes;  ///< see TaskLaunch
   bool memory_preferred = false;
   bool for_debugger = false;        ///< traced by the caller, it stops in its program: see wait_for_debugger()
+  pid_t dies_with = 0;              ///< the caller's process ID, if the task is to be killed when the caller dies
   bool makes_tmpdir = true;         ///< TMPDIR is set and made where it is missing
   std::optional<std::uint32_t> umask;
   std::optional<int> nice;

@@ -41,7 +41,10 @@ bool belongs(pid_t pid, const std::vector<std::string>& entries, std::uint32_t u
       entries, [&](const std::string& entry) { return ended.find('\0' + entry + '\0') != std::string::npos; });
 }
 
-int kill_matching(const std::vector<std::string>& entries, std::uint32_t job_id, std::uint32_t uid) {
+}  // namespace
+
+int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid) {
+  const std::vector<std::string> entries = entries_of(node, job_id);
   struct Close {
     void operator()(DIR* directory) const { closedir(directory); }
   };
@@ -56,20 +59,6 @@ int kill_matching(const std::vector<std::string>& entries, std::uint32_t job_id,
   }
   if (killed > 0) log(Level::warn, "noded.strays_killed", {{"job_id", job_id}, {"processes", killed}});
   return killed;
-}
-
-}  // namespace
-
-int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid) {
-  return kill_matching(entries_of(node, job_id), job_id, uid);
-}
-
-std::vector<std::string> extern_task_variables(const NodeFacts& node, std::uint32_t job_id) {
-  return {fmt::format("SLURM_JOB_ID={}", job_id), "FLURM_EXTERN_NODE=" + node.node_name, "SLURM_CONF=" + node.slurm_conf};
-}
-
-void kill_extern_task(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid) {
-  kill_matching(extern_task_variables(node, job_id), job_id, uid);
 }
 
 bool clear_cgroup_of(const NodeFacts& node, const std::string& cgroup_root, const exec::StepState& step) {

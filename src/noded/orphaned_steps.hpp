@@ -2,7 +2,6 @@
 #pragma once
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "exec/step_messages.hpp"
 
@@ -14,11 +13,6 @@ struct NodeFacts;
 /// nothing else tells them from others, and another cluster on the same machine has a job of that number, too. Returns
 /// how many.
 int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid);
-
-/// These identify the task of an extern step. kill_orphans() spares it: it must outlive the job's other supervisors.
-std::vector<std::string> extern_task_variables(const NodeFacts& node, std::uint32_t job_id);
-/// Kills that task, after the loss of its own supervisor.
-void kill_extern_task(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid);
 
 /// Does the same to all processes in the control group that such a step may have, and gives the group back. False while
 /// some have not ended yet; to be called again.

@@ -96,7 +96,6 @@ io::Task<std::optional<std::uint32_t>> Reporter::ask_while_wanted(NodeJobPtr job
 io::Task<void> Reporter::clean_up_after(exec::StepState state) {
   const NodeSetup& setup = node_.setup;
   kill_orphans(setup.facts, state.key.job_id, state.uid);
-  if (state.key.step_id == kExternStep) kill_extern_task(setup.facts, state.key.job_id, state.uid);
   remove_dead_sockets(setup.settings.spool_directory, setup.facts.node_name, state.key);
   for (int i = 0; i < kCgroupTries && !clear_cgroup_of(setup.facts, setup.settings.cgroup.mountpoint, state); ++i) {
     auto pausing = io::sleep(node_.loop, kCgroupPauseMs);

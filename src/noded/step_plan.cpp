@@ -12,7 +12,6 @@
 #include "exec/rlimits.hpp"
 #include "fmt/format.h"
 #include "noded/multi_prog.hpp"
-#include "noded/orphaned_steps.hpp"
 #include "noded/spank.hpp"
 #include "noded/step_names.hpp"
 #include "noded/step_reports.hpp"
@@ -384,8 +383,7 @@ exec::StepLaunch plan_extern_step(const wire::Cred& cred, exec::Identity user, c
   plan.admin_prolog.clear();
   plan.admin_epilog.clear();
   plan.work_dir = "/";
-  plan.env = extern_task_variables(facts, job_id);
-  plan.env.insert(plan.env.begin(), "PATH=/usr/bin:/bin");
+  plan.env = {"PATH=/usr/bin:/bin", fmt::format("SLURM_JOB_ID={}", job_id)};
   plan.memory_mib = job_memory_mib(cred, facts.node_name);
   const auto hosts = expand_hosts(cred.job_hostlist);
   if (hosts) {

@@ -104,6 +104,7 @@ Result<void> Supervisor::start_tasks() {
     spec.memory_nodes = plan.memory_nodes;
     spec.memory_preferred = plan.memory_preferred;
     spec.for_debugger = launch_.for_debugger;
+    if (is_extern()) spec.dies_with = getpid();  // without a cgroup, flurmnd could not find it after our crash
     spec.makes_tmpdir = i == 0;
     spec.local_id = i;
     spec.mount_namespace = space_.get();

@@ -175,8 +175,6 @@ class Spank(ClusterTest):
                 self.assertEqual(self.c.run("srun", "-w", "n1", "echo", "well", user=USER), "well\n")
         self.assertEqual(self.c.pid("n1"), daemon)
         os.kill(daemon, 0)
-        extern_tasks = f"for pid in $(pgrep -u {USER} -x sleep); do grep -lszxF SLURM_CONF={self.c.conf} /proc/$pid/environ; done"
-        cluster.wait_for(lambda: not self.c.try_run("sh", "-c", extern_tasks).stdout, 20, "the end of the extern steps' tasks")
 
 
 class ContainedCluster(SpankCluster):
