@@ -56,8 +56,8 @@ def kill_leftovers(timeout):
 
 def run(command):
     """Returns the exit status. Daemons that the test starts become our children, and are reaped at once."""
-    test = os.posix_spawnp(command[0], command, os.environ, setsigdef=(signal.SIGPIPE, signal.SIGXFSZ))
-    while (ended := os.wait())[0] != test:
+    test = subprocess.Popen(command)
+    while (ended := os.wait())[0] != test.pid:
         pass
     status = os.waitstatus_to_exitcode(ended[1])
     if status < 0:

@@ -2,6 +2,7 @@
 Debian's slurmdbd is kept in accounting.private.expected.
 """
 
+import contextlib
 import os
 import signal
 import unittest
@@ -61,7 +62,8 @@ class Conf(AsSlurmdbd):
             self.assertEqual(outages(), [])
             os.kill(c.pid("flurmctld"), signal.SIGTERM)
             wait_for(lambda: outages() == [True], 30, "the outage")
-            kill(c.pid("flurmctld"))
+            with contextlib.suppress(ProcessLookupError):  # it may have exited by now
+                kill(c.pid("flurmctld"))
             c.local_up()
             wait_for(lambda: outages() == [False], 60, "its end")
 
