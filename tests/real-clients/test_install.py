@@ -257,7 +257,8 @@ class Install(unittest.TestCase):
     def test_rpms(self):
         flags = FLAGS.replace("DEB_", "DEB_BUILD_PATH=$PWD/build/rpm/BUILD/flurm-$(tools/version --package) DEB_")
         rpms = tool("debian-build", CODENAME, "bash", "-c", f'CXXFLAGS="{flags}" tools/make-rpms').splitlines()
-        self.assertEqual(len([path for path in rpms if "-debuginfo-" in path]), 4, rpms)
+        symbols = tool("debian-build", CODENAME, "rpm", "-qlp", *(path for path in rpms if "-debuginfo-" in path))
+        self.assertEqual(len(re.findall(r"bin/flurm.*\.debug", symbols)), 9, symbols)
         directory = f"{build_root(CODENAME)}/srv/flurm/{os.path.dirname(rpms[0])}"
         self.assertIn("\njob 1 on workstation\n", self.machine(RPMS, f"--bind-ro={directory}:/packages", boot=True))
 
