@@ -91,12 +91,14 @@ class RollingUpgrade(unittest.TestCase):
         load.check(self)
         self.assertEqual(c.wait_end(spanning)["JobState"], "COMPLETED")
         self.assertEqual(c.read("spanning"), "before\nbefore\nafter\nafter\n")
+        jobs = sorted([spanning, *load.jobs])
 
-        def accounted():
-            rows = c.run("sacct", "-nXP", "-S", "now-1day", "-o", "jobid,end").splitlines()
+        def accounted():  # by ID: a time range leaves out held jobs, which were never eligible
+            rows = c.run("sacct", "-nXP", "--duplicates", "-j", ",".join(jobs), "-o", "jobid,end").splitlines()
             return sorted(row.split("|")[0] for row in rows if not row.endswith("Unknown"))
 
-        wait_for(lambda: accounted() == sorted([spanning, *load.jobs]), 60, "each job once in accounting")
+        wait_for(lambda: len(accounted()) >= len(jobs), 60, "all jobs in accounting")
+        self.assertEqual(accounted(), jobs)
         for name in CONTROLLERS:
             self.assertNotIn("states_differ", c.log(name))
 
