@@ -142,7 +142,7 @@ void finish_steps(ClusterState& state, JobId job) {
 
 void lose_node(ClusterState& state, JobId id, model::NodeId node, Loss loss) {
   constexpr std::uint32_t kKilled = 9;
-  const Job& job = *state.job(id);
+  const auto restart_count = state.job(id)->restart_count;  // finish_step() replaces the job
   std::vector<std::shared_ptr<const Step>> there;
   state.for_steps_of(id, [&](const auto& step) {
     if (runs_on(*step, node)) there.push_back(step);
@@ -165,7 +165,7 @@ void lose_node(ClusterState& state, JobId id, model::NodeId node, Loss loss) {
       const bool all = loss == Loss::failed && !(step->request->flags & model::step_flag::no_kill);
       add_effect(state, {.kind = Effect::Kind::signal_step,
                          .job = id,
-                         .restart_count = job.restart_count,
+                         .restart_count = restart_count,
                          .signal = 9,
                          .flags = 1,
                          .step = step->slot,

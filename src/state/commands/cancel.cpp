@@ -3,6 +3,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/cron.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 #include "state/mail.hpp"
 #include "state/steps.hpp"
 
@@ -50,7 +51,7 @@ Errc cancel_one(ClusterState& state, JobId id, const CancelJobs& command) {
     });
   add_effect(state, {.kind = Effect::Kind::signal_job,
                      .job = id,
-                     .restart_count = job.restart_count,
+                     .restart_count = state.job(id)->restart_count,  // edit_job() may have replaced `job`
                      .signal = command.signal,
                      .flags = command.flags});
   return Errc::success;
