@@ -23,6 +23,6 @@ const char* default_options() {
 extern "C" const char* __asan_default_options() { return default_options(); }
 extern "C" const char* __ubsan_default_options() { return default_options(); }
 extern "C" const char* __tsan_default_options() { return default_options(); }
-/// OpenPMIx does not free everything when it is finalized. NodeWorld abandons a daemon to simulate its crash.
-extern "C" const char* __lsan_default_suppressions() { return "leak:libpmix.so\nleak:test::NodeWorld::start\n"; }
+/// OpenPMIx does not free everything when it is finalized.
+extern "C" const char* __lsan_default_suppressions() { return "leak:libpmix.so"; }
 // NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
