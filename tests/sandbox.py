@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""sandbox.py [--reports DIR] COMMAND…: runs a test so that it cannot leave changes on the host.
+"""sandbox.py [--reports DIR] COMMAND…: runs a test, and contains its processes and mounts.
 
 The test fails if it leaves processes behind; they are killed. As root, it also gets a mount namespace in which /etc is
 read-only. With --reports, it fails if any of its processes wrote a sanitizer report (sanitizer_options.cpp).
