@@ -96,6 +96,9 @@ TEST_F(Local, ports_of_which_one_is_taken_are_passed_over) {
   const auto one = choose_ports(layout_);
   ASSERT_TRUE(one);
   const exec::Fd taken(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  // As in the daemons and port_free(): a free port may still have an earlier cluster's connections in TIME_WAIT.
+  const int on = 1;
+  ASSERT_EQ(setsockopt(taken.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), 0);
   sockaddr_in address{.sin_family = AF_INET,
                       .sin_port = htons(static_cast<std::uint16_t>(*one + kDbdPortOffset)),
                       .sin_addr = {htonl(INADDR_LOOPBACK)},
