@@ -1,4 +1,4 @@
-// bench/codec_bench.cpp — what the wire costs per submission and per listed job. Targets (docs/performance.md names
+// bench/codec_bench.cpp — what the wire costs per submission and per listed job. Targets (docs/reference/performance.md names
 // the machine): decode of a submission ≤ 5 µs, encoding a job record ≤ 1 µs, repeating an encoded one ≤ 0.1 µs.
 #include <benchmark/benchmark.h>
 

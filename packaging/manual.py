@@ -1,5 +1,5 @@
 """Writes the manual pages: flurm(1) and the daemons' (8) from what the programs print for -h, flurm.conf(5) from the
-section about it in docs/configuration.md. What is wrong in a page is mended there."""
+section about it in docs/admin/configuration.md. What is wrong in a page is mended there."""
 
 import argparse
 import re
@@ -92,7 +92,7 @@ def tool_page(program: Path, version: str) -> str:
 
 
 def conf_page(docs: Path, version: str) -> str:
-    text = (docs / "configuration.md").read_text().split("\n## flurm.conf\n")[1].split("\n## ")[0]
+    text = (docs / "admin/configuration.md").read_text().split("\n## flurm.conf\n")[1].split("\n## ")[0]
     body = [".SH DESCRIPTION"]
     for paragraph in text.strip().split("\n\n"):
         if not paragraph.startswith("|"):

@@ -1,4 +1,4 @@
-// base/debug_flags_test.cpp — which events flags turn on; docs/debug-flags.md is printed from their table.
+// base/debug_flags_test.cpp — which events flags turn on; docs/reference/debug-flags.md is printed from their table.
 #include "base/debug_flags.hpp"
 
 #include "base/testing/printed_page.hpp"
@@ -42,7 +42,7 @@ protocol. This page is printed from the table in `src/base/debug_flags.cpp`.
     else
       page += fmt::format("| {} | `{}` | {} |\n", flag.name, flag.events, flag.what);
   }
-  expect_printed_page(FLURM_SOURCE_DIR "/docs/debug-flags.md", page + silent);
+  expect_printed_page(FLURM_SOURCE_DIR "/docs/reference/debug-flags.md", page + silent);
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // conf/support.hpp — what FLURM does with each key of slurm.conf and with the options of its scheduler and controller,
-// in words for an administrator: `flurm config check` and docs/slurm-conf-keys.md.
+// in words for an administrator: `flurm config check` and docs/reference/slurm-conf-keys.md.
 //
 // What acts follows from the rows that read it (slurm_keys.cpp, options.cpp). support.cpp adds why something is not
 // needed; all the rest is missing.

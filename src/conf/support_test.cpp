@@ -1,4 +1,4 @@
-// conf/support_test.cpp — prints docs/slurm-conf-keys.md.
+// conf/support_test.cpp — prints docs/reference/slurm-conf-keys.md.
 #include "conf/support.hpp"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ TEST(Support, the_page_of_keys_is_current) {
       "# The keys of slurm.conf\n\n"
       "What FLURM does with each key of Slurm 22.05 to 26.05. `flurm config check` prints the same for the keys of "
       "one\n"
-      "file. What is missing is accepted and has no effect. [Configuration](configuration.md) says where a key takes "
+      "file. What is missing is accepted and has no effect. [Configuration](../admin/configuration.md) says where a key takes "
       "only\n"
       "some of Slurm's values.\n\n"
       "Printed from `src/conf/support.cpp` by `FLURM_UPDATE_GOLDEN=1 conf_test`.\n";
@@ -26,7 +26,7 @@ TEST(Support, the_page_of_keys_is_current) {
                           each.within.empty() ? "Keys that begin a line" : each.within);
     page += fmt::format("| `{}` | {} |\n", each.name, each.text());
   }
-  expect_printed_page(FLURM_SOURCE_DIR "/docs/slurm-conf-keys.md", page);
+  expect_printed_page(FLURM_SOURCE_DIR "/docs/reference/slurm-conf-keys.md", page);
 }
 
 }  // namespace

@@ -54,7 +54,7 @@ class Session {
   /// The connection has ended: uncommitted changes are forgotten, a controller is no longer registered.
   void end();
   std::uint16_t version() const { return version_; }
-  /// What the daemon answers, for docs/protocol/flurmdbd.md.
+  /// What the daemon answers, for docs/reference/protocol/flurmdbd.md.
   static std::vector<rpc::RequestFacts> requests();
 
  private:

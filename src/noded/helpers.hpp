@@ -1,4 +1,4 @@
-// noded/helpers.hpp — the site's programs that tell and set this node's features (helpers.conf, docs/node-features.md),
+// noded/helpers.hpp — the site's programs that tell and set this node's features (helpers.conf, docs/admin/node-features.md),
 // and those that reboot it or switch it off.
 #pragma once
 #include <string>

@@ -33,7 +33,7 @@ class NodeService {
   io::Task<void> start();
   io::Task<rpc::Reply> handle(rpc::Request request);
   Registration& registration() { return registration_; }
-  /// What the daemon answers, for docs/protocol/flurmnd.md.
+  /// What the daemon answers, for docs/reference/protocol/flurmnd.md.
   static std::vector<rpc::RequestFacts> requests();
 
  private:

@@ -75,7 +75,7 @@ void StateHashCheck::decide(const Tally& tally) {
     if (hash == tally.own || 2 * count <= others_.size() + 1 || diverged_ || stopping_) continue;
     diverged_ = true;
     on_diverged_(
-        {Errc::corrupt, fmt::format("the state after entry {} is not that of {} other controllers; see docs/cluster.md",
+        {Errc::corrupt, fmt::format("the state after entry {} is not that of {} other controllers; see docs/admin/high-availability.md",
                                     tally.index, count)});
   }
 }

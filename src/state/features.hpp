@@ -1,4 +1,4 @@
-// state/features.hpp — features that helpers set on a node, which is rebooted for them (docs/node-features.md).
+// state/features.hpp — features that helpers set on a node, which is rebooted for them (docs/admin/node-features.md).
 // Internal to the room.
 #pragma once
 #include <string>

@@ -51,7 +51,7 @@ def release_in(root):
 def expect_release(root, release):
     """Debian sid changes. A test of another release than it has would claim, or fail for, the wrong thing."""
     if (found := release_in(root)) != release:
-        print(f"Not run: Debian now has Slurm {found} instead of {release}; see docs/TESTING.md.", file=sys.stderr)
+        print(f"Not run: Debian now has Slurm {found} instead of {release}; see docs/development/testing.md.", file=sys.stderr)
         sys.exit(SKIPPED)
     return root
 

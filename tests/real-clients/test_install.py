@@ -124,7 +124,7 @@ wait_for '[ -z "$(pgrep flurm)" ]'
 # The flags of the Debian packages: the compiler cache then has every object.
 FLAGS = "$(DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags --get CXXFLAGS) $(dpkg-buildflags --get CPPFLAGS)"
 
-# As docs/install.md says.
+# As docs/admin/install.md says.
 INSTALL_CLONE = f"""
 git clone --quiet file:///srv/install/origin /tmp/flurm && cd /tmp/flurm
 export CXXFLAGS="{FLAGS}"

@@ -1,4 +1,4 @@
-"""docs/migration.md against Slurm's own daemons: its commands, what it says is refused, and what it says goes wrong."""
+"""docs/migration/guide.md against Slurm's own daemons: its commands, what it says is refused, and what it says goes wrong."""
 
 import os
 import pathlib
@@ -10,7 +10,7 @@ import unittest
 from cluster import wait_for
 from slurm_site import SlurmSite, main
 
-GUIDE = pathlib.Path(__file__).parents[2] / "docs/migration.md"
+GUIDE = pathlib.Path(__file__).parents[2] / "docs/migration/guide.md"
 PARTITIONS = "PartitionName=batch Nodes=n1 Default=YES\nPartitionName=debug Nodes=n2\n"
 SENT_ON = "AccountingStoragePass={dir}/munge/socket\n"
 
