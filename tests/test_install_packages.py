@@ -19,12 +19,20 @@ PROGRAMS = {
                '[ "$1" = install ] && [ "$(grep -c ^install "$FOLDER/calls")" -le "$HELD_TIMES" ] || exit "$STATUS"\n'
                f'echo "{HELD}"; exit 100',
 }
+# The package "added" enables its unit. Meanwhile an administrator enables that of "present".
+ENABLING = {
+    "apt-get": 'echo "$*" >>"$FOLDER/calls"',
+    "find": '[ ! -e "$FOLDER/calls" ] || printf "%s.service\\n" added present',
+    "dpkg-query": 'if [ "$1" = -L ]; then printf "/lib/systemd/system/%s.service\\n" "${@:2}"; exit; fi\n'
+                  'echo installed present; [ ! -e "$FOLDER/calls" ] || echo installed added',
+    "sudo": 'case $1 in env) exec "$@" ;; find) echo "disable:${4##*/}" >>"$FOLDER/calls" ;; tee) cat ;; esac',
+}
 
 
 class InstallPackages(unittest.TestCase):
-    def run_with(self, held_times, status=0):
+    def run_with(self, held_times, status=0, **programs):
         with tempfile.TemporaryDirectory() as folder:
-            for name, text in PROGRAMS.items():
+            for name, text in (PROGRAMS | programs).items():
                 with open(f"{folder}/{name}", "w") as file:
                     file.write("#!/bin/bash\n" + text + "\n")
                 os.chmod(f"{folder}/{name}", 0o755)
@@ -46,6 +54,11 @@ class InstallPackages(unittest.TestCase):
         self.assertEqual(done.returncode, 100)
         self.assertIn("could not be installed", done.stdout)
         self.assertEqual(calls, ["update", "install"])
+
+    def test_only_the_units_of_added_packages_are_disabled(self):
+        done, calls = self.run_with(held_times=0, **ENABLING)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(calls, ["update", "install", "disable:added.service"])
 
 
 if __name__ == "__main__":
