@@ -34,6 +34,10 @@ def enter(release: str) -> None:
     folder = Path.home() / ".cache/flurm" / f"bench-{release}"
     subprocess.run([ROOT / "tools/debian-folder", DEBIAN[release], folder, *PACKAGES], check=True,
                    stdout=subprocess.DEVNULL)
+    found = subprocess.check_output(["dpkg-query", f"--admindir={folder}/var/lib/dpkg", "-W", "-f",
+                                     "${source:Upstream-Version}", "slurmctld"], text=True)
+    if not found.startswith(release):
+        sys.exit(f"Cannot compare with Slurm {release}: Debian {DEBIAN[release]} now has {found}.")
     os.execvpe("unshare", ["unshare", "--mount", "sh", "-c", ENTER, "sh", str(folder), sys.executable, *sys.argv],
                os.environ | {ENTERED: release})
 
