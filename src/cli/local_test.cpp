@@ -147,7 +147,7 @@ TEST_F(Local, commands_fail_with_a_hint) {
   EXPECT_EQ(down.error().text, "no cluster in " + nowhere + "; start one with: flurm local up --dir " + nowhere);
   EXPECT_EQ(local_status({.dir = nowhere}), 1);
   EXPECT_FALSE(local_up({.dir = layout_.dir, .controllers = 3}));
-  EXPECT_FALSE(local_up({.dir = layout_.dir + std::string(120, 'x')}));
+  EXPECT_FALSE(local_up({.dir = layout_.dir + '/' + std::string(120, 'x')}));
 }
 
 TEST_F(Local, config_check_tells_by_its_status) {
