@@ -5,6 +5,7 @@ border, arrays that wait, suspended jobs, nodes that are down, a cluster that gr
 is kept in usage.reports.expected, made with Debian's slurmdbd (see test_accounting.py).
 """
 
+import datetime
 import sqlite3
 import time
 import unittest
@@ -73,12 +74,16 @@ class Usage(AsSlurmdbd):
 
     @unittest.skipIf(ORACLE, "ours")
     def test_what_comes_late_is_counted(self):
+        # Without dates, "roll" computes every hour until now: with a fixed date the test would get slower every day.
+        this_month = datetime.date.today().replace(day=1)
+        day = (this_month - datetime.timedelta(days=1)).replace(day=20)
+        begin = int(time.mktime(day.timetuple()))
         with Accounted(1) as c:
             assocs = accounts(c)
-            feed(c, f"tres time={BEGIN} tres=1=64,2=256000 nodes=n[1-8]\n")
+            feed(c, f"tres time={begin} tres=1=64,2=256000 nodes=n[1-8]\n")
             c.sacctmgr("roll")
-            late = (f"job id=1 account=physics assoc={assocs['physics', 'daemon']} uid=1 gid=1 submit={BEGIN} "
-                    f"start={BEGIN + 5400} end={BEGIN + 9000} cpus=4 tres=1=4 nodes=n1\n")
+            late = (f"job id=1 account=physics assoc={assocs['physics', 'daemon']} uid=1 gid=1 submit={begin} "
+                    f"start={begin + 5400} end={begin + 9000} cpus=4 tres=1=4 nodes=n1\n")
             feed(c, late)
             c.sacctmgr("roll")
 
@@ -87,9 +92,9 @@ class Usage(AsSlurmdbd):
                              "end=" + end)
                 return rows.split("|")[1] if rows else None
 
-            self.assertEqual(used("2025-01-30T01:00:00", "2025-01-30T02:00:00"), "7200")
-            self.assertEqual(used("2025-01-30", "2025-01-31"), "14400")
-            self.assertEqual(used("2025-01-01", "2025-02-01"), "14400")
+            self.assertEqual(used(f"{day}T01:00:00", f"{day}T02:00:00"), "7200")
+            self.assertEqual(used(str(day), str(day.replace(day=21))), "14400")
+            self.assertEqual(used(str(day.replace(day=1)), str(this_month)), "14400")
 
     @unittest.skipIf(ORACLE or STORE != "sqlite", "ours, and the test writes into its file")
     def test_who_asks_waits_for_a_roll_up_that_runs(self):
