@@ -1,12 +1,12 @@
-"""scrontab: a user's file of jobs that come back. Debian packages no scrontab; crontab_client.c speaks for it, and where there
-is one in PATH, it is run with an editor of ours."""
+"""scrontab: a user's file of jobs that come back. Debian 12 packages no scrontab; crontab_client.c speaks for it. That of
+Debian 13 is run with an editor of ours."""
 
 import datetime
 import os
-import shutil
 import subprocess
 import unittest
 
+import debian13
 from cluster import ClusterTest, main, wait_for
 
 SOURCE = os.path.join(os.path.dirname(os.path.realpath(__file__)), "crontab_client.c")
@@ -94,7 +94,19 @@ class Scrontab(ClusterTest):
         self.assertEqual(self.listed(), "1 1 * * * true\n")
         self.assertEqual(self.c.state(jobs[0]), "PENDING")
 
-    @unittest.skipUnless(shutil.which("scrontab"), "needs Slurm's scrontab")
+
+class Command(ClusterTest):
+    cluster_type = debian13.Debian13Cluster
+    nodes = 1
+    extra = "ScronParameters=enable\n"
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster_type.root = debian13.folder_or_none()
+        if not cls.cluster_type.root:
+            raise unittest.SkipTest("needs the clients of Debian 13")
+        super().setUpClass()
+
     def test_scrontab_itself(self):
         editor = self.c.work + "/editor"
         with open(editor, "w") as file:
