@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <memory>
@@ -16,6 +17,16 @@
 #include "io/timer.hpp"
 
 namespace flurm::cluster {
+
+/// Keeps tests in other processes from choosing the port until this process exits, even while nothing listens on it.
+inline bool reserve_port(std::uint16_t port) {
+  sockaddr_un address{.sun_family = AF_UNIX};
+  ("flurm test port " + std::to_string(port)).copy(address.sun_path + 1, sizeof address.sun_path - 1);
+  const int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return true;
+  close(fd);
+  return false;
+}
 
 /// Below the kernel's range for outgoing connections, and that of `flurm local`; never one twice in a process.
 inline std::uint16_t free_port() {
@@ -32,7 +43,7 @@ inline std::uint16_t free_port() {
     address.sin_port = htons(port);
     const bool free = bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
     close(fd);
-    if (free) return port;
+    if (free && reserve_port(port)) return port;
   }
 }
 
