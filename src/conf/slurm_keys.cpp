@@ -293,7 +293,7 @@ std::span<const Key<Config>> slurm_keys() {
       plain("SrunEpilog", clients, &C::srun_epilog),
       own<C>("SrunPortRange", clients, special::srun_port_range),
       plain("SrunProlog", clients, &C::srun_prolog),
-      plain("StateSaveLocation", clients, &C::state_save_location),
+      plain("StateSaveLocation", acted, &C::state_save_location),
       plain("SuspendExcNodes", acted, &C::suspend_exc_nodes),
       plain("SuspendExcParts", acted, &C::suspend_exc_parts),
       plain("SuspendExcStates", acted, &C::suspend_exc_states),
