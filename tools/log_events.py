@@ -74,7 +74,8 @@ def find_events() -> dict[str, Event]:
                     levels = ["varies"]
                 for index, name in enumerate(names):
                     # ok ? info : error, ok ? "done" : "failed"
-                    events[name].levels.update([levels[index]] if len(names) == len(levels) else levels)
+                    own = [levels[index]] if len(names) == len(levels) else levels
+                    events[name].levels.update(["flag"] if f'!is_flagged("{name}")' in source else own)
                     events[name].fields.update(dict.fromkeys(keys))
     return events
 
