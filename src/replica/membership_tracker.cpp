@@ -22,8 +22,9 @@ std::string names_of(const std::vector<cluster::Member>& members) {
   return fmt::format("{}", fmt::join(names, ","));
 }
 
-io::Task<Result<std::string>> tell(const replog::Log& log, bool refuses) {
-  if (refuses) co_return fail(Errc::einval, "this controller may only join an existing cluster");
+io::Task<Result<std::string>> tell(const replog::Log& log, bool blocks_bootstrap) {
+  if (blocks_bootstrap && log.position().stored == 0)
+    co_return fail(Errc::einval, "this controller is starting, and cannot be part of a new cluster");
   co_return pack(facts_of(log));
 }
 
@@ -77,6 +78,8 @@ io::Task<bool> MembershipTracker::find_existing_cluster(std::uint64_t timeout_ms
 }
 
 io::Task<bool> MembershipTracker::wait_to_begin(bool has_log) {
+  // Until it is opened, a log looks empty, and controllers without one would bootstrap a second cluster.
+  blocks_bootstrap_ = has_log;
   if (configured_.size() == 1) co_return !stopping_;
   const std::uint64_t since_ms = io::monotonic_ms();
   for (std::uint64_t tell_at_ms = since_ms + kTellFirstMs; !stopping_;) {
@@ -111,6 +114,7 @@ void MembershipTracker::learn(const std::map<std::uint64_t, LogFacts>& told) {
 }
 
 void MembershipTracker::start() {
+  blocks_bootstrap_ = false;
   follow_log();
   const std::vector<replog::Member> in_log = log_.members();
   std::vector<std::uint64_t> listed, known;
