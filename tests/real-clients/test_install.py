@@ -38,7 +38,7 @@ ExecStart=/bin/bash /test/script
 CONFIGURE = r"""
 echo 10.0.0.1 workstation >/etc/hosts
 node=$(flurmnd -C | grep NodeName=)
-zcat /usr/share/doc/slurm-client/examples/slurm.conf.simple.gz |
+zcat -f /usr/share/doc/slurm-client/examples/slurm.conf.simple* |
   sed "s/^NodeName=.*/$node/" >/etc/slurm/slurm.conf
 """
 
@@ -121,16 +121,17 @@ rpm --erase --force-debian flurmctld flurmnd flurmdbd flurm
 wait_for '[ -z "$(pgrep flurm)" ]'
 """
 
-# The flags of the Debian packages: the compiler cache then has every object.
+# With the flags, locale and build directory of the Debian packages, the compiler cache has every object.
+LOCALE = "export LANG=C.UTF-8 LC_ALL=C.UTF-8"
 FLAGS = "$(DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags --get CXXFLAGS) $(dpkg-buildflags --get CPPFLAGS)"
 
 # As docs/admin/install.md says.
 INSTALL_CLONE = f"""
 git clone --quiet file:///srv/install/origin /tmp/flurm && cd /tmp/flurm
-export CXXFLAGS="{FLAGS}"
-cmake -B build/install -G Ninja -DBUILD_TESTING=OFF
-ninja -C build/install -j"$(tools/build-jobs 3072)"
-DESTDIR=/srv/install cmake --install build/install --prefix /opt/flurm
+{LOCALE} CXXFLAGS="{FLAGS}"
+cmake -B build/package -G Ninja -DBUILD_TESTING=OFF
+ninja -C build/package -j"$(tools/build-jobs 3072)"
+DESTDIR=/srv/install cmake --install build/package --prefix /opt/flurm
 rm -rf /tmp/flurm /srv/install/origin
 """
 
@@ -256,7 +257,8 @@ class Install(unittest.TestCase):
     @unittest.skipIf(DEBIAN != 12, "the RPMs are tested on Debian 12")
     def test_rpms(self):
         flags = FLAGS.replace("DEB_", "DEB_BUILD_PATH=$PWD/build/rpm/BUILD/flurm-$(tools/version --package) DEB_")
-        rpms = tool("debian-build", CODENAME, "bash", "-c", f'CXXFLAGS="{flags}" tools/make-rpms').splitlines()
+        build = f'CXXFLAGS="{flags}" tools/make-rpms --define "__spec_build_pre %___build_pre; {LOCALE}"'
+        rpms = tool("debian-build", CODENAME, "bash", "-c", build).splitlines()
         symbols = tool("debian-build", CODENAME, "rpm", "-qlp", *(path for path in rpms if "-debuginfo-" in path))
         self.assertEqual(len(re.findall(r"bin/flurm.*\.debug", symbols)), 9, symbols)
         directory = f"{build_root(CODENAME)}/srv/flurm/{os.path.dirname(rpms[0])}"
