@@ -54,10 +54,8 @@ std::string loopback_address(int i) { return "127.0.0." + std::to_string(i); }
 
 std::string default_local_dir() {
   if (geteuid() == 0) {
-    // The folder above may be that of the machine's own controller, and closed to the users of this cluster.
-    struct stat above {};
-    const bool closed = stat("/var/lib/flurm", &above) == 0 && (above.st_mode & S_IXOTH) == 0;
-    return closed && access("/var/lib/flurm/local/etc/local.conf", F_OK) != 0 ? "/var/lib/flurm-local" : "/var/lib/flurm/local";
+    // /var/lib/flurm must belong to SlurmUser, so only clusters of earlier releases are below it.
+    return access("/var/lib/flurm/local/etc/local.conf", F_OK) == 0 ? "/var/lib/flurm/local" : "/var/lib/flurm-local";
   }
   if (const char* state = std::getenv("XDG_STATE_HOME"); state != nullptr && state[0] == '/')
     return std::string(state) + "/flurm/local";

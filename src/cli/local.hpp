@@ -17,8 +17,8 @@ struct LocalOptions {
   std::string slurm_user;
 };
 
-/// $XDG_STATE_HOME/flurm/local or ~/.local/state/flurm/local; for root /var/lib/flurm/local, or /var/lib/flurm-local
-/// where other users cannot enter /var/lib/flurm.
+/// $XDG_STATE_HOME/flurm/local or ~/.local/state/flurm/local; for root /var/lib/flurm-local, or /var/lib/flurm/local
+/// if an earlier release created a cluster there.
 std::string default_local_dir();
 
 /// Starts what is not running and waits until all nodes are idle. Says on standard output what it did. A failure's text

@@ -427,6 +427,13 @@ class DropIn(unittest.TestCase):
         self.assertEqual([owner(LOG["slurmctld"]), owner("/var/log/slurm")], [USER, "root"])
         self.assertTrue(read(LOG["slurmctld"]).startswith("old\n"))
 
+    def test_a_test_cluster_stays_out_of_the_daemons_directory(self):
+        """If root creates /var/lib/flurm, flurmdbd cannot create its default database there."""
+        self.assertIn("no cluster in /var/lib/flurm-local;", self.run_client(BUILT + "/flurm", "local", "env").stderr)
+        os.makedirs("/var/lib/flurm/local/etc")
+        write("/var/lib/flurm/local/etc/local.conf", "Nodes=many\n")  # of an earlier release; the error names the file
+        self.assertIn("/var/lib/flurm/local/", self.run_client(BUILT + "/flurm", "local", "env").stderr)
+
     def test_a_backup_is_restored_by_root(self):
         """For SlurmUser, into a folder of root's."""
         os.mkdir("/var/lib/flurm")
