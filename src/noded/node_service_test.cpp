@@ -128,7 +128,7 @@ TEST_F(NodeServiceTest, an_old_order_to_end_does_not_end_the_present_run) {
   order.restart_cnt = 1;
   order.cred.job_start_time = io::now();
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, order), Errc::success);
-  pass(200);
+  until([&] { return has_step(7); });
   wire::KillJob old = end(7);
   old.start_time = order.cred.job_start_time - 1;
   for (const MsgType type : {MsgType::REQUEST_TERMINATE_JOB, MsgType::REQUEST_ABORT_JOB}) {
@@ -186,7 +186,7 @@ TEST_F(NodeServiceTest, who_may_command) {
   const std::uint32_t stranger = 12345;
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "exit 0"), stranger), Errc::user_id_missing);
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "sleep 30"), setup_.slurm_user_id), Errc::success);
-  pass(200);
+  until([&] { return has_step(7); });
   EXPECT_EQ(rc(MsgType::REQUEST_TERMINATE_JOB, end(7), uid_ == 0 ? stranger : uid_), Errc::user_id_missing);
   wire::CancelTasks cancel;
   cancel.step_id.job_id = JobId{7};
@@ -245,7 +245,7 @@ TEST_F(NodeServiceTest, supervisor_that_hangs) {
 
 TEST_F(NodeServiceTest, abort_is_silent) {
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "sleep 30")), Errc::success);
-  pass(200);
+  until([&] { return has_step(7); });
   EXPECT_EQ(rc(MsgType::REQUEST_ABORT_JOB, end(7)), Errc::success);
   for (int i = 0; i < 100 && node_->jobs.find(7); ++i) pass(50);
   EXPECT_EQ(node_->jobs.find(7), nullptr);

@@ -33,9 +33,10 @@ TEST_F(StepRecoveryTest, a_step_outlives_the_daemon) {
 }
 
 TEST_F(StepRecoveryTest, an_end_without_a_daemon_is_reported_by_the_next) {
-  EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "sleep 0.3; exit 6")), Errc::success);
-  pass(150);
+  EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "until [ -e go ]; do sleep 0.05; done; exit 6")), Errc::success);
+  until([&] { return has_step(7); });
   crash();
+  ASSERT_TRUE(exec::replace_file(dir_ + "/go", "", 0644));
   usleep(600'000);
   start();
   hear(MsgType::REQUEST_COMPLETE_BATCH_SCRIPT);

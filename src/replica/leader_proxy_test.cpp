@@ -133,7 +133,9 @@ class ColleaguesTest : public testing::Test {
   void turn(Done done) {
     io::Timer timer(loop, [&] {
       if (!lagging) catch_up();
-      if (done()) loop.stop();
+      if (!done()) return;
+      timer.stop();  // it may be due again before run() returns, and a second stop() would end the next run()
+      loop.stop();
     });
     timer.start(1, 1);
     loop.run();

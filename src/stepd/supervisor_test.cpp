@@ -209,10 +209,11 @@ TEST_F(SupervisorTest, what_cannot_be_killed_is_given_up) {
   start("echo $$; exec sleep 60");
   wait_for_output("\n");
   // What another process traces is not gone for its parent before that one has looked.
-  if (ptrace(PTRACE_SEIZE, std::atoi(output().c_str()), nullptr, nullptr) != 0) GTEST_SKIP() << std::strerror(errno);
+  const bool traced = ptrace(PTRACE_SEIZE, std::atoi(output().c_str()), nullptr, nullptr) == 0;
   send(StepFrame::terminate, exec::StepTerminate{});
   EXPECT_EQ(reply(), 0);
   const exec::StepEnd end = expect_end();
+  if (!traced) GTEST_SKIP() << "needs a kernel that permits ptrace()";
   EXPECT_TRUE(end.left_processes);
   EXPECT_EQ(WTERMSIG(end.wait_status), SIGKILL);
   EXPECT_NE(output().find(" DUE TO JOB NOT ENDING WITH SIGNALS ***\n"), std::string::npos) << output();
