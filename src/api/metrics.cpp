@@ -1,4 +1,4 @@
-// api/metrics.cpp — the page that Prometheus scrapes. docs/admin/monitoring.md lists what is here; a test compares them.
+// api/metrics.cpp — the page that Prometheus scrapes. docs/admin/monitoring.md lists its metrics (tested).
 #include <iterator>
 
 #include "acct/limit_reason.hpp"

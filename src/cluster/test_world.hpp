@@ -6,6 +6,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,6 +24,7 @@ inline bool reserve_port(std::uint16_t port) {
   sockaddr_un address{.sun_family = AF_UNIX};
   ("flurm test port " + std::to_string(port)).copy(address.sun_path + 1, sizeof address.sun_path - 1);
   const int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) std::abort();
   if (bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return true;
   close(fd);
   return false;
@@ -35,6 +37,7 @@ inline std::uint16_t free_port() {
   for (;;) {
     const auto port = static_cast<std::uint16_t>(kFirst + next++ % kCount);
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) std::abort();
     const int on = 1;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     sockaddr_in address{};

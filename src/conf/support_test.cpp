@@ -15,8 +15,8 @@ TEST(Support, the_page_of_keys_is_current) {
       "# The keys of slurm.conf\n\n"
       "What FLURM does with each key of Slurm 22.05 to 26.05. `flurm config check` prints the same for the keys of "
       "one\n"
-      "file. What is missing is accepted and has no effect. [Configuration](../admin/configuration.md) says where a key takes "
-      "only\n"
+      "file. What is missing is accepted and has no effect. [Configuration](../admin/configuration.md) "
+      "says where a key takes only\n"
       "some of Slurm's values.\n\n"
       "Printed from `src/conf/support.cpp` by `FLURM_UPDATE_GOLDEN=1 conf_test`.\n";
   std::optional<std::string_view> within;

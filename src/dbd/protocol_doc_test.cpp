@@ -1,4 +1,4 @@
-// dbd/protocol_doc_test.cpp — docs/reference/protocol/flurmdbd.md is printed from the table of requests, and is current.
+// dbd/protocol_doc_test.cpp — docs/reference/protocol/flurmdbd.md matches the table of requests.
 #include "base/testing/printed_page.hpp"
 #include "dbd/session.hpp"
 

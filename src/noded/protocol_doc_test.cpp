@@ -1,4 +1,4 @@
-// noded/protocol_doc_test.cpp — docs/reference/protocol/flurmnd.md is printed from the table of requests, and is current.
+// noded/protocol_doc_test.cpp — docs/reference/protocol/flurmnd.md matches the table of requests.
 #include "base/testing/printed_page.hpp"
 #include "noded/node_service.hpp"
 

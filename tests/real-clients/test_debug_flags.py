@@ -57,7 +57,8 @@ class DebugFlags(unittest.TestCase):
 
     def test_each_event_of_the_page_is_written_somewhere(self):
         code = "".join(file.read_text() for file in SOURCE.glob("src/*/*.cpp") if "debug_flags" not in file.name)
-        for events in re.findall(r"^\| [\w, ]+ \| `(.*?)` \|", (SOURCE / "docs/reference/debug-flags.md").read_text(), re.M):
+        page = (SOURCE / "docs/reference/debug-flags.md").read_text()
+        for events in re.findall(r"^\| [\w, ]+ \| `(.*?)` \|", page, re.M):
             for event in set(events.split()):
                 self.assertTrue(f'"{event}"'.removesuffix('*"') in code, event)
 

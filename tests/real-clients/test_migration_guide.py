@@ -1,4 +1,4 @@
-"""docs/migration/guide.md against Slurm's own daemons: its commands, what it says is refused, and what it says goes wrong."""
+"""docs/migration/guide.md against Slurm's own daemons: its commands, refusals and failure cases."""
 
 import os
 import pathlib

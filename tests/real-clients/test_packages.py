@@ -42,8 +42,8 @@ class Packages(unittest.TestCase):
                 self.assertEqual({tuple(re.findall(r"-O\w*", flags)) for flags in compilations}, {("-O2",)})
 
     def test_examples_completion_and_manual(self):
-        for path in ("doc/flurm/examples/slurm.conf", "bash-completion/completions/flurm", "doc/flurm/docs/admin/install.md",
-                     "man/man8/flurmnd.8.gz"):
+        for path in ("doc/flurm/examples/slurm.conf", "bash-completion/completions/flurm",
+                     "doc/flurm/docs/admin/install.md", "man/man8/flurmnd.8.gz"):
             self.assertTrue(os.path.getsize(f"{self.root}/usr/share/{path}"), path)
 
 
