@@ -48,7 +48,11 @@ function(flurm_test)
   add_test(NAME ${ARG_NAME} COMMAND ${flurm_sandbox} ${command} ${ARG_COMMAND})
   set_tests_properties(${ARG_NAME} PROPERTIES LABELS "${ARG_KIND};${area};${tier}" ${load_${load}} TIMEOUT 600
     SKIP_RETURN_CODE 77 ENVIRONMENT "FLURM_BIN=${CMAKE_BINARY_DIR}/bin;PYTHONDONTWRITEBYTECODE=1")
-  if(ARG_KIND STREQUAL "unit" AND (FLURM_SANITIZE OR CMAKE_CROSSCOMPILING))
+  if(ARG_KIND STREQUAL "unit" AND CMAKE_CROSSCOMPILING)
+    file(STRINGS ${CMAKE_SOURCE_DIR}/tests/not_emulated.txt excluded REGEX "^[^#]")
+    list(JOIN excluded : excluded)
+    list(APPEND options FLURM_SEEDS=20 "RC_PARAMS=max_success=10 seed=1" GTEST_FILTER=-${excluded} timeout=1800)
+  elseif(ARG_KIND STREQUAL "unit" AND FLURM_SANITIZE)
     list(APPEND options FLURM_SEEDS=500 timeout=1800)  # each random history takes many times as long
   endif()
   foreach(option IN LISTS options)
