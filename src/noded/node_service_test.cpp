@@ -93,7 +93,7 @@ TEST_F(NodeServiceTest, a_run_makes_way_for_a_later_one) {
   wire::BatchJobLaunch order = launch(7, "echo first; sleep 30");
   order.restart_cnt = 1;
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, order), Errc::success);
-  for (int i = 0; i < 100 && output(7).empty(); ++i) pass(20);
+  until([&] { return has_step(7) && !output(7).empty(); });
   wire::BatchJobLaunch earlier = launch(7, "echo old");
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, earlier), Errc::duplicate_job_id) << "a message from long ago";
   EXPECT_NE(node_->jobs.find(7), nullptr);

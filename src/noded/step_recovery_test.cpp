@@ -162,7 +162,7 @@ TEST_F(StepRecoveryTest, a_supervisor_that_dies_after_its_task_began) {
 
 TEST_F(StepRecoveryTest, a_killed_supervisor_takes_its_job_along) {
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "echo $$; exec sleep 30")), Errc::success);
-  for (int i = 0; i < 100 && output(7).empty(); ++i) pass(20);
+  until([&] { return has_step(7) && !output(7).empty(); });
   const auto link = node_->jobs.find(7)->steps.at(kBatchStep);
   kill(static_cast<pid_t>(link->state().supervisor_pid), SIGKILL);
   hear(MsgType::REQUEST_COMPLETE_BATCH_SCRIPT);
