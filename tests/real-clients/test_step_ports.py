@@ -41,7 +41,8 @@ class Ports(ClusterTest):
 
     def test_they_are_shown_and_waited_for(self):
         done = self.c.work + "/done"
-        script = ("srun --overlap -n1 --resv-ports=3 sh -c 'while ! test -e " + done + "; do sleep 0.1; done' & "
+        script = (f"srun --overlap -n1 --resv-ports=3 sh -c 'touch first; until test -e {done}; do sleep 0.1; done' & "
+                  "until test -e first; do sleep 0.1; done; "
                   "srun --overlap -n1 --resv-ports=3 printenv SLURM_STEP_RESV_PORTS; wait")
         env = {k: v for k, v in os.environ.items() if not k.startswith("SLURM_")}
         job = subprocess.Popen(["salloc", "-Q", "-n1", "sh", "-c", script], env={**env, "SLURM_CONF": self.c.conf},
