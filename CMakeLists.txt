@@ -11,12 +11,7 @@ include(flurm)
 
 enable_testing()
 
-# Each folder of src/ is one room: one library, whose tier says what it may use (docs/internals/architecture.md).
-file(GLOB rooms CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} src/*/room.cmake)
-flurm_sort_rooms(rooms)
-foreach(room IN LISTS rooms)
-  include(${room})
-endforeach()
+include(src/groups.cmake)
 include(src/programs/programs.cmake OPTIONAL)
 foreach(part tests bench fuzz)
   if(BUILD_TESTING AND EXISTS ${CMAKE_SOURCE_DIR}/${part}/CMakeLists.txt)

@@ -1,6 +1,6 @@
 # Benchmarks: programs to run by hand; each prints its figures.
 add_executable(commit_bench EXCLUDE_FROM_ALL commit_bench.cpp)
-target_link_libraries(commit_bench PRIVATE flurm_cluster)
+target_link_libraries(commit_bench PRIVATE flurm_transport)
 add_executable(rpc_bench EXCLUDE_FROM_ALL rpc_bench.cpp)
 target_link_libraries(rpc_bench PRIVATE flurm_rpc)
 add_executable(wal_bench EXCLUDE_FROM_ALL wal_bench.cpp)

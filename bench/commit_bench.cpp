@@ -15,13 +15,13 @@
 #include <vector>
 
 #include "base/log.hpp"
-#include "cluster/link.hpp"
-#include "cluster/members.hpp"
 #include "io/clock.hpp"
 #include "io/event.hpp"
 #include "io/process.hpp"
 #include "io/stream.hpp"
-#include "replog/raft_log.hpp"
+#include "replicated_log/raft_log.hpp"
+#include "transport/link.hpp"
+#include "transport/members.hpp"
 
 namespace {
 

@@ -3,9 +3,9 @@
 #include <benchmark/benchmark.h>
 
 #include "fmt/format.h"
-#include "sched/plan.hpp"
-#include "sched/step_place.hpp"
-#include "sched/world.hpp"
+#include "sched/steps/step_place.hpp"
+#include "sched/testing/world.hpp"
+#include "sched/types/plan.hpp"
 
 namespace {
 

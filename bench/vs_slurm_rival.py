@@ -1,7 +1,7 @@
 """A later Slurm as the rival of bench/vs-slurm: Debian's build of it, set up as its guide to high throughput says.
 
 The benchmark starts again in a mount namespace in which the /usr of a Debian with that release lies over this
-machine's, as in tests/real-clients/slurm_site.py. So both sides are asked by the clients of that release.
+machine's, as in tests/harness/slurm_site.py. So both sides are asked by the clients of that release.
 """
 
 import os

@@ -14,8 +14,9 @@ endfunction()
 
 # Defines FLURM_WITH_<feature> as 0 or 1 for one source file, so that changing an option recompiles little.
 function(flurm_feature_source source)
-  set_property(SOURCE ${source} PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
+  flurm_compile_alone(${source})
   foreach(feature IN LISTS ARGN)
-    set_property(SOURCE ${source} APPEND PROPERTY COMPILE_DEFINITIONS FLURM_WITH_${feature}=$<BOOL:${FLURM_WITH_${feature}}>)
+    set_property(SOURCE ${CMAKE_CURRENT_LIST_DIR}/${source} APPEND
+      PROPERTY COMPILE_DEFINITIONS FLURM_WITH_${feature}=$<BOOL:${FLURM_WITH_${feature}}>)
   endforeach()
 endfunction()

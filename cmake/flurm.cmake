@@ -1,33 +1,42 @@
 # One helper per kind of target.
 #
-#   flurm_library(NAME sched TIER 1 DEPS base model acct [EXTERNAL libs...])
-#       src/<name>/*.cpp becomes flurm_<name>; *_test.cpp beside it become <name>_test (ctest label "unit").
-#       A DEPS entry of a higher tier stops the configure step. SELDOM: its code runs now and then, or mostly waits,
+#   flurm_group(domain USES common slurm LIBRARIES model sched)
+#       Reads src/<group>/<library>/library.cmake. A group without LIBRARIES is one library.
+#   flurm_library(NAME sched [PURE] DEPS base model acct [EXTERNAL libs...])
+#       The directory's *.cpp become flurm_<name>; its *_test.cpp become <name>_test (ctest label "unit").
+#       PURE: it uses no clock, thread, socket or file (tools/tidy.py). SELDOM: its code runs now and then, or mostly waits,
 #       so development presets compile it with FLURM_LESS_OPTIMIZED.
 #   flurm_program(NAME flurmctld DEPS ctld)
 #       src/programs/<name>.cpp becomes the program.
 
 set(FLURM_LESS_OPTIMIZED "" CACHE STRING "A cheaper optimization level for tests and SELDOM libraries; not for packages")
 
-set(FLURM_ROOM_ORDER base version codec raft wal member oldlog wire model conf acct acct_wire state sched translate slurmstate handover io jobsubmit lua auth daemon rpc replog cluster exec site pmix x11 http jobcomp store replica
-    leader requests migrate api ctld stepd spank noded dbd cli)
+# Enforces USES, DEPS and PURE before any library is compiled.
+file(GLOB_RECURSE layered CONFIGURE_DEPENDS src/*.cpp src/*.hpp src/*.def src/*.cmake)
+add_custom_command(OUTPUT layering.checked DEPENDS ${layered} tools/layering.py
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/layering.py ${CMAKE_SOURCE_DIR}
+  COMMAND ${CMAKE_COMMAND} -E touch layering.checked COMMENT "Checking the dependencies between libraries" VERBATIM)
+add_custom_target(check_layering DEPENDS layering.checked)
 
-# Rooms in the order of FLURM_ROOM_ORDER. One that has only headers yet is left out: it has nothing to build.
-function(flurm_sort_rooms list_name)
-  set(sorted "")
-  foreach(room IN LISTS FLURM_ROOM_ORDER)
-    file(GLOB_RECURSE has_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${room}/*.cpp)
-    if("src/${room}/room.cmake" IN_LIST ${list_name} AND has_sources)
-      list(APPEND sorted "src/${room}/room.cmake")
-    endif()
+# A macro, because later libraries use the variables of packages that earlier ones found.
+macro(flurm_group group)
+  cmake_parse_arguments(GROUP "" "" "USES;LIBRARIES" ${ARGN})
+  foreach(library IN LISTS GROUP_LIBRARIES)
+    include(src/${group}/${library}/library.cmake)
   endforeach()
-  foreach(room IN LISTS ${list_name})
-    string(REGEX REPLACE "src/(.*)/room.cmake" "\\1" name ${room})
-    if(NOT name IN_LIST FLURM_ROOM_ORDER)
-      message(FATAL_ERROR "${room}: name the room in FLURM_ROOM_ORDER (cmake/flurm.cmake)")
+  if(NOT GROUP_LIBRARIES)
+    include(src/${group}/library.cmake)
+  endif()
+endmacro()
+
+# Keeps these files of the current library out of unity batches. CMake itself would accept a path that does not exist.
+function(flurm_compile_alone)
+  foreach(file IN LISTS ARGN)
+    if(NOT EXISTS ${CMAKE_CURRENT_LIST_DIR}/${file})
+      message(FATAL_ERROR "${CMAKE_CURRENT_LIST_DIR}/${file} does not exist")
     endif()
+    set_property(SOURCE ${CMAKE_CURRENT_LIST_DIR}/${file} PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
   endforeach()
-  set(${list_name} ${sorted} PARENT_SCOPE)
 endfunction()
 
 # Compiles the target's files some at a time. Coroutines whose frames hold types of an unnamed namespace look to g++ as if
@@ -50,13 +59,14 @@ function(flurm_headers target dir)
   if(type STREQUAL "INTERFACE_LIBRARY")
     set(scope INTERFACE)
   endif()
-  target_sources(${target} ${scope} FILE_SET HEADERS BASE_DIRS ${CMAKE_SOURCE_DIR}/src FILES ${headers})
+  cmake_path(GET dir PARENT_PATH include_root)  # so includes start with the library's name
+  target_sources(${target} ${scope} FILE_SET HEADERS BASE_DIRS ${include_root} FILES ${headers})
   set_target_properties(${target} PROPERTIES VERIFY_INTERFACE_HEADER_SETS ON)
 endfunction()
 
 function(flurm_library)
-  cmake_parse_arguments(ARG "APART;SELDOM" "NAME;TIER;TOGETHER" "DEPS;EXTERNAL;TEST_EXTERNAL" ${ARGN})
-  set(dir ${CMAKE_SOURCE_DIR}/src/${ARG_NAME})
+  cmake_parse_arguments(ARG "APART;PURE;SELDOM" "NAME;TOGETHER" "DEPS;EXTERNAL;TEST_EXTERNAL" ${ARGN})
+  set(dir ${CMAKE_CURRENT_LIST_DIR})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${dir}/*.cpp)
   set(tests ${sources})
   list(FILTER sources EXCLUDE REGEX "_(test|bench)\\.cpp$")
@@ -72,20 +82,11 @@ function(flurm_library)
   if(ARG_SELDOM)
     target_compile_options(flurm_${ARG_NAME} PRIVATE ${FLURM_LESS_OPTIMIZED})
   endif()
-  target_include_directories(flurm_${ARG_NAME} PUBLIC ${CMAKE_SOURCE_DIR}/src)
   flurm_headers(flurm_${ARG_NAME} ${dir})
-  set_property(GLOBAL PROPERTY flurm_tier_${ARG_NAME} ${ARG_TIER})
+  add_dependencies(flurm_${ARG_NAME} check_layering)
   foreach(dep IN LISTS ARG_DEPS)
-    file(GLOB dep_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${dep}/*.cpp)
-    if(NOT dep_sources AND EXISTS ${CMAKE_SOURCE_DIR}/src/${dep}/room.cmake)
-      continue()  # only headers yet, which every room finds: nothing to link
-    endif()
-    get_property(dep_tier GLOBAL PROPERTY flurm_tier_${dep})
-    if(NOT DEFINED dep_tier OR dep_tier STREQUAL "")
-      message(FATAL_ERROR "room ${ARG_NAME}: depends on ${dep}, which comes later or does not exist")
-    endif()
-    if(dep_tier GREATER ARG_TIER)
-      message(FATAL_ERROR "room ${ARG_NAME} (tier ${ARG_TIER}) may not use ${dep} (tier ${dep_tier})")
+    if(NOT TARGET flurm_${dep})
+      message(FATAL_ERROR "library ${ARG_NAME} depends on ${dep}, which comes later in src/groups.cmake or does not exist")
     endif()
     target_link_libraries(flurm_${ARG_NAME} PUBLIC flurm_${dep})
   endforeach()

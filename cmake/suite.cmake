@@ -83,7 +83,7 @@ if(BUILD_TESTING)
   endforeach()
 
   set(flurm_sandbox ${Python3_EXECUTABLE} -S ${CMAKE_SOURCE_DIR}/tests/sandbox.py)
-  add_library(sanitizer_options OBJECT EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/tests/sanitizer_options.cpp)
+  add_library(sanitizer_options OBJECT EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/tests/harness/programs/sanitizer_options.cpp)
   target_compile_options(sanitizer_options PRIVATE -fno-sanitize=all)
   target_compile_definitions(sanitizer_options PRIVATE FLURM_REPORTS="${CMAKE_BINARY_DIR}/reports")
   if(FLURM_SANITIZE)

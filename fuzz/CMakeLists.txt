@@ -1,7 +1,8 @@
 # Bytes from strangers. With the preset "fuzz" (clang-19) the targets themselves; in other builds a test that builds
 # and runs them for a minute.
 if(FLURM_FUZZ)
-  foreach(library flurm_base flurm_codec flurm_wire flurm_slurmstate)
+  include_directories(../src/slurm ../src/domain ../src/node ../src/accounting)
+  foreach(library flurm_base flurm_codec flurm_wire flurm_state_files)
     target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
   endforeach()
   foreach(target fuzz_messages fuzz_frame fuzz_slurmstate)
@@ -10,17 +11,18 @@ if(FLURM_FUZZ)
     target_compile_options(${target} PRIVATE -fsanitize=fuzzer)
     target_link_options(${target} PRIVATE -fsanitize=fuzzer)
   endforeach()
-  target_link_libraries(fuzz_slurmstate PRIVATE flurm_slurmstate)
+  target_link_libraries(fuzz_slurmstate PRIVATE flurm_state_files)
   # The streams' readers themselves, without the rooms around them, which need libraries that are not built for clang.
-  add_executable(fuzz_streams fuzz_streams.cpp ${CMAKE_SOURCE_DIR}/src/stepd/io_frames.cpp
-                              ${CMAKE_SOURCE_DIR}/src/stepd/pmi_text.cpp ${CMAKE_SOURCE_DIR}/src/noded/lz4.cpp
-                              ${CMAKE_SOURCE_DIR}/src/noded/multi_prog.cpp ${CMAKE_SOURCE_DIR}/src/dbd/sql_text.cpp)
+  add_executable(fuzz_streams fuzz_streams.cpp ${CMAKE_SOURCE_DIR}/src/node/stepd/io_frames.cpp
+                              ${CMAKE_SOURCE_DIR}/src/node/stepd/pmi_text.cpp ${CMAKE_SOURCE_DIR}/src/node/noded/jobs/lz4.cpp
+                              ${CMAKE_SOURCE_DIR}/src/node/noded/launch_spec/multi_prog.cpp ${CMAKE_SOURCE_DIR}/src/accounting/dbd/slurmdbd/sql_text.cpp)
   target_link_libraries(fuzz_streams PRIVATE flurm_base)
   target_compile_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
   target_link_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
   # One program for all parsers of texts, of as few files as it takes: each is compiled a second time for it.
-  set(parsers sched/features http/request noded/container_config dbd/slurm_archive
-              store/archive store/columns store/select_list acct/tres)
+  set(parsers domain/sched/types/features common/http/request node/noded/jobs/container_config
+              accounting/dbd/slurmdbd/slurm_archive accounting/store/archive accounting/store/columns
+              accounting/store/select_list domain/acct/tres)
   list(TRANSFORM parsers REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cpp")
   add_executable(fuzz_texts fuzz_texts.cpp ${parsers})
   target_link_libraries(fuzz_texts PRIVATE flurm_conf)
@@ -32,7 +34,7 @@ if(FLURM_FUZZ)
   endforeach()
   target_link_options(fuzz_texts PRIVATE -fsanitize=fuzzer)
   add_executable(fuzz_seeds fuzz_seeds.cpp)
-  target_link_libraries(fuzz_seeds PRIVATE flurm_slurmstate)
+  target_link_libraries(fuzz_seeds PRIVATE flurm_state_files)
   return()
 endif()
 

@@ -4,7 +4,7 @@
 #include <fstream>
 
 #include "fmt/format.h"
-#include "slurmstate/files.hpp"
+#include "state_files/files.hpp"
 #include "wire/header.hpp"
 #include "wire/registry.hpp"
 

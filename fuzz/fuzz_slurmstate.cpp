@@ -1,8 +1,8 @@
 // fuzz/fuzz_slurmstate.cpp — any bytes as each of slurmctld's files: what is read can be written, and read again.
 #include <cstdlib>
 
-#include "slurmstate/files.hpp"
-#include "slurmstate/plain_files.hpp"
+#include "state_files/files.hpp"
+#include "state_files/plain_files.hpp"
 
 namespace slurm = flurm::slurmstate;
 

@@ -5,9 +5,9 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "dbd/sql_text.hpp"
-#include "noded/lz4.hpp"
-#include "noded/multi_prog.hpp"
+#include "dbd/slurmdbd/sql_text.hpp"
+#include "noded/jobs/lz4.hpp"
+#include "noded/launch_spec/multi_prog.hpp"
 #include "stepd/io_frames.hpp"
 #include "stepd/pmi_text.hpp"
 

@@ -11,12 +11,12 @@
 #include "conf/plugin_files.hpp"
 #include "conf/slurm_conf.hpp"
 #include "conf/topology.hpp"
-#include "dbd/slurm_archive.hpp"
+#include "dbd/slurmdbd/slurm_archive.hpp"
 #include "http/request.hpp"
 #include "model/dependency.hpp"
 #include "model/task_set.hpp"
-#include "noded/container_config.hpp"
-#include "sched/features.hpp"
+#include "noded/jobs/container_config.hpp"
+#include "sched/types/features.hpp"
 #include "store/archive.hpp"
 
 // An empty database that takes everything, as long as no text of an archive has become part of a statement.

@@ -37,5 +37,5 @@ fi
 export FLURM_RESULTS=${FLURM_RESULTS:-$top/docker/test-results}
 mkdir -p "$FLURM_RESULTS"
 rm -f "$FLURM_RESULTS"/{container-logs.txt,flurm-controller.log,slurm-controller.log}
-python3 -B "$top/tests/real-clients/test_migration_e2e.py" "${tests[@]}" 2>&1 |
+PYTHONPATH=$top/tests python3 -B "$top/tests/e2e/migration/test_migration_e2e.py" "${tests[@]}" 2>&1 |
   tee "$FLURM_RESULTS/e2e-results-$(date +%Y%m%d-%H%M%S).log"

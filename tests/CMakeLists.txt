@@ -1,19 +1,20 @@
 # Tests that need more than one library. tests/suite.txt has their areas, tiers and variants.
-add_subdirectory(interop)
+add_subdirectory(interop/libslurm)
 
 set(python ${Python3_EXECUTABLE})
 set(tools ${CMAKE_SOURCE_DIR}/tools)
 
 flurm_test(NAME shape KIND shape COMMAND ${python} ${tools}/tidy.py ${CMAKE_SOURCE_DIR})
 flurm_test(NAME shape_selftest KIND shape COMMAND ${python} ${tools}/tidy.py --self-test)
-flurm_test(NAME links KIND shape COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/test_links.py)
+flurm_test(NAME layering KIND shape COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_layering.py)
+flurm_test(NAME links KIND shape COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_links.py)
 flurm_test(NAME log_events KIND shape COMMAND ${python} ${tools}/log_events.py)
 set(lint ${python} ${tools}/lint.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/lint)
 flurm_test(NAME new_files KIND shape COMMAND ${lint} --changed)
 flurm_test(NAME new_files_all KIND shape COMMAND ${lint})
 flurm_test(NAME headers KIND shape
   COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target all_verify_interface_header_sets)
-flurm_test(NAME install_packages KIND unit COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/test_install_packages.py)
+flurm_test(NAME install_packages KIND unit COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_install_packages.py)
 foreach(preset asan tsan)
   flurm_test(NAME sanitize_${preset} KIND preset COMMAND ${tools}/test-preset ${preset})
 endforeach()
@@ -23,14 +24,15 @@ get_property(link_tests GLOBAL PROPERTY flurm_link_tests)
 add_custom_target(link_tests ALL DEPENDS ${link_tests})
 
 # End-to-end tests with Slurm's clients: one for each row of the table that names a file.
-set(directory ${CMAKE_CURRENT_SOURCE_DIR}/real-clients)
-file(GLOB unlisted CONFIGURE_DEPENDS RELATIVE ${directory} ${directory}/test_*.py)
+set(directory ${CMAKE_CURRENT_SOURCE_DIR}/e2e)
+file(GLOB unlisted CONFIGURE_DEPENDS RELATIVE ${directory} ${directory}/*/test_*.py)
 foreach(row IN LISTS flurm_suite)
   if(row MATCHES "^(test_(.+)\\.py)(:.+)?$")
-    set(file ${CMAKE_MATCH_1})
+    list(GET flurm_suite_${row} 0 area)
+    set(file ${area}/${CMAKE_MATCH_1})
     string(REPLACE : _ name real_clients_${CMAKE_MATCH_2}${CMAKE_MATCH_3})
     if(NOT EXISTS ${directory}/${file})
-      message(FATAL_ERROR "tests/suite.txt lists ${file}, which is not in tests/real-clients")
+      message(FATAL_ERROR "tests/suite.txt lists ${file}, which is not in tests/e2e")
     endif()
     list(REMOVE_ITEM unlisted ${file})
     flurm_test(NAME ${name} ROW ${row} KIND real-clients COMMAND ${python} ${directory}/${file})
@@ -40,7 +42,7 @@ foreach(row IN LISTS flurm_suite)
   endif()
 endforeach()
 if(unlisted)
-  message(FATAL_ERROR "These files of tests/real-clients have no row in tests/suite.txt: ${unlisted}")
+  message(FATAL_ERROR "These files of tests/e2e have no row in tests/suite.txt: ${unlisted}")
 endif()
 
 # Histories of a simulated cluster (docs/development/testing.md). In a sanitized build each takes many times as long.
@@ -58,7 +60,7 @@ flurm_test(NAME bench_smoke KIND bench-smoke COMMAND ${bench}/vs-slurm --smoke)
 # Debian's slurmctld over our nodes. It starts jobs as their users, so only root can run it.
 execute_process(COMMAND id -u OUTPUT_VARIABLE uid OUTPUT_STRIP_TRAILING_WHITESPACE)
 if(uid STREQUAL "0")
-  file(GLOB peer_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/real-peer/test_*.py)
+  file(GLOB peer_tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/interop/slurmctld/test_*.py)
   foreach(file IN LISTS peer_tests)
     get_filename_component(name ${file} NAME_WE)
     string(REPLACE test_ real_peer_ name ${name})
@@ -74,16 +76,16 @@ if(uid STREQUAL "0" AND EXISTS /usr/sbin/mariadbd AND EXISTS /usr/sbin/slurmctld
 endif()
 
 # Reports of any time for the tests of accounting.
-add_executable(feed ${CMAKE_CURRENT_SOURCE_DIR}/feed/feed.cpp)
+add_executable(feed harness/programs/feed.cpp)
 target_link_libraries(feed PRIVATE flurm_rpc)
 set_target_properties(feed PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 # Programs that end-to-end tests start.
-add_executable(planted_fault EXCLUDE_FROM_ALL planted_fault.cpp)
+add_executable(planted_fault EXCLUDE_FROM_ALL harness/programs/planted_fault.cpp)
 set_target_properties(planted_fault PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_dependencies(asan_tests feed flurmctld-next planted_fault)
 add_dependencies(tsan_tests feed planted_fault)
 if(FLURM_SANITIZE)
   flurm_test(NAME sanitizer_reports KIND harness
-    COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/test_sanitizer_reports.py ${FLURM_SANITIZE} ${CMAKE_BINARY_DIR})
+    COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tooling/test_sanitizer_reports.py ${FLURM_SANITIZE} ${CMAKE_BINARY_DIR})
 endif()

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """sandbox.py [--reports DIR] COMMAND…: runs a test, and contains its processes and mounts.
 
+A COMMAND that ends in .py is run with this interpreter, and can import the package `harness`.
+
 The test fails if it leaves processes behind; they are killed. As root, it also gets a mount namespace in which /etc is
 read-only. With --reports, it fails if any of its processes wrote a sanitizer report (sanitizer_options.cpp).
 """
@@ -67,6 +69,9 @@ def run(command):
 
 def main(arguments):
     reports, command = (Path(arguments[1]), arguments[2:]) if arguments[0] == "--reports" else (None, arguments)
+    if command[0].endswith(".py"):
+        command = [sys.executable, "-B", *command]
+    os.environ["PYTHONPATH"] = str(Path(__file__).resolve().parent)
     isolate_mounts(reports)
     LIBC.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     signal.signal(signal.SIGTERM, signal.default_int_handler)

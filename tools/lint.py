@@ -4,7 +4,7 @@
 clang-format and clang-tidy for C++, flake8 for Python, and mypy, with annotations, for Python that is no test.
 Older files get none of it. Prints what is wrong and fails; ends with 77 where the first release is not in the history.
 clang-tidy takes long, so what it once found clean is remembered in ~/.cache/flurm/lint, for every checkout.
-With --changed, clang-tidy only reads the files that changed since the last release.
+With --changed, clang-tidy only reads the files whose code changed since the last release.
 """
 
 import functools
@@ -23,6 +23,7 @@ from pathlib import Path
 
 FIRST_RELEASE = "cdc7535a5c2b301088d2825e253cc047128ff91c"
 LAST_RELEASE = "6ac2109e80eb8eb281ed473b20984f382df10dd9"
+BEFORE_GROUPS = "6ac2109e80eb8eb281ed473b20984f382df10dd9"  # the last release with the flat layout of src/
 NOT_HERE = 77
 # A seventh of the usual number of steps for each function: with all of them one file can take 40 s.
 ANALYZER_BUDGET = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=32000")
@@ -39,18 +40,41 @@ def untracked(root: Path) -> list[str]:
     return git(root, "ls-files", "--others", "--exclude-standard")
 
 
+def origins(root: Path, release: str) -> dict[str, str]:
+    """Maps files to their paths in a release. Moves are followed commit by commit, whatever changed later."""
+    found = {name: name for name in git(root, "ls-tree", "-r", "--name-only", release)}
+    moves = ["--name-status", "--find-renames=30%", "-l0", "--diff-filter=R"]
+    committed = git(root, "log", "--reverse", "--topo-order", "--format=", *moves, release + "..")
+    for line in filter(None, committed + git(root, "diff", *moves, "HEAD")):
+        _, old, new = line.split("\t")
+        if old in found:
+            found[new] = found[old]
+    return found
+
+
 def new_files(root: Path) -> list[str]:
     """What was added since, committed or not; what was only moved is as old as it was."""
-    added = git(root, "diff", "--name-only", "--find-renames", "--diff-filter=A", FIRST_RELEASE)
-    return sorted({*added, *untracked(root)})
+    added = set(git(root, "diff", "--name-only", "--find-renames", "--diff-filter=A", FIRST_RELEASE, BEFORE_GROUPS))
+    old = {name for name, origin in origins(root, BEFORE_GROUPS).items() if origin not in added}
+    return sorted({*git(root, "ls-files"), *untracked(root)} - old)
+
+
+def code_of(text: str) -> str:
+    """C++ without the contents of strings and without what a move changes: includes, comments and line breaks."""
+    return re.sub(r'#include.*|//(?!.*NOLINT).*|"(?:\\.|[^"\\\n])*"|\s+', "", text)
 
 
 def changed_sources(root: Path, sources: list[str], headers: list[str]) -> list[str]:
     """The sources that changed since the last release and, for each header that did, one source that includes it."""
-    changed = {*git(root, "diff", "--name-only", LAST_RELEASE), *untracked(root)}
-    chosen = changed.intersection(sources)
-    for header in sorted(changed.intersection(headers)):
-        include = f'#include "{header.removeprefix("src/")}"'
+    released = origins(root, LAST_RELEASE)
+
+    def is_changed(name: str) -> bool:
+        before = git(root, "show", f"{LAST_RELEASE}:{released[name]}") if name in released else []
+        return code_of("\n".join(before)) != code_of((root / name).read_text(encoding="utf-8"))
+
+    chosen = set(filter(is_changed, sources))
+    for header in filter(is_changed, headers):
+        include = "/".join(Path(header).parts[-2:]) + '"'
         users = [name for name in sources if include in (root / name).read_text(encoding="utf-8")]
         if chosen.isdisjoint(users):
             chosen.update(users[:1])
@@ -169,7 +193,7 @@ def run_all(root: Path, all_commands: list[list[str]], pool: ThreadPoolExecutor)
         if marks[name] and (CLEAN / marks[name]).exists():
             os.utime(CLEAN / marks[name])
         else:
-            alike.setdefault((os.path.dirname(name), *(flags_of(root, each) or [name])), []).append(each)
+            alike.setdefault((*Path(name).parent.parts[:3], *(flags_of(root, each) or [name])), []).append(each)
     for batch, said in zip(alike.values(), pool.map(lambda batch: run_together(root, batch), alike.values())):
         for each in batch:
             if not said and marks[each[-1]]:

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 SKIPS = (
-    r"^Skipped (?P<case>\S+): (?P<reason>.*)",  # tests/real-clients/runner.py
+    r"^Skipped (?P<case>\S+): (?P<reason>.*)",  # tests/harness/runner.py
     r": Skipped\n(?P<reason>.*)\n+\[  SKIPPED \] (?P<case>[^\s,]+)",  # GoogleTest
     r"^Not run: (?P<case>)(?P<reason>.*)",  # a file that exits before its first case
     r"^  skipped: (?P<case>[^:]+): (?P<reason>.*)",  # this program, in a test that runs the tests of another build

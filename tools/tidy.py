@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The shape of the source tree, checked: `tidy.py ROOT` prints every breach and fails when there is one.
 
-Rules, each a function below: rooms include only what their room.cmake names; pure rooms touch no clock, random source,
+Rules: those of layering.py, which also fails when it finds no libraries; pure libraries touch no clock, random source,
 environment, thread, socket or file; every file says in its first line what it is for; no leftover markers; no file is
 longer than 800 lines. `tidy.py --self-test` breaks each rule in a made-up tree and expects to be told.
 """
@@ -10,9 +10,10 @@ import os
 import re
 import sys
 import tempfile
+from pathlib import Path
 
-PURE = {"codec", "raft", "wire", "model", "conf", "acct", "acct_wire", "state", "sched", "translate", "slurmstate",
-        "handover"}
+import layering
+
 SOURCE = (".cpp", ".hpp", ".def")
 LINES_MAX = 800
 
@@ -65,65 +66,21 @@ def is_test(path):
     return re.search(r"_(test|bench)\.[ch]pp$|/testing/", path) is not None
 
 
-def rooms(root):
-    """Room → (tier, rooms it may use), from the room.cmake files."""
-    out = {}
-    base = os.path.join(root, "src")
-    for room in sorted(os.listdir(base)):
-        path = os.path.join(base, room, "room.cmake")
-        if not os.path.exists(path):
-            continue
-        call = re.search(r"flurm_library\(([^)]*)\)", read(path))
-        words = call.group(1).split() if call else []
-        tier = int(words[words.index("TIER") + 1]) if "TIER" in words else 0
-        deps = []
-        if "DEPS" in words:
-            for word in words[words.index("DEPS") + 1:]:
-                if word.isupper():
-                    break
-                deps.append(word)
-        out[room] = (tier, deps)
-    return out
-
-
-def check_includes(root):
-    """A room includes itself and the rooms in its DEPS, directly or through them; none of a higher tier."""
-    table = rooms(root)
-
-    def reach(room, seen):
-        for dep in table.get(room, (0, []))[1]:
-            if dep not in seen:
-                seen.add(dep)
-                reach(dep, seen)
-        return seen
-
-    for room, (tier, deps) in table.items():
-        for dep in deps:
-            if table.get(dep, (99, []))[0] > tier:
-                yield f"src/{room}/room.cmake", 1, f"tier {tier} must not use {dep}, which is of tier {table[dep][0]}"
-        allowed = reach(room, {room})
-        for path in files(root, f"src/{room}", SOURCE):
-            for number, line in enumerate(strip(read(path)).split("\n"), 1):
-                match = re.match(r'\s*#include "(\w+)/', line)
-                if match and match.group(1) in table and match.group(1) not in allowed:
-                    yield path, number, f"room {room} may not include {match.group(1)}/: it is not in its DEPS"
-
-
 def check_pure(root):
     """Pure rooms depend on their arguments only."""
-    for room in sorted(PURE & set(rooms(root))):
-        for path in files(root, f"src/{room}", SOURCE):
+    for room, library in layering.libraries(Path(root)).items():
+        for path in files(root, library.directory.relative_to(root), SOURCE) if library.pure else ():
             if is_test(path):
                 continue
             text = strip(read(path))
             for number, line in enumerate(text.split("\n"), 1):
                 for pattern, what in BANNED:
                     if re.search(pattern, line):
-                        yield path, number, f"pure room {room} must not touch {what}: {line.strip()[:80]}"
+                        yield path, number, f"pure library {room} must not touch {what}: {line.strip()[:80]}"
             for name in UNORDERED.findall(text):
                 for match in re.finditer(r"for\s*\([^;)]*:\s*[^)]*\b%s\b\s*\)|\b%s\.begin\(" % (name, name), text):
                     number = text.count("\n", 0, match.start()) + 1
-                    yield path, number, f"pure room {room} must not iterate over the unordered {name}"
+                    yield path, number, f"pure library {room} must not iterate over the unordered {name}"
 
 
 def check_opening(root):
@@ -135,7 +92,7 @@ def check_opening(root):
             continue
         named = re.match(r"// (\S+\.(?:cpp|hpp|def))\b", first)
         relative = os.path.relpath(path, os.path.join(root, "src"))
-        if named and named.group(1) != relative:
+        if named and named.group(1) not in (relative, relative.partition("/")[2]):
             yield path, 1, f"its opening comment names {named.group(1)}"
     for folder in ("tests", "tools", "bench", "fuzz"):
         for path in files(root, folder, SOURCE + (".py",)):
@@ -167,11 +124,11 @@ def check_length(root):
             yield path, count, f"has {count} lines; the most allowed is {LINES_MAX}"
 
 
-RULES = [check_includes, check_pure, check_opening, check_markers, check_length]
+RULES = [check_pure, check_opening, check_markers, check_length]
 
 
 def run(root):
-    found = []
+    found = layering.check(Path(root))
     for rule in RULES:
         for path, line, what in rule(root):
             relative = os.path.relpath(path, root) if os.path.isabs(path) else path
@@ -182,34 +139,38 @@ def run(root):
 def self_test():
     """Each entry: a file that breaks a rule, and a part of what must be said. The tree without it is clean."""
     clean = {
-        "src/base/room.cmake": "flurm_library(NAME base TIER 0)\n",
-        "src/conf/room.cmake": "flurm_library(NAME conf TIER 1 DEPS base EXTERNAL x)\n",
-        "src/io/room.cmake": "flurm_library(NAME io TIER 2 DEPS base)\n",
-        "src/base/a.hpp": "// base/a.hpp — something.\nint a;\n",
-        "src/conf/a.cpp": '// conf/a.cpp — something.\n#include "base/a.hpp"\nconst char* s = "time(0) // TODO"; // now time(0)\n'
+        "src/groups.cmake": "flurm_group(common LIBRARIES base io)\nflurm_group(domain USES common LIBRARIES conf)\n",
+        "src/common/base/library.cmake": "flurm_library(NAME base)\n",
+        "src/domain/conf/library.cmake": "flurm_library(NAME conf PURE DEPS base EXTERNAL x)\n",
+        "src/common/io/library.cmake": "flurm_library(NAME io DEPS base)\n",
+        "src/common/base/a.hpp": "// base/a.hpp — something.\nint a;\n",
+        "src/domain/conf/a.cpp": '// conf/a.cpp — something.\n#include "base/a.hpp"\nconst char* s = "time(0) // TODO"; // now time(0)\n'
                           "int runtime(int);\nint x = runtime(3);\n",
-        "src/io/a.cpp": "// io/a.cpp — something.\n#include <thread>\nauto t = std::chrono::steady_clock::now();\n",
+        "src/common/io/a.cpp": "// io/a.cpp — something.\n#include <thread>\nauto t = std::chrono::steady_clock::now();\n",
     }
-    clean["src/conf/a.cpp"] = clean["src/conf/a.cpp"].replace(" // TODO", "")
+    clean["src/domain/conf/a.cpp"] = clean["src/domain/conf/a.cpp"].replace(" // TODO", "")
     breaches = [
-        ("src/conf/b.cpp", '// conf/b.cpp — x.\n#include "io/a.hpp"\n', "not in its DEPS"),
-        ("src/base/b.hpp", '// base/b.hpp — x.\n#include "conf/a.hpp"\n', "not in its DEPS"),
-        ("src/base/room.cmake", "flurm_library(NAME base TIER 0 DEPS io)\n", "must not use io"),
-        ("src/conf/b.cpp", "// conf/b.cpp — x.\nauto t = time(nullptr);\n", "the clock"),
-        ("src/conf/b.cpp", "// conf/b.cpp — x.\nauto t = std::chrono::system_clock::now();\n", "the clock"),
-        ("src/conf/b.cpp", "// conf/b.cpp — x.\nint r = rand();\n", "a random source"),
-        ("src/conf/b.cpp", "// conf/b.cpp — x.\nauto e = std::getenv(\"A\");\n", "the environment"),
-        ("src/conf/b.cpp", "// conf/b.cpp — x.\n#include <thread>\n", "threads"),
-        ("src/conf/b.cpp", "// conf/b.cpp — x.\nstd::mutex m;\n", "threads"),
-        ("src/conf/b.cpp", "// conf/b.cpp — x.\n#include <unistd.h>\n", "the world outside"),
-        ("src/conf/b.cpp", "// conf/b.cpp — x.\nstd::ifstream f;\n", "files"),
-        ("src/conf/b.cpp", "// conf/b.cpp — x.\nstd::unordered_map<int, int> m;\nvoid f() { for (auto& x : m) g(x); }\n",
+        ("src/domain/conf/b.cpp", '// conf/b.cpp — x.\n#include "io/a.hpp"\n', "not in its DEPS"),
+        ("src/common/base/b.hpp", '// base/b.hpp — x.\n#include "conf/a.hpp"\n', "not in its DEPS"),
+        ("src/common/io/library.cmake", "flurm_library(NAME io DEPS conf)\n", "group common must not use conf"),
+        ("src/domain/conf/library.cmake", "flurm_library(NAME conf PURE DEPS io)\n", "must not use io"),
+        ("src/common/new/library.cmake", "flurm_library(NAME new)\n", "not listed"),
+        ("src/common/io/b.cpp", '// io/b.cpp — x.\n#include "../../domain/conf/a.hpp"\n', "must start with"),
+        ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\nauto t = time(nullptr);\n", "the clock"),
+        ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\nauto t = std::chrono::system_clock::now();\n", "the clock"),
+        ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\nint r = rand();\n", "a random source"),
+        ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\nauto e = std::getenv(\"A\");\n", "the environment"),
+        ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\n#include <thread>\n", "threads"),
+        ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\nstd::mutex m;\n", "threads"),
+        ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\n#include <unistd.h>\n", "the world outside"),
+        ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\nstd::ifstream f;\n", "files"),
+        ("src/domain/conf/b.cpp", "// conf/b.cpp — x.\nstd::unordered_map<int, int> m;\nvoid f() { for (auto& x : m) g(x); }\n",
          "must not iterate"),
-        ("src/conf/b.cpp", "int x;\n", "without a comment"),
-        ("src/conf/b.cpp", "// conf/c.cpp — x.\n", "names conf/c.cpp"),
+        ("src/domain/conf/b.cpp", "int x;\n", "without a comment"),
+        ("src/domain/conf/b.cpp", "// conf/c.cpp — x.\n", "names conf/c.cpp"),
         ("tests/x.py", "import os\n", "without a comment"),
-        ("src/io/b.cpp", "// io/b.cpp — x.\n// FIXME later\n", "leftover marker FIXME"),
-        ("src/io/b.cpp", "// io/b.cpp — x.\n" + "int x;\n" * LINES_MAX, "most allowed"),
+        ("src/common/io/b.cpp", "// io/b.cpp — x.\n// FIXME later\n", "leftover marker FIXME"),
+        ("src/common/io/b.cpp", "// io/b.cpp — x.\n" + "int x;\n" * LINES_MAX, "most allowed"),
     ]
 
     def tree(extra):
@@ -221,6 +182,9 @@ def self_test():
             return run(root)
 
     problems = [f"the clean tree: {line}" for line in tree({})]
+    with tempfile.TemporaryDirectory() as empty:
+        if not run(empty):
+            problems.append("a tree without libraries passes")
     for path, text, expected in breaches:
         said = tree({path: text})
         if not any(expected in line for line in said):

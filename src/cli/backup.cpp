@@ -16,7 +16,7 @@
 #include "cli/local.hpp"
 #include "cli/processes.hpp"
 #include "exec/fd.hpp"
-#include "replog/backup.hpp"
+#include "replicated_log/backup.hpp"
 #include "state/cluster_state.hpp"
 
 namespace flurm::cli {

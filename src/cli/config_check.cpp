@@ -15,7 +15,7 @@
 #include "conf/required_features.hpp"
 #include "conf/support.hpp"
 #include "conf/topology.hpp"
-#include "site/files.hpp"
+#include "config_loader/files.hpp"
 
 namespace flurm::cli {
 namespace {

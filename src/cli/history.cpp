@@ -9,7 +9,7 @@
 
 #include "cli/site.hpp"
 #include "fmt/format.h"
-#include "replog/history.hpp"
+#include "replicated_log/history.hpp"
 #include "state/apply.hpp"
 
 namespace flurm::cli {

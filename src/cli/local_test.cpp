@@ -1,5 +1,5 @@
 // cli/local_test.cpp — the parts of `flurm local` that need no cluster: the configuration it writes, the processes it
-// finds, and how commands fail. tests/real-clients does the rest with the real daemons.
+// finds, and how commands fail. tests/e2e does the rest with the real daemons.
 #include "cli/local.hpp"
 
 #include <netinet/in.h>

@@ -8,7 +8,7 @@
 #include "cli/control.hpp"
 #include "conf/lines.hpp"
 #include "fmt/ranges.h"
-#include "replog/recovery.hpp"
+#include "replicated_log/recovery.hpp"
 
 namespace flurm::cli {
 namespace {

@@ -8,7 +8,7 @@ if(FLURM_SANITIZE OR NOT fmt_VERSION VERSION_LESS 11)
 else()
   add_executable(flurmstepd ${CMAKE_SOURCE_DIR}/src/programs/flurmstepd.cpp
                             ${CMAKE_SOURCE_DIR}/src/programs/fmt_for_static.cpp)
-  target_include_directories(flurmstepd PRIVATE ${CMAKE_SOURCE_DIR}/src)
+  target_include_directories(flurmstepd PRIVATE ${CMAKE_SOURCE_DIR}/src/common ${CMAKE_SOURCE_DIR}/src/node)
   target_compile_options(flurmstepd PRIVATE ${FLURM_LESS_OPTIMIZED})
   foreach(room stepd exec codec base)
     add_dependencies(flurmstepd flurm_${room})
@@ -25,9 +25,9 @@ endif()
 flurm_program(NAME flurmx11 DEPS x11)
 # The supervisor again, for steps with SPANK plugins or a PAM session: plugins call functions of the program that loaded them.
 flurm_program(NAME flurmspank DEPS spank)
-target_link_options(flurmspank PRIVATE -Wl,--dynamic-list=${CMAKE_SOURCE_DIR}/src/spank/exported.txt
+target_link_options(flurmspank PRIVATE -Wl,--dynamic-list=${CMAKE_SOURCE_DIR}/src/node/spank/exported.txt
                     -Wl,--undefined=spank_get_item -Wl,--undefined=spank_getenv)
-set_target_properties(flurmspank PROPERTIES LINK_DEPENDS ${CMAKE_SOURCE_DIR}/src/spank/exported.txt)
+set_target_properties(flurmspank PROPERTIES LINK_DEPENDS ${CMAKE_SOURCE_DIR}/src/node/spank/exported.txt)
 add_dependencies(flurmstepd flurmspank flurmx11)
 flurm_program(NAME flurm DEPS cli)
 flurm_program(NAME flurmctld DEPS ctld version)
@@ -61,7 +61,7 @@ target_compile_definitions(noded_test PRIVATE FLURM_STEPD="${flurm_runnable}/flu
 
 # For the test of rolling upgrades: the same program as the next release, which will know one format of the state more. All
 # that differs is state/format.cpp, whose symbols here come before those of the library.
-add_executable(flurmctld-next ${CMAKE_SOURCE_DIR}/src/programs/flurmctld.cpp ${CMAKE_SOURCE_DIR}/src/state/format.cpp)
+add_executable(flurmctld-next ${CMAKE_SOURCE_DIR}/src/programs/flurmctld.cpp ${CMAKE_SOURCE_DIR}/src/domain/state/format.cpp)
 target_link_libraries(flurmctld-next PRIVATE flurm_ctld flurm_version)
 target_compile_definitions(flurmctld-next PRIVATE FLURM_NEXT_FORMAT)
 set_target_properties(flurmctld-next PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
@@ -70,7 +70,7 @@ set_target_properties(flurmctld-next PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE
 # they define is never looked for in io, auth and replog; a definition forgotten here shows as a double one.
 file(GLOB sim_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/sim/*.cpp)
 add_executable(flurm-sim ${CMAKE_SOURCE_DIR}/src/programs/flurm-sim.cpp ${sim_sources})
-target_link_libraries(flurm-sim PRIVATE flurm_ctld flurm_noded)
+target_link_libraries(flurm-sim PRIVATE flurm_sim_headers)
 target_link_options(flurm-sim PRIVATE -fuse-ld=bfd)  # mold takes members of archives that nothing asks for
 add_library(flurm_sim_headers INTERFACE)
 target_link_libraries(flurm_sim_headers INTERFACE flurm_ctld flurm_noded)

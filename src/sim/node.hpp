@@ -10,7 +10,7 @@
 #include "auth/munge.hpp"
 #include "io/loop.hpp"
 #include "io/task.hpp"
-#include "noded/ended_jobs.hpp"
+#include "noded/context/ended_jobs.hpp"
 #include "rpc/client.hpp"
 #include "rpc/server.hpp"
 #include "sim/world.hpp"

@@ -1,5 +1,5 @@
 // sim/storage.cpp — the log's folder is the machine's simulated disk, and its thread a row of events.
-#include "replog/storage.hpp"
+#include "replicated_log/storage.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -1,0 +1,252 @@
+// dbd/service.cpp — see the header.
+#include "dbd/service.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <iterator>
+#include <optional>
+#include <sstream>
+
+#include "base/debug_flags.hpp"
+#include "base/log.hpp"
+#include "conf/lines.hpp"
+#include "conf/words.hpp"
+#include "daemon/authentication.hpp"
+#include "daemon/begin.hpp"
+#include "daemon/log_dir.hpp"
+#include "daemon/notify.hpp"
+#include "daemon/sack_server.hpp"
+#include "daemon/signals.hpp"
+#include "dbd/common/periods.hpp"
+#include "dbd/configuration.hpp"
+#include "dbd/server.hpp"
+#include "io/clock.hpp"
+#include "io/timer.hpp"
+#include "io/worker.hpp"
+#include "store/migrations.hpp"
+
+namespace flurm::dbd {
+namespace {
+
+Policy policy_of(const conf::SlurmdbdConf& conf) {
+  Policy policy{.default_qos = {}, .absolute_resources = conf.all_resources_absolute};
+  std::istringstream words(conf.default_qos);
+  for (std::string name; std::getline(words, name, ',');)
+    if (!name.empty()) policy.default_qos.push_back(name);
+  return policy;
+}
+
+/// A word that is no flag stops no daemon.
+void take_debug_flags(const std::string& words) {
+  std::uint64_t flags = 0;
+  for (const std::string_view word : conf::split_list(words)) {
+    const auto flag = conf::parse_word(word, conf::kDebugFlagWords);
+    if (!flag) log(Level::warn, "log.unknown_flag", {{"flag", word}});
+    flags |= flag.value_or(0);
+  }
+  set_debug_flags(flags);
+}
+
+/// Rolls up when the daemon begins and after each hour.
+class RollupClock {
+ public:
+  /// `purge` is done after each roll-up.
+  RollupClock(io::Loop& loop, Rollup& rollup, std::function<void()> purge)
+      : loop_(loop), rollup_(rollup), purge_(std::move(purge)), timer_(loop, [this] { io::spawn(run()); }) {
+    timer_.start(0);
+  }
+  io::Task<void> stop() {
+    timer_.stop();
+    rollup_.stop();
+    while (running_) {
+      auto pause = io::sleep(loop_, 10);
+      co_await pause;
+    }
+  }
+
+ private:
+  io::Task<void> run() {
+    running_ = true;
+    auto work = io::on_worker(loop_, [this] {
+      if (rollup_.run({}, {}, io::now(), Rollup::Turn::passes)) purge_();  // they log their own errors
+    });
+    co_await work;
+    running_ = false;
+    const TimeS now = io::now();
+    // Not on the stroke: what happened in the last second of the hour may still be on its way.
+    timer_.start(static_cast<std::uint64_t>(next(acct::Period::hour, now) - now + 5) * 1000);
+  }
+
+  io::Loop& loop_;
+  Rollup& rollup_;
+  std::function<void()> purge_;
+  io::Timer timer_;
+  bool running_ = false;
+};
+
+io::Task<void> stop_and_leave(Server& server, RollupClock& clock, io::Loop& loop) {
+  auto stopping = server.stop();
+  co_await stopping;
+  auto resting = clock.stop();
+  co_await resting;
+  loop.stop();
+}
+
+/// What has to be there, and for whom, before the daemon works.
+daemon::Needs needs_of(const ServiceOptions& options, const conf::SlurmdbdConf& conf, const auth::User& slurm_user) {
+  daemon::Needs needs{
+      .program = "flurmdbd",
+      .user = slurm_user,
+      .ports = {{conf.dbd_addr, conf.dbd_port}},
+      .log_file = conf.log_file.empty() ? daemon::default_log_file(options.config_file, "flurmdbd") : conf.log_file,
+      .level = daemon::level_of(conf.debug_level, options.manner.verbose),
+      .pid_file = conf.pid_file};
+  if (conf.syslog_level) needs.syslog_debug = *conf.syslog_level;
+  needs.time_format = conf.log_format;
+  const store::Place place = place_of(conf);
+  if (place.kind == store::Place::Kind::sqlite)
+    needs.folders = {{std::filesystem::path(place.path).parent_path().string(), "of StorageLoc in slurmdbd.conf"}};
+  std::ranges::move(daemon::sack_folders(conf.auth_type, conf.auth_info, "slurmdbd"), std::back_inserter(needs.folders));
+  return needs;
+}
+
+/// Opens the database as soon as it is there. A wrong password may be put right there as well, so it is told again and again;
+/// only a database that is somebody else's ends the start.
+Result<std::unique_ptr<store::Store>> wait_for_store(const store::Place& place) {
+  std::unique_ptr<store::Store> store;
+  FLURM_TRY_VOID(daemon::wait_for("the database", [&]() -> Result<void> {
+    FLURM_TRY(store, store::Store::open(place));
+    return {};
+  }));
+  return store;
+}
+
+/// Of SIGHUP: all but where the database is, whom the daemon is and on which port, which stay as they were.
+class Rereading {
+ public:
+  Rereading(const ServiceOptions& options, daemon::Needs needs, Settings& settings, Rollup& rollup,
+            const auth::Authenticator& authenticator)
+      : options_(options), needs_(std::move(needs)), settings_(settings), rollup_(rollup), authenticator_(authenticator) {}
+
+  /// On the loop's thread.
+  void run() {
+    daemon::notify_reloading();
+    if (auto read = load_settings(options_.config_file); !read) {
+      log(Level::error, "dbd.reconfigure_failed", {{"error", read.error().text}});
+    } else {
+      const daemon::Needs fresh = needs_of(options_, read->conf, {});
+      needs_.log_file = fresh.log_file;
+      needs_.level = fresh.level;
+      needs_.syslog_debug = fresh.syslog_debug;
+      needs_.time_format = fresh.time_format;
+      daemon::open_log(options_.manner, needs_);
+      take_debug_flags(read->conf.debug_flags);
+      rollup_.set_track_wckey(read->conf.track_wckey);
+      daemon::configure_tokens(authenticator_, read->conf.auth_alt_types, read->conf.auth_alt_parameters, "");
+      settings_.replace(std::move(*read));
+      daemon::reread_keys(authenticator_);
+      log(Level::info, "dbd.reconfigured");
+    }
+    tell_ready();
+  }
+  void tell_ready() const { daemon::ready(fmt::format("serves on port {}", needs_.ports[0].number)); }
+
+ private:
+  const ServiceOptions& options_;
+  daemon::Needs needs_;
+  Settings& settings_;
+  Rollup& rollup_;
+  const auth::Authenticator& authenticator_;
+};
+
+/// From the database to the end of the loop.
+Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Settings& settings, auth::Users& users) {
+  const conf::SlurmdbdConf conf = settings.now()->conf;
+  FLURM_TRY(const std::unique_ptr<store::Store> store, wait_for_store(place_of(conf)));
+  const auto authenticator = daemon::make_authenticator(
+      {.type = conf.auth_type, .info = conf.auth_info, .conf_file = options.config_file, .slurm_user = needs.user.uid}, &users);
+  FLURM_TRY_VOID(daemon::wait_for("munged", [&] { return authenticator->reach(); }));
+  daemon::configure_tokens(*authenticator, conf.auth_alt_types, conf.auth_alt_parameters, "");
+  io::Loop loop(Server::kWorkers);
+  // Commits begin before the server is there, and end after it has gone.
+  Server* publisher = nullptr;
+  FLURM_TRY(
+      const std::unique_ptr<Ledger> ledger,
+      Ledger::open(*store, io::now(), policy_of(conf), [&publisher](const acct::Books& before, const acct::Books& now) {
+        if (publisher) publisher->publish(before, now);
+      }));
+  Statistics statistics(io::now());
+  Rollup rollup(*store, *ledger, statistics, conf.track_wckey);
+  Rereading rereading(options, needs, settings, rollup, *authenticator);
+  std::optional<RollupClock> clock;
+  std::unique_ptr<Server> server;
+  bool leaving = false;
+  const auto leave = [&] {
+    if (std::exchange(leaving, true)) return;
+    daemon::notify_stopping();
+    io::spawn(stop_and_leave(*server, *clock, loop));
+  };
+  Common common{*store,
+                *ledger,
+                statistics,
+                rollup,
+                settings,
+                options.config_file,
+                io::now(),
+                needs.user.uid,
+                [] { return io::now(); },
+                [&] { loop.post([&] { leave(); }); },
+                [&] { loop.post([&] { rereading.run(); }); },
+                [&users](const std::string& name) { return users.by_name(name).has_value(); }};
+  FLURM_TRY(server, Server::listen(loop, *authenticator, users, common, {conf.dbd_addr, conf.dbd_port, needs.user.uid}));
+  publisher = server.get();
+  auto sack_server = daemon::serve_sack(loop, *authenticator, users, "slurmdbd");
+  clock.emplace(loop, rollup, [&] {
+    if (const auto purged = purge(*store, live_clusters(*ledger->books()), settings.now()->purge, io::now()); !purged)
+      log(Level::error, "dbd.not_purged", {{"error", purged.error().text}});
+  });
+  std::optional<daemon::Signals> signals;
+  signals.emplace(loop, daemon::Signals::Actions{.end = leave, .reread = [&] { rereading.run(); }});
+  log(Level::info, "dbd.ready", {{"port", conf.dbd_port}, {"store", conf.storage_loc}, {"version", FLURM_VERSION}});
+  rereading.tell_ready();
+  loop.run();
+  signals.reset();
+  sack_server.reset();
+  clock.reset();
+  server.reset();
+  log(Level::info, "dbd.ended");
+  return {};
+}
+
+}  // namespace
+
+Result<void> run_service(const ServiceOptions& options) {
+  FLURM_TRY(Settings::Values values, load_settings(options.config_file));
+  if (place_of(values.conf).kind == store::Place::Kind::sqlite)  // the daemon works in another folder
+    values.conf.storage_loc = std::filesystem::absolute(values.conf.storage_loc);
+  auth::User slurm_user;
+  FLURM_TRY_VOID(daemon::wait_first(options.manner, "the name service", [&]() -> Result<void> {
+    FLURM_TRY(slurm_user, auth::find_user(values.conf.slurm_user));
+    return {};
+  }));
+  const daemon::Needs needs = needs_of(options, values.conf, slurm_user);
+  FLURM_TRY_VOID(daemon::begin(options.manner, needs));
+  take_debug_flags(values.conf.debug_flags);
+  Settings settings(std::move(values));
+  auth::Users users;
+  Result<void> served = serve(options, needs, settings, users);
+  daemon::end(needs);
+  return served;
+}
+
+Result<SchemaNews> tell_schema(const ServiceOptions& options) {
+  FLURM_TRY(const conf::SlurmdbdConf conf, load_configuration(options.config_file));
+  FLURM_TRY(const store::SchemaVersions versions, store::schema_versions(place_of(conf)));
+  if (versions.found == 0) return SchemaNews{"The database is empty; the next start makes its tables.", true};
+  const bool changes = versions.found != versions.known;
+  return SchemaNews{fmt::format("The database has schema {}, this flurmdbd {}. {}", versions.found, versions.known,
+                                changes ? "The next start changes it." : "Nothing has to be changed."),
+                    changes};
+}
+
+}  // namespace flurm::dbd

@@ -1,6 +1,0 @@
-# Who is asking: credentials of MUNGE or signed with the site's key, signatures of job credentials, users and groups.
-pkg_check_modules(MUNGE REQUIRED IMPORTED_TARGET munge)
-find_package(OpenSSL REQUIRED COMPONENTS Crypto)
-flurm_library(NAME auth SELDOM TIER 2 DEPS base codec wire EXTERNAL PkgConfig::MUNGE OpenSSL::Crypto)
-# The simulation links others in their place.
-set_source_files_properties(src/auth/munge.cpp src/auth/hosts.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,2 +1,0 @@
-# One description per message: the archives that pack, unpack, dump, fuzz and document it.
-flurm_library(NAME codec TIER 0 DEPS base)

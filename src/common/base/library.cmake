@@ -1,0 +1,11 @@
+# Ground: what every other room may use.
+pkg_check_modules(FMT REQUIRED IMPORTED_TARGET fmt)
+pkg_check_modules(SPDLOG REQUIRED IMPORTED_TARGET spdlog)
+if(BUILD_TESTING)
+  find_package(rapidcheck REQUIRED)
+endif()
+flurm_library(NAME base EXTERNAL PkgConfig::FMT PkgConfig::SPDLOG Threads::Threads
+  TEST_EXTERNAL rapidcheck_gtest)
+# The supervisor is linked without the log, which needs spdlog.
+flurm_compile_alone(log.cpp debug_flags.cpp)
+flurm_feature_source(build_features.cpp KAFKA LUA PMIX PAM SQL_SERVERS)

@@ -1,0 +1,77 @@
+// replicated_log/founding.cpp — see founding.hpp.
+#include "replicated_log/founding.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <utility>
+
+#include "base/crc32c.hpp"
+#include "raft/core.hpp"
+#include "replicated_log/directory.hpp"
+#include "replicated_log/envelope.hpp"
+#include "replicated_log/storage.hpp"
+
+namespace flurm::replog {
+namespace {
+
+namespace fs = std::filesystem;
+
+Result<std::vector<Member>> founders(const RaftOptions& options) {
+  std::vector<Member> members;
+  for (const Member& member : options.members) members.push_back(with_address(member));
+  std::ranges::sort(members, {}, &Member::id);
+  FLURM_TRY_VOID(raft::check(members));
+  if (!raft::find_member(members, options.self))
+    return fail(Errc::einval, "member {} is not in the list of members", options.self);
+  return members;
+}
+
+Result<void> fill(const std::string& directory, const RaftOptions& options, std::uint64_t index,
+                  std::string_view state) {
+  FLURM_TRY(std::vector<Member> members, founders(options));
+  wal::WholeLog whole{.vote = {.term = 1}};
+  // The list of members counts as an entry, too.
+  whole.snapshots.push_back({{index + 1, 1, {1, std::move(members)}}, seal_snapshot(state, {index, crc32c(state)})});
+  FLURM_TRY(const auto folder, open_folder(directory, wal::Access::create));
+  FLURM_TRY_VOID(make_log(*folder, wal_options(options), whole));
+  return {};
+}
+
+}  // namespace
+
+wal::Options wal_options(const RaftOptions& options) {
+  return {.self = options.self,
+          .segment_bytes = options.segment_bytes,
+          .trailing = options.snapshot_trailing,
+          .older_snapshots = kSnapshotsKept - 1,
+          .locks = false};
+}
+
+Member with_address(Member member) {
+  if (member.address.empty()) member.address = std::to_string(member.id);
+  return member;
+}
+
+Result<wal::WholeLog> founded_log(const RaftOptions& options) {
+  FLURM_TRY(const std::vector<Member> members, founders(options));
+  raft::Stored stored = raft::founding(members);
+  return wal::WholeLog{.vote = stored.vote, .entries = std::move(stored.entries)};
+}
+
+Result<void> found_log(const RaftOptions& options, std::uint64_t index, std::string_view state) {
+  std::error_code error;
+  if (fs::exists(options.directory, error) && !fs::is_empty(options.directory, error))
+    return fail(Errc::einval, "{} is not empty: a log is there already", options.directory);
+  // Whole or not at all: it is made beside its place.
+  const std::string making = options.directory + ".new";
+  fs::remove_all(making, error);
+  Result<void> done = fill(making, options, index, state);
+  if (done && rename(making.c_str(), options.directory.c_str()) != 0)
+    done = fail(Errc::io, "{}: {}", options.directory, std::strerror(errno));
+  if (!done) fs::remove_all(making, error);
+  return done;
+}
+
+}  // namespace flurm::replog

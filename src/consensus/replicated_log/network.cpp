@@ -1,0 +1,180 @@
+// replicated_log/network.cpp — see network.hpp.
+#include "replicated_log/network.hpp"
+
+#include <string>
+#include <utility>
+
+#include "base/log.hpp"
+#include "io/event.hpp"
+#include "libraft_compat/interpreter.hpp"
+#include "raft/packed.hpp"
+#include "wal/format.hpp"
+
+namespace flurm::replog {
+namespace {
+
+/// Messages are dropped while so much waits for a member that does not read.
+constexpr std::size_t kUnsentBytesMax = std::size_t{32} << 20;
+constexpr std::size_t kBufferKept = std::size_t{4} << 20;
+using Length = std::uint32_t;
+
+/// As oldlog::message_size().
+Result<std::size_t> message_size(Wire wire, std::string_view bytes) {
+  if (wire == Wire::libraft) return oldlog::message_size(bytes);
+  const Length length = bytes.size() < sizeof(Length) ? 0 : wal::get<Length>(bytes);
+  if (length > raft::kMessageBytesMax)
+    return fail(Errc::corrupt, "a message of {} bytes; at most {}", length, raft::kMessageBytesMax);
+  return sizeof(Length) + length;
+}
+
+}  // namespace
+
+struct Network::Outgoing {
+  LogStream to;
+  std::string unsent{};
+  bool writes = false;
+};
+
+struct Network::Peer {
+  raft::MemberId id;
+  oldlog::Interpreter interpreter;
+  io::Event retry_now;
+  std::shared_ptr<Outgoing> out{};
+  std::shared_ptr<LogStream> in{};
+};
+
+Network::Network(io::Loop& loop, Transport& transport, const raft::Core& core, Options options)
+    : loop_(loop), transport_(transport), core_(core), options_(std::move(options)) {}
+
+std::shared_ptr<Network> Network::start(io::Loop& loop, Transport& transport, const raft::Core& core, Options options) {
+  Self self(new Network(loop, transport, core, std::move(options)));
+  transport.on_stream([self](std::uint64_t from, LogStream stream) {
+    io::spawn(read(self, self->meet(from), std::make_shared<LogStream>(std::move(stream))));
+  });
+  return self;
+}
+
+void Network::stop() {
+  stopped_ = true;
+  transport_.on_stream(nullptr);
+  for (const auto& [id, peer] : std::exchange(peers_, {})) {
+    if (peer->out) peer->out->to.stream.close();
+    if (peer->in) peer->in->stream.close();
+    peer->retry_now.set({});
+  }
+}
+
+std::shared_ptr<Network::Peer> Network::meet(raft::MemberId id) {
+  std::shared_ptr<Peer>& peer = peers_[id];
+  if (peer) return peer;
+  peer = std::make_shared<Peer>(Peer{id, {core_, options_.self, id}, io::Event(loop_)});
+  // Later, so that the transport's owner hears of a new member first.
+  loop_.defer([self = shared_from_this(), peer] { io::spawn(keep_connected(self, peer)); });
+  return peer;
+}
+
+void Network::follow_members() {
+  for (const raft::Member& member : core_.members().list)
+    if (member.id != options_.self) meet(member.id);
+}
+
+bool Network::wants(const Peer& peer) const {
+  return !stopped_ && (peer.in || raft::find_member(core_.members().list, peer.id));
+}
+
+io::Task<> Network::keep_connected(Self self, std::shared_ptr<Peer> peer) {
+  while (self->wants(*peer)) {
+    peer->retry_now = io::Event(self->loop_);
+    auto opening = self->transport_.open_stream(peer->id);
+    Result<LogStream> opened = co_await opening;
+    if (self->stopped_) break;
+    if (opened) {
+      if (opened->wire == Wire::libraft) log(Level::info, "replog.first_release", {{"member", peer->id}});
+      peer->out = std::make_shared<Outgoing>(Outgoing{std::move(*opened)});
+      // The other says nothing here, so this waits for the stream's end.
+      std::string nothing;
+      auto ending = peer->out->to.stream.read_append(nothing, io::Deadline::never());
+      [[maybe_unused]] const auto ended = co_await ending;
+      peer->out->to.stream.close();
+      peer->out.reset();
+    }
+    auto pausing = peer->retry_now.wait(io::Deadline::in_ms(self->options_.retry_ms));
+    [[maybe_unused]] const auto paused = co_await pausing;
+  }
+  self->peers_.erase(peer->id);
+}
+
+void Network::send(const raft::Message& message) {
+  const auto found = peers_.find(message.to);
+  if (found == peers_.end() || !found->second->out) return;
+  Outgoing& out = *found->second->out;
+  if (out.unsent.size() > kUnsentBytesMax) return;
+  if (out.to.wire == Wire::own) {
+    const std::string packed = raft::pack_message(message);
+    const auto length = static_cast<Length>(packed.size());
+    out.unsent.append(reinterpret_cast<const char*>(&length), sizeof length).append(packed);
+    return;
+  }
+  auto said = found->second->interpreter.say(message, io::monotonic_ms());
+  out.unsent += said.bytes;
+  for (raft::Message& answer : said.answers) {
+    loop_.defer([self = shared_from_this(), answer = std::move(answer)] {
+      if (self->stopped_) return;
+      self->options_.receive(answer);
+      self->options_.received_all();
+    });
+  }
+}
+
+void Network::flush() {
+  for (const auto& [id, peer] : peers_)
+    if (peer->out && !peer->out->writes && !peer->out->unsent.empty()) io::spawn(write(peer->out));
+}
+
+io::Task<> Network::write(std::shared_ptr<Outgoing> out) {
+  out->writes = true;
+  while (!out->unsent.empty()) {
+    auto writing = out->to.stream.write_all(std::exchange(out->unsent, {}), io::Deadline::never());
+    if (const Result<void> written = co_await writing; !written) out->to.stream.close();
+  }
+  out->writes = false;
+}
+
+Result<void> Network::deliver(Peer& peer, Wire wire, std::string_view bytes) const {
+  if (wire == Wire::libraft) {
+    FLURM_TRY(auto messages, peer.interpreter.hear(bytes));
+    for (raft::Message& message : messages) options_.receive(std::move(message));
+    return {};
+  }
+  FLURM_TRY(raft::Message message, raft::unpack_message(bytes.substr(sizeof(Length))));
+  if (message.from != peer.id) return fail(Errc::corrupt, "a message in the name of member {}", message.from);
+  options_.receive(std::move(message));
+  return {};
+}
+
+io::Task<> Network::read(Self self, std::shared_ptr<Peer> peer, std::shared_ptr<LogStream> in) {
+  if (peer->in) peer->in->stream.close();
+  peer->in = in;
+  peer->retry_now.set({});  // it is there
+  std::string buffer;
+  Result<std::size_t> needed = 0;
+  while (needed) {
+    auto reading = in->stream.read_append(buffer, io::Deadline::never());
+    const Result<std::size_t> got = co_await reading;
+    if (!got || *got == 0 || self->stopped_) break;
+    if (buffer.size() < *needed) continue;
+    std::string_view rest = buffer;
+    for (needed = message_size(in->wire, rest); needed && *needed <= rest.size();) {
+      const Result<void> delivered = self->deliver(*peer, in->wire, rest.substr(0, *needed));
+      rest.remove_prefix(*needed);
+      needed = delivered ? message_size(in->wire, rest) : fail(delivered.error());
+    }
+    buffer.erase(0, buffer.size() - rest.size());
+    if (buffer.empty() && buffer.capacity() > kBufferKept) buffer.shrink_to_fit();
+    self->options_.received_all();
+  }
+  if (!needed) log(Level::error, "replog.message", {{"member", peer->id}, {"error", needed.error().text}});
+  if (peer->in == in) peer->in.reset();
+}
+
+}  // namespace flurm::replog

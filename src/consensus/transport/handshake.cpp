@@ -1,0 +1,161 @@
+// transport/handshake.cpp — see handshake.hpp.
+#include "transport/handshake.hpp"
+
+#include <algorithm>
+
+#include "io/random.hpp"
+#include "transport/bytes.hpp"
+#include "transport/proof.hpp"
+
+namespace flurm::cluster {
+namespace {
+
+// Of those who prove with the secret, and of those who have a voucher.
+constexpr std::string_view kMagic = "FLCL", kVouchedMagic = "FLCV";
+constexpr std::size_t kCredentialBytesMax = 16384;
+constexpr std::size_t kNonceBytes = 32;
+// hello: magic, u16 protocol, u8 purpose, u8 wire, u64 from, u64 to, digest of the cluster's name, nonce
+constexpr std::size_t kHelloPurpose = 6, kHelloFrom = 8, kHelloTo = 16, kHelloCluster = 24;
+constexpr std::size_t kHelloBytes = kHelloCluster + kDigestBytes + kNonceBytes;
+// challenge: magic, u16 protocol, u8 zero, u8 wire, nonce
+constexpr std::size_t kChallengeBytes = 8 + kNonceBytes;
+// In both; the first release writes a zero there and does not read it.
+constexpr std::size_t kWireAt = 7;
+// What makes the two proofs of a connection different.
+constexpr std::string_view kCaller = "flurm link, caller: ", kCalled = "flurm link, called: ";
+
+std::string_view magic(const Party& party) { return party.voucher ? kVouchedMagic : kMagic; }
+
+std::string begin_message(const Party& party) {
+  std::string out(magic(party));
+  put<std::uint16_t>(out, kProtocol);
+  return out;
+}
+
+/// Sends the proof of `said`: its HMAC, or a u16 length and a credential.
+io::Task<Result<void>> prove(io::Stream& stream, const Party& party, std::string_view side, std::string said,
+                             io::Deadline deadline) {
+  std::string bytes;
+  if (party.voucher) {
+    auto vouching = party.voucher->vouch(std::string(side) + digest(said));
+    const Result<std::string> credential = co_await vouching;
+    if (!credential) co_return fail(credential.error());
+    put(bytes, static_cast<std::uint16_t>(credential->size()));
+    bytes += *credential;
+  } else {
+    bytes = proof(party.secret, std::string(side) + said);
+  }
+  auto sending = stream.write_all(bytes, deadline);
+  co_return co_await sending;
+}
+
+/// Reads what the other side's prove() sends.
+io::Task<Result<void>> check_proof(io::Stream& stream, const Party& party, std::string_view side, std::string said,
+                                   io::Deadline deadline) {
+  std::string bytes(party.voucher ? sizeof(std::uint16_t) : kDigestBytes, '\0');
+  auto reading = stream.read_exactly(bytes, deadline);
+  if (Result<void> got = co_await reading; !got) co_return got;
+  if (!party.voucher) {
+    if (same_bytes(bytes, proof(party.secret, std::string(side) + said))) co_return Result<void>{};
+    co_return fail(Errc::eperm, "does not know the secret");
+  }
+  const auto length = get<std::uint16_t>(bytes, 0);
+  if (length > kCredentialBytesMax)
+    co_return fail(Errc::eperm, "a credential of {} bytes; allowed are {}", length, kCredentialBytesMax);
+  bytes.resize(length);
+  auto reading_on = stream.read_exactly(bytes, deadline);
+  if (Result<void> got = co_await reading_on; !got) co_return got;
+  auto checking = party.voucher->check(std::move(bytes), std::string(side) + digest(said));
+  co_return co_await checking;
+}
+
+replog::Wire common_wire(const Party& party, std::string_view message) {
+  return std::min(party.wire, static_cast<replog::Wire>(get<std::uint8_t>(message, kWireAt)));
+}
+
+Result<void> check_beginning(const Party& party, std::string_view message) {
+  if (!message.starts_with(kMagic) && !message.starts_with(kVouchedMagic)) return fail(Errc::eperm, "not a controller");
+  if (!message.starts_with(magic(party)))
+    return fail(Errc::protocol_version, "has {}: give all controllers the same Cookie or CookieFile, or none of them",
+                party.voucher ? "a secret, and this controller has none" : "no secret, and this controller has one");
+  if (const auto protocol = get<std::uint16_t>(message, kMagic.size()); protocol != kProtocol)
+    return fail(Errc::protocol_version, "speaks protocol {} of the controller link, not {}", protocol, kProtocol);
+  return {};
+}
+
+Result<Caller> check_hello(const Party& party, std::string_view hello) {
+  FLURM_TRY_VOID(check_beginning(party, hello));
+  const auto from = get<std::uint64_t>(hello, kHelloFrom), to = get<std::uint64_t>(hello, kHelloTo);
+  const auto purpose = static_cast<Purpose>(get<std::uint8_t>(hello, kHelloPurpose));
+  if (hello.substr(kHelloCluster, kDigestBytes) != party.cluster) return fail(Errc::eperm, "of another cluster");
+  if (to != party.self) return fail(Errc::eperm, "looks for member {}, this is {}", to, party.self);
+  if (purpose != Purpose::log && purpose != Purpose::calls)
+    return fail(Errc::eperm, "unknown purpose {}", static_cast<unsigned>(purpose));
+  const bool is_member = std::ranges::find(party.others, from) != party.others.end();
+  if (from == party.self || (purpose == Purpose::log && !is_member))
+    return fail(Errc::eperm, "member {} is not in this cluster's list", from);
+  return Caller{from, purpose, common_wire(party, hello)};
+}
+
+}  // namespace
+
+Party make_party(std::uint64_t self, std::vector<std::uint64_t> others, const std::string& cluster_name,
+                 std::string secret) {
+  return {self, std::move(others), digest(cluster_name), std::move(secret)};
+}
+
+io::Task<Result<replog::Wire>> greet(std::shared_ptr<io::Stream> stream, std::shared_ptr<const Party> party, std::uint64_t to,
+                                     Purpose purpose, io::Deadline deadline) {
+  std::string hello = begin_message(*party);
+  put(hello, static_cast<std::uint8_t>(purpose));
+  put(hello, static_cast<std::uint8_t>(party->wire));
+  put(hello, party->self);
+  put(hello, to);
+  hello += party->cluster;
+  hello += io::random_bytes(kNonceBytes);
+  auto sending = stream->write_all(hello, deadline);
+  if (Result<void> sent = co_await sending; !sent) co_return fail(sent.error());
+
+  std::string challenge(kChallengeBytes, '\0');
+  auto reading = stream->read_exactly(challenge, deadline);
+  if (Result<void> got = co_await reading; !got) co_return fail(got.error());
+  if (Result<void> good = check_beginning(*party, challenge); !good) co_return fail(good.error());
+
+  auto proving = prove(*stream, *party, kCaller, hello + challenge, deadline);
+  if (Result<void> sent = co_await proving; !sent) co_return fail(sent.error());
+  auto checking = check_proof(*stream, *party, kCalled, hello + challenge, deadline);
+  if (Result<void> good = co_await checking; !good) {
+    if (good.error().code == Errc::eperm) co_return fail(Errc::eperm, "{}: {}", stream->peer(), good.error().text);
+    if (good.error().code != Errc::closed) co_return fail(good.error());
+    co_return fail(Errc::eperm, "{}: refused us: another {}, cluster or list of members there?", stream->peer(),
+                   party->voucher ? "key, SlurmUser" : "secret");
+  }
+  co_return common_wire(*party, challenge);
+}
+
+io::Task<Result<Caller>> receive(std::shared_ptr<io::Stream> stream, std::shared_ptr<const Party> party,
+                                 io::Deadline deadline, std::string received) {
+  std::string hello = std::move(received);
+  const std::size_t had = hello.size();
+  hello.resize(kHelloBytes);
+  auto reading = stream->read_exactly(std::span(hello).subspan(had), deadline);
+  if (Result<void> got = co_await reading; !got) co_return fail(got.error());
+  Result<Caller> caller = check_hello(*party, hello);
+  if (!caller && caller.error().code != Errc::protocol_version) co_return caller;
+
+  std::string challenge = begin_message(*party);
+  put<std::uint8_t>(challenge, 0);
+  put(challenge, static_cast<std::uint8_t>(party->wire));
+  challenge += io::random_bytes(kNonceBytes);
+  auto sending = stream->write_all(challenge, deadline);
+  if (Result<void> sent = co_await sending; !sent) co_return fail(sent.error());
+  if (!caller) co_return caller;  // the challenge told the other side which protocol is spoken here
+
+  auto checking = check_proof(*stream, *party, kCaller, hello + challenge, deadline);
+  if (Result<void> good = co_await checking; !good) co_return fail(good.error());
+  auto proving = prove(*stream, *party, kCalled, hello + challenge, deadline);
+  if (Result<void> sent = co_await proving; !sent) co_return fail(sent.error());
+  co_return caller;
+}
+
+}  // namespace flurm::cluster

@@ -1,0 +1,618 @@
+// ctld/core.cpp — see core.hpp.
+#include "ctld/core.hpp"
+
+#include <filesystem>
+
+#include "base/debug_flags.hpp"
+#include "conf/lines.hpp"
+#include "daemon/authentication.hpp"
+#include "handlers/admin/web_pages.hpp"
+#include "handlers/request_table.hpp"
+#include "io/clock.hpp"
+#include "io/random.hpp"
+#include "io/timer.hpp"
+#include "io/worker.hpp"
+#include "leader/accounting_link.hpp"
+#include "leader/books_loader.hpp"
+#include "replicated_log/directory.hpp"
+#include "translate/configure.hpp"
+#include "transport/bytes.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// Where Debian's clients look for their plugins.
+constexpr const char* kPluginDir = "/usr/lib/x86_64-linux-gnu/slurm-wlm";
+/// How long one that is to be removed, and serves nobody any more, waits until it is.
+constexpr std::uint64_t kRemovalMs = 10'000;
+
+std::uint64_t random_session() {
+  std::uint64_t session = 0;
+  while (session == 0) session = cluster::get<std::uint64_t>(io::random_bytes(8), 0);
+  return session;
+}
+
+}  // namespace
+
+std::unique_ptr<auth::Authenticator> make_authenticator(const Setup& setup, auth::Users& users) {
+  return daemon::make_authenticator({.type = setup.loaded.config->authtype,
+                                     .info = setup.loaded.config->authinfo,
+                                     .cluster = setup.loaded.config->cluster_name,
+                                     .conf_file = setup.config_file,
+                                     .slurm_user = setup.slurm_user,
+                                     .node_user = setup.node_user},
+                                    &users);
+}
+
+Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
+    : loop_(loop),
+      flurm_conf_(std::move(setup.flurm_conf)),
+      membership_(std::move(setup.membership)),
+      log_sizes_(std::move(setup.log)),
+      log_wire_(setup.log_wire),
+      shares_files_(setup.shares_files),
+      on_end_(std::move(on_end)),
+      authenticator_(make_authenticator(setup, users_)),
+      replica_(loop_),
+      client_(loop_, *authenticator_),
+      controller_({.loop = loop_,
+                   .replica = replica_,
+                   .users = users_,
+                   .hosts = hosts_,
+                   .authenticator = *authenticator_,
+                   .config = setup.loaded.config,
+                   .slurm_user = setup.slurm_user,
+                   .boot_time = io::now(),
+                   .statistics = {}},
+                  leader_, *this),
+      leader_(controller_, client_, setup.node_user),
+      migrates_(setup.migrates),
+      removal_(loop_,
+               [this] {
+                 if (!stopping_)
+                   end(fail(Errc::timed_out, "the removal of this controller was announced and did not come"));
+               }),
+      ready_(loop_) {
+  controller_.config_file = setup.config_file;
+  controller_.give_up = [this](Error why) { loop_.post([this, why] { end(fail(why)); }); };
+  controller_.files = std::move(setup.loaded.files);
+  controller_.statistics.since = controller_.boot_time;
+  controller_.build_facts = {.boot_time = controller_.boot_time,
+                             .slurm_conf_path = setup.config_file,
+                             .host = setup.host,
+                             .slurm_user_id = setup.slurm_user,
+                             .slurmd_user_id = setup.node_user,
+                             .plugindir = kPluginDir,
+                             .mail_prog = "/bin/mail"};
+  daemon::configure_tokens(*authenticator_, controller_.config->authalttypes, controller_.config->authalt_params,
+                           controller_.config->state_save_location);
+  read_cgroup_conf();
+  leader_.configure();
+}
+
+void Core::shut_down(bool nodes_too) {
+  if (nodes_too) leader_.tell_all_nodes(wire::MsgType::REQUEST_SHUTDOWN);
+  io::spawn(stop());
+}
+
+void Core::end(Result<void> result) {
+  if (on_end_) std::exchange(on_end_, nullptr)(std::move(result));
+}
+
+io::Task<> Core::close() {
+  migration_.stop();
+  if (membership_tracker_) membership_tracker_->stop();
+  if (tie_breaker_) tie_breaker_->stop();
+  if (cluster_orders_) cluster_orders_->stop();
+  if (leader_proxy_) leader_proxy_->stop();
+  if (state_hash_check_) state_hash_check_->stop();
+  sack_server_.reset();
+  if (log_) {
+    auto stopped = log_->stop();
+    co_await stopped;
+  }
+  if (link_) {
+    auto unlinked = link_->stop();
+    co_await unlinked;
+  }
+  if (membership_tracker_) {
+    auto ended = membership_tracker_->ended();
+    co_await ended;
+  }
+  if (cluster_orders_) {
+    auto ended = cluster_orders_->ended();
+    co_await ended;
+  }
+  primary_programs_.set(false, *controller_.config);
+  auto programs = primary_programs_.ended();
+  co_await programs;
+}
+
+replog::RaftOptions Core::raft_options() {
+  replog::RaftOptions raft = log_sizes_;
+  raft.directory = flurm_conf_.ra_data_dir;
+  raft.self = membership_.own().id;
+  raft.members = log_members(membership_);
+  raft.transport = link_.get();
+  raft.snapshot_threshold = flurm_conf_.raft_snapshot_interval;
+  // The log draws each timeout between this and twice as much.
+  raft.election_timeout_ms = flurm_conf_.raft_election_timeout_min_ms;
+  raft.heartbeat_ms = flurm_conf_.raft_heartbeat_interval_ms;
+  raft.keeps_way_back = [this] { return replica_.format() == state::kOldestFormat; };
+  raft.on_written = [this](std::uint64_t us) { write_us_.add(us); };
+  return raft;
+}
+
+/// The controller link, whose members are known to each other by the ids that their logs have.
+Result<void> Core::open_link() {
+  if (membership_.members.size() % 2 == 0 && membership_.members.size() > 2)
+    log(Level::warn, "cluster.even",
+        {{"controllers", membership_.members.size()}, {"effect", "one less would be as safe: use an odd number"}});
+  if (membership_.members.size() == 1)
+    if (const auto owner = replog::directory_owner(flurm_conf_.ra_data_dir)) membership_.members[0].id = *owner;
+  link_ = cluster::Link::make(loop_, {.cluster_name = controller_.config->cluster_name,
+                                      .self = membership_.own().id,
+                                      .members = membership_.members,
+                                      .secret = flurm_conf_.cookie,
+                                      .voucher = cluster::Voucher(loop_, *authenticator_, controller_.slurm_user),
+                                      .tls = static_cast<cluster::LinkTls>(flurm_conf_.link_tls),
+                                      .version = FLURM_VERSION,
+                                      .listen_host = membership_.link_host,
+                                      .wire = log_wire_});
+  link_->on_call(cluster::CallKind::reread, [this](std::uint64_t, std::string) { return reread_for_another(); });
+  return link_->start();
+}
+
+Result<void> Core::open() {
+  if (Result<void> linked = open_link(); !linked) return linked;
+  log_ = replog::make_raft_log(loop_, replica_, raft_options());
+  membership_tracker_.emplace(loop_, *link_, *log_, membership_.members);
+  leader_proxy_.emplace(loop_, *log_, replica_, LeaderProxy::Options{.self = link_->self(), .session = random_session()},
+                      *link_);
+  replica_.attach(*log_, *leader_proxy_);
+  check_state_hashes();
+  follow_members();
+  formats_.emplace(loop_, *link_, replica_, FLURM_VERSION, flurm_conf_.state_format);
+  formats_->on_raised([this] { io::spawn(configure_again()); });
+  answer_status(*link_, *log_, FLURM_VERSION);
+  leader_proxy_->on_proposed([this] { leader_.schedule_soon(); });
+  replica_.on_change([this] {
+    follow_migration();
+    leader_.look();
+    failure_log_.state_changed();
+    look_ready();
+  });
+  log_->on_fatal([this](Error error) {
+    error = with_advice(std::move(error));
+    log(Level::fatal, "ctld.log_failed", {{"error", error.text}});
+    end(std::unexpected(std::move(error)));
+  });
+  log_->on_leadership([this](bool leads) {
+    log(Level::info, "ctld.leadership", {{"leads", leads ? "yes" : "no"}});
+    ++leadership_epoch_;
+    if (leads)
+      io::spawn(lead());
+    else
+      follow();
+  });
+  return {};
+}
+
+/// Where others have the log, too, a damaged one is no loss.
+Error Core::with_advice(Error error) const {
+  if (error.code == Errc::corrupt && membership_.members.size() > 1)
+    error.text += fmt::format("; with \"flurm cluster rebuild {}\" this controller gets everything from the others",
+                              flurm_conf_.ra_data_dir);
+  return error;
+}
+
+io::Task<Result<void>> Core::start() {
+  const std::string& directory = flurm_conf_.ra_data_dir;
+  auto waiting = membership_tracker_->wait_to_begin(replog::directory_owner(directory) && !replog::directory_is_joining(directory));
+  if (const bool begins = co_await waiting; !begins) co_return Result<void>{};
+  auto starting = log_->start();
+  const Result<void> started = co_await starting;
+  if (!started) co_return std::unexpected(with_advice(started.error()));
+  if (stopping_) co_return Result<void>{};
+  membership_tracker_->start();
+  if (Result<void> noted = tie_breaker_->start(); !noted) co_return std::unexpected(with_advice(noted.error()));
+  auto readying = become_ready();
+  const Result<void> ready = co_await readying;
+  if (stopping_ || leaving_) co_return Result<void>{};
+  if (!ready) co_return ready;
+  flurm::set_debug_flags(controller_.config->debug_flags);  // not earlier: the replay of the log is no news
+
+  auto listening = rpc::Server::listen(loop_, *authenticator_, server_options(), [this](rpc::Request request) {
+    return router_.answer(Call(std::move(request)));
+  });
+  if (!listening) co_return std::unexpected(listening.error());
+  server_ = std::move(*listening);
+  move_ports();
+  const auto state = replica_.snapshot();
+  log(Level::info, "ctld.started",
+      {{"cluster", state->settings.cluster_name},
+       {"controller", membership_.own().name},
+       {"port", server_->port()},
+       {"nodes", state->node_ids->size()},
+       {"partitions", state->partitions.size()},
+       {"jobs", state->jobs.size()},
+       {"applied", log_->position().applied}});
+  co_return Result<void>{};
+}
+
+io::Task<ClusterStatus> Core::status() {
+  auto asking = cluster_status(loop_, *link_, *log_, FLURM_VERSION);
+  ClusterStatus status = co_await asking;
+  const auto state = replica_.snapshot();
+  if (state->drain.on) status.drain = state->drain.text();
+  if (leader_.accounting().configured())
+    status.accounting =
+        AccountingStatus{.waiting = state->reports.size(), .connected = leader_.accounting().connected()};
+  co_return status;
+}
+
+rpc::Stats Core::all_requests() const {
+  rpc::Stats all = requests_before_reset_;
+  if (!server_) return all;
+  const rpc::Stats& lately = server_->stats();
+  for (const auto& [type, each] : lately.by_type) {
+    all.by_type[type].count += each.count;
+    all.by_type[type].time_us += each.time_us;
+  }
+  all.refused += lately.refused;
+  all.evicted += lately.evicted;
+  all.timed_out += lately.timed_out;
+  return all;
+}
+
+void Core::reset_server_stats() {
+  requests_before_reset_ = all_requests();
+  server_->reset_stats();
+}
+
+api::ProcessFacts Core::facts() const {
+  const replog::Position at = log_->position();
+  const AccountingLink& accounting = leader_.accounting();
+  api::ProcessFacts facts{.name = membership_.own().name,
+                          .version = FLURM_VERSION,
+                          .data_dir = flurm_conf_.ra_data_dir,
+                          .started = controller_.boot_time,
+                          .serves = server_ && !leaving_ && !stopping_,
+                          .leads = log_->leads(),
+                          .controllers = link_->members().size(),
+                          .term = at.term,
+                          .applied = at.applied,
+                          .snapshot = at.snapshot,
+                          .commit_us = replica_.commit_us(),
+                          .write_us = write_us_,
+                          .statistics = controller_.statistics,
+                          .requests = all_requests(),
+                          .connections = server_ ? server_->connections() : 0,
+                          .lacks_accounting = log_->leads() && accounting.configured() && !accounting.connected()};
+  if (replica_.migration().revision != 0)
+    facts.migration = {name_of(replica_.migration().mode), migration_.sight().differences.size(), router_.forwarded()};
+  for (const cluster::Member& member : link_->members())
+    if (member.id == log_->leader()) facts.leader = member.name;
+  for (const cluster::Peer& peer : link_->peers())
+    if (!peer.connected) facts.unreached.push_back(peer.member.name);
+  return facts;
+}
+
+void Core::check_state_hashes() {
+  std::vector<std::uint64_t> others;
+  for (const cluster::Member& member : membership_.members)
+    if (member.id != link_->self()) others.push_back(member.id);
+  state_hash_check_.emplace(
+      loop_, StateHashCheck::Options{.every = flurm_conf_.raft_snapshot_interval}, std::move(others),
+      [this](std::uint64_t member, std::string body) {
+        return link_->call(member, cluster::CallKind::state_hash, std::move(body), 5'000);
+      },
+      [this](Error error) {
+        log(Level::fatal, "cluster.diverged", {{"error", error.text}});
+        end(std::unexpected(std::move(error)));
+      });
+  link_->on_call(
+      cluster::CallKind::state_hash,
+      [this](std::uint64_t, std::string body) -> io::Task<Result<std::string>> { co_return state_hash_check_->answer(body); });
+  replica_.on_applied([this](std::uint64_t index) { state_hash_check_->applied(index, replica_); });
+}
+
+void Core::follow_members() {
+  membership_tracker_->on_change([this] {
+    leader_proxy_->set_others(membership_tracker_->other_voters());
+    std::vector<std::uint64_t> others;
+    for (const cluster::Member& member : membership_tracker_->members())
+      if (member.id != link_->self()) others.push_back(member.id);
+    state_hash_check_->set_others(std::move(others));
+  });
+  membership_tracker_->on_removed([this] { io::spawn(stop()); });
+  tie_breaker_ = std::make_shared<TieBreaker>(
+      loop_, *link_, *log_,
+      TieBreaker::Options{.shared_folder = controller_.config->state_save_location,
+                          .data_folder = flurm_conf_.ra_data_dir,
+                          .is_one_of_two = membership_.members.size() == 2 && shares_files_,
+                          .all_know_it = [this] { return replica_.format() != state::kOldestFormat; }});
+  cluster_orders_.emplace(
+      loop_, *link_, *log_, *membership_tracker_,
+      ClusterOrders::Options{.default_port = flurm_conf_.controller_port,
+                             .locate = [this](std::string_view name) -> std::optional<cluster::Member> {
+                               const auto named = configured_members(*controller_.config, flurm_conf_);
+                               for (const cluster::Member& member : named.value_or(std::vector<cluster::Member>{}))
+                                 if (conf::same_word(member.name, name)) return member;
+                               return {};
+                             },
+                             .leave = [this] { return leave(); },
+                             .before_removal = [this] { return tie_breaker_->before_removal(); }});
+}
+
+/// What clients have asked for is answered while the others still take it from here.
+io::Task<> Core::leave() {
+  if (stopping_) co_return;
+  leaving_ = true;
+  removal_.start(kRemovalMs);
+  if (!server_) co_return;
+  log(Level::info, "ctld.leaving");
+  auto finished = server_->finish(2000);
+  co_await finished;
+}
+
+std::string Core::reached_members() const {
+  std::string names;
+  for (const cluster::Peer& peer : link_->peers())
+    if (peer.connected) names += (names.empty() ? "" : ",") + peer.member.name;
+  return names;
+}
+
+/// Waits until there is something to serve: alone, when this process has applied its configuration; among several,
+/// when any of them has.
+io::Task<Result<void>> Core::become_ready() {
+  look_ready();
+  for (std::uint64_t patience_ms = 5'000; !ready_.is_set() && !stopping_; patience_ms = 60'000) {
+    auto waiting = ready_.wait(io::Deadline::in_ms(patience_ms));
+    if (const auto waited = co_await waiting; waited) break;
+    ready_ = io::Event(loop_);
+    look_ready();
+    if (alone()) co_return fail(Errc::not_leader, "no leader after {} s", patience_ms / 1000);
+    log(Level::warn, "cluster.waiting",
+        {{"for", log_->leader() ? "a configuration" : "enough controllers to choose a leader"},
+         {"controllers", membership_tracker_->members().size()},
+         {"reached", reached_members()}});
+  }
+  co_return refused_ ? Result<void>(fail(*refused_)) : Result<void>{};
+}
+
+void Core::look_ready() {
+  const bool configured = configured_ || (!alone() && !replica_.snapshot()->settings.cluster_name.empty());
+  const bool knows_mode = !migrates_ || replica_.migration().revision != 0;
+  if ((configured && knows_mode) || refused_ || stopping_) ready_.set({});
+}
+
+/// What only the leader does.
+io::Task<> Core::lead() {
+  const std::uint64_t epoch = leadership_epoch_;
+  // A controller of the first release takes a log that does not say so for one in an earlier format.
+  if (replica_.snapshot()->sequence == 0) {
+    auto saying = replica_.propose(state::UseFormat{state::kOldestFormat});
+    co_await saying;
+    if (epoch != leadership_epoch_ || stopping_) co_return;
+  }
+  // What slurm.conf said when this process started goes in once; later changes come by `scontrol reconfigure`.
+  while (!configured_) {
+    auto configuring = propose_configuration(true);
+    const Result<void> done = co_await configuring;
+    if (epoch != leadership_epoch_ || stopping_) co_return;
+    configured_ = done.has_value();
+    if (!done) {
+      log(Level::error, "ctld.configuration_refused", {{"error", done.error().text}});
+      if (alone()) {
+        refused_ = done.error();
+        look_ready();
+        co_return;
+      }
+      auto pause = io::sleep(loop_, 1000);
+      co_await pause;
+      if (epoch != leadership_epoch_ || stopping_) co_return;
+    }
+  }
+  if (migrates_ && replica_.migration().revision == 0) {
+    if (auto fresh = state::check_transition(*replica_.snapshot(), {.mode = state::Migration::Mode::shadow}); !fresh)
+      co_return end(std::move(fresh));
+    if (const migrate::StateFolder folder(controller_.config->state_save_location); folder.is_fenced())
+      co_return end(fail(Errc::einval,
+                         "this cluster was taken over, but {} knows nothing of it, and Slurm's files are out of date: name the "
+                         "right RaDataDir, or restore a backup. To begin without jobs, remove {} and use -c instead of --shadow",
+                         flurm_conf_.ra_data_dir, folder.own_folder()));
+    migration_.start();
+  }
+  look_ready();
+  leads_ = true;
+  migration_.set_leads(true);
+  follow_migration();
+  formats_->start();
+}
+
+void Core::follow() {
+  leads_ = false;
+  migration_.set_leads(false);
+  follow_migration();
+  if (formats_) formats_->stop();
+}
+
+void Core::follow_migration() {
+  const state::Migration& migration = replica_.migration();
+  if (migration.revision != ports_revision_) move_ports();
+  const bool rests = !leads_ || migration.frozen() || (migrates_ && migration.revision == 0);
+  const Work work = rests ? Work::none : migration.beside_slurm() ? Work::beside_slurm : Work::all;
+  if (work == work_) return;
+  if (std::exchange(work_, work) != Work::none) leader_.stop();
+  failure_log_.enable(work != Work::none);
+  if (work != Work::none) leader_.start();
+  primary_programs_.set(work == Work::all, *controller_.config);
+}
+
+/// ShadowPort stays for good, and slurmctld's old port is taken too: steps keep the address that they began with.
+std::vector<std::uint16_t> Core::wanted_ports() const {
+  const state::Migration& migration = replica_.migration();
+  const conf::Config& config = *controller_.config;
+  const bool is_ours = !migration.beside_slurm() && !migration.going_back;
+  const bool slurm_is_elsewhere =
+      config.controllers.size() == 1 && !migration.slurm_host.empty() && !migrate::is_own_address(migration.slurm_host);
+  std::vector<std::uint16_t> ports;
+  if (migrates_ || !is_ours) ports.push_back(flurm_conf_.shadow_port);
+  if (!is_ours && !slurm_is_elsewhere) return ports;
+  if (migrates_ && migration.slurm_port != 0) ports.push_back(migration.slurm_port);
+  for (std::uint32_t i = 0; i < config.slurmctld_port_count; ++i) ports.push_back(static_cast<std::uint16_t>(config.slurmctld_port + i));
+  return ports;
+}
+
+void Core::move_ports() {
+  constexpr std::uint64_t kAgainMs = 200;
+  if (!server_ || stopping_ || leaving_) return;
+  const state::Migration& migration = replica_.migration();
+  ports_revision_ = migration.revision;
+  if (migration.beside_slurm())
+    sack_server_.reset();
+  else if (!sack_server_)
+    sack_server_ = daemon::serve_sack(loop_, *authenticator_, users_, "slurmctld");
+  if (migration.revision == 0) return;
+  migration_.start();
+  const Result<void> listening = server_->listen_on(wanted_ports());
+  if (!listening && port_trouble_.empty()) log(Level::error, "ctld.port_taken", {{"error", listening.error().text}});
+  port_trouble_ = listening ? "" : listening.error().text;
+  if (!listening) ports_again_.start(kAgainMs);
+}
+
+rpc::ServerOptions Core::server_options() {
+  rpc::ServerOptions options;
+  options.port = static_cast<std::uint16_t>(controller_.config->slurmctld_port);
+  options.port_count = controller_.config->slurmctld_port_count;
+  if (migrates_ || replica_.migration().beside_slurm()) {
+    options.port = flurm_conf_.shadow_port;
+    options.port_count = 1;
+    options.api = api_;
+  }
+  options.host = membership_.rpc_host;
+  // A report that is not in the log has no answer. Every release of flurmnd asks the next controller after this code.
+  options.unanswered = Errc::in_standby_mode;
+  options.prepared = {wire::MsgType::REQUEST_SUBMIT_BATCH_JOB, wire::MsgType::REQUEST_RESOURCE_ALLOCATION};
+  options.prepare = [this](rpc::Request& request) {
+    // Name services may block: ask them here, so that the handler finds the answers remembered.
+    (void)users_.by_uid(request.identity.uid);
+    (void)hosts_.look_up(request.peer);
+  };
+  options.page = [this](const std::string& path) { return web_page(controller_, path); };
+  return options;
+}
+
+void Core::read_cgroup_conf() {
+  const auto text = controller_.files.find("cgroup.conf");
+  cgroup_conf_.reset();
+  if (text != controller_.files.end()) {
+    std::vector<conf::Diagnostic> problems;
+    const auto no_include = [](const std::string& file) -> Result<std::string> { return fail(Errc::io, "{}", file); };
+    if (auto parsed = conf::parse_cgroup_conf(text->second, "cgroup.conf", no_include, problems))
+      cgroup_conf_ = *parsed;
+    log_diagnostics(problems);
+  }
+  controller_.build_facts.cgroup_conf = cgroup_conf_ ? &*cgroup_conf_ : nullptr;
+}
+
+io::Task<Result<void>> Core::propose_configuration(bool at_start) {
+  auto topologies = read_topologies(*controller_.config, controller_.files);
+  if (!topologies) co_return std::unexpected(topologies.error());
+  state::Configure command = configure_command(*controller_.config, controller_.slurm_user, std::move(*topologies));
+  command.keep_updates = at_start;
+  if (!at_start) keep_partitions(command, controller_.config->reconfig_flags, *replica_.snapshot());
+  auto proposal = replica_.propose(std::move(command));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return std::unexpected(reply.error());
+  if (reply->code != Errc::success) co_return fail(reply->code, "{}", reply->text);
+  co_return Result<void>{};
+}
+
+/// A newer format of the state has room for more of the configuration.
+io::Task<> Core::configure_again() {
+  auto configuring = propose_configuration(true);
+  if (const Result<void> done = co_await configuring; !done)
+    log(Level::error, "ctld.configuration_refused", {{"error", done.error().text}});
+}
+
+io::Task<Result<void>> Core::reread(bool checks_books) {
+  auto work = io::on_worker(loop_, [file = controller_.config_file] { return load_config(file); });
+  Result<LoadedConfig> loaded = co_await work;
+  if (!loaded) co_return std::unexpected(loaded.error());
+  log_diagnostics(loaded->diagnostics);
+  if (!loaded->config) co_return fail(Errc::einval, "slurm.conf has errors; the old configuration stays");
+  if (const auto state = replica_.snapshot(); checks_books && state->books_version != 0)
+    if (const auto known = check_partition_qos(*loaded->config, *state->books); !known)
+      co_return fail(known.error().code, "{}; the old configuration stays", known.error().text);
+  controller_.config = loaded->config;
+  controller_.files = std::move(loaded->files);
+  read_cgroup_conf();
+  leader_.configure();
+  users_.clear();
+  hosts_.clear();
+  flurm::set_debug_flags(controller_.config->debug_flags);
+  daemon::reread_keys(*authenticator_);
+  daemon::configure_tokens(*authenticator_, controller_.config->authalttypes, controller_.config->authalt_params,
+                           controller_.config->state_save_location);
+  controller_.sackd_hosts.tell(client_, controller_.config_files(false), controller_.slurm_user);
+  if (on_reread_) on_reread_(*controller_.config);
+  co_return Result<void>{};
+}
+
+io::Task<Result<std::string>> Core::reread_for_another() {
+  auto reading = reread(false);
+  const Result<void> done = co_await reading;
+  controller_.info_cache.clear();
+  if (!done) log(Level::error, "ctld.reconfigure_failed", {{"error", done.error().text}});
+  co_return done ? Result<std::string>("") : fail(done.error());
+}
+
+/// The others lead some day, and must not know less then than the state does.
+io::Task<> Core::tell_to_reread(cluster::Member member) {
+  auto call = link_->call(member.id, cluster::CallKind::reread, {}, 10'000);
+  const Result<std::string> told = co_await call;
+  if (!told)
+    log(Level::warn, "ctld.reconfigure_not_heard", {{"controller", member.name}, {"error", told.error().text}});
+}
+
+io::Task<Result<void>> Core::reconfigure() {
+  auto reading = reread(true);
+  Result<void> read = co_await reading;
+  if (!read) co_return read;
+  for (const cluster::Member& member : membership_tracker_->members())
+    if (member.id != link_->self()) io::spawn(tell_to_reread(member));
+  auto configured = propose_configuration(false);
+  Result<void> done = co_await configured;
+  controller_.info_cache.clear();
+  if (!done) co_return done;
+  leader_.tell_all_nodes(wire::MsgType::REQUEST_RECONFIGURE);
+  leader_.schedule_soon();
+  log(Level::info, "ctld.reconfigured");
+  co_return done;
+}
+
+io::Task<> Core::stop(std::uint64_t patience_ms) {
+  if (stopping_) co_return;
+  stopping_ = true;
+  membership_tracker_->stop();
+  log(Level::info, "ctld.stopping");
+  look_ready();
+  if (log_ && server_) {
+    // What clients have asked for goes to the next leader while this process still answers them.
+    auto handing_over = log_->hand_over();
+    (void)co_await handing_over;
+  }
+  ++leadership_epoch_;
+  follow();
+  if (server_) {
+    auto finished = server_->finish(patience_ms);
+    co_await finished;
+  }
+  auto closing = close();
+  co_await closing;
+  end({});
+}
+
+}  // namespace flurm::ctld

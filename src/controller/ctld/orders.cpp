@@ -1,0 +1,89 @@
+// ctld/orders.cpp — see orders.hpp.
+#include "ctld/orders.hpp"
+
+#include "io/worker.hpp"
+#include "replicated_log/backup.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+constexpr std::size_t kReasonMax = 1000;
+constexpr std::uint64_t kFenceMs = 3000;
+/// HTTP's word for: ask another controller.
+constexpr int kMisdirected = 421;
+
+io::Task<http::Response> set_drain(Core& core, state::SetDrain command) {
+  const bool on = command.on;
+  auto proposal = core.replica().propose(std::move(command));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return control_failed(reply.error());
+  if (reply->code != Errc::success) co_return control_failed(Error{reply->code, reply->text});
+  co_return control_done(on ? "new jobs are refused; what waits or runs goes on" : "new jobs are taken");
+}
+
+/// Everything that was acknowledged to anybody before this was asked is in it.
+io::Task<http::Response> back_up(Core& core) {
+  auto fencing = core.replica().leader_proxy().fence(io::Deadline::in_ms(kFenceMs));
+  const Result<void> current = co_await fencing;
+  if (!current)
+    co_return control_failed(Error{current.error().code, current.error().text + ": what this one knows may be out of date"});
+  const Replica::Snapshot state = core.replica().snapshot();
+  const std::uint64_t index = core.replica().applied();
+  auto packing = io::on_worker(core.controller().loop, [state, index] {
+    return replog::seal_backup({.cluster = state->settings.cluster_name, .format = state->format, .index = index,
+                                .time = state->now, .state = state::save(*state)});
+  });
+  std::string file = co_await packing;
+  co_return http::Response{200, "application/octet-stream", std::move(file)};
+}
+
+io::Task<http::Response> run_cycle(Core& core) {
+  constexpr std::uint64_t kLookMs = 10, kPatienceMs = 30'000;
+  Controller& c = core.controller();
+  const std::uint64_t passes = c.statistics.pass_us.count();
+  c.leader.schedule_soon();
+  for (std::uint64_t waited_ms = 0; c.statistics.pass_us.count() == passes; waited_ms += kLookMs) {
+    if (!core.replicated_log().leads()) co_return control_failed(kMisdirected, "the scheduler runs on the controller that leads");
+    if (c.replica.snapshot()->pending.empty()) co_return control_done("no job waits");
+    if (waited_ms >= kPatienceMs) co_return control_failed(503, "no pass ended within 30 s; CompleteWait may hold it up");
+    auto pause = io::sleep(c.loop, kLookMs);
+    co_await pause;
+  }
+  co_return control_done(fmt::format("a pass over {} waiting job(s) took {:.2f} ms", c.statistics.pass_queue_length,
+                                     c.statistics.pass_last_us / 1000.0));
+}
+
+}  // namespace
+
+void add_orders(Control& control, Core& core) {
+  control.on("/api/drain", [&core](std::uint32_t, Arguments arguments) -> io::Task<http::Response> {
+    std::string reason = arguments.text("reason");
+    if (reason.size() > kReasonMax) co_return control_failed(400, fmt::format("a reason has at most {} bytes", kReasonMax));
+    auto setting = set_drain(core, {true, std::move(reason)});
+    co_return co_await setting;
+  });
+  control.on("/api/backup", [&core](std::uint32_t, Arguments) { return back_up(core); });
+  control.on("/api/scheduler/run-cycle", [&core](std::uint32_t, Arguments) { return run_cycle(core); });
+  control.on("/api/resume", [&core](std::uint32_t, Arguments) { return set_drain(core, {false, ""}); });
+}
+
+void add_cluster_orders(Control& control, ClusterOrders& orders) {
+  using Carry = std::function<io::Task<Result<std::string>>(const Arguments&)>;
+  const auto on = [&](const char* path, Carry order) {
+    control.on(path, [order, &orders](std::uint32_t, Arguments arguments) -> io::Task<http::Response> {
+      if (!orders.is_member()) co_return control_failed(kMisdirected, "a controller that is no member takes no orders");
+      auto carrying = order(arguments);
+      const Result<std::string> done = co_await carrying;
+      // It ends, or was removed and has not heard of it: the leader takes nothing from it.
+      if (!done && (done.error().code == Errc::eperm || orders.is_stopping()))
+        co_return control_failed(kMisdirected, done.error().text);
+      co_return done ? control_done(*done) : control_failed(done.error());
+    });
+  };
+  on("/api/cluster/add", [&](const Arguments& a) { return orders.add(a.text("name"), a.text("address")); });
+  on("/api/cluster/remove", [&](const Arguments& a) { return orders.remove(a.text("name")); });
+  on("/api/cluster/transfer-leadership", [&](const Arguments& a) { return orders.transfer(a.text("name")); });
+  on("/api/cluster/force-election", [&](const Arguments&) { return orders.transfer(""); });
+}
+
+}  // namespace flurm::ctld

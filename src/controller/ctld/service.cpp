@@ -1,0 +1,487 @@
+// ctld/service.cpp — see service.hpp.
+#include "ctld/service.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+#include <iterator>
+#include <optional>
+
+#include "conf/flurm_conf.hpp"
+#include "ctld/config_files.hpp"
+#include "ctld/control.hpp"
+#include "ctld/core.hpp"
+#include "ctld/migration.hpp"
+#include "ctld/orders.hpp"
+#include "daemon/authentication.hpp"
+#include "daemon/begin.hpp"
+#include "daemon/notify.hpp"
+#include "daemon/signals.hpp"
+#include "exec/fd.hpp"
+#include "exec/program.hpp"
+#include "http/server.hpp"
+#include "http_api/api.hpp"
+#include "io/clock.hpp"
+#include "io/successor.hpp"
+#include "io/timer.hpp"
+#include "io/worker.hpp"
+#include "migrate/empty_start.hpp"
+#include "replica/json_text.hpp"
+#include "replica/restore.hpp"
+#include "replicated_log/directory.hpp"
+#include "state/format.hpp"
+#include "transport/members.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// An upgrade: for its order to be answered, for requests under way, and for clients that wait for the new program.
+constexpr std::uint64_t kAnswerFirstMs = 10, kUpgradePatienceMs = 5'000, kInheritedMs = 8'000;
+/// A long log takes its time to read; and one controller of several has begun when it only lacks the others.
+constexpr unsigned kReadingS = 600;
+constexpr std::uint64_t kAloneMs = 5'000;
+/// How long a controller that may only join an existing cluster looks for one.
+constexpr std::uint64_t kFindClusterMs = 5'000;
+/// What `flurmctld -T` says of itself, and what an older or newer one may say.
+std::string own_facts() { return fmt::format("flurmctld version {} newest-format {}", FLURM_VERSION, state::kFormat); }
+struct ProgramFacts {
+  std::string version;
+  unsigned newest_format = 0;
+};
+Result<ProgramFacts> read_facts(const std::string& line) {
+  char version[64] = "";
+  unsigned newest = 0;
+  if (std::sscanf(line.c_str(), "flurmctld version %63s newest-format %u", version, &newest) != 2)
+    return fail(Errc::einval, "'{}' is not what a flurmctld says of itself", line);
+  return ProgramFacts{version, newest};
+}
+
+/// A backup of a large state takes its time.
+constexpr std::uint64_t kOrderMs = 60'000;
+constexpr std::size_t kBackupMax = std::size_t{8} << 30;
+
+/// `joins`: it is going to meet the other controllers, which a restore does not.
+Result<conf::FlurmConf> load_flurm_conf(const std::string& config_file, const conf::Config& config, bool joins) {
+  std::vector<conf::Diagnostic> diagnostics;
+  auto conf = site::load_flurm_conf(std::filesystem::path(config_file).parent_path() / "flurm.conf", diagnostics);
+  unsetenv("FLURM_COOKIE");  // not for the programs that we start
+  if (conf && joins) site::check_controllers(config, *conf, {diagnostics, config_file, 0});
+  log_diagnostics(diagnostics);
+  if (conf && conf::has_errors(diagnostics)) return fail(Errc::einval, "{}", conf::first_error(diagnostics, 0));
+  return conf;
+}
+
+std::string host_name() {
+  char name[256] = "";
+  gethostname(name, sizeof name - 1);
+  return name;
+}
+std::string short_host_name() { return host_name().substr(0, host_name().find('.')); }
+
+/// What a successor, which begins as SlurmUser, could not find by itself. Else it reads it anew.
+std::string secret_to_pass_on(const conf::FlurmConf& conf) {
+  const bool finds_it = !conf.cookie_file.empty() && access(conf.cookie_file.c_str(), R_OK) == 0;
+  return finds_it ? "" : conf.cookie;
+}
+
+void take_log_settings(daemon::Needs& needs, const conf::Config& config, bool beside_slurm) {
+  needs.syslog_debug = config.slurmctld_syslog_debug;
+  needs.time_format = config.log_fmt;
+  // A running slurmctld may have that file.
+  needs.schedule_log_file = config.sched_logfile + (beside_slurm && !config.sched_logfile.empty() ? ".flurm" : "");
+  needs.logs_schedule = config.sched_log_level > 0;
+}
+
+/// The process around the controller: signals, files, the port for administrators.
+class Service {
+ public:
+  Service(Setup setup, const ServiceOptions& options, daemon::Needs needs)
+      : options_(options),
+        needs_(std::move(needs)),
+        http_port_(setup.flurm_conf.http_port),
+        metrics_port_(setup.flurm_conf.metrics_port_in_use()),
+        http_address_(setup.flurm_conf.http_address.empty() ? setup.membership.rpc_host : setup.flurm_conf.http_address),
+        http_read_(setup.flurm_conf.http_read),
+        data_dir_(setup.flurm_conf.ra_data_dir),
+        cookie_(secret_to_pass_on(setup.flurm_conf)),
+        core_(loop_, std::move(setup), [this](Result<void> result) { end(std::move(result)); }),
+        control_(loop_, core_.authenticator(), core_.controller().slurm_user) {
+    core_.on_reread([this](const conf::Config& config) {
+      needs_.level = daemon::level_of(config.slurmctld_debug, options_.manner.verbose);
+      if (!config.slurmctld_logfile.empty() && !core_.began_migrating()) needs_.log_file = config.slurmctld_logfile;
+      take_log_settings(needs_, config, core_.began_migrating());
+      daemon::open_log(options_.manner, needs_);
+    });
+    if (http_port_ != 0)
+      core_.on_api([this](std::string head, std::string peer) { return answer_on_slurms_port(std::move(head), std::move(peer)); });
+    add_orders(control_, core_);
+    control_.on("/api/upgrade", [this](std::uint32_t, Arguments arguments) { return upgrade(std::move(arguments)); });
+  }
+
+  Result<void> run() {
+    if (!io::has_inherited()) FLURM_TRY_VOID(daemon::wait_for("munged", [this] { return core_.authenticator().reach(); }));
+    io::spawn(start());
+    loop_.run();
+    return std::move(result_);
+  }
+
+  /// What is to take this program's place when run() has returned.
+  const std::optional<io::Successor>& successor() const { return successor_; }
+
+ private:
+  io::Task<> start() {
+    auto steps = start_steps();
+    Result<void> started = co_await steps;
+    if (!started) {
+      auto closing = core_.close();
+      co_await closing;
+      end(std::move(started));
+    }
+  }
+
+  void end(Result<void> result) {
+    result_ = std::move(result);
+    http_.reset();
+    monitoring_.reset();
+    api_.stop();
+    loop_.stop();
+  }
+
+  Result<void> clear_state() const {
+    const std::size_t controllers = core_.membership().members.size();
+    if (controllers > 1 && !replog::directory_owner(data_dir_)) return {};
+    if (controllers > 1)
+      return fail(Errc::einval, "-c would clear one controller of {}: stop all, and remove {} on each", controllers, data_dir_);
+    // What is in it: the folder itself may stand in one of root's.
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(data_dir_, error), end; !error && at != end; at.increment(error)) {
+      std::filesystem::remove_all(at->path(), error);
+      if (error) break;
+    }
+    if (error) return fail(Errc::io, "cannot clear {}: {}", data_dir_, error.message());
+    return {};
+  }
+
+  /// Refuses to bootstrap a cluster over Slurm's unfinished jobs. Joining is safe: Slurm's files are stale then.
+  io::Task<Result<void>> protect_slurm_jobs() {
+    if (options_.clear_state || core_.began_migrating() || replog::directory_owner(data_dir_)) co_return Result<void>{};
+    Result<void> allowed = migrate::check_empty_start(core_.controller().config->state_save_location);
+    if (allowed || core_.membership().members.size() == 1) co_return allowed;
+    auto searching = core_.membership_tracker().find_existing_cluster(kFindClusterMs);
+    if (const bool found = co_await searching; found) co_return Result<void>{};
+    allowed.error().text += " on every controller. To join an existing FLURM cluster, start its controllers first";
+    co_return allowed;
+  }
+
+  io::Task<Result<void>> start_steps() {
+    if (options_.clear_state)
+      if (Result<void> cleared = clear_state(); !cleared) co_return cleared;
+    daemon::notify_waiting("reads its log", kReadingS);
+    if (Result<void> opened = core_.open(); !opened) co_return opened;
+    auto checking = protect_slurm_jobs();
+    if (Result<void> allowed = co_await checking; !allowed) co_return allowed;
+    add_cluster_orders(control_, core_.cluster_orders());
+    listen_for_http();
+    signals_.emplace(loop_, daemon::Signals::Actions{.end = [this] { stop(); }, .reread = [this] { io::spawn(reconfigure()); }});
+    lose_patience_.start(kInheritedMs);
+    if (core_.membership().members.size() > 1) alone_.start(kAloneMs);
+    auto starting = core_.start();
+    Result<void> started = co_await starting;
+    alone_.stop();
+    io::close_inherited();
+    if (started && core_.port() != 0) tell_ready();
+    if (rereads_later_) io::spawn(reconfigure());
+    co_return started;
+  }
+
+  void tell_ready() {
+    daemon::ready(fmt::format("serves cluster {} on port {}", core_.controller().config->cluster_name, core_.port()));
+  }
+
+  void stop() {
+    successor_.reset();
+    daemon::notify_stopping();
+    io::spawn(core_.stop());
+  }
+
+  /// How the cluster stands is told also while it has no leader. Without the port all else works.
+  void listen_for_http() {
+    const auto listen = [this](std::uint16_t port, http::Handler handler) -> std::unique_ptr<http::Server> {
+      if (port == 0) return nullptr;
+      auto listening = http::Server::listen(loop_, {.host = http_address_, .port = port, .answer_ms = kOrderMs}, std::move(handler));
+      if (listening) return std::move(*listening);
+      log(Level::warn, "http.off", {{"port", port}, {"error", listening.error().text}});
+      return nullptr;
+    };
+    http_ = listen(http_port_, [this](http::Request request) { return answer_http(std::move(request)); });
+    monitoring_ = listen(metrics_port_, [this](http::Request request) {
+      return api_.answer(std::move(request), api::Api::Port::monitoring);
+    });
+  }
+
+  template <class Told>
+  static http::Response page(const Told& told, bool text) {
+    return text ? http::Response{200, "text/plain", to_text(told)} : http::Response{200, "application/json", to_json(told)};
+  }
+
+  /// Scripts that watch a migration ask ShadowPort. Only on this machine: a site may have closed HttpPort to others.
+  io::Task<rpc::WebPage> answer_on_slurms_port(std::string text, std::string peer) {
+    auto head = http::parse_head(text);
+    http::Response response = control_failed(403, "ask HttpPort");
+    if (head && peer.starts_with("127.")) {
+      head->request.peer = peer.substr(0, peer.find(':'));
+      head->request.is_local = true;
+      auto answering = answer_http(std::move(head->request));
+      response = co_await answering;
+    }
+    rpc::WebPage page{response.status, std::move(response.body), std::move(response.type)};
+    co_return page;
+  }
+
+  io::Task<http::Response> answer_http(http::Request request) {
+    if (request.path.starts_with(kMigrationPaths)) {
+      auto answering = answer_migration(core_, http_read_, std::move(request));
+      co_return co_await answering;
+    }
+    if (control_.knows(request.path)) {
+      auto answering = control_.answer(std::move(request));
+      co_return co_await answering;
+    }
+    const bool status_page = request.path == "/api/cluster/status";
+    if (request.path == "/api/controller") co_return http::Response{200, "application/json", describe_self()};
+    if (!status_page && request.path != "/api/versions") {
+      auto answering = api_.answer(std::move(request), api::Api::Port::api);
+      co_return co_await answering;
+    }
+    if (request.method != "GET") co_return http::Response{405, "text/plain", "only GET\n"};
+    const auto format = request.query.find("format");
+    const bool text = format != request.query.end() && format->second == "text";
+    if (core_.membership_tracker().is_stranger())
+      co_return control_failed(421, core_.membership_tracker().self().name + " is no member of the cluster: ask another controller");
+    if (status_page) {
+      auto asking = core_.status();
+      co_return page(co_await asking, text);
+    }
+    auto asking = core_.versions();
+    co_return page(co_await asking, text);
+  }
+
+  std::string describe_self() {
+    return fmt::format("{{\"name\":{},\"pid\":{},\"version\":{},\"program\":{},\"started_us\":{},\"serving\":{}}}\n",
+                       json_text(core_.membership().own().name), getpid(), json_text(FLURM_VERSION), json_text(exec::own_program()),
+                       started_us_, core_.port() != 0);
+  }
+
+  /// Another program takes this one's place: it is tried first, and takes over when this one has let go of everything.
+  io::Task<http::Response> upgrade(Arguments arguments) {
+    std::string program = arguments.text("program");
+    if (program.empty()) program = exec::own_program();
+    if (!program.starts_with('/')) co_return control_failed(400, "'program' must be an absolute path");
+    if (successor_ || trying_) co_return control_failed(409, "an upgrade is under way");
+    io::Successor successor{program, successor_arguments(program), {}};
+    if (!cookie_.empty()) successor.environment.emplace_back("FLURM_COOKIE", cookie_);
+    trying_ = true;
+    auto work = io::on_worker(loop_, [program, environment = exec::environment_and(successor.environment),
+                                      arguments = std::vector<std::string>{"-T", "-f", options_.config_file}] {
+      return exec::try_program(program, arguments, environment);
+    });
+    const Result<std::string> said = co_await work;
+    trying_ = false;
+    const Result<ProgramFacts> facts = said ? read_facts(*said) : Result<ProgramFacts>(fail(said.error()));
+    if (!facts) co_return control_failed(facts.error());
+    if (facts->newest_format < core_.replica().format())
+      co_return control_failed(409, fmt::format("{} reads formats of the state up to {}, and {} is in use", program,
+                                                facts->newest_format, core_.replica().format()));
+    std::ranges::copy(daemon::notify_variable(), std::back_inserter(successor.environment));
+    successor_ = std::move(successor);
+    io::spawn(give_place());
+    co_return control_done(fmt::format("{} {} takes over", program, facts->version));
+  }
+
+  io::Task<> give_place() {
+    auto answering = io::sleep(loop_, kAnswerFirstMs);
+    co_await answering;
+    if (!successor_) co_return;  // it was told to end
+    log(Level::info, "ctld.gives_place", {{"to", successor_->program}});
+    daemon::notify_reloading();
+    io::keep_listening();
+    auto stopping = core_.stop(kUpgradePatienceMs);
+    co_await stopping;
+  }
+
+  /// As this process was started, but never again with -c.
+  std::vector<std::string> successor_arguments(const std::string& program) const {
+    std::vector<std::string> out{program, "-f", options_.config_file};
+    std::ranges::copy(options_.manner.arguments(), std::back_inserter(out));
+    return out;
+  }
+
+  io::Task<> reconfigure() {
+    rereads_later_ = core_.port() == 0;
+    if (rereads_later_) co_return;
+    daemon::notify_reloading();
+    auto work = core_.reconfigure();
+    const Result<void> done = co_await work;
+    if (!done) log(Level::error, "ctld.reconfigure_failed", {{"error", done.error().text}});
+    tell_ready();
+  }
+
+  ServiceOptions options_;
+  daemon::Needs needs_;
+  std::uint16_t http_port_, metrics_port_;
+  std::string http_address_;
+  conf::FlurmConf::HttpRead http_read_;
+  std::string data_dir_;
+  std::string cookie_;
+  io::Loop loop_;
+  Core core_;
+  Control control_;
+  api::Api api_{core_.controller(), http_read_, [this] { return core_.facts(); }};
+  std::unique_ptr<http::Server> http_, monitoring_;
+  std::optional<daemon::Signals> signals_;
+  // Clients that wait in the queues of sockets that nobody serves should try another controller.
+  io::Timer lose_patience_{loop_, [] { io::close_inherited(); }};
+  io::Timer alone_{loop_, [] { daemon::ready("waits for enough controllers to choose a leader"); }};
+  Result<void> result_;
+  std::int64_t started_us_ = io::now_us();
+  std::optional<io::Successor> successor_;
+  bool trying_ = false;
+  bool rereads_later_ = false;  // SIGHUP came before there was anything to configure
+};
+
+/// What is known before anything is touched.
+struct Plan {
+  LoadedConfig loaded;
+  conf::FlurmConf flurm_conf;
+  Membership membership;
+  auth::User slurm_user, node_user;
+  bool migrates = false;
+};
+
+Result<Plan> read_configuration(const ServiceOptions& options) {
+  Plan plan;
+  FLURM_TRY(plan.loaded, load_config(options.config_file));
+  if (!options.checks_migration || !plan.loaded.config) log_diagnostics(plan.loaded.diagnostics);
+  if (!plan.loaded.config) return fail(Errc::einval, "{} has errors", options.config_file);
+  const conf::Config& config = *plan.loaded.config;
+  if (const auto topologies = read_topologies(config, plan.loaded.files); !topologies)
+    return std::unexpected(topologies.error());
+  FLURM_TRY(plan.flurm_conf, load_flurm_conf(options.config_file, config, options.restore_file.empty()));
+  FLURM_TRY(plan.membership, membership(config, plan.flurm_conf, host_name()));
+  plan.migrates = options.shadow || options.checks_migration ||
+                  access(migrate::StateFolder(config.state_save_location).own_folder().c_str(), F_OK) == 0;
+  if (const std::uint16_t pinned = plan.flurm_conf.state_format; plan.migrates && pinned != 0 && pinned < state::kMigrates)
+    return fail(Errc::einval, "StateFormat={} in flurm.conf; a migration needs {} or later", pinned, state::kMigrates);
+  return plan;
+}
+
+/// Whom the configuration names. Errors: user_id_missing, io (the name service does not answer).
+Result<void> find_users(Plan& plan) {
+  FLURM_TRY(plan.slurm_user, auth::find_user(plan.loaded.config->slurm_user_name));
+  FLURM_TRY(plan.node_user, auth::find_user(plan.loaded.config->slurmd_user_name));
+  return {};
+}
+
+/// Slurm's own unit starts its controller as SlurmUser, who cannot make a folder in /var/lib: StateSaveLocation is his. Several
+/// controllers may share that one, so each has a part of its own. Once there is a log in either place, that place stays.
+std::string data_dir(const Plan& plan) {
+  namespace fs = std::filesystem;
+  const std::string& usual = plan.flurm_conf.ra_data_dir;
+  if (usual != conf::FlurmConf().ra_data_dir) return fs::absolute(usual);
+  const std::string other = plan.loaded.config->state_save_location + "/flurm." + plan.membership.own().name;
+  std::error_code error;
+  const bool is_there = fs::symlink_status(usual, error).type() != fs::file_type::not_found;
+  if (is_there && !fs::is_empty(usual, error)) return usual;
+  if (replog::directory_owner(other)) return other;
+  fs::path above = usual;
+  while (!is_there && fs::symlink_status(above, error).type() == fs::file_type::not_found) above = above.parent_path();
+  return access(above.c_str(), W_OK) == 0 || access(plan.loaded.config->state_save_location.c_str(), W_OK) != 0 ? usual : other;
+}
+
+/// What has to be there, and for whom, before the controller works.
+daemon::Needs needs_of(const ServiceOptions& options, const Plan& plan) {
+  const conf::Config& config = *plan.loaded.config;
+  const std::string& log_dir = plan.flurm_conf.log_dir;
+  daemon::Needs needs{.program = "flurmctld",
+          .user = plan.slurm_user,
+          .log_file = config.slurmctld_logfile.empty() && !log_dir.empty() ? log_dir + "/flurmctld.log" : config.slurmctld_logfile,
+          .level = daemon::level_of(config.slurmctld_debug, options.manner.verbose),
+          .pid_file = config.slurmctld_pidfile,
+          .folders = {{plan.flurm_conf.ra_data_dir, "RaDataDir of flurm.conf", 0700}}};
+  take_log_settings(needs, config, plan.migrates);
+  for (std::uint32_t i = 0; i < config.slurmctld_port_count; ++i)
+    needs.ports.push_back({plan.membership.rpc_host, static_cast<std::uint16_t>(config.slurmctld_port + i)});
+  std::ranges::move(daemon::sack_folders(config.authtype, config.authinfo, "slurmctld"), std::back_inserter(needs.folders));
+  if (plan.migrates) {  // port, pid file and log may be a running slurmctld's
+    const auto beside = [](const std::string& path, const char* name) {
+      return (std::filesystem::path(path) / ".." / name).lexically_normal().string();
+    };
+    needs.ports = {{plan.membership.rpc_host, plan.flurm_conf.shadow_port}};
+    needs.pid_file = beside(plan.flurm_conf.ra_data_dir, "flurmctld.pid");
+    if (!needs.log_file.empty()) needs.log_file = beside(needs.log_file, "flurmctld.log");
+    needs.folders.push_back({migrate::StateFolder(config.state_save_location).own_folder(), "StateSaveLocation", 0700});
+  }
+  return needs;
+}
+
+/// Made by root where that is who restores: SlurmUser may not write beside his folder.
+Result<void> restore(const ServiceOptions& options, const Plan& plan) {
+  const daemon::Needs needs = needs_of(options, plan);
+  const std::string& directory = plan.flurm_conf.ra_data_dir;
+  if (geteuid() != 0 && geteuid() != needs.user.uid)
+    return fail(Errc::eperm, "SlurmUser={}, but this is user {}: restore as root or as SlurmUser", needs.user.name, geteuid());
+  FLURM_TRY(const std::string backup, exec::read_file(options.restore_file, kBackupMax));
+  FLURM_TRY_VOID(daemon::make_folder(std::filesystem::path(directory).parent_path().string(), needs.user));
+  FLURM_TRY(const std::string restored,
+            restore_backup(backup, plan.loaded.config->cluster_name, plan.flurm_conf, plan.membership));
+  FLURM_TRY_VOID(daemon::give_folder(directory, needs.user));
+  std::printf("%s\n", restored.c_str());
+  return {};
+}
+
+/// Returns only when neither the successor nor this program again could be run.
+Error give_way_to(io::Successor successor) {
+  Error error = io::run_successor(successor);
+  log(Level::error, "ctld.upgrade_failed", {{"error", error.text}});
+  successor.program = "/proc/self/exe";
+  (void)io::run_successor(successor);
+  return error;
+}
+
+}  // namespace
+
+Result<std::string> check_service(const ServiceOptions& options) {
+  FLURM_TRY(Plan plan, read_configuration(options));
+  FLURM_TRY_VOID(find_users(plan));
+  return own_facts();
+}
+
+Result<void> run_service(const ServiceOptions& options) {
+  io::take_inherited();
+  FLURM_TRY(Plan plan, read_configuration(options));
+  FLURM_TRY_VOID(daemon::wait_first(options.manner, "the name service", [&] { return find_users(plan); }));
+  plan.flurm_conf.ra_data_dir = data_dir(plan);
+  if (!options.restore_file.empty()) return restore(options, plan);
+  const daemon::Needs needs = needs_of(options, plan);
+  Setup setup{.config_file = options.config_file, .loaded = std::move(plan.loaded), .flurm_conf = std::move(plan.flurm_conf),
+              .membership = std::move(plan.membership), .slurm_user = plan.slurm_user.uid, .node_user = plan.node_user.uid,
+              .host = short_host_name(), .migrates = plan.migrates};
+  if (options.checks_migration) {
+    FLURM_TRY_VOID(daemon::become(needs));
+    return print_migration_check(setup);
+  }
+  FLURM_TRY_VOID(daemon::begin(options.manner, needs));
+  umask(0022);
+  log(Level::info, "ctld.data_dir", {{"folder", setup.flurm_conf.ra_data_dir}});
+  // Left alone at the end: what still waits for the answer of a node refers to it.
+  auto* service = new Service(std::move(setup), options, needs);
+  Result<void> ended = service->run();
+  if (ended && service->successor()) ended = fail(give_way_to(*service->successor()));
+  daemon::end(needs);
+  return ended;
+}
+
+}  // namespace flurm::ctld

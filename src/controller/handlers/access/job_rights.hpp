@@ -1,0 +1,26 @@
+// handlers/access/job_rights.hpp — who may do what to a job. tests/e2e/security/test_rights.py has the table.
+#pragma once
+#include <cstdint>
+
+#include "handlers/context/controller.hpp"
+#include "state/command.hpp"
+
+namespace flurm::ctld {
+
+/// The job's user, SlurmUser and root have all of these rights.
+enum class JobRight : std::uint8_t {
+  manage,     ///< cancel, requeue, update: also operators, and coordinators of the job's account
+  use_files,  ///< read its script, write files in its user's name: also operators
+  speak_for,  ///< report the end of the job or of a step, signal a step, write into its output: nobody else
+};
+
+bool has_right(const Controller& c, std::uint32_t uid, JobRight right, const model::Job& job);
+
+/// has_right() for the sender of a request; a refusal is logged.
+bool permits(const Controller& c, const Call& call, JobRight right, const model::Job& job);
+
+/// The sender may manage every record of the target: the tasks of one array can have different accounts.
+bool permits_managing(const Controller& c, const Call& call, const state::ClusterState& state,
+                      const state::Target& target);
+
+}  // namespace flurm::ctld

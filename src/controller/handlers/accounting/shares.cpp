@@ -1,0 +1,86 @@
+// handlers/accounting/shares.cpp — who has used how much of their share (sshare).
+// Source: slurm 22.05 src/common/assoc_mgr.c assoc_mgr_get_shares().
+#include <optional>
+
+#include "acct/claim.hpp"
+#include "acct/coordinators.hpp"
+#include "acct/fair_share.hpp"
+#include "auth/users.hpp"
+#include "handlers/accounting/accounts.hpp"
+#include "handlers/context/handlers.hpp"
+#include "wire/msg/priority.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+bool wanted(const std::optional<std::vector<std::string>>& names, std::string_view name) {
+  return !names || ctld::wanted(*names, name);
+}
+
+struct Viewer {
+  bool own_only = false;            // and those of the accounts that they coordinate
+  std::string name;                 // empty: this machine does not know them
+};
+
+wire::SharesResponse shares_for(const state::ClusterState& state, const wire::SharesRequest& request,
+                                const Viewer& viewer) {
+  const acct::Books& books = *state.books;
+  wire::SharesResponse response;
+  for (const auto& [id, tres] : books.tres.rows()) response.tres_names.push_back(tres_name(*tres));
+  acct::Policy policy(state.books, state.assoc_usage, state.qos_usage, false);
+  acct::begin_active(policy, books, state.active, state.settings, state.now,
+                     [&](std::string_view name) { return state.partition(name); });
+  const auto shares = acct::fair_shares(books, state.assoc_usage, state.settings.priority);
+  std::optional<acct::OwnAssocs> own;
+  if (viewer.own_only) own.emplace(books, viewer.name);
+
+  for (const acct::Assoc* each : by_name(books)) {
+    const acct::Assoc& assoc = *each;
+    if (assoc.deleted || !wanted(request.acct_list, assoc.account)) continue;
+    if (!assoc.user.empty() && !wanted(request.user_list, assoc.user)) continue;
+    if (own && !own->contains(assoc)) continue;
+    wire::AssocSharesObject& told = response.assoc_shares_list.emplace_back();
+    const acct::Assoc* above = books.assocs().find(assoc.parent_id);
+    told.assoc_id = assoc.id;
+    told.cluster = assoc.cluster;
+    told.user = assoc.user.empty() ? 0 : 1;
+    told.name = told.user ? assoc.user : assoc.account;
+    told.parent = told.user ? assoc.account : above ? above->account : "";
+    told.partition = assoc.partition;
+    told.shares_raw = above ? assoc.shares : kNoVal32;
+    if (const acct::FairShare* share = shares.find(assoc.id)) {
+      told.shares_norm = share->shares_norm;
+      told.usage_norm = above ? share->usage_norm : kNoVal32;
+      told.usage_efctv = share->usage_efctv;
+      told.level_fs = share->level;
+      told.fs_factor = share->factor;
+    }
+    const acct::Usage* past = state.assoc_usage.find(assoc.id);
+    const acct::InUse* now = policy.in_use(acct::scope_key(acct::Scope::assoc, assoc.id));
+    if (past) told.usage_raw = static_cast<std::uint64_t>(past->raw);
+    const auto amount = [](const auto& amounts, std::uint32_t id, auto missing) {
+      const auto at = amounts.find(id);
+      return at == amounts.end() ? missing : at->second;
+    };
+    for (const auto& [id, tres] : books.tres.rows()) {
+      told.usage_tres_raw.push_back(past ? amount(past->tres, id, 0.0) : 0.0);
+      told.tres_run_secs.push_back(now ? amount(now->tres_run_s, id, std::uint64_t{0}) : 0);
+      told.tres_grp_mins.push_back(amount(assoc.limits.grp_tres_mins, id, kInfinite64));
+    }
+  }
+  return response;
+}
+
+}  // namespace
+
+Answer share_info(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::SharesRequest>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  Viewer viewer{.own_only = c.config->private_data & conf::kPrivateUsage && !c.is_operator(call.uid)};
+  if (const auto sender = c.users.cached_by_uid(call.uid)) viewer.name = sender->name;
+  return long_answer(
+      call, wire::MsgType::RESPONSE_SHARE_INFO,
+      [state = c.replica.snapshot(), asked = *request, viewer] { return shares_for(*state, asked, viewer); });
+}
+
+}  // namespace flurm::ctld

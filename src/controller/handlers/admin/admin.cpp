@@ -1,0 +1,373 @@
+// handlers/admin/admin.cpp — what administrators do: change nodes and partitions, reconfigure, shut down, set log levels.
+#include <algorithm>
+
+#include "acct/claim.hpp"
+#include "base/debug_flags.hpp"
+#include "base/hostlist.hpp"
+#include "base/log_places.hpp"
+#include "conf/lines.hpp"
+#include "conf/power.hpp"
+#include "conf/slurm_conf.hpp"
+#include "handlers/context/handlers.hpp"
+#include "handlers/nodes/node_changes.hpp"
+#include "model/tres.hpp"
+#include "translate/job_defaults.hpp"
+#include "wire/msg/daemon_control.hpp"
+#include "wire/msg/update_node.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// "\0" from a client clears a text; an unset one leaves it.
+template <class T>
+void take(T& to, const std::optional<std::string>& from) {
+  if (from) to = *from;
+}
+template <class T>
+void take(T& to, T from, T unset) {
+  if (from != unset) to = from;
+}
+
+/// Exclusive=TOPO means whole nodes. Exclusive=NO and =USER let jobs share nodes again.
+/// Source: slurm 26.05 src/slurmctld/partition_mgr.c update_part().
+void settle_exclusive(model::Partition& p, const wire::UpdatePartition& u) {
+  namespace flag = model::partition_flag;
+  constexpr std::uint32_t kNotUser = flag::exclusive_user << 8, kNotTopo = flag::exclusive_topo << 1;
+  if (u.flags & flag::exclusive_topo) {
+    p.flags = (p.flags | flag::exclusive_topo) & ~flag::exclusive_user;
+    p.max_share = 0;
+    return;
+  }
+  if (u.flags & kNotTopo) p.flags &= ~flag::exclusive_topo;
+  const bool shares = u.flags & flag::exclusive_user || (u.flags & kNotUser && u.flags & kNotTopo);
+  if (shares && u.max_share == kNoVal16) p.max_share = std::max<std::uint16_t>(p.max_share, 1);
+}
+
+model::Partition changed(model::Partition p, const wire::UpdatePartition& u) {
+  namespace flag = model::partition_flag;
+  take(p.allow_accounts, u.allow_accounts);
+  take(p.allow_alloc_nodes, u.allow_alloc_nodes);
+  take(p.allow_groups, u.allow_groups);
+  take(p.allow_qos, u.allow_qos);
+  take(p.alternate, u.alternate);
+  if (conf::same_word(p.alternate, "NONE")) p.alternate.clear();
+  take(p.billing_weights, u.billing_weights_str);
+  take(p.deny_accounts, u.deny_accounts);
+  take(p.deny_qos, u.deny_qos);
+  if (!u.nodes || !changes_nodes(*u.nodes)) take(p.nodes_text, u.nodes);
+  take(p.qos, u.qos_char);
+  take(p.topology, u.topology_name);
+  take(p.job_defaults, u.job_defaults_str);
+  for (std::string* all_means_unset : {&p.allow_accounts, &p.allow_groups, &p.allow_qos, &p.allow_alloc_nodes})
+    if (*all_means_unset == "ALL" || *all_means_unset == "all") all_means_unset->clear();
+  take(p.def_mem_per_cpu, u.def_mem_per_cpu, kNoVal64);
+  take(p.max_mem_per_cpu, u.max_mem_per_cpu, kNoVal64);
+  take(p.grace_time, u.grace_time, kNoVal32);
+  take(p.max_cpus_per_node, u.max_cpus_per_node, kNoVal32);
+  take(p.max_cpus_per_socket, u.max_cpus_per_socket, kNoVal32);
+  take(p.max_nodes, u.max_nodes, kNoVal32);
+  take(p.max_time, u.max_time, kNoVal32);
+  if (u.default_time <= p.max_time) take(p.default_time, u.default_time, kNoVal32);  // a longer one is passed over
+  take(p.min_nodes, u.min_nodes, kNoVal32);
+  take(p.max_share, u.max_share, kNoVal16);
+  take(p.over_time_limit, u.over_time_limit, kNoVal16);
+  const std::uint16_t mode = u.preempt_mode & ~model::preempt_mode::gang;  // time slices are for the whole cluster
+  if (mode <= model::preempt_mode::cancel) p.preempt_mode = mode;
+  take(p.priority_job_factor, u.priority_job_factor, kNoVal16);
+  take(p.priority_tier, u.priority_tier, kNoVal16);
+  take(p.state_up, u.state_up, kNoVal16);
+  if (u.cpu_bind) p.cpu_bind = u.cpu_bind == kCpuBindOff ? 0 : u.cpu_bind;
+  // Each flag has a twin, 8 bits further, that takes it back (slurm 22.05 slurm/slurm.h PART_FLAG_*_CLR).
+  for (std::uint32_t each : {flag::is_default, flag::hidden, flag::no_root, flag::root_only, flag::req_resv, flag::lln,
+                             flag::exclusive_user}) {
+    if (u.flags & each) p.flags |= each;
+    if (u.flags & each << 8) p.flags &= ~each;
+  }
+  if (u.flags & flag::power_down_on_idle) p.power_down_on_idle = true;
+  if (u.flags & flag::power_down_on_idle << 8) p.power_down_on_idle = false;
+  settle_exclusive(p, u);
+  return p;
+}
+
+io::Task<Answer> propose(Controller& c, Call call, state::Command command) {
+  auto proposal = c.replica.propose(std::move(command));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return error_answer(call, reply.error());
+  c.info_cache.clear();
+  c.leader.schedule_soon();
+  co_return rc_answer(call, public_code(reply->code));
+}
+
+/// "CPU=1.0,Mem=0.25G" of what this cluster counts.
+bool weighs_known(const conf::Config& config, std::string_view weights) {
+  if (!conf::check_tres_weights(weights)) return false;
+  const auto counted = conf::split_list(config.accounting_storage_tres);
+  return std::ranges::all_of(conf::split_list(weights), [&](std::string_view each) {
+    const std::size_t equals = std::min(each.find('='), each.size());
+    const auto same = [&](std::string_view known) { return conf::same_word(known, each.substr(0, equals)); };
+    return equals + 1 < each.size() &&
+           (std::ranges::any_of(counted, same) || std::ranges::any_of(model::kPlainTres, same));
+  });
+}
+
+/// Source: slurm 22.05 src/slurmctld/node_mgr.c _valid_node_state_change().
+bool may_become(const model::Node& node, std::uint32_t asked) {
+  namespace flag = model::node_flag;
+  using model::NodeBase;
+  const bool idle_or_down = node.base == NodeBase::down || node.base == NodeBase::idle;
+  if (asked == static_cast<std::uint32_t>(NodeBase::future)) return idle_or_down || node.base == NodeBase::future;
+  if (asked == static_cast<std::uint32_t>(NodeBase::idle)) return idle_or_down && !node.has(flag::invalid_reg);
+  if (asked & flag::reboot_cancel) return node.has(flag::reboot_requested | flag::reboot_issued);
+  if (asked & flag::undrain) return !node.has(flag::invalid_reg);
+  if (!(asked & flag::resume) || node.has(flag::powering_down)) return true;
+  if (node.has(flag::invalid_reg)) return false;
+  return node.base == NodeBase::down || node.base == NodeBase::future ||
+         node.has(flag::drain | flag::fail | flag::reboot_requested);
+}
+
+/// One address or host name for each node, as many as there are; or where it `may_be_shared` one for all, which may
+/// also be empty. Errors: invalid_node_name.
+Result<std::vector<std::string>> one_for_each(const std::optional<std::string>& named, std::size_t nodes,
+                                              bool may_be_shared = false) {
+  if (!named) return std::vector<std::string>();
+  FLURM_TRY(std::vector<std::string> hosts, expand_hosts(*named));
+  if (may_be_shared && hosts.size() < 2) return std::vector<std::string>(nodes, *named);
+  if (hosts.size() != nodes) return fail(Errc::invalid_node_name, "{} names for {} nodes", hosts.size(), nodes);
+  return hosts;
+}
+
+/// What is to be active of its features is among those that it has.
+bool features_agree(const model::Node& node, const wire::UpdateNode& update) {
+  if (!update.features && !update.features_act) return true;
+  const std::string& active = update.features_act ? *update.features_act : node.features_active;
+  const std::string& all = update.features ? *update.features : node.config.features;
+  const auto known = conf::split_list(all);
+  return std::ranges::all_of(conf::split_list(active),
+                             [&](std::string_view each) { return std::ranges::find(known, each) != known.end(); });
+}
+
+/// The action that a request names is configured, and one that switches nodes on does not run on them.
+bool may_run_action(const Controller& c, const Call& call, const std::string& name, bool switches_on) {
+  const conf::PowerAction* action = conf::find_power_action(*c.config, name);
+  if (name.empty() || (action && !(switches_on && action->on_node))) return true;
+  log(Level::info, "power.action_refused",
+      {{"uid", call.uid}, {"action", name}, {"error", action ? "it needs Location=slurmctld" : "no such PowerAction"}});
+  return false;
+}
+
+/// Of a hostlist, or "ALL". Errors: invalid_node_name.
+Result<std::vector<model::NodeId>> named_nodes(const state::ClusterState& state, const std::string& named) {
+  std::vector<model::NodeId> nodes;
+  if (named == "ALL" || named == "all") {
+    for (const auto& [name, id] : *state.node_ids) nodes.push_back(id);
+    return nodes;
+  }
+  FLURM_TRY(const std::vector<std::string> hosts, expand_hosts(named));
+  for (const std::string& host : hosts) {
+    const model::Node* node = node_or_host(state, host);
+    if (!node) return fail(Errc::invalid_node_name, "{}", host);
+    nodes.push_back(node->id);
+  }
+  return nodes;
+}
+
+}  // namespace
+
+/// scontrol reboot. Source: slurm 22.05 src/slurmctld/proc_req.c _slurm_rpc_reboot_nodes().
+io::Task<Answer> reboot_nodes(Controller& c, Call call) {
+  constexpr std::uint16_t kAsap = 1;
+  const auto* request = call.as<wire::Reboot>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  const auto snapshot = c.replica.snapshot();
+  auto nodes = named_nodes(*snapshot, request->node_list.empty() ? "ALL" : request->node_list);
+  if (!nodes) co_return rc_answer(call, Errc::invalid_node_name);
+  if (!may_run_action(c, call, request->power_action_name, false)) co_return rc_answer(call, Errc::invalid_power_action);
+  log(Level::info, "node.reboot_asked", {{"nodes", request->node_list}, {"uid", call.uid}, {"reason", request->reason}});
+  auto proposal = propose(c, call,
+                          state::RebootNodes{.nodes = std::move(*nodes),
+                                             .asap = (request->flags & kAsap) != 0,
+                                             .next_state = request->next_state,
+                                             .reason = request->reason,
+                                             .uid = call.uid,
+                                             .power_action = request->power_action_name});
+  Answer answer = co_await proposal;
+  co_return answer;
+}
+
+io::Task<Answer> update_node(Controller& c, Call call) {
+  const auto* request = call.as<wire::UpdateNode>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  const auto snapshot = c.replica.snapshot();
+  state::UpdateNodes command;
+  const std::string named = request->node_names.value_or("");
+  auto nodes = named_nodes(*snapshot, named);
+  if (!nodes || nodes->empty()) co_return rc_answer(call, Errc::invalid_node_name);
+  command.power_action = request->power_action_name.value_or("");
+  if (!may_run_action(c, call, command.power_action, request->node_state == model::node_flag::power_up))
+    co_return rc_answer(call, Errc::invalid_power_action);
+  const auto addresses = one_for_each(request->node_addr, nodes->size());
+  const auto hostnames = one_for_each(request->node_hostname, nodes->size());
+  const auto instances = one_for_each(request->instance_id, nodes->size(), true);
+  const auto types = one_for_each(request->instance_type, nodes->size(), true);
+  if (!addresses || !hostnames || !instances || !types) co_return rc_answer(call, Errc::invalid_node_name);
+  const bool each_its_own = !(addresses->empty() && hostnames->empty() && instances->empty() && types->empty());
+  for (model::NodeId id : *nodes)
+    if (!features_agree(*snapshot->node(id), *request)) co_return rc_answer(call, Errc::active_feature_not_subset);
+  for (std::size_t i = 0; i < nodes->size() && each_its_own; ++i) {
+    state::UpdateNodes own{.nodes = {(*nodes)[i]}, .uid = call.uid};
+    if (!addresses->empty()) own.address = (*addresses)[i];
+    if (!hostnames->empty()) own.hostname = (*hostnames)[i];
+    if (!instances->empty()) own.instance_id = (*instances)[i];
+    if (!types->empty()) own.instance_type = (*types)[i];
+    auto moved = propose(c, call, std::move(own));
+    (void)co_await moved;
+  }
+  // As in Slurm, the others of them change all the same.
+  const std::size_t left_out = std::erase_if(*nodes, [&](model::NodeId id) {
+    return request->node_state != kNoVal32 && !may_become(*snapshot->node(id), request->node_state);
+  });
+  if (nodes->empty()) co_return rc_answer(call, Errc::invalid_node_state);
+  command.nodes = std::move(*nodes);
+  command.uid = call.uid;
+  if (request->node_state != kNoVal32) command.state = request->node_state;
+  command.reason = request->reason;
+  command.comment = request->comment;
+  command.extra = request->extra;
+  command.features = request->features;
+  command.features_active = request->features_act;
+  command.gres = request->gres;
+  if (request->weight != kNoVal32) command.weight = request->weight;
+  if (request->cpu_bind) command.cpu_bind = request->cpu_bind == kCpuBindOff ? 0 : request->cpu_bind;
+  log(Level::info, "node.update", {{"nodes", named}, {"uid", call.uid}, {"reason", request->reason.value_or("")}});
+  auto proposal = propose(c, call, std::move(command));
+  Answer answer = co_await proposal;
+  co_return left_out == 0 ? std::move(answer) : rc_answer(call, Errc::invalid_node_state);
+}
+
+io::Task<Answer> update_partition(Controller& c, Call call) {
+  const auto* request = call.as<wire::UpdatePartition>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  const auto snapshot = c.replica.snapshot();
+  state::PutPartition command;
+  command.create = call.type == wire::MsgType::REQUEST_CREATE_PARTITION;
+  const std::string name = request->name.value_or("");
+  const model::Partition* old = snapshot->partition(name);
+  if (name.empty() || command.create == (old != nullptr)) co_return rc_answer(call, Errc::invalid_partition_name);
+  if (!weighs_known(*c.config, request->billing_weights_str.value_or("")))
+    co_return rc_answer(call, Errc::invalid_tres_billing_weights);
+  model::Partition base = old ? *old : model::Partition{.min_nodes = 1};
+  base.name = name;
+  command.partition = changed(std::move(base), *request);
+  if (request->qos_char && !request->qos_char->empty()) {
+    if (!snapshot->books->find_qos(*request->qos_char)) command.partition.qos = conf::lower(*request->qos_char);
+    if (snapshot->settings.enforce & model::enforce_flag::qos && !acct::partition_qos(*snapshot->books, &command.partition))
+      co_return rc_answer(call, Errc::invalid_qos);
+  }
+  if (request->nodes && changes_nodes(*request->nodes)) {
+    std::vector<std::string> names;
+    for (const model::NodeId id : command.partition.nodes)
+      if (const model::Node* node = snapshot->node(id)) names.push_back(node->config.name);
+    const auto done = for_each_node_change(*request->nodes, [&](const std::string& node, bool adds) -> Result<void> {
+      std::erase(names, node);
+      if (adds) names.push_back(node);
+      return {};
+    });
+    if (!done) co_return error_answer(call, done.error());
+    command.partition.nodes_text = compress_hosts_sorted(names);
+  }
+  if (auto defaults = parse_job_defaults(command.partition.job_defaults); !defaults)
+    co_return error_answer(call, defaults.error());
+  log(Level::info, "partition.update", {{"partition", name}, {"uid", call.uid}});
+  auto proposal = propose(c, std::move(call), std::move(command));
+  Answer answer = co_await proposal;
+  co_return answer;
+}
+
+io::Task<Answer> delete_partition(Controller& c, Call call) {
+  const auto* request = call.as<wire::DeletePartition>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  log(Level::info, "partition.delete", {{"partition", request->name}, {"uid", call.uid}});
+  state::DeletePartition command{.name = request->name};
+  auto proposal = propose(c, std::move(call), std::move(command));
+  Answer answer = co_await proposal;
+  co_return answer;
+}
+
+io::Task<Answer> reconfigure(Controller& c, Call call) {
+  auto work = c.process.reconfigure();
+  const Result<void> done = co_await work;
+  if (!done) {
+    log(Level::error, "ctld.reconfigure_failed", {{"error", done.error().text}});
+    co_return error_answer(call, done.error());
+  }
+  co_return rc_answer(call, Errc::success);
+}
+
+Answer ping(Controller&, const Call& call) { return rc_answer(call, Errc::success); }
+
+Answer control_status(Controller& c, const Call& call) {
+  return answer(call, wire::MsgType::RESPONSE_CONTROL_STATUS, wire::ControlStatus{0, c.boot_time});
+}
+
+Answer set_debug_level(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::SetDebugLevel>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  constexpr Level kLevels[] = {Level::fatal, Level::fatal, Level::error, Level::info, Level::verbose, Level::debug, Level::debug2};
+  log_set_level(kLevels[std::min<std::size_t>(request->debug_level, std::size(kLevels) - 1)]);
+  log(Level::info, "ctld.debug_level", {{"level", request->debug_level}, {"uid", call.uid}});
+  auto config = std::make_shared<conf::Config>(*c.config);
+  config->slurmctld_debug = static_cast<std::uint16_t>(request->debug_level);
+  c.config = std::move(config);
+  return rc_answer(call, Errc::success);
+}
+
+Answer set_debug_flags(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::SetDebugFlags>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  auto config = std::make_shared<conf::Config>(*c.config);
+  config->debug_flags = (config->debug_flags & ~request->debug_flags_minus) | request->debug_flags_plus;
+  flurm::set_debug_flags(config->debug_flags);
+  c.config = std::move(config);
+  return rc_answer(call, Errc::success);
+}
+
+Answer set_schedlog_level(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::SetDebugLevel>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const bool on = request->debug_level > 0;
+  if (!schedule_log_switch(on)) {
+    log(Level::warn, "ctld.no_schedule_log", {{"why", "SlurmSchedLogFile is not set, or cannot be opened"}});
+    return rc_answer(call, Errc::disabled);
+  }
+  log(Level::info, "ctld.schedule_log", {{"level", int{on}}, {"uid", call.uid}});
+  auto config = std::make_shared<conf::Config>(*c.config);
+  config->sched_log_level = on;
+  c.config = std::move(config);
+  return rc_answer(call, Errc::success);
+}
+
+io::Task<Answer> set_dampening(Controller& c, Call call) {
+  const auto* request = call.as<wire::SetFsDampeningFactor>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  auto proposal = c.replica.propose(state::SetDampening{.factor = request->dampening_factor});
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return error_answer(call, reply.error());
+  auto config = std::make_shared<conf::Config>(*c.config);
+  config->fs_dampening_factor = request->dampening_factor;
+  c.config = std::move(config);
+  log(Level::info, "ctld.dampening", {{"factor", request->dampening_factor}, {"uid", call.uid}});
+  co_return rc_answer(call, reply->code);
+}
+
+/// Whoever leads does so by agreement of the controllers; to one that leads there is nothing to do.
+Answer take_over(Controller&, const Call& call) { return rc_answer(call, Errc::success); }
+
+Answer shut_down(Controller& c, const Call& call) {
+  log(Level::info, "ctld.shutdown_requested", {{"uid", call.uid}, {"peer", call.peer}});
+  constexpr std::uint16_t kControllerOnly = 2;  // slurm 22.05 slurm/slurm.h SLURMCTLD_SHUTDOWN_CTLD
+  const auto* request = call.request.is<wire::Shutdown>() ? &call.request.as<wire::Shutdown>() : nullptr;
+  c.process.shut_down(request && request->options != kControllerOnly);
+  return rc_answer(call, Errc::success);
+}
+
+}  // namespace flurm::ctld

@@ -1,0 +1,84 @@
+// handlers/context/controller.hpp — what the handlers of requests work with.
+#pragma once
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "handlers/context/call.hpp"
+#include "handlers/context/info_cache.hpp"
+#include "handlers/context/next_job_guess.hpp"
+#include "handlers/context/node_records.hpp"
+#include "handlers/context/partition_records.hpp"
+#include "handlers/context/sackd_hosts.hpp"
+#include "handlers/context/sluids.hpp"
+#include "handlers/context/step_rounds.hpp"
+#include "io/gate.hpp"
+#include "jobsubmit/judges.hpp"
+#include "leader/leader.hpp"
+#include "rpc/stats.hpp"
+#include "sched/types/plan.hpp"
+#include "translate/build_info.hpp"
+
+namespace flurm::ctld {
+
+/// What only the program around the handlers can do.
+class ControllerProcess {
+ public:
+  /// Reads the files again and proposes what they say.
+  virtual io::Task<Result<void>> reconfigure() = 0;
+  virtual void shut_down(bool nodes_too) = 0;
+  virtual rpc::Stats server_stats() const = 0;
+  virtual void reset_server_stats() = 0;
+
+ protected:
+  ~ControllerProcess() = default;
+};
+
+/// Owned by the controller's core; loop thread only.
+struct Controller : ControllerContext {
+  Controller(ControllerContext context, Leader& its_leader, ControllerProcess& its_process)
+      : ControllerContext(std::move(context)), leader(its_leader), process(its_process) {}
+
+  Leader& leader;
+  ControllerProcess& process;
+  std::map<std::string, std::string> files;  ///< texts of slurm.conf and the files beside it, for configless nodes
+  BuildFacts build_facts;                    ///< what `scontrol show config` tells beyond slurm.conf
+  InfoCache info_cache{[this](std::shared_ptr<InfoRecords> outdated) {
+    loop.queue_work([outdated = std::move(outdated)]() mutable { outdated.reset(); }, [] {});
+  }};
+  std::shared_ptr<PartitionRecords> partition_records = std::make_shared<PartitionRecords>();  ///< and the workers'
+  std::shared_ptr<NodeRecords> node_records = std::make_shared<NodeRecords>();                 ///< the same
+  NextJobGuess next_job;
+  Sluids sluids;
+  SackdHosts sackd_hosts;
+  StepRounds step_rounds{loop, replica};
+  sched::Planner admission;                                  ///< whether a submitted job could ever run
+  io::FairGate forecasts{loop, {.each_user = 1, .all = 2}};  ///< each is a plan from nothing
+  io::Gate accounting_news{loop, 1};                         ///< they are taken in the order of their coming
+  io::Gate reservation_changes{loop, 1}, power_exception_changes{loop, 1};  ///< in_turn.hpp
+  std::unique_ptr<jobsubmit::Judges> judges;  ///< run job_submit.lua, once there was something to ask
+  std::multiset<std::uint32_t> buffer_calls;  ///< for whose requests functions of burst_buffer.lua run
+  std::set<JobId> allocations_ending;         ///< their clients have said so, and it is not in the log yet
+  Replica::Snapshot with_slurms;              ///< our jobs and those of a slurmctld beside us, seconds old; or null
+
+  Replica::Snapshot state_for(const Call& call) { return call.shown ? call.shown : replica.snapshot(); }
+  Replica::Snapshot whole_cluster() {
+    return with_slurms && replica.migration().beside_slurm() ? with_slurms : replica.snapshot();
+  }
+  /// What configless nodes get, or clients.
+  wire::ConfigResponse config_files(bool for_node) const;
+  LeaderProxy& leader_proxy() { return replica.leader_proxy(); }
+  /// Root and SlurmUser: daemons speak as these.
+  bool is_slurm_user(std::uint32_t uid) const { return uid == 0 || uid == slurm_user; }
+  /// These, and users with such an AdminLevel in accounting; an administrator is an operator too.
+  bool is_administrator(std::uint32_t uid) const;
+  bool is_operator(std::uint32_t uid) const;
+  /// The user coordinates the account, or one above it.
+  bool coordinates(std::uint32_t uid, const std::string& account) const;
+  /// These, and JobPrivacy, need the user's name, or groups, which are to be looked up first.
+  bool levels_matter(std::uint32_t uid) const;
+};
+
+}  // namespace flurm::ctld

@@ -1,0 +1,294 @@
+// handlers/jobs/job_info.cpp — what squeue and scontrol ask of jobs and steps.
+#include <algorithm>
+#include <functional>
+
+#include "handlers/access/job_rights.hpp"
+#include "handlers/access/job_targets.hpp"
+#include "handlers/access/privacy.hpp"
+#include "handlers/context/handlers.hpp"
+#include "io/clock.hpp"
+#include "state/burst_buffers.hpp"
+#include "translate/info.hpp"
+#include "translate/step.hpp"
+#include "wire/msg/job_info.hpp"
+#include "wire/msg/job_requests.hpp"
+#include "wire/msg/job_state.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+using model::Job;
+
+/// Who may see a job. Those of hidden partitions are shown on request.
+class Viewer {
+ public:
+  Viewer(const Controller& c, const state::ClusterState& state, const Call& call, std::uint16_t show_flags)
+      : privacy_(c, call.uid) {
+    if (show_flags & wire::show_all || c.is_operator(call.uid)) return;
+    for (const auto& partition : state.partitions)
+      if (partition->flags & model::partition_flag::hidden) hidden_.push_back(partition->name);
+  }
+  bool sees(const Job& job) const {
+    if (never_was(job) || !privacy_.shows(job)) return false;
+    for (const std::string& name : hidden_)
+      if (job.partition == name) return false;
+    return true;
+  }
+
+ private:
+  /// Tasks that are cancelled while they wait are taken out of their array, and nothing is left of them.
+  /// Source: slurm 26.05 src/slurmctld/job_mgr.c _signal_pending_job_array_tasks().
+  static bool never_was(const Job& job) {
+    return job.array && job.array->array_job != job.id && job.state.base == model::JobBase::cancelled &&
+           !job.allocation && job.restart_count == 0;
+  }
+
+  JobPrivacy privacy_;
+  std::vector<std::string> hidden_;
+};
+
+/// So many records are encoded at once; more of them are kept, and put together on a worker.
+constexpr std::size_t kFewJobs = 64;
+
+Answer reply_with_few(Controller& c, const Call& call, const state::ClusterState& state,
+                      const std::vector<const Job*>& jobs, std::uint16_t show_flags) {
+  const auto records = c.info_cache.records(state, io::now());
+  LargestNodes largest;
+  std::vector<std::string> encoded;
+  encoded.reserve(jobs.size());
+  for (const Job* job : jobs) encoded.push_back(records->encode(state, *job, {call.version, show_flags}, largest));
+  const std::vector<std::string_view> views(encoded.begin(), encoded.end());
+  Answer out;
+  out.type = wire::MsgType::RESPONSE_JOB_INFO;
+  out.body = wire::pack_job_info_array(state.now, TimeS{}, views, call.version);
+  return out;
+}
+
+/// Calls its second argument with the records that are wanted among the first, in their order.
+using Choice = std::function<void(const PersistentMap<InfoRecord>&, const std::function<void(const InfoRecord&)>&)>;
+
+Answer reply_with_many(Controller& c, const Call& call, Replica::Snapshot state, Choice choose,
+                       std::uint16_t show_flags) {
+  Answer out;
+  out.type = wire::MsgType::RESPONSE_JOB_INFO;
+  auto records = c.info_cache.records(*state, io::now());
+  out.make_body = [state = std::move(state), records = std::move(records), choose = std::move(choose),
+                   form = InfoForm{call.version, show_flags}] {
+    const PersistentMap<InfoRecord> all = records->of(*state, form);
+    LargestNodes largest;
+    std::vector<std::string_view> views;
+    choose(all, [&](const InfoRecord& each) { views.push_back(records->bytes(*state, each, form, largest)); });
+    return wire::pack_job_info_array(state->now, TimeS{}, views, form.version);
+  };
+  return out;
+}
+
+/// `jobs` are the state's.
+Answer reply_with(Controller& c, const Call& call, Replica::Snapshot state, std::vector<const Job*> jobs,
+                  std::uint16_t show_flags) {
+  if (jobs.size() <= kFewJobs) return reply_with_few(c, call, *state, jobs, show_flags);
+  const auto named = [jobs = std::move(jobs)](const auto& all, const auto& take) {
+    for (const Job* job : jobs) take(*all.find(job->id.v));
+  };
+  return reply_with_many(c, call, std::move(state), named, show_flags);
+}
+
+/// All that the viewer sees, of one user or of everybody. The loop does not walk a long queue.
+Answer reply_with_all(Controller& c, const Call& call, Replica::Snapshot state, std::optional<std::uint32_t> user,
+                      std::uint16_t show_flags) {
+  const auto wanted = [viewer = Viewer(c, *state, call, show_flags), user](const Job& job) {
+    return (!user || job.request->user_id == *user) && viewer.sees(job);
+  };
+  if (state->jobs.size() <= kFewJobs) {
+    std::vector<const Job*> jobs;
+    state->jobs.for_each([&](std::uint64_t, const auto& job) {
+      if (wanted(*job)) jobs.push_back(job.get());
+      return true;
+    });
+    return reply_with_few(c, call, *state, jobs, show_flags);
+  }
+  const auto seen = [wanted](const auto& all, const auto& take) {
+    all.for_each([&](std::uint64_t, const auto& record) {
+      if (wanted(*record->job)) take(*record);
+      return true;
+    });
+  };
+  return reply_with_many(c, call, std::move(state), seen, show_flags);
+}
+
+wire::JobStateResponseJob state_record(const Job& job) {
+  wire::JobStateResponseJob out;
+  out.job_id = job.id;
+  if (job.array) {
+    out.array_job_id = job.array->array_job;
+    out.array_task_id = job.array->task;
+    if (job.array->task == kNoVal32) {
+      wire::Bits tasks(job.array->pending.last() + 1);
+      for (const auto& range : job.array->pending.ranges())
+        for (std::uint64_t task = range.first; task <= range.last; task += range.step)
+          tasks.set(static_cast<std::uint32_t>(task));
+      out.array_task_id_bitmap = tasks;
+    }
+  }
+  if (job.het) out.het_job_id = job.het->leader();
+  out.state = job.state.number() | (state::shows_stage_out(job) ? model::job_flag::stage_out : 0);
+  return out;
+}
+
+/// Those of the job's steps that have the number and the component of `wanted`, as of the response's time.
+void add_steps(wire::JobStepInfoResponse& response, const state::ClusterState& state, const Job& job,
+               const wire::StepId& wanted, std::uint16_t version) {
+  if (job.state.pending() || job.state.finished()) return;
+  const TimeS now = response.last_update;
+  const auto is_wanted = [&](std::uint32_t number) { return wanted.step_id == kNoVal32 || wanted.step_id == number; };
+  const bool script_ended = job.state.completing() && state.settings.accounting && !job.batch_step;
+  const bool has_script = job.request->batch && (!job.het || job.het->offset == 0) && !script_ended;
+  const auto add_own = [&](wire::JobStepInfo step) {
+    // What sstat is to speak with the nodes.
+    if (job.allocation) step.start_protocol_ver = oldest_version(state, job.allocation->shares, version);
+    response.job_steps.push_back(std::move(step));
+  };
+  if (has_script && is_wanted(kBatchStep)) add_own(batch_step_info(state, job, now));
+  if (state.settings.extern_step && job.allocation && is_wanted(kExternStep))
+    add_own(extern_step_info(state, job, now));
+  state.for_steps_of(job.id, [&](const auto& step) {
+    if (is_wanted(step->number()) && (wanted.step_het_comp == kNoVal32 || wanted.step_het_comp == step->component()))
+      response.job_steps.push_back(ctld::step_info(state, job, *step, now));
+  });
+}
+
+}  // namespace
+
+Answer job_info_all(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::JobInfoRequest>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const auto state = c.state_for(call);
+  if (request->last_update && request->last_update - 1 >= state->jobs_changed)
+    return rc_answer(call, Errc::no_change_in_data);
+  if (!request->job_ids) return reply_with_all(c, call, state, std::nullopt, request->show_flags);
+  const auto ids = each_job_once(*request->job_ids);
+  if (!ids) return error_answer(call, ids.error());
+  const Viewer viewer(c, *state, call, request->show_flags);
+  std::vector<const Job*> jobs;
+  for (JobId id : *ids)
+    for (const Job* job : state->with_array(id))
+      if (viewer.sees(*job)) jobs.push_back(job);
+  return reply_with(c, call, state, std::move(jobs), request->show_flags);
+}
+
+Answer job_info_single(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::JobReady>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const auto state = c.state_for(call);
+  const Viewer viewer(c, *state, call, request->show_flags | wire::show_all);
+  const JobId id = request->step_id.job_id;
+  std::vector<const Job*> jobs;
+  const Job* named = state->job(id);
+  const bool is_task = named && named->array && named->array->array_job != id;
+  if (named && !is_task && named->het && named->het->offset == 0) {
+    for (JobId component : named->het->components)
+      if (const Job* job = state->component(*named->het, component); job && viewer.sees(*job)) jobs.push_back(job);
+  } else if (named && (is_task || request->step_id.sluid)) {  // of an array that record alone
+    if (viewer.sees(*named)) jobs.push_back(named);
+  } else {
+    // After the record with the array's number the last one that was made comes first.
+    auto records = state->with_array(id);
+    std::ranges::sort(records, std::greater{}, [&](const Job* job) { return std::pair(job->id == id, job->id); });
+    for (const Job* job : records)
+      if (viewer.sees(*job)) jobs.push_back(job);
+  }
+  if (jobs.empty()) return rc_answer(call, Errc::invalid_job_id);
+  return reply_with(c, call, state, std::move(jobs), request->show_flags);
+}
+
+Answer job_info_user(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::JobUser>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  return reply_with_all(c, call, c.state_for(call), request->user_id, request->show_flags);
+}
+
+Answer step_info(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::JobStepInfoRequest>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const auto state = c.state_for(call);
+  if (request->last_update && request->last_update - 1 >= state->jobs_changed)
+    return rc_answer(call, Errc::no_change_in_data);
+  const wire::StepId wanted = request->step_id;
+  const JobId id = wanted.job_id;
+  const bool of_all = id.v == kNoVal32 || id.v == 0;
+  if (!of_all && !state->first_of_array(id) && state->jobs.size() != 0) return rc_answer(call, Errc::invalid_job_id);
+  const Viewer viewer(c, *state, call, request->show_flags);
+  const auto make = [state, viewer, wanted, id, of_all, version = call.version, now = io::now()] {
+    wire::JobStepInfoResponse response;
+    response.last_update = now;
+    const auto add = [&](const Job& job) {
+      if (viewer.sees(job)) add_steps(response, *state, job, wanted, version);
+    };
+    if (of_all) {
+      // 0 is what `scontrol show step` asks for. To Slurm that is the array of those that are in none.
+      state->active.for_each([&](std::uint64_t, const auto& job) {
+        if (id.v != 0 || !job->array) add(*job);
+        return true;
+      });
+      return response;
+    }
+    auto jobs = state->with_array(id);
+    std::ranges::sort(jobs, {}, [](const Job* job) { return job->array ? job->array->task : 0; });
+    for (const Job* job : jobs)
+      if (!wanted.sluid || wanted.sluid == job->sluid) add(*job);
+    return response;
+  };
+  return long_answer(call, wire::MsgType::RESPONSE_JOB_STEP_INFO, make);
+}
+
+Answer job_states(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::JobStateRequest>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const auto state = c.state_for(call);
+  auto named =
+      each_job_once(request->job_ids, [](const auto& each) { return std::pair(each.job_id.v, each.array_task_id); });
+  if (!named) return error_answer(call, named.error());
+  const Viewer viewer(c, *state, call, wire::show_all);
+  return long_answer(call, wire::MsgType::RESPONSE_JOB_STATE, [state, viewer, named = std::move(*named)] {
+    wire::JobStateResponse response;
+    const auto add = [&](const Job* job) {
+      if (job && viewer.sees(*job)) response.jobs.push_back(state_record(*job));
+      return true;
+    };
+    if (named.empty()) state->jobs.for_each([&](std::uint64_t, const auto& job) { return add(job.get()); });
+    for (const auto& wanted : named) {
+      if (wanted.array_task_id != kNoVal32)
+        add(state->array_task(wanted.job_id, wanted.array_task_id));
+      else
+        std::ranges::for_each(state->with_array(wanted.job_id), add);
+    }
+    return response;
+  });
+}
+
+Answer batch_script(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::JobReady>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const auto state = c.state_for(call);
+  const Job* job = state->job(request->step_id.job_id);
+  if (!job) return rc_answer(call, Errc::invalid_job_id);
+  if (!permits(c, call, JobRight::use_files, *job)) return rc_answer(call, Errc::user_id_missing);
+  if (!job->request->batch) return rc_answer(call, Errc::job_script_missing);
+  return answer(call, wire::MsgType::RESPONSE_BATCH_SCRIPT, wire::JobScript{job->payload->script});
+}
+
+Answer job_ready(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::JobReady>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const auto state = c.state_for(call);
+  const Job* job = state->job(request->step_id.job_id);
+  if (!job) return rc_answer(call, Errc::invalid_job_id);
+  wire::ReturnCode ready;
+  if (job->state.has(model::job_flag::configuring)) return rc_answer(call, Errc::eagain);
+  if (job->state.running() || job->state.suspended())
+    ready.return_code = wire::ready_node_state | wire::ready_job_state | wire::ready_prolog_state;
+  if (job->state.ended()) return rc_answer(call, Errc::invalid_partition_name);  // Slurm's way to say: it is over
+  return answer(call, wire::MsgType::RESPONSE_JOB_READY, ready);
+}
+
+}  // namespace flurm::ctld

@@ -1,0 +1,199 @@
+// handlers/jobs/kill.cpp — scancel, scontrol requeue, suspend, resume and top.
+#include <algorithm>
+#include <map>
+
+#include "base/bitmap.hpp"
+#include "base/words.hpp"
+#include "handlers/access/job_rights.hpp"
+#include "handlers/access/job_targets.hpp"
+#include "handlers/context/handlers.hpp"
+#include "handlers/submit/array_copies.hpp"
+#include "io/timer.hpp"
+#include "state/format.hpp"
+#include "wire/msg/job_control.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// Drops the jobs the caller has no right to; access_denied when none is left.
+Result<std::vector<state::Target>> allowed(const Controller& c, const state::ClusterState& state, const Call& call,
+                                           std::vector<state::Target> targets) {
+  const std::size_t all = targets.size();
+  std::erase_if(targets, [&](const state::Target& target) { return !permits_managing(c, call, state, target); });
+  if (targets.empty() && all) return fail(Errc::access_denied);
+  return targets;
+}
+
+std::string name_of(const std::string& text, JobId id) { return text.empty() ? std::to_string(id.v) : text; }
+
+/// "12+1": only whole heterogeneous jobs start over, are suspended and come first.
+bool names_component(std::string_view named) { return named.find('+') != named.npos; }
+
+Result<std::vector<state::Target>> targets_of(const Controller& c, const state::ClusterState& state, const Call& call,
+                                              const std::string& named) {
+  FLURM_TRY(auto targets, job_targets(state, named));
+  return allowed(c, state, call, std::move(targets));
+}
+
+/// A slurmd that gets a launch twice asks for the job to start over before it answers the launch, although the first one
+/// runs well. After a real failure it asks when it has answered: so an answer that does not come tells them apart.
+/// Source: slurm 22.05 src/slurmd/slurmd/req.c _rpc_batch_job().
+io::Task<bool> is_about_a_repeated_launch(Controller& c, JobId id) {
+  constexpr std::uint64_t kLookMs = 20;
+  for (const io::Deadline deadline = io::Deadline::in_ms(std::uint64_t{c.config->msg_timeout} * 250); deadline.left_ms() != 0;) {
+    const auto state = c.replica.snapshot();
+    const model::Job* job = state->job(id);
+    const model::Node* node = job ? state->node(job->batch_host) : nullptr;
+    if (!node || !runs_slurmd(*node) || !job->request->batch || job->launched || job->state.pending()) co_return false;
+    auto pause = io::sleep(c.loop, kLookMs);
+    co_await pause;
+  }
+  log(Level::info, "job.launch_repeated", {{"job_id", id.v}});
+  co_return true;
+}
+
+}  // namespace
+
+Answer target_answer(Controller& c, const Call& call, const std::string& named, const state::Reply& reply) {
+  if (reply.code == Errc::success || reply.results.empty()) return rc_answer(call, public_code(reply.code));
+  const auto snapshot = c.replica.snapshot();
+  std::map<Errc, Bitmap> tasks;
+  for (const state::TargetResult& result : reply.results) {
+    if (result.code == Errc::invalid_job_id) continue;  // no task of these is there
+    Bitmap& of_code = tasks[public_code(result.code)];
+    const auto add = [&](std::uint32_t first, std::uint32_t last, std::uint32_t step) {
+      if (of_code.size() <= last) of_code.resize(last + 1);
+      for (std::uint64_t task = first; task <= last; task += step) of_code.set(task);
+    };
+    const model::Job* whole = snapshot->job(result.job);
+    if (result.task != kNoVal32)
+      add(result.task, result.task, 1);
+    else if (whole && whole->array && whole->array->task == kNoVal32)
+      for (const auto& range : whole->array->pending.ranges()) add(range.first, range.last, range.step);
+  }
+  std::erase_if(tasks, [](const auto& each) { return each.second.none(); });
+  // A task may be named by the number of its own, too: then it is a job like any other.
+  const std::string array = std::to_string(reply.results.front().job.v);
+  if (tasks.empty() || !(named == array || named.starts_with(array + "_")))
+    return unknown_job(call, named, {.code = public_code(reply.code), .text = reply.text});
+  std::vector<std::pair<Errc, Bitmap>> sorted(tasks.begin(), tasks.end());
+  std::ranges::sort(sorted, {}, [](const auto& each) { return each.second.first(); });
+  wire::JobArrayResponse response;
+  for (const auto& [code, set] : sorted)
+    response.tasks.push_back({static_cast<std::uint32_t>(code), array + "_" + set.list(), ""});
+  return answer(call, wire::MsgType::RESPONSE_JOB_ARRAY_ERRORS, response);
+}
+
+Answer unknown_job(const Call& call, const std::string& named, const Error& error) {
+  if (named.find('_') == named.npos || error.code != Errc::invalid_job_id) return error_answer(call, error);
+  wire::JobArrayResponse response;
+  response.tasks.push_back({static_cast<std::uint32_t>(error.code), named, ""});
+  return answer(call, wire::MsgType::RESPONSE_JOB_ARRAY_ERRORS, response);
+}
+
+io::Task<Answer> kill_job(Controller& c, Call call) {
+  const auto* request = call.as<wire::JobStepKill>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  if (!request->sibling.empty()) co_return rc_answer(call, Errc::job_not_federated);
+  auto snapshot = c.replica.snapshot();
+  const std::string named = name_of(request->sjob_id, request->step_id.job_id);
+  auto targets = targets_of(c, *snapshot, call, named);
+  if (!targets) co_return error_answer(call, targets.error());
+  state::CancelJobs command{.targets = std::move(*targets), .signal = request->signal, .flags = request->flags, .uid = call.uid};
+  auto proposal = c.replica.propose(std::move(command));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return error_answer(call, reply.error());
+  log(Level::info, "job.kill", {{"jobs", named}, {"signal", request->signal}, {"uid", call.uid}, {"rc", errc_name(reply->code)}});
+  c.leader.schedule_soon();
+  co_return rc_answer(call, public_code(reply->code));
+}
+
+io::Task<Answer> requeue_job(Controller& c, Call call) {
+  const auto* request = call.as<wire::JobRequeue>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  // A flurmnd died between taking the launch and beginning it. Nothing has run, so the same run is launched again.
+  if (const auto job = c.replica.snapshot()->jobs.get(request->step_id.job_id.v);
+      job && job->state.running() && request->flags == model::job_flag::configuring && c.is_slurm_user(call.uid) &&
+      c.replica.format() >= state::kMigrates) {
+    auto again = c.replica.propose(state::LaunchAnswered{.job = job->id, .restart_count = job->restart_count, .rc = Errc::eagain});
+    const Result<state::Reply> noted = co_await again;
+    co_return noted && noted->code == Errc::success ? rc_answer(call, Errc::eagain) : Answer::none();
+  }
+  const bool as_slurmd_asks = request->flags & model::job_flag::launch_failed ||
+                              (request->flags == 0 && c.replica.snapshot()->active.find(request->step_id.job_id.v));
+  if (c.is_slurm_user(call.uid) && as_slurmd_asks) {
+    auto asking = is_about_a_repeated_launch(c, request->step_id.job_id);
+    const bool is_repeated = co_await asking;
+    if (is_repeated) co_return rc_answer(call, Errc::success);
+  }
+  auto snapshot = c.replica.snapshot();
+  const std::string named = name_of(request->job_id_str, request->step_id.job_id);
+  if (names_component(named)) co_return rc_answer(call, Errc::invalid_job_id);
+  auto targets = targets_of(c, *snapshot, call, named);
+  if (!targets) co_return unknown_job(call, named, targets.error());
+  if (auto copied = check_array_copies(*snapshot, *targets); !copied) {
+    log(Level::warn, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", copied.error().text}});
+    co_return error_answer(call, copied.error());
+  }
+  constexpr auto kRunning = static_cast<std::uint32_t>(model::JobBase::running);  // `scontrol requeue incomplete`
+  const auto has = [&](std::uint32_t flag) { return (request->flags & flag) != 0; };
+  state::RequeueJobs command{.targets = to_requeue(*snapshot, std::move(*targets)),
+                             .uid = call.uid,
+                             .hold = has(model::job_flag::requeue_hold),
+                             .special_exit = has(model::job_flag::special_exit),
+                             .launch_failed = has(model::job_flag::launch_failed) && c.is_slurm_user(call.uid),
+                             .running_only = (request->flags & 0xff) == kRunning,
+                             .keeps_end = call.version >= wire::v26_05};
+  auto proposal = c.replica.propose(std::move(command));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return error_answer(call, reply.error());
+  c.leader.schedule_soon();
+  co_return target_answer(c, call, named, *reply);
+}
+
+io::Task<Answer> suspend_job(Controller& c, Call call) {
+  const auto* request = call.as<wire::Suspend>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  auto snapshot = c.replica.snapshot();
+  const std::string named = name_of(request->job_id_str, request->step_id.job_id);
+  if (names_component(named)) co_return rc_answer(call, Errc::not_whole_het_job);
+  auto targets = targets_of(c, *snapshot, call, named);
+  if (!targets) co_return unknown_job(call, named, targets.error());
+  add_ended_tasks(*snapshot, *targets);
+  auto proposal = c.replica.propose(
+      state::SuspendJobs{.targets = std::move(*targets), .uid = call.uid, .resume = request->op != 0});
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return error_answer(call, reply.error());
+  c.leader.schedule_soon();
+  co_return target_answer(c, call, named, *reply);
+}
+
+io::Task<Answer> top_job(Controller& c, Call call) {
+  const auto* request = call.as<wire::TopJob>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  state::TopJobs command{.jobs = {}, .uid = call.uid, .by_operator = c.is_operator(call.uid)};
+  if (!command.by_operator && !c.config->sched_params.enable_user_top)
+    co_return rc_answer(call, Errc::access_denied);
+  auto snapshot = c.replica.snapshot();
+  const auto names = each_job_once(split_names(request->job_id_str));
+  if (!names) co_return error_answer(call, names.error());
+  for (std::string_view name : *names) {
+    if (names_component(name)) co_return rc_answer(call, Errc::invalid_job_id);
+    const auto target = job_targets(*snapshot, name);
+    if (!target) co_return error_answer(call, target.error());
+    const model::Job* job = record_of(*snapshot, target->front());
+    if (job && job->array && !target->front().tasks.empty())
+      job = snapshot->array_task(job->array->array_job, target->front().tasks.first());
+    if (!job) co_return rc_answer(call, Errc::invalid_job_id);
+    command.jobs.push_back(job->id);
+  }
+  if (command.jobs.empty()) co_return rc_answer(call, Errc::invalid_job_id);
+  auto proposal = c.replica.propose(std::move(command));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return error_answer(call, reply.error());
+  log(Level::info, "job.top", {{"jobs", request->job_id_str}, {"uid", call.uid}, {"rc", errc_name(reply->code)}});
+  c.leader.schedule_soon();
+  co_return rc_answer(call, public_code(reply->code));
+}
+
+}  // namespace flurm::ctld

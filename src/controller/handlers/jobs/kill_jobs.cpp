@@ -1,0 +1,181 @@
+// handlers/jobs/kill_jobs.cpp — scancel --ctld (23.11 and later): one request with a filter instead of one per job.
+// Source: slurm 24.11 src/slurmctld/job_mgr.c job_mgr_signal_jobs().
+#include <algorithm>
+#include <charconv>
+
+#include "base/hostlist.hpp"
+#include "handlers/access/job_rights.hpp"
+#include "handlers/access/job_targets.hpp"
+#include "handlers/context/handlers.hpp"
+#include "io/worker.hpp"
+#include "wire/msg/job_control.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// `state` of the request as a base state; none when it selects nothing, which Slurm says by the number after the last.
+std::optional<model::JobBase> wanted_state(const wire::KillJobs& filter) {
+  if (filter.state > static_cast<std::uint32_t>(model::JobBase::oom)) return {};
+  return static_cast<model::JobBase>(filter.state);
+}
+
+bool selects_nothing(const wire::KillJobs& f) {
+  return f.jobs_array.empty() && f.account.empty() && f.job_name.empty() && f.partition.empty() && f.qos.empty() &&
+         f.reservation.empty() && f.user_name.empty() && f.wckey.empty() && f.nodelist.empty() && !wanted_state(f);
+}
+
+bool has_item(std::string_view list, std::string_view item) {
+  while (!list.empty()) {
+    const std::size_t comma = std::min(list.find(','), list.size());
+    if (list.substr(0, comma) == item) return true;
+    list.remove_prefix(std::min(comma + 1, list.size()));
+  }
+  return false;
+}
+
+/// A wckey that was the user's default has '*' before it; asked for without one, it counts as well.
+bool same_wckey(std::string_view wanted, std::string_view has) {
+  if (!wanted.starts_with('*') && has.starts_with('*')) has.remove_prefix(1);
+  return wanted == has;
+}
+
+/// What of the filter the job does not meet; empty when it meets all.
+std::string_view mismatch(const model::Job& job, const wire::KillJobs& f, const HostSet& nodes) {
+  const model::JobRequest& r = *job.request;
+  const auto differs = [](const std::string& wanted, const std::string& has) {
+    return !wanted.empty() && wanted != has;
+  };
+  if (differs(f.account, r.account)) return "account";
+  if (differs(f.job_name, r.name)) return "name";
+  if (!f.partition.empty() && !has_item(job.partition, f.partition)) return "partition";
+  if (differs(f.qos, r.qos)) return "qos";
+  if (differs(f.reservation, r.reservation)) return "reservation";
+  if (const auto state = wanted_state(f); state && *state != job.state.base) return "state";
+  if (!f.user_name.empty() && f.user_id != r.user_id) return "user";
+  if (!f.nodelist.empty()) {
+    const auto held = HostSet::parse(job.allocation ? job.allocation->nodes : "");
+    if (!held || (*held & nodes).empty()) return "nodes";
+  }
+  if (!f.wckey.empty() && !same_wckey(f.wckey, r.wckey)) return "wckey";
+  return {};
+}
+
+wire::KillJobsResponseJob outcome(JobId job, std::uint32_t task, std::uint32_t code, std::string text) {
+  wire::KillJobsResponseJob out;
+  out.error_code = code;
+  out.error_msg = std::move(text);
+  out.id.step_id.job_id = job;
+  out.id.array_task_id = task;
+  out.real_job_id = job;
+  return out;
+}
+
+wire::KillJobsResponseJob outcome(JobId job, std::uint32_t task, Errc code) {
+  code = public_code(code);
+  return outcome(job, task, static_cast<std::uint32_t>(code),
+                 code == Errc::success ? "" : std::string(errc_text(code)));
+}
+
+/// Picks the jobs to signal, and answers for those that are not.
+class Selection {
+ public:
+  Selection(const Controller& c, const state::ClusterState& state, const Call& call, const wire::KillJobs& filter,
+            HostSet nodes)
+      : c_(c), state_(state), call_(call), filter_(filter), nodes_(std::move(nodes)) {}
+
+  /// For any thread.
+  std::vector<const model::Job*> matching() const {
+    std::vector<const model::Job*> jobs;
+    state_.jobs.for_each([&](std::uint64_t, const auto& job) {
+      if (!job->state.ended() && mismatch(*job, filter_, nodes_).empty()) jobs.push_back(job.get());
+      return true;
+    });
+    return jobs;
+  }
+
+  void add(const model::Job& job) { take({.job = job.id, .tasks = {}}, job); }
+
+  void add_named(const std::string& name) {
+    auto found = job_targets(state_, name);
+    if (!found) {
+      std::uint32_t number = 0;
+      std::from_chars(name.data(), name.data() + name.size(), number);
+      auto refused = outcome(JobId{number}, kNoVal32, found.error().code);
+      refused.real_job_id = JobId{kNoVal32};
+      responses.push_back(std::move(refused));
+      return;
+    }
+    for (const state::Target& named : *found)
+      for (state::Target& target : by_record(state_, named)) {
+        const model::Job& job = *state_.job(target.job);
+        if (job.state.ended()) {
+          refuse(job, Errc::already_done);
+        } else if (const auto what = mismatch(job, filter_, nodes_); !what.empty()) {
+          responses.push_back(outcome(array_of(job), task_of(job), static_cast<std::uint32_t>(Errc::job_signal_failed),
+                                      fmt::format("The job's {} is not the one of the filter", what)));
+        } else {
+          take(std::move(target), job);
+        }
+      }
+  }
+
+  std::vector<state::Target> targets;
+  std::vector<wire::KillJobsResponseJob> responses;
+
+ private:
+  static JobId array_of(const model::Job& job) { return job.array ? job.array->array_job : job.id; }
+  static std::uint32_t task_of(const model::Job& job) { return job.array ? job.array->task : kNoVal32; }
+
+  void refuse(const model::Job& job, Errc code) { responses.push_back(outcome(array_of(job), task_of(job), code)); }
+
+  void take(state::Target target, const model::Job& job) {
+    if (!has_right(c_, call_.uid, JobRight::manage, job)) return refuse(job, Errc::access_denied);
+    targets.push_back(std::move(target));
+  }
+
+  const Controller& c_;
+  const state::ClusterState& state_;
+  const Call& call_;
+  const wire::KillJobs& filter_;
+  const HostSet nodes_;
+};
+
+}  // namespace
+
+io::Task<Answer> kill_jobs(Controller& c, Call call) {
+  const auto* request = call.as<wire::KillJobs>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  if (selects_nothing(*request)) co_return rc_answer(call, Errc::signal_jobs_invalid);
+  auto nodes = HostSet::parse(request->nodelist);
+  if (!nodes) co_return error_answer(call, nodes.error());
+  auto snapshot = c.replica.snapshot();
+  Selection selection(c, *snapshot, call, *request, std::move(*nodes));
+  if (request->jobs_array.empty()) {
+    auto searching = io::on_worker(c.loop, [&selection] { return selection.matching(); });
+    const std::vector<const model::Job*> jobs = co_await searching;
+    for (const model::Job* job : jobs) selection.add(*job);
+  }
+  const auto names = each_job_once(request->jobs_array);
+  if (!names) co_return error_answer(call, names.error());
+  for (const std::string& name : *names) selection.add_named(name);
+
+  wire::KillJobsResponse response{.job_responses = std::move(selection.responses)};
+  if (!selection.targets.empty()) {
+    constexpr std::uint16_t kKill = 9;
+    auto proposal = c.replica.propose(state::CancelJobs{.targets = std::move(selection.targets),
+                                                        .signal = request->signal == kNoVal16 ? kKill : request->signal,
+                                                        .flags = request->flags,
+                                                        .uid = call.uid});
+    const Result<state::Reply> reply = co_await proposal;
+    if (!reply) co_return error_answer(call, reply.error());
+    // Successes are told only to who asked for them.
+    for (const state::TargetResult& result : reply->results)
+      if (result.code != Errc::success || request->flags & kill_flag::jobs_verbose)
+        response.job_responses.push_back(outcome(result.job, result.task, result.code));
+    log(Level::info, "job.kill", {{"count", reply->results.size()}, {"signal", request->signal}, {"uid", call.uid}});
+    c.leader.schedule_soon();
+  }
+  co_return answer(call, wire::MsgType::RESPONSE_KILL_JOBS, response);
+}
+
+}  // namespace flurm::ctld

@@ -1,0 +1,348 @@
+// handlers/jobs/update_job.cpp — REQUEST_UPDATE_JOB: scontrol update job, hold, uhold, release.
+#include <algorithm>
+
+#include "base/hostlist.hpp"
+#include "conf/lines.hpp"
+#include "handlers/access/job_rights.hpp"
+#include "handlers/access/job_targets.hpp"
+#include "handlers/context/handlers.hpp"
+#include "handlers/submit/admission.hpp"
+#include "handlers/submit/array_copies.hpp"
+#include "handlers/submit/site_rules.hpp"
+#include "handlers/submit/submission.hpp"
+#include "io/clock.hpp"
+#include "leader/mail.hpp"
+#include "leader/scheduler.hpp"
+#include "model/bounds.hpp"
+#include "model/dependency.hpp"
+#include "model/gres_request.hpp"
+#include "model/job_attributes.hpp"
+#include "model/tres_words.hpp"
+#include "translate/job_request.hpp"
+#include "translate/normalize.hpp"
+#include "wire/msg/job_desc.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// alloc_sid of a hold request says whose hold it is (slurm 22.05 src/common/slurm_protocol_defs.h ALLOC_SID_*).
+constexpr std::uint32_t kAllocSidUserHold = 0x00000002;
+
+/// slurm 22.05 slurm/slurm.h RESET_ACCRUE_TIME
+constexpr std::uint64_t kResetAccrueTime = 1u << 21;
+
+void take(std::optional<std::string>& to, const std::optional<std::string>& from) { to = from; }
+void take(std::optional<TimeS>& to, TimeS from) {
+  if (from) to = from;
+}
+template <class T>
+void take(std::optional<T>& to, T from) {
+  if (from != model::no_value<T>) to = from;
+}
+
+state::UpdateJobs changes(const wire::JobDesc& d, const model::Settings& settings) {
+  namespace rule = model::job_rule;
+  state::UpdateJobs c;
+  model::for_each_job_attribute([&](auto attribute, auto member) {
+    if constexpr (attribute.has(rule::asked | rule::changes)) take(member(c), member(d));
+  });
+  if (d.priority == 0) c.hold_by_user = d.alloc_sid == kAllocSidUserHold;
+  c.partitions = d.partition;
+  c.dependency_text = d.dependency;
+  take(c.end_time, d.end_time);
+  if (d.min_nodes == kInfinite32) c.min_nodes.reset();  // NumNodes=ALL: scontrol only wants to know
+  if (c.shared) c.shared = std::min<std::uint16_t>(*c.shared, 1);
+  if (c.core_spec == kInfinite16) c.core_spec = kNoVal16;
+  if (c.pn_min_memory == model::kMemoryPerCpu) c.pn_min_memory = 0;  // none for each CPU is none at all
+  if (c.wait4switch) c.wait4switch = std::min(*c.wait4switch, settings.switch_wait_max_s);
+  c.reset_accrue_time = (d.bitflags & kResetAccrueTime) != 0;
+  return c;
+}
+
+/// "gres:gpu:2,gres/net:1"; for tasks also "cpu:2" of later clients.
+bool names_tres(const std::optional<std::string>& text) {
+  return !text || std::ranges::all_of(split_names(*text), [](std::string_view each) {
+    const bool gres = each.starts_with("gres:") || each.starts_with("gres/");
+    return (gres && each.size() > 5) || each.starts_with("cpu");
+  });
+}
+
+/// What Slurm does not take, whatever the job: things that are not there.
+Errc unavailable(const Controller& c, const wire::JobDesc& desc) {
+  if (desc.burst_buffer) return Errc::not_supported;
+  if (desc.clusters || desc.cluster_features) return Errc::error;  // of a federation
+  if (desc.core_spec != kNoVal16 && !c.config->allow_spec_resources_usage) return Errc::access_denied;
+  if (desc.mail_user && !desc.mail_user->empty() && !names_recipients(*desc.mail_user)) return Errc::einval;
+  return Errc::success;
+}
+
+/// What is wrong with the values, and what only operators change, of a job that waits.
+Errc refuses_waiting(const Controller& c, const Call& call, const state::ClusterState& state,
+                     const wire::JobDesc& desc) {
+  for (const auto* text : {&desc.cpus_per_tres, &desc.mem_per_tres, &desc.tres_per_job, &desc.tres_per_node,
+                           &desc.tres_per_socket, &desc.tres_per_task})
+    if (!names_tres(*text)) return Errc::invalid_tres;
+  if (desc.partition && desc.partition->empty()) return Errc::invalid_partition_name;
+  if (desc.exc_nodes && !knows_hosts(state, *desc.exc_nodes)) return Errc::invalid_node_name;
+  if (desc.num_tasks == 0) return Errc::bad_task_count;
+  if (desc.deadline && desc.deadline < io::now()) return Errc::invalid_time_value;
+  if (desc.ntasks_per_node != kNoVal16 && !c.is_operator(call.uid)) return Errc::access_denied;
+  return Errc::success;
+}
+
+/// Only what waits can get another partition or other jobs to wait for; that is said before what is wrong with them.
+Errc refuses_started(const wire::JobDesc& desc, const model::Job& job) {
+  const bool moves = desc.partition && *desc.partition != job.partition;
+  return moves || desc.dependency ? Errc::job_not_pending : Errc::success;
+}
+
+bool changes_demand(const state::UpdateJobs& c) {
+  return c.features || c.prefer || c.req_nodes || c.exc_nodes || c.licenses || c.partitions || c.min_cpus ||
+         c.min_nodes || c.pn_min_memory || c.cpus_per_task || c.pn_min_cpus || state::changes_tres(c);
+}
+
+/// Features, nodes and licenses that nobody has are refused, and more CPUs or memory than the partition gives; more
+/// nodes or time is not: such a job waits. Source: slurm 22.05 src/slurmctld/job_mgr.c _update_job(), its
+/// job_limits_check().
+Result<void> check_demand(Controller& c, const state::ClusterState& state, const state::UpdateJobs& command,
+                          const std::vector<state::Target>& targets) {
+  if (targets.empty() || !changes_demand(command)) return {};
+  const model::Job& job = *record_of(state, targets.front());
+  const sched::View view = scheduler_view(state);
+  if (!job.state.pending()) {
+    model::JobRequest licenses;
+    licenses.licenses = command.licenses.value_or("");
+    return c.admission.knows_names(view, licenses);
+  }
+  model::JobRequest request = *job.request;
+  state::change_request(request, command);
+  if (state::changes_tres(command)) {
+    FLURM_TRY_VOID(model::settle_gres(request, state.settings));
+  }
+  FLURM_TRY_VOID(c.admission.knows_names(view, request));
+  for (std::string_view name : split_names(command.partitions.value_or(job.partition))) {
+    const model::Partition* partition = state.partition(name);
+    if (!partition) continue;
+    const auto limits = c.admission.within_limits(view, request, *partition);
+    if (limits) return {};
+    const Errc code = limits.error().code;
+    if (code != Errc::too_many_requested_cpus && code != Errc::invalid_task_memory) return {};
+  }
+  return fail(Errc::requested_part_config_unavailable);
+}
+
+/// The partitions that a waiting job asks for, or has, take it as at its submission, and those that do not are left out.
+/// Errors: as asked_partitions() and state::find_charged_to(), requested_part_config_unavailable.
+Result<void> enter_partitions(Controller& c, const Call& call, const state::ClusterState& state, const Owner& owner,
+                              const wire::JobDesc& desc, const model::Job& job, state::UpdateJobs& command) {
+  model::JobRequest request = *job.request;
+  state::change_request(request, command);
+  Partitions partitions;
+  if (command.partitions) {
+    FLURM_TRY(partitions, asked_partitions(state, desc));
+  } else {
+    for (std::string_view name : split_names(job.partition))
+      if (const model::Partition* its = state.partition(name)) partitions.push_back(its);
+  }
+  FLURM_TRY(const state::ChargedTo charged_to,
+            state::find_charged_to(state, request, partition_names(partitions), c.is_operator(call.uid)));
+  if (!Admission(c, state, owner, call.uid, charged_to).enter(request, partitions))
+    return fail(Errc::requested_part_config_unavailable);
+  if (command.partitions) command.partitions = partition_names(partitions);
+  return {};
+}
+
+/// Of running jobs other nodes or another number of them make a smaller job, or move what it has.
+/// Source: slurm 22.05 src/slurmctld/job_mgr.c _update_job(), permit_job_shrink(), permit_job_expansion().
+Errc refuses_size(const Controller& c, const state::ClusterState& state, const state::UpdateJobs& command,
+                  const std::vector<state::Target>& targets) {
+  if (targets.empty()) return Errc::success;
+  const model::Job& job = *record_of(state, targets.front());
+  if (job.state.pending()) return command.min_nodes == 0u ? Errc::invalid_node_count : Errc::success;
+  if (!job.allocation) return Errc::success;
+  const conf::SchedulerOptions& options = c.config->sched_params;
+  const std::size_t nodes = job.allocation->shares.size();
+  const bool more = command.min_nodes && *command.min_nodes > nodes;
+  const bool fewer = command.req_nodes || (command.min_nodes && *command.min_nodes != 0 && *command.min_nodes < nodes);
+  const bool refused = (more && !options.permit_job_expansion) || (fewer && options.disable_job_shrink);
+  return refused && !job.state.ended() ? Errc::not_supported : Errc::success;
+}
+
+/// What is changed of a heterogeneous job by its number is changed of all its components.
+void add_components(const state::ClusterState& state, std::vector<state::Target>& targets) {
+  const std::vector<state::Target> named = targets;
+  for (const state::Target& target : named) {
+    const model::Job* job = state.job(target.job);
+    if (!job || !job->het || job->het->offset != 0) continue;
+    for (JobId component : job->het->components)
+      if (component != job->id && state.component(*job->het, component))
+        targets.push_back({.job = component, .tasks = {}});
+  }
+}
+
+/// What is refused before the site's plugins see the request; they may set what the sender may not.
+/// Errors: user_id_missing, access_denied, pathname_too_long. Source: slurm 22.05 src/slurmctld/job_mgr.c _update_job().
+Result<void> check_wish(const Controller& c, const Call& call, const wire::JobDesc& wish, const model::Job& job) {
+  FLURM_TRY_VOID(check_lengths(wish));
+  const bool as_coordinator = call.uid != job.request->user_id && !c.is_operator(call.uid);
+  if (as_coordinator && wish.account && !c.coordinates(call.uid, conf::lower(*wish.account)))
+    return fail(Errc::user_id_missing, "the sender does not coordinate account {}", *wish.account);
+  if (wish.admin_comment && !c.is_administrator(call.uid))
+    return fail(Errc::access_denied, "only administrators set AdminComment");
+  return {};
+}
+
+/// Tasks of an array can wait while its first record runs or is over.
+std::vector<const model::Job*> waiting_records(const state::ClusterState& state,
+                                               const std::vector<state::Target>& targets) {
+  std::vector<const model::Job*> waiting;
+  for (const state::Target& target : targets)
+    for (const state::Target& record : by_record(state, target))
+      if (const model::Job* job = state.job(record.job); job->state.pending()) waiting.push_back(job);
+  return waiting;
+}
+
+/// As at a submission, for all tasks that may come to have them. Errors: pathname_too_long.
+Result<void> fit_texts(const state::ClusterState& state, const model::Job& job, state::UpdateJobs& command) {
+  const std::uint32_t tasks = job.array ? job.array->task_count : 1;
+  for (std::optional<std::string>* hosts : {&command.req_nodes, &command.exc_nodes})
+    if (*hosts) *hosts = model::short_host_list(**hosts, tasks, state.nodes.size());
+  return model::check_length("extra", command.extra.value_or(""), model::share_of_text(tasks));
+}
+
+/// A user's hold must not replace an operator's, or the user could release the job afterwards.
+void keep_operators_holds(const state::ClusterState& state, state::UpdateJobs& command) {
+  std::vector<state::Target> records;
+  for (const state::Target& target : command.targets)
+    std::ranges::move(by_record(state, target), std::back_inserter(records));
+  const auto held = [&](const state::Target& record) {
+    const model::Job& job = *state.job(record.job);
+    return job.priority == 0 && job.reason == model::JobReason::held_admin;
+  };
+  if (std::erase_if(records, held) == 0) return;
+  if (records.empty())
+    command.priority.reset();
+  else
+    command.targets = std::move(records);
+}
+
+}  // namespace
+
+bool knows_hosts(const state::ClusterState& state, const std::string& named) {
+  if (named.empty()) return true;
+  const auto hosts = expand_hosts(named);
+  return hosts && std::ranges::all_of(*hosts, [&](const std::string& host) { return state.node(host) != nullptr; });
+}
+
+io::Task<Answer> update_job(Controller& c, Call call) {
+  const auto* received = call.as<wire::JobDesc>();
+  if (!received) co_return rc_answer(call, Errc::communications_receive);
+  wire::JobDesc wish = *received;
+  const wire::JobDesc* desc = &wish;
+  auto snapshot = c.replica.snapshot();
+  const std::string named = desc->job_id_str ? *desc->job_id_str : std::to_string(desc->step_id.job_id.v);
+  auto targets = job_targets(*snapshot, named);
+  if (!targets) co_return unknown_job(call, named, targets.error());
+  for (const state::Target& target : *targets) {
+    const model::Job* job = record_of(*snapshot, target);
+    if (!permits_managing(c, call, *snapshot, target)) co_return rc_answer(call, Errc::user_id_missing);
+    if (job->cron && job->cron->comes_back) co_return rc_answer(call, Errc::cannot_modify_cron_job);
+    if (auto allowed = check_wish(c, call, wish, *job); !allowed) {
+      log(Level::warn, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", allowed.error().text}});
+      co_return error_answer(call, allowed.error());
+    }
+  }
+
+  if (!c.config->job_submit_plugins.empty() && !targets->empty()) {
+    const model::Job* job = record_of(*snapshot, targets->front());
+    auto looking = owner_of(c, job->request->user_id, false);
+    const Owner owner = co_await looking;
+    auto consulting = consult_site(c, call.uid, owner, wish, job);
+    auto said = co_await consulting;
+    if (!said) {  // clients have no place for the words here
+      log(Level::info, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", said.error().text}});
+      co_return rc_answer(call, public_code(said.error().code));
+    }
+  }
+
+  if (named.find('+') == named.npos) add_components(*snapshot, *targets);
+  for (const state::Target& target : *targets)  // each component has its own account
+    if (!permits_managing(c, call, *snapshot, target)) co_return rc_answer(call, Errc::user_id_missing);
+  add_ended_tasks(*snapshot, *targets);
+  state::UpdateJobs command = changes(*desc, snapshot->settings);
+  if (command.account) command.account = conf::lower(*command.account);
+  if (!snapshot->settings.accounting) {  // nobody knows accounts and QOS then
+    command.account.reset();
+    command.qos.reset();
+  }
+  if (command.reboot && *command.reboot) *command.reboot = c.config->reboot_program.empty() ? 2 : 1;
+  const model::Job* first = targets->empty() ? nullptr : record_of(*snapshot, targets->front());
+  const bool waits = first && first->state.pending();
+  Errc refused = check_lengths(*desc) ? unavailable(c, *desc) : Errc::pathname_too_long;
+  if (refused == Errc::success && waits) refused = refuses_waiting(c, call, *snapshot, *desc);
+  if (refused == Errc::success && first && !waits && !first->state.ended()) refused = refuses_started(*desc, *first);
+  const bool beyond_rights = (desc->site_factor != kNoVal32 && !c.is_operator(call.uid)) ||
+                             (desc->reboot != kNoVal16 && !c.is_administrator(call.uid));
+  if (refused == Errc::success && beyond_rights) refused = Errc::access_denied;
+  if (refused != Errc::success) co_return rc_answer(call, refused);
+  if (const Errc code = refuses_size(c, *snapshot, command, *targets); code != Errc::success)
+    co_return rc_answer(call, code);
+  if (first && !fit_texts(*snapshot, *first, command)) co_return rc_answer(call, Errc::pathname_too_long);
+  if (waits)
+    if (auto normalized = normalize_update(command, waiting_records(*snapshot, *targets)); !normalized)
+      co_return error_answer(call, normalized.error());
+  if (first && (command.partitions || command.account || command.qos || command.reservation)) {
+    auto looking = owner_of(c, first->request->user_id, false);
+    const Owner owner = co_await looking;
+    const model::Job* before = nullptr;  // an array's tasks mostly ask for the same
+    for (const model::Job* job : waiting_records(*snapshot, *targets)) {
+      if (before && before->partition == job->partition && *before->request == *job->request) continue;
+      before = job;
+      if (auto entered = enter_partitions(c, call, *snapshot, owner, wish, *job, command); !entered)
+        co_return error_answer(call, entered.error());
+      wish.partition = command.partitions;  // all get the same list, so it has to take each of them
+    }
+  }
+  if (auto demand = check_demand(c, *snapshot, command, *targets); !demand)
+    co_return error_answer(call, demand.error());
+  for (const auto& checked : {model::check_tres_binding(command.tres_bind.value_or("")),
+                              model::check_tres_frequency(command.tres_freq.value_or(""))})
+    if (!checked) co_return error_answer(call, checked.error());
+  if (command.dependency_text) {
+    auto dependencies = model::parse_dependencies(*command.dependency_text);
+    if (!dependencies) co_return error_answer(call, dependencies.error());
+    if (auto permitted = permits_expansion(c, *dependencies); !permitted)
+      co_return error_answer(call, permitted.error());
+    command.dependencies = std::move(*dependencies);
+  }
+  // scontrol update ArrayTaskThrottle= travels in array_inx. It is the array's: of single tasks it changes nothing.
+  if (desc->array_inx && !targets->empty() && targets->front().whole_array) {
+    std::uint32_t throttle = 0;
+    for (char digit : *desc->array_inx) {
+      if (digit < '0' || digit > '9' || throttle > 100'000'000) co_return rc_answer(call, Errc::invalid_array);
+      throttle = throttle * 10 + static_cast<std::uint32_t>(digit - '0');
+    }
+    command.array_throttle = throttle;
+  }
+  command.targets = std::move(*targets);
+  const auto* dependencies = command.dependency_text ? &command.dependencies : nullptr;
+  if (auto copied = check_array_copies(*snapshot, command.targets, dependencies); !copied) {
+    log(Level::warn, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", copied.error().text}});
+    co_return error_answer(call, copied.error());
+  }
+  command.uid = call.uid;
+  command.by_operator = c.is_operator(call.uid);
+  if (command.priority == 0u && !command.by_operator) keep_operators_holds(*snapshot, command);
+  auto proposal = c.replica.propose(std::move(command));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return error_answer(call, reply.error());
+  log(Level::info, "job.update", {{"jobs", named}, {"uid", call.uid}, {"rc", errc_name(reply->code)}});
+  c.leader.schedule_soon();
+  // It is set, but Slurm counts it anew before long unless an operator did it.
+  const bool lower = desc->priority != kNoVal32 && desc->priority != 0 && desc->priority != kInfinite32;
+  if (lower && reply->code == Errc::success && !c.is_operator(call.uid))
+    co_return rc_answer(call, Errc::prio_reset_fail);
+  co_return target_answer(c, call, named, *reply);
+}
+
+}  // namespace flurm::ctld

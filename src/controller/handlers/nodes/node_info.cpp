@@ -1,0 +1,74 @@
+// handlers/nodes/node_info.cpp — what sinfo and scontrol show node, partition ask.
+#include <algorithm>
+
+#include "handlers/context/handlers.hpp"
+#include "handlers/context/node_records.hpp"
+#include "io/clock.hpp"
+#include "translate/reservation.hpp"
+#include "translate/shown_flags.hpp"
+#include "wire/msg/job_requests.hpp"
+#include "wire/msg/node_info.hpp"
+#include "wire/msg/partition_info.hpp"
+
+namespace flurm::ctld {
+
+Answer node_info_all(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::NodeInfoRequest>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const auto state = c.state_for(call);
+  if (c.config->private_data & conf::kPrivateNodes && !c.is_operator(call.uid))
+    return rc_answer(call, Errc::access_denied);
+  const TimeS changed = std::max(state->nodes_changed, state->jobs_changed);  // jobs make nodes PLANNED
+  if (request->last_update && request->last_update - 1 >= std::max(changed, reservations_turned(*state, io::now())))
+    return rc_answer(call, Errc::no_change_in_data);
+  const bool shows_away = call.version >= wire::v23_02 || c.config->private_data & conf::kPrivateCloudNodes;
+  Answer out;
+  out.type = wire::MsgType::RESPONSE_NODE_INFO;
+  out.make_body = [state, kept = c.node_records, now = io::now(),
+                   view =
+                       NodeView{.version = call.version, .show_flags = request->show_flags, .shows_away = shows_away}] {
+    return kept->list(*state, view, now);
+  };
+  return out;
+}
+
+Answer node_info_single(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::NodeInfoSingle>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const auto state = c.state_for(call);
+  if (c.config->private_data & conf::kPrivateNodes && !c.is_operator(call.uid))
+    return rc_answer(call, Errc::access_denied);
+  wire::NodeInfoArray reply;
+  reply.last_update = state->now;
+  const model::Node* node = state->node(request->node_name);
+  if (node && is_shown(*node, request->show_flags)) {
+    reply.hidden_nodes = wire::Bits(1);
+    reply.node_array.push_back(
+        shown_info(*state, *node, request->show_flags, shown_flags(*state, io::now()), call.version));
+  }
+  return answer(call, wire::MsgType::RESPONSE_NODE_INFO, reply);
+}
+
+Answer partition_info_all(Controller& c, const Call& call) {
+  const auto* request = call.as<wire::NodeInfoRequest>();
+  if (!request) return rc_answer(call, Errc::communications_receive);
+  const auto state = c.state_for(call);
+  if (c.config->private_data & conf::kPrivatePartitions && !c.is_operator(call.uid))
+    return rc_answer(call, Errc::access_denied);
+  if (request->last_update && request->last_update - 1 >= state->partitions_changed)
+    return rc_answer(call, Errc::no_change_in_data);
+  Answer out;
+  out.type = wire::MsgType::RESPONSE_PARTITION_INFO;
+  out.make_body = [state, kept = c.partition_records, version = call.version,
+                   shows_all = request->show_flags & wire::show_all || c.is_operator(call.uid)] {
+    wire::PartitionInfoArray reply;
+    reply.last_update = state->now;
+    const auto records = kept->of(*state);
+    for (const wire::PartitionInfo& each : *records)
+      if (shows_all || !(each.flags & model::partition_flag::hidden)) reply.partition_array.push_back(each);
+    return codec::pack(reply, version);
+  };
+  return out;
+}
+
+}  // namespace flurm::ctld

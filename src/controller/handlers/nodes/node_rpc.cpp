@@ -1,0 +1,296 @@
+// handlers/nodes/node_rpc.cpp — what nodes report: themselves, ended batch scripts, finished epilogs.
+// Only the nodes' daemons (root, SlurmUser) and, for a node that runs as an ordinary user, SlurmUser may do so.
+// What could not be recorded is not answered: to a node any answer says that it need not report again.
+#include <algorithm>
+#include <set>
+
+#include "base/hostlist.hpp"
+#include "codec/unpack.hpp"
+#include "handlers/context/handlers.hpp"
+#include "handlers/nodes/reported_run.hpp"
+#include "io/clock.hpp"
+#include "translate/info.hpp"
+#include "translate/step.hpp"
+#include "translate/usage.hpp"
+#include "wire/msg/gres.hpp"
+#include "wire/msg/job_complete.hpp"
+#include "wire/msg/kill_job.hpp"
+#include "wire/msg/node_registration.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// The TRES that every cluster counts; positions matter to the nodes (slurm 22.05 src/common/assoc_mgr.h TRES_ARRAY_*).
+std::vector<wire::TresRec> counted_tres() {
+  struct Tres {
+    const char *type, *name;
+  };
+  constexpr Tres kAll[] = {{"cpu", ""},     {"mem", ""},    {"energy", ""}, {"node", ""},
+                           {"billing", ""}, {"fs", "disk"}, {"vmem", ""},   {"pages", ""}};
+  std::vector<wire::TresRec> out;
+  for (const Tres& tres : kAll) {
+    wire::TresRec record;
+    record.id = static_cast<std::uint32_t>(out.size() + 1);
+    record.type = tres.type;
+    record.name = tres.name;
+    out.push_back(std::move(record));
+  }
+  return out;
+}
+
+/// What the node has of generic resources. Records that cannot be read are as good as none: the node will lack
+/// something.
+std::vector<model::GresRecord> reported_gres(const wire::NodeRegistrationStatus& status, std::uint16_t version) {
+  if (status.gres_info.empty()) return {};
+  auto report = codec::unpack<wire::GresNodeReport>(status.gres_info, version);
+  if (!report) {
+    log(Level::error, "node.gres_unreadable", {{"node", status.node_name}, {"error", report.error().text}});
+    return {};
+  }
+  std::vector<model::GresRecord> out;
+  for (wire::GresNodeRecord& record : report->records)
+    if (record.count != 0)
+      out.push_back({.name = std::move(record.name),
+                     .type = std::move(record.type_name),
+                     .count = record.count,
+                     .flags = record.config_flags,
+                     .cores = std::move(record.cpus),
+                     .links = std::move(record.links)});
+  return out;
+}
+
+/// Does the job belong on the node, be it to run or to be ended there? What a node brings back from a time of silence
+/// may run elsewhere by now, or be forgotten.
+bool belongs(const state::ClusterState& state, JobId id, model::NodeId node) {
+  const model::Job* job = state.job(id);
+  if (!job || job->state.pending() || job->state.finished() || !job->allocation) return false;
+  return job->allocation->share_on(node);
+}
+
+/// A job that we do not know is left alone beside slurmctld, and for an hour after: a roll-back may still save it.
+bool may_be_slurms(const state::ClusterState& state, JobId id) {
+  constexpr std::int64_t kGraceS = 3600;
+  const state::Migration& migration = state.migration;
+  return migration.revision != 0 && !state.job(id) && (migration.beside_slurm() || state.now - migration.since < kGraceS);
+}
+
+/// When the node listed its jobs. A registration may have been long on its way; a clock that is ahead does not count.
+TimeS listed_at(const wire::NodeRegistrationStatus& status) {
+  return status.timestamp ? std::min(status.timestamp, io::now()) : io::now();
+}
+
+/// Jobs that had not been on the node for BatchStartTimeout then are not missed in its list.
+void add_young_jobs(const state::ClusterState& state, const model::Node& node, TimeS listed, std::vector<JobId>& jobs) {
+  for (const JobId id : node.jobs)
+    if (listed - state.job(id)->start_time < state.settings.batch_start_timeout_s) jobs.push_back(id);
+}
+
+/// SlurmctldParameters=node_reg_mem_percent: with so much of its configured memory a node counts as having all of it.
+/// Source: slurm 22.05 src/slurmctld/node_mgr.c validate_node_specs().
+void judge_memory(const conf::Config& config, std::uint64_t configured_mib, state::RegisterNode& report) {
+  if (!config.slurmctld_params.node_reg_mem_percent) return;
+  const double percent = *config.slurmctld_params.node_reg_mem_percent;
+  const double has = configured_mib ? 100.0 * static_cast<double>(report.real_memory) / static_cast<double>(configured_mib) : 100;
+  if (has >= percent)
+    report.real_memory = std::max(report.real_memory, configured_mib);
+  else if (!report.config_overrides)
+    report.invalid_reason = fmt::format("Low RealMemory (reported:{} < {:.2f}% of configured:{})", report.real_memory,
+                                        percent, configured_mib);
+}
+
+/// Why a node that says this of itself gets no more jobs; null: it may. Source: slurm 22.05 src/slurmctld/node_mgr.c
+/// validate_node_specs().
+const char* trouble(std::uint32_t status) {
+  switch (static_cast<Errc>(status)) {
+    case Errc::node_prolog_failed:
+      return "Prolog error";
+    case Errc::node_setup_environment:
+      return "Job env setup error";
+    default:
+      return nullptr;
+  }
+}
+
+/// What the daemon was started with (--extra, --instance-id, --instance-type) and is not known yet. Without such
+/// options what `scontrol` has set stays.
+std::optional<state::UpdateNodes> said_of_itself(const model::Node& node, const wire::NodeRegistrationStatus& status,
+                                                 std::uint16_t format) {
+  state::UpdateNodes out{.nodes = {node.id}};
+  const auto differs = [](const std::string& said, const std::string& known) { return !said.empty() && said != known; };
+  if (differs(status.extra, node.extra)) out.extra = status.extra;
+  if (format >= 11 && differs(status.instance_id, node.instance_id)) out.instance_id = status.instance_id;
+  if (format >= 11 && differs(status.instance_type, node.instance_type)) out.instance_type = status.instance_type;
+  if (!out.extra && !out.instance_id && !out.instance_type) return std::nullopt;
+  return out;
+}
+
+/// A cloud node is where its daemon calls from: with cloud_reg_addrs, or, as since 23.11, where nothing else says.
+std::optional<state::UpdateNodes> cloud_address(const conf::Config& config, const model::Node* node,
+                                                const std::string& hostname, const std::string& peer) {
+  if (!node || !node->has(model::node_flag::cloud) || node->has(model::node_flag::powering_down)) return std::nullopt;
+  const bool unsaid = node->asleep() && !config.slurmctld_params.cloud_dns && node->config.address == node->config.name;
+  if (!config.slurmctld_params.cloud_reg_addrs && !unsaid) return std::nullopt;
+  std::string address = peer.substr(0, peer.rfind(':'));
+  std::erase_if(address, [](char c) { return c == '[' || c == ']'; });
+  state::UpdateNodes out{.nodes = {node->id}};
+  if (!address.empty() && address != node->config.address) out.address = address;
+  if (valid_host_name(hostname) && hostname != node->config.hostname) out.hostname = hostname;
+  if (!out.address && !out.hostname) return std::nullopt;
+  return out;
+}
+
+}  // namespace
+
+io::Task<Answer> register_node(Controller& c, Call call) {
+  const auto* status = call.as<wire::NodeRegistrationStatus>();
+  if (!status) co_return rc_answer(call, Errc::communications_receive);
+  auto snapshot = c.replica.snapshot();
+  if (!snapshot->node(status->node_name) && status->dynamic_type == wire::NodeRegistrationStatus::comes_by_itself) {
+    auto adding = add_registering_node(c, *status, call.peer);
+    const Errc added = co_await adding;
+    if (added != Errc::success) co_return rc_answer(call, public_code(added));
+  } else if (!snapshot->node(status->node_name)) {
+    log(Level::warn, "node.unknown", {{"node", status->node_name}, {"peer", call.peer}});
+    co_return rc_answer(call, Errc::invalid_node_name);
+  }
+  // First, because with the registration the jobs that wait for the node are sent to it.
+  if (auto moved = cloud_address(*c.config, snapshot->node(status->node_name), status->hostname, call.peer)) {
+    auto moving = c.replica.propose(std::move(*moved));
+    const Result<state::Reply> noted = co_await moving;
+    if (!noted) co_return Answer::none();
+  }
+  state::RegisterNode command;
+  command.name = status->node_name;
+  command.protocol_version = call.version;
+  command.version = status->version;
+  command.arch = status->arch;
+  command.os = status->os;
+  command.features_active = status->features_active;
+  command.features_offered = status->features_avail;
+  command.cpus = status->cpus;
+  command.boards = status->boards;
+  command.sockets = status->sockets;
+  command.cores = status->cores;
+  command.threads = status->threads;
+  command.real_memory = status->real_memory;
+  command.tmp_disk = status->tmp_disk;
+  command.cpu_load = status->cpu_load;
+  command.free_memory = status->free_mem;
+  command.energy = node_energy(status->energy);
+  command.boot_time = status->timestamp - status->up_time;
+  command.daemon_start_time = status->slurmd_start_time;
+  command.running_steps.emplace();
+  for (const wire::StepId& step : status->step_id) {
+    command.running_jobs.push_back(step.job_id);
+    command.running_steps->push_back({.job = step.job_id, .slot = slot_of(step)});
+  }
+  command.config_overrides = c.config->slurmd_params.config_overrides;
+  snapshot = c.replica.snapshot();
+  if (const model::Node* node = snapshot->node(status->node_name)) {
+    judge_memory(*c.config, node->config.real_memory, command);
+    add_young_jobs(*snapshot, *node, listed_at(*status), command.running_jobs);
+  }
+  command.gres = reported_gres(*status, call.version);
+  auto proposal = c.replica.propose(std::move(command));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return Answer::none();
+  snapshot = c.replica.snapshot();
+  const model::Node* registered = snapshot->node(status->node_name);
+  const char* reason = trouble(status->status);
+  if (reason && registered && !registered->has(model::node_flag::drain | model::node_flag::fail)) {
+    log(Level::error, "node.trouble", {{"node", status->node_name}, {"reason", reason}});
+    state::UpdateNodes drain;
+    drain.nodes = {registered->id};
+    drain.uid = snapshot->settings.slurm_user;
+    drain.state = model::node_flag::drain;
+    drain.reason = reason;
+    auto draining = c.replica.propose(std::move(drain));
+    const Result<state::Reply> drained = co_await draining;
+    if (!drained) co_return Answer::none();
+  }
+  log(Level::verbose, "node.registered",
+      {{"node", status->node_name}, {"version", status->version}, {"peer", call.peer}});
+  c.leader.node_registered(status->node_name, listed_at(*status));
+  snapshot = c.replica.snapshot();
+  if (const model::Node* node = snapshot->node(status->node_name)) {
+    std::set<JobId> strays;
+    for (const wire::StepId& step : status->step_id)
+      if (!belongs(*snapshot, step.job_id, node->id)) strays.insert(step.job_id);
+    for (JobId job : strays) {
+      log(Level::error, "job.stray", {{"job_id", job.v}, {"node", status->node_name}});
+      if (!may_be_slurms(*snapshot, job)) c.leader.abort_stray(node->id, job);
+    }
+  }
+  if (const model::Node* node = snapshot->node(status->node_name))
+    if (auto said = said_of_itself(*node, *status, snapshot->format)) {
+      said->uid = call.uid;
+      auto noting = c.replica.propose(std::move(*said));
+      (void)co_await noting;
+    }
+  c.leader.schedule_soon();
+  if (!(status->flags & wire::slurmd_reg_flag_resp)) co_return rc_answer(call, Errc::success);
+  wire::NodeRegistrationResponse response;
+  response.tres_list = counted_tres();
+  co_return answer(call, wire::MsgType::RESPONSE_NODE_REGISTRATION, response);
+}
+
+io::Task<Answer> batch_complete(Controller& c, Call call) {
+  const auto* report = call.as<wire::CompleteBatchScript>();
+  if (!report) co_return rc_answer(call, Errc::communications_receive);
+  state::EndBatch command;
+  command.job = report->step_id.job_id;
+  const auto snapshot = c.replica.snapshot();
+  if (const model::Job* job = snapshot->job(command.job)) {
+    const ReportedRun run = reported_run(*job, c.leader.launch_taken(*job));
+    if (run.fate != ReportedRun::Fate::take)
+      log(Level::info, "job.report_of_an_earlier_run", {{"job_id", job->id.v}, {"node", report->node_name}});
+    if (run.fate == ReportedRun::Fate::unclear) co_return Answer::none();
+    if (run.fate == ReportedRun::Fate::too_late) co_return rc_answer(call, Errc::already_done);
+    command.restart_count = run.restart_count;
+  }
+  command.node = report->node_name;
+  command.wait_status = report->job_rc;
+  command.slurm_rc = static_cast<Errc>(report->slurm_rc);
+  command.usage = step_usage(report->jobacct);
+  auto proposal = c.replica.propose(std::move(command));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return Answer::none();
+  log(Level::info, "job.batch_complete",
+      {{"job_id", report->step_id.job_id.v},
+       {"node", report->node_name},
+       {"wait_status", report->job_rc},
+       {"slurm_rc", report->slurm_rc},
+       {"rc", errc_name(reply->code)}});
+  if (reply->code == Errc::success) ++(report->job_rc == 0 ? c.statistics.jobs_completed : c.statistics.jobs_failed);
+  c.leader.schedule_soon();
+  co_return rc_answer(call, public_code(reply->code));
+}
+
+/// Steps wait for the prolog on the nodes. A node whose prolog failed asks for its job to start over, and says so when it
+/// registers anew: see trouble().
+Answer prolog_complete(Controller&, const Call& call) {
+  const auto* report = call.as<wire::CompleteProlog>();
+  if (report && report->prolog_rc != 0)
+    log(Level::error, "job.prolog_failed",
+        {{"job_id", report->step_id.job_id.v}, {"node", report->node_name}, {"rc", report->prolog_rc}});
+  return rc_answer(call, Errc::success);
+}
+
+io::Task<Answer> epilog_complete(Controller& c, Call call) {
+  const auto* report = call.as<wire::EpilogComplete>();
+  if (!report) co_return rc_answer(call, Errc::communications_receive);
+  auto snapshot = c.replica.snapshot();
+  const model::Node* node = snapshot->node(report->node_name);
+  if (!node) co_return rc_answer(call, Errc::invalid_node_name);
+  if (report->return_code != 0)
+    log(Level::error, "node.epilog_failed",
+        {{"node", report->node_name}, {"job_id", report->step_id.job_id.v}, {"rc", report->return_code}});
+  auto proposal = c.replica.propose(
+      state::NodeCleaned{.job = report->step_id.job_id, .node = node->id, .epilog_rc = report->return_code});
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return Answer::none();
+  c.leader.schedule_soon();
+  co_return rc_answer(call, Errc::success);
+}
+
+}  // namespace flurm::ctld

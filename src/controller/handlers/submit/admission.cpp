@@ -1,0 +1,129 @@
+// handlers/submit/admission.cpp — see admission.hpp.
+#include "handlers/submit/admission.hpp"
+
+#include <algorithm>
+
+#include "acct/claim.hpp"
+#include "base/hostlist.hpp"
+#include "base/words.hpp"
+#include "io/clock.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+bool shares_name(std::string_view list, const std::vector<std::string>& names) {
+  for (std::string_view each : split_names(list))
+    if (std::find(names.begin(), names.end(), each) != names.end()) return true;
+  return false;
+}
+
+/// The partition itself while it takes jobs, else the first of its alternates that does. Null: none.
+/// Source: slurm 22.05 src/slurmctld/job_mgr.c _alt_part_test().
+const model::Partition* open_or_alternate(const state::ClusterState& state, const model::Partition* partition) {
+  const auto open = [](const model::Partition* p) { return (p->state_up & model::partition_state::submit) != 0; };
+  std::size_t steps_left = state.partitions.size();  // alternates may lead in a circle
+  while (partition && !open(partition) && steps_left-- > 0)
+    partition = partition->alternate.empty() ? nullptr : state.partition(partition->alternate);
+  return partition && open(partition) ? partition : nullptr;
+}
+
+}  // namespace
+
+std::string partition_names(const Partitions& partitions) {
+  std::string names;
+  for (const model::Partition* partition : partitions) names += (names.empty() ? "" : ",") + partition->name;
+  return names;
+}
+
+Result<Partitions> asked_partitions(const state::ClusterState& state, const wire::JobDesc& desc) {
+  Partitions asked, open;
+  const std::string_view names = desc.partition ? std::string_view(*desc.partition) : std::string_view();
+  if (desc.partition && names.empty()) return fail(Errc::invalid_partition_name, "invalid partition specified: (null)");
+  for (std::string_view name : split_names(names)) {
+    const model::Partition* partition = state.partition(name);
+    if (!partition) return fail(Errc::invalid_partition_name, "invalid partition specified: {}", name);
+    asked.push_back(partition);
+  }
+  if (asked.empty() && desc.reservation)
+    if (const model::Reservation* reservation = state.reservation(*desc.reservation))
+      if (const model::Partition* its = state.partition(reservation->partition)) asked.push_back(its);
+  if (asked.empty())
+    if (const model::Partition* fallback = state.default_partition()) asked.push_back(fallback);
+  if (asked.empty()) return fail(Errc::default_partition_not_set);
+  for (const model::Partition* partition : asked) {
+    partition = open_or_alternate(state, partition);
+    if (partition && std::ranges::find(open, partition) == open.end()) open.push_back(partition);
+  }
+  if (open.empty()) return fail(Errc::partition_not_avail);
+  return open;
+}
+
+Errc bars_user(const model::Partition& partition, const Owner& owner, std::uint32_t user_id, bool privileged) {
+  namespace flag = model::partition_flag;
+  if (partition.flags & flag::root_only && !privileged) return Errc::access_denied;
+  if (partition.flags & flag::no_root && user_id == 0) return Errc::user_id_missing;
+  const bool selective = !partition.allow_groups.empty() && partition.allow_groups != "ALL" && user_id != 0;
+  if (selective && !shares_name(partition.allow_groups, owner.groups)) return Errc::job_missing_required_partition_group;
+  return Errc::success;
+}
+
+Errc Admission::lets_in(const model::Partition& partition, const model::JobRequest& request) const {
+  namespace flag = model::partition_flag;
+  if (partition.flags & flag::req_resv && request.reservation.empty()) return Errc::access_denied;
+  if (const Errc code = bars_user(partition, owner_, request.user_id, c_.is_operator(uid_)); code != Errc::success)
+    return code;
+  if (!partition.allow_alloc_nodes.empty() && partition.allow_alloc_nodes != "ALL") {
+    const auto hosts = expand_hosts(partition.allow_alloc_nodes);
+    if (!hosts || std::ranges::find(*hosts, request.alloc_node) == hosts->end()) return Errc::access_denied;
+  }
+  // Else it waits for another account, QOS or partition.
+  if (state_.settings.enforce_part_limits == enforce_part_limits::none) return Errc::success;
+  return acct::admits(*state_.books, partition, charged_to_.assoc, charged_to_.qos);
+}
+
+/// Source: slurm 22.05 src/slurmctld/job_mgr.c _valid_job_part(), _validate_min_mem_partition().
+Result<void> Admission::enter(const model::JobRequest& request, Partitions& partitions) {
+  const std::uint16_t enforce = state_.settings.enforce_part_limits;
+  Result<void> refusal;
+  Partitions allowed;
+  bool fits_one = false;
+  for (const model::Partition* partition : partitions) {
+    const Errc code = lets_in(*partition, request);
+    const bool let_in = code == Errc::success;
+    if (let_in) allowed.push_back(partition);
+    Result<void> here = let_in ? c_.admission.within_limits(view_, request, *partition, qos_flags_)
+                               : Result<void>(fail(code, "partition {}", partition->name));
+    fits_one = fits_one || here;
+    if (!here) refusal = std::move(here);
+    if (!refusal && (enforce == enforce_part_limits::all || (!let_in && enforce == enforce_part_limits::any))) break;
+    if (fits_one && enforce == enforce_part_limits::any) refusal = {};
+  }
+  if (enforce != enforce_part_limits::none && !refusal)
+    return enforce == enforce_part_limits::all || !fits_one ? refusal : fail(Errc::partition_not_avail);
+  if (allowed.empty()) return refusal;
+  partitions = std::move(allowed);
+  return {};
+}
+
+/// Source: slurm 22.05 src/slurmctld/job_mgr.c _select_nodes_parts().
+Result<void> Admission::could_start(const model::JobRequest& request, Partitions partitions, bool whatever_limits) {
+  const std::uint16_t enforce = state_.settings.enforce_part_limits;
+  const bool several = partitions.size() > 1;
+  std::ranges::stable_sort(partitions, std::ranges::greater(), &model::Partition::priority_tier);
+  Result<void> refusal = fail(Errc::requested_part_config_unavailable);
+  for (const model::Partition* partition : partitions) {
+    const Result<void> limits =
+        whatever_limits ? Result<void>() : c_.admission.within_limits(view_, request, *partition, qos_flags_);
+    if (!limits && limits.error().code != Errc::requested_nodes_not_in_partition) {
+      if (!several && enforce == enforce_part_limits::none) return {};  // it waits until they are others
+      if (!several || enforce == enforce_part_limits::all) return fail(Errc::requested_part_config_unavailable);
+      if (enforce == enforce_part_limits::any) continue;
+    }
+    Result<void> here = c_.admission.can_ever_run(view_, request, *partition, io::now());
+    if (here) return here;
+    refusal = std::move(here);
+  }
+  return refusal;
+}
+
+}  // namespace flurm::ctld

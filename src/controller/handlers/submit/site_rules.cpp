@@ -1,0 +1,178 @@
+// handlers/submit/site_rules.cpp — see the header.
+#include "handlers/submit/site_rules.hpp"
+
+#include <unistd.h>
+
+#include <charconv>
+#include <filesystem>
+
+#include "base/log.hpp"
+#include "base/words.hpp"
+#include "conf/lines.hpp"
+#include "io/clock.hpp"
+#include "leader/buffer_script.hpp"
+#include "state/accounting.hpp"
+#include "translate/info.hpp"
+#include "translate/reservation.hpp"
+#include "wire/msg/job_info.hpp"
+#include "wire/msg/job_requests.hpp"
+#include "wire/msg/reservation.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+using jobsubmit::Ask;
+using jobsubmit::Fact;
+using jobsubmit::Told;
+
+std::string packed_jobs(const state::ClusterState& state, std::string_view name) {
+  wire::JobInfoArray jobs;
+  if (name.empty()) {
+    state.jobs.for_each([&](std::uint64_t, const auto& job) {
+      jobs.job_array.push_back(job_info(state, *job, wire::show_all));
+      return true;
+    });
+  } else {
+    std::uint32_t id = 0;
+    std::from_chars(name.data(), name.data() + name.size(), id);
+    if (const model::Job* job = state.job(JobId{id})) jobs.job_array.push_back(job_info(state, *job, wire::show_all));
+  }
+  return codec::pack(jobs, wire::kNewestVersion);
+}
+
+std::string packed_reservations(const state::ClusterState& state, TimeS now) {
+  wire::ReserveInfoArray reservations;
+  for (const auto& each : state.reservations)
+    reservations.reservation_array.push_back(reservation_info(state, *each, now));
+  return codec::pack(reservations, wire::kNewestVersion);
+}
+
+/// What the books say of the user in that account; the default one where none is named.
+Told of_association(const state::ClusterState& state, const std::string& user_name, const Ask& wish) {
+  const acct::Books& books = *state.books;
+  const std::string& cluster = state.settings.cluster_name;
+  if (wish.fact == Fact::default_account) {
+    const acct::Assoc* assoc = books.default_assoc(cluster, user_name);
+    return {assoc ? std::optional(assoc->account) : std::nullopt};
+  }
+  model::JobRequest request;
+  request.user_name = user_name;
+  request.user_id = wish.uid;
+  request.account = conf::lower(wish.account);
+  const acct::Assoc* assoc = state::assoc_for(books, cluster, request, wish.partition);
+  if (!assoc) return {};
+  if (wish.fact == Fact::assoc_comment) return {assoc->comment.empty() ? std::nullopt : std::optional(assoc->comment)};
+  if (wish.fact == Fact::default_qos) {
+    const acct::Qos* qos = books.qos.find(books.effective(*assoc).limits.def_qos_id);
+    return {qos ? std::optional(qos->name) : std::nullopt};
+  }
+  std::string names;
+  for (std::uint32_t id : books.effective_qos(*assoc))
+    if (const acct::Qos* qos = books.qos.find(id)) names += (names.empty() ? "" : ",") + qos->name;
+  return {names.empty() ? std::nullopt : std::optional(names)};
+}
+
+Told tell(const state::ClusterState& state, const std::string& user_name, TimeS now, const Ask& wish) {
+  switch (wish.fact) {
+    case Fact::jobs:
+      return {packed_jobs(state, wish.name)};
+    case Fact::reservations:
+      return {packed_reservations(state, now)};
+    case Fact::qos_priority: {
+      const acct::Qos* qos = state.books->find_qos(wish.name);
+      return {qos && !qos->deleted ? std::optional(std::to_string(qos->priority)) : std::nullopt};
+    }
+    default:
+      return of_association(state, user_name, wish);
+  }
+}
+
+void repeat(const std::vector<jobsubmit::LogLine>& lines, std::uint32_t uid) {
+  for (const jobsubmit::LogLine& each : lines) {
+    const Level level = each.level == jobsubmit::LogLine::kError ? Level::error
+                        : each.level == 0                        ? Level::info
+                                                                 : Level::debug;
+    log(level, "job_submit.said", {{"uid", uid}, {"text", each.text}});
+  }
+}
+
+io::Task<Result<std::string>> ask_script(Controller& c, std::uint32_t uid, const Owner& owner, wire::JobDesc& desc,
+                                         const model::Job* changed) {
+  if (!c.judges) {
+    const std::uint64_t patience_ms = std::uint64_t{c.config->msg_timeout} * 1000;
+    c.judges = std::make_unique<jobsubmit::Judges>(
+        c.loop,
+        jobsubmit::Judges::Options{.program = flurmlua_program(),
+                                   .script = std::filesystem::path(c.config_file).parent_path() / "job_submit.lua",
+                                   .cluster_name = c.config->cluster_name,
+                                   .answer_ms = patience_ms * 4 / 5});
+  }
+  const auto state = c.replica.snapshot();
+  jobsubmit::Question question;
+  question.submit_uid = uid;
+  question.user_name = owner.name;
+  question.job = desc;
+  if (changed) {
+    wire::JobInfoArray record;
+    record.job_array.push_back(job_info(*state, *changed, wire::show_all));
+    question.record = codec::pack(record, wire::kNewestVersion);
+  }
+  const std::uint32_t job_uid = changed ? changed->request->user_id : desc.user_id;
+  const auto partitions = c.partition_records->of(*state);
+  for (std::size_t i = 0; i < partitions->size(); ++i)
+    if (bars_user(*state->partitions[i], owner, job_uid, c.is_operator(uid)) == Errc::success)
+      question.partitions.push_back((*partitions)[i]);
+  auto asking = c.judges->judge(std::move(question), [state, name = owner.name, now = io::now()](const Ask& wish) {
+    return tell(*state, name, now, wish);
+  });
+  auto verdict = co_await asking;
+  if (!verdict) {
+    log(Level::error, "job_submit.failed", {{"uid", uid}, {"error", verdict.error().text}});
+    co_return fail(Errc::error, "job_submit.lua of this site gives no answer; the controller's log says why");
+  }
+  repeat(verdict->log, uid);
+  if (verdict->code != 0) co_return fail(static_cast<Errc>(verdict->code), "{}", verdict->message);
+  desc = std::move(verdict->job);
+  co_return std::move(verdict->message);
+}
+
+/// Source: slurm 26.05 src/plugins/job_submit/require_timelimit/.
+Result<void> require_time_limit(const wire::JobDesc& desc, bool changes) {
+  if (changes && desc.time_limit == kInfinite32) return fail(Errc::invalid_time_limit);
+  if (!changes && desc.time_limit == kNoVal32) return fail(Errc::missing_time_limit);
+  return {};
+}
+
+/// Source: slurm 26.05 src/plugins/job_submit/all_partitions/.
+void name_all_partitions(const state::ClusterState& state, wire::JobDesc& desc) {
+  if (desc.partition) return;
+  std::string names;
+  for (const auto& each : state.partitions)
+    if (each->state_up & partition_state::submit) names += (names.empty() ? "" : ",") + each->name;
+  desc.partition = names;
+}
+
+}  // namespace
+
+io::Task<Result<std::string>> consult_site(Controller& c, std::uint32_t uid, const Owner& owner, wire::JobDesc& desc,
+                                           const model::Job* changed) {
+  std::string words;
+  const auto config = c.config;
+  for (std::string_view name : split_names(config->job_submit_plugins)) {
+    if (name.starts_with("job_submit/")) name.remove_prefix(11);
+    if (name == "require_timelimit") {
+      if (auto has = require_time_limit(desc, changed != nullptr); !has) co_return fail(has.error());
+    } else if (name == "all_partitions" && !changed) {
+      name_all_partitions(*c.replica.snapshot(), desc);
+    } else if (name == "lua") {
+      auto asking = ask_script(c, uid, owner, desc, changed);
+      auto said = co_await asking;
+      if (!said) co_return fail(said.error());
+      if (!words.empty() && !said->empty()) words += '\n';
+      words += *said;
+    }
+  }
+  co_return words;
+}
+
+}  // namespace flurm::ctld

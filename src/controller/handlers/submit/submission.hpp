@@ -1,0 +1,47 @@
+// handlers/submit/submission.hpp — from a client's description of a job to the command that submits it, for sbatch,
+// salloc and srun.
+#pragma once
+#include <cstdint>
+#include <string>
+
+#include "handlers/submit/admission.hpp"
+#include "state/command.hpp"
+#include "wire/msg/job_desc.hpp"
+
+namespace flurm::ctld {
+
+enum class Submission : std::uint8_t {
+  batch,
+  interactive,  ///< an allocation that a client holds
+  will_run,     ///< it is only asked when the job would start
+};
+
+/// Whose request it is, by its credential.
+struct Sender {
+  std::uint32_t uid = 0, gid = 0;
+  std::string peer;
+  std::uint16_t version = 0;  ///< of the client's protocol
+};
+
+/// Whom partitions see in a user; of what was looked up lately, unless they look at his groups or `anew`.
+io::Task<Owner> owner_of(Controller& c, std::uint32_t uid, bool anew);
+
+/// A request that may be proposed; `words`: what the site's plugins say of it to the user, whether it is taken or not.
+struct Checked {
+  Result<state::SubmitJob> command;
+  std::string words;
+};
+/// Errors: what Slurm refuses, with its codes. `own_script` false: the script is that of another component.
+io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind,
+                                   bool own_script = true);
+
+/// --dependency=expand needs SchedulerParameters=permit_job_expansion. Errors: not_supported.
+Result<void> permits_expansion(const Controller& c, const std::vector<model::Dependency>& dependencies);
+
+/// The answer to a submission that is refused, in the words that Slurm has for it, if any, after those of the site.
+Answer refusal(const Call& call, const Error& error, std::string words = {});
+
+/// Between the jobs of one request: they hold the loop no longer than if each had been sent alone.
+io::Task<> let_others_in(Controller& c);
+
+}  // namespace flurm::ctld

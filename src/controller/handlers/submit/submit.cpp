@@ -1,0 +1,121 @@
+// handlers/submit/submit.cpp — REQUEST_SUBMIT_BATCH_JOB and REQUEST_JOB_WILL_RUN.
+#include "handlers/access/privacy.hpp"
+#include "handlers/context/handlers.hpp"
+#include "handlers/submit/submission.hpp"
+#include "io/clock.hpp"
+#include "io/worker.hpp"
+#include "leader/scheduler.hpp"
+#include "state/accounting.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// Whether and when a job would start is answered without a word on what is in its way.
+Error without_words(Error error) {
+  if (error.code == Errc::requested_node_config_unavailable) error.text.clear();
+  return error;
+}
+
+/// A waiting job as the scheduler would see it if nothing but room was in its way.
+model::Job as_if_free(model::Job job, std::uint32_t lowest_priority) {
+  job.dependencies.clear();
+  job.buffer.reset();
+  if (job.priority == 0) job.priority = lowest_priority;
+  return job;
+}
+
+io::Task<Answer> foretold(Controller& c, Call call, Replica::Snapshot snapshot, model::Job job,
+                          std::string words = {}) {
+  const auto patience = io::Deadline::in_ms(std::uint64_t{c.config->msg_timeout} * 1000);
+  auto turn = c.forecasts.enter(call.uid);
+  co_await turn;
+  if (patience.left_ms() == 0) {  // its client has given up
+    c.forecasts.leave(call.uid);
+    log(Level::warn, "job.forecast_dropped", {{"uid", call.uid}, {"waiting", c.forecasts.count(call.uid)}});
+    co_return rc_answer(call, Errc::eagain);
+  }
+  auto work = io::on_slow_worker(c.loop, [view = scheduler_view(*snapshot), job, now = io::now()] {
+    return sched::forecast(view, sched::Limits{}, job, now);
+  });
+  const Result<sched::Forecast> forecast = co_await work;
+  c.forecasts.leave(call.uid);
+  if (!forecast) co_return refusal(call, forecast.error());
+  wire::WillRunResponse response;
+  response.step_id.job_id = job.id;
+  response.job_submit_user_msg = std::move(words);
+  response.node_list = forecast->nodes;
+  response.part_name = forecast->partition;
+  response.proc_cnt = forecast->cpus;
+  response.start_time = forecast->start;
+  for (JobId each : forecast->preempted) response.preemptee_job_id.push_back(each.v);
+  co_return answer(call, wire::MsgType::RESPONSE_JOB_WILL_RUN, response);
+}
+
+Answer submitted(const Call& call, JobId job, std::string words) {
+  wire::SubmitResponse response;
+  response.step_id.job_id = job;
+  response.step_id.step_id = kBatchStep;
+  response.job_submit_user_msg = std::move(words);
+  return answer(call, wire::MsgType::RESPONSE_SUBMIT_BATCH_JOB, response);
+}
+
+}  // namespace
+
+io::Task<Answer> submit_batch_job(Controller& c, Call call) {
+  const auto* received = call.as<wire::JobDesc>();
+  if (!received) co_return rc_answer(call, Errc::communications_receive);
+  auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, *received, Submission::batch);
+  auto [checked, words] = co_await checking;
+  if (!checked) co_return refusal(call, checked.error(), std::move(words));
+  const std::string name = checked->request.name;
+  const std::uint32_t job_uid = checked->request.user_id;
+
+  const JobId guess = c.next_job.begin(c.replica.snapshot()->next_job_id);
+  if (call.request.expect_answer && (c.next_job.was_right() || !c.replica.is_proposing()))
+    call.request.expect_answer(submitted(call, guess, words));
+  auto proposal = c.replica.propose(std::move(*checked));
+  const Result<state::Reply> reply = co_await proposal;
+  c.next_job.end(guess, reply && reply->code == Errc::success ? reply->job : JobId{0});
+  if (!reply) co_return error_answer(call, reply.error());
+  if (reply->code != Errc::success) co_return refusal(call, Error{reply->code, reply->text}, std::move(words));
+  ++c.statistics.jobs_submitted;
+  log(Level::info, "job.submitted", {{"job_id", reply->job.v}, {"uid", job_uid}, {"name", name}});
+  c.leader.schedule_soon();
+  co_return submitted(call, reply->job, std::move(words));
+}
+
+/// Of a new job, or (srun --test-only --jobid) of one that waits.
+/// Source: slurm 26.05 src/slurmctld/proc_req.c _slurm_rpc_job_will_run().
+io::Task<Answer> job_will_run(Controller& c, Call call) {
+  const auto* received = call.as<wire::JobDesc>();
+  if (!received) co_return rc_answer(call, Errc::communications_receive);
+  if (const JobId id = received->step_id.job_id; id.v != 0 && id.v != kNoVal32) {
+    const auto snapshot = c.replica.snapshot();
+    const model::Job* job = snapshot->job(id);
+    if (!job) co_return rc_answer(call, Errc::invalid_job_id);
+    if (!JobPrivacy(c, call.uid).shows(*job)) co_return rc_answer(call, Errc::access_denied);
+    if (!job->state.pending()) co_return rc_answer(call, Errc::disabled);
+    auto foretelling = foretold(c, call, snapshot, as_if_free(*job, snapshot->lowest_priority));
+    co_return co_await foretelling;
+  }
+  auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, *received, Submission::will_run);
+  auto [checked, words] = co_await checking;
+  if (!checked) co_return refusal(call, without_words(checked.error()), std::move(words));
+  auto snapshot = c.replica.snapshot();
+  model::JobRequest request = checked->request;
+  const auto charged_to = state::find_charged_to(*snapshot, request, checked->partitions);
+  if (!charged_to) co_return refusal(call, charged_to.error());
+  model::Job job;
+  job.id = JobId{snapshot->next_job_id};
+  job.request = std::make_shared<const model::JobRequest>(std::move(request));
+  job.assoc = charged_to->assoc;
+  job.qos = charged_to->qos;
+  job.partition = checked->partitions;
+  job.time_limit = checked->time_limit;
+  job.priority = snapshot->lowest_priority;
+  job.submit_time = io::now();
+  auto foretelling = foretold(c, call, snapshot, std::move(job), std::move(words));
+  co_return co_await foretelling;
+}
+
+}  // namespace flurm::ctld

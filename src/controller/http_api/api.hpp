@@ -1,0 +1,33 @@
+// http_api/api.hpp — the routes that anybody, or any user, may ask a controller for. See README.md.
+#pragma once
+#include <functional>
+#include <memory>
+
+#include "conf/flurm_conf.hpp"
+#include "http/server.hpp"
+#include "http_api/facts.hpp"
+
+namespace flurm::ctld {
+struct Controller;
+}
+
+namespace flurm::api {
+
+/// Loop thread only; must outlive the requests that it has begun.
+class Api {
+ public:
+  Api(ctld::Controller& controller, conf::FlurmConf::HttpRead without_token, std::function<ProcessFacts()> facts);
+  ~Api();
+
+  /// The port for monitoring has /metrics and /health alone.
+  enum class Port : std::uint8_t { api, monitoring };
+  io::Task<http::Response> answer(http::Request request, Port port);
+  /// Ends its threads.
+  void stop();
+
+ private:
+  class Routes;
+  std::unique_ptr<Routes> routes_;
+};
+
+}  // namespace flurm::api

@@ -1,0 +1,128 @@
+// http_api/feed.cpp — see feed.hpp.
+#include "http_api/feed.hpp"
+
+#include "io/clock.hpp"
+#include "io/timer.hpp"
+
+namespace flurm::api {
+namespace {
+
+constexpr std::uint64_t kEventMs = 1000, kPublishMs = 500, kSignOfLifeMs = 10'000, kRightsMs = 60'000;
+/// A browser reads an event in one go, and should stay usable meanwhile.
+constexpr std::size_t kRowsPerEvent = 5000;
+
+std::string event(std::string_view name, const Json& data) {
+  return fmt::format("event: {}\ndata: {}\n\n", name, data.text());
+}
+
+std::string differences(const State& from, const State& to, const Viewer& viewer) {
+  std::string out;
+  Json changed = Json::list(), gone = Json::list();
+  std::size_t rows = 0;
+  const auto flush = [&](std::string_view name) {
+    if (!changed.empty() || !gone.empty()) out += event(name, Json::object().set("changed", changed).set("gone", gone));
+    changed = gone = Json::list();
+  };
+  if (viewer.sees(conf::kPrivateNodes))
+    PersistentMap<model::Node>::diff(from.nodes, to.nodes, [&](std::uint64_t, const auto& before, const auto& after) {
+      const bool was_shown = before && !before->removed;
+      if (!after || after->removed) {
+        if (was_shown) gone.add(before->config.name);
+      } else if (const Json now = node_json(to, *after); !was_shown || now != node_json(from, *before)) {
+        changed.add(now);
+      }
+    });
+  flush("nodes");
+  PersistentMap<model::Job>::diff(from.jobs, to.jobs, [&](std::uint64_t id, const auto& before, const auto& after) {
+    const bool was_shown = before && viewer.jobs.shows(*before);
+    if (!after || !viewer.jobs.shows(*after)) {
+      if (was_shown) gone.add(id);
+    } else if (const Json now = job_row(to, *after); !was_shown || now != job_row(from, *before)) {
+      changed.add(now);
+      if (++rows % kRowsPerEvent == 0) flush("jobs");
+    }
+  });
+  flush("jobs");
+  return out;
+}
+
+}  // namespace
+
+struct Feed::Stream {
+  Viewer viewer;
+  http::Request request;
+  std::uint64_t checked_ms = io::monotonic_us() / 1000, sent_ms = checked_ms;
+  ctld::Replica::Snapshot seen = {};  // null: nothing yet
+
+  /// The client forgets what it has, and gets everything.
+  std::string begin_anew(const ctld::Controller& controller) {
+    seen.reset();
+    return event("begin", Json::object()
+                              .set("cluster", controller.config->cluster_name)
+                              .set("now", io::now())
+                              .set("user", viewer.is_known() ? std::optional(viewer.name) : std::nullopt)
+                              .set("operator", viewer.is_operator)
+                              .set("sees_nodes", viewer.sees(conf::kPrivateNodes))
+                              .set("columns", job_columns()));
+  }
+};
+
+http::Response Feed::open(Viewer viewer, http::Request request) {
+  auto stream = std::make_shared<Stream>(Stream{std::move(viewer), std::move(request)});
+  return {.type = "text/event-stream",
+          .body = stream->begin_anew(controller_),
+          .headers = "X-Accel-Buffering: no\r\n",
+          .more = [this, stream] { return next(stream); }};
+}
+
+/// Streams wake at times of their own, which spreads the writing, but meet at few states, so that they share events.
+ctld::Replica::Snapshot Feed::published() {
+  const std::uint64_t now_ms = io::monotonic_us() / 1000;
+  ctld::Replica::Snapshot state = published_.lock();
+  if (state && now_ms - published_ms_ < kPublishMs) return state;
+  published_ms_ = now_ms;
+  published_ = state = controller_.whole_cluster();
+  return state;
+}
+
+io::Task<Feed::Piece> Feed::next(std::shared_ptr<Stream> stream) {
+  if (stream->seen) {
+    auto pause = io::sleep(controller_.loop, kEventMs);
+    co_await pause;
+  }
+  const std::uint64_t now_ms = io::monotonic_us() / 1000;
+  Viewer& viewer = stream->viewer;
+  if (now_ms - stream->checked_ms >= kRightsMs) {
+    stream->checked_ms = now_ms;
+    auto identifying = identify(controller_, stream->request);
+    Result<Viewer> again = co_await identifying;
+    if (!again) co_return nullptr;
+    const bool is_same =
+        again->hidden == viewer.hidden && again->is_operator == viewer.is_operator && again->jobs == viewer.jobs;
+    viewer = std::move(*again);
+    if (!is_same) co_return std::make_shared<const std::string>(stream->begin_anew(controller_));
+  }
+  const ctld::Replica::Snapshot state = published();
+  Piece piece = std::make_shared<const std::string>();
+  if (state != stream->seen) {
+    auto making = worker_.run([&] {
+      if (std::exchange(made_for_, state->sequence) != state->sequence) made_.clear();
+      const State* from = stream->seen.get();
+      Piece& made =
+          made_[{from ? from->sequence : kInfinite64, viewer.jobs.shows_all() ? "" : std::to_string(viewer.uid),
+                 viewer.sees(conf::kPrivateNodes)}];
+      if (!made)
+        made = std::make_shared<const std::string>(from ? differences(*from, *state, viewer)
+                                                        : differences({}, *state, viewer) +
+                                                              event("ready", Json::object()));
+      piece = made;
+      stream->seen = state;  // here, since the old state may be the last to hold many jobs
+    });
+    co_await making;
+  }
+  if (piece->empty() && now_ms - stream->sent_ms >= kSignOfLifeMs) piece = std::make_shared<const std::string>(":\n\n");
+  if (!piece->empty()) stream->sent_ms = now_ms;
+  co_return piece;
+}
+
+}  // namespace flurm::api

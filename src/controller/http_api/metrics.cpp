@@ -1,0 +1,175 @@
+// http_api/metrics.cpp — the page that Prometheus scrapes. docs/admin/monitoring.md lists its metrics (tested).
+#include <iterator>
+
+#include "acct/limit_reason.hpp"
+#include "conf/lines.hpp"
+#include "http_api/monitoring.hpp"
+
+namespace flurm::api {
+namespace {
+
+class Exposition {
+ public:
+  explicit Exposition(MetricsFormat format) : is_open_(format == MetricsFormat::open_metrics) {}
+
+  Exposition& gauge(std::string_view name, std::string_view help) { return family(name, name, "gauge", help); }
+  Exposition& histogram(std::string_view name, std::string_view help) { return family(name, name, "histogram", help); }
+  /// OpenMetrics knows a counter only by the ending _total, which some names that sites rely on lack.
+  Exposition& counter(std::string_view name, std::string_view help) {
+    constexpr std::string_view kEnding = "_total";
+    if (!is_open_) return family(name, name, "counter", help);
+    if (!name.ends_with(kEnding)) return family(name, name, "unknown", help);
+    return family(name, name.substr(0, name.size() - kEnding.size()), "counter", help);
+  }
+
+  /// Of the family that was named last.
+  template <class Number>
+  Exposition& value(Number number, const std::string& labels = {}, std::string_view ending = {}) {
+    fmt::format_to(std::back_inserter(text_), "flurm_{}{}{} {}\n", name_, ending,
+                   labels.empty() ? "" : "{" + labels + "}", number);
+    return *this;
+  }
+  /// `per_unit`: so many of what was counted make one of the metric's unit.
+  void buckets(const Histogram& all, double per_unit, const std::string& labels = {}) {
+    std::uint64_t count = 0;
+    for (std::size_t i = 0; i < all.counts.size(); ++i) {
+      std::string bound = i < Histogram::kBounds.size()
+                              ? fmt::to_string(static_cast<double>(Histogram::kBounds[i]) / per_unit)
+                              : "+Inf";
+      if (bound.find_first_not_of("0123456789") == bound.npos) bound += ".0";
+      value(count += all.counts[i], fmt::format("{}{}le=\"{}\"", labels, labels.empty() ? "" : ",", bound), "_bucket");
+    }
+    value(static_cast<double>(all.sum) / per_unit, labels, "_sum").value(count, labels, "_count");
+  }
+  std::string text() && { return std::move(text_) + (is_open_ ? "# EOF\n" : ""); }
+
+ private:
+  Exposition& family(std::string_view name, std::string_view family, std::string_view type, std::string_view help) {
+    name_ = name;
+    fmt::format_to(std::back_inserter(text_), "# HELP flurm_{0} {1}\n# TYPE flurm_{0} {2}\n", family, help, type);
+    return *this;
+  }
+
+  bool is_open_;
+  std::string text_, name_;
+};
+
+/// Without control characters, JSON's escapes are those of labels.
+std::string label(std::string_view name, std::string_view value) {
+  return fmt::format("{}={}", name, ctld::json_text(printable(value)));
+}
+
+void add_jobs(Exposition& out, const Observed& now) {
+  using enum model::JobBase;
+  const state::Totals& totals = now.state.totals;
+  const auto ended = [&](model::JobBase base) { return totals.ended[static_cast<std::size_t>(base)]; };
+  out.counter("jobs_total", "Jobs submitted").value(totals.submitted);
+  out.counter("jobs_started_total", "Starts of jobs").value(totals.started);
+  out.counter("jobs_completed", "Jobs that ended well").value(ended(complete));
+  out.counter("jobs_failed", "Jobs that ended badly, and were neither cancelled nor preempted")
+      .value(ended(failed) + ended(timeout) + ended(node_fail) + ended(boot_fail) + ended(deadline) + ended(oom));
+  out.counter("jobs_ended_total", "Jobs that ended, by state");
+  for (const model::JobBase base :
+       {complete, cancelled, failed, timeout, node_fail, preempted, boot_fail, deadline, oom})
+    out.value(ended(base), label("state", conf::lower(model::job_state_name({base, 0}))));
+  out.gauge("jobs_running", "Jobs that run").value(now.census.running);
+  out.gauge("jobs_pending", "Jobs that wait").value(now.census.pending);
+  out.gauge("jobs_waiting", "Jobs that wait, by reason");
+  std::map<std::string, std::int64_t> reasons;
+  for (const auto& [reason, count] : now.census.reasons) reasons[acct::reason_name(reason)] += count;
+  for (const auto& [reason, count] : reasons) out.value(count, label("reason", reason));
+  out.gauge("draining", "1 while flurm drain refuses new jobs").value(int{now.state.drain.on});
+  if (!now.viewer.sees(conf::kPrivatePartitions)) return;
+  out.gauge("partition_jobs", "Jobs that have not finished, by partition and state");
+  for (const auto& [key, count] : now.census.jobs)
+    out.value(count, label("partition", key.first) + "," + label("state", conf::lower(key.second)));
+  out.histogram("job_wait_seconds", "From the moment when a job could start until it did");
+  for (const auto& each : totals.times) out.buckets(each->waited_s, 1, label("partition", each->partition));
+  out.histogram("job_run_seconds", "How long jobs ran");
+  for (const auto& each : totals.times) out.buckets(each->ran_s, 1, label("partition", each->partition));
+}
+
+void add_nodes(Exposition& out, const Census& census) {
+  out.gauge("nodes_total", "Nodes, without future ones").value(census.all_nodes);
+  out.gauge("nodes_idle", "Nodes in service without a job").value(census.nodes_in("idle"));
+  out.gauge("nodes_allocated", "Nodes with jobs").value(census.nodes_with_jobs);
+  out.gauge("nodes_down", "Nodes that are down or do not answer").value(census.nodes_in("down"));
+  out.gauge("nodes_in_state", "Nodes by state");
+  for (const std::string_view state : kNodeStates) out.value(census.nodes_in(state), label("state", state));
+  const auto by_state = [&](const char* name, const char* help, std::int64_t Load::* what, std::int64_t factor) {
+    out.gauge(name, help)
+        .value(census.allocated.*what * factor, label("state", "allocated"))
+        .value(census.idle.*what * factor, label("state", "idle"))
+        .value(census.unavailable.*what * factor, label("state", "unavailable"));
+  };
+  by_state("cpus", "CPUs by state", &Load::cpus, 1);
+  by_state("memory_bytes", "Memory of nodes by state", &Load::memory_mib, 1 << 20);
+  by_state("gpus", "GPUs by state", &Load::gpus, 1);
+}
+
+void add_migration(Exposition& out, const ProcessFacts::Migration& migration) {
+  out.gauge("migration_mode", "1 for the mode that the cluster is in").value(1, label("mode", migration.mode));
+  out.gauge("migration_differences", "Between what slurmctld says and the copy of its state")
+      .value(migration.differences);
+  out.counter("migration_forwarded_total", "Requests that went on to slurmctld").value(migration.forwarded);
+}
+
+void add_log(Exposition& out, const ProcessFacts& process) {
+  out.gauge("consensus_term", "The term of the log").value(process.term);
+  out.counter("consensus_commits", "Committed entries of the log").value(process.applied);
+  out.gauge("consensus_is_leader", "1 on the controller that leads").value(int{process.leads});
+  out.gauge("controllers", "Members of the cluster").value(process.controllers);
+  out.gauge("controllers_unreached", "Members that this one does not reach").value(process.unreached.size());
+  out.histogram("commit_seconds", "From a proposal until a majority has it, at the leader")
+      .buckets(process.commit_us, 1e6);
+  out.histogram("disk_write_seconds", "Synchronous writes of the log").buckets(process.write_us, 1e6);
+  const Footprint bytes = footprint(process);
+  out.gauge("log_bytes", "Files of the log").value(bytes.log);
+  out.gauge("snapshot_bytes", "Files of snapshots").value(bytes.snapshots);
+  out.gauge("disk_free_bytes", "Room where the log is").value(bytes.disk_free);
+  out.gauge("resident_memory_bytes", "Memory of this controller").value(bytes.memory);
+}
+
+void add_service(Exposition& out, const Observed& now) {
+  const ProcessFacts& process = now.process;
+  out.gauge("controller_start_time_seconds", "When this controller started")
+      .value(process.started.v, label("name", process.name) + "," + label("version", process.version));
+  out.histogram("scheduler_cycle_ms", "Scheduling passes, at the leader").buckets(process.statistics.pass_us, 1e3);
+  out.counter("protocol_requests", "Requests of Slurm's protocol, by type");
+  for (const auto& [type, each] : process.requests.by_type)
+    if (wire::find_message(type)) out.value(each.count, label("type", wire::msg_type_name(type)));
+  out.counter("requests_refused_total", "Requests and connections that were not served, by cause")
+      .value(process.requests.refused, label("cause", "invalid"))
+      .value(process.requests.timed_out, label("cause", "slow"))
+      .value(process.requests.evicted, label("cause", "crowded"))
+      .value(process.http_refused, label("cause", "http"));
+  out.gauge("connections", "Open connections of Slurm's protocol").value(process.connections);
+  out.gauge("page_viewers", "Open streams of events").value(process.viewers);
+  out.gauge("effects_waiting", "Launches, signals, mails and the like that are not confirmed yet")
+      .value(now.state.effects.size());
+  out.gauge("accounting_records_waiting", "Records that the accounting daemon has not taken")
+      .value(now.state.reports.size());
+  out.gauge("accounting_disconnected", "1 on a leader that does not reach the accounting daemon")
+      .value(int{process.lacks_accounting});
+  out.counter("accounting_records_dropped_total", "Records of steps beyond MaxDBDMsgs")
+      .value(now.state.reports_dropped);
+  out.counter("accounting_records_refused_total", "Records that the database refused for good")
+      .value(process.statistics.records_refused);
+}
+
+}  // namespace
+
+std::string metrics(const Observed& now, MetricsFormat format) {
+  Exposition out(format);
+  // One that still reads its log would tell numbers of the past, and counters would seem to fall.
+  if (now.process.serves) {
+    add_jobs(out, now);
+    add_nodes(out, now.census);
+  }
+  add_log(out, now.process);
+  add_migration(out, now.process.migration);
+  add_service(out, now);
+  return std::move(out).text();
+}
+
+}  // namespace flurm::api

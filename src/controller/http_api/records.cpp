@@ -1,0 +1,285 @@
+// http_api/records.cpp — see records.hpp.
+#include "http_api/records.hpp"
+
+#include <charconv>
+#include <set>
+
+#include "acct/fair_share.hpp"
+#include "acct/limit_reason.hpp"
+#include "base/utf8.hpp"
+#include "base/words.hpp"
+#include "model/tres.hpp"
+
+namespace flurm::api {
+namespace {
+
+using model::Job;
+
+std::optional<std::uint32_t> whole_number(std::string_view text) {
+  std::uint32_t value = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
+  return error == std::errc() && end == text.end() ? std::optional(value) : std::nullopt;
+}
+
+std::int64_t gpus_of(const model::NodeShare& share) {
+  std::uint64_t count = 0;
+  for (const model::GresShare& each : share.gres) count += each.name == "gpu" ? each.used_up() : 0;
+  return static_cast<std::int64_t>(count);
+}
+
+/// The one description of a job's fields: `field(name, value)` for each.
+template <class Field>
+void describe(const State& state, const Job& job, Field field) {
+  const model::JobRequest& request = *job.request;
+  const bool waits = job.state.pending();
+  const model::Amounts amounts =
+      job.allocation ? model::held_amounts(job) : model::asked_amounts(request, state.settings.gres_types);
+  const auto limit = time_limit_of(state, job);
+  field("id", job.id.v);
+  field("label", job_label(job));
+  field("name", request.name);
+  field("user", request.user_name.empty() ? std::to_string(request.user_id) : request.user_name);
+  field("account", request.account);
+  field("qos", request.qos);
+  field("partition", job.partition);
+  field("state", model::job_state_name(job.state));
+  field("reason", acct::reason_name(job.reason));
+  field("held", waits && job.priority == 0);
+  field("array_tasks", job.pending_count());
+  field("node_count", amounts.nodes);
+  field("cpus", amounts.cpus);
+  field("memory_mib", amounts.memory_mib);
+  field("gpus", model::gres_count(amounts.gres, "gpu"));
+  field("time_limit_minutes", limit);
+  field("submit_time", job.submit_time);
+  field("start_time", job.start_time);
+  field("end_time", !waits && (limit || job.state.ended()) ? job.end_time : TimeS{});
+  field("nodes", job.allocation ? job.allocation->nodes : job.sched_nodes);
+}
+
+struct JobFilter {
+  std::set<model::JobBase> states;
+  bool all = false, completing = false;
+  std::optional<std::string> user, account, partition;
+  std::uint32_t limit = kInfinite32;
+
+  Result<void> read(const std::string& key, const std::string& value) {
+    if (key == "user" || key == "account" || key == "partition") {
+      (key == "user" ? user : key == "account" ? account : partition) = value;
+    } else if (key == "limit") {
+      const auto number = whole_number(value);
+      if (!number) return fail(Errc::einval, "limit={}: allowed is a number of 0 to {}", value, kInfinite32);
+      limit = *number;
+    } else if (key == "state") {
+      for (const std::string_view name : split_names(value)) FLURM_TRY_VOID(read_state(name));
+    } else {
+      return fail(Errc::einval, "'{}' is not known; allowed: state, user, account, partition, limit", key);
+    }
+    return {};
+  }
+  Result<void> read_state(std::string_view name) {
+    if (same_word(name, "all"))
+      all = true;
+    else if (same_word(name, "completing") || same_word(name, "cg"))
+      completing = true;
+    else if (const auto base = model::job_base_from_name(name))
+      states.insert(*base);
+    else
+      return fail(Errc::einval,
+                  "state={}: allowed are all, and states as squeue names them (pending, running, failed, …)", name);
+    return {};
+  }
+  bool takes(const Job& job) const {
+    const bool by_state = states.empty() && !completing ? !job.state.finished()
+                          : job.state.completing()      ? completing
+                                                        : states.contains(job.state.base);
+    return (all || by_state) && (!user || *user == job.request->user_name) &&
+           (!account || *account == job.request->account) &&
+           (!partition || std::ranges::count(split_names(job.partition), *partition) != 0);
+  }
+};
+
+}  // namespace
+
+std::string printable(std::string_view text) {
+  std::string out = as_utf8(text);
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(out[at]); };
+    if (byte(i) == 0xc2 && byte(i + 1) < 0xa0) out[i] = out[i + 1] = '?';  // terminals obey U+0080 to U+009F, too
+    if (byte(i) < ' ' || byte(i) == 0x7f) out[i] = '?';
+  }
+  return out;
+}
+
+std::string job_label(const Job& job) {
+  if (job.het) return fmt::format("{}+{}", job.het->leader().v, job.het->offset);
+  if (!job.array) return std::to_string(job.id.v);
+  if (job.array->task != kNoVal32) return fmt::format("{}_{}", job.array->array_job.v, job.array->task);
+  return fmt::format("{}_[{}]", job.array->array_job.v, job.array->pending.text());
+}
+
+Result<const Job*> find_job(const State& state, const Viewer& viewer, std::string_view label) {
+  const std::size_t mark = label.find_first_of("_+");
+  const bool has_part = mark != label.npos && !label.substr(mark).starts_with("_[");
+  const auto id = whole_number(label.substr(0, mark)), part = whole_number(has_part ? label.substr(mark + 1) : "0");
+  if (!id || !part)
+    return fail(Errc::einval, "'{}' names no job; allowed: 12, 12_3 (a task of an array), 12+1 (a component)", label);
+  const Job* job = state.job({*id});
+  if (has_part && label[mark] == '_')
+    job = state.array_task({*id}, *part);
+  else if (has_part)
+    job = job && job->het && *part < job->het->components.size()
+              ? state.component(*job->het, job->het->components[*part])
+              : nullptr;
+  if (job && viewer.jobs.shows(*job)) return job;
+  return fail(Errc::invalid_job_id,
+              "job {} is not known; jobs are forgotten MinJobAge after their end, and sacct has them then", label);
+}
+
+std::optional<std::uint32_t> time_limit_of(const State& state, const Job& job) {
+  const model::Partition* partition = job.time_limit == kNoVal32 ? state.partition(job.partition) : nullptr;
+  const std::uint32_t minutes = partition ? model::time_limit_in(job, *partition) : job.time_limit;
+  return minutes < kNoVal32 ? std::optional(minutes) : std::nullopt;
+}
+
+std::string_view node_state(const model::Node& node) {
+  namespace flag = model::node_flag;
+  const bool is_used = !node.jobs.empty() || !node.completing_jobs.empty();
+  if (node.base == NodeBase::future) return "future";
+  if (node.base == NodeBase::down || node.base == NodeBase::error) return "down";
+  if (node.has(flag::powering_up | flag::reboot_issued)) return "powering_up";
+  if (node.has(flag::powered_down | flag::powering_down)) return "powered_down";
+  if (node.has(flag::no_respond) || node.base == NodeBase::unknown) return "down";
+  if (node.has(flag::drain | flag::fail | flag::invalid_reg)) return is_used ? "draining" : "drained";
+  if (!is_used) return "idle";
+  return node.exclusive || node.cpus_used >= model::configured_amounts(node, "").cpus ? "allocated" : "mixed";
+}
+
+Load capacity_of(const State& state, const model::Node& node) {
+  const model::Amounts all = model::configured_amounts(node, state.settings.gres_types);
+  return {static_cast<std::int64_t>(all.cpus), static_cast<std::int64_t>(all.memory_mib),
+          static_cast<std::int64_t>(model::gres_count(all.gres, "gpu"))};
+}
+
+Load load_of(const State& state, const model::Node& node) {
+  Load load{std::min<std::uint32_t>(node.cpus_used, node.config.cpus), static_cast<std::int64_t>(node.memory_used), 0};
+  if (node.config.gres.empty()) return load;
+  for (const auto* ids : {&node.jobs, &node.completing_jobs})
+    for (const JobId id : *ids) {
+      const Job* job = state.job(id);
+      if (const auto* share = job && job->allocation ? job->allocation->share_on(node.id) : nullptr)
+        load.gpus += gpus_of(*share);
+    }
+  return load;
+}
+
+Json job_json(const State& state, const Job& job) {
+  Json out = Json::object();
+  describe(state, job, [&](std::string_view name, const auto& value) { out.set(name, value); });
+  return out;
+}
+
+Json job_row(const State& state, const Job& job) {
+  Json out = Json::list();
+  describe(state, job, [&](std::string_view, const auto& value) { out.add(value); });
+  return out;
+}
+
+Json job_columns() {
+  Json out = Json::list();
+  Job any;
+  any.request = std::make_shared<const model::JobRequest>();
+  describe({}, any, [&](std::string_view name, const auto&) { out.add(name); });
+  return out;
+}
+
+Json job_details(const State& state, const Job& job) {
+  Json steps = Json::list(), shares = Json::list();
+  const auto add_step = [&](const std::string& id, const std::string& name, const std::string& nodes, TimeS start) {
+    steps.add(Json::object().set("id", id).set("name", name).set("nodes", nodes).set("start_time", start));
+  };
+  if (job.request->batch && !job.batch_host.empty() && !job.state.ended())
+    add_step("batch", "batch", job.batch_host, job.start_time);
+  state.for_steps_of(job.id, [&](const auto& step) {
+    if (step->running())
+      add_step(step->reserved() ? "interactive" : std::to_string(step->number()), step->request->name, step->nodes,
+               step->start_time);
+  });
+  if (job.allocation)
+    for (const model::NodeShare& share : job.allocation->shares)
+      if (const model::Node* node = state.node(share.node))
+        shares.add(Json::object()
+                       .set("node", node->config.name)
+                       .set("cpus", share.cpus)
+                       .set("memory_mib", share.memory_mib)
+                       .set("gpus", gpus_of(share)));
+  return job_json(state, job).set("steps", steps).set("allocation", shares);
+}
+
+Json node_json(const State& state, const model::Node& node) {
+  const Load all = capacity_of(state, node), used = load_of(state, node);
+  return Json::object()
+      .set("name", node.config.name)
+      .set("state", node_state(node))
+      .set("reason", node.reason)
+      .set("features", node.config.features)
+      .set("jobs", node.jobs.size())
+      .set("cpus", all.cpus)
+      .set("cpus_used", used.cpus)
+      .set("memory_mib", all.memory_mib)
+      .set("memory_mib_used", used.memory_mib)
+      .set("gpus", all.gpus)
+      .set("gpus_used", used.gpus);
+}
+
+Result<Report> job_list(const State& state, const Viewer& viewer, const std::map<std::string, std::string>& query) {
+  JobFilter filter;
+  for (const auto& [key, value] : query) FLURM_TRY_VOID(filter.read(key, value));
+  std::vector<const Job*> found;
+  state.jobs.for_each([&](std::uint64_t, const auto& job) {
+    if (filter.takes(*job) && viewer.jobs.shows(*job)) found.push_back(job.get());
+    return true;
+  });
+  Report out{Json::list(), ""};
+  for (std::size_t i = 0; i < std::min<std::size_t>(found.size(), filter.limit); ++i)
+    out.json.add(job_json(state, *found[found.size() - 1 - i]));
+  return out;
+}
+
+Report node_list(const State& state) {
+  constexpr const char* kLine = "{:<16} {:<12} {:>9} {:>17} {:>7} {:>5}  {}\n";
+  Report out{Json::list(), fmt::format(kLine, "NODE", "STATE", "CPUS", "MEMORY(MiB)", "GPUS", "JOBS", "REASON")};
+  state.nodes.for_each([&](std::uint64_t, const auto& node) {
+    if (node->removed) return true;
+    const Load all = capacity_of(state, *node), used = load_of(state, *node);
+    const auto part = [&](std::int64_t Load::* what) { return fmt::format("{}/{}", used.*what, all.*what); };
+    out.json.add(node_json(state, *node));
+    out.text += fmt::format(kLine, node->config.name, node_state(*node), part(&Load::cpus), part(&Load::memory_mib),
+                            part(&Load::gpus), node->jobs.size(), printable(node->reason));
+    return true;
+  });
+  return out;
+}
+
+Report account_list(const State& state, const Viewer& viewer) {
+  const auto& rows = state.books->assocs().rows();
+  std::set<std::string> own;
+  for (const auto& [id, assoc] : rows)
+    if (!assoc->deleted && viewer.is_known() && assoc->user == viewer.name) own.insert(assoc->account);
+  const auto shares = acct::fair_shares(*state.books, state.assoc_usage, state.settings.priority);
+  Report out{Json::list(), ""};
+  for (const auto& [id, assoc] : rows) {
+    if (assoc->deleted || !assoc->user.empty()) continue;
+    if (!viewer.sees(conf::kPrivateUsage | conf::kPrivateAccounts) && !own.contains(assoc->account)) continue;
+    const acct::Usage* usage = state.assoc_usage.find(id);
+    const auto share = assoc->parent_id == 0 ? acct::FairShare{.shares_norm = 1, .usage_norm = 1} : *shares.find(id);
+    out.json.add(Json::object()
+                     .set("name", assoc->account)
+                     .set("billed_hours", usage ? usage->raw / 3600 : 0.0)
+                     .set("usage", share.usage_norm)
+                     .set("shares", share.shares_norm));
+  }
+  return out;
+}
+
+}  // namespace flurm::api

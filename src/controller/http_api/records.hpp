@@ -1,0 +1,49 @@
+// http_api/records.hpp — jobs, nodes and accounts as the API shows them. Any thread.
+#pragma once
+#include <map>
+#include <string>
+
+#include "http_api/json.hpp"
+#include "http_api/viewer.hpp"
+
+namespace flurm::api {
+
+using State = state::ClusterState;
+
+/// CPUs, memory and GPUs.
+struct Load {
+  std::int64_t cpus = 0, memory_mib = 0, gpus = 0;
+};
+
+/// As squeue names it: "12", "12_3", "12_[4-9]", "12+1".
+std::string job_label(const model::Job& job);
+/// By its number or such a name. Errors: einval; invalid_job_id, also for one that the viewer may not see.
+Result<const model::Job*> find_job(const State& state, const Viewer& viewer, std::string_view label);
+/// Minutes; none: it has no limit.
+std::optional<std::uint32_t> time_limit_of(const State& state, const model::Job& job);
+
+/// One word of kNodeStates.
+std::string_view node_state(const model::Node& node);
+inline constexpr std::string_view kNodeStates[] = {"idle", "mixed",        "allocated",   "draining", "drained",
+                                                   "down", "powered_down", "powering_up", "future"};
+Load capacity_of(const State& state, const model::Node& node);
+Load load_of(const State& state, const model::Node& node);
+
+Json job_json(const State& state, const model::Job& job);
+/// The same with its steps and its share of each node.
+Json job_details(const State& state, const model::Job& job);
+/// The values of job_json() alone, and their names.
+Json job_row(const State& state, const model::Job& job);
+Json job_columns();
+Json node_json(const State& state, const model::Node& node);
+
+/// Newest first. `query`: state, user, account, partition, limit. Errors: einval.
+Result<Report> job_list(const State& state, const Viewer& viewer, const std::map<std::string, std::string>& query);
+Report node_list(const State& state);
+/// What accounts have used, as fair share counts it.
+Report account_list(const State& state, const Viewer& viewer);
+
+/// For a terminal: without control characters.
+std::string printable(std::string_view text);
+
+}  // namespace flurm::api

@@ -1,0 +1,183 @@
+// http_api/status.cpp — what `flurm health`, `status`, `scheduler status` and `inspect` print. See monitoring.hpp.
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "acct/limit_reason.hpp"
+#include "http_api/monitoring.hpp"
+
+namespace flurm::api {
+namespace {
+
+std::string line(std::string_view name, const std::string& text) { return fmt::format("{:<12} {}\n", name, text); }
+
+double mean_ms(std::uint64_t sum_us, std::uint64_t count) {
+  return static_cast<double>(sum_us) / 1000 / static_cast<double>(std::max<std::uint64_t>(count, 1));
+}
+
+}  // namespace
+
+Footprint footprint(const ProcessFacts& process) {
+  Footprint out;
+  std::uint64_t all_pages = 0, resident_pages = 0;
+  std::ifstream("/proc/self/statm") >> all_pages >> resident_pages;
+  out.memory = resident_pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  std::error_code error, gone;
+  for (std::filesystem::directory_iterator at(process.data_dir, error), end; !error && at != end; at.increment(error))
+    if (const std::uintmax_t size = at->file_size(gone); !gone)
+      (at->path().filename().string().contains("snapshot") ? out.snapshots : out.log) += size;
+  if (const auto space = std::filesystem::space(process.data_dir, error); !error) out.disk_free = space.available;
+  return out;
+}
+
+Report health(const Observed& now) {
+  const ProcessFacts& process = now.process;
+  const Census& census = now.census;
+  std::vector<std::string> problems;
+  if (process.leader.empty()) problems.emplace_back("no controller leads");
+  if (!process.serves) problems.push_back(process.name + " does not serve clients");
+  const bool works = problems.empty();
+  for (const std::string& name : process.unreached) problems.push_back("controller " + name + " is not reached");
+  if (process.lacks_accounting) problems.emplace_back("the accounting daemon is not reached");
+  const std::string_view word = !works ? "unhealthy" : problems.empty() ? "healthy" : "degraded";
+  const std::int64_t down = census.nodes_in("down");
+
+  Report out{.text = fmt::format("{}: ", word), .status = works ? 200 : 503};
+  Json listed = Json::list();
+  for (const std::string& each : problems) {
+    listed.add(each);
+    out.text += each + "; ";
+  }
+  out.text += fmt::format("{} of {} nodes up, {} jobs running, {} pending\n", census.all_nodes - down, census.all_nodes,
+                          census.running, census.pending);
+  out.json.set("status", word)
+      .set("consensus", process.leads            ? "leader"
+                        : process.leader.empty() ? "no_leader"
+                                                 : "follower")
+      .set("nodes", Json::object().set("total", census.all_nodes).set("up", census.all_nodes - down).set("down", down))
+      .set("jobs", Json::object().set("running", census.running).set("pending", census.pending))
+      .set("problems", listed);
+  return out;
+}
+
+Report status(const Observed& now) {
+  const auto& [state, census, process, viewer] = now;
+  const Report sound = health(now);
+  Report out;
+  out.text =
+      fmt::format("{:<12} {}", state.settings.cluster_name, sound.text) +
+      line("controllers", fmt::format("{} of {} reached, leader {}; this is {}, version {}",
+                                      process.controllers - process.unreached.size(), process.controllers,
+                                      process.leader.empty() ? "none" : process.leader, process.name, process.version));
+  Json nodes = Json::object();
+  std::string counts;
+  for (const std::string_view name : kNodeStates) {
+    nodes.set(name, census.nodes_in(name));
+    if (census.nodes_in(name) != 0)
+      counts += fmt::format("{}{} {}", counts.empty() ? "" : ", ", census.nodes_in(name), name);
+  }
+  out.text += line("nodes", counts.empty() ? "none" : counts);
+  out.json.set("cluster", state.settings.cluster_name)
+      .set("controller", process.name)
+      .set("leader", process.leader)
+      .set("health", sound.json)
+      .set("nodes", nodes);
+  for (const auto& [key, name, what] : {std::tuple{"cpus", "CPUs", &Load::cpus},
+                                        {"memory_mib", "memory (MiB)", &Load::memory_mib},
+                                        {"gpus", "GPUs", &Load::gpus}}) {
+    const std::int64_t allocated = census.allocated.*what, idle = census.idle.*what,
+                       unavailable = census.unavailable.*what;
+    out.json.set(key, Json::object().set("allocated", allocated).set("idle", idle).set("unavailable", unavailable));
+    if (allocated + idle + unavailable != 0)
+      out.text += line(name, fmt::format("{} allocated, {} idle, {} unavailable", allocated, idle, unavailable));
+  }
+  const ctld::Statistics& counted = process.statistics;
+  const std::string last_refusal = viewer.is_operator ? printable(counted.last_refusal) : "";  // it may quote a job
+  out.json.set("draining", state.drain.on)
+      .set("accounting", Json::object()
+                             .set("waiting", state.reports.size())
+                             .set("dropped", state.reports_dropped)
+                             .set("refused", counted.records_refused)
+                             .set("last_refusal", last_refusal));
+  if (state.settings.accounting)
+    out.text += line("accounting", fmt::format("{} records wait, {} dropped, {} refused", state.reports.size(),
+                                               state.reports_dropped, counted.records_refused));
+  if (!last_refusal.empty()) out.text += line("last refused", last_refusal);
+  if (state.drain.on) out.text += line("drain", printable(state.drain.text()));
+  return out;
+}
+
+Report scheduler_status(const Observed& now) {
+  const ctld::Statistics& counted = now.process.statistics;
+  const double last = mean_ms(counted.pass_last_us, 1), mean = mean_ms(counted.pass_sum_us, counted.passes),
+               most = mean_ms(counted.pass_max_us, 1);
+  Report out;
+  out.text =
+      line("scheduler",
+           fmt::format("on {}, {} backfill", now.process.name, now.state.settings.backfill ? "with" : "without")) +
+      line("passes",
+           fmt::format("{}; last {:.2f} ms, mean {:.2f} ms, longest {:.2f} ms", counted.passes, last, mean, most)) +
+      line("started", fmt::format("{} jobs, {} of them by backfill", counted.jobs_started, counted.backfilled)) +
+      line("pending", std::to_string(now.census.pending));
+  Json reasons = Json::list();
+  for (const auto& [reason, count] : now.census.reasons) {
+    if (count == 0) continue;
+    reasons.add(Json::object().set("reason", acct::reason_name(reason)).set("jobs", count));
+    out.text += fmt::format("{:>12} {}\n", count, acct::reason_name(reason));
+  }
+  out.json.set("controller", now.process.name)
+      .set("backfill", now.state.settings.backfill)
+      .set("passes", counted.passes)
+      .set("last_ms", last)
+      .set("mean_ms", mean)
+      .set("longest_ms", most)
+      .set("started", counted.jobs_started)
+      .set("backfilled", counted.backfilled)
+      .set("pending", now.census.pending)
+      .set("reasons", reasons);
+  return out;
+}
+
+Report inspection(const Observed& now) {
+  const auto& [state, census, process, viewer] = now;
+  const Footprint bytes = footprint(process);
+  Report out{.text = fmt::format("controller {}\n\n", process.name)};
+  Json sizes = Json::object(), times = Json::list();
+  const std::pair<const char*, std::uint64_t> rows[] = {
+      {"memory_mib", bytes.memory >> 20},
+      {"log_mib", bytes.log >> 20},
+      {"snapshots_mib", bytes.snapshots >> 20},
+      {"disk_free_mib", bytes.disk_free >> 20},
+      {"entries_since_snapshot", process.applied - std::min(process.applied, process.snapshot)},
+      {"job_records", state.jobs.size()},
+      {"pending_records", state.pending.size()},
+      {"steps", state.steps.size()},
+      {"nodes", state.nodes.size()},
+      {"associations", state.books->assocs().rows().size()},
+      {"effects_waiting", state.effects.size()},
+      {"accounting_records_waiting", state.reports.size()},
+      {"connections", process.connections},
+      {"page_viewers", process.viewers}};
+  for (const auto& [name, number] : rows) {
+    sizes.set(name, number);
+    out.text += fmt::format("{:<36} {:>10}\n", name, number);
+  }
+  std::multimap<std::uint64_t, std::pair<std::string, std::uint64_t>, std::greater<>> by_time;
+  for (const auto& [name, all] : {std::pair{"scheduling passes", &process.statistics.pass_us},
+                                  {"commits", &process.commit_us},
+                                  {"disk writes", &process.write_us}})
+    by_time.insert({all->sum, {name, all->count()}});
+  for (const auto& [type, each] : process.requests.by_type)
+    by_time.insert({each.time_us, {std::string(wire::msg_type_name(type)), each.count}});
+  out.text += fmt::format("\n{:<36} {:>10} {:>12} {:>10}\n", "WHAT TAKES TIME", "COUNT", "TOTAL(ms)", "MEAN(ms)");
+  for (const auto& [us, what] : by_time) {
+    times.add(Json::object().set("what", what.first).set("count", what.second).set("total_ms", mean_ms(us, 1)));
+    out.text += fmt::format("{:<36} {:>10} {:>12.1f} {:>10.3f}\n", what.first, what.second, mean_ms(us, 1),
+                            mean_ms(us, what.second));
+  }
+  out.json.set("controller", process.name).set("sizes", sizes).set("times", times);
+  return out;
+}
+
+}  // namespace flurm::api

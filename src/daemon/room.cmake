@@ -1,2 +1,0 @@
-# What every daemon does around its work, whatever that is: options, folders, the pid file, signals, waiting, systemd.
-flurm_library(NAME daemon SELDOM TIER 2 DEPS base wire conf io auth)

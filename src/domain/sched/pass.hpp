@@ -1,0 +1,175 @@
+// sched/pass.hpp — one scheduling pass: jobs that start, in order; times for those held back; why each waits.
+#pragma once
+#include <array>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "sched/backfill/backfill.hpp"
+#include "sched/backfill/last_backfill.hpp"
+#include "sched/preempt/preemption.hpp"
+#include "sched/queue/assoc_limits.hpp"
+#include "sched/queue/held_back.hpp"
+#include "sched/queue/queue.hpp"
+#include "sched/select/place.hpp"
+#include "sched/timeline/inventory.hpp"
+#include "sched/timeline/reservations.hpp"
+#include "sched/types/plan.hpp"
+
+namespace flurm::sched {
+
+class Pass {
+ public:
+  /// All must outlive the pass. `usage`: as the inventory's; the pass adds what it starts.
+  Pass(const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer, const Limits& limits, TimeS now,
+       AssocLimits assoc_limits, std::optional<Preemption> preemption);
+  Plan run();
+  /// `last`: of a pass with the same inventory, limits, books and time, or empty. It goes out as this pass's.
+  Plan run(LastBackfill& last);
+  /// After run(): when and where a waiting job is planned to run, if it is.
+  std::optional<Forecast> forecast(JobId job) const;
+  /// In the place of run(): what keeps a queued job waiting after it.
+  Explanation examine(const View& view, JobId job);
+
+ private:
+  class Examination;
+  /// One of a heterogeneous job, in each of its partitions and reservations.
+  using Component = std::vector<const QueueEntry*>;
+  /// What became of a queued job.
+  struct Answer {
+    model::JobReason reason = model::JobReason::none;
+    bool given = false, started = false;
+    bool begun = false;                   // some of its tasks are
+    bool makes_way = false;               // it waits for jobs that give way to it
+    std::uint32_t text = 0, planned = 0;  // one more than the place in texts_ and planned_; 0: none
+  };
+
+  /// By the places of Queue::jobs(). Of a long queue a pass answers few, and pays for the pages that these are on.
+  class Answers {
+   public:
+    explicit Answers(std::size_t jobs) : size_(jobs), pages_(jobs / kOnPage + 1) {}
+    std::size_t size() const { return size_; }
+    Answer& operator[](std::size_t job) {
+      auto& page = pages_[job / kOnPage];
+      if (!page) page = std::make_unique<std::array<Answer, kOnPage>>();
+      return (*page)[job % kOnPage];
+    }
+    Answer operator[](std::size_t job) const {
+      const auto& page = pages_[job / kOnPage];
+      return page ? (*page)[job % kOnPage] : Answer{};
+    }
+
+   private:
+    static constexpr std::size_t kOnPage = 256;
+    std::size_t size_;
+    std::vector<std::unique_ptr<std::array<Answer, kOnPage>>> pages_;
+  };
+
+  /// Whether a job further up waits for resources in each of these, by Queue::only_behind().
+  bool are_blocked(std::uint64_t partitions) const;
+  void consider(const QueueEntry& entry);
+  void start_tasks(const QueueEntry& entry);
+  /// `planned_s`: how long nothing planned may be in the way on the nodes that are available; 0: nothing is planned.
+  std::optional<Preemption::Way> find_way(const QueueEntry& entry, const Bitmap& available, std::int64_t planned_s);
+  void make_way(const QueueEntry& entry, std::uint32_t task, Preemption::Way way);
+  void take_place(const QueueEntry& entry, Holding holding);
+  void find_components();
+  void start_together(const QueueEntry& first);
+  void plan_together(const QueueEntry& first, Backfill& slots);
+  /// The entries of each component, if all of them could be considered now.
+  const std::vector<Component>* components_of(const QueueEntry& first) const;
+  model::TaskSet tasks_left(const QueueEntry& entry) const;
+  Outcome try_now(const QueueEntry& entry, Holding& holding);
+  Outcome try_now(const QueueEntry& entry, const Shape& shape, Holding& holding);
+  ReservationAccess access_for(const QueueEntry& entry, const Shape& shape);
+  Outcome place_beside(const QueueEntry& entry, const Shape& shape, const ReservationAccess& access, const Usage& usage,
+                       const Bitmap& available, Holding& holding);
+  bool fits_beside(const QueueEntry& entry, const Shape& shape, const ReservationAccess& access, const Usage& usage,
+                   const Bitmap& available, Holding& holding);
+  /// A limit of accounting keeps it waiting with these resources: the reason.
+  model::JobReason over_limit(const QueueEntry& entry, const Holding& holding);
+  bool waits_for_reservation(const QueueEntry& entry);
+  bool has_licenses(const QueueEntry& entry) const;
+  bool waited_for_switches(const QueueEntry& entry) const;
+  /// Its shape; one without reboots where its user may not cause any, or --delay-boot is not over.
+  const Shape& bootable(const QueueEntry& entry) const;
+  /// For how many seconds it is planned: its time limit, or with time_min_as_soft_limit its --time-min.
+  std::int64_t planned_s(const QueueEntry& entry);
+  /// What it asks for, or once it has waited for few switches, the same over any number of them; on as many nodes as
+  /// limits of accounting allow.
+  const Shape& shape_of(const QueueEntry& entry);
+  Claim claim_of(const QueueEntry& entry, const Shape& shape) const {
+    return {.own = entry.reservation, .shape = &shape, .request = job_of(entry).request.get()};
+  }
+  /// `minutes`: its time limit, where that is lower than what it asks for.
+  void start(const QueueEntry& entry, std::uint32_t task, Holding holding, std::uint32_t minutes = kNoVal32);
+  void hold_back(const QueueEntry& entry, Outcome outcome);
+  void block(std::size_t partition);
+  bool reserves_nothing(const QueueEntry& entry) const;
+  bool array_has_room(const model::Job& job) const;
+  void count_task(const model::Job& job);
+  std::string unavailable_nodes(const Shape& shape) const;
+  std::string scattered_nodes(const Shape& shape) const;
+
+  void backfill(LastBackfill& last);
+  bool is_as_before(const LastBackfill& last) const;
+  void repeat(const LastBackfill& last);
+  void stop_in_backfill(const QueueEntry& entry, model::JobReason limit);
+  void answer_planned(std::uint32_t job, Forecast forecast);
+  void plan_tasks(const QueueEntry& entry, Backfill& slots);
+  /// --time-min: a place that the job can have now, and for how many minutes at most without delaying anybody.
+  std::optional<std::pair<Backfill::Slot, std::uint32_t>> shorter(const QueueEntry& entry, Backfill& slots);
+  Forecast forecast_of(const QueueEntry& entry, TimeS start, const Holding& holding) const;
+
+  void answer(std::uint32_t job, model::JobReason reason, std::string text = {});
+  /// The same for one that a limit of accounting keeps waiting.
+  void stop(const QueueEntry& entry, model::JobReason limit);
+  void tell();
+
+  const model::Job& job_of(const QueueEntry& entry) const { return *queue_.jobs()[entry.job].job; }
+  const model::Partition& partition_of(const QueueEntry& entry) const {
+    return *cluster_.partitions()[entry.partition].config;
+  }
+
+  const Inventory& inventory_;
+  const Queue& queue_;
+  const Cluster& cluster_;
+  Placer& placer_;
+  const Limits& limits_;
+  TimeS now_;
+
+  Reservations reservations_;
+  Usage& usage_;
+  LicensePool licenses_;
+  AssocLimits assoc_limits_;
+  std::optional<Preemption> preemption_;
+  std::map<std::uint32_t, std::uint32_t> tasks_started_;  // by array, in this pass
+  Bitmap available_;                                      // usable, and not waited for by a job further up
+  using Flags = std::vector<std::uint8_t>;  // read for each waiting job, and bytes are quicker than bits
+  Flags blocked_;  // partitions in which a job waits for resources: nothing starts past it
+  Flags stopped_;  // partitions in which a limit stops a job, and those behind it with stops_at_limits
+  Flags careful_;  // what starts there, starts by backfill only
+  Flags full_;     // reservations in which a job waits: nothing starts past it
+  std::map<std::pair<const Shape*, std::uint32_t>, Shape> narrowed_;  // to so many nodes
+  std::map<std::pair<const Shape*, std::uint32_t>, Outcome> failed_;  // with the key of what reservations leave
+  using WayKey = std::tuple<const Shape*, std::uint32_t, std::uint32_t, std::uint32_t, std::int64_t>;
+  std::set<WayKey> no_way_;                                     // for a shape with that key, user, QOS, time
+  int ways_left_ = 100;                                         // that backfill looks for
+  std::vector<std::pair<Holding, TimeS>> started_;              // and until when
+  std::map<std::uint32_t, std::vector<Component>> components_;  // by the first one's job
+  HeldBack held_back_;                                          // for want of resources, or behind such a job
+
+  Answers answers_;
+  std::vector<std::uint32_t> answered_;
+  std::vector<std::string> texts_;
+  std::vector<Forecast> planned_;
+  std::uint32_t searches_ = 0;  // of backfill, for jobs that do not start
+  LastBackfill found_;          // of this pass
+  Plan plan_;
+};
+
+}  // namespace flurm::sched

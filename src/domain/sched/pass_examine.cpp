@@ -1,0 +1,346 @@
+// sched/pass_examine.cpp — a pass stops at the first thing in a job's way. This asks it about all the others.
+#include <algorithm>
+#include <deque>
+#include <functional>
+
+#include "acct/claim.hpp"
+#include "base/words.hpp"
+#include "model/licenses.hpp"
+#include "sched/pass.hpp"
+#include "sched/select/limits.hpp"
+#include "sched/types/explain.hpp"
+
+namespace flurm::sched {
+
+using model::JobReason;
+
+/// Of one waiting job, after the pass has run.
+class Pass::Examination {
+ public:
+  Examination(Pass& pass, const View& view, const Plan& plan, std::uint32_t place)
+      : pass_(pass),
+        cluster_(pass.cluster_),
+        view_(view),
+        plan_(plan),
+        place_(place),
+        job_(*pass.queue_.jobs()[place].job) {}
+
+  Explanation run() && {
+    out_.forecast = pass_.forecast(job_.id);
+    out_.is_guessed = out_.forecast && waits_for_unlimited(*out_.forecast);
+    if (pass_.answers_[place_].makes_way) {
+      Obstacle& leaving = add(JobReason::resources, "Jobs that it preempts have to leave their nodes first.");
+      for (const Preempted& each : plan_.preempted)
+        if (each.preemptor == job_.id && ++leaving.job_count <= Obstacle::kJobsMax) leaving.jobs.push_back(each.job);
+      return std::move(out_);
+    }
+    if (!pass_.array_has_room(job_))
+      name_running(
+          add(JobReason::array_task_limit,
+              fmt::format("Its array may run {} task(s) at a time.", job_.array->max_running)),
+          [&](const model::Job& other) { return other.array && other.array->array_job == job_.array->array_job; });
+    if (pass_.queue_.jobs()[place_].limited == JobReason::reservation)
+      add(JobReason::reservation, "The reservation that it names does not exist, or does not admit it.");
+    const std::vector<std::string_view> names = split_names(job_.partition);
+    for (const std::string_view name : names) {
+      if (names.size() > 1) partition_ = name;
+      look_at(cluster_.partition_index(name));
+    }
+    partition_.clear();
+    add_what_the_pass_said();
+    return std::move(out_);
+  }
+
+ private:
+  using About = Obstacle::About;
+
+  Obstacle& add(JobReason reason, std::string text, std::string detail = {}, About about = About::job) {
+    return out_.obstacles.emplace_back(Obstacle{reason, std::move(text), std::move(detail), about, partition_});
+  }
+
+  /// Those that end first come first.
+  void name_running(Obstacle& obstacle, const std::function<bool(const model::Job&)>& holds) const {
+    std::vector<std::pair<TimeS, JobId>> all;
+    pass_.inventory_.for_each_held([&](JobId id, const Holding&) {
+      if (const model::Job* other = view_.active.find(id.v); other && holds(*other))
+        all.emplace_back(pass_.inventory_.held_until(id), id);
+    });
+    std::ranges::sort(all);
+    obstacle.job_count = all.size();
+    for (std::size_t i = 0; i < std::min(all.size(), Obstacle::kJobsMax); ++i) obstacle.jobs.push_back(all[i].second);
+  }
+
+  bool waits_for_unlimited(const Forecast& forecast) const {
+    bool guessed = false;
+    if (const auto nodes = cluster_.nodes_of(forecast.nodes))
+      nodes->for_each([&](std::size_t i) { guessed = guessed || forecast.start >= pass_.inventory_.known_until()[i]; });
+    return guessed;
+  }
+
+  void look_at(std::size_t partition) {
+    if (partition == cluster_.partitions().size()) {
+      add(JobReason::part_config, "Its partition does not exist any more.");
+      return;
+    }
+    check_partition(cluster_.partitions()[partition]);
+    const bool names_reservation = !job_.request->reservation.empty();
+    bool is_queued = false;
+    for (const QueueEntry& entry : pass_.queue_.entries()) {
+      // A reservation that only draws jobs keeps none waiting.
+      if (entry.job != place_ || entry.partition != partition ||
+          names_reservation != (entry.reservation != kNoReservation))
+        continue;
+      is_queued = true;
+      check_entry(entry);
+      check_order(entry);
+    }
+    if (is_queued || names_reservation) return;
+    auto shape = make_shape(*job_.request, partition, cluster_, view_.settings);
+    check_entry({.id = job_.id,
+                 .partition = static_cast<std::uint32_t>(partition),
+                 .job = place_,
+                 .shape = shape ? &shapes_.emplace_back(std::move(*shape)) : nullptr});
+  }
+
+  /// Each limit that is found is lifted in a copy of the partition, so that the next one shows.
+  void check_partition(PartitionInfo info) {
+    const auto config = std::make_shared<model::Partition>(*info.config);
+    info.config = config;
+    for (JobReason last = JobReason::none;;) {
+      const JobReason reason = partition_reason(job_, info, cluster_, view_.settings, view_.books.get());
+      if (reason == JobReason::none || reason == std::exchange(last, reason)) return;
+      const auto say = [&](const char* text, std::string detail) {
+        add(reason, text, std::move(detail), About::partitions);
+      };
+      switch (reason) {
+        case JobReason::part_down:
+        case JobReason::part_inactive:
+          say("Its partition starts no jobs until an administrator sets it up.", "");
+          config->state_up = model::partition_state::up;
+          break;
+        case JobReason::part_time_limit:
+          say("It asks for more time than its partition allows.",
+              fmt::format("MaxTime is {} minutes.", std::exchange(config->max_time, kInfinite32)));
+          break;
+        case JobReason::part_node_limit:
+          say("Its partition does not allow this number of nodes.",
+              fmt::format("Allowed are {} to {}.", std::max(std::exchange(config->min_nodes, 0), 1U),
+                          std::min<std::size_t>(std::exchange(config->max_nodes, kInfinite32), info.nodes.count())));
+          break;
+        case JobReason::memory_limit:
+          say("It asks for more memory than its partition allows.",
+              fmt::format("MaxMemPerNode is {} MiB.",
+                          config->max_mem_per_cpu ? config->max_mem_per_cpu : view_.settings.max_mem_per_cpu));
+          config->max_mem_per_cpu = model::kMemoryPerCpu - 1;
+          break;
+        case JobReason::account:
+        case JobReason::qos:
+          say(reason == JobReason::qos ? "Its partition does not admit its QOS."
+                                       : "Its partition does not admit its account.",
+              acct::why_not_admitted(*view_.books, *config, job_.assoc, job_.qos));
+          config->allow_accounts = config->deny_accounts = "";
+          break;
+        default:
+          say("It asks for more CPUs than its partition gives.", "");
+          config->total_cpus = config->max_cpus_per_node = kInfinite32;
+      }
+    }
+  }
+
+  void check_entry(const QueueEntry& entry) {
+    Holding holding;
+    const bool has_place = check_nodes(entry, holding);
+    check_limits(entry, has_place ? &holding : nullptr);
+    if (!entry.shape || pass_.has_licenses(entry)) return;
+    name_running(
+        add(JobReason::licenses, "Not enough licenses are free.", "It asks for " + job_.request->licenses.str() + "."),
+        [&](const model::Job& other) {
+          return std::ranges::any_of(entry.shape->licenses, [&](const auto& license) {
+            return model::license_count(other.request->licenses, license.first) != 0;
+          });
+        });
+  }
+
+  /// True: there is room for it now.
+  bool check_nodes(const QueueEntry& entry, Holding& holding) {
+    if (!entry.shape) {
+      add(JobReason::bad_constraints, "It names a node, a feature or a license that does not exist any more.");
+      return false;
+    }
+    const Shape& shape = pass_.shape_of(entry);
+    const Bitmap& usable = pass_.inventory_.usable();
+    const ReservationAccess access = pass_.access_for(entry, shape);
+    const Outcome outcome = pass_.place_beside(entry, shape, access, pass_.usage_, usable, holding);
+    if (outcome == Outcome::placed) return true;
+    if (outcome == Outcome::node_limit) return false;  // check_partition() has said it
+    // The placer looks no further when a named node is away.
+    if (outcome == Outcome::never || !fits_when_empty(shape, shape.nodes)) {
+      add(JobReason::bad_constraints, "No nodes that it may use have what it asks for, even when they are empty.");
+      return false;
+    }
+    const bool only_named = shape.required.size() != 0 && shape.required.count() >= shape.demand.max_nodes;
+    Bitmap wanted = only_named ? shape.required : shape.nodes;
+    if (entry.reservation != kNoReservation && pass_.reservations_.nodes(entry.reservation).any())
+      wanted &= pass_.reservations_.nodes(entry.reservation);
+    if (access.key != 0) name_reservations(entry, wanted);
+    // A large cluster always has nodes out of service: they are named only if the job cannot do without them.
+    if (fits_when_empty(shape, wanted & usable)) wanted &= usable;
+    if (Bitmap away = wanted; away.and_not(usable).any())
+      add(JobReason::node_not_avail, "Nodes that it needs are down, drained or do not answer.", cluster_.hostlist(away),
+          About::nodes);
+    if (outcome == Outcome::busy || !pass_.placer_.fits(shape, job_.request->user_id, pass_.usage_, wanted, holding))
+      name_holders(wanted, shape);
+    return false;
+  }
+
+  bool fits_when_empty(const Shape& shape, const Bitmap& nodes) const {
+    Holding holding;
+    return pass_.placer_.place(shape, job_.request->user_id, Usage(cluster_), nodes, holding) == Outcome::placed;
+  }
+
+  void name_reservations(const QueueEntry& entry, const Bitmap& wanted) {
+    const TimeS now = pass_.now_, end = now + duration_s(job_.time_limit, &pass_.partition_of(entry));
+    for (ReservationIndex i = 0; i < view_.reservations.size(); ++i) {
+      const model::Reservation& reservation = pass_.reservations_.config(i);
+      const model::Reservation::Period period = reservation.period(now);
+      const Bitmap taken = pass_.reservations_.nodes(i) & wanted;
+      if (i == entry.reservation && reservation.binds() && !reservation.active(now)) {
+        add(JobReason::reservation, "Its reservation is not in force.").until =
+            period.start > now ? period.start : TimeS{};
+      } else if (i != entry.reservation && period.meets(now, end) && taken.any() &&
+                 pass_.reservations_.concerns(pass_.claim_of(entry, *entry.shape), i)) {
+        add(JobReason::reservation,
+            period.start > now ? "It would not end before nodes that it could use are reserved."
+                               : "Nodes that it could use are reserved.",
+            fmt::format("Reservation {} has {}.", reservation.name, cluster_.hostlist(taken)), About::reservations)
+            .until = period.end;
+      }
+    }
+  }
+
+  void name_holders(const Bitmap& nodes, const Shape& shape) {
+    std::uint64_t free_cpus = 0, most_memory = 0, empty = 0;
+    std::map<std::string, std::uint64_t> free_gres;
+    for (const model::GresRequest& wish : shape.demand.gres) free_gres[wish.name] = 0;
+    nodes.for_each([&](std::size_t i) {
+      const auto index = static_cast<NodeIndex>(i);
+      const NodeInfo& node = cluster_.node(index);
+      for (std::size_t word = 0; word < cluster_.words(); ++word)
+        free_cpus +=
+            static_cast<std::uint64_t>(std::popcount(cluster_.cores(index)[word] & ~pass_.usage_.busy(index)[word])) *
+            node.cpus_per_core;
+      most_memory =
+          std::max(most_memory, node.memory_mib - std::min(node.memory_mib, pass_.usage_.at(index).memory_mib));
+      empty += pass_.usage_.idle(index) ? 1U : 0U;
+      for (const model::GresPool& pool : node.gres) {
+        std::uint64_t left = pool.count;
+        for (const model::GresShare& held : pass_.usage_.at(index).gres)
+          if (held.name == pool.name) left -= std::min(left, held.used_up());
+        if (free_gres.contains(pool.name)) free_gres[pool.name] += left;
+      }
+    });
+    if (empty == nodes.count()) return;
+    std::string free =
+        fmt::format("Of {} node(s) that suit it {} are empty; {} CPU(s) are free", nodes.count(), empty, free_cpus);
+    for (const auto& [name, count] : free_gres) free += fmt::format(", {} {}", count, name);
+    if (shape.demand.counts_memory) free += fmt::format(", and at most {} MiB on one node", most_memory);
+    name_running(add(JobReason::resources, "Other jobs hold what it needs.", free + ".", About::nodes),
+                 [&](const model::Job& other) {
+                   return std::ranges::any_of(pass_.inventory_.holding(other.id).shares,
+                                              [&](const Share& share) { return nodes.test(share.node); });
+                 });
+  }
+
+  void check_limits(const QueueEntry& entry, const Holding* holding) {
+    const JobReason first = pass_.assoc_limits_.before(job_, entry.partition);
+    if (first == JobReason::invalid_account) add(first, "Its user has no association with its account any more.");
+    if (first == JobReason::invalid_qos) add(first, "Its association may not use its QOS any more.");
+    if (first == JobReason::qos_usage_threshold) add(first, "Its fair share is below the UsageThreshold of its QOS.");
+    for (const acct::Breach& breach : pass_.assoc_limits_.breaches(job_, entry.partition, holding)) {
+      Obstacle& limit = add(static_cast<JobReason>(breach.reason), breach.text + ".",
+                            fmt::format("It asks for {}{}.", breach.wanted,
+                                        breach.used ? fmt::format(", and {} are taken", breach.used) : ""),
+                            About::usage);
+      if (breach.used == 0) continue;
+      name_running(limit, [&](const model::Job& other) {
+        const model::Partition* config = cluster_.partition_named(other.partition);
+        const auto scopes =
+            acct::scopes_of(*view_.books, acct::claimant(other, acct::partition_qos(*view_.books, config)));
+        return !other.state.completing() && std::ranges::find(scopes, breach.scope) != scopes.end();
+      });
+    }
+  }
+
+  /// Only jobs that wait for nodes keep others waiting, unless assoc_limit_stop says otherwise.
+  void check_order(const QueueEntry& own) {
+    std::vector<bool> holds_back(pass_.answers_.size()), shares_nodes;
+    for (const QueueEntry& entry : pass_.held_back_.entries()) holds_back[entry.job] = true;
+    for (const PartitionInfo& other : cluster_.partitions())
+      shares_nodes.push_back(other.nodes.intersects(cluster_.partitions()[own.partition].nodes));
+    std::vector<const QueueEntry*> order;
+    if (pass_.preemption_) order = pass_.preemption_->order(pass_.queue_);
+    std::vector<bool> counted(pass_.answers_.size());
+    std::vector<JobId> ahead;
+    for (std::size_t i = 0; i < pass_.queue_.entries().size(); ++i) {
+      const QueueEntry& entry = order.empty() ? pass_.queue_.entries()[i] : *order[i];
+      if (&entry == &own) break;
+      const Answer& answer = pass_.answers_[entry.job];
+      const bool stops = pass_.limits_.stops_at_limits && answer.reason != JobReason::begin_time;
+      // One that can never start still has the nodes that it names set aside.
+      const bool names_nodes =
+          (answer.reason == JobReason::bad_constraints || answer.reason == JobReason::part_node_limit) && entry.shape &&
+          entry.shape->required.any();
+      const bool is_own = entry.job == place_ || (job_.het && entry.id == job_.het->leader());
+      if (is_own || counted[entry.job] || answer.started || !(holds_back[entry.job] || stops || names_nodes) ||
+          !shares_nodes[entry.partition] || entry.reservation != own.reservation)
+        continue;
+      counted[entry.job] = true;
+      ahead.push_back(entry.id);
+    }
+    if (ahead.empty()) return;
+    out_.ahead = std::max(out_.ahead, ahead.size());
+    Obstacle& behind = add(JobReason::priority,
+                           fmt::format("{} job(s) are ahead of it{}.", ahead.size(),
+                                       view_.settings.backfill ? "; it may pass them only if that delays none" : ""));
+    behind.job_count = ahead.size();
+    ahead.resize(std::min(ahead.size(), Obstacle::kJobsMax));
+    behind.jobs = std::move(ahead);
+  }
+
+  /// Some reasons arise only from the moment of the job's turn: its other components, or the place that backfill found.
+  void add_what_the_pass_said() {
+    const Answer& answer = pass_.answers_[place_];
+    const JobReason said = answer.given ? answer.reason : JobReason::priority;
+    const bool is_about_room = said == JobReason::priority || said == JobReason::resources ||
+                               said == JobReason::node_not_avail || said == JobReason::licenses;
+    if (is_about_room ? !out_.obstacles.empty() : std::ranges::count(out_.obstacles, said, &Obstacle::reason) != 0)
+      return;
+    add(is_about_room && !job_.het ? JobReason::priority : said,
+        job_.het        ? "All components of a heterogeneous job start together, each on nodes of its own."
+        : is_about_room ? "Its turn has not come."
+                        : "The nodes that it would get do not allow it.",
+        answer.text != 0 ? pass_.texts_[answer.text - 1] : "");
+  }
+
+  Pass& pass_;
+  const Cluster& cluster_;
+  const View& view_;
+  const Plan& plan_;
+  std::uint32_t place_;  // in Queue::jobs()
+  const model::Job& job_;
+  std::string partition_;     // that is being looked at, where the job has several
+  std::deque<Shape> shapes_;  // the placer remembers shapes by their addresses
+  Explanation out_;
+};
+
+Explanation Pass::examine(const View& view, JobId job) {
+  const Plan plan = run();
+  Explanation out;
+  out.starts_now = std::ranges::find(plan.starts, job, &Placement::job) != plan.starts.end();
+  for (std::uint32_t place = 0; place < queue_.jobs().size() && !out.starts_now; ++place)
+    if (const model::Job* queued = queue_.jobs()[place].job; queued && queued->id == job)
+      return Examination(*this, view, plan, place).run();
+  return out;
+}
+
+}  // namespace flurm::sched

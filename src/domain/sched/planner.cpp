@@ -1,0 +1,218 @@
+// sched/planner.cpp — the planner's public face: what is kept between calls, and calls that keep nothing.
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "acct/fair_share.hpp"
+#include "acct/same_books.hpp"
+#include "sched/backfill/short_queue.hpp"
+#include "sched/pass.hpp"
+#include "sched/select/limits.hpp"
+#include "sched/timeline/possible.hpp"
+#include "sched/types/explain.hpp"
+
+namespace flurm::sched {
+
+namespace {
+
+bool is_same(const PersistentMap<acct::Usage>& one, const PersistentMap<acct::Usage>& other) {
+  bool same = true;
+  PersistentMap<acct::Usage>::diff(one, other, [&](std::uint64_t, const auto&, const auto&) { same = false; });
+  return same;
+}
+
+/// What backfill reads beside the queue.
+struct BackfillInput {
+  std::uint64_t inventory = 0;
+  TimeS now;
+  PersistentMap<acct::Usage> assoc_usage, qos_usage;
+  std::uint32_t jobs_max = 0, depth_max = 0;
+  bool stops_at_limits = false;
+
+  bool operator==(const BackfillInput& other) const {
+    return inventory == other.inventory && now == other.now && jobs_max == other.jobs_max &&
+           depth_max == other.depth_max && stops_at_limits == other.stops_at_limits &&
+           is_same(assoc_usage, other.assoc_usage) && is_same(qos_usage, other.qos_usage);
+  }
+};
+
+}  // namespace
+
+struct Planner::Kept {
+  Inventory inventory;
+  std::optional<Placer> placer;
+  std::shared_ptr<const acct::Books> books;
+  Queue queue;
+  acct::Running running;
+  std::optional<model::PriorityScale> scale;  // with priority/multifactor
+  TimeS scale_at, usage_counted;
+  std::set<std::string> possible_shapes;  // by shape_key(): to find that out takes a look at every node
+  LastBackfill last_backfill;
+  BackfillInput backfill_input;
+
+  void forget_queue() {
+    queue.clear();
+    last_backfill = {};
+  }
+  void update_cluster(const View& view) {
+    if (!inventory.update_cluster(view)) return;
+    forget_queue();
+    scale.reset();
+    running.clear();
+    possible_shapes.clear();
+    placer.emplace(inventory.cluster());
+  }
+  void update(const View& view, TimeS now) {
+    update_cluster(view);
+    const bool other_books = !acct::same_for_jobs(std::exchange(books, view.books), view.books);
+    const TimeS at = model::PriorityScale::at(view.settings.priority, now);
+    if (view.settings.multifactor && (!scale || scale_at != at || usage_counted != view.usage_counted || other_books)) {
+      forget_queue();
+      scale.emplace(view.settings, view.nodes, view.partitions, now,
+                    view.books ? acct::account_factors(*view.books, view.assoc_usage, view.settings.priority)
+                               : model::AccountFactors{});
+      scale_at = at;
+      usage_counted = view.usage_counted;
+    }
+    if (inventory.update_reservations(view) || queue.remembers_too_much()) forget_queue();
+    if (other_books) forget_queue();  // QOS may free jobs of limits, and accounts be let in or not
+    inventory.update_use(view, now);
+    queue.update(view.pending, inventory.cluster(), view.settings, inventory.reservations(), scale ? &*scale : nullptr,
+                 books.get());
+  }
+  Result<void> is_possible(const model::JobRequest& request, std::size_t partition, const model::Settings& settings) {
+    constexpr std::size_t kShapesMax = 1000, kKeyBytesMax = 4096;
+    std::string key = shape_key(request, partition);
+    if (!settings.features.lets_boot(request)) key += '!';
+    if (possible_shapes.contains(key)) return sched::knows_names(request, inventory.cluster());
+    FLURM_TRY_VOID(possible(request, partition, inventory.cluster(), settings, *placer, nullptr));
+    if (possible_shapes.size() == kShapesMax) possible_shapes.clear();
+    if (key.size() <= kKeyBytesMax) possible_shapes.insert(std::move(key));
+    return {};
+  }
+  Pass pass(const View& view, const Limits& limits, TimeS now) {
+    std::optional<Preemption> preemption;
+    if (view.settings.preempt.enabled()) preemption.emplace(view, inventory, scale ? &*scale : nullptr, now);
+    AssocLimits assoc_limits(view, inventory.cluster(), running, now);
+    return {inventory, inventory.lend_usage(), queue, *placer, limits, now, std::move(assoc_limits), std::move(preemption)};
+  }
+};
+
+Planner::Planner() : kept_(std::make_unique<Kept>()) {}
+Planner::~Planner() = default;
+Planner::Planner(Planner&&) noexcept = default;
+Planner& Planner::operator=(Planner&&) noexcept = default;
+
+Plan Planner::plan(const View& view, const Limits& limits, TimeS now) {
+  kept_->update(view, now);
+  const BackfillInput input{.inventory = kept_->inventory.version(),
+                            .now = now,
+                            .assoc_usage = view.assoc_usage,
+                            .qos_usage = view.qos_usage,
+                            .jobs_max = limits.backfill_jobs_max,
+                            .depth_max = limits.backfill_depth_max,
+                            .stops_at_limits = limits.stops_at_limits};
+  if (std::exchange(kept_->backfill_input, input) != input) kept_->last_backfill = {};
+  return kept_->pass(view, limits, now).run(kept_->last_backfill);
+}
+
+Explanation Planner::examine(const View& view, const Limits& limits, JobId job, TimeS now) {
+  kept_->update(view, now);
+  return kept_->pass(view, limits, now).examine(view, job);
+}
+
+Result<void> Planner::within_limits(const View& view, const model::JobRequest& request,
+                                    const model::Partition& partition, std::uint32_t qos_flags) {
+  kept_->update_cluster(view);
+  const Cluster& cluster = kept_->inventory.cluster();
+  const std::size_t index = cluster.partition_index(partition.name);
+  if (index == cluster.partitions().size()) return fail(Errc::invalid_partition_name, "partition {}", partition.name);
+  return sched::within_limits(request, cluster.partitions()[index], cluster, view.settings, qos_flags);
+}
+
+Result<void> Planner::knows_names(const View& view, const model::JobRequest& request) {
+  kept_->update_cluster(view);
+  return sched::knows_names(request, kept_->inventory.cluster());
+}
+
+Result<void> Planner::can_ever_run(const View& view, const model::JobRequest& request,
+                                   const model::Partition& partition, TimeS now) {
+  kept_->update_cluster(view);
+  const Cluster& cluster = kept_->inventory.cluster();
+  const std::size_t index = cluster.partition_index(partition.name);
+  if (index == cluster.partitions().size()) return fail(Errc::invalid_partition_name, "partition {}", partition.name);
+  const std::vector<std::string_view> names = model::reservation_names(request.reservation);
+  if (!now || names.empty()) return kept_->is_possible(request, index, view.settings);
+  // It is asked about this moment alone, and a site may have thousands for later.
+  std::vector<std::shared_ptr<const model::Reservation>> at_stake;
+  for (const auto& each : view.reservations)
+    if (each->period(now).meets(now, now + 1) || std::ranges::find(names, each->name) != names.end())
+      at_stake.push_back(each);
+  Reservations reservations(at_stake, cluster, now);
+  return possible_in(request, index, cluster, view.settings, *kept_->placer, reservations, names, now);
+}
+
+Result<Forecast> Planner::forecast(const View& view, const Limits& limits, const model::Job& job, TimeS now) {
+  View with = view;
+  with.settings.backfill = true;
+  with.pending.set(job.id.v, std::make_shared<const model::Job>(job));
+  Limits patient = limits;
+  patient.backfill_jobs_max = std::max(limits.backfill_jobs_max, limits.backfill_depth_max);
+  kept_->update(with, now);
+  const Cluster& cluster = kept_->inventory.cluster();
+  const auto shorter = short_queue(kept_->queue, with.pending, cluster, job.id, limits.forecast_places_max, now);
+  if (shorter) {
+    with.pending = shorter->pending;
+    kept_->update(with, now);
+  }
+  const auto left_out_s = [&](const std::string& partition) {
+    return shorter ? shorter->left_out_s[cluster.partition_index(partition)] : 0;
+  };
+  Pass pass = kept_->pass(with, patient, now);
+  const Plan plan = pass.run();
+  const auto started = std::ranges::find(plan.starts, job.id, &Placement::job);
+  if (started == plan.starts.end()) {
+    if (auto planned = pass.forecast(job.id)) {
+      for (const Preempted& each : plan.preempted)
+        if (each.preemptor == job.id) planned->preempted.push_back(each.job);
+      planned->start = planned->start + left_out_s(planned->partition);
+      if (!planned->preempted.empty()) planned->start = now;  // as Slurm says, whatever their time of grace
+      return *planned;
+    }
+    return fail(Errc::requested_part_config_unavailable, "job {} has no time to start", job.id.v);
+  }
+  Bitmap nodes(cluster.size());
+  Forecast forecast{.start = now + left_out_s(started->partition),
+                    .nodes = {},
+                    .partition = started->partition,
+                    .cpus = 0,
+                    .preempted = {}};
+  for (const model::NodeShare& share : started->shares) {
+    nodes.set(cluster.index_of(share.node));
+    forecast.cpus += share.cpus;
+  }
+  forecast.nodes = cluster.hostlist(nodes);
+  return forecast;
+}
+
+Plan plan(const View& view, const Limits& limits, TimeS now) { return Planner().plan(view, limits, now); }
+
+Result<void> within_limits(const View& view, const model::JobRequest& request, const model::Partition& partition) {
+  return Planner().within_limits(view, request, partition);
+}
+
+Result<void> knows_names(const View& view, const model::JobRequest& request) {
+  return Planner().knows_names(view, request);
+}
+
+Result<void> can_ever_run(const View& view, const model::JobRequest& request, const model::Partition& partition,
+                          TimeS now) {
+  return Planner().can_ever_run(view, request, partition, now);
+}
+
+Result<Forecast> forecast(const View& view, const Limits& limits, const model::Job& job, TimeS now) {
+  return Planner().forecast(view, limits, job, now);
+}
+
+}  // namespace flurm::sched

@@ -1,0 +1,127 @@
+// sched/queue/assoc_limits.cpp — see assoc_limits.hpp.
+#include "sched/queue/assoc_limits.hpp"
+
+#include <algorithm>
+
+#include "acct/claim.hpp"
+
+namespace flurm::sched {
+
+using model::JobReason;
+namespace enforce = model::enforce_flag;
+
+namespace {
+
+bool has_threshold(const acct::Qos& qos) {
+  return !qos.deleted && (qos.flags & acct::qos_flag::enforce_usage_thres) && qos.usage_thres != acct::Qos::kNoFactor;
+}
+
+}  // namespace
+
+AssocLimits::AssocLimits(const View& view, const Cluster& cluster, acct::Running& running, TimeS now) : cluster_(cluster) {
+  const model::Settings& settings = view.settings;
+  if (!view.books || !(settings.enforce & (enforce::assocs | enforce::limits))) return;
+  books_ = view.books;
+  priority_flags_ = settings.priority.flags;
+  gres_types_ = settings.gres_types;
+  needs_qos_ = settings.enforce & enforce::qos;
+  if (std::ranges::any_of(books_->qos.rows(), [](const auto& row) { return has_threshold(*row.second); }))
+    shares_ = acct::fair_shares(*books_, view.assoc_usage, settings.priority);
+  if (!(settings.enforce & enforce::limits)) return;
+  for (const PartitionInfo& info : cluster.partitions())
+    partition_qos_.push_back(acct::partition_qos(*books_, info.config.get()));
+  policy_.emplace(books_, view.assoc_usage, view.qos_usage, settings.enforce & enforce::safe);
+  running.update(books_, view.active, settings, [&](std::string_view name) { return cluster.partition_named(name); });
+  policy_->count_in(running, now);
+}
+
+bool AssocLimits::uses_too_much(const model::Job& job) const {
+  const acct::Qos* qos = shares_.empty() ? nullptr : books_->qos.find_live(job.qos);
+  if (!qos || !has_threshold(*qos)) return false;
+  const acct::FairShare* share = shares_.find(job.assoc);
+  return share && share->factor < qos->usage_thres;
+}
+
+JobReason AssocLimits::before(const QueuedJob& queued, std::size_t partition) {
+  if (!books_) return JobReason::none;
+  std::vector<Known>& all = known_[policy_ ? partition_qos_[partition] : 0];
+  if (all.size() <= queued.claim_kind) all.resize(queued.claim_kind + 1);
+  Known& known = all[queued.claim_kind];
+  const std::uint64_t version = policy_ ? policy_->version() : 0;
+  if (known.at != version) known = {version, before(*queued.job, partition)};
+  return known.reason;
+}
+
+JobReason AssocLimits::before(const model::Job& job, std::size_t partition) const {
+  if (!books_) return JobReason::none;
+  const acct::Assoc* assoc = books_->assocs().find_live(job.assoc);
+  if (!assoc) return JobReason::invalid_account;
+  if (needs_qos_) {
+    // Its association may have lost the QOS since it was submitted.
+    const bool may_use = job.qos_by_operator || std::ranges::find(assoc->qos, job.qos) != assoc->qos.end();
+    if (!may_use || !books_->qos.find_live(job.qos)) return JobReason::invalid_qos;
+  }
+  if (uses_too_much(job)) return JobReason::qos_usage_threshold;
+  if (!policy_) return JobReason::none;
+  return static_cast<JobReason>(policy_->before(acct::claimant(job, partition_qos_[partition])));
+}
+
+acct::Claimant AssocLimits::claim_of(const model::Job& job, std::size_t partition, const model::Amounts& amounts) const {
+  const model::Partition& config = *cluster_.partitions()[partition].config;
+  acct::Claimant claim = acct::claimant(job, partition_qos_[partition]);
+  claim.time_limit = model::time_limit_in(job, config);
+  claim.tres = acct::count_tres(*books_, amounts, &config, priority_flags_);
+  return claim;
+}
+
+acct::Claimant AssocLimits::claim_of(const model::Job& job, std::size_t partition, const Holding& holding) const {
+  model::Amounts amounts{.nodes = holding.shares.size(), .gres = {}, .licenses = job.request->licenses};
+  amounts.buffer_mib = model::buffer_mib(job.buffer.get());
+  for (const Share& share : holding.shares) {
+    amounts.cpus += share.cpus;
+    amounts.memory_mib += share.memory_mib;
+    for (const model::GresShare& gres : share.gres) amounts.gres.push_back({gres.name, gres.type, gres.used_up()});
+  }
+  acct::Claimant claim = claim_of(job, partition, amounts);
+  for (const Share& share : holding.shares) claim.nodes.push_back(cluster_.node(share.node).id);
+  return claim;
+}
+
+JobReason AssocLimits::after(const model::Job& job, std::size_t partition, const Holding& holding) {
+  if (!policy_) return JobReason::none;
+  return static_cast<JobReason>(policy_->after(claim_of(job, partition, holding)));
+}
+
+JobReason AssocLimits::unplaced(const model::Job& job, std::size_t partition) {
+  if (!policy_) return JobReason::none;
+  return static_cast<JobReason>(
+      policy_->after(claim_of(job, partition, model::asked_amounts(job, gres_types_))));
+}
+
+std::vector<acct::Breach> AssocLimits::breaches(const model::Job& job, std::size_t partition, const Holding* holding) const {
+  std::vector<acct::Breach> all;
+  if (!policy_) return all;
+  policy_->before(acct::claimant(job, partition_qos_[partition]), &all);
+  policy_->after(holding ? claim_of(job, partition, *holding)
+                         : claim_of(job, partition, model::asked_amounts(job, gres_types_)),
+                 &all);
+  return all;
+}
+
+std::uint64_t AssocLimits::nodes_at_most(const model::Job& job, std::size_t partition) const {
+  return policy_ ? policy_->nodes_at_most(acct::claimant(job, partition_qos_[partition])) : kInfinite64;
+}
+
+bool AssocLimits::reserves_nothing(const model::Job& job) const {
+  return books_ && (acct::qos_flags(*books_, job.qos) & acct::qos_flag::no_reserve);
+}
+
+bool AssocLimits::too_low_to_reserve(const model::Job& job, std::size_t partition, std::uint32_t priority) const {
+  return policy_ && priority < policy_->least_priority_that_reserves(acct::claimant(job, partition_qos_[partition]));
+}
+
+void AssocLimits::begin(const model::Job& job, std::size_t partition, const Holding& holding) {
+  if (policy_) policy_->begin(claim_of(job, partition, holding));
+}
+
+}  // namespace flurm::sched

@@ -1,0 +1,291 @@
+// sched/queue/queue.cpp — the order of pending jobs.
+#include "sched/queue/queue.hpp"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <tuple>
+#include <utility>
+
+#include "acct/claim.hpp"
+#include "sched/select/limits.hpp"
+#include "sched/types/fetch_ahead.hpp"
+
+namespace flurm::sched {
+namespace {
+
+using model::JobReason;
+
+template <class F>
+void for_each_name(std::string_view list, F f) {
+  while (!list.empty()) {
+    const std::size_t comma = std::min(list.find(','), list.size());
+    f(list.substr(0, comma));
+    list.remove_prefix(std::min(comma + 1, list.size()));
+  }
+}
+
+bool waits_for_nobody(const model::Job& job) {
+  return job.state.pending() && job.priority != 0 && job.dependencies.empty() && job.staged_in();
+}
+
+bool before(const QueueEntry& a, const QueueEntry& b) {
+  const bool a_apart = a.reservation == kNoReservation, b_apart = b.reservation == kNoReservation;
+  return std::tuple(a_apart, b.tier, b.priority, a.id.v, a.partition, a.reservation) <
+         std::tuple(b_apart, a.tier, a.priority, b.id.v, b.partition, b.reservation);
+}
+
+/// A job that is expedited comes before all others.
+std::uint32_t priority_in(const model::PriorityScale* scale, const model::Job& job, const model::Partition& partition) {
+  return job.state.has(model::job_flag::expediting) ? kInfinite32 : model::priority_of(scale, job, partition);
+}
+std::uint16_t tier_in(const model::Job& job, const model::Partition& partition) {
+  return job.state.has(model::job_flag::expediting) ? kInfinite16 : partition.priority_tier;
+}
+
+/// Where the job looks for nodes: in the reservations that it names; or in none, and those that draw jobs. Empty when
+/// one that it names is not there, or not for it. It may stand in `out`, which keeps its memory from one job to the
+/// next.
+std::span<const ReservationIndex> reservations_of(const model::Job& job, const Reservable& reservations,
+                                                  std::vector<ReservationIndex>& out) {
+  static constexpr std::array kInNone{kNoReservation};
+  const model::JobRequest& request = *job.request;
+  if (reservations.empty() && request.reservation.empty()) return kInNone;
+  out.clear();
+  const auto admits = [&](const auto& each) {
+    return each->admits(request.user_id, request.account) && each->admits_qos(request.qos);
+  };
+  for (std::string_view name : model::reservation_names(request.reservation)) {
+    const auto found =
+        std::ranges::find(reservations, name, [](const auto& each) { return std::string_view(each->name); });
+    if (found == reservations.end() || !admits(*found)) return {};
+    out.push_back(static_cast<ReservationIndex>(found - reservations.begin()));
+  }
+  if (!out.empty()) return out;
+  out.push_back(kNoReservation);
+  for (ReservationIndex i = 0; i < reservations.size(); ++i)
+    if (reservations[i]->has(model::resv_flag::magnetic) && admits(reservations[i])) out.push_back(i);
+  return out;
+}
+
+}  // namespace
+
+const Shape* Shapes::find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
+                          const model::Settings& settings) {
+  if (&request == last_request_ && partition == last_partition_) return last_shape_;
+  key_.assign(request, partition);
+  if (4 * known_.size() >= places_.size()) grow();
+  const auto hash = static_cast<std::uint32_t>(key_.hash());
+  Place& place = place_of(hash, key_);
+  if (place.known == kNoVal32) {
+    place = {hash, static_cast<std::uint32_t>(known_.size())};
+    Result<Shape> shape = make_shape(request, partition, cluster, settings);
+    known_.push_back({key_, shape ? std::make_unique<const Shape>(std::move(*shape)) : nullptr});
+  }
+  last_request_ = &request;
+  last_partition_ = partition;
+  return last_shape_ = known_[place.known].shape.get();
+}
+
+Shapes::Place& Shapes::place_of(std::uint32_t hash, const ShapeKey& key) {
+  for (std::size_t at = hash;; ++at) {
+    Place& place = places_[at & (places_.size() - 1)];
+    if (place.known == kNoVal32 || (place.hash == hash && known_[place.known].key == key)) return place;
+  }
+}
+
+void Shapes::grow() {
+  constexpr std::size_t kLeast = 16;
+  for (const Place& each : std::exchange(places_, std::vector<Place>(std::max(kLeast, 2 * places_.size()))))
+    if (each.known != kNoVal32) place_of(each.hash, known_[each.known].key) = each;
+}
+
+void Shapes::clear() {
+  places_.clear();
+  known_.clear();
+  forget_last();
+}
+
+void Queue::clear() {
+  pending_ = {};
+  jobs_.clear();
+  free_.clear();
+  by_id_.clear();
+  entries_.clear();
+  only_behind_.clear();
+  untold_.clear();
+  shapes_.clear();
+  claim_kinds_.clear();
+  components_ = 0;
+}
+
+std::uint32_t Queue::claim_kind_of(const model::Job& job) {
+  const std::array<std::uint32_t, 5> key{job.assoc, job.qos, job.request->user_id, job.time_limit, job.qos_by_operator};
+  return claim_kinds_.try_emplace(key, static_cast<std::uint32_t>(claim_kinds_.size())).first->second;
+}
+
+void Queue::add_limited(std::uint32_t place) {
+  QueuedJob& queued = jobs_[place];
+  const model::Job& job = *queued.job;
+  if (job.reason == queued.limited && job.state_desc == queued.limited_text && !job.start_time && job.sched_nodes.empty())
+    return;
+  queued.limited_at = static_cast<std::uint32_t>(untold_.size());
+  untold_.push_back(place);
+}
+
+void Queue::remove_limited(const QueuedJob& queued) {
+  if (queued.limited_at == kNoVal32) return;
+  const std::uint32_t last = untold_.back();
+  untold_[queued.limited_at] = last;
+  jobs_[last].limited_at = queued.limited_at;
+  untold_.pop_back();
+}
+
+std::uint32_t Queue::free_place() {
+  if (free_.empty()) {
+    jobs_.emplace_back();
+    return static_cast<std::uint32_t>(jobs_.size() - 1);
+  }
+  const std::uint32_t place = free_.back();
+  free_.pop_back();
+  return place;
+}
+
+std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const model::Settings& settings,
+                         const Reservable& reservations, const model::PriorityScale* scale, const acct::Books* books,
+                         std::vector<QueueEntry>& entries) {
+  const std::uint32_t place = free_place();
+  QueuedJob& queued = jobs_[place];
+  queued.job = &job;
+  queued.id = job.id;
+  queued.throttled = job.array && job.array->max_running != 0;
+  queued.begin = job.request->begin_time;
+  queued.claim_kind = books ? claim_kind_of(job) : 0;
+  queued.told_reason = job.reason;
+  queued.told_text = !job.state_desc.empty();
+  queued.told_place = job.start_time || !job.sched_nodes.empty();
+  if (job.het) ++components_;
+  const auto where = reservations_of(job, reservations, where_);
+  if (where.empty()) {
+    queued.limited = JobReason::reservation;
+    add_limited(place);
+    return place;
+  }
+  const bool behind_already = job.reason == JobReason::priority && !queued.told_text && !queued.told_place && !queued.throttled;
+  JobReason limited = JobReason::none;
+  const std::size_t had = entries.size();
+  for_each_name(job.partition, [&](std::string_view name) {
+    const std::size_t index = cluster.partition_index(name);
+    if (index == cluster.partitions().size()) return;
+    const PartitionInfo& partition = cluster.partitions()[index];
+    const JobReason reason = partition_reason(job, partition, cluster, settings, books);
+    if (reason != JobReason::none) {
+      limited = reason;
+      if (books && (reason == JobReason::account || reason == JobReason::qos))
+        queued.limited_text = acct::why_not_admitted(*books, *partition.config, job.assoc, job.qos);
+      return;
+    }
+    const Shape* shape = shapes_.find(*job.request, index, cluster, settings);
+    for (ReservationIndex reservation : where)
+      entries.push_back({.reservation = reservation,
+                         .tier = tier_in(job, *partition.config),
+                         .priority = priority_in(scale, job, *partition.config),
+                         .id = job.id,
+                         .partition = static_cast<std::uint32_t>(index),
+                         .job = place,
+                         .qos = job.qos,
+                         .behind_already = behind_already && reservation == kNoReservation && !job.het,
+                         .component = job.het.has_value(),
+                         .shape = shape});
+  });
+  if (entries.size() == had) queued.limited = limited;
+  if (queued.limited != JobReason::none) add_limited(place);
+  return place;
+}
+
+void Queue::update(const PersistentMap<model::Job>& pending, const Cluster& cluster, const model::Settings& settings,
+                   const Reservable& reservations, const model::PriorityScale* scale, const acct::Books* books) {
+  shapes_.forget_last();
+  std::vector<QueueEntry> gone, added;
+  std::vector<const model::Job*> coming;
+  if (pending_.empty()) coming.reserve(pending.size());
+  PersistentMap<model::Job>::diff(pending_, pending, [&](std::uint64_t id, const auto& before, const auto& after) {
+    if (const auto place = before ? by_id_.take(JobId{static_cast<std::uint32_t>(id)}) : std::nullopt) {
+      QueuedJob& queued = jobs_[*place];
+      remove_limited(queued);
+      if (queued.job->het) --components_;
+      const auto where = reservations_of(*queued.job, reservations, where_);
+      for_each_name(queued.job->partition, [&](std::string_view name) {
+        const std::size_t index = cluster.partition_index(name);
+        if (index == cluster.partitions().size() || queued.limited != JobReason::none) return;
+        const model::Partition& partition = *cluster.partitions()[index].config;
+        for (ReservationIndex reservation : where)
+          gone.push_back({.reservation = reservation,
+                          .tier = tier_in(*queued.job, partition),
+                          .priority = priority_in(scale, *queued.job, partition),
+                          .id = queued.job->id,
+                          .partition = static_cast<std::uint32_t>(index)});
+      });
+      queued = {};
+      free_.push_back(*place);
+    }
+    if (after) coming.push_back(after.get());
+  });
+  remove(gone);
+  if (jobs_.empty()) {
+    const std::size_t room = coming.size() + coming.size() / 8;  // or the next job to come would have all of them copied
+    jobs_.reserve(room);
+    added.reserve(room);
+  }
+  for_each_fetched(coming, [&](const model::Job& job) {
+    if (waits_for_nobody(job)) by_id_.set(job.id, add(job, cluster, settings, reservations, scale, books, added));
+  });
+  insert(added);
+  pending_ = pending;
+}
+
+std::uint64_t Queue::only_behind(std::size_t stretch) const {
+  while (only_behind_.size() <= stretch) {
+    const auto rest = std::span(entries_).subspan(only_behind_.size() * kStretch);
+    std::uint64_t partitions = 0;
+    const bool all = std::ranges::all_of(rest.first(std::min(kStretch, rest.size())), [&](const QueueEntry& entry) {
+      partitions |= std::uint64_t{1} << entry.partition % 64;
+      return entry.behind_already && entry.partition < 64;
+    });
+    only_behind_.push_back(all ? partitions : 0);
+  }
+  return only_behind_[stretch];
+}
+
+void Queue::changed_from(std::size_t entry) { only_behind_.resize(std::min(only_behind_.size(), entry / kStretch)); }
+
+/// In one sweep; an entry may be asked for that is not there.
+void Queue::remove(std::vector<QueueEntry>& gone) {
+  std::ranges::sort(gone, before);
+  auto keep = entries_.begin(), from = entries_.begin();
+  bool moving = false;
+  for (const QueueEntry& entry : gone) {
+    const auto at = std::lower_bound(from, entries_.end(), entry, before);
+    if (at == entries_.end() || before(entry, *at)) continue;
+    if (!moving) changed_from(static_cast<std::size_t>(at - entries_.begin()));
+    keep = moving ? std::move(from, at, keep) : at;
+    moving = true;
+    from = at + 1;
+  }
+  if (moving) entries_.erase(std::move(from, entries_.end(), keep), entries_.end());
+}
+
+/// Merges from the end: most jobs that come belong there.
+void Queue::insert(std::vector<QueueEntry>& added) {
+  if (!std::ranges::is_sorted(added, before)) std::ranges::sort(added, before);
+  if (entries_.empty()) return entries_.swap(added);
+  std::size_t old = entries_.size(), fresh = added.size();
+  entries_.resize(old + fresh);
+  for (std::size_t to = entries_.size(); fresh > 0;) {
+    const bool take_old = old > 0 && before(added[fresh - 1], entries_[old - 1]);
+    entries_[--to] = take_old ? entries_[--old] : added[--fresh];
+  }
+  if (!added.empty()) changed_from(old);
+}
+
+}  // namespace flurm::sched

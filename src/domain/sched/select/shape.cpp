@@ -1,0 +1,133 @@
+// sched/select/shape.cpp — from a job's request to its shape.
+#include "sched/select/shape.hpp"
+
+#include <algorithm>
+
+#include "base/words.hpp"
+#include "sched/select/gres.hpp"
+#include "sched/select/topology.hpp"
+
+namespace flurm::sched {
+namespace {
+
+/// Leaves the nodes whose hardware the job can use.
+void keep_fit_nodes(Shape& shape, const Cluster& cluster) {
+  const auto serves = [&](NodeIndex node) { return lack_of(shape.demand, cluster.node(node)) == Lack::nothing; };
+  if (std::ranges::all_of(cluster.models(), serves)) return;
+  model::NodeId last = 0;
+  const Bitmap asked = shape.nodes;
+  asked.for_each([&](std::size_t i) {
+    const NodeInfo& node = cluster.node(static_cast<NodeIndex>(i));
+    const Lack lack = lack_of(shape.demand, node);
+    if (lack == Lack::nothing) return;
+    shape.nodes.clear(i);
+    if (shape.lack != Lack::nothing && node.id < last) return;
+    shape.lack = lack;
+    last = node.id;
+  });
+  if (shape.nodes.any()) shape.lack = Lack::nothing;
+}
+
+/// It gets the nodes that it names or none at all, so that no other needs a look.
+bool has_named_nodes_alone(const Shape& shape) {
+  const Demand& d = shape.demand;
+  if (shape.required.size() == 0 || !shape.required.subset_of(shape.nodes) || !shape.counted.empty() || d.whole_units)
+    return false;
+  const bool one_task = d.wanted_nodes <= 1 && d.min_nodes <= 1 && d.tasks <= 1 && d.min_cpus <= d.cpus_per_task;
+  return shape.required.any() && (shape.required.count() >= d.max_nodes || (one_task && any_node_has_gres(d)));
+}
+
+/// Source: slurm 26.05 src/plugins/node_features/helpers/node_features_helpers.c node_features_p_job_valid().
+Result<void> add_boots(Shape& shape, const Constraint& constraint, const Cluster& cluster,
+                       const model::FeatureRule& rule) {
+  FLURM_TRY(const auto choices, constraint.choices());
+  Bitmap any(cluster.size());
+  shape.ready = any;
+  for (const std::vector<std::string>& names : choices) {
+    for (const std::string& list : rule.exclusive) {
+      const auto asked = [&](std::string_view name) { return std::ranges::count(names, name) != 0; };
+      if (std::ranges::count_if(split_names(list), asked) > 1)
+        return fail(Errc::invalid_feature, "only one of the features {} can be had at a time", list);
+    }
+    Shape::Boot boot{.features = {}, .nodes = shape.nodes, .to_boot = {}};
+    Bitmap ready = shape.nodes;
+    for (const std::string& name : names) {
+      boot.nodes &= cluster.able_to_have(name);
+      ready &= cluster.with_feature(name);
+      if (rule.changes(name)) boot.features += (boot.features.empty() ? "" : ",") + name;
+    }
+    boot.to_boot = boot.nodes;
+    boot.to_boot.and_not(ready);
+    any |= boot.nodes;
+    shape.ready |= ready;
+    shape.boots.push_back(std::move(boot));
+  }
+  shape.nodes = any | shape.ready;
+  return {};
+}
+
+Result<Shape> shape_with(const model::JobRequest& request, const std::string& features, std::size_t partition,
+                         const Cluster& cluster, const model::Settings& settings) {
+  const PartitionInfo& info = cluster.partitions()[partition];
+  Shape shape;
+  shape.partition = partition;
+  shape.demand = make_demand(request, *info.config, settings);
+  shape.nodes = info.nodes;
+  if (!request.exc_nodes.empty()) {
+    FLURM_TRY(const Bitmap excluded, cluster.nodes_of(request.exc_nodes));
+    shape.nodes.and_not(excluded);
+  }
+  if (!request.req_nodes.empty() && request.any_of_nodes) {
+    FLURM_TRY(const Bitmap named, cluster.nodes_of(request.req_nodes));
+    shape.nodes &= named;
+  } else if (!request.req_nodes.empty()) {
+    FLURM_TRY(shape.required, cluster.nodes_of(request.req_nodes));
+    if (shape.demand.contiguous && shape.required.any())
+      shape.required.set_range(shape.required.first(), shape.required.last());
+    const auto count = static_cast<std::uint32_t>(shape.required.count());
+    shape.demand.min_nodes = std::max(shape.demand.min_nodes, count);
+    shape.demand.wanted_nodes = std::max(shape.demand.wanted_nodes, count);
+    shape.demand.min_cpus = std::max(shape.demand.min_cpus, count);
+  }
+  if (!features.empty()) {
+    FLURM_TRY(const Constraint constraint, Constraint::parse(features));
+    const auto nodes_of = [&](std::string_view feature) { return cluster.with_feature(feature); };
+    const auto changes = [&](const std::string& name) { return settings.features.changes(name); };
+    if (settings.features.enabled() && std::ranges::any_of(constraint.names(), changes)) {
+      FLURM_TRY_VOID(add_boots(shape, constraint, cluster, settings.features));
+    } else {
+      shape.nodes = constraint.nodes(shape.nodes, nodes_of);
+    }
+    shape.alternatives = constraint.alternatives(nodes_of);
+    shape.counted = constraint.counted(nodes_of);
+    shape.counted_apart = constraint.counted_apart();
+  }
+  keep_fit_nodes(shape, cluster);
+  if (has_named_nodes_alone(shape)) shape.nodes = shape.required;
+  FLURM_TRY(shape.licenses, model::parse_licenses(request.licenses));
+  return shape;
+}
+
+std::shared_ptr<const Shape> without_boots(Shape shape) {
+  shape.may_boot = false;
+  if (shape.anywhere) shape.anywhere = without_boots(*shape.anywhere);
+  return std::make_shared<const Shape>(std::move(shape));
+}
+
+}  // namespace
+
+Result<Shape> make_shape(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
+                         const model::Settings& settings) {
+  FLURM_TRY(Shape shape, shape_with(request, request.features, partition, cluster, settings));
+  if (request.req_switch != 0 && cluster.partitions()[partition].topology->has_switches()) {
+    shape.anywhere = std::make_shared<const Shape>(shape);
+    shape.demand.leaf_switches_max = request.req_switch;
+  }
+  if (!shape.boots.empty()) shape.unbooted = without_boots(shape);
+  if (request.prefer.empty()) return shape;
+  FLURM_TRY(Shape preferred, shape_with(request, request.prefer, partition, cluster, settings));
+  shape.preferred = without_boots(std::move(preferred));  // a preference is not worth a reboot
+  return shape;
+}
+
+}  // namespace flurm::sched

@@ -1,0 +1,49 @@
+// sched/types/explain.hpp — everything that keeps a job waiting, and what would let it start.
+//
+// Nothing here has rules of its own. Obstacles are read from a real pass with that pass's own checks, and a remedy is
+// named only after a pass on the changed job has started it.
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sched/types/plan.hpp"
+
+namespace flurm::sched {
+
+struct Obstacle {
+  /// Which word of PrivateData hides `detail`.
+  enum class About : std::uint8_t { job, nodes, partitions, reservations, usage };
+  static constexpr std::size_t kJobsMax = 10;
+
+  model::JobReason reason = model::JobReason::none;
+  std::string text;         ///< a sentence
+  std::string detail = {};  ///< another one, with names and numbers
+  About about = About::job;
+  std::string partition = {};    ///< empty: wherever it would run
+  TimeS until = {};              ///< when it goes away by itself; 0: not known
+  std::vector<JobId> jobs = {};  ///< the first of those that it waits for, that are ahead, or that hold what it needs
+  std::size_t job_count = 0;     ///< all of those
+};
+
+struct Remedy {
+  std::string option;  ///< as sbatch has it: "--time=25"
+  model::Job changed;  ///< the job that a pass started
+};
+
+struct Explanation {
+  bool starts_now = false;  ///< the next pass starts it, or a task of it; then there is nothing else to say
+  std::vector<Obstacle> obstacles;
+  /// It is held, or waits for a job or a time. Other obstacles and remedies are those that it meets once that is over.
+  bool is_ineligible = false;
+  std::vector<Remedy> remedies;  ///< each is enough by itself
+  std::optional<Forecast> forecast;
+  bool is_guessed = false;  ///< the forecast waits for a job without a time limit
+  std::size_t ahead = 0;    ///< jobs that are considered earlier for the same nodes
+};
+
+/// `job` is one of the view's pending ones. Costs up to some dozens of passes in a short queue, ten in a long one.
+Explanation explain(Planner& planner, const View& view, const Limits& limits, JobId job, TimeS now);
+
+}  // namespace flurm::sched

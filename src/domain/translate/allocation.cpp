@@ -1,0 +1,133 @@
+// translate/allocation.cpp — see allocation.hpp.
+#include "translate/allocation.hpp"
+
+#include <algorithm>
+#include <bit>
+
+#include "model/job_size.hpp"
+#include "sched/steps/task_layout.hpp"
+#include "translate/cred.hpp"
+#include "translate/tres.hpp"
+#include "wire/versions.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// "2(x2),1"
+template <class T>
+std::string run_lengths(const std::vector<T>& values) {
+  std::vector<T> each;
+  std::vector<std::uint32_t> counts;
+  run_length(values, each, counts);
+  std::string out;
+  for (std::size_t i = 0; i < each.size(); ++i)
+    out += fmt::format("{}{}{}", i ? "," : "", each[i], counts[i] > 1 ? fmt::format("(x{})", counts[i]) : "");
+  return out;
+}
+
+}  // namespace
+
+std::vector<std::uint16_t> usable_cpus(const model::Job& job) {
+  const std::uint16_t threads = job.request->threads_per_core;
+  std::vector<std::uint16_t> usable;
+  for (const model::NodeShare& share : job.allocation->shares) {
+    int cores = 0;
+    for (const std::uint64_t word : share.cores) cores += std::popcount(word);
+    const bool fewer = threads != 0 && threads != kNoVal16 && cores != 0;
+    usable.push_back(fewer ? static_cast<std::uint16_t>(std::min<int>(share.cpus, cores * threads)) : share.cpus);
+  }
+  return usable;
+}
+
+std::string cpus_per_node(const model::Job& job) { return run_lengths(usable_cpus(job)); }
+
+std::string tasks_per_node(const model::Job& job, std::uint16_t cpus_per_task) {
+  std::vector<std::uint32_t> slots;
+  for (const std::uint16_t cpus : usable_cpus(job)) slots.push_back(std::max(cpus / cpus_per_task, 1));
+  const std::uint32_t tasks = model::task_count(*job.request, slots.size());
+  return run_lengths(tasks == 0 || slots.empty() ? slots : sched::block_task_counts(slots, tasks));
+}
+
+std::string node_aliases(const state::ClusterState& state, const model::Job& job) {
+  if (state.settings.power.cloud_dns || job.request->client_version >= wire::v23_11) return {};
+  std::string out;
+  for (const model::NodeShare& share : job.allocation->shares) {
+    const model::Node* node = state.node(share.node);
+    if (!node || !node->has(model::node_flag::cloud)) continue;
+    if (node->asleep()) return "TBD";
+    const model::NodeConfig& config = node->config;
+    out += fmt::format("{}{}:[{}]:{}", out.empty() ? "" : ",", config.name, config.address, config.hostname);
+  }
+  return out;
+}
+
+wire::ResourceAllocationResponse allocation_response(const state::ClusterState& state, const model::Job& job,
+                                                     Errc code) {
+  const model::JobRequest& r = *job.request;
+  wire::ResourceAllocationResponse m;
+  m.error_code = static_cast<std::uint32_t>(code);
+  m.step_id.job_id = job.id;
+  m.step_id.sluid = job.sluid;
+  m.account = r.account;
+  m.qos = r.qos;
+  m.resv_name = job.reservation;
+  m.partition = job.partition;
+  m.batch_host = job.batch_host;
+  m.uid = r.user_id;
+  m.gid = r.group_id;
+  m.user_name = r.user_name;
+  m.ntasks_per_board = r.ntasks_per_board;
+  m.ntasks_per_core = r.ntasks_per_core == kNoVal16 ? kInfinite16 : r.ntasks_per_core;
+  m.ntasks_per_socket = r.ntasks_per_socket == kNoVal16 ? kInfinite16 : r.ntasks_per_socket;
+  m.ntasks_per_tres = r.ntasks_per_tres;
+  m.segment_size = r.segment_size;
+  m.tres_per_node = r.tres_per_node;
+  const model::JobSize size = model::job_size(r, partition_of(state, job), state.settings);
+  m.tres_per_task = model::with_cpus_per_task(r.tres_per_task, size.cpus_per_task);
+  m.start_protocol_ver = r.client_version;
+  if (r.bitflags & model::job_bit::memory_set) m.pn_min_memory = size.pn_min_memory;
+  if (!job.allocation || job.state.pending()) return m;
+  m.node_cnt = static_cast<std::uint32_t>(job.allocation->shares.size());
+  m.node_list = job.allocation->nodes;
+  if (job.buffer)
+    m.environment.insert(m.environment.end(), job.buffer->environment.begin(), job.buffer->environment.end());
+  if (r.client_version >= wire::v26_05)  // earlier clients compute it
+    m.environment.push_back("SLURM_TASKS_PER_NODE=" + tasks_per_node(job, size.cpus_per_task));
+  m.alias_list = node_aliases(state, job);
+  run_length(usable_cpus(job), m.cpus_per_node, m.cpu_count_reps);
+  return m;
+}
+
+wire::HetJobAllocation component_allocations(const state::ClusterState& state, const model::Job& job) {
+  wire::HetJobAllocation out;
+  if (!job.het) {
+    out.components.push_back(allocation_response(state, job));
+    return out;
+  }
+  for (JobId id : job.het->components)
+    if (const model::Job* component = state.component(*job.het, id))
+      out.components.push_back(allocation_response(state, *component));
+  return out;
+}
+
+Errc waiting_code(const model::Job& job) {
+  using model::JobReason;
+  switch (job.reason) {
+    case JobReason::held_user:
+    case JobReason::held_admin:
+      return Errc::job_held;
+    case JobReason::node_not_avail:
+      return Errc::node_not_avail;
+    case JobReason::part_down:
+    case JobReason::part_inactive:
+      return Errc::partition_down;
+    case JobReason::part_node_limit:
+    case JobReason::part_time_limit:
+    case JobReason::part_config:
+      return Errc::requested_part_config_unavailable;
+    default:
+      return Errc::success;
+  }
+}
+
+}  // namespace flurm::ctld

@@ -1,0 +1,13 @@
+# The groups of src/, the groups that each may use, and its libraries in build order (docs/internals/architecture.md).
+flurm_group(common LIBRARIES base version codec io http exec)
+flurm_group(slurm USES common LIBRARIES wire auth rpc state_files)
+flurm_group(domain USES common slurm LIBRARIES model conf acct acct_wire state sched translate state_convert)
+flurm_group(consensus USES common slurm LIBRARIES raft wal raft_driver libraft_compat replicated_log transport)
+flurm_group(startup USES common slurm domain consensus LIBRARIES daemon config_loader)
+
+# These four do not use each other, so that each daemon can replace its Slurm counterpart alone.
+flurm_group(controller USES common slurm domain consensus startup
+            LIBRARIES jobsubmit lua jobcomp replica leader handlers migrate http_api ctld)
+flurm_group(node USES common slurm domain startup LIBRARIES stepd spank pmix x11 noded)
+flurm_group(accounting USES common slurm domain startup LIBRARIES store dbd)
+flurm_group(cli USES common slurm domain consensus startup)

@@ -1,6 +1,0 @@
-# HTTP for tools, browsers and monitoring. cpp-httplib is the client of its tests.
-if(BUILD_TESTING)
-  include(httplib)
-  flurm_find_httplib(httplib)
-endif()
-flurm_library(NAME http SELDOM TIER 2 DEPS base io TEST_EXTERNAL ${httplib})

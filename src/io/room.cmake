@@ -1,7 +1,0 @@
-# The event loop (libuv), coroutines, streams, timers, worker threads.
-pkg_check_modules(LIBUV REQUIRED IMPORTED_TARGET libuv)
-flurm_library(NAME io APART TIER 2 DEPS base EXTERNAL PkgConfig::LIBUV)
-# UBSan's vptr check opens a pipe, so it reports every object as invalid in the test that has no free file descriptor.
-if(FLURM_SANITIZE MATCHES undefined AND BUILD_TESTING)
-  set_property(TARGET flurm_base flurm_io io_test APPEND PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr)
-endif()

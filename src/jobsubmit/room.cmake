@@ -1,2 +1,0 @@
-# What the site has to say of each job (JobSubmitPlugins): the questions, and the processes that answer them.
-flurm_library(NAME jobsubmit SELDOM TIER 2 DEPS base codec wire io)

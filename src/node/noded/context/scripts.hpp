@@ -1,0 +1,39 @@
+// noded/context/scripts.hpp — programs of the administrator that this daemon runs: prolog, epilog, health check, reboot.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "exec/environment.hpp"
+#include "io/process.hpp"
+#include "io/task.hpp"
+
+namespace flurm::noded {
+
+struct ScriptResult {
+  int wait_status = 0;  ///< as of wait(2)
+  bool timed_out = false;
+  std::string output;  ///< the end of what it wrote
+};
+
+struct ScriptCall {
+  std::string kind;     ///< "prolog", for the log
+  std::string program;  ///< absolute path
+  std::vector<std::string> argv;
+  exec::Environment env;
+  std::uint64_t timeout_ms = 0;  ///< 0: no limit
+  std::size_t output_max = 4096;
+  /// It runs what a user wrote. Its output is kept in memory, so it is killed when it writes far more than is wanted,
+  /// and what it leaves running cannot write any more.
+  bool of_user = false;
+};
+
+/// Runs one program to its end; kills it and its process group when the time is up. A program that cannot be started
+/// counts as one that exited with 127.
+io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, ScriptCall call);
+
+/// Runs the programs that the patterns name, a line each (slurm.conf Prolog and Epilog may be globs, and from 24.05 on be
+/// there several times): those of one pattern in reverse order, as in Slurm, until one fails. Returns its wait status, or
+/// 0. Source: slurm 22.05 src/plugins/prep/script/prep_script_slurmd.c slurmd_script().
+io::Task<int> run_scripts(io::Loop& loop, io::ChildWatch& children, std::string pattern, ScriptCall call);
+
+}  // namespace flurm::noded

@@ -1,0 +1,157 @@
+// noded/reporting/controller_client.cpp — see controller_client.hpp.
+#include "noded/reporting/controller_client.hpp"
+
+#include <algorithm>
+
+#include "base/log.hpp"
+#include "model/job_state.hpp"
+#include "noded/reporting/rpc_peers.hpp"
+#include "wire/msg/job_info.hpp"
+#include "wire/msg/job_requests.hpp"
+#include "wire/msg/return_code.hpp"
+#include "wire/versions.hpp"
+
+namespace flurm::noded {
+namespace {
+
+/// The controller is there, but cannot act: it is a backup, or finds no leader.
+bool is_standby(const rpc::Response& answer) {
+  if (!answer.is<wire::ReturnCode>()) return false;
+  const auto code = static_cast<Errc>(answer.as<wire::ReturnCode>().return_code);
+  return code == Errc::in_standby_mode || code == Errc::in_standby_use_backup || code == Errc::controller_unreachable;
+}
+
+}  // namespace
+
+std::vector<rpc::Address> controller_addresses(const conf::Config& config) {
+  std::vector<rpc::Address> addresses;
+  const auto port = static_cast<std::uint16_t>(config.slurmctld_port);
+  if (!config.slurmctld_addr.empty()) addresses.push_back({config.slurmctld_addr, port});
+  for (const conf::ControllerHost& host : config.controllers) {
+    addresses.push_back({host.addr.empty() ? host.name : host.addr, port});
+  }
+  return addresses;
+}
+
+ControllerClient::ControllerClient(rpc::Client& client, const conf::Config& config, std::uint32_t slurm_user_id,
+                                   std::size_t connections_max)
+    : client_(client), courier_(client, connections_max) {
+  // The newest, because it saves a credential per answer; the oldest, because that is what is out there; the rest.
+  versions_ = {wire::kNewestVersion, wire::kOldestVersion};
+  for (auto it = wire::kVersions.rbegin(); it != wire::kVersions.rend(); ++it) {
+    if (*it != wire::kNewestVersion && *it != wire::kOldestVersion) versions_.push_back(*it);
+  }
+  reset(config, slurm_user_id);
+}
+
+void ControllerClient::reset(const conf::Config& config, std::uint32_t slurm_user_id) {
+  controllers_ = controller_addresses(config);
+  current_ = 0;
+  slurm_user_id_ = slurm_user_id;
+  timeout_ms_ = std::uint64_t{config.msg_timeout} * 1000;
+}
+
+void ControllerClient::begin_with(std::uint16_t version) {
+  const auto found = std::ranges::find(versions_, version);
+  if (found != versions_.end()) version_at_ = static_cast<std::size_t>(found - versions_.begin());
+}
+
+rpc::CallOptions ControllerClient::options() const {
+  rpc::CallOptions options;
+  options.timeout_ms = timeout_ms_;
+  options.restrict_uid = slurm_user_id_;
+  return options;
+}
+
+io::Task<Result<rpc::Response>> ControllerClient::call(Outgoing message) {
+  Error last{Errc::communications_connection, "no controller configured"};
+  for (std::size_t tried = 0; tried < controllers_.size(); ++tried) {
+    const std::size_t index = current_, first_version = version_at_;
+    for (std::size_t versions = 0; versions < versions_.size(); ++versions) {
+      const std::size_t version_at = version_at_;
+      auto calling = courier_.call(controllers_[index], message.type, message.body(version()), version(), options());
+      auto answer = co_await calling;
+      const bool not_understood = may_be_the_version(answer);
+      version_known_ = answer && !not_understood;
+      if (version_known_ && !is_standby(*answer)) co_return std::move(*answer);
+      last = answer ? Error{static_cast<Errc>(answer->as<wire::ReturnCode>().return_code), controllers_[index].text()}
+                    : answer.error();
+      if (!answer && !not_understood && versions > 0) version_at_ = first_version;  // it closed because it was ending
+      if (!not_understood) break;
+      if (version_at == version_at_) version_at_ = (version_at_ + 1) % versions_.size();
+    }
+    if (index == current_) current_ = (current_ + 1) % controllers_.size();
+  }
+  co_return fail(std::move(last));
+}
+
+io::Task<Result<std::uint32_t>> ControllerClient::ask(Outgoing message) {
+  auto calling = call(std::move(message));
+  auto answer = co_await calling;
+  if (!answer) co_return std::unexpected(answer.error());
+  if (answer->is<wire::ReturnCode>()) co_return answer->as<wire::ReturnCode>().return_code;
+  if (answer->is<wire::ReturnCode2>()) co_return answer->as<wire::ReturnCode2>().return_code;
+  co_return 0u;
+}
+
+io::Task<Result<std::optional<JobRun>>> ControllerClient::job_run(std::uint32_t job_id) {
+  wire::JobReady question;
+  question.step_id.job_id = JobId{job_id};
+  auto calling = call(Outgoing::of(wire::MsgType::REQUEST_JOB_INFO_SINGLE, std::move(question)));
+  auto answer = co_await calling;
+  if (!answer) co_return std::unexpected(answer.error());
+  if (!answer->is<wire::JobInfoArray>()) co_return std::nullopt;
+  for (const wire::JobInfo& job : answer->as<wire::JobInfoArray>().job_array) {
+    if (job.step_id.job_id.v != job_id) continue;
+    const auto state = model::JobState::from_number(job.job_state);
+    co_return JobRun{.active = (state.running() || state.suspended()) && !state.completing(),
+                     .batch_host = job.batch_host,
+                     .restart_count = job.restart_cnt};
+  }
+  co_return std::nullopt;
+}
+
+/// From 24.05 on slurmctld answers all the same, and may drop a message whose sender has hung up.
+io::Task<Result<void>> ControllerClient::send(rpc::Address to, Outgoing message) {
+  if (version() < wire::v24_05) {
+    auto sending = client_.send_only(to, message.type, message.body(version()), version(), options());
+    co_return co_await sending;
+  }
+  const std::uint16_t spoken = version();
+  auto calling = courier_.call(to, message.type, message.body(spoken), spoken, options());
+  const auto answer = co_await calling;
+  // An older controller may have taken the place of the one that answered last, as after a roll-back.
+  for (std::size_t at = 0; may_be_the_version(answer) && at < versions_.size(); ++at) {
+    auto pinging = client_.call(to, wire::MsgType::REQUEST_PING, std::string(), versions_[at], options());
+    const auto pong = co_await pinging;
+    if (may_be_the_version(pong)) continue;
+    if (!pong) co_return fail(pong.error());
+    if (versions_[at] >= spoken) break;
+    version_at_ = at;
+    auto again = send(std::move(to), std::move(message));
+    co_return co_await again;
+  }
+  if (!answer && answer.error().code != Errc::communications_receive) co_return fail(answer.error());
+  if (answer && is_standby(*answer)) co_return fail(Errc::in_standby_mode, "{}", to.text());
+  co_return Result<void>{};
+}
+
+io::Task<Result<void>> ControllerClient::tell(Outgoing message) {
+  if (!version_known_) {  // in a wrong one it would be lost unnoticed
+    const Outgoing ping{wire::MsgType::REQUEST_PING, [](std::uint16_t) { return std::string(); }};
+    auto pinging = call(ping);
+    if (const auto answer = co_await pinging; !answer) co_return fail(answer.error());
+  }
+  Error last{Errc::communications_connection, "no controller configured"};
+  for (std::size_t tried = 0; tried < controllers_.size(); ++tried) {
+    const std::size_t index = current_;
+    auto sending = send(controllers_[index], message);
+    auto sent = co_await sending;
+    if (sent) co_return Result<void>{};
+    last = sent.error();
+    if (index == current_) current_ = (current_ + 1) % controllers_.size();
+  }
+  co_return fail(std::move(last));
+}
+
+}  // namespace flurm::noded

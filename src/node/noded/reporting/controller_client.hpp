@@ -1,0 +1,51 @@
+// noded/reporting/controller_client.hpp — the controllers of slurm.conf behind Controllers.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "conf/config.hpp"
+#include "noded/context/peers.hpp"
+#include "rpc/courier.hpp"
+
+namespace flurm::noded {
+
+/// Starts with the controller that answered last. The version is found by trying: a controller closes a connection
+/// whose version it does not speak, and the newest that is answered stays.
+class ControllerClient final : public Controllers {
+ public:
+  ControllerClient(rpc::Client& client, const conf::Config& config, std::uint32_t slurm_user_id,
+                   std::size_t connections_max = rpc::Courier::kConnections);
+
+  /// After a reconfiguration.
+  void reset(const conf::Config& config, std::uint32_t slurm_user_id);
+  /// The version to try first.
+  void begin_with(std::uint16_t version);
+
+  io::Task<Result<std::uint32_t>> ask(Outgoing message) override;
+  io::Task<Result<void>> tell(Outgoing message) override;
+  io::Task<Result<std::optional<JobRun>>> job_run(std::uint32_t job_id) override;
+  /// The answer itself, for requests whose answer is more than a code.
+  io::Task<Result<rpc::Response>> call(Outgoing message);
+
+  std::uint16_t version() const { return versions_[version_at_]; }
+
+ private:
+  rpc::CallOptions options() const;
+  io::Task<Result<void>> send(rpc::Address to, Outgoing message);
+
+  rpc::Client& client_;
+  rpc::Courier courier_;
+  std::vector<rpc::Address> controllers_;
+  std::size_t current_ = 0;
+  std::vector<std::uint16_t> versions_;  ///< in the order in which they are tried
+  std::size_t version_at_ = 0;
+  bool version_known_ = false;  ///< the last call was answered in it
+  std::uint32_t slurm_user_id_ = 0;
+  std::uint64_t timeout_ms_ = 10'000;
+};
+
+/// Where the controllers of a configuration listen.
+std::vector<rpc::Address> controller_addresses(const conf::Config& config);
+
+}  // namespace flurm::noded

@@ -1,0 +1,69 @@
+// noded/reporting/rpc_peers.cpp — see rpc_peers.hpp.
+#include "noded/reporting/rpc_peers.hpp"
+
+#include "io/timer.hpp"
+#include "io/worker.hpp"
+#include "noded/context/node_config.hpp"
+#include "wire/msg/return_code.hpp"
+
+namespace flurm::noded {
+
+io::Task<Result<void>> NodeCredentials::verify(std::string signed_bytes, std::string signature) {
+  auto verifying = io::on_worker(
+      loop_, [&authenticator = authenticator_, bytes = std::move(signed_bytes), text = std::move(signature),
+              signer = signer_] { return authenticator.verify(text, bytes, signer); });
+  co_return co_await verifying;
+}
+
+io::Task<Result<void>> RpcClients::tell(ClientAddress to, Outgoing message) {
+  rpc::CallOptions options;
+  options.restrict_uid = to.uid;
+  Error last{Errc::communications_connection, to.host};
+  for (int tries = 0; tries < kTries; ++tries) {
+    if (tries > 0) {
+      auto pause = io::sleep(client_.loop(), kPauseMs);
+      co_await pause;
+    }
+    auto calling = client_.notify({to.host, to.port}, message.type, message.body(to.version), to.version, options);
+    auto answer = co_await calling;
+    if (answer) co_return Result<void>{};
+    last = answer.error();
+  }
+  co_return fail(std::move(last));
+}
+
+io::Task<Result<std::uint32_t>> RpcNodes::ask(std::string node_name, Outgoing message) {
+  auto address = address_of_(node_name);
+  if (!address) co_return std::unexpected(address.error());
+  const rpc::CallOptions options{.timeout_ms = 60'000, .connect_ms = 10'000};
+  std::vector<std::uint16_t> versions{wire::v22_05, wire::v24_05, wire::v26_05};  // each release hears one of them
+  std::erase(versions, version_);
+  versions.insert(versions.begin(), version_);
+  for (const std::uint16_t version : versions) {
+    auto calling = client_.call(*address, message.type, message.body(version), version, options);
+    auto answer = co_await calling;
+    if (may_be_the_version(answer)) continue;
+    if (!answer) co_return std::unexpected(answer.error());
+    if (!answer->is<wire::ReturnCode>()) co_return fail(Errc::unexpected_msg, "{}", node_name);
+    version_ = version;
+    co_return answer->as<wire::ReturnCode>().return_code;
+  }
+  co_return fail(Errc::communications_receive, "{} answers in no version", node_name);
+}
+
+Result<rpc::Address> node_address(const conf::Config& config, const std::string& name) {
+  const auto index = find_node(config, name, {});
+  if (!index) return fail(Errc::invalid_node_name, "{}", name);
+  const conf::NodeDef& node = config.nodes[*index];
+  return rpc::Address{node.addr.empty() ? node.hostname : node.addr, node.port};
+}
+
+bool may_be_the_version(const Result<rpc::Response>& answer) {
+  if (!answer)
+    return answer.error().code == Errc::communications_receive || answer.error().code == Errc::protocol_version;
+  if (!answer->is<wire::ReturnCode>()) return false;
+  const auto code = static_cast<Errc>(answer->as<wire::ReturnCode>().return_code);
+  return code == Errc::protocol_version || code == Errc::protocol_authentication;  // the second is slurmctld 24.11's
+}
+
+}  // namespace flurm::noded

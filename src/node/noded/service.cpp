@@ -1,0 +1,374 @@
+// noded/service.cpp — see service.hpp.
+#include "noded/service.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <iterator>
+#include <memory>
+#include <optional>
+
+#include "auth/authenticator.hpp"
+#include "base/debug_flags.hpp"
+#include "base/log.hpp"
+#include "daemon/begin.hpp"
+#include "daemon/notify.hpp"
+#include "daemon/port.hpp"
+#include "daemon/sack_server.hpp"
+#include "daemon/signals.hpp"
+#include "exec/program.hpp"
+#include "io/clock.hpp"
+#include "io/successor.hpp"
+#include "io/timer.hpp"
+#include "io/worker.hpp"
+#include "noded/configless.hpp"
+#include "noded/context/node_config.hpp"
+#include "noded/context/own_cpus.hpp"
+#include "noded/daemon.hpp"
+#include "noded/launch_spec/spank.hpp"
+#include "noded/node_service.hpp"
+#include "noded/reporting/controller_client.hpp"
+#include "noded/reporting/rpc_peers.hpp"
+#include "rpc/forward.hpp"
+#include "rpc/server.hpp"
+
+namespace flurm::noded {
+namespace {
+
+constexpr std::uint64_t kDrainMs = 1000, kUpgradeDrainMs = 5000, kOwnMemoryMs = 30'000;
+
+/// Makes the spool directory and holds a lock in it: two daemons would take each other's steps.
+Result<exec::Fd> lock_spool(const std::string& spool) {
+  FLURM_TRY_VOID(daemon::make_folder(spool, auth::this_user()));
+  const std::string path = spool + "/flurmnd.lock";
+  exec::Fd lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock) return fail(Errc::io, "{}: {}", path, std::strerror(errno));
+  if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0) return fail(Errc::io, "another flurmnd runs with {}", spool);
+  return lock;
+}
+
+class Service {
+ public:
+  Service(const NodeOptions& options, const ServiceOptions& given, daemon::Needs needs, LoadedNode loaded)
+      : options_(options),
+        manner_(given.manner),
+        needs_(std::move(needs)),
+        arguments_(given.arguments),
+        configless_(!given.conf_server.empty()),
+        authenticator_(daemon::make_authenticator(loaded.authentication, nullptr)),
+        children_(loop_),
+        client_(loop_, *authenticator_),
+        clients_(client_),
+        nodes_(client_, [this](const std::string& name) { return address_of(name); }),
+        controller_(client_, loaded.setup.config, loaded.setup.slurm_user_id),
+        credentials_(loop_, *authenticator_, signer_),
+        port_(loaded.node.port),
+        accept_replayed_(loaded.setup.shares_machine),
+        node_(loop_, children_, std::move(loaded.setup), controller_, clients_, nodes_, credentials_),
+        forwarder_(client_, [this](const std::string& name) { return address_of(name); }),
+        service_(node_, "flurm-" FLURM_VERSION, actions()) {
+    node_.spares = &spares_;
+    signer_ = node_.setup.slurm_user_id;
+  }
+
+  Result<void> run() {
+    if (!io::has_inherited()) FLURM_TRY_VOID(daemon::wait_for("munged", [this] { return authenticator_->reach(); }));
+    rpc::ServerOptions server;
+    server.port = port_;
+    server.accept_replayed = accept_replayed_;
+    server.forwarder = &forwarder_;
+    FLURM_TRY(server_, rpc::Server::listen(loop_, *authenticator_, server, [this](rpc::Request request) {
+                return service_.handle(std::move(request));
+              }));
+    FLURM_TRY(node_.spank, spank_.start(spank_program(options_.supervisor_program), node_.setup.settings));
+    spank_.watch(children_);
+    const daemon::Signals signals(loop_, {.end = [this] { stop(); },
+                                          .reread = [this] { reconfigure(); },
+                                          .replace = [this] { io::spawn(upgrade(*this)); }});
+    io::close_inherited();
+    sack_server_ = daemon::serve_sack(loop_, *authenticator_, node_.users, "slurm");
+    // The supervisors that a program before this one started are still children of this process.
+    if (io::has_inherited())
+      for (const int child : exec::own_children()) children_.watch(child, [](int, const rusage&) {});
+    log(Level::info, "noded.started", {{"node", node_.setup.facts.node_name}, {"port", server_->port()}});
+    node_.measure_energy();
+    io::Timer energy(loop_, [this] { node_.energy.read(io::monotonic_ms()); });
+    energy.start(exec::EnergyMeter::kPauseMaxMs, exec::EnergyMeter::kPauseMaxMs);
+    node_.cgroups.configure();
+    io::spawn(start(*this));
+    tell_ready();
+    loop_.run();
+    if (!successor_) node_.cgroups.release();
+    // What is still under way refers to this object: end the process with it rather than take it apart.
+    log(Level::info, "noded.stopped", {{"node", node_.setup.facts.node_name}});
+    return {};
+  }
+
+  /// What is to take this program's place when run() has returned.
+  const std::optional<io::Successor>& successor() const { return successor_; }
+
+ private:
+  static io::Task<void> start(Service& self) {
+    auto starting = self.service_.start();
+    co_await starting;
+    self.node_.limit_own_memory();
+    self.memory_timer_.start(kOwnMemoryMs, kOwnMemoryMs);
+  }
+
+  NodeActions actions() {
+    return {.reconfigure = [this] { reconfigure(); },
+            .take_configuration = [this](const wire::ConfigResponse& files) { take(files); },
+            .shut_down = [this] { stop(); }};
+  }
+
+  Result<rpc::Address> address_of(const std::string& name) const { return node_address(node_.setup.config, name); }
+
+  void take(const wire::ConfigResponse& files) {
+    if (configless_) {
+      auto stored = store_configuration(files, node_.setup.settings.spool_directory);
+      if (!stored) log(Level::error, "noded.config", {{"problem", stored.error().text}});
+    }
+    reconfigure();
+  }
+
+  void tell_ready() const {
+    daemon::ready(fmt::format("serves node {} on port {}", node_.setup.facts.node_name, server_->port()));
+  }
+
+  void reconfigure() {
+    daemon::notify_reloading();
+    reread();
+    tell_ready();
+  }
+
+  void reread() {
+    std::vector<conf::Diagnostic> problems;
+    auto loaded = load_node(options_, problems);
+    log_problems(problems);
+    if (!loaded) {
+      log(Level::error, "noded.reconfigure_failed", {{"error", loaded.error().text}});
+      return;
+    }
+    // Where jobs are kept cannot move under them.
+    loaded->setup.settings.spool_directory = node_.setup.settings.spool_directory;
+    node_.setup = std::move(loaded->setup);
+    signer_ = node_.setup.slurm_user_id;
+    controller_.reset(node_.setup.config, node_.setup.slurm_user_id);
+    node_.users.clear();
+    daemon::reread_keys(*authenticator_);
+    node_.measure_energy();
+    needs_.level = daemon::level_of(node_.setup.config.slurmd_debug, manner_.verbose);
+    needs_.log_file = node_.setup.settings.log_file;
+    needs_.syslog_debug = node_.setup.config.slurmd_syslog_debug;
+    needs_.time_format = node_.setup.config.log_fmt;
+    daemon::open_log(manner_, needs_);
+    set_debug_flags(node_.setup.config.debug_flags);
+    choose_own_cpus(node_.setup);
+    node_.cgroups.configure();
+    if (memory_timer_.running()) node_.limit_own_memory();
+    log(Level::info, "noded.reconfigured");
+    service_.registration().register_node();
+  }
+
+  void stop() {
+    if (std::exchange(stopping_, true)) return;
+    successor_ ? daemon::notify_reloading() : daemon::notify_stopping();
+    io::spawn(finish(*this));
+  }
+  static io::Task<void> finish(Service& self) {
+    auto draining = self.server_->finish(self.successor_ ? kUpgradeDrainMs : kDrainMs);
+    co_await draining;
+    auto ending = self.spank_.end(self.loop_, self.children_);
+    co_await ending;
+    self.loop_.stop();
+  }
+
+  /// The other program is tried first; jobs do not notice, for their supervisors have nothing to do with it.
+  static io::Task<void> upgrade(Service& self) {
+    if (self.stopping_ || std::exchange(self.trying_, true)) co_return;
+    const std::string program = exec::own_program();
+    std::vector<std::string> arguments = self.arguments_;
+    arguments.insert(arguments.begin(), "-T");
+    auto work = io::on_worker(self.loop_, [program, arguments, environment = exec::environment_and({})] {
+      return exec::try_program(program, arguments, environment);
+    });
+    const Result<std::string> said = co_await work;
+    self.trying_ = false;
+    if (!said || !said->starts_with("flurmnd version ")) {
+      log(Level::error, "noded.upgrade_refused", {{"program", program}, {"error", said ? *said : said.error().text}});
+      co_return;
+    }
+    if (self.stopping_) co_return;
+    log(Level::info, "noded.gives_place", {{"to", *said}});
+    self.successor_ = io::Successor{program, std::move(self.arguments_), daemon::notify_variable()};
+    self.successor_->argv.insert(self.successor_->argv.begin(), program);
+    io::keep_listening();
+    self.stop();
+  }
+
+  NodeOptions options_;
+  daemon::Manner manner_;
+  daemon::Needs needs_;
+  std::vector<std::string> arguments_;
+  bool configless_;
+  io::Loop loop_;
+  std::unique_ptr<const auth::Authenticator> authenticator_;
+  io::ChildWatch children_;
+  SpareSupervisors spares_{loop_};
+  rpc::Client client_;
+  RpcClients clients_;
+  RpcNodes nodes_;
+  ControllerClient controller_;
+  std::uint32_t signer_ = 0;
+  NodeCredentials credentials_;
+  std::uint16_t port_;
+  bool accept_replayed_;
+  NodeContext node_;
+  rpc::Forwarder forwarder_;
+  NodeService service_;
+  std::unique_ptr<rpc::Server> server_;
+  std::unique_ptr<daemon::SackServer> sack_server_;  // users' programs get their credentials there
+  SpankHost spank_;
+  io::Timer memory_timer_{loop_, [this] { node_.limit_own_memory(); }};
+  std::optional<io::Successor> successor_;
+  bool stopping_ = false, trying_ = false;
+};
+
+io::Task<void> fetch_into(io::Loop& loop, rpc::Client& client, std::string servers,
+                          Result<wire::ConfigResponse>& result) {
+  auto fetching = fetch_configuration(client, std::move(servers));
+  result = co_await fetching;
+  loop.stop();
+}
+
+/// Configless: asks for the files and stores them; returns the path of slurm.conf.
+Result<std::string> fetch_and_store(const ServiceOptions& options) {
+  Result<wire::ConfigResponse> files = fail(Errc::communications_connection);
+  {
+    io::Loop loop;
+    const auto authenticator = daemon::make_authenticator({.type = daemon::guess_auth_type(options.conf_file),
+                                                           .info = conf::OptionList<conf::AuthOptions>(options.auth_info),
+                                                           .conf_file = options.conf_file,
+                                                           .slurm_user = std::nullopt},
+                                                          nullptr);
+    FLURM_TRY_VOID(authenticator->reach());
+    rpc::Client client(loop, *authenticator);
+    io::spawn(fetch_into(loop, client, options.conf_server, files));
+    loop.run();
+  }
+  if (!files) return fail(files.error().code, "configuration from {}: {}", options.conf_server, files.error().text);
+  const conf::NodeDef self{.name = options.node_name.empty() ? short_host_name() : options.node_name,
+                           .hostname = short_host_name()};
+  return store_configuration(*files, conf::expand_node_path(files->slurmd_spooldir, self));
+}
+
+/// Where Slurm's commands look when they have no SLURM_CONF, as in a login shell.
+void link_configuration(const std::string& conf_file) {
+  constexpr const char* kLink = "/run/slurm/conf";
+  (void)daemon::make_folder("/run/slurm", auth::this_user());
+  unlink(kLink);
+  if (symlink(conf_file.substr(0, conf_file.rfind('/')).c_str(), kLink) != 0)
+    log(Level::warn, "noded.conf_not_linked", {{"link", kLink}, {"error", std::strerror(errno)}});
+}
+
+NodeOptions node_options(const ServiceOptions& options) {
+  return {.conf_file = options.conf_file,
+          .node_name = options.node_name,
+          .log_file = options.manner.log_file,
+          .supervisor_program = options.supervisor_program,
+          .dynamic = options.dynamic,
+          .dynamic_conf = options.dynamic_conf,
+          .instance = options.instance,
+          .booted = options.booted};
+}
+
+}  // namespace
+
+Result<std::string> print_hardware() {
+  FLURM_TRY(const Hardware hardware, detect_hardware());
+  return describe(short_host_name(), hardware, uptime_s());
+}
+
+Result<std::string> check_service(const ServiceOptions& options) {
+  if (options.conf_server.empty()) {
+    std::vector<conf::Diagnostic> problems;
+    FLURM_TRY_VOID(load_node(node_options(options), problems));
+  }
+  if (access(options.supervisor_program.c_str(), X_OK) != 0)
+    return fail(Errc::io, "{}: {}", options.supervisor_program, std::strerror(errno));
+  return "flurmnd version " FLURM_VERSION "\n";
+}
+
+Result<std::string> print_gres(const ServiceOptions& options) {
+  std::vector<conf::Diagnostic> problems;
+  const auto node = load_node(node_options(options), problems);
+  for (const conf::Diagnostic& each : problems) std::fprintf(stderr, "flurmnd: %s\n", to_string(each).c_str());
+  if (!node) return std::unexpected(node.error());
+  return describe(node->setup.gres, node->setup.hardware.cpus);
+}
+
+Result<void> run_service(const ServiceOptions& options) {
+  io::take_inherited();
+  log_open("flurmnd", "", daemon::level_of(conf::kLogInfo, options.manner.verbose));
+  NodeOptions node = node_options(options);
+  if (!options.conf_server.empty())
+    FLURM_TRY_VOID(daemon::wait_first(options.manner, "the configuration", [&]() -> Result<void> {
+      FLURM_TRY(node.conf_file, fetch_and_store(options));
+      return {};
+    }));
+  setenv("SLURM_CONF", node.conf_file.c_str(), 1);
+  Result<LoadedNode> loaded = fail(Errc::einval);
+  FLURM_TRY_VOID(daemon::wait_first(options.manner, "the name service", [&]() -> Result<void> {
+    std::vector<conf::Diagnostic> problems;
+    loaded = load_node(node, problems);
+    log_problems(problems);
+    if (!loaded && loaded.error().code == Errc::communications_connection) return fail(loaded.error());
+    return {};
+  }));
+  if (!loaded) return fail(loaded.error());
+  const NodeSetup& setup = loaded->setup;
+  if (access(node.supervisor_program.c_str(), X_OK) != 0) {
+    return fail(Errc::io, "{}: {}", node.supervisor_program, std::strerror(errno));
+  }
+  daemon::Needs needs{.program = "flurmnd",
+                            .user = auth::this_user(),
+                            .ports = {{"", loaded->node.port}},
+                            .log_file = setup.settings.log_file,
+                            .level = daemon::level_of(setup.config.slurmd_debug, options.manner.verbose),
+                            .pid_file = conf::expand_node_path(setup.config.slurmd_pidfile, loaded->node),
+                            .folders = {{setup.settings.spool_directory, "SlurmdSpoolDir"}},
+                            .syslog_debug = setup.config.slurmd_syslog_debug,
+                            .time_format = setup.config.log_fmt};
+  std::ranges::move(daemon::sack_folders(setup.config.authtype, setup.config.authinfo, "slurm"),
+                    std::back_inserter(needs.folders));
+  if (!io::has_inherited()) FLURM_TRY_VOID(daemon::check_port("", loaded->node.port));  // that says more than the lock
+  FLURM_TRY(const exec::Fd lock, lock_spool(setup.settings.spool_directory));
+  if (options.clean_start)
+    for (const char* name : {"/ended_jobs", "/cred_state"}) unlink((setup.settings.spool_directory + name).c_str());
+  FLURM_TRY_VOID(daemon::begin(options.manner, needs));
+  set_debug_flags(setup.config.debug_flags);
+  choose_own_cpus(setup);
+  if (!options.conf_server.empty() && !setup.shares_machine) link_configuration(node.conf_file);
+  if (options.locks_memory && mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
+    log(Level::warn, "noded.not_locked", {{"error", std::strerror(errno)}});
+  // Left alone at the end: coroutines under way refer to it.
+  auto* service = new Service(node, options, needs, std::move(*loaded));
+  auto result = service->run();
+  if (result && service->successor()) {
+    const Error error = io::run_successor(*service->successor());
+    log(Level::error, "noded.upgrade_failed", {{"error", error.text}});
+    io::Successor itself = *service->successor();
+    itself.program = "/proc/self/exe";
+    result = fail(io::run_successor(itself));
+  }
+  daemon::end(needs);
+  return result;
+}
+
+}  // namespace flurm::noded

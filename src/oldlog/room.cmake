@@ -1,2 +1,0 @@
-# The log as release 0.1 had it, on disk and between controllers: for upgrades from it, and the way back.
-flurm_library(NAME oldlog SELDOM TIER 2 DEPS base raft wal)

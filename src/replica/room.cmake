@@ -1,2 +1,0 @@
-# The same state on all controllers: who they are, who leads, and what each has applied.
-flurm_library(NAME replica SELDOM TIER 3 DEPS base codec model conf state wal io replog cluster)

@@ -1,2 +1,0 @@
-# The controller's answers to requests of clients and nodes.
-flurm_library(NAME requests SELDOM TOGETHER 5 TIER 3 DEPS base codec wire model conf acct acct_wire state sched translate io auth rpc jobsubmit replica leader)

@@ -1,8 +1,0 @@
-# The files of slurmctld's StateSaveLocation as values, releases 22.05 to 26.05.
-flurm_library(NAME slurmstate TIER 1 SELDOM DEPS base codec wire)
-if(TARGET slurmstate_test)
-  set(samples ${CMAKE_SOURCE_DIR}/tests/data/slurm-state/samples.tar.xz)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${samples})
-  file(ARCHIVE_EXTRACT INPUT ${samples} DESTINATION ${CMAKE_BINARY_DIR}/slurm-state)
-  target_compile_definitions(slurmstate_test PRIVATE FLURM_SAMPLES="${CMAKE_BINARY_DIR}/slurm-state")
-endif()

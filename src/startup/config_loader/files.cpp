@@ -1,0 +1,162 @@
+// config_loader/files.cpp — see files.hpp.
+#include "config_loader/files.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <sstream>
+
+#include "conf/other_conf.hpp"
+#include "conf/required_features.hpp"
+#include "conf/slurm_conf.hpp"
+#include "exec/environment.hpp"
+#include "exec/program.hpp"
+#include "transport/link.hpp"
+#include "transport/members.hpp"
+
+namespace flurm::site {
+namespace {
+
+Result<std::string> read_text(const std::string& path) {
+  const std::ifstream in(path, std::ios::binary);
+  if (!in) return fail(Errc::io, "cannot read {}: {}", path, std::strerror(errno));
+  std::ostringstream text;
+  text << in.rdbuf();
+  if (text.view().size() > conf::kConfTextMax)
+    return fail(Errc::io, "{} is larger than {} bytes", path, conf::kConfTextMax);
+  return std::move(text).str();
+}
+
+/// What `sinfo -V` says on this machine, as conf::ClientsRelease gives it.
+unsigned ask_sinfo(const std::string& slurm_conf) {
+  exec::Environment environment(exec::environment_and({{"SLURM_CONF", slurm_conf}}));
+  environment.unset("FLURM_COOKIE");
+  const std::string folders = std::string(environment.get("PATH").value_or("")) + ":/usr/local/bin:/usr/bin";
+  for (const std::string_view folder : conf::split_list(folders, ":")) {
+    const std::string program = std::string(folder) + "/sinfo";
+    if (!program.starts_with('/') || access(program.c_str(), X_OK) != 0) continue;
+    const std::string said = exec::try_program(program, {"-V"}, environment.entries()).value_or("");
+    unsigned year = 0, month = 0;
+    return std::sscanf(said.c_str(), "%*s %2u.%2u", &year, &month) == 2 ? year * 100 + month : 0;
+  }
+  return 0;
+}
+
+/// The first answer is kept, so that defaults do not change under a running controller while clients are replaced.
+unsigned clients_release(const std::string& slurm_conf) {
+  static std::atomic<unsigned> release = 0;
+  if (release == 0) release = ask_sinfo(slurm_conf);
+  return release;
+}
+
+/// Files that nodes and clients read beside slurm.conf, when they are there.
+void load_companions(const std::string& folder, bool configless, LoadedConfig& loaded) {
+  for (const char* name : {"topology.yaml", "namespace.yaml", "plugstack.conf"})
+    if (auto text = read_text(folder + name)) loaded.files[name] = std::move(*text);
+  for (const std::string name : {"gres.conf", "cgroup.conf", "topology.conf", "acct_gather.conf", "job_container.conf",
+                                 "oci.conf", "mpi.conf", "helpers.conf"}) {
+    const auto text = read_text(folder + name);
+    if (!text) continue;
+    const bool ours = name == "topology.conf";
+    // Read here, where errors still have the file and the line in which they stand.
+    if (ours && !loaded.file("topology.yaml") &&
+        !conf::parse_topology_conf(*text, folder + name, read_text, loaded.diagnostics))
+      continue;
+    loaded.files[name] = conf::includes_in_place(*text, name, [&](const std::string& path) -> Result<std::string> {
+      if (!path.starts_with('/')) return read_text(folder + path);
+      if (configless && !ours) return fail(Errc::io, "each node has a {} of its own", path);
+      return read_text(path);
+    });
+  }
+}
+
+/// The secret where it was not given itself; a file that holds it must be its owner's alone.
+Result<void> find_secret(const std::string& path, const std::string& text, conf::FlurmConf& conf) {
+  if (conf.cookie.empty() && !conf.cookie_file.empty()) {
+    FLURM_TRY(conf.cookie, cluster::read_secret(conf.cookie_file));
+    return {};
+  }
+  if (conf.cookie.empty() || !text.contains(conf.cookie)) return {};
+  struct stat info{};
+  if (stat(path.c_str(), &info) == 0 && (info.st_mode & 077) != 0)
+    return fail(Errc::eperm, "{} has the controllers' secret and may be read by others than its owner", path);
+  return {};
+}
+
+}  // namespace
+
+const std::string* LoadedConfig::file(const std::string& name) const {
+  const auto found = files.find(name);
+  return found == files.end() ? nullptr : &found->second;
+}
+
+Result<LoadedConfig> load_config(const std::string& path) {
+  FLURM_TRY(std::string text, read_text(path));
+  LoadedConfig loaded;
+  const std::string folder = path.substr(0, path.rfind('/') + 1);
+  const auto include = [&](const std::string& file) -> Result<std::string> {
+    auto content = read_text(file);
+    if (content) loaded.files[file.starts_with(folder) ? file.substr(folder.size()) : file] = *content;
+    return content;
+  };
+  auto config = conf::parse_slurm_conf(text, path, include, loaded.diagnostics, [&] { return clients_release(path); });
+  loaded.files["slurm.conf"] = std::move(text);
+  load_companions(folder, config && config->slurmctld_params.enable_configless, loaded);
+  if (config) conf::check_controller_features(*config, {loaded.diagnostics, path, 0});
+  if (config && !conf::has_errors(loaded.diagnostics))
+    loaded.config = std::make_shared<const conf::Config>(std::move(*config));
+  return loaded;
+}
+
+Result<conf::FlurmConf> load_flurm_conf(const std::string& path, std::vector<conf::Diagnostic>& out) {
+  const auto refuse = [&](const std::string& why) {
+    conf::Report{out, path, 0}.error("", why);
+    return fail(Errc::einval, "{}", why);
+  };
+  // A missing one is as good as an empty one; one that is there and is not read would be another cluster's data.
+  const Result<std::string> read = read_text(path);
+  if (!read && access(path.c_str(), F_OK) == 0)
+    return refuse(fmt::format("{} cannot be read by user {}", path, geteuid()));
+  const std::string text = read.value_or("");
+  conf::Environment environment;
+  for (const std::string& each : exec::environment_and({}))
+    if (const std::size_t equals = each.find('='); each.starts_with("FLURM_") && equals != std::string::npos)
+      environment[each.substr(0, equals)] = each.substr(equals + 1);
+  const auto no_include = [](const std::string&) -> Result<std::string> {
+    return fail(Errc::io, "flurm.conf includes no other files");
+  };
+  FLURM_TRY(conf::FlurmConf conf, conf::parse_flurm_conf(text, path, no_include, environment, out));
+  if (const Result<void> found = find_secret(path, text, conf); !found) return refuse(found.error().text);
+  return conf;
+}
+
+void check_controllers(const conf::Config& config, const conf::FlurmConf& flurm_conf, const conf::Report& report) {
+  const bool listed = !flurm_conf.controllers.empty();
+  const std::string_view key = listed ? "Controllers" : "SlurmctldHost";
+  std::vector<cluster::Member> members;
+  for (const std::string& text : flurm_conf.controllers) {
+    auto member = cluster::parse_member(text, flurm_conf.controller_port);
+    if (!member) return report.error(key, member.error().text);
+    members.push_back(std::move(*member));
+  }
+  if (!listed)
+    for (const conf::ControllerHost& host : config.controllers)
+      members.push_back({cluster::member_id(host.name), host.name, host.addr, flurm_conf.controller_port});
+  if (const Result<void> checked = cluster::check_members(members); !checked) report.error(key, checked.error().text);
+  if (members.size() > 1 && flurm_conf.cookie.empty() &&
+      static_cast<cluster::LinkTls>(flurm_conf.link_tls) != cluster::LinkTls::no)
+    report.error("LinkTls", "needs a shared secret: FLURM_COOKIE, or Cookie or CookieFile in flurm.conf");
+  if (members.size() == 2)
+    report.warning(
+        key,
+        "either of two controllers may fail while they share StateSaveLocation, and new jobs are on one disk "
+        "then; add a third SlurmctldHost line and start flurmctld there to need no shared folder");
+}
+
+}  // namespace flurm::site

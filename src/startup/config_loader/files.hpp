@@ -1,0 +1,38 @@
+// config_loader/files.hpp — reads a site's configuration from disk. The controller and `flurm config check` both read
+// it here, so that the check passes nothing that the controller refuses. All of it blocks on the disk; any thread.
+#pragma once
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+#include "conf/config.hpp"
+#include "conf/diagnostic.hpp"
+#include "conf/flurm_conf.hpp"
+
+namespace flurm::site {
+
+struct LoadedConfig {
+  std::shared_ptr<const conf::Config> config;  ///< null when it has errors
+  /// Texts by name, which is relative to the folder of slurm.conf where the file is inside. A file beside slurm.conf
+  /// holds what it includes, so that an included password reaches only those who may read the including file.
+  std::map<std::string, std::string> files;
+  std::vector<conf::Diagnostic> diagnostics;
+
+  /// Null where there is no such file.
+  const std::string* file(const std::string& name) const;
+};
+
+/// Reads slurm.conf and the files beside it. Errors: io when slurm.conf itself cannot be read. What is wrong inside it
+/// stands in `diagnostics`.
+Result<LoadedConfig> load_config(const std::string& path);
+
+/// Reads the flurm.conf at `path`, which need not be there, with the FLURM_ variables of the environment and the
+/// controllers' secret. Errors, which are in `out` too: einval.
+Result<conf::FlurmConf> load_flurm_conf(const std::string& path, std::vector<conf::Diagnostic>& out);
+
+/// Says what keeps the configured controllers from forming a cluster, or from standing in for each other.
+void check_controllers(const conf::Config& config, const conf::FlurmConf& flurm_conf, const conf::Report& report);
+
+}  // namespace flurm::site

@@ -1,2 +1,0 @@
-# The supervisor of one job step: owns the step's processes from start to acknowledged end.
-flurm_library(NAME stepd SELDOM TIER 3 DEPS base codec exec)

@@ -1,2 +1,0 @@
-# Between Slurm's messages and the model, one function per message.
-flurm_library(NAME translate TIER 1 DEPS base codec wire model conf acct acct_wire state sched)

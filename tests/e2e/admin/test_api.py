@@ -1,0 +1,221 @@
+"""The HTTP API, and the commands of `flurm` that print it: what they say, and to whom."""
+
+import contextlib
+import os
+import unittest
+from unittest import mock
+
+from harness import runner
+from harness.accounted import Accounted
+from harness.cluster import wait_for
+from harness.observed import OPENAPI, Observed, events, ours_only, promised
+
+as_root = unittest.skipUnless(os.geteuid() == 0, "needs other users")
+SLEEP = ("--wrap", "sleep 600")
+
+
+def reasons(told):
+    return [each["reason"] for each in told["obstacles"]]
+
+
+@ours_only
+class OpenCluster(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        c = Observed(2, "Licenses=solver:1\nJobAcctGatherType=jobacct_gather/linux\nJobAcctGatherFrequency=1\n"
+                        "PartitionName=short Nodes=ALL MaxTime=10 State=DOWN\n"
+                        "GresTypes=gpu\nNodeName=DEFAULT Gres=gpu:2\n")
+        os.makedirs(c.dir + "/etc")
+        with open(c.dir + "/etc/gres.conf", "w") as file:
+            file.write("Name=gpu File=/dev/zero\nName=gpu File=/dev/full\n")
+        cls.c = cls.enterClassContext(c)
+
+    def tearDown(self):
+        self.c.run("scancel", "--me")
+        wait_for(lambda: not self.c.squeue("%i"), 30, "an empty queue")
+
+    def start(self, *options):
+        job = self.c.submit(*options, *SLEEP)
+        self.c.wait_state(job, "RUNNING")
+        return job
+
+    def test_all_that_is_promised_and_described(self):
+        c = self.c
+        self.start()
+        for path, fields in promised("path"):
+            for field in fields.split():
+                value = c.ask(path)
+                for part in field.split("."):
+                    value = value[int(part) if part.isdigit() else part]
+                self.assertIsNotNone(value, field)
+        self.assertEqual(c.ask("/api/openapi.json"), OPENAPI)
+        for path, methods in OPENAPI["paths"].items():
+            if path not in ("/api/events", "/api/v1/migration/mode", "/api/v1/migration/roll-back"):
+                c.ask(path.replace("{job}", c.submit("-H")), c.token(), next(iter(methods)).upper())
+
+    def test_lists_agree_with_squeue(self):
+        c = self.c
+        ended = c.submit()
+        c.wait_state(ended, "COMPLETED")
+        running, array = self.start("-n3"), c.submit("-H", "--array=1-5")
+        listed = [[job[key] for key in ("label", "state", "reason", "user")] for job in c.ask("/api/jobs")]
+        self.assertCountEqual(listed, c.squeue("%i %T %r %u"))
+
+        def ids(query):
+            return [str(job["id"]) for job in c.ask("/api/jobs?" + query)]
+
+        self.assertEqual((ids("state=R"), ids("state=all&limit=3"), ids("user=nosuch")),
+                         ([running], [array, running, ended], []))
+        self.assertEqual(c.ask(f"/api/jobs/{array}_2")["array_tasks"], 5)
+        self.assertEqual(
+            c.ask(f"/api/jobs/{running}")["allocation"], [{"node": "n1", "cpus": 3, "memory_mib": 768, "gpus": 0}])
+        self.assertRegex(c.flurm("nodes"), r"n1 +mixed +3/4 +768/4096 ")
+        self.assertIn("3 allocated, 5 idle", c.flurm("status"))
+        self.assertRegex(c.flurm("scheduler", "status"), r" 5 JobHeld")
+        self.assertIn("a pass over 1 waiting", c.flurm("scheduler", "run-cycle"))
+        self.assertIn("REQUEST_SUBMIT_BATCH_JOB", c.flurm("inspect"))
+
+    def test_wrong_questions_are_told_what_is_allowed(self):
+        for path in ("?state=asleep", "?limit=-1", "?limit=99999999999", "?colour=red", "/x", "/1_", "/"):
+            self.assertIn("allowed", self.c.ask("/api/jobs" + path, status=400)["error"])
+        self.assertIn("allowed", self.c.flurm_refused("explain", "my job"))
+        self.assertIn("sacct", self.c.flurm_refused("explain", "999999"))
+        self.c.ask("/api/jobs/1/cancel", status=405)
+
+    def test_a_name_stays_text(self):
+        job = self.c.submit("-H", "-J", os.fsdecode(b'caf\xe9 "\x1b[2J\x9b'))
+        self.assertEqual(self.c.ask(f"/api/jobs/{job}")["name"], 'café "\x1b[2J\x9b')
+        self.assertIn('(café "?[2J??)', self.c.flurm("explain", job))
+
+    def test_all_that_is_in_the_way(self):
+        c = self.c
+        holder = self.start("-n8", "-t60", "-Lsolver")
+        job = c.submit("-H", "-pshort", "-t20", "-Lsolver", "--begin=now+1hour", f"-dafterok:{holder}")
+        told = c.ask(f"/api/jobs/{job}/explain")
+        self.assertEqual(
+            reasons(told),
+            ["JobHeldUser", "Dependency", "BeginTime", "PartitionDown", "PartitionTimeLimit", "Resources", "Licenses"])
+        self.assertEqual(told["obstacles"][-1]["jobs"][0]["job"]["label"], holder)
+        self.assertEqual(told["start"]["certainty"], "unknown")
+
+    def test_a_remedy_starts_the_job(self):
+        c = self.c
+        holder, wide = self.start("-n4", "-N1", "-t60"), c.submit("-n8", "-t60", *SLEEP)
+        job = c.submit("-t120", *SLEEP)
+        end = c.ask(f"/api/jobs/{holder}")["end_time"]
+        first, second = (c.ask(f"/api/jobs/{each}/explain") for each in (wide, job))
+        self.assertEqual((reasons(first), first["remedies"], first["start"]["certainty"]),
+                         (["Resources"], ["--ntasks=4"], "firm"))
+        self.assertEqual((reasons(second), second["start"]["certainty"]), (["Priority"], "likely"))
+        self.assertEqual((first["start"]["time"], second["start"]["time"]), (end, end + 3600))
+        (remedy,) = second["remedies"]
+        self.assertRegex(remedy, "^--time=5[0-9]$")
+        c.run("scontrol", "update", f"job={job}", "timelimit=" + remedy.split("=")[1])
+        c.wait_state(job, "RUNNING")
+
+    def test_gpus(self):
+        c = self.c
+        self.start("-N2", "--gres=gpu:1", "-t60")
+        told = c.ask(f"/api/jobs/{c.submit('--gres=gpu:2')}/explain")
+        self.assertEqual(told["remedies"], ["--gpus-per-node=1"])
+        self.assertIn("6 CPU(s) are free, 2 gpu,", told["obstacles"][0]["detail"])
+        self.assertEqual(c.ask("/api/status")["gpus"], {"allocated": 2, "idle": 2, "unavailable": 0})
+
+    def test_what_an_ended_job_used(self):
+        c = self.c
+        work = "import time\nheld = b'x' * (150 << 20)\nwhile time.process_time() < 1: pass\ntime.sleep(2.5)"
+        job = c.submit("-t600", "--mem=1000", script=f'srun python3 -c "{work}"')
+        c.wait_state(job, "COMPLETED", seconds=90)
+        told = c.ask(f"/api/jobs/{job}/explain")
+        used = {each["what"]: each for each in told["used"]}
+        self.assertGreaterEqual(used["CPUs"]["used"], 900)
+        self.assertTrue(150 <= used["memory"]["used"] < 250 and used["memory"]["asked"] == 1000, used)
+        self.assertRegex(told["advice"][0], "^--time=[23]:")
+
+    def test_events_are_differences(self):
+        c = self.c
+        old = c.submit("-H")
+        with c.open("/api/events") as stream:
+            seen = events(stream)
+            while next(seen)[0] != "ready":
+                pass
+            new, labels = c.submit("-H"), []
+            while new not in labels:
+                name, data = next(seen)
+                labels += [row[1] for row in data["changed"] if name == "jobs"]
+        self.assertNotIn(old, labels)
+
+    def test_one_viewer_leaves_room_for_others(self):
+        c = self.c
+        with contextlib.ExitStack() as streams:
+            self.assertEqual([streams.enter_context(c.open("/api/events")).status for _ in range(17)][-1], 429)
+            self.assertEqual(streams.enter_context(c.open("/api/events", c.token())).status, 200)
+        wait_for(lambda: c.metrics()["flurm_page_viewers"] == 0, 30, "the end of the streams")
+
+    def test_who_needs_a_token(self):
+        c = self.c
+        for elsewhere in ({"Host": "elsewhere.example"}, {"X-Forwarded-For": "127.0.0.9"}):
+            self.assertIn("scontrol token", c.ask("/api/jobs", elsewhere, status=401)["error"])
+            c.ask("/api/jobs", {**elsewhere, **c.token()})
+            c.ask("/health", elsewhere)
+        c.ask("/api/jobs", {"Authorization": c.token()["Authorization"][:-6] + "AAAAAA"}, status=401)
+        c.ask(f"/api/jobs/{c.submit('-H')}/cancel", method="POST", status=401)
+        c.ask("/api/inspect", status=401)
+
+
+@ours_only
+class ClosedCluster(unittest.TestCase):
+    @as_root
+    def test_private_data(self):
+        self.enterContext(mock.patch.dict(os.environ, FLURM_HTTP_READ="token", FLURM_HTTP_ADDRESS="127.0.0.1"))
+        with Observed(1, "PrivateData=jobs,nodes,partitions\n") as c:
+            secret = c.submit("-n4", "-Jsecret", *SLEEP)
+            c.wait_state(secret, "RUNNING")
+            own, user = c.submit(user="nobody"), c.token("nobody")
+            c.ask("/api/jobs", status=401)
+            self.assertRaises(ConnectionRefusedError, c.ask, "/health", controller=2)
+            self.assertEqual([job["label"] for job in c.ask("/api/jobs", user)], [own])
+            for path, status in ((f"jobs/{secret}", 404), (f"jobs/{secret}/explain", 404), ("nodes", 403), ("inspect",
+                                                                                                            403)):
+                c.ask("/api/" + path, user, status=status)
+            (obstacle,) = c.ask(f"/api/jobs/{own}/explain", user)["obstacles"]
+            self.assertEqual((obstacle["jobs"], obstacle["other_jobs"], obstacle["detail"]), ([], 1, ""))
+            self.assertIn("1 other job(s)", c.tool("explain", own, user="nobody").stdout)
+            self.assertNotIn("debug", c.ask("/metrics"))
+            with c.open("/api/events", c.token()), c.open("/api/events", user) as stream:
+                seen = events(stream)
+                self.assertEqual(next(seen)[1]["user"], "nobody")
+                name, data = next(seen)
+                self.assertEqual((name, [row[1] for row in data["changed"]]), ("jobs", [own]))
+            for order in ("hold", "release", "cancel"):
+                c.ask(f"/api/jobs/{secret}/{order}", user, "POST", 403)
+                c.ask(f"/api/jobs/{own}/{order}", user, "POST")
+            self.assertEqual((c.state(secret), c.state(own)), ("RUNNING", "CANCELLED"))
+
+    @as_root
+    def test_limits_and_priorities_of_accounting(self):
+        class Both(Observed, Accounted):
+            pass
+
+        rule = "PriorityType=priority/multifactor\nPriorityWeightJobSize=800\nPriorityWeightPartition=100\n"
+        with Both(2, rule, enforce="associations,limits,qos", ours=True) as c:
+            c.sacctmgr("add", "account", "lab", "GrpTRES=cpu=3")
+            c.sacctmgr("modify", "qos", "normal", "set", "MaxJobsPerUser=1")
+            c.sacctmgr("add", "user", "root", "account=lab")
+            wait_for(lambda: c.try_run("sbatch", "-Alab", "-n2", *SLEEP).returncode == 0, 30, "the association")
+            wait_for(lambda: c.squeue("%i", "-tR"), 30, "the start")
+            job = c.submit("-Alab", "-n2")
+            c.wait_reason(job, "QOSMaxJobsPerUserLimit")
+            told = c.ask(f"/api/jobs/{job}/explain")
+            self.assertEqual(
+                [(each["reason"], each["text"], each["detail"], len(each["jobs"])) for each in told["obstacles"]],
+                [("QOSMaxJobsPerUserLimit", "QOS normal has MaxJobsPerUser=1.", "It asks for 1, and 1 are taken.", 1),
+                 ("AssocGrpCpuLimit", "Account lab has GrpTRES=cpu=3.", "It asks for 2, and 2 are taken.", 1)])
+            total, size, partition = map(int, c.run("sprio", "-h", "-j", job, "-o", "%Y %J %P").split())
+            self.assertEqual((told["priority"]["total"], told["priority"]["parts"]),
+                             (total, {"job_size": size, "partition": partition}))
+            self.assertCountEqual([each["name"] for each in c.ask("/api/accounts")], ["root", "lab"])
+
+
+if __name__ == "__main__":
+    runner.main()

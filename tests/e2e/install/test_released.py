@@ -1,0 +1,148 @@
+"""What a release stored opens whole: a controller's data directory, accounting's database and a backup, each with what
+Slurm's clients said of it then. The examples are in tests/data/released, one archive per release.
+
+Ends with 77 without root: the clusters have a host and a user of their own names.
+"""
+
+import contextlib
+import os
+import shutil
+import socket
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from harness.administered import Administered
+from harness.cluster import REAL, is_root, main, wait_for
+
+RELEASED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../data/released")
+RELEASES = sorted(name.removesuffix(".tar.xz") for name in os.listdir(RELEASED) if name.endswith(".tar.xz"))
+APART = "FLURM_TEST_IS_APART"  # set once this runs in namespaces of its own
+KEPT = ("Licenses=", "GresTypes=", "AccountingStorageEnforce=", "MinJobAge=")  # of its slurm.conf
+# Made by scontrol then. A controller that starts knows the partitions of the file, as Slurm's does.
+ADDED = "PartitionName=extra Nodes=n[1-2]\n"
+
+# What was asked then, and has the same answer now: the first part is the controller's, the second accounting's.
+QUEUE = {
+    "squeue": [["squeue", "-a", "-h", "-o", "%i|%j|%T|%r|%u|%a|%q|%P|%D|%C|%m|%l|%S|%E|%f|%k|%W"]],
+    "sinfo": [["sinfo", "-h", "-N", "-o", "%N|%P|%T|%E|%c|%m"]],
+    "reservation": [["scontrol", "-o", "show", "reservation"]],
+}
+BOOKS = {
+    "sacct": [["sacct", "-a", "-P", "-n", "-S", "2020-01-01", "-o",
+               "JobID,JobName,User,Account,QOS,State,ExitCode,Submit,Start,End,AllocTRES,Comment"]],
+    "sacctmgr": [["sacctmgr", "-nP", "show", "assoc", "format=cluster,account,user,qos"],
+                 ["sacctmgr", "-nP", "show", "qos", "format=name,priority,maxjobspu"]],
+}
+
+
+class Restarted(Administered):
+    """A cluster that begins with what another one stored."""
+
+    def __init__(self, example):
+        with open(example + "/etc/slurm.conf") as file:
+            super().__init__(extra="".join(line for line in file if line.startswith(KEPT)) + ADDED)
+        self.example = example
+
+    def local(self, *words):
+        return super().local(*words, *(["--dbd"] if words[0] == "up" else []))
+
+    def begin_with(self, fill):
+        """fill(state folder) puts what was stored into the empty folder of a cluster that does not run."""
+        self.up()
+        self.down()
+        state = self.dir + "/state"
+        for name in os.listdir(state):
+            shutil.rmtree(f"{state}/{name}") if os.path.isdir(f"{state}/{name}") else os.remove(f"{state}/{name}")
+        fill(state)
+        owner = os.stat(state)
+        for folder, _, names in os.walk(state):
+            for path in [folder, *(f"{folder}/{name}" for name in names)]:
+                os.chown(path, owner.st_uid, owner.st_gid)
+                os.chmod(path, 0o700 if path == folder else 0o600)
+        self.up()
+
+
+@unittest.skipIf(REAL, "FLURM's own files")
+class Released(unittest.TestCase):
+    maxDiff = None
+
+    def restarted(self, release):
+        unpacked = self.enterContext(tempfile.TemporaryDirectory())
+        shutil.unpack_archive(f"{RELEASED}/{release}.tar.xz", unpacked)
+        c = Restarted(f"{unpacked}/{release}")
+        self.addCleanup(c.__exit__)
+        return c
+
+    def check(self, c, questions):
+        for name, commands in questions.items():
+            with open(f"{c.example}/expected/{name}") as file:
+                expected = sorted(line.rstrip() for line in file if line.strip())
+
+            def told():
+                text = "".join(c.run(*command, env={"TZ": "UTC"}) for command in commands)
+                text = text.split(" TRES=")[0]  # of a reservation's line the example has the beginning
+                return sorted(line.rstrip() for line in text.splitlines() if line.strip())
+
+            with self.subTest(name):
+                try:
+                    wait_for(lambda: told() == expected, 10, name)
+                except AssertionError:
+                    self.assertEqual(told(), expected)
+
+    def test_data_directory_and_database(self):
+        for release in RELEASES:
+            c = self.restarted(release)
+
+            def copy(state, example=c.example):
+                shutil.copytree(example + "/ra", state + "/ra")
+                shutil.copy(example + "/accounting.sqlite", state)
+
+            c.begin_with(copy)
+            self.check(c, QUEUE | BOOKS)
+            self.assertGreater(int(c.submit()), 16, "the next job's number")
+            # Its associations keep their numbers and go on behind them; those of a new cluster begin with 1.
+            c.run("sacctmgr", "-i", "add", "cluster", "new")
+            c.run("sacctmgr", "-i", "add", "account", "later")
+            stored = f"file:{c.example}/accounting.sqlite?immutable=1"
+            with contextlib.closing(sqlite3.connect(stored, uri=True)) as old:
+                kept = [f"{cluster}|{number}|{account}|{user}" for cluster, number, account, user
+                        in old.execute("select cluster, id, account, user_name from assocs")]
+                (following,), = old.execute("select value from meta where name = 'next_assoc'")
+            self.assertCountEqual(c.run("sacctmgr", "-nP", "show", "assoc", "format=cluster,id,account,user").split(), [
+                *kept, f"local|{following}|later|", "new|1|root|", "new|2|root|root", "new|3|later|"])
+
+    def test_backup(self):
+        for release in RELEASES:
+            c = self.restarted(release)
+
+            def restore(state, c=c):
+                shutil.copy(c.example + "/accounting.sqlite", state)
+                c.flurm("backup", "restore", c.example + "/backup.flurm")
+
+            c.begin_with(restore)
+            self.check(c, QUEUE)
+
+
+def with_the_examples_names():
+    """This host's name and users become those of the examples, for this process and its children alone."""
+    socket.sethostname("vm")
+    with tempfile.NamedTemporaryFile("w") as users:
+        with open("/etc/passwd") as file:
+            users.write("fixuser:x:1006:1006::/tmp:/bin/sh\n" + file.read())  # the UID of the stored pending jobs
+        users.flush()
+        os.chmod(users.name, 0o644)
+        subprocess.run(["mount", "--bind", users.name, "/etc/passwd"], check=True)
+
+
+if __name__ == "__main__":
+    if not is_root():
+        print("Not run: needs root", file=sys.stderr)
+        sys.exit(77)
+    if APART not in os.environ:
+        os.environ[APART] = "1"
+        os.execvp("unshare", ["unshare", "--mount", "--uts", "--propagation", "private", sys.executable, *sys.argv])
+    with_the_examples_names()
+    main()

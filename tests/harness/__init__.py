@@ -1,0 +1,11 @@
+"""Support code for the end-to-end tests and the benchmarks. tests/sandbox.py puts this package on PYTHONPATH."""
+
+import os
+
+ROOT = os.path.abspath(os.path.dirname(__file__) + "/../..")
+PROGRAMS = ROOT + "/tests/harness/programs"
+
+
+def built_programs():
+    """The directory with the programs under test."""
+    return os.path.abspath(os.environ.get("FLURM_BIN") or ROOT + "/build/release/bin")

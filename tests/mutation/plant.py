@@ -1,0 +1,101 @@
+#!/usr/bin/env python3
+"""Plants a bug in a copy of the sources, builds what simulates them, and tells which seed finds it.
+
+usage: tests/mutation/plant.py [--seeds N] [BUG ...]        without a BUG: all of them
+
+Exit status 1 when a bug was not found. Needs a build's tools and some minutes a bug. The results: docs/development/testing.md."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+# Name: what is wrong then, file, text to replace, text in its place.
+BUGS = {
+    "dedup": ("a request that comes twice is carried out twice", "src/domain/state/apply.cpp",
+              "  if (const Reply* known = session.replies.find(id.number)) return *known;\n", ""),
+    "clock": ("every member puts its own clock into its state", "src/controller/replica/replica.cpp",
+              "  state::Reply reply = state::apply(state_, *entry);\n",
+              "  state::Entry mine = *entry;\n  mine.now = io::now();\n"
+              "  state::Reply reply = state::apply(state_, mine);\n"),
+    "early": ("a submission is acknowledged before it is committed", "src/controller/handlers/submit/submit.cpp",
+              "  auto proposal = c.replica.propose(std::move(*checked));\n"
+              "  const Result<state::Reply> reply = co_await proposal;\n",
+              "  io::spawn([](Replica& replica, state::Command command) -> io::Task<> {\n"
+              "    auto proposal = replica.propose(std::move(command));\n"
+              "    (void)co_await proposal;\n"
+              "  }(c.replica, std::move(*checked)));\n"
+              "  Result<state::Reply> reply = state::Reply{};\n"
+              "  reply->job = JobId{snapshot->next_job_id};\n"),
+    "vote": ("a vote is sent before it is stored", "src/consensus/raft/core_election.cpp",
+             "  if (vote_is_stored()) send(from, VoteReply{false, true});", "  send(from, VoteReply{false, true});"),
+    "term": ("an entry of an old term is committed by counting", "src/consensus/raft/core_replication.cpp",
+             "  if (index > committed_ && entries_.term_at(index) == vote_.term) commit(index);",
+             "  commit(index);"),
+    "cut": ("the log on disk forgets that entries were cut off", "src/consensus/wal/log.cpp",
+            "  if (cut) buffer_.add({.type = RecordType::cut, .a = cut->after, .b = cut->term});\n", ""),
+}
+# Found by random histories of the log alone. The others take whole controllers: flurm-sim.
+TESTS = {"vote": "raft_driver_test", "term": "raft_test", "cut": "raft_driver_test"}
+
+
+def simulate(name: str, seeds: int, tree: pathlib.Path) -> list[tuple[int, str]]:
+    """The seeds that found something, and what."""
+    target = TESTS.get(name, "flurm-sim")
+    subprocess.run(["cmake", "--build", "build/release", "--target", target], cwd=tree, check=True,
+                   stdout=subprocess.DEVNULL, env=os.environ | {"CCACHE_BASEDIR": str(tree)})
+    if name in TESTS:
+        run = subprocess.run([tree / "build/release/tests" / target, "--gtest_filter=*Random.*"], text=True,
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                             env=os.environ | {"FLURM_SEEDS": str(seeds)})
+        found = re.findall(r"^FLURM_SEED=(\d+): (.*)", run.stdout, re.M)
+        if run.returncode < 0:  # an assertion has stopped it before it could name the seed
+            found.append((0, run.stdout.splitlines()[-1]))
+    else:
+        run = subprocess.run([tree / "build/release/bin/flurm-sim", "--seeds", str(seeds)], capture_output=True, text=True)
+        found = re.findall(r"^seed (\d+): BROKEN: ([^;\n]*)", run.stdout, re.M)
+    return sorted((int(seed), reason) for seed, reason in found)
+
+
+def plant(name, seeds, tree):
+    what, file, old, new = BUGS[name]
+    sound = (ROOT / file).read_text()
+    if sound.count(old) != 1:
+        sys.exit(f"{file} has changed: the place for '{name}' is not there")
+    text = sound.replace(old, new)
+    if "io::now" in new:
+        text = text.replace("#include", '#include "io/clock.hpp"\n#include', 1)
+    (tree / file).write_text(text)
+    broken = simulate(name, seeds, tree)
+    (tree / file).write_text(sound)
+    print(f"{name}: {what}: {len(broken)} of {seeds} histories", flush=True)
+    for seed, reason in broken[:3]:
+        print(f"    seed {seed}: {reason}", flush=True)
+    return bool(broken)
+
+
+def main():
+    arguments = sys.argv[1:]
+    seeds = 200
+    if "--seeds" in arguments:
+        at = arguments.index("--seeds")
+        seeds = int(arguments[at + 1])
+        del arguments[at:at + 2]
+    unknown = [name for name in arguments if name not in BUGS]
+    if unknown:
+        sys.exit(f"unknown bug '{unknown[0]}': there are {', '.join(BUGS)}")
+    with tempfile.TemporaryDirectory(prefix="flurm-plant-") as folder:
+        tree = pathlib.Path(folder, "tree")
+        shutil.copytree(ROOT, tree, ignore=shutil.ignore_patterns("build", ".git"))
+        subprocess.run(["cmake", "--preset", "release"], cwd=tree, check=True, stdout=subprocess.DEVNULL)
+        found = [plant(name, seeds, tree) for name in arguments or BUGS]
+    return 0 if all(found) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,96 @@
+// The live page in Chromium. tests/e2e/admin/test_live_page.py makes the cluster and names it in the environment.
+import assert from 'node:assert/strict';
+import {execFileSync} from 'node:child_process';
+import {writeFileSync} from 'node:fs';
+import {after, test} from 'node:test';
+import {chromium} from 'playwright-core';
+
+const {PAGE_URL, CHROMIUM} = process.env;
+const run = (program, ...words) => execFileSync(program, words, {encoding: 'utf8'}).trim();
+const submit = (...words) => run('sbatch', '--parsable', '-o', '/dev/null', ...words);
+const browser = await chromium.launch({executablePath: CHROMIUM, args: ['--disable-gpu', '--disable-quic']});
+after(() => browser.close());
+
+// No test may meet an error of a script, or a request to anybody else.
+const withPage = (name, options, story) => test(name, async () => {
+  const page = await browser.newPage(options), problems = [];
+  page.on('pageerror', error => problems.push(error.stack));
+  page.on('console', message => message.text().includes('Content Security') && problems.push(message.text()));
+  page.on('request', request => request.url().startsWith(PAGE_URL) || problems.push(request.url()));
+  await page.goto(PAGE_URL);
+  try {
+    await story(page, text => page.getByText(text).first().waitFor());
+  } finally {
+    await page.close();
+    assert.deepEqual(problems, []);
+  }
+});
+
+withPage('a job appears, is explained, starts and ends without a reload', {}, async (page, see) => {
+  await see('0 of 0 jobs');
+  await page.evaluate(() => window.sameDocument = true);
+  const name = '<img src=x onerror=alert(1)>', first = submit('-N2', '--exclusive', '-t60', '--wrap', 'sleep 600');
+  const job = submit('-J', name, '-t30', '--wrap', 'srun -J solver sh -c "until [ -e go ]; do sleep 0.1; done"');
+  await see(name);
+  await page.getByRole('link', {name: 'Plan'}).click();
+  await page.locator('.bar.RUNNING').nth(1).waitFor();
+  await page.locator('.bar.PENDING', {hasText: job}).click();
+  await see('Other jobs hold what it needs');
+  await see('has 8 CPU(s) on n[1-2]');
+  assert.equal(await page.locator('img').count(), 0);
+  assert.equal(await page.getByRole('button', {name: 'Cancel'}).count(), 0);
+  run('scancel', first);
+  await see('solver on n');
+  writeFileSync('go', '');
+  await see('ended as COMPLETED');
+  assert.equal(await page.evaluate(() => window.sameDocument), true);
+});
+
+withPage('a user signs in, holds, releases and cancels', {}, async (page, see) => {
+  const job = submit('--begin=now+1hour', '--array=1-3', '--wrap', 'true'), shown = form => run('squeue', '-h', '-tall', '-j', job, '-o', form);
+  const press = name => page.getByRole('button', {name}).click();
+  await page.getByRole('link', {name: `${job}_[1-3]`}).click();
+  await press('Sign in');
+  await page.locator('#token').fill('not.a.token');
+  await page.keyboard.press('Enter');
+  await page.locator('#refusal', {hasText: /./}).waitFor();
+  await page.locator('#token').fill(run('scontrol', 'token'));
+  await page.keyboard.press('Enter');
+  await press('Hold');
+  await see('It is held');
+  assert.match(shown('%r'), /^JobHeld/);
+  await press('Release');
+  await page.getByRole('button', {name: 'Hold'}).waitFor();
+  page.on('dialog', dialog => dialog.accept());
+  await press('Cancel');
+  await page.locator('#state', {hasText: 'cancelled'}).waitFor();
+  assert.equal(shown('%T'), 'CANCELLED');
+});
+
+withPage('the keyboard finds one of many jobs', {}, async (page, see) => {
+  const jobs = Array.from({length: 120}, (_, i) => submit('-H', '-J', i % 2 ? 'odd' : 'even', '--wrap', 'true'));
+  await see('odd');
+  await page.keyboard.press('/');
+  await page.keyboard.type('name:odd');
+  await see(/^60 of/);
+  assert.ok(await page.locator('tbody tr').count() < 60);
+  for (let i = 0; i < 55; i++) {
+    await page.keyboard.press('ArrowDown');
+    await page.evaluate(() => new Promise(requestAnimationFrame));
+  }
+  await page.keyboard.press('Enter');
+  await page.getByRole('heading', {name: `${jobs[109]} odd`}).waitFor();
+});
+
+withPage('all views fit a telephone, dark and light', {viewport: {width: 360, height: 700}, colorScheme: 'dark'}, async (page, see) => {
+  run('scontrol', 'update', 'node=n2', 'state=drain', 'reason=<b>fan</b>');
+  for (const [name, text] of [['Nodes', '<b>fan</b>'], ['Plan', 'Nothing runs'], ['Accounts', '(none)'], ['Controllers', 'leads'], ['Queue', 'Where, why']]) {
+    await page.getByRole('link', {name}).click();
+    await see(text);
+    assert.ok(await page.evaluate(() => [document.documentElement, document.querySelector('main')].every(each => each.scrollWidth <= 360)), name);
+  }
+  const brightness = () => page.evaluate(() => Number(getComputedStyle(document.body).backgroundColor.match(/\d+/)[0]));
+  assert.ok(await brightness() < 50);
+  await page.getByRole('button', {name: 'Dark or light'}).click();
+  assert.ok(await brightness() > 200);
+});
