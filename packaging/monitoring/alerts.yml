@@ -32,7 +32,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No FLURM controller answers"
+          summary: "No FLURM controller is responding"
 
       - alert: FlurmControllerDown
         expr: up{job="flurm"} == 0
@@ -40,7 +40,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Controller {{ $labels.instance }} does not answer: see flurm cluster status"
+          summary: "Controller {{ $labels.instance }} is not responding: see flurm cluster status"
 
       - alert: FlurmLeaderFlapping
         expr: max(changes(flurm_consensus_term[15m])) > 3
@@ -48,7 +48,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The leader keeps changing: look at the network and the disks of the controllers"
+          summary: "The leader keeps changing: check the controllers' network and disks"
 
       - alert: FlurmDiskFilling
         expr: flurm_disk_free_bytes < 2^30 + 2 * flurm_snapshot_bytes
@@ -56,7 +56,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left for its log"
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left for the Raft log"
 
       - alert: FlurmDiskSlow
         expr: rate(flurm_disk_write_seconds_sum[5m]) / rate(flurm_disk_write_seconds_count[5m]) > 0.1
@@ -64,7 +64,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A write of the log takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"
+          summary: "Raft log writes take {{ $value | humanizeDuration }} on {{ $labels.instance }}"
 
       - alert: FlurmJobsFailing
         expr: max(increase(flurm_jobs_failed[15m])) > 20 + max(increase(flurm_jobs_completed[15m]))
@@ -72,7 +72,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Most jobs fail: look for a bad node or file system"
+          summary: "Most jobs are failing: check for a faulty node or file system"
 
       - alert: FlurmAccountingDown
         expr: max(flurm_accounting_disconnected) > 0
@@ -80,7 +80,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The accounting daemon is not reached; its records wait"
+          summary: "The accounting daemon is unreachable; records are being queued"
 
       - alert: FlurmAccountingLoss
         expr: max(increase(flurm_accounting_records_refused_total[1h]) + increase(flurm_accounting_records_dropped_total[1h])) > 0
@@ -88,7 +88,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Accounting records were refused or dropped: see flurm status"
+          summary: "Accounting records were rejected or dropped: see flurm status"
 
       - alert: FlurmDraining
         expr: max(flurm_draining) > 0
@@ -96,4 +96,4 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The cluster takes no new jobs: flurm resume ends that"
+          summary: "Job submission is disabled: run flurm resume to enable it"

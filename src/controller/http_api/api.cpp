@@ -86,19 +86,19 @@ class Api::Routes {
     }
     const Route* route = find(path);
     if (port == Port::monitoring && (!route || route->who != Who::anybody))
-      co_return refusal(404, "this port has /metrics and /health");
-    if (!route) co_return refusal(404, "no such page; /api/openapi.json lists them");
+      co_return refusal(404, "not found: this port serves only monitoring endpoints, such as /metrics and /health");
+    if (!route) co_return refusal(404, "no such endpoint; see /api/openapi.json");
     const std::string method = route->kind == Kind::order ? "POST" : "GET";
-    if (request.method != method) co_return refusal(405, "this is asked for with " + method);
+    if (request.method != method) co_return refusal(405, "method not allowed; use " + method);
 
     auto identifying = identify(controller_, request);
     Result<Viewer> viewer = co_await identifying;
     if (!viewer) co_return refuse(request, 401, viewer.error().text);
     if (!viewer->is_known() && !admits_stranger(route->who, request))
       co_return refuse(request, 401,
-                       "this needs a token: 'scontrol token' prints one, to be sent as 'Authorization: Bearer TOKEN'");
+                       "authentication required: run 'scontrol token' and send 'Authorization: Bearer TOKEN'");
     if (route->who == Who::operators && !viewer->is_operator)
-      co_return refuse(request, 403, "only operators and administrators may see this");
+      co_return refuse(request, 403, "access denied: only operators and administrators can use this endpoint");
     auto place = places_[static_cast<std::size_t>(route->kind)].take(*viewer);
     if (!place) co_return refuse(request, 429, place.error().text);
 
@@ -165,7 +165,7 @@ class Api::Routes {
 
   io::Task<http::Response> serve(const Route& route, Asked& asked) {
     if (route.kind != Kind::monitoring && !asked.process.serves)
-      co_return refusal(421, "this controller does not serve yet: ask another");
+      co_return refusal(421, "this controller is not ready; try another controller");
     if (route.kind == Kind::events) co_return feed_.open(std::move(asked.viewer), std::move(asked.request));
     if (route.kind == Kind::order) {
       const std::string order(route.path.substr(route.path.rfind('/') + 1));
@@ -206,11 +206,12 @@ class Api::Routes {
   static http::Response scheduler(Routes& self, const Asked& asked) {
     const std::string& leader = asked.process.leader;
     if (!asked.process.leads)
-      return refusal(421, leader.empty() ? "no controller leads" : "the scheduler runs on " + leader);
+      return refusal(421, leader.empty() ? "no leader is elected" : "the scheduler runs on " + leader);
     return observed<scheduler_status>(self, asked);
   }
   static http::Response nodes(Routes&, const Asked& asked) {
-    if (!asked.viewer.sees(conf::kPrivateNodes)) return refusal(403, "PrivateData=nodes: only operators see nodes");
+    if (!asked.viewer.sees(conf::kPrivateNodes))
+      return refusal(403, "access denied: only operators can view nodes (PrivateData=nodes)");
     return asked.answer(node_list(*asked.state));
   }
   static http::Response accounts(Routes&, const Asked& asked) {

@@ -29,16 +29,16 @@ class Explainer {
   }
 
   Report waiting(const sched::Explanation& found) && {
-    begin(found.starts_now ? "starts with the next scheduling pass."
-                           : fmt::format("has waited for {}.", span_text(now_ - job_.submit_time)));
+    begin(found.starts_now ? "will start in the next scheduling cycle."
+                           : fmt::format("is pending, submitted {} ago.", span_text(now_ - job_.submit_time)));
     Json obstacles = Json::list(), remedies = Json::list();
-    if (!found.obstacles.empty()) out_.text += "\nIn its way\n";
+    if (!found.obstacles.empty()) out_.text += "\nReasons\n";
     for (const sched::Obstacle& each : found.obstacles) obstacles.add(obstacle(each));
     for (const sched::Remedy& each : found.remedies) {
       if (each.changed.partition != job_.partition && !viewer_.sees(conf::kPrivatePartitions)) continue;
       if (remedies.empty())
-        out_.text += found.is_ineligible ? "\nWere it eligible, it would start now with one of\n"
-                                         : "\nIt would start now with one of\n";
+        out_.text += found.is_ineligible ? "\nIf it were eligible, any one of these changes would start the job now\n"
+                                         : "\nAny one of these changes would start the job now\n";
       remedies.add(each.option);
       say("  " + each.option);
     }
@@ -63,15 +63,16 @@ class Explainer {
                               model::job_state_name({job_.state.base, 0}), job_.exit_code >> 8 & 0xff,
                               job_.exit_code & 0x7f, ran, nodes));
     else if (job_.state.completing())
-      begin("was requeued, and waits until its nodes have cleaned up.");
+      begin("was requeued and is waiting for its nodes to finish cleaning up.");
     else if (job_.state.has(model::job_flag::configuring))
-      begin(fmt::format("has {}, and waits for them to boot or for PrologSlurmctld.", nodes));
+      begin(
+          fmt::format("is allocated {} and is waiting for the nodes to boot or for PrologSlurmctld to finish.", nodes));
     else if (job_.state.suspended())
-      begin(job_.waits_turn ? "is suspended while other jobs have its cores."
+      begin(job_.waits_turn ? "is suspended while other jobs use its cores."
                             : "is suspended until an operator resumes it.");
     else
-      begin(fmt::format("has run for {} on {}, {}.", ran, nodes,
-                        limit ? "at most until " + moment(job_.end_time) : "without a time limit"));
+      begin(fmt::format("has been running for {} on {} {}.", ran, nodes,
+                        limit ? "and reaches its time limit at " + moment(job_.end_time) : "without a time limit"));
     if (job_.state.ended() && job_.allocation) review(limit);
     return std::move(out_);
   }
@@ -81,7 +82,7 @@ class Explainer {
 
   void begin(const std::string& rest) {
     const std::string summary =
-        fmt::format("Job {} ({}) of {} {}", job_label(job_), job_.request->name, job_.request->user_name, rest);
+        fmt::format("Job {} ({}) of user {} {}", job_label(job_), job_.request->name, job_.request->user_name, rest);
     out_.json.set("summary", summary);
     say(summary);
   }
@@ -133,8 +134,8 @@ class Explainer {
     else if (job.direct_set_priority)
       text += " (set by an operator)";
     else if (total == 1 && !parts.empty())
-      text += " (1 is the least)";
-    if (tier != 1) text += fmt::format(", in a partition of tier {}", tier);
+      text += " (the minimum is 1)";
+    if (tier != 1) text += fmt::format(", in a partition with PriorityTier={}", tier);
     return {Json::object().set("total", total).set("tier", tier).set("parts", parts).set("text", text), text};
   }
 
@@ -154,9 +155,9 @@ class Explainer {
       --more;
       std::string text(model::job_state_name(other->state));
       if (other->state.pending())
-        text = "waits with priority " + priority(*other).second;
+        text = "is pending with priority " + priority(*other).second;
       else if (other->allocation && !other->state.ended())
-        text = fmt::format("has {} CPU(s) on {} {}", other->allocation->total_cpus(), other->allocation->nodes,
+        text = fmt::format("is using {} CPU(s) on {} {}", other->allocation->total_cpus(), other->allocation->nodes,
                            time_limit_of(state_, *other) ? "until " + moment(other->end_time) : "without a time limit");
       jobs.add(Json::object().set("job", job_json(state_, *other)).set("text", text));
       say(fmt::format("    {:>10}  {:<10} {}", job_label(*other), other->request->user_name, text));
@@ -182,13 +183,14 @@ class Explainer {
     const char* text =
         found.starts_now ? "Now."
         : is_known && found.ahead == 0
-            ? "Firm: earlier if running jobs end early, later only if a node fails or a more important job comes."
+            ? "Firm: earlier if running jobs finish early, later only if a node fails or a higher-priority job arrives."
         : is_known
-            ? "Likely: the jobs ahead are counted with their whole time limits, and others may still overtake it."
-        : found.forecast                                   ? "Not known: it waits for a job without a time limit."
-        : !state_.settings.backfill                        ? "Not known: only sched/backfill plans ahead."
-        : std::ranges::all_of(found.obstacles, only_waits) ? "Not known: backfill has not planned it yet."
-                                                           : "Not known while more than other jobs is in its way.";
+            ? "Likely: assumes that the jobs ahead use their full time limits. Other jobs may still overtake this one."
+        : found.forecast            ? "Unknown: waiting for a job that has no time limit."
+        : !state_.settings.backfill ? "Unknown: estimates require SchedulerType=sched/backfill."
+        : std::ranges::all_of(found.obstacles, only_waits)
+            ? "Unknown: backfill has not planned the job yet."
+            : "Unknown: the job is blocked for a reason other than Priority or Resources.";
     out_.text += "\nExpected start\n";
     if (is_known) say("  " + when);
     say(std::string("  ") + text);
@@ -217,7 +219,7 @@ class Explainer {
     for (const model::NodeShare& share : job_.allocation->shares) node_mib = std::max(node_mib, share.memory_mib);
 
     Json uses = Json::list(), advice = Json::list();
-    out_.text += "\nIt used\n";
+    out_.text += "\nResource usage\n";
     const auto use = [&](const char* what, const char* unit, std::uint64_t used, std::uint64_t asked,
                          std::string text) {
       if (asked != 0) text += fmt::format(" ({} %)", used * 100 / asked);
@@ -234,12 +236,12 @@ class Explainer {
                       cpus));
     if (used_mib != 0)
       use("memory", "MiB", used_mib, node_mib,
-          fmt::format("{}{} MiB on a node", used_mib, node_mib ? fmt::format(" of {}", node_mib) : ""));
-    if (cpu_ms == 0 && used_mib == 0) say("  CPUs and memory were not measured (JobAcctGatherType).");
+          fmt::format("{}{} MiB at peak on one node", used_mib, node_mib ? fmt::format(" of {}", node_mib) : ""));
+    if (cpu_ms == 0 && used_mib == 0) say("  CPU and memory usage were not measured (see JobAcctGatherType).");
 
     const auto advise = [&](bool applies, const std::string& text) {
       if (!applies) return;
-      if (advice.empty()) out_.text += "\nNext time\n";
+      if (advice.empty()) out_.text += "\nRecommendations\n";
       advice.add(text);
       say("  " + text);
     };
@@ -247,15 +249,15 @@ class Explainer {
     const std::uint64_t minutes = ran_s * 5 / 4 / 60 + 2, mib = std::max(used_mib * 5 / 4, kLeastMib),
                         busy = cpu_ms * 5 / 4 / ran_s / 1000 + 1;
     advise(job_.state.base == model::JobBase::timeout && limit,
-           fmt::format("--time={} or more: it ran out of time.", limit_s / 30));
+           fmt::format("--time={} or more: the job reached its time limit.", limit_s / 30));
     advise(job_.state.base == model::JobBase::oom && node_mib != 0,
-           fmt::format("--mem={}M or more: it ran out of memory.", node_mib * 2));
+           fmt::format("--mem={}M or more: the job ran out of memory.", node_mib * 2));
     advise(is_whole && (!limit || minutes * 2 <= *limit),
-           fmt::format("--time={}: a shorter job fits into more gaps.", minutes));
+           fmt::format("--time={}: a shorter time limit makes the job easier to backfill.", minutes));
     advise(is_telling && used_mib != 0 && mib * 2 <= node_mib,
-           fmt::format("--mem={}M, unless it has peaks between two samples.", mib));
+           fmt::format("--mem={}M, unless memory usage peaked between samples.", mib));
     advise(is_telling && cpu_ms != 0 && busy * 2 <= cpus,
-           fmt::format("{} CPU(s), or let the program use all {}.", busy, cpus));
+           fmt::format("Request {} CPU(s), or make the program use all {}.", busy, cpus));
     out_.json.set("used", uses).set("advice", advice);
   }
 
@@ -281,7 +283,7 @@ Report explanation(sched::Planner& planner, const State& state, const conf::Conf
     found.starts_now = false;
     found.remedies.clear();
     found.obstacles.push_back({.reason = model::JobReason::cleaning,
-                               .text = "Nothing starts while other jobs are completing (CompleteWait)."});
+                               .text = "Scheduling is paused while other jobs are completing (CompleteWait)."});
   }
   return Explainer(state, viewer, job, now).waiting(found);
 }

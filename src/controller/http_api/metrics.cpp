@@ -64,36 +64,36 @@ void add_jobs(Exposition& out, const Observed& now) {
   const state::Totals& totals = now.state.totals;
   const auto ended = [&](model::JobBase base) { return totals.ended[static_cast<std::size_t>(base)]; };
   out.counter("jobs_total", "Jobs submitted").value(totals.submitted);
-  out.counter("jobs_started_total", "Starts of jobs").value(totals.started);
-  out.counter("jobs_completed", "Jobs that ended well").value(ended(complete));
-  out.counter("jobs_failed", "Jobs that ended badly, and were neither cancelled nor preempted")
+  out.counter("jobs_started_total", "Job starts").value(totals.started);
+  out.counter("jobs_completed", "Jobs that completed successfully").value(ended(complete));
+  out.counter("jobs_failed", "Jobs that ended unsuccessfully, excluding cancelled and preempted jobs")
       .value(ended(failed) + ended(timeout) + ended(node_fail) + ended(boot_fail) + ended(deadline) + ended(oom));
-  out.counter("jobs_ended_total", "Jobs that ended, by state");
+  out.counter("jobs_ended_total", "Finished jobs, by final state");
   for (const model::JobBase base :
        {complete, cancelled, failed, timeout, node_fail, preempted, boot_fail, deadline, oom})
     out.value(ended(base), label("state", conf::lower(model::job_state_name({base, 0}))));
-  out.gauge("jobs_running", "Jobs that run").value(now.census.running);
-  out.gauge("jobs_pending", "Jobs that wait").value(now.census.pending);
-  out.gauge("jobs_waiting", "Jobs that wait, by reason");
+  out.gauge("jobs_running", "Running jobs").value(now.census.running);
+  out.gauge("jobs_pending", "Pending jobs").value(now.census.pending);
+  out.gauge("jobs_waiting", "Pending jobs, by reason");
   std::map<std::string, std::int64_t> reasons;
   for (const auto& [reason, count] : now.census.reasons) reasons[acct::reason_name(reason)] += count;
   for (const auto& [reason, count] : reasons) out.value(count, label("reason", reason));
-  out.gauge("draining", "1 while flurm drain refuses new jobs").value(int{now.state.drain.on});
+  out.gauge("draining", "1 while job submission is disabled by flurm drain").value(int{now.state.drain.on});
   if (!now.viewer.sees(conf::kPrivatePartitions)) return;
   out.gauge("partition_jobs", "Jobs that have not finished, by partition and state");
   for (const auto& [key, count] : now.census.jobs)
     out.value(count, label("partition", key.first) + "," + label("state", conf::lower(key.second)));
-  out.histogram("job_wait_seconds", "From the moment when a job could start until it did");
+  out.histogram("job_wait_seconds", "Time from job eligibility to job start");
   for (const auto& each : totals.times) out.buckets(each->waited_s, 1, label("partition", each->partition));
-  out.histogram("job_run_seconds", "How long jobs ran");
+  out.histogram("job_run_seconds", "Job run time");
   for (const auto& each : totals.times) out.buckets(each->ran_s, 1, label("partition", each->partition));
 }
 
 void add_nodes(Exposition& out, const Census& census) {
-  out.gauge("nodes_total", "Nodes, without future ones").value(census.all_nodes);
+  out.gauge("nodes_total", "Nodes, excluding those in state FUTURE").value(census.all_nodes);
   out.gauge("nodes_idle", "Nodes in service without a job").value(census.nodes_in("idle"));
   out.gauge("nodes_allocated", "Nodes with jobs").value(census.nodes_with_jobs);
-  out.gauge("nodes_down", "Nodes that are down or do not answer").value(census.nodes_in("down"));
+  out.gauge("nodes_down", "Nodes that are down or not responding").value(census.nodes_in("down"));
   out.gauge("nodes_in_state", "Nodes by state");
   for (const std::string_view state : kNodeStates) out.value(census.nodes_in(state), label("state", state));
   const auto by_state = [&](const char* name, const char* help, std::int64_t Load::* what, std::int64_t factor) {
@@ -103,57 +103,56 @@ void add_nodes(Exposition& out, const Census& census) {
         .value(census.unavailable.*what * factor, label("state", "unavailable"));
   };
   by_state("cpus", "CPUs by state", &Load::cpus, 1);
-  by_state("memory_bytes", "Memory of nodes by state", &Load::memory_mib, 1 << 20);
+  by_state("memory_bytes", "Node memory by state", &Load::memory_mib, 1 << 20);
   by_state("gpus", "GPUs by state", &Load::gpus, 1);
 }
 
 void add_migration(Exposition& out, const ProcessFacts::Migration& migration) {
-  out.gauge("migration_mode", "1 for the mode that the cluster is in").value(1, label("mode", migration.mode));
-  out.gauge("migration_differences", "Between what slurmctld says and the copy of its state")
+  out.gauge("migration_mode", "1 for the current migration mode").value(1, label("mode", migration.mode));
+  out.gauge("migration_differences", "Differences between slurmctld's state and FLURM's copy of it")
       .value(migration.differences);
-  out.counter("migration_forwarded_total", "Requests that went on to slurmctld").value(migration.forwarded);
+  out.counter("migration_forwarded_total", "Requests forwarded to slurmctld").value(migration.forwarded);
 }
 
 void add_log(Exposition& out, const ProcessFacts& process) {
-  out.gauge("consensus_term", "The term of the log").value(process.term);
-  out.counter("consensus_commits", "Committed entries of the log").value(process.applied);
-  out.gauge("consensus_is_leader", "1 on the controller that leads").value(int{process.leads});
-  out.gauge("controllers", "Members of the cluster").value(process.controllers);
-  out.gauge("controllers_unreached", "Members that this one does not reach").value(process.unreached.size());
-  out.histogram("commit_seconds", "From a proposal until a majority has it, at the leader")
+  out.gauge("consensus_term", "Current Raft term").value(process.term);
+  out.counter("consensus_commits", "Committed Raft log entries").value(process.applied);
+  out.gauge("consensus_is_leader", "1 if this controller is the leader").value(int{process.leads});
+  out.gauge("controllers", "Controllers in the cluster").value(process.controllers);
+  out.gauge("controllers_unreached", "Controllers unreachable from this one").value(process.unreached.size());
+  out.histogram("commit_seconds", "Latency from proposal to commit by a quorum, on the leader")
       .buckets(process.commit_us, 1e6);
-  out.histogram("disk_write_seconds", "Synchronous writes of the log").buckets(process.write_us, 1e6);
+  out.histogram("disk_write_seconds", "Latency of synchronous Raft log writes").buckets(process.write_us, 1e6);
   const Footprint bytes = footprint(process);
-  out.gauge("log_bytes", "Files of the log").value(bytes.log);
-  out.gauge("snapshot_bytes", "Files of snapshots").value(bytes.snapshots);
-  out.gauge("disk_free_bytes", "Room where the log is").value(bytes.disk_free);
-  out.gauge("resident_memory_bytes", "Memory of this controller").value(bytes.memory);
+  out.gauge("log_bytes", "Size of the Raft log files").value(bytes.log);
+  out.gauge("snapshot_bytes", "Size of the snapshot files").value(bytes.snapshots);
+  out.gauge("disk_free_bytes", "Free disk space in the data directory").value(bytes.disk_free);
+  out.gauge("resident_memory_bytes", "Resident memory of this controller").value(bytes.memory);
 }
 
 void add_service(Exposition& out, const Observed& now) {
   const ProcessFacts& process = now.process;
-  out.gauge("controller_start_time_seconds", "When this controller started")
+  out.gauge("controller_start_time_seconds", "Start time of this controller, as a Unix timestamp")
       .value(process.started.v, label("name", process.name) + "," + label("version", process.version));
-  out.histogram("scheduler_cycle_ms", "Scheduling passes, at the leader").buckets(process.statistics.pass_us, 1e3);
-  out.counter("protocol_requests", "Requests of Slurm's protocol, by type");
+  out.histogram("scheduler_cycle_ms", "Scheduling cycle time, on the leader").buckets(process.statistics.pass_us, 1e3);
+  out.counter("protocol_requests", "Slurm RPC requests, by type");
   for (const auto& [type, each] : process.requests.by_type)
     if (wire::find_message(type)) out.value(each.count, label("type", wire::msg_type_name(type)));
-  out.counter("requests_refused_total", "Requests and connections that were not served, by cause")
+  out.counter("requests_refused_total", "Rejected requests and connections, by cause")
       .value(process.requests.refused, label("cause", "invalid"))
       .value(process.requests.timed_out, label("cause", "slow"))
       .value(process.requests.evicted, label("cause", "crowded"))
       .value(process.http_refused, label("cause", "http"));
-  out.gauge("connections", "Open connections of Slurm's protocol").value(process.connections);
-  out.gauge("page_viewers", "Open streams of events").value(process.viewers);
-  out.gauge("effects_waiting", "Launches, signals, mails and the like that are not confirmed yet")
+  out.gauge("connections", "Open Slurm RPC connections").value(process.connections);
+  out.gauge("page_viewers", "Open web UI event streams").value(process.viewers);
+  out.gauge("effects_waiting", "Launches, signals, mail and other actions that are not yet confirmed")
       .value(now.state.effects.size());
-  out.gauge("accounting_records_waiting", "Records that the accounting daemon has not taken")
-      .value(now.state.reports.size());
-  out.gauge("accounting_disconnected", "1 on a leader that does not reach the accounting daemon")
+  out.gauge("accounting_records_waiting", "Records queued for the accounting daemon").value(now.state.reports.size());
+  out.gauge("accounting_disconnected", "1 on a leader that cannot reach the accounting daemon")
       .value(int{process.lacks_accounting});
-  out.counter("accounting_records_dropped_total", "Records of steps beyond MaxDBDMsgs")
+  out.counter("accounting_records_dropped_total", "Step records dropped because the queue exceeded MaxDBDMsgs")
       .value(now.state.reports_dropped);
-  out.counter("accounting_records_refused_total", "Records that the database refused for good")
+  out.counter("accounting_records_refused_total", "Accounting records permanently rejected by the database")
       .value(process.statistics.records_refused);
 }
 

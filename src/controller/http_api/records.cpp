@@ -68,12 +68,12 @@ struct JobFilter {
       (key == "user" ? user : key == "account" ? account : partition) = value;
     } else if (key == "limit") {
       const auto number = whole_number(value);
-      if (!number) return fail(Errc::einval, "limit={}: allowed is a number of 0 to {}", value, kInfinite32);
+      if (!number) return fail(Errc::einval, "invalid limit={}; allowed: a number from 0 to {}", value, kInfinite32);
       limit = *number;
     } else if (key == "state") {
       for (const std::string_view name : split_names(value)) FLURM_TRY_VOID(read_state(name));
     } else {
-      return fail(Errc::einval, "'{}' is not known; allowed: state, user, account, partition, limit", key);
+      return fail(Errc::einval, "unknown parameter '{}'; allowed: state, user, account, partition, limit", key);
     }
     return {};
   }
@@ -85,8 +85,7 @@ struct JobFilter {
     else if (const auto base = model::job_base_from_name(name))
       states.insert(*base);
     else
-      return fail(Errc::einval,
-                  "state={}: allowed are all, and states as squeue names them (pending, running, failed, …)", name);
+      return fail(Errc::einval, "invalid state={}; allowed: all, or job states such as pending, running, failed", name);
     return {};
   }
   bool takes(const Job& job) const {
@@ -123,7 +122,8 @@ Result<const Job*> find_job(const State& state, const Viewer& viewer, std::strin
   const bool has_part = mark != label.npos && !label.substr(mark).starts_with("_[");
   const auto id = whole_number(label.substr(0, mark)), part = whole_number(has_part ? label.substr(mark + 1) : "0");
   if (!id || !part)
-    return fail(Errc::einval, "'{}' names no job; allowed: 12, 12_3 (a task of an array), 12+1 (a component)", label);
+    return fail(Errc::einval,
+                "invalid job ID '{}'; allowed: 12, 12_3 (array task) or 12+1 (heterogeneous job component)", label);
   const Job* job = state.job({*id});
   if (has_part && label[mark] == '_')
     job = state.array_task({*id}, *part);
@@ -132,8 +132,8 @@ Result<const Job*> find_job(const State& state, const Viewer& viewer, std::strin
               ? state.component(*job->het, job->het->components[*part])
               : nullptr;
   if (job && viewer.jobs.shows(*job)) return job;
-  return fail(Errc::invalid_job_id,
-              "job {} is not known; jobs are forgotten MinJobAge after their end, and sacct has them then", label);
+  return fail(Errc::invalid_job_id, "job {} not found; use sacct for finished jobs, which are purged after MinJobAge",
+              label);
 }
 
 std::optional<std::uint32_t> time_limit_of(const State& state, const Job& job) {

@@ -35,11 +35,11 @@ Report health(const Observed& now) {
   const ProcessFacts& process = now.process;
   const Census& census = now.census;
   std::vector<std::string> problems;
-  if (process.leader.empty()) problems.emplace_back("no controller leads");
-  if (!process.serves) problems.push_back(process.name + " does not serve clients");
+  if (process.leader.empty()) problems.emplace_back("no leader is elected");
+  if (!process.serves) problems.push_back(process.name + " is not serving clients");
   const bool works = problems.empty();
-  for (const std::string& name : process.unreached) problems.push_back("controller " + name + " is not reached");
-  if (process.lacks_accounting) problems.emplace_back("the accounting daemon is not reached");
+  for (const std::string& name : process.unreached) problems.push_back("controller " + name + " is unreachable");
+  if (process.lacks_accounting) problems.emplace_back("the accounting daemon is unreachable");
   const std::string_view word = !works ? "unhealthy" : problems.empty() ? "healthy" : "degraded";
   const std::int64_t down = census.nodes_in("down");
 
@@ -67,7 +67,7 @@ Report status(const Observed& now) {
   Report out;
   out.text =
       fmt::format("{:<12} {}", state.settings.cluster_name, sound.text) +
-      line("controllers", fmt::format("{} of {} reached, leader {}; this is {}, version {}",
+      line("controllers", fmt::format("{} of {} reachable, leader {}; this is {}, version {}",
                                       process.controllers - process.unreached.size(), process.controllers,
                                       process.leader.empty() ? "none" : process.leader, process.name, process.version));
   Json nodes = Json::object();
@@ -101,9 +101,9 @@ Report status(const Observed& now) {
                              .set("refused", counted.records_refused)
                              .set("last_refusal", last_refusal));
   if (state.settings.accounting)
-    out.text += line("accounting", fmt::format("{} records wait, {} dropped, {} refused", state.reports.size(),
+    out.text += line("accounting", fmt::format("{} records queued, {} dropped, {} rejected", state.reports.size(),
                                                state.reports_dropped, counted.records_refused));
-  if (!last_refusal.empty()) out.text += line("last refused", last_refusal);
+  if (!last_refusal.empty()) out.text += line("last error", last_refusal);
   if (state.drain.on) out.text += line("drain", printable(state.drain.text()));
   return out;
 }

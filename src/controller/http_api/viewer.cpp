@@ -61,10 +61,11 @@ bool comes_from_here(const ctld::Controller& c, const http::Request& request) {
 
 Result<std::shared_ptr<void>> Places::take(const Viewer& viewer) {
   if (all_ >= all_max_)
-    return fail(Errc::eagain, "{} such requests are under way; try again, or ask another controller", all_);
+    return fail(Errc::eagain, "too many concurrent requests of this type ({}); retry, or use another controller", all_);
   const auto own = by_viewer_.try_emplace(viewer.name).first;
   if (own->second >= each_max_ && !viewer.is_operator)
-    return fail(Errc::eagain, "{} has {} such requests under way, which is the most allowed", viewer.name, own->second);
+    return fail(Errc::eagain, "{} has reached the limit of {} concurrent requests of this type", viewer.name,
+                own->second);
   ++all_;
   ++own->second;
   return std::shared_ptr<void>(this, [own](Places* self) {

@@ -85,7 +85,7 @@ void post_all(const Url& url, std::span<const std::string> documents, Interrupti
     };
     const httplib::Result result = client.send(request);
     if (!result) {
-      out.trouble = fmt::format("{}: no answer ({})", url.origin, httplib::to_string(result.error()));
+      out.trouble = fmt::format("{}: no response ({})", url.origin, httplib::to_string(result.error()));
       return;
     }
     if (result->status != 200 && result->status != 201) {
@@ -122,7 +122,7 @@ Delivered post_to_elasticsearch(const std::string& url, std::span<const std::str
     if (parsed)
       post_all(*parsed, documents, interruption, out);
     else
-      out.trouble = "JobCompLoc is no address like http://HOST:9200/INDEX/_doc";
+      out.trouble = "invalid JobCompLoc: expected a URL such as http://HOST:9200/INDEX/_doc";
   } catch (const std::exception& error) {
     out.trouble = error.what();
   }

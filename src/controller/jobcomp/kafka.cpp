@@ -62,7 +62,7 @@ class Producer {
         return fail(Errc::einval, "{}", why.data());
       has_brokers = has_brokers || key == "bootstrap.servers" || key == "metadata.broker.list";
     }
-    if (!has_brokers) return fail(Errc::einval, "it needs a line bootstrap.servers=HOST:PORT");
+    if (!has_brokers) return fail(Errc::einval, "missing property bootstrap.servers=HOST:PORT");
     rd_kafka_conf_set_opaque(settings.get(), this);
     rd_kafka_conf_set_dr_msg_cb(settings.get(), [](rd_kafka_t*, const rd_kafka_message_t* message, void*) {
       *static_cast<Report*>(message->_private) = message->err;
@@ -140,7 +140,7 @@ Delivered produce_to_kafka(const std::string& properties_file, std::span<const s
   Delivered out;
   const auto properties = exec::read_file(properties_file, kPropertiesBytesMax);
   if (!properties) {
-    out.trouble = "JobCompLoc has to be a file with librdkafka's properties: " + properties.error().text;
+    out.trouble = "JobCompLoc must be a readable librdkafka properties file: " + properties.error().text;
   } else if (!kept.producer || kept.producer->properties() != *properties) {
     if (const auto opened = kept.producer.emplace().open(*properties); !opened)
       out.trouble = fmt::format("{}: {}", properties_file, opened.error().text);

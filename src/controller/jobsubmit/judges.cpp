@@ -132,7 +132,8 @@ struct Judges::Shared {
       const io::Event turn(self->loop);
       self->waiting.push_back(turn);
       auto waiting = turn.wait(deadline);
-      if (auto came = co_await waiting; !came) co_return fail(Errc::timed_out, "others are being looked at");
+      if (auto came = co_await waiting; !came)
+        co_return fail(Errc::timed_out, "timed out waiting for a free job_submit worker");
     }
     if (self->closed) co_return fail(Errc::closed);
     ++self->busy;

@@ -46,7 +46,7 @@ Result<Header> read_header(std::string_view bytes) {
   for (int i = 0; i < 4; ++i)
     header.length = header.length << 8 | static_cast<unsigned char>(bytes[static_cast<std::size_t>(i)]);
   header.kind = static_cast<Kind>(bytes[4]);
-  if (header.length > kFrameMax) return fail(Errc::corrupt, "a message of {} bytes", header.length);
+  if (header.length > kFrameMax) return fail(Errc::corrupt, "message is too large ({} bytes)", header.length);
   return header;
 }
 

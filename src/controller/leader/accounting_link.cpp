@@ -42,7 +42,8 @@ std::string munge_socket(const conf::Config& config) {
 
 Result<wire::PersistRc> accounting_rc(const rpc::Response& response) {
   if (!response.is<wire::PersistRc>())
-    return fail(Errc::unexpected_msg, "the accounting daemon answered {}", rpc::type_text(response.type()));
+    return fail(Errc::unexpected_msg, "unexpected response from the accounting daemon: {}",
+                rpc::type_text(response.type()));
   return response.as<wire::PersistRc>();
 }
 
@@ -190,7 +191,7 @@ io::Task<Result<void>> AccountingLink::register_controller() {
   // The cluster's number, of 12 bits, comes in place of a code (slurm 24.11 RC_AS_CLUSTER_ID).
   wants_numbers_ = (static_cast<std::uint32_t>(rc->rc) & ~0xfffU) == 1U << 31;
   if (rc->rc == 0 || wants_numbers_) co_return Result<void>{};
-  co_return fail(static_cast<Errc>(rc->rc), "{} does not register us: {}", at_.text(), rc->comment);
+  co_return fail(static_cast<Errc>(rc->rc), "{} rejected the controller's registration: {}", at_.text(), rc->comment);
 }
 
 io::Task<Result<void>> AccountingLink::look_up_cluster() {
@@ -201,7 +202,8 @@ io::Task<Result<void>> AccountingLink::look_up_cluster() {
   const Result<rpc::Response> answer = co_await asking;
   if (!answer) co_return fail(answer.error());
   if (!answer->is<wire::ClusterList>() || answer->as<wire::ClusterList>().list.empty())
-    co_return fail(Errc::unexpected_msg, "{} does not know cluster {}", at_.text(), cluster_name_);
+    co_return fail(Errc::unexpected_msg, "the accounting daemon at {} has no record of cluster {}", at_.text(),
+                   cluster_name_);
   wants_numbers_ = answer->as<wire::ClusterList>().list.front().id != 0;
   co_return Result<void>{};
 }

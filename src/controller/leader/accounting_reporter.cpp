@@ -32,7 +32,7 @@ constexpr std::uint64_t kRefusedMs = 5'000;
 std::string text_of(const Report& report) {
   if (report.step) return fmt::format("step {}.{}", report.step->job.v, report.step->slot);
   if (report.job) return fmt::format("job {}", report.job->id.v);
-  if (report.kind == Report::Kind::unsent) return "a record that slurmctld left";
+  if (report.kind == Report::Kind::unsent) return "a record inherited from slurmctld";
   if (report.node) return "node " + report.node->config.name;
   return report.reservation ? "reservation " + report.reservation->name : "flush";
 }
@@ -121,7 +121,8 @@ io::Task<Result<void>> AccountingReporter::learn_tres() {
     auto asking = link_.ask(MsgType::DBD_GET_TRES, wire::TresCond{});
     const Result<rpc::Response> answer = co_await asking;
     if (!answer) co_return fail(answer.error());
-    if (!answer->is<wire::TresList>()) co_return fail(Errc::unexpected_msg, "no list of TRES");
+    if (!answer->is<wire::TresList>())
+      co_return fail(Errc::unexpected_msg, "unexpected response from the accounting daemon: expected a TRES list");
     for (const wire::TresRec& each : answer->as<wire::TresList>().list) tres_.add(each);
     wire::TresList missing;
     for (std::string_view name : conf::split_list(context_.config->accounting_storage_tres)) {
@@ -274,7 +275,8 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
   if (epoch != leadership_epoch_) co_return fail(Errc::closed);
   if (!answer->is<wire::PackedMessageList>()) {
     const auto rc = accounting_rc(*answer);
-    co_return rc ? fail(Errc::error, "{} reports: {}", batch.reports.size(), rc->comment) : fail(rc.error());
+    co_return rc ? fail(Errc::error, "batch of {} accounting records failed: {}", batch.reports.size(), rc->comment)
+                 : fail(rc.error());
   }
   const auto& answers = answer->as<wire::PackedMessageList>().list;
   std::uint64_t taken = 0;  // up to this report
@@ -284,7 +286,7 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
     if (i >= answers.size()) break;  // the others come again
     auto inner = rpc::open_bare_frame(answers[i].bytes, link_.version());
     if (!inner) {
-      done = fail(Errc::corrupt, "the answer to {}: {}", text_of(report), inner.error().text);
+      done = fail(Errc::corrupt, "malformed response for {}: {}", text_of(report), inner.error().text);
     } else if (inner->is<wire::DbdIdRc>()) {
       auto heeding = heed(report, inner->as<wire::DbdIdRc>());
       done = co_await heeding;
@@ -309,7 +311,8 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
 /// The daemon has given the job a number, and may want its script or environment.
 io::Task<Result<void>> AccountingReporter::heed(const Report& report, const wire::DbdIdRc& answer) {
   if (answer.return_code != 0) co_return fail(Errc::error, "{}: {}", text_of(report), answer.return_code);
-  if (answer.db_index == 0) count_refusal(context_.statistics, report, "the accounting daemon's log has the reason");
+  if (answer.db_index == 0)
+    count_refusal(context_.statistics, report, "see the accounting daemon's log for the reason");
   if (report.job) db_index_[run_of(*report.job)] = answer.db_index;
   // Of a job that was slurmctld's, the daemon has the texts under other hashes than ours.
   const auto job = report.job ? context_.replica.snapshot()->jobs.get(report.job->id.v) : nullptr;
@@ -322,7 +325,9 @@ io::Task<Result<void>> AccountingReporter::heed(const Report& report, const wire
   if (!sent) co_return fail(sent.error());
   const auto rc = accounting_rc(*sent);
   if (!rc) co_return fail(rc.error());
-  co_return rc->rc == 0 ? Result<void>{} : fail(Errc::error, "script of {}: {}", text_of(report), rc->comment);
+  co_return rc->rc == 0
+      ? Result<void>{}
+      : fail(Errc::error, "cannot store the script or environment of {}: {}", text_of(report), rc->comment);
 }
 
 }  // namespace flurm::ctld

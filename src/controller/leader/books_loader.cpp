@@ -36,7 +36,7 @@ Result<List> list_of(Result<rpc::Response> response) {
   if (!response) return std::unexpected(response.error());
   if (response->is<List>()) return response->as<List>();
   FLURM_TRY(const wire::PersistRc rc, accounting_rc(*response));
-  return fail(static_cast<Errc>(rc.rc), "the accounting daemon: {}", rc.comment);
+  return fail(static_cast<Errc>(rc.rc), "accounting daemon error: {}", rc.comment);
 }
 
 }  // namespace
@@ -154,7 +154,7 @@ io::Task<Result<void>> BooksLoader::load() {
     scheduler_.request();
     co_return Result<void>();
   }
-  co_return fail(Errc::timed_out, "the books of accounting change all the time");
+  co_return fail(Errc::timed_out, "association data kept changing while it was being loaded");
 }
 
 Result<void> check_partition_qos(const conf::Config& config, const acct::Books& books) {
@@ -162,7 +162,7 @@ Result<void> check_partition_qos(const conf::Config& config, const acct::Books& 
   for (const conf::PartitionDef& partition : config.partitions) {
     const acct::Qos* qos = books.find_qos(partition.qos);
     if (!partition.qos.empty() && (!qos || qos->deleted))
-      return fail(Errc::invalid_qos, "partition {0} has QOS={1}, which accounting lacks; 'sacctmgr add qos {1}' makes it",
+      return fail(Errc::invalid_qos, "partition {0} has QOS={1}, which does not exist; run 'sacctmgr add qos {1}'",
                   partition.name, partition.qos);
   }
   return {};

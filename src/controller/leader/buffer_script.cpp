@@ -41,7 +41,7 @@ Result<std::string> make_call_folder(std::string_view call, std::string_view job
 Result<jobsubmit::BufferAnswer> read_buffer_answer(const std::string& folder, bool of_paths) {
   constexpr std::size_t kAnswerBytesMax = std::size_t{16} << 20, kPathBytesMax = std::size_t{64} << 10;
   const auto bytes = exec::read_file(folder + "/" + jobsubmit::kAnswerFile, kAnswerBytesMax);
-  if (!bytes) return fail(Errc::io, "the script ended without an answer");
+  if (!bytes) return fail(Errc::io, "the script exited without returning a result");
   FLURM_TRY(auto answer, codec::unpack<jobsubmit::BufferAnswer>(*bytes, wire::kNewestVersion));
   if (of_paths && !answer.failed) {
     FLURM_TRY(answer.text, exec::read_file(folder + "/" + jobsubmit::kPathFile, kPathBytesMax));

@@ -20,7 +20,7 @@ io::Task<Result<int>> child_ended(Pauses& pauses, pid_t pid, std::uint64_t patie
     if (const bool dropped = !wanted(); dropped || deadline.left_ms() == 0) {
       kill(-pid, SIGKILL);
       io::reap_when_dead(pid);
-      if (dropped) co_return fail(Errc::closed, "not wanted any more");
+      if (dropped) co_return fail(Errc::closed, "cancelled: no longer needed");
       co_return fail(Errc::timed_out, "timed out");
     }
     auto pause = pauses.rest(rest_ms);

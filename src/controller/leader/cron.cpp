@@ -85,7 +85,7 @@ Result<model::CronEntry> cron_entry(const wire::CronEntry& entry) {
   const Field months{entry.month, 13, 1, 13, (entry.flags & kAnyMonth) != 0};
   const Field weekdays{entry.day_of_week, 8, 0, 7, (entry.flags & kAnyWeekday) != 0};
   for (const Field* field : {&minutes, &hours, &days, &months, &weekdays})
-    if (!field->valid()) return fail(Errc::error, "a field of the line is empty");
+    if (!field->valid()) return fail(Errc::error, "the crontab entry has an empty time field");
   model::CronEntry out{
       .minutes = minutes.mask(),
       .hours = static_cast<std::uint32_t>(hours.mask()),
@@ -97,7 +97,7 @@ Result<model::CronEntry> cron_entry(const wire::CronEntry& entry) {
       .spec = fmt::format("{} {} {} {} {}", minutes.text(), hours.text(), days.text(), months.text(), weekdays.text()),
       .first_line = entry.line_start,
       .last_line = entry.line_end};
-  if (!has_a_day(out)) return fail(Errc::error, "no month has such a day");
+  if (!has_a_day(out)) return fail(Errc::error, "the day of the month does not occur in the selected months");
   return out;
 }
 

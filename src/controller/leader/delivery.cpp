@@ -27,7 +27,9 @@ Result<void> was_heard(const rpc::Response& response) {
   if (!response.is<wire::ReturnCode>()) return {};
   const auto code = static_cast<Errc>(response.as<wire::ReturnCode>().return_code);
   if (code != Errc::protocol_authentication && code != Errc::auth_cred_invalid) return {};
-  return fail(code, "the node cannot check our credential: is its munged running, with the cluster's key?");
+  return fail(
+      code,
+      "the node cannot verify the controller's credential; check that its munged is running with the cluster's key");
 }
 
 rpc::CallOptions Delivery::node_options() const {
@@ -48,7 +50,8 @@ io::Task<Result<Errc>> Delivery::order(rpc::Address node, wire::MsgType type, io
   if (const Result<void> heard = was_heard(*response); !heard) co_return fail(heard.error());
   if (response->is<wire::ReturnCode>()) co_return static_cast<Errc>(response->as<wire::ReturnCode>().return_code);
   if (response->is<wire::ReturnCode2>()) co_return static_cast<Errc>(response->as<wire::ReturnCode2>().return_code);
-  co_return fail(Errc::unexpected_msg, "{} answered {}", node.text(), rpc::type_text(response->type()));
+  co_return fail(Errc::unexpected_msg, "unexpected response from {}: {}", node.text(),
+                 rpc::type_text(response->type()));
 }
 
 io::Task<Result<rpc::Response>> Delivery::ask(const model::Node& node, wire::MsgType type, std::string body) {

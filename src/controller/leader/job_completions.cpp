@@ -292,7 +292,7 @@ Result<void> append_completions(const std::string& path, const std::string& line
   if (exec::write_all(file.get(), lines) && (fdatasync(file.get()) == 0 || errno == EINVAL)) return {};
   const std::string why = std::strerror(errno);
   const bool undone = ftruncate(file.get(), size) == 0;
-  return fail(Errc::io, "cannot write {}: {}{}", path, why, undone ? "" : "; its last line may be torn");
+  return fail(Errc::io, "cannot write {}: {}{}", path, why, undone ? "" : "; its last line may be incomplete");
 }
 
 }  // namespace flurm::ctld

@@ -116,7 +116,7 @@ void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
       log(Level::error, "partition.unknown_qos",
           {{"partition", partition->name},
            {"qos", partition->qos},
-           {"effect", "no limits until sacctmgr adds this QOS"}});
+           {"effect", "the partition has no QOS limits until this QOS is added with sacctmgr"}});
   }
 }
 

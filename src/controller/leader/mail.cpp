@@ -149,7 +149,7 @@ Result<void> run_and_wait(const exec::SpawnSpec& spec, int patience_ms) {
     if (waited_ms >= patience_ms) {
       kill(-pid, SIGKILL);  // it leads a session of its own
       io::reap_when_dead(pid);
-      return fail(Errc::timed_out, "{} did not end in {} s", spec.program, patience_ms / 1000);
+      return fail(Errc::timed_out, "{} timed out after {} s", spec.program, patience_ms / 1000);
     }
     usleep(kMailLookMs * 1000);
   }
@@ -165,7 +165,7 @@ Result<void> mail_user(const conf::Config& config, const model::Job& job, std::u
   std::string to =
       job.request->mail_user.empty() ? default_recipient(config, job.request->user_name) : job.request->mail_user;
   if (!names_recipients(to))
-    return fail(Errc::einval, "no mail address: {}", to);  // of a job that an earlier release took
+    return fail(Errc::einval, "invalid mail address: {}", to);  // of a job that an earlier release took
   exec::SpawnSpec spec;
   spec.program = mail_program(config);
   std::string subject =

@@ -243,7 +243,7 @@ jobsubmit::BufferAnswer call_buffer_function(const std::string& path, const std:
   // Closing it closes the files that the script left open, such as that of slurm_bb_paths.
   const std::unique_ptr<lua_State, decltype(&lua_close)> owner(luaL_newstate(), lua_close);
   lua_State* state = owner.get();
-  if (!state) return {.failed = true, .text = "no memory for Lua", .log = {}};
+  if (!state) return {.failed = true, .text = "cannot start Lua: out of memory", .log = {}};
   set_case(state, &now);
   lua_pushcfunction(state, load_and_call);
   lua_pushlightuserdata(state, &run);
@@ -253,7 +253,7 @@ jobsubmit::BufferAnswer call_buffer_function(const std::string& path, const std:
   if (const char* text = lua_tostring(state, returned ? 2 : 1))
     answer.text = std::string_view(text).substr(0, jobsubmit::kBufferTextMax);
   else if (returned && answer.failed && !lua_isnumber(state, 1))
-    answer.text = "its first value is no number";
+    answer.text = "the function's first return value is not a number";
   answer.log = std::move(now.verdict.log);
   set_case(state, nullptr);
   return answer;

@@ -250,7 +250,7 @@ int set_field(lua_State* state) {
     found->take(state, of.question.job);
   else
     of.verdict.log.push_back(
-        {jobsubmit::LogLine::kError, "job_desc has no field that can be set: " + std::string(name)});
+        {jobsubmit::LogLine::kError, "cannot set unknown or read-only job_desc field: " + std::string(name)});
   return 0;
 }
 

@@ -20,7 +20,7 @@ constexpr const char *kSubmit = "slurm_job_submit", *kModify = "slurm_job_modify
 /// Lua's words for what went wrong are on top.
 std::string take_error(lua_State* state) {
   const char* text = lua_tostring(state, -1);
-  std::string error = text ? text : "an error that is no text";
+  std::string error = text ? text : "the error value is not a string";
   lua_pop(state, 1);
   return error;
 }
@@ -60,7 +60,7 @@ void Script::Close::operator()(lua_State* state) const { lua_close(state); }
 
 Result<Script::State> Script::load() const {
   State state(luaL_newstate());
-  if (!state) return fail(Errc::io, "no memory for Lua");
+  if (!state) return fail(Errc::io, "cannot start Lua: out of memory");
   lua_State* raw = state.get();
   set_case(raw, nullptr);
   lua_pushcfunction(raw, open_all);
@@ -70,7 +70,7 @@ Result<Script::State> Script::load() const {
   if (lua_pcall(raw, 0, 1, 0) != LUA_OK) return fail(Errc::einval, "{}", take_error(raw));
   const double returned = lua_tonumber(raw, -1);
   lua_pop(raw, 1);
-  if (returned != 0) return fail(Errc::einval, "{} returns {} where it is loaded, not slurm.SUCCESS", path_, returned);
+  if (returned != 0) return fail(Errc::einval, "{} returned {} when loaded; expected slurm.SUCCESS", path_, returned);
   for (const char* name : {kSubmit, kModify})
     if (!has_function(raw, name)) return fail(Errc::einval, "{} has no function {}", path_, name);
   return state;
@@ -95,7 +95,8 @@ jobsubmit::Verdict Script::judge(jobsubmit::Question question) {
   now.ask = ask_;
   const auto wrong = refresh();
   if (wrong)
-    now.verdict.log.push_back({jobsubmit::LogLine::kError, *wrong + (state_ ? "; the one before goes on" : "")});
+    now.verdict.log.push_back(
+        {jobsubmit::LogLine::kError, *wrong + (state_ ? "; the previous version of the script remains in use" : "")});
   const auto refuse = [&](std::string message) {
     now.verdict.code = static_cast<std::uint32_t>(-1);
     now.verdict.message = std::move(message);
@@ -106,9 +107,9 @@ jobsubmit::Verdict Script::judge(jobsubmit::Question question) {
     if (list && !list->job_array.empty()) record = std::move(list->job_array.front());
   }
   if (!state_) {
-    refuse("job_submit.lua of this site does not load; the controller's log says why");
+    refuse("job_submit.lua failed to load; ask an administrator to check the controller's log");
   } else if (!now.question.record.empty() && !record) {
-    refuse("the job is not known any more");
+    refuse("the job no longer exists");
   } else {
     lua_State* raw = state_.get();
     set_case(raw, &now);

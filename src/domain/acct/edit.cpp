@@ -35,7 +35,8 @@ void add_cluster(Books& books, Cluster cluster, const Assoc& root, TimeS now) {
 Result<const Assoc*> add_assoc(Books& books, const Assoc& wish, const std::string& parent, std::uint32_t rank,
                                TimeS now) {
   const Assoc* above = books.account_assoc(wish.cluster, wish.user.empty() ? parent : wish.account);
-  if (!above) return fail(Errc::invalid_parent_account, "no account {} on {}", parent, wish.cluster);
+  if (!above)
+    return fail(Errc::invalid_parent_account, "parent account {} does not exist on cluster {}", parent, wish.cluster);
   const Assoc* old = books.find_assoc(wish.cluster, wish.account, wish.user, wish.partition);
   if (old && !old->deleted) return nullptr;
   Assoc assoc = wish;
@@ -53,10 +54,11 @@ Result<const Assoc*> add_assoc(Books& books, const Assoc& wish, const std::strin
 Result<void> move_account(Books& books, std::uint32_t id, const std::string& parent, TimeS now) {
   const Assoc* account = books.assocs().find(id);
   const Assoc* above = books.account_assoc(account->cluster, parent);
-  if (!above) return fail(Errc::invalid_parent_account, "no account {}", parent);
-  if (above->id == account->parent_id) return fail(Errc::same_parent_account, "{} is there already", parent);
+  if (!above) return fail(Errc::invalid_parent_account, "parent account {} does not exist", parent);
+  if (above->id == account->parent_id)
+    return fail(Errc::same_parent_account, "{} is already the parent account", parent);
   if (above->id == id || account->parent_id == 0)
-    return fail(Errc::invalid_parent_account, "{} stays", account->account);
+    return fail(Errc::invalid_parent_account, "cannot move account {} under {}", account->account, parent);
   const auto put = [&](std::uint32_t which, std::uint32_t beneath) {
     Assoc moved = *books.assocs().find(which);
     moved.parent_id = beneath;

@@ -14,14 +14,14 @@ constexpr std::size_t kVariablesMax = 65536, kSpankVariablesMax = 1024;
 
 Result<void> check_amount(std::size_t amount, std::string_view of, std::size_t most) {
   if (amount <= most) return {};
-  return fail(Errc::pathname_too_long, "{} {}, at most {}", amount, of, most);
+  return fail(Errc::pathname_too_long, "too many {}: {} (limit {})", of, amount, most);
 }
 
 }  // namespace
 
 Result<void> check_length(std::string_view name, std::string_view text, std::size_t most) {
   if (text.size() <= most) return {};
-  return fail(Errc::pathname_too_long, "{} of {} bytes, at most {}", name, text.size(), most);
+  return fail(Errc::pathname_too_long, "{} is too long: {} bytes (limit {})", name, text.size(), most);
 }
 
 std::size_t bytes_for_exec(std::span<const std::string> words) {
@@ -32,9 +32,9 @@ std::size_t bytes_for_exec(std::span<const std::string> words) {
 
 Result<void> check_command(std::span<const std::string> arguments, std::span<const std::string> environment,
                            std::span<const std::string> spank_environment) {
-  FLURM_TRY_VOID(check_amount(environment.size(), "variables", kVariablesMax));
+  FLURM_TRY_VOID(check_amount(environment.size(), "environment variables", kVariablesMax));
   FLURM_TRY_VOID(check_amount(bytes_for_exec(arguments) + bytes_for_exec(environment),
-                              "bytes of arguments and variables", kCommandBytesMax));
+                              "bytes of arguments and environment variables", kCommandBytesMax));
   FLURM_TRY_VOID(check_amount(spank_environment.size(), "SPANK variables", kSpankVariablesMax));
   return check_amount(bytes_for_exec(spank_environment), "bytes of SPANK variables", kTextBytesMax);
 }

@@ -30,7 +30,7 @@ void fields(codec::Archive& ar, BurstBuffer& b) {
   ar("pool", b.pool);
   ar("size", b.size);
   ar("step", b.step);
-  if (ar.fills() && b.step > BufferStep::complete) ar.reject("no step of a burst buffer");
+  if (ar.fills() && b.step > BufferStep::complete) ar.reject("invalid burst buffer stage");
   ar("turn", b.turn);
   ar("failed", b.failed);
   ar("hurry", b.hurry);

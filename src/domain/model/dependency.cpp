@@ -122,7 +122,7 @@ Result<std::vector<Dependency>> parse_dependencies(std::string_view text) {
   if (text.empty() || text == "0") return out;
   Reader reader(text);
   bool any_is_enough = false;
-  if (!read_list(reader, out, any_is_enough)) return fail(Errc::dependency, "dependency '{}'", text);
+  if (!read_list(reader, out, any_is_enough)) return fail(Errc::dependency, "invalid dependency '{}'", text);
   std::vector<Dependency> each_once;
   std::set<std::tuple<Dependency::Type, std::uint32_t, std::uint32_t, std::uint32_t, Dependency::State>> seen;
   for (Dependency& dependency : out) {

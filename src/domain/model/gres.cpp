@@ -31,12 +31,12 @@ Result<std::uint64_t> number_of(std::string_view text) {
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   const std::string_view suffix(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  if (error != std::errc{} || suffix.size() > 1) return fail(Errc::invalid_gres, "count {}", text);
+  if (error != std::errc{} || suffix.size() > 1) return fail(Errc::invalid_gres, "invalid GRES count {}", text);
   if (suffix.empty()) return value;
   static constexpr std::string_view kSuffixes = "KMGTP";
   const std::size_t power = kSuffixes.find(static_cast<char>(suffix[0] & ~0x20));
   if (power == kSuffixes.npos || value > kInfinite64 >> (10 * (power + 1)))
-    return fail(Errc::invalid_gres, "count {}", text);
+    return fail(Errc::invalid_gres, "invalid GRES count {}", text);
   return value << (10 * (power + 1));
 }
 
@@ -143,7 +143,8 @@ Result<std::vector<GresCount>> parse_gres_wish(std::string_view text, std::strin
       if (!number || colon != rest.npos) one.type = rest.substr(0, colon);
     }
     if (one.count == 0) continue;
-    if (std::ranges::find(known, one.name) == known.end()) return fail(Errc::invalid_gres, "no kind {}", one.name);
+    if (std::ranges::find(known, one.name) == known.end())
+      return fail(Errc::invalid_gres, "GRES {} is not in GresTypes", one.name);
     out.push_back(std::move(one));
   }
   return out;

@@ -29,7 +29,8 @@ Result<void> spread_general(std::vector<GresRequest>& wishes) {
     bool typed = false;
     for (const GresRequest& other : wishes) typed = typed || (other.name == general.name && !other.type.empty());
     if (!typed) continue;
-    if (counts(general)) return fail(Errc::invalid_gres_type, "{} with and without a type", general.name);
+    if (counts(general))
+      return fail(Errc::invalid_gres_type, "{} is requested both with and without a type", general.name);
     for (GresRequest& other : wishes)
       if (other.name == general.name && !other.type.empty()) {
         if (other.cpus_each == 0) other.cpus_each = general.cpus_each;
@@ -47,51 +48,55 @@ Result<void> refuse(const GresRequest& wish, std::string_view why) {
 /// Counts for the job, its nodes, sockets and tasks must be multiples of each other, and of the numbers of those.
 Result<void> settle(const GresRequest& w, JobRequest& r) {
   const std::uint64_t job = w.per_job, node = w.per_node, socket = w.per_socket, task = w.per_task;
-  if (job && (node > job || task > job || socket > job)) return refuse(w, "more for a part than for the job");
-  if (node && (task > node || socket > node)) return refuse(w, "more for a part than for the node");
-  if (socket && !given(r.sockets_per_node)) return refuse(w, "--sockets-per-node is needed");
+  if (job && (node > job || task > job || socket > job))
+    return refuse(w, "the count per node, socket or task exceeds the count per job");
+  if (node && (task > node || socket > node))
+    return refuse(w, "the count per socket or task exceeds the count per node");
+  if (socket && !given(r.sockets_per_node)) return refuse(w, "a count per socket requires --sockets-per-node");
   if (job && node) {
     const std::uint64_t nodes = job / node;
-    if (job % node || nodes < r.min_nodes || (r.max_nodes && nodes > r.max_nodes)) return refuse(w, "number of nodes");
+    if (job % node || nodes < r.min_nodes || (r.max_nodes && nodes > r.max_nodes))
+      return refuse(w, "the counts per job and per node do not match the number of nodes");
     r.min_nodes = r.max_nodes = static_cast<std::uint32_t>(nodes);
   }
-  if (node && socket && (node % socket || node / socket != r.sockets_per_node)) return refuse(w, "number of sockets");
+  if (node && socket && (node % socket || node / socket != r.sockets_per_node))
+    return refuse(w, "the counts per node and per socket do not match --sockets-per-node");
   if (w.tasks_each && r.num_tasks != kNoVal32 && r.num_tasks % w.tasks_each)
-    return refuse(w, "tasks are no multiple of --ntasks-per-gpu");
+    return refuse(w, "the number of tasks is not a multiple of --ntasks-per-gpu");
   if (task) {
-    if (!job && r.num_tasks == kNoVal32) return refuse(w, "number of tasks is not known");
+    if (!job && r.num_tasks == kNoVal32) return refuse(w, "a count per task requires --ntasks or a count per job");
     if (job) {
-      if (job % task) return refuse(w, "no multiple for tasks");
+      if (job % task) return refuse(w, "the count per job is not a multiple of the count per task");
       if (r.num_tasks == kNoVal32)
         r.num_tasks = static_cast<std::uint32_t>(job / task);
       else if (r.num_tasks != job / task)
-        return refuse(w, "number of tasks");
+        return refuse(w, "the counts per job and per task do not match --ntasks");
     }
     if (node) {
-      if (node % task) return refuse(w, "no multiple for tasks");
+      if (node % task) return refuse(w, "the count per node is not a multiple of the count per task");
       if (!given(r.ntasks_per_node))
         r.ntasks_per_node = static_cast<std::uint16_t>(node / task);
       else if (r.ntasks_per_node != node / task)
-        return refuse(w, "number of tasks on a node");
+        return refuse(w, "the counts per node and per task do not match --ntasks-per-node");
     }
     if (socket) {
-      if (socket % task) return refuse(w, "no multiple for tasks");
+      if (socket % task) return refuse(w, "the count per socket is not a multiple of the count per task");
       if (!given(r.ntasks_per_socket) || r.ntasks_per_socket == kInfinite16)
         r.ntasks_per_socket = static_cast<std::uint16_t>(socket / task);
       else if (r.ntasks_per_socket != socket / task)
-        return refuse(w, "number of tasks on a socket");
+        return refuse(w, "the counts per socket and per task do not match --ntasks-per-socket");
     }
     if (w.cpus_each) {
       const std::uint64_t cpus = w.cpus_each * task;
       if (!given(r.cpus_per_task))
         r.cpus_per_task = static_cast<std::uint16_t>(std::min<std::uint64_t>(cpus, 0xfff0));
       else if (r.cpus_per_task != cpus)
-        return refuse(w, "number of CPUs of a task");
+        return refuse(w, "--cpus-per-gpu and the count per task do not match --cpus-per-task");
     }
   }
   const std::uint64_t all = job ? job : task && r.num_tasks != kNoVal32 ? task * r.num_tasks : 0;
   if (all) {
-    if (all < r.min_nodes) return refuse(w, "fewer than nodes");
+    if (all < r.min_nodes) return refuse(w, "the total count is less than the number of nodes");
     const auto most = static_cast<std::uint32_t>(std::min<std::uint64_t>(all, kNoVal32 - 1));
     if (r.max_nodes > most) r.max_nodes = most;
   }
@@ -109,12 +114,12 @@ Result<void> settle_tasks_each(JobRequest& r, std::vector<GresRequest>& wishes) 
     r.num_tasks = static_cast<std::uint32_t>(gpus * r.ntasks_per_tres);
   } else if (r.num_tasks != kNoVal32 && r.num_tasks != 0) {
     gpus = r.num_tasks / r.ntasks_per_tres;
-    if (gpus == 0) return fail(Errc::invalid_gres, "--ntasks-per-gpu is more than all tasks");
+    if (gpus == 0) return fail(Errc::invalid_gres, "--ntasks-per-gpu exceeds the number of tasks");
     const std::string others = r.tres_per_job.empty() ? "" : r.tres_per_job.str() + ",";
     r.tres_per_job = others + "gres:gpu:" + std::to_string(gpus);
     wish_of(wishes, {.name = "gpu", .type = {}, .count = 0}).per_job = gpus;
   } else {
-    return fail(Errc::invalid_gres, "--ntasks-per-gpu without gpus or tasks");
+    return fail(Errc::invalid_gres, "--ntasks-per-gpu requires a GPU count or --ntasks");
   }
   return {};
 }
@@ -171,11 +176,12 @@ Result<void> settle_gres(JobRequest& r, const Settings& settings) {
     else if (r.cpus_per_task == kNoVal16)
       r.num_tasks = r.min_nodes;
   }
-  if (more && settings.select_linear) return fail(Errc::unsupported_gres, "select/linear gives out whole nodes");
+  if (more && settings.select_linear)
+    return fail(Errc::unsupported_gres, "select/linear supports only per-node GRES requests");
   FLURM_TRY(std::vector<GresRequest> wishes, gres_requests(r, settings.gres_types));
   FLURM_TRY_VOID(settle_tasks_each(r, wishes));
   const bool gpu = std::ranges::any_of(wishes, [](const GresRequest& w) { return w.name == "gpu" && counts(w); });
-  if (!r.mem_per_tres.empty() && !gpu) return fail(Errc::invalid_gres, "memory for each gpu, but no gpu");
+  if (!r.mem_per_tres.empty() && !gpu) return fail(Errc::invalid_gres, "--mem-per-gpu requires a GPU request");
   bool shared = false;
   for (const GresRequest& wish : wishes) {
     FLURM_TRY_VOID(settle(wish, r));
@@ -183,7 +189,7 @@ Result<void> settle_gres(JobRequest& r, const Settings& settings) {
     shared = true;  // it lies on one device of each node: only a count for the node makes sense
     if ((wish.per_job && r.max_nodes != 1) || (wish.per_socket && r.sockets_per_node != 1) ||
         (wish.per_task && r.num_tasks != 1))
-      return refuse(wish, "a shared resource is counted for each node");
+      return refuse(wish, "a shared GRES must be requested per node");
   }
   if (r.num_tasks != kNoVal32) {  // it may have followed from the counts
     const std::uint32_t each = given(r.cpus_per_task) ? r.cpus_per_task : 1;
@@ -191,7 +197,7 @@ Result<void> settle_gres(JobRequest& r, const Settings& settings) {
     if (!r.overcommit && followed) r.min_cpus = std::max(r.min_cpus, r.num_tasks * each);
   }
   if (shared && (gpu || r.tres_freq.str().contains("gpu")))
-    return fail(Errc::invalid_gres, "gpus, and parts of gpus");
+    return fail(Errc::invalid_gres, "a shared GRES cannot be combined with GPUs or --gpu-freq");
   return {};
 }
 

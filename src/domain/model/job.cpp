@@ -114,7 +114,7 @@ void fields(codec::Archive& ar, ArrayPart& a) {
 void fields(codec::Archive& ar, HetPart& h) {
   ar("offset", h.offset);
   ar("components", h.components);
-  if (ar.fills() && h.offset >= h.components.size()) ar.reject("a component beyond its heterogeneous job");
+  if (ar.fills() && h.offset >= h.components.size()) ar.reject("heterogeneous job offset is out of range");
 }
 
 void fields(codec::Archive& ar, NodeShare& s) {

@@ -28,11 +28,11 @@ void environment_after(codec::Archive& ar, std::vector<SharedText>& own, const s
   ar("variables", count);
   ar("others", others);
   if (!ar.fills()) return;
-  if (count > earlier.size() + others.size()) return ar.reject("more variables than both jobs bring");
+  if (count > earlier.size() + others.size()) return ar.reject("environment variable count is out of range");
   own.resize(count);
   std::copy_n(earlier.begin(), std::min(own.size(), earlier.size()), own.begin());
   for (OtherVariable& each : others) {
-    if (each.place >= count) return ar.reject("a variable beyond the environment");
+    if (each.place >= count) return ar.reject("environment variable index is out of range");
     own[each.place] = std::move(each.text);
   }
 }

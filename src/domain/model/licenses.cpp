@@ -41,7 +41,8 @@ Result<Licenses> parse_licenses(std::string_view text) {
   Licenses licenses;
   while (!text.empty()) {
     const LicenseItem item = take_license(text);
-    if (!item.count) return fail(Errc::invalid_licenses, "'{}' is not allowed; allowed: name or name:count", item.text);
+    if (!item.count)
+      return fail(Errc::invalid_licenses, "invalid license '{}': expected name or name:count", item.text);
     if (!item.text.empty()) licenses[std::string(item.name)] += *item.count;
   }
   return licenses;

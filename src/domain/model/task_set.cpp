@@ -30,21 +30,22 @@ Result<TaskSet> TaskSet::parse(std::string_view text, std::uint32_t max_task) {
   std::uint64_t total = 0;
   do {
     Range range;
-    if (!read_number(text, range.first)) return fail(Errc::invalid_array, "array tasks '{}'", whole);
+    if (!read_number(text, range.first)) return fail(Errc::invalid_array, "invalid job array '{}'", whole);
     range.last = range.first;
     if (read_sign(text, '-')) {
-      if (!read_number(text, range.last)) return fail(Errc::invalid_array, "array tasks '{}'", whole);
+      if (!read_number(text, range.last)) return fail(Errc::invalid_array, "invalid job array '{}'", whole);
       if (read_sign(text, ':') && !read_number(text, range.step))
-        return fail(Errc::invalid_array, "array tasks '{}'", whole);
+        return fail(Errc::invalid_array, "invalid job array '{}'", whole);
     }
     if (range.last < range.first || range.step == 0 || range.last > max_task)
-      return fail(Errc::invalid_array, "array tasks '{}': numbers may go up to {}", whole, max_task);
+      return fail(Errc::invalid_array, "invalid job array '{}': the maximum task ID is {}", whole, max_task);
     range.last = range.first + (range.last - range.first) / range.step * range.step;
     total += range.count();
-    if (total > std::uint64_t{max_task} * 2 + 2) return fail(Errc::invalid_array, "array tasks '{}' repeat", whole);
+    if (total > std::uint64_t{max_task} * 2 + 2)
+      return fail(Errc::invalid_array, "invalid job array '{}': too many duplicate task IDs", whole);
     ranges.push_back(range);
   } while (read_sign(text, ','));
-  if (!text.empty()) return fail(Errc::invalid_array, "array tasks '{}'", whole);
+  if (!text.empty()) return fail(Errc::invalid_array, "invalid job array '{}'", whole);
 
   TaskSet set;
   if (ranges.size() == 1) {

@@ -29,7 +29,7 @@ class Pass::Examination {
     out_.forecast = pass_.forecast(job_.id);
     out_.is_guessed = out_.forecast && waits_for_unlimited(*out_.forecast);
     if (pass_.answers_[place_].makes_way) {
-      Obstacle& leaving = add(JobReason::resources, "Jobs that it preempts have to leave their nodes first.");
+      Obstacle& leaving = add(JobReason::resources, "The job is waiting for preempted jobs to release their nodes.");
       for (const Preempted& each : plan_.preempted)
         if (each.preemptor == job_.id && ++leaving.job_count <= Obstacle::kJobsMax) leaving.jobs.push_back(each.job);
       return std::move(out_);
@@ -37,10 +37,10 @@ class Pass::Examination {
     if (!pass_.array_has_room(job_))
       name_running(
           add(JobReason::array_task_limit,
-              fmt::format("Its array may run {} task(s) at a time.", job_.array->max_running)),
+              fmt::format("The job array is limited to {} running task(s).", job_.array->max_running)),
           [&](const model::Job& other) { return other.array && other.array->array_job == job_.array->array_job; });
     if (pass_.queue_.jobs()[place_].limited == JobReason::reservation)
-      add(JobReason::reservation, "The reservation that it names does not exist, or does not admit it.");
+      add(JobReason::reservation, "The requested reservation does not exist, or the job has no access to it.");
     const std::vector<std::string_view> names = split_names(job_.partition);
     for (const std::string_view name : names) {
       if (names.size() > 1) partition_ = name;
@@ -79,7 +79,7 @@ class Pass::Examination {
 
   void look_at(std::size_t partition) {
     if (partition == cluster_.partitions().size()) {
-      add(JobReason::part_config, "Its partition does not exist any more.");
+      add(JobReason::part_config, "The job's partition no longer exists.");
       return;
     }
     check_partition(cluster_.partitions()[partition]);
@@ -115,33 +115,33 @@ class Pass::Examination {
       switch (reason) {
         case JobReason::part_down:
         case JobReason::part_inactive:
-          say("Its partition starts no jobs until an administrator sets it up.", "");
+          say("The partition does not start jobs until an administrator sets its state to UP.", "");
           config->state_up = model::partition_state::up;
           break;
         case JobReason::part_time_limit:
-          say("It asks for more time than its partition allows.",
+          say("The job's time limit exceeds the partition's limit.",
               fmt::format("MaxTime is {} minutes.", std::exchange(config->max_time, kInfinite32)));
           break;
         case JobReason::part_node_limit:
-          say("Its partition does not allow this number of nodes.",
-              fmt::format("Allowed are {} to {}.", std::max(std::exchange(config->min_nodes, 0), 1U),
+          say("The requested node count is outside the partition's limits.",
+              fmt::format("The partition allows {} to {} node(s).", std::max(std::exchange(config->min_nodes, 0), 1U),
                           std::min<std::size_t>(std::exchange(config->max_nodes, kInfinite32), info.nodes.count())));
           break;
         case JobReason::memory_limit:
-          say("It asks for more memory than its partition allows.",
+          say("The job requests more memory than the partition allows.",
               fmt::format("MaxMemPerNode is {} MiB.",
                           config->max_mem_per_cpu ? config->max_mem_per_cpu : view_.settings.max_mem_per_cpu));
           config->max_mem_per_cpu = model::kMemoryPerCpu - 1;
           break;
         case JobReason::account:
         case JobReason::qos:
-          say(reason == JobReason::qos ? "Its partition does not admit its QOS."
-                                       : "Its partition does not admit its account.",
+          say(reason == JobReason::qos ? "The partition does not allow the job's QOS."
+                                       : "The partition does not allow the job's account.",
               acct::why_not_admitted(*view_.books, *config, job_.assoc, job_.qos));
           config->allow_accounts = config->deny_accounts = "";
           break;
         default:
-          say("It asks for more CPUs than its partition gives.", "");
+          say("The job requests more CPUs than the partition allows.", "");
           config->total_cpus = config->max_cpus_per_node = kInfinite32;
       }
     }
@@ -152,19 +152,19 @@ class Pass::Examination {
     const bool has_place = check_nodes(entry, holding);
     check_limits(entry, has_place ? &holding : nullptr);
     if (!entry.shape || pass_.has_licenses(entry)) return;
-    name_running(
-        add(JobReason::licenses, "Not enough licenses are free.", "It asks for " + job_.request->licenses.str() + "."),
-        [&](const model::Job& other) {
-          return std::ranges::any_of(entry.shape->licenses, [&](const auto& license) {
-            return model::license_count(other.request->licenses, license.first) != 0;
-          });
-        });
+    name_running(add(JobReason::licenses, "Not enough licenses are free.",
+                     "The job requests " + job_.request->licenses.str() + "."),
+                 [&](const model::Job& other) {
+                   return std::ranges::any_of(entry.shape->licenses, [&](const auto& license) {
+                     return model::license_count(other.request->licenses, license.first) != 0;
+                   });
+                 });
   }
 
   /// True: there is room for it now.
   bool check_nodes(const QueueEntry& entry, Holding& holding) {
     if (!entry.shape) {
-      add(JobReason::bad_constraints, "It names a node, a feature or a license that does not exist any more.");
+      add(JobReason::bad_constraints, "The job requests a node, feature or license that no longer exists.");
       return false;
     }
     const Shape& shape = pass_.shape_of(entry);
@@ -175,7 +175,7 @@ class Pass::Examination {
     if (outcome == Outcome::node_limit) return false;  // check_partition() has said it
     // The placer looks no further when a named node is away.
     if (outcome == Outcome::never || !fits_when_empty(shape, shape.nodes)) {
-      add(JobReason::bad_constraints, "No nodes that it may use have what it asks for, even when they are empty.");
+      add(JobReason::bad_constraints, "The nodes that the job may use cannot satisfy its request, even when idle.");
       return false;
     }
     const bool only_named = shape.required.size() != 0 && shape.required.count() >= shape.demand.max_nodes;
@@ -186,7 +186,7 @@ class Pass::Examination {
     // A large cluster always has nodes out of service: they are named only if the job cannot do without them.
     if (fits_when_empty(shape, wanted & usable)) wanted &= usable;
     if (Bitmap away = wanted; away.and_not(usable).any())
-      add(JobReason::node_not_avail, "Nodes that it needs are down, drained or do not answer.", cluster_.hostlist(away),
+      add(JobReason::node_not_avail, "Required nodes are down, drained or not responding.", cluster_.hostlist(away),
           About::nodes);
     if (outcome == Outcome::busy || !pass_.placer_.fits(shape, job_.request->user_id, pass_.usage_, wanted, holding))
       name_holders(wanted, shape);
@@ -205,14 +205,14 @@ class Pass::Examination {
       const model::Reservation::Period period = reservation.period(now);
       const Bitmap taken = pass_.reservations_.nodes(i) & wanted;
       if (i == entry.reservation && reservation.binds() && !reservation.active(now)) {
-        add(JobReason::reservation, "Its reservation is not in force.").until =
+        add(JobReason::reservation, "The job's reservation is not active.").until =
             period.start > now ? period.start : TimeS{};
       } else if (i != entry.reservation && period.meets(now, end) && taken.any() &&
                  pass_.reservations_.concerns(pass_.claim_of(entry, *entry.shape), i)) {
         add(JobReason::reservation,
-            period.start > now ? "It would not end before nodes that it could use are reserved."
-                               : "Nodes that it could use are reserved.",
-            fmt::format("Reservation {} has {}.", reservation.name, cluster_.hostlist(taken)), About::reservations)
+            period.start > now ? "The job's time limit overlaps an upcoming reservation of suitable nodes."
+                               : "Suitable nodes are reserved.",
+            fmt::format("Reservation {} includes {}.", reservation.name, cluster_.hostlist(taken)), About::reservations)
             .until = period.end;
       }
     }
@@ -241,10 +241,10 @@ class Pass::Examination {
     });
     if (empty == nodes.count()) return;
     std::string free =
-        fmt::format("Of {} node(s) that suit it {} are empty; {} CPU(s) are free", nodes.count(), empty, free_cpus);
+        fmt::format("Suitable nodes: {}, of which {} idle. Free: {} CPU(s)", nodes.count(), empty, free_cpus);
     for (const auto& [name, count] : free_gres) free += fmt::format(", {} {}", count, name);
     if (shape.demand.counts_memory) free += fmt::format(", and at most {} MiB on one node", most_memory);
-    name_running(add(JobReason::resources, "Other jobs hold what it needs.", free + ".", About::nodes),
+    name_running(add(JobReason::resources, "Other jobs are using the required resources.", free + ".", About::nodes),
                  [&](const model::Job& other) {
                    return std::ranges::any_of(pass_.inventory_.holding(other.id).shares,
                                               [&](const Share& share) { return nodes.test(share.node); });
@@ -253,13 +253,15 @@ class Pass::Examination {
 
   void check_limits(const QueueEntry& entry, const Holding* holding) {
     const JobReason first = pass_.assoc_limits_.before(job_, entry.partition);
-    if (first == JobReason::invalid_account) add(first, "Its user has no association with its account any more.");
-    if (first == JobReason::invalid_qos) add(first, "Its association may not use its QOS any more.");
-    if (first == JobReason::qos_usage_threshold) add(first, "Its fair share is below the UsageThreshold of its QOS.");
+    if (first == JobReason::invalid_account)
+      add(first, "The user no longer has an association with the job's account.");
+    if (first == JobReason::invalid_qos) add(first, "The job's association no longer has access to its QOS.");
+    if (first == JobReason::qos_usage_threshold)
+      add(first, "The association's fair share is below the UsageThreshold of the job's QOS.");
     for (const acct::Breach& breach : pass_.assoc_limits_.breaches(job_, entry.partition, holding)) {
       Obstacle& limit = add(static_cast<JobReason>(breach.reason), breach.text + ".",
-                            fmt::format("It asks for {}{}.", breach.wanted,
-                                        breach.used ? fmt::format(", and {} are taken", breach.used) : ""),
+                            fmt::format("Requested: {}{}.", breach.wanted,
+                                        breach.used ? fmt::format("; already used: {}", breach.used) : ""),
                             About::usage);
       if (breach.used == 0) continue;
       name_running(limit, [&](const model::Job& other) {
@@ -299,9 +301,10 @@ class Pass::Examination {
     }
     if (ahead.empty()) return;
     out_.ahead = std::max(out_.ahead, ahead.size());
-    Obstacle& behind = add(JobReason::priority,
-                           fmt::format("{} job(s) are ahead of it{}.", ahead.size(),
-                                       view_.settings.backfill ? "; it may pass them only if that delays none" : ""));
+    Obstacle& behind =
+        add(JobReason::priority,
+            fmt::format("{} job(s) are ahead in the queue{}.", ahead.size(),
+                        view_.settings.backfill ? "; this job can be backfilled only if it delays none of them" : ""));
     behind.job_count = ahead.size();
     ahead.resize(std::min(ahead.size(), Obstacle::kJobsMax));
     behind.jobs = std::move(ahead);
@@ -316,9 +319,9 @@ class Pass::Examination {
     if (is_about_room ? !out_.obstacles.empty() : std::ranges::count(out_.obstacles, said, &Obstacle::reason) != 0)
       return;
     add(is_about_room && !job_.het ? JobReason::priority : said,
-        job_.het        ? "All components of a heterogeneous job start together, each on nodes of its own."
-        : is_about_room ? "Its turn has not come."
-                        : "The nodes that it would get do not allow it.",
+        job_.het        ? "All components of a heterogeneous job must start together, on separate nodes."
+        : is_about_room ? "The scheduler has not reached the job yet."
+                        : "The job cannot start on the nodes that were selected for it.",
         answer.text != 0 ? pass_.texts_[answer.text - 1] : "");
   }
 

@@ -180,7 +180,7 @@ Result<Forecast> Planner::forecast(const View& view, const Limits& limits, const
       if (!planned->preempted.empty()) planned->start = now;  // as Slurm says, whatever their time of grace
       return *planned;
     }
-    return fail(Errc::requested_part_config_unavailable, "job {} has no time to start", job.id.v);
+    return fail(Errc::requested_part_config_unavailable, "cannot estimate a start time for job {}", job.id.v);
   }
   Bitmap nodes(cluster.size());
   Forecast forecast{.start = now + left_out_s(started->partition),

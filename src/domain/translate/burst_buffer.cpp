@@ -66,7 +66,7 @@ Result<std::optional<std::uint64_t>> pool_number(const conf::Yaml& pool, std::st
   std::uint64_t number = 0;
   const auto read = std::from_chars(value->text.data(), value->text.data() + value->text.size(), number);
   if (value->kind != conf::Yaml::Kind::integer || read.ec != std::errc{})
-    return fail(Errc::einval, "{} of a pool is no whole number", name);
+    return fail(Errc::einval, "pool field {} must be a non-negative integer", name);
   return bounded_product(number, 1);
 }
 
@@ -97,12 +97,14 @@ Result<model::BurstBuffer> buffer_asked(std::string_view directives, const std::
     const auto capacity = directive_value(line, "capacity=");
     if (!capacity) continue;
     const std::uint64_t size = capacity_of(*capacity);
-    if (size == 0) return fail(kInvalid, "capacity={} is no size such as 500MB or 2GiB", *capacity);
+    if (size == 0) return fail(kInvalid, "invalid capacity={}: expected a size such as 500MB or 2GiB", *capacity);
     const auto name = directive_value(line, "pool=");
     if (!name) return fail(kInvalid, "capacity= needs pool= on the same line");
     const auto pool = std::ranges::find(pools, *name, &model::BufferPool::name);
-    if (pool == pools.end()) return fail(kInvalid, "there is no pool {}; scontrol show burst names them", *name);
-    if (!buffer.pool.empty() && buffer.pool != *name) return fail(kInvalid, "a job can have room in one pool only");
+    if (pool == pools.end())
+      return fail(kInvalid, "unknown pool {}; run 'scontrol show burst' to list the pools", *name);
+    if (!buffer.pool.empty() && buffer.pool != *name)
+      return fail(kInvalid, "a job can request capacity from only one pool");
     buffer.pool = *name;
     const std::uint64_t rounded = (size + pool->granularity - 1) / pool->granularity * pool->granularity;
     buffer.size = std::min(buffer.size + rounded, model::kBufferSizeMax);
@@ -133,7 +135,7 @@ Result<std::vector<model::BufferPool>> parse_buffer_pools(std::string_view text)
   std::ranges::replace_if(line, [](char c) { return c == '\n' || c == '\r' || c == '\t'; }, ' ');
   FLURM_TRY(const conf::Yaml document, conf::parse_yaml(line));
   const conf::Yaml* list = document.find("pools");
-  if (!list || list->kind != conf::Yaml::Kind::list) return fail(Errc::einval, "it has no list \"pools\"");
+  if (!list || list->kind != conf::Yaml::Kind::list) return fail(Errc::einval, "the result has no \"pools\" list");
   if (list->items.size() > kBufferPoolsMax) return fail(Errc::einval, "more than {} pools", kBufferPoolsMax);
   for (const conf::Yaml& each : list->items) {
     const conf::Yaml* id = each.find("id");

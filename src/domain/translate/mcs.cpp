@@ -50,7 +50,8 @@ Result<void> settle_mcs_label(model::JobRequest& request, const conf::Config& co
       return fail(Errc::invalid_mcs_label, "{}", request.mcs_label);
     }
     const auto own = std::ranges::find_if(rule.groups, [&](const std::string& name) { return has(user_groups, name); });
-    if (own == rule.groups.end()) return fail(Errc::invalid_mcs_label, "the user is in none of the groups");
+    if (own == rule.groups.end())
+      return fail(Errc::invalid_mcs_label, "the user is not in any group listed in MCSParameters");
     request.mcs_label = *own;
     return {};
   }

@@ -146,11 +146,11 @@ class JobTally {
     const auto add = [&](const char* name, std::string_view help, std::uint64_t value) {
       metrics.add(fmt::format("partition_jobs_{}", name), help, value, "partition", partition);
     };
-    add("max_job_nodes", "Most nodes that a pending job may use", max_nodes_);
-    add("max_job_nodes_nohold", "Most nodes that a pending job may use that is not held", max_nodes_not_held_);
-    add("min_job_nodes", "Most nodes that a pending job needs", min_nodes_);
-    add("min_job_nodes_nohold", "Most nodes that a pending job needs that is not held", min_nodes_not_held_);
-    add("wait_part_node_limit", "Jobs that wait for the partition's limit of nodes", wait_part_node_limit_);
+    add("max_job_nodes", "Largest maximum node count of pending jobs", max_nodes_);
+    add("max_job_nodes_nohold", "Largest maximum node count of pending jobs that are not held", max_nodes_not_held_);
+    add("min_job_nodes", "Largest minimum node count of pending jobs", min_nodes_);
+    add("min_job_nodes_nohold", "Largest minimum node count of pending jobs that are not held", min_nodes_not_held_);
+    add("wait_part_node_limit", "Jobs pending because of the partition's node limit", wait_part_node_limit_);
   }
 
  private:

@@ -37,8 +37,8 @@ Result<void> check_gpus_of_tasks(const model::JobRequest& r, const model::Settin
     if (all == 0 || part == 0 || wish.per_task == 0 || part % wish.per_task != 0) continue;
     const bool other_nodes = all % part != 0 || all / part < r.min_nodes || (r.max_nodes && all / part > r.max_nodes);
     if (all < part || (wish.per_node && other_nodes))
-      return fail(Errc::requested_node_config_unavailable, "{}: {} for all tasks, but {} for each {}", wish.name, all,
-                  part, wish.per_node ? "node" : "socket");
+      return fail(Errc::requested_node_config_unavailable, "{}: the total of {} for all tasks does not match {} per {}",
+                  wish.name, all, part, wish.per_node ? "node" : "socket");
   }
   return {};
 }

@@ -39,7 +39,8 @@ Result<std::vector<state::Target>> job_targets(const state::ClusterState& state,
     if (!first) return fail(Errc::invalid_job_id, "job {}", text);
     return one(id, true);
   }
-  if (rest.size() > kTaskListBytesMax) return fail(Errc::invalid_job_id, "a list of tasks of {} bytes", rest.size());
+  if (rest.size() > kTaskListBytesMax)
+    return fail(Errc::invalid_job_id, "array task list is too long ({} bytes)", rest.size());
   if (rest.front() != '_') return fail(Errc::invalid_job_id, "job '{}'", text);
   rest.remove_prefix(1);
   if (rest.starts_with('[') && rest.ends_with(']')) rest = rest.substr(1, rest.size() - 2);

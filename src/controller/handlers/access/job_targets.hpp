@@ -22,7 +22,7 @@ template <class T, class Key = std::identity>
 Result<std::vector<T>> each_job_once(const std::vector<T>& named, Key key = {}) {
   if (named.size() > kJobsNamedMax) {
     log(Level::warn, "rpc.too_many_jobs", {{"named", named.size()}, {"most", kJobsNamedMax}});
-    return fail(Errc::einval, "{} jobs are named, at most {}", named.size(), kJobsNamedMax);
+    return fail(Errc::einval, "too many jobs in one request: {} (limit {})", named.size(), kJobsNamedMax);
   }
   std::set<std::decay_t<std::invoke_result_t<Key, const T&>>> seen;
   std::vector<T> once;

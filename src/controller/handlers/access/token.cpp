@@ -23,8 +23,9 @@ Result<std::int64_t> token_lifespan(const std::string& parameters, std::uint64_t
     if (!number) log(Level::error, "token.no_limit", {{"max_token_lifespan", text}, {"error", number.error().text}});
     most_s = number.value_or(most_s);
   }
-  if (asked_s > kLifespanMaxS) return fail(Errc::einval, "a lifespan is {} s at most", kLifespanMaxS);
-  if (asked_s > most_s && !privileged) return fail(Errc::invalid_time_limit, "max_token_lifespan is {} s", most_s);
+  if (asked_s > kLifespanMaxS) return fail(Errc::einval, "lifespan exceeds the maximum of {} s", kLifespanMaxS);
+  if (asked_s > most_s && !privileged)
+    return fail(Errc::invalid_time_limit, "lifespan exceeds max_token_lifespan ({} s)", most_s);
   return static_cast<std::int64_t>(asked_s != 0 ? asked_s : std::min(kUsualLifespanS, most_s));
 }
 
@@ -32,13 +33,13 @@ Result<std::int64_t> token_lifespan(const std::string& parameters, std::uint64_t
 Result<std::string> issue_token(const auth::WebTokens* tokens, auth::Users& users, const std::string& parameters,
                                 const wire::TokenRequest& request, std::uint32_t uid, bool privileged) {
   if (!privileged && conf::has_option(parameters, "disable_token_creation"))
-    return fail(Errc::access_denied, "AuthAltParameters has disable_token_creation");
+    return fail(Errc::access_denied, "disabled by AuthAltParameters=disable_token_creation");
   std::string name = request.username;
   if (name.empty() || !privileged) {
     const auto own = users.by_uid(uid);
-    if (!own) return fail(Errc::user_id_missing, "the user has no name here");
+    if (!own) return fail(Errc::user_id_missing, "cannot resolve uid {} on the controller", uid);
     if (!name.empty() && name != own->name)
-      return fail(Errc::user_id_missing, "only root and SlurmUser get tokens of others");
+      return fail(Errc::user_id_missing, "only root and SlurmUser can create tokens for other users");
     name = own->name;
   } else if (name.size() <= auth::WebTokens::kNameMax) {
     if (const auto known = users.by_name_or_number(name)) name = known->name;

@@ -132,7 +132,8 @@ Result<std::vector<std::string>> one_for_each(const std::optional<std::string>& 
   if (!named) return std::vector<std::string>();
   FLURM_TRY(std::vector<std::string> hosts, expand_hosts(*named));
   if (may_be_shared && hosts.size() < 2) return std::vector<std::string>(nodes, *named);
-  if (hosts.size() != nodes) return fail(Errc::invalid_node_name, "{} names for {} nodes", hosts.size(), nodes);
+  if (hosts.size() != nodes)
+    return fail(Errc::invalid_node_name, "{} names given for {} nodes; specify one per node", hosts.size(), nodes);
   return hosts;
 }
 
@@ -151,7 +152,9 @@ bool may_run_action(const Controller& c, const Call& call, const std::string& na
   const conf::PowerAction* action = conf::find_power_action(*c.config, name);
   if (name.empty() || (action && !(switches_on && action->on_node))) return true;
   log(Level::info, "power.action_refused",
-      {{"uid", call.uid}, {"action", name}, {"error", action ? "it needs Location=slurmctld" : "no such PowerAction"}});
+      {{"uid", call.uid},
+       {"action", name},
+       {"error", action ? "power-up actions require Location=slurmctld" : "no such PowerAction"}});
   return false;
 }
 

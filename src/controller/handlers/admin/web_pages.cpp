@@ -22,11 +22,12 @@ std::function<rpc::WebPage()> web_page(Controller& c, const std::string& path) {
   };
   if (path == "/") return fixed(200, kIndex);
   if (path == "/readyz" || path == "/livez" || path == "/healthz") return fixed(204, "");
-  if (!path.starts_with("/metrics")) return fixed(404, "no such page; / lists them\n");
+  if (!path.starts_with("/metrics")) return fixed(404, "no such endpoint; see / for a list\n");
   if (c.config->metrics_type != "metrics/openmetrics")
-    return fixed(404, "slurm.conf has to say MetricsType=metrics/openmetrics\n");
+    return fixed(404, "metrics are disabled; set MetricsType=metrics/openmetrics in slurm.conf\n");
   // Nobody knows here who asks.
-  if (c.config->private_data != 0) return fixed(403, "PrivateData keeps this from users that are not known\n");
+  if (c.config->private_data != 0)
+    return fixed(403, "metrics are not available on this port when PrivateData is set\n");
   const auto from_state = [&](std::string (*text)(const state::ClusterState&)) {
     return [text, state = c.replica.snapshot()] { return rpc::WebPage{200, text(*state)}; };
   };
@@ -43,7 +44,7 @@ std::function<rpc::WebPage()> web_page(Controller& c, const std::string& path) {
       return rpc::WebPage{200, user_metrics(*state, name)};
     };
   if (path == "/metrics/scheduler") return fixed(200, scheduler_metrics(statistics(c)));
-  return fixed(404, "no such page; /metrics lists them\n");
+  return fixed(404, "no such endpoint; see /metrics for a list\n");
 }
 
 }  // namespace flurm::ctld

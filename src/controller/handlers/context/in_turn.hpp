@@ -13,7 +13,7 @@ inline io::Task<Result<state::Reply>> in_turn(Controller& c, io::Gate& gate, io:
   const io::Deadline deadline = io::Deadline::in_ms(std::uint64_t{c.config->msg_timeout} * 1000);
   auto turn = gate.enter();
   co_await turn;
-  Result<state::Reply> reply = fail(Errc::timed_out, "the changes before it took longer than MessageTimeout");
+  Result<state::Reply> reply = fail(Errc::timed_out, "timed out waiting for earlier updates (MessageTimeout)");
   if (deadline.left_ms() != 0) reply = co_await change;
   gate.leave();
   co_return reply;

@@ -112,7 +112,7 @@ class Selection {
           refuse(job, Errc::already_done);
         } else if (const auto what = mismatch(job, filter_, nodes_); !what.empty()) {
           responses.push_back(outcome(array_of(job), task_of(job), static_cast<std::uint32_t>(Errc::job_signal_failed),
-                                      fmt::format("The job's {} is not the one of the filter", what)));
+                                      fmt::format("The job's {} does not match the filter", what)));
         } else {
           take(std::move(target), job);
         }

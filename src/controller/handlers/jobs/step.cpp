@@ -49,13 +49,13 @@ bool out_of_time(const state::ClusterState& state, const Job& job, TimeS now) {
 Result<void> check_step_texts(const wire::JobStepCreateRequest& r) {
   for (const std::string* text : {&r.host, &r.name, &r.network, &r.features, &r.cpus_per_tres, &r.mem_per_tres,
                                   &r.tres_per_step, &r.tres_per_node, &r.tres_per_socket, &r.tres_per_task})
-    FLURM_TRY_VOID(model::check_length("a name or list of the step", *text, 1024));
+    FLURM_TRY_VOID(model::check_length("step name, host, network, constraint or TRES list", *text, 1024));
   for (const std::string* text : {&r.container, &r.container_id, &r.container_type, &r.cwd, &r.std_in, &r.std_out,
                                   &r.std_err, &r.exc_nodes, &r.step_het_grps, &r.tres_bind, &r.tres_freq})
-    FLURM_TRY_VOID(model::check_length("a text of the step", *text, model::kTextBytesMax));
+    FLURM_TRY_VOID(model::check_length("step path or option", *text, model::kTextBytesMax));
   // The kernel lets a command line be longer than the others, and a list may name the node of each task.
   for (const std::string* text : {&r.submit_line, &r.node_list})
-    FLURM_TRY_VOID(model::check_length("the step's command line or node list", *text, 4 * model::kTextBytesMax));
+    FLURM_TRY_VOID(model::check_length("step command line or node list", *text, 4 * model::kTextBytesMax));
   return {};
 }
 
@@ -70,7 +70,7 @@ Result<void> takes_steps(const Controller& c, const state::ClusterState& state, 
   if (request.flags & model::step_flag::interactive) return {};
   if (!request.exc_nodes.empty() && !knows_hosts(state, request.exc_nodes)) return fail(Errc::invalid_node_name);
   if (job.next_step >= std::min(c.config->max_step_cnt, model::kStepNumberMax))
-    return fail(Errc::step_limit, "{} steps", job.next_step);
+    return fail(Errc::step_limit, "the job has reached the step limit ({} steps)", job.next_step);
   const model::Partition* partition = state.partition(job.partition);
   if (partition && c.config->enforce_part_limits && request.time_limit != kNoVal32 &&
       request.time_limit != kInfinite32 && request.time_limit > partition->max_time)
@@ -78,7 +78,7 @@ Result<void> takes_steps(const Controller& c, const state::ClusterState& state, 
   if (job.next_step == 0)
     for (const model::NodeShare& share : job.allocation->shares)
       if (state.node(share.node)->has(model::node_flag::no_respond))
-        return fail(Errc::nodes_busy, "a node does not answer");
+        return fail(Errc::nodes_busy, "an allocated node is not responding");
   return {};
 }
 
@@ -98,7 +98,7 @@ Result<state::CreateStep> placed(const Controller& c, const state::ClusterState&
     if (id.step_id == kNoVal32) id.step_id = job.next_step;  // the others of the step will name it
     command.slot = slot_of(id);
     if (model::component_of_slot(command.slot) == kNoVal32)
-      return fail(Errc::not_supported, "component {} of a step", id.step_het_comp);
+      return fail(Errc::not_supported, "unsupported heterogeneous step component {}", id.step_het_comp);
   } else if (command.slot != kNoVal32 && command.slot > model::kStepNumberMax) {
     return fail(Errc::duplicate_step_id, "{}", command.slot);
   }

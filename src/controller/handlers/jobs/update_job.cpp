@@ -186,9 +186,9 @@ Result<void> check_wish(const Controller& c, const Call& call, const wire::JobDe
   FLURM_TRY_VOID(check_lengths(wish));
   const bool as_coordinator = call.uid != job.request->user_id && !c.is_operator(call.uid);
   if (as_coordinator && wish.account && !c.coordinates(call.uid, conf::lower(*wish.account)))
-    return fail(Errc::user_id_missing, "the sender does not coordinate account {}", *wish.account);
+    return fail(Errc::user_id_missing, "the user is not a coordinator of account {}", *wish.account);
   if (wish.admin_comment && !c.is_administrator(call.uid))
-    return fail(Errc::access_denied, "only administrators set AdminComment");
+    return fail(Errc::access_denied, "only administrators can set AdminComment");
   return {};
 }
 

@@ -53,7 +53,7 @@ Result<std::string> address_credential(const state::ClusterState& state, const s
       known.push_back(name);
       told.addrs.push_back(resolved(node_address(*node)));
     }
-  if (known.empty()) return fail(Errc::invalid_node_name, "no node of {} is known", nodes);
+  if (known.empty()) return fail(Errc::invalid_node_name, "unknown nodes: {}", nodes);
   told.node_list = compress_hosts(known);
   return authenticator.sign(told, version);
 }

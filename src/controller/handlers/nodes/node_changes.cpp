@@ -10,7 +10,7 @@ namespace flurm::ctld {
 Result<void> for_each_node_change(std::string_view text,
                                   const std::function<Result<void>(const std::string& node, bool adds)>& change) {
   while (!text.empty()) {
-    if (!changes_nodes(text)) return fail(Errc::invalid_node_name, "'{}' is neither added nor removed", text);
+    if (!changes_nodes(text)) return fail(Errc::invalid_node_name, "'{}' must start with + or -", text);
     std::size_t end = 1;
     for (int open = 0; end < text.size() && (open != 0 || text[end] != ','); ++end)
       open += text[end] == '[' ? 1 : text[end] == ']' ? -1 : 0;

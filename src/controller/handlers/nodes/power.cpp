@@ -19,7 +19,7 @@ constexpr std::size_t kExceptionNodesBytesMax = std::size_t{1} << 20, kException
 Result<std::string> updated_hosts(const std::string& old, const wire::SuspendExcUpdate& update) {
   if (update.mode == kExceptionsSet) return update.update_str;
   if (old.contains(':') || update.update_str.contains(':'))
-    return fail(Errc::invalid_node_name, "a list with counts can only be set as a whole");
+    return fail(Errc::invalid_node_name, "+= and -= do not support lists with node counts; set the whole list with =");
   FLURM_TRY(const HostSet before, HostSet::parse(old));
   FLURM_TRY(const HostSet named, HostSet::parse(update.update_str));
   return (update.mode == kExceptionsAdd ? before | named : before - named).str();
@@ -39,21 +39,21 @@ Result<model::PowerExceptions> updated_exceptions(const state::ClusterState& sta
                                                   const wire::SuspendExcUpdate& update) {
   const bool of_nodes = type == wire::MsgType::REQUEST_SET_SUSPEND_EXC_NODES;
   const std::size_t most = of_nodes ? kExceptionNodesBytesMax : kExceptionWordsBytesMax;
-  if (update.mode > kExceptionsRemove) return fail(Errc::einval, "neither =, += nor -=");
-  if (update.update_str.size() > most) return fail(Errc::einval, "more than {} bytes", most);
+  if (update.mode > kExceptionsRemove) return fail(Errc::einval, "invalid operator: expected =, += or -=");
+  if (update.update_str.size() > most) return fail(Errc::einval, "the list exceeds {} bytes", most);
   model::PowerExceptions out = state.settings.power.exceptions;
   const std::string_view added = update.mode == kExceptionsRemove ? std::string_view() : update.update_str;
   if (of_nodes) {
     FLURM_TRY(out.nodes, updated_hosts(out.nodes, update));
-    if (out.nodes.size() > most) return fail(Errc::einval, "more than {} bytes", most);
+    if (out.nodes.size() > most) return fail(Errc::einval, "the resulting list exceeds {} bytes", most);
     if (const auto parts = conf::parse_kept_nodes(out.nodes); !parts) return fail(parts.error());
   } else if (type == wire::MsgType::REQUEST_SET_SUSPEND_EXC_PARTS) {
     for (const std::string_view name : conf::split_list(added))
-      if (!state.partition(name)) return fail(Errc::invalid_partition_name, "no partition {}", name);
+      if (!state.partition(name)) return fail(Errc::invalid_partition_name, "unknown partition {}", name);
     out.partitions = updated_words(out.partitions, update, false);
   } else {
     if (const auto states = conf::parse_kept_states(added); !states.unknown.empty())
-      return fail(Errc::invalid_node_state, "no state {}", states.unknown);
+      return fail(Errc::invalid_node_state, "unknown node state {}", states.unknown);
     out.states = updated_words(out.states, update, true);
   }
   return out;

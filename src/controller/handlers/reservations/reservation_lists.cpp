@@ -29,7 +29,7 @@ Result<std::vector<std::string>> plain_names(const std::string& text, bool& deni
   std::vector<std::string> names = items(text);
   denied = !names.empty() && names.front().front() == '-';
   for (std::string& name : names) {
-    if ((name.front() == '-') != denied) return fail(mixed, "'{}' names some to let in and some not", text);
+    if ((name.front() == '-') != denied) return fail(mixed, "'{}' mixes allowed and denied names", text);
     if (denied) name.erase(0, 1);
   }
   return names;
@@ -46,7 +46,7 @@ Result<std::vector<Change>> changes_of(const std::string& text, Errc mixed) {
   bool relative = false;
   for (const std::string& item : items(text)) {
     const bool plus = item.front() == '+', minus = item.front() == '-';
-    if (!plus && !minus && relative) return fail(mixed, "'{}' both sets and changes", text);
+    if (!plus && !minus && relative) return fail(mixed, "'{}' mixes names with and without + or -", text);
     relative = relative || plus || minus;
     out.push_back({plus    ? Change::Kind::plus
                    : minus ? Change::Kind::minus
@@ -76,7 +76,7 @@ Result<void> set_users(model::Reservation& r, const std::string& text, const Peo
   r.user_ids.clear();
   for (const std::string& name : names) {
     const auto uid = people.uid_of(name);
-    if (!uid) return fail(Errc::user_id_missing, "user {}", name);
+    if (!uid) return fail(Errc::user_id_missing, "unknown user {}", name);
     r.user_ids.push_back(*uid);
   }
   r.users = text;
@@ -91,7 +91,7 @@ Result<void> set_accounts(model::Reservation& r, const std::string& text) {
 
 Result<void> set_groups(model::Reservation& r, const std::string& text, const People& people) {
   r.user_ids = people.members_of(text);
-  if (r.user_ids.empty()) return fail(Errc::group_id_missing, "groups {}", text);
+  if (r.user_ids.empty()) return fail(Errc::group_id_missing, "no users found in groups {}", text);
   r.groups = text;
   return {};
 }
@@ -101,7 +101,7 @@ Result<void> change_users(model::Reservation& r, const std::string& text, const 
   std::vector<std::uint32_t> ids;
   for (const Change& change : changes) {
     const auto uid = people.uid_of(change.name);
-    if (!uid) return fail(Errc::user_id_missing, "user {}", change.name);
+    if (!uid) return fail(Errc::user_id_missing, "unknown user {}", change.name);
     ids.push_back(*uid);
   }
   if (sets(changes)) {
@@ -145,7 +145,8 @@ Result<void> change_accounts(model::Reservation& r, const std::string& text) {
   for (const Change& change : changes) {
     const auto known = std::ranges::find(r.account_names, change.name);
     if (removes(change, r.accounts_denied)) {
-      if (known == r.account_names.end()) return fail(Errc::invalid_account, "account {}", change.name);
+      if (known == r.account_names.end())
+        return fail(Errc::invalid_account, "account {} is not listed in the reservation", change.name);
       r.account_names.erase(known);
     } else if (known == r.account_names.end()) {
       r.account_names.push_back(change.name);
@@ -176,7 +177,7 @@ namespace {
 
 Result<void> all_exist(const NameList& list, const std::vector<std::string>& names) {
   for (const std::string& name : names)
-    if (!list.exists(name)) return fail(list.unknown, "there is no {}", name);
+    if (!list.exists(name)) return fail(list.unknown, "'{}' does not exist", name);
   return {};
 }
 
@@ -204,7 +205,7 @@ Result<void> change_names(const NameList& list, const std::string& text) {
     std::erase(names, change.name);
     if (!removes(change, denied)) names.push_back(change.name);
   }
-  if (names.empty()) return fail(list.unknown, "'{}' leaves none", text);
+  if (names.empty()) return fail(list.unknown, "'{}' would leave the list empty", text);
   std::ranges::sort(names);
   list.names = std::move(names);
   list.denied = denied;

@@ -98,10 +98,10 @@ Result<void> take_nodes(const state::ClusterState& state, const std::string& tex
   } else {
     r.flags &= ~(flag::part_nodes | flag::all_nodes);
     const auto hosts = expand_hosts(text);
-    if (!hosts) return fail(Errc::invalid_node_name, "nodes '{}'", text);
+    if (!hosts) return fail(Errc::invalid_node_name, "invalid node list '{}'", text);
     for (const std::string& host : *hosts) {
       const model::Node* node = state.node(host);
-      if (!node) return fail(Errc::invalid_node_name, "node {}", host);
+      if (!node) return fail(Errc::invalid_node_name, "unknown node {}", host);
       ids.push_back(node->id);
     }
   }
@@ -116,7 +116,7 @@ Result<void> take_times(const UpdateReservation& asked, TimeS now, Reservation& 
   if (r.has(flag::time_float))
     r.start = std::max(r.start, now);
   else if (r.start < now - kLateS)
-    return fail(Errc::invalid_time_value, "a start that is over");
+    return fail(Errc::invalid_time_value, "StartTime is in the past");
   r.duration = asked.duration;
   if (given(asked.end_time))
     r.end = asked.end_time;
@@ -126,7 +126,7 @@ Result<void> take_times(const UpdateReservation& asked, TimeS now, Reservation& 
     r.end = r.start + std::int64_t{asked.duration} * 60;
   else
     r.end = TimeS{kInfinite32};
-  if (r.end < now - kLateS) return fail(Errc::invalid_time_value, "an end that is over");
+  if (r.end < now - kLateS) return fail(Errc::invalid_time_value, "EndTime is in the past");
   return {};
 }
 
@@ -135,18 +135,19 @@ bool recurs_in_two_ways(std::uint64_t flags) { return std::popcount(flags & flag
 
 Result<void> check_new(const state::ClusterState& state, const UpdateReservation& asked, const Reservation& r) {
   if (r.has(flag::replace | flag::replace_down)) {
-    if (given(asked.node_list)) return fail(Errc::invalid_node_name, "REPLACE goes with NodeCnt");
+    if (given(asked.node_list)) return fail(Errc::invalid_node_name, "REPLACE requires NodeCnt instead of Nodes");
     if (!counts(asked.core_cnts, asked.core_cnt).empty())
-      return fail(Errc::invalid_cpu_count, "REPLACE goes with NodeCnt");
-    if (r.has(flag::static_nodes | flag::maint)) return fail(Errc::not_supported, "REPLACE, and nodes that stay");
+      return fail(Errc::invalid_cpu_count, "REPLACE requires NodeCnt instead of CoreCnt");
+    if (r.has(flag::static_nodes | flag::maint))
+      return fail(Errc::not_supported, "REPLACE cannot be combined with STATIC_ALLOC or MAINT");
   }
-  if (recurs_in_two_ways(r.flags)) return fail(Errc::not_supported, "one that recurs in two ways");
+  if (recurs_in_two_ways(r.flags)) return fail(Errc::not_supported, "only one recurrence flag is allowed");
   if (!r.partition.empty() && !state.partition(r.partition))
-    return fail(Errc::invalid_partition_name, "partition {}", r.partition);
+    return fail(Errc::invalid_partition_name, "unknown partition {}", r.partition);
   if (r.has(flag::part_nodes)) {
-    if (r.partition.empty()) return fail(Errc::invalid_partition_name, "PART_NODES without a partition");
+    if (r.partition.empty()) return fail(Errc::invalid_partition_name, "PART_NODES requires a partition");
     if (!given(asked.node_list) || !is_all(*asked.node_list))
-      return fail(Errc::invalid_node_name, "PART_NODES without Nodes=ALL");
+      return fail(Errc::invalid_node_name, "PART_NODES requires Nodes=ALL");
   }
   if (asked.users && asked.groups) return fail(Errc::reservation_user_group);
   if (!asked.accounts && !asked.users && !asked.groups && !asked.qos && !asked.allowed_parts)
@@ -165,7 +166,8 @@ Result<void> check_obstacle(const state::ClusterState& state, const Reservation&
 Result<void> check_keeps_something(const Reservation& r) {
   if (!r.nodes.empty()) return {};
   const bool other = !r.burst_buffer.empty() || !r.licenses.empty() || (r.watts != 0 && r.watts != kNoVal32);
-  if (!r.has(flag::any_nodes) || !other) return fail(Errc::reservation_invalid, "a reservation of nothing");
+  if (!r.has(flag::any_nodes) || !other)
+    return fail(Errc::reservation_invalid, "a reservation requires nodes, or ANY_NODES and another resource");
   return {};
 }
 
@@ -180,7 +182,8 @@ Result<void> choose_nodes(const state::ClusterState& state, const UpdateReservat
     FLURM_TRY_VOID(check_obstacle(state, without_jobs, nullptr, now));
     if (wish.core_counts.empty()) return {};
     if (wish.core_counts.size() < r.nodes.size())
-      return fail(Errc::invalid_core_count, "{} counts for {} nodes", wish.core_counts.size(), r.nodes.size());
+      return fail(Errc::invalid_core_count, "CoreCnt has {} values for {} nodes", wish.core_counts.size(),
+                  r.nodes.size());
     wish.core_counts.resize(r.nodes.size());
     wish.among = ids_of(r.nodes);
   } else {
@@ -188,7 +191,7 @@ Result<void> choose_nodes(const state::ClusterState& state, const UpdateReservat
     r.flags &= ~flag::part_nodes;
     wish.node_counts = node_counts(asked);
     if (wish.node_counts.empty() && wish.core_counts.empty())
-      return fail(Errc::invalid_node_name, "no nodes asked for");
+      return fail(Errc::invalid_node_name, "no nodes requested");
   }
   if (r.partition.empty()) {
     const model::Partition* fallback = state.default_partition();
@@ -232,8 +235,10 @@ Result<Reservation> new_reservation(const state::ClusterState& state, const Upda
   if (asked.groups) FLURM_TRY_VOID(set_groups(r, *asked.groups, people));
   FLURM_TRY_VOID(take_access(state, asked, r, set_names));
   r.licenses = asked.licenses.value_or("");
-  if (!state::licenses_left(state, r, now)) return fail(Errc::invalid_licenses, "licenses {}", r.licenses);
-  if (r.has(flag::time_float) && r.recurring()) return fail(Errc::not_supported, "one that recurs and floats");
+  if (!state::licenses_left(state, r, now))
+    return fail(Errc::invalid_licenses, "licenses {} are not available", r.licenses);
+  if (r.has(flag::time_float) && r.recurring())
+    return fail(Errc::not_supported, "a recurring reservation cannot use TIME_FLOAT");
   r.features = asked.features.value_or("");
   r.burst_buffer = asked.burst_buffer.value_or("");
   r.comment = asked.comment.value_or("");
@@ -244,7 +249,7 @@ Result<Reservation> new_reservation(const state::ClusterState& state, const Upda
   r.flags &= ~flag::time_float;  // it is looked at from now
   FLURM_TRY_VOID(choose_nodes(state, asked, now, r));
   if (!counts(asked.core_cnts, asked.core_cnt).empty() && r.whole_nodes)
-    return fail(Errc::invalid_cpu_count, "cores without nodes");
+    return fail(Errc::invalid_cpu_count, "CoreCnt requires nodes");
   FLURM_TRY_VOID(check_keeps_something(r));
   if (floats) {
     r.flags |= flag::time_float;
@@ -261,25 +266,28 @@ Result<void> change_flags(const UpdateReservation& asked, Reservation& r) {
     if (asked.flags & pair.set) r.flags |= pair.set;
     if (asked.flags & pair.clear) r.flags &= ~pair.set;
   }
-  if (recurs_in_two_ways(r.flags)) return fail(Errc::not_supported, "one that recurs in two ways");
+  if (recurs_in_two_ways(r.flags)) return fail(Errc::not_supported, "only one recurrence flag is allowed");
   if (asked.flags & flag::recurring && r.has(flag::time_float))
-    return fail(Errc::not_supported, "one that recurs and floats");
+    return fail(Errc::not_supported, "a recurring reservation cannot use TIME_FLOAT");
   if (asked.flags & (flag::replace | flag::replace_down)) {
-    if (r.has(flag::spec_nodes) || !r.whole_nodes) return fail(Errc::not_supported, "REPLACE goes with NodeCnt");
+    if (r.has(flag::spec_nodes) || !r.whole_nodes)
+      return fail(Errc::not_supported, "REPLACE requires a reservation of whole nodes by NodeCnt");
     r.flags |= asked.flags & flag::replace ? flag::replace : flag::replace_down;
   }
   if (r.has(flag::replace | flag::replace_down) && r.has(flag::static_nodes | flag::maint))
-    return fail(Errc::not_supported, "REPLACE, and nodes that stay");
+    return fail(Errc::not_supported, "REPLACE cannot be combined with STATIC_ALLOC or MAINT");
   if (asked.flags & flag::part_nodes) {
     if (r.partition.empty() && !asked.partition)
-      return fail(Errc::invalid_partition_name, "PART_NODES without a partition");
+      return fail(Errc::invalid_partition_name, "PART_NODES requires a partition");
     if (!given(asked.node_list) || !is_all(*asked.node_list))
-      return fail(Errc::invalid_node_name, "PART_NODES without Nodes=ALL");
-    if (r.has(flag::replace | flag::replace_down)) return fail(Errc::not_supported, "PART_NODES and REPLACE");
+      return fail(Errc::invalid_node_name, "PART_NODES requires Nodes=ALL");
+    if (r.has(flag::replace | flag::replace_down))
+      return fail(Errc::not_supported, "PART_NODES cannot be combined with REPLACE");
     r.flags |= flag::part_nodes;
   }
   if (asked.flags & flag::no_part_nodes) r.flags &= ~flag::part_nodes;
-  if (asked.flags & flag::time_float) return fail(Errc::invalid_time_value, "TIME_FLOAT is for new ones");
+  if (asked.flags & flag::time_float)
+    return fail(Errc::invalid_time_value, "TIME_FLOAT can only be set when a reservation is created");
   if (asked.flags & flag::no_purge_comp && asked.purge_comp_time == kNoVal32) r.purge_after_s = 300;
   if (asked.flags & flag::skip && !r.recurring()) return fail(Errc::reservation_no_skip);
   return {};
@@ -290,9 +298,11 @@ Result<void> change_licenses(const state::ClusterState& state, const UpdateReser
   if (!asked.licenses) return {};
   const auto nodes = node_counts(asked);
   const bool no_nodes = asked.node_cnts.empty() && asked.node_cnt == kNoVal32 ? r.nodes.empty() : nodes.empty();
-  if (asked.licenses->empty() && no_nodes) return fail(Errc::invalid_licenses, "without nodes it needs licenses");
+  if (asked.licenses->empty() && no_nodes)
+    return fail(Errc::invalid_licenses, "a reservation without nodes requires licenses");
   r.licenses = *asked.licenses;
-  if (!state::licenses_left(state, r, now)) return fail(Errc::invalid_licenses, "licenses {}", r.licenses);
+  if (!state::licenses_left(state, r, now))
+    return fail(Errc::invalid_licenses, "licenses {} are not available", r.licenses);
   return {};
 }
 
@@ -300,12 +310,12 @@ Result<void> change_times(const UpdateReservation& asked, TimeS now, Reservation
   constexpr std::int64_t kSomewhatLateS = 60;
   if (given(asked.start_time)) {
     if (r.start <= now) return fail(Errc::reservation_started);
-    if (asked.start_time < now - kSomewhatLateS) return fail(Errc::invalid_time_value, "a start that is over");
+    if (asked.start_time < now - kSomewhatLateS) return fail(Errc::invalid_time_value, "StartTime is in the past");
     r.start = asked.start_time;
     if (r.duration != kNoVal32) r.end = r.start + std::int64_t{r.duration} * 60;
   }
   if (given(asked.end_time)) {
-    if (asked.end_time < now - kSomewhatLateS) return fail(Errc::invalid_time_value, "an end that is over");
+    if (asked.end_time < now - kSomewhatLateS) return fail(Errc::invalid_time_value, "EndTime is in the past");
     r.end = asked.end_time;
     r.duration = kNoVal32;
   }
@@ -322,7 +332,7 @@ Result<void> change_times(const UpdateReservation& asked, TimeS now, Reservation
     r.end = r.start + std::int64_t{r.duration} * 60;
     if (asked.duration != kInfinite32) r.end = std::max(r.end, now);
   }
-  if (r.start >= r.end) return fail(Errc::invalid_time_value, "it ends before it begins");
+  if (r.start >= r.end) return fail(Errc::invalid_time_value, "EndTime must be after StartTime");
   return {};
 }
 
@@ -353,12 +363,12 @@ Result<void> add_and_remove_nodes(const state::ClusterState& state, std::string_
   std::vector<model::NodeId> ids = ids_of(r.nodes);
   FLURM_TRY_VOID(for_each_node_change(text, [&](const std::string& host, bool adds) -> Result<void> {
     const model::Node* node = state.node(host);
-    if (!node) return fail(Errc::invalid_node_name, "node {}", host);
+    if (!node) return fail(Errc::invalid_node_name, "unknown node {}", host);
     std::erase(ids, node->id);
     if (adds) ids.push_back(node->id);
     return {};
   }));
-  if (ids.empty()) return fail(Errc::invalid_node_name, "no nodes are left");
+  if (ids.empty()) return fail(Errc::invalid_node_name, "the update would remove all nodes");
   r.flags = (r.flags & ~(flag::part_nodes | flag::all_nodes)) | flag::spec_nodes;
   r.nodes = whole(std::move(ids));
   return {};
@@ -371,7 +381,8 @@ Result<void> change_nodes(const state::ClusterState& state, const UpdateReservat
     if (wanted.empty() && !r.nodes.empty()) wanted.push_back(static_cast<std::uint32_t>(r.nodes.size()));
     r.nodes.clear();
   } else if (asked.node_list) {
-    if (r.has(flag::replace | flag::replace_down)) return fail(Errc::not_supported, "Nodes and REPLACE");
+    if (r.has(flag::replace | flag::replace_down))
+      return fail(Errc::not_supported, "Nodes cannot be combined with REPLACE");
     FLURM_TRY_VOID(changes_nodes(*asked.node_list) ? add_and_remove_nodes(state, *asked.node_list, r) : take_nodes(state, *asked.node_list, r));
   }
   const bool by_count = !wanted.empty() || !asked.node_cnts.empty() || (asked.node_cnt != kNoVal32);
@@ -387,7 +398,7 @@ Result<void> change_nodes(const state::ClusterState& state, const UpdateReservat
 Result<Reservation> changed_reservation(const state::ClusterState& state, const UpdateReservation& asked,
                                         const People& people, TimeS now, bool& skips) {
   const Reservation* old = state.reservation(asked.name.value_or(""));
-  if (!old) return fail(Errc::reservation_invalid, "reservation {}", asked.name.value_or(""));
+  if (!old) return fail(Errc::reservation_invalid, "unknown reservation {}", asked.name.value_or(""));
   Reservation r = *old;
   const bool other_nodes = asked.node_list || !asked.node_cnts.empty() || asked.node_cnt != kNoVal32;
   if ((!r.whole_nodes && other_nodes) || !counts(asked.core_cnts, asked.core_cnt).empty())
@@ -397,7 +408,7 @@ Result<Reservation> changed_reservation(const state::ClusterState& state, const 
   if (asked.purge_comp_time != kNoVal32) r.purge_after_s = asked.purge_comp_time;
   if (asked.partition) {
     if (!asked.partition->empty() && !state.partition(*asked.partition))
-      return fail(Errc::invalid_partition_name, "partition {}", *asked.partition);
+      return fail(Errc::invalid_partition_name, "unknown partition {}", *asked.partition);
     r.partition = *asked.partition;
   }
   if (asked.resv_watts != kNoVal32) r.watts = asked.resv_watts;
@@ -419,7 +430,7 @@ Result<Reservation> changed_reservation(const state::ClusterState& state, const 
   FLURM_TRY_VOID(check_keeps_something(r));
   skips = asked.flags != kNoVal64 && (asked.flags & flag::skip);
   if (!skips) return r;
-  if (state::in_use(state, *old)) return fail(Errc::reservation_busy, "reservation {}", r.name);
+  if (state::in_use(state, *old)) return fail(Errc::reservation_busy, "reservation {} is in use", r.name);
   if (!move_to_next_occurrence(r, now)) return fail(Errc::reservation_no_skip);
   return r;
 }

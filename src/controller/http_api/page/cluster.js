@@ -71,7 +71,7 @@ async function readEvents(changed) {
     cluster.version++;
     if (cluster.ready) changed();
   }
-  return new Error('the controller ended the connection');
+  return new Error('the controller closed the connection');
 }
 
 // Connects again and again; returns the error when a token is needed.

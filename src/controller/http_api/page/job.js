@@ -18,24 +18,25 @@ function facts(job) {
 
 const obstacle = each => el('div', {},
   el('b', {}, each.reason, each.partition && ` in ${each.partition}`), ` ${each.text} ${each.detail}`, each.until && ` Until ${moment(each.until)}.`,
-  list([...each.jobs.map(({job, text}) => [jobLink(job), ` of ${job.user} ${text}`]), each.other_jobs && `${each.other_jobs} other job(s)`]));
+  list([...each.jobs.map(({job, text}) => [jobLink(job), ` of user ${job.user} ${text}`]), each.other_jobs && `${each.other_jobs} other job(s)`]));
 
 const explained = ({summary, obstacles, remedies, eligible, start, priority, used, advice}) => [
   el('p', {}, summary),
   start && section('Expected start', start.nodes && el('p', {}, el('b', {}, moment(start.time)), ` on ${start.nodes}`), note(start.text)),
-  remedies?.length > 0 && section(`${eligible ? 'It' : 'Were it eligible, it'} would start now with one of`, list(remedies.map(each => el('code', {}, each)))),
-  obstacles?.length > 0 && section('In its way', obstacles.map(obstacle)),
+  remedies?.length > 0 && section(`${eligible ? 'Any' : 'If it were eligible, any'} one of these changes would start the job now`,
+    list(remedies.map(each => el('code', {}, each)))),
+  obstacles?.length > 0 && section('Reasons', obstacles.map(obstacle)),
   priority && section('Priority', priority.text),
-  used && section('It used', table(['What', 'Of what it asked for', ''], used.map(each => [each.what, each.text, meter(each.used, each.asked, 'cpus', each.text)]))),
-  advice?.length > 0 && section('Next time', list(advice)),
+  used && section('Resource usage', table(['Resource', 'Usage', ''], used.map(each => [each.what, each.text, meter(each.used, each.asked, 'cpus', each.text)]))),
+  advice?.length > 0 && section('Recommendations', list(advice)),
 ];
 
 function overTime(job, steps, allocation) {
   const started = job.start_time ?? now(), end = isOnNodes(job) ? now() : job.start_time && isFinite(endOf(job)) ? endOf(job) : started;
   const shares = new Map(allocation.map(each => [each.node, `${each.cpus} CPUs, ${memory(each.memory_mib)}, ${each.gpus} GPUs`]));
   const nodes = hosts(job.nodes);
-  return section('Steps and nodes over time', chart([
-    ['queue', [{from: job.submit_time, until: started, text: 'waits', kind: 'PENDING'}]],
+  return section('Timeline of steps and nodes', chart([
+    ['queue', [{from: job.submit_time, until: started, text: 'pending', kind: 'PENDING'}]],
     ...steps.map(step => [`step ${step.id}`, [{from: step.start_time, until: step.gone ?? end, text: `${step.name} on ${step.nodes}`, kind: 'cpus'}]]),
     ...nodes.slice(0, LANES_MAX).map(name => [name, [{from: started, until: end, text: shares.get(name) ?? 'planned', kind: job.state}]]),
   ], job.submit_time, Math.max(end, job.submit_time + 6)), nodes.length > LANES_MAX && note(`All nodes: ${job.nodes}`));
@@ -65,14 +66,14 @@ export function job(main, parameters) {
     const shown = cluster.jobs.get(id), {user, operator} = cluster.about;
     if (!shown) {
       fill(head);
-      return fill(body, note(`Job ${id} is not known here. sacct has jobs that ended a while ago.`));
+      return fill(body, note(`Job ${id} was not found. Use sacct for finished jobs that have been purged.`));
     }
     const may = operator || user === shown.user, told = explanation(shown.state + shown.reason), more = details(shown.state).value;
     if (more) noteSteps(more.steps);
     fill(head, el('h1', {}, `${shown.label} ${shown.name}`),
       may && isWaiting(shown) && (shown.held ? button('Release', 'release') : button('Hold', 'hold')),
       may && (isWaiting(shown) || isOnNodes(shown)) && button('Cancel', 'cancel'));
-    fill(body, facts(shown), told.value ? explained(told.value) : note(told.error ?? 'Asking the scheduler…'),
+    fill(body, facts(shown), told.value ? explained(told.value) : note(told.error ?? 'Loading…'),
       overTime(shown, [...steps.values()], more?.allocation ?? []));
   }
   return update;

@@ -20,7 +20,7 @@ export function nodes(main, parameters) {
   main.append(el('div', {class: 'tools'}, search, totals), picture);
 
   function update() {
-    if (!cluster.about.sees_nodes) return fill(totals, note('Only operators see the nodes of this cluster.'));
+    if (!cluster.about.sees_nodes) return fill(totals, note('Only operators can view nodes (PrivateData=nodes).'));
     const word = search.value.toLowerCase();
     const found = [...cluster.nodes.values()].filter(node => `${node.name} ${node.state} ${node.features}`.toLowerCase().includes(word));
     fill(totals, RESOURCES.filter(([key]) => sum(found, key)).map(([key, name, shown]) =>
@@ -48,13 +48,13 @@ export function accounts(main) {
     const rows = [...all.values()].sort((a, b) => b.cpus - a.cpus), cpus = sum(rows, 'cpus');
     const percent = part => part == null ? '' : `${(100 * part).toFixed(1)} %`;
     fill(body, section('Usage by account',
-      table(['Account', 'Running', 'Pending', 'GPUs', 'CPUs', 'Of CPUs in use', 'Billed hours', 'Of all usage', 'Shares'],
+      table(['Account', 'Running', 'Pending', 'GPUs', 'CPUs', 'Share of used CPUs', 'Billed hours', 'Share of usage', 'Shares'],
         rows.slice(0, ACCOUNTS_MAX).map(each => [
           el('a', {href: jobsWith(`account:${each.name}`)}, each.name || '(none)'), count(each.running), count(each.pending), count(each.gpus),
           count(each.cpus), meter(each.cpus, cpus, 'cpus', `${each.cpus} of ${cpus} CPUs`), each.billed_hours?.toFixed(1), percent(each.usage),
           percent(each.shares)])),
-      rows.length > ACCOUNTS_MAX && note(`The first ${ACCOUNTS_MAX} of ${count(rows.length)}.`),
-      note('The last three are those of sshare: they need accounting, include the accounts below, and fade with time.')));
+      rows.length > ACCOUNTS_MAX && note(`Showing the first ${ACCOUNTS_MAX} of ${count(rows.length)} accounts.`),
+      note('The last three columns match sshare and require accounting. Usage includes subaccounts and decays over time.')));
   }
   return update;
 }
@@ -62,14 +62,14 @@ export function accounts(main) {
 export function controllers(main) {
   const status = polled('api/cluster/status', 2, update), body = main.appendChild(el('div', {}));
   const role = each => el('span', {class: each.reached ? 'good' : 'bad', title: each.error},
-    !each.reached ? 'away' : each.leads ? 'leads' : each.votes ? 'follows' : 'joins');
+    !each.reached ? 'unreachable' : each.leads ? 'leader' : each.votes ? 'follower' : 'non-voting');
 
   function update() {
     const {value, error} = status();
-    fill(body, !value ? note(error ?? '…') : section(value.healthy ? 'All controllers work' : value.quorum ? 'Not all controllers work' : 'No majority',
+    fill(body, !value ? note(error ?? 'Loading…') : section(value.healthy ? 'All controllers are healthy' : value.quorum ? 'Degraded' : 'No quorum',
       table(['Controller', 'State', 'Version', 'Term', 'Applied', 'Lag', 'Round trip'], value.details.map(each =>
         [each.name, role(each), each.version, each.term, each.applied, each.lag, each.round_trip_us ? `${each.round_trip_us / 1000} ms` : ''])),
-      note(`This page is served by ${value.asked}.`), value.accounting && note(`${value.accounting.waiting} records wait for accounting.`),
+      note(`This page is served by ${value.asked}.`), value.accounting && note(`${value.accounting.waiting} accounting records are queued.`),
       value.drain && el('p', {class: 'bad'}, value.drain)));
   }
   return update;

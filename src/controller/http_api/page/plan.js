@@ -47,8 +47,8 @@ export function plan(main, parameters) {
       }
     }
     const {compare} = new Intl.Collator('en', {numeric: true});
-    fill(picture, lanes.size > LANES_MAX && note(`The first ${LANES_MAX} of ${count(lanes.size)} nodes; search for others.`),
-      lanes.size ? chart([...lanes].sort(([a], [b]) => compare(a, b)).slice(0, LANES_MAX), from, until) : note('Nothing runs or is planned.'));
+    fill(picture, lanes.size > LANES_MAX && note(`Showing the first ${LANES_MAX} of ${count(lanes.size)} nodes. Search to find others.`),
+      lanes.size ? chart([...lanes].sort(([a], [b]) => compare(a, b)).slice(0, LANES_MAX), from, until) : note('No running or planned jobs.'));
   }
   return update;
 }

@@ -15,7 +15,7 @@ const COLUMNS = [
     shown: job => el('span', {class: job.state}, job.state.toLowerCase())},
   {title: 'CPUs', value: job => job.cpus, class: 'wide'},
   {title: 'Time', value: job => -since(job), shown: job => span(seconds(job)), class: 'wide'},
-  {title: 'Where, why', value: job => isWaiting(job) ? job.reason : job.nodes},
+  {title: 'Nodes / reason', value: job => isWaiting(job) ? job.reason : job.nodes},
 ];
 const STATES = {running: isOnNodes, pending: isWaiting, ended: job => !isOnNodes(job) && !isWaiting(job)};
 

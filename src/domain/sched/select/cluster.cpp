@@ -214,7 +214,7 @@ Result<Bitmap> Cluster::nodes_of(std::string_view hostlist) const {
   Bitmap nodes(size());
   for (const std::string& name : names) {
     const NodeIndex index = index_of(name);
-    if (index == kNoNode) return fail(Errc::invalid_node_name, "node {}", name);
+    if (index == kNoNode) return fail(Errc::invalid_node_name, "unknown node {}", name);
     nodes.set(index);
   }
   return nodes;

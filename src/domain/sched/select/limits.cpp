@@ -54,14 +54,14 @@ Result<void> within_limits(const model::JobRequest& r, const PartitionInfo& info
                            const model::Settings& settings, std::uint32_t qos_flags) {
   const std::string& name = info.config->name;
   if (const Errc code = broken_limit(r, r.time_limit, info, qos_flags); code != Errc::success)
-    return fail(code, "a limit of partition {}", name);
+    return fail(code, "the request violates a limit of partition {}", name);
   if (!r.req_nodes.empty() && !r.any_of_nodes) {
     FLURM_TRY(const Bitmap required, cluster.nodes_of(r.req_nodes));
     if (!required.subset_of(info.nodes))
-      return fail(Errc::requested_nodes_not_in_partition, "nodes {} in partition {}", r.req_nodes, name);
+      return fail(Errc::requested_nodes_not_in_partition, "nodes {} are not all in partition {}", r.req_nodes, name);
   }
   if (!within_memory_limit(r, info, cluster, settings))
-    return fail(Errc::invalid_task_memory, "memory in partition {}", name);
+    return fail(Errc::invalid_task_memory, "the request exceeds the memory limit of partition {}", name);
   return {};
 }
 

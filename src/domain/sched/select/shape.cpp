@@ -47,7 +47,7 @@ Result<void> add_boots(Shape& shape, const Constraint& constraint, const Cluster
     for (const std::string& list : rule.exclusive) {
       const auto asked = [&](std::string_view name) { return std::ranges::count(names, name) != 0; };
       if (std::ranges::count_if(split_names(list), asked) > 1)
-        return fail(Errc::invalid_feature, "only one of the features {} can be had at a time", list);
+        return fail(Errc::invalid_feature, "features {} are mutually exclusive", list);
     }
     Shape::Boot boot{.features = {}, .nodes = shape.nodes, .to_boot = {}};
     Bitmap ready = shape.nodes;

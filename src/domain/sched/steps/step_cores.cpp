@@ -88,7 +88,8 @@ Result<std::vector<std::uint64_t>> take_cores(const model::NodeConfig& node, con
     if (wanted > count(share.cores)) wanted = (wish.tasks * wish.cpus_per_task + per_core - 1) / per_core;
   }
   if (wanted > share.cpus && !wish.overcommit)
-    return fail(Errc::too_many_requested_cpus, "{} cores of {} CPUs on {}", wanted, share.cpus, node.name);
+    return fail(Errc::too_many_requested_cpus, "the step needs {} cores, but the job has {} CPUs on {}", wanted,
+                share.cpus, node.name);
 
   std::vector<Word> free = share.cores;
   if (!wish.shares)

@@ -21,25 +21,26 @@ bool serves(const GresShare& share, const GresRequest& wish) {
 /// A step asks for no more than its job asked for. The texts of errors are for the user.
 Result<void> check(const GresRequest& step, const std::vector<GresRequest>& job, std::uint32_t min_nodes) {
   const std::string kind = step.type.empty() ? step.name : step.name + ":" + step.type;
-  if (job.empty()) return fail(Errc::invalid_gres, "The step asks for {}, its job has no generic resources", kind);
+  if (job.empty()) return fail(Errc::invalid_gres, "The step requests {}, but its job has no generic resources", kind);
   const auto same = std::ranges::find_if(job, [&](const GresRequest& wish) {
     return wish.name == step.name && (step.type.empty() || step.type == wish.type);
   });
-  if (same == job.end()) return fail(Errc::invalid_gres, "The step asks for {}, which its job has not", kind);
+  if (same == job.end()) return fail(Errc::invalid_gres, "The step requests {}, but its job did not request it", kind);
   const struct {
     std::string_view of;
     std::uint64_t step, job;
-  } counts[] = {{"CPUs for each", step.cpus_each, same->cpus_each},
-                {"in all", step.per_job, same->per_job},
-                {"on each node", step.per_node, same->per_node},
-                {"for each socket", step.per_socket, same->per_socket},
-                {"for each task", step.per_task, same->per_task}};
+  } counts[] = {{"CPUs per device", step.cpus_each, same->cpus_each},
+                {"in total", step.per_job, same->per_job},
+                {"per node", step.per_node, same->per_node},
+                {"per socket", step.per_socket, same->per_socket},
+                {"per task", step.per_task, same->per_task}};
   for (const auto& count : counts)
     if (count.job != 0 && count.step > count.job)
-      return fail(Errc::invalid_gres, "The step asks for more {} {} than its job: {}, not {}", kind, count.of,
-                  count.step, count.job);
+      return fail(Errc::invalid_gres, "The step requests more {} {} than its job ({} > {})", kind, count.of, count.step,
+                  count.job);
   if (step.per_job != 0 && min_nodes != kInfinite32 && step.per_job < min_nodes)
-    return fail(Errc::invalid_gres, "The step asks for {} {} on {} nodes", step.per_job, kind, min_nodes);
+    return fail(Errc::invalid_gres, "The step requests {} {} for {} nodes, but needs at least one per node",
+                step.per_job, kind, min_nodes);
   return {};
 }
 
@@ -198,8 +199,8 @@ Result<std::vector<GresShare>> StepGres::take(const model::NodeShare& share, con
     if (needed == 0) continue;
     std::uint64_t ever = count_on(share, wish, true);
     if (wish.per_task != 0 && ever < wish.per_task * tasks)
-      return fail(Errc::insufficient_gres, "{} {} for {} tasks", ever, wish.name, tasks);
-    return fail(Errc::nodes_busy, "{} {} are not free", needed, wish.name);
+      return fail(Errc::insufficient_gres, "{} {} is not enough for {} tasks", ever, wish.name, tasks);
+    return fail(Errc::nodes_busy, "waiting for {} more {}", needed, wish.name);
   }
   return out;
 }

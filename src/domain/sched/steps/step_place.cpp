@@ -136,7 +136,8 @@ class NodeChoice {
   Result<std::vector<bool>> choose() {
     if (r_.max_nodes == 0) r_.max_nodes = static_cast<std::uint32_t>(shares_.size());
     if (r_.max_nodes < r_.min_nodes && r_.min_nodes != kInfinite32)
-      return fail(Errc::invalid_node_count, "{} to {} nodes", r_.min_nodes, r_.max_nodes);
+      return fail(Errc::invalid_node_count, "the minimum node count {} exceeds the maximum {}", r_.min_nodes,
+                  r_.max_nodes);
     FLURM_TRY_VOID(look());
     if (r_.min_nodes == kInfinite32) {  // all there are
       if (r_.num_tasks == kNoVal32) {
@@ -174,7 +175,8 @@ class NodeChoice {
     const auto places = places_by_name(view_, shares_);
     for (const std::string& name : *names) {
       const auto at = places.find(name);
-      if (at == places.end()) return fail(Errc::requested_node_config_unavailable, "{} is not the job's", name);
+      if (at == places.end())
+        return fail(Errc::requested_node_config_unavailable, "node {} is not allocated to the job", name);
       out[at->second] = true;
     }
     return out;
@@ -210,7 +212,8 @@ class NodeChoice {
       FLURM_TRY(const Set wanted, named(r_.node_list));
       for (std::size_t i = 0; i < shares_.size(); ++i)
         if (wanted[i] && out[i])
-          return fail(Errc::requested_node_config_unavailable, "{} is asked for and excluded", node(i).config.name);
+          return fail(Errc::requested_node_config_unavailable, "node {} is both requested and excluded",
+                      node(i).config.name);
     }
     const bool overlap = r_.flags & step_flag::overlap, whole = r_.flags & step_flag::whole;
     for (std::size_t i = 0; i < shares_.size(); ++i) {
@@ -233,7 +236,7 @@ class NodeChoice {
       }
     }
     if (gres_lacking_ > 0 && gres_lacking_ >= r_.min_nodes)
-      return fail(Errc::invalid_gres, "more generic resources than the job has on its nodes");
+      return fail(Errc::invalid_gres, "The step requests more generic resources than its job has on its nodes");
     return {};
   }
 
@@ -272,7 +275,7 @@ class NodeChoice {
     const std::uint32_t per_task = std::max<std::uint32_t>(per_task_, 1);
     if (cpus_now / per_task > 0) return true;
     if (r_.min_nodes == kInfinite32 || r_.min_nodes == shares_.size())  // every node is needed
-      return fail(cpus_ever / per_task == 0 ? Errc::invalid_task_memory : Errc::nodes_busy, "memory of {}",
+      return fail(cpus_ever / per_task == 0 ? Errc::invalid_task_memory : Errc::nodes_busy, "not enough memory on {}",
                   node(i).config.name);
     ++memory_blocked_nodes_;
     return false;
@@ -287,11 +290,12 @@ class NodeChoice {
     for (std::size_t i = 0; i < shares_.size(); ++i)
       if (wanted[i] && !available_[i])
         return fail(blocked_nodes_ > 0 || memory_blocked_nodes_ > 0 ? Errc::nodes_busy : Errc::invalid_task_memory,
-                    "{} is asked for", node(i).config.name);
+                    "requested node {} is not available", node(i).config.name);
     const std::uint32_t count = size(wanted);
     if ((r_.task_dist & dist::base_mask) == dist::arbitrary) r_.min_nodes = count;
     if (count > r_.max_nodes)
-      return fail(Errc::requested_node_config_unavailable, "{} nodes asked for, at most {}", count, r_.max_nodes);
+      return fail(Errc::requested_node_config_unavailable,
+                  "the node list has {} nodes, but the maximum node count is {}", count, r_.max_nodes);
     if (r_.min_nodes > 0 && count > r_.min_nodes) {  // any of them
       available_ = wanted;
       return {};
@@ -306,7 +310,8 @@ class NodeChoice {
     idle_.assign(shares_.size(), false);
     if (r_.relative != kNoVal16) {
       if (r_.relative > shares_.size())
-        return fail(Errc::requested_node_config_unavailable, "relative node {} of {}", r_.relative, shares_.size());
+        return fail(Errc::requested_node_config_unavailable, "--relative={} is out of range: the job has {} nodes",
+                    r_.relative, shares_.size());
       std::fill_n(available_.begin(), r_.relative, false);
       return {};
     }
@@ -325,7 +330,7 @@ class NodeChoice {
   /// Source: slurm 24.11 src/stepmgr/stepmgr.c _set_max_num_tasks().
   Result<void> count_tasks(const Set& on) {
     if (r_.min_nodes != kInfinite32 && size(on) < r_.min_nodes)
-      return fail(Errc::nodes_busy, "{} nodes are not free", r_.min_nodes);
+      return fail(Errc::nodes_busy, "fewer than {} nodes are free", r_.min_nodes);
     std::vector<std::uint32_t> tasks;
     for (std::size_t i = 0; i < shares_.size(); ++i)
       if (on[i])
@@ -334,7 +339,8 @@ class NodeChoice {
     std::ranges::sort(tasks, std::ranges::greater());
     if (tasks.size() > r_.max_nodes) tasks.resize(r_.max_nodes);
     r_.num_tasks = std::accumulate(tasks.begin(), tasks.end(), 0u);
-    if (r_.num_tasks == 0) return fail(Errc::too_many_requested_cpus, "{} CPUs for one task", per_task_);
+    if (r_.num_tasks == 0)
+      return fail(Errc::too_many_requested_cpus, "no node has {} CPUs available for one task", per_task_);
     r_.cpu_count = r_.num_tasks * per_task_;
     return {};
   }
@@ -352,15 +358,15 @@ class NodeChoice {
     r_.min_nodes = std::max(r_.min_nodes, (cpus + each - 1) / each);
     if (r_.task_dist & dist::pack_nodes) r_.max_nodes = r_.min_nodes;
     if (r_.max_nodes < r_.min_nodes)
-      return fail(Errc::too_many_requested_cpus, "{} CPUs need {} nodes, at most {}", r_.cpu_count, r_.min_nodes,
-                  r_.max_nodes);
+      return fail(Errc::too_many_requested_cpus, "{} CPUs require {} nodes, but the maximum node count is {}",
+                  r_.cpu_count, r_.min_nodes, r_.max_nodes);
     return {};
   }
 
   /// Idle nodes first, then the others. More than the least number where the most allows.
   Result<void> pick_nodes() {
     if (size(available_) + size(picked_) < r_.min_nodes)
-      return fail(Errc::nodes_busy, "{} nodes are not free", r_.min_nodes);
+      return fail(Errc::nodes_busy, "fewer than {} nodes are free", r_.min_nodes);
     std::uint32_t needed = r_.min_nodes - std::min(r_.min_nodes, size(picked_));
     if (needed == 0) return {};
     if (size(idle_) >= needed && pick_from(idle_)) return {};
@@ -419,17 +425,19 @@ class NodeChoice {
       }
     if (cpus >= r_.cpu_count) return {};
     if (r_.cpu_count <= cpus + memory_blocked_cpus_ + blocked_cpus_)
-      return fail(Errc::nodes_busy, "{} CPUs", r_.cpu_count);
+      return fail(Errc::nodes_busy, "fewer than {} CPUs are free", r_.cpu_count);
     if (some_down_) return fail(Errc::nodes_busy, "a node of the job is down");
-    return fail(Errc::requested_node_config_unavailable, "{} CPUs of {}", r_.cpu_count, cpus);
+    return fail(Errc::requested_node_config_unavailable, "{} CPUs requested, but only {} are available", r_.cpu_count,
+                cpus);
   }
 
   Result<void> nothing_fits(std::uint32_t nodes) const {
     if (r_.max_nodes <= nodes && memory_blocked_cpus_ == 0 && blocked_cpus_ == 0)
-      return fail(Errc::too_many_requested_cpus, "{} CPUs on {} nodes", r_.cpu_count, r_.max_nodes);
+      return fail(Errc::too_many_requested_cpus, "cannot allocate {} CPUs on {} nodes", r_.cpu_count, r_.max_nodes);
     if (memory_blocked_cpus_ > 0 || r_.min_nodes <= nodes + memory_blocked_nodes_ + blocked_nodes_ || some_down_)
-      return fail(Errc::nodes_busy, "{} CPUs on {} nodes", r_.cpu_count, r_.min_nodes);
-    return fail(Errc::requested_node_config_unavailable, "{} CPUs on {} nodes", r_.cpu_count, r_.min_nodes);
+      return fail(Errc::nodes_busy, "cannot allocate {} CPUs on {} nodes", r_.cpu_count, r_.min_nodes);
+    return fail(Errc::requested_node_config_unavailable, "cannot allocate {} CPUs on {} nodes", r_.cpu_count,
+                r_.min_nodes);
   }
 
   const StepView& view_;
@@ -453,7 +461,8 @@ Result<std::vector<std::uint32_t>> nodes_of_tasks(const StepView& view, const mo
   const auto places = places_by_name(view, chosen);
   for (const std::string& name : names) {
     const auto at = places.find(name);
-    if (at == places.end()) return fail(Errc::requested_node_config_unavailable, "{} is not the step's", name);
+    if (at == places.end())
+      return fail(Errc::requested_node_config_unavailable, "node {} is not allocated to the step", name);
     out.push_back(at->second);
   }
   return out;
@@ -542,7 +551,8 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
     wish.tasks = 1;
     wish.cpus_per_task = std::max(model::count32(gres.cpus_for(mine.gres), 1), count);
     if (wish.cpus_per_task > share.cpus)
-      return fail(Errc::too_many_requested_cpus, "{} CPUs for the GPUs of {}", wish.cpus_per_task, node.config.name);
+      return fail(Errc::too_many_requested_cpus, "the GPUs require {} CPUs, more than the job has on {}",
+                  wish.cpus_per_task, node.config.name);
   }
   const std::uint32_t asked = whole ? share.cpus : wish.tasks * wish.cpus_per_task;
   std::uint32_t cpus = asked;
@@ -571,13 +581,14 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
     std::uint32_t most = 0;
     for (const NodeShare& share : allocation.shares)
       most = std::max(most, job_threads_per_core(view.job, *view.nodes.find(share.node)));
-    if (r.threads_per_core > most) return fail(Errc::bad_thread_per_core, "{} of {}", r.threads_per_core, most);
+    if (r.threads_per_core > most)
+      return fail(Errc::bad_thread_per_core, "--threads-per-core={} exceeds the job's {}", r.threads_per_core, most);
   }
   if (r.pn_min_memory == model::kMemoryPerCpu || r.pn_min_memory == kNoVal64) r.pn_min_memory = 0;
   if ((r.task_dist & dist::base_mask) == dist::unknown && r.pn_min_memory == 0)
     r.task_dist = (r.task_dist & ~dist::base_mask) | dist::block;
-  if (!known_distribution(r.task_dist)) return fail(Errc::bad_dist, "distribution {:#x}", r.task_dist);
-  if (r.num_tasks == 0) return fail(Errc::bad_task_count, "no task");
+  if (!known_distribution(r.task_dist)) return fail(Errc::bad_dist, "unknown task distribution {:#x}", r.task_dist);
+  if (r.num_tasks == 0) return fail(Errc::bad_task_count, "the task count is 0");
 
   model::StepPlacement out;
   if (r.flags & step_flag::overcommit && r.num_tasks != kNoVal32) r.cpu_count = 0;
@@ -599,7 +610,7 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
   if (chosen.empty()) return fail(Errc::nodes_busy, "no node of the job is free");
   out.num_tasks = r.num_tasks;  // counted by now
   if (out.num_tasks > std::uint64_t{chosen.size()} * view.settings.max_tasks_per_node)
-    return fail(Errc::bad_task_count, "{} tasks on {} nodes", out.num_tasks, chosen.size());
+    return fail(Errc::bad_task_count, "{} tasks on {} nodes exceed MaxTasksPerNode", out.num_tasks, chosen.size());
 
   TaskLayoutRequest layout{.slots = {},
                            .num_tasks = out.num_tasks,
@@ -627,7 +638,7 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
   }
   // The rule by which the state will take it: what it would refuse is not proposed.
   if (!model::fits(allocation, view.uses, r, out, (view.settings.cr_type & cr_bit::memory) != 0))
-    return fail(Errc::nodes_busy, "its cores or memory are in use");
+    return fail(Errc::nodes_busy, "the required cores or memory are in use");
   return out;
 }
 

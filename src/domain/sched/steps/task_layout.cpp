@@ -108,7 +108,7 @@ Counts block_task_counts(const Counts& slots, std::uint32_t tasks) {
 }
 
 Result<Layout> lay_out_tasks(const TaskLayoutRequest& request) {
-  if (request.slots.empty()) return fail(Errc::bad_task_count, "tasks on no node");
+  if (request.slots.empty()) return fail(Errc::bad_task_count, "no nodes to place the tasks on");
   const std::uint32_t base = request.task_dist & dist::base_mask;
   const bool sized = request.plane_size != 0 && request.plane_size != kNoVal16;
   Counts slots = request.slots;
@@ -119,16 +119,18 @@ Result<Layout> lay_out_tasks(const TaskLayoutRequest& request) {
   if ((request.task_dist & dist::node_mask) == dist::cyclic) return cyclic(slots, request.num_tasks);
   if (base == dist::arbitrary) {
     if (request.node_of_task.size() != request.num_tasks)
-      return fail(Errc::bad_dist, "{} tasks on {} listed nodes", request.num_tasks, request.node_of_task.size());
+      return fail(Errc::bad_dist, "arbitrary distribution has {} tasks but {} listed nodes", request.num_tasks,
+                  request.node_of_task.size());
     Layout out(slots.size());
     for (std::uint32_t task = 0; task < request.num_tasks; ++task) {
-      if (request.node_of_task[task] >= out.size()) return fail(Errc::bad_dist, "task {} is on no node", task);
+      if (request.node_of_task[task] >= out.size())
+        return fail(Errc::bad_dist, "task {} is not assigned to a valid node", task);
       out[request.node_of_task[task]].push_back(task);
     }
     return out;
   }
   if (base == dist::plane) {
-    if (!sized) return fail(Errc::bad_dist, "planes of no size");
+    if (!sized) return fail(Errc::bad_dist, "plane distribution requires a plane size");
     return planes(slots, request.num_tasks, request.plane_size);
   }
   const bool packs =

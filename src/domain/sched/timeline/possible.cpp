@@ -13,10 +13,11 @@ Result<void> check_names(const model::JobRequest& r, const Cluster& cluster) {
     const bool contiguous = r.contiguous != kNoVal16 && r.contiguous != 0;
     if (contiguous && required.any()) required.set_range(required.first(), required.last());
     if (!r.any_of_nodes && r.max_nodes != kNoVal32 && r.max_nodes != 0 && required.count() > r.max_nodes)
-      return fail(Errc::invalid_node_count, "{} nodes required, at most {} wanted", required.count(), r.max_nodes);
+      return fail(Errc::invalid_node_count, "--nodelist requires {} nodes, but the maximum node count is {}",
+                  required.count(), r.max_nodes);
     if (!r.exc_nodes.empty()) {
       FLURM_TRY(const Bitmap excluded, cluster.nodes_of(r.exc_nodes));
-      if (excluded.intersects(required)) return fail(Errc::invalid_node_name, "nodes both required and excluded");
+      if (excluded.intersects(required)) return fail(Errc::invalid_node_name, "--nodelist and --exclude overlap");
     }
   }
   if (!r.features.empty()) {
@@ -55,7 +56,7 @@ Result<void> check_licenses(const model::JobRequest& r, const Cluster& cluster) 
   for (const auto& [name, count] : asked) {
     const auto found = cluster.licenses().find(name);
     if (found == cluster.licenses().end() || found->second < count)
-      return fail(Errc::invalid_licenses, "{} licenses {}", count, name);
+      return fail(Errc::invalid_licenses, "cannot allocate {} of license {}: not enough are configured", count, name);
   }
   return {};
 }
@@ -80,7 +81,7 @@ std::string_view words(Lack lack) {
 }  // namespace
 
 Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster) {
-  if (request.min_nodes == 0) return fail(Errc::invalid_node_count, "a job without nodes");
+  if (request.min_nodes == 0) return fail(Errc::invalid_node_count, "the node count is 0");
   FLURM_TRY_VOID(check_names(request, cluster));
   FLURM_TRY_VOID(check_batch_features(request));
   return check_licenses(request, cluster);
@@ -101,7 +102,7 @@ Result<void> possible(const model::JobRequest& request, std::size_t partition, c
     if (!inside) inside = anywhere;
     inside->nodes &= anywhere.ready;
     if (inside->nodes.none())
-      return fail(Errc::invalid_feature, "no node has these features now, and the user is not in AllowUserBoot");
+      return fail(Errc::invalid_feature, "no node has these features active, and the user is not in AllowUserBoot");
   }
   const Shape& shape = inside ? *inside : anywhere;
   const bool node_limit = shape.demand.max_nodes < shape.demand.min_nodes;  // waits for the partition to change

@@ -35,7 +35,8 @@ class Chooser {
       const Bitmap fit = constraint.nodes(levels_.back().nodes, nodes_of);
       std::uint64_t wanted = 0;
       for (std::uint32_t count : wish_.node_counts) wanted += count;
-      if (fit.count() < wanted) return fail(Errc::requested_node_config_unavailable, "features {}", wish_.features);
+      if (fit.count() < wanted)
+        return fail(Errc::requested_node_config_unavailable, "not enough nodes have features {}", wish_.features);
       for (Level& level : levels_) level.nodes &= fit;
     }
     picked_ = Bitmap(cluster_.size());
@@ -108,7 +109,8 @@ class Chooser {
     const bool known = std::ranges::all_of(names, [&](const std::string& name) { return cluster_.has_feature(name); });
     const bool one_of = wish_.features.find('[') != std::string::npos &&
                         constraint.counted([&](std::string_view) { return Bitmap(cluster_.size()); }).empty();
-    if (!known || one_of) return fail(Errc::invalid_feature, "features {}", wish_.features);
+    if (!known || one_of)
+      return fail(Errc::invalid_feature, "unknown features or unsupported expression: {}", wish_.features);
     return constraint;
   }
 
@@ -129,7 +131,8 @@ class Chooser {
       level.nodes.and_not(picked_);
       const std::size_t before = picked_.count();
       pick_on(level, part.count);
-      if (picked_.count() == before) return fail(Errc::nodes_busy, "features {}", wish_.features);
+      if (picked_.count() == before)
+        return fail(Errc::nodes_busy, "no nodes with features {} are available", wish_.features);
     }
     return answer();
   }
@@ -267,7 +270,7 @@ class Chooser {
   }
 
   Result<ReservedNodes> answer() const {
-    if (picked_.none()) return fail(Errc::nodes_busy, "no nodes for the reservation");
+    if (picked_.none()) return fail(Errc::nodes_busy, "no nodes are available for the reservation");
     ReservedNodes out;
     if (!wish_.core_counts.empty()) {
       for (const auto& [node, cores] : cores_) out.push_back({cluster_.node(node).id, cores});

@@ -17,28 +17,29 @@ void add_ineligibility(const model::Job& job, const std::string& who, TimeS now,
     const bool by_user = job.reason == JobReason::held_user;
     out.push_back({.reason = job.reason == JobReason::none ? JobReason::held_admin : job.reason,
                    .text = fmt::format("{} is held until {} runs 'scontrol release {}'.", who,
-                                       by_user ? "its user" : "an operator", job.id.v),
+                                       by_user ? "its owner" : "an operator", job.id.v),
                    .detail = job.state_desc});
   }
   if (!job.dependencies.empty()) {
     const bool never = job.reason == JobReason::dependency_never_satisfied;
-    Obstacle waits{
-        .reason = never ? job.reason : JobReason::dependency,
-        .text = who + (never ? " waits for something that cannot happen any more." : " waits for other jobs."),
-        .detail = "Dependency=" + model::dependencies_text(job.dependencies)};
+    Obstacle waits{.reason = never ? job.reason : JobReason::dependency,
+                   .text = who + (never ? " has a dependency that can never be satisfied." : " depends on other jobs."),
+                   .detail = "Dependency=" + model::dependencies_text(job.dependencies)};
     for (const model::Dependency& each : job.dependencies)
       if (each.job.v != 0 && ++waits.job_count <= Obstacle::kJobsMax) waits.jobs.push_back(each.job);
     out.push_back(std::move(waits));
   }
   if (!job.staged_in()) {
     const bool staging = job.buffer->stages_in();
-    out.push_back({.reason = staging ? JobReason::burst_buffer_stage_in : JobReason::burst_buffer_resources,
-                   .text = who + (staging ? " waits for its files to be staged in." : " waits for its burst buffer."),
-                   .detail = fmt::format("BurstBufferState={}", model::info_of(job.buffer->step).state)});
+    out.push_back(
+        {.reason = staging ? JobReason::burst_buffer_stage_in : JobReason::burst_buffer_resources,
+         .text = who + (staging ? " is waiting for its files to be staged in." : " is waiting for its burst buffer."),
+         .detail = fmt::format("BurstBufferState={}", model::info_of(job.buffer->step).state)});
   }
   if (job.request->begin_time > now)
-    out.push_back(
-        {.reason = JobReason::begin_time, .text = who + " may not begin yet.", .until = job.request->begin_time});
+    out.push_back({.reason = JobReason::begin_time,
+                   .text = who + " has not reached its begin time.",
+                   .until = job.request->begin_time});
 }
 
 /// As it would be once released, at the end of the queue, and with nothing else to wait for.
@@ -217,7 +218,7 @@ Explanation explain(Planner& planner, const View& view, const Limits& limits, Jo
   for (const JobId each : job.het ? job.het->components : std::vector{id}) {
     const model::Job* part = view.pending.find(each.v);
     const std::size_t had = first.size();
-    if (part) add_ineligibility(*part, each == id ? "It" : fmt::format("Its component {}", each.v), now, first);
+    if (part) add_ineligibility(*part, each == id ? "The job" : fmt::format("Component job {}", each.v), now, first);
     if (part && first.size() != had) eligible.pending.set(each.v, made_eligible(*part));
   }
   Explanation out = planner.examine(eligible, limits, id, now);

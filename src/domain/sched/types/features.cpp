@@ -12,7 +12,7 @@ bool is_operator(char c) { return std::string_view("&|,*[]()").find(c) != std::s
 }  // namespace
 
 Result<Constraint> Constraint::parse(std::string_view text) {
-  const auto bad = [text] { return fail(Errc::invalid_feature, "constraint '{}'", text); };
+  const auto bad = [text] { return fail(Errc::invalid_feature, "invalid constraint '{}'", text); };
   Constraint out;
   Item item;
   std::string name;
@@ -122,7 +122,7 @@ Result<std::vector<std::vector<std::string>>> Constraint::choices() const {
   Join before = Join::all;
   for (const Item& item : items_) {
     if (item.count != 0 || bracketed(item.next))
-      return fail(Errc::invalid_feature, "changeable features do not go with brackets or counts");
+      return fail(Errc::invalid_feature, "changeable features cannot be combined with brackets or counts");
     Sets inner(1);
     bool few = true;
     for (std::size_t i = 0; i < item.names.size() && few; ++i)
