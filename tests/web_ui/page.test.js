@@ -35,8 +35,8 @@ withPage('a job appears, is explained, starts and ends without a reload', {}, as
   await page.getByRole('link', {name: 'Plan'}).click();
   await page.locator('.bar.RUNNING').nth(1).waitFor();
   await page.locator('.bar.PENDING', {hasText: job}).click();
-  await see('Other jobs hold what it needs');
-  await see('has 8 CPU(s) on n[1-2]');
+  await see('Other jobs are using the required resources');
+  await see('is using 8 CPU(s) on n[1-2]');
   assert.equal(await page.locator('img').count(), 0);
   assert.equal(await page.getByRole('button', {name: 'Cancel'}).count(), 0);
   run('scancel', first);
@@ -57,7 +57,7 @@ withPage('a user signs in, holds, releases and cancels', {}, async (page, see) =
   await page.locator('#token').fill(run('scontrol', 'token'));
   await page.keyboard.press('Enter');
   await press('Hold');
-  await see('It is held');
+  await see('The job is held');
   assert.match(shown('%r'), /^JobHeld/);
   await press('Release');
   await page.getByRole('button', {name: 'Hold'}).waitFor();
@@ -84,13 +84,14 @@ withPage('the keyboard finds one of many jobs', {}, async (page, see) => {
 
 withPage('all views fit a telephone, dark and light', {viewport: {width: 360, height: 700}, colorScheme: 'dark'}, async (page, see) => {
   run('scontrol', 'update', 'node=n2', 'state=drain', 'reason=<b>fan</b>');
-  for (const [name, text] of [['Nodes', '<b>fan</b>'], ['Plan', 'Nothing runs'], ['Accounts', '(none)'], ['Controllers', 'leads'], ['Queue', 'Where, why']]) {
+  for (const [name, text] of [['Nodes', '<b>fan</b>'], ['Plan', 'No running or planned jobs'], ['Accounts', '(none)'], ['Controllers', 'leader'],
+    ['Queue', 'Nodes / reason']]) {
     await page.getByRole('link', {name}).click();
     await see(text);
     assert.ok(await page.evaluate(() => [document.documentElement, document.querySelector('main')].every(each => each.scrollWidth <= 360)), name);
   }
   const brightness = () => page.evaluate(() => Number(getComputedStyle(document.body).backgroundColor.match(/\d+/)[0]));
   assert.ok(await brightness() < 50);
-  await page.getByRole('button', {name: 'Dark or light'}).click();
+  await page.getByRole('button', {name: 'Toggle dark mode'}).click();
   assert.ok(await brightness() > 200);
 });

@@ -14,7 +14,7 @@ TEST(Bounds, a_command_may_be_as_long_as_the_kernel_takes) {
   std::vector<std::string> more = three_mib;
   more.back() += 'x';
   EXPECT_EQ(check_command(more, three_mib, {}).error().text,
-            "6291457 bytes of arguments and variables, at most 6291456");
+            "too many bytes of arguments and environment variables: 6291457 (limit 6291456)");
 }
 
 TEST(Bounds, variables_for_prologs_are_few) {

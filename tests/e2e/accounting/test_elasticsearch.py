@@ -153,7 +153,7 @@ class Elasticsearch(unittest.TestCase):
         context.load_cert_chain(certificate, key)
         with mock.patch.dict(os.environ, SSL_CERT_FILE=trusted), Index(context) as index, cluster as c:
             c.submit("-Jkept")
-            logged(c, "JobCompLoc is no address like")
+            logged(c, "invalid JobCompLoc: expected a URL")
             Path(c.conf).write_text(Path(c.conf).read_text().replace("ftp://127.0.0.1/x", "https://" + index.place))
             c.run("scontrol", "reconfigure")
             logged(c, "SSLServerVerification")

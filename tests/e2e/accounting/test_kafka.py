@@ -96,7 +96,7 @@ class Kafka(unittest.TestCase):
             c.wait_end(c.submit("-Jsmall", script="true"))
             logged(c, "No such configuration property")
             self.properties.write_text("acks=all\n")
-            logged(c, "it needs a line bootstrap.servers")
+            logged(c, "missing property bootstrap.servers")
             Path(c.folder, "new").write_text(f"bootstrap.servers={brokers.address}\nmessage.max.bytes=5000\n")
             Path(c.folder, "new").rename(self.properties)
             logged(c, "jobcomp.works_again")

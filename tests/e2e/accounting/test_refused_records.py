@@ -43,7 +43,7 @@ class RefusedRecords(unittest.TestCase):
         self.wait_recorded(before)
         self.wait_recorded(after)
         self.assertRegex(c.log("flurmdbd"), rf"dbd.put_aside .*job_id={refused} error=.*(?i:constraint).*unwelcome")
-        wait_for(lambda: "last refused" in c.run(c.bin + "/flurm", "status"), 20, "the refusal in the status")
+        wait_for(lambda: "last error" in c.run(c.bin + "/flurm", "status"), 20, "the refusal in the status")
 
     @unittest.skipUnless(STORE == "mysql", "only MariaDB limits a statement")
     def test_a_record_longer_than_a_statement_may_be(self):

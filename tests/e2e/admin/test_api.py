@@ -118,7 +118,7 @@ class OpenCluster(unittest.TestCase):
         self.start("-N2", "--gres=gpu:1", "-t60")
         told = c.ask(f"/api/jobs/{c.submit('--gres=gpu:2')}/explain")
         self.assertEqual(told["remedies"], ["--gpus-per-node=1"])
-        self.assertIn("6 CPU(s) are free, 2 gpu,", told["obstacles"][0]["detail"])
+        self.assertIn("Free: 6 CPU(s), 2 gpu,", told["obstacles"][0]["detail"])
         self.assertEqual(c.ask("/api/status")["gpus"], {"allocated": 2, "idle": 2, "unavailable": 0})
 
     def test_what_an_ended_job_used(self):
@@ -209,8 +209,8 @@ class ClosedCluster(unittest.TestCase):
             told = c.ask(f"/api/jobs/{job}/explain")
             self.assertEqual(
                 [(each["reason"], each["text"], each["detail"], len(each["jobs"])) for each in told["obstacles"]],
-                [("QOSMaxJobsPerUserLimit", "QOS normal has MaxJobsPerUser=1.", "It asks for 1, and 1 are taken.", 1),
-                 ("AssocGrpCpuLimit", "Account lab has GrpTRES=cpu=3.", "It asks for 2, and 2 are taken.", 1)])
+                [("QOSMaxJobsPerUserLimit", "QOS normal has MaxJobsPerUser=1.", "Requested: 1; already used: 1.", 1),
+                 ("AssocGrpCpuLimit", "Account lab has GrpTRES=cpu=3.", "Requested: 2; already used: 2.", 1)])
             total, size, partition = map(int, c.run("sprio", "-h", "-j", job, "-o", "%Y %J %P").split())
             self.assertEqual((told["priority"]["total"], told["priority"]["parts"]),
                              (total, {"job_size": size, "partition": partition}))

@@ -123,7 +123,7 @@ class Running(unittest.TestCase):
         for name, status in (("ctl1", 1), ("ctl2", 2)):
             kill(c.pid(name))
             wait_for(lambda: c.tool("health").returncode == status, 30, f"status {status}")
-        wait_for(lambda: "no controller leads" in c.tool("health").stdout, 30, "the reason")
+        wait_for(lambda: "no leader is elected" in c.tool("health").stdout, 30, "the reason")
         self.assertEqual(c.ask("/health", controller=3, port=self.port, status=503)["status"], "unhealthy")
 
     def start_prometheus(self):

@@ -252,7 +252,7 @@ class Running(unittest.TestCase):
             c.run("scontrol", "update", "partitionname=q", "qos=NORMAL")
             write(c.conf, Path(c.conf).read_text().replace("QOS=Normal", "QOS=late"))
             self.assertIn("Invalid qos", c.refused("scontrol", "reconfigure"))
-            self.assertIn("partition q has QOS=late, which accounting lacks", c.log("flurmctld"))
+            self.assertIn("partition q has QOS=late, which does not exist", c.log("flurmctld"))
             self.assertIn("QoS=normal", c.run("scontrol", "show", "partition", "q"))
             self.assertNotIn("partition.unknown_qos", c.log("flurmctld"))
             # A cluster that is in use starts all the same.

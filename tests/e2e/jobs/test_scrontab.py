@@ -89,8 +89,10 @@ class Scrontab(ClusterTest):
 
     def test_faults_are_told_with_their_lines_and_change_nothing(self):
         jobs = self.put("1 1 * * * true\n")
-        self.assertTrue(self.put("2 2 * * * true\n- 2 * * * true\n").endswith(" 1-1 a field of the line is empty\n"))
-        self.assertTrue(self.put("2 2 31 2 * true\n").endswith(" 0-0 no month has such a day\n"))
+        self.assertTrue(self.put("2 2 * * * true\n- 2 * * * true\n").endswith(
+            " 1-1 the crontab entry has an empty time field\n"))
+        self.assertTrue(self.put("2 2 31 2 * true\n").endswith(
+            " 0-0 the day of the month does not occur in the selected months\n"))
         self.assertEqual(self.listed(), "1 1 * * * true\n")
         self.assertEqual(self.c.state(jobs[0]), "PENDING")
 

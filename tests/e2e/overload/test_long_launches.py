@@ -72,7 +72,7 @@ class LongLaunches(ClusterTest):
     def test_a_long_name_many_times_in_the_name_of_the_output(self):
         with bystander.is_served_meanwhile(self.c):
             said = self.c.refused(*MANY_TASKS, "-J", "x" * 1000, "-o", "%t" + "%x" * 2000, "true")
-            self.assertRegex(said, r"--output of \d+ bytes, at most 4096")
+            self.assertRegex(said, r"--output is too long: \d+ bytes \(limit 4096\)")
         self.assertLess(self.c.peak_mib("n1"), 200)
 
     def test_a_long_path_for_many_tasks(self):
@@ -124,7 +124,7 @@ class LongLaunches(ClusterTest):
             self.c.run(*MANY_TASKS, "--cpu-bind=mask_cpu:0*30000", "--mem-bind=map_mem:0*60000", "true")
             in_a_job = ("salloc", "-Q", *MANY_TASKS)  # where no controller sees the list
             said = self.c.refused(*in_a_job, "--mem-bind=map_mem:0*70000", "true")
-            self.assertRegex(said, r"--mem-bind of \d+ bytes, at most 131072")
+            self.assertRegex(said, r"--mem-bind is too long: \d+ bytes \(limit 131072\)")
 
 
 if __name__ == "__main__":

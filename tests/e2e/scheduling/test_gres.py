@@ -139,7 +139,7 @@ class Steps(GresTest):
         self.assertIn("Invalid generic resource", self.c.refused("srun", "--jobid", job, "--gres=gpu:2", "true"))
         said = self.c.refused("srun", "--jobid", job, "--gres=net:1", "true")
         self.assertIn("Invalid generic resource", said)
-        self.assertRegex(said, "error: .*(GRES|asks for) .*net", "which one")
+        self.assertRegex(said, "error: .*(GRES|requests) .*net", "which one")
 
     def test_binding_of_tasks(self):
         show = "sh -c 'echo $SLURM_PROCID $CUDA_VISIBLE_DEVICES'"
