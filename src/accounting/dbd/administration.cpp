@@ -132,7 +132,8 @@ Session::Answer Session::dump_archive(const rpc::Message& request) {
 Session::Answer Session::load_archive(const rpc::Message& request) {
   const auto& wish = request.as<wire::ArchiveRec>();
   if (wish.insert.empty() && wish.archive_file.empty()) return rc(Errc::error, "Error with request.", DBD_ARCHIVE_LOAD);
-  if (!wish.insert.empty() && !is_sql(wish.insert)) return rc(Errc::error, "What is inserted is SQL", DBD_ARCHIVE_LOAD);
+  if (!wish.insert.empty() && !is_sql(wish.insert))
+    return rc(Errc::error, "Insert= must be an SQL statement", DBD_ARCHIVE_LOAD);
   Result<std::string> text = wish.insert.empty() ? read_archive(wish.archive_file) : wish.insert;
   if (!text)
     return rc(text.error().code,

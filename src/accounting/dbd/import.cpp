@@ -34,7 +34,7 @@ class Import {
   Result<ImportReport> run() {
     all_ = read_books(source_);
     if (all_.books.clusters.size() == 0 && all_.books.users.size() == 0)
-      return fail(Errc::einval, "there are no tables of a slurmdbd in the database");
+      return fail(Errc::einval, "the source database contains no slurmdbd data");
     FLURM_TRY_VOID(begin());
     count("clusters", all_.books.clusters.size());
     count("accounts", all_.books.accounts.size());
@@ -89,7 +89,7 @@ class Import {
       });
     }
     if (!founded || !empty)
-      return fail(Errc::einval, "the store holds accounting already: an import needs one that is empty");
+      return fail(Errc::einval, "the target database already contains accounting data; import into an empty database");
     FLURM_TRY_VOID(target_.write([&](Writer& writer) -> Result<void> {
       writer.set_mark(kUnderWay, 1);
       for (const auto& [name, numbers] : all_.clusters) keep_renumbered(writer, name, numbers);
@@ -246,7 +246,7 @@ class Import {
         list.push_back(id_usage_of(row, numbers));
       });
       writer.usage_writer().add(cluster, kind, period, list);
-      count(kind == store::UsageOf::associations ? "usage of associations" : "usage of wckeys", list.size());
+      count(kind == store::UsageOf::associations ? "association usage" : "wckey usage", list.size());
       return end;
     });
   }
@@ -261,7 +261,7 @@ class Import {
         list.push_back(cluster_usage_of(row));
       });
       writer.usage_writer().add(cluster, period, list);
-      count("usage of clusters", list.size());
+      count("cluster usage", list.size());
       return end;
     });
   }
@@ -279,11 +279,15 @@ Result<ImportReport> import_from_slurmdbd(const ImportOptions& options) {
   FLURM_TRY(const conf::SlurmdbdConf ours, load_configuration(options.config_file));
   const store::Place place = place_of(from);
   if (place.kind != store::Place::Kind::mysql)
-    return fail(Errc::einval, "{}: StorageType={} is no database of slurmdbd", options.from, from.storage_type);
+    return fail(Errc::einval,
+                "{}: cannot import from StorageType={}; the source must be slurmdbd's MySQL or MariaDB database",
+                options.from, from.storage_type);
   const store::Place target_place = place_of(ours);
   if (target_place.kind == place.kind && target_place.name == place.name && target_place.host == place.host &&
       target_place.port == place.port)
-    return fail(Errc::einval, "both configurations name the database {} on {}", place.name, place.host);
+    return fail(Errc::einval,
+                "source and target are the same database ({} on {}); set a different StorageLoc for flurmdbd",
+                place.name, place.host);
   if (target_place.kind == store::Place::Kind::sqlite && geteuid() == 0) {  // the file has to be the daemon's
     FLURM_TRY(const auth::User user, auth::find_user(ours.slurm_user));
     FLURM_TRY_VOID(daemon::make_folder(std::filesystem::path(target_place.path).parent_path(), user));

@@ -32,7 +32,7 @@ std::string refusal_of_token(const std::string& frame) {
   if (!parts || !parts->auth || parts->auth->plugin_id != wire::AuthSection::jwt) return "";
   wire::PersistRc answer;
   answer.rc = static_cast<std::uint32_t>(Errc::protocol_authentication);
-  answer.comment = "the token is refused; the log of flurmdbd says why";
+  answer.comment = "token rejected; see the flurmdbd log for the reason";
   answer.ret_info = parts->header.version;
   return rpc::bare_frame(wire::MsgType::PERSIST_RC, codec::pack(answer, parts->header.version));
 }
@@ -126,7 +126,8 @@ io::Task<Result<void>> Server::greet(Place at) {
     auto message = rpc::open_frame(std::move(bytes), authenticator_, {});
     if (!message) return fail(message.error().error);
     if (message->type() != wire::MsgType::REQUEST_PERSIST_INIT || !message->message)
-      return fail(Errc::unexpected_msg, "{} is no beginning", rpc::type_text(message->type()));
+      return fail(Errc::unexpected_msg, "expected REQUEST_PERSIST_INIT as the first message, got {}",
+                  rpc::type_text(message->type()));
     Opened opened{std::move(*message), {}};
     opened.actor.uid = opened.message.identity.uid;
     opened.actor.super = opened.actor.uid == 0 || opened.actor.uid == options_.slurm_uid;
@@ -163,7 +164,7 @@ io::Task<Result<void>> Server::greet(Place at) {
       io::Deadline::in_ms(kReplyMs));
   Result<void> greeted = co_await greeting;
   connection.busy = false;
-  if (!connection.session) co_return fail(Errc::protocol_version, "protocol version {:#06x}", wish.version);
+  if (!connection.session) co_return fail(Errc::protocol_version, "unsupported protocol version {:#06x}", wish.version);
   co_return greeted;
 }
 
@@ -200,7 +201,7 @@ io::Task<Result<Session::Answer>> Server::answer_in_turn(Connection& connection,
   // Connections that wait here are not closed to make room.
   const std::size_t most = options_.connections_max / 2;
   if (requests_.count(*connection.uid) >= most)
-    co_return fail(Errc::eagain, "{} requests of uid {} are not answered yet, and no more may wait", most, *connection.uid);
+    co_return fail(Errc::eagain, "too many pending requests ({}) from uid {}", most, *connection.uid);
   auto working = requests_.on_worker(*connection.uid, std::move(answer));
   co_return co_await working;
 }

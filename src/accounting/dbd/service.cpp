@@ -105,7 +105,8 @@ daemon::Needs needs_of(const ServiceOptions& options, const conf::SlurmdbdConf& 
   needs.time_format = conf.log_format;
   const store::Place place = place_of(conf);
   if (place.kind == store::Place::Kind::sqlite)
-    needs.folders = {{std::filesystem::path(place.path).parent_path().string(), "of StorageLoc in slurmdbd.conf"}};
+    needs.folders = {
+        {std::filesystem::path(place.path).parent_path().string(), "directory of StorageLoc in slurmdbd.conf"}};
   std::ranges::move(daemon::sack_folders(conf.auth_type, conf.auth_info, "slurmdbd"), std::back_inserter(needs.folders));
   return needs;
 }
@@ -149,7 +150,7 @@ class Rereading {
     }
     tell_ready();
   }
-  void tell_ready() const { daemon::ready(fmt::format("serves on port {}", needs_.ports[0].number)); }
+  void tell_ready() const { daemon::ready(fmt::format("serving on port {}", needs_.ports[0].number)); }
 
  private:
   const ServiceOptions& options_;
@@ -242,11 +243,12 @@ Result<void> run_service(const ServiceOptions& options) {
 Result<SchemaNews> tell_schema(const ServiceOptions& options) {
   FLURM_TRY(const conf::SlurmdbdConf conf, load_configuration(options.config_file));
   FLURM_TRY(const store::SchemaVersions versions, store::schema_versions(place_of(conf)));
-  if (versions.found == 0) return SchemaNews{"The database is empty; the next start makes its tables.", true};
+  if (versions.found == 0) return SchemaNews{"The database is empty; the next start creates its tables.", true};
   const bool changes = versions.found != versions.known;
-  return SchemaNews{fmt::format("The database has schema {}, this flurmdbd {}. {}", versions.found, versions.known,
-                                changes ? "The next start changes it." : "Nothing has to be changed."),
-                    changes};
+  return SchemaNews{
+      fmt::format("The database has schema {}; this flurmdbd uses schema {}. {}", versions.found, versions.known,
+                  changes ? "The next start upgrades the database." : "No upgrade is needed."),
+      changes};
 }
 
 }  // namespace flurm::dbd

@@ -91,7 +91,8 @@ Session::Answer Session::rc(Errc code, std::string comment, MsgType request) con
 Session::Answer Session::too_large(MsgType request) const {
   log(Level::warn, "dbd.answer_too_large", {{"uid", actor_.uid}, {"type", rpc::type_text(request)}});
   return rc(Errc::result_too_large,
-            "Query result exceeds size limit: clients take 1 GiB. Ask for a shorter period or fewer users", request);
+            "Query result exceeds size limit: clients accept at most 1 GiB. Query a shorter period or fewer users",
+            request);
 }
 
 Question Session::question() const {
@@ -135,7 +136,7 @@ Session::Answer Session::dispatch(const rpc::Message& request) {
   const wire::MessageInfo* info = wire::find_message(type);
   if (!info || !info->in(version_)) return rc(Errc::einval, "Invalid RPC", type);
   const auto found = routes().find(type);
-  if (found == routes().end()) return rc(Errc::not_supported, "flurmdbd does not do this", type);
+  if (found == routes().end()) return rc(Errc::not_supported, "flurmdbd does not support this request", type);
   const Route& route = found->second;
   if (std::holds_alternative<ChangeFunction>(route.handler)) return change(request, route);
   const auto refused = [&](const acct::Books& books) { return !may_send(route.sender, books, actor_); };

@@ -416,10 +416,11 @@ class Putting {
   /// A job's number is its own; new jobs get others.
   Result<void> check_job(const Row& row, const Row& key) {
     const std::size_t cluster = index("cluster"), id = index("job_id");
-    if (cluster == names_.size() || id == names_.size()) return fail(Errc::parse, "a job without its names");
+    if (cluster == names_.size() || id == names_.size())
+      return fail(Errc::parse, "the archive's jobs table has no cluster or job_id column");
     for (const Row& other : session_.query("SELECT cluster, job_id FROM jobs WHERE db_index = ?", key))
       if (text_of(other[0]) != text_of(row[cluster]) || whole(other[1]) != whole(row[id]))
-        return fail(Errc::einval, "another job has the number of job {} here", whole(row[id]));
+        return fail(Errc::einval, "the database index of archived job {} is in use by another job", whole(row[id]));
     const std::int64_t turn = turn_of(static_cast<std::uint64_t>(whole(key[0])));
     session_.execute("UPDATE meta SET value = ? WHERE name = 'last_job' AND value < ?", {turn, turn});
     return {};
@@ -436,30 +437,32 @@ class Putting {
 
 Result<std::uint64_t> Archiver::put_back(std::string_view text) {
   Reading reading(text);
-  if (reading.line() != kFirstLine) return fail(Errc::parse, "not an archive of FLURM");
+  if (reading.line() != kFirstLine) return fail(Errc::parse, "not a FLURM archive");
   std::uint64_t records = 0;
   while (!reading.done()) {
     const auto head = reading.line(), columns = reading.line();
-    if (!head || !columns) return fail(Errc::parse, "the archive is cut off");
+    if (!head || !columns) return fail(Errc::parse, "the archive is truncated");
     const std::vector<std::string> heading = words(*head, " ");
     const Table* table = heading.size() == 3 && heading[0] == "table" ? find_table(heading[1]) : nullptr;
     std::uint64_t count = 0;
     if (!table || std::from_chars(heading[2].data(), heading[2].data() + heading[2].size(), count).ec != std::errc())
-      return fail(Errc::parse, "no table: '{}'", head->substr(0, 80));
+      return fail(Errc::parse, "invalid table header in the archive: '{}'", head->substr(0, 80));
     const std::vector<std::string> names = words(*columns, "\t");
     Putting putting(session_, *table, names);
     if (!putting.fits())
-      return fail(Errc::parse, "columns of {} that are not known, or none to find them by", table->name);
+      return fail(Errc::parse, "table {} in the archive has unknown columns or lacks a key column", table->name);
     for (std::uint64_t i = 0; i < count; ++i) {
       const auto line = reading.line();
-      if (!line) return fail(Errc::parse, "the archive is cut off");
+      if (!line) return fail(Errc::parse, "the archive is truncated");
       Row row;
       for (const std::string& word : words(*line, "\t")) {
         std::optional<Value> value = value_of(word);
-        if (!value) return fail(Errc::parse, "no value: '{}'", word.substr(0, 80));
+        if (!value) return fail(Errc::parse, "invalid value in the archive: '{}'", word.substr(0, 80));
         row.push_back(std::move(*value));
       }
-      if (row.size() != names.size()) return fail(Errc::parse, "a row of {} with {} values", table->name, row.size());
+      if (row.size() != names.size())
+        return fail(Errc::parse, "a row of table {} in the archive has the wrong number of values ({})", table->name,
+                    row.size());
       FLURM_TRY_VOID(putting.put(std::move(row)));
       ++records;
     }

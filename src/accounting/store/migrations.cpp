@@ -86,8 +86,8 @@ std::string adapted(std::string statement, Place::Kind kind) {
 /// Errors: einval, in words for people.
 Result<void> check_known(std::int64_t schema, std::span<const Migration> all) {
   if (schema >= all.front().version && schema <= all.back().version) return {};
-  return fail(Errc::einval, "the database has schema {}; this program knows {} to {}", schema, all.front().version,
-              all.back().version);
+  return fail(Errc::einval, "the database has schema {}; this flurmdbd supports schemas {} to {}", schema,
+              all.front().version, all.back().version);
 }
 
 }  // namespace
@@ -131,7 +131,7 @@ void migrate(Session& session, std::span<const Migration> all) {
   std::int64_t have = fresh ? 0 : session.number("SELECT value FROM meta WHERE name = 'schema'");
   if (fresh && is_of_slurmdbd(session))
     throw ForeignDatabase(
-        "the database is a slurmdbd's: name a new one as StorageLoc, and copy this one with 'flurmdbd import'");
+        "the database belongs to slurmdbd: set StorageLoc to a new database, and copy this one with 'flurmdbd import'");
   if (!fresh)
     if (const auto known = check_known(have, all); !known) throw ForeignDatabase(known.error().text);
   for (const Migration& each : all) {

@@ -33,7 +33,7 @@ std::string as_one_text(Place::Kind kind, const std::vector<const char*>& column
 std::int64_t Numbers::take() {
   std::int64_t number = 0;
   const auto [end, error] = std::from_chars(rest_.begin(), rest_.end(), number);
-  if (error != std::errc{}) throw DatabaseError("a row lacks one of its numbers: " + std::string(whole_));
+  if (error != std::errc{}) throw DatabaseError("a database row lacks a numeric field: " + std::string(whole_));
   rest_.remove_prefix(std::min(rest_.size(), static_cast<std::size_t>(end - rest_.begin()) + 1));
   return number;
 }

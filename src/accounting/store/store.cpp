@@ -168,7 +168,9 @@ Result<std::uint64_t> Store::save(const acct::Books& before, const acct::Books& 
     session.execute("UPDATE meta SET value = value WHERE name = 'schema'");
     session.execute("UPDATE meta SET value = value + 1 WHERE name = 'revision'");
     const auto found = static_cast<std::uint64_t>(session.number("SELECT value FROM meta WHERE name = 'revision'")) - 1;
-    if (found != revision) return fail(Errc::outdated, "revision {}, not {}", found, revision);
+    if (found != revision)
+      return fail(Errc::outdated, "the database was modified concurrently: found revision {}, expected {}", found,
+                  revision);
     save_books(session, before, after);
     std::int64_t id = session.number("SELECT value FROM meta WHERE name = 'last_transaction'");
     for (acct::Transaction each : log) {

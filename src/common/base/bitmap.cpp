@@ -159,7 +159,7 @@ Result<Bitmap> Bitmap::from_hex(std::string_view text, std::size_t size) {
       return fail(Errc::einval, "'{}' is not hexadecimal", text);
     for (std::size_t b = 0; b < 4; ++b)
       if ((value >> b & 1) != 0) {
-        if (i * 4 + b >= size) return fail(Errc::einval, "'{}' has a bit beyond {}", text, size);
+        if (i * 4 + b >= size) return fail(Errc::einval, "mask '{}' does not fit in {} bits", text, size);
         out.set(i * 4 + b);
       }
   }

@@ -1,4 +1,4 @@
-// base/debug_flags_test.cpp — which events flags turn on; docs/reference/debug-flags.md is printed from their table.
+// base/debug_flags_test.cpp — which events flags turn on; docs/reference/debug-flags.md is generated from their table.
 #include "base/debug_flags.hpp"
 
 #include "base/testing/printed_page.hpp"
@@ -19,23 +19,23 @@ TEST(DebugFlags, name_whole_events_or_their_beginnings) {
 TEST(DebugFlags, page_is_what_the_table_says) {
   std::string page = R"(# Debug flags
 
-A flag makes the daemons write certain events to their logs, whatever the log's level.
+A debug flag makes the daemons log a group of events, regardless of the log level.
 
-| to set flags | for |
+| setting | applies to |
 |---|---|
 | `DebugFlags=Steps,Gres` in `slurm.conf` | controllers and nodes |
-| `DebugFlags=DB_Job` in `slurmdbd.conf` | `flurmdbd`, which writes the events `db.*` and `dbd.*` |
-| `scontrol setdebugflags +Steps -Gres` | the controller that answers; `scontrol show config` shows its flags |
-| `scontrol setdebugflags +CPU_Bind nodes=n[1-4]` | these nodes, which write the events `noded.*`; not with `scontrol` of 22.05 |
+| `DebugFlags=DB_Job` in `slurmdbd.conf` | `flurmdbd`, which logs the events `db.*` and `dbd.*` |
+| `scontrol setdebugflags +Steps -Gres` | the controller that handles the request; `scontrol show config` shows its flags |
+| `scontrol setdebugflags +CPU_Bind nodes=n[1-4]` | the listed nodes, which log the events `noded.*`; not available in `scontrol` 22.05 |
 
-What `scontrol` sets lasts until the next reconfiguration or restart. Names in one row share a number in Slurm's
-protocol. This page is printed from the table in `src/common/base/debug_flags.cpp`.
+Flags set with `scontrol` last until the next reconfiguration or restart. Names in one row share a bit in Slurm's
+protocol. This page is generated from the table in `src/common/base/debug_flags.cpp`.
 
-| flag | events | what they tell |
+| flag | events | what is logged |
 |---|---|---|
 )";
   std::string silent =
-      "\n## Flags that log nothing\n\nSetting one logs `log.flag_logs_nothing`.\n\n| flag | why |\n|---|---|\n";
+      "\n## Flags that log nothing\n\nSetting one logs `log.flag_logs_nothing`.\n\n| flag | reason |\n|---|---|\n";
   for (const DebugFlag& flag : debug_flag_table()) {
     if (flag.events.empty())
       silent += fmt::format("| {} | {} |\n", flag.name, flag.what);

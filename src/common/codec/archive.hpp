@@ -478,7 +478,7 @@ struct Sized {
       ar.item(value);
     }
     if (ar.kind() == Kind::fuzz) value.resize(n);
-    if (ar.kind() == Kind::unpack && value.size() != n) ar.reject("the count before says otherwise");
+    if (ar.kind() == Kind::unpack && value.size() != n) ar.reject("length does not match the preceding count");
   }
 };
 /// A list (or, for a string, bytes) whose own count must equal `n`, a count that stands before it.

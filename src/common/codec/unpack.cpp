@@ -144,7 +144,7 @@ void Unpacker::raw(std::string& v) { v.assign(take(left())); }
 void Unpacker::check_count(std::uint32_t& n) {
   // An item takes at least one byte, so a larger count is a lie whatever the items are.
   if (n > left()) {
-    reject(fmt::format("{} items announced, {} bytes left", n, left()));
+    reject(fmt::format("list declares {} items, but only {} bytes are left", n, left()));
     n = 0;
   }
   if (failed_) n = 0;

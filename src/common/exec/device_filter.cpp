@@ -80,7 +80,7 @@ Result<void> deny_devices_v2(const std::string& directory, std::span<const Devic
   loading.insn_cnt = static_cast<std::uint32_t>(instructions.size());
   loading.license = address("");
   const Fd program(static_cast<int>(bpf(BPF_PROG_LOAD, loading)));
-  if (!program) return fail(Errc::io, "the kernel takes no filter of devices: {}", std::strerror(errno));
+  if (!program) return fail(Errc::io, "cannot load the eBPF device filter: {}", std::strerror(errno));
 
   const Fd group(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!group) return fail(Errc::io, "{}: {}", directory, std::strerror(errno));
@@ -90,7 +90,7 @@ Result<void> deny_devices_v2(const std::string& directory, std::span<const Devic
   attaching.attach_bpf_fd = static_cast<std::uint32_t>(program.get());
   attaching.attach_flags = BPF_F_ALLOW_MULTI;  // beside those of the groups above, systemd's among them
   if (bpf(BPF_PROG_ATTACH, attaching) != 0)
-    return fail(Errc::io, "{}: no filter of devices: {}", directory, std::strerror(errno));
+    return fail(Errc::io, "cannot attach the eBPF device filter to {}: {}", directory, std::strerror(errno));
   return {};
 }
 

@@ -51,7 +51,7 @@ EnergyMeter::EnergyMeter(std::string_view types, std::uint64_t now_ms, const std
     } else if (type == "pm_counters") {
       add_pm_counters(sysfs);
     } else {
-      trouble_ += fmt::format("{}{} is not measured", trouble_.empty() ? "" : "; ", type);
+      trouble_ += fmt::format("{}{} is not implemented", trouble_.empty() ? "" : "; ", type);
       continue;
     }
     if (counters_.size() == before)

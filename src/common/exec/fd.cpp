@@ -20,7 +20,7 @@ Result<std::string> read_file(const std::string& path, std::size_t size_max) {
   Fd file(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   struct stat facts {};
   if (!file || fstat(file.get(), &facts) != 0) return fail(Errc::io, "{}: {}", path, std::strerror(errno));
-  if (!S_ISREG(facts.st_mode)) return fail(Errc::io, "{}: is no regular file", path);
+  if (!S_ISREG(facts.st_mode)) return fail(Errc::io, "{}: not a regular file", path);
   std::string bytes;
   char buffer[16 * 1024];
   while (true) {

@@ -71,7 +71,7 @@ Result<void> run_init_script(const StepSpace& space, const std::string& private_
     waitpid(pid, &status, 0);
     break;
   }
-  if (status != 0) return fail(Errc::node_setup_environment, "{} ended with status {}", space.init_script, status);
+  if (status != 0) return fail(Errc::node_setup_environment, "{} failed with status {}", space.init_script, status);
   return {};
 }
 
@@ -85,7 +85,8 @@ const char* mount_all(const StepSpace& space, const std::string& private_dir, in
   }
   if (unshare(CLONE_NEWNS) != 0) return "unshare";
   // What is mounted inside stays inside; with `shared`, what is mounted outside comes in.
-  if (mount(nullptr, "/", nullptr, MS_REC | (space.shared ? MS_SLAVE : MS_PRIVATE), nullptr) != 0) return "private /";
+  if (mount(nullptr, "/", nullptr, MS_REC | (space.shared ? MS_SLAVE : MS_PRIVATE), nullptr) != 0)
+    return "setting the mount propagation of /";
   for (const std::string& directory : space.directories) {
     if (directory == kShm) {
       if (mount("tmpfs", directory.c_str(), "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") != 0) return "tmpfs";

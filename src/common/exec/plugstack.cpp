@@ -17,7 +17,8 @@ constexpr int kIncludesMax = 16;  // one within the other
 
 Result<void> read_into(std::vector<PlugstackEntry>& entries, const std::string& path, int depth,
                        std::vector<std::string>& problems) {
-  if (depth > kIncludesMax) return fail(Errc::corrupt, "{}: files include each other", path);
+  if (depth > kIncludesMax)
+    return fail(Errc::corrupt, "{}: includes are nested too deeply; check for an include loop", path);
   if (access(path.c_str(), F_OK) != 0) return {};
   FLURM_TRY(const std::string text, read_file(path, kFileMax));
   std::istringstream lines(text);
@@ -30,7 +31,7 @@ Result<void> read_into(std::vector<PlugstackEntry>& entries, const std::string& 
     words >> what;
     const bool known = kind == "required" || kind == "optional" || kind == "include";
     if (!known || what.empty()) {
-      problems.push_back(fmt::format("{}:{}: not understood: {}", path, number, line));
+      problems.push_back(fmt::format("{}:{}: cannot parse line: {}", path, number, line));
       continue;
     }
     if (kind == "include") {

@@ -29,7 +29,7 @@ Result<std::unique_ptr<ProcessTracker>> make_tracker(const TrackerOptions& optio
     auto created = create_cgroup_tracker(options);
     if (created) return created;
     if (options.cgroup->required || !options.denied_devices.empty()) return created;
-    *note = "cgroups cannot be used (" + created.error().text + "), following processes by descent";
+    *note = "cgroups cannot be used (" + created.error().text + "); tracking processes by ancestry instead";
   }
   if (!options.denied_devices.empty()) return fail(Errc::io, "devices cannot be constrained without cgroups");
   return std::make_unique<SessionTracker>();

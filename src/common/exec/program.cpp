@@ -35,7 +35,7 @@ std::string own_program() {
 
 Result<std::string> try_program(const std::string& program, const std::vector<std::string>& arguments,
                                  const std::vector<std::string>& environment) {
-  if (access(program.c_str(), X_OK) != 0) return fail(Errc::einval, "{} is no program that can be run", program);
+  if (access(program.c_str(), X_OK) != 0) return fail(Errc::einval, "{} does not exist or is not executable", program);
   std::vector<std::string> argv{program};
   argv.insert(argv.end(), arguments.begin(), arguments.end());
   FLURM_TRY(const StartedScript started,
@@ -45,12 +45,13 @@ Result<std::string> try_program(const std::string& program, const std::vector<st
     if (waited_ms >= kPatienceMs) {
       kill(-started.pid, SIGKILL);  // it leads a session of its own
       waitpid(started.pid, nullptr, 0);
-      return fail(Errc::timed_out, "{} did not say in {} s what it is", program, kPatienceMs / 1000);
+      return fail(Errc::timed_out, "test run of {} timed out after {} s", program, kPatienceMs / 1000);
     }
     usleep(kLookMs * 1000);
   }
   const std::string said = script_output(started.output, kOutputMax);
-  if (status != 0) return fail(Errc::einval, "{} would not start: {}", program, said.empty() ? "it says nothing" : last_line(said));
+  if (status != 0)
+    return fail(Errc::einval, "test run of {} failed: {}", program, said.empty() ? "no output" : last_line(said));
   return last_line(said);
 }
 

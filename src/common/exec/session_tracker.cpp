@@ -27,7 +27,7 @@ std::vector<ProcessInfo> SessionTracker::processes() {
 
 Result<void> SessionTracker::adopt(pid_t pid) {
   const auto info = process_info(pid);
-  if (!info) return fail(Errc::io, "no process {}", pid);
+  if (!info) return fail(Errc::io, "process {} not found", pid);
   adopted_.push_back({.pid = pid, .start_ticks = info->start_ticks});
   return {};
 }

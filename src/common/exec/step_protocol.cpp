@@ -12,13 +12,13 @@ void greeting(codec::Archive& ar, std::uint16_t& protocol) {
 }
 
 Result<std::uint16_t> greeting_protocol(std::string_view body) {
-  if (body.size() < 2) return fail(Errc::corrupt, "a greeting of {} bytes", body.size());
+  if (body.size() < 2) return fail(Errc::corrupt, "step protocol greeting is too short ({} bytes)", body.size());
   const auto version =
       static_cast<std::uint16_t>(static_cast<unsigned char>(body[0]) << 8 | static_cast<unsigned char>(body[1]));
   if (version < kStepProtocolOldest || version > kStepProtocol)
     return fail(Errc::corrupt,
-                "version {} of the protocol between flurmnd and flurmstepd; this release speaks {} to {}", version,
-                kStepProtocolOldest, kStepProtocol);
+                "unsupported protocol version {} between flurmnd and flurmstepd; this release supports {} to {}",
+                version, kStepProtocolOldest, kStepProtocol);
   return version;
 }
 
@@ -46,7 +46,7 @@ std::size_t StepFrameReader::lacking() const {
 Result<std::optional<StepFrameReader::Frame>> StepFrameReader::next() {
   if (buffer_.size() < 6) return std::nullopt;
   const std::uint32_t length = number_at(0, 4);
-  if (length < 2 || length > frame_max_) return fail(Errc::corrupt, "frame of {} bytes", length);
+  if (length < 2 || length > frame_max_) return fail(Errc::corrupt, "invalid frame length of {} bytes", length);
   if (buffer_.size() < 4 + std::size_t{length}) return std::nullopt;
   // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): its receiver refuses a type that it does not know
   Frame frame{static_cast<StepFrame>(number_at(4, 2)), buffer_.substr(6, length - 2)};

@@ -174,7 +174,7 @@ class Child {
       give_up({Errc::node_set_uid_or_gid, std::strerror(errno)});
     open_streams();
     if (seteuid(0) != 0 || setegid(0) != 0 || setns(spec_.mount_namespace, CLONE_NEWNS) != 0) {
-      complain(fmt::format("cannot enter the job's own directories: {}", std::strerror(errno)));
+      complain(fmt::format("cannot enter the job's mount namespace: {}", std::strerror(errno)));
       _exit(1);
     }
   }

@@ -61,7 +61,7 @@ std::string apply_prolog_output(std::string_view output, Environment& env) {
 
 Result<int> run_task_prolog(const std::string& program, Environment& env) {
   // Whatever the directory is, it is the same program.
-  if (!program.starts_with('/')) return fail(Errc::einval, "[{}] is no full path", program);
+  if (!program.starts_with('/')) return fail(Errc::einval, "[{}] is not an absolute path", program);
   if (access(program.c_str(), R_OK | X_OK) != 0) return fail(Errc::einval, "[{}]: {}", program, std::strerror(errno));
   env.set("SLURM_SCRIPT_CONTEXT", "prolog_task");
   int ends[2];
@@ -83,7 +83,7 @@ Result<int> run_task_prolog(const std::string& program, Environment& env) {
   int status = 0;
   while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
-  if (!WIFEXITED(status)) return fail(Errc::node_io_error, "[{}] was ended by signal {}", program, WTERMSIG(status));
+  if (!WIFEXITED(status)) return fail(Errc::node_io_error, "[{}] was killed by signal {}", program, WTERMSIG(status));
   (void)write_all(1, apply_prolog_output(output, env));
   return WEXITSTATUS(status);
 }

@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 constexpr std::uint64_t kPieceMs = 30'000, kLingerMs = 1'000;
 constexpr std::string_view kEmptyLine = "\r\n\r\n";
-constexpr std::string_view kNotBegun = "it ends, and has not begun with this";
+constexpr std::string_view kNotBegun = "the server is shutting down; the request was not processed";
 
 struct Connection {
   Connection(io::Loop& loop, io::Stream the_stream) : stream(std::move(the_stream)), answer(loop) {}
@@ -62,8 +62,8 @@ io::Task<std::expected<Head, Refusal>> read_request(io::Stream& stream, const Op
     auto reading = stream.read_append(bytes, deadline);
     const Result<std::size_t> read = co_await reading;
     if (!read && read.error().code == Errc::timed_out)
-      co_return std::unexpected(Refusal{408, "the request did not arrive in time"});
-    if (!read || *read == 0) co_return std::unexpected(Refusal{400, "the request is cut off"});
+      co_return std::unexpected(Refusal{408, "timed out reading the request"});
+    if (!read || *read == 0) co_return std::unexpected(Refusal{400, "the request is truncated"});
     if (head) continue;
     const std::size_t end = bytes.find(kEmptyLine, searched);
     if (std::min(end, bytes.size()) > kHeadBytesMax)
@@ -154,7 +154,7 @@ struct Server::State {
       io::spawn(handle(self, std::move(head->request), at->answer));
       auto waiting = at->answer.wait(io::Deadline::in_ms(self->options.answer_ms));
       Result<Response> response = co_await waiting;
-      if (!response) response = plain(504, "no answer in time");
+      if (!response) response = plain(504, "timed out processing the request");
       at->stage = Stage::writing;
       at->has_place = response->place != nullptr;
       auto writing = write_response(self->loop, at->stream, *response, head->wants_body);
@@ -216,7 +216,7 @@ Server::~Server() {
     if (each.stage == Stage::reading) answer_at_once(each.stream, plain(421, kNotBegun));
     if (each.stage == Stage::handling) {
       // The connection sends this, or the handler's answer if that came first, later in this turn of the loop.
-      each.answer.set(plain(504, "it ends before it has an answer"));
+      each.answer.set(plain(504, "the server shut down while processing the request; the outcome is unknown"));
     } else {
       each.stream.close();
     }

@@ -44,7 +44,7 @@ constexpr int kParentMs = 60'000;
 Result<void> detach() {
   if (detached().done) return {};
   int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) return fail(Errc::io, "cannot make a pipe: {}", std::strerror(errno));
+  if (pipe2(ends, O_CLOEXEC) != 0) return fail(Errc::io, "cannot create a pipe: {}", std::strerror(errno));
   const pid_t child = fork();
   if (child < 0) return fail(Errc::io, "cannot fork: {}", std::strerror(errno));
   if (child > 0) {

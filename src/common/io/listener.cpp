@@ -242,8 +242,9 @@ Task<Result<sockaddr_storage>> resolve(Loop& loop, std::string host, std::uint16
   }
   auto waited = done.wait(deadline);
   Result<Result<sockaddr_storage>> result = co_await waited;
-  if (!result) co_return fail(Errc::timed_out, "looking up {}", host);
-  if (!*result) co_return fail(Errc::communications_connection, "looking up {}: {}", host, result->error().text);
+  if (!result) co_return fail(Errc::timed_out, "cannot resolve host {}: timed out", host);
+  if (!*result)
+    co_return fail(Errc::communications_connection, "cannot resolve host {}: {}", host, result->error().text);
   co_return **result;
 }
 
@@ -261,7 +262,7 @@ Task<Result<Stream>> finish_connect(Loop& loop, std::shared_ptr<Stream::Impl> im
   }
   auto waited = done.wait(deadline);
   Result<int> status = co_await waited;
-  if (!status) co_return fail(Errc::timed_out, "connecting to {}", where);
+  if (!status) co_return fail(Errc::timed_out, "timed out connecting to {}", where);
   if (*status != 0) co_return fail(Errc::communications_connection, "{}: {}", where, uv_strerror(*status));
   impl->connected();
   co_return std::move(stream);

@@ -361,7 +361,7 @@ Result<Stream> adopt_socket(Loop& loop, int fd, std::string peer) {
   sockaddr_storage address{};
   socklen_t size = sizeof address;
   if (getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) != 0) {
-    return fail(Errc::io, "descriptor {} is no socket: {}", fd, std::strerror(errno));
+    return fail(Errc::io, "descriptor {} is not a socket: {}", fd, std::strerror(errno));
   }
   FLURM_TRY(auto impl, Stream::Impl::of_socket(loop, fd, address.ss_family == AF_UNIX));
   if (!peer.empty()) impl->peer = std::move(peer);

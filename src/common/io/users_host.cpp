@@ -31,7 +31,8 @@ Result<std::string> numeric_address(const std::string& host) {
     status = getnameinfo(chosen->ai_addr, chosen->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST);
     freeaddrinfo(list);
   }
-  if (status != 0) return fail(Errc::communications_connection, "looking up {}: {}", host, gai_strerror(status));
+  if (status != 0)
+    return fail(Errc::communications_connection, "cannot resolve host {}: {}", host, gai_strerror(status));
   return text;
 }
 
@@ -48,7 +49,8 @@ Task<Result<std::string>> look_up_users_host(Loop& loop, std::string host, std::
     if (shared && *shared) co_return **shared;
   }
   auto work = on_slow_worker(loop, [&host, late = deadline.left_ms() == 0]() -> Result<std::string> {
-    if (late) return fail(Errc::timed_out, "looking up {}: its user's other names took too long", host);
+    if (late)
+      return fail(Errc::timed_out, "cannot resolve host {}: timed out waiting for this user's earlier lookups", host);
     return numeric_address(host);
   });
   Result<std::string> address = co_await work;

@@ -21,7 +21,8 @@ std::uint32_t parse_profile(std::string_view text) {
 
 /// "http://db:8086/prefix", "db:8086", "db".
 Result<void> take_url(InfluxConf& conf, std::string_view url) {
-  if (url.starts_with("https://")) return fail(Errc::einval, "https is not spoken here: let a proxy do it");
+  if (url.starts_with("https://"))
+    return fail(Errc::einval, "https is not supported; use an http:// URL and a TLS proxy");
   if (url.starts_with("http://")) url.remove_prefix(7);
   const std::size_t slash = std::min(url.find('/'), url.size());
   conf.path = url.substr(slash);
@@ -35,16 +36,16 @@ Result<void> take_url(InfluxConf& conf, std::string_view url) {
     const char* const end = address.data() + address.size();
     const auto read = std::from_chars(address.data() + colon + 1, end, conf.port);
     if (read.ec != std::errc{} || read.ptr != end || conf.port == 0)
-      return fail(Errc::einval, "no port in '{}'", address);
+      return fail(Errc::einval, "invalid port in '{}'", address);
   }
-  if (conf.host.empty()) return fail(Errc::einval, "no host in it");
+  if (conf.host.empty()) return fail(Errc::einval, "the URL has no host name");
   return {};
 }
 
 /// It becomes part of a request's first line.
 Result<void> set_name(std::string& name, const std::string& text) {
   if (!std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f && c != '&' && c != '#'; }))
-    return fail(Errc::einval, "'{}' is no name", text);
+    return fail(Errc::einval, "'{}' is not a valid name; allowed: printable ASCII except space, '&' and '#'", text);
   name = text;
   return {};
 }
@@ -53,7 +54,7 @@ Result<void> take(InfluxConf& conf, const Pair& pair) {
   if (same_word(pair.key, "ProfileInfluxDBHost")) return take_url(conf, pair.value);
   if (same_word(pair.key, "ProfileInfluxDBDefault")) {
     conf.profile = parse_profile(pair.value);
-    if (conf.profile == 0) return fail(Errc::einval, "'{}' is no kind of profile", pair.value);
+    if (conf.profile == 0) return fail(Errc::einval, "'{}' is not a valid profile type", pair.value);
   }
   if (same_word(pair.key, "ProfileInfluxDBDatabase")) return set_name(conf.database, pair.value);
   if (same_word(pair.key, "ProfileInfluxDBRTPolicy")) return set_name(conf.retention_policy, pair.value);
@@ -74,7 +75,7 @@ Result<InfluxConf> parse_influx_conf(std::string_view text, const std::string& f
       if (auto taken = take(conf, pair); !taken) report.error(pair.key, taken.error().text);
   }
   const auto need = [&](const std::string& value, std::string_view key) {
-    if (value.empty()) Report{out, file}.error(key, "is needed by acct_gather_profile/influxdb");
+    if (value.empty()) Report{out, file}.error(key, "is required by acct_gather_profile/influxdb");
   };
   if (first_error(out, before).empty()) {
     need(conf.host, "ProfileInfluxDBHost");

@@ -61,7 +61,7 @@ Result<CgroupConf> parse_cgroup_conf(std::string_view text, const std::string& f
   const KeyFile<CgroupConf> kind{.name = "cgroup.conf",
                                  .keys = cgroup_keys(),
                                  .without_effect = kCgroupWithoutEffect,
-                                 .why = "has no effect any more; delete the line"};
+                                 .why = "is obsolete and has no effect; delete the line"};
   return parse_key_file(kind, text, file, include, out);
 }
 

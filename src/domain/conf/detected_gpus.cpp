@@ -120,14 +120,15 @@ std::vector<NodeGres> with_detected_gpus(std::vector<NodeGres> records, std::vec
       if (!wanted.files.empty())
         gpus.push_back(std::move(wanted));
       else
-        report.warning("AutoDetect", fmt::format("gpu{}{}: one has no File, and none was found; it is left out",
-                                                 wanted.type.empty() ? "" : ":", wanted.type));
+        report.warning("AutoDetect",
+                       fmt::format("gpu{}{}: a configured GPU has no File and matches no detected GPU; ignored",
+                                   wanted.type.empty() ? "" : ":", wanted.type));
       continue;
     }
     if (says_otherwise(wanted, found[at])) {
       wrong[at] = true;
       report.warning("AutoDetect",
-                     fmt::format("{}: Cores={} Links={} in the files, but Cores={} Links={} as found; it is left out",
+                     fmt::format("{}: configured with Cores={} Links={}, but detected with Cores={} Links={}; ignored",
                                  file_of(found[at]), wanted.cores, wanted.links, found[at].cores, found[at].links));
       continue;
     }
@@ -141,7 +142,7 @@ std::vector<NodeGres> with_detected_gpus(std::vector<NodeGres> records, std::vec
   for (std::size_t i = 0; i < found.size(); ++i)
     if (!taken[i])
       report.warning("AutoDetect",
-                     fmt::format("{}: found, but not in the node's Gres of slurm.conf; ignored", file_of(found[i])));
+                     fmt::format("{}: detected, but not in the node's Gres in slurm.conf; ignored", file_of(found[i])));
   std::ranges::stable_sort(gpus, by_file);
   std::ranges::stable_sort(gpus, {}, [](const NodeGres& gpu) {
     return gpu.links.empty() ? std::numeric_limits<int>::max() : position(gpu);

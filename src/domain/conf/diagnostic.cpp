@@ -28,12 +28,12 @@ void Report::add(Severity severity, std::string_view key, std::string message) c
   // A warning for each of thousands of nodes must not add up to an error.
   if (severity == Severity::warning && out.size() >= kDiagnosticsMax / 2) {
     if (out.size() == kDiagnosticsMax / 2)
-      out.push_back({severity, std::string(file), line, "", "too many warnings; the rest is not shown"});
+      out.push_back({severity, std::string(file), line, "", "too many warnings; the rest are not shown"});
     return;
   }
   if (out.size() > kDiagnosticsMax) return;
   if (out.size() == kDiagnosticsMax) {
-    out.push_back({Severity::error, std::string(file), line, "", "too many problems; the rest is not shown"});
+    out.push_back({Severity::error, std::string(file), line, "", "too many problems; the rest are not shown"});
     return;
   }
   out.push_back({severity, std::string(file), line, std::string(key), std::move(message)});

@@ -23,7 +23,7 @@ std::vector<NodeGres> parse_fake_gpus(std::string_view text, const std::string& 
     if (line.empty() || line.front() == '#') continue;
     const std::vector<std::string_view> parts = split_list(line, "|\r");
     if (parts.size() <= device || parts.size() > kFields) {
-      report.warning("fake_gpus.conf", "a line has five to seven parts with | between them; ignored");
+      report.warning("fake_gpus.conf", "expected five to seven fields separated by '|'; line ignored");
       continue;
     }
     std::array<std::string, kFields> fields;

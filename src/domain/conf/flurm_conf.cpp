@@ -11,7 +11,10 @@ Result<void> election_timeout(std::string_view value, FlurmConf& out) {
   auto low = parse_number(value.substr(0, dash), 10, 60000);
   auto high = dash == value.npos ? low : parse_number(value.substr(dash + 1), 10, 120000);
   if (!low || !high || *high < *low)
-    return fail(Errc::einval, "'{}' is not allowed; allowed: milliseconds from 10, as min-max", value);
+    return fail(
+        Errc::einval,
+        "'{}' is not allowed; allowed: min-max in milliseconds, with min from 10 to 60000 and max from min to 120000",
+        value);
   out.raft_election_timeout_min_ms = static_cast<std::uint32_t>(*low);
   out.raft_election_timeout_max_ms = static_cast<std::uint32_t>(dash == value.npos ? *low * 2 : *high);
   return {};
@@ -120,7 +123,7 @@ constexpr Elsewhere kElsewhere[] = {
     {"Partitions", "slurm.conf: PartitionName lines"},
     {"AuthType", "slurm.conf: AuthType"},
     {"LogLevel", "slurm.conf: SlurmctldDebug"},
-    {"HeartbeatInterval", "slurm.conf: SlurmdTimeout, a third of which is the interval"},
+    {"HeartbeatInterval", "slurm.conf: SlurmdTimeout (the interval is a third of it)"},
     {"HeartbeatTimeout", "slurm.conf: SlurmdTimeout"},
     {"NodeDownThreshold", "slurm.conf: SlurmdTimeout"},
     {"CheckpointDir", "flurm.conf: RaDataDir"},
@@ -143,7 +146,8 @@ void read_line(const Line& line, const Report& report, FlurmConf& conf) {
   const auto& [name, value] = line.pairs[0];
   if (line.pairs.size() > 1) report.error(name, fmt::format("'{}' does not belong on this line", line.pairs[1].key));
   for (const Elsewhere& other : kElsewhere)
-    if (same_word(other.key, name)) return report.error(name, fmt::format("is set elsewhere; {}", other.home));
+    if (same_word(other.key, name))
+      return report.error(name, fmt::format("is not a valid key; the equivalent is in {}", other.home));
   for (const FlurmKey& one : flurm_keys()) {
     if (!same_word(one.key.name, name)) continue;
     const FlurmConf old = conf;

@@ -32,9 +32,9 @@ class GresReader {
     for (const Pair& pair : line.pairs) pair_of(pair, report, gres, count);
     if (gres.name.empty() && gres.autodetect.empty()) return report.error("Name", "is missing");
     if (!gres.autodetect.empty() && gres.nodes.empty())
-      report.error("AutoDetect", "needs NodeName when it is not alone");
+      report.error("AutoDetect", "needs NodeName unless it is the only key on the line");
     if (gres.multiple_files && gres.files.size() < 2)
-      report.error("MultipleFiles", "needs several files; allowed for one: File");
+      report.error("MultipleFiles", "needs at least two files; use File for a single one");
     gres.count = gres.multiple_files ? 1 : std::max<std::size_t>(gres.files.size(), 1);
     if (!count.empty()) set_count(count, report, gres);
     conf_.gres.push_back(std::move(gres));
@@ -54,7 +54,7 @@ class GresReader {
       count = value;
     } else if (is("File") || is("Files") || is("MultipleFiles")) {
       gres.multiple_files = is("MultipleFiles");
-      if (!gres.files.empty()) report.error(key, "File and MultipleFiles exclude each other");
+      if (!gres.files.empty()) report.error(key, "File and MultipleFiles are mutually exclusive");
       expand(key, value, report, gres.files);
     } else if (is("Cores") || is("CPUs")) {
       if (is("Cores") || gres.cores.empty()) gres.cores = value;
@@ -88,7 +88,7 @@ class GresReader {
     if (!count) return report.error("Count", count.error().text);
     const bool shared = same_word(gres.name, "mps") || same_word(gres.name, "shard");
     if (!gres.files.empty() && *count != gres.count && !shared)
-      report.error("Count", fmt::format("{} but {} devices in File; leave Count out", *count, gres.count));
+      report.error("Count", fmt::format("{} does not match the {} devices in File; omit Count", *count, gres.count));
     gres.count = *count;
   }
 

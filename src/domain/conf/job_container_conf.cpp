@@ -21,7 +21,8 @@ Result<void> take(JobContainerConf& conf, const Pair& pair) {
     conf.directories.clear();
     for (const std::string_view directory : split_list(pair.value)) {
       if (!directory.starts_with('/') || directory == "/")
-        return fail(Errc::einval, "'{}' cannot be private", directory);
+        return fail(Errc::einval, "'{}' cannot be a private directory; allowed: an absolute path other than /",
+                    directory);
       conf.directories.emplace_back(directory);
     }
     return {};

@@ -71,12 +71,12 @@ bool loses(const Pair& pair, const Given& given, const Report& report) {
   const auto* rivals = std::ranges::find_if(
       kRivals, [&](const Rivals& each) { return same_word(each.loser, pair.key) && given(each.winner); });
   if (rivals == std::end(kRivals)) return false;
-  report.warning(rivals->loser, fmt::format("has no effect beside {}", rivals->winner));
+  report.warning(rivals->loser, fmt::format("is ignored because {} is set", rivals->winner));
   return true;
 }
 
 void reset_value(Pair& pair, std::string_view instead, const Report& report) {
-  report.warning(pair.key, fmt::format("'{}' is out of range; {} counts", pair.value, instead));
+  report.warning(pair.key, fmt::format("'{}' is out of range; using {}", pair.value, instead));
   pair.value = instead;
 }
 

@@ -61,7 +61,8 @@ void name_false_blanks(std::string_view line, const Report& report) {
       {"\xef\xbb\xbf", "a byte-order mark (U+FEFF)"}};
   for (const auto& [bytes, name] : kFalseBlanks)
     if (const std::size_t at = line.find(bytes); at != line.npos)
-      report.warning("", fmt::format("{} in column {} counts as a letter; replace it with a blank", name, at + 1));
+      report.warning("", fmt::format("{} in column {} is not treated as whitespace; replace it with a regular space",
+                                     name, at + 1));
 }
 
 class LineReader {
@@ -86,13 +87,12 @@ void LineReader::read(std::string_view text, const std::string& file, int depth)
   if (bytes_ > kConfTextMax) return Report{out_, file, 0}.error("", "configuration is larger than 64 MiB");
   // Reading past these would not help: Slurm's clients read the same file, and they cannot.
   if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
-    return Report{out_, file, 0}.error("", "is UTF-16, as Windows saves text; convert it: iconv -f UTF-16 -t UTF-8");
+    return Report{out_, file, 0}.error("", "is encoded as UTF-16; convert it with: iconv -f UTF-16 -t UTF-8");
   if (constexpr std::string_view kMark = "\xef\xbb\xbf"; text.starts_with(kMark)) {
     Report{out_, file, 1}.error("", "begins with a byte-order mark; save it as UTF-8 without one");
     text.remove_prefix(kMark.size());
   }
-  if (text.find('\0') != text.npos)
-    return Report{out_, file, 0}.error("", "contains a NUL byte; a text file is needed");
+  if (text.find('\0') != text.npos) return Report{out_, file, 0}.error("", "contains a NUL byte; expected a text file");
   std::string logical;
   int number = 0, first = 1;
   for (std::size_t at = 0; at < text.size();) {
@@ -137,7 +137,7 @@ void LineReader::logical_line(const std::string& line, const Report& report, int
       std::string_view rest = std::string_view(line).substr(start);
       while (!rest.empty() && blank(rest.back())) rest.remove_suffix(1);
       return report.error(result.pairs.empty() ? "" : result.pairs[0].key,
-                          fmt::format("cannot read '{}'; a line is made of Key=Value pairs", rest.substr(0, 200)));
+                          fmt::format("cannot parse '{}'; expected Key=Value pairs", rest.substr(0, 200)));
     }
     ++at;
     skip_blanks();
@@ -156,7 +156,8 @@ void LineReader::logical_line(const std::string& line, const Report& report, int
 
 void LineReader::include_file(std::string_view name, const Report& report, int depth) {
   if (name.empty()) return report.error("Include", "needs a file name");
-  if (depth >= kIncludeDepthMax) return report.error("Include", "files include each other more than 16 levels deep");
+  if (depth >= kIncludeDepthMax)
+    return report.error("Include", "is nested more than 16 levels deep; check for an include loop");
   std::string path(name);
   for (std::size_t at = path.find("%c"); at != path.npos; at = path.find("%c", at)) {
     std::string cluster;

@@ -15,7 +15,8 @@ constexpr std::string_view kWithoutEffect[] = {"clone_ns_script", "clone_ns_scri
                                                "clone_ns_epilog_wait", "user_ns_script"};
 
 Result<void> take_directory(JobContainerConf& conf, std::string_view path) {
-  if (!path.starts_with('/') || path == "/") return fail(Errc::einval, "'{}' cannot be private", path);
+  if (!path.starts_with('/') || path == "/")
+    return fail(Errc::einval, "'{}' cannot be a private directory; allowed: an absolute path other than /", path);
   conf.directories.emplace_back(path);
   return {};
 }
@@ -37,12 +38,13 @@ Result<void> take(JobContainerConf& conf, const std::string& key, const Yaml& va
       const Yaml* path = each.find("path");
       if (!path) return fail(Errc::einval, "needs a path");
       FLURM_TRY_VOID(take_directory(conf, path->text));
-      if (each.members.size() > 1) report.warning(key, "the path alone has an effect in FLURM yet");
+      if (each.members.size() > 1) report.warning(key, "only 'path' is implemented; the other fields are ignored");
     }
   } else if (key == "clone_ns_flags") {
     for (const Yaml& flag : value.items)
       if (flag.text != "CLONE_NEWNS")
-        report.warning(key, flag.text + " has no effect in FLURM yet: jobs have directories of their own, no more");
+        report.warning(key,
+                       flag.text + " has no effect in FLURM yet: only mount namespaces (CLONE_NEWNS) are supported");
   } else if (std::ranges::find(kWithoutEffect, key) != std::end(kWithoutEffect)) {
     report.warning(key, "has no effect in FLURM yet");
   } else {
@@ -70,7 +72,7 @@ Result<JobContainerConf> parse_namespace_conf(std::string_view text, std::string
   const auto whole = parse_yaml(text);
   if (!whole) return fail(Errc::einval, "{}: {}", file, whole.error().text);
   if (whole->kind != Yaml::Kind::null && whole->kind != Yaml::Kind::dictionary)
-    return fail(Errc::einval, "{}: has to have 'defaults:' or 'node_confs:'", file);
+    return fail(Errc::einval, "{}: expected a mapping with 'defaults:' or 'node_confs:'", file);
   const auto take_all = [&](const Yaml* options) {
     for (const auto& [key, value] : options ? options->members : std::vector<Yaml::Member>{}) {
       const Report report{out, file, value.line};

@@ -184,7 +184,7 @@ Result<std::uint64_t> parse_gres_count(std::string_view text) {
     }
   auto number = parse_number(digits, 0, (kNoVal64 - 1) / factor);
   if (!number)
-    return fail(Errc::einval, "'{}' is not allowed; allowed: a number, with K, M, G, T or P behind it", text);
+    return fail(Errc::einval, "'{}' is not allowed; allowed: a number with an optional suffix K, M, G, T or P", text);
   return *number * factor;
 }
 

@@ -55,7 +55,7 @@ void derive_counts(const Line& line, const Report& report, NodeDef& node) {
   const std::uint32_t per_socket = std::uint32_t{node.cores_per_socket} * node.threads_per_core;
   std::uint64_t sockets = node.sockets;
   if (per_board != nullptr) {
-    if (sockets_given) report.warning("Sockets", "has no effect beside SocketsPerBoard");
+    if (sockets_given) report.warning("Sockets", "is ignored because SocketsPerBoard is set");
     auto number = parse_number(*per_board, 1, 65533);
     if (!number) return report.error("SocketsPerBoard", number.error().text);
     sockets = node.boards * *number;
@@ -65,22 +65,22 @@ void derive_counts(const Line& line, const Report& report, NodeDef& node) {
   const std::uint64_t cores = sockets * node.cores_per_socket, threads = cores * node.threads_per_core;
   if (sockets > 65533 || threads > 65533) return report.error("CPUs", "more than 65533 per node");
   if (sockets < node.boards) {
-    report.warning("Boards", fmt::format("{} boards but {} sockets; 1 counts", node.boards, sockets));
+    report.warning("Boards", fmt::format("{} boards but only {} sockets; using 1", node.boards, sockets));
     node.boards = 1;
   }
   node.sockets = static_cast<std::uint16_t>(sockets);
   if (!cpus_given) node.cpus = static_cast<std::uint16_t>(threads);
   if (node.cpus == sockets || node.cpus == cores || node.cpus == threads) return;
-  report.warning("CPUs", fmt::format("{} does not match {} sockets × {} cores × {} threads; {} counts", node.cpus, sockets,
-                                     node.cores_per_socket, node.threads_per_core, threads));
+  report.warning("CPUs", fmt::format("{} does not match {} sockets × {} cores × {} threads; using {}", node.cpus,
+                                     sockets, node.cores_per_socket, node.threads_per_core, threads));
   node.cpus = static_cast<std::uint16_t>(threads);
 }
 
 void check_reserved(const Report& report, NodeDef& node) {
   if (node.core_spec_count > 0 && node.core_spec_count >= node.cores()) {
     const std::uint16_t instead = node.cores() > 1 ? 1 : 0;
-    report.warning("CoreSpecCount", fmt::format("{} leaves none of {} cores for jobs; {} counts", node.core_spec_count,
-                                                node.cores(), instead));
+    report.warning("CoreSpecCount", fmt::format("{} leaves none of the {} cores for jobs; using {}",
+                                                node.core_spec_count, node.cores(), instead));
     node.core_spec_count = instead;
   }
   if (!node.cpu_spec_list.empty())
@@ -89,7 +89,7 @@ void check_reserved(const Report& report, NodeDef& node) {
       node.cpu_spec_list.clear();
     }
   if (node.core_spec_count > 0 && !node.cpu_spec_list.empty()) {
-    report.warning("CoreSpecCount", "has no effect beside CPUSpecList");
+    report.warning("CoreSpecCount", "is ignored because CPUSpecList is set");
     node.core_spec_count = 0;
   }
   if (node.mem_spec_limit > 0 && node.mem_spec_limit >= node.real_memory) {
@@ -107,7 +107,7 @@ std::vector<std::string> per_name(const Line& line, std::string_view key, const 
     return {};
   }
   if (list->size() != 1 && list->size() != names)
-    report.error(key, fmt::format("gives {} values for {} names of NodeName={}; allowed: one, or one for each",
+    report.error(key, fmt::format("has {} values for the {} nodes of NodeName={}; allowed: one value, or one per node",
                                   list->size(), names, line.pairs[0].value));
   if (list->empty()) list->push_back("");
   return std::move(*list);
@@ -125,7 +125,7 @@ class NodeReader {
     const Report report{out_, line.file, line.number};
     if (same_word(line.pairs[0].value, "DEFAULT")) return defaults(line, report);
     if (same_word(line.pairs[0].value, "ALL"))
-      return report.error("NodeName", "ALL is reserved; it stands for every node in other places");
+      return report.error("NodeName", "ALL is reserved and cannot be a node name");
     record(line, report);
   }
 
@@ -157,7 +157,7 @@ class NodeReader {
   void expand(const Line& line, const Report& report, const NodeDef& pattern) {
     auto names = expand_hosts(line.pairs[0].value);
     if (!names) return report.error("NodeName", names.error().text);
-    if (names->empty()) return report.error("NodeName", "names no node");
+    if (names->empty()) return report.error("NodeName", "the node list is empty");
     if (config_.nodes.size() + names->size() > 4 * kMaxHosts) return report.error("NodeName", "more than 262144 nodes");
     auto value = [&](std::string_view key, const std::string& otherwise) {
       const std::string* found = find_value(line, key);
@@ -178,7 +178,8 @@ class NodeReader {
       node.bcast_addr = nth(bcast, i);
       node.port = i < ports.size() ? ports[i] : ports.back();
       if (!valid_host_name(node.name)) {
-        report.error("NodeName", fmt::format("'{}' is not a name; allowed: letters, digits, '.', '_', '-'", node.name));
+        report.error("NodeName",
+                     fmt::format("'{}' is not a valid name; allowed: letters, digits, '.', '_', '-'", node.name));
         return;
       }
       if (!names_.insert(node.name).second) {
@@ -225,7 +226,7 @@ Result<std::vector<NodeDef>> parse_node_line(std::string_view text, const Config
   const Lines read = read_lines(text, "node", no_file, problems);
   if (read.lines.size() != 1 || !same_word(read.lines[0].pairs[0].key, "NodeName") ||
       same_word(read.lines[0].pairs[0].value, "DEFAULT"))
-    return fail(Errc::einval, "'{}' is not one NodeName line", text);
+    return fail(Errc::einval, "'{}' is not a single NodeName line", text);
   std::vector<Line> lines = config.node_defaults;
   lines.push_back(read.lines[0]);
   Config scratch;

@@ -45,7 +45,8 @@ Result<OciConf> parse_oci_conf(std::string_view text, const std::string& file, c
                               .why = "is accepted but has no effect in FLURM yet"};
   FLURM_TRY(OciConf conf, parse_key_file(kind, text, file, include, out));
   if (conf.run.empty() && (conf.create.empty() || conf.start.empty() || conf.query.empty()))
-    Report{out, file}.error("RunTimeRun", "is needed, or RunTimeCreate, RunTimeStart and RunTimeQuery");
+    Report{out, file}.error("RunTimeRun",
+                            "is required unless RunTimeCreate, RunTimeStart and RunTimeQuery are all set");
   if (!conf.container_path.empty() && !names_a_place(conf.container_path))
     Report{out, file}.error("ContainerPath",
                             fmt::format("'{}' is not allowed; allowed: a path that begins with /, with "

@@ -37,7 +37,7 @@ class PartitionReader {
     }
     if (set.nodes.empty() && set.feature.empty()) report.warning("NodeSet", "is empty without Nodes or Feature");
     if (same_word(set.name, "ALL") || place_.contains(set.name))
-      return report.error("NodeSet", fmt::format("'{}' is already the name of something else", set.name));
+      return report.error("NodeSet", fmt::format("'{}' is reserved or is already a node name", set.name));
     std::set<std::uint32_t> members;
     resolve(set.nodes, "Nodes", report, members);
     if (!set.feature.empty())
@@ -60,7 +60,7 @@ class PartitionReader {
     part.name = line.pairs[0].value;
     if (!valid_host_name(part.name))
       return report.error("PartitionName",
-                          fmt::format("'{}' is not a name; allowed: letters, digits, '.', '_', '-'", part.name));
+                          fmt::format("'{}' is not a valid name; allowed: letters, digits, '.', '_', '-'", part.name));
     for (const Pair& pair : defaults_.missing_in(line, partition_keys_exclude))
       if (const auto* key = find_key(partition_keys(), pair.key)) (void)apply(*key, pair.value, part);
     apply_line(partition_keys(), line, {}, report, warned_, part);
@@ -117,17 +117,18 @@ class PartitionReader {
       part.*list = lower(part.*list);
     auto one_list = [&](const std::string& allow, std::string& deny, std::string_view key) {
       if (allow.empty() || deny.empty()) return;
-      report.warning(key, "has no effect beside a list of who is allowed");
+      report.warning(key, "is ignored because the corresponding Allow list is set");
       deny.clear();
     };
     one_list(part.allow_accounts, part.deny_accounts, "DenyAccounts");
     one_list(part.allow_qos, part.deny_qos, "DenyQos");
     if (part.default_time_min != kNoVal32 && part.default_time_min > part.max_time_min) {
-      report.warning("DefaultTime", "is above MaxTime; MaxTime counts for jobs without a time limit");
+      report.warning("DefaultTime", "exceeds MaxTime; using MaxTime for jobs without a time limit");
       part.default_time_min = kNoVal32;
     }
     if (part.min_nodes > part.max_nodes)
-      report.warning("MinNodes", fmt::format("{} is above MaxNodes={}, so no job fits", part.min_nodes, part.max_nodes));
+      report.warning("MinNodes",
+                     fmt::format("{} exceeds MaxNodes={}, so no job can run", part.min_nodes, part.max_nodes));
     if (!part.qos.empty() && config_.accounting_storage_type != "accounting_storage/slurmdbd")
       report.warning("QOS", fmt::format("has no effect without AccountingStorageType=accounting_storage/slurmdbd: there is no "
                                         "QOS {}, and Slurm 26.05 would not start", part.qos));
@@ -152,10 +153,10 @@ class PartitionReader {
       } else if (same_word(name, "ALL")) {
         for (std::uint32_t i = 0; i < config_.nodes.size(); ++i) out.insert(out.end(), i);
       } else if (key == "DownNodes") {  // such a line often outlives its node
-        report.warning(key, fmt::format("ignored: '{}' is no node", name));
+        report.warning(key, fmt::format("ignored: unknown node '{}'", name));
       } else {
         return report.error(
-            key, fmt::format("'{}' is no node; allowed: names from NodeName or NodeSet lines, or ALL", name));
+            key, fmt::format("unknown node '{}'; allowed: names from NodeName or NodeSet lines, or ALL", name));
       }
     }
   }

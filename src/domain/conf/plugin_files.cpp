@@ -43,16 +43,21 @@ Result<void> take_features(const Line& line, HelpersConf& conf) {
       return fail(Errc::einval, "'{}' does not belong on this line; allowed: NodeName, Feature, Helper, Flags", key);
     }
   }
-  if (names.empty()) return fail(Errc::einval, "the line names no Feature");
+  if (names.empty()) return fail(Errc::einval, "Feature is missing");
   for (const std::string_view name : names) {
     if (!is_feature_name(name))
-      return fail(Errc::einval, "'{}': letters, digits, _ . and = are allowed, but no digit or dot at first", name);
-    if (conf.features.size() == kHelperFeaturesMax) return fail(Errc::einval, "more than {}", kHelperFeaturesMax);
+      return fail(Errc::einval,
+                  "'{}' is not a valid feature name; allowed: letters, digits, '_', '.' and '=', not starting with a "
+                  "digit or '.'",
+                  name);
+    if (conf.features.size() == kHelperFeaturesMax)
+      return fail(Errc::einval, "more than {} features", kHelperFeaturesMax);
     feature.name = name;
     const auto disagrees = [&](const HelpersConf::Feature& other) {
       return other.name == name && other.nodes == feature.nodes && other.helper != feature.helper;
     };
-    if (std::ranges::any_of(conf.features, disagrees)) return fail(Errc::einval, "{} has another Helper above", name);
+    if (std::ranges::any_of(conf.features, disagrees))
+      return fail(Errc::einval, "{} already has a different Helper on an earlier line", name);
     conf.features.push_back(feature);
   }
   return {};
@@ -104,7 +109,7 @@ Result<void> take_buffer_key(const Pair& pair, BurstBufferConf& conf, const Repo
     FLURM_TRY(const bool on, parse_bool(value));
     if (on) conf.flags |= BurstBufferConf::kPrivateData;
   } else if (same_word(key, "DefaultPool") || same_word(key, "GetSysState") || same_word(key, "GetSysStatus")) {
-    report.warning(key, "means nothing to burst_buffer/lua");
+    report.warning(key, "is not used by burst_buffer/lua");
   } else {
     return fail(Errc::einval, "is not a key of burst_buffer.conf");
   }

@@ -31,7 +31,8 @@ void apply_line(std::span<const Key<T>> keys, const Line& line, std::span<const 
   std::set<std::string> seen;
   for (std::size_t i = 1; i < line.pairs.size(); ++i) {
     const Pair& pair = line.pairs[i];
-    if (!seen.insert(lower(pair.key)).second) report.warning(pair.key, "given twice on this line; the last one counts");
+    if (!seen.insert(lower(pair.key)).second)
+      report.warning(pair.key, "is set twice on this line; using the last value");
     if (std::ranges::any_of(own, [&](std::string_view name) { return same_word(name, pair.key); })) continue;
     const Key<T>* key = find_key(keys, pair.key);
     if (key == nullptr) {

@@ -91,10 +91,10 @@ class SlurmConfReader {
     if (is_one_of(name, kRecords)) return;
     if (same_word(name, "PowerAction")) return power_action(line, report);
     if (line.pairs.size() > 1)
-      report.error(
-          name, fmt::format("'{}' does not belong on this line; quote a value that holds blanks", line.pairs[1].key));
+      report.error(name, fmt::format("'{}' does not belong on this line; quote a value that contains spaces",
+                                     line.pairs[1].key));
     const bool again = !given_.emplace(lower(name), line.number).second;
-    if (again && !is_one_of(name, kSeveral)) report.warning(name, "given before; the last one counts");
+    if (again && !is_one_of(name, kSeveral)) report.warning(name, "is set more than once; using the last value");
     if (is_one_of(name, kOldHosts)) {
       old_hosts_[lower(name)] = value;
       return;
@@ -131,7 +131,7 @@ class SlurmConfReader {
     if (!action.argv.front().starts_with('/'))
       return report.warning("PowerAction", action.name + " is ignored: Program must be an absolute path");
     if (find_power_action(config_, action.name))
-      return report.warning("PowerAction", action.name + " is given before; the first one counts");
+      return report.warning("PowerAction", action.name + " is defined more than once; using the first definition");
     action.on_node = location == "slurmd";
     config_.power_actions.push_back(std::move(action));
   }
@@ -160,7 +160,8 @@ class SlurmConfReader {
       return it == old_hosts_.end() ? otherwise : it->second;
     };
     if (!config_.controllers.empty()) {
-      if (!old_hosts_.empty()) whole_.warning("ControlMachine", "and kin have no effect beside SlurmctldHost");
+      if (!old_hosts_.empty())
+        whole_.warning("ControlMachine", "and related keys are ignored because SlurmctldHost is set");
       return;
     }
     if (auto name = old("controlmachine", ""); !name.empty())
@@ -195,13 +196,14 @@ class SlurmConfReader {
     if (newer && !given("SelectType")) c.select_type = "select/cons_tres";
     if (newer && !given("PriorityType")) c.priority_type = "priority/multifactor";
     if (!asks) return;
-    const std::string why = !sign.empty()  ? fmt::format("older clients refuse this file for its {}", sign)
-                            : release != 0 ? fmt::format("sinfo here is of {}.{:02}", release / 100, release % 100)
-                                           : "no sinfo here tells its release";
+    const std::string why = !sign.empty() ? fmt::format("older clients reject this file because of its {}", sign)
+                            : release != 0
+                                ? fmt::format("the installed sinfo is version {}.{:02}", release / 100, release % 100)
+                                : "no installed sinfo reports its version";
     const auto tell = [&](std::string_view key, const std::string& value) {
       if (given(key)) return;
-      whole_.warning(key, fmt::format("is not given, so it is {}, the default {} 23.11 ({}); add the line to be sure",
-                                      value, newer ? "since" : "before", why));
+      whole_.warning(key, fmt::format("is not set; using {}, the default {} 23.11 ({}); set it explicitly", value,
+                                      newer ? "since" : "before", why));
     };
     tell("SelectType", c.select_type);
     if (std::ranges::any_of(given_, [](const auto& each) { return each.first.starts_with("priorityweight"); }))
@@ -244,7 +246,8 @@ class SlurmConfReader {
       if (name == "prep/script" || name == "script")
         c.runs_prologs = true;
       else
-        warning("PrEpPlugins", fmt::format("FLURM has no plugin {}, so jobs run without it; it has prep/script", name));
+        warning("PrEpPlugins",
+                fmt::format("FLURM has no plugin {}, so jobs run without it; supported: prep/script", name));
     }
     if (c.runs_prologs) return;
     for (const auto& [key, programs] : {std::pair{"Prolog", &c.prolog}, {"Epilog", &c.epilog},
@@ -281,17 +284,18 @@ class SlurmConfReader {
     absolute("ResumeFailProgram", c.resume_fail_program);
     absolute("RebootProgram", c.reboot_program);
     if (const PowerAction* resume = find_power_action(c, c.resume_program); resume && resume->on_node)
-      warning("ResumeProgram", resume->name + " needs Location=slurmctld: a node that is off runs nothing");
+      warning("ResumeProgram",
+              resume->name + " needs Location=slurmctld: it cannot run on a node that is powered down");
     if (const std::string& delay = c.sched_params.delay_boot; !delay.empty())
       if (const auto time = parse_time_s(delay); !time)
         warning("SchedulerParameters", "delay_boot is ignored: " + time.error().text);
     if (c.sched_params.reduce_completing_frag && c.complete_wait == 0)
-      warning("SchedulerParameters", "reduce_completing_frag does nothing without CompleteWait");
+      warning("SchedulerParameters", "reduce_completing_frag has no effect without CompleteWait");
     if (const auto kept = parse_kept_nodes(c.suspend_exc_nodes); !kept)
-      warning("SuspendExcNodes", kept.error().text + "; until that is mended, no node is switched off for being idle");
+      warning("SuspendExcNodes", kept.error().text + "; no idle node is powered down until this is fixed");
     for (const std::string_view name : split_list(c.suspend_exc_parts))
       if (std::ranges::count(c.partitions, name, &PartitionDef::name) == 0)
-        warning("SuspendExcParts", fmt::format("there is no partition {}", name));
+        warning("SuspendExcParts", fmt::format("unknown partition {}", name));
     if (const KeptStates states = parse_kept_states(c.suspend_exc_states); !states.unknown.empty())
       warning("SuspendExcStates", states.unknown + " is ignored; allowed: CLOUD, DOWN, DRAIN, DYNAMIC_FUTURE, DYNAMIC_NORM, "
                                                    "FAIL, INVALID_REG, MAINTENANCE, NOT_RESPONDING, PLANNED, RESERVED");
@@ -305,7 +309,7 @@ class SlurmConfReader {
     for (const std::string_view name : split_list(c.node_features_plugins)) {
       const std::string path = folder + "helpers.conf";
       if (name != "node_features/helpers" && name != "helpers")
-        warning("NodeFeaturesPlugins", fmt::format("FLURM has no plugin {}; it has node_features/helpers", name));
+        warning("NodeFeaturesPlugins", fmt::format("FLURM has no plugin {}; supported: node_features/helpers", name));
       else if (const auto text = text_of(path))
         c.helpers = parse_helpers_conf(*text, path, include, out_);
       else
@@ -317,7 +321,7 @@ class SlurmConfReader {
       const std::string path = folder + "burst_buffer.conf";
       if (const auto text = text_of(path)) c.burst_buffer = parse_burst_buffer_conf(*text, path, include, out_);
     } else if (!c.bb_type.empty()) {
-      warning("BurstBufferType", fmt::format("FLURM has no plugin {}; it has burst_buffer/lua", c.bb_type));
+      warning("BurstBufferType", fmt::format("FLURM has no plugin {}; supported: burst_buffer/lua", c.bb_type));
     }
   }
 
@@ -326,9 +330,11 @@ class SlurmConfReader {
     const Config& c = config_;
     if (c.cluster_name.empty()) whole_.error("ClusterName", "is missing");
     if (c.controllers.empty()) whole_.error("SlurmctldHost", "is missing");
-    if (c.nodes.empty() && c.max_node_cnt == 0) whole_.error("NodeName", "is missing; a cluster needs a node");
-    if (c.first_job_id > c.max_job_id) error("FirstJobId", fmt::format("must not be above MaxJobId={}", c.max_job_id));
-    if (c.slurmctld_port == c.slurmd_port) warning("SlurmdPort", "is SlurmctldPort too, so no controller can be a node");
+    if (c.nodes.empty() && c.max_node_cnt == 0)
+      whole_.error("NodeName", "is missing; a cluster needs at least one node");
+    if (c.first_job_id > c.max_job_id) error("FirstJobId", fmt::format("must not exceed MaxJobId={}", c.max_job_id));
+    if (c.slurmctld_port == c.slurmd_port)
+      warning("SlurmdPort", "is the same as SlurmctldPort, so a controller host cannot also be a compute node");
     if (c.authtype == "auth/slurm" && c.cred_type == "cred/munge")  // the usual one, too
       error("AuthType", "auth/slurm needs CredType=cred/slurm");
     if (c.authtype != "auth/slurm" && c.cred_type != "cred/munge")
@@ -342,12 +348,12 @@ class SlurmConfReader {
     if (!given("MCSPlugin") && !c.mcs_plugin_params.empty()) error("MCSParameters", "needs MCSPlugin");
     if (c.sched_log_level > 0 && c.sched_logfile.empty()) error("SlurmSchedLogLevel", "needs SlurmSchedLogFile");
     if (c.priority_decay_hl == 0 && c.priority_reset_period == 0)
-      error("PriorityDecayHalfLife", "0 needs a PriorityUsageResetPeriod, or usage grows without end");
+      error("PriorityDecayHalfLife", "0 needs a PriorityUsageResetPeriod, or usage grows without limit");
     if (c.priority_calc_period == 0) error("PriorityCalcPeriod", "must be at least one minute");
     if ((c.prolog_flags & kPrologNoHold) != 0 && (c.prolog_flags & kPrologContain) != 0)
-      error("PrologFlags", "NoHold does not go with Contain or X11");
+      error("PrologFlags", "NoHold cannot be combined with Contain or X11");
     if ((c.prolog_flags & kPrologX11) != 0 && c.proctrack_type == "proctrack/linuxproc")
-      error("PrologFlags", "X11 does not go with ProctrackType=proctrack/linuxproc");
+      error("PrologFlags", "X11 cannot be combined with ProctrackType=proctrack/linuxproc");
     if (c.job_container_plugin == "job_container/tmpfs" && (c.prolog_flags & kPrologContain) == 0)
       error("JobContainerType", "job_container/tmpfs needs PrologFlags=Contain");
     if (!c.namespace_type.empty() && c.namespace_type != "namespace/none" && (c.prolog_flags & kPrologContain) == 0)
@@ -357,41 +363,48 @@ class SlurmConfReader {
     if (c.comm_params.disable_ipv4 && !c.comm_params.enable_ipv6)
       error("CommunicationParameters", "DisableIPv4 needs EnableIPv6");
     if (c.job_acct_gather_params.use_pss && c.job_acct_gather_params.no_shared)
-      error("JobAcctGatherParams", "UsePss does not go with NoShared");
+      error("JobAcctGatherParams", "UsePss cannot be combined with NoShared");
     if (c.launch_params.enable_nss_slurm && c.launch_params.disable_send_gids)
-      error("LaunchParameters", "enable_nss_slurm does not go with disable_send_gids");
+      error("LaunchParameters", "enable_nss_slurm cannot be combined with disable_send_gids");
     for (std::string_view type : split_list(c.acct_gather_energy_type)) {
       if (!is_one_of(type.substr(type.rfind('/') + 1), kMeasuredEnergy))
         at("AcctGatherEnergyType")
-            .warning("AcctGatherEnergyType", fmt::format("{} has no effect in FLURM yet; measured are: "
-                                                         "acct_gather_energy/rapl, acct_gather_energy/pm_counters",
-                                                         type));
+            .warning(
+                "AcctGatherEnergyType",
+                fmt::format(
+                    "{} has no effect in FLURM yet; supported: acct_gather_energy/rapl, acct_gather_energy/pm_counters",
+                    type));
     }
     if (!is_one_of(c.job_comp_type, kLoggedCompletions))
-      warning("JobCompType", c.job_comp_type + " has no effect in FLURM yet; filetxt, script, elasticsearch and kafka have");
+      warning("JobCompType",
+              c.job_comp_type + " has no effect in FLURM yet; supported: filetxt, script, elasticsearch, kafka");
     if (c.job_comp_type == "jobcomp/kafka" && !given("JobCompLoc"))
-      warning("JobCompType", "jobcomp/kafka needs JobCompLoc, a file with librdkafka's properties; records wait");
+      warning("JobCompType",
+              "jobcomp/kafka needs JobCompLoc, a librdkafka properties file; records are queued until it is set");
     if (c.job_comp_type == "jobcomp/elasticsearch" && !given("JobCompLoc"))
-      warning("JobCompType", "jobcomp/elasticsearch needs JobCompLoc=http://HOST:9200/INDEX/_doc; records wait");
+      warning("JobCompType",
+              "jobcomp/elasticsearch needs JobCompLoc=http://HOST:9200/INDEX/_doc; records are queued until it is set");
     if (c.topology_plugin == "topology/3d_torus")
-      warning("TopologyPlugin", "topology/3d_torus leaves the nodes in the order of this file; topology.yaml has torus3d");
+      warning("TopologyPlugin", "topology/3d_torus does not reorder the nodes; use torus3d in topology.yaml instead");
     if (c.job_comp_params.enable_job_start && c.job_comp_type != "jobcomp/kafka")
-      warning("JobCompParams", "enable_job_start does nothing without JobCompType=jobcomp/kafka");
+      warning("JobCompParams", "enable_job_start has no effect without JobCompType=jobcomp/kafka");
     warn_of_wrong("SchedulerParameters", c.sched_params.wrong());
     warn_of_wrong("SlurmctldParameters", c.slurmctld_params.wrong());
     for (std::string_view name : split_list(c.job_submit_plugins)) {
       if (name.starts_with("job_submit/")) name.remove_prefix(name.find('/') + 1);
       if (std::ranges::count(kSubmitPlugins, name) == 0)
-        warning("JobSubmitPlugins", fmt::format("FLURM has no plugin {}, so jobs are taken without its rules; it has: {}",
-                                                name, fmt::join(kSubmitPlugins, ", ")));
+        warning("JobSubmitPlugins",
+                fmt::format("FLURM has no plugin {}, so jobs are accepted without its rules; supported: {}", name,
+                            fmt::join(kSubmitPlugins, ", ")));
     }
     if (const auto good = check_tres_weights(c.priority_weight_tres); !good && c.priority_type == "priority/multifactor")
       error("PriorityWeightTRES", good.error().text);
     // Warnings only, because the first release ran with these.
     if (c.select_type == "select/linear" && counts_processors())
-      warning("SelectTypeParameters", "select/linear gives out whole nodes; Slurm refuses CR_CPU, CR_Core and CR_Socket with it");
+      warning("SelectTypeParameters",
+              "select/linear allocates whole nodes; Slurm rejects CR_CPU, CR_Core and CR_Socket with it");
     if (c.select_type != "select/linear" && !counts_processors())
-      warning("SelectTypeParameters", "names none of CR_CPU, CR_Core and CR_Socket; Slurm refuses that");
+      warning("SelectTypeParameters", "includes none of CR_CPU, CR_Core and CR_Socket; Slurm requires one of them");
   }
 
   const std::vector<Line>& lines_;

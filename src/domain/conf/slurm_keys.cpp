@@ -60,7 +60,7 @@ Result<void> unused(std::string_view, Config&) { return {}; }
 Result<void> set_memory(std::string_view value, std::uint64_t mode, std::uint64_t& out) {
   FLURM_TRY(const std::uint64_t mib, parse_number(value, 0, kMemoryPerCpu - 1, kInfinite64, true));
   if (out != 0 && (out & kMemoryPerCpu) != mode)
-    return fail(Errc::einval, "memory per CPU and per node exclude each other; allowed: one of the two");
+    return fail(Errc::einval, "memory per CPU and memory per node are mutually exclusive; set only one");
   out = mib | mode;
   return {};
 }
@@ -323,11 +323,11 @@ std::span<const Key<Config>> slurm_keys() {
       plain("WaitTime", clients, &C::wait_time),
       options<&C::x11_params>("X11Parameters", acted),
       gone("AccountingStorageLoc", "was removed in 22.05; delete the line"),
-      gone("AccountingStoreJobComment", "was removed in 22.05; write AccountingStoreFlags=job_comment"),
-      gone("FastSchedule", "was removed in 20.02; write SlurmdParameters=config_overrides for what FastSchedule=2 did"),
-      gone("SallocDefaultCommand", "was removed in 21.08; write LaunchParameters=use_interactive_step"),
+      gone("AccountingStoreJobComment", "was removed in 22.05; use AccountingStoreFlags=job_comment"),
+      gone("FastSchedule", "was removed in 20.02; use SlurmdParameters=config_overrides instead of FastSchedule=2"),
+      gone("SallocDefaultCommand", "was removed in 21.08; use LaunchParameters=use_interactive_step"),
       gone("SchedulerAuth", "has no effect; delete the line"),
-      gone("FrontendName", "needs Slurm's front-end mode, which neither Debian's Slurm nor FLURM has"),
+      gone("FrontendName", "needs Slurm's front-end mode, which FLURM does not support"),
   };
   return kKeys;
 }

@@ -34,7 +34,8 @@ Result<std::uint32_t> parse_cpu_bind(std::string_view value) {
     flags |= static_cast<std::uint32_t>(flag);
     types += flag != cpu_bind_verbose;
   }
-  if (types > 1) return fail(Errc::einval, "'{}' names more than one way to bind; allowed: one, and verbose", value);
+  if (types > 1)
+    return fail(Errc::einval, "'{}' has more than one binding type; allowed: one type, optionally with verbose", value);
   return flags;
 }
 
@@ -112,9 +113,11 @@ Result<void> check_tres_weights(std::string_view weights) {
     const auto [unit, error] = std::from_chars(value.data(), end, weight);
     if (error != std::errc{} || !std::isfinite(weight) ||
         (unit != end && !std::string_view("kmgtp").contains(lower_letter(*unit))))
-      return fail(Errc::einval, "'{}' is no weight; allowed: name=number, with K, M, G, T or P behind it", part);
+      return fail(Errc::einval,
+                  "'{}' is not a valid weight; allowed: name=number with an optional suffix K, M, G, T or P", part);
     if (!name.contains('/') && std::ranges::none_of(model::kPlainTres, [&](auto known) { return same_word(known, name); }))
-      return fail(Errc::einval, "'{}' is no resource; allowed: cpu, mem, node, energy, gres/name, license/name, bb/lua", name);
+      return fail(Errc::einval,
+                  "'{}' is not a valid TRES; allowed: cpu, mem, node, energy, gres/name, license/name, bb/lua", name);
   }
   return {};
 }
@@ -241,9 +244,9 @@ Result<void> select_type_param(std::string_view value, Config& out) {
     units += (unit & (cr_bit::cpu | cr_bit::core | cr_bit::socket | cr_bit::memory)) != 0;
   }
   if (units > 1)
-    return fail(Errc::einval, "'{}' names more than one of CR_CPU, CR_Core, CR_Socket and CR_Memory", value);
+    return fail(Errc::einval, "'{}' includes more than one of CR_CPU, CR_Core, CR_Socket and CR_Memory", value);
   if ((flags & cr_bit::cpu) != 0 && (flags & cr_bit::one_task_per_core) != 0)
-    return fail(Errc::einval, "CR_ONE_TASK_PER_CORE does not go with CR_CPU; allowed: with CR_Core or CR_Socket");
+    return fail(Errc::einval, "CR_ONE_TASK_PER_CORE cannot be combined with CR_CPU; use CR_Core or CR_Socket");
   out.select_type_param = static_cast<std::uint16_t>(flags);
   return {};
 }
@@ -321,8 +324,9 @@ Result<void> task_plugin_param(std::string_view value, Config& out) {
     autos += lower(part).starts_with("autobind=");
   }
   if (units > 1 || autos > 1)
-    return fail(Errc::einval,
-                "'{}' binds twice; allowed: one of none, sockets, cores, threads, and one autobind=", value);
+    return fail(
+        Errc::einval,
+        "'{}' has more than one binding type; allowed: one of none, sockets, cores, threads, and one autobind=", value);
   out.task_plugin_param = static_cast<std::uint32_t>(flags);
   return {};
 }

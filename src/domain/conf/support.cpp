@@ -19,22 +19,23 @@ struct Unread {
 };
 constexpr Unread kUnread[] = {
     {"", "AccountingStorageUser", "only the accounting daemon logs in to the database"},
-    {"", "CoreSpecPlugin PowerParameters PowerPlugin", "it is for Cray's XC systems, which Slurm has given up too"},
-    {"", "HttpParserType UrlParserType", "FLURM reads HTTP without a plugin"},
+    {"", "CoreSpecPlugin PowerParameters PowerPlugin",
+     "it applies to Cray XC systems, which Slurm no longer supports either"},
+    {"", "HttpParserType UrlParserType", "FLURM parses HTTP without a plugin"},
     {"", "JobCredentialPrivateKey JobCredentialPublicCertificate", "MUNGE or slurm.key signs job credentials"},
-    {"", "SlurmctldTimeout", "controllers elect their leader, after RaftElectionTimeout of flurm.conf"},
+    {"", "SlurmctldTimeout", "controllers elect a new leader after RaftElectionTimeout in flurm.conf"},
 
     {kOfScheduler, "batch_sched_delay bf_interval sched_interval sched_min_interval",
-     "jobs are planned, backfill included, whenever something changes"},
+     "scheduling, including backfill, runs whenever the state changes"},
     {kOfScheduler,
      "bf_continue bf_max_job_start bf_max_time bf_yield_interval bf_yield_rpc_cnt bf_yield_sleep build_queue_timeout "
      "defer defer_batch max_rpc_cnt max_sched_time sched_max_job_start",
-     "the planner works on a copy of the state and holds up no request"},
-    {kOfScheduler, "default_queue_depth partition_job_depth", "each pass looks at the whole queue"},
+     "the scheduler works on a snapshot of the state and does not block requests"},
+    {kOfScheduler, "default_queue_depth partition_job_depth", "each scheduling cycle considers the whole queue"},
     {kOfScheduler, "bf_node_space_size bf_resolution bf_running_job_reserve bf_window bf_window_linear",
-     "backfill keeps the exact use of each node over time, and no table of time slots"},
-    {kOfScheduler, "enable_hetjob_steps", "steps may always span the components of a job"},
-    {kOfScheduler, "enable_job_state_cache", "queries take no lock"},
+     "backfill tracks each node's exact usage over time instead of using time slots"},
+    {kOfScheduler, "enable_hetjob_steps", "steps can always span the components of a heterogeneous job"},
+    {kOfScheduler, "enable_job_state_cache", "queries do not take locks"},
     {kOfScheduler, "salloc_wait_nodes sbatch_wait_nodes", "a job always waits until all of its nodes have booted"},
     {kOfScheduler,
      "allow_zero_lic bb_array_stage_cnt bf_allow_magnetic_slot bf_busy_nodes bf_hetjob_immediate bf_hetjob_prio "
@@ -50,8 +51,8 @@ constexpr Unread kUnread[] = {
      "conmgr_use_poll conmgr_wait_write_delay conmgr_write_timeout enable_async_reply threadpool "
      "threadpool_preallocate threadpool_preserve",
      "it tunes Slurm's connection manager and threads; FLURM has one event loop"},
-    {kOfController, "enable_job_state_cache", "queries take no lock"},
-    {kOfController, "validate_nodeaddr_threads", "a node's address is looked up when it is called"},
+    {kOfController, "enable_job_state_cache", "queries do not take locks"},
+    {kOfController, "validate_nodeaddr_threads", "a node's address is resolved when the node is contacted"},
     {kOfController,
      "enable_stepmgr max_dbd_msg_action max_powered_nodes no_quick_restart reconfig_on_restart "
      "rl_bucket_size rl_enable rl_log_freq rl_refill_period rl_refill_rate rl_table_size",
@@ -98,17 +99,17 @@ const Verdict* find_verdict(std::string_view within, std::string_view name) {
 std::string Verdict::text() const {
   switch (is) {
     case Is::acting:
-      return "acts";
+      return "supported";
     case Is::for_clients:
-      return "acts in Slurm's clients";
+      return "used by Slurm's clients";
     case Is::not_needed:
-      return fmt::format("not needed here, because {}", because);
+      return fmt::format("not needed, because {}", because);
     case Is::unknown:
-      return "ignored, and in no manual of Slurm 22.05 to 26.05";
+      return "ignored (not documented in Slurm 22.05 to 26.05)";
     case Is::missing:
       break;
   }
-  return "missing";
+  return "not implemented";
 }
 
 std::vector<Verdict> all_verdicts() {

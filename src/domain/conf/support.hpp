@@ -21,7 +21,7 @@ struct Verdict {
   Is is = Is::missing;
   std::string_view because{};  ///< of not_needed
 
-  /// "acts", "not needed here, because …", "missing".
+  /// "supported", "not needed, because …", "not implemented".
   std::string text() const;
 };
 

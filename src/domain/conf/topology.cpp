@@ -327,7 +327,7 @@ class Maker {
         return fatal(fmt::format("Torus3d ({}) has already been defined", torus.name));
       for (const std::string& node : torus.nodes)
         if (!node.empty() && !taken.insert(node).second)
-          return fatal(fmt::format("Torus3d ({}) has node {}, which another one has", torus.name, node));
+          return fatal(fmt::format("Torus3d ({}) contains node {}, which is already in a torus", torus.name, node));
       out.toruses.push_back(std::move(torus));
     }
     return {};
@@ -337,16 +337,18 @@ class Maker {
 
   Result<void> fill(const Described::Torus& d, Torus& torus) const {
     const Torus::Point& size = torus.size;
-    if (torus.name.empty()) return fail(Errc::einval, "it has no name");
+    if (torus.name.empty()) return fail(Errc::einval, "the name is missing");
     const std::uint64_t points = std::uint64_t{size.x} * size.y * size.z;
-    if (points == 0 || points > kTorusPointsMax) return fail(Errc::einval, "dims of 1 to {} points", kTorusPointsMax);
-    if (!d.nodes.empty() && !d.regions.empty()) return fail(Errc::einval, "nodes or regions, not both");
+    if (points == 0 || points > kTorusPointsMax)
+      return fail(Errc::einval, "dims must describe 1 to {} points", kTorusPointsMax);
+    if (!d.nodes.empty() && !d.regions.empty()) return fail(Errc::einval, "nodes and regions are mutually exclusive");
     torus.nodes.assign(points, "");
     std::vector<Described::Region> regions = d.regions;
     if (!d.nodes.empty()) regions.push_back({.first = {}, .size = size, .nodes = d.nodes});
     for (const Described::Region& region : regions) FLURM_TRY_VOID(fill_region(region, torus));
     for (Torus::Placement& p : torus.placements) {
-      if (p.size.volume() == 0 || !within(p.size, size)) return fail(Errc::einval, "a placement larger than the torus");
+      if (p.size.volume() == 0 || !within(p.size, size))
+        return fail(Errc::einval, "a placement is empty or larger than the torus");
       if (p.step.x == 0) p.step.x = p.size.x;
       if (p.step.y == 0) p.step.y = p.size.y;
       if (p.step.z == 0) p.step.z = p.size.z;
@@ -361,10 +363,10 @@ class Maker {
     const Torus::Point& size = torus.size;
     const bool inside =
         r.first.x + r.size.x <= size.x && r.first.y + r.size.y <= size.y && r.first.z + r.size.z <= size.z;
-    if (!inside) return fail(Errc::einval, "a region larger than the torus");
+    if (!inside) return fail(Errc::einval, "a region extends beyond the torus");
     FLURM_TRY(const auto names, expand_hosts(r.nodes));
     if (names.empty() || names.size() != r.size.volume())
-      return fail(Errc::einval, "{} nodes for {} points", names.size(), r.size.volume());
+      return fail(Errc::einval, "{} nodes for {} points; expected one node per point", names.size(), r.size.volume());
     std::size_t next = 0;
     for (std::uint32_t z = r.first.z; z < std::uint32_t{r.first.z} + r.size.z; ++z)
       for (std::uint32_t y = r.first.y; y < std::uint32_t{r.first.y} + r.size.y; ++y)
@@ -429,13 +431,14 @@ Result<std::vector<Topology>> read_topologies(const Config& config, const std::s
   for (const Described& each : described) {
     FLURM_TRY(Topology made, Maker(known, report).make(each));
     if (std::ranges::find(topologies, made.name, &Topology::name) != topologies.end())
-      return fatal(fmt::format("Topology {} is described twice", made.name));
+      return fatal(fmt::format("Topology {} is defined twice", made.name));
     topologies.push_back(std::move(made));
   }
   for (const PartitionDef& partition : config.partitions)
     if (!partition.topology.empty() &&
         std::ranges::find(topologies, partition.topology, &Topology::name) == topologies.end())
-      return fatal(fmt::format("Partition {} has topology {}, which there is not", partition.name, partition.topology));
+      return fatal(
+          fmt::format("Partition {} uses topology {}, which is not defined", partition.name, partition.topology));
   return topologies;
 }
 

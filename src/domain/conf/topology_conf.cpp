@@ -38,10 +38,10 @@ class TopologyReader {
     for (const SwitchDef& one : conf_.switches)
       for (const std::string& below : one.switches)
         if (!place_.contains(below))
-          whole.error("Switches", fmt::format("switch {} names {}, which no line describes", one.name, below));
+          whole.error("Switches", fmt::format("switch {} refers to undefined switch {}", one.name, below));
     for (std::size_t i = 0; i < conf_.switches.size(); ++i)
       if (above_itself(i)) {
-        whole.error("Switches", fmt::format("switch {} stands above itself", conf_.switches[i].name));
+        whole.error("Switches", fmt::format("switch {} is its own ancestor", conf_.switches[i].name));
         break;
       }
     return std::move(conf_);

@@ -68,7 +68,7 @@ Result<std::uint32_t> parse_time_s(std::string_view text) {
   if (text == "-1" || infinite_word(text)) return kInfinite32;
   auto bad = [&] {
     return fail(Errc::einval,
-                "'{}' is not a time; allowed: minutes, minutes:seconds, hours:minutes:seconds, days-hours, "
+                "'{}' is not a valid time; allowed: minutes, minutes:seconds, hours:minutes:seconds, days-hours, "
                 "days-hours:minutes, days-hours:minutes:seconds, INFINITE",
                 text);
   };

@@ -42,7 +42,7 @@ bool is_plain_name(const std::string& name) {
 }  // namespace
 
 io::Task<Result<wire::ConfigResponse>> fetch_configuration(rpc::Client& client, std::string servers) {
-  Error last{Errc::communications_connection, "no controller named"};
+  Error last{Errc::communications_connection, "no controller specified"};
   wire::ConfigRequest request;
   request.flags = wire::ConfigRequest::for_node;
   for (const rpc::Address& address : parse_servers(servers)) {
@@ -68,7 +68,8 @@ Result<std::string> store_configuration(const wire::ConfigResponse& configuratio
   FLURM_TRY_VOID(daemon::make_folder(directory, auth::this_user()));
   if (!configuration.config_files) return fail(Errc::corrupt, "the controller sent no files");
   for (const wire::ConfigFile& file : *configuration.config_files) {
-    if (!is_plain_name(file.file_name)) return fail(Errc::corrupt, "file name \"{}\"", file.file_name);
+    if (!is_plain_name(file.file_name))
+      return fail(Errc::corrupt, "the controller sent an invalid file name \"{}\"", file.file_name);
     const std::string path = directory + "/" + file.file_name;
     if (!file.exists) {
       unlink(path.c_str());

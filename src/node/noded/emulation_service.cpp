@@ -36,7 +36,7 @@ Result<void> raise_descriptor_limit(std::size_t nodes) {
   limit.rlim_cur = needed;
   limit.rlim_max = std::max(limit.rlim_max, needed);  // root may
   if (setrlimit(RLIMIT_NOFILE, &limit) == 0) return {};
-  return fail(Errc::einval, "{} nodes need {} file descriptors; the limit (ulimit -n) is lower", nodes, needed);
+  return fail(Errc::einval, "{} nodes need {} file descriptors; raise the limit (ulimit -n)", nodes, needed);
 }
 
 class Emulation {
@@ -74,7 +74,7 @@ class Emulation {
     const daemon::Signals signals(loop_, {.end = [this] { loop_.stop(); }, .reread = [] {}});
     log(Level::info, "emulation.started", {{"nodes", nodes_.size()}});
     for (std::size_t i = 0; i < kRegistering; ++i) io::spawn(register_some(*this));
-    daemon::ready(fmt::format("stands for {} nodes", nodes_.size()));
+    daemon::ready(fmt::format("emulating {} nodes", nodes_.size()));
     loop_.run();
     log(Level::info, "emulation.stopped");
     return {};
@@ -115,7 +115,7 @@ Result<void> run_emulation(const ServiceOptions& options, const std::string& nod
   auto site = load_emulated(options.conf_file, nodes, problems);
   log_problems(problems);
   if (!site) return std::unexpected(site.error());
-  if (site->nodes.empty()) return fail(Errc::invalid_node_name, "{} names no node", options.conf_file);
+  if (site->nodes.empty()) return fail(Errc::invalid_node_name, "{} defines no nodes", options.conf_file);
   FLURM_TRY_VOID(raise_descriptor_limit(site->nodes.size()));
   FLURM_TRY_VOID(
       daemon::begin(options.manner, {.program = "flurmnd",

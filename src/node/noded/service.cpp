@@ -49,7 +49,8 @@ Result<exec::Fd> lock_spool(const std::string& spool) {
   const std::string path = spool + "/flurmnd.lock";
   exec::Fd lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock) return fail(Errc::io, "{}: {}", path, std::strerror(errno));
-  if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0) return fail(Errc::io, "another flurmnd runs with {}", spool);
+  if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0)
+    return fail(Errc::io, "another flurmnd is using the spool directory {}", spool);
   return lock;
 }
 
@@ -138,7 +139,7 @@ class Service {
   }
 
   void tell_ready() const {
-    daemon::ready(fmt::format("serves node {} on port {}", node_.setup.facts.node_name, server_->port()));
+    daemon::ready(fmt::format("serving node {} on port {}", node_.setup.facts.node_name, server_->port()));
   }
 
   void reconfigure() {
@@ -262,7 +263,9 @@ Result<std::string> fetch_and_store(const ServiceOptions& options) {
     io::spawn(fetch_into(loop, client, options.conf_server, files));
     loop.run();
   }
-  if (!files) return fail(files.error().code, "configuration from {}: {}", options.conf_server, files.error().text);
+  if (!files)
+    return fail(files.error().code, "cannot fetch the configuration from {}: {}", options.conf_server,
+                files.error().text);
   const conf::NodeDef self{.name = options.node_name.empty() ? short_host_name() : options.node_name,
                            .hostname = short_host_name()};
   return store_configuration(*files, conf::expand_node_path(files->slurmd_spooldir, self));

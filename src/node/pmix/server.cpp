@@ -208,7 +208,8 @@ int Server::run() {
 Result<void> Server::start(const exec::PmixSetup& setup) {
   step_ = setup.step;
   node_rank_ = setup.node_rank;
-  if (node_rank_ >= step_.nodes.size()) return fail(Errc::einval, "PMIx: node {} is not of the step", node_rank_);
+  if (node_rank_ >= step_.nodes.size())
+    return fail(Errc::einval, "PMIx: node rank {} is not part of the step", node_rank_);
   for (std::uint32_t node = 0; node < step_.nodes.size(); ++node) {
     for (const std::uint32_t task : step_.nodes[node].tasks) {
       if (task >= node_of_.size()) node_of_.resize(task + 1);

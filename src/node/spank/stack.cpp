@@ -83,7 +83,7 @@ Result<std::unique_ptr<Plugin>> Stack::open(const exec::PlugstackEntry& entry, c
   plugin->path = exec::find_plugin(entry.plugin, plugin_dir);
   if (plugin->path.empty()) return fail(exec::kPluginFailed, "{}: not found in PluginDir {}", entry.plugin, plugin_dir);
   for (const auto& known : plugins_)
-    if (known->path == plugin->path) return fail(exec::kPluginFailed, "{}: named twice", plugin->path);
+    if (known->path == plugin->path) return fail(exec::kPluginFailed, "{}: listed twice", plugin->path);
   // Lazily: a plugin may call what only the client has, as long as it calls that only there.
   void* const library = dlopen(plugin->path.c_str(), RTLD_LAZY);
   if (!library) return fail(exec::kPluginFailed, "{}: {}", plugin->path, last_error());
@@ -93,7 +93,8 @@ Result<std::unique_ptr<Plugin>> Stack::open(const exec::PlugstackEntry& entry, c
   if (!plugin->name || !type || !version || std::string_view(type) != "spank")
     return fail(exec::kPluginFailed, "{}: not a SPANK plugin", plugin->path);
   if (*version < kOldestRelease)
-    return fail(exec::kPluginFailed, "{}: made for Slurm {}", plugin->path, version_texts(*version)[0]);
+    return fail(exec::kPluginFailed, "{}: built for Slurm {}, which is too old; rebuild the plugin", plugin->path,
+                version_texts(*version)[0]);
   if (auto* const start = symbol<int()>(library, "init"); start && start() != 0)
     return fail(exec::kPluginFailed, "{}: its init() failed", plugin->path);
   for (std::size_t i = 0; i < kFunctionNames.size(); ++i)

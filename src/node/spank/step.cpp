@@ -60,9 +60,9 @@ Result<void> Step::begin(exec::StepLaunch& launch, Say say) {
   job_.env = &env_;
   FLURM_TRY(stack_, Stack::load(Context::remote, launch.spank->plugstack, launch.spank->plugin_dir,
                                 [this](Tone tone, const std::string& text) { this->say(tone, text); }));
-  if (!stack_->call(Phase::init, &job_)) return fail(stack_->init_failure(), "a SPANK plugin refused the step");
+  if (!stack_->call(Phase::init, &job_)) return fail(stack_->init_failure(), "a SPANK plugin rejected the step");
   stack_->take_options(launch.spank->options, env_);
-  if (!stack_->call(Phase::init_post_opt, &job_)) return fail(exec::kPluginFailed, "a SPANK plugin refused the step");
+  if (!stack_->call(Phase::init_post_opt, &job_)) return fail(exec::kPluginFailed, "a SPANK plugin rejected the step");
   launch.env = env_.entries();
   if (launch.pam_host.empty()) return {};
   auto session = PamSession::open(launch.user.name, launch.pam_host);

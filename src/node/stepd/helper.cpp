@@ -41,7 +41,7 @@ Result<Helper> start_helper(const char* name, const exec::Identity& user, const 
 
 Result<exec::StepFrameReader::Frame> first_answer(const Helper& helper, exec::StepFrameReader& reader,
                                                   const std::string& setup, const char* name) {
-  const auto ended = [&] { return fail(Errc::node_fork_failed, "{} ended at once", name); };
+  const auto ended = [&] { return fail(Errc::node_fork_failed, "{} exited during startup", name); };
   const timeval patience{.tv_sec = kAnswerMs / 1000, .tv_usec = 0};  // its user can stop it
   (void)setsockopt(helper.socket.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
   if (!exec::write_all(helper.socket.get(), setup)) return ended();
@@ -49,7 +49,8 @@ Result<exec::StepFrameReader::Frame> first_answer(const Helper& helper, exec::St
     FLURM_TRY(auto frame, reader.next());
     if (frame) return std::move(*frame);
     pollfd waiting{helper.socket.get(), POLLIN, 0};
-    if (poll(&waiting, 1, kAnswerMs) == 0) return fail(Errc::node_fork_failed, "{} does not start", name);
+    if (poll(&waiting, 1, kAnswerMs) == 0)
+      return fail(Errc::node_fork_failed, "timed out waiting for {} to start", name);
     char buffer[4096];
     const ssize_t n = read(helper.socket.get(), buffer, sizeof buffer);
     if (n < 0 && errno == EINTR) continue;

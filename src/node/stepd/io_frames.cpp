@@ -58,7 +58,7 @@ Result<std::optional<IoFrameReader::Frame>> IoFrameReader::next() {
   const bool known = header.type == IoType::stdin_one || header.type == IoType::stdin_all ||
                      (header.type == IoType::connection_test && header.length == 0);
   if (!known || header.length > kIncomingMax) {
-    return fail(Errc::corrupt, "I/O frame of type {}, {} bytes", at16(0), header.length);
+    return fail(Errc::corrupt, "invalid I/O frame (type {}, {} bytes)", at16(0), header.length);
   }
   if (buffer_.size() < kIoHeaderBytes + header.length) return std::nullopt;
   frame.payload = buffer_.substr(kIoHeaderBytes, header.length);

@@ -269,17 +269,19 @@ void PmiServer::leave_fence(int rc) {
 }
 
 Result<void> PmiServer::take(std::string_view data) {
-  if (data.size() < 2) return fail(Errc::corrupt, "PMI message of {} bytes", data.size());
+  if (data.size() < 2) return fail(Errc::corrupt, "PMI message is too short ({} bytes)", data.size());
   const auto command =
       static_cast<std::uint16_t>(static_cast<unsigned char>(data[0]) << 8 | static_cast<unsigned char>(data[1]));
   data.remove_prefix(2);
   std::uint32_t fence = 0;
-  if (command != kTreeFenceAnswer || !take_u32(data, fence)) return fail(Errc::corrupt, "PMI message {}", command);
+  if (command != kTreeFenceAnswer || !take_u32(data, fence))
+    return fail(Errc::corrupt, "unexpected or truncated PMI message of type {}", command);
   if (!fence_sent_ || fence + 1 != fence_) return {};  // said before
   fence_sent_ = false;
   while (!data.empty()) {
     std::string key, value;
-    if (!take_string(data, key) || !take_string(data, value)) return fail(Errc::corrupt, "pairs of a fence");
+    if (!take_string(data, key) || !take_string(data, value))
+      return fail(Errc::corrupt, "malformed key-value pairs in a PMI fence response");
     bytes_ += key.size() + value.size() + kEntryBytes;
     if (bytes_ <= kBytesMax) pairs_[std::move(key)] = std::move(value);
   }

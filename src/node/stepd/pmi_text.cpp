@@ -70,7 +70,7 @@ Result<std::optional<PmiCommand>> PmiReader::next() {
   if (version_ == 1) {
     const auto newline = buffer_.find('\n');
     if (newline == std::string::npos) {
-      if (buffer_.size() > kCommandMax) return fail(Errc::corrupt, "PMI command of more than {} bytes", kCommandMax);
+      if (buffer_.size() > kCommandMax) return fail(Errc::corrupt, "PMI command exceeds {} bytes", kCommandMax);
       return std::nullopt;
     }
     PmiCommand command = parse_line(std::string_view(buffer_).substr(0, newline));
@@ -84,7 +84,7 @@ Result<std::optional<PmiCommand>> PmiReader::next() {
   std::size_t length = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), length);
   if (error != std::errc{} || end != digits.data() + digits.size() || length > kCommandMax) {
-    return fail(Errc::corrupt, "PMI command of length \"{}\"", digits);
+    return fail(Errc::corrupt, "invalid PMI command length \"{}\"", digits);
   }
   if (buffer_.size() < kLengthDigits + length) return std::nullopt;
   PmiCommand command = parse_counted(std::string_view(buffer_).substr(kLengthDigits, length));

@@ -39,7 +39,7 @@ Result<void> PmixHelper::set_up(const std::string& setup, std::size_t tasks) {
   FLURM_TRY(exec::PmixReady ready, codec::unpack<exec::PmixReady>(frame.body, exec::kStepProtocol));
   if (!ready.error.empty()) return fail(Errc::node_fork_failed, "{}", ready.error);
   if (ready.tasks.size() != tasks)
-    return fail(Errc::node_fork_failed, "PMIx: {} tasks of {}", ready.tasks.size(), tasks);
+    return fail(Errc::node_fork_failed, "PMIx: the server prepared {} tasks, expected {}", ready.tasks.size(), tasks);
   tasks_ = std::move(ready.tasks);
   return {};
 }

@@ -38,7 +38,7 @@ Result<StepApi> StepApi::listen(std::string path, std::size_t request_max, Serve
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   // Whoever connects has to use this very path.
-  if (path.size() >= sizeof address.sun_path) return fail(Errc::einval, "{}: too long for a socket", path);
+  if (path.size() >= sizeof address.sun_path) return fail(Errc::einval, "{}: socket path too long", path);
   if (exec::Fd kept = spare ? spare->take(SpareFiles::Kind::slurm_socket, path) : exec::Fd())
     return StepApi(std::move(path), std::move(kept), request_max, std::move(serve));
   std::memcpy(address.sun_path, path.c_str(), path.size() + 1);

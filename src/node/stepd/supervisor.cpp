@@ -44,7 +44,7 @@ Result<exec::StepLaunch> await_launch(int daemon) {
   while (poll(&news, 1, -1) < 0 && errno == EINTR) {
   }
   if ((news.revents & POLLHUP) != 0 || !die_with_daemon(daemon))
-    return fail(Errc::closed, "no node daemon at the other end of standard input");
+    return fail(Errc::closed, "standard input is not connected to a node daemon");
   return read_launch(daemon);
 }
 
@@ -171,7 +171,9 @@ void Supervisor::lock_memory() const {
     if (beyond != MAP_FAILED && munmap(beyond, limit.rlim_cur) == 0) return;
   }
   (void)mlockall(MCL_CURRENT);
-  log_line("slurmstepd_memlock_all: only present memory is locked; it takes CAP_IPC_LOCK or no RLIMIT_MEMLOCK");
+  log_line(
+      "slurmstepd_memlock_all: only current memory is locked; locking future memory requires CAP_IPC_LOCK or an "
+      "unlimited RLIMIT_MEMLOCK");
 }
 
 Result<void> Supervisor::start() {
@@ -314,7 +316,7 @@ void Supervisor::close_files() {
     if (!task.stderr_file->wait_until(deadline)) files_are_done_ = false;
     task.stderr_file.reset();
   }
-  if (!files_are_done_) log_line("an output file takes nothing: the step ends without its last lines");
+  if (!files_are_done_) log_line("timed out writing to an output file; the step's last output is lost");
 }
 
 // --- telling ------------------------------------------------------------------------------------------------------

@@ -55,7 +55,7 @@ Result<exec::Fd> start_deputy(const std::string& conf_file, const std::string& n
 
 void Supervisor::note_slurmd(std::uint16_t version) {
   if (!has_deputy_ && std::ranges::any_of(connections_, &Connection::is_open)) return;
-  if (std::exchange(slurmd_version_, version) == 0) log_line("a slurmd has the node now");
+  if (std::exchange(slurmd_version_, version) == 0) log_line("slurmd now manages the node");
 }
 
 bool Supervisor::has_news() const {
@@ -69,7 +69,7 @@ bool Supervisor::call_deputy() {
   if (has_deputy_ || slurmd_version_ == 0 || deputy_at_ms_ != 0) return has_deputy_;
   auto socket = start_deputy(conf_file_, launch_.node_name, launch_.log_file, slurmd_version_);
   if (!socket) {
-    log_line("no deputy: " + socket.error().text);
+    log_line("cannot start the step proxy: " + socket.error().text);
     deputy_at_ms_ = monotonic_ms() + kDeputyPauseMs;
     return false;
   }
@@ -90,7 +90,7 @@ void Supervisor::look_after_deputy() {
   if (deputy_at_ms_ <= monotonic_ms()) deputy_at_ms_ = 0;
   if (has_news()) call_deputy();
   if (!has_deputy_ || std::ranges::any_of(connections_, &Connection::is_open)) return;
-  log_line("the deputy ended before the step");
+  log_line("the step proxy exited before the step finished");
   dismiss_deputy();
   deputy_at_ms_ = monotonic_ms() + kDeputyPauseMs;
 }

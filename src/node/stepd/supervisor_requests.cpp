@@ -50,7 +50,7 @@ void Supervisor::accept_connection() {
   }
   dismiss_deputy();
   deputy_at_ms_ = 0;
-  if (std::exchange(slurmd_version_, 0) != 0) log_line("a flurmnd has the node again");
+  if (std::exchange(slurmd_version_, 0) != 0) log_line("flurmnd manages the node again");
   if (connections_.size() >= kConnectionsMax) connections_.pop_front();
   greet(std::move(fd));
 }

@@ -60,7 +60,7 @@ Result<void> Supervisor::begin_plugins() {
 
 bool Supervisor::ready_for_tasks() {
   const exec::InJobSpace inside(plugins_space());
-  if (inside.failed()) tell_user("contain_spank: the job's own directories cannot be entered");
+  if (inside.failed()) tell_user("contain_spank: cannot enter the job's mount namespace");
   return !inside.failed() && plugins_->before_tasks(launch_);
 }
 
@@ -119,7 +119,7 @@ Result<void> Supervisor::start_tasks() {
   connect_client();
   if (plugins_ && !is_extern() && !ready_for_tasks()) {
     tell_user("spank_user failed.");
-    return fail(Errc::node_execve_failed, "a SPANK plugin refused the step");
+    return fail(Errc::node_execve_failed, "a SPANK plugin rejected the step");
   }
   return fork_tasks(std::move(specs));
 }
@@ -151,7 +151,7 @@ Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
     if (plugins_->task_forked(static_cast<int>(i), tasks_[i].pid)) continue;
     for (const Task& task : tasks_) kill(task.pid, SIGKILL);  // before the gate opens
     tell_user(fmt::format("spank task {} post-fork failed", i));
-    return fail(Errc::node_execve_failed, "a SPANK plugin refused the step");
+    return fail(Errc::node_execve_failed, "a SPANK plugin rejected the step");
   }
   if (plugins_ && is_extern()) (void)plugins_->task_forked(-1, 0);
   return {};
@@ -271,7 +271,7 @@ void Supervisor::handle_pmix() {
   }
   const auto abort = pmix_->take_abort();
   if (!abort) return;
-  log_line(fmt::format("task {} aborts the step: status {}: {}", abort->task, abort->status, abort->text));
+  log_line(fmt::format("task {} aborted the step: status {}: {}", abort->task, abort->status, abort->text));
   tell_abort(*abort);
   kill_wanted_ = true;
   tell_daemons();

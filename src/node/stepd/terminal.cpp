@@ -72,7 +72,7 @@ void set_terminal_size(int fd, std::uint16_t rows, std::uint16_t columns) {
 Result<exec::Fd> connect_to(const std::string& host, std::uint16_t port, int timeout_ms) {
   sockaddr_storage address;
   const socklen_t length = socket_address(host, port, address);
-  if (length == 0) return fail(Errc::communications_connection, "{} is no address", host);
+  if (length == 0) return fail(Errc::communications_connection, "{} is not a valid address", host);
   exec::Fd socket(::socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!socket) return fail(Errc::communications_connection, "socket: {}", std::strerror(errno));
   int error = 0;

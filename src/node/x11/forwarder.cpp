@@ -65,10 +65,10 @@ Result<exec::StepX11> Forwarder::read_setup() {
     FLURM_TRY(auto frame, reader.next());
     if (frame && frame->type == StepFrame::x11_setup)
       return codec::unpack<exec::StepX11>(frame->body, exec::kStepProtocol);
-    if (frame) return fail(Errc::corrupt, "not what was to come first");
+    if (frame) return fail(Errc::corrupt, "the first message is not an X11 setup request");
     const ssize_t n = read(supervisor_, buffer, sizeof buffer);
     if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return fail(Errc::closed, "no supervisor");
+    if (n <= 0) return fail(Errc::closed, "lost the connection to the step daemon");
     reader.add({buffer, static_cast<std::size_t>(n)});
   }
 }
@@ -93,7 +93,7 @@ Result<std::uint16_t> Forwarder::listen() {
       return display;
     }
   }
-  return fail(Errc::io, "displays {} to {} are all taken", kFirstDisplay, kLastDisplay);
+  return fail(Errc::io, "displays {} to {} are all in use", kFirstDisplay, kLastDisplay);
 }
 
 void Forwarder::accept_clients() {

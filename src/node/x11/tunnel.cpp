@@ -59,12 +59,14 @@ bool read_exactly(int fd, char* bytes, std::size_t size) {
 Result<std::string> read_answer(int fd) {
   unsigned char head[4];
   if (!read_exactly(fd, reinterpret_cast<char*>(head), sizeof head))
-    return fail(Errc::communications_receive, "no answer");
+    return fail(Errc::communications_receive, "no response from the client");
   const std::uint32_t length =
       std::uint32_t{head[0]} << 24 | std::uint32_t{head[1]} << 16 | std::uint32_t{head[2]} << 8 | head[3];
-  if (length > kAnswerMax) return fail(Errc::communications_receive, "an answer of {} bytes", length);
+  if (length > kAnswerMax)
+    return fail(Errc::communications_receive, "the client's response is too long ({} bytes)", length);
   std::string frame(length, '\0');
-  if (!read_exactly(fd, frame.data(), frame.size())) return fail(Errc::communications_receive, "half an answer");
+  if (!read_exactly(fd, frame.data(), frame.size()))
+    return fail(Errc::communications_receive, "the client's response is truncated");
   return frame;
 }
 
@@ -89,13 +91,15 @@ Result<exec::Fd> open_route(const Route& route, const auth::Authenticator& authe
   header.msg_type = wire::MsgType::SRUN_NET_FORWARD;
   FLURM_TRY(const std::string frame,
             rpc::seal_frame(std::move(header), codec::pack(request, route.version), authenticator, getuid()));
-  if (!exec::write_all(socket.get(), frame)) return fail(Errc::communications_connection, "the client is gone");
+  if (!exec::write_all(socket.get(), frame))
+    return fail(Errc::communications_connection, "lost the connection to the client");
   FLURM_TRY(std::string bytes, read_answer(socket.get()));
   auto answer = rpc::open_frame(std::move(bytes), authenticator, {.accept_replayed = true, .is_answer = true});
   if (!answer) return std::unexpected(answer.error().error);
-  if (!answer->is<wire::ReturnCode>()) return fail(Errc::communications_receive, "an answer of another kind");
+  if (!answer->is<wire::ReturnCode>())
+    return fail(Errc::communications_receive, "unexpected response type from the client");
   if (const std::uint32_t rc = answer->as<wire::ReturnCode>().return_code; rc != 0)
-    return fail(static_cast<Errc>(rc), "the client does not reach the display");
+    return fail(static_cast<Errc>(rc), "the client cannot connect to the display");
   const timeval forever{};
   setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &forever, sizeof forever);
   setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &forever, sizeof forever);

@@ -45,7 +45,8 @@ Result<Xauthority> Xauthority::open(const std::string& directory) {
   umask(0077);
   if (directory.empty()) {
     const passwd* const user = getpwuid(getuid());
-    if (!user || !user->pw_dir || *user->pw_dir == '\0') return fail(Errc::io, "user {} has no home", getuid());
+    if (!user || !user->pw_dir || *user->pw_dir == '\0')
+      return fail(Errc::io, "user {} has no home directory", getuid());
     return Xauthority(fmt::format("{}/.Xauthority", user->pw_dir), false);
   }
   std::string path = directory + "/.Xauthority-XXXXXX";
@@ -69,7 +70,7 @@ Result<void> Xauthority::add(std::uint16_t display, const std::string& cookie) {
   // It becomes part of a command.
   if (cookie.empty() || cookie.size() > kCookieMax ||
       cookie.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
-    return fail(Errc::einval, "the key to the display is not of hexadecimal digits");
+    return fail(Errc::einval, "the X11 cookie is not a valid hexadecimal string");
   char host[256] = {};
   if (gethostname(host, sizeof host - 1) != 0) return fail(Errc::io, "gethostname: {}", std::strerror(errno));
   display_ = fmt::format("{}/unix:{}", host, display);

@@ -94,7 +94,8 @@ Result<void> Munge::reach() const {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   const std::string_view name = path ? path : "";
-  if (name.size() >= sizeof address.sun_path) return fail(Errc::auth_cred_invalid, "munged: {}: too long a name", name);
+  if (name.size() >= sizeof address.sun_path)
+    return fail(Errc::auth_cred_invalid, "munged: {}: socket path too long", name);
   name.copy(address.sun_path, name.size());
   const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   const int error = fd >= 0 && connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 ? 0 : errno;
@@ -174,7 +175,7 @@ Result<void> Munge::verify(std::string_view signature, std::string_view signed_b
     return fail(Errc::node_invalid_job_credential, "signed by uid {}, not by SlurmUser", decoded->uid);
   }
   if (decoded->payload != signed_bytes) {
-    return fail(Errc::node_invalid_job_credential, "the signature belongs to another credential");
+    return fail(Errc::node_invalid_job_credential, "the signature does not match the credential");
   }
   return {};
 }

@@ -55,7 +55,8 @@ Result<uid_t> request_signer(const Authenticator& authenticator, std::string_vie
                              const RequestText& request) {
   const std::string_view name = scheme(authenticator);
   if (!authorization.starts_with(name))
-    return fail(Errc::protocol_authentication, "the request has no credential of this site (Authorization: {}...)", name);
+    return fail(Errc::protocol_authentication,
+                "the request has no credential of the expected type (Authorization: {}...)", name);
   FLURM_TRY(const Decoded decoded, authenticator.decode(authorization.substr(name.size())));
   if (decoded.validity != Validity::good)
     return fail(Errc::protocol_authentication, "{}", validity_text(decoded.validity));
@@ -65,7 +66,7 @@ Result<uid_t> request_signer(const Authenticator& authenticator, std::string_vie
     payload.resize(kDigestSize);
   }
   if (request.path.find('\n') != request.path.npos || payload != digest(request) || once.empty() == has_tokens(authenticator))
-    return fail(Errc::protocol_authentication, "the credential belongs to another request");
+    return fail(Errc::protocol_authentication, "the credential does not match the request");
   if (!once.empty()) FLURM_TRY_VOID(note_use(decoded, std::move(once)));
   return decoded.uid;
 }

@@ -69,7 +69,7 @@ Result<Socket> connect_to(const std::vector<std::string>& paths) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     if (path.size() >= sizeof address.sun_path) {
-      problems += (problems.empty() ? "" : "; ") + path + ": too long a name";
+      problems += (problems.empty() ? "" : "; ") + path + ": socket path too long";
       continue;
     }
     path.copy(address.sun_path, path.size());
@@ -82,8 +82,8 @@ Result<Socket> connect_to(const std::vector<std::string>& paths) {
     }
     problems += fmt::format("{}{}: {}", problems.empty() ? "" : "; ", path, std::strerror(errno));
   }
-  return fail(Errc::auth_cred_invalid, "auth/slurm: no daemon of Slurm's or FLURM's makes credentials here: {}",
-              problems);
+  return fail(Errc::auth_cred_invalid,
+              "auth/slurm: cannot connect to a local SACK service (sackd, or a Slurm or FLURM daemon): {}", problems);
 }
 
 template <class Write>
@@ -96,7 +96,9 @@ std::string packed(Write write) {
   return out;
 }
 
-std::unexpected<Error> not_ours() { return fail(Errc::not_supported, "only daemons sign for jobs"); }
+std::unexpected<Error> not_ours() {
+  return fail(Errc::not_supported, "only daemons can sign or verify job credentials");
+}
 
 }  // namespace
 
@@ -126,12 +128,13 @@ std::string pack_sack_request(const SackRequest& request) {
 Result<std::size_t> sack_request_size(std::string_view beginning) {
   const std::size_t size = std::size_t{2} + big_endian(beginning, 2);
   if (size < kSackHeader || size > kSackRequestMax)
-    return fail(Errc::corrupt, "a request of {} bytes: {} to {} are possible", size, kSackHeader, kSackRequestMax);
+    return fail(Errc::corrupt, "invalid SACK request size of {} bytes; allowed: {} to {}", size, kSackHeader,
+                kSackRequestMax);
   return size;
 }
 
 Result<SackRequest> read_sack_request(std::string_view bytes) {
-  if (bytes.size() < kSackHeader) return fail(Errc::corrupt, "a request of {} bytes", bytes.size());
+  if (bytes.size() < kSackHeader) return fail(Errc::corrupt, "SACK request is too short ({} bytes)", bytes.size());
   const std::uint32_t number = big_endian(bytes, 6);
   codec::Unpacker unpacker(bytes.substr(kSackHeader), wire::kNewestVersion);
   SackRequest request;
@@ -147,7 +150,7 @@ Result<SackRequest> read_sack_request(std::string_view bytes) {
     unpacker.str(verify.token);
     request = std::move(verify);
   } else {
-    return fail(Errc::corrupt, "no request has the number {}", number);
+    return fail(Errc::corrupt, "unknown SACK request type {}", number);
   }
   FLURM_TRY_VOID(unpacker.finish());
   return request;
@@ -176,25 +179,28 @@ Result<std::string> SackClient::encode(std::string_view payload, std::optional<u
   const SackCreate request{.restrict_uid = restrict_uid.value_or(wire::kAnyUser), .payload = std::string(payload)};
   FLURM_TRY_VOID(socket.send(pack_sack_request(request)));
   std::string length(4, '\0');
-  if (!socket.receive(length)) return fail(Errc::auth_cred_invalid, "auth/slurm: the local daemon makes no credential");
+  if (!socket.receive(length))
+    return fail(Errc::auth_cred_invalid, "auth/slurm: the local SACK service returned no credential");
   const std::uint32_t size = big_endian(length, 0);
   if (size == 0 || size > Tokens::kMessageTokenMax)
-    return fail(Errc::auth_cred_invalid, "auth/slurm: the local daemon answers with {} bytes", size);
+    return fail(Errc::auth_cred_invalid, "auth/slurm: invalid token size from the local SACK service ({} bytes)", size);
   std::string token(size, '\0');
   if (!socket.receive(token))
-    return fail(Errc::auth_cred_invalid, "auth/slurm: the local daemon ended its answer early");
+    return fail(Errc::auth_cred_invalid, "auth/slurm: truncated response from the local SACK service");
   token.resize(token.find('\0') == token.npos ? token.size() : token.find('\0'));
   return token;
 }
 
 Result<Decoded> SackClient::decode(std::string_view credential) const {
   if (credential.size() > Tokens::kMessageTokenMax)
-    return fail(Errc::protocol_authentication, "auth/slurm: a token of {} bytes", credential.size());
+    return fail(Errc::protocol_authentication, "auth/slurm: the token is too long ({} bytes)", credential.size());
   FLURM_TRY(const Socket socket, connect_to(sockets_));
   FLURM_TRY_VOID(socket.send(pack_sack_request(SackVerify{std::string(credential)})));
   std::string code(4, '\0');
-  if (!socket.receive(code) || big_endian(code, 0) != 0)
-    return fail(Errc::protocol_authentication, "auth/slurm: the local daemon takes the token for no good one");
+  if (!socket.receive(code))
+    return fail(Errc::protocol_authentication, "auth/slurm: no response from the local SACK service");
+  if (big_endian(code, 0) != 0)
+    return fail(Errc::protocol_authentication, "auth/slurm: token rejected by the local SACK service");
   return read_checked_token(credential);
 }
 

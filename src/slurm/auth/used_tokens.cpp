@@ -15,7 +15,8 @@ Result<void> UsedTokens::note(Token token, TimeS now) {
   std::size_t& count = counts_[token.uid];
   if (count >= kOfUserMax)
     return fail(Errc::protocol_authentication,
-                "user {} made {} requests whose tokens have not expired, which is the most", token.uid, count);
+                "user {} has reached the limit of {} requests with unexpired tokens; try again later", token.uid,
+                count);
   if (!tokens_.insert(std::move(token)).second) return fail(Errc::protocol_authentication, "replayed credential");
   ++count;
   return {};

@@ -37,11 +37,12 @@ Result<Record*> with_buffer(Record& record, std::vector<char>& buffer, Errc miss
     int error = ask(&record, buffer.data(), buffer.size(), &found);
     if (error == ERANGE) continue;
     if (error == EINTR) continue;
-    if (found == nullptr && (error == 0 || (!sure && may_mean_missing(error)))) return fail(missing, "no {}", what);
-    if (error != 0) return fail(Errc::io, "looking up {}: {}", what, std::strerror(error));
+    if (found == nullptr && (error == 0 || (!sure && may_mean_missing(error))))
+      return fail(missing, "unknown {}", what);
+    if (error != 0) return fail(Errc::io, "cannot look up {}: {}", what, std::strerror(error));
     return found;
   }
-  return fail(Errc::io, "looking up {}: the answer is too long", what);
+  return fail(Errc::io, "cannot look up {}: the entry is too large", what);
 }
 
 User user_of(const passwd& record) {
@@ -79,8 +80,7 @@ std::optional<uid_t> number_of(const std::string& name) {
 Result<User> find_user(const std::string& name) {
   Result<User> user = ask_by_name(name, true);
   if (const auto uid = number_of(name); !user && uid) user = ask_by_uid(*uid, true);
-  if (!user && user.error().code == Errc::user_id_missing)
-    return fail(Errc::user_id_missing, "there is no user {}", name);
+  if (!user && user.error().code == Errc::user_id_missing) return fail(Errc::user_id_missing, "unknown user {}", name);
   return user;
 }
 
@@ -121,7 +121,7 @@ Result<std::vector<gid_t>> Users::groups_of(const User& user) {
     int count = static_cast<int>(groups.size());
     while (getgrouplist(user.name.c_str(), user.gid, groups.data(), &count) < 0) {
       if (count > 65536 || static_cast<std::size_t>(count) <= groups.size()) {
-        return fail(Errc::io, "looking up the groups of {}", user.name);
+        return fail(Errc::io, "cannot look up the groups of {}", user.name);
       }
       groups.resize(static_cast<std::size_t>(count));
     }

@@ -20,7 +20,7 @@ io::Task<Result<io::Stream>> connect_and_send(io::Loop& loop, Address to, std::s
   auto connecting = io::connect_tcp(loop, to.host, to.port, less ? io::Deadline::in_ms(connect_ms) : deadline);
   Result<io::Stream> stream = co_await connecting;
   if (!stream && less && stream.error().code == Errc::timed_out)
-    co_return fail(Errc::communications_connection, "{}: does not take connections", to.text());
+    co_return fail(Errc::communications_connection, "{}: connection timed out", to.text());
   if (!stream) co_return fail(stream.error());
   auto writing = stream->write_all(std::move(frame), deadline);
   Result<void> written = co_await writing;

@@ -210,7 +210,7 @@ io::Task<std::vector<wire::RetEntry>> Forwarder::forward(const Request& request)
   }
   std::set<std::string> seen;
   if (std::erase_if(*nodes, [&](const std::string& node) { return !seen.insert(node).second; }) != 0)
-    log(Level::warn, "rpc.forward", {{"peer", request.peer}, {"error", "nodes are named more than once"}});
+    log(Level::warn, "rpc.forward", {{"peer", request.peer}, {"error", "the node list contains duplicates"}});
   unsigned width = std::clamp<unsigned>(to.tree_width, 1, kForwardWidthMax);
   std::uint64_t timeout_ms = std::clamp<std::uint32_t>(to.timeout_ms, 1000, 600'000);
   Send send = [this, header = request.header, origin_of_all = origin(request), auth = request.auth,

@@ -56,14 +56,15 @@ Result<void> authenticate(Message& message, const auth::Authenticator& authentic
     return {};
   }
   if (message.auth->plugin_id != authenticator.plugin()) {
-    return fail(Errc::protocol_authentication, "authentication plugin {} is not ours", message.auth->plugin_id);
+    return fail(Errc::protocol_authentication, "authentication plugin {} does not match the configured AuthType",
+                message.auth->plugin_id);
   }
   FLURM_TRY(auth::Decoded decoded, authenticator.decode(message.auth->credential));
   bool acceptable = decoded.validity == auth::Validity::good ||
                     (decoded.validity == auth::Validity::replayed && options.accept_replayed);
   if (!acceptable) return fail(Errc::protocol_authentication, "{}", auth::validity_text(decoded.validity));
   if (!wire::body_hash_matches(decoded.payload, message.type(), message.body(), message.version())) {
-    return fail(Errc::protocol_authentication, "the credential belongs to another message");
+    return fail(Errc::protocol_authentication, "the credential does not match the message");
   }
   message.identity = {decoded.uid, decoded.gid};
   message.authenticated = true;
@@ -91,7 +92,7 @@ io::Task<Result<std::string>> read_frame(io::Stream& stream, std::string& buffer
     if (buffer.size() >= 4) {
       std::uint32_t length = big_endian_u32(buffer);
       if (length > bytes_max) {
-        co_return fail(Errc::protocol_insane_length, "a frame of {} bytes exceeds {}", length, bytes_max);
+        co_return fail(Errc::protocol_insane_length, "a frame of {} bytes exceeds the limit of {}", length, bytes_max);
       }
       needed = std::size_t{4} + length;
       if (buffer.size() >= needed) break;
@@ -102,7 +103,7 @@ io::Task<Result<std::string>> read_frame(io::Stream& stream, std::string& buffer
     if (!n) co_return fail(n.error());
     if (*n == 0) {
       if (buffer.empty()) co_return fail(Errc::closed);
-      co_return fail(Errc::closed, "the peer ended after {} of {} bytes", buffer.size(), needed);
+      co_return fail(Errc::closed, "the peer closed the connection after {} of {} bytes", buffer.size(), needed);
     }
   }
   std::string frame;
@@ -187,7 +188,7 @@ wire::MsgType bare_frame_type(std::string_view frame) {
 }
 
 Result<Message> open_bare_frame(std::string frame, std::uint16_t version) {
-  if (frame.size() < 2) return fail(Errc::corrupt, "frame of {} bytes", frame.size());
+  if (frame.size() < 2) return fail(Errc::corrupt, "frame is too short ({} bytes)", frame.size());
   Message message;
   message.frame = std::move(frame);
   message.body_offset = 2;

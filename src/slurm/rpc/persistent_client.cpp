@@ -61,13 +61,13 @@ struct PersistentClient::State {
                                          io::Deadline deadline) {
     if (self->busy) {
       if (self->waiting.size() >= kWaitingMax) {
-        co_return fail(Errc::communications_send, "{}: {} calls wait already", self->to.text(), kWaitingMax);
+        co_return fail(Errc::communications_send, "{}: too many queued requests ({})", self->to.text(), kWaitingMax);
       }
       io::Event turn(self->loop);
       self->waiting.push_back(turn);
       auto waiting = turn.wait(deadline);
       Result<io::Nothing> mine = co_await waiting;
-      if (!mine) co_return fail(Errc::timed_out, "{}: earlier calls took too long", self->to.text());
+      if (!mine) co_return fail(Errc::timed_out, "{}: timed out waiting for earlier requests", self->to.text());
     }
     self->busy = true;
     if (!self->stream.is_open()) {
@@ -115,7 +115,7 @@ io::Task<Result<std::unique_ptr<PersistentClient>>> PersistentClient::open(io::L
   }
   Result<Message> message = open_bare_frame(std::move(*answer), init.version);
   if (!message || !message->is<wire::PersistRc>()) {
-    co_return fail(Errc::unexpected_msg, "{}: no persistent connections there", to.text());
+    co_return fail(Errc::unexpected_msg, "{}: the peer does not support persistent connections", to.text());
   }
   const auto& rc = message->as<wire::PersistRc>();
   if (rc.rc != 0 || !wire::supported(rc.ret_info)) {

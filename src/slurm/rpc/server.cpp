@@ -367,7 +367,7 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
   } else if (wish.persist_type == wire::persist_fed) {
     // A sibling whose connection is accepted starts no job until it has been sent a list of jobs, which nobody here would.
     answer.rc = static_cast<std::uint32_t>(Errc::error);
-    answer.comment = "this cluster takes no part in federations";
+    answer.comment = "this cluster does not support federations";
   }
   std::string opened = bare_frame(wire::MsgType::PERSIST_RC, codec::pack(answer, init.version()));
   auto greeting = connection.stream.write_all(std::move(opened), io::Deadline::in_ms(options.reply_timeout_ms));

@@ -46,7 +46,7 @@ void fields(codec::Archive& ar, Addr& m) {
     port(ar, m);
   } else if (m.family == Addr::ipv6) {
     ar("address", codec::bytes(m.bytes));
-    if (ar.kind() == codec::Kind::unpack && m.bytes.size() != 16) ar.reject("an IPv6 address has 16 bytes");
+    if (ar.kind() == codec::Kind::unpack && m.bytes.size() != 16) ar.reject("an IPv6 address must be 16 bytes long");
     port(ar, m);
   }
 }

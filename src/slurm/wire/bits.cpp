@@ -71,7 +71,7 @@ void fields(codec::Archive& ar, Bits& m) {
   if (!ar.ok()) return;
   // The mask bounds the allocation: a size without its digits is refused before memory is asked for.
   std::size_t start = mask.starts_with("0x") ? 2 : 0, digits = mask.size() - start;
-  if (digits != (static_cast<std::size_t>(size) + 3) / 4) return ar.reject("bit mask and its size disagree");
+  if (digits != (static_cast<std::size_t>(size) + 3) / 4) return ar.reject("bit mask does not match its declared size");
   m = Bits(size);
   for (std::size_t d = 0; d < digits; ++d) {
     int value = hex_value(mask[mask.size() - 1 - d]);

@@ -16,7 +16,7 @@ void ret_body(Archive& ar, RetEntry& m) {
   switch (ar.kind()) {
     case Kind::unpack: {
       const MessageInfo* info = find_message(m.type);
-      if (!info) return ar.reject("answer of a type that is not known");
+      if (!info) return ar.reject("unknown response type");
       std::size_t start = ar.position();
       info->describe(ar, info->make().get());
       m.body = ar.consumed_since(start);
@@ -87,23 +87,24 @@ std::uint16_t leading_u16(std::string_view bytes) {
 }  // namespace
 
 Result<Frame> split_frame(std::string_view bytes) {
-  if (bytes.size() < 4) return fail(Errc::corrupt, "frame of {} bytes", bytes.size());
+  if (bytes.size() < 4) return fail(Errc::corrupt, "frame is too short ({} bytes)", bytes.size());
   // Who opens a connection to slurmdbd says the type of the message before everything else.
   if (leading_u16(bytes) == static_cast<std::uint16_t>(MsgType::REQUEST_PERSIST_INIT)) bytes.remove_prefix(2);
   auto version = leading_u16(bytes);
   const bool old = version == v20_11 || version == v21_08;
-  if (!supported(version) && !old) return fail(Errc::protocol_version, "protocol version {:#06x}", version);
+  if (!supported(version) && !old) return fail(Errc::protocol_version, "unsupported protocol version {:#06x}", version);
   Frame frame;
   codec::Unpacker unpacker(bytes, version);
   unpacker.item(frame.header);
   if (!spoken(version, frame.header.msg_type)) {
-    return fail(Errc::protocol_version, "protocol version {:#06x} of {}", version,
+    return fail(Errc::protocol_version, "unsupported protocol version {:#06x} for message type {}", version,
                 static_cast<unsigned>(frame.header.msg_type));
   }
   if (!(frame.header.flags & no_auth_cred && version >= v23_02)) unpacker.item(frame.auth.emplace());
   if (auto read = unpacker.status(); !read) return fail(read.error());
   if (unpacker.left() != frame.header.body_length) {
-    return fail(Errc::corrupt, "body of {} bytes announced, {} there", frame.header.body_length, unpacker.left());
+    return fail(Errc::corrupt, "the header declares a body of {} bytes, but {} were received", frame.header.body_length,
+                unpacker.left());
   }
   frame.body = bytes.substr(unpacker.position());
   return frame;

@@ -22,7 +22,7 @@ void switch_stepinfo(codec::Archive& ar) {
   std::uint32_t length = 0;
   if (ar.kind() == codec::Kind::fuzz || ar.kind() == codec::Kind::dump) return;
   ar("switch_data_length", length);
-  if (length != 0) ar.reject("data of a switch plugin");
+  if (length != 0) ar.reject("switch plugin data is not supported");
 }
 
 }  // namespace flurm::wire

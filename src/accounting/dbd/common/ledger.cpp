@@ -99,7 +99,7 @@ Result<void> Ledger::save(const std::function<Result<Draft>()>& make) {
     if (saved.error().code != Errc::outdated) return fail(saved.error());
     FLURM_TRY_VOID(reload());
   }
-  return fail(Errc::db_connection, "others change the database all the time");
+  return fail(Errc::db_connection, "cannot save the change: too many concurrent updates to the database; try again");
 }
 
 Result<void> Ledger::commit(const Draft& wish, TimeS now) {
@@ -110,7 +110,7 @@ Result<void> Ledger::commit(const Draft& wish, TimeS now) {
     for (const Draft::Step& step : wish.steps) {
       const Change change{fresh.books, fresh.log, store_, step.actor, now, step.type, policy_};
       const Outcome outcome = step.make(change);
-      if (!outcome.changed()) return fail(Errc::error, "another change came first: {}", outcome.comment);
+      if (!outcome.changed()) return fail(Errc::error, "conflict with a concurrent change: {}", outcome.comment);
     }
     return fresh;
   });

@@ -63,7 +63,7 @@ Result<std::uint32_t> parse_age(const std::string& text) {
     if (means("hours")) return count | kHours;
     if (means("days")) return count | kDays;
   }
-  return fail(Errc::einval, "'{}' is no age to purge at: a number of hours, days or months", text);
+  return fail(Errc::einval, "invalid purge age '{}': expected a number of hours, days or months", text);
 }
 
 /// Records whose time is not after this one go.
@@ -72,7 +72,7 @@ Result<TimeS> limit(std::uint32_t age, TimeS now) {
   for (const auto& [bit, period] : {std::pair(kHours, acct::Period::hour), std::pair(kDays, acct::Period::day),
                                     std::pair(kMonths, acct::Period::month)})
     if (age & bit) return TimeS{before(period, now, count).v - 1};
-  return fail(Errc::einval, "nothing says how old records get");
+  return fail(Errc::einval, "the purge age has no unit: expected hours, days or months");
 }
 
 /// Writes a new file that is on disk when this returns. The name says whose and which; a number tells those apart that
@@ -84,7 +84,7 @@ Result<void> keep_archive(const std::string& folder, const std::string& cluster,
   std::string path = name;
   int fd = -1;
   for (int number = 2; (fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)) < 0; ++number) {
-    if (errno != EEXIST) return fail(Errc::io, "cannot make the archive {}: {}", path, std::strerror(errno));
+    if (errno != EEXIST) return fail(Errc::io, "cannot create the archive {}: {}", path, std::strerror(errno));
     path = fmt::format("{}.{}", name, number);
   }
   const char* at = text.data();
@@ -130,7 +130,7 @@ Result<void> run_script(const std::string& script, const std::string& cluster, c
   int status = 0;
   while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
-  if (status != 0) return fail(Errc::io, "{} ended with status {:#x}", script, status);
+  if (status != 0) return fail(Errc::io, "{} failed with wait status {:#x}", script, status);
   return {};
 }
 
@@ -274,7 +274,7 @@ Result<std::string> read_archive(const std::string& path) {
   std::error_code error;
   const std::uintmax_t size = std::filesystem::file_size(path, error);
   if (error) return fail(static_cast<Errc>(error.value()), "{}: {}", path, error.message());
-  if (size > kArchiveMax) return fail(Errc::einval, "{} is larger than any archive", path);
+  if (size > kArchiveMax) return fail(Errc::einval, "{} exceeds the archive size limit of {} bytes", path, kArchiveMax);
   std::ifstream in(path, std::ios::binary);
   if (!in) return fail(static_cast<Errc>(errno), "{}: {}", path, std::strerror(errno));
   return std::string(std::istreambuf_iterator<char>(in), {});

@@ -32,7 +32,7 @@ bool has_all_qos(const Change& change, const std::string& cluster, const std::st
 
 Outcome too_long_a_comment() {
   return Outcome::refused(Errc::error,
-                          fmt::format("The comment of an association has at most {} bytes", acct::Assoc::kCommentMax));
+                          fmt::format("An association's comment must not exceed {} bytes", acct::Assoc::kCommentMax));
 }
 
 /// What is told of a new association.

@@ -289,7 +289,7 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
   if (!wish.name.empty() && names.size() != 1)
     return Outcome::refused(Errc::one_change, "Can only change one at a time");
   if (!wish.name.empty() && wish.name != names[0] && books.users.find_live(wish.name))
-    return Outcome::refused(Errc::error, fmt::format("There is a user {} already", wish.name));
+    return Outcome::refused(Errc::error, fmt::format("User {} already exists", wish.name));
 
   const auto& clusters = message.cond.assoc_cond.cluster_list;
   Touched now_default;

@@ -488,7 +488,7 @@ Result<std::vector<wire::JobRec>> get_jobs(const Question& question, const wire:
       return found.size() <= most;
     });
   }));
-  if (found.size() > most) return fail(Errc::result_too_large, "more than {} jobs are found", most);
+  if (found.size() > most) return fail(Errc::result_too_large, "the query matches more than {} jobs", most);
   return found;
 }
 

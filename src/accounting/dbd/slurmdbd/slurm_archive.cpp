@@ -235,14 +235,13 @@ Result<void> read_slurm_archive(std::string_view bytes, const std::function<Resu
   in.item(header);
   FLURM_TRY_VOID(in.status());
   if (header.version < kOldest || header.version > kNewest)
-    return fail(Errc::einval, "an archive in version {:#x} of Slurm's protocol, which is not known here",
-                header.version);
+    return fail(Errc::einval, "the archive has unsupported Slurm protocol version {:#x}", header.version);
   const auto kind = std::ranges::find(kArchiveKinds, header.type, &ArchiveKind::type);
   if (kind == std::end(kArchiveKinds))
-    return fail(Errc::einval, "an archive of what is not known here, type {}", std::to_underlying(header.type));
+    return fail(Errc::einval, "the archive has unknown record type {}", std::to_underlying(header.type));
   std::uint16_t period = 0;
   if (kind->of_period) in("period", period);
-  if (period >= std::size(kPeriods)) return fail(Errc::corrupt, "usage of period {}", period);
+  if (period >= std::size(kPeriods)) return fail(Errc::corrupt, "the archive has unknown usage period {}", period);
   SqlInsert insert{
       .table = (kind->shared ? "" : header.cluster + "_") + fmt::format(fmt::runtime(kind->table), kPeriods[period]),
       .columns = {},

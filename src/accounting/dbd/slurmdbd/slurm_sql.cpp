@@ -102,8 +102,10 @@ Result<Found> find_table(const std::string& name) {
     if (name.size() > each.name.size() + 1 && name.ends_with(each.name) &&
         name[name.size() - each.name.size() - 1] == '_')
       return Found{each, name.substr(0, name.size() - each.name.size() - 1)};
-  return fail(Errc::einval, "no table for jobs, steps, events, reservations, usage, transactions or scripts: '{}'",
-              name);
+  return fail(
+      Errc::einval,
+      "unsupported table '{}': expected a table of jobs, steps, events, reservations, usage, transactions or scripts",
+      name);
 }
 
 /// Every row of a statement, and those of its columns that change what is there already.
@@ -176,7 +178,7 @@ class Loading {
     FLURM_TRY_VOID(check_cluster(cluster));
     return each_row(insert, places_of(insert), [&](const SlurmRow& row, const store::Row&) -> Result<void> {
       const std::string key = text_key(cluster, row.number("hash_inx"));
-      if (key.empty()) return fail(Errc::einval, "{}: a text without its number", insert.table);
+      if (key.empty()) return fail(Errc::einval, "{}: a row has no hash_inx", insert.table);
       writer_.add_text(table.kind, key, row.text(table.column));
       return {};
     });
@@ -217,11 +219,12 @@ class Loading {
     };
     for (const std::string& column : insert.columns)
       if (!statement.places.emplace(renamed(column), statement.places.size()).second)
-        return fail(Errc::einval, "column {} of {} is there twice", column, insert.table);
+        return fail(Errc::einval, "duplicate column {} in table {}", column, insert.table);
     for (const std::string& column : insert.updated) {
       const auto at = statement.places.find(renamed(column));
       if (at == statement.places.end())
-        return fail(Errc::einval, "column {} of {} is to be updated, but not there", column, insert.table);
+        return fail(Errc::einval, "cannot update column {} of {}: it is not among the inserted columns", column,
+                    insert.table);
       statement.changed.insert(*at);
     }
     return each_row(insert, statement.places, [&](const SlurmRow& read, const store::Row& row) -> Result<void> {
@@ -233,7 +236,7 @@ class Loading {
 
   Result<void> check_cluster(const std::string& cluster) const {
     if (books_.clusters.find(cluster)) return {};
-    return fail(Errc::einval, "there is no cluster '{}'", cluster);
+    return fail(Errc::einval, "unknown cluster '{}'", cluster);
   }
 
   Result<void> put(const Statement& statement, const std::string& cluster, const SlurmRow& row,
@@ -275,11 +278,13 @@ class Loading {
     job.cluster = cluster;
     read_job(cluster, row, job);
     const std::uint64_t number = job.db_index;
-    if (job.job_id == 0 || number > kNumberMax) return fail(Errc::einval, "a job without its number, or with none");
+    if (job.job_id == 0 || number > kNumberMax)
+      return fail(Errc::einval, "a job row has a missing id_job or an invalid job_db_inx");
     const bool deleted = row.flag("deleted");
     if (std::optional<acct::Job> known = find(job)) {
       if (!changed)
-        return fail(Errc::einval, "job {} of {}, submitted at {}, is there already", job.job_id, cluster, job.submit.v);
+        return fail(Errc::einval, "job {} of cluster {}, submitted at {}, already exists", job.job_id, cluster,
+                    job.submit.v);
       const std::uint64_t its_number = known->db_index;
       job = *std::move(known);
       read_job(cluster, *changed, job);
@@ -332,7 +337,8 @@ class Loading {
     if (row.flag("deleted")) return {};
     if (std::optional<acct::Step> known = writer_.step(step.db_index, step.step_id, step.het_comp)) {
       if (!changed)
-        return fail(Errc::einval, "step {} of the job with number {} is there already", step.step_id, step.db_index);
+        return fail(Errc::einval, "step {} of the job with database index {} already exists", step.step_id,
+                    step.db_index);
       const acct::Step fresh = std::exchange(step, *std::move(known));
       read(*changed, step);
       std::tie(step.db_index, step.step_id, step.het_comp) = std::tie(fresh.db_index, fresh.step_id, fresh.het_comp);
@@ -345,10 +351,12 @@ class Loading {
   Result<std::uint64_t> job_of_part(const std::string& cluster, const SlurmRow& row) {
     std::uint64_t number = row.number("job_db_inx");
     if (number) number += ours(cluster).jobs;
-    if (number == 0 || number > kNumberMax) return fail(Errc::einval, "a part of a job that says not of which");
+    if (number == 0 || number > kNumberMax)
+      return fail(Errc::einval, "a step or suspension row has a missing or invalid job_db_inx");
     if (const auto at = numbers_.find({cluster, number}); at != numbers_.end()) return at->second;
     if (const std::optional<acct::Job> job = writer_.job(number); job && job->cluster != cluster)
-      return fail(Errc::einval, "number {} is that of a job of {} here, not of {}", number, job->cluster, cluster);
+      return fail(Errc::einval, "database index {} belongs to a job of cluster {}, not {}", number, job->cluster,
+                  cluster);
     writer_.keep_number(number);
     return number;
   }

@@ -35,7 +35,8 @@ void SlurmRow::read(std::string_view column, std::string& to) const {
 }
 
 SlurmTable::SlurmTable(store::Session& session, const std::string& name) : session_(session), name_(name) {
-  if (name.find('`') != name.npos) throw store::DatabaseError("a cluster with '`' in its name: " + name);
+  if (name.find('`') != name.npos)
+    throw store::DatabaseError("unsupported character '`' in the cluster name of table " + name);
   session_.for_each(
       "SELECT column_name FROM information_schema.columns WHERE table_schema = DATABASE() AND table_name = ? ORDER BY "
       "ordinal_position",

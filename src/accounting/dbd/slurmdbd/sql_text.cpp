@@ -60,7 +60,7 @@ class Parser {
       if (word("alloc_nodes")) {
         FLURM_TRY_VOID(need('='));
         FLURM_TRY(removal.nodes, quoted());
-        if (removal.nodes.empty()) return wrong("nodes before this");
+        if (removal.nodes.empty()) return wrong("a non-empty alloc_nodes value");
         if (!word("and") && sign('&')) FLURM_TRY_VOID(need('&'));  // slurmdbd does not miss it, either
       }
       FLURM_TRY_VOID(need_word("cluster"));
@@ -104,11 +104,11 @@ class Parser {
     row.reserve(count);
     FLURM_TRY_VOID(need('('));
     do {
-      if (row.size() == count) return wrong("')', for there are no more columns");
+      if (row.size() == count) return wrong("')' (more values than columns)");
       FLURM_TRY(std::string each, value());
       row.push_back(std::move(each));
     } while (sign(','));
-    if (row.size() != count) return wrong("more values: there are more columns");
+    if (row.size() != count) return wrong("another value (more columns than values)");
     FLURM_TRY_VOID(need(')'));
     return row;
   }
@@ -125,7 +125,7 @@ class Parser {
       if (!new_value) FLURM_TRY_VOID(need_word("last_insert_id"));
       FLURM_TRY_VOID(need('('));
       FLURM_TRY(const std::string from, name());
-      if (from != column) return wrong("the column itself");
+      if (from != column) return wrong("the name of the updated column");
       FLURM_TRY_VOID(need(')'));
       if (new_value) updated.push_back(column);
     } while (sign(','));
@@ -161,7 +161,7 @@ class Parser {
       else
         return value;
     }
-    return wrong("the quote's end");
+    return wrong("a closing quote");
   }
 
   Result<std::string> name() {
@@ -203,8 +203,8 @@ class Parser {
     const char found = next();
     const auto line = 1 + std::ranges::count(text_.substr(0, at_), '\n');
     const std::string rest(text_.substr(at_, 20));
-    return fail(Errc::parse, "SQL, line {}: {} is expected at {}", line, expected,
-                found ? "'" + rest.substr(0, rest.find('\n')) + "'" : "the end");
+    return fail(Errc::parse, "SQL, line {}: expected {} at {}", line, expected,
+                found ? "'" + rest.substr(0, rest.find('\n')) + "'" : "the end of the input");
   }
 
   std::string_view text_;

@@ -58,7 +58,7 @@ Result<CredFile> read_cred_file(const std::string& path) {
   // Before 24.11 the upper half of a count stands there.
   FLURM_TRY(const auto first, codec::unpack<std::uint16_t>(std::string_view(bytes).substr(0, 2), 0));
   const std::uint16_t version = first < wire::v24_11 ? wire::v22_05 : first;
-  if (!wire::supported(version)) return fail(Errc::protocol_version, "protocol {}", version);
+  if (!wire::supported(version)) return fail(Errc::protocol_version, "unsupported protocol version {}", version);
   FLURM_TRY(CredFile file, codec::unpack<CredFile>(bytes, version));
   file.version = version;
   return file;

@@ -115,12 +115,12 @@ std::optional<std::vector<conf::NodeGres>> detect_gpus(const std::string& how, c
                                                        const conf::Report& report) {
   if (how.empty() || how == "off") return std::nullopt;
   if (how != "nvml") {
-    report.warning("AutoDetect", how + ": FLURM looks with nvml alone; the devices that File names are all");
+    report.warning("AutoDetect", how + " is not implemented (only nvml is); using only the devices listed in File");
     return std::nullopt;
   }
   auto gpus = find_nvidia_gpus(cores_of);
   if (gpus) return std::move(*gpus);
-  report.warning("AutoDetect", gpus.error().text + "; the devices that File names are all");
+  report.warning("AutoDetect", gpus.error().text + "; using only the devices listed in File");
   return std::nullopt;
 }
 
@@ -234,7 +234,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   }
   const auto index = find_node(setup.config, options.node_name, host_name());
   if (!index) {
-    return fail(Errc::invalid_node_name, "{} is no NodeName of {}",
+    return fail(Errc::invalid_node_name, "{} does not match any NodeName in {}",
                 options.node_name.empty() ? host_name() : options.node_name, options.conf_file);
   }
   loaded.node = setup.config.nodes[*index];
@@ -309,7 +309,7 @@ Result<EmulatedSite> load_emulated(const std::string& conf_file, const std::stri
   }
   for (const std::string& name : wanted.names())
     if (std::ranges::find(site.config.nodes, name, &conf::NodeDef::name) == site.config.nodes.end())
-      return fail(Errc::invalid_node_name, "{} is no NodeName of {}", name, conf_file);
+      return fail(Errc::invalid_node_name, "{} does not match any NodeName in {}", name, conf_file);
   const std::string gres_file = conf_file.substr(0, conf_file.rfind('/') + 1) + "gres.conf";
   FLURM_TRY(const conf::GresConf gres, read_gres_file(gres_file, problems));
   std::map<std::uint16_t, std::string> ports;
@@ -317,8 +317,8 @@ Result<EmulatedSite> load_emulated(const std::string& conf_file, const std::stri
     if (nodes != "ALL" && !wanted.contains(node.name)) continue;
     // A message does not say which node it is for.
     if (const auto [taken, is_new] = ports.emplace(node.port, node.name); !is_new)
-      return fail(Errc::einval, "{} and {} have port {}: to be emulated, each node needs a Port of its own",
-                  taken->second, node.name, node.port);
+      return fail(Errc::einval, "{} and {} both use port {}: each emulated node needs a unique Port", taken->second,
+                  node.name, node.port);
     EmulatedSite::Node& out = site.nodes.emplace_back();
     out.definition = node;
     if (!node.gres.empty())

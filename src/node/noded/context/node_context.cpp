@@ -110,7 +110,9 @@ io::Task<int> NodeContext::run_job_scripts(std::string kind, std::string pattern
 
 io::Task<Result<exec::Identity>> NodeContext::identity_for(wire::Identity claimed) {
   if (geteuid() != 0 && claimed.uid != geteuid()) {
-    co_return fail(Errc::node_set_uid_or_gid, "this daemon runs as uid {}, the job as uid {}", geteuid(), claimed.uid);
+    co_return fail(Errc::node_set_uid_or_gid,
+                   "flurmnd runs as uid {} and cannot run a job as uid {}; run flurmnd as root", geteuid(),
+                   claimed.uid);
   }
   if (!claimed.pw_name.empty() && !claimed.gids.empty()) {
     co_return exec::Identity{.uid = claimed.uid, .gid = claimed.gid, .gids = claimed.gids, .name = claimed.pw_name};

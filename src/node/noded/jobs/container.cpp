@@ -66,7 +66,7 @@ Result<void> make_directory(const std::string& own, const std::string& directory
   {
     std::optional<exec::AsUser> rights;
     if (directory != own) rights.emplace(user);
-    if (rights && !rights->ready()) return fail(Errc::eperm, "not {}", user.name);
+    if (rights && !rights->ready()) return fail(Errc::eperm, "cannot switch to user {}", user.name);
     if (mkdir(directory.c_str(), 0750) != 0) return fail(Errc::io, "{}: {}", directory, std::strerror(errno));
   }
   if (directory != own && symlink(directory.c_str(), own.c_str()) != 0)
@@ -137,7 +137,7 @@ struct Names {
           out += std::to_string(plan.user.uid);
           break;
         default:
-          return fail(Errc::einval, "oci.conf: %{} in \"{}\"", what, pattern);
+          return fail(Errc::einval, "oci.conf: unsupported pattern %{} in \"{}\"", what, pattern);
       }
     }
     return out;
@@ -171,7 +171,7 @@ Result<std::string> end_of(const conf::OciConf& conf, const Names& names) {
 /// The bundle's own config.json, read with the user's rights.
 Result<std::string> read_bundle(const std::string& bundle, const exec::Identity& user) {
   const exec::AsUser rights(user);
-  if (!rights.ready()) return fail(Errc::eperm, "not {}", user.name);
+  if (!rights.ready()) return fail(Errc::eperm, "cannot switch to user {}", user.name);
   return exec::read_file(bundle + "/config.json", kConfigMax);
 }
 
@@ -187,7 +187,8 @@ Result<void> write_new(const std::string& path, std::string_view text, mode_t mo
 
 Result<void> put_in_container(exec::StepLaunch& plan, const std::string& bundle, const conf::OciConf& conf,
                               const std::string& spool) {
-  if (plan.tasks.size() != 1) return fail(Errc::bad_task_count, "a container has one task, not {}", plan.tasks.size());
+  if (plan.tasks.size() != 1)
+    return fail(Errc::bad_task_count, "a container step must have one task per node, not {}", plan.tasks.size());
   exec::TaskLaunch& task = plan.tasks.front();
   FLURM_TRY(const std::string users_config, read_bundle(bundle, plan.user));
   const std::string own = directory_of(spool, plan.key);
@@ -217,7 +218,7 @@ Result<void> put_in_container(exec::StepLaunch& plan, const std::string& bundle,
   }
   std::optional<exec::AsUser> rights;
   if (names.directory != own) rights.emplace(plan.user);
-  if (rights && !rights->ready()) return fail(Errc::eperm, "not {}", plan.user.name);
+  if (rights && !rights->ready()) return fail(Errc::eperm, "cannot switch to user {}", plan.user.name);
   const uid_t owner = rights ? plan.user.uid : 0;
   FLURM_TRY_VOID(write_new(names.directory + "/config.json", config.text, 0640, owner, plan.user.gid));
   if (conf.create_env_file) {

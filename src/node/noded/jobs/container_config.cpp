@@ -45,9 +45,9 @@ Result<ContainerConfig> container_config(std::string_view text, const std::strin
                                          std::vector<std::string> command, const std::vector<std::string>& environment,
                                          bool is_script) {
   if (!is_nested_within(text, kNestingMax))
-    return fail(Errc::einval, "{}/config.json: more than {} levels of brackets", bundle, kNestingMax);
+    return fail(Errc::einval, "{}/config.json: nested more than {} levels deep", bundle, kNestingMax);
   json config = json::parse(text, nullptr, false);
-  if (!config.is_object()) return fail(Errc::einval, "{}/config.json is not JSON", bundle);
+  if (!config.is_object()) return fail(Errc::einval, "{}/config.json is not a valid JSON object", bundle);
   std::string root;
   try {  // members of the wrong kind
     root = config.at("root").at("path").get<std::string>();

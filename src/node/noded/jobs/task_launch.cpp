@@ -41,19 +41,19 @@ io::Task<Errc> Launcher::check_step(const wire::LaunchTasks& order, std::uint32_
         {{"job_id", order.step_id.job_id.v}, {"step_id", order.step_id.step_id}, {"uid", uid}, {"why", why}});
   };
   if (uid != order.uid && !node_.may_command(uid)) {
-    refuse("not the user's own");
+    refuse("the sender is not the step's user");
     co_return Errc::user_id_missing;
   }
   if (order.flags & wire::launch_no_alloc) {  // srun --no-allocate: its credential is srun's own
     if (node_.may_command(uid)) co_return Errc::success;
-    refuse("outside of an allocation");
+    refuse("--no-allocate requires root or SlurmUser");
     co_return Errc::access_denied;
   }
   const auto hosts = HostSet::parse(cred.step_hostlist);
   if (cred.step_id.job_id != order.step_id.job_id || cred.step_id.step_id != order.step_id.step_id ||
       cred.id.uid != order.uid || cred.id.gid != order.gid || !hosts || !hosts->contains(node_.setup.facts.node_name) ||
       cred.signature.empty()) {
-    refuse("the credential is another's");
+    refuse("the credential is unsigned or does not match the step, user or node");
     co_return Errc::node_invalid_job_credential;
   }
   auto verifying = node_.credentials.verify(cred.signed_bytes, cred.signature);

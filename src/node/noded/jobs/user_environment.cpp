@@ -49,7 +49,7 @@ io::Task<Result<std::vector<std::string>>> user_environment(io::Loop& loop, io::
   call.env.set("ENVIRONMENT", "BATCH");
   auto running = run_script(loop, children, std::move(call));
   const ScriptResult result = co_await running;
-  if (result.timed_out) co_return fail(Errc::timed_out, "login shell of {}", user.name);
+  if (result.timed_out) co_return fail(Errc::timed_out, "the login shell of {} timed out", user.name);
   co_return parse_user_environment(result.output);
 }
 

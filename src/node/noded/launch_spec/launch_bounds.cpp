@@ -33,7 +33,7 @@ Result<void> check_launch_bounds(const wire::LaunchTasks& order, std::size_t tas
     std::size_t most;
   };
   const std::string_view program = order.argv.empty() ? std::string_view{} : order.argv.front();
-  for (const Text& each : {Text{"a program's name", program, PATH_MAX},
+  for (const Text& each : {Text{"a program name", program, PATH_MAX},
                            {"--chdir", order.cwd, PATH_MAX},
                            {"--input", order.ifname, PATH_MAX},
                            {"--output", order.ofname, PATH_MAX},
@@ -49,7 +49,9 @@ Result<void> check_launch_bounds(const wire::LaunchTasks& order, std::size_t tas
   FLURM_TRY_VOID(model::check_command(order.argv, order.env, order.spank_job_env));
   const std::size_t most = kBytesOfTasksMax / std::max<std::size_t>(bytes_of_a_task(order), 1);
   if (tasks <= most) return {};
-  return fail(Errc::pathname_too_long, "{} tasks on one node, at most {} with these files and programs", tasks, most);
+  return fail(Errc::pathname_too_long,
+              "{} tasks on one node exceed the limit of {} for file names and command lines of this length", tasks,
+              most);
 }
 
 }  // namespace flurm::noded

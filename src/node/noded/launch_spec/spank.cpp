@@ -102,10 +102,10 @@ exec::StepSpank spank_of_extern(const wire::Cred& cred, const NodeFacts& facts, 
 Result<SpankScripts> SpankHost::start(const std::string& program, const StepSettings& settings) {
   if (!has_spank_plugins(settings)) return SpankScripts{};
   int in[2], out[2];
-  if (pipe2(in, O_CLOEXEC) != 0) return fail(Errc::node_setup_environment, "pipe");
+  if (pipe2(in, O_CLOEXEC) != 0) return fail(Errc::node_setup_environment, "cannot create a pipe");
   exec::Fd theirs(in[0]);
   alive_ = exec::Fd(in[1]);
-  if (pipe2(out, O_CLOEXEC) != 0) return fail(Errc::node_setup_environment, "pipe");
+  if (pipe2(out, O_CLOEXEC) != 0) return fail(Errc::node_setup_environment, "cannot create a pipe");
   exec::Fd answer(out[0]);
   exec::Fd says(out[1]);
   // Not the standard error of the command that started this daemon: who reads that would wait for the plugins' end.
@@ -129,7 +129,7 @@ Result<SpankScripts> SpankHost::start(const std::string& program, const StepSett
   }
   if (!line.ends_with('\n')) {
     kill(pid_, SIGKILL);
-    return fail(exec::kPluginFailed, "SPANK plugins of {} did not start", settings.plugstack);
+    return fail(exec::kPluginFailed, "the SPANK plugins in {} failed to initialize", settings.plugstack);
   }
   return SpankScripts{.prolog = line.find("prolog=1") != std::string::npos,
                       .epilog = line.find("epilog=1") != std::string::npos};

@@ -43,7 +43,7 @@ std::optional<exec::StepNames> step_names(const wire::Cred& cred, const conf::Co
     log(Level::warn, "noded.no_names",
         {{"job_id", cred.step_id.job_id.v},
          {"uid", id.uid},
-         {"why", "the controller does not know the user, or has not read enable_nss_slurm yet"}});
+         {"why", "the controller cannot resolve the user, or has not loaded enable_nss_slurm yet"}});
     return std::nullopt;
   }
   exec::StepNames names{.gecos = id.pw_gecos, .home = id.pw_dir, .shell = id.pw_shell, .groups = {}, .hosts = {}};

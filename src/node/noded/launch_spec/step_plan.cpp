@@ -209,7 +209,8 @@ std::uint64_t step_memory_mib(const wire::Cred& cred, std::string_view node_name
 
 Result<CoreRange> node_cores(const wire::Cred& cred, std::string_view node_name) {
   const auto hosts = expand_hosts(cred.job_hostlist);
-  if (!hosts) return fail(Errc::node_invalid_job_credential, "nodes {}", cred.job_hostlist);
+  if (!hosts)
+    return fail(Errc::node_invalid_job_credential, "invalid node list in the job credential: {}", cred.job_hostlist);
   auto index = static_cast<std::uint64_t>(std::ranges::find(*hosts, node_name) - hosts->begin());
   std::uint64_t first = 0;
   for (std::size_t i = 0; index < hosts->size() && i < cred.sock_core_rep_count.size() &&
@@ -227,7 +228,7 @@ Result<CoreRange> node_cores(const wire::Cred& cred, std::string_view node_name)
     index -= cred.sock_core_rep_count[i];
     first += std::uint64_t{cred.sock_core_rep_count[i]} * of_node;
   }
-  return fail(Errc::node_invalid_job_credential, "no cores for {} in it", node_name);
+  return fail(Errc::node_invalid_job_credential, "the job credential has no cores for node {}", node_name);
 }
 
 std::uint32_t step_cpus(const wire::Cred& cred, const CoreRange& cores, std::uint32_t node_cpus) {
@@ -286,7 +287,7 @@ exec::StepLaunch plan_batch_step(const wire::BatchJobLaunch& job, exec::Identity
 Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Identity user, const NodeFacts& facts,
                                         const StepSettings& settings, const conf::Config& config,
                                         const StepPlace& place, std::uint16_t version) {
-  if (place.node_rank >= order.tasks.size()) return fail(Errc::einval, "node rank {}", place.node_rank);
+  if (place.node_rank >= order.tasks.size()) return fail(Errc::einval, "node rank {} is out of range", place.node_rank);
   // Tasks with one ID would share a cgroup, and failing to set it up would drain the node.
   if (const auto& ids = order.tasks[place.node_rank].global_task_ids; std::set(ids.begin(), ids.end()).size() < ids.size())
     return fail(Errc::einval, "two tasks have the same ID");

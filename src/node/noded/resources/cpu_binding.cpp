@@ -232,7 +232,7 @@ class Binder {
     const std::string_view item = items[task % items.size()];
     if (type_ & (cpu_bind_mask | cpu_bind_ldmask)) {
       const auto mask = parse_mask(item, size_);
-      if (!mask) return fail(Errc::node_cpu_bind, "mask {}", item);
+      if (!mask) return fail(Errc::node_cpu_bind, "invalid --cpu-bind mask {}", item);
       if (type_ & cpu_bind_mask) return *mask;
       for (std::size_t i = 0; i < size_; ++i) {
         if ((*mask)[i]) add_numa_node(cpus, i);
@@ -240,7 +240,7 @@ class Binder {
       return cpus;
     }
     const auto number = parse_number(item);
-    if (!number) return fail(Errc::node_cpu_bind, "number {}", item);
+    if (!number) return fail(Errc::node_cpu_bind, "invalid --cpu-bind ID {}", item);
     if (type_ & cpu_bind_ldmap) {
       add_numa_node(cpus, *number);
     } else if (*number < size_) {
@@ -293,7 +293,8 @@ class Binder {
     if (!too_few) cpus_per_task_ = std::min(cpus_per_task_, have / std::max<std::size_t>(tasks_, 1));
     if (too_few || !(block ? by_block(masks) : by_turns(masks, distribution))) {
       if (order_.flags & wire::launch_overcommit) return all_of_the_step();
-      return fail(Errc::node_cpu_layout, "{} tasks of {} CPUs on {}", tasks_, cpus_per_task_, have);
+      return fail(Errc::node_cpu_layout, "cannot place {} tasks with {} CPUs each on {} CPUs", tasks_, cpus_per_task_,
+                  have);
     }
     widen(masks);
     Binding binding;
@@ -446,7 +447,7 @@ Result<Binding> bind_tasks(const wire::LaunchTasks& order, std::uint32_t node_ra
                            const NodeShape& node, const CpuMap& map, const BindDefaults& defaults) {
   const bool usable = !map.system_number.empty() && node.sockets > 0 && node.cores_per_socket > 0 &&
                       map.numa_node.size() >= map.system_number.size();
-  if (!usable) return fail(Errc::node_cpu_layout, "the CPUs of this machine are not known");
+  if (!usable) return fail(Errc::node_cpu_layout, "the CPU topology of this node is unknown");
   return Binder(order, node_rank, cores, node, map, defaults).bind();
 }
 

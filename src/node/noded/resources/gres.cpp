@@ -40,7 +40,7 @@ Result<void> add_record(GresKind& kind, const conf::NodeGres& record, const conf
     if (stat(path.c_str(), &info) != 0)
       return fail(Errc::io, "gres.conf: File={} of {}: {}", path, record.name, std::strerror(errno));
     if (!S_ISCHR(info.st_mode) && !S_ISBLK(info.st_mode)) {
-      report.warning("File", fmt::format("{} is no character or block device; it cannot be used", path));
+      report.warning("File", fmt::format("{} is not a character or block device; it cannot be used", path));
       continue;
     }
     const auto number = trailing_number(path);

@@ -28,7 +28,7 @@ Result<Bitmap> chosen(std::uint16_t type, std::span<const std::string_view> list
   if (type & mem_bind_mask) {
     auto mask = Bitmap::from_hex(part, count);
     if (!mask || mask->none())
-      return fail(Errc::einval, "NUMA mask {} is of no use to local task {} (--mem-bind=mask_mem)", part,
+      return fail(Errc::einval, "invalid or empty NUMA mask {} for local task {} (--mem-bind=mask_mem)", part,
                   task.local_id);
     return mask;
   }
@@ -38,7 +38,8 @@ Result<Bitmap> chosen(std::uint16_t type, std::span<const std::string_view> list
     if (base == 16) part.remove_prefix(2);
     const auto [end, error] = std::from_chars(part.data(), part.data() + part.size(), node, base);
     if (error != std::errc{} || end != part.data() + part.size())
-      return fail(Errc::einval, "--mem-bind=map_mem:{} is no NUMA node for local task {}", part, task.local_id);
+      return fail(Errc::einval, "--mem-bind=map_mem:{} is not a valid NUMA node for local task {}", part,
+                  task.local_id);
   }
   if (node >= count)
     return fail(Errc::einval, "NUMA node {} does not exist; cannot bind local task {} to it (--mem-bind={})", node,

@@ -34,12 +34,12 @@ io::Task<Result<void>> say_and_hear(io::Stream& stream, std::string request, std
     auto reading = stream.read_append(answer, deadline);
     const auto count = co_await reading;
     if (!count) co_return fail(count.error());
-    if (*count == 0) co_return fail(Errc::closed, "slurmstepd hung up");
+    if (*count == 0) co_return fail(Errc::closed, "slurmstepd closed the connection");
     ValueReader reader(answer);
     read(reader);
     if (reader.whole()) co_return Result<void>{};
   }
-  co_return fail(Errc::corrupt, "slurmstepd's answer is too long");
+  co_return fail(Errc::corrupt, "slurmstepd's response is too long");
 }
 
 std::vector<std::uint32_t> read_numbers(ValueReader& in, std::size_t count) {
@@ -66,7 +66,7 @@ AdoptedStep::AdoptedStep(io::Loop& loop, std::string spool, const std::string& n
 }
 
 io::Task<Result<void>> AdoptedStep::converse(Write write, Read read) {
-  if (over_) co_return fail(Errc::closed, "the step is over");  // a later run may have the name by now
+  if (over_) co_return fail(Errc::closed, "the step has finished");  // a later run may have the name by now
   const auto deadline = io::Deadline::in_ms(kConversationMs);
   auto connecting = io::connect_unix(loop_, socket_, deadline);
   auto stream = co_await connecting;
@@ -75,7 +75,8 @@ io::Task<Result<void>> AdoptedStep::converse(Write write, Read read) {
     const auto peer = stream->peer_credentials();
     const auto process =
         peer && (peer->uid == 0 || peer->uid == geteuid()) ? exec::process_info(peer->pid) : std::nullopt;
-    if (!process) co_return fail(Errc::communications_connection, "{} is no slurmstepd's", socket_);
+    if (!process)
+      co_return fail(Errc::communications_connection, "cannot verify that socket {} belongs to a slurmstepd", socket_);
     state_.supervisor_pid = static_cast<std::uint32_t>(peer->pid);
     state_.supervisor_start_ticks = process->start_ticks;
   }
@@ -85,7 +86,7 @@ io::Task<Result<void>> AdoptedStep::converse(Write write, Read read) {
       *stream, exec::values(int{slurm_socket::kNewest}), [&](ValueReader& in) { version = in.value<int>(); }, deadline);
   if (auto greeted = co_await greeting; !greeted) co_return greeted;
   if (!wire::supported(static_cast<std::uint16_t>(version)))
-    co_return fail(Errc::protocol_version, "slurmstepd speaks protocol {}", version);
+    co_return fail(Errc::protocol_version, "slurmstepd uses unsupported protocol version {}", version);
   version_ = static_cast<std::uint16_t>(version);
   auto asking = say_and_hear(*stream, write(version_), std::move(read), deadline);
   co_return co_await asking;

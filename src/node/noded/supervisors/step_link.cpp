@@ -169,7 +169,7 @@ io::Task<Result<StepLink::Ptr>> OwnStep::greet(Own link, IfLate if_late) {
   }
   link->on_over_ = {};
   link->close();
-  co_return fail(greeted ? Errc::closed : Errc::timed_out, "supervisor of job {} did not start",
+  co_return fail(greeted ? Errc::closed : Errc::timed_out, "the step daemon of job {} did not start",
                  link->state_.key.job_id);
 }
 
@@ -218,8 +218,9 @@ io::Task<void> OwnStep::write_frames(Own self) {
 
 io::Task<Result<exec::StepReply>> OwnStep::ask_bytes(exec::StepFrame type, std::string body) {
   Own self = std::static_pointer_cast<OwnStep>(shared_from_this());
-  if (closed_) co_return fail(Errc::closed, "supervisor of job {} is gone", state_.key.job_id);
-  if (unsent_bytes_ > kUnsentBytesMax) co_return fail(Errc::timed_out, "supervisor of job {} takes nothing", state_.key.job_id);
+  if (closed_) co_return fail(Errc::closed, "lost the connection to the step daemon of job {}", state_.key.job_id);
+  if (unsent_bytes_ > kUnsentBytesMax)
+    co_return fail(Errc::timed_out, "the step daemon of job {} is not reading requests", state_.key.job_id);
   Reply reply(loop_);
   replies_.push_back(reply);
   unsent_bytes_ += outgoing_.emplace_back(exec::step_frame(type, body)).size();
@@ -290,7 +291,8 @@ void StepLink::on_relayed(OnRelayed fn) {
 void OwnStep::end_of_stream() {
   closed_ = true;
   stream_.close();
-  for (Reply& reply : std::exchange(replies_, {})) reply.set(fail(Errc::closed, "the supervisor is gone"));
+  for (Reply& reply : std::exchange(replies_, {}))
+    reply.set(fail(Errc::closed, "lost the connection to the step daemon"));
   const bool greeted = greeted_.is_set() || is_late_;
   greeted_.set({});
   if (greeted) finish();

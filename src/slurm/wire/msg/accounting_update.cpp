@@ -38,7 +38,7 @@ void fields(Archive& ar, UpdateObject& m) {
     case UpdateType::update_feds:
       return ar("federations", m.federations);
   }
-  if (ar.kind() != Kind::layout) ar.reject("update of a kind that is not known");
+  if (ar.kind() != Kind::layout) ar.reject("unknown accounting update type");
 }
 
 void fields(Archive& ar, AccountingUpdate& m) { ar("update_list", m.update_list); }

@@ -110,7 +110,7 @@ void fields(Archive& ar, LaunchTasks& m) {
   ar("oom_kill_step", m.oom_kill_step, since(v24_11));
   bool no_stepmgr = false;
   ar("stepmgr_records", no_stepmgr, since(v24_05));
-  if (no_stepmgr) ar.reject("records for a step manager");
+  if (no_stepmgr) ar.reject("step manager (stepmgr) records are not supported");
 }
 
 void fields(Archive& ar, ReattachTasks& m) {

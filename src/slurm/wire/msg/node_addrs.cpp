@@ -7,7 +7,7 @@ void fields(codec::Archive& ar, NodeAddrs& m) {
   ar("addrs", m.addrs);
   auto n = static_cast<std::uint32_t>(m.addrs.size());
   ar("node_cnt", codec::count(n));
-  if (ar.kind() == codec::Kind::unpack && n != m.addrs.size()) ar.reject("not as many addresses as nodes");
+  if (ar.kind() == codec::Kind::unpack && n != m.addrs.size()) ar.reject("address count does not match node count");
   ar("node_list", m.node_list);
 }
 

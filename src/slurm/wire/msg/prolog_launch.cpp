@@ -30,7 +30,7 @@ void fields(Archive& ar, PrologLaunch& m) {
   ar("spank_job_env", m.spank_job_env);
   ar("cred", m.cred);
   ar("stepmgr_records", no_stepmgr, since(v24_05));
-  if (no_stepmgr) ar.reject("records for a step manager");
+  if (no_stepmgr) ar.reject("step manager (stepmgr) records are not supported");
   ar("user_name", m.user_name, until(v23_11));
 }
 

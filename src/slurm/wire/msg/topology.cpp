@@ -64,7 +64,7 @@ void fields(Archive& ar, TopoInfoResponse& m) {
   if (all || m.plugin_id == plugin::block) ar("blocks", m.blocks);
   if (all || m.plugin_id == plugin::ring) ar("rings", m.rings, since(v26_05));
   if (all || m.plugin_id == plugin::torus3d) ar("toruses", m.toruses, since(v26_05));
-  if (m.plugin_id < plugin::flat || m.plugin_id > plugin::ring) ar.reject("data of a topology plugin not known here");
+  if (m.plugin_id < plugin::flat || m.plugin_id > plugin::ring) ar.reject("unknown topology plugin");
 }
 
 void fields(Archive& ar, TopoConfig& m) { ar("config", m.config); }
