@@ -439,7 +439,8 @@ TEST_F(Database, a_schema_that_is_not_known_is_refused) {
     Session(place()).execute("UPDATE meta SET value = " + schema + " WHERE name = 'schema'");
     auto opened = Store::open(place());
     ASSERT_FALSE(opened);
-    EXPECT_NE(opened.error().text.find("schema " + schema + "; this program knows 6 to"), std::string::npos);
+    EXPECT_NE(opened.error().text.find("schema " + schema + "; this flurmdbd supports schemas 6 to"),
+              std::string::npos);
     EXPECT_EQ(schema_versions(place()).error().text, opened.error().text);
   }
 }

@@ -135,7 +135,7 @@ TEST(Unpack, errors_name_field_offset_and_reason) {
 TEST(Unpack, hostile_counts_allocate_nothing) {
   auto result = unpack<std::vector<std::string>>("\xff\xff\xff\xf0 and no more", 1);
   ASSERT_FALSE(result);
-  EXPECT_NE(result.error().text.find("items announced"), std::string::npos);
+  EXPECT_NE(result.error().text.find("items, but only"), std::string::npos);
 }
 
 TEST(Unpack, duplicate_keys_are_refused) {

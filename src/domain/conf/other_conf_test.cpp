@@ -39,9 +39,9 @@ TEST(GresConf, lines) {
 
 TEST(GresConf, refuses) {
   EXPECT_EQ(refusal(parse_gres_conf, "Name=gpu Count=many"),
-            "f:1: error: Count: 'many' is not allowed; allowed: a number, with K, M, G, T or P behind it");
+            "f:1: error: Count: 'many' is not allowed; allowed: a number with an optional suffix K, M, G, T or P");
   EXPECT_NE(refusal(parse_gres_conf, "Name=gpu File=/dev/a Count=2").find("1 devices"), std::string::npos);
-  EXPECT_NE(refusal(parse_gres_conf, "Name=gpu MultipleFiles=/dev/a").find("several"), std::string::npos);
+  EXPECT_NE(refusal(parse_gres_conf, "Name=gpu MultipleFiles=/dev/a").find("at least two"), std::string::npos);
   EXPECT_NE(refusal(parse_gres_conf, "Type=x Name=gpu").find("cannot begin a line"), std::string::npos);
   EXPECT_NE(refusal(parse_gres_conf, "NodeName=n1").find("Name: is missing"), std::string::npos);
   EXPECT_NE(refusal(parse_gres_conf, "Name=gpu Speed=3").find("Speed: is not a key"), std::string::npos);
@@ -72,9 +72,8 @@ TEST(TopologyConf, lines) {
   ASSERT_TRUE(conf) << conf.error().text;
   EXPECT_EQ(conf->switches[2].switches, (std::vector<std::string>{"s1", "s2"}));
   EXPECT_EQ(conf->switches[1].link_speed, 10U);
-  EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a Switches=b\n").find("which no line describes"),
-            std::string::npos);
-  EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a Switches=b\nSwitchName=b Switches=a\n").find("above itself"),
+  EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a Switches=b\n").find("undefined switch b"), std::string::npos);
+  EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a Switches=b\nSwitchName=b Switches=a\n").find("own ancestor"),
             std::string::npos);
   EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a\n").find("either Nodes or Switches"), std::string::npos);
   EXPECT_NE(refusal(parse_topology_conf, "SwitchName=a Nodes=x\nSwitchName=a Nodes=y\n").find("twice"),
@@ -111,7 +110,8 @@ TEST(FlurmConf, file_then_environment) {
   EXPECT_EQ(bad.error().text, "environment: error: FLURM_CLUSTER_NODES: 2 controllers; allowed: an odd number from 1 to 15");
   auto other = parse_flurm_conf("MaxJobCount=5\n", "f", no_include, {}, out);
   ASSERT_FALSE(other);
-  EXPECT_EQ(other.error().text, "f:1: error: MaxJobCount: is set elsewhere; slurm.conf: MaxJobCount");
+  EXPECT_EQ(other.error().text,
+            "f:1: error: MaxJobCount: is not a valid key; the equivalent is in slurm.conf: MaxJobCount");
 }
 
 TEST(JobContainerConf, holds_for_the_nodes_it_names) {

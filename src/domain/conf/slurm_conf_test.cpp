@@ -226,7 +226,7 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
            Case{"SelectType=select/foo", "SelectType", "allowed: select/linear"},
            Case{"SelectTypeParameters=CR_CPU,CR_Core", "SelectTypeParameters", "more than one"},
            Case{"TrackWCKey=maybe", "TrackWCKey", "allowed: YES, NO"},
-           Case{"PriorityMaxAge=1:2:3:4", "PriorityMaxAge", "is not a time"},
+           Case{"PriorityMaxAge=1:2:3:4", "PriorityMaxAge", "is not a valid time"},
            Case{"PreemptMode=CANCEL,REQUEUE", "PreemptMode", "one of OFF"},
            Case{"PreemptMode=CANCEL", "PreemptMode", "needs PreemptType"},
            Case{"SlurmctldPort=0", "SlurmctldPort", "a port from 1 to 65535"},
@@ -241,13 +241,13 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
            Case{"SlurmctldHost=h", "SlurmctldHost", "twice"},
            Case{"NodeName=n1", "NodeName", "n1 is configured twice"},
            Case{"NodeName=x[1-", "NodeName", "brackets"},
-           Case{"NodeName=x[1-3] Port=1-2", "Port", "2 values for 3 names"},
+           Case{"NodeName=x[1-3] Port=1-2", "Port", "2 values for the 3 nodes"},
            Case{"NodeName=x State=BROKEN", "State", "allowed: UNKNOWN, DOWN"},
            Case{"NodeName=x Memory=5", "Memory", "is not a key of NodeName lines"},
            Case{"NodeName=DEFAULT NodeAddr=x", "NodeAddr", "not allowed with NodeName=DEFAULT"},
-           Case{"PartitionName=q Nodes=n9", "Nodes", "'n9' is no node"},
+           Case{"PartitionName=q Nodes=n9", "Nodes", "unknown node 'n9'"},
            Case{"PartitionName=p Nodes=n1", "PartitionName", "twice"},
-           Case{"PartitionName=q Nodes=n1 MaxTime=later", "MaxTime", "is not a time"},
+           Case{"PartitionName=q Nodes=n1 MaxTime=later", "MaxTime", "is not a valid time"},
            Case{"PartitionName=q Nodes=n1 State=OPEN", "State", "UP, DOWN, DRAIN, INACTIVE"},
        }) {
     auto p = with(c.line + "\n");
@@ -269,16 +269,16 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
 
 TEST(SlurmConf, what_slurm_corrects_is_a_warning_at_its_line) {
   for (const auto& [line, said] : std::map<std::string, std::string>{
-           {"MinJobAge=1", "MinJobAge: '1' is out of range; 2 counts"},
-           {"ReturnToService=3", "ReturnToService: '3' is out of range; 0 counts"},
-           {"SlurmdPort=6817", "SlurmdPort: is SlurmctldPort too"},
-           {"DefMemPerCPU=1\nDefMemPerNode=2", "DefMemPerCPU: has no effect beside DefMemPerNode"},
-           {"NodeName=x CPUs=0", "CPUs: '0' is out of range; 1 counts"},
+           {"MinJobAge=1", "MinJobAge: '1' is out of range; using 2"},
+           {"ReturnToService=3", "ReturnToService: '3' is out of range; using 0"},
+           {"SlurmdPort=6817", "SlurmdPort: is the same as SlurmctldPort"},
+           {"DefMemPerCPU=1\nDefMemPerNode=2", "DefMemPerCPU: is ignored because DefMemPerNode is set"},
+           {"NodeName=x CPUs=0", "CPUs: '0' is out of range; using 1"},
            {"NodeName=x CPUs=5 Sockets=2 CoresPerSocket=2", "CPUs: 5 does not match"},
-           {"NodeName=x Sockets=2 SocketsPerBoard=2", "Sockets: has no effect beside SocketsPerBoard"},
+           {"NodeName=x Sockets=2 SocketsPerBoard=2", "Sockets: is ignored because SocketsPerBoard is set"},
            {"NodeName=x RealMemory=10 MemSpecLimit=10", "MemSpecLimit: ignored"},
-           {"PartitionName=q Nodes=n1 OverSubscribe=YES:1", "OverSubscribe: 'YES:1' is out of range; NO counts"},
-           {"DownNodes=zz", "DownNodes: ignored: 'zz' is no node"},
+           {"PartitionName=q Nodes=n1 OverSubscribe=YES:1", "OverSubscribe: 'YES:1' is out of range; using NO"},
+           {"DownNodes=zz", "DownNodes: ignored: unknown node 'zz'"},
        }) {
     const Parsed p = with(line + "\n");
     EXPECT_TRUE(p.config) << line;
@@ -300,7 +300,8 @@ TEST(SlurmConf, what_has_no_effect_is_said_once) {
   ASSERT_EQ(p.diagnostics.size(), 3U) << p.problems();
   EXPECT_EQ(to_string(p.diagnostics[0]),
             "slurm.conf:5: warning: EpilogMsgTime: is accepted but has no effect in FLURM yet");
-  EXPECT_EQ(to_string(p.diagnostics[1]), "slurm.conf:10: warning: KillWait: given before; the last one counts");
+  EXPECT_EQ(to_string(p.diagnostics[1]),
+            "slurm.conf:10: warning: KillWait: is set more than once; using the last value");
   EXPECT_EQ(p.diagnostics[2].key, "TRESWeights");
 }
 
@@ -310,7 +311,7 @@ TEST(SlurmConf, energy_that_is_not_measured_is_said) {
     EXPECT_EQ(said(measured), "") << measured;
   EXPECT_EQ(
       said("acct_gather_energy/rapl,acct_gather_energy/ipmi"),
-      "slurm.conf:5: warning: AcctGatherEnergyType: acct_gather_energy/ipmi has no effect in FLURM yet; measured are: "
+      "slurm.conf:5: warning: AcctGatherEnergyType: acct_gather_energy/ipmi has no effect in FLURM yet; supported: "
       "acct_gather_energy/rapl, acct_gather_energy/pm_counters\n");
 }
 

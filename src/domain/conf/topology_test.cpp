@@ -61,7 +61,7 @@ TEST_F(TopologyFiles, several_the_cluster_s_own_first) {
   EXPECT_TRUE((*read)[1].steps_by_name);
   EXPECT_EQ((*read)[2].switches.back().nodes, "n[1-8]");
   config.partitions.emplace_back().topology = "elsewhere";
-  EXPECT_NE(refusal("flat: true").find("which there is not"), std::string::npos);
+  EXPECT_NE(refusal("flat: true").find("which is not defined"), std::string::npos);
 }
 
 TEST_F(TopologyFiles, a_torus_by_regions) {

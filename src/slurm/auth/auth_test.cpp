@@ -162,7 +162,7 @@ TEST(Users, whom_a_process_is_to_be_has_a_name_or_a_number) {
   EXPECT_EQ(find_user("root")->uid, 0u);
   EXPECT_EQ(find_user("0")->name, "root");
   EXPECT_EQ(find_user("4000000123").error().code, Errc::user_id_missing);
-  EXPECT_EQ(find_user("0x").error().text, "there is no user 0x");
+  EXPECT_EQ(find_user("0x").error().text, "unknown user 0x");
   EXPECT_EQ(this_user().uid, geteuid());
   EXPECT_EQ(user_name(4'000'000'123), "4000000123");
 }

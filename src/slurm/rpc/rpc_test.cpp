@@ -460,7 +460,7 @@ TEST_F(RpcTest, siblings_of_a_federation_are_refused_and_news_of_accounting_take
   Result<std::unique_ptr<PersistentClient>> opened = fail(Errc::error);
   io::run_task(loop, [&] { return open_into(loop, munge, here(), wire::v24_05, opened, wire::persist_fed); });
   ASSERT_FALSE(opened);
-  EXPECT_NE(opened.error().text.find("takes no part in federations"), std::string::npos) << opened.error().text;
+  EXPECT_NE(opened.error().text.find("does not support federations"), std::string::npos) << opened.error().text;
   io::run_task(loop, [&] { return open_into(loop, munge, here(), wire::v24_05, opened, wire::persist_acct_update); });
   ASSERT_TRUE(opened) << opened.error().text;
   int good = 0;

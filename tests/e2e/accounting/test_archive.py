@@ -153,12 +153,12 @@ class Purge(AsSlurmdbd):
 
             self.assertEqual(load(step + ";" + job, "-i").returncode, 0)
             self.assertEqual(c.run("sacct", *shown), "81|whole|COMPLETED|daemon\n81.batch|batch|COMPLETED|\n81.0|it's one|COMPLETED|\n")
-            for sql, why in ((job, "is there already"), (step, "is there already"), ("drop table job_table;", "insert, delete or truncate"),
-                             ("delete from job_table where cluster='past' or 1=1;", "';' is expected"),
-                             ("insert into users (name) values ('root');", "no table for jobs"),
-                             ("insert into past_job_table (id_job, time_submit) values ('82');", "more values"),
+            for sql, why in ((job, "already exists"), (step, "already exists"), ("drop table job_table;", "insert, delete or truncate"),
+                             ("delete from job_table where cluster='past' or 1=1;", "expected ';'"),
+                             ("insert into users (name) values ('root');", "unsupported table 'users'"),
+                             ("insert into past_job_table (id_job, time_submit) values ('82');", "more columns than values"),
                              (job.replace("900, 81", "901, 82").replace("job_name", "job_nome"), "no column job_nome"),
-                             ("truncate table other_job_table;", "no cluster 'other'")):
+                             ("truncate table other_job_table;", "unknown cluster 'other'")):
                 refused = load(sql, "-i")
                 self.assertNotEqual(refused.returncode, 0, sql)
                 self.assertIn(why, refused.stderr)

@@ -107,7 +107,7 @@ class Import(unittest.TestCase):
                 self.assertEqual((counts["clusters"], counts["job scripts"]), ("2", "2"))
                 self.assertGreater(int(counts["jobs"]), 240)
                 again = self.copy(c, ours)
-                self.assertIn("holds accounting already", again.stderr)
+                self.assertIn("already contains accounting data", again.stderr)
                 self.assertEqual(again.returncode, 1)
 
                 os.remove(c.bin + "/flurmdbd")

@@ -72,15 +72,15 @@ class Check(unittest.TestCase):
             write(folder + "/more.conf", "schedulerparameters=DEFER,whole_hetjob,max_switch_wait=5,bf_typo=1\n")
             write(folder + "/slurm.conf", USUAL + "Include more.conf\nNodeName=x TRESWeights=cpu=1\n", 0o644)
             said = subprocess.check_output([BIN + "/flurm", "config", "check", folder + "/slurm.conf"], text=True)
-        self.assertRegex(said, r"^acts:(\n  .*)+SchedulerParameters:max_switch_wait")
-        self.assertRegex(said, r"not needed here, because .*:\n  SchedulerParameters:defer\n")
-        self.assertIn("missing:\n  SchedulerParameters:whole_hetjob NodeName:TRESWeights\n", said)
-        self.assertRegex(said, r"ignored, .*:\n  SchedulerParameters:bf_typo\n")
+        self.assertRegex(said, r"^supported:(\n  .*)+SchedulerParameters:max_switch_wait")
+        self.assertRegex(said, r"not needed, because .*:\n  SchedulerParameters:defer\n")
+        self.assertIn("not implemented:\n  SchedulerParameters:whole_hetjob NodeName:TRESWeights\n", said)
+        self.assertRegex(said, r"ignored \(.*\):\n  SchedulerParameters:bf_typo\n")
 
     def test_what_does_not_work_as_written_is_said(self):
         self.check(USUAL + "JobSubmitPlugins=job_submit/lua,throttle\n", True, "FLURM has no plugin throttle")
         self.check(USUAL + "SuspendTime=60\nSuspendExcNodes=n1:x\nSuspendExcParts=no\nSuspendExcStates=IDLE\n", True,
-                   "power saving is off", "no node is switched off", "no partition no", "IDLE is ignored")
+                   "power saving is off", "no idle node is powered down", "unknown partition no", "IDLE is ignored")
 
     def test_taken(self):
         self.check(USUAL + "FastSchedule=1\n", True, "site.conf:6: warning: FastSchedule: ignored")
@@ -90,23 +90,23 @@ class Check(unittest.TestCase):
         self.check(USUAL + "PartitionName=q QOS=nosuch\n", True, "QOS: has no effect without", "no QOS nosuch")
         self.check(USUAL + "PrEpPlugins=prep/ours\nEpilog=/bin/true\n", True, "FLURM has no plugin prep/ours",
                    "Epilog: is not run, because PrEpPlugins lacks prep/script")
-        self.check(USUAL + "TopologyPlugin=topology/3d_torus\n", True, "leaves the nodes in the order of this file")
-        self.check(USUAL + "JobCompParams=enable_job_start\n", True, "does nothing without JobCompType=jobcomp/kafka")
+        self.check(USUAL + "TopologyPlugin=topology/3d_torus\n", True, "does not reorder the nodes")
+        self.check(USUAL + "JobCompParams=enable_job_start\n", True, "has no effect without JobCompType=jobcomp/kafka")
 
     def test_refused(self):
         for line, said in (("FastSchedule=2", "config_overrides"), ("TaskPlugin=nosuch", "task/affinity"),
                            ("PowerAction=a Where=b", "Location, Program"), ("Licenses=a:x", "name:count"),
                            ("PrivateData=jbos", "jobs"),
-                           ("PartitionName=q TRESBillingWeights=cpu=abc", "is no weight"),
-                           ("PartitionName=q TRESBillingWeights=cpu", "is no weight"),
-                           ("PartitionName=q TRESBillingWeights=mem=1X", "is no weight"),
-                           ("PartitionName=q TRESBillingWeights=gpu=1", "is no resource"),
-                           ("PriorityType=priority/multifactor\nPriorityWeightTRES=cpu=abc", "is no weight")):
+                           ("PartitionName=q TRESBillingWeights=cpu=abc", "is not a valid weight"),
+                           ("PartitionName=q TRESBillingWeights=cpu", "is not a valid weight"),
+                           ("PartitionName=q TRESBillingWeights=mem=1X", "is not a valid weight"),
+                           ("PartitionName=q TRESBillingWeights=gpu=1", "is not a valid TRES"),
+                           ("PriorityType=priority/multifactor\nPriorityWeightTRES=cpu=abc", "is not a valid weight")):
             self.check(USUAL + line + "\n", False, said)
 
     def test_defaults_that_changed(self):
-        self.check(BARE, True, "select/linear, the default before 23.11 (sinfo here is of 22.05)")
-        self.check(BARE + "SelectTypeParameters=CR_CPU_Memory\n", True, "select/cons_tres", "older clients refuse")
+        self.check(BARE, True, "select/linear, the default before 23.11 (the installed sinfo is version 22.05)")
+        self.check(BARE + "SelectTypeParameters=CR_CPU_Memory\n", True, "select/cons_tres", "older clients reject")
         self.check(BARE + "MaxNodeCount=100\nNodeSet=s Feature=s\n", True, "select/cons_tres")
         with tempfile.TemporaryDirectory() as folder:
             for release, select, priority in (("23.02.7", "linear", "basic"), ("23.11.0", "cons_tres", "multifactor"),
@@ -116,7 +116,7 @@ class Check(unittest.TestCase):
 
     def test_what_no_editor_shows(self):
         self.check(USUAL.encode("utf-8-sig"), False, "byte-order mark")
-        self.check(USUAL.encode("utf-16"), False, "is UTF-16")
+        self.check(USUAL.encode("utf-16"), False, "is encoded as UTF-16")
         self.check(USUAL + "NodeName=b\u00a0CPUs=2\n", False, "6: warning: a no-break space (U+00A0) in column 11")
         self.check(USUAL + "NodeName=b Feature=x\u00a0Weight=2\n", True, "no-break space")
         self.check(USUAL.replace("\n", "\r\n"), True)

@@ -44,7 +44,8 @@ class SameAsSlurmd(unittest.TestCase):
         # Whether the job before has left its nodes yet.
         text = re.sub(r"srun: job \d+ (queued and waiting for|has been allocated) resources\n", "", text)
         # Why tasks cannot be laid out is told in other words.
-        text = re.sub(r"JobId=\d+ failed to distribute tasks .*|\d+ tasks of \d+ CPUs on \d+", "NO LAYOUT", text)
+        text = re.sub(r"JobId=\d+ failed to distribute tasks .*|cannot place \d+ tasks with \d+ CPUs each on \d+ CPUs",
+                      "NO LAYOUT", text)
         return re.sub(r"\[\d+\]", "[PID]", text)
 
     def sees(self, c, options, *command):

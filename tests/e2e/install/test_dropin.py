@@ -280,7 +280,7 @@ class DropIn(unittest.TestCase):
         write(SITE + "/slurm.conf", read(SITE + "/slurm.conf").replace("SlurmUser=late", "SlurmUser=nobodys"))
         status, said = self.command("slurmctld")
         self.assertEqual(status, 1)
-        self.assertIn("there is no user nobodys", said)
+        self.assertIn("unknown user nobodys", said)
 
     def test_signals(self):
         for name in ("slurmdbd", "slurmctld", "slurmd"):
@@ -337,7 +337,7 @@ class DropIn(unittest.TestCase):
         self.assertIn("MONOTONIC_USEC=", systemd.wait("RELOADING=1")[-1])
         systemd.wait("READY=1")
         node = self.start("slurmd", "--systemd", env=told)
-        self.assertIn(f"STATUS=serves node {self.host} on port 6818", systemd.wait("READY=1")[-1])
+        self.assertIn(f"STATUS=serving node {self.host} on port 6818", systemd.wait("READY=1")[-1])
         self.wait_idle()
         node.send_signal(signal.SIGUSR1)  # another program takes the place of this one, under the same number
         systemd.wait("RELOADING=1")
@@ -480,7 +480,7 @@ class DropIn(unittest.TestCase):
         self.configure(store="mysql", dbd=self.on_server("slurm"))
         status, said = self.command("slurmdbd")
         self.assertEqual(status, 1)
-        self.assertIn("the database is a slurmdbd's", said)
+        self.assertIn("the database belongs to slurmdbd", said)
 
 
 def main():

@@ -94,7 +94,7 @@ class Crowded(unittest.TestCase):
                 waiting = self.session("root")
                 frames.receive(waiting)
                 waiting.sendall(struct.pack(">IH", 2, 1489))  # DBD_GET_STATS
-            wait_for(lambda: "512 requests of uid 0 are not answered yet" in self.c.log("flurmdbd"), 10, "a refusal")
+            wait_for(lambda: "too many pending requests (512) from uid 0" in self.c.log("flurmdbd"), 10, "a refusal")
             self.others_are_served()
 
     def test_http_requests_that_do_not_end(self):

@@ -78,7 +78,7 @@ class KeptFromUsers(unittest.TestCase):
         (bundle / "config.json").write_text("[" * 2**20)
         with bystander.is_served_meanwhile(self.c):
             self.c.refused("srun", "--container", bundle, "true", user=USER)
-        self.assertIn("levels of brackets", self.c.log("n1"))
+        self.assertIn("levels deep", self.c.log("n1"))
 
     def test_a_login_profile_that_writes_on_and_on_is_ended(self):
         if subprocess.run(["unshare", "-m", "true"], capture_output=True).returncode != 0:

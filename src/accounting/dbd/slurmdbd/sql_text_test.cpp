@@ -57,7 +57,7 @@ TEST(SqlText, a_removal_may_be_of_some_nodes) {
     EXPECT_EQ(std::get<SqlRemoval>((*all)[0]).nodes, "n1");
     EXPECT_EQ(std::get<SqlRemoval>((*all)[0]).cluster, "linux");
   }
-  expect_error("delete from job_table where alloc_nodes='' cluster='linux'", "nodes before this");
+  expect_error("delete from job_table where alloc_nodes='' cluster='linux'", "a non-empty alloc_nodes value");
 }
 
 TEST(SqlText, rows_may_stand_without_a_comma_between_them) {
@@ -69,15 +69,15 @@ TEST(SqlText, rows_may_stand_without_a_comma_between_them) {
 }
 
 TEST(SqlText, what_is_wrong_is_said_with_its_line) {
-  expect_error("insert into t (a, b) values\n(1)", "line 2: more values");
-  expect_error("insert into t (a) values (1, 2)", "no more columns");
-  expect_error("insert into t (a) values (now())", "a value is expected at 'now()");
-  expect_error("insert into t (a) values ('x", "the quote's end is expected at the end");
-  expect_error("insert into t (a) select 1", "values is expected");
+  expect_error("insert into t (a, b) values\n(1)", "line 2: expected another value");
+  expect_error("insert into t (a) values (1, 2)", "more values than columns");
+  expect_error("insert into t (a) values (now())", "expected a value at 'now()");
+  expect_error("insert into t (a) values ('x", "expected a closing quote at the end");
+  expect_error("insert into t (a) select 1", "expected values");
   expect_error("insert into t (a) values (1) on duplicate key update a=b", "last_insert_id");
-  expect_error("insert into t (a) values (1) on duplicate key update a=values(b)", "itself");
-  expect_error("delete from t where cluster='x' or 1=1", "';' is expected at 'or 1=1'");
-  expect_error("delete from t", "where is expected");
+  expect_error("insert into t (a) values (1) on duplicate key update a=values(b)", "the updated column");
+  expect_error("delete from t where cluster='x' or 1=1", "expected ';' at 'or 1=1'");
+  expect_error("delete from t", "expected where");
   expect_error("drop table t", "insert, delete or truncate");
   expect_error("truncate table " + std::string(300, 'x'), "a name");
 }

@@ -83,10 +83,10 @@ TEST_F(Container, DoesNotReadWithoutEnd) {
     return done ? "taken" : done.error().text;
   };
   bundle(std::string(1 << 20, '['));
-  EXPECT_NE(refused().find("levels of brackets"), std::string::npos) << refused();
+  EXPECT_NE(refused().find("levels deep"), std::string::npos) << refused();
   std::filesystem::remove(folder_ + "/bundle/config.json");
   ASSERT_EQ(mkfifo((folder_ + "/bundle/config.json").c_str(), 0600), 0);
-  EXPECT_NE(refused().find("no regular file"), std::string::npos) << refused();
+  EXPECT_NE(refused().find("not a regular file"), std::string::npos) << refused();
 }
 
 TEST_F(Container, RefusesWhatCannotBeRun) {

@@ -50,7 +50,7 @@ Result<void> check_launch_bounds(const wire::LaunchTasks& order, std::size_t tas
   const std::size_t most = kBytesOfTasksMax / std::max<std::size_t>(bytes_of_a_task(order), 1);
   if (tasks <= most) return {};
   return fail(Errc::pathname_too_long,
-              "{} tasks on one node exceed the limit of {} for file names and command lines of this length", tasks,
+              "too many tasks on one node ({}): at most {} with file names and command lines of this length", tasks,
               most);
 }
 
