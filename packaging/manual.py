@@ -1,5 +1,5 @@
 """Writes the manual pages: flurm(1) and the daemons' (8) from what the programs print for -h, flurm.conf(5) from the
-section about it in docs/admin/configuration.md. What is wrong in a page is mended there."""
+section about it in docs/admin/configuration.md. To correct a page, edit those sources."""
 
 import argparse
 import re
@@ -8,11 +8,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ABOUT = {
-    "flurm": "administration of a cluster that FLURM runs",
-    "flurmctld": "the controller of FLURM, in place of slurmctld",
-    "flurmnd": "the node daemon of FLURM, in place of slurmd",
-    "flurmdbd": "the accounting daemon of FLURM, in place of slurmdbd",
-    "flurm.conf": "what slurm.conf has no key for",
+    "flurm": "administer a FLURM cluster",
+    "flurmctld": "FLURM controller, a replacement for slurmctld",
+    "flurmnd": "FLURM node daemon, a replacement for slurmd",
+    "flurmdbd": "FLURM accounting daemon, a replacement for slurmdbd",
+    "flurm.conf": "FLURM settings that have no equivalent in slurm.conf",
 }
 ITEM = re.compile(r" {2}(\S.*?)(?: {2,}(\S.*))?")  # an option or a command, and what it does
 MORE = re.compile(r" {8,}(\S.*)")  # the rest of that
@@ -32,7 +32,7 @@ def prose(markdown: str) -> str:
 def page(name: str, section: int, version: str, body: list[str], see_also: str) -> str:
     return "\n".join([f'.TH {name.upper()} {section} "" "FLURM {version}" "FLURM"',
                       f".SH NAME\n{roff(name)} \\- {roff(ABOUT[name])}", *body, ".SH SEE ALSO", roff(see_also),
-                      ".PP\nThe documentation is in the folder doc/flurm beside that of the manual.\n"])
+                      ".PP\nThe full manual is in share/doc/flurm under the installation prefix (usually /usr).\n"])
 
 
 def classic_layout(text: str) -> str:
@@ -100,16 +100,16 @@ def conf_page(docs: Path, version: str) -> str:
             continue
         for row in paragraph.split("\n")[2:]:
             key, variable, default, what = (prose(cell.strip()) for cell in row.strip("|").split("|"))
-            body.append(f".TP\n{key}\n{what}.\nIn the environment: {variable}. Default: {default}.")
+            body.append(f".TP\n{key}\n{what}.\nEnvironment variable: {variable}. Default: {default}.")
     return page("flurm.conf", 5, version, body, "flurmctld(8), flurmnd(8), slurm.conf(5)")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--programs", type=Path, required=True, help="folder of the built programs")
-    parser.add_argument("--docs", type=Path, required=True, help="folder of the documentation")
+    parser.add_argument("--programs", type=Path, required=True, help="directory of the built programs")
+    parser.add_argument("--docs", type=Path, required=True, help="directory of the documentation")
     parser.add_argument("--version", required=True)
-    parser.add_argument("--to", type=Path, required=True, help="folder to write to")
+    parser.add_argument("--to", type=Path, required=True, help="directory to write to")
     options = parser.parse_args()
     pages = {"flurm.1": tool_page(options.programs / "flurm", options.version),
              "flurm.conf.5": conf_page(options.docs, options.version)}

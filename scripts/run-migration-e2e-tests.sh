@@ -6,10 +6,11 @@ top=$(dirname "$(dirname "$(readlink -f "$0")")")
 usage() {
   cat <<END
 Usage: run-migration-e2e-tests.sh [OPTION…]
-  --stage NAME    only shadow, active, primary, standalone, rollback, continuity, accounting or traffic; may be repeated
-  --quick         only one test, which goes through all modes and back
-  --verbose       also show what each step of the migration prints
-  --keep-running  leave the last test's machines running, and say how to enter and end them
+  --stage NAME    run only this stage (may be repeated): shadow, active, primary, standalone, rollback,
+                  continuity, accounting or traffic
+  --quick         run a single test that covers all modes and a rollback
+  --verbose       also show the output of each migration step
+  --keep-running  leave the last test's hosts running, and print how to enter and stop them
 END
 }
 

@@ -212,7 +212,7 @@ def main(root: Path, build: Path, changed_only: bool) -> int:
     try:
         names = [name for name in new_files(root) if (root / name).is_file()]
     except subprocess.CalledProcessError as error:
-        print("The first release is not in this history, so nobody knows which files are new:", error.stderr)
+        print("Cannot determine which files are new: the first release is not in the Git history:", error.stderr)
         return NOT_HERE
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         complaints = 0

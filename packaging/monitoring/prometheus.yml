@@ -1,4 +1,4 @@
-# Name all controllers. Each tells the numbers of the whole cluster, so take their max(), not their sum().
+# List all controllers. Each reports values for the whole cluster, so aggregate with max(), not sum().
 rule_files:
   - alerts.yml
 scrape_configs:

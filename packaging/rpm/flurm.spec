@@ -25,7 +25,7 @@ BuildRequires:  openssl-devel, spdlog-devel, sqlite-devel, systemd-devel
 
 %description
 FLURM replaces Slurm's daemons. Users keep Slurm's commands and job scripts.
-This package has the flurm command, the manual and example configuration files.
+This package contains the flurm command, the manual and example configuration files.
 
 %package -n flurmctld
 Summary:        Workload manager for Slurm's clients: controller

@@ -30,12 +30,12 @@ Result<std::string> described(std::string_view bytes) {
   FLURM_TRY(const state::ClusterState state, state::load(backup.state));
   const std::size_t ended = state.jobs.size() - state.pending.size() - state.active.size();
   return fmt::format(
-      "cluster {}, as after entry {} of {} (format {})\n"
-      "{} jobs: {} pending, {} running or ending, {} ended; the next one is {}\n"
+      "cluster {}, state at log entry {} of {} (format {})\n"
+      "{} jobs: {} pending, {} running or completing, {} finished; next job ID {}\n"
       "{} nodes, {} partitions; {}\n",
       backup.cluster, backup.index, time_text(backup.time), backup.format, state.jobs.size(), state.pending.size(),
       state.active.size(), ended, state.next_job_id, state.nodes.size(), state.partitions.size(),
-      state.drain.on ? state.drain.text() : "new jobs are taken");
+      state.drain.on ? state.drain.text() : "job submission is enabled");
 }
 
 Result<void> write_durably(const std::string& path, std::string_view bytes) {
@@ -70,7 +70,7 @@ Result<void> restore_one(const std::string& program, const std::string& slurm_co
   while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
-  return fail(Errc::error, "nothing was restored here; the reason is above");
+  return fail(Errc::error, "the backup was not restored: see the error above");
 }
 
 }  // namespace
@@ -88,13 +88,13 @@ Result<void> backup_verify(const BackupOptions& options) {
   FLURM_TRY(const std::string bytes, exec::read_file(options.file, kBackupMax));
   const auto text = described(bytes);
   if (!text) return fail(text.error().code, "{}: {}", options.file, text.error().text);
-  std::printf("%s: %zu bytes, whole\n%s", options.file.c_str(), bytes.size(), text->c_str());
+  std::printf("%s: %zu bytes, intact\n%s", options.file.c_str(), bytes.size(), text->c_str());
   return {};
 }
 
 Result<void> backup_restore(const BackupOptions& options) {
   FLURM_TRY(const std::string slurm_conf, slurm_conf_path(options.local_dir));
-  FLURM_TRY(const std::string program, find_program("flurmctld", "run this where a controller is"));
+  FLURM_TRY(const std::string program, find_program("flurmctld", "run this command on a controller host"));
   if (options.local_dir.empty()) return restore_one(program, slurm_conf, options.file, {});
   FLURM_TRY(const std::vector<Environment> controllers, stopped_controllers(options.local_dir));
   for (const Environment& environment : controllers) {

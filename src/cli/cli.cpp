@@ -28,73 +28,76 @@ int report(const Result<void>& result) {
 }
 
 void local_commands(CLI::App& app, int& status) {
-  auto* local = app.add_subcommand("local", "a whole cluster on this machine");
+  auto* local = app.add_subcommand("local", "run a complete cluster on this host");
   local->require_subcommand(1);
   // The folder is asked for in each command, after its name.
   static LocalOptions options;
   auto add = [&](const char* name, const char* what) {
     auto* command = local->add_subcommand(name, what);
-    command->add_option("--dir", options.dir, "the cluster's folder (default: " + default_local_dir() + ")")
+    command->add_option("--dir", options.dir, "directory of the cluster (default: " + default_local_dir() + ")")
         ->type_name("DIR");
     return command;
   };
-  auto* up = add("up", "start what is not running; state is kept");
+  auto* up = add("up", "start the daemons that are not running, with their existing state");
   up->add_option("--nodes", options.nodes, "number of nodes (default 3)")->check(CLI::Range(1, 1000));
   up->add_option("--controllers", options.controllers, "number of controllers (default 1)")
       ->check(CLI::Range(1, kControllersMax));
-  up->add_flag("--dbd", options.dbd, "with accounting: flurmdbd");
+  up->add_flag("--dbd", options.dbd, "enable accounting with flurmdbd");
   up->add_option("--conf-extra", options.conf_extra,
-                 "lines that replace or extend those of slurm.conf; 'Key=' drops one")
+                 "file with lines that replace or extend those of slurm.conf; 'Key=' removes a key")
       ->type_name("FILE")
       ->check(CLI::ExistingFile);
   up->add_option("--slurm-user", options.slurm_user,
-                 "who the controller runs as (root only; default: slurm if there is such a user, else root)")
+                 "user to run the controller as (root only; default: slurm if that user exists, otherwise root)")
       ->type_name("USER");
   up->callback([&] { status = report(local_up(options)); });
-  add("env", "print what a shell needs to use the cluster: eval \"$(flurm local env)\"")->callback([&] {
+  add("env", "print the environment for using the cluster: eval \"$(flurm local env)\"")->callback([&] {
     status = report(local_env(options));
   });
-  add("status", "print what runs")->callback([&] { status = local_status(options); });
-  add("down", "stop everything, jobs included; state is kept")->callback([&] { status = report(local_down(options)); });
+  add("status", "show which daemons are running")->callback([&] { status = local_status(options); });
+  add("down", "stop all daemons and jobs; the state is kept")->callback([&] { status = report(local_down(options)); });
 }
 
 void cluster_commands(CLI::App& app, int& status) {
-  auto* cluster = app.add_subcommand("cluster", "the controllers of a cluster");
+  auto* cluster = app.add_subcommand("cluster", "show and manage the controllers");
   cluster->require_subcommand(1);
   static ClusterOptions options;
-  auto* show = cluster->add_subcommand("status", "print who leads, who is there and how far each is");
-  show->add_option("--dir", options.local_dir, "a local cluster's folder")->type_name("DIR");
-  show->add_flag("--json", options.json, "as JSON, with everything");
+  auto* show = cluster->add_subcommand("status", "show the leader, and the state and lag of each controller");
+  show->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
+  show->add_flag("--json", options.json, "print all details as JSON");
   show->callback([&] { status = cluster_status(options); });
 
   static std::string name;
   const auto order = [&](const char* command, const char* what, bool named) {
     auto* sub = cluster->add_subcommand(command, what);
-    sub->add_option("--dir", options.local_dir, "a local cluster's folder")->type_name("DIR");
+    sub->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
     sub->callback([&status, path = std::string("/api/cluster/") + command] {
       status =
           order_and_print(options.local_dir, path, {{"name", name}, {"address", configured_address(options, name)}});
     });
     return named ? sub->add_option("NAME", name) : nullptr;
   };
-  order("add", "let a controller join: NAME or NAME=HOST[:PORT]", true)->required();
-  order("remove", "go on without a controller", true)->required();
-  order("transfer-leadership", "let another controller lead: NAME, or whoever is furthest", true);
-  order("force-election", "let the controllers choose a leader anew", false);
+  order("add", "add a controller: NAME or NAME=HOST[:PORT]", true)->required();
+  order("remove", "remove a controller", true)->required();
+  order("transfer-leadership", "make NAME the leader (default: the most up-to-date follower)", true);
+  order("force-election", "elect a new leader", false);
 
   static RecoverOptions recovery;
-  auto* recover = cluster->add_subcommand("recover", "when most controllers are lost for good: go on with this one");
-  recover->add_option("DIR", recovery.data_dir, "data directory of the controller that is left")->required();
-  recover->add_option("--with", recovery.with, "other controllers that are left and stay members")
-      ->type_name("NAME,…")->delimiter(',')->allow_extra_args(false);
-  recover->add_flag("--yes", recovery.yes, "do it");
+  auto* recover =
+      cluster->add_subcommand("recover", "recover from a permanent loss of quorum; may lose recent changes");
+  recover->add_option("DIR", recovery.data_dir, "data directory of the surviving controller")->required();
+  recover->add_option("--with", recovery.with, "other surviving controllers that remain members")
+      ->type_name("NAME,…")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  recover->add_flag("--yes", recovery.yes, "recover; without this option, only describe the consequences");
   recover->callback([&] { status = report(recover_cluster(recovery)); });
 
   static RebuildOptions rebuilding;
-  auto* rebuild =
-      cluster->add_subcommand("rebuild", "when a controller's disk was bad: let it get everything from the others");
-  rebuild->add_option("DIR", rebuilding.data_dir, "its data directory")->required();
-  rebuild->add_option("--dir", rebuilding.local_dir, "a local cluster's folder")->type_name("DIR");
+  auto* rebuild = cluster->add_subcommand(
+      "rebuild", "move a corrupt Raft log aside, so that the controller copies the leader's state");
+  rebuild->add_option("DIR", rebuilding.data_dir, "data directory of the stopped controller")->required();
+  rebuild->add_option("--dir", rebuilding.local_dir, "directory of a local cluster")->type_name("DIR");
   rebuild->callback([&] { status = report(rebuild_controller(rebuilding)); });
 }
 
@@ -104,31 +107,30 @@ void administration_commands(CLI::App& app, int& status) {
   static std::string reason;
   const auto add = [&](const char* name, const char* what) {
     auto* command = app.add_subcommand(name, what);
-    command->add_option("--dir", options.local_dir, "a local cluster's folder")->type_name("DIR");
+    command->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
     return command;
   };
-  auto* drain = add("drain", "refuse new jobs; what waits or runs goes on");
-  drain->add_option("REASON", reason, "what users are told who submit a job");
+  auto* drain = add("drain", "disable job submission; pending and running jobs are not affected");
+  drain->add_option("REASON", reason, "message for users who try to submit a job");
   drain->callback([&] { status = order_and_print(options.local_dir, "/api/drain", {{"reason", reason}}); });
-  add("resume", "take new jobs again")->callback([&] {
+  add("resume", "enable job submission after 'flurm drain'")->callback([&] {
     status = order_and_print(options.local_dir, "/api/resume", {});
   });
   static UpgradeOptions upgrade;
-  auto* replace = app.add_subcommand(
-      "upgrade", "another program takes the place of the controllers, or of a node's daemon, while they serve");
+  auto* replace = app.add_subcommand("upgrade", "upgrade the running controllers, or a node daemon, in place");
   replace->add_option("BINARY", upgrade.program,
-                      "the new flurmctld (default: what now stands where each was started from)");
-  auto* controller =
-      replace->add_option("--controller", upgrade.controller, "only this one (default: one after the other)");
+                      "path of the new flurmctld (default: the path that each controller was started from)");
+  auto* controller = replace->add_option("--controller", upgrade.controller,
+                                         "upgrade only this controller (default: all, one at a time)");
   controller->type_name("NAME");
-  replace->add_option("--node", upgrade.node, "the daemon of this node, on this machine")
+  replace->add_option("--node", upgrade.node, "upgrade this node's flurmnd; run the command on that node")
       ->type_name("NAME")
       ->excludes(controller);
-  replace->add_option("--dir", upgrade.local_dir, "a local cluster's folder")->type_name("DIR");
+  replace->add_option("--dir", upgrade.local_dir, "directory of a local cluster")->type_name("DIR");
   replace->callback(
       [&] { status = report(upgrade.node.empty() ? upgrade_controllers(upgrade) : upgrade_node(upgrade)); });
-  auto* versions = add("versions", "print the release of each controller and the format of the state in use");
-  versions->add_flag("--json", options.json, "as JSON");
+  auto* versions = add("versions", "show the version of each controller and the state format in use");
+  versions->add_flag("--json", options.json, "print JSON");
   versions->callback([&] { status = cluster_versions(options); });
 }
 
@@ -137,95 +139,102 @@ void observing_commands(CLI::App& app, int& status) {
   static std::string job;
   const auto add = [&](CLI::App& parent, const char* name, const char* what) {
     auto* command = parent.add_subcommand(name, what);
-    command->add_option("--dir", options.local_dir, "a local cluster's folder")->type_name("DIR");
-    command->add_option("--controller", options.controller, "ask this one")->type_name("NAME");
-    command->add_flag("--json", options.json, "as JSON");
+    command->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
+    command->add_option("--controller", options.controller, "query this controller")->type_name("NAME");
+    command->add_flag("--json", options.json, "print JSON");
     return command;
   };
   const auto page = [&](const char* path, bool leader_first) {
     return [&status, path, leader_first] { status = report(print_report(options, path, leader_first)); };
   };
-  auto* explain = add(app, "explain", "print why a job waits, or how it used what it asked for");
-  explain->add_option("JOB", job, "12, 12_3 or 12+1")->required();
+  auto* explain = add(app, "explain", "explain why a job is pending, or how it used its resources");
+  explain->add_option("JOB", job, "job ID, such as 12, 12_3 or 12+1")->required();
   explain->callback([&] { status = report(explain_job(options, job)); });
-  add(app, "status", "print how the cluster stands")->callback(page("/api/status", true));
-  add(app, "health", "one line for monitoring; ends with 0 (healthy), 1 (degraded) or 2")->callback([&] {
-    status = check_health(options);
-  });
-  add(app, "nodes", "print what is in use of each node")->callback(page("/api/nodes", false));
-  add(app, "inspect", "print a controller's memory, its queues and what takes its time")->callback(page("/api/inspect", true));
-  auto* scheduler = app.add_subcommand("scheduler", "the scheduler");
+  add(app, "status", "show a summary of the cluster")->callback(page("/api/status", true));
+  add(app, "health",
+      "print one line for monitoring; exit status 0 (healthy), 1 (degraded), 2 (unhealthy) or 3 (unknown)")
+      ->callback([&] { status = check_health(options); });
+  add(app, "nodes", "show the allocated resources of each node")->callback(page("/api/nodes", false));
+  add(app, "inspect", "show a controller's memory use, queues and timings")->callback(page("/api/inspect", true));
+  auto* scheduler = app.add_subcommand("scheduler", "inspect or trigger the scheduler");
   scheduler->require_subcommand(1);
-  add(*scheduler, "status", "print its passes, and what jobs wait for")->callback(page("/api/scheduler", false));
-  auto* cycle = scheduler->add_subcommand("run-cycle", "let it look at the queue now");
-  cycle->add_option("--dir", options.local_dir, "a local cluster's folder")->type_name("DIR");
+  add(*scheduler, "status", "show scheduling cycles and why jobs are pending")->callback(page("/api/scheduler", false));
+  auto* cycle = scheduler->add_subcommand("run-cycle", "run a scheduling cycle now");
+  cycle->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
   cycle->callback([&] { status = order_and_print(options.local_dir, "/api/scheduler/run-cycle", {}); });
 }
 
 void backup_commands(CLI::App& app, int& status) {
-  auto* backup = app.add_subcommand("backup", "the whole state in a file");
+  auto* backup = app.add_subcommand("backup", "back up and restore the cluster's state");
   backup->require_subcommand(1);
   static BackupOptions options;
   const auto add = [&](const char* name, const char* what, Result<void> (*command)(const BackupOptions&),
                        bool of_cluster) {
     auto* added = backup->add_subcommand(name, what);
-    added->add_option("FILE", options.file, "the backup")->required();
-    if (of_cluster) added->add_option("--dir", options.local_dir, "a local cluster's folder")->type_name("DIR");
+    added->add_option("FILE", options.file, "backup file")->required();
+    if (of_cluster) added->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
     added->callback([&status, command] { status = report(command(options)); });
   };
-  add("create", "take a backup of a running cluster, from any of its controllers", backup_create, true);
-  add("verify", "check a backup, and print what it holds", backup_verify, false);
-  add("restore", "make the data directory of this machine's controller from a backup; run it for each one",
-      backup_restore, true);
+  add("create", "back up the state of a running cluster", backup_create, true);
+  add("verify", "verify a backup and summarize its contents", backup_verify, false);
+  add("restore", "create this controller's data directory from a backup; run it on every controller", backup_restore,
+      true);
 }
 
 void migrate_commands(CLI::App& app, int& status) {
-  auto* parent = app.add_subcommand("migrate", "from a running Slurm to FLURM and back");
+  auto* parent = app.add_subcommand("migrate", "migrate a running Slurm cluster to FLURM, or roll back");
   parent->require_subcommand(1);
   static MigrateOptions options;
   const auto add = [&](const char* verb, const char* what) {
     auto* command = parent->add_subcommand(verb, what);
-    command->add_option("-f", options.config_file, "the site's slurm.conf")->type_name("FILE");
+    command->add_option("-f", options.config_file, "path of slurm.conf")->type_name("FILE");
     command->callback([&status, verb] { status = report(migrate(verb, options)); });
     return command;
   };
-  add("check", "say whether a take-over would work; changes nothing");
-  add("status", "print the mode, who has what, and how good the copy is")->add_flag("--json", options.json, "as JSON");
-  add("sync", "the same, after a look at Slurm now")->add_flag("--json", options.json, "as JSON");
-  add("shadow", "run beside Slurm, which gets all new jobs");
-  auto* active = add("active", "run the new jobs of some partitions, and pass the others on");
-  active->add_option("--partitions", options.partitions, "which")->type_name("NAME,…");
-  active->add_option("--nodes", options.nodes, "on which nodes (default: theirs)")->type_name("LIST");
-  add("primary", "run all new jobs; Slurm finishes its own");
-  auto* take = add("standalone", "stop slurmctld, take all its jobs, and answer at its address")->alias("take-over");
-  take->add_flag("--address-moves", options.address_moves, "slurmctld is on another machine, whose address will move here");
-  auto* back = add("roll-back", "give all jobs to slurmctld, and start it");
-  back->add_option("--release", options.release, "of that slurmctld (default: the one taken over)")->type_name("24.11");
+  add("check", "check whether a takeover would succeed; changes nothing");
+  add("status", "show the migration mode, assigned nodes and differences from Slurm's state")
+      ->add_flag("--json", options.json, "print JSON");
+  add("sync", "read Slurm's state now, then show the status")->add_flag("--json", options.json, "print JSON");
+  add("shadow", "run beside Slurm, which receives all new jobs");
+  auto* active = add("active", "run new jobs of the assigned partitions in FLURM, and all others in Slurm");
+  active->add_option("--partitions", options.partitions, "partitions to assign to FLURM")->type_name("NAME,…");
+  active->add_option("--nodes", options.nodes, "nodes to assign to FLURM (default: all nodes of the partitions)")
+      ->type_name("LIST");
+  add("primary", "run all new jobs in FLURM; Slurm finishes its existing jobs");
+  auto* take = add("standalone", "stop slurmctld, take over its jobs and serve on its port")->alias("take-over");
+  take->add_flag("--address-moves", options.address_moves,
+                 "slurmctld is on another host, and you will move its address here afterwards");
+  auto* back = add("roll-back", "return all jobs to Slurm and start slurmctld");
+  back->add_option("--release", options.release,
+                   "Slurm release to write state files for (default: the release taken over)")
+      ->type_name("24.11");
   for (auto* each : {take, back})
-    each->add_option("--start", options.start, "how slurmctld is started again (default: slurmctld -R)")->type_name("COMMAND");
+    each->add_option("--start", options.start, "command that starts slurmctld (default: slurmctld -R)")
+        ->type_name("COMMAND");
 }
 
 /// `flurm log list`, `flurm state`, `flurm replay`: what the log of a controller remembers.
 void history_commands(CLI::App& app, int& status) {
   static HistoryOptions options;
   const auto add_where = [](CLI::App* command) {
-    command->add_option("--dir", options.local_dir, "a local cluster's folder")->type_name("DIR");
+    command->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
     command->add_option("--data", options.data_dir, "a controller's data directory, or a copy of it")->type_name("DIR");
   };
-  auto* log = app.add_subcommand("log", "the controllers' log");
+  auto* log = app.add_subcommand("log", "inspect the Raft log");
   log->require_subcommand(1);
-  auto* list = log->add_subcommand("list", "print the entries that are kept: index, time, command");
+  auto* list = log->add_subcommand("list", "list the retained log entries: index, time, command");
   add_where(list);
-  list->add_flag("--long", options.full, "with everything in them");
+  list->add_flag("--long", options.full, "print all fields of each entry");
   list->callback([&] { status = report(log_list(options)); });
 
-  auto* state = app.add_subcommand("state", "print the state of a past moment as JSON");
+  auto* state = app.add_subcommand("state", "print the cluster's state at a past time or log entry, as JSON");
   add_where(state);
-  auto* at = state->add_option("--at", options.at, "as it was then: 2026-11-21T10:00:00 (local time), or Unix seconds");
-  state->add_option("--index", options.index, "after this entry of the log")->excludes(at);
+  auto* at =
+      state->add_option("--at", options.at, "time of the state: 2026-11-21T10:00:00 (local time), or Unix seconds");
+  state->add_option("--index", options.index, "print the state after this log entry")->excludes(at);
   state->callback([&] { status = report(state_at(options)); });
 
-  auto* replay = app.add_subcommand("replay", "apply a log again and print the hash of the state it gives");
+  auto* replay = app.add_subcommand("replay", "replay a Raft log, verify its snapshots and print the state hash");
   replay->add_option("DIR", options.data_dir, "a controller's data directory, or a copy of it")->required();
   replay->callback([&] { status = report(replay_log(options)); });
 }
@@ -233,16 +242,20 @@ void history_commands(CLI::App& app, int& status) {
 }  // namespace
 
 int run(int argc, char** argv) {
-  CLI::App app{"flurm: tool of the FLURM workload manager", "flurm"};
+  CLI::App app{"flurm: administration tool of the FLURM workload manager", "flurm"};
   app.set_version_flag("-V,--version", std::string(version_with_commit()));
   app.require_subcommand(1);
   int status = 0;
 
-  auto* config = app.add_subcommand("config", "configuration files");
+  auto* config = app.add_subcommand("config", "check configuration files");
   config->require_subcommand(1);
   std::string file;
-  auto* check = config->add_subcommand("check", "print every problem of slurm.conf and the files beside it");
-  check->add_option("FILE", file, "slurm.conf, gres.conf, cgroup.conf, topology.conf or flurm.conf")->required();
+  auto* check = config->add_subcommand("check", "report errors, warnings and unsupported keys in a configuration file");
+  check
+      ->add_option("FILE", file,
+                   "slurm.conf (also checks the files that it uses), slurmdbd.conf, flurm.conf, gres.conf, "
+                   "cgroup.conf, topology.conf, acct_gather.conf, job_container.conf, namespace.yaml or oci.conf")
+      ->required();
   check->callback([&] { status = config_check(file); });
 
   observing_commands(app, status);

@@ -26,7 +26,8 @@ std::optional<std::string> print_page(const ClusterOptions& options, const std::
     std::fputs(body->c_str(), stdout);
     return *body;
   }
-  std::fprintf(stderr, "flurm: no controller answers\n");
+  std::fprintf(stderr,
+               "flurm: no controller responds; check that flurmctld is running and that HttpPort is reachable\n");
   return {};
 }
 

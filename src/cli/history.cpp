@@ -26,7 +26,8 @@ Result<std::string> existing_data_dir(const HistoryOptions& options) {
     dir = conf.ra_data_dir;
   }
   std::error_code error;
-  if (!fs::is_directory(dir, error)) return fail(Errc::io, "{} is not a directory; see --data", dir);
+  if (!fs::is_directory(dir, error))
+    return fail(Errc::io, "{} is not a directory; specify a controller's data directory (see --help)", dir);
   fs::directory_iterator readable(dir, error);
   if (error) return fail(Errc::io, "{}: {}", dir, error.message());
   return dir;
@@ -42,7 +43,7 @@ Result<TimeS> parse_time(const std::string& text) {
     const char* rest = strptime(text.c_str(), form, &parts);
     if (rest && *rest == '\0') return TimeS{std::mktime(&parts)};
   }
-  return fail(Errc::einval, "'{}' is no time; allowed: 2026-11-21T10:00:00, 2026-11-21, or Unix seconds", text);
+  return fail(Errc::einval, "'{}' is not a valid time; use 2026-11-21T10:00:00, 2026-11-21 or Unix seconds", text);
 }
 
 /// A state on its way through the log.
@@ -113,9 +114,10 @@ Result<void> state_at(const HistoryOptions& options) {
     if (moment.index == 0 && index > 1) kept = false;  // the log begins after that moment
     return kept && index <= last && entry.now <= until;
   }));
-  if (!kept) return fail(Errc::einval, "{}: nothing so old is kept; see 'flurm log list'", dir);
+  if (!kept)
+    return fail(Errc::einval, "{}: the requested state is older than the retained log; see 'flurm log list'", dir);
   if (options.index && moment.index != last)
-    return fail(Errc::einval, "{}: the log ends with entry {}", dir, moment.index);
+    return fail(Errc::einval, "{}: --index is beyond the last log entry, {}", dir, moment.index);
   std::printf("%s\n", state::describe(moment.state).c_str());
   return {};
 }
@@ -147,7 +149,7 @@ Result<void> replay_log(const HistoryOptions& options) {
     }));
     if (!whole) {
       moment = snapshots[next++];
-      print(moment, "snapshot, where the log begins");
+      print(moment, "snapshot, start of the log");
     }
   }
   Result<void> same;
@@ -156,7 +158,7 @@ Result<void> replay_log(const HistoryOptions& options) {
     const bool equal = state::state_hash(snapshots[next].state) == state::state_hash(moment.state);
     print(moment, equal ? "snapshot, equal" : "snapshot, DIFFERENT");
     if (!equal && same)
-      same = fail(Errc::corrupt, "{}: the snapshot after entry {} is not what the entries give", dir, moment.index);
+      same = fail(Errc::corrupt, "{}: the snapshot at entry {} does not match the replayed log", dir, moment.index);
     ++next;
   };
   FLURM_TRY_VOID(go_on(dir, moment, [&](std::uint64_t, const state::Entry&) {

@@ -40,7 +40,8 @@ Result<void> make_folder(const std::string& path, mode_t mode) {
   if (mkdir(path.c_str(), mode) != 0 && errno != EEXIST)
     return fail(Errc::io, "cannot create {}: {}", path, std::strerror(errno));
   // The umask must not hide the cluster from the users it is for.
-  if (chmod(path.c_str(), mode) != 0) return fail(Errc::io, "cannot change {}: {}", path, std::strerror(errno));
+  if (chmod(path.c_str(), mode) != 0)
+    return fail(Errc::io, "cannot set the permissions of {}: {}", path, std::strerror(errno));
   return {};
 }
 
@@ -72,9 +73,12 @@ Result<Layout> open_layout(const std::string& dir, bool create) {
   if (error) return fail(Errc::io, "no cluster in {}; start one with: flurm local up --dir {}", wanted, wanted);
   Layout layout{absolute.string()};
   if (layout.munge_socket().size() >= sizeof(sockaddr_un{}.sun_path))
-    return fail(Errc::io, "{} is too long a path for MUNGE's socket; choose a shorter one with --dir", layout.dir);
+    return fail(Errc::io, "the path {} is too long for the MUNGE socket; choose a shorter one with --dir", layout.dir);
   if (layout.dir.find_first_of(" \t\n\"#\\,") != std::string::npos)
-    return fail(Errc::io, "{} holds characters that slurm.conf cannot; choose another folder with --dir", layout.dir);
+    return fail(Errc::io,
+                "the path {} contains whitespace or one of \" # \\ , which slurm.conf does not allow; choose another "
+                "directory with --dir",
+                layout.dir);
   return layout;
 }
 
@@ -87,7 +91,7 @@ Result<void> create_folders(const Layout& layout, const Settings& settings) {
     if (auto done = make_folder(path, folder == "state" ? 0700 : 0755); !done) return done;
     if (folder == "log" || folder == "run" || folder == "state")
       if (owner.uid != geteuid() && chown(path.c_str(), owner.uid, owner.gid) != 0)
-        return fail(Errc::io, "cannot give {} to {}: {}", path, owner.name, std::strerror(errno));
+        return fail(Errc::io, "cannot change the owner of {} to {}: {}", path, owner.name, std::strerror(errno));
   }
   for (int i = 1; i <= settings.nodes; ++i)
     if (auto done = make_folder(layout.dir + "/spool/n" + std::to_string(i), 0755); !done) return done;
@@ -99,7 +103,9 @@ Result<Settings> load_settings(const Layout& layout) {
   if (!text) return fail(Errc::io, "no cluster in {}; start one with: flurm local up --dir {}", layout.dir, layout.dir);
   Settings settings;
   std::vector<conf::Diagnostic> problems;
-  auto none = [](const std::string&) -> Result<std::string> { return fail(Errc::io, "not here"); };
+  auto none = [](const std::string&) -> Result<std::string> {
+    return fail(Errc::io, "Include is not supported in this file");
+  };
   for (const conf::Line& line : conf::read_lines(*text, layout.settings(), none, problems).lines) {
     const auto& [key, value] = line.pairs[0];
     if (key == "SlurmUser") settings.slurm_user = value;
@@ -110,7 +116,7 @@ Result<Settings> load_settings(const Layout& layout) {
       settings.first_port = static_cast<std::uint16_t>(conf::parse_number(value, 1, 65535).value_or(0));
   }
   if (!problems.empty() || settings.nodes == 0 || settings.controllers == 0 || settings.first_port == 0 || settings.slurm_user.empty())
-    return fail(Errc::corrupt, "{} is damaged; delete it and run `flurm local up` again", layout.settings());
+    return fail(Errc::corrupt, "{} is corrupt; delete it and run 'flurm local up' again", layout.settings());
   return settings;
 }
 

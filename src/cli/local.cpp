@@ -77,7 +77,7 @@ Result<std::string> random_key(std::size_t bytes) {
   for (std::size_t at = 0; at < key.size(); at += 256) {
     const std::size_t piece = std::min<std::size_t>(256, key.size() - at);
     if (getrandom(key.data() + at, piece, 0) != static_cast<ssize_t>(piece))
-      return fail(Errc::io, "no random bytes from the kernel");
+      return fail(Errc::io, "cannot generate a key: getrandom() failed");
   }
   return key;
 }
@@ -93,7 +93,7 @@ Result<void> make_secret(const std::string& file, const std::string& text, const
   if (auto done = exec::replace_file(file, text, 0600); !done) return done;
   FLURM_TRY(const auth::User owner, auth::find_user(settings.slurm_user));
   if (owner.uid != geteuid() && chown(file.c_str(), owner.uid, owner.gid) != 0)
-    return fail(Errc::io, "cannot give {} to {}: {}", file, owner.name, std::strerror(errno));
+    return fail(Errc::io, "cannot change the owner of {} to {}: {}", file, owner.name, std::strerror(errno));
   return {};
 }
 
@@ -131,10 +131,11 @@ Result<void> write_conf(const Layout& layout, const Settings& settings, bool run
   const auto old = exec::read_file(layout.slurm_conf(), conf::kConfTextMax);
   if (running && old && !asked) return {};
   if (running && old && *old != text)
-    return fail(Errc::io, "the cluster runs with another configuration; stop it first: flurm local down --dir {}",
+    return fail(Errc::io,
+                "the cluster is running with a different configuration; stop it first: flurm local down --dir {}",
                 layout.dir);
   if (auto done = exec::replace_file(layout.slurm_conf(), text, 0644); !done) return done;
-  if (!good) return fail(Errc::einval, "{} cannot be used: the problems are above", layout.slurm_conf());
+  if (!good) return fail(Errc::einval, "{} cannot be used: see the errors above", layout.slurm_conf());
   if (auto done = exec::replace_file(layout.flurm_conf(), local_flurm_conf(layout, settings), 0644); !done) return done;
   if (!settings.dbd) return {};
   const std::string dbd_extra = exec::read_file(layout.dir + "/etc/slurmdbd.extra", conf::kConfTextMax).value_or("");
@@ -143,7 +144,7 @@ Result<void> write_conf(const Layout& layout, const Settings& settings, bool run
   if (geteuid() != 0) return {};
   FLURM_TRY(const auth::User owner, auth::find_user(settings.slurm_user));
   if (chown(layout.slurmdbd_conf().c_str(), owner.uid, owner.gid) != 0)
-    return fail(Errc::io, "cannot give {} to {}", layout.slurmdbd_conf(), owner.name);
+    return fail(Errc::io, "cannot change the owner of {} to {}", layout.slurmdbd_conf(), owner.name);
   return {};
 }
 
@@ -160,8 +161,9 @@ Result<Settings> settings_for(const Layout& layout, const LocalOptions& options)
   if (options.nodes) settings.nodes = *options.nodes;
   if (options.controllers && *options.controllers != settings.controllers) {
     if (known)
-      return fail(Errc::einval, "the cluster in {} has {} controller{}; choose another folder with --dir", layout.dir,
-                  settings.controllers, settings.controllers == 1 ? "" : "s");
+      return fail(Errc::einval,
+                  "the cluster in {} has {} controller{}; for a different number, choose another directory with --dir",
+                  layout.dir, settings.controllers, settings.controllers == 1 ? "" : "s");
     settings.controllers = *options.controllers;
   }
   settings.dbd |= options.dbd;
@@ -181,9 +183,10 @@ Result<void> wait_for(const Layout& layout, const Daemon& daemon, std::chrono::s
   const auto deadline = Clock::now() + patience;
   while (!ready()) {
     if (!daemon_pid(layout, daemon.name))
-      return fail(Errc::io, "{} ended at once; it says:\n{}", daemon.name, log_tail(layout, daemon.name));
+      return fail(Errc::io, "{} exited during startup; end of its log:\n{}", daemon.name,
+                  log_tail(layout, daemon.name));
     if (Clock::now() > deadline)
-      return fail(Errc::io, "{} did not get ready in {} s; it says:\n{}", daemon.name, patience.count(),
+      return fail(Errc::io, "{} was not ready after {} s; end of its log:\n{}", daemon.name, patience.count(),
                   log_tail(layout, daemon.name));
     pause_briefly();
   }
@@ -218,10 +221,10 @@ Result<void> start_all(const Layout& layout, const std::vector<Daemon>& all) {
   for (const Daemon& daemon : all) {
     if (daemon_pid(layout, daemon.name)) continue;
     if (daemon.port != 0 && !port_gets_free(daemon))
-      return fail(
-          Errc::io,
-          "port {}:{} of {} is taken by another program; stop that, or start a cluster in another folder with --dir",
-          daemon.address, daemon.port, daemon.name);
+      return fail(Errc::io,
+                  "port {}:{} for {} is in use by another process; stop that process, or start a cluster in another "
+                  "directory with --dir",
+                  daemon.address, daemon.port, daemon.name);
     if (daemon.name == "munged") unlink(layout.munge_socket().c_str());
     if (auto done = start_daemon(layout, daemon); !done) return done;
     // All need MUNGE. Controllers start side by side, for they need each other; so do the nodes, which register with them.
@@ -274,18 +277,18 @@ Result<void> wait_for_nodes(const Layout& layout, const Settings& settings, cons
     if (there.size() == static_cast<std::size_t>(settings.nodes)) {
       for (const SeenNode& node : there)
         if (!node.kept_back.empty())
-          std::printf("%s takes no jobs (%s); to change that: scontrol update nodename=%s state=resume\n",
+          std::printf("%s is not accepting jobs (%s); to resume it: scontrol update nodename=%s state=resume\n",
                       node.name.c_str(), node.kept_back.c_str(), node.name.c_str());
       return {};
     }
     for (const Daemon& daemon : all)
       if (!daemon_pid(layout, daemon.name))
-        return fail(Errc::io, "{} ended; it says:\n{}", daemon.name, log_tail(layout, daemon.name));
+        return fail(Errc::io, "{} exited; end of its log:\n{}", daemon.name, log_tail(layout, daemon.name));
     if (Clock::now() > deadline) break;
     pause_briefly();
   }
-  return fail(Errc::io, "not all nodes registered in {} s; sinfo says:\n{}and the controller:\n{}", kPatience.count(), seen,
-              log_tail(layout, controller_name(settings, 1)));
+  return fail(Errc::io, "not all nodes registered within {} s; output of sinfo:\n{}end of the controller's log:\n{}",
+              kPatience.count(), seen, log_tail(layout, controller_name(settings, 1)));
 }
 
 }  // namespace
@@ -302,7 +305,8 @@ Result<void> local_up(const LocalOptions& options) {
   }
   const auto all = daemons(layout, settings);
   for (const Daemon& daemon : all) {
-    auto found = find_program(daemon.argv[0], daemon.name == "munged" ? kInstall : "build or install FLURM completely");
+    auto found = find_program(daemon.argv[0],
+                              daemon.name == "munged" ? kInstall : "install the package of that name, or build it");
     if (!found) return fail(found.error());
   }
   const auto running = static_cast<std::size_t>(
@@ -318,7 +322,7 @@ Result<void> local_up(const LocalOptions& options) {
 
   const double seconds = std::chrono::duration<double>(Clock::now() - begin).count();
   if (running == all.size())
-    std::printf("The cluster in %s was running already: %d nodes.\n", layout.dir.c_str(), settings.nodes);
+    std::printf("The cluster in %s is already running: %d nodes.\n", layout.dir.c_str(), settings.nodes);
   else
     std::printf("The cluster in %s is up after %.1f s: %d controller%s on port %d, %d node%s.\n", layout.dir.c_str(),
                 seconds, settings.controllers, settings.controllers == 1 ? "" : "s", controller_port(layout, settings),
@@ -363,7 +367,8 @@ Result<std::vector<Environment>> stopped_controllers(const std::string& dir) {
   for (const Daemon& daemon : daemons(layout, settings)) {
     if (!daemon.is_controller) continue;
     if (daemon_pid(layout, daemon.name))
-      return fail(Errc::einval, "{} runs; stop the cluster first: flurm local down --dir {}", daemon.name, layout.dir);
+      return fail(Errc::einval, "{} is running; stop the cluster first: flurm local down --dir {}", daemon.name,
+                  layout.dir);
     out.push_back(daemon.environment);
   }
   return out;
@@ -386,7 +391,7 @@ Result<void> local_down(const LocalOptions& options) {
   stop_daemon(layout, "munged", 2s);
   const auto left = kill_processes(layout, 10s);
   for (const Daemon& daemon : all) unlink(layout.record(daemon.name).c_str());
-  if (!left.empty()) return fail(Errc::io, "{} processes do not end, the first is {}", left.size(), left[0]);
+  if (!left.empty()) return fail(Errc::io, "{} process(es) did not exit, including PID {}", left.size(), left[0]);
   std::printf("The cluster in %s is down; its state is kept.\n", layout.dir.c_str());
   return {};
 }

@@ -134,7 +134,7 @@ std::string local_slurmdbd_conf(const Layout& layout, const Settings& settings, 
     std::erase_if(lines, [&](const std::string& old) { return identity(old) == identity(line); });
     lines.emplace_back(line);
   }
-  std::string out = "# Written by `flurm local up --dbd`; what stands in slurmdbd.extra replaces it.\n";
+  std::string out = "# Written by `flurm local up --dbd`; lines in slurmdbd.extra override these.\n";
   for (const std::string& line : lines) out += line + "\n";
   return out;
 }

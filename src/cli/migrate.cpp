@@ -68,19 +68,21 @@ void print_migration(const MigrationStatus& s) {
     if (!text.empty()) say(fmt::format("{:<12}{}", name, text));
   };
   row("mode", s["/mode"]);
-  row("under way", s["/phase"] == "none" ? "" : s["/phase"] + "; 'flurm migrate take-over' or 'roll-back' finishes it");
+  row("in progress",
+      s["/phase"] == "none" ? "" : s["/phase"] + "; run 'flurm migrate take-over' or 'roll-back' to finish it");
   row("failure", s["/failure"]);
   row("trouble", s["/trouble"]);
   if (s["/mode"] == "standalone") return;
-  row("Slurm", fmt::format("{} at {} {}", s["/slurm/release"], s["/slurm/address"],
-                           s["/slurm/answers"] == "true" ? "has " + s["/slurm/jobs"] + " job(s)" : "does not answer"));
-  row("FLURM", fmt::format("on port {} has {} job(s), and passed {} request(s) on", s["/port"], s["/own_jobs"],
+  row("Slurm",
+      fmt::format("{} at {} {}", s["/slurm/release"], s["/slurm/address"],
+                  s["/slurm/answers"] == "true" ? "has " + s["/slurm/jobs"] + " job(s)" : "is not responding"));
+  row("FLURM", fmt::format("on port {} has {} job(s), and forwarded {} request(s)", s["/port"], s["/own_jobs"],
                            s["/forwarded"]));
   row("partitions", fmt::to_string(fmt::join(s.list("/partitions"), ",")));
   row("given nodes", s["/given_nodes"]);
   row("held nodes", s["/held_nodes"]);
   if (s["/mode"] != "shadow" && s["/held_nodes"] != s["/given_nodes"])
-    row("", "a node is held once Slurm's jobs have left it and its daemon's messages come to FLURM");
+    row("", "FLURM manages an assigned node once Slurm's jobs on it have completed and it reports to FLURM");
   row("copy", !s["/copy/error"].empty()
                   ? s["/copy/error"]
                   : fmt::format("{} job(s), {} node(s) and {} partition(s) compared: {} difference(s)", s["/copy/jobs"],
@@ -116,12 +118,14 @@ class Migrator {
          std::this_thread::sleep_for(100ms)) {
       if (now["/slurm/to_be_started"] == "true") FLURM_TRY_VOID(start_slurm());
       if (Clock::now() > end)
-        return fail(Errc::timed_out, "the step is still under way ({}); flurmctld goes on with it", now["/phase"]);
+        return fail(Errc::timed_out,
+                    "timed out in migration phase {}; flurmctld continues the step: see 'flurm migrate status'",
+                    now["/phase"]);
       FLURM_TRY(now, insist([&] { return ask("sync", {}); }));
     }
     if (!now["/failure"].empty()) return fail(Errc::error, "{}", now["/failure"]);
     if (now["/mode"] != (back ? "shadow" : verb))
-      return fail(Errc::error, "another order has led to mode {}", now["/mode"]);
+      return fail(Errc::error, "another request changed the migration mode to {}", now["/mode"]);
     FLURM_TRY(now, insist([&] { return ask("sync", {}); }));
     print_migration(now);
     if (verb == "standalone" && !now["/trouble"].empty()) return fail(Errc::error, "{}", now["/trouble"]);
@@ -158,7 +162,7 @@ class Migrator {
         return http_get(host, site_.http_port, "/api/controller").has_value();
       };
       if (std::ranges::any_of(site_.hosts, runs_on)) continue;
-      FLURM_TRY(const std::string program, find_program("flurmctld", "install FLURM's controller"));
+      FLURM_TRY(const std::string program, find_program("flurmctld", "install the flurmctld package"));
       const Result<void> started = run_to_end({program, "--shadow", "-f", config_file_});
       if (started)
         say("started flurmctld --shadow");
@@ -169,11 +173,11 @@ class Migrator {
 
   Result<void> start_slurm() {
     constexpr std::string_view kWaysOn =
-        "the jobs are in Slurm's files and NO CONTROLLER SERVES THEM: start slurmctld -R, or run 'flurm migrate "
-        "take-over'";
+        "the jobs are in Slurm's state files and NO CONTROLLER IS MANAGING THEM: start slurmctld -R, or run 'flurm "
+        "migrate take-over'";
     if (slurm_started_) {
       if (Clock::now() - *slurm_started_ < kSlurmPatience) return {};
-      return fail(Errc::error, "slurmctld did not stay (see its log); {}", kWaysOn);
+      return fail(Errc::error, "slurmctld was started but is not responding (see its log); {}", kWaysOn);
     }
     std::vector<std::string> command{"/bin/sh", "-c", options_.start};
     if (options_.start.empty())
@@ -206,12 +210,12 @@ Result<void> migrate(const std::string& verb, const MigrateOptions& options) {
   if (!options.config_file.empty()) setenv("SLURM_CONF", std::filesystem::absolute(options.config_file).c_str(), 1);
   FLURM_TRY(const std::string file, slurm_conf_path(""));
   if (verb == "check") {
-    FLURM_TRY(const std::string program, find_program("flurmctld", "install FLURM's controller"));
+    FLURM_TRY(const std::string program, find_program("flurmctld", "install the flurmctld package"));
     execl(program.c_str(), program.c_str(), "--check-migration", "-f", file.c_str(), nullptr);
     return fail(Errc::io, "{}: {}", program, std::strerror(errno));
   }
   if (verb == "roll-back" && options.start.empty())
-    FLURM_TRY_VOID(find_program("slurmctld", "nothing was changed; say with --start how it is started"));
+    FLURM_TRY_VOID(find_program("slurmctld", "nothing was changed. Specify the command that starts it with --start"));
   FLURM_TRY(Site site, find_site(""));
   // slurm.conf may name only Slurm's machine.
   if (std::ranges::none_of(site.hosts, [](const std::string& host) { return host.starts_with("127."); }))

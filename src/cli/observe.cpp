@@ -14,7 +14,8 @@ Result<Site> whom_to_ask(const ObserveOptions& options, bool leader_first) {
   if (!options.controller.empty()) {
     const auto named = std::ranges::find(site.names, options.controller);
     if (named == site.names.end())
-      return fail(Errc::einval, "--controller: '{}' is none of {}", options.controller, fmt::join(site.names, ", "));
+      return fail(Errc::einval, "--controller: unknown controller '{}'; the controllers are {}", options.controller,
+                  fmt::join(site.names, ", "));
     site.hosts = {site.hosts[static_cast<std::size_t>(named - site.names.begin())]};
   }
   if (!leader_first || site.hosts.size() < 2) return site;
@@ -37,7 +38,8 @@ Result<void> print_report(const ObserveOptions& options, const std::string& path
 Result<void> explain_job(const ObserveOptions& options, const std::string& job) {
   const std::string named = job.substr(0, job.find("_["));  // as squeue shows the tasks that wait
   if (named.empty() || named.find_first_not_of("0123456789_+") != named.npos)
-    return fail(Errc::einval, "'{}' names no job; allowed: 12, 12_3 (a task of an array), 12+1 (a component)", job);
+    return fail(Errc::einval,
+                "'{}' is not a valid job ID; use 12, 12_3 (array task) or 12+1 (heterogeneous job component)", job);
   return print_report(options, "/api/jobs/" + named + "/explain", false);
 }
 

@@ -90,19 +90,19 @@ Result<std::string> find_program(const std::string& program, std::string_view hi
     std::string candidate = std::string(folder) + "/" + program;
     if (access(candidate.c_str(), X_OK) == 0) return candidate;
   }
-  return fail(Errc::io, "{} is not on this machine; {}", program, hint);
+  return fail(Errc::io, "cannot find {} beside flurm, in PATH or in the system directories; {}", program, hint);
 }
 
 Result<void> start_daemon(const Layout& layout, const Daemon& daemon) {
-  FLURM_TRY(const std::string program, find_program(daemon.argv[0], "build or install FLURM completely"));
+  FLURM_TRY(const std::string program, find_program(daemon.argv[0], "install the package of that name, or build it"));
   const exec::Fd log(open(layout.output(daemon.name).c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   if (!log) return fail(Errc::io, "cannot write {}: {}", layout.output(daemon.name), std::strerror(errno));
   if (daemon.user && daemon.user->uid != geteuid() && fchown(log.get(), daemon.user->uid, daemon.user->gid) != 0)
-    return fail(Errc::io, "cannot give {} to {}: {}", layout.output(daemon.name), daemon.user->name,
+    return fail(Errc::io, "cannot change the owner of {} to {}: {}", layout.output(daemon.name), daemon.user->name,
                 std::strerror(errno));
   const exec::Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
   int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) return fail(Errc::io, "cannot make a pipe: {}", std::strerror(errno));
+  if (pipe2(ends, O_CLOEXEC) != 0) return fail(Errc::io, "cannot create a pipe: {}", std::strerror(errno));
   exec::Fd told(ends[0]), tell(ends[1]);
   const exec::Fd file(open(program.c_str(), O_PATH | O_CLOEXEC));
   if (!file) return fail(Errc::io, "cannot run {}: {}", program, std::strerror(errno));
@@ -226,7 +226,7 @@ std::string log_tail(const Layout& layout, const std::string& name, int lines) {
     for (std::string_view line : conf::split_list(std::string_view(text).substr(at == text.npos ? 0 : at), "\n"))
       out += fmt::format("  {}\n", line);
   }
-  return out.empty() ? "  (nothing)\n" : out;
+  return out.empty() ? "  (empty)\n" : out;
 }
 
 std::string run_client(const Layout& layout, const std::vector<std::string>& argv, std::chrono::milliseconds patience) {

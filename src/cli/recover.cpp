@@ -44,17 +44,19 @@ Result<void> recover_cluster(const RecoverOptions& options) {
     if (stays) kept.push_back(member.id);
   }
   for (const std::string& name : options.with)
-    if (!is_among(name, all)) return fail(Errc::einval, "--with: '{}' is none of the controllers {}", name, fmt::join(all, ", "));
+    if (!is_among(name, all))
+      return fail(Errc::einval, "--with: unknown controller '{}'; the controllers are {}", name, fmt::join(all, ", "));
   fmt::print(
-      "The log of {} ends with entry {}. Only this is left: what other controllers ({}) acknowledged and it\n"
-      "never got is lost. Jobs may be missing or appear as they were earlier; nodes end what no job is known for.\n"
-      "Of several controllers that are left, choose the one whose log goes furthest (flurm log list --data DIR),\n"
-      "do this there alone, and name the others with --with.\n"
-      "Afterwards {} {} own. Never start another one with its old directory: they would be\n"
-      "a second cluster for the same nodes. Empty those directories, then: flurm cluster add NAME.\n",
-      own, survivor.last, fmt::join(lost, ", "), fmt::join(left, ", "),
-      left.size() > 1 ? "are a cluster of their" : "is a cluster of its");
-  if (!options.yes) return fail(Errc::einval, "nothing was changed; --yes does it");
+      "The Raft log of {} ends with entry {}.\n"
+      "Changes that it never received from the other controllers ({}) will be lost.\n"
+      "Jobs may be missing or revert to an earlier state, and nodes will kill jobs that are no longer known.\n"
+      "If several controllers survived, run this command only on the one with the highest last index\n"
+      "(flurm log list --data DIR), and name the others with --with.\n"
+      "After recovery, {} will be the only {}.\n"
+      "Never start any other controller with its old data directory: it could form a second cluster\n"
+      "that controls the same nodes. Empty those directories, then run 'flurm cluster add NAME'.\n",
+      own, survivor.last, fmt::join(lost, ", "), fmt::join(left, ", "), left.size() > 1 ? "members" : "member");
+  if (!options.yes) return fail(Errc::einval, "nothing was changed; add --yes to recover");
   FLURM_TRY_VOID(replog::recover(options.data_dir, kept));
   fmt::print("{} {}.\n", fmt::join(left, ", "),
              left.size() > 1 ? "are the controllers now; start them" : "is the only controller now; start it");
@@ -65,9 +67,10 @@ Result<void> rebuild_controller(const RebuildOptions& options) {
   FLURM_TRY(const Site site, find_site(options.local_dir));
   if (!others_go_on(site))
     return fail(Errc::einval,
-                "the other controllers are no majority, so this log may be all there is: see flurm cluster recover");
+                "cannot rebuild: the other controllers have no quorum, so this may be the only copy of the state. "
+                "Start them, or see 'flurm cluster recover --help'");
   FLURM_TRY(const std::string kept, replog::begin_anew(options.data_dir));
-  fmt::print("The old files are in {}. Start the controller: it gets everything from the others.\n", kept);
+  fmt::print("The old files are in {}. Start the controller: it will copy the state from the leader.\n", kept);
   return {};
 }
 

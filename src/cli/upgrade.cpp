@@ -40,13 +40,15 @@ bool took_over(const Site& site, const Fields& before, Fields& now) {
 /// `site` is of one controller.
 Result<void> upgrade_one(const Site& site, const std::string& program) {
   FLURM_TRY(Fields before, ask(site, "/api/controller"));
-  if (!before.contains("started_us")) return fail(Errc::corrupt, "{}: its answer cannot be read", site.hosts[0]);
+  if (!before.contains("started_us"))
+    return fail(Errc::corrupt, "{}: malformed response from the controller", site.hosts[0]);
   const auto begin = Clock::now();
   FLURM_TRY_VOID(order(site, "/api/upgrade", program.empty() ? Fields{} : Fields{{"program", program}}));
   Fields now;
   while (!took_over(site, before, now)) {
     if (Clock::now() - begin > kBack)
-      return fail(Errc::timed_out, "{} does not serve again after {} s; look at its log", before["name"], kBack.count());
+      return fail(Errc::timed_out, "{} is not serving requests {} s after the upgrade; check its log", before["name"],
+                  kBack.count());
     pause_briefly();
   }
   std::printf("%s: %s, version %s, after %.1f s\n", now["name"].c_str(), now["program"].c_str(), now["version"].c_str(),
@@ -74,7 +76,9 @@ bool same_time(const timespec& a, const timespec& b) { return a.tv_sec == b.tv_s
 
 Result<void> upgrade_node(const UpgradeOptions& options) {
   if (!options.program.empty())
-    return fail(Errc::einval, "a node's daemon takes up what stands under the name it was started from; put the new program there");
+    return fail(Errc::einval,
+                "--node does not accept a binary path: install the new flurmnd over the old one, then run 'flurm "
+                "upgrade --node NAME'");
   FLURM_TRY(const conf::Config config, load_slurm_conf(options.local_dir));
   const auto node = std::ranges::find(config.nodes, options.node, &conf::NodeDef::name);
   if (node == config.nodes.end()) return fail(Errc::einval, "slurm.conf has no NodeName={}", options.node);
@@ -84,13 +88,15 @@ Result<void> upgrade_node(const UpgradeOptions& options) {
   const auto before = written_at(pid_file);
   const auto begin = Clock::now();
   if (!runs_flurmnd(pid) || !before || kill(pid, SIGUSR1) != 0)
-    return fail(Errc::io, "{}: no daemon of {} runs here", pid_file, options.node);
+    return fail(Errc::io, "{}: cannot find or signal the flurmnd of node {}; run this command on that node, as root",
+                pid_file, options.node);
   for (auto now = before; !now || same_time(*now, *before); now = written_at(pid_file)) {
     if (Clock::now() - begin > kNodePatience)
-      return fail(Errc::timed_out, "the daemon of {} goes on with its old program; its log says why", options.node);
+      return fail(Errc::timed_out, "the flurmnd of node {} did not complete the upgrade in time; check its log",
+                  options.node);
     pause_briefly();
   }
-  std::printf("%s: the new program serves after %.1f s\n", options.node.c_str(),
+  std::printf("%s: upgraded in %.1f s\n", options.node.c_str(),
               std::chrono::duration<double>(Clock::now() - begin).count());
   return {};
 }

@@ -33,37 +33,38 @@ flurm::daemon::CommandLine command_line(flurm::ctld::ServiceOptions& options, bo
   line.options.insert(
       line.options.end(),
       {{.letter = 'c',
-        .help = "clear all previous state: jobs are discarded, also those that Slurm left; nodes start as configured",
+        .help = "clear all state: discard all jobs, including those left by Slurm, and reset nodes",
         .act = [&](const std::string&) { options.clear_state = true; }},
        {.letter = 'd',
-        .help = "run in the background, as without it",
+        .help = "run in the background (default)",
         .act = [&](const std::string&) { options.manner.foreground = options.manner.to_stderr = false; }},
        {.letter = 'f',
         .takes = Value::needed,
         .value = "FILE",
         .help = "read this slurm.conf (default: $SLURM_CONF, $FLURM_CONFIG_FILE, /etc/slurm/slurm.conf)",
         .act = [&](const std::string& file) { options.config_file = file; }},
-       {.letter = 'i', .help = "not needed here: no part of the state is passed over, damaged or not"},
+       {.letter = 'i', .help = "ignored: flurmctld never skips corrupt state"},
        {.letter = 'r',
-        .help = "go on with the previous state, as without it",
+        .help = "recover the previous state (default)",
         .act = [&](const std::string&) { options.clear_state = false; }},
        {.letter = 'R',
         .takes = Value::file,
         .value = "FILE",
-        .help = "make the data directory from this backup and exit; see 'flurm backup'. Without FILE: as -r",
+        .help = "restore the backup FILE to the data directory and exit (see 'flurm backup');\n"
+                "without FILE, the same as -r",
         .act =
             [&](const std::string& file) {
               options.restore_file = file;
               options.clear_state = false;
             }},
        {.name = "shadow",
-        .help = "a new controller begins beside a running slurmctld; see 'flurm migrate'",
+        .help = "start a new controller in shadow mode beside a running slurmctld; see 'flurm migrate'",
         .act = [&](const std::string&) { options.shadow = true; }},
        {.name = "check-migration",
-        .help = "what 'flurm migrate check' runs",
+        .help = "run the checks of 'flurm migrate check' and exit",
         .act = [&](const std::string&) { options.checks_migration = true; }},
        {.letter = 'T',
-        .help = "read the configuration, say what this program is, and exit",
+        .help = "check the configuration, print the version and newest supported state format, and exit",
         .act = [&](const std::string&) { check = true; }}});
   return line;
 }

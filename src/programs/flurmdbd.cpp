@@ -19,9 +19,8 @@ constexpr const char* kUsage =
     "Usage: flurmdbd [OPTIONS]\n"
     "       flurmdbd import --from-slurmdbd FILE [-f FILE]\n";
 constexpr const char* kImport =
-    "\n"
-    "import copies the database of a slurmdbd, which its slurmdbd.conf names, into an empty one of flurmdbd. Nothing\n"
-    "must write to either meanwhile. What was interrupted goes on where it was.\n";
+    "\nimport copies the database of slurmdbd into an empty flurmdbd database. --from-slurmdbd names the\n"
+    "slurmdbd.conf of the source. Stop both daemons first. To resume an interrupted import, run it again.\n";
 
 std::string default_config() {
   const char* conf = std::getenv("SLURM_CONF");
@@ -49,9 +48,9 @@ flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, boo
        {.letter = 'R',
         .takes = Value::attached,
         .value = "CLUSTER",
-        .help = "not needed here: associations have no order that could be lost"},
+        .help = "ignored: flurmdbd has no lft and rgt values of associations to reset"},
        {.letter = 'u',
-        .help = "say which schema the database has, and exit: 1 if the next start will change it",
+        .help = "print the database schema version and exit, with status 1 if the next start will change it",
         .act = [&](const std::string&) { tell_schema = true; }}});
   return line;
 }

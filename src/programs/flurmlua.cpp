@@ -90,7 +90,7 @@ int call_once(const std::string& script, const std::string& cluster_name, const 
 int main(int argc, char** argv) {
   if (argc == 4) return call_once(argv[1], argv[2], argv[3]);  // no limit of memory, which data movers would inherit
   if (argc != 3) {
-    std::fputs("flurmlua is started by flurmctld\n", stderr);
+    std::fputs("flurmlua is an internal helper that is started by flurmctld\n", stderr);
     return 1;
   }
   const rlimit memory{kMemoryMax, kMemoryMax};

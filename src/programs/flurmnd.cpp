@@ -76,45 +76,46 @@ flurm::daemon::CommandLine command_line(flurm::noded::ServiceOptions& options, W
                             .help = help,
                             .act = [&target](const std::string& given) { target = given; }});
   };
-  flag('b', "report the machine as booted now (for tests)", options.booted);
-  flag('c', "forget which jobs ended here", options.clean_start);
-  flag('C', "print the hardware of this machine as a NodeName line and exit", wishes.hardware);
+  flag('b', "report that the node has just rebooted (for testing)", options.booted);
+  flag('c', "clear the saved list of jobs that have finished on this node", options.clean_start);
+  flag('C', "print this host's hardware as a NodeName line and exit", wishes.hardware);
   text('f', "", "FILE", "read this slurm.conf (default: $SLURM_CONF, /etc/slurm/slurm.conf)", options.conf_file);
   flag('G', "print the generic resources of this node and exit", wishes.gres);
-  flag('M', "stay in memory when the machine swaps", options.locks_memory);
-  text('N', "", "NAME", "be this node (default: the node with this machine's name)", options.node_name);
-  flag('T', "read the configuration, say what this program is, and exit", wishes.check);
-  flag('Z', "be a node that slurm.conf does not name: register as one", options.dynamic);
-  text(0, "authinfo", "TEXT", "with --conf-server: as AuthInfo of slurm.conf, until that is there", options.auth_info);
-  text(0, "conf", "'KEY=VALUE …'", "with -Z: more about this node, as on a NodeName line", options.dynamic_conf);
-  text(0, "conf-server", "HOST[:PORT]", "take the configuration from the controller (also: $SLURM_CONF_SERVER)",
+  flag('M', "lock the daemon's memory so that it is not swapped out", options.locks_memory);
+  text('N', "", "NAME", "run as this node (default: the node that matches the host name)", options.node_name);
+  flag('T', "check the configuration, print the program's name and version, and exit", wishes.check);
+  flag('Z', "register as a dynamic node, which needs no line in slurm.conf", options.dynamic);
+  text(0, "authinfo", "TEXT", "with --conf-server: the AuthInfo to use until slurm.conf has been fetched",
+       options.auth_info);
+  text(0, "conf", "'KEY=VALUE …'", "with -Z: node parameters, as on a NodeName line", options.dynamic_conf);
+  text(0, "conf-server", "HOST[:PORT]", "fetch the configuration from this controller (default: $SLURM_CONF_SERVER)",
        options.conf_server);
-  text(0, "deputy", "PROTOCOL", "for flurmstepd: report its step while a slurmd has the node", wishes.deputy);
+  text(0, "deputy", "PROTOCOL", "internal: act as step proxy for a flurmstepd while slurmd manages the node",
+       wishes.deputy);
   text(0, "emulate", "NODES",
-       "stand for all these nodes (ALL: of the configuration): batch jobs are taken and end after\n"
-       "the time that they would sleep, but nothing runs; needs a Port for each node",
+       "emulate these nodes (ALL: every configured node). Batch jobs are not run, but\n"
+       "complete after the time that they would sleep. Each node needs its own Port",
        wishes.emulated);
-  text(0, "extra", "TEXT", "what the controller is to show as Extra of this node", options.instance.extra);
-  text(0, "instance-id", "ID", "of a machine in a cloud, for a controller of Slurm's", options.instance.instance_id);
-  text(0, "instance-type", "TYPE", "the same", options.instance.instance_type);
-  line.options.insert(
-      line.options.end(),
-      {{.letter = 'd',
-        .takes = Option::Value::needed,
-        .value = "FILE",
-        .help = "not needed here: steps run under the flurmstepd that stands beside this program"},
-       {.letter = 'F',
-        .takes = Option::Value::attached,
-        .value = "FEATURE",
-        .help = "not there yet: this node is looked for by its name; with -Z it needs no line in slurm.conf"},
-       {.name = "ca-cert-file",
-        .takes = Option::Value::needed,
-        .value = "FILE",
-        .help = "not needed here: messages are not encrypted"},
-       {.name = "parameters",
-        .takes = Option::Value::needed,
-        .value = "TEXT",
-        .help = "not needed here: SlurmdParameters of slurm.conf counts"}});
+  text(0, "extra", "TEXT", "set the node's Extra field", options.instance.extra);
+  text(0, "instance-id", "ID", "cloud instance ID to report to slurmctld", options.instance.instance_id);
+  text(0, "instance-type", "TYPE", "cloud instance type to report to slurmctld", options.instance.instance_type);
+  line.options.insert(line.options.end(),
+                      {{.letter = 'd',
+                        .takes = Option::Value::needed,
+                        .value = "FILE",
+                        .help = "ignored: steps always use the flurmstepd in the directory of flurmnd"},
+                       {.letter = 'F',
+                        .takes = Option::Value::attached,
+                        .value = "FEATURE",
+                        .help = "not implemented: the node is identified by its name; use -Z for a dynamic node"},
+                       {.name = "ca-cert-file",
+                        .takes = Option::Value::needed,
+                        .value = "FILE",
+                        .help = "ignored: messages are not encrypted"},
+                       {.name = "parameters",
+                        .takes = Option::Value::needed,
+                        .value = "TEXT",
+                        .help = "ignored: set SlurmdParameters in slurm.conf instead"}});
   return line;
 }
 
@@ -147,7 +148,7 @@ int main(int argc, char** argv) {
     return done ? 0 : flurm::daemon::failed("flurmnd", "noded.deputy_failed", done.error());
   }
   if (!wishes.emulated.empty() && options.conf_file.empty()) {
-    std::fputs("flurmnd: --emulate reads slurm.conf from a file\n", stderr);
+    std::fputs("flurmnd: --emulate needs a local slurm.conf; specify it with -f\n", stderr);
     return 1;
   }
   options.arguments = arguments_of(options);

@@ -60,6 +60,6 @@ int main(int argc, char** argv) {
   if (argc == 4 && place == "slurmd") return beside_daemon(argv[2], argv[3]);
   if (argc == 4 && place == "prolog") return around_job(spank::Phase::job_prolog, argv[2], argv[3]);
   if (argc == 4 && place == "epilog") return around_job(spank::Phase::job_epilog, argv[2], argv[3]);
-  std::fputs("flurmspank is started by flurmnd\n", stderr);
+  std::fputs("flurmspank is an internal helper that is started by flurmnd\n", stderr);
   return 1;
 }

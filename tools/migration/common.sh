@@ -8,7 +8,7 @@ fail() { echo "FAIL: $*" >&2; exit 1; }
 eventually() {
   local deadline=$((SECONDS + ${PATIENCE:-120}))
   until "$@"; do
-    ((SECONDS < deadline)) || fail "waited in vain for: $*"
+    ((SECONDS < deadline)) || fail "timed out waiting for: $*"
     sleep 0.5
   done
 }

@@ -6,5 +6,5 @@
 job=$(submit --time=5 --wrap=true "$@")
 trap 'scancel --quiet "$job"' EXIT
 eventually job_is "$job" 'COMPLETED|.*FAIL.*|CANCELLED|TIMEOUT|OUT_OF_MEMORY'
-job_is "$job" COMPLETED || fail "job $job ended as $(state_of "$job")"
+job_is "$job" COMPLETED || fail "job $job finished in state $(state_of "$job")"
 echo "PASS: job $job completed"

@@ -17,7 +17,7 @@ leader=$(flurm cluster status --json | jq -r .leader)
   trap 'tell_leader start' EXIT
   tell_leader stop
   eventually cluster_has "(.leader // \"\") != \"\" and .leader != \$old"
-  job_is "$job" RUNNING || fail "job $job does not run any more"
+  job_is "$job" RUNNING || fail "job $job is no longer running"
 )
 eventually cluster_has .healthy
-echo "PASS: job $job outlived $leader, which is back"
+echo "PASS: job $job survived the failover, and $leader has rejoined"

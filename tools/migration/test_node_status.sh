@@ -5,6 +5,6 @@
 
 nodes=$(sinfo --noheader --Node --format='%N %T' | sort -u)
 silent=$(awk '$2 ~ /^unknown|\*$/ && $2 !~ /^(down|drained)/ { print $1 }' <<<"$nodes" | xargs)
-[ -z "$silent" ] || fail "no answer from $silent"
-usable=$(grep -cE ' (idle|mixed|allocated|completing|planned)' <<<"$nodes") || fail "no node takes jobs"
-echo "PASS: $usable of $(wc -l <<<"$nodes") nodes take jobs"
+[ -z "$silent" ] || fail "nodes not responding: $silent"
+usable=$(grep -cE ' (idle|mixed|allocated|completing|planned)' <<<"$nodes") || fail "no node accepts jobs"
+echo "PASS: $usable of $(wc -l <<<"$nodes") nodes accept jobs"

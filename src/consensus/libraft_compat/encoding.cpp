@@ -39,12 +39,12 @@ std::string pack_members(const std::vector<raft::Member>& members) {
 }
 
 Result<std::vector<raft::Member>> read_members(std::string_view bytes) {
-  if (bytes.size() < 9 || bytes[0] != 1) return fail(Errc::corrupt, "a list of members in an unknown form");
+  if (bytes.size() < 9 || bytes[0] != 1) return fail(Errc::corrupt, "member list has an unknown format");
   std::uint64_t left = number(bytes.substr(1), 0);
   std::vector<raft::Member> members;
   for (bytes.remove_prefix(9); left > 0; --left) {
     const std::size_t end = bytes.find('\0', 8);
-    if (end == bytes.npos || end + 1 == bytes.size()) return fail(Errc::corrupt, "a list of members ends early");
+    if (end == bytes.npos || end + 1 == bytes.size()) return fail(Errc::corrupt, "member list is truncated");
     members.push_back({number(bytes, 0), std::string(bytes.substr(8, end - 8)), bytes[end + 1] == kVoter});
     bytes.remove_prefix(end + 2);
   }
@@ -83,7 +83,7 @@ std::size_t data_bytes(std::string_view header) {
 Result<void> read_entries(std::string_view header, std::string_view data, std::vector<raft::Entry>& out) {
   const std::size_t count = entries_in(header);
   if (count != number(header, 0) || data_bytes(header) > data.size())
-    return fail(Errc::corrupt, "{} entries are announced, and fewer are there", number(header, 0));
+    return fail(Errc::corrupt, "batch of {} entries is truncated", number(header, 0));
   for (std::size_t i = 0; i < count; ++i) {
     raft::Entry entry{.term = number(header, 1 + 2 * i)};
     const std::uint64_t about = number(header, 2 + 2 * i);
@@ -98,7 +98,7 @@ Result<void> read_entries(std::string_view header, std::string_view data, std::v
     } else if (type == kBarrier) {
       entry.kind = raft::EntryKind::none;
     } else {
-      return fail(Errc::corrupt, "an entry of unknown type {}", type);
+      return fail(Errc::corrupt, "unknown entry type {}", type);
     }
     out.push_back(std::move(entry));
   }

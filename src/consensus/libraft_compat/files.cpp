@@ -56,7 +56,7 @@ Result<std::vector<Metadata>> read_metadata(wal::Folder& folder, const Names& na
   std::ranges::sort(all, {}, &Metadata::version);
   if (all.size() == 2 && all[0].version != 0 &&
       (all[1].version != all[0].version + 1 || all[1].vote.term < all[0].vote.term))
-    return fail(Errc::corrupt, "{}/{} does not follow {}", folder.path(), all[1].file, all[0].file);
+    return fail(Errc::corrupt, "{}/{} is inconsistent with {}", folder.path(), all[1].file, all[0].file);
   return all;
 }
 
@@ -64,7 +64,7 @@ Result<void> read_snapshot(wal::Folder& folder, wal::WholeSnapshot& snapshot) {
   FLURM_TRY(const std::string file, wal::read_file(folder, snapshot.file + ".meta"));
   const std::string_view about = file;
   if (about.size() < 32 || number(about, 0) != 1 || number(about, 1) != segment_crc(about.substr(16)))
-    return fail(Errc::corrupt, "{}/{}.meta: the checksum is wrong", folder.path(), snapshot.file);
+    return fail(Errc::corrupt, "{}/{}.meta: invalid header or checksum mismatch", folder.path(), snapshot.file);
   snapshot.id.members.since = std::min(number(about, 2), snapshot.id.index);
   FLURM_TRY(snapshot.id.members.list, read_members(about.substr(32)));
   FLURM_TRY(snapshot.bytes, wal::read_file(folder, snapshot.file));
@@ -103,7 +103,8 @@ Result<std::vector<raft::Entry>> read_closed(wal::Folder& folder, const Names& n
     if (!has_form(name, kClosed, first, last)) continue;
     FLURM_TRY(Segment segment, segment_in(folder, name));
     if (first == 0 || segment.entries.size() != last - first + 1)
-      return fail(Errc::corrupt, "{}/{}: it has {} entries", folder.path(), name, segment.entries.size());
+      return fail(Errc::corrupt, "{}/{}: the segment has {} entries, which does not match its name", folder.path(),
+                  name, segment.entries.size());
     if (first != previous + entries.size() + 1) {
       entries.clear();
       previous = first - 1;
@@ -122,7 +123,8 @@ Result<std::vector<raft::Entry>> read_open(wal::Folder& folder, const Names& nam
   for (const auto& [counter, name] : open) {
     FLURM_TRY(Segment segment, segment_in(folder, name));
     if (!torn.empty() && (segment.is_torn || !segment.entries.empty()))
-      return fail(Errc::corrupt, "{}/{}: damaged, yet {} goes on after it", folder.path(), torn, name);
+      return fail(Errc::corrupt, "{}/{}: corrupt: the segment is incomplete, but is followed by {}", folder.path(),
+                  torn, name);
     if (segment.is_torn) torn = name;
     std::ranges::move(segment.entries, std::back_inserter(entries));
   }

@@ -36,13 +36,15 @@ std::string_view after(std::string_view bytes, std::uint64_t count) {
 Result<std::size_t> message_size(std::string_view bytes) {
   if (bytes.size() < kHead) return kHead;
   const std::uint64_t type = number(bytes, 0), length = number(bytes, 1);
-  if (length > kHeaderBytesMax) return fail(Errc::corrupt, "a header of {} bytes; at most {}", length, kHeaderBytesMax);
+  if (length > kHeaderBytesMax)
+    return fail(Errc::corrupt, "header of {} bytes exceeds the limit of {}", length, kHeaderBytesMax);
   if (bytes.size() < kHead + length) return kHead + length;
   const std::string_view header = bytes.substr(kHead, length);
   std::uint64_t data = 0;
   if (type == kAppend) data = data_bytes(after(header, kEntriesAt));
   if (type == kInstall) data = number(after(after(header, kMembersAt), number(header, 4)), 0);
-  if (data > kDataBytesMax) return fail(Errc::corrupt, "a message of {} bytes; at most {}", data, kDataBytesMax);
+  if (data > kDataBytesMax)
+    return fail(Errc::corrupt, "message of {} bytes exceeds the limit of {}", data, kDataBytesMax);
   return kHead + length + data;
 }
 
@@ -131,7 +133,7 @@ Result<std::vector<raft::Message>> Interpreter::hear(std::string_view bytes) {
     case kLeadNow:
       return std::vector{from_other(term, raft::LeadNow{})};
     default:
-      return fail(Errc::corrupt, "a message of unknown type {}", number(bytes, 0));
+      return fail(Errc::corrupt, "unknown message type {}", number(bytes, 0));
   }
 }
 

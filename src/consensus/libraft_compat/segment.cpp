@@ -97,17 +97,17 @@ Result<Segment> read_segment(const std::string& path, std::string_view bytes) {
     }
     std::size_t end = content_end;
     if (batch.header_good) {
-      if (batch.end < content_end) return fail(Errc::corrupt, "{}: damaged at byte {}", path, offset);
+      if (batch.end < content_end) return fail(Errc::corrupt, "{}: corrupt at byte {}", path, offset);
       end = batch.end;
     } else if (offset + kPreamble <= bytes.size()) {
       if (count_was_changed(bytes, offset, content_end)) {
-        return fail(Errc::corrupt, "{}: damaged at byte {}", path, offset);
+        return fail(Errc::corrupt, "{}: corrupt at byte {}", path, offset);
       }
       auto n = wal::get<std::uint64_t>(bytes, offset + 8);
       if (n && n <= kEntriesMax) end = std::max(end, offset + kPreamble + kPerEntry * static_cast<std::size_t>(n));
     }
     if (end <= bytes.size() && !sector_is_missing(bytes, offset, end)) {
-      return fail(Errc::corrupt, "{}: damaged at byte {}", path, offset);
+      return fail(Errc::corrupt, "{}: corrupt at byte {}", path, offset);
     }
     state.is_torn = true;
     return state;

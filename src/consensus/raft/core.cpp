@@ -11,10 +11,10 @@ namespace {
 Result<void> check(const Options& o) {
   const auto in = [](auto value, std::size_t least, std::size_t most, const char* name) -> Result<void> {
     if (value >= least && value <= most) return {};
-    return fail(Errc::einval, "{} is {}; {} to {}", name, value, least, most);
+    return fail(Errc::einval, "{} is {}; allowed: {} to {}", name, value, least, most);
   };
   constexpr std::size_t kAny = std::numeric_limits<std::size_t>::max();
-  if (o.self == 0) return fail(Errc::einval, "a member's id is not 0");
+  if (o.self == 0) return fail(Errc::einval, "the member ID must not be 0");
   FLURM_TRY_VOID(in(o.election_ticks, 2, 1'000'000, "election_ticks"));
   FLURM_TRY_VOID(in(o.heartbeat_ticks, 1, o.election_ticks / 2, "heartbeat_ticks"));
   FLURM_TRY_VOID(in(o.apart_ticks, 1, o.election_ticks, "apart_ticks"));
@@ -55,7 +55,7 @@ Result<void> Core::load(Stored stored) {
   MembersHistory members;
   members.reset(snapshot.members);
   if (snapshot.index != 0 && (snapshot.term == 0 || stored.snapshot_bytes == 0))
-    return fail(Errc::corrupt, "a snapshot of entry {}, of term {}, with {} bytes", snapshot.index, snapshot.term,
+    return fail(Errc::corrupt, "invalid snapshot: entry {}, term {}, {} bytes", snapshot.index, snapshot.term,
                 stored.snapshot_bytes);
   entries.reset({snapshot.index, snapshot.term});
   for (Entry& entry : stored.entries) {
@@ -66,8 +66,8 @@ Result<void> Core::load(Stored stored) {
       continue;
     }
     if (entry.index != entries.last() + 1 || entry.term < entries.last_term() || entry.term > stored.vote.term)
-      return fail(Errc::corrupt, "entry {} of term {} after {} of term {}, with a vote in term {}", entry.index,
-                  entry.term, entries.last(), entries.last_term(), stored.vote.term);
+      return fail(Errc::corrupt, "entry {} of term {} cannot follow entry {} of term {} (current term: {})",
+                  entry.index, entry.term, entries.last(), entries.last_term(), stored.vote.term);
     if (entry.kind == EntryKind::members && entry.index > snapshot.index) {
       auto list = unpack_members(entry.bytes ? *entry.bytes : std::string());
       if (!list) return fail(Errc::corrupt, "entry {}: {}", entry.index, list.error().text);
@@ -76,7 +76,7 @@ Result<void> Core::load(Stored stored) {
     entries.append(std::move(entry));
   }
   if (entries.term_at(snapshot.index) != snapshot.term)
-    return fail(Errc::corrupt, "entries {} to {} do not fit to the snapshot of entry {} of term {}",
+    return fail(Errc::corrupt, "entries {} to {} do not match the snapshot at entry {} of term {}",
                 entries.dropped().index, entries.last(), snapshot.index, snapshot.term);
 
   vote_ = stored.vote;
@@ -177,7 +177,7 @@ void Core::tick() {
 Result<void> Core::receive(Message message) {
   FLURM_TRY_VOID(raft::check(message));
   if (message.to != options_.self)
-    return fail(Errc::einval, "a message for member {} came to member {}", message.to, options_.self);
+    return fail(Errc::einval, "a message for member {} was delivered to member {}", message.to, options_.self);
   if (role_ == Role::failed) {
     // All it may do is to know who leads.
     if (std::holds_alternative<AppendRequest>(message.body) && message.term >= vote_.term) leader_ = message.from;
@@ -187,18 +187,18 @@ Result<void> Core::receive(Message message) {
 }
 
 Result<Place> Core::propose(std::vector<Bytes> entries) {
-  if (role_ != Role::leader) return fail(Errc::not_leader, "member {} leads", leader_);
-  if (heir_ != 0) return fail(Errc::eagain, "member {} is to lead", heir_);
-  if (entries.empty()) return fail(Errc::einval, "no entries");
+  if (role_ != Role::leader) return fail(Errc::not_leader, "not the leader (leader ID: {})", leader_);
+  if (heir_ != 0) return fail(Errc::eagain, "leadership is being transferred to member {}", heir_);
+  if (entries.empty()) return fail(Errc::einval, "the proposal has no entries");
   std::size_t bytes = 0;
   for (const Bytes& each : entries) {
     if (!each || each->size() > kEntryBytesMax)
-      return fail(Errc::einval, "an entry of {} bytes; at most {}", each ? each->size() : 0, kEntryBytesMax);
+      return fail(Errc::einval, "entry of {} bytes exceeds the limit of {}", each ? each->size() : 0, kEntryBytesMax);
     bytes += each->size() + sizeof(Entry);
   }
   // One that is larger than the bound passes alone.
   if (uncommitted_bytes_ != 0 && uncommitted_bytes_ + bytes > options_.uncommitted_bytes_max)
-    return fail(Errc::eagain, "{} bytes are not committed yet; at most {}", uncommitted_bytes_,
+    return fail(Errc::eagain, "too much uncommitted data: {} bytes, limit {}", uncommitted_bytes_,
                 options_.uncommitted_bytes_max);
   uncommitted_bytes_ += bytes;
   for (Bytes& each : entries) append({entries_.last() + 1, vote_.term, EntryKind::data, std::move(each)});

@@ -7,11 +7,13 @@
 namespace flurm::raft {
 
 Result<void> Core::may_change() const {
-  if (role_ != Role::leader) return fail(Errc::not_leader, "member {} leads", leader_);
-  if (heir_ != 0) return fail(Errc::eagain, "member {} is to lead", heir_);
+  if (role_ != Role::leader) return fail(Errc::not_leader, "not the leader (leader ID: {})", leader_);
+  if (heir_ != 0) return fail(Errc::eagain, "leadership is being transferred to member {}", heir_);
   // Two leaders that each changed what the other has not seen could have majorities without a common member.
-  if (committed_ < first_of_term_) return fail(Errc::eagain, "elected just now, nothing is committed yet");
-  if (!has_settled()) return fail(Errc::eagain, "the change of members in entry {} is under way", members_.now().since);
+  if (committed_ < first_of_term_)
+    return fail(Errc::eagain, "the new leader has not committed an entry yet; try again");
+  if (!has_settled())
+    return fail(Errc::eagain, "the membership change in entry {} is still in progress", members_.now().since);
   return {};
 }
 
@@ -26,7 +28,7 @@ Result<Place> Core::change_members(const std::vector<Member>& members) {
 Result<Place> Core::add_member(Member member) {
   FLURM_TRY_VOID(may_change());
   std::vector<Member> list = members_.now().list;
-  if (find_member(list, member.id)) return fail(Errc::einval, "member {} is one already", member.id);
+  if (find_member(list, member.id)) return fail(Errc::einval, "member {} already exists", member.id);
   member.votes = false;
   list.insert(std::ranges::upper_bound(list, member.id, {}, &Member::id), std::move(member));
   return change_members(list);
@@ -36,11 +38,11 @@ Result<Place> Core::promote_member(MemberId id) {
   FLURM_TRY_VOID(may_change());
   std::vector<Member> list = members_.now().list;
   const auto member = std::ranges::find(list, id, &Member::id);
-  if (member == list.end()) return fail(Errc::einval, "{} is no member", id);
-  if (member->votes) return fail(Errc::einval, "member {} votes already", id);
+  if (member == list.end()) return fail(Errc::einval, "{} is not a member", id);
+  if (member->votes) return fail(Errc::einval, "member {} is already a voting member", id);
   // Its vote may be needed at once, and one that has nothing does not vote.
   if (const Index match = peers_.at(id).match; match < first_of_term_)
-    return fail(Errc::eagain, "member {} has stored {} of {} entries", id, match, last());
+    return fail(Errc::eagain, "member {} has not caught up: it has stored {} of {} entries", id, match, last());
   member->votes = true;
   return change_members(list);
 }
@@ -49,7 +51,7 @@ Result<Place> Core::remove_member(MemberId id) {
   FLURM_TRY_VOID(may_change());
   std::vector<Member> list = members_.now().list;
   if (std::erase_if(list, [&](const Member& member) { return member.id == id; }) == 0)
-    return fail(Errc::einval, "{} is no member", id);
+    return fail(Errc::einval, "{} is not a member", id);
   return change_members(list);
 }
 
@@ -60,7 +62,7 @@ Index Core::pair() const {
 }
 
 Result<void> Core::go_alone(Index since) {
-  if (since == 0 || since != pair()) return fail(Errc::eagain, "the members are not the two of entry {}", since);
+  if (since == 0 || since != pair()) return fail(Errc::eagain, "the membership has changed since entry {}", since);
   if (goes_alone_) return {};
   follow(vote_.term, 0);
   stand();
@@ -115,11 +117,11 @@ void Core::resign() {
 }
 
 Result<void> Core::hand_over(MemberId to) {
-  if (role_ != Role::leader) return fail(Errc::not_leader, "member {} leads", leader_);
+  if (role_ != Role::leader) return fail(Errc::not_leader, "not the leader (leader ID: {})", leader_);
   if (to == 0) to = furthest();
   const Member* member = find_member(members_.now().list, to);
   if (!member || !member->votes || to == options_.self)
-    return fail(Errc::einval, "{} is no other member that votes", to);
+    return fail(Errc::einval, "cannot transfer leadership to {}: not a voting follower", to);
   heir_ = to;
   heir_ticks_ = options_.election_ticks;
   heir_told_ = false;

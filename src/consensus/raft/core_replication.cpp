@@ -111,8 +111,8 @@ Result<void> Core::on(MemberId from, Term term, const AppendReply& reply) {
   const auto found = peers_.find(from);
   if (role_ != Role::leader || term < vote_.term || found == peers_.end()) return {};
   if (reply.number > number_ || (reply.agrees && reply.index > last()))
-    return fail(Errc::einval, "member {} has entry {} and request {}; the last ones are {} and {}", from, reply.index,
-                reply.number, last(), number_);
+    return fail(Errc::einval, "member {} acknowledged entry {} and request {}, but the latest are {} and {}", from,
+                reply.index, reply.number, last(), number_);
   Peer& peer = found->second;
   peer.silent_ticks = 0;
   const bool is_old = reply.number < peer.believed || (!reply.agrees && reply.number < peer.answered);
@@ -142,9 +142,10 @@ void Core::count_stored() {
 }
 
 Result<void> Core::read(std::uint64_t id) {
-  if (role_ != Role::leader) return fail(Errc::not_leader, "member {} leads", leader_);
-  if (committed_ < first_of_term_) return fail(Errc::eagain, "elected just now, nothing is committed yet");
-  if (reads_.size() >= kReadsMax) return fail(Errc::eagain, "{} reads wait", reads_.size());
+  if (role_ != Role::leader) return fail(Errc::not_leader, "not the leader (leader ID: {})", leader_);
+  if (committed_ < first_of_term_)
+    return fail(Errc::eagain, "the new leader has not committed an entry yet; try again");
+  if (reads_.size() >= kReadsMax) return fail(Errc::eagain, "too many pending reads ({})", reads_.size());
   reads_.push_back({id, committed_, 0});
   return {};
 }
@@ -174,7 +175,8 @@ Result<bool> Core::heed(MemberId from, Term term) {
     return false;
   }
   if (term == vote_.term && leader_ != 0 && leader_ != from)
-    return fail(Errc::corrupt, "member {} leads in term {}, and so does member {}", from, term, leader_);
+    return fail(Errc::corrupt, "member {} claims to be the leader of term {}, but the leader is member {}", from, term,
+                leader_);
   if (term > vote_.term || leader_ != from) follow(term, from);
   silent_ticks_ = 0;
   patient_ = true;
@@ -196,7 +198,7 @@ Result<void> Core::on(MemberId from, Term term, AppendRequest& request) {
   const Index end = request.previous + request.entries.size();
   if (request.previous >= dropped.index && entries_.term_at(request.previous) != request.previous_term) {
     if (request.previous <= committed_)
-      return fail(Errc::corrupt, "the leader's entry {} is of term {}, here one of term {} is committed",
+      return fail(Errc::corrupt, "the leader's entry {} has term {}, but the committed local entry has term {}",
                   request.previous, request.previous_term, *entries_.term_at(request.previous));
     const Index try_next = std::max(entries_.last_agreeable(request.previous, request.previous_term), committed_);
     send(from, AppendReply{false, number_, try_next, *entries_.term_at(try_next)});
@@ -206,7 +208,7 @@ Result<void> Core::on(MemberId from, Term term, AppendRequest& request) {
     if (entry.index <= dropped.index || entries_.term_at(entry.index) == entry.term) continue;
     if (entry.index <= last()) {
       if (entry.index <= std::max(committed_, agreed_))
-        return fail(Errc::corrupt, "the leader's entry {} is of term {}, and was of term {} before", entry.index,
+        return fail(Errc::corrupt, "the leader's entry {} has term {}, but previously had term {}", entry.index,
                     entry.term, *entries_.term_at(entry.index));
       cut(entry.index);
     }

@@ -7,10 +7,11 @@
 namespace flurm::raft {
 
 Result<SnapshotId> Core::snapshot_at(Index index) const {
-  if (index <= snapshot_.index) return fail(Errc::outdated, "there is a snapshot of entry {}", snapshot_.index);
+  if (index <= snapshot_.index) return fail(Errc::outdated, "a snapshot at entry {} already exists", snapshot_.index);
   if (role_ == Role::failed) return fail(Errc::eagain, "the disk has failed");
   if (index > std::min(committed_, stored_))
-    return fail(Errc::eagain, "entry {}: committed are {}, stored here {}", index, committed_, stored_);
+    return fail(Errc::eagain, "cannot snapshot entry {} yet: committed up to {}, stored up to {}", index, committed_,
+                stored_);
   return SnapshotId{index, *entries_.term_at(index), members_.at(index)};
 }
 
@@ -63,8 +64,8 @@ Result<void> Core::on(MemberId from, Term term, const SnapshotReply& reply) {
   peer.silent_ticks = 0;
   if (peer.state != Peer::State::snapshot || reply.index != peer.snapshot.index) return {};
   if (reply.have > peer.size)
-    return fail(Errc::einval, "member {} has {} bytes of snapshot {}, which has {}", from, reply.have, reply.index,
-                peer.size);
+    return fail(Errc::einval, "member {} acknowledged {} bytes of snapshot {}, which has only {}", from, reply.have,
+                reply.index, peer.size);
   if (reply.failed) {
     peer.failed = true;
     peer.waited_ticks = 0;

@@ -47,9 +47,11 @@ std::string refusal(const Result<T>& result) {
 }
 
 TEST(RaftCore, OptionsHaveBounds) {
-  EXPECT_EQ(refusal(Core::open({}, {})), "einval: a member's id is not 0");
-  EXPECT_EQ(refusal(Core::open({.self = 1, .election_ticks = 1}, {})), "einval: election_ticks is 1; 2 to 1000000");
-  EXPECT_EQ(refusal(Core::open({.self = 1, .heartbeat_ticks = 51}, {})), "einval: heartbeat_ticks is 51; 1 to 50");
+  EXPECT_EQ(refusal(Core::open({}, {})), "einval: the member ID must not be 0");
+  EXPECT_EQ(refusal(Core::open({.self = 1, .election_ticks = 1}, {})),
+            "einval: election_ticks is 1; allowed: 2 to 1000000");
+  EXPECT_EQ(refusal(Core::open({.self = 1, .heartbeat_ticks = 51}, {})),
+            "einval: heartbeat_ticks is 51; allowed: 1 to 50");
 }
 
 TEST(RaftCore, ADiskThatIsSlowerThanAnElectionStillLetsItEnd) {
@@ -92,9 +94,9 @@ TEST(RaftCore, WhatIsStoredMustBeOneLog) {
   };
   EXPECT_EQ(opened([](Stored&) {}), "taken");
   EXPECT_EQ(opened([](Stored& s) { s.entries[1].index = 3; }),
-            "corrupt: entry 3 of term 1 after 1 of term 1, with a vote in term 1");
+            "corrupt: entry 3 of term 1 cannot follow entry 1 of term 1 (current term: 1)");
   EXPECT_EQ(opened([](Stored& s) { s.vote.term = 0; }),
-            "corrupt: entry 1 of term 1 after 0 of term 0, with a vote in term 0");
+            "corrupt: entry 1 of term 1 cannot follow entry 0 of term 0 (current term: 0)");
   EXPECT_EQ(opened([](Stored& s) { s.entries[0].bytes = bytes(3); }).substr(0, 17), "corrupt: entry 1:");
   const auto snapshot = [](Stored& s, Index index, Term term) {
     s.snapshot = {index, term, {1, kThree}};
@@ -102,19 +104,20 @@ TEST(RaftCore, WhatIsStoredMustBeOneLog) {
   };
   EXPECT_EQ(opened([&](Stored& s) { snapshot(s, 2, 1); }), "taken");
   EXPECT_EQ(opened([&](Stored& s) { snapshot(s, 2, 2); }),
-            "corrupt: entries 1 to 2 do not fit to the snapshot of entry 2 of term 2");
+            "corrupt: entries 1 to 2 do not match the snapshot at entry 2 of term 2");
   EXPECT_EQ(opened([&](Stored& s) { snapshot(s, 5, 1); }),
-            "corrupt: entries 1 to 2 do not fit to the snapshot of entry 5 of term 1");
+            "corrupt: entries 1 to 2 do not match the snapshot at entry 5 of term 1");
 }
 
 TEST(RaftCore, ProposalsHaveBounds) {
   Core core = leader({.self = 1, .uncommitted_bytes_max = 1000});
-  EXPECT_EQ(refusal(core.propose({})), "einval: no entries");
-  EXPECT_EQ(refusal(core.propose({nullptr})), "einval: an entry of 0 bytes; at most 67108864");
-  EXPECT_EQ(refusal(core.propose({bytes(kEntryBytesMax + 1)})), "einval: an entry of 67108865 bytes; at most 67108864");
+  EXPECT_EQ(refusal(core.propose({})), "einval: the proposal has no entries");
+  EXPECT_EQ(refusal(core.propose({nullptr})), "einval: entry of 0 bytes exceeds the limit of 67108864");
+  EXPECT_EQ(refusal(core.propose({bytes(kEntryBytesMax + 1)})),
+            "einval: entry of 67108865 bytes exceeds the limit of 67108864");
   EXPECT_EQ(refusal(core.propose({bytes(800)})), "taken");
-  EXPECT_EQ(refusal(core.propose({bytes(800)})), "eagain: 880 bytes are not committed yet; at most 1000");
-  EXPECT_EQ(refusal(follower().propose({bytes(1)})), "not_leader: member 0 leads");
+  EXPECT_EQ(refusal(core.propose({bytes(800)})), "eagain: too much uncommitted data: 880 bytes, limit 1000");
+  EXPECT_EQ(refusal(follower().propose({bytes(1)})), "not_leader: not the leader (leader ID: 0)");
 }
 
 TEST(RaftCore, ASlowMemberGetsNoMoreThanItsWindow) {
@@ -134,21 +137,23 @@ TEST(RaftCore, ASlowMemberGetsNoMoreThanItsWindow) {
 TEST(RaftCore, MessagesThatMakeNoSenseAreRefused) {
   Core core = follower();
   const auto said = [&](const Message& message) { return refusal(core.receive(message)); };
-  EXPECT_EQ(said({2, 3, 1, LeadNow{}}), "einval: a message for member 3 came to member 1");
-  EXPECT_EQ(said({0, 1, 1, LeadNow{}}), "einval: a message from 0 to 1 in term 1");
+  EXPECT_EQ(said({2, 3, 1, LeadNow{}}), "einval: a message for member 3 was delivered to member 1");
+  EXPECT_EQ(said({0, 1, 1, LeadNow{}}), "einval: invalid message from member 0 to member 1 in term 1");
   const Entry entry{3, 2, EntryKind::data, bytes(1)};
   EXPECT_EQ(said({2, 1, 2, AppendRequest{.previous = 1, .previous_term = 1, .entries = {entry}}}),
-            "einval: entry 3 of term 2 after 1 of term 1");
+            "einval: entry 3 of term 2 cannot follow entry 1 of term 1");
   EXPECT_EQ(said({2, 1, 1, AppendRequest{.previous = 2, .previous_term = 1, .entries = {entry}}}),
-            "einval: an entry of term 2, sent in term 1");
-  EXPECT_EQ(said({2, 1, 2, SnapshotPiece{{5, 1, {1, kThree}}, 10, 8, bytes(3)}}), "einval: 3 bytes from 8 on, of 10");
+            "einval: an entry of term 2 was sent in the earlier term 1");
+  EXPECT_EQ(said({2, 1, 2, SnapshotPiece{{5, 1, {1, kThree}}, 10, 8, bytes(3)}}),
+            "einval: chunk of 3 bytes at offset 8 exceeds the snapshot size of 10");
   EXPECT_EQ(said({2, 1, 2, AppendRequest{.previous = 1, .previous_term = 1, .committed = 1}}), "taken");
-  EXPECT_EQ(said({3, 1, 2, AppendRequest{}}), "corrupt: member 3 leads in term 2, and so does member 2");
+  EXPECT_EQ(said({3, 1, 2, AppendRequest{}}),
+            "corrupt: member 3 claims to be the leader of term 2, but the leader is member 2");
   EXPECT_EQ(said({2, 1, 2, AppendRequest{.previous = 1, .previous_term = 2}}),
-            "corrupt: the leader's entry 1 is of term 2, here one of term 1 is committed");
+            "corrupt: the leader's entry 1 has term 2, but the committed local entry has term 1");
   Core leads = leader();
   EXPECT_EQ(refusal(leads.receive({2, 1, 2, AppendReply{true, 1, 9, 0}})),
-            "einval: member 2 has entry 9 and request 1; the last ones are 2 and 2");
+            "einval: member 2 acknowledged entry 9 and request 1, but the latest are 2 and 2");
 }
 
 /// Numbers so small that some of them fit to each other.

@@ -33,18 +33,19 @@ void fields(codec::Archive& ar, Member& m) {
 }
 
 Result<void> check(const std::vector<Member>& members) {
-  if (members.size() > kMembersMax) return fail(Errc::einval, "{} members; at most {}", members.size(), kMembersMax);
+  if (members.size() > kMembersMax)
+    return fail(Errc::einval, "{} members exceed the limit of {}", members.size(), kMembersMax);
   MemberId before = 0;
   for (const Member& member : members) {
     if (member.id <= before)
-      return fail(Errc::einval, "member {} after member {}: ids ascend from 1", member.id, before);
+      return fail(Errc::einval, "member {} follows member {}: IDs must be positive and ascending", member.id, before);
     if (member.address.size() > kAddressBytesMax)
-      return fail(Errc::einval, "member {}: an address of {} bytes; at most {}", member.id, member.address.size(),
-                  kAddressBytesMax);
+      return fail(Errc::einval, "member {}: address of {} bytes exceeds the limit of {}", member.id,
+                  member.address.size(), kAddressBytesMax);
     before = member.id;
   }
   if (std::ranges::none_of(members, &Member::votes))
-    return fail(Errc::einval, "{} members, none votes", members.size());
+    return fail(Errc::einval, "none of the {} members is a voting member", members.size());
   return {};
 }
 

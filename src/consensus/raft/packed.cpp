@@ -122,12 +122,13 @@ std::string pack_message(const Message& message) {
 
 Result<Message> unpack_message(std::string_view bytes) {
   if (bytes.size() > kMessageBytesMax)
-    return fail(Errc::corrupt, "a message of {} bytes; at most {}", bytes.size(), kMessageBytesMax);
+    return fail(Errc::corrupt, "message of {} bytes exceeds the limit of {}", bytes.size(), kMessageBytesMax);
   codec::Unpacker unpacker(bytes, kMessageVersion);
   std::uint16_t version = 0;
   unpacker.u16(version);
   if (unpacker.ok() && version != kMessageVersion)
-    return fail(Errc::protocol_version, "a message of version {}; {} is spoken here", version, kMessageVersion);
+    return fail(Errc::protocol_version, "unsupported message version {}; this controller uses version {}", version,
+                kMessageVersion);
   Message message;
   unpacker.item(message);
   FLURM_TRY_VOID(unpacker.finish());

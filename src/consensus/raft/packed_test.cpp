@@ -70,7 +70,7 @@ TEST(RaftPacked, AnotherVersionIsNamed) {
   const auto refused = unpack_message(bytes);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Errc::protocol_version);
-  EXPECT_EQ(refused.error().text, "a message of version 9; 1 is spoken here");
+  EXPECT_EQ(refused.error().text, "unsupported message version 9; this controller uses version 1");
 }
 
 TEST(RaftMembers, SurviveAndAreRefusedWhenTheyMakeNoSense) {
@@ -80,13 +80,13 @@ TEST(RaftMembers, SurviveAndAreRefusedWhenTheyMakeNoSense) {
     const Result<void> checked = check(list);
     return checked ? std::string() : checked.error().text;
   };
-  EXPECT_EQ(text({{2}, {1}}), "member 1 after member 2: ids ascend from 1");
-  EXPECT_EQ(text({{0}}), "member 0 after member 0: ids ascend from 1");
-  EXPECT_EQ(text({{1, "", false}}), "1 members, none votes");
-  EXPECT_EQ(text({{1, std::string(256, 'a')}}), "member 1: an address of 256 bytes; at most 255");
+  EXPECT_EQ(text({{2}, {1}}), "member 1 follows member 2: IDs must be positive and ascending");
+  EXPECT_EQ(text({{0}}), "member 0 follows member 0: IDs must be positive and ascending");
+  EXPECT_EQ(text({{1, "", false}}), "none of the 1 members is a voting member");
+  EXPECT_EQ(text({{1, std::string(256, 'a')}}), "member 1: address of 256 bytes exceeds the limit of 255");
   std::vector<Member> many;
   for (MemberId id = 1; id <= 64; ++id) many.push_back({id});
-  EXPECT_EQ(text(many), "64 members; at most 63");
+  EXPECT_EQ(text(many), "64 members exceed the limit of 63");
   EXPECT_FALSE(unpack_members("")) << "no bytes";
   EXPECT_FALSE(unpack_members(pack_members(members) + "x")) << "too many bytes";
 }

@@ -41,9 +41,9 @@ Number number(std::string_view text) {
 std::string seal_backup(const Backup& backup) { return whole_head_of(backup) + backup.state; }
 
 Result<Backup> open_backup(std::string_view bytes) {
-  if (!bytes.starts_with("FLURM backup ")) return fail(Errc::corrupt, "not a backup of FLURM");
+  if (!bytes.starts_with("FLURM backup ")) return fail(Errc::corrupt, "not a FLURM backup");
   const auto end = bytes.substr(0, kHeadMax).find("\n\n");
-  if (end == bytes.npos) return fail(Errc::corrupt, "the backup's head is damaged");
+  if (end == bytes.npos) return fail(Errc::corrupt, "the backup header is corrupt");
   const std::string_view head = bytes.substr(0, end + 2);
   Backup backup{.cluster = std::string(line(head, "\ncluster: ")),
                 .format = number<std::uint16_t>(line(head, "\nformat: ")),
@@ -51,9 +51,10 @@ Result<Backup> open_backup(std::string_view bytes) {
                 .time = TimeS{number<std::int64_t>(line(head, "\ntime: "))},
                 .state = std::string(bytes.substr(head.size()))};
   if (const auto length = number<std::uint64_t>(line(head, "\nlength: ")); length != backup.state.size())
-    return fail(Errc::corrupt, "{} bytes of {} are there", backup.state.size(), length);
+    return fail(Errc::corrupt, "the backup is truncated or corrupt: it has {} bytes of state, expected {}",
+                backup.state.size(), length);
   // What was read, written again, is the head: so no byte of it can be wrong either.
-  if (whole_head_of(backup) != head) return fail(Errc::corrupt, "the checksum is not that of what is there");
+  if (whole_head_of(backup) != head) return fail(Errc::corrupt, "the backup is corrupt: checksum mismatch");
   return backup;
 }
 

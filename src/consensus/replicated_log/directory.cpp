@@ -22,7 +22,7 @@ std::optional<Mark> mark_in(const std::string& directory) {
 }
 
 std::unexpected<Error> files_are_missing(const wal::Folder& folder) {
-  return fail(Errc::corrupt, "{}: the log's files are missing", folder.path());
+  return fail(Errc::corrupt, "{}: the Raft log files are missing", folder.path());
 }
 
 }  // namespace
@@ -85,8 +85,7 @@ Result<Mark> make_log(wal::Folder& folder, const wal::Options& options, const wa
       FLURM_TRY(const wal::WholeLog begun, wal::read_whole(folder, 0));
       may_be_there = begun.entries.size() <= 1;
     }
-    if (!may_be_there)
-      return fail(Errc::corrupt, "{}: {} stands there, but {} is missing", folder.path(), name, kMarker);
+    if (!may_be_there) return fail(Errc::corrupt, "{}: {} exists, but {} is missing", folder.path(), name, kMarker);
   }
   FLURM_TRY_VOID(wal::remove_files(folder, oldlog::is_log_file));
   FLURM_TRY_VOID(wal::write_whole(folder, options, first));
@@ -98,8 +97,8 @@ Result<Mark> make_log(wal::Folder& folder, const wal::Options& options, const wa
 Result<void> use_own_form(wal::Folder& folder, const wal::Options& options, const Mark& mark) {
   // A copy of another member's directory would vote and acknowledge a second time in its place.
   if (mark.member != options.self)
-    return fail(Errc::einval, "{}: the log belongs to member {}, this is member {}", folder.path(), mark.member,
-                options.self);
+    return fail(Errc::einval, "{}: the log belongs to member {}, but this controller is member {}", folder.path(),
+                mark.member, options.self);
   // Which form counts must be on disk before the other's files go: a process may have ended before its sync.
   FLURM_TRY_VOID(folder.sync());
   FLURM_TRY(const auto names, folder.list());

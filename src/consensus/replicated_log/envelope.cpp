@@ -34,11 +34,11 @@ std::uint32_t crc_of(const Header& header, std::string_view body) {
 /// Reads the header and checks magic, length and checksum; returns the body.
 template <class Header>
 Result<std::string_view> open(std::string_view sealed, std::uint32_t magic, Header& header, const char* what) {
-  if (sealed.size() < sizeof header) return fail(Errc::corrupt, "{}: {} bytes are too few", what, sealed.size());
+  if (sealed.size() < sizeof header) return fail(Errc::corrupt, "{}: truncated at {} bytes", what, sealed.size());
   std::memcpy(&header, sealed.data(), sizeof header);
   if (header.magic != magic) return fail(Errc::corrupt, "{}: unknown format {:08x}", what, header.magic);
   if (header.length > sealed.size() - sizeof header) {
-    return fail(Errc::corrupt, "{} {}: length {} exceeds what is there", what, header.index, header.length);
+    return fail(Errc::corrupt, "{} {}: length {} exceeds the available data", what, header.index, header.length);
   }
   std::string_view body = sealed.substr(sizeof header, header.length);
   if (crc_of(header, body) != header.crc) return fail(Errc::corrupt, "{} {}: checksum mismatch", what, header.index);
@@ -73,7 +73,7 @@ Result<std::string_view> open_entry(std::string_view sealed, Link& link) {
 Result<Link> link_before(std::string_view sealed) {
   EntryHeader header;
   if (auto body = open(sealed, kEntryMagic, header, "entry"); !body) return fail(body.error());
-  if (header.index == 0) return fail(Errc::corrupt, "an entry with index 0");
+  if (header.index == 0) return fail(Errc::corrupt, "invalid entry index 0");
   return Link{header.index - 1, header.previous_crc};
 }
 
@@ -91,7 +91,7 @@ Result<std::string_view> open_snapshot(std::string_view sealed, Link& link) {
   SnapshotHeader header;
   FLURM_TRY(std::string_view body, open(sealed, kSnapshotMagic, header, "snapshot"));
   if (sealed.size() != sizeof header + body.size()) {
-    return fail(Errc::corrupt, "snapshot {}: {} bytes too many", header.index,
+    return fail(Errc::corrupt, "snapshot {}: {} trailing bytes", header.index,
                 sealed.size() - sizeof header - body.size());
   }
   link = {header.index, header.entry_crc};

@@ -63,7 +63,7 @@ Result<wal::WholeLog> founded_log(const RaftOptions& options) {
 Result<void> found_log(const RaftOptions& options, std::uint64_t index, std::string_view state) {
   std::error_code error;
   if (fs::exists(options.directory, error) && !fs::is_empty(options.directory, error))
-    return fail(Errc::einval, "{} is not empty: a log is there already", options.directory);
+    return fail(Errc::einval, "{} is not empty: move it aside before restoring a backup", options.directory);
   // Whole or not at all: it is made beside its place.
   const std::string making = options.directory + ".new";
   fs::remove_all(making, error);

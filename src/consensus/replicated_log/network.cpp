@@ -23,7 +23,7 @@ Result<std::size_t> message_size(Wire wire, std::string_view bytes) {
   if (wire == Wire::libraft) return oldlog::message_size(bytes);
   const Length length = bytes.size() < sizeof(Length) ? 0 : wal::get<Length>(bytes);
   if (length > raft::kMessageBytesMax)
-    return fail(Errc::corrupt, "a message of {} bytes; at most {}", length, raft::kMessageBytesMax);
+    return fail(Errc::corrupt, "message of {} bytes exceeds the limit of {}", length, raft::kMessageBytesMax);
   return sizeof(Length) + length;
 }
 
@@ -147,7 +147,9 @@ Result<void> Network::deliver(Peer& peer, Wire wire, std::string_view bytes) con
     return {};
   }
   FLURM_TRY(raft::Message message, raft::unpack_message(bytes.substr(sizeof(Length))));
-  if (message.from != peer.id) return fail(Errc::corrupt, "a message in the name of member {}", message.from);
+  if (message.from != peer.id)
+    return fail(Errc::corrupt, "the message claims to be from member {}, which is not the connected peer",
+                message.from);
   options_.receive(std::move(message));
   return {};
 }

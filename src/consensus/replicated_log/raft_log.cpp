@@ -183,10 +183,10 @@ Result<void> RaftLog::open() {
   joining_ = mark->joining;
   FLURM_TRY(member::Opened opened, disk_.emplace(*folder_, files).open({}));
   if (disk_->opening().is_new && !joining_)
-    return fail(Errc::corrupt, "{}: the log's files are empty", options_.directory);
+    return fail(Errc::corrupt, "{}: the Raft log files are empty", options_.directory);
   if (disk_->opening().cut)
     log(Level::warn, "replog.torn_write",
-        {{"directory", options_.directory}, {"effect", "an interrupted, never acknowledged write is dropped"}});
+        {{"directory", options_.directory}, {"effect", "discarded an incomplete write that was never acknowledged"}});
   auto made = member::LogMember::open(member_options(options_, joining_), std::move(opened), *this, *this);
   if (!made) return fail(made.error().code, "{}: {}", options_.directory, made.error().text);
   member_ = std::move(*made);
@@ -245,7 +245,8 @@ void RaftLog::close() {
   if (member_ && options_.keeps_way_back && options_.keeps_way_back()) {
     const Result<void> written = use_first_form(*folder_);
     log(written ? Level::info : Level::warn, "replog.way_back",
-        {{"directory", options_.directory}, {"result", written ? "the first release opens it" : written.error().text}});
+        {{"directory", options_.directory},
+         {"result", written ? "the log is readable by FLURM 0.1" : written.error().text}});
   }
   member_.reset();
   lock_.reset();
@@ -333,7 +334,8 @@ void RaftLog::look() {
   for (const io::Event& looker : std::exchange(lookers_, {})) looker.set({});
   const bool is_elected = runs() && core().role() == raft::Role::leader;
   if (is_elected && core().committed() < core().first_of_term() && member_->applied() >= core().first_of_term())
-    end_with({Errc::corrupt, fmt::format("entries up to {} were there and are gone", applied_.index)});
+    end_with(
+        {Errc::corrupt, fmt::format("entries up to {} were applied, but are no longer in the log", applied_.index)});
   set_leads(is_elected && runs() && member_->applied() >= core().first_of_term());
   if (std::exchange(known_leader_, leader()) != leader()) {
     defer([this] {
@@ -384,7 +386,7 @@ io::Task<> RaftLog::next_look() {
 // --- orders ---
 
 Error RaftLog::refusal() const {
-  if (stopped_) return {Errc::closed, "the log is stopping"};
+  if (stopped_) return {Errc::closed, "the Raft log is shutting down"};
   if (damage_) return *damage_;
   if (member_ && !member_->failure().empty()) return {Errc::io, member_->failure()};
   return fail(Errc::not_leader).error();
@@ -400,7 +402,8 @@ io::Task<Result<void>> RaftLog::hand_over(std::uint64_t to) {
     auto looking = next_look();
     co_await looking;
   }
-  if (leader() == 0 || leader() == options_.self) co_return fail(Errc::timed_out, "no other member took over in time");
+  if (leader() == 0 || leader() == options_.self)
+    co_return fail(Errc::timed_out, "timed out waiting for another member to become leader");
   co_return Result<void>{};
 }
 
@@ -432,7 +435,7 @@ void RaftLog::propose(std::vector<std::string> entries, Done done) {
   if (!leads_) return done(fail(refusal()));
   for (const std::string& entry : entries)
     if (entry.size() > kProposedBytesMax)
-      return done(fail(Errc::einval, "an entry of {} bytes exceeds {}", entry.size(), kProposedBytesMax));
+      return done(fail(Errc::einval, "entry of {} bytes exceeds the limit of {}", entry.size(), kProposedBytesMax));
   queue_.push_back({std::move(entries), std::move(done)});
   submit_soon();
 }

@@ -42,9 +42,9 @@ bool belongs_to_log(const std::string& name) { return name != "lock" && !name.st
 template <class What>
 auto with_directory(const std::string& directory, What what) -> decltype(what(std::declval<wal::Folder&>())) {
   const auto folder = open_folder(directory, wal::Access::read);
-  if (!folder) return fail(Errc::einval, "{}; there is no log", folder.error().text);
+  if (!folder) return fail(Errc::einval, "{}; no Raft log found", folder.error().text);
   FLURM_TRY(const auto names, (*folder)->list());
-  if (std::ranges::none_of(names, belongs_to_log)) return fail(Errc::einval, "{}: there is no log", directory);
+  if (std::ranges::none_of(names, belongs_to_log)) return fail(Errc::einval, "{}: no Raft log found", directory);
   FLURM_TRY(const auto lock, (*folder)->lock());
   auto done = what(**folder);
   FLURM_TRY_VOID(give_to_owner(**folder));
@@ -53,8 +53,9 @@ auto with_directory(const std::string& directory, What what) -> decltype(what(st
 
 Result<Survivor> survivor_in(wal::Folder& folder) {
   FLURM_TRY(const auto mark, read_mark(folder));
-  if (!mark) return fail(Errc::einval, "{}: there is no log", folder.path());
-  const auto knows_too_little = fail(Errc::einval, "{}: its controller was new and knows too little", folder.path());
+  if (!mark) return fail(Errc::einval, "{}: no Raft log found", folder.path());
+  const auto knows_too_little = fail(
+      Errc::einval, "{}: cannot recover from this controller: it had not finished joining the cluster", folder.path());
   if (mark->joining) return knows_too_little;
   FLURM_TRY(const wal::WholeLog whole, read_log(folder, 1));
   FLURM_TRY(const Link end, end_of_chain(folder, whole));
@@ -73,14 +74,15 @@ Result<Survivor> survivor_in(wal::Folder& folder) {
 Result<void> keep_members(wal::Folder& folder, const std::vector<std::uint64_t>& others) {
   FLURM_TRY(const Survivor survivor, survivor_in(folder));
   if (!raft::find_member(survivor.members, survivor.self))
-    return fail(Errc::einval, "{}: its controller was removed from the cluster", folder.path());
+    return fail(Errc::einval, "{}: cannot recover from this controller: it was removed from the cluster",
+                folder.path());
   std::vector<Member> left = survivor.members;
   std::erase_if(
       left, [&](const Member& each) { return each.id != survivor.self && std::ranges::count(others, each.id) == 0; });
   if (std::cmp_greater_equal(std::ranges::count(left, true, &Member::votes), raft::majority_of(survivor.members)))
     return fail(Errc::einval, "{}: {}", folder.path(),
-                left.size() == 1 ? "its controller is the only one that counts; just start it"
-                                 : "these controllers are a majority; just start them");
+                left.size() == 1 ? "no recovery is needed: this controller is the only voting member; start it"
+                                 : "no recovery is needed: these controllers form a quorum; start them");
   std::ranges::find(left, survivor.self, &Member::id)->votes = true;
   const wal::Options options = wal_options({.self = survivor.self});
   FLURM_TRY_VOID(use_own_form(folder, options, {.member = survivor.self}));
@@ -110,12 +112,12 @@ Result<std::string> set_aside(wal::Folder& folder) {
 }  // namespace
 
 Result<Survivor> look_at_survivor(const std::string& directory) {
-  if (!directory_owner(directory)) return fail(Errc::einval, "{}: there is no log", directory);
+  if (!directory_owner(directory)) return fail(Errc::einval, "{}: no Raft log found", directory);
   return with_directory(directory, survivor_in);
 }
 
 Result<void> recover(const std::string& directory, const std::vector<std::uint64_t>& others) {
-  if (!directory_owner(directory)) return fail(Errc::einval, "{}: there is no log", directory);
+  if (!directory_owner(directory)) return fail(Errc::einval, "{}: no Raft log found", directory);
   return with_directory(directory, [&](wal::Folder& folder) { return keep_members(folder, others); });
 }
 

@@ -27,7 +27,7 @@ Channel::Channel(io::Loop& loop, std::shared_ptr<io::Stream> stream, ChannelOpti
 void Channel::beat() {
   // Beats are counted, not time: while this process stood still the other side's words waited in the socket.
   if (++quiet_beats_ * options_.ping_ms > options_.silence_ms)
-    return close({Errc::closed, fmt::format("nothing heard for {} ms", io::monotonic_ms() - heard_at_ms_)});
+    return close({Errc::closed, fmt::format("nothing received for {} ms", io::monotonic_ms() - heard_at_ms_)});
   if (!options_.calls) return;
   ping_sent_at_us_ = io::monotonic_us();
   send(FrameType::ping, 0, ping_sent_at_us_, {});
@@ -41,7 +41,7 @@ io::Task<Error> Channel::run() {
     auto reading = stream_->read_append(reader_.buffer(), io::Deadline::never());
     const Result<std::size_t> n = co_await reading;
     if (!n || *n == 0) {
-      close(n ? Error{Errc::closed, "the other side closed the connection"} : n.error());
+      close(n ? Error{Errc::closed, "connection closed by peer"} : n.error());
       break;
     }
     quiet_beats_ = 0;
@@ -59,7 +59,8 @@ io::Task<Error> Channel::run() {
 Result<void> Channel::take(const Frame& frame) {
   switch (frame.type) {
     case FrameType::greeting:
-      if (frame.body.size() > kVersionMax) return fail(Errc::corrupt, "a version of {} bytes", frame.body.size());
+      if (frame.body.size() > kVersionMax)
+        return fail(Errc::corrupt, "version string is too long ({} bytes)", frame.body.size());
       version_ = frame.body;
       if (greeted_) greeted_();
       break;
@@ -70,10 +71,11 @@ Result<void> Channel::take(const Frame& frame) {
       if (frame.call == ping_sent_at_us_) round_trip_us_ = io::monotonic_us() - ping_sent_at_us_;
       break;
     case FrameType::request:
-      if (!answer_) return fail(Errc::corrupt, "a call on a connection that goes the other way");
+      if (!answer_) return fail(Errc::corrupt, "unexpected request on an outgoing connection");
       if (answering_ >= kAnsweringMax) {
-        send(FrameType::failure, kRefused, frame.call,
-             failure_body({Errc::error, fmt::format("{} calls wait there already", kAnsweringMax)}));
+        send(
+            FrameType::failure, kRefused, frame.call,
+            failure_body({Errc::error, fmt::format("the peer has too many requests in progress ({})", kAnsweringMax)}));
         break;
       }
       ++answering_;
@@ -102,7 +104,7 @@ io::Task<> Channel::answer_call(std::shared_ptr<Channel> self, std::uint8_t kind
   Result<std::string> answer = co_await answering;
   --self->answering_;
   if (answer && answer->size() > kCallBytesMax)
-    answer = fail(Errc::protocol_insane_length, "an answer of {} bytes", answer->size());
+    answer = fail(Errc::protocol_insane_length, "response is too large ({} bytes)", answer->size());
   if (answer) {
     self->send(FrameType::answer, 0, call, *answer);
   } else {
@@ -116,9 +118,11 @@ io::Task<Result<std::string>> Channel::call(std::uint8_t kind, std::string body,
   const auto self = shared_from_this();
   const auto deadline = io::Deadline::in_ms(timeout_ms);
   if (!is_open()) co_return fail(Errc::communications_connection, "{}", why_.text);
-  if (body.size() > kCallBytesMax) co_return fail(Errc::protocol_insane_length, "a call of {} bytes", body.size());
+  if (body.size() > kCallBytesMax)
+    co_return fail(Errc::protocol_insane_length, "request is too large ({} bytes)", body.size());
   if (out_.size() + body.size() > kWaitingBytesMax)
-    co_return fail(Errc::communications_connection, "{} bytes wait for {} already", out_.size(), stream_->peer());
+    co_return fail(Errc::communications_connection, "send queue is full: {} bytes are queued for {}", out_.size(),
+                   stream_->peer());
   const std::uint64_t number = ++last_call_;
   const io::OneShot<Result<std::string>> done(loop_);
   pending_.emplace(number, Pending{done});
@@ -128,7 +132,7 @@ io::Task<Result<std::string>> Channel::call(std::uint8_t kind, std::string body,
   auto waiting = done.wait(deadline);
   Result<Result<std::string>> answer = co_await waiting;
   pending_.erase(number);
-  if (!answer) co_return fail(Errc::timed_out, "{}: no answer in {} ms", stream_->peer(), timeout_ms);
+  if (!answer) co_return fail(Errc::timed_out, "{}: no response within {} ms", stream_->peer(), timeout_ms);
   co_return std::move(*answer);
 }
 
@@ -136,7 +140,7 @@ void Channel::send(FrameType type, std::uint8_t kind, std::uint64_t call, std::s
   if (!is_open()) return;
   // Answers must go; who asks for so many at once and does not read them is not worth the memory.
   if (out_.size() + body.size() > 2 * kWaitingBytesMax)
-    return close({Errc::closed, fmt::format("{} bytes wait and are not taken", out_.size())});
+    return close({Errc::closed, fmt::format("the peer is not reading: {} bytes are queued", out_.size())});
   put_frame(out_, type, kind, call, body);
   if (std::exchange(flush_queued_, true)) return;
   // Frames of one iteration of the loop share a write.

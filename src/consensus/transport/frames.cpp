@@ -23,7 +23,7 @@ std::string failure_body(const Error& error) {
 }
 
 Error failure_of(std::string_view body) {
-  if (body.size() < 4) return {Errc::error, "a failure without a code"};
+  if (body.size() < 4) return {Errc::error, "malformed error response"};
   return {static_cast<Errc>(get<std::uint32_t>(body, 0)), std::string(body.substr(4))};
 }
 
@@ -37,11 +37,11 @@ Result<std::optional<Frame>> FrameReader::next() {
   const std::string_view rest = std::string_view(buffer_).substr(used_);
   const std::size_t length = get<std::uint32_t>(rest, 0);
   if (length < kFrameHeadBytes - 4 || length - (kFrameHeadBytes - 4) > body_max_)
-    return fail(Errc::corrupt, "a frame of {} bytes", length);
+    return fail(Errc::corrupt, "invalid frame length {}", length);
   const Frame frame{static_cast<FrameType>(get<std::uint8_t>(rest, 4)), get<std::uint8_t>(rest, 5),
                     get<std::uint64_t>(rest, 8), rest.substr(kFrameHeadBytes).substr(0, length + 4 - kFrameHeadBytes)};
   if (frame.type < FrameType::greeting || frame.type > FrameType::failure)
-    return fail(Errc::corrupt, "a frame of unknown type {}", static_cast<unsigned>(frame.type));
+    return fail(Errc::corrupt, "unknown frame type {}", static_cast<unsigned>(frame.type));
   if (rest.size() < length + 4) {
     if (used_ > 0) {
       buffer_.erase(0, used_);

@@ -57,11 +57,11 @@ io::Task<Result<void>> check_proof(io::Stream& stream, const Party& party, std::
   if (Result<void> got = co_await reading; !got) co_return got;
   if (!party.voucher) {
     if (same_bytes(bytes, proof(party.secret, std::string(side) + said))) co_return Result<void>{};
-    co_return fail(Errc::eperm, "does not know the secret");
+    co_return fail(Errc::eperm, "the peer has a different shared secret; check Cookie or CookieFile");
   }
   const auto length = get<std::uint16_t>(bytes, 0);
   if (length > kCredentialBytesMax)
-    co_return fail(Errc::eperm, "a credential of {} bytes; allowed are {}", length, kCredentialBytesMax);
+    co_return fail(Errc::eperm, "credential of {} bytes exceeds the limit of {}", length, kCredentialBytesMax);
   bytes.resize(length);
   auto reading_on = stream.read_exactly(bytes, deadline);
   if (Result<void> got = co_await reading_on; !got) co_return got;
@@ -74,12 +74,15 @@ replog::Wire common_wire(const Party& party, std::string_view message) {
 }
 
 Result<void> check_beginning(const Party& party, std::string_view message) {
-  if (!message.starts_with(kMagic) && !message.starts_with(kVouchedMagic)) return fail(Errc::eperm, "not a controller");
+  if (!message.starts_with(kMagic) && !message.starts_with(kVouchedMagic))
+    return fail(Errc::eperm, "the peer is not a controller");
   if (!message.starts_with(magic(party)))
-    return fail(Errc::protocol_version, "has {}: give all controllers the same Cookie or CookieFile, or none of them",
+    return fail(Errc::protocol_version,
+                "the peer has {}: set the same Cookie or CookieFile on all controllers, or on none",
                 party.voucher ? "a secret, and this controller has none" : "no secret, and this controller has one");
   if (const auto protocol = get<std::uint16_t>(message, kMagic.size()); protocol != kProtocol)
-    return fail(Errc::protocol_version, "speaks protocol {} of the controller link, not {}", protocol, kProtocol);
+    return fail(Errc::protocol_version, "the peer uses controller protocol version {}, expected {}", protocol,
+                kProtocol);
   return {};
 }
 
@@ -87,13 +90,15 @@ Result<Caller> check_hello(const Party& party, std::string_view hello) {
   FLURM_TRY_VOID(check_beginning(party, hello));
   const auto from = get<std::uint64_t>(hello, kHelloFrom), to = get<std::uint64_t>(hello, kHelloTo);
   const auto purpose = static_cast<Purpose>(get<std::uint8_t>(hello, kHelloPurpose));
-  if (hello.substr(kHelloCluster, kDigestBytes) != party.cluster) return fail(Errc::eperm, "of another cluster");
-  if (to != party.self) return fail(Errc::eperm, "looks for member {}, this is {}", to, party.self);
+  if (hello.substr(kHelloCluster, kDigestBytes) != party.cluster)
+    return fail(Errc::eperm, "the peer belongs to another cluster; check ClusterName");
+  if (to != party.self)
+    return fail(Errc::eperm, "the peer expected member {}, but this controller is member {}", to, party.self);
   if (purpose != Purpose::log && purpose != Purpose::calls)
-    return fail(Errc::eperm, "unknown purpose {}", static_cast<unsigned>(purpose));
+    return fail(Errc::eperm, "unknown connection type {}", static_cast<unsigned>(purpose));
   const bool is_member = std::ranges::find(party.others, from) != party.others.end();
   if (from == party.self || (purpose == Purpose::log && !is_member))
-    return fail(Errc::eperm, "member {} is not in this cluster's list", from);
+    return fail(Errc::eperm, "peer {} is not another member of this cluster", from);
   return Caller{from, purpose, common_wire(party, hello)};
 }
 
@@ -127,8 +132,9 @@ io::Task<Result<replog::Wire>> greet(std::shared_ptr<io::Stream> stream, std::sh
   if (Result<void> good = co_await checking; !good) {
     if (good.error().code == Errc::eperm) co_return fail(Errc::eperm, "{}: {}", stream->peer(), good.error().text);
     if (good.error().code != Errc::closed) co_return fail(good.error());
-    co_return fail(Errc::eperm, "{}: refused us: another {}, cluster or list of members there?", stream->peer(),
-                   party->voucher ? "key, SlurmUser" : "secret");
+    co_return fail(Errc::eperm,
+                   "{}: the peer rejected the handshake; check that its {}, ClusterName and list of controllers match",
+                   stream->peer(), party->voucher ? "authentication key, SlurmUser" : "secret");
   }
   co_return common_wire(*party, challenge);
 }

@@ -62,7 +62,8 @@ struct Handlers {
 io::Task<Result<std::string>> answer(std::shared_ptr<Handlers> handlers, std::uint64_t from, std::uint8_t kind,
                                      std::string body) {
   const auto found = handlers->by_kind.find(kind);
-  if (found == handlers->by_kind.end()) co_return fail(Errc::not_supported, "this controller knows no call {}", kind);
+  if (found == handlers->by_kind.end())
+    co_return fail(Errc::not_supported, "this controller does not support request type {}", kind);
   ++handlers->running;
   auto answering = found->second(from, std::move(body));
   Result<std::string> result = co_await answering;
@@ -78,7 +79,7 @@ io::Task<> answer_into(std::shared_ptr<Handlers> handlers, std::uint64_t from, s
 }
 
 io::Task<Result<std::string>> refuse_guest(std::uint64_t from) {
-  co_return fail(Errc::eperm, "{} is no member of this cluster", from);
+  co_return fail(Errc::eperm, "{} is not a member of this cluster", from);
 }
 
 class LinkImpl final : public Link {
@@ -110,7 +111,7 @@ class LinkImpl final : public Link {
   struct Other {
     Other(io::Loop& loop, Member the_member)
         : member(std::move(the_member)), retry_soon(loop), farewell(loop, [this] {
-            if (const auto channel = in) channel->close({Errc::closed, "it is no member any more"});
+            if (const auto channel = in) channel->close({Errc::closed, "the peer is no longer a member"});
           }) {}
     Member member;
     std::string address;  // numeric; empty: not looked up yet
@@ -199,7 +200,7 @@ Result<void> LinkImpl::start() {
     if (alone) return {};
     if (!options_.voucher || options_.tls != LinkTls::no)
       return fail(Errc::einval,
-                  "{} controllers need a shared secret: FLURM_COOKIE, or Cookie or CookieFile in flurm.conf",
+                  "{} controllers need a shared secret: set FLURM_COOKIE, or Cookie or CookieFile in flurm.conf",
                   options_.members.size());
   }
   if (Result<void> listening = listen(own->port); !listening) {
@@ -239,12 +240,12 @@ void LinkImpl::set_members(std::vector<Member> members) {
   if (options_.secret.empty()) party.voucher = options_.voucher;
   party_ = std::make_shared<const Party>(std::move(party));
   for (const OtherPtr& other : before) {
-    leave(*other, {Errc::closed, "it is no member any more"});
+    leave(*other, {Errc::closed, "the peer is no longer a member"});
     other->farewell.start(kFarewellMs);
   }
   // They come again, and then as what they are.
   for (const Guest& guest : std::list(guests_))
-    if (find(guest.id)) guest.channel->close({Errc::closed, "it is a member now"});
+    if (find(guest.id)) guest.channel->close({Errc::closed, "the peer has become a member"});
   if (!before.empty()) changed();
 }
 
@@ -300,7 +301,7 @@ io::Task<Result<replog::LogStream>> LinkImpl::connect(OtherPtr other, Purpose pu
   const Running running(*this);
   if (stopping_) co_return fail(Errc::closed, "stopping");
   if (other->address.empty())
-    co_return fail(Errc::communications_connection, "{}: not looked up yet", other->member.host);
+    co_return fail(Errc::communications_connection, "{}: host name not resolved yet", other->member.host);
   auto connecting = io::connect_tcp(loop_, other->address, other->member.port, io::Deadline::in_ms(kConnectMs));
   Result<io::Stream> connected = co_await connecting;
   if (stopping_) co_return fail(Errc::closed, "stopping");
@@ -389,7 +390,7 @@ io::Task<> LinkImpl::keep_connected(OtherPtr other) {
 io::Task<Result<replog::LogStream>> LinkImpl::open_stream(std::uint64_t member) {
   const Running running(*this);
   OtherPtr other = find(member);
-  if (!other) co_return fail(Errc::einval, "no member {}", member);
+  if (!other) co_return fail(Errc::einval, "unknown member {}", member);
   auto connecting = connect(std::move(other), Purpose::log);
   co_return co_await connecting;
 }
@@ -421,7 +422,7 @@ io::Task<> LinkImpl::look_up_names() {
 
 void LinkImpl::take(io::Stream stream) {
   if (half_open_.size() >= kHalfOpenMax) {
-    refused(half_open_.front()->peer(), {Errc::eperm, "slow, and others came"});
+    refused(half_open_.front()->peer(), {Errc::eperm, "too many incomplete handshakes; closed the oldest"});
     half_open_.front()->close();
     half_open_.pop_front();
   }
@@ -463,7 +464,7 @@ io::Task<Result<Caller>> LinkImpl::identify(StreamPtr& stream) {
     stream = std::move(*encrypted);
     first.clear();
   } else if (options_.tls == LinkTls::require) {
-    co_return fail(Errc::eperm, "speaks without TLS, which LinkTls=require does not allow");
+    co_return fail(Errc::eperm, "the peer connected without TLS, which LinkTls=require does not allow");
   }
   auto receiving = receive(stream, party_, deadline, std::move(first));
   co_return co_await receiving;
@@ -497,7 +498,7 @@ io::Task<> LinkImpl::serve(StreamPtr wire) {
 }
 
 io::Task<> LinkImpl::serve_calls(OtherPtr other, std::shared_ptr<io::Stream> stream) {
-  if (other->in) other->in->close({Errc::closed, "it connected again"});
+  if (other->in) other->in->close({Errc::closed, "the peer reconnected"});
   const auto channel =
       std::make_shared<Channel>(loop_, stream, channel_options(false),
                                 [handlers = handlers_, from = other->member.id](std::uint8_t kind, std::string body) {
@@ -512,7 +513,8 @@ io::Task<> LinkImpl::serve_calls(OtherPtr other, std::shared_ptr<io::Stream> str
 }
 
 io::Task<> LinkImpl::serve_guest(std::uint64_t from, std::shared_ptr<io::Stream> stream) {
-  if (guests_.size() >= kGuestsMax) guests_.front().channel->close({Errc::closed, "too many that are no members"});
+  if (guests_.size() >= kGuestsMax)
+    guests_.front().channel->close({Errc::closed, "too many connections from non-members"});
   log(Level::verbose, "cluster.guest", {{"peer", stream->peer()}, {"member", from}});
   const auto channel = std::make_shared<Channel>(
       loop_, stream, channel_options(false),
@@ -547,11 +549,11 @@ io::Task<Result<std::string>> LinkImpl::call(std::uint64_t member, CallKind kind
     io::spawn(answer_into(handlers_, member, number, std::move(body), done));
     auto waiting = done.wait(io::Deadline::in_ms(timeout_ms));
     Result<Result<std::string>> answered = co_await waiting;
-    if (!answered) co_return fail(Errc::timed_out, "no answer in {} ms", timeout_ms);
+    if (!answered) co_return fail(Errc::timed_out, "no response within {} ms", timeout_ms);
     co_return std::move(*answered);
   }
   const OtherPtr other = find(member);
-  if (!other) co_return fail(Errc::communications_connection, "no member {}", member);
+  if (!other) co_return fail(Errc::communications_connection, "unknown member {}", member);
   const auto channel = other->out;
   if (!channel) co_return fail(Errc::communications_connection, "{}: {}", other->member.name, other->error);
   auto calling = channel->call(number, std::move(body), timeout_ms);

@@ -226,7 +226,7 @@ TEST_F(LinkTest, a_wrong_secret_gets_nowhere_from_either_side) {
   io::run_task(loop_, [&] { return io::sleep(loop_, 300); });
   EXPECT_FALSE(reaches(a, b.self()));
   EXPECT_FALSE(reaches(b, a.self()));
-  EXPECT_NE(a.peers()[0].error.find("refused"), std::string::npos) << a.peers()[0].error;
+  EXPECT_NE(a.peers()[0].error.find("rejected the handshake"), std::string::npos) << a.peers()[0].error;
 }
 
 /// Says that each credential is of one user, as a munged would for his processes.
@@ -266,7 +266,7 @@ TEST_F(LinkTest, without_a_secret_only_root_and_slurm_user_get_in) {
   Link& a = vouched(0, slurm);
   ASSERT_TRUE(both_reach(a, vouched(1, root)));
   const std::pair<Link*, std::string> strangers[] = {{&vouched(2, user), "runs as user 1000"},
-                                                     {&vouched(3, other_words), "for something else"},
+                                                     {&vouched(3, other_words), "not issued for this connection"},
                                                      {&start(link_options(members, 4)), "has a secret"}};
   std::size_t peer = 1;
   for (const auto& [stranger, why] : strangers) {

@@ -55,7 +55,7 @@ Result<Member> parse_member(std::string_view text, std::uint16_t default_port) {
   if (!port.empty()) {
     const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), member.port);
     if (error != std::errc() || end != port.data() + port.size() || member.port == 0)
-      return fail(Errc::einval, "'{}': '{}' is no port", text, port);
+      return fail(Errc::einval, "'{}': '{}' is not a valid port", text, port);
   }
   member.host = rest;
   member.name = member.host;
@@ -85,9 +85,9 @@ Result<void> check_members(const std::vector<Member>& members) {
     const Member& one = members[i];
     for (std::size_t j = 0; j < i; ++j) {
       const Member& other = members[j];
-      if (one.name == other.name) return fail(Errc::einval, "controller {} is named twice", one.name);
+      if (one.name == other.name) return fail(Errc::einval, "controller {} is listed twice", one.name);
       if (one.id == other.id)
-        return fail(Errc::einval, "controllers {} and {} would have the same id; give one another name", other.name,
+        return fail(Errc::einval, "controllers {} and {} would have the same ID; rename one of them", other.name,
                     one.name);
       if (one.host == other.host && one.port == other.port)
         return fail(Errc::einval, "controllers {} and {} have the same address {}:{}", other.name, one.name, one.host,
@@ -107,9 +107,10 @@ Result<std::string> read_secret(const std::string& path) {
   const int error = errno;
   close(fd);
   if (n < 0) return fail(Errc::io, "{}: {}", path, std::strerror(error));
-  if (!S_ISREG(info.st_mode)) return fail(Errc::einval, "{} is not a file", path);
+  if (!S_ISREG(info.st_mode)) return fail(Errc::einval, "{} is not a regular file", path);
   if ((info.st_mode & 077) != 0)
-    return fail(Errc::eperm, "{} may be read by others than its owner: chmod 600 it, and choose a new secret", path);
+    return fail(Errc::eperm,
+                "{} is accessible to users other than its owner: run chmod 600 on it, and choose a new secret", path);
   if (static_cast<std::size_t>(n) > kSecretMax) return fail(Errc::einval, "{} is larger than {} bytes", path, kSecretMax);
   secret.resize(static_cast<std::size_t>(n));
   secret.resize(secret.find_last_not_of(" \t\r\n") + 1);

@@ -133,13 +133,16 @@ io::Task<Result<void>> TunnelImpl::shake_hands(std::string received, io::Deadlin
     // Also when it failed: the other side hears why.
     auto sending = wire_->write_all(to_send(), deadline);
     Result<void> sent = co_await sending;
-    if (failed) co_return fail(Errc::eperm, "no TLS with the members' secret: {}", reason);
+    if (failed) co_return fail(Errc::eperm, "TLS handshake with the shared secret failed: {}", reason);
     if (!sent || done == 1) co_return sent;
     received.clear();
     auto reading = wire_->read_append(received, deadline);
     const Result<std::size_t> got = co_await reading;
     if (!got) co_return fail(got.error());
-    if (*got == 0) co_return fail(Errc::eperm, "{}: refused TLS: another secret there?", wire_->peer());
+    if (*got == 0)
+      co_return fail(Errc::eperm,
+                     "{}: the peer closed the connection during the TLS handshake; check that it has the same secret",
+                     wire_->peer());
   }
 }
 

@@ -21,11 +21,13 @@ io::Task<Result<void>> Voucher::check(std::string credential, std::string statem
     return authenticator_->decode(credential);
   });
   const Result<auth::Decoded> decoded = co_await work;
-  if (!decoded) co_return fail(Errc::eperm, "its credential is not taken: {}", decoded.error().text);
+  if (!decoded) co_return fail(Errc::eperm, "the peer's credential was rejected: {}", decoded.error().text);
   if (decoded->uid != 0 && decoded->uid != slurm_user_)
-    co_return fail(Errc::eperm, "runs as user {}; allowed are root and SlurmUser ({})", decoded->uid, slurm_user_);
+    co_return fail(Errc::eperm, "the peer runs as user {}; only root and SlurmUser ({}) are allowed", decoded->uid,
+                   slurm_user_);
   // Its age does not count: the statement holds a nonce of ours, so the controllers' clocks may differ.
-  if (decoded->payload != statement) co_return fail(Errc::eperm, "its credential is for something else");
+  if (decoded->payload != statement)
+    co_return fail(Errc::eperm, "the peer's credential was not issued for this connection");
   co_return Result<void>{};
 }
 

@@ -49,7 +49,7 @@ class ContentReader {
     const std::size_t at = (sector - first_) * kSector;
     SectorHead head;
     if (at >= bytes_.size() || look_at_sector(bytes_.data() + at, segment, sector, head) != SectorState::whole)
-      return fail(Errc::corrupt, "{}/{}: damaged at byte {}", folder_.path(), segment_name(segment), sector * kSector);
+      return fail(Errc::corrupt, "{}/{}: corrupt at byte {}", folder_.path(), segment_name(segment), sector * kSector);
     return bytes_.data() + at + sizeof head;
   }
 
@@ -119,7 +119,8 @@ void Contents::drop(std::uint32_t segment) {
 Result<void> Contents::replay(const RecordHead& head, std::string_view bytes, const Place& place) {
   switch (head.type) {
     case RecordType::vote:
-      if (head.a < vote_.term) return fail(Errc::corrupt, "a vote of term {} after one of {}", head.a, vote_.term);
+      if (head.a < vote_.term)
+        return fail(Errc::corrupt, "a vote in term {} cannot follow a vote in term {}", head.a, vote_.term);
       vote_ = {head.a, head.b};
       return {};
     case RecordType::cut:
@@ -128,10 +129,11 @@ Result<void> Contents::replay(const RecordHead& head, std::string_view bytes, co
     case RecordType::entry:
       break;
     default:
-      return fail(Errc::corrupt, "a record of unknown type {}", static_cast<int>(head.type));
+      return fail(Errc::corrupt, "unknown record type {}", static_cast<int>(head.type));
   }
   if (head.a != last() + 1 || head.b < last_term())
-    return fail(Errc::corrupt, "entry {} of term {} after entry {} of term {}", head.a, head.b, last(), last_term());
+    return fail(Errc::corrupt, "entry {} of term {} cannot follow entry {} of term {}", head.a, head.b, last(),
+                last_term());
   const auto kind = static_cast<raft::EntryKind>(head.kind);
   raft::Entry entry{.index = head.a, .term = head.b, .kind = kind};
   if (kind != raft::EntryKind::none) entry.bytes = std::make_shared<const std::string>(bytes);
@@ -142,7 +144,7 @@ Result<void> Contents::replay(const RecordHead& head, std::string_view bytes, co
 Result<std::vector<raft::Entry>> Contents::read(Folder& folder, raft::Index from, raft::Index to,
                                                 std::size_t max_bytes) const {
   if (from < first() || to > last() || from > to)
-    return fail(Errc::einval, "{}: entries {} to {} are asked for, {} to {} are there", folder.path(), from, to,
+    return fail(Errc::einval, "{}: cannot read entries {} to {}: the log has entries {} to {}", folder.path(), from, to,
                 first(), last());
   std::vector<raft::Entry> entries;
   ContentReader reader(folder);
@@ -158,8 +160,8 @@ Result<std::vector<raft::Entry>> Contents::read(Folder& folder, raft::Index from
     RecordHead head;
     FLURM_TRY_VOID(reader.read(place.segment, place.sector, place.offset, reinterpret_cast<char*>(&head), sizeof head));
     if (head.type != RecordType::entry || head.a != index || head.b != place.term || head.length != place.length)
-      return fail(Errc::corrupt, "{}/{}: entry {} does not stand at byte {}", folder.path(),
-                  segment_name(place.segment), index, place.sector * kSector);
+      return fail(Errc::corrupt, "{}/{}: entry {} not found at byte {}", folder.path(), segment_name(place.segment),
+                  index, place.sector * kSector);
     raft::Entry entry{.index = index, .term = place.term, .kind = place.kind};
     if (place.kind != raft::EntryKind::none) {
       std::string bytes(place.length, '\0');

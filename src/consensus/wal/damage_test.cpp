@@ -77,7 +77,7 @@ TEST_F(DamageTest, EachSectorThatALaterWriteConfirmsMustBeThere) {
   for (std::uint64_t sector = 1; sector < 7; ++sector) {
     disk_.put(kFirst, with(bytes_, sector, zeros_));
     const std::string told = refusal(disk_);
-    EXPECT_TRUE(told.starts_with(fmt::format("corrupt: disk/{}: damaged at byte {}", kFirst, sector == 1 ? 512 : 1024)))
+    EXPECT_TRUE(told.starts_with(fmt::format("corrupt: disk/{}: corrupt at byte {}", kFirst, sector == 1 ? 512 : 1024)))
         << told;
     EXPECT_EQ(disk_.bytes(kFirst), with(bytes_, sector, zeros_)) << "nothing was changed";
   }
@@ -88,15 +88,15 @@ TEST_F(DamageTest, ChangedByteIsNamedEvenIfOtherSectorsAreMissing) {
   std::string bytes = with(bytes_, 3, zeros_);
   bytes[4 * kSector + 100] ^= 1;
   disk_.put(kFirst, bytes);
-  EXPECT_EQ(refusal(disk_), "corrupt: disk/segment-0000000001: damaged at byte 2048");
+  EXPECT_EQ(refusal(disk_), "corrupt: disk/segment-0000000001: corrupt at byte 2048");
 }
 
 TEST_F(DamageTest, DoubledAndReorderedBatchesAreNamed) {
   fill(true);
   disk_.put(kFirst, with(bytes_, 8, sector_of(bytes_, 7)));
-  EXPECT_EQ(refusal(disk_), "corrupt: disk/segment-0000000001: damaged at byte 4096");
+  EXPECT_EQ(refusal(disk_), "corrupt: disk/segment-0000000001: corrupt at byte 4096");
   disk_.put(kFirst, with(with(bytes_, 7, sector_of(bytes_, 1)), 1, sector_of(bytes_, 7)));
-  EXPECT_EQ(refusal(disk_), "corrupt: disk/segment-0000000001: damaged at byte 512");
+  EXPECT_EQ(refusal(disk_), "corrupt: disk/segment-0000000001: corrupt at byte 512");
 }
 
 TEST_F(DamageTest, BatchOfAnotherPastIsNamed) {
@@ -108,7 +108,7 @@ TEST_F(DamageTest, BatchOfAnotherPastIsNamed) {
   ASSERT_TRUE(log->write(entries(2, 1, 7, 2200)));
   disk_.put(kFirst, with(bytes_, 2, other.bytes(kFirst).substr(2 * kSector, 5 * kSector)));
   EXPECT_EQ(refusal(disk_),
-            "corrupt: disk/segment-0000000001: damaged at byte 3584: batch 3 does not follow the one before it");
+            "corrupt: disk/segment-0000000001: corrupt at byte 3584: batch 3 does not follow the previous batch");
 }
 
 TEST_F(DamageTest, MissingSegmentsAreNamed) {
@@ -134,7 +134,7 @@ TEST_F(DamageTest, MissingSegmentsAreNamed) {
   EXPECT_TRUE(refusal(disk_).ends_with("when snapshot-00000000000000000011 was stored: segments are missing"))
       << refusal(disk_);
   for (std::uint32_t number = 1; number < 4; ++number) ASSERT_TRUE(disk_.remove(segment_name(number)));
-  EXPECT_EQ(refusal(disk_), "corrupt: disk: snapshot-00000000000000000011 stands there, but no segment");
+  EXPECT_EQ(refusal(disk_), "corrupt: disk: snapshot-00000000000000000011 exists, but all segments are missing");
 }
 
 TEST_F(DamageTest, SnapshotIsCheckedPieceByPiece) {
@@ -146,11 +146,11 @@ TEST_F(DamageTest, SnapshotIsCheckedPieceByPiece) {
   const auto damaged = snapshot->read(60'000, 60'000);
   ASSERT_FALSE(damaged);
   EXPECT_EQ(damaged.error().code, Errc::corrupt);
-  EXPECT_EQ(damaged.error().text, "disk/snapshot-00000000000000000005: damaged at byte 65612");
+  EXPECT_EQ(damaged.error().text, "disk/snapshot-00000000000000000005: corrupt at byte 65612");
   EXPECT_EQ(snapshot->read(150'000, 60'000)->size(), 50'000u);
   log.reset();
   disk_.put(snapshot_name(5), disk_.bytes(snapshot_name(5)).substr(0, 150'000));
-  EXPECT_EQ(refusal(disk_), "corrupt: disk/snapshot-00000000000000000005: 150000 bytes are there, not 200088");
+  EXPECT_EQ(refusal(disk_), "corrupt: disk/snapshot-00000000000000000005: the file has 150000 bytes, expected 200088");
 }
 
 TEST_F(DamageTest, HistoryStopsAtAWriteUnderWayAndNamesDamage) {

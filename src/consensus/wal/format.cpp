@@ -54,12 +54,14 @@ std::string segment_head(std::uint32_t segment, raft::MemberId member) {
 }
 
 Result<raft::MemberId> check_segment_head(std::string_view bytes, const std::string& path, std::uint32_t segment) {
-  if (bytes.size() < kSector) return fail(Errc::corrupt, "{}: {} bytes are too few for a segment", path, bytes.size());
+  if (bytes.size() < kSector)
+    return fail(Errc::corrupt, "{}: the segment is truncated at {} bytes", path, bytes.size());
   const auto head = get<SegmentHead>(bytes);
   if (head.checksum != checksum_of(bytes.begin(), segment, 0) || head.magic != kSegmentMagic || head.segment != segment)
-    return fail(Errc::corrupt, "{}: damaged at byte 0: this is not the head of segment {}", path, segment);
+    return fail(Errc::corrupt, "{}: corrupt at byte 0: invalid header for segment {}", path, segment);
   if (head.version != kFormatVersion)
-    return fail(Errc::corrupt, "{}: format {} is not known here, only {}", path, head.version, kFormatVersion);
+    return fail(Errc::corrupt, "{}: unsupported format {}; this release reads format {}", path, head.version,
+                kFormatVersion);
   return head.member;
 }
 
@@ -137,9 +139,10 @@ SectorState look_at_sector(const char* bytes, std::uint32_t segment, std::uint64
 Result<void> visit_records(std::string_view content, const VisitRecord& visit) {
   const std::size_t end = sizeof(BatchHead) + get<BatchHead>(content).length;
   for (std::size_t at = sizeof(BatchHead); at < end;) {
-    if (end > content.size() || end - at < sizeof(RecordHead)) return fail(Errc::corrupt, "records that do not fit");
+    if (end > content.size() || end - at < sizeof(RecordHead))
+      return fail(Errc::corrupt, "truncated batch or record header");
     const auto head = get<RecordHead>(content, at);
-    if (head.length > end - at - sizeof head) return fail(Errc::corrupt, "a record that does not fit");
+    if (head.length > end - at - sizeof head) return fail(Errc::corrupt, "a record extends beyond its batch");
     FLURM_TRY_VOID(visit(head, content.substr(at + sizeof head, head.length), at));
     at += sizeof head + head.length;
   }

@@ -32,7 +32,7 @@ Result<void> History::read_all(std::uint64_t last_batch) {
     return fail(scan.error());
   }
   scan_ = std::move(*scan);
-  if (scan_.segments.empty() && !snapshot_) return fail(Errc::einval, "{}: there is no log", folder_.path());
+  if (scan_.segments.empty() && !snapshot_) return fail(Errc::einval, "{}: no Raft log found", folder_.path());
   FLURM_TRY_VOID(check_together(folder_, scan_, contents_, snapshot_.get()));
   if (snapshot_ && !contents_.has(snapshot_->id().index, snapshot_->id().term))
     contents_.cut(snapshot_->id().index, snapshot_->id().term);  // as the log will with its next write

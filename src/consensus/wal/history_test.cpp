@@ -102,7 +102,7 @@ TEST(HistoryTest, SegmentsRemovedMeanwhileAreNoDamage) {
 
 TEST(HistoryTest, NoLogIsSaidSo) {
   SimulatedDisk disk(1);
-  EXPECT_EQ(History::open(disk).error().text, "disk: there is no log");
+  EXPECT_EQ(History::open(disk).error().text, "disk: no Raft log found");
 }
 
 }  // namespace

@@ -29,40 +29,42 @@ Result<void> Log::check(const Batch& batch) const {
   const std::string& path = folder_.path();
   const raft::Vote now = contents_.vote(), vote = batch.vote.value_or(now);
   if (vote.term < now.term || (vote.term == now.term && now.voted_for != 0 && vote.voted_for != now.voted_for))
-    return fail(Errc::einval, "{}: a vote for {} in term {} after one for {} in term {}", path, vote.voted_for,
-                vote.term, now.voted_for, now.term);
+    return fail(Errc::einval, "{}: a vote for {} in term {} cannot follow a vote for {} in term {}", path,
+                vote.voted_for, vote.term, now.voted_for, now.term);
   const raft::Index after = batch.cut_after.value_or(last());
   if (after > last() || after < std::max(first() - 1, snapshot_ ? snapshot_->index : 0))
-    return fail(Errc::einval, "{}: cannot cut after entry {}: the snapshot ends with {}, the log with {}", path, after,
-                snapshot_ ? snapshot_->index : 0, last());
+    return fail(Errc::einval, "{}: cannot truncate after entry {}: the snapshot ends with {}, the log with {}", path,
+                after, snapshot_ ? snapshot_->index : 0, last());
   if (batch.entries.empty()) return {};
   raft::Index before = batch.entries.front().index - 1;
   const auto term_before = before > after ? std::nullopt : term(before);
   if (!term_before || before < (snapshot_ ? snapshot_->index : 0))
-    return fail(Errc::einval, "{}: entry {} does not follow: the snapshot ends with {}, the log with {}", path,
+    return fail(Errc::einval, "{}: cannot append entry {}: the snapshot ends with {}, the log with {}", path,
                 before + 1, snapshot_ ? snapshot_->index : 0, after);
   raft::Term term = *term_before;
   std::size_t size = 0;
   for (const raft::Entry& entry : batch.entries) {
     const std::size_t length = bytes_of(entry).size();
     if (entry.index != before + 1 || entry.term < term)
-      return fail(Errc::einval, "{}: entry {} of term {} after entry {} of term {}", path, entry.index, entry.term,
-                  before, term);
+      return fail(Errc::einval, "{}: entry {} of term {} cannot follow entry {} of term {}", path, entry.index,
+                  entry.term, before, term);
     if (length > kEntryBytesMax)
-      return fail(Errc::einval, "{}: entry {} has {} bytes, {} are allowed", path, entry.index, length, kEntryBytesMax);
+      return fail(Errc::einval, "{}: entry {} has {} bytes; the limit is {}", path, entry.index, length,
+                  kEntryBytesMax);
     if (entry.kind == raft::EntryKind::none && entry.bytes)
-      return fail(Errc::einval, "{}: entry {} has bytes, and a kind that has none", path, entry.index);
+      return fail(Errc::einval, "{}: no-op entry {} contains data", path, entry.index);
     before = entry.index;
     term = entry.term;
     size += length + sizeof(RecordHead);
   }
   if (size > kBatchBytesMax)
-    return fail(Errc::einval, "{}: one write of {} bytes, {} are allowed", path, size, kBatchBytesMax);
+    return fail(Errc::einval, "{}: write of {} bytes exceeds the limit of {}", path, size, kBatchBytesMax);
   return {};
 }
 
 Result<void> Log::write(const Batch& batch) {
-  if (!broken_.empty()) return fail(Errc::io, "{}: closed to writes since: {}", folder_.path(), broken_);
+  if (!broken_.empty())
+    return fail(Errc::io, "{}: writes are disabled after an earlier error: {}", folder_.path(), broken_);
   FLURM_TRY_VOID(check(batch));
   raft::Index after = batch.cut_after.value_or(last());
   if (!batch.entries.empty()) after = std::min(after, batch.entries.front().index - 1);
@@ -73,7 +75,7 @@ Result<void> Log::write(const Batch& batch) {
 }
 
 Result<void> Log::begin_after(raft::Index index, raft::Term term) {
-  if (last() != 0) return fail(Errc::einval, "{}: the log has entries up to {}", folder_.path(), last());
+  if (last() != 0) return fail(Errc::einval, "{}: the log already has entries up to {}", folder_.path(), last());
   return append({}, Cut{index, term}, {});
 }
 
@@ -157,10 +159,11 @@ Result<std::unique_ptr<SnapshotWriter>> Log::begin_snapshot(const raft::Snapshot
     return fail(Errc::einval, "{}: a snapshot of entry {} is not newer than that of entry {}", folder_.path(), id.index,
                 snapshot_ ? snapshot_->index : 0);
   if (id.members.list.size() > kMembersMax)
-    return fail(Errc::einval, "{}: {} members, {} are allowed", folder_.path(), id.members.list.size(), kMembersMax);
+    return fail(Errc::einval, "{}: {} members exceed the limit of {}", folder_.path(), id.members.list.size(),
+                kMembersMax);
   for (const raft::Member& member : id.members.list)
     if (member.address.size() > kAddressBytesMax)
-      return fail(Errc::einval, "{}: the address of member {} has {} bytes, {} are allowed", folder_.path(), member.id,
+      return fail(Errc::einval, "{}: the address of member {} has {} bytes; the limit is {}", folder_.path(), member.id,
                   member.address.size(), kAddressBytesMax);
   const std::string name = fmt::format("{}snapshot-{}", kTemporary, ++snapshots_begun_);
   std::unique_ptr<SnapshotWriter> writer(new SnapshotWriter(folder_, name, options_.self, id));
@@ -169,7 +172,8 @@ Result<std::unique_ptr<SnapshotWriter>> Log::begin_snapshot(const raft::Snapshot
 }
 
 Result<void> Log::store_snapshot(std::unique_ptr<SnapshotWriter> written) {
-  if (!broken_.empty()) return fail(Errc::io, "{}: closed to writes since: {}", folder_.path(), broken_);
+  if (!broken_.empty())
+    return fail(Errc::io, "{}: writes are disabled after an earlier error: {}", folder_.path(), broken_);
   const raft::SnapshotId& id = written->id();
   if (snapshot_ && id.index <= snapshot_->index)
     return fail(Errc::einval, "{}: a snapshot of entry {} is not newer than that of entry {}", folder_.path(), id.index,
@@ -200,7 +204,8 @@ Result<std::unique_ptr<SnapshotReader>> Log::open_snapshot() {
 }
 
 Result<bool> Log::tend() {
-  if (!broken_.empty()) return fail(Errc::io, "{}: closed to writes since: {}", folder_.path(), broken_);
+  if (!broken_.empty())
+    return fail(Errc::io, "{}: writes are disabled after an earlier error: {}", folder_.path(), broken_);
   if (folder_changed_) {
     // Only then the next: otherwise a power cut might keep an older segment and lose a newer one.
     FLURM_TRY_VOID(folder_.sync());

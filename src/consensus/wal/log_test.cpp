@@ -81,24 +81,26 @@ TEST(LogTest, TakesOnlyWhatFollows) {
     const auto written = log->write(batch);
     return written ? "taken" : fmt::format("{}: {}", errc_name(written.error().code), written.error().text);
   };
-  EXPECT_EQ(refused({.vote = raft::Vote{2, 1}}), "einval: disk: a vote for 1 in term 2 after one for 2 in term 3");
-  EXPECT_EQ(refused({.vote = raft::Vote{3, 1}}), "einval: disk: a vote for 1 in term 3 after one for 2 in term 3");
+  EXPECT_EQ(refused({.vote = raft::Vote{2, 1}}),
+            "einval: disk: a vote for 1 in term 2 cannot follow a vote for 2 in term 3");
+  EXPECT_EQ(refused({.vote = raft::Vote{3, 1}}),
+            "einval: disk: a vote for 1 in term 3 cannot follow a vote for 2 in term 3");
   EXPECT_EQ(refused(entries(12, 1, 3)),
-            "einval: disk: entry 12 does not follow: the snapshot ends with 4, the log with 10");
+            "einval: disk: cannot append entry 12: the snapshot ends with 4, the log with 10");
   EXPECT_EQ(refused(entries(4, 1, 3)),
-            "einval: disk: entry 4 does not follow: the snapshot ends with 4, the log with 10");
-  EXPECT_EQ(refused(entries(11, 1, 2)), "einval: disk: entry 11 of term 2 after entry 10 of term 3");
+            "einval: disk: cannot append entry 4: the snapshot ends with 4, the log with 10");
+  EXPECT_EQ(refused(entries(11, 1, 2)), "einval: disk: entry 11 of term 2 cannot follow entry 10 of term 3");
   EXPECT_EQ(refused({.cut_after = 3}),
-            "einval: disk: cannot cut after entry 3: the snapshot ends with 4, the log with 10");
+            "einval: disk: cannot truncate after entry 3: the snapshot ends with 4, the log with 10");
   EXPECT_EQ(refused({.cut_after = 11}),
-            "einval: disk: cannot cut after entry 11: the snapshot ends with 4, the log with 10");
+            "einval: disk: cannot truncate after entry 11: the snapshot ends with 4, the log with 10");
   Batch gap = entries(11, 2, 3);
   gap.entries[1].index = 13;
-  EXPECT_EQ(refused(gap), "einval: disk: entry 13 of term 3 after entry 11 of term 3");
+  EXPECT_EQ(refused(gap), "einval: disk: entry 13 of term 3 cannot follow entry 11 of term 3");
   std::string large;  // nobody looks at its bytes, so they need no memory
   large.resize_and_overwrite(kEntryBytesMax + 1, [](char*, std::size_t size) { return size; });
   EXPECT_EQ(refused({.entries = {{11, 3, raft::EntryKind::data, std::make_shared<std::string>(std::move(large))}}}),
-            "einval: disk: entry 11 has 67108865 bytes, 67108864 are allowed");
+            "einval: disk: entry 11 has 67108865 bytes; the limit is 67108864");
   EXPECT_EQ(log->begin_snapshot({.index = 4, .term = 3}).error().code, Errc::einval);
   EXPECT_EQ(log->read(1, 11, 1).error().code, Errc::einval);
   EXPECT_EQ(log->read(0, 1, 1).error().code, Errc::einval);
@@ -177,7 +179,7 @@ TEST(LogTest, FolderBelongsToOneMemberAndOneProcess) {
   const auto refused = Log::open(disk, other);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Errc::einval);
-  EXPECT_EQ(refused.error().text, "disk: this is the log of member 1, not of member 2");
+  EXPECT_EQ(refused.error().text, "disk: the log belongs to member 1, but this controller is member 2");
   EXPECT_TRUE(Log::open(disk, small()));
   other.self = 0;
   EXPECT_EQ(Log::open(disk, other).error().code, Errc::einval);

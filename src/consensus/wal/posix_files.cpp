@@ -193,10 +193,10 @@ class PosixFolder final : public Folder {
 
 Result<void> make_folder(const std::string& path) {
   const bool made = mkdir(path.c_str(), 0700) == 0;
-  if (!made && errno != EEXIST) return failed(path, "make the folder");
+  if (!made && errno != EEXIST) return failed(path, "create the directory");
   // Everything in it is lost if a power cut loses the folder. One that was there may be from a moment ago.
   const Descriptor parent(::open((path + "/..").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if ((!parent || fsync(parent.get()) != 0) && made) return failed(path, "sync the folder above");
+  if ((!parent || fsync(parent.get()) != 0) && made) return failed(path, "sync the parent directory");
   return {};
 }
 

@@ -59,7 +59,7 @@ TEST_F(PosixFilesTest, ErrorsNameTheFile) {
   EXPECT_EQ(folder_->open("none", Access::read).error().text,
             path_ + "/log/none: cannot open: No such file or directory");
   EXPECT_EQ(open_posix_folder(path_ + "/none/log").error().text,
-            path_ + "/none/log: cannot make the folder: No such file or directory");
+            path_ + "/none/log: cannot create the directory: No such file or directory");
   EXPECT_TRUE(folder_->remove("none"));
 }
 

@@ -14,10 +14,10 @@ constexpr std::size_t kWipedAtOnce = 1 << 20;
 }  // namespace
 
 Result<std::unique_ptr<Log>> Log::open(Folder& folder, const Options& options) {
-  if (options.self == 0) return fail(Errc::einval, "{}: a log needs a member it belongs to", folder.path());
+  if (options.self == 0) return fail(Errc::einval, "{}: cannot open a log without a member ID", folder.path());
   if (options.segment_bytes < kSegmentBytesMin || options.segment_bytes > kSegmentBytesMax ||
       options.segment_bytes % kSector != 0)
-    return fail(Errc::einval, "{}: segments of {} bytes; {} to {} are allowed, in multiples of {}", folder.path(),
+    return fail(Errc::einval, "{}: invalid segment size {}; allowed: {} to {} bytes, in multiples of {}", folder.path(),
                 options.segment_bytes, kSegmentBytesMin, kSegmentBytesMax, kSector);
   std::unique_ptr<Log> log(new Log(folder, options));
   if (options.locks) {
@@ -33,8 +33,8 @@ Result<void> Log::recover() {
   FLURM_TRY(const Scan scan, replay(folder_, contents_));
   for (const raft::MemberId member : {scan.member, snapshot ? snapshot->member() : 0})
     if (member != 0 && member != options_.self)
-      return fail(Errc::einval, "{}: this is the log of member {}, not of member {}", folder_.path(), member,
-                  options_.self);
+      return fail(Errc::einval, "{}: the log belongs to member {}, but this controller is member {}", folder_.path(),
+                  member, options_.self);
   FLURM_TRY_VOID(check_together(folder_, scan, contents_, snapshot.get()));
   if (snapshot) snapshot_ = snapshot->id();
   opening_.is_new = scan.batch == 0 && !snapshot;
@@ -83,7 +83,8 @@ Result<void> Log::make_sure(const Scan& scan) {
   std::string bytes(scan.last.sectors * kSector, '\0');
   const std::uint64_t offset = scan.last.sector * kSector;
   FLURM_TRY(const std::size_t have, file->read(offset, bytes.data(), bytes.size()));
-  if (have < bytes.size()) return fail(Errc::io, "{}: shorter than a moment ago", scan.last.segment);
+  if (have < bytes.size())
+    return fail(Errc::io, "{}: the segment was truncated while it was being read", scan.last.segment);
   return file->write_synced(offset, bytes);
 }
 

@@ -38,7 +38,7 @@ Result<void> check_together(Folder& folder, const Scan& scan, const Contents& co
                             const SnapshotReader* snapshot) {
   const raft::Index stored = snapshot ? snapshot->id().index : 0;
   if (snapshot && scan.segments.empty())
-    return fail(Errc::corrupt, "{}: {} stands there, but no segment", folder.path(), snapshot_name(stored));
+    return fail(Errc::corrupt, "{}: {} exists, but all segments are missing", folder.path(), snapshot_name(stored));
   if (snapshot && snapshot->batch() > scan.batch)
     return fail(Errc::corrupt, "{}: the log ends with batch {}, but had {} when {} was stored: segments are missing",
                 folder.path(), scan.batch, snapshot->batch(), snapshot_name(stored));

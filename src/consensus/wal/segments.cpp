@@ -27,8 +27,8 @@ class Scanner {
       scan_.last = {0, segment, 1, 0};
       FLURM_TRY_VOID(begin());
     } else if (member != scan_.member) {
-      return fail(Errc::corrupt, "{}: member {} has written it, and member {} what is before it", path_, member,
-                  scan_.member);
+      return fail(Errc::corrupt, "{}: written by member {}, but earlier segments were written by member {}", path_,
+                  member, scan_.member);
     }
     scan_.segments.push_back(segment);
     std::uint64_t sector = 1;
@@ -41,7 +41,7 @@ class Scanner {
       scan_.cut.reset();
     }
     if (is_done()) return {};
-    if (missing_.empty()) missing_ = fmt::format("{}: damaged at byte {}", path_, sector * kSector);
+    if (missing_.empty()) missing_ = fmt::format("{}: corrupt at byte {}", path_, sector * kSector);
     return read_rest(sector);
   }
 
@@ -52,7 +52,7 @@ class Scanner {
     FLURM_TRY(const std::unique_ptr<File> file, folder_.open(segment_name(segment_), Access::read));
     FLURM_TRY(const std::uint64_t size, file->size());
     if (size > kFileBytesMax)
-      return fail(Errc::corrupt, "{}: {} bytes are more than a segment has ({})", path_, size, kFileBytesMax);
+      return fail(Errc::corrupt, "{}: size of {} bytes exceeds the segment limit of {}", path_, size, kFileBytesMax);
     bytes_.resize(size);
     FLURM_TRY(const std::size_t have, file->read(0, bytes_.data(), size));
     // What was not written yet reads as zeros, whether the file is as long already or not.
@@ -70,7 +70,7 @@ class Scanner {
   Result<void> begin() {
     if (segment_ == 1) return {};
     SectorHead head;
-    if (look(1, head) != SectorState::whole) return fail(Errc::corrupt, "{}: damaged at byte {}", path_, kSector);
+    if (look(1, head) != SectorState::whole) return fail(Errc::corrupt, "{}: corrupt at byte {}", path_, kSector);
     scan_.batch = head.batch - 1;
     scan_.chain = get<BatchHead>(bytes_, kSector + sizeof head).chain_before;
     return {};
@@ -90,10 +90,10 @@ class Scanner {
     content_.clear();
     for (std::uint64_t i = 0; i < sectors; ++i) content_.append(bytes_, (sector + i) * kSector + sizeof head, kContent);
     if (about.chain_before != scan_.chain || chain_of(content_) != head.chain)
-      return fail(Errc::corrupt, "{}: damaged at byte {}: batch {} does not follow the one before it", path_,
+      return fail(Errc::corrupt, "{}: corrupt at byte {}: batch {} does not follow the previous batch", path_,
                   sector * kSector, head.batch);
     if (auto visited = visit_({head.batch, segment_, sector, sectors}, content_); !visited)
-      return fail(visited.error().code, "{}: damaged at byte {}: {}", path_, sector * kSector, visited.error().text);
+      return fail(visited.error().code, "{}: corrupt at byte {}: {}", path_, sector * kSector, visited.error().text);
     scan_.batch = head.batch;
     scan_.chain = head.chain;
     return sectors;
@@ -107,9 +107,9 @@ class Scanner {
       SectorHead head;
       const SectorState state = look(sector, head);
       if (state == SectorState::empty) continue;
-      if (state == SectorState::damaged) return fail(Errc::corrupt, "{}: damaged at byte {}", path_, sector * kSector);
+      if (state == SectorState::damaged) return fail(Errc::corrupt, "{}: corrupt at byte {}", path_, sector * kSector);
       if (head.batch > scan_.batch + 1)
-        return fail(Errc::corrupt, "{}: batch {} is not whole, yet batch {} stands in {} at byte {}", missing_,
+        return fail(Errc::corrupt, "{}: batch {} is incomplete, but is followed by batch {} in {} at byte {}", missing_,
                     scan_.batch + 1, head.batch, path_, sector * kSector);
       if (head.batch == scan_.batch + 1) last_unfinished = sector;
       if (!scan_.wipe.empty() && scan_.wipe.back().segment == segment_ &&

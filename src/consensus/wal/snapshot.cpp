@@ -96,7 +96,7 @@ Result<void> SnapshotWriter::begin() {
 }
 
 Result<void> SnapshotWriter::add(std::string_view bytes) {
-  if (failed_) return fail(Errc::io, "{}/{}: a write has failed before", folder_.path(), name_);
+  if (failed_) return fail(Errc::io, "{}/{}: an earlier write failed", folder_.path(), name_);
   size_ += bytes.size();
   while (!bytes.empty()) {
     const std::size_t now = std::min(bytes.size(), kPiece - piece_.size());
@@ -125,7 +125,7 @@ Result<void> SnapshotWriter::put_piece() {
 }
 
 Result<void> SnapshotWriter::finish(std::uint64_t batch) {
-  if (failed_) return fail(Errc::io, "{}/{}: a write has failed before", folder_.path(), name_);
+  if (failed_) return fail(Errc::io, "{}/{}: an earlier write failed", folder_.path(), name_);
   if (!piece_.empty()) FLURM_TRY_VOID(put_piece());
   FLURM_TRY_VOID(file_->write(0, make_head(id_, member_, batch, size_)));
   return file_->sync();
@@ -137,12 +137,13 @@ Result<std::unique_ptr<SnapshotReader>> SnapshotReader::open(Folder& folder, con
   FLURM_TRY(reader->file_, folder.open(name, Access::read));
   FLURM_TRY_VOID(reader->read_head());
   if (snapshot_index(name) != reader->id_.index)
-    return fail(Errc::corrupt, "{}: this is the snapshot of entry {}", reader->path_, reader->id_.index);
+    return fail(Errc::corrupt, "{}: contains the snapshot of entry {}, which does not match its name", reader->path_,
+                reader->id_.index);
   return reader;
 }
 
 Result<void> SnapshotReader::read_head() {
-  const auto damaged = [&] { return fail(Errc::corrupt, "{}: damaged at byte 0", path_); };
+  const auto damaged = [&] { return fail(Errc::corrupt, "{}: corrupt at byte 0", path_); };
   FLURM_TRY(const std::uint64_t file_size, file_->size());
   std::string bytes(std::min<std::uint64_t>(file_size, kHeadMax), '\0');
   FLURM_TRY(const std::size_t have, file_->read(0, bytes.data(), bytes.size()));
@@ -152,7 +153,8 @@ Result<void> SnapshotReader::read_head() {
   if (head.magic != kSnapshotMagic || head.length > have || head.length < sizeof(SnapshotHead)) return damaged();
   if (crc32c(std::string_view(bytes).substr(kChecksum, head.length - kChecksum)) != head.checksum) return damaged();
   if (head.version != kFormatVersion)
-    return fail(Errc::corrupt, "{}: format {} is not known here, only {}", path_, head.version, kFormatVersion);
+    return fail(Errc::corrupt, "{}: unsupported format {}; this release reads format {}", path_, head.version,
+                kFormatVersion);
   std::string_view rest = std::string_view(bytes).substr(sizeof(SnapshotHead), head.length - sizeof(SnapshotHead));
   for (std::uint32_t i = 0; i < head.members; ++i) {
     if (rest.size() < sizeof(MemberHead)) return damaged();
@@ -163,7 +165,7 @@ Result<void> SnapshotReader::read_head() {
     rest.remove_prefix(one.length);
   }
   if (file_size != head.length + pieces_size(head.size))
-    return fail(Errc::corrupt, "{}: {} bytes are there, not {}", path_, file_size,
+    return fail(Errc::corrupt, "{}: the file has {} bytes, expected {}", path_, file_size,
                 head.length + pieces_size(head.size));
   id_.index = head.index;
   id_.term = head.term;
@@ -187,7 +189,7 @@ Result<std::string> SnapshotReader::read(std::uint64_t offset, std::size_t max) 
     FLURM_TRY(const std::size_t have, file_->read(at, piece.data(), piece.size()));
     const std::string_view content = std::string_view(piece).substr(kChecksum);
     if (have < piece.size() || piece_checksum(content, id_.index, number) != get<std::uint32_t>(piece))
-      return fail(Errc::corrupt, "{}: damaged at byte {}", path_, at);
+      return fail(Errc::corrupt, "{}: corrupt at byte {}", path_, at);
     const std::uint64_t begins = number * kPiece, from = std::max(offset, begins) - begins;
     state += content.substr(from, std::min<std::uint64_t>(end - begins, kPiece) - from);
   }

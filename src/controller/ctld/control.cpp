@@ -50,7 +50,7 @@ Result<Arguments> Arguments::parse(std::string_view text) {
     else if (value.is_primitive() && !value.is_null())
       values[name] = value.dump();
     else
-      return fail(Errc::einval, "'{}' is neither a text, a number nor true or false", name);
+      return fail(Errc::einval, "'{}' must be a string, number or boolean", name);
   }
   return Arguments(std::move(values));
 }
@@ -64,7 +64,7 @@ Result<std::uint64_t> Arguments::number(const std::string& name, std::uint64_t m
   const std::string digits = text(name);
   const bool whole = !digits.empty() && digits.size() < 20 && digits.find_first_not_of("0123456789") == digits.npos;
   const std::uint64_t value = whole ? std::stoull(digits) : 0;
-  if (!whole || value > max) return fail(Errc::einval, "'{}' must be a number of 0 to {}", name, max);
+  if (!whole || value > max) return fail(Errc::einval, "'{}' must be an integer from 0 to {}", name, max);
   return value;
 }
 
@@ -85,7 +85,7 @@ void Control::on(std::string path, Handler handler) { handlers_[std::move(path)]
 io::Task<http::Response> Control::answer(http::Request request) {
   const auto found = handlers_.find(request.path);
   if (found == handlers_.end()) co_return control_failed(404, "no such command: " + request.path);
-  if (request.method != "POST") co_return control_failed(405, "this is asked for with POST");
+  if (request.method != "POST") co_return control_failed(405, "method not allowed; use POST");
 
   const std::string credential = std::exchange(request.headers["authorization"], {});
   auto work = io::on_worker(loop_, [&authenticator = authenticator_, &credential, &request] {
@@ -98,7 +98,7 @@ io::Task<http::Response> Control::answer(http::Request request) {
   }
   if (*uid != 0 && *uid != slurm_user_) {
     log(Level::warn, "control.refused", {{"path", request.path}, {"peer", request.peer}, {"uid", *uid}});
-    co_return control_failed(403, "only root and SlurmUser may do this");
+    co_return control_failed(403, "permission denied: only root and SlurmUser may do this");
   }
   Result<Arguments> arguments = Arguments::parse(request.body);
   if (!arguments) co_return control_failed(arguments.error());

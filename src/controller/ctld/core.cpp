@@ -70,7 +70,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
       removal_(loop_,
                [this] {
                  if (!stopping_)
-                   end(fail(Errc::timed_out, "the removal of this controller was announced and did not come"));
+                   end(fail(Errc::timed_out, "timed out waiting for the announced removal of this controller"));
                }),
       ready_(loop_) {
   controller_.config_file = setup.config_file;
@@ -147,7 +147,8 @@ replog::RaftOptions Core::raft_options() {
 Result<void> Core::open_link() {
   if (membership_.members.size() % 2 == 0 && membership_.members.size() > 2)
     log(Level::warn, "cluster.even",
-        {{"controllers", membership_.members.size()}, {"effect", "one less would be as safe: use an odd number"}});
+        {{"controllers", membership_.members.size()},
+         {"effect", "one controller fewer would tolerate as many failures: use an odd number"}});
   if (membership_.members.size() == 1)
     if (const auto owner = replog::directory_owner(flurm_conf_.ra_data_dir)) membership_.members[0].id = *owner;
   link_ = cluster::Link::make(loop_, {.cluster_name = controller_.config->cluster_name,
@@ -201,8 +202,9 @@ Result<void> Core::open() {
 /// Where others have the log, too, a damaged one is no loss.
 Error Core::with_advice(Error error) const {
   if (error.code == Errc::corrupt && membership_.members.size() > 1)
-    error.text += fmt::format("; with \"flurm cluster rebuild {}\" this controller gets everything from the others",
-                              flurm_conf_.ra_data_dir);
+    error.text +=
+        fmt::format("; run \"flurm cluster rebuild {}\" and restart this controller to copy the state from the leader",
+                    flurm_conf_.ra_data_dir);
   return error;
 }
 
@@ -374,7 +376,7 @@ io::Task<Result<void>> Core::become_ready() {
     look_ready();
     if (alone()) co_return fail(Errc::not_leader, "no leader after {} s", patience_ms / 1000);
     log(Level::warn, "cluster.waiting",
-        {{"for", log_->leader() ? "a configuration" : "enough controllers to choose a leader"},
+        {{"for", log_->leader() ? "a configuration" : "a quorum to elect a leader"},
          {"controllers", membership_tracker_->members().size()},
          {"reached", reached_members()}});
   }
@@ -418,10 +420,11 @@ io::Task<> Core::lead() {
     if (auto fresh = state::check_transition(*replica_.snapshot(), {.mode = state::Migration::Mode::shadow}); !fresh)
       co_return end(std::move(fresh));
     if (const migrate::StateFolder folder(controller_.config->state_save_location); folder.is_fenced())
-      co_return end(fail(Errc::einval,
-                         "this cluster was taken over, but {} knows nothing of it, and Slurm's files are out of date: name the "
-                         "right RaDataDir, or restore a backup. To begin without jobs, remove {} and use -c instead of --shadow",
-                         flurm_conf_.ra_data_dir, folder.own_folder()));
+      co_return end(fail(
+          Errc::einval,
+          "FLURM took over this cluster, but {} has no record of the takeover, and Slurm's files are out of date: "
+          "correct RaDataDir, or restore a backup. To start without jobs, remove {} and use -c instead of --shadow",
+          flurm_conf_.ra_data_dir, folder.own_folder()));
     migration_.start();
   }
   look_ready();
@@ -542,10 +545,11 @@ io::Task<Result<void>> Core::reread(bool checks_books) {
   Result<LoadedConfig> loaded = co_await work;
   if (!loaded) co_return std::unexpected(loaded.error());
   log_diagnostics(loaded->diagnostics);
-  if (!loaded->config) co_return fail(Errc::einval, "slurm.conf has errors; the old configuration stays");
+  if (!loaded->config)
+    co_return fail(Errc::einval, "slurm.conf has errors; the previous configuration remains in effect");
   if (const auto state = replica_.snapshot(); checks_books && state->books_version != 0)
     if (const auto known = check_partition_qos(*loaded->config, *state->books); !known)
-      co_return fail(known.error().code, "{}; the old configuration stays", known.error().text);
+      co_return fail(known.error().code, "{}; the previous configuration remains in effect", known.error().text);
   controller_.config = loaded->config;
   controller_.files = std::move(loaded->files);
   read_cgroup_conf();

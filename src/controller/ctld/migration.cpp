@@ -39,7 +39,7 @@ http::Response migration_status(Core& core, bool with_texts) {
   const migrate::Driver& driver = core.migration();
   const migrate::Sight& sight = driver.sight();
   const auto text = [&](const std::string& words) {
-    return with_texts || words.empty() ? api::printable(words) : "shown to operators";
+    return with_texts || words.empty() ? api::printable(words) : "visible only to operators";
   };
   Json slurm = Json::object(), copy = Json::object(), all = Json::object();
   slurm.set("address", migration.slurm_port ? rpc::Address{migration.slurm_host, migration.slurm_port}.text() : "")
@@ -83,7 +83,7 @@ Result<migrate::Order> read_order(const std::string& what, const std::string& bo
   if (what != "mode") return order;
   order.mode = state::migration_mode(arguments.text("mode"));
   if (!order.mode)
-    return fail(Errc::einval, "'mode' is '{:.40}'; allowed: shadow, active, primary, standalone",
+    return fail(Errc::einval, "invalid mode '{:.40}'; allowed: shadow, active, primary, standalone",
                 arguments.text("mode"));
   return order;
 }
@@ -104,13 +104,13 @@ io::Task<http::Response> answer_migration(Core& core, conf::FlurmConf::HttpRead 
   const std::string what = request.path.substr(kMigrationPaths.size());
   const bool reads = what == "status";
   if (!reads && what != "mode" && what != "roll-back" && what != "sync")
-    co_return control_failed(404, "no such page; allowed: status, mode, roll-back, sync");
+    co_return control_failed(404, "no such endpoint; allowed: status, mode, roll-back, sync");
   if (reads ? request.method != "GET" : request.method != "PUT" && request.method != "POST")
-    co_return control_failed(405, reads ? "this is asked for with GET" : "this is asked for with PUT");
+    co_return control_failed(405, reads ? "method not allowed; use GET" : "method not allowed; use PUT");
   auto identifying = api::identify(c, request);
   const Result<api::Viewer> viewer = co_await identifying;
   if (!viewer) co_return control_failed(401, viewer.error().text);
-  if (core.port() == 0) co_return control_failed(kAskAnother, "this controller does not serve yet");
+  if (core.port() == 0) co_return control_failed(kAskAnother, "this controller is still starting");
   if (reads) {
     using enum conf::FlurmConf::HttpRead;
     const bool is_reader =
@@ -119,11 +119,12 @@ io::Task<http::Response> answer_migration(Core& core, conf::FlurmConf::HttpRead 
   }
   if (!c.is_slurm_user(viewer->uid)) {
     log(Level::warn, "control.refused", {{"path", request.path}, {"peer", request.peer}, {"uid", viewer->uid}});
-    co_return control_failed(
-        viewer->is_known() ? 403 : 401,
-        "only root and SlurmUser may do this: with flurm migrate, or with their token as 'Authorization: Bearer'");
+    co_return control_failed(viewer->is_known() ? 403 : 401,
+                             "permission denied: only root and SlurmUser may do this. Use 'flurm migrate', or send "
+                             "their token as 'Authorization: Bearer'");
   }
-  if (!core.replicated_log().leads()) co_return control_failed(kAskAnother, "the controller that leads does this");
+  if (!core.replicated_log().leads())
+    co_return control_failed(kAskAnother, "this controller is not the leader; send the request to the leader");
   const Result<migrate::Order> order = read_order(what, request.body);
   if (!order) co_return control_failed(order.error());
   if (what != "sync")

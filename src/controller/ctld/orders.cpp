@@ -18,7 +18,8 @@ io::Task<http::Response> set_drain(Core& core, state::SetDrain command) {
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return control_failed(reply.error());
   if (reply->code != Errc::success) co_return control_failed(Error{reply->code, reply->text});
-  co_return control_done(on ? "new jobs are refused; what waits or runs goes on" : "new jobs are taken");
+  co_return control_done(on ? "job submission is disabled; pending and running jobs are not affected"
+                            : "job submission is enabled");
 }
 
 /// Everything that was acknowledged to anybody before this was asked is in it.
@@ -26,7 +27,8 @@ io::Task<http::Response> back_up(Core& core) {
   auto fencing = core.replica().leader_proxy().fence(io::Deadline::in_ms(kFenceMs));
   const Result<void> current = co_await fencing;
   if (!current)
-    co_return control_failed(Error{current.error().code, current.error().text + ": what this one knows may be out of date"});
+    co_return control_failed(
+        Error{current.error().code, current.error().text + "; this controller's state may be stale"});
   const Replica::Snapshot state = core.replica().snapshot();
   const std::uint64_t index = core.replica().applied();
   auto packing = io::on_worker(core.controller().loop, [state, index] {
@@ -43,14 +45,16 @@ io::Task<http::Response> run_cycle(Core& core) {
   const std::uint64_t passes = c.statistics.pass_us.count();
   c.leader.schedule_soon();
   for (std::uint64_t waited_ms = 0; c.statistics.pass_us.count() == passes; waited_ms += kLookMs) {
-    if (!core.replicated_log().leads()) co_return control_failed(kMisdirected, "the scheduler runs on the controller that leads");
-    if (c.replica.snapshot()->pending.empty()) co_return control_done("no job waits");
-    if (waited_ms >= kPatienceMs) co_return control_failed(503, "no pass ended within 30 s; CompleteWait may hold it up");
+    if (!core.replicated_log().leads())
+      co_return control_failed(kMisdirected, "this controller is not the leader, which runs the scheduler");
+    if (c.replica.snapshot()->pending.empty()) co_return control_done("no pending jobs");
+    if (waited_ms >= kPatienceMs)
+      co_return control_failed(503, "no scheduling cycle completed within 30 s; CompleteWait may be delaying it");
     auto pause = io::sleep(c.loop, kLookMs);
     co_await pause;
   }
-  co_return control_done(fmt::format("a pass over {} waiting job(s) took {:.2f} ms", c.statistics.pass_queue_length,
-                                     c.statistics.pass_last_us / 1000.0));
+  co_return control_done(fmt::format("scheduling cycle over {} pending job(s) took {:.2f} ms",
+                                     c.statistics.pass_queue_length, c.statistics.pass_last_us / 1000.0));
 }
 
 }  // namespace
@@ -58,7 +62,8 @@ io::Task<http::Response> run_cycle(Core& core) {
 void add_orders(Control& control, Core& core) {
   control.on("/api/drain", [&core](std::uint32_t, Arguments arguments) -> io::Task<http::Response> {
     std::string reason = arguments.text("reason");
-    if (reason.size() > kReasonMax) co_return control_failed(400, fmt::format("a reason has at most {} bytes", kReasonMax));
+    if (reason.size() > kReasonMax)
+      co_return control_failed(400, fmt::format("the reason is longer than {} bytes", kReasonMax));
     auto setting = set_drain(core, {true, std::move(reason)});
     co_return co_await setting;
   });
@@ -71,7 +76,8 @@ void add_cluster_orders(Control& control, ClusterOrders& orders) {
   using Carry = std::function<io::Task<Result<std::string>>(const Arguments&)>;
   const auto on = [&](const char* path, Carry order) {
     control.on(path, [order, &orders](std::uint32_t, Arguments arguments) -> io::Task<http::Response> {
-      if (!orders.is_member()) co_return control_failed(kMisdirected, "a controller that is no member takes no orders");
+      if (!orders.is_member())
+        co_return control_failed(kMisdirected, "this controller is not a member of the cluster; use another one");
       auto carrying = order(arguments);
       const Result<std::string> done = co_await carrying;
       // It ends, or was removed and has not heard of it: the leader takes nothing from it.

@@ -55,7 +55,7 @@ Result<ProgramFacts> read_facts(const std::string& line) {
   char version[64] = "";
   unsigned newest = 0;
   if (std::sscanf(line.c_str(), "flurmctld version %63s newest-format %u", version, &newest) != 2)
-    return fail(Errc::einval, "'{}' is not what a flurmctld says of itself", line);
+    return fail(Errc::einval, "the binary is not a flurmctld: unexpected output '{}' for -T", line);
   return ProgramFacts{version, newest};
 }
 
@@ -154,7 +154,8 @@ class Service {
     const std::size_t controllers = core_.membership().members.size();
     if (controllers > 1 && !replog::directory_owner(data_dir_)) return {};
     if (controllers > 1)
-      return fail(Errc::einval, "-c would clear one controller of {}: stop all, and remove {} on each", controllers, data_dir_);
+      return fail(Errc::einval, "-c would clear only one of {} controllers: stop them all, and remove {} on each",
+                  controllers, data_dir_);
     // What is in it: the folder itself may stand in one of root's.
     std::error_code error;
     for (std::filesystem::directory_iterator at(data_dir_, error), end; !error && at != end; at.increment(error)) {
@@ -179,7 +180,7 @@ class Service {
   io::Task<Result<void>> start_steps() {
     if (options_.clear_state)
       if (Result<void> cleared = clear_state(); !cleared) co_return cleared;
-    daemon::notify_waiting("reads its log", kReadingS);
+    daemon::notify_waiting("reading the Raft log", kReadingS);
     if (Result<void> opened = core_.open(); !opened) co_return opened;
     auto checking = protect_slurm_jobs();
     if (Result<void> allowed = co_await checking; !allowed) co_return allowed;
@@ -198,7 +199,7 @@ class Service {
   }
 
   void tell_ready() {
-    daemon::ready(fmt::format("serves cluster {} on port {}", core_.controller().config->cluster_name, core_.port()));
+    daemon::ready(fmt::format("serving cluster {} on port {}", core_.controller().config->cluster_name, core_.port()));
   }
 
   void stop() {
@@ -230,7 +231,7 @@ class Service {
   /// Scripts that watch a migration ask ShadowPort. Only on this machine: a site may have closed HttpPort to others.
   io::Task<rpc::WebPage> answer_on_slurms_port(std::string text, std::string peer) {
     auto head = http::parse_head(text);
-    http::Response response = control_failed(403, "ask HttpPort");
+    http::Response response = control_failed(403, "this port serves the API only to local clients; use HttpPort");
     if (head && peer.starts_with("127.")) {
       head->request.peer = peer.substr(0, peer.find(':'));
       head->request.is_local = true;
@@ -256,11 +257,12 @@ class Service {
       auto answering = api_.answer(std::move(request), api::Api::Port::api);
       co_return co_await answering;
     }
-    if (request.method != "GET") co_return http::Response{405, "text/plain", "only GET\n"};
+    if (request.method != "GET") co_return http::Response{405, "text/plain", "method not allowed; use GET\n"};
     const auto format = request.query.find("format");
     const bool text = format != request.query.end() && format->second == "text";
     if (core_.membership_tracker().is_stranger())
-      co_return control_failed(421, core_.membership_tracker().self().name + " is no member of the cluster: ask another controller");
+      co_return control_failed(
+          421, core_.membership_tracker().self().name + " is not a member of the cluster; use another controller");
     if (status_page) {
       auto asking = core_.status();
       co_return page(co_await asking, text);
@@ -280,7 +282,7 @@ class Service {
     std::string program = arguments.text("program");
     if (program.empty()) program = exec::own_program();
     if (!program.starts_with('/')) co_return control_failed(400, "'program' must be an absolute path");
-    if (successor_ || trying_) co_return control_failed(409, "an upgrade is under way");
+    if (successor_ || trying_) co_return control_failed(409, "an upgrade is already in progress");
     io::Successor successor{program, successor_arguments(program), {}};
     if (!cookie_.empty()) successor.environment.emplace_back("FLURM_COOKIE", cookie_);
     trying_ = true;
@@ -293,12 +295,12 @@ class Service {
     const Result<ProgramFacts> facts = said ? read_facts(*said) : Result<ProgramFacts>(fail(said.error()));
     if (!facts) co_return control_failed(facts.error());
     if (facts->newest_format < core_.replica().format())
-      co_return control_failed(409, fmt::format("{} reads formats of the state up to {}, and {} is in use", program,
-                                                facts->newest_format, core_.replica().format()));
+      co_return control_failed(409, fmt::format("{} supports state formats up to {}, but the cluster uses format {}",
+                                                program, facts->newest_format, core_.replica().format()));
     std::ranges::copy(daemon::notify_variable(), std::back_inserter(successor.environment));
     successor_ = std::move(successor);
     io::spawn(give_place());
-    co_return control_done(fmt::format("{} {} takes over", program, facts->version));
+    co_return control_done(fmt::format("upgrading to {}, version {}", program, facts->version));
   }
 
   io::Task<> give_place() {
@@ -344,7 +346,7 @@ class Service {
   std::optional<daemon::Signals> signals_;
   // Clients that wait in the queues of sockets that nobody serves should try another controller.
   io::Timer lose_patience_{loop_, [] { io::close_inherited(); }};
-  io::Timer alone_{loop_, [] { daemon::ready("waits for enough controllers to choose a leader"); }};
+  io::Timer alone_{loop_, [] { daemon::ready("waiting for a quorum to elect a leader"); }};
   Result<void> result_;
   std::int64_t started_us_ = io::now_us();
   std::optional<io::Successor> successor_;
@@ -406,11 +408,12 @@ daemon::Needs needs_of(const ServiceOptions& options, const Plan& plan) {
   const conf::Config& config = *plan.loaded.config;
   const std::string& log_dir = plan.flurm_conf.log_dir;
   daemon::Needs needs{.program = "flurmctld",
-          .user = plan.slurm_user,
-          .log_file = config.slurmctld_logfile.empty() && !log_dir.empty() ? log_dir + "/flurmctld.log" : config.slurmctld_logfile,
-          .level = daemon::level_of(config.slurmctld_debug, options.manner.verbose),
-          .pid_file = config.slurmctld_pidfile,
-          .folders = {{plan.flurm_conf.ra_data_dir, "RaDataDir of flurm.conf", 0700}}};
+                      .user = plan.slurm_user,
+                      .log_file = config.slurmctld_logfile.empty() && !log_dir.empty() ? log_dir + "/flurmctld.log"
+                                                                                       : config.slurmctld_logfile,
+                      .level = daemon::level_of(config.slurmctld_debug, options.manner.verbose),
+                      .pid_file = config.slurmctld_pidfile,
+                      .folders = {{plan.flurm_conf.ra_data_dir, "RaDataDir in flurm.conf", 0700}}};
   take_log_settings(needs, config, plan.migrates);
   for (std::uint32_t i = 0; i < config.slurmctld_port_count; ++i)
     needs.ports.push_back({plan.membership.rpc_host, static_cast<std::uint16_t>(config.slurmctld_port + i)});
@@ -432,7 +435,8 @@ Result<void> restore(const ServiceOptions& options, const Plan& plan) {
   const daemon::Needs needs = needs_of(options, plan);
   const std::string& directory = plan.flurm_conf.ra_data_dir;
   if (geteuid() != 0 && geteuid() != needs.user.uid)
-    return fail(Errc::eperm, "SlurmUser={}, but this is user {}: restore as root or as SlurmUser", needs.user.name, geteuid());
+    return fail(Errc::eperm, "SlurmUser={}, but this process runs as user {}: restore as root or as SlurmUser",
+                needs.user.name, geteuid());
   FLURM_TRY(const std::string backup, exec::read_file(options.restore_file, kBackupMax));
   FLURM_TRY_VOID(daemon::make_folder(std::filesystem::path(directory).parent_path().string(), needs.user));
   FLURM_TRY(const std::string restored,

@@ -30,7 +30,8 @@ class Checker {
     auto asking = check_slurm();
     const Result<void> asked = co_await asking;
     if (!asked)
-      add(problem, "slurmctld", asked.error().text + "; it has to run, with this machine's MUNGE key and time");
+      add(problem, "slurmctld",
+          asked.error().text + "; slurmctld must be running, with the same MUNGE key and time as this host");
     co_return std::move(found_);
   }
 
@@ -68,7 +69,7 @@ class Checker {
     const std::string& path = config_.state_save_location;
     const StateFolder folder(path);
     if (access(path.c_str(), R_OK | W_OK) != 0)
-      return add(problem, "state", "SlurmUser has to read and write StateSaveLocation on this machine: " + path);
+      return add(problem, "state", "SlurmUser needs read and write access to StateSaveLocation on this host: " + path);
     protocol_ = folder.protocol().value_or(protocol_);
     std::uint64_t bytes = 64 << 20;
     std::error_code error;
@@ -83,7 +84,8 @@ class Checker {
     if (!copy) copy = make_copy(folder, site_.configured, config_, io::now());
     if (!copy) return add(problem, "state", copy.error().text);
     add(good, "state",
-        fmt::format("{} job(s) with {} step(s), read to the last byte", copy->import.jobs, copy->import.steps));
+        fmt::format("{} job(s) with {} step(s); all state files were parsed completely", copy->import.jobs,
+                    copy->import.steps));
     for (const std::string& each : copy->import.obstacles) add(problem, "jobs", each);
     for (const std::string& each : copy->import.notes) add(warning, "jobs", each);
     copy_ = copy->state;
@@ -93,10 +95,11 @@ class Checker {
     const conf::FlurmConf& conf = site_.flurm_conf;
     const Slurm ours{
         &client_, {site_.listen_host.empty() ? "127.0.0.1" : site_.listen_host, conf.shadow_port}, protocol_};
-    if (conf.http_port == 0) add(problem, "ports", "HttpPort=0 in flurm.conf: flurm migrate needs that port");
+    if (conf.http_port == 0)
+      add(problem, "ports", "'flurm migrate' needs the HTTP API, which is disabled (HttpPort=0 in flurm.conf)");
     auto probing = ours.probe();
     const Result<Slurm::Found> found = co_await probing;
-    if (found == Slurm::Found::flurmctld) co_return add(good, "ports", "flurmctld answers at " + ours.address.text());
+    if (found == Slurm::Found::flurmctld) co_return add(good, "ports", "flurmctld responds at " + ours.address.text());
     check_port("ShadowPort", conf.shadow_port);
     check_port("HttpPort", conf.http_port);
     check_port("ControllerPort", conf.controller_port);
@@ -105,7 +108,7 @@ class Checker {
   void check_port(std::string_view key, std::uint16_t port) {
     const bool is_free = daemon::check_port(site_.listen_host, port).has_value();
     add(is_free ? good : problem, "ports",
-        fmt::format("{}={} is {}", key, port, is_free ? "free" : "taken; name another in flurm.conf"));
+        fmt::format("{}={} is {}", key, port, is_free ? "free" : "in use; set another port in flurm.conf"));
   }
 
   template <class T>
@@ -121,15 +124,16 @@ class Checker {
     const std::int64_t skew_s = std::abs(io::now() - lists.partitions.last_update);
     FLURM_AWAIT(const rpc::Response said,
                 slurm.ask(wire::MsgType::REQUEST_BUILD_INFO, codec::pack(wire::LastUpdate{}, protocol_)));
-    if (!said.is<wire::SlurmConf>()) co_return fail(Errc::unexpected_msg, "it does not tell its configuration");
+    if (!said.is<wire::SlurmConf>()) co_return fail(Errc::unexpected_msg, "slurmctld did not return its configuration");
     const auto& theirs = said.as<wire::SlurmConf>();
-    add(good, "slurmctld", fmt::format("release {} at {} takes our credentials", theirs.version, slurm.address.text()));
+    add(good, "slurmctld",
+        fmt::format("release {} at {} accepts this host's credentials", theirs.version, slurm.address.text()));
     expect_same("ClusterName", theirs.cluster_name, config_.cluster_name);
     expect_same("SlurmUser", theirs.slurm_user_id, site_.configured.settings.slurm_user);
     add(skew_s > kSkewMaxS ? problem : good, "clock",
-        fmt::format("{} s from slurmctld's; allowed: {}", skew_s, kSkewMaxS));
+        fmt::format("differs from slurmctld's clock by {} s; the limit is {} s", skew_s, kSkewMaxS));
     if (!is_own_address(slurm.address.host))
-      add(warning, "address", "slurmctld is on another machine: before a take-over its name has to lead here");
+      add(warning, "address", "slurmctld is on another host: point its name to this host before a takeover");
     if (!copy_) co_return Result<void>();
     for (const wire::NodeInfo& each : lists.nodes.node_array) {
       const model::Node* node = copy_->node(each.name);
@@ -144,7 +148,7 @@ class Checker {
     }
     for (const auto& [error, names] : nodes_)
       add(error.empty() ? good : problem, "nodes",
-          compress_hosts_sorted(names) + (error.empty() ? " take our orders" : ": " + error));
+          compress_hosts_sorted(names) + (error.empty() ? " accepted a request from this host" : ": " + error));
     co_return Result<void>();
   }
 
@@ -158,7 +162,7 @@ class Checker {
       auto pinging = daemon.order(wire::MsgType::REQUEST_PING, "");
       const Result<void> answered = co_await pinging;
       nodes_[answered ? ""
-                      : fmt::format("{}; look at release (22.05 or later), MUNGE key, clock and SlurmUser",
+                      : fmt::format("{}; check the Slurm release (22.05 or later), MUNGE key, clock and SlurmUser",
                                     errc_text(answered.error().code))]
           .push_back(node.config.name);
     }

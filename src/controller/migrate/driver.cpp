@@ -48,7 +48,7 @@ void Driver::tell(std::string what) {
 }
 
 Driver::Step Driver::commit(state::Command command) {
-  if (!leads_) co_return fail(Errc::not_leader, "the controller that leads does this");
+  if (!leads_) co_return fail(Errc::not_leader, "this controller is not the leader; send the request to the leader");
   FLURM_AWAIT(const state::Reply reply, c_.replica.propose(std::move(command)));
   if (reply.code != Errc::success)
     co_return fail(reply.code, "{}", reply.text.empty() ? errc_text(reply.code) : reply.text);
@@ -154,7 +154,7 @@ Driver::Step Driver::sync() {
   pauses_.end();
   while (runs_ && ended_ < wanted) {
     if (deadline.left_ms() == 0)
-      co_return fail(Errc::timed_out, "Slurm's state has not been read within {} s", kRoundMs / 1000);
+      co_return fail(Errc::timed_out, "timed out after {} s while reading Slurm's state", kRoundMs / 1000);
     auto pause = io::sleep(c_.loop, kLookMs);
     co_await pause;
   }
@@ -183,8 +183,8 @@ Driver::Step Driver::check_fit(Order order) {
     if (deaf.empty()) co_return Result<void>();
     if (deadline.left_ms() == 0)
       co_return fail(Errc::eagain,
-                     "nothing was changed: the jobs on {} report their ends to {}, which is not this machine. Lead "
-                     "their controller's name here, wait until they are over, or say --address-moves",
+                     "nothing was changed: the jobs on {} report their completion to {}, which is not this host. Point "
+                     "the controller's name to this host, wait for the jobs to finish, or pass --address-moves",
                      compress_hosts_sorted(deaf), host);
     auto pause = io::sleep(c_.loop, kRetryMs);
     co_await pause;
@@ -192,7 +192,7 @@ Driver::Step Driver::check_fit(Order order) {
 }
 
 Driver::Step Driver::carry_out(Order order) {
-  if (!leads_) co_return fail(Errc::not_leader, "the controller that leads does this");
+  if (!leads_) co_return fail(Errc::not_leader, "this controller is not the leader; send the request to the leader");
   const Migration from = state()->migration;
   if (const auto allowed = after_order(*state(), order, 0); !allowed) co_return fail(allowed.error());
   const bool at_rest = from.phase == Phase::none && !from.going_back;

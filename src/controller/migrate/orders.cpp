@@ -24,7 +24,8 @@ std::uint32_t first_own_id(const model::Settings& settings, std::uint32_t slurms
 }
 
 Result<void> give(const state::ClusterState& state, const Order& order, Migration& to) {
-  if (order.mode != Mode::active) return fail(Errc::einval, "partitions and nodes are given with mode active only");
+  if (order.mode != Mode::active)
+    return fail(Errc::einval, "partitions and nodes can be specified only for mode active");
   if (!order.partitions.empty()) {
     const auto names = conf::split_list(order.partitions);
     const std::set<std::string> once(names.begin(), names.end());
@@ -33,14 +34,14 @@ Result<void> give(const state::ClusterState& state, const Order& order, Migratio
   std::set<model::NodeId> nodes;
   for (const std::string& name : to.partitions) {
     const model::Partition* partition = state.partition(name);
-    if (!partition) return fail(Errc::einval, "there is no partition '{}'; allowed: those that sinfo -a shows", name);
+    if (!partition) return fail(Errc::einval, "unknown partition '{}'; see 'sinfo -a'", name);
     if (order.nodes.empty()) nodes.insert(partition->nodes.begin(), partition->nodes.end());
   }
   const auto names = expand_hosts(order.nodes);
   if (!names) return fail(Errc::einval, "nodes: {}", names.error().text);
   for (const std::string& name : *names) {
     const model::Node* node = state.node(name);
-    if (!node) return fail(Errc::einval, "there is no node '{}'; allowed: those of slurm.conf", name);
+    if (!node) return fail(Errc::einval, "node '{}' is not in slurm.conf", name);
     nodes.insert(node->id);
   }
   to.given_nodes.assign(nodes.begin(), nodes.end());
@@ -51,7 +52,7 @@ Result<void> go_back(const state::ClusterState& state, const Order& order, Migra
   if (!order.release.empty() || to.slurm_protocol == 0) {
     const auto* found = std::ranges::find(wire::kVersions, order.release, wire::release_name);
     if (found == wire::kVersions.end())
-      return fail(Errc::einval, "--release has to name that of the site's slurmctld; allowed: {} to {}",
+      return fail(Errc::einval, "--release must specify the Slurm release of your slurmctld; allowed: {} to {}",
                   wire::release_name(wire::kOldestVersion), wire::release_name(wire::kNewestVersion));
     if (!to.beside_slurm()) to.slurm_protocol = *found;
   }
@@ -70,11 +71,11 @@ Result<Migration> after_order(const state::ClusterState& state, const Order& ord
   if (!order.mode) {
     FLURM_TRY_VOID(go_back(state, order, to));
   } else if (to.going_back) {
-    return fail(Errc::einval, "a roll-back is under way; allowed: flurm migrate roll-back, which finishes it");
+    return fail(Errc::einval, "a rollback is in progress; run 'flurm migrate roll-back' to finish it");
   } else if (order.mode == Mode::standalone) {
     if (to.beside_slurm() && !to.frozen()) to.phase = Phase::stopping_slurm;
   } else if (!to.beside_slurm()) {
-    return fail(Errc::einval, "there is no slurmctld beside this cluster; allowed: flurm migrate roll-back");
+    return fail(Errc::einval, "FLURM is not running beside a slurmctld; run 'flurm migrate roll-back' first");
   } else {
     to.mode = *order.mode;
     const bool takes_jobs = to.mode == Mode::primary || (to.mode == Mode::active && !to.partitions.empty());

@@ -104,7 +104,7 @@ Driver::Step Driver::share_partitions(const Lists& lists) {
   }
   for (const wire::UpdatePartition& update : updates) {
     FLURM_AWAIT_VOID(slurm.order(wire::MsgType::REQUEST_UPDATE_PARTITION, codec::pack(update, slurm.version)));
-    tell(fmt::format("partition {} takes {} in Slurm", *update.name, closes ? "no more jobs" : "jobs again"));
+    tell(fmt::format("partition {} accepts {} in Slurm", *update.name, closes ? "no new jobs" : "jobs again"));
   }
   if (closes || to.closed_partitions.empty()) co_return Result<void>();
   to.closed_partitions.clear();
@@ -162,7 +162,7 @@ Driver::Step Driver::share_nodes(const Lists& lists) {
   if (to != ours->migration) {
     FLURM_AWAIT_VOID(move_to(to));
   }
-  if (!taken.empty()) tell(fmt::format("{} run FLURM's jobs now", compress_hosts_sorted(taken)));
+  if (!taken.empty()) tell(fmt::format("FLURM now manages {}", compress_hosts_sorted(taken)));
   for (const model::NodeId id : to.held_nodes) {
     const model::Node& node = *ours->node(id);
     if (!node.slurms && node.base != NodeBase::unknown) continue;

@@ -21,8 +21,8 @@ Errc code_of(const rpc::Response& response) {
 template <class List>
 Result<void> take_list(const rpc::Response& response, List& list) {
   if (!response.is<List>())
-    return fail(Errc::unexpected_msg, "slurmctld answers {} ({}) in place of a list", rpc::type_text(response.type()),
-                errc_text(code_of(response)));
+    return fail(Errc::unexpected_msg, "slurmctld responded with {} ({}) instead of a list",
+                rpc::type_text(response.type()), errc_text(code_of(response)));
   list = std::move(*static_cast<List*>(response.message.get()));
   return {};
 }
@@ -37,7 +37,7 @@ io::Task<Result<void>> Slurm::order(wire::MsgType type, std::string body) const 
   FLURM_AWAIT(const rpc::Response response, ask(type, std::move(body)));
   const Errc code = code_of(response);
   if (code != Errc::success)
-    co_return fail(code, "{} refuses {}: {}", address.text(), rpc::type_text(type), errc_text(code));
+    co_return fail(code, "{} rejected {}: {}", address.text(), rpc::type_text(type), errc_text(code));
   co_return Result<void>();
 }
 
@@ -53,9 +53,9 @@ io::Task<Result<Lists>> Slurm::lists() const {
   using enum wire::MsgType;
   FLURM_AWAIT(const Found found, probe());
   if (found == Found::nobody)
-    co_return fail(Errc::communications_connection, "no slurmctld listens at {}", address.text());
+    co_return fail(Errc::communications_connection, "no slurmctld is listening at {}", address.text());
   if (found == Found::flurmctld)
-    co_return fail(Errc::einval, "{} leads to FLURM: SlurmAddress in flurm.conf has to name slurmctld itself",
+    co_return fail(Errc::einval, "{} is a FLURM controller: set SlurmAddress in flurm.conf to the address of slurmctld",
                    address.text());
   const std::string all = codec::pack(wire::NodeInfoRequest{.show_flags = wire::show_all}, version);
   const std::string all_jobs = codec::pack(wire::JobInfoRequest{.show_flags = wire::show_all}, version);
@@ -86,8 +86,8 @@ Result<void> clients_can_be_sent_on(const conf::Config& config) {
       !config.accounting_storage_pass.empty())
     return {};
   return fail(Errc::einval,
-              "before clients come to FLURM while slurmctld runs, add AccountingStoragePass={} to slurm.conf: they use "
-              "that munged when they are sent on",
+              "before pointing clients to FLURM while slurmctld is running, add AccountingStoragePass={} to "
+              "slurm.conf: clients use that MUNGE socket when they are redirected",
               socket);
 }
 

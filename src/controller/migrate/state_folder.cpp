@@ -95,7 +95,7 @@ Result<std::uint16_t> StateFolder::protocol() const {
   const bool whole = pread(fd.get(), bytes.data(), bytes.size(), 0) == 2;
   const auto protocol = static_cast<std::uint16_t>(bytes[0] << 8 | bytes[1]);
   if (!whole || !wire::supported(protocol))
-    return fail(Errc::io, "{} is of protocol {:#x}; allowed: Slurm {} to {}", path, protocol,
+    return fail(Errc::io, "{} has unsupported protocol version {:#x}; supported: Slurm {} to {}", path, protocol,
                 wire::release_name(wire::kOldestVersion), wire::release_name(wire::kNewestVersion));
   return protocol;
 }

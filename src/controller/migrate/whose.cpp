@@ -58,8 +58,7 @@ Result<void> check_dependencies(const state::ClusterState& ours, const wire::Job
        model::parse_dependencies(*job.dependency).value_or(std::vector<model::Dependency>{}))
     if (each.job.v != 0 && !state::is_slurms(ours, each.job))
       return fail(Errc::dependency,
-                  "job {} belongs to FLURM and this one to Slurm, which cannot wait for it; allowed: a job in the "
-                  "partition of job {}",
+                  "a Slurm job cannot depend on job {}, which belongs to FLURM; submit it to the partition of job {}",
                   each.job.v, each.job.v);
   return {};
 }
@@ -77,9 +76,9 @@ Result<Whose> of_nodes(const state::ClusterState& ours, const std::string& hostl
   for (const std::string& name : expand_hosts(hostlist).value_or(std::vector<std::string>{}))
     ++(holds(ours, name) ? sides.ours : sides.slurms);
   if (sides.ours != 0 && sides.slurms != 0)
-    return fail(
-        Errc::invalid_node_name,
-        "some of these nodes are FLURM's (flurm migrate status) and some Slurm's; allowed: a command for each group");
+    return fail(Errc::invalid_node_name,
+                "some of these nodes are managed by FLURM and some by Slurm (see 'flurm migrate status'); run a "
+                "separate command for each group");
   return sides.ours != 0 ? Whose::ours : slurms;
 }
 
@@ -144,8 +143,8 @@ Result<Whose> whose(ctld::Controller& controller, const state::ClusterState& our
     case REQUEST_REBOOT_NODES:
       if (ours.migration.held_nodes.empty()) return Whose::slurms_change;
       return fail(Errc::not_supported,
-                  "Slurm takes FLURM's nodes for idle and would reboot them under their jobs; allowed: in modes shadow "
-                  "and standalone");
+                  "cannot reboot nodes while FLURM manages some of them: Slurm considers those idle and would reboot "
+                  "them with jobs running. Reboot in mode shadow or standalone");
     case REQUEST_RECONFIGURE:
     case REQUEST_CREATE_PARTITION:
     case REQUEST_UPDATE_PARTITION:

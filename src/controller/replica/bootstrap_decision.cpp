@@ -68,7 +68,7 @@ std::string pack(const LogFacts& facts) {
 }
 
 Result<LogFacts> unpack_facts(std::string_view bytes) {
-  const auto bad = [&] { return fail(Errc::corrupt, "an answer of {} bytes", bytes.size()); };
+  const auto bad = [&] { return fail(Errc::corrupt, "malformed response ({} bytes)", bytes.size()); };
   if (bytes.size() < kHeadBytes) return bad();
   LogFacts facts;
   const auto flags = get<std::uint8_t>(bytes, 0);
@@ -103,21 +103,21 @@ BootstrapDecision decide_bootstrap(const cluster::Member& self, bool has_log, co
                            std::size_t configured) {
   using How = BootstrapDecision::How;
   const LogFacts* leader = leader_of(told);
-  if (leader && !leader->settled) return {How::wait, "a change of the controllers to end"};
+  if (leader && !leader->settled) return {How::wait, "a membership change to complete"};
   const replog::Member* own = leader ? leader->find(self.id) : nullptr;
   if (leader && !own)
-    return {How::wait, fmt::format("the cluster to take it in: flurm cluster add {}", self.name), true};
+    return {How::wait, fmt::format("this controller to be added: flurm cluster add {}", self.name), true};
   if (has_log) return {How::go_on, {}};
   if (own) {
     if (!own->votes || nothing_can_be_lost(*leader, self.id, told)) return {How::join, {}};
-    return {How::wait, "all other controllers, for this one's log is empty and others relied on it"};
+    return {How::wait, "all other controllers, because this voting member's log is empty"};
   }
   // One entry is the founding, which is the same everywhere.
   for (const auto& [id, facts] : told)
-    if (facts.stored > 1) return {How::wait, "a leader, for this one's log is empty and others have one"};
+    if (facts.stored > 1) return {How::wait, "a leader, because this controller's log is empty and others have data"};
   // One that is away may be a cluster of its own, which these are to join.
   if (told.size() + 1 == configured) return {How::found, {}};
-  return {How::wait, "all other controllers, to begin a new log with them"};
+  return {How::wait, "all other controllers, to bootstrap the cluster"};
 }
 
 }  // namespace flurm::ctld

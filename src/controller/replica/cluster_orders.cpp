@@ -30,7 +30,7 @@ struct Running {
 ClusterOrders::ClusterOrders(io::Loop& loop, cluster::Link& link, replog::Log& log, MembershipTracker& membership_tracker, Options options)
     : loop_(loop), link_(link), log_(log), membership_tracker_(membership_tracker), options_(std::move(options)) {
   link_.on_call(cluster::CallKind::order, [this](std::uint64_t, std::string body) -> io::Task<Result<std::string>> {
-    if (body.empty()) co_return fail(Errc::einval, "an empty order");
+    if (body.empty()) co_return fail(Errc::einval, "empty cluster request");
     auto carrying_out = carry_out(static_cast<Order>(body[0]), body.substr(1));
     co_return co_await carrying_out;
   });
@@ -55,11 +55,11 @@ io::Task<Result<std::string>> ClusterOrders::add(std::string name, std::string e
     member = cluster::Member{.host = elsewhere.empty() ? name : elsewhere, .port = options_.default_port};
   }
   if (name.empty() || name.find_first_of("@:[] \t\n") != name.npos)
-    co_return fail(Errc::einval, "'{}' is no controller's name", name);
+    co_return fail(Errc::einval, "'{}' is not a valid controller name", name);
   member->name = name;
   auto looking_up = io::on_worker(loop_, [host = member->host] { return cluster::look_up(host); });
   if (const Result<std::string> known = co_await looking_up; !known)
-    co_return fail(Errc::einval, "{}; see flurm cluster add NAME=HOST", known.error().text);
+    co_return fail(Errc::einval, "{}; specify the address with 'flurm cluster add NAME=HOST'", known.error().text);
   auto carrying = carry(Order::add, cluster::member_text(*member));
   co_return co_await carrying;
 }
@@ -85,7 +85,7 @@ io::Task<Result<std::string>> ClusterOrders::carry(Order order, std::string argu
   const Running running(running_);
   const io::Deadline deadline = io::Deadline::in_ms(kLeaderMs);
   Result<std::string> done =
-      fail(Errc::not_leader, "no controller leads: more than half of {} must be there", link_.members().size());
+      fail(Errc::not_leader, "no leader: a quorum needs more than half of the {} controllers", link_.members().size());
   for (bool repeated = false;;) {
     if (log_.leads()) {
       auto carrying_out = carry_out(order, argument);
@@ -116,7 +116,7 @@ io::Task<Result<std::string>> ClusterOrders::carry_out(Order order, std::string 
     case Order::transfer:
       return transfer_here(std::move(argument));
   }
-  return []() -> io::Task<Result<std::string>> { co_return fail(Errc::not_supported, "an unknown order"); }();
+  return []() -> io::Task<Result<std::string>> { co_return fail(Errc::not_supported, "unknown cluster request"); }();
 }
 
 Result<cluster::Member> ClusterOrders::find(std::string_view name) const {
@@ -125,29 +125,30 @@ Result<cluster::Member> ClusterOrders::find(std::string_view name) const {
     if (conf::same_word(member.name, name)) return member;
     names.push_back(member.name);
   }
-  return fail(Errc::einval, "'{}' is none of the controllers {}", name, fmt::join(names, ", "));
+  return fail(Errc::einval, "unknown controller '{}'; the controllers are {}", name, fmt::join(names, ", "));
 }
 
 io::Task<Result<std::string>> ClusterOrders::add_here(std::string text) {
   std::optional<cluster::Member> member = cluster::read_member_text(1, text);
-  if (!member) co_return fail(Errc::einval, "'{}' is no controller's address", text);
+  if (!member) co_return fail(Errc::einval, "'{}' is not a valid controller address", text);
   member->id = cluster::member_id(member->name);
   if (link_.port() == 0)
     co_return fail(Errc::einval,
-                   "{} does not listen for others: it was started alone and with no shared secret, or its ControllerPort "
-                   "was taken; name the new one in SlurmctldHost, and start it again",
+                   "{0} is not listening on ControllerPort: it was started as a single controller without a shared "
+                   "secret, or the port was in use. Add a SlurmctldHost line for the new controller, and restart {0}",
                    membership_tracker_.self().name);
   std::vector<cluster::Member> all = link_.members();
   if (const auto known = std::ranges::find(all, member->id, &cluster::Member::id); known != all.end()) {
-    if (membership_tracker_.votes(known->id)) co_return fail(Errc::already_done, "{} is a member already", known->name);
-    co_return fmt::format("{} is being added already; it votes as soon as it runs and has caught up", known->name);
+    if (membership_tracker_.votes(known->id)) co_return fail(Errc::already_done, "{} is already a member", known->name);
+    co_return fmt::format("{} is already being added; it becomes a voting member once it is running and has caught up",
+                          known->name);
   }
   all.push_back(*member);
   if (Result<void> good = cluster::check_members(all); !good) co_return fail(good.error());
   auto adding = log_.add_member({member->id, text, false});
   if (Result<void> added = co_await adding; !added) co_return fail(added.error());
-  co_return fmt::format("{} is added at {}:{}; start it, and it votes as soon as it has caught up", member->name,
-                        member->host, member->port);
+  co_return fmt::format("{} was added at {}:{}. Start it; it becomes a voting member once it has caught up",
+                        member->name, member->host, member->port);
 }
 
 io::Task<Result<void>> ClusterOrders::check_quorum_without(cluster::Member gone) const {
@@ -161,10 +162,12 @@ io::Task<Result<void>> ClusterOrders::check_quorum_without(cluster::Member gone)
     const auto facts = told.find(member.id);
     there += member.id == link_.self() || (facts != told.end() && facts->second.stored > 0);
   }
-  if (voters == 0) co_return fail(Errc::einval, "{} is the last controller", gone.name);
+  if (voters == 0) co_return fail(Errc::einval, "cannot remove {}: it is the last controller", gone.name);
   if (2 * there <= voters)
-    co_return fail(Errc::einval, "without {} only {} of {} controllers can be reached and have a log, too few to go on",
-                   gone.name, there, voters);
+    co_return fail(
+        Errc::einval,
+        "cannot remove {}: only {} of {} remaining controllers are reachable and have a log, which is not a quorum",
+        gone.name, there, voters);
   co_return Result<void>{};
 }
 
@@ -184,7 +187,7 @@ io::Task<Result<std::string>> ClusterOrders::remove_here(std::string name) {
     auto carrying = carry(Order::remove, std::move(name));
     co_return co_await carrying;
   }
-  if (!log_.has_settled()) co_return fail(Errc::eagain, "another change of the controllers is under way");
+  if (!log_.has_settled()) co_return fail(Errc::eagain, "another membership change is in progress; try again later");
   for (const cluster::Peer& peer : link_.peers()) {
     if (peer.member.id != gone.id || !peer.connected) continue;
     auto asking = link_.call(gone.id, cluster::CallKind::leave, {}, kLeaveMs);
@@ -195,7 +198,7 @@ io::Task<Result<std::string>> ClusterOrders::remove_here(std::string name) {
   if (Result<void> prepared = co_await preparing; !prepared) co_return fail(prepared.error());
   auto removing = log_.remove_member(gone.id);
   if (Result<void> removed = co_await removing; !removed) co_return fail(removed.error());
-  co_return fmt::format("{} is removed{}", gone.name, voted ? "; it ends by itself where it runs" : "");
+  co_return fmt::format("{} was removed{}", gone.name, voted ? "; if it is running, it will exit" : "");
 }
 
 io::Task<Result<std::string>> ClusterOrders::transfer_here(std::string name) {
@@ -203,7 +206,7 @@ io::Task<Result<std::string>> ClusterOrders::transfer_here(std::string name) {
   if (!name.empty()) {
     const Result<cluster::Member> found = find(name);
     if (!found) co_return fail(found.error());
-    if (found->id == link_.self()) co_return fmt::format("{} leads already", found->name);
+    if (found->id == link_.self()) co_return fmt::format("{} is already the leader", found->name);
     if (!membership_tracker_.votes(found->id)) co_return fail(Errc::einval, "{} has not caught up yet", found->name);
     const auto peers = link_.peers();
     const auto peer =
@@ -216,8 +219,8 @@ io::Task<Result<std::string>> ClusterOrders::transfer_here(std::string name) {
   auto handing_over = log_.hand_over(to);
   if (Result<void> handed = co_await handing_over; !handed) co_return fail(handed.error());
   for (const cluster::Member& member : link_.members())
-    if (member.id == log_.leader()) co_return fmt::format("{} leads", member.name);
-  co_return fmt::format("{} leads no more", membership_tracker_.self().name);
+    if (member.id == log_.leader()) co_return fmt::format("{} is now the leader", member.name);
+  co_return fmt::format("{} is no longer the leader", membership_tracker_.self().name);
 }
 
 }  // namespace flurm::ctld

@@ -37,7 +37,7 @@ std::string pack(const MemberStatus& status) {
 }
 
 Result<MemberStatus> unpack(std::string_view bytes) {
-  if (bytes.size() < kAnswerBytes) return fail(Errc::corrupt, "an answer of {} bytes", bytes.size());
+  if (bytes.size() < kAnswerBytes) return fail(Errc::corrupt, "malformed response ({} bytes)", bytes.size());
   MemberStatus status;
   status.reached = true;
   status.leads = bytes[0] != 0;
@@ -153,7 +153,7 @@ std::string to_json(const ClusterStatus& status) {
 }
 
 std::string to_text(const ClusterStatus& status) {
-  std::string out = fmt::format("leader {}, as {} knows it; {}\n{:<20} {:<12} {:<9} {:>6} {:>10} {:>6} {:>10}\n",
+  std::string out = fmt::format("leader {}, as reported by {}; {}\n{:<20} {:<12} {:<9} {:>6} {:>10} {:>6} {:>10}\n",
                                 status.leader.empty() ? "none" : status.leader, status.asked,
                                 status.healthy() ? "healthy" : "NOT HEALTHY", "CONTROLLER", "VERSION", "STATE", "TERM",
                                 "APPLIED", "LAG", "PING(ms)");
@@ -170,7 +170,7 @@ std::string to_text(const ClusterStatus& status) {
                          member.error);
   }
   if (const auto& known = status.accounting)
-    out += fmt::format("accounting: {} records wait{}\n", known->waiting,
+    out += fmt::format("accounting: {} records queued{}\n", known->waiting,
                        !asked_leads(status) ? ""
                        : known->connected   ? ", connected"
                                             : ", NOT CONNECTED");

@@ -49,13 +49,13 @@ TEST(ClusterStatus, the_leader_tells_whether_the_accounting_daemon_hears) {
   ClusterStatus status = three();
   status.accounting = AccountingStatus{.waiting = 7, .connected = false};
   EXPECT_NE(to_json(status).find("\"accounting\":{\"waiting\":7,\"connected\":null},"), std::string::npos);
-  EXPECT_TRUE(to_text(status).ends_with("accounting: 7 records wait\n"));
+  EXPECT_TRUE(to_text(status).ends_with("accounting: 7 records queued\n"));
   status.asked = "a";
   EXPECT_NE(to_json(status).find("\"waiting\":7,\"connected\":false}"), std::string::npos);
-  EXPECT_TRUE(to_text(status).ends_with("accounting: 7 records wait, NOT CONNECTED\n"));
+  EXPECT_TRUE(to_text(status).ends_with("accounting: 7 records queued, NOT CONNECTED\n"));
   status.accounting->connected = true;
   EXPECT_NE(to_json(status).find("\"connected\":true}"), std::string::npos);
-  EXPECT_TRUE(to_text(status).ends_with("7 records wait, connected\n"));
+  EXPECT_TRUE(to_text(status).ends_with("7 records queued, connected\n"));
 }
 
 TEST(ClusterStatus, who_is_away_makes_it_unhealthy_and_is_told_why) {

@@ -25,7 +25,7 @@ std::string pack(const KnownFormats& known) {
 
 /// A later release may say more.
 Result<KnownFormats> unpack_formats(std::string_view bytes) {
-  if (bytes.size() < 4) return fail(Errc::corrupt, "an answer of {} bytes", bytes.size());
+  if (bytes.size() < 4) return fail(Errc::corrupt, "malformed response ({} bytes)", bytes.size());
   return KnownFormats{cluster::get<std::uint16_t>(bytes, 0), cluster::get<std::uint16_t>(bytes, 2)};
 }
 
@@ -105,8 +105,8 @@ std::string to_json(const Versions& versions) {
 }
 
 std::string to_text(const Versions& versions) {
-  std::string out = fmt::format("format of the state in use: {}\n{:<20} {:<12} {}\n", versions.in_use, "CONTROLLER",
-                                "VERSION", "FORMATS");
+  std::string out =
+      fmt::format("state format in use: {}\n{:<20} {:<12} {}\n", versions.in_use, "CONTROLLER", "VERSION", "FORMATS");
   for (const MemberVersion& member : versions.members)
     out += fmt::format(
         "{:<20} {:<12} {}\n", member.name, member.version.empty() ? "?" : member.version,
@@ -115,7 +115,7 @@ std::string to_text(const Versions& versions) {
     out += fmt::format("{} {}: {}\n", "feature", feature.name,
                        feature.since <= versions.in_use
                            ? "on"
-                           : fmt::format("off until all controllers know format {}", feature.since));
+                           : fmt::format("off until all controllers support format {}", feature.since));
   return out;
 }
 

@@ -27,7 +27,7 @@ constexpr std::uint16_t kNumbers = 1;  // form of the numbers in questions and a
 std::string number_text(std::uint64_t number) { return codec::pack(number, kNumbers); }
 
 Result<std::uint64_t> take_number(std::string_view& bytes) {
-  if (bytes.size() < 8) return fail(Errc::corrupt, "an answer of {} bytes", bytes.size());
+  if (bytes.size() < 8) return fail(Errc::corrupt, "malformed response ({} bytes)", bytes.size());
   auto number = codec::unpack<std::uint64_t>(bytes.substr(0, 8), kNumbers);
   bytes.remove_prefix(8);
   return number;
@@ -54,7 +54,7 @@ struct LeaderProxy::Poll {
     if (needed == 0) {
       done.set(Result<io::Nothing>{});
     } else if (left < needed) {
-      done.set(fail(Errc::not_leader, "too few controllers confirm"));
+      done.set(fail(Errc::not_leader, "leadership was not confirmed by a quorum"));
     }
   }
 };
@@ -95,7 +95,7 @@ io::Task<Result<state::Reply>> LeaderProxy::propose_among_others(state::Entry en
       break;
     }
     if (deadline.left_ms() == 0) {
-      reply = fail(Errc::timed_out, "no leader took it: {}", reply.error().text);
+      reply = fail(Errc::timed_out, "no leader accepted the request in time: {}", reply.error().text);
       break;
     }
     auto pausing = io::sleep(loop_, kAgainMs);
@@ -166,7 +166,7 @@ io::Task<Result<void>> LeaderProxy::fence(io::Deadline deadline) {
   auto waiting = done.wait(deadline);
   const auto read = co_await waiting;
   if (stopping_) co_return fail(Errc::closed, "the controller is stopping");
-  if (!read) co_return fail(Errc::timed_out, "too few controllers can be reached");
+  if (!read) co_return fail(Errc::timed_out, "cannot reach a quorum of controllers");
   co_return Result<void>{};
 }
 
@@ -191,7 +191,7 @@ io::Task<bool> LeaderProxy::in_touch() {
 void LeaderProxy::set_out_of_touch(bool out) {
   if (std::exchange(out_of_touch_, out) == out) return;
   log(out ? Level::error : Level::info, "cluster.out_of_touch",
-      {{"reads", out ? "from what is known here" : "current"}});
+      {{"reads", out ? "from the local state, which may be stale" : "current"}});
   if (out) io::spawn(look_again());
 }
 
@@ -291,7 +291,7 @@ io::Task<Result<std::string>> LeaderProxy::answer(std::uint64_t from, Ask ask, s
     default:
       break;
   }
-  co_return fail(Errc::einval, "question {} is not known", static_cast<int>(ask));
+  co_return fail(Errc::einval, "unknown request type {}", static_cast<int>(ask));
 }
 
 }  // namespace flurm::ctld

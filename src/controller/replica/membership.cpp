@@ -24,7 +24,8 @@ Result<std::size_t> find_self(const std::vector<Member>& members, std::string_vi
   if (alike.size() == 1) return alike[0];
   std::vector<std::string> names;
   for (const Member& member : members) names.push_back(member.name);
-  return fail(Errc::einval, "'{}' is none of the controllers {}: set FLURM_NODE_NAME or ControllerName in flurm.conf",
+  return fail(Errc::einval,
+              "'{}' is not in the list of controllers ({}): set FLURM_NODE_NAME, or ControllerName in flurm.conf",
               wanted, fmt::join(names, ", "));
 }
 

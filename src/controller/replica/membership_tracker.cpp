@@ -126,7 +126,7 @@ void MembershipTracker::start() {
     log(Level::warn, "cluster.other_members",
         {{"log", names_of(located(in_log, configured_))},
          {"configuration", names_of(configured_)},
-         {"effect", "the log decides; see flurm cluster add, remove"}});
+         {"effect", "the membership in the Raft log applies; change it with 'flurm cluster add' or 'remove'"}});
   timer_.start(kMembersLookMs, kMembersLookMs);
 }
 
@@ -202,7 +202,7 @@ io::Task<> MembershipTracker::look_whether_removed() {
 void MembershipTracker::end() {
   if (stopping_ || !removed_) return;
   log(Level::warn, "cluster.removed",
-      {{"controller", self_.name}, {"effect", "this controller is no member any more and stops"}});
+      {{"controller", self_.name}, {"effect", "this controller is no longer a member and will exit"}});
   std::exchange(removed_, nullptr)();
 }
 

@@ -12,7 +12,9 @@ namespace {
 constexpr std::size_t kRepliesSpare = 1024;
 
 io::Task<Result<state::Reply>> not_while_mixed() {
-  co_return fail(Errc::not_supported, "not while there are controllers of an earlier release: see 'flurm versions'");
+  co_return fail(
+      Errc::not_supported,
+      "not supported until the cluster uses a newer state format: upgrade all controllers; see 'flurm versions'");
 }
 
 /// A log that cannot be written decides nothing: nodes say it again, as when no controller is there.
@@ -65,7 +67,7 @@ io::Task<Result<void>> Replica::applied(std::uint64_t index, io::Deadline deadli
   const auto woken = co_await waiting;
   if (woken) co_return Result<void>{};
   waiting_.erase(at);
-  co_return fail(Errc::timed_out, "entry {} has not come here", index);
+  co_return fail(Errc::timed_out, "timed out waiting for log entry {} to reach this controller", index);
 }
 
 void Replica::wake_waiting() {

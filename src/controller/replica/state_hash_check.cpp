@@ -75,15 +75,17 @@ void StateHashCheck::decide(const Tally& tally) {
     if (hash == tally.own || 2 * count <= others_.size() + 1 || diverged_ || stopping_) continue;
     diverged_ = true;
     on_diverged_(
-        {Errc::corrupt, fmt::format("the state after entry {} is not that of {} other controllers; see docs/admin/high-availability.md",
-                                    tally.index, count)});
+        {Errc::corrupt,
+         fmt::format(
+             "the state after entry {} differs from that of {} other controllers; see docs/admin/high-availability.md",
+             tally.index, count)});
   }
 }
 
 Result<std::string> StateHashCheck::answer(std::string_view body) const {
-  if (body.size() != 8) return fail(Errc::einval, "{} bytes", body.size());
+  if (body.size() != 8) return fail(Errc::einval, "malformed request ({} bytes)", body.size());
   const auto found = hashes_.find(cluster::get<std::uint64_t>(body, 0));
-  if (found == hashes_.end()) return fail(Errc::einval, "no such state");
+  if (found == hashes_.end()) return fail(Errc::einval, "no state hash for the requested entry");
   return bytes_of(found->second);
 }
 

@@ -53,7 +53,8 @@ std::string TieBreaker::Ticket::packed() const {
 }
 
 Result<TieBreaker::Ticket> TieBreaker::Ticket::unpacked(std::string_view bytes, std::string_view where) {
-  if (bytes.size() != kNoteBytes) return fail(Errc::corrupt, "{}: {} bytes, not {}", where, bytes.size(), kNoteBytes);
+  if (bytes.size() != kNoteBytes)
+    return fail(Errc::corrupt, "{}: has {} bytes, expected {}", where, bytes.size(), kNoteBytes);
   return Ticket{cluster::get<std::uint64_t>(bytes, 0), cluster::get<std::uint64_t>(bytes, 8), bytes.back() != 0};
 }
 
@@ -104,21 +105,24 @@ void TieBreaker::look() {
     if (!log_.go_alone(ticket_.pair)) return;
     again_at_ms_ = now_ms + kTieAgainMs;
     log(Level::warn, "cluster.alone",
-        {{"without", other.member.name}, {"effect", "jobs are on one controller's disk until the other is back"}});
+        {{"without", other.member.name},
+         {"effect", "new jobs are stored on one disk only until the other controller returns"}});
   } else if (has_ticket() && ticket_.is_shared) {
     // Where both start together, each gives the other a moment to be reached.
     const bool is_gone = !other.connected && (!other.version.empty() || now_ms - led_at_ms_ >= kTieAgainMs);
     if (log_.leader() == 0 && (is_gone || now_ms - led_at_ms_ >= kLeaderlessMs))
-      io::spawn(step_and_tell(claim(), "cluster.tie_lost",
-                              "the other went on alone, or StateSaveLocation is away: this controller waits for them"));
+      io::spawn(step_and_tell(
+          claim(), "cluster.tie_lost",
+          "this controller is waiting: the other one continued alone, or StateSaveLocation is unavailable"));
   } else if (other.connected && link_.self() < other.member.id && may_note(log_.pair())) {
-    io::spawn(step_and_tell(offer(other.member.id), "cluster.no_tie_breaker",
-                            "two controllers that share no StateSaveLocation take jobs only while both run"));
+    io::spawn(
+        step_and_tell(offer(other.member.id), "cluster.no_tie_breaker",
+                      "without a shared StateSaveLocation, jobs are accepted only while both controllers are running"));
   }
 }
 
 io::Task<Result<void>> TieBreaker::step(Self self, io::Task<Result<void>> task) {
-  if (std::exchange(busy_, true)) co_return fail(Errc::eagain, "the tie-breaker's files are being changed");
+  if (std::exchange(busy_, true)) co_return fail(Errc::eagain, "the tie-breaker files are being updated");
   const Result<void> done = co_await task;
   self->busy_ = false;
   co_return done;
@@ -162,14 +166,15 @@ io::Task<Result<void>> TieBreaker::offer(std::uint64_t other) {
   if (!has_ticket()) {
     const Ticket made{log_.pair(), cluster::get<std::uint64_t>(io::random_bytes(8), 0), false};
     auto making = on_disk([folder = options_.shared_folder, made] {
-      return put_file(folder, ticket_file(made.number), "Says which of two controllers may go on alone. Leave it.\n");
+      return put_file(folder, ticket_file(made.number),
+                      "FLURM tie-breaker: decides which of two controllers may continue alone. Do not remove.\n");
     });
     if (const Result<void> done = co_await making; !done) co_return done;
     auto noting = note(made);
     if (const Result<void> done = co_await noting; !done) co_return done;
   }
   const Ticket shared{ticket_.pair, ticket_.number, true};
-  if (!may_note(shared.pair)) co_return fail(Errc::eagain, "the members have changed");
+  if (!may_note(shared.pair)) co_return fail(Errc::eagain, "the membership has changed");
   auto calling = link_.call(other, cluster::CallKind::ticket, shared.packed(), kOfferMs);
   if (const Result<std::string> taken = co_await calling; !taken) co_return fail(taken.error());
   auto noting = note(shared);
@@ -177,7 +182,7 @@ io::Task<Result<void>> TieBreaker::offer(std::uint64_t other) {
 }
 
 io::Task<Result<std::string>> TieBreaker::answer_offer(std::string body) {
-  const Result<Ticket> ticket = Ticket::unpacked(body, "an offered ticket");
+  const Result<Ticket> ticket = Ticket::unpacked(body, "tie-breaker offer");
   if (!ticket) co_return fail(ticket.error());
   auto taking = step(shared_from_this(), take(*ticket));
   if (const Result<void> taken = co_await taking; !taken) co_return fail(taken.error());
@@ -185,7 +190,7 @@ io::Task<Result<std::string>> TieBreaker::answer_offer(std::string body) {
 }
 
 io::Task<Result<void>> TieBreaker::take(Ticket ticket) {
-  if (!may_note(ticket.pair)) co_return fail(Errc::eagain, "the other controller has other members");
+  if (!may_note(ticket.pair)) co_return fail(Errc::eagain, "the other controller has a different membership");
   auto looking =
       on_disk([folder = options_.shared_folder, ticket] { return has_file(folder, ticket_file(ticket.number)); });
   if (const Result<void> there = co_await looking; !there) co_return there;
@@ -212,12 +217,13 @@ io::Task<Result<void>> TieBreaker::recall_win() {
 }
 
 io::Task<Result<void>> TieBreaker::before_removal() {
-  if (busy_) co_return fail(Errc::eagain, "the tie-breaker's files are being changed");
+  if (busy_) co_return fail(Errc::eagain, "the tie-breaker files are being updated");
   if (!has_ticket() || has_won_) co_return Result<void>{};
   auto claiming = step(shared_from_this(), claim());
   const Result<void> won = co_await claiming;
   if (won) co_return won;
-  co_return fail(won.error().code, "{}; without that file one of two controllers cannot be removed: add a third first",
+  co_return fail(won.error().code,
+                 "{}; removing one of two controllers needs the tie-breaker file: add a third controller first",
                  won.error().text);
 }
 

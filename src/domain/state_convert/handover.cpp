@@ -47,7 +47,7 @@ std::string_view cluster_named(const Files& files) {
 Result<void> check_cluster(Reading& in) {
   if (const std::string_view name = cluster_named(in.files); !name.empty() && name != in.state.settings.cluster_name)
     in.out.obstacles.push_back(
-        fmt::format("the files are those of cluster {}, not of {}", name, in.state.settings.cluster_name));
+        fmt::format("the state files belong to cluster {}, not {}", name, in.state.settings.cluster_name));
   FLURM_TRY_VOID(in.file<slurm::ConfigFile>());
   FLURM_TRY(const auto federated, in.file<slurm::FederationFile>());
   if (federated.federation)
@@ -95,8 +95,7 @@ Result<void> add_jobs(Reading& in, const slurm::JobFile& file) {
 
 Result<Import> read_slurm(const Files& files, const state::ClusterState& state, const conf::Config& config, Part part,
                           const People& people) {
-  if (!files.contains(slurm::JobFile::name))
-    return fail(Errc::corrupt, "{}: there is no such file", slurm::JobFile::name);
+  if (!files.contains(slurm::JobFile::name)) return fail(Errc::corrupt, "{}: no such file", slurm::JobFile::name);
   Reading in{.files = files, .config = config, .people = people, .part = part, .state = state};
   constexpr auto kAdopting = state::Migration::Phase::adopting;
   in.resumed = std::exchange(in.state.migration.phase, kAdopting) == kAdopting;
@@ -114,7 +113,8 @@ Result<Import> read_slurm(const Files& files, const state::ClusterState& state, 
 
 Result<Files> write_slurm(const state::ClusterState& state, const conf::Config& config, std::uint16_t protocol,
                           const Files& former) {
-  if (!wire::supported(protocol)) return fail(Errc::not_supported, "{:#x} is no protocol that we know", protocol);
+  if (!wire::supported(protocol))
+    return fail(Errc::not_supported, "unsupported Slurm protocol version {:#x}", protocol);
   std::optional<model::PriorityScale> scale;
   if (state.settings.multifactor) scale = state::priority_scale(state, state.now);
   Writing to{

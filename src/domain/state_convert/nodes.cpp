@@ -211,10 +211,10 @@ std::vector<model::Node> read_nodes(Reading& in, const slurm::NodeFile& file) {
   for (const slurm::Node& record : file.nodes) {
     const model::Node* node = in.state.node(record.name);
     if (!node)
-      in.out.notes.push_back(fmt::format("node {}: not in slurm.conf, and left out", record.name));
+      in.out.notes.push_back(fmt::format("node {}: skipped, because it is not in slurm.conf", record.name));
     else if (!std::ranges::binary_search(in.state.migration.held_nodes, node->id))
       nodes.push_back(read_node(in, record, *node));
-    if (record.resume_after) in.out.notes.push_back(fmt::format("node {}: ResumeAfter is not kept", record.name));
+    if (record.resume_after) in.out.notes.push_back(fmt::format("node {}: ResumeAfter is not migrated", record.name));
   }
   return nodes;
 }

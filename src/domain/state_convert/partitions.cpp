@@ -68,7 +68,7 @@ std::vector<model::Partition> read_partitions(Reading& in, const slurm::Partitio
       partition.state_up |= partition_state::submit;
     if (!known)
       in.out.notes.push_back(
-          fmt::format("partition {}: not in slurm.conf; it lasts until that is read again", record.name));
+          fmt::format("partition {}: not in slurm.conf; it exists only until that file is reread", record.name));
   }
   return out;
 }

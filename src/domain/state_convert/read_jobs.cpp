@@ -46,7 +46,7 @@ Result<void> check_support(const Reading& in, const slurm::Job& s, const model::
   if (s.bit_flags & record_bit::step_manager && !job.state.pending())
     return fail(Errc::not_supported, "its steps are managed on its first node (--stepmgr)");
   for (const std::string_view name : split_names(job.partition))
-    if (!in.state.partition(name)) return fail(Errc::invalid_partition_name, "there is no partition {}", name);
+    if (!in.state.partition(name)) return fail(Errc::invalid_partition_name, "partition {} does not exist", name);
   return {};
 }
 
@@ -65,9 +65,9 @@ Result<std::shared_ptr<const model::JobPayload>> read_payload(const Reading& in,
   }
   const std::size_t end = std::min(script->second.find('\0'), script->second.size());
   if (end + 1 != script->second.size())
-    return fail(Errc::corrupt, "{}: at byte {}: it does not end with its first NUL", script->first, end);
+    return fail(Errc::corrupt, "{}: at byte {}: the script must end with its only NUL byte", script->first, end);
   if (end + environment->second.size() > kPayloadBytesMax)
-    return fail(Errc::einval, "script and environment have more than {} bytes", kPayloadBytesMax);
+    return fail(Errc::einval, "its script and environment exceed {} bytes", kPayloadBytesMax);
   payload->script = script->second.substr(0, end);
   FLURM_TRY(payload->environment, slurm::read_environment(environment->first, environment->second));
   return kin.payloads[owner] = payload;
@@ -120,7 +120,7 @@ Result<std::vector<model::Dependency>> read_dependencies(const slurm::Details& d
     const auto type = static_cast<Type>(each.depend_type);
     if (type < Type::after || type > Type::after_burst_buffer ||
         each.depend_state > static_cast<std::uint32_t>(State::failed))
-      return fail(Errc::dependency, "its dependency {} is of no known kind", d.dependency);
+      return fail(Errc::dependency, "its dependency {} has an unknown type or state", d.dependency);
     out.push_back({.type = type,
                    .job = {each.job_id},
                    .task = type == Type::singleton ? kNoVal32 : each.array_task_id,
@@ -161,8 +161,9 @@ void read_progress(const Reading& in, const slurm::Job& s, model::Job& job) {
 Result<void> read_run(const Reading& in, const slurm::Job& s, state::AdoptedJob& into) {
   model::Job& job = into.job;
   if (!s.job_resrcs)
-    return job.state.running() || job.state.suspended() ? fail(Errc::not_supported, "it runs without nodes")
-                                                        : Result<void>{};
+    return job.state.running() || job.state.suspended()
+               ? fail(Errc::not_supported, "it is running or suspended, but has no allocated nodes")
+               : Result<void>{};
   const auto row = read_resources(in, *s.job_resrcs, s.gres_list_alloc);
   if (!row) return job.state.finished() ? Result<void>{} : fail(row.error());
   model::Allocation allocation{row->shares, s.job_resrcs->nodes,
@@ -198,7 +199,7 @@ Result<void> read_run(const Reading& in, const slurm::Job& s, state::AdoptedJob&
 Result<state::AdoptedJob> read_job(Reading& in, const slurm::Job& s, Kin& kin) {
   if (!s.details || s.job_id == 0 || s.partition.empty() ||
       model::JobState::from_number(s.job_state).base > model::JobBase::oom)
-    return fail(Errc::einval, "its record lacks a request, a number, a partition or a known state");
+    return fail(Errc::einval, "its record lacks job details, a job ID, a partition or a valid state");
   state::AdoptedJob out;
   model::Job& job = out.job;
   pair_job(s, job, kInward);
@@ -223,7 +224,7 @@ Result<state::AdoptedJob> read_job(Reading& in, const slurm::Job& s, Kin& kin) {
   }
   if (job.state.pending() && s.details->job_size_bitmap.present())
     in.out.notes.push_back(
-        fmt::format("job {}: of its list of sizes only the least and the greatest are kept", s.job_id));
+        fmt::format("job {}: only the minimum and maximum of its list of node counts are migrated", s.job_id));
   out.unreported = in.out.protocol >= wire::v24_11 ? !(s.db_flags & db_flag::start_told)
                                                    : job.db_index == 0 || s.job_state & kUpdateAccounting;
   return out;
@@ -237,7 +238,7 @@ void pass_lost_numbers(Reading& in, const std::set<std::uint32_t>& known) {
     if (!path.starts_with("hash.") || !path.ends_with("/script")) continue;
     const std::uint32_t id = leading_number(path.substr(kNumberAt));
     if (id < first_free || id >= in.state.settings.max_job_id || known.contains(id)) continue;
-    in.out.notes.push_back(fmt::format("job {}: slurmctld has saved its script, but no record", id));
+    in.out.notes.push_back(fmt::format("job {}: slurmctld saved its script, but no job record", id));
     in.out.next_job_id = std::max(in.out.next_job_id, id + 1);
   }
 }
@@ -250,10 +251,10 @@ Result<std::vector<state::AdoptedJob>> read_jobs(Reading& in, const slurm::JobFi
   std::vector<state::AdoptedJob> out;
   for (const slurm::Job& record : file.jobs) {
     if (!seen.insert(record.job_id).second)
-      return fail(Errc::corrupt, "{}: two records of job {}", file.name, record.job_id);
+      return fail(Errc::corrupt, "{}: duplicate record for job {}", file.name, record.job_id);
     auto job = read_job(in, record, kin);
     if (job && !in.resumed && in.state.job(job->job.id))
-      job = fail(Errc::duplicate_job_id, "a job of FLURM has the same number");
+      job = fail(Errc::duplicate_job_id, "a FLURM job has the same ID");
     if (!job) {
       if (job.error().code == Errc::corrupt) return fail(job.error());
       in.out.obstacles.push_back(fmt::format("job {}: {}", record.job_id, job.error().text));

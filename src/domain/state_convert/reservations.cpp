@@ -59,7 +59,8 @@ Result<model::Reservation> read_reservation(Reading& in, const slurm::Reservatio
   for (const std::string& name : listed(record.users, r.users_denied))
     r.user_ids.push_back(id_of_user(in, name).value_or(kNoVal32));
   if (std::ranges::count(r.user_ids, kNoVal32) != 0)
-    in.out.notes.push_back(fmt::format("reservation {}: not all of {}{} are known here", r.name, r.users, r.groups));
+    in.out.notes.push_back(fmt::format("reservation {}: some of its users or groups ({}{}) are unknown on this host",
+                                       r.name, r.users, r.groups));
   r.whole_nodes = record.ctld_flags & kWholeNodes || !record.core_resrcs;
   if (r.whole_nodes) {
     FLURM_TRY(const auto ids, nodes_named(in.state, record.node_list));

@@ -20,8 +20,8 @@ Result<void> check_shapes(const state::ClusterState& state, const wire::JobResou
     for (std::uint32_t i = 0; i < record.sock_core_rep_count[run] && next < row.shares.size(); ++i) {
       const model::Node& node = *state.node(row.shares[next++].node);
       if (node.core_count() != cores)
-        return fail(Errc::einval, "node {} had {} cores, and has {} in slurm.conf", node.config.name, cores,
-                    node.core_count());
+        return fail(Errc::einval, "node {} has {} cores in Slurm's state, but {} in slurm.conf", node.config.name,
+                    cores, node.core_count());
     }
   }
   return {};
@@ -114,7 +114,7 @@ Result<Row> read_resources(const Reading& in, const wire::JobResources& record,
   for (std::size_t i = 0; i < ids.size(); ++i) shares[i].node = ids[i];
   Row row(in.state, in.places, std::move(shares));
   if (ids.empty() || ids.size() != record.nhosts || ids.size() != row.places.size())
-    return fail(Errc::einval, "'{}' are not {} nodes", record.nodes, record.nhosts);
+    return fail(Errc::einval, "node list '{}' does not match the node count {}", record.nodes, record.nhosts);
   FLURM_TRY_VOID(check_shapes(in.state, record, row));
   for (const auto& [id, place] : row.places) {
     model::NodeShare& share = row.shares[place.index];

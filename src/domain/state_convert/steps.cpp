@@ -73,7 +73,7 @@ Result<model::StepPlacement> read_placement(const Reading& in, const slurm::Step
   if (!s.layout) return fail(Errc::einval, "step {} has no layout", s.step_id);
   FLURM_TRY(const auto ids, nodes_named(in.state, s.layout->node_list));
   if (ids.empty() || ids.size() != s.layout->tids.size())
-    return fail(Errc::einval, "the nodes of step {} are not those of its tasks", s.step_id);
+    return fail(Errc::einval, "the node list of step {} does not match its task layout", s.step_id);
   model::StepPlacement out{.num_tasks = s.layout->task_cnt, .cpus_per_task = s.cpus_per_task, .cpu_count = s.cpu_count};
   out.counts_cpus = s.step_id != kInteractiveStep && !(s.flags & (step_flag::overlap | sched::kExternalLauncher));
   out.counts_memory = out.counts_cpus && !(s.flags & step_flag::memory_zero);
@@ -100,7 +100,7 @@ Result<model::StepPlacement> read_placement(const Reading& in, const slurm::Step
 
 Result<model::Step> read_step(const Reading& in, const slurm::Step& s, const Row& row, const model::Job& job) {
   if (s.step_req && s.step_req->launch_params)
-    return fail(Errc::not_supported, "a step waits for slurmctld to launch it");
+    return fail(Errc::not_supported, "a step is waiting for slurmctld to launch it");
   model::Step step{.job = job.id};
   model::StepRequest request{.user_id = job.request->user_id, .num_tasks = s.cpu_count, .time_limit = s.time_limit};
   pair_step(s, step, kInward);

@@ -37,7 +37,7 @@ std::vector<model::Trigger> read_triggers(Reading& in, const slurm::TriggerFile&
       if (nodes) {
         trigger.nodes = *nodes;
       } else if (!trigger.due) {
-        in.out.notes.push_back(fmt::format("trigger {} is left out: {}", trigger.id, nodes.error().text));
+        in.out.notes.push_back(fmt::format("trigger {} is skipped: {}", trigger.id, nodes.error().text));
         continue;
       }
     }

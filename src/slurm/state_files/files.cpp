@@ -32,7 +32,7 @@ template <class Rest>
 void headed(Archive& ar, Header& m, Rest rest) {
   ar("protocol", m.protocol);
   if (!wire::supported(m.protocol))
-    ar.reject(fmt::format("{:#x} is no protocol of Slurm {} to {}", m.protocol,
+    ar.reject(fmt::format("unsupported protocol version {:#x}; supported: Slurm {} to {}", m.protocol,
                           wire::release_name(wire::kOldestVersion), wire::release_name(wire::kNewestVersion)));
   ar("written", m.written);
   ar.in_version(m.protocol, rest);
@@ -43,7 +43,7 @@ void tagged(Archive& ar, Header& m, Rest rest) {
   constexpr std::string_view kTag = "PROTOCOL_VERSION";
   std::string tag(kTag);
   ar("tag", tag);
-  if (tag != kTag) ar.reject("not a file of slurmctld");
+  if (tag != kTag) ar.reject("not a slurmctld state file");
   headed(ar, m, rest);
 }
 
@@ -134,7 +134,7 @@ void fields(Archive& ar, BooksSection& m) {
       ar("assocs", m.assocs);
       break;
     default:
-      ar.reject("no kind of list that this file has");
+      ar.reject("unknown list type");
   }
   ar("return_code", m.return_code);
 }

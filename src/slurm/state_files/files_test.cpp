@@ -61,7 +61,7 @@ TEST(PlainFiles, AByteLeftOverIsAnError) {
   EXPECT_EQ(read_environment("env", write_environment({"A=1"}) + "x").error().text,
             "env: at byte 8: 1 bytes left over");
   EXPECT_EQ(read_unsent(write_unsent({wire::v22_05, {"ab"}}) + "x").error().text,
-            "dbd.messages: at byte 30: no whole record");
+            "dbd.messages: at byte 30: truncated or malformed record");
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ constexpr std::uint16_t kDetailsMark = 0xdddd, kStepMark = 0xbbbb;
 bool follows(Archive& ar, bool present, std::uint16_t mark) {
   std::uint16_t found = present ? mark : 0;
   ar("mark", found);
-  if (found != 0 && found != mark) ar.reject("not the mark that belongs here");
+  if (found != 0 && found != mark) ar.reject("unexpected marker value");
   return found == mark;
 }
 

@@ -32,13 +32,13 @@ std::string first_record(std::uint16_t protocol) { return codec::pack(fmt::forma
 
 Result<std::vector<std::string>> read_environment(std::string_view path, std::string_view bytes) {
   const auto count = number_at(bytes, 0);
-  if (!count) return fail(Errc::corrupt, "{}: at byte 0: no count", path);
+  if (!count) return fail(Errc::corrupt, "{}: at byte 0: the variable count is missing", path);
   std::vector<std::string> out;
   std::size_t at = kNumberBytes;
   while (out.size() < *count) {
     const std::size_t end = bytes.find('\0', at);
     if (end == bytes.npos)
-      return fail(Errc::corrupt, "{}: at byte {}: {} of {} variables", path, at, out.size(), *count);
+      return fail(Errc::corrupt, "{}: at byte {}: truncated after {} of {} variables", path, at, out.size(), *count);
     out.emplace_back(bytes.substr(at, end - at));
     at = end + 1;
   }
@@ -57,12 +57,12 @@ Result<Unsent> read_unsent(std::string_view bytes) {
   for (std::size_t at = 0; at < bytes.size();) {
     const auto size = number_at(bytes, at);
     if (!size || *size < sizeof(std::uint16_t) || number_at(bytes, at + kNumberBytes + *size) != kRecordEnd)
-      return fail(Errc::corrupt, "{}: at byte {}: no whole record", Unsent::name, at);
+      return fail(Errc::corrupt, "{}: at byte {}: truncated or malformed record", Unsent::name, at);
     const std::string_view record = bytes.substr(at + kNumberBytes, *size);
     if (at == 0) {
       const auto* protocol = std::ranges::find(wire::kVersions, record, first_record);
       if (protocol == wire::kVersions.end())
-        return fail(Errc::corrupt, "{}: at byte 0: no known protocol", Unsent::name);
+        return fail(Errc::corrupt, "{}: at byte 0: unsupported protocol version", Unsent::name);
       out.protocol = *protocol;
     } else {
       out.messages.emplace_back(record);

@@ -70,7 +70,7 @@ void load_companions(const std::string& folder, bool configless, LoadedConfig& l
       continue;
     loaded.files[name] = conf::includes_in_place(*text, name, [&](const std::string& path) -> Result<std::string> {
       if (!path.starts_with('/')) return read_text(folder + path);
-      if (configless && !ours) return fail(Errc::io, "each node has a {} of its own", path);
+      if (configless && !ours) return fail(Errc::io, "{} is not distributed: each node reads its own copy", path);
       return read_text(path);
     });
   }
@@ -85,7 +85,10 @@ Result<void> find_secret(const std::string& path, const std::string& text, conf:
   if (conf.cookie.empty() || !text.contains(conf.cookie)) return {};
   struct stat info{};
   if (stat(path.c_str(), &info) == 0 && (info.st_mode & 077) != 0)
-    return fail(Errc::eperm, "{} has the controllers' secret and may be read by others than its owner", path);
+    return fail(
+        Errc::eperm,
+        "{} contains the controllers' secret, but is accessible to users other than its owner: run chmod 600 on it",
+        path);
   return {};
 }
 
@@ -129,7 +132,7 @@ Result<conf::FlurmConf> load_flurm_conf(const std::string& path, std::vector<con
     if (const std::size_t equals = each.find('='); each.starts_with("FLURM_") && equals != std::string::npos)
       environment[each.substr(0, equals)] = each.substr(equals + 1);
   const auto no_include = [](const std::string&) -> Result<std::string> {
-    return fail(Errc::io, "flurm.conf includes no other files");
+    return fail(Errc::io, "Include is not supported in flurm.conf");
   };
   FLURM_TRY(conf::FlurmConf conf, conf::parse_flurm_conf(text, path, no_include, environment, out));
   if (const Result<void> found = find_secret(path, text, conf); !found) return refuse(found.error().text);
@@ -151,12 +154,11 @@ void check_controllers(const conf::Config& config, const conf::FlurmConf& flurm_
   if (const Result<void> checked = cluster::check_members(members); !checked) report.error(key, checked.error().text);
   if (members.size() > 1 && flurm_conf.cookie.empty() &&
       static_cast<cluster::LinkTls>(flurm_conf.link_tls) != cluster::LinkTls::no)
-    report.error("LinkTls", "needs a shared secret: FLURM_COOKIE, or Cookie or CookieFile in flurm.conf");
+    report.error("LinkTls", "needs a shared secret: set FLURM_COOKIE, or Cookie or CookieFile in flurm.conf");
   if (members.size() == 2)
-    report.warning(
-        key,
-        "either of two controllers may fail while they share StateSaveLocation, and new jobs are on one disk "
-        "then; add a third SlurmctldHost line and start flurmctld there to need no shared folder");
+    report.warning(key,
+                   "two controllers tolerate a failure only if they share StateSaveLocation, and new jobs are then "
+                   "stored on one disk; to avoid both limits, add a third SlurmctldHost line and controller");
 }
 
 }  // namespace flurm::site

@@ -59,13 +59,14 @@ void configure_tokens(const auth::Authenticator& authenticator, const std::strin
   if (options.key_file.empty() && options.key_set_file.empty() && !key_folder.empty())
     options.key_file = key_folder + "/jwt_hs256.key";
   if (const auto read = authenticator.web_tokens()->configure(std::move(options)); !read)
-    log(Level::error, "auth.no_token_key", {{"error", read.error().text}, {"effect", "its tokens are refused"}});
+    log(Level::error, "auth.no_token_key",
+        {{"error", read.error().text}, {"effect", "tokens signed with this key are rejected"}});
 }
 
 std::vector<Needs::Folder> sack_folders(const std::string& auth_type, const conf::AuthOptions& info,
                                         const std::string& folder) {
   if (auth_type != "auth/slurm" || info.disable_sack) return {};
-  return {{conf_folder(sack_socket(folder)), "of the socket for users of AuthType=auth/slurm"}};
+  return {{conf_folder(sack_socket(folder)), "socket directory for AuthType=auth/slurm"}};
 }
 
 void reread_keys(const auth::Authenticator& authenticator) {

@@ -74,7 +74,7 @@ Result<void> become(const Needs& needs) {
     return fail(Errc::eperm, "SlurmUser={} but {} runs as user {}: start it as root or as SlurmUser", user.name,
                 needs.program, geteuid());
   if (initgroups(user.name.c_str(), user.gid) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0)
-    return fail(Errc::eperm, "cannot become SlurmUser {}: {}", user.name, std::strerror(errno));
+    return fail(Errc::eperm, "cannot switch to SlurmUser {}: {}", user.name, std::strerror(errno));
   prctl(PR_SET_DUMPABLE, 1);  // core files, which the kernel writes of none that was another user before
   return {};
 }
@@ -95,10 +95,10 @@ static void open_main_log(const Manner& manner, const Needs& needs) {
   else
     log_open_syslog(needs.program, needs.level);
   if (file.empty()) return;
-  const std::string error = made ? "it cannot be opened" : made.error().text;
+  const std::string error = made ? "the file cannot be opened" : made.error().text;
   log(Level::error, "daemon.log_elsewhere", {{"file", file}, {"error", error}});
   if (io::is_unsettled())
-    std::fprintf(stderr, "%s: no log in %s: %s\n", program_invocation_short_name, file.c_str(), error.c_str());
+    std::fprintf(stderr, "%s: cannot log to %s: %s\n", program_invocation_short_name, file.c_str(), error.c_str());
 }
 
 void open_log(const Manner& manner, const Needs& needs) {
@@ -151,13 +151,13 @@ Result<void> wait_for(const std::string& what, const std::function<Result<void>(
     if (Clock::now() >= tell_at) {
       log(Level::warn, "daemon.waiting", {{"for", what}, {"error", tried.error().text}});
       if (io::is_unsettled())
-        std::fprintf(stderr, "%s: waits for %s: %s\n", program_invocation_short_name, what.c_str(),
+        std::fprintf(stderr, "%s: waiting for %s: %s\n", program_invocation_short_name, what.c_str(),
                      tried.error().text.c_str());
       io::settle();
       tell_at = Clock::now() + tell_again;
       tell_again = std::min(tell_again * 3, kTellMax);
     }
-    notify_waiting("waits for " + what + ": " + tried.error().text, kPatienceS);
+    notify_waiting("waiting for " + what + ": " + tried.error().text, kPatienceS);
     usleep(pause_ms * 1000);
   }
 }

@@ -45,8 +45,9 @@ Result<void> make_folder(const std::string& path, const User& user, mode_t mode)
   FLURM_TRY_VOID(make_folder(folder_of(path), user));
   if (mkdir(path.c_str(), mode) != 0) {
     if (errno == EEXIST) return {};
-    const std::string advice = errno == EACCES ? fmt::format("; root can: 'install -d -o {} {}'", user.name, path) : "";
-    return fail(Errc::io, "cannot make {}: {}{}", path, std::strerror(errno), advice);
+    const std::string advice =
+        errno == EACCES ? fmt::format("; as root, run 'install -d -o {} {}'", user.name, path) : "";
+    return fail(Errc::io, "cannot create {}: {}{}", path, std::strerror(errno), advice);
   }
   const File made(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   if (!made || !give(made.get(), user)) return failed(path);
@@ -66,9 +67,10 @@ Result<void> give_folder(const std::string& path, const User& user) {
 Result<void> check_folder(const std::string& path, const User& user, const std::string& what) {
   struct stat info{};
   if (stat(path.c_str(), &info) != 0) return fail(Errc::io, "{} ({}): {}", path, what, std::strerror(errno));
-  if (!S_ISDIR(info.st_mode)) return fail(Errc::io, "{} ({}) is no folder", path, what);
+  if (!S_ISDIR(info.st_mode)) return fail(Errc::io, "{} ({}) is not a directory", path, what);
   if (access(path.c_str(), R_OK | W_OK | X_OK) == 0) return {};
-  return fail(Errc::eperm, "{} ({}) belongs to {}, and {} cannot write there: 'chown -R {} {}', or name another folder",
+  return fail(Errc::eperm,
+              "{} ({}) is owned by {} and is not writable by {}: run 'chown -R {} {}', or configure another directory",
               path, what, auth::user_name(info.st_uid), user.name, user.name, path);
 }
 

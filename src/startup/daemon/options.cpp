@@ -84,9 +84,9 @@ std::string help(const CommandLine& line) {
   std::vector<std::pair<std::string, std::string>> rows;
   rows.reserve(line.options.size() + 2);
   for (const Option& option : line.options) rows.emplace_back(label(option), option.help);
-  rows.emplace_back("-V", "print the Slurm version that this daemon presents, and exit");
-  rows.emplace_back("--version", "print that, FLURM's version and its commit, and exit");
-  rows.emplace_back("-h, --help", "print this and exit");
+  rows.emplace_back("-V", "print the Slurm version that this daemon reports, and exit");
+  rows.emplace_back("--version", "print the Slurm version, FLURM version and commit, and exit");
+  rows.emplace_back("-h, --help", "print this help and exit");
   std::size_t width = 0;
   for (const auto& [name, text] : rows) width = std::max(width, name.size());
   std::string out = line.usage;
@@ -155,7 +155,7 @@ std::vector<Option> options_of(Manner& manner) {
       {.letter = 'L',
        .takes = Value::needed,
        .value = "FILE",
-       .help = "write the log here",
+       .help = "write the log to FILE",
        .act =
            [&](const std::string& file) {
              std::error_code error;
@@ -171,18 +171,16 @@ std::vector<Option> options_of(Manner& manner) {
              const char* begin = text.data() + (text.starts_with('+') ? 1 : 0);
              if (const auto read = std::from_chars(begin, end, manner.nice);
                  read.ec != std::errc{} || read.ptr != end) {
-               std::fprintf(stderr, "-n %s is no number: passed over\n", text.c_str());
+               std::fprintf(stderr, "ignoring -n %s: not a valid number\n", text.c_str());
                manner.nice = 0;
              }
            }},
       {.letter = 's',
-       .help = "work in the folder of the log, where a core file would be written",
+       .help = "change to the directory of the log file, so that core files are written there",
        .act = [&](const std::string&) { manner.changes_folder = true; }},
-      {.letter = 'v',
-       .help = "verbose; more of them, more words",
-       .act = [&](const std::string&) { ++manner.verbose; }},
+      {.letter = 'v', .help = "log more detail; may be repeated", .act = [&](const std::string&) { ++manner.verbose; }},
       {.name = "systemd",
-       .help = "be a service of systemd with Type=notify: in the foreground, and told when it is ready",
+       .help = "run in the foreground as a systemd service with Type=notify",
        .act = [&](const std::string&) { manner.foreground = manner.changes_folder = true; }},
   };
 }

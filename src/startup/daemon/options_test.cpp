@@ -89,7 +89,7 @@ TEST(Options, WhatMeansNothingIsSaidAndPassedOver) {
   EXPECT_EQ(given.manner.verbose, 1);
   const Given bad = give({"-n", "much"});
   EXPECT_EQ(bad.status, std::nullopt);
-  EXPECT_NE(bad.err.find("-n much is no number"), std::string::npos);
+  EXPECT_NE(bad.err.find("-n much: not a valid number"), std::string::npos);
 }
 
 TEST(Options, EndsAtOnce) {

@@ -97,11 +97,11 @@ std::string holder(std::uint16_t port) {
     // flurmctld may be installed under Slurm's name.
     const std::string program = std::filesystem::read_symlink(entry.path() / "exe", error).filename().string();
     const bool is_slurmctld = name == "slurmctld" && !program.starts_with("flurm");
-    return fmt::format("{} (process {}): stop that first{}{}", name, pid,
-                       is_service ? fmt::format(", 'systemctl stop {}' or 'kill {}'", name, pid) : "",
+    return fmt::format("{} (process {}): stop it first{}{}", name, pid,
+                       is_service ? fmt::format(" with 'systemctl stop {}' or 'kill {}'", name, pid) : "",
                        is_slurmctld ? ". To keep its jobs, run 'flurm migrate take-over' instead" : "");
   }
-  return "another process: stop that first";
+  return "another process: stop it first";
 }
 
 }  // namespace
@@ -112,7 +112,7 @@ Result<void> check_port(const std::string& host, std::uint16_t port) {
     usleep(kPauseUs);
     error = try_port(host, port);
   }
-  if (error == EADDRINUSE) return fail(Errc::einval, "port {} is taken by {}", port, holder(port));
+  if (error == EADDRINUSE) return fail(Errc::einval, "port {} is in use by {}", port, holder(port));
   if (error != 0)
     return fail(Errc::io, "cannot listen on {}:{}: {}", host.empty() ? "*" : host, port, std::strerror(error));
   return {};

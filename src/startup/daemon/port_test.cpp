@@ -24,7 +24,7 @@ TEST(Port, IsSomebodysOrFree) {
   const auto taken = check_port("", port);
   ASSERT_FALSE(taken);
   EXPECT_EQ(taken.error().text,
-            fmt::format("port {} is taken by daemon_test (process {}): stop that first", port, getpid()));
+            fmt::format("port {} is in use by daemon_test (process {}): stop it first", port, getpid()));
   close(listener);
   EXPECT_TRUE(check_port("", port));
   EXPECT_FALSE(check_port("no address", port));

@@ -58,7 +58,7 @@ struct SackServer::State {
 
   static io::Task<Result<void>> converse(std::shared_ptr<State> self, io::Stream& stream) {
     const auto peer = stream.peer_credentials();
-    if (!peer) co_return fail(Errc::eperm, "the kernel does not say who asks");
+    if (!peer) co_return fail(Errc::eperm, "cannot get the peer credentials of the socket");
     const io::Deadline deadline = io::Deadline::in_ms(kPatienceMs);
     std::string request;
     for (std::size_t size = auth::kSackHeader; request.size() < size;) {
@@ -70,7 +70,8 @@ struct SackServer::State {
       const auto whole = auth::sack_request_size(request);
       if (!whole) co_return fail(whole.error());
       size = *whole;
-      if (request.size() > size) co_return fail(Errc::corrupt, "{} bytes behind a request", request.size() - size);
+      if (request.size() > size)
+        co_return fail(Errc::corrupt, "{} trailing bytes after the request", request.size() - size);
     }
     auto work = io::on_worker(self->loop,
                               [self, bytes = std::move(request), peer = *peer] { return self->answer(bytes, peer); });
