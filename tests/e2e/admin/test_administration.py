@@ -71,7 +71,7 @@ class Backup(unittest.TestCase):
             done = self.c.try_run(self.c.bin + "/flurm", "backup", "create", self.file, env=self.only(name))
             self.assertEqual(done.returncode, 0, done.stderr)
             told = self.c.run(self.c.bin + "/flurm", "backup", "verify", self.file)
-            self.assertIn(f"the next one is {int(last) + 1}\n", told, name)
+            self.assertIn(f"next job ID {int(last) + 1}\n", told, name)
             self.c.run("scancel", last)
         self.assertEqual(os.stat(self.file).st_mode & 0o777, 0o600)
 
@@ -98,7 +98,7 @@ class Backup(unittest.TestCase):
         one = Administered(nodes=2, controllers=1, extra="MinJobAge=3600\n")
         self.addCleanup(one.__exit__)
         one.up()
-        self.assertIn("runs; stop the cluster first", one.flurm_refused("backup", "restore", self.file))
+        self.assertIn("is running; stop the cluster first", one.flurm_refused("backup", "restore", self.file))
         one.down()
         shutil.rmtree(one.dir + "/state/ra")
         one.flurm("backup", "restore", self.file)

@@ -72,13 +72,13 @@ class OpenCluster(unittest.TestCase):
         self.assertRegex(c.flurm("nodes"), r"n1 +mixed +3/4 +768/4096 ")
         self.assertIn("3 allocated, 5 idle", c.flurm("status"))
         self.assertRegex(c.flurm("scheduler", "status"), r" 5 JobHeld")
-        self.assertIn("a pass over 1 waiting", c.flurm("scheduler", "run-cycle"))
+        self.assertIn("cycle over 1 pending", c.flurm("scheduler", "run-cycle"))
         self.assertIn("REQUEST_SUBMIT_BATCH_JOB", c.flurm("inspect"))
 
     def test_wrong_questions_are_told_what_is_allowed(self):
         for path in ("?state=asleep", "?limit=-1", "?limit=99999999999", "?colour=red", "/x", "/1_", "/"):
             self.assertIn("allowed", self.c.ask("/api/jobs" + path, status=400)["error"])
-        self.assertIn("allowed", self.c.flurm_refused("explain", "my job"))
+        self.assertIn("not a valid job ID; use 12", self.c.flurm_refused("explain", "my job"))
         self.assertIn("sacct", self.c.flurm_refused("explain", "999999"))
         self.c.ask("/api/jobs/1/cancel", status=405)
 

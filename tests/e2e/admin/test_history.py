@@ -57,9 +57,9 @@ class History(ClusterTest):
         self.assertIn("is not a directory", gone.stderr)
         late = self.flurm("state", "--dir", self.c.dir, "--index", "1000000")
         self.assertEqual(late.returncode, 1)
-        self.assertIn("the log ends with entry", late.stderr)
+        self.assertIn("beyond the last log entry", late.stderr)
         wrong = self.flurm("state", "--dir", self.c.dir, "--at", "yesterday")
-        self.assertIn("'yesterday' is no time", wrong.stderr)
+        self.assertIn("'yesterday' is not a valid time", wrong.stderr)
 
 
 if __name__ == "__main__":

@@ -128,8 +128,8 @@ class Check(unittest.TestCase):
         self.check(two, False, "needs a shared secret", beside={"flurm.conf": "LinkTls=require\n"})
         self.check(two, True, "add a third", beside={"flurm.conf": "CookieFile=secret\n", "secret": "x" * 32})
         self.check(two, False, "No such file", beside={"flurm.conf": "CookieFile=secret\n"})
-        self.check(two, False, "may be read by others", beside={"flurm.conf": "Cookie=" + "x" * 32})
-        self.check(USUAL, False, "includes no other files", beside={"flurm.conf": "Include more\n", "more": ""})
+        self.check(two, False, "accessible to users other than", beside={"flurm.conf": "Cookie=" + "x" * 32})
+        self.check(USUAL, False, "Include is not supported", beside={"flurm.conf": "Include more\n", "more": ""})
 
     def test_includes_of_topology(self):
         tree, top = USUAL + "TopologyPlugin=topology/tree\n", {"topology.conf": "Include more\n"}

@@ -129,7 +129,7 @@ class Members(unittest.TestCase):
         self.start("ctl2", "ctl2")
         self.wait_members("ctl2")
         self.assertIn("last controller", self.refused("remove", "ctl2"))
-        self.assertIn("none of the controllers", self.refused("remove", "ctl9"))
+        self.assertIn("unknown controller", self.refused("remove", "ctl9"))
         loops = Loops(self.cluster)
         self.addCleanup(loops.end)
 
@@ -137,7 +137,7 @@ class Members(unittest.TestCase):
             self.start(name, "ctl1", "ctl2", "ctl3")
             self.order("add", name)
         self.wait_members("ctl1", "ctl2", "ctl3")
-        self.assertIn("member already", self.refused("add", "ctl2"))
+        self.assertIn("already a member", self.refused("add", "ctl2"))
         self.order("add", "ctl4=127.0.0.4")
         self.order("add", "ctl5=127.0.0.5")
         self.start("ctl4", *names)
@@ -249,7 +249,7 @@ class Members(unittest.TestCase):
         kill(self.cluster.pid("ctl1"))
         wait_for(lambda: self.members() == ["ctl2", "ctl3"] and self.status()["leader"], 20, "another leader")
         kill(self.cluster.pid("ctl2"))
-        self.assertIn("no majority", self.flurm("rebuild", f"{self.cluster.dir}/state/ctl2", "--dir", self.cluster.dir).stderr)
+        self.assertIn("no quorum", self.flurm("rebuild", f"{self.cluster.dir}/state/ctl2", "--dir", self.cluster.dir).stderr)
         for job in jobs:
             self.assertTrue(self.cluster.job(job), job)
 
@@ -259,7 +259,7 @@ class Members(unittest.TestCase):
         job = self.cluster.run("sbatch", "--parsable", "-o", "/dev/null", "--wrap", "true").strip()
         self.order("transfer-leadership", "ctl1")
         self.clear(("ctl2", "ctl3"))
-        self.assertRegex(self.refused("remove", "ctl2"), "no controller leads|only 1 of 2 controllers can be reached")
+        self.assertRegex(self.refused("remove", "ctl2"), "no leader: a quorum|only 1 of 2 remaining controllers")
         directory = f"{self.cluster.dir}/state/ctl1"
         self.assertIn("in use", self.flurm("recover", directory, "--yes").stderr)
         os.kill(self.cluster.pid("ctl1"), signal.SIGKILL)
@@ -267,7 +267,7 @@ class Members(unittest.TestCase):
         done = self.flurm("recover", directory, "--yes")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("ctl1 is the only controller now", done.stdout)
-        self.assertIn("just start it", self.flurm("recover", directory, "--yes").stderr)
+        self.assertIn("only voting member; start it", self.flurm("recover", directory, "--yes").stderr)
         # All are started as their configuration lists them; two have nothing, and are taken in again.
         up = threading.Thread(target=self.cluster.up)
         up.start()
@@ -289,8 +289,8 @@ class Members(unittest.TestCase):
         self.clear(names[2:])
         kill(self.cluster.pid("ctl2"))
         directory = f"{self.cluster.dir}/state/ctl2"
-        self.assertIn("none of the controllers", self.flurm("recover", directory, "--with", "ctl9", "--yes").stderr)
-        self.assertIn("just start them", self.flurm("recover", directory, "--with", "ctl1,ctl3", "--yes").stderr)
+        self.assertIn("unknown controller", self.flurm("recover", directory, "--with", "ctl9", "--yes").stderr)
+        self.assertIn("quorum; start them", self.flurm("recover", directory, "--with", "ctl1,ctl3", "--yes").stderr)
         self.assertIn("are the controllers now", self.flurm("recover", "--with", "ctl1", directory, "--yes").stdout)
         for name in names[:2]:
             self.start(name, *names)

@@ -37,7 +37,7 @@ class Runner(unittest.TestCase):
             "  c Task.Runs: needs two users", "  d (all cases): no mirror"])
 
     def test_a_missing_package_is_a_failure(self):
-        for reason, status in (("needs sview and Xvfb", 1), ("No folder with Debian's sid: debootstrap is missing", 1),
+        for reason, status in (("needs sview and Xvfb", 1), ("No chroot of Debian sid: debootstrap is missing", 1),
                                ("needs a kernel with NUMA", 0), ("only MariaDB limits a statement", 0)):
             done = subprocess.run([TOOLS + "skipped_cases.py", "--strict", "/dev/stdin"], capture_output=True,
                                   text=True, input=f"1/1 Test: booted_cgroups\nSkipped A.test_b: {reason}\n")

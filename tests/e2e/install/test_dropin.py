@@ -240,7 +240,7 @@ class DropIn(unittest.TestCase):
                  "slurmdbd": self.start("slurmdbd")}
         for name, what in (("slurmd", "the configuration"), ("slurmctld", "munged"), ("slurmdbd", "the database")):
             self.assertEqual(begun[name].wait(20), 0)
-            self.assertIn(f"{name}: waits for {what}", begun[name].stderr.read())
+            self.assertIn(f"{name}: waiting for {what}", begun[name].stderr.read())
         self.assertEqual(read(LOG["slurmdbd"]).count("daemon.waiting"), 1)
         self.configure(slurm + "KillWait=55\n", dbd, "mysql")
         self.signal("slurmctld", signal.SIGHUP)  # is not forgotten
@@ -272,7 +272,7 @@ class DropIn(unittest.TestCase):
         for name in OURS:
             status, said = self.command(name, env={"LD_LIBRARY_PATH": SITE})
             self.assertEqual(status, 0)
-            self.assertRegex(said, f"{name}: waits for the name service: .*user late: Connection refused\n$")
+            self.assertRegex(said, f"{name}: waiting for the name service: .*user late: Connection refused\n$")
         write(SITE + "/directory", "")
         for name in OURS:
             wait_for(lambda: re.search("ctld.started|noded.started|dbd.ready", read(LOG[name])), 10, name)
@@ -329,7 +329,7 @@ class DropIn(unittest.TestCase):
         self.addCleanup(systemd.close)
         told = {"NOTIFY_SOCKET": systemd.name}
         controller = self.start("slurmctld", "--systemd", user=USER, env=told)
-        self.assertIn("STATUS=serves cluster site on port 6817", systemd.wait("READY=1")[-1])
+        self.assertIn("STATUS=serving cluster site on port 6817", systemd.wait("READY=1")[-1])
         self.assertEqual(self.config("ClusterName"), "site")
         # He can make no folder in /var/lib, nor in /var/log.
         self.assertTrue(glob.glob("/var/spool/slurmctld/flurm.*/flurm-log"))
@@ -399,7 +399,7 @@ class DropIn(unittest.TestCase):
             wait_for(lambda: listener in read("/proc/net/tcp"), 10, "a listener")
             status, said = self.command("slurmctld")
             self.assertEqual(status, 1)
-            self.assertIn(f"port 6817 is taken by slurmctld (process {slurms.pid}): stop that first, "
+            self.assertIn(f"port 6817 is in use by slurmctld (process {slurms.pid}): stop it first with "
                           "'systemctl stop slurmctld'", said)
         finally:
             slurms.kill()
@@ -408,7 +408,7 @@ class DropIn(unittest.TestCase):
         for name, port in (("slurmctld", 6817), ("slurmd", 6818), ("slurmdbd", 6819)):
             self.assertEqual(self.command(name), (0, ""))
             pid = int(read(PID[name]))
-            said = (f"{OURS[name]}: port {port} is taken by {name} (process {pid}): stop that first, "
+            said = (f"{OURS[name]}: port {port} is in use by {name} (process {pid}): stop it first with "
                     f"'systemctl stop {name}' or 'kill {pid}'\n")
             self.assertEqual(self.command(name), (1, said))
             self.assertEqual(int(read(PID[name])), pid)
@@ -420,7 +420,7 @@ class DropIn(unittest.TestCase):
         write(LOG["slurmctld"], "old\n")
         status, said = self.command("slurmctld")
         self.assertEqual(status, 1)
-        self.assertIn("/var/lib/flurm/ra (RaDataDir of flurm.conf) belongs to root, and nobody cannot write there",
+        self.assertIn("/var/lib/flurm/ra (RaDataDir in flurm.conf) is owned by root and is not writable by nobody",
                       said)
         self.assertEqual(read(PID["slurmctld"]), "")
         self.assertEqual(owner("/var/lib/flurm/ra"), "root")

@@ -2,6 +2,7 @@
 one becomes the other, while clients never stop and none of them sees an error."""
 
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -48,7 +49,8 @@ class FirstRelease(unittest.TestCase):
     def lead(self, name):
         """On a busy machine a controller may miss its moment."""
         order = [self.c.bin + "/flurm", "cluster", "transfer-leadership", name, "--dir", self.c.dir]
-        wait_for(lambda: f"{name} leads" in self.c.try_run(*order).stdout, 20, f"{name} as the leader")
+        done = f"{name} (leads|is (now|already) the leader)"  # either release may respond
+        wait_for(lambda: re.search(done, self.c.try_run(*order).stdout), 20, f"{name} as the leader")
 
     def all_have_all(self):
         def level():
@@ -78,7 +80,7 @@ class FirstRelease(unittest.TestCase):
             work()
         load.check(self)
         self.all_have_all()
-        self.assertIn(f"reads formats of the state up to {FIRST_FORMAT}", c.flurm_refused("upgrade", self.old))
+        self.assertIn(f"supports state formats up to {FIRST_FORMAT}", c.flurm_refused("upgrade", self.old))
         c.down()
         for name in NAMES:
             self.assertNotIn("metadata1", os.listdir(f"{c.dir}/state/{name}"))

@@ -1,6 +1,7 @@
 """A rolling upgrade of a whole cluster from 0.2.0, built from this checkout's history, while clients never stop."""
 
 import os
+import re
 import shutil
 import unittest
 import unittest.mock
@@ -53,7 +54,8 @@ class RollingUpgrade(unittest.TestCase):
     def lead(self, name):
         """Under load a transfer may time out, which leaves the old leader in place."""
         command = [self.c.bin + "/flurm", "cluster", "transfer-leadership", name, "--dir", self.c.dir]
-        wait_for(lambda: f"{name} leads" in self.c.try_run(*command).stdout, 20, f"{name} as the leader")
+        done = f"{name} (leads|is (now|already) the leader)"  # either release may respond
+        wait_for(lambda: re.search(done, self.c.try_run(*command).stdout), 20, f"{name} as the leader")
 
     def test_no_command_fails_and_no_job_is_lost(self):
         c = self.c

@@ -123,7 +123,7 @@ class Rolling(unittest.TestCase):
         self.assertIn("it works", c.refused("sbatch", "--wrap", "true"))
         # There is no way back from here.
         told = c.flurm_refused("upgrade", self.old)
-        self.assertIn(f"reads formats of the state up to {old}, and {new} is in use", told)
+        self.assertIn(f"supports state formats up to {old}, but the cluster uses format {new}", told)
         self.assertTrue(c.page("cluster", "status")["healthy"])
         for name in self.NAMES:
             self.assertTrue([file for file in os.listdir(f"{c.dir}/state/{name}") if file.startswith("snapshot-")], name)
@@ -149,7 +149,7 @@ class Alone(unittest.TestCase):
             self.assertEqual(newest_in_use(c), in_use)
         # To the next release drains are new.
         self.assertFalse(c.page("versions")["features"]["made-up"])
-        self.assertIn("earlier release", c.flurm_refused("drain"))
+        self.assertIn("until the cluster uses a newer state format", c.flurm_refused("drain"))
         c.down()
         c.bin = shutil.copytree(c.bin, c.folder + "/bin")
         shutil.copy(new, c.bin + "/flurmctld")

@@ -32,7 +32,7 @@ class OneController(StoppedSlurm):
     def test_the_advised_take_over_keeps_the_jobs(self):
         site = self.site
         held = site.submit("--hold")
-        self.assertRegex(site.refused("flurmctld"), "is taken by slurmctld.*'flurm migrate take-over'")
+        self.assertRegex(site.refused("flurmctld"), "is in use by slurmctld.*'flurm migrate take-over'")
         site.stop("slurmctld")
         for _ in range(2):
             self.assert_refused("has 2 unfinished Slurm jobs")
@@ -110,7 +110,7 @@ class SeveralControllers(StoppedSlurm):
         third.terminate()
         third.wait(60)
         clearing = self.start(2, "-c", stderr=subprocess.PIPE, text=True)
-        self.assertIn("-c would clear one controller of 3", clearing.communicate(timeout=60)[1])
+        self.assertIn("-c would clear only one of 3 controllers", clearing.communicate(timeout=60)[1])
         shutil.rmtree(self.site.dir + "/flurm/2")
         self.start(2, "--systemd")
         wait_for(lambda: self.started() == 4, 60, "the controller with a new disk")

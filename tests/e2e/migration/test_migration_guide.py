@@ -57,15 +57,15 @@ class Guide(unittest.TestCase):
 
     def test_the_commands_of_the_guide(self):
         site = self.begin(SENT_ON)
-        self.assertIn("n[1-2] take our orders", self.follow("Before"))
-        for way in ("The short way", "The careful way"):
+        self.assertIn("n[1-2] accepted a request", self.follow("Preparation"))
+        for way in ("Direct takeover", "Staged migration"):
             self.assertIn("to undo: flurm migrate roll-back", self.follow(way))
             self.assertIsNone(site.pid("slurmctld"))
             self.assertEqual(site.run("sinfo", "-h", "-o%R %a %t"), "batch up mix\ndebug up idle\n")
             second = site.try_run("slurmctld", "-D")
             self.assertIn("FLURM has this cluster", second.stdout + second.stderr)
-            self.refused("allowed: flurm migrate roll-back", "active")
-            self.assertIn("0 missing", self.follow("Back"))
+            self.refused("run 'flurm migrate roll-back' first", "active")
+            self.assertIn("0 missing", self.follow("Rollback"))
             self.assertTrue(site.pid("slurmctld"))
         self.finish()
 
@@ -78,9 +78,9 @@ class Guide(unittest.TestCase):
             site.write("other.conf", change)
             self.refused(words, "check", "-f", site.dir + "/etc/other.conf")
         self.refused("primary cannot follow shadow; allowed: active", "primary")
-        self.refused("no partition 'nosuch'", "active", "--partitions", "nosuch")
+        self.refused("unknown partition 'nosuch'", "active", "--partitions", "nosuch")
         self.refused("add AccountingStoragePass=", "active")
-        self.refused("no node 'n9'", "active", "--nodes", "n9")
+        self.refused("node 'n9' is not in slurm.conf", "active", "--nodes", "n9")
         self.assertIn("only root and SlurmUser", site.try_run("flurm", "migrate", "take-over", user="nobody").stderr)
         pid = site.pid("slurmctld")
         with open(site.state_dir + "/last_config_lite", "ab") as written_once:
@@ -106,7 +106,7 @@ class Guide(unittest.TestCase):
         self.refused("FLURM keeps the cluster", "roll-back")
         os.chmod(site.state_dir, 0o755)
         later = self.running()
-        self.refused("NO CONTROLLER SERVES THEM", "roll-back", "--start", "false")
+        self.refused("NO CONTROLLER IS MANAGING THEM", "roll-back", "--start", "false")
         site.migrate("take-over")
         site.run("scontrol", "release", held)
         self.finish(held, later)
@@ -134,7 +134,7 @@ class Guide(unittest.TestCase):
                         "scontrol update nodename=n1 state=down reason=x",
                         "scontrol update partition=batch state=down"):
             self.assertRegex(site.try_run(*command.split(), user="nobody").stderr, "denied|Invalid user id", command)
-        self.assertIn("cannot wait for it", site.try_run("sbatch", f"-dafterany:{here}", "--wrap=true").stderr)
+        self.assertIn("cannot depend on job", site.try_run("sbatch", f"-dafterany:{here}", "--wrap=true").stderr)
         after, never = (site.submit("-pdebug", f"-d{kind}:{there}", "--kill-on-invalid-dep=yes", "--wrap=true")
                         for kind in ("afterok", "afternotok"))
         site.migrate("sync")

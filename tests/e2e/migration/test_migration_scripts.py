@@ -32,7 +32,7 @@ class Scripts(unittest.TestCase):
     def test_verification_passes_and_fails(self):
         with Cluster(1) as c:
             self.assertEqual(c.run(TOOLS / "run_all_tests.sh").count("PASS"), 4)
-            self.assertIn("ended as FAILED", c.refused(TOOLS / "test_basic_submit.sh", "--wrap=false"))
+            self.assertIn("in state FAILED", c.refused(TOOLS / "test_basic_submit.sh", "--wrap=false"))
             self.assertIn("needs three", c.refused(TOOLS / "test_failover.sh", env=PATH))
             c.run("scontrol", "update", "nodename=n1", "state=drain", "reason=fan")
             self.assertEqual(c.refused(TOOLS / "run_all_tests.sh", env={"PATIENCE": "0"}).count("FAIL:"), 4)

@@ -381,7 +381,7 @@ class LocalTool(ClusterTest):
 
     def test_up_is_repeatable_and_down_leaves_nothing(self):
         with Cluster(nodes=2) as other:
-            self.assertIn("running already", other.local("up").stdout)
+            self.assertIn("already running", other.local("up").stdout)
             job = other.submit("-o", "x", "--wrap", "setsid sleep 4321 & echo here; sleep 4321")
             other.wait_text("x", "here")
             other.down()
