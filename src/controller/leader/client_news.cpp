@@ -11,7 +11,7 @@ namespace {
 
 using state::Effect;
 
-/// Effect::op of News::ended.
+/// NotifyClient::op of News::ended.
 constexpr std::uint16_t kOutOfTime = 1;
 
 struct Message {
@@ -21,17 +21,18 @@ struct Message {
 
 Message message_of(const state::ClusterState& state, const model::Job& job, const Effect& effect,
                    std::uint16_t version) {
-  const wire::StepId id = step_id(effect.job, effect.step);
+  const auto& notice = effect.as<state::effect::NotifyClient>();
+  const wire::StepId id = step_id(effect.job, notice.step);
   using News = Effect::News;
-  switch (effect.news) {
+  switch (notice.news) {
     case News::started:
       if (job.het)
         return {wire::MsgType::RESPONSE_HET_JOB_ALLOCATION, codec::pack(component_allocations(state, job), version)};
       return {wire::MsgType::RESPONSE_RESOURCE_ALLOCATION, codec::pack(allocation_response(state, job), version)};
     case News::node_failed:
-      return {wire::MsgType::SRUN_NODE_FAIL, codec::pack(wire::SrunNodeFail{id, effect.text}, version)};
+      return {wire::MsgType::SRUN_NODE_FAIL, codec::pack(wire::SrunNodeFail{id, notice.text}, version)};
     case News::step_missing:
-      return {wire::MsgType::SRUN_STEP_MISSING, codec::pack(wire::SrunNodeFail{id, effect.text}, version)};
+      return {wire::MsgType::SRUN_STEP_MISSING, codec::pack(wire::SrunNodeFail{id, notice.text}, version)};
     case News::try_again: {
       wire::JobStepKill again;
       again.step_id = id;
@@ -40,13 +41,13 @@ Message message_of(const state::ClusterState& state, const model::Job& job, cons
     case News::suspended: {
       wire::Suspend suspend;
       suspend.step_id.job_id = effect.job;
-      suspend.op = effect.op;
+      suspend.op = notice.op;
       return {wire::MsgType::SRUN_REQUEST_SUSPEND, codec::pack(suspend, version)};
     }
     case News::message: {
       wire::SrunUser words;
       words.step_id = id;
-      words.msg = effect.text;
+      words.msg = notice.text;
       return {wire::MsgType::SRUN_USER_MSG, codec::pack(words, version)};
     }
     default:
@@ -57,15 +58,16 @@ Message message_of(const state::ClusterState& state, const model::Job& job, cons
 }  // namespace
 
 io::Task<> Effects::tell_client(Effect effect) {
+  const auto& notice = effect.as<state::effect::NotifyClient>();
   const auto state = context_.replica.snapshot();
   if (const auto job = state->jobs.get(effect.job.v)) {
     std::uint16_t version = client_version(job->request->client_version);
-    const model::Step* step = effect.step == kNoVal32 ? nullptr : state->step(effect.job, effect.step);
+    const model::Step* step = notice.step == kNoVal32 ? nullptr : state->step(effect.job, notice.step);
     if (step && step->protocol_version) version = step->protocol_version;
-    const rpc::Address client{.host = effect.host, .port = effect.port};
-    if (effect.news == Effect::News::ended && effect.op == kOutOfTime) {
+    const rpc::Address client{.host = notice.host, .port = notice.port};
+    if (notice.news == Effect::News::ended && notice.op == kOutOfTime) {
       wire::SrunTimeout why;
-      why.step_id = step_id(effect.job, effect.step);
+      why.step_id = step_id(effect.job, notice.step);
       why.timeout = job->end_time;
       auto telling = delivery_.tell_client(client, wire::MsgType::SRUN_TIMEOUT, codec::pack(why, version), version,
                                            job->request->user_id);

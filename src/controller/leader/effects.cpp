@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "auth/authenticator.hpp"
+#include "base/overloaded.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -132,51 +133,33 @@ void Effects::look() {
     next_ = id + 1;
     return true;
   });
-  for (const Effect& effect : fresh) switch (effect.kind) {
-      case Effect::Kind::launch_batch:
-        io::spawn(launch(effect));
-        break;
-      case Effect::Kind::end_job:
-        io::spawn(end_job(effect));
-        break;
-      case Effect::Kind::signal_job:
-      case Effect::Kind::suspend_job:
-      case Effect::Kind::signal_step:
-      case Effect::Kind::time_out_step:
-        io::spawn(signal(effect));
-        break;
-      case Effect::Kind::mail:
-        io::spawn(send_mail(effect));
-        break;
-      case Effect::Kind::tell_client:
-        io::spawn(tell_client(effect));
-        break;
-      case Effect::Kind::launch_prolog:
-        io::spawn(launch_prolog(effect));
-        break;
-      case Effect::Kind::controller_prolog:
-      case Effect::Kind::controller_epilog:
-        io::spawn(run_controller_script(effect));
-        break;
-      case Effect::Kind::reboot_node:
-        io::spawn(reboot_node(effect));
-        break;
-      case Effect::Kind::resume_nodes:
-      case Effect::Kind::suspend_nodes:
-      case Effect::Kind::resume_failed:
-        io::spawn(run_power_program(effect));
-        break;
-      case Effect::Kind::run_trigger:
-        io::spawn(run_trigger(effect));
-        break;
-      case Effect::Kind::leave_node:
-        io::spawn(leave_node(effect));
-        break;
-      case Effect::Kind::log_completion:
-        completions_.push_back(effect);
+  for (const Effect& effect : fresh) perform(effect);
+}
+
+void Effects::perform(const Effect& effect) {
+  using namespace state::effect;
+  const Overloaded start{
+      [&](const LaunchBatch&) { io::spawn(launch(effect)); },
+      [&](const EndJob&) { io::spawn(end_job(effect)); },
+      [&](const SignalJob&) { io::spawn(signal(effect)); },
+      [&](const SuspendJob&) { io::spawn(signal(effect)); },
+      [&](const SignalStep&) { io::spawn(signal(effect)); },
+      [&](const TimeOutStep&) { io::spawn(signal(effect)); },
+      [&](const Mail&) { io::spawn(send_mail(effect)); },
+      [&](const NotifyClient&) { io::spawn(tell_client(effect)); },
+      [&](const LaunchPrologs&) { io::spawn(launch_prolog(effect)); },
+      [&](const ControllerProlog&) { io::spawn(run_controller_script(effect)); },
+      [&](const ControllerEpilog&) { io::spawn(run_controller_script(effect)); },
+      [&](const RebootNode&) { io::spawn(reboot_node(effect)); },
+      [&](const PowerChange& change) { io::spawn(run_power_program(effect, change)); },
+      [&](const RunTrigger&) { io::spawn(run_trigger(effect)); },
+      [&](const LeaveNode&) { io::spawn(leave_node(effect)); },
+      [&](const LogCompletion& completion) {
+        completions_.push_back({effect.id, completion.record});
         if (completions_.size() == 1) io::spawn(log_completions());
-        break;
-    }
+      },
+  };
+  std::visit(start, effect.action);
 }
 
 io::Task<> Effects::plan_after(io::Task<Result<state::Reply>> proposal) {
@@ -379,10 +362,11 @@ io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId i
     body = io::share(codec::pack(kill_job_message(*job, state->now), version));
     order.keep(state->now, version, body);
   }
-  auto ordering = delivery_.order(node_address(*node), end_type(effect.end), std::move(body), version);
+  const Effect::End end = effect.as<state::effect::EndJob>().end;
+  auto ordering = delivery_.order(node_address(*node), end_type(end), std::move(body), version);
   const Result<Errc> answered = co_await ordering;
   const bool nothing_there = answered && *answered == Errc::kill_job_already_complete;
-  if (nothing_there || (answered && *answered == Errc::success && effect.end == Effect::End::abort)) {
+  if (nothing_there || (answered && *answered == Errc::success && end == Effect::End::abort)) {
     auto report = propose(state::NodeCleaned{.job = effect.job, .node = id});
     co_await report;
     co_return Tried{.over = true};
@@ -406,14 +390,15 @@ io::Task<Effects::Tried> Effects::leave_once(const Effect& effect, unsigned atte
   const std::uint64_t epoch = leadership_epoch_;
   const auto state = context_.replica.snapshot();
   const auto job = job_of(*state, effect);
-  const model::Node* node = state->node(effect.node);
-  if (!job || !node || node->base == model::NodeBase::down || node->asleep() || has_node(*job, effect.node))
+  const auto& leave = effect.as<state::effect::LeaveNode>();
+  const model::Node* node = state->node(leave.node);
+  if (!job || !node || node->base == model::NodeBase::down || node->asleep() || has_node(*job, leave.node))
     co_return Tried{.over = true};
   wire::KillJob message = kill_job_message(*job, state->now);
   message.nodes = node->config.name;
   // The node takes steps of the same run again when it is given back.
-  if (effect.end == Effect::End::abort) message.start_time = {};
-  auto ordering = delivery_.order(*node, end_type(effect.end), message);
+  if (leave.end == Effect::End::abort) message.start_time = {};
+  auto ordering = delivery_.order(*node, end_type(leave.end), message);
   const Result<Errc> answered = co_await ordering;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
   if (answered) {

@@ -53,6 +53,10 @@ class Effects {
     SharedOrder shared;
     io::Gate making;
   };
+  struct Completion {
+    std::uint64_t id = 0;  ///< of the effect
+    std::shared_ptr<const model::Job> ended;
+  };
   /// Repeats an order until it is over or this controller leads no more. `try_once` is told how many tries there were.
   /// Each try waits at `gate` for the turn of the job's user.
   io::Task<> until_over(io::FairGate& gate, const state::Effect& effect,
@@ -63,6 +67,7 @@ class Effects {
   static std::shared_ptr<const model::Job> job_of(const state::ClusterState& state, const state::Effect& effect);
   static std::vector<model::NodeId> nodes_of(const model::Job& job);
 
+  void perform(const state::Effect& effect);
   io::Task<> launch(state::Effect effect);
   io::Task<Tried> launch_once(const state::Effect& effect, unsigned attempt, unsigned& refusals);
   io::Task<> launch_prolog(state::Effect effect);
@@ -93,7 +98,7 @@ class Effects {
   io::Task<> run_controller_script(state::Effect effect);
   io::Task<> run_trigger(state::Effect effect);
   io::Task<> reboot_node(state::Effect effect);
-  io::Task<> run_power_program(state::Effect effect);
+  io::Task<> run_power_program(state::Effect effect, state::effect::PowerChange change);
   /// Starts the program, and waits for its end for that long: its wait status. It is killed when this controller leads
   /// no more. Errors: node_execve_failed, timed_out, closed (we lead no more).
   io::Task<Result<int>> run_program(exec::SpawnSpec spec, std::int64_t patience_ms);
@@ -120,8 +125,8 @@ class Effects {
   std::uint64_t first_own_effect_ = 0;  // earlier ones may have been carried out by another leader
   std::uint64_t leadership_epoch_ = 0;  // counts starts and stops; what was begun in an earlier one is not pursued
   std::set<std::pair<JobId, std::uint32_t>>
-      taken_;                              // runs whose launch was answered; the state learns it in this moment
-  std::deque<state::Effect> completions_;  // log_completions() runs while there are any
+      taken_;                           // runs whose launch was answered; the state learns it in this moment
+  std::deque<Completion> completions_;  // log_completions() runs while there are any
   /// Of the signals under way for a job on a node, the last one's end.
   std::map<std::pair<JobId, model::NodeId>, std::shared_ptr<const io::Event>> last_signals_;
   Pauses pauses_{context_.loop};

@@ -32,10 +32,10 @@ struct PowerProgram {
   std::uint32_t flag;  // of the nodes that it is for
 };
 
-PowerProgram power_program(const conf::Config& config, state::Effect::Kind kind) {
-  if (kind == state::Effect::Kind::resume_nodes)
+PowerProgram power_program(const conf::Config& config, const state::Effect& effect) {
+  if (effect.is<state::effect::ResumeNodes>())
     return {config.resume_program, "power.resume", Level::info, node_flag::powering_up};
-  if (kind == state::Effect::Kind::suspend_nodes)
+  if (effect.is<state::effect::SuspendNodes>())
     return {config.suspend_program, "power.suspend", Level::info, node_flag::powering_down};
   return {config.resume_fail_program, "power.resume_timeout", Level::error, node_flag::powered_down};
 }
@@ -112,18 +112,19 @@ void run_on_nodes(Delivery& delivery, const state::ClusterState& state, const st
 
 io::Task<> Effects::reboot_node(state::Effect effect) {
   const std::uint64_t epoch = leadership_epoch_;
-  const auto node = context_.replica.snapshot()->nodes.get(effect.node);
-  const auto action = conf::reboot_action(*context_.config, effect.host);
+  const auto& reboot = effect.as<state::effect::RebootNode>();
+  const auto node = context_.replica.snapshot()->nodes.get(reboot.node);
+  const auto action = conf::reboot_action(*context_.config, reboot.power_action);
   if (node && node->has(node_flag::reboot_issued)) {
-    log(Level::info, "node.reboot", {{"node", node->config.name}, {"features", effect.text}});
+    log(Level::info, "node.reboot", {{"node", node->config.name}, {"features", reboot.features}});
     if (!action || action->on_node) {
       wire::Reboot order;
-      order.features = effect.text;
-      order.power_action_name = effect.host;
+      order.features = reboot.features;
+      order.power_action_name = reboot.power_action;
       delivery_.tell_node(*node, wire::MsgType::REQUEST_REBOOT_NODES, order);
     } else {
       exec::SpawnSpec spec = action_spec(*action, node->config.name, context_.config_file);
-      if (!effect.text.empty()) spec.argv.push_back(effect.text);
+      if (!reboot.features.empty()) spec.argv.push_back(reboot.features);
       auto running = run_program(std::move(spec), std::max<std::int64_t>(context_.config->resume_timeout, 1) * 1000);
       const Result<int> ended = co_await running;
       if (epoch != leadership_epoch_) co_return;
@@ -136,21 +137,22 @@ io::Task<> Effects::reboot_node(state::Effect effect) {
   co_await closing;
 }
 
-io::Task<> Effects::run_power_program(state::Effect effect) {
+io::Task<> Effects::run_power_program(state::Effect effect, state::effect::PowerChange change) {
   const std::uint64_t epoch = leadership_epoch_;
-  const PowerProgram program = power_program(*context_.config, effect.kind);
+  const PowerProgram program = power_program(*context_.config, effect);
   auto state = context_.replica.snapshot();
-  std::vector<std::string> names = expand_hosts(effect.text, state->next_node_id).value_or(std::vector<std::string>());
+  std::vector<std::string> names = expand_hosts(change.nodes, state->next_node_id).value_or(std::vector<std::string>());
   std::erase_if(names, [&](const std::string& name) {
     const model::Node* node = state->node(name);
     return !node || !node->asleep() || !node->has(program.flag) || node->power.since != effect.created;
   });
   const std::string list = compress_hosts(names);
   if (!names.empty()) log(program.level, program.event, {{"nodes", list}});
-  const auto action = conf::power_action_of(*context_.config, effect.host.empty() ? program.configured : effect.host);
-  if (!names.empty() && !action && !effect.host.empty())
+  const auto action =
+      conf::power_action_of(*context_.config, change.power_action.empty() ? program.configured : change.power_action);
+  if (!names.empty() && !action && !change.power_action.empty())
     log(Level::error, "power.program_failed",
-        {{"program", effect.host}, {"nodes", list}, {"error", "there is no such PowerAction any more"}});
+        {{"program", change.power_action}, {"nodes", list}, {"error", "there is no such PowerAction any more"}});
   if (action && action->on_node) run_on_nodes(delivery_, *state, names, *action);
   if (!names.empty() && action && !action->on_node) {
     std::uint16_t patience_s = std::max(context_.config->resume_timeout, context_.config->suspend_timeout);
@@ -160,7 +162,7 @@ io::Task<> Effects::run_power_program(state::Effect effect) {
     }
     exec::SpawnSpec spec = action_spec(*action, list, context_.config_file);
     std::string file;
-    if (effect.kind == state::Effect::Kind::resume_nodes) {
+    if (effect.is<state::effect::ResumeNodes>()) {
       auto writing =
           io::on_worker(context_.loop, [state, names] { return write_resume_file(resume_json(*state, names)); });
       const Result<std::string> written = co_await writing;

@@ -59,7 +59,10 @@ TEST_F(Power, an_action_that_a_request_names_counts_once) {
     std::string text;
     state::EffectsDone done;
     state.effects.for_each([&](std::uint64_t id, const auto& effect) {
-      text += fmt::format("{}:{} ", effect->host, effect->text);
+      const auto* resume = std::get_if<state::effect::ResumeNodes>(&effect->action);
+      const state::effect::PowerChange& change = resume ? static_cast<const state::effect::PowerChange&>(*resume)
+                                                        : std::get<state::effect::SuspendNodes>(effect->action);
+      text += fmt::format("{}:{} ", change.power_action, change.nodes);
       done.effects.push_back(id);
       return true;
     });

@@ -166,7 +166,7 @@ io::Task<Result<int>> Effects::program_ended(pid_t pid, std::int64_t patience_ms
 }
 
 io::Task<> Effects::run_controller_script(Effect effect) {
-  const bool epilog = effect.kind == Effect::Kind::controller_epilog;
+  const bool epilog = effect.is<state::effect::ControllerEpilog>();
   const std::uint64_t epoch = leadership_epoch_;
   const auto config = context_.config;
   const std::string programs = epilog ? config->epilog_slurmctld : config->prolog_slurmctld;
@@ -210,7 +210,8 @@ io::Task<> Effects::send_mail(Effect effect) {
     auto turn = mail_gate_.enter(job->request->user_id);
     co_await turn;
     auto work = io::on_slow_worker(context_.loop, [config = context_.config, &users = context_.users, state, job,
-                                                   event = effect.mail_event, now = effect.created] {
+                                                   event = effect.as<state::effect::Mail>().event,
+                                                   now = effect.created] {
       const bool ended = event == model::mail_bit::end || event == model::mail_bit::fail;
       return mail_user(*config, *job, event, now, script_environment(*state, *job, ended, group_name_of(users, *job)));
     });
@@ -230,7 +231,7 @@ io::Task<Result<std::size_t>> Effects::log_first_completions() {
     const auto first = completions_.begin();
     const bool starts = tells_of_start(*first->ended);
     const auto other = std::find_if(first, first + static_cast<std::ptrdiff_t>(count),
-                                    [&](const Effect& each) { return tells_of_start(*each.ended) != starts; });
+                                    [&](const Completion& each) { return tells_of_start(*each.ended) != starts; });
     count = static_cast<std::size_t>(other - first);
     if (starts) co_return count;
   }
@@ -323,14 +324,15 @@ io::Task<> Effects::run_trigger(Effect effect) {
   auto closing = done(effect);
   co_await closing;
   if (epoch != leadership_epoch_) co_return;
+  const auto& trigger = effect.as<state::effect::RunTrigger>();
   exec::SpawnSpec spec;
-  spec.argv = words_of(effect.text);
+  spec.argv = words_of(trigger.program);
   if (spec.argv.empty()) co_return;
   spec.program = spec.argv.front();
   spec.argv.front() = spec.program.substr(spec.program.rfind('/') + 1);
-  if (!effect.host.empty()) spec.argv.push_back(effect.host);
+  if (!trigger.argument.empty()) spec.argv.push_back(trigger.argument);
   Result<pid_t> pid = fail(Errc::error);
-  if (geteuid() != 0 || effect.user_id == 0) {
+  if (geteuid() != 0 || trigger.user_id == 0) {
     for (char** entry = environ; entry && *entry; ++entry) spec.env.emplace_back(*entry);
     pid = exec::spawn(spec);
   } else {
@@ -339,7 +341,7 @@ io::Task<> Effects::run_trigger(Effect effect) {
       if (const char* value = std::getenv(name)) spec.env.push_back(fmt::format("{}={}", name, value));
     auto asking = io::on_worker(
         context_.loop,
-        [&users = context_.users, uid = effect.user_id, gid = effect.group_id]() -> Result<exec::Identity> {
+        [&users = context_.users, uid = trigger.user_id, gid = trigger.group_id]() -> Result<exec::Identity> {
           FLURM_TRY(const auth::User user, users.by_uid(uid));
           FLURM_TRY(const std::vector<gid_t> groups, users.groups_of(user));
           return exec::Identity{.uid = uid, .gid = gid, .gids = {groups.begin(), groups.end()}, .name = user.name};
@@ -351,7 +353,7 @@ io::Task<> Effects::run_trigger(Effect effect) {
     log(Level::error, "trigger.failed", {{"program", spec.program}, {"error", pid.error().text}});
     co_return;
   }
-  log(Level::info, "trigger.run", {{"program", spec.program}, {"argument", effect.host}});
+  log(Level::info, "trigger.run", {{"program", spec.program}, {"argument", trigger.argument}});
   auto waiting = program_ended(*pid, kForeverMs, epoch);
   (void)co_await waiting;
 }

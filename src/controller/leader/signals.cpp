@@ -15,43 +15,52 @@ namespace flurm::ctld {
 namespace {
 
 using state::Effect;
+using state::effect::SignalJob;
+using state::effect::SignalStep;
+using state::effect::SuspendJob;
+using state::effect::TimeOutStep;
 
 /// Signals and suspensions of a job whose launch is still under way look again after this.
 constexpr std::uint64_t kLaunchPollMs = 50;
 /// Twice the default of SlurmdTimeout. Without an end, signals for a node that is never declared down would pile up.
 constexpr std::uint64_t kSignalPatienceMs = 600'000;
 
-bool is_for_step(const Effect& effect) {
-  return effect.kind == Effect::Kind::signal_step || effect.kind == Effect::Kind::time_out_step;
+bool is_for_step(const Effect& effect) { return effect.is<SignalStep, TimeOutStep>(); }
+
+/// Requires is_for_step().
+const model::Step* signalled_step(const state::ClusterState& state, const Effect& effect) {
+  return state.step(effect.job, effect.is<SignalStep>() ? effect.as<SignalStep>().step : effect.as<TimeOutStep>().step);
 }
 
 /// Other signals of a job are for its steps.
 bool is_for_script(const Effect& effect) {
-  return effect.kind == Effect::Kind::signal_job && (effect.flags & (kill_flag::job_batch | kill_flag::full_job));
+  return effect.is<SignalJob>() && (effect.as<SignalJob>().flags & (kill_flag::job_batch | kill_flag::full_job));
 }
 
 io::Task<Result<Errc>> order_signal(Delivery& delivery, const model::Node& node, const model::Job& job,
                                     const Effect& effect) {
-  if (effect.kind == Effect::Kind::suspend_job) {
+  if (const auto* suspend = std::get_if<SuspendJob>(&effect.action)) {
     wire::SuspendInt message;
     message.step_id.job_id = effect.job;
-    message.op = effect.op;
+    message.op = suspend->resume;
     return delivery.order(node, wire::MsgType::REQUEST_SUSPEND_INT, message);
   }
-  if (effect.kind == Effect::Kind::time_out_step) {
-    const wire::KillJob message = kill_step_message(job, step_id(effect.job, effect.step), io::now());
+  if (const auto* timeout = std::get_if<TimeOutStep>(&effect.action)) {
+    const wire::KillJob message = kill_step_message(job, step_id(effect.job, timeout->step), io::now());
     return delivery.order(node, wire::MsgType::REQUEST_KILL_TIMELIMIT, message);
   }
   wire::CancelTasks message;
-  message.signal = effect.signal;
-  if (effect.kind == Effect::Kind::signal_step) {
-    message.step_id = step_id(effect.job, effect.step);
-    const auto type = effect.flags ? wire::MsgType::REQUEST_TERMINATE_TASKS : wire::MsgType::REQUEST_SIGNAL_TASKS;
+  if (const auto* to_step = std::get_if<SignalStep>(&effect.action)) {
+    message.signal = to_step->signal;
+    message.step_id = step_id(effect.job, to_step->step);
+    const auto type = to_step->terminate ? wire::MsgType::REQUEST_TERMINATE_TASKS : wire::MsgType::REQUEST_SIGNAL_TASKS;
     return delivery.order(node, type, message);
   }
+  const auto [signal, flags] = effect.as<SignalJob>();
+  message.signal = signal;
   message.step_id.job_id = effect.job;
   message.step_id.step_id = is_for_script(effect) ? kBatchStep : kNoVal32;
-  message.flags = is_for_script(effect) || effect.flags & kill_flag::steps_only ? effect.flags : kill_flag::steps_only;
+  message.flags = is_for_script(effect) || flags & kill_flag::steps_only ? flags : kill_flag::steps_only;
   return delivery.order(node, wire::MsgType::REQUEST_SIGNAL_TASKS, message);
 }
 
@@ -61,11 +70,12 @@ io::Task<Result<Errc>> order_signal(Delivery& delivery, const model::Node& node,
 std::vector<model::NodeId> Effects::nodes_to_signal(const state::ClusterState& state, const Effect& effect) {
   std::vector<model::NodeId> nodes;
   if (is_for_step(effect)) {
-    const model::Step* step = state.step(effect.job, effect.step);
+    const model::Step* step = signalled_step(state, effect);
     if (!step || !step->running()) return {};
+    const model::NodeId only = effect.is<SignalStep>() ? effect.as<SignalStep>().node : kNoVal32;
     for (const model::StepShare& share : step->placement->shares) {
       const model::Node* node = state.node(share.node);
-      if (node && (effect.node == kNoVal32 ? node->base != model::NodeBase::down : effect.node == share.node))
+      if (node && (only == kNoVal32 ? node->base != model::NodeBase::down : only == share.node))
         nodes.push_back(share.node);
     }
     return nodes;
@@ -84,10 +94,11 @@ io::Task<> Effects::launched(Effect effect) {
     const auto job = job_of(*state, effect);
     if (!job || job->launched || job->state.completing()) co_return;
     bool is_ordered = false;
-    state->job_effects.for_each_from(std::uint64_t{effect.job.v} << 32, [&](std::uint64_t, const auto& other) {
-      is_ordered = other->job == effect.job && other->kind == Effect::Kind::launch_batch;
-      return other->job == effect.job && !is_ordered;
-    });
+    state->job_effects.for_each_from(std::uint64_t{effect.job.v} << 32,
+                                     [&](std::uint64_t, const state::EffectPtr& other) {
+                                       is_ordered = other->job == effect.job && other->is<state::effect::LaunchBatch>();
+                                       return other->job == effect.job && !is_ordered;
+                                     });
     if (!is_ordered) co_return;
     auto pause = io::sleep(context_.loop, kLaunchPollMs);
     co_await pause;
@@ -143,7 +154,7 @@ io::Task<Effects::Tried> Effects::signal_once(const Effect& effect, model::NodeI
   const auto state = context_.replica.snapshot();
   const model::Job* job = state->job(effect.job);
   if (job && !is_for_step(effect) && job->restart_count != effect.restart_count) job = nullptr;
-  const model::Step* step = is_for_step(effect) ? state->step(effect.job, effect.step) : nullptr;
+  const model::Step* step = is_for_step(effect) ? signalled_step(*state, effect) : nullptr;
   const bool runs =
       job && (is_for_step(effect) ? step && step->running() : job->state.running() || job->state.suspended());
   const model::Node* node = state->node(id);

@@ -38,7 +38,7 @@ std::string expected_file(const StateFolder& folder) { return folder.own_folder(
 /// slurmctld ends jobs on their nodes by itself; everything else would be left undone.
 bool has_open_effects(const state::ClusterState& state) {
   return !state.effects.for_each(
-      [](std::uint64_t, const auto& effect) { return effect->kind == state::Effect::Kind::end_job; });
+      [](std::uint64_t, const state::EffectPtr& effect) { return effect->is<state::effect::EndJob>(); });
 }
 
 Result<void> write_files(const StateFolder& folder, const state::ClusterState& state, const conf::Config& config,

@@ -132,28 +132,6 @@ void optional_shared(codec::Archive& ar, const char* name, std::shared_ptr<const
 
 }  // namespace
 
-void fields(codec::Archive& ar, Effect& e) {
-  ar("id", e.id);
-  ar("kind", e.kind);
-  ar("job", e.job);
-  ar("restart_count", e.restart_count);
-  ar("end", e.end);
-  ar("signal", e.signal);
-  ar("flags", e.flags);
-  ar("op", e.op);
-  ar("mail_event", e.mail_event);
-  ar("created", e.created);
-  ar("step", e.step);
-  ar("node", e.node);
-  ar("news", e.news);
-  ar("host", e.host);
-  ar("text", e.text);
-  ar("port", e.port);
-  ar("user_id", e.user_id);
-  ar("group_id", e.group_id);
-  if (ar.version() >= kLogsCompletions && e.kind == Effect::Kind::log_completion) optional_shared(ar, "ended", e.ended);
-}
-
 void fields(codec::Archive& ar, Finished& f) {
   ar("job", f.job);
   ar("end_time", f.end_time);

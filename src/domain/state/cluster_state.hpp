@@ -25,6 +25,7 @@
 #include "model/trigger.hpp"
 #include "state/array_progress.hpp"
 #include "state/dependency_watch.hpp"
+#include "state/effect.hpp"
 #include "state/migration.hpp"
 #include "state/report.hpp"
 #include "state/session.hpp"
@@ -32,62 +33,6 @@
 #include "state/turn_watch.hpp"
 
 namespace flurm::state {
-
-/// A wish to the world, kept until it is known to have been fulfilled. The leader carries it out after commit; doing
-/// it twice must do no harm.
-struct Effect {
-  enum class Kind : std::uint8_t {
-    launch_batch = 1,  // send the batch launch to the job's batch host
-    end_job,           // end the job on each of its completing_nodes; gone when they all have reported
-    signal_job,        // `signal` with `flags` (KILL_* of slurm.h) to the job's nodes
-    suspend_job,       // stop (op 0) or continue (op 1) the job's processes
-    mail,              // tell the user about `mail_event`
-    signal_step,       // `signal` to the step's tasks, on `node` or on all of its nodes; `flags`: and end them for good
-    time_out_step,     // end the step, whose time is over
-    tell_client,       // bring `news` to the srun or salloc at `host`:`port`
-    launch_prolog,     // tell each of the job's nodes that it begins
-    controller_prolog, // run PrologSlurmctld for the job
-    controller_epilog, // run EpilogSlurmctld for the job
-    reboot_node,       // reboot `node` with RebootProgram or the PowerAction `host`, to get the features `text`
-    run_trigger,       // run the program `text`, which is told `host`, as `user_id` and `group_id`
-    leave_node,        // end what `node` has of the job, which has given it up
-    log_completion,    // tell JobCompLoc of `ended`, or of its start where that runs; it names no `job`, because it may outlive the job
-    resume_nodes,      // run ResumeProgram, or the PowerAction `host`, for the hostlist `text`
-    suspend_nodes,     // SuspendProgram
-    resume_failed,     // ResumeFailProgram
-  };
-  /// What a client that waits is told.
-  enum class News : std::uint8_t {
-    none,
-    started,      // the job has its allocation
-    ended,        // the job or step is over; `op` 1: because its time is
-    node_failed,  // of its nodes, `text` is lost
-    try_again,    // there may be room for the step now
-    suspended,    // or resumed: `op`
-    message,      // `text`
-    step_missing,  // the node `text` has registered without the step
-  };
-  /// Why a job is ended; the node's daemon words its message accordingly.
-  enum class End : std::uint8_t { terminate, time_limit, preempted, abort, completed };
-
-  std::uint64_t id = 0;
-  Kind kind = Kind::launch_batch;
-  JobId job;
-  std::uint32_t restart_count = 0;  // the run it is about
-  End end = End::terminate;
-  std::uint16_t signal = 0, flags = 0;
-  std::uint16_t op = 0;
-  std::uint16_t mail_event = 0;  // MAIL_JOB_* bit
-  TimeS created;
-  std::uint32_t step = kNoVal32;
-  model::NodeId node = kNoVal32;  // NO_VAL: all of them
-  News news = News::none;
-  std::string host, text;
-  std::uint16_t port = 0;
-  std::uint32_t user_id = 0, group_id = 0;
-  std::shared_ptr<const model::Job> ended;  // as it was then, with an empty payload
-  bool operator==(const Effect&) const = default;
-};
 
 /// Effects of one job stand side by side under these keys. Two open effects never share the low half of their ids.
 constexpr std::uint64_t effect_key(const Effect& effect) {

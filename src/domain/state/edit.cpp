@@ -227,9 +227,9 @@ std::uint32_t next_priority(ClusterState& state, const model::JobRequest& reques
 void add_effect(ClusterState& state, Effect effect) {
   effect.id = state.next_effect_id++;
   effect.created = state.now;
-  auto shared = std::make_shared<const Effect>(effect);
-  state.job_effects.set(effect_key(effect), shared);
-  state.effects.set(effect.id, std::move(shared));
+  const auto shared = std::make_shared<const Effect>(std::move(effect));
+  state.job_effects.set(effect_key(*shared), shared);
+  state.effects.set(shared->id, shared);
 }
 
 void remove_effect(ClusterState& state, std::uint64_t id) {
@@ -330,7 +330,7 @@ std::vector<JobId> components_of(const ClusterState& state, JobId id) {
 void launch(ClusterState& state, JobId id) {
   const Job* job = state.job(id);
   if (state.settings.prolog_at_start)
-    add_effect(state, {.kind = Effect::Kind::launch_prolog, .job = id, .restart_count = job->restart_count});
+    add_effect(state, {.job = id, .restart_count = job->restart_count, .action = effect::LaunchPrologs{}});
   const auto components = components_of(state, id);
   const Job* first = state.job(components.front());
   const auto ready = [&](JobId each) {
@@ -341,13 +341,13 @@ void launch(ClusterState& state, JobId id) {
       !std::ranges::all_of(components, ready))
     return;
   const Effect* found = nullptr;  // ordered with another component
-  state.job_effects.for_each_from(std::uint64_t{first->id.v} << 32, [&](std::uint64_t, const auto& other) {
+  state.job_effects.for_each_from(std::uint64_t{first->id.v} << 32, [&](std::uint64_t, const EffectPtr& other) {
     if (other->job != first->id) return false;
-    if (other->kind == Effect::Kind::launch_batch) found = other.get();
+    if (other->is<effect::LaunchBatch>()) found = other.get();
     return !found;
   });
   if (!found)
-    add_effect(state, {.kind = Effect::Kind::launch_batch, .job = first->id, .restart_count = first->restart_count});
+    add_effect(state, {.job = first->id, .restart_count = first->restart_count, .action = effect::LaunchBatch{}});
 }
 
 void begin_cleaning(ClusterState& state, JobId id, Effect::End end) {
@@ -372,9 +372,9 @@ void begin_cleaning(ClusterState& state, JobId id, Effect::End end) {
     j.completing_nodes = cleaning;
     j.controller_epilog = controller_epilog;
   });
-  if (controller_epilog) add_effect(state, {.kind = Effect::Kind::controller_epilog, .job = id, .restart_count = run});
+  if (controller_epilog) add_effect(state, {.job = id, .restart_count = run, .action = effect::ControllerEpilog{}});
   if (!cleaning.empty()) {
-    add_effect(state, {.kind = Effect::Kind::end_job, .job = id, .restart_count = run, .end = end});
+    add_effect(state, {.job = id, .restart_count = run, .action = effect::EndJob{.end = end}});
   } else {
     node_cleaned(state, id, kNoVal32);
   }
@@ -394,9 +394,9 @@ void finish_cleaning(ClusterState& state, JobId id) {
     start_over(state, j);
   });
   std::vector<std::uint64_t> done;
-  state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const auto& effect) {
+  state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const EffectPtr& effect) {
     if (effect->job != id) return false;
-    if (effect->kind != Effect::Kind::mail && effect->kind != Effect::Kind::tell_client) done.push_back(effect->id);
+    if (!effect->is<effect::Mail>() && !effect->is<effect::NotifyClient>()) done.push_back(effect->id);
     return true;
   });
   for (std::uint64_t effect_id : done) remove_effect(state, effect_id);
@@ -550,10 +550,7 @@ void suspend_or_resume(ClusterState& state, JobId id, bool resume) {
     }
     changed.suspend_time = state.now;
   });
-  add_effect(state, {.kind = Effect::Kind::suspend_job,
-                     .job = id,
-                     .restart_count = run,
-                     .op = static_cast<std::uint16_t>(resume ? 1 : 0)});
+  add_effect(state, {.job = id, .restart_count = run, .action = effect::SuspendJob{.resume = resume}});
   tell_holder(state, *state.job(id), {.news = Effect::News::suspended, .op = static_cast<std::uint16_t>(resume)});
   if (resume) begin_if_powered(state, id);
   if (resume && state.job(id)->buffer) launch_when_ready(state, id);  // slurm_bb_pre_run may have returned meanwhile

@@ -24,8 +24,8 @@ struct Het : World {
   std::string both() const { return shown(leader) + " " + shown(second); }
   int launches() const {
     int count = 0;
-    state.effects.for_each([&](std::uint64_t, const auto& effect) {
-      count += effect->kind == Effect::Kind::launch_batch;
+    state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+      count += effect->is<effect::LaunchBatch>();
       return true;
     });
     return count;
@@ -167,10 +167,11 @@ struct Scripts : World {
     id = submit();
     start(id);
   }
-  std::uint64_t effect(Effect::Kind kind) const {
+  template <class Kind>
+  std::uint64_t effect_id() const {
     std::uint64_t found = 0;
     state.effects.for_each([&](std::uint64_t number, const auto& each) {
-      if (each->kind == kind) found = number;
+      if (std::holds_alternative<Kind>(each->action)) found = number;
       return true;
     });
     return found;
@@ -179,7 +180,7 @@ struct Scripts : World {
     run(ControllerScriptEnded{
         .job = id,
         .restart_count = at(id).restart_count,
-        .effect = effect(epilog ? Effect::Kind::controller_epilog : Effect::Kind::controller_prolog),
+        .effect = epilog ? effect_id<effect::ControllerEpilog>() : effect_id<effect::ControllerProlog>(),
         .epilog = epilog,
         .failed = failed});
   }
@@ -188,11 +189,11 @@ struct Scripts : World {
 TEST(ControllerScripts, the_launch_waits_for_the_prolog) {
   Scripts w;
   EXPECT_EQ(w.shown(w.id), "CONFIGURING");
-  EXPECT_EQ(w.effect(Effect::Kind::launch_batch), 0u);
+  EXPECT_EQ(w.effect_id<effect::LaunchBatch>(), 0u);
   w.now = w.now + 30;
   w.ended(false, false);
   EXPECT_EQ(w.shown(w.id), "RUNNING");
-  EXPECT_NE(w.effect(Effect::Kind::launch_batch), 0u);
+  EXPECT_NE(w.effect_id<effect::LaunchBatch>(), 0u);
   EXPECT_EQ(w.at(w.id).end_time - w.at(w.id).start_time, 630) << "its time begins when it can run";
 }
 
@@ -232,7 +233,7 @@ TEST(ControllerScripts, a_cancelled_job_needs_no_prolog_any_more) {
   Scripts w;
   w.cancel({{.job = w.id, .tasks = {}}});
   w.ended(false, false);
-  EXPECT_EQ(w.effect(Effect::Kind::launch_batch), 0u);
+  EXPECT_EQ(w.effect_id<effect::LaunchBatch>(), 0u);
   w.clean(w.id);
   w.ended(true, false);
   EXPECT_EQ(w.shown(w.id), "CANCELLED");

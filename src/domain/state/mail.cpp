@@ -23,8 +23,7 @@ bool as_one(const Job& job) { return job.array && !(job.request->mail_type & bit
 void send(ClusterState& state, const Job& job, std::uint16_t event) {
   if (!(job.request->mail_type & event)) return;
   const JobId about = as_one(job) && state.job(job.array->array_job) ? job.array->array_job : job.id;
-  add_effect(state,
-             {.kind = Effect::Kind::mail, .job = about, .restart_count = job.restart_count, .mail_event = event});
+  add_effect(state, {.job = about, .restart_count = job.restart_count, .action = effect::Mail{.event = event}});
 }
 
 /// The wait status that stands for the job among its array's.

@@ -54,8 +54,8 @@ class PreemptTest : public testing::Test {
   }
   std::vector<std::uint16_t> signals() const {
     std::vector<std::uint16_t> out;
-    w.state.effects.for_each([&](std::uint64_t, const auto& effect) {
-      if (effect->kind == Effect::Kind::signal_job) out.push_back(effect->signal);
+    w.state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+      if (effect->is<effect::SignalJob>()) out.push_back(effect->as<effect::SignalJob>().signal);
       return true;
     });
     return out;
@@ -72,8 +72,8 @@ TEST_F(PreemptTest, a_job_is_cancelled) {
   EXPECT_EQ(w.at(low).preempt_time, w.now);
   EXPECT_EQ(w.at(low).end_time, w.now);
   bool told = false;
-  w.state.effects.for_each([&](std::uint64_t, const auto& effect) {
-    told |= effect->kind == Effect::Kind::end_job && effect->end == Effect::End::preempted;
+  w.state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+    told |= effect->is<effect::EndJob>() && effect->as<effect::EndJob>().end == Effect::End::preempted;
     return true;
   });
   EXPECT_TRUE(told);

@@ -20,8 +20,8 @@ struct Reboot : World {
   }
   int orders() const {
     int count = 0;
-    state.effects.for_each([&](std::uint64_t, const auto& effect) {
-      count += effect->kind == Effect::Kind::reboot_node;
+    state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+      count += effect->is<effect::RebootNode>();
       return true;
     });
     return count;
@@ -150,8 +150,8 @@ TEST(Reboot, a_job_that_asks_for_it_begins_when_its_nodes_have_booted) {
   EXPECT_EQ(w.orders(), 2);
   const auto launches = [&] {
     int count = 0;
-    w.state.effects.for_each([&](std::uint64_t, const auto& effect) {
-      count += effect->kind == Effect::Kind::launch_batch;
+    w.state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+      count += effect->is<effect::LaunchBatch>();
       return true;
     });
     return count;
@@ -193,8 +193,8 @@ TEST(Reboot, a_job_waits_for_the_reboot_and_the_controllers_prolog) {
   const JobId id = w.run(submit).job;
   w.start(id);
   std::uint64_t prolog = 0;
-  w.state.effects.for_each([&](std::uint64_t, const auto& effect) {
-    if (effect->kind == Effect::Kind::controller_prolog) prolog = effect->id;
+  w.state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+    if (effect->is<effect::ControllerProlog>()) prolog = effect->id;
     return true;
   });
   w.come_back(1);

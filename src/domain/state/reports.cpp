@@ -145,7 +145,7 @@ void note_completion(ClusterState& state, const Job& before, const Job& now) {
     ended->state.flags |= job_flag::resizing;
     ended->end_time = now.resize_time;
   }
-  add_effect(state, {.kind = Effect::Kind::log_completion, .ended = std::move(ended)});
+  add_effect(state, {.action = effect::LogCompletion{.record = std::move(ended)}});
 }
 
 /// Jobs cannot use it, nor do they.

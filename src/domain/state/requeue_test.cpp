@@ -274,8 +274,8 @@ TEST(Top, jobs_of_one_user_change_places) {
 /// The mails that wait to be sent: which, about which job.
 std::vector<std::pair<std::uint16_t, std::uint32_t>> mails(const World& w) {
   std::vector<std::pair<std::uint16_t, std::uint32_t>> out;
-  w.state.effects.for_each([&](std::uint64_t, const auto& effect) {
-    if (effect->kind == Effect::Kind::mail) out.emplace_back(effect->mail_event, effect->job.v);
+  w.state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+    if (effect->is<effect::Mail>()) out.emplace_back(effect->as<effect::Mail>().event, effect->job.v);
     return true;
   });
   return out;

@@ -31,7 +31,7 @@ TimeS resized_at(const ClusterState& state, const Job& job) { return std::max(st
 void leave_node(ClusterState& state, const Job& job, model::NodeId node, Effect::End end) {
   add_effect(
       state,
-      {.kind = Effect::Kind::leave_node, .job = job.id, .restart_count = job.restart_count, .end = end, .node = node});
+      {.job = job.id, .restart_count = job.restart_count, .action = effect::LeaveNode{.end = end, .node = node}});
 }
 
 void shrink(ClusterState& state, JobId id, const std::vector<model::NodeId>& lost) {

@@ -60,8 +60,9 @@ struct Resized : World {
   /// Nodes that a job leaves, and how.
   std::vector<std::pair<model::NodeId, Effect::End>> left(JobId id) const {
     std::vector<std::pair<model::NodeId, Effect::End>> out;
-    state.effects.for_each([&](std::uint64_t, const auto& effect) {
-      if (effect->kind == Effect::Kind::leave_node && effect->job == id) out.emplace_back(effect->node, effect->end);
+    state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+      if (effect->is<effect::LeaveNode>() && effect->job == id)
+        out.emplace_back(effect->as<effect::LeaveNode>().node, effect->as<effect::LeaveNode>().end);
       return true;
     });
     return out;
@@ -152,10 +153,10 @@ TEST(Resize, steps_lose_their_tasks_on_nodes_given_up_alone) {
   EXPECT_EQ(w.state.step(id, wide)->exit_code, 9u);
   EXPECT_FALSE(w.state.step(id, gone));
   unsigned signals = 0;
-  w.state.effects.for_each([&](std::uint64_t, const auto& effect) {
-    if (effect->kind != Effect::Kind::signal_step) return true;
+  w.state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+    if (!effect->is<effect::SignalStep>()) return true;
     ++signals;
-    EXPECT_EQ(effect->node, 2u);
+    EXPECT_EQ(effect->as<effect::SignalStep>().node, 2u);
     return true;
   });
   EXPECT_EQ(signals, 1u);

@@ -88,8 +88,8 @@ TEST(State, nodes_are_told_of_a_job_before_its_first_step_where_the_site_wants_i
   World w;
   const auto prologs = [&] {
     std::size_t found = 0;
-    w.state.effects.for_each([&](std::uint64_t, const auto& effect) {
-      found += effect->kind == Effect::Kind::launch_prolog;
+    w.state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+      found += effect->is<effect::LaunchPrologs>();
       return true;
     });
     return found;
@@ -636,10 +636,10 @@ TEST(State, invariants_hold_under_random_commands) {
         EXPECT_EQ(job->state.completing(), !job->completing_nodes.empty());
         // Who completes is told to end, and who is over leaves no order behind.
         bool ending = false, ordered = false;
-        w.state.job_effects.for_each_from(id << 32, [&](std::uint64_t, const auto& effect) {
+        w.state.job_effects.for_each_from(id << 32, [&](std::uint64_t, const EffectPtr& effect) {
           if (effect->job.v != id) return false;
-          ending |= effect->kind == Effect::Kind::end_job;
-          ordered |= effect->kind != Effect::Kind::mail && effect->kind != Effect::Kind::tell_client;
+          ending |= effect->is<effect::EndJob>();
+          ordered |= !effect->is<effect::Mail>() && !effect->is<effect::NotifyClient>();
           return true;
         });
         EXPECT_FALSE(ordered && (job->state.pending() || job->state.finished()));

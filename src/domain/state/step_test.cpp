@@ -70,16 +70,18 @@ struct Held : test::World {
   /// Ports that were told `news`, in order.
   std::vector<int> told(News news) const {
     std::vector<int> out;
-    state.effects.for_each([&](std::uint64_t, const auto& effect) {
-      if (effect->kind == Effect::Kind::tell_client && effect->news == news) out.push_back(effect->port);
+    state.effects.for_each([&](std::uint64_t, const EffectPtr& effect) {
+      if (effect->is<effect::NotifyClient>() && effect->as<effect::NotifyClient>().news == news)
+        out.push_back(effect->as<effect::NotifyClient>().port);
       return true;
     });
     return out;
   }
-  std::size_t effects(Effect::Kind kind) const {
+  template <class Kind>
+  std::size_t effects() const {
     std::size_t count = 0;
     state.effects.for_each([&](std::uint64_t, const auto& effect) {
-      count += effect->kind == kind;
+      count += std::holds_alternative<Kind>(effect->action);
       return true;
     });
     return count;
@@ -162,7 +164,7 @@ TEST(Allocation, a_client_that_waits_is_told_of_the_start) {
   w.begin();
   EXPECT_EQ(w.shown(w.id), "RUNNING");
   EXPECT_EQ(w.told(News::started), (std::vector{7001}));
-  EXPECT_EQ(w.effects(Effect::Kind::launch_batch), 0u);
+  EXPECT_EQ(w.effects<effect::LaunchBatch>(), 0u);
 }
 
 TEST(Allocation, a_client_that_was_answered_is_not_told) {
@@ -325,7 +327,7 @@ TEST(Step, a_lost_node_ends_the_step) {
   EXPECT_EQ(w.at(w.id).allocation->nodes, "n1");
   EXPECT_EQ(w.told(News::node_failed), (std::vector{8000, 8001, 8002, 7000}));
   EXPECT_EQ(w.steps(), 2u) << "one was on that node alone";
-  EXPECT_EQ(w.effects(Effect::Kind::signal_step), 2u) << "one step everywhere, one on that node";
+  EXPECT_EQ(w.effects<effect::SignalStep>(), 2u) << "one step everywhere, one on that node";
   EXPECT_EQ(w.end_step(0, 0, 0), Errc::success);
   EXPECT_EQ(w.at(w.id).derived_exit_code, 9u);
   EXPECT_TRUE(w.state.node(1u)->jobs.empty());
@@ -371,7 +373,7 @@ TEST(Step, is_signalled_alone) {
   EXPECT_TRUE(w.told(News::ended).empty());
   EXPECT_EQ(w.run(SignalStep{.job = w.id, .step = 0, .signal = 9}).code, Errc::success);
   EXPECT_EQ(w.told(News::ended), (std::vector{8000}));
-  EXPECT_EQ(w.effects(Effect::Kind::signal_step), 2u);
+  EXPECT_EQ(w.effects<effect::SignalStep>(), 2u);
   EXPECT_EQ(w.run(SignalStep{.job = w.id, .step = 7, .signal = 9}).code, Errc::invalid_job_id);
 }
 
@@ -386,11 +388,11 @@ TEST(Step, its_own_time_limit) {
   w.now = w.now + 600;
   w.run(SuspendJobs{.targets = {{.job = w.id, .tasks = {}}}, .resume = true});
   w.run(Tick{});
-  EXPECT_EQ(w.effects(Effect::Kind::time_out_step), 0u) << "it stood still";
+  EXPECT_EQ(w.effects<effect::TimeOutStep>(), 0u) << "it stood still";
   w.run(UpdateStep{.job = w.id, .step = 0, .time_limit = 1});
   w.run(Tick{});
   w.run(Tick{});
-  EXPECT_EQ(w.effects(Effect::Kind::time_out_step), 1u);
+  EXPECT_EQ(w.effects<effect::TimeOutStep>(), 1u);
 }
 
 TEST(Step, interactive_steps_take_nothing) {

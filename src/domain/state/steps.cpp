@@ -82,15 +82,14 @@ void wake_waiting(ClusterState& state, JobId id) {
 void tell(ClusterState& state, const Job& job, std::uint32_t step, std::string host, std::uint16_t port,
           Word word) {
   if (port == 0 || host.empty()) return;
-  add_effect(state, {.kind = Effect::Kind::tell_client,
-                     .job = job.id,
+  add_effect(state, {.job = job.id,
                      .restart_count = job.restart_count,
-                     .op = word.op,
-                     .step = step,
-                     .news = word.news,
-                     .host = std::move(host),
-                     .text = std::move(word.text),
-                     .port = port});
+                     .action = effect::NotifyClient{.op = word.op,
+                                                    .step = step,
+                                                    .news = word.news,
+                                                    .host = std::move(host),
+                                                    .text = std::move(word.text),
+                                                    .port = port}});
 }
 
 }  // namespace
@@ -163,13 +162,10 @@ void lose_node(ClusterState& state, JobId id, model::NodeId node, Loss loss) {
     } else {
       // With --no-kill only what may still run on the node: its daemon may be well, and reach srun.
       const bool all = loss == Loss::failed && !(step->request->flags & model::step_flag::no_kill);
-      add_effect(state, {.kind = Effect::Kind::signal_step,
-                         .job = id,
+      add_effect(state, {.job = id,
                          .restart_count = restart_count,
-                         .signal = 9,
-                         .flags = 1,
-                         .step = step->slot,
-                         .node = all ? kNoVal32 : node});
+                         .action = effect::SignalStep{
+                             .signal = 9, .terminate = true, .step = step->slot, .node = all ? kNoVal32 : node}});
     }
   }
 }
@@ -229,10 +225,9 @@ void time_out_steps(ClusterState& state, TimeS unheard_until) {
   });
   for (const auto& step : over) {
     edit_step(state, step->job, step->slot, [](Step& changed) { changed.state = Step::State::timed_out; });
-    add_effect(state, {.kind = Effect::Kind::time_out_step,
-                       .job = step->job,
+    add_effect(state, {.job = step->job,
                        .restart_count = state.job(step->job)->restart_count,
-                       .step = step->slot});
+                       .action = effect::TimeOutStep{.step = step->slot}});
   }
 }
 

@@ -40,12 +40,12 @@ struct Triggers : World {
     if (triggers_due(state, now)) run(Tick{});
     std::vector<std::string> out;
     std::vector<std::uint64_t> done;
-    state.effects.for_each([&](std::uint64_t id, const auto& effect) {
-      if (effect->kind != Effect::Kind::run_trigger) return true;
-      out.push_back(effect->host);
+    state.effects.for_each([&](std::uint64_t id, const EffectPtr& effect) {
+      if (!effect->is<effect::RunTrigger>()) return true;
+      out.push_back(effect->as<effect::RunTrigger>().argument);
       done.push_back(id);
-      EXPECT_EQ(effect->text, "/bin/true");
-      EXPECT_EQ(effect->user_id, 42u);
+      EXPECT_EQ(effect->as<effect::RunTrigger>().program, "/bin/true");
+      EXPECT_EQ(effect->as<effect::RunTrigger>().user_id, 42u);
       return true;
     });
     run(EffectsDone{done});

@@ -178,11 +178,10 @@ void pull_triggers(ClusterState& state) {
       }
     }
     if (trigger.due && trigger.due <= state.now) {
-      add_effect(state, {.kind = Effect::Kind::run_trigger,
-                         .host = trigger.argument,
-                         .text = trigger.program,
-                         .user_id = trigger.user_id,
-                         .group_id = trigger.group_id});
+      add_effect(state, {.action = effect::RunTrigger{.argument = trigger.argument,
+                                                      .program = trigger.program,
+                                                      .user_id = trigger.user_id,
+                                                      .group_id = trigger.group_id}});
       const bool job_over = trigger.target == TriggerTarget::job && trigger.events & (event::fini | event::time);
       if (!trigger.kept() || job_over) continue;
       trigger.due = {};

@@ -54,13 +54,13 @@ struct Site : state::test::World {
 
   void launch(JobId id) { run(state::LaunchAnswered{.job = id, .restart_count = at(id).restart_count}); }
 
-  std::vector<Effect::Kind> effects() const {
-    std::vector<Effect::Kind> kinds;
+  std::vector<Effect> effects() const {
+    std::vector<Effect> open;
     state.effects.for_each([&](std::uint64_t, const auto& effect) {
-      kinds.push_back(effect->kind);
+      open.push_back(*effect);
       return true;
     });
-    return kinds;
+    return open;
   }
 
   /// Jobs, their steps and the nodes.
@@ -183,7 +183,7 @@ TEST(Handover, AnyHistoryComesBackAlsoWhenTheImportIsInterrupted) {
     const std::string unsent = after.files(protocol).at("dbd.messages");
     EXPECT_TRUE(protocol < wire::v24_11 ? unsent.starts_with(files.at("dbd.messages"))
                                         : unsent == files.at("dbd.messages"));
-    for (const Effect::Kind kind : after.effects()) EXPECT_EQ(kind, Effect::Kind::end_job);
+    for (const Effect& each : after.effects()) EXPECT_TRUE(each.is<state::effect::EndJob>());
   }
 }
 
@@ -207,7 +207,9 @@ TEST(Handover, WhatNodesHaveNotBeenToldIsNotLost) {
   before.end(ended);
   before.start(unlaunched, 1);
   after.adopt(before.files());
-  EXPECT_EQ(after.effects(), (std::vector{Effect::Kind::end_job, Effect::Kind::launch_batch}));
+  ASSERT_EQ(after.effects().size(), 2U);
+  EXPECT_TRUE(after.effects()[0].is<state::effect::EndJob>());
+  EXPECT_TRUE(after.effects()[1].is<state::effect::LaunchBatch>());
   after.clean(ended);
   EXPECT_EQ(after.shown(ended), "COMPLETED");
 }

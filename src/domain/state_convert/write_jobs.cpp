@@ -16,9 +16,9 @@ namespace job_flag = model::job_flag;
 bool launch_is_due(const state::ClusterState& state, const model::Job& job) {
   if (!job.state.running() || job.launched || job.next_step != 0) return false;
   bool due = runs_script(job);
-  state.job_effects.for_each_from(std::uint64_t{job.id.v} << 32, [&](std::uint64_t, const auto& effect) {
+  state.job_effects.for_each_from(std::uint64_t{job.id.v} << 32, [&](std::uint64_t, const state::EffectPtr& effect) {
     if (effect->job != job.id) return false;
-    due = due || effect->kind == state::Effect::Kind::launch_prolog;
+    due = due || effect->is<state::effect::LaunchPrologs>();
     return true;
   });
   return due;

@@ -92,10 +92,10 @@ void go_on_cleaning(ClusterState& state, const model::Job& job) {
     recount_node(state, id);
   }
   add_effect(state,
-             {.kind = Effect::Kind::end_job,
-              .job = job.id,
+             {.job = job.id,
               .restart_count = job.restart_count,
-              .end = job.state.base == model::JobBase::timeout ? Effect::End::time_limit : Effect::End::terminate});
+              .action = effect::EndJob{.end = job.state.base == model::JobBase::timeout ? Effect::End::time_limit
+                                                                                        : Effect::End::terminate}});
 }
 
 void adopt_job(ClusterState& state, const AdoptedJob& adopted) {
@@ -127,7 +127,7 @@ void go_on_launching(ClusterState& state, JobId id) {
   if (waits_for_power(*job))
     begin_if_powered(state, id);
   else if (state.settings.controller_prolog)
-    add_effect(state, {.kind = Effect::Kind::controller_prolog, .job = id, .restart_count = job->restart_count});
+    add_effect(state, {.job = id, .restart_count = job->restart_count, .action = effect::ControllerProlog{}});
   else
     launch_when_ready(state, id);
 }

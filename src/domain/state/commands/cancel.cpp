@@ -49,11 +49,9 @@ Errc cancel_one(ClusterState& state, JobId id, const CancelJobs& command) {
       changed.state.flags &= ~job_flag::stopped;
       if (command.signal == kSigStop) changed.state.flags |= job_flag::stopped;
     });
-  add_effect(state, {.kind = Effect::Kind::signal_job,
-                     .job = id,
+  add_effect(state, {.job = id,
                      .restart_count = state.job(id)->restart_count,  // edit_job() may have replaced `job`
-                     .signal = command.signal,
-                     .flags = command.flags});
+                     .action = effect::SignalJob{.signal = command.signal, .flags = command.flags}});
   return Errc::success;
 }
 

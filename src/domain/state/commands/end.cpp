@@ -119,7 +119,7 @@ Reply apply_to(ClusterState& state, const LaunchAnswered& command) {
     edit_job(state, command.job, [](Job& changed) { changed.launched = true; });
   } else if (command.rc == Errc::eagain && command.effect == 0 && state.format >= kMigrates) {  // the node has lost it
     edit_job(state, command.job, [](Job& changed) { changed.launched = false; });
-    add_effect(state, {.kind = Effect::Kind::launch_batch, .job = command.job, .restart_count = command.restart_count});
+    add_effect(state, {.job = command.job, .restart_count = command.restart_count, .action = effect::LaunchBatch{}});
   } else {
     launch_refused(state, *job, command.rc);
   }

@@ -73,26 +73,27 @@ std::vector<std::string> change_power(ClusterState& state, const std::vector<mod
   return names;
 }
 
-void order_program(ClusterState& state, Effect::Kind kind, std::span<const std::string> names,
-                   const std::string& action = {}) {
+template <class Kind>
+void order_program(ClusterState& state, std::span<const std::string> names, const std::string& action = {}) {
   constexpr std::size_t kArgumentMax = 100'000;  // Linux takes 128 KiB
   if (names.empty()) return;
   std::string list = compress_hosts_sorted(names);
   if (list.size() <= kArgumentMax || names.size() == 1)
-    return add_effect(state, {.kind = kind, .host = action, .text = std::move(list)});
-  order_program(state, kind, names.first(names.size() / 2), action);
-  order_program(state, kind, names.subspan(names.size() / 2), action);
+    return add_effect(state, {.action = Kind{{.power_action = action, .nodes = std::move(list)}}});
+  order_program<Kind>(state, names.first(names.size() / 2), action);
+  order_program<Kind>(state, names.subspan(names.size() / 2), action);
 }
 
 /// Each node with the PowerAction that was named for it, if any, which counts once.
-void order_actions(ClusterState& state, Effect::Kind kind, const std::vector<std::string>& names) {
+template <class Kind>
+void order_actions(ClusterState& state, const std::vector<std::string>& names) {
   std::map<std::string, std::vector<std::string>> by_action;
   for (const std::string& name : names) {
     const Node& node = *state.node(name);
     by_action[node.power.action].push_back(name);
     if (!node.power.action.empty()) edit_node(state, node.id, [](Node& changed) { changed.power.action.clear(); });
   }
-  for (const auto& [action, some] : by_action) order_program(state, kind, some, action);
+  for (const auto& [action, some] : by_action) order_program<Kind>(state, some, action);
 }
 
 bool lacks_power(const ClusterState& state, const std::vector<JobId>& components) {
@@ -307,12 +308,11 @@ Reply apply_to(ClusterState& state, const PowerNodes& command) {
   const auto has = [](std::uint32_t flag) { return [flag](const Node& node) { return node.has(flag); }; };
   const auto late = change_power(state, command.late, has(node_flag::powering_up), give_up_boot);
   for (const std::string& name : late) fail_jobs_on(state, state.node(name)->id);
-  order_program(state, Effect::Kind::resume_failed, late);
+  order_program<effect::ResumeFailed>(state, late);
   change_power(state, command.off, has(node_flag::powering_down), set_powered_down);
   change_power(state, command.retry, [&](const Node& node) { return may_retry(state, node); }, end_boot_failure);
-  order_actions(state, Effect::Kind::resume_nodes, change_power(state, command.resume, wants_power, begin_power_up));
-  order_actions(state, Effect::Kind::suspend_nodes,
-                change_power(state, command.suspend, may_suspend, begin_power_down));
+  order_actions<effect::ResumeNodes>(state, change_power(state, command.resume, wants_power, begin_power_up));
+  order_actions<effect::SuspendNodes>(state, change_power(state, command.suspend, may_suspend, begin_power_down));
   return {};
 }
 

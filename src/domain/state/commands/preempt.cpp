@@ -71,9 +71,9 @@ bool wants_warning(const ClusterState& state, const Job& job) {
 
 void tell_to_end(ClusterState& state, JobId id) {
   const std::uint32_t run = state.job(id)->restart_count;
-  add_effect(state, {.kind = Effect::Kind::signal_job, .job = id, .restart_count = run, .signal = kSigCont});
+  add_effect(state, {.job = id, .restart_count = run, .action = effect::SignalJob{.signal = kSigCont}});
   if (wants_warning(state, *state.job(id))) return warn(state, id);
-  add_effect(state, {.kind = Effect::Kind::signal_job, .job = id, .restart_count = run, .signal = kSigTerm});
+  add_effect(state, {.job = id, .restart_count = run, .action = effect::SignalJob{.signal = kSigTerm}});
 }
 
 void begin_preempting(ClusterState& state, JobId id, const Job& preemptor) {
@@ -96,12 +96,12 @@ void begin_preempting(ClusterState& state, JobId id, const Job& preemptor) {
 
 void send_warning(ClusterState& state, JobId id) {
   const Job& job = *state.job(id);
-  add_effect(state,
-             {.kind = Effect::Kind::signal_job,
-              .job = id,
-              .restart_count = job.restart_count,
-              .signal = job.request->warn_signal,
-              .flags = job.request->warn_flags & kill_flag::job_batch ? kill_flag::job_batch : kill_flag::steps_only});
+  add_effect(state, {.job = id,
+                     .restart_count = job.restart_count,
+                     .action = effect::SignalJob{.signal = job.request->warn_signal,
+                                                 .flags = job.request->warn_flags & kill_flag::job_batch
+                                                              ? kill_flag::job_batch
+                                                              : kill_flag::steps_only}});
 }
 
 void end_preempted(ClusterState& state, JobId id) {

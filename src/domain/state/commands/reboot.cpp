@@ -57,7 +57,7 @@ void reboot_nodes(ClusterState& state, TimeS unheard_until) {
       node.reboot_asked = state.now;
       add_reason(state, node, "reboot issued");
     });
-    add_effect(state, {.kind = Effect::Kind::reboot_node, .node = id, .host = state.node(id)->reboot_action});
+    add_effect(state, {.action = effect::RebootNode{.node = id, .power_action = state.node(id)->reboot_action}});
   }
   for (model::NodeId id : late) {
     edit_node(state, id, [&](Node& node) {
@@ -97,15 +97,15 @@ void reboot_now(ClusterState& state, model::NodeId id) {
     node.flags |= node_flag::reboot_issued;
     node.reboot_asked = state.now;
   });
-  add_effect(state, {.kind = Effect::Kind::reboot_node, .node = id, .text = state.node(id)->features_wanted});
+  add_effect(state, {.action = effect::RebootNode{.node = id, .features = state.node(id)->features_wanted}});
 }
 
 void launch_when_ready(ClusterState& state, JobId id) {
   const model::Job& job = *state.job(id);
   if (!job.state.running() || !job.state.has(model::job_flag::configuring)) return;
   bool ready = !waits_for_power(job) && !(job.buffer && job.buffer->prepares_run());
-  state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const auto& effect) {
-    if (effect->job == id && effect->kind == Effect::Kind::controller_prolog) ready = false;
+  state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const EffectPtr& effect) {
+    if (effect->job == id && effect->is<effect::ControllerProlog>()) ready = false;
     return effect->job == id && ready;
   });
   if (waits_for_reboot(job))

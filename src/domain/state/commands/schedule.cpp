@@ -187,7 +187,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
   const Job& job = *state.job(id);
   if (job.request->reboot == 1) reboot_nodes_of(state, id);
   if (state.settings.controller_prolog)
-    add_effect(state, {.kind = Effect::Kind::controller_prolog, .job = id, .restart_count = job.restart_count});
+    add_effect(state, {.job = id, .restart_count = job.restart_count, .action = effect::ControllerProlog{}});
   return id;
 }
 

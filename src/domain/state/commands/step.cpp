@@ -190,11 +190,9 @@ Reply apply_to(ClusterState& state, const SignalStep& command) {
   if (!job->state.running()) return {.code = Errc::transition_state_no_update};
   const std::uint16_t signal = command.signal == kSigNodeFail ? kSigKill : command.signal;
   if (command.step == kBatchStep && job->request->batch) {
-    add_effect(state, {.kind = Effect::Kind::signal_job,
-                       .job = command.job,
+    add_effect(state, {.job = command.job,
                        .restart_count = job->restart_count,
-                       .signal = signal,
-                       .flags = kill_flag::job_batch});
+                       .action = effect::SignalJob{.signal = signal, .flags = kill_flag::job_batch}});
     return {};
   }
   const std::vector<std::uint32_t> slots = slots_of(state, command.job, command.step);
@@ -205,11 +203,9 @@ Reply apply_to(ClusterState& state, const SignalStep& command) {
       if (signal == kSigKill) changed.killed_by = command.uid;
     });
     if (signal == kSigKill) tell_step(state, *state.step(command.job, slot), {.news = Effect::News::ended});
-    add_effect(state, {.kind = Effect::Kind::signal_step,
-                       .job = command.job,
+    add_effect(state, {.job = command.job,
                        .restart_count = job->restart_count,
-                       .signal = signal,
-                       .step = slot});
+                       .action = effect::SignalStep{.signal = signal, .step = slot}});
   }
   return {};
 }

@@ -1,0 +1,125 @@
+// state/effect.hpp — actions outside the state that the leader performs after the commit.
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <variant>
+
+#include "base/types.hpp"
+#include "model/job.hpp"
+#include "model/node.hpp"
+
+namespace flurm::state {
+namespace effect {
+
+/// Why a job is terminated; the node daemon words its message accordingly.
+enum class End : std::uint8_t { terminate, time_limit, preempted, abort, completed };
+
+/// What a waiting client is notified of.
+enum class News : std::uint8_t {
+  none,
+  started,       // the job has its allocation
+  ended,         // the job or step has ended; `op` 1: at its time limit
+  node_failed,   // the node `text` failed
+  try_again,     // the step may fit now
+  suspended,     // `op` 1: resumed
+  message,       // `text`
+  step_missing,  // the node `text` registered without the step
+};
+
+/// Sends the batch script to the job's batch host.
+struct LaunchBatch {};
+/// Terminates the job on each of its completing_nodes. Removed when all have reported.
+struct EndJob {
+  End end = End::terminate;
+};
+struct SignalJob {
+  std::uint16_t signal = 0;
+  std::uint16_t flags = 0;  ///< KILL_* of slurm.h
+};
+struct SuspendJob {
+  bool resume = false;
+};
+struct Mail {
+  std::uint16_t event = 0;  ///< a MAIL_JOB_* bit
+};
+struct SignalStep {
+  std::uint16_t signal = 0;
+  bool terminate = false;  ///< REQUEST_TERMINATE_TASKS instead of REQUEST_SIGNAL_TASKS
+  std::uint32_t step = kNoVal32;
+  model::NodeId node = kNoVal32;  ///< NO_VAL: all nodes of the step
+};
+struct TimeOutStep {
+  std::uint32_t step = kNoVal32;
+};
+/// Notifies the srun or salloc at `host`:`port`.
+struct NotifyClient {
+  std::uint16_t op = 0;
+  std::uint32_t step = kNoVal32;
+  News news = News::none;
+  std::string host, text;
+  std::uint16_t port = 0;
+};
+/// Sends REQUEST_LAUNCH_PROLOG to each of the job's nodes.
+struct LaunchPrologs {};
+struct ControllerProlog {};
+struct ControllerEpilog {};
+struct RebootNode {
+  model::NodeId node = kNoVal32;
+  std::string power_action;  ///< empty: RebootProgram
+  std::string features;      ///< to activate
+};
+struct RunTrigger {
+  std::string argument, program;
+  std::uint32_t user_id = 0, group_id = 0;
+};
+/// Terminates the job's processes on a node that the job has given up.
+struct LeaveNode {
+  End end = End::terminate;
+  model::NodeId node = kNoVal32;
+};
+/// Writes to JobCompLoc. Effect::job is not set, because this may outlive the job.
+struct LogCompletion {
+  std::shared_ptr<const model::Job> record;  ///< at the job's end or start, with an empty payload
+};
+struct PowerChange {
+  std::string power_action;  ///< empty: the configured program
+  std::string nodes;         ///< a hostlist
+};
+struct ResumeNodes : PowerChange {};
+struct SuspendNodes : PowerChange {};
+struct ResumeFailed : PowerChange {};
+
+/// The position in this list is stored, so only append.
+using Action = std::variant<LaunchBatch, EndJob, SignalJob, SuspendJob, Mail, SignalStep, TimeOutStep, NotifyClient,
+                            LaunchPrologs, ControllerProlog, ControllerEpilog, RebootNode, RunTrigger, LeaveNode,
+                            LogCompletion, ResumeNodes, SuspendNodes, ResumeFailed>;
+
+}  // namespace effect
+
+/// Stays in the state until it is known to be done. A new leader repeats it, so it must be idempotent.
+struct Effect {
+  using End = effect::End;
+  using News = effect::News;
+
+  std::uint64_t id = 0;
+  TimeS created;
+  JobId job;                        ///< 0 for an action that concerns no job
+  std::uint32_t restart_count = 0;  ///< identifies the run of that job
+  effect::Action action;
+
+  template <class... Kinds>
+  bool is() const {
+    return (std::holds_alternative<Kinds>(action) || ...);
+  }
+  /// Requires is<Kind>().
+  template <class Kind>
+  const Kind& as() const {
+    return std::get<Kind>(action);
+  }
+};
+using EffectPtr = std::shared_ptr<const Effect>;
+
+void fields(codec::Archive& ar, Effect& effect);
+
+}  // namespace flurm::state
