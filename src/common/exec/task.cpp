@@ -69,10 +69,19 @@ struct KernelSignalAction {
   std::uint64_t mask = 0;
 };
 
+/// In a process with threads, such as a plugin's, setuid() needs the C library's own handlers. exec resets them.
+bool is_caught_by_libc(std::size_t signal) {
+  if (signal <= SIGSYS || signal >= static_cast<std::size_t>(SIGRTMIN)) return false;
+  KernelSignalAction action;
+  syscall(SYS_rt_sigaction, signal, nullptr, &action, sizeof action.mask);
+  return action.handler != nullptr && action.handler != reinterpret_cast<void*>(SIG_IGN);
+}
+
 void set_default_signals(const Signals& changed = Signals().set()) {
   const KernelSignalAction action;
   for (std::size_t signal = 1; signal < changed.size(); ++signal)
-    if (changed[signal]) syscall(SYS_rt_sigaction, signal, &action, nullptr, sizeof action.mask);
+    if (changed[signal] && !is_caught_by_libc(signal))
+      syscall(SYS_rt_sigaction, signal, &action, nullptr, sizeof action.mask);
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
