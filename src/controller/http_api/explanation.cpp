@@ -276,10 +276,10 @@ Report explanation(sched::Planner& planner, const State& state, const conf::Conf
   if (!job.state.pending()) return Explainer(state, viewer, job, now).started();
   sched::Explanation found =
       sched::explain(planner, ctld::scheduler_view(state), ctld::scheduler_limits(config), job.id, now);
-  const auto closed = ctld::completing_partitions(state, config.complete_wait);
+  const auto closed = ctld::completing_partitions(state, config.complete_wait, now);
   const auto is_closed = [&](std::string_view name) { return std::ranges::count(closed, name) != 0; };
   if (config.sched_params.reduce_completing_frag ? std::ranges::all_of(split_names(job.partition), is_closed)
-                                                 : ctld::others_complete(state, config.complete_wait)) {
+                                                 : ctld::others_complete(state, config.complete_wait, now)) {
     found.starts_now = false;
     found.remedies.clear();
     found.obstacles.push_back({.reason = model::JobReason::cleaning,

@@ -101,16 +101,6 @@ bool knows_end_of_options(const std::string& program) {
   return name == "mail.mailutils" || name == "bsd-mailx";
 }
 
-bool names_recipient(std::string_view word) {
-  const auto letter = [](char c) {
-    return (c >= '0' && c <= '9') || (lower_letter(c) >= 'a' && lower_letter(c) <= 'z');
-  };
-  const auto inside = [&](char c) {
-    return letter(c) || std::string_view("._-+=~#&':@\\").find(c) != std::string_view::npos;
-  };
-  return (letter(word.front()) || word.front() == '_') && std::ranges::all_of(word, inside);
-}
-
 }  // namespace
 
 std::string mail_subject(const model::Job& job, std::uint16_t event, TimeS now) {
@@ -132,17 +122,6 @@ std::string mail_subject(const model::Job& job, std::uint16_t event, TimeS now) 
   return out;
 }
 
-bool names_recipients(std::string_view list) {
-  bool any = false;
-  while (!list.empty()) {
-    const std::size_t end = std::min(list.find_first_of(", "), list.size());
-    if (end != 0 && !names_recipient(list.substr(0, end))) return false;
-    any = any || end != 0;
-    list.remove_prefix(std::min(end + 1, list.size()));
-  }
-  return any;
-}
-
 Result<void> run_and_wait(const exec::SpawnSpec& spec, int patience_ms) {
   FLURM_TRY(const pid_t pid, exec::spawn(spec));
   for (int waited_ms = 0; waitpid(pid, nullptr, WNOHANG) == 0; waited_ms += kMailLookMs) {
@@ -154,10 +133,6 @@ Result<void> run_and_wait(const exec::SpawnSpec& spec, int patience_ms) {
     usleep(kMailLookMs * 1000);
   }
   return {};
-}
-
-std::string default_recipient(const conf::Config& config, const std::string& user) {
-  return config.mail_domain.empty() || user.contains('@') ? user : user + "@" + config.mail_domain;
 }
 
 Result<void> mail_user(const conf::Config& config, const model::Job& job, std::uint16_t event, TimeS now,

@@ -2,7 +2,6 @@
 #include "leader/scheduler.hpp"
 
 #include <algorithm>
-#include <set>
 
 #include "acct/limit_reason.hpp"
 #include "base/debug_flags.hpp"
@@ -97,60 +96,6 @@ void count_backfill(Statistics& statistics, const sched::BackfillCount& count, T
 
 }  // namespace
 
-sched::View scheduler_view(const state::ClusterState& state) {
-  sched::View view{.settings = state.settings,
-                   .pending = state.pending,
-                   .active = state.active,
-                   .nodes = state.nodes,
-                   .partitions = state.partitions,
-                   .reservations = state.reservations,
-                   .books = state.books,
-                   .assoc_usage = state.assoc_usage,
-                   .qos_usage = state.qos_usage,
-                   .usage_counted = state.usage_counted};
-  view.settings.licenses = state.licenses();
-  return view;
-}
-
-sched::Limits scheduler_limits(const conf::Config& config) {
-  return {.stops_at_limits = config.sched_params.assoc_limit_stop};
-}
-
-namespace {
-
-/// Partitions of jobs that complete and ended less than `wait_s` ago.
-std::set<std::string_view> partitions_of_completing(const state::ClusterState& state, std::uint16_t wait_s) {
-  std::set<std::string_view> names;
-  if (wait_s == 0) return names;
-  const TimeS recent = io::now() - wait_s;
-  state.active.for_each([&](std::uint64_t, const auto& job) {
-    if (job->state.completing() && job->end_time >= recent) names.insert(job->partition);
-    return true;
-  });
-  return names;
-}
-
-}  // namespace
-
-bool others_complete(const state::ClusterState& state, std::uint16_t wait_s) {
-  return !partitions_of_completing(state, wait_s).empty();
-}
-
-/// Source: slurm 26.05 src/slurmctld/job_scheduler.c job_is_completing(), _foreach_part_reduce_frag().
-std::vector<std::string> completing_partitions(const state::ClusterState& state, std::uint16_t wait_s) {
-  const std::set<std::string_view> own = partitions_of_completing(state, wait_s);
-  if (own.empty()) return {};
-  std::vector<bool> theirs(state.next_node_id);
-  for (const std::string_view name : own)
-    if (const model::Partition* partition = state.partition(name))
-      for (const model::NodeId id : partition->nodes) theirs[id] = true;
-  std::vector<std::string> out;
-  for (const auto& partition : state.partitions)
-    if (std::ranges::any_of(partition->nodes, [&](model::NodeId id) { return theirs[id]; }))
-      out.push_back(partition->name);
-  return out;
-}
-
 void Scheduler::request() {
   wanted_ = true;
   if (!running_ && !stopped_) return io::spawn(run());
@@ -165,7 +110,7 @@ io::Task<> Scheduler::run() {
     const std::size_t queue = snapshot->pending.size();
     if (queue == 0) continue;
     const bool by_partition = context_.config->sched_params.reduce_completing_frag;
-    if (!by_partition && others_complete(*snapshot, context_.config->complete_wait)) {
+    if (!by_partition && others_complete(*snapshot, context_.config->complete_wait, io::now())) {
       wanted_ = true;
       auto pause = io::sleep(context_.loop, 100);
       co_await pause;
@@ -173,7 +118,8 @@ io::Task<> Scheduler::run() {
     }
     const std::uint64_t begin_us = io::monotonic_us();
     sched::Limits these = limits(begin_us / 1000);
-    if (by_partition) these.closed_partitions = completing_partitions(*snapshot, context_.config->complete_wait);
+    if (by_partition)
+      these.closed_partitions = completing_partitions(*snapshot, context_.config->complete_wait, io::now());
     if (!these.closed_partitions.empty())
       log(Level::debug, "sched.completing",
           {{"partitions", fmt::format("{}", fmt::join(these.closed_partitions, ","))}});

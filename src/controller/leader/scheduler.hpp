@@ -8,6 +8,7 @@
 #include "leader/pauses.hpp"
 #include "leader/reservation_keeper.hpp"
 #include "sched/types/plan.hpp"
+#include "translate/scheduler_view.hpp"
 
 namespace flurm::ctld {
 
@@ -78,14 +79,5 @@ class Scheduler {
   std::uint64_t starts_told_ms_ = 0;  // when a plan last told of expected starts
   bool running_ = false, wanted_ = false, stopped_ = true;
 };
-
-/// The planner's input.
-sched::View scheduler_view(const state::ClusterState& state);
-sched::Limits scheduler_limits(const conf::Config& config);
-/// CompleteWait: some job that ended less than `wait_s` seconds ago is still being cleaned up. Nothing starts then, so
-/// that jobs of many nodes find those of the ones that end together.
-bool others_complete(const state::ClusterState& state, std::uint16_t wait_s);
-/// reduce_completing_frag: the partitions of such jobs, and those that share a node with one of them.
-std::vector<std::string> completing_partitions(const state::ClusterState& state, std::uint16_t wait_s);
 
 }  // namespace flurm::ctld

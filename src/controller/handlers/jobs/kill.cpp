@@ -2,12 +2,12 @@
 #include <algorithm>
 #include <map>
 
+#include "admission/array_copies.hpp"
 #include "base/bitmap.hpp"
 #include "base/words.hpp"
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/job_targets.hpp"
 #include "handlers/context/handlers.hpp"
-#include "handlers/submit/array_copies.hpp"
 #include "io/timer.hpp"
 #include "state/format.hpp"
 #include "wire/msg/job_control.hpp"

@@ -1,13 +1,13 @@
 // handlers/jobs/update_job.cpp — REQUEST_UPDATE_JOB: scontrol update job, hold, uhold, release.
 #include <algorithm>
 
+#include "admission/admission.hpp"
+#include "admission/array_copies.hpp"
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/job_targets.hpp"
 #include "handlers/context/handlers.hpp"
-#include "handlers/submit/admission.hpp"
-#include "handlers/submit/array_copies.hpp"
 #include "handlers/submit/site_rules.hpp"
 #include "handlers/submit/submission.hpp"
 #include "io/clock.hpp"
@@ -146,7 +146,7 @@ Result<void> enter_partitions(Controller& c, const Call& call, const state::Clus
   }
   FLURM_TRY(const state::ChargedTo charged_to,
             state::find_charged_to(state, request, partition_names(partitions), c.is_operator(call.uid)));
-  if (!Admission(c, state, owner, call.uid, charged_to).enter(request, partitions))
+  if (!Admission(c.admission, state, owner, c.is_operator(call.uid), charged_to).enter(request, partitions))
     return fail(Errc::requested_part_config_unavailable);
   if (command.partitions) command.partitions = partition_names(partitions);
   return {};
@@ -311,7 +311,7 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   if (command.dependency_text) {
     auto dependencies = model::parse_dependencies(*command.dependency_text);
     if (!dependencies) co_return error_answer(call, dependencies.error());
-    if (auto permitted = permits_expansion(c, *dependencies); !permitted)
+    if (auto permitted = permits_expansion(*c.config, *dependencies); !permitted)
       co_return error_answer(call, permitted.error());
     command.dependencies = std::move(*dependencies);
   }

@@ -3,7 +3,7 @@
 #include <memory>
 #include <string>
 
-#include "handlers/submit/admission.hpp"
+#include "admission/admission.hpp"
 #include "jobsubmit/judges.hpp"
 #include "model/job.hpp"
 #include "wire/msg/job_desc.hpp"

@@ -4,17 +4,12 @@
 #include <cstdint>
 #include <string>
 
-#include "handlers/submit/admission.hpp"
+#include "admission/validate.hpp"
+#include "handlers/context/controller.hpp"
 #include "state/command.hpp"
 #include "wire/msg/job_desc.hpp"
 
 namespace flurm::ctld {
-
-enum class Submission : std::uint8_t {
-  batch,
-  interactive,  ///< an allocation that a client holds
-  will_run,     ///< it is only asked when the job would start
-};
 
 /// Whose request it is, by its credential.
 struct Sender {
@@ -34,9 +29,6 @@ struct Checked {
 /// Errors: what Slurm refuses, with its codes. `own_script` false: the script is that of another component.
 io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind,
                                    bool own_script = true);
-
-/// --dependency=expand needs SchedulerParameters=permit_job_expansion. Errors: not_supported.
-Result<void> permits_expansion(const Controller& c, const std::vector<model::Dependency>& dependencies);
 
 /// The answer to a submission that is refused, in the words that Slurm has for it, if any, after those of the site.
 Answer refusal(const Call& call, const Error& error, std::string words = {});

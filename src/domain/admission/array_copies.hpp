@@ -1,4 +1,4 @@
-// handlers/submit/array_copies.hpp — a bound on what taking an array apart may cost.
+// admission/array_copies.hpp — a bound on what taking an array apart may cost.
 //
 // A task that gets a record of its own while it waits copies the array's dependencies, and the array's list of tasks is
 // copied for each. Tasks that simply start have no dependencies left. All errors are pathname_too_long.

@@ -1,5 +1,5 @@
-// handlers/submit/array_copies.cpp — see array_copies.hpp.
-#include "handlers/submit/array_copies.hpp"
+// admission/array_copies.cpp — see array_copies.hpp.
+#include "admission/array_copies.hpp"
 
 #include <algorithm>
 
@@ -12,7 +12,8 @@ constexpr std::size_t kDependencyCopiesMax = 1'000'000, kRangeCopiesMax = 10'000
 
 Result<void> check_copies(std::size_t each, std::string_view what, std::size_t records, std::size_t most) {
   if (each <= kFewCopies || each * records <= most) return {};
-  return fail(Errc::pathname_too_long, "{} {} for each of {} records, at most {} in all", each, what, records, most);
+  return fail(Errc::pathname_too_long, "{} {} for each of {} job records exceed the total limit of {}", each, what,
+              records, most);
 }
 
 Result<void> check_target(const state::ClusterState& state, const state::Target& target,

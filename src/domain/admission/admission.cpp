@@ -1,12 +1,11 @@
-// handlers/submit/admission.cpp — see admission.hpp.
-#include "handlers/submit/admission.hpp"
+// admission/admission.cpp — see admission.hpp.
+#include "admission/admission.hpp"
 
 #include <algorithm>
 
 #include "acct/claim.hpp"
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
-#include "io/clock.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -63,15 +62,15 @@ Errc bars_user(const model::Partition& partition, const Owner& owner, std::uint3
   if (partition.flags & flag::root_only && !privileged) return Errc::access_denied;
   if (partition.flags & flag::no_root && user_id == 0) return Errc::user_id_missing;
   const bool selective = !partition.allow_groups.empty() && partition.allow_groups != "ALL" && user_id != 0;
-  if (selective && !shares_name(partition.allow_groups, owner.groups)) return Errc::job_missing_required_partition_group;
+  if (selective && !shares_name(partition.allow_groups, owner.groups))
+    return Errc::job_missing_required_partition_group;
   return Errc::success;
 }
 
 Errc Admission::lets_in(const model::Partition& partition, const model::JobRequest& request) const {
   namespace flag = model::partition_flag;
   if (partition.flags & flag::req_resv && request.reservation.empty()) return Errc::access_denied;
-  if (const Errc code = bars_user(partition, owner_, request.user_id, c_.is_operator(uid_)); code != Errc::success)
-    return code;
+  if (const Errc code = bars_user(partition, owner_, request.user_id, is_operator_); code != Errc::success) return code;
   if (!partition.allow_alloc_nodes.empty() && partition.allow_alloc_nodes != "ALL") {
     const auto hosts = expand_hosts(partition.allow_alloc_nodes);
     if (!hosts || std::ranges::find(*hosts, request.alloc_node) == hosts->end()) return Errc::access_denied;
@@ -91,7 +90,7 @@ Result<void> Admission::enter(const model::JobRequest& request, Partitions& part
     const Errc code = lets_in(*partition, request);
     const bool let_in = code == Errc::success;
     if (let_in) allowed.push_back(partition);
-    Result<void> here = let_in ? c_.admission.within_limits(view_, request, *partition, qos_flags_)
+    Result<void> here = let_in ? planner_.within_limits(view_, request, *partition, qos_flags_)
                                : Result<void>(fail(code, "partition {}", partition->name));
     fits_one = fits_one || here;
     if (!here) refusal = std::move(here);
@@ -106,20 +105,21 @@ Result<void> Admission::enter(const model::JobRequest& request, Partitions& part
 }
 
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c _select_nodes_parts().
-Result<void> Admission::could_start(const model::JobRequest& request, Partitions partitions, bool whatever_limits) {
+Result<void> Admission::could_start(const model::JobRequest& request, Partitions partitions, bool whatever_limits,
+                                    TimeS now) {
   const std::uint16_t enforce = state_.settings.enforce_part_limits;
   const bool several = partitions.size() > 1;
   std::ranges::stable_sort(partitions, std::ranges::greater(), &model::Partition::priority_tier);
   Result<void> refusal = fail(Errc::requested_part_config_unavailable);
   for (const model::Partition* partition : partitions) {
     const Result<void> limits =
-        whatever_limits ? Result<void>() : c_.admission.within_limits(view_, request, *partition, qos_flags_);
+        whatever_limits ? Result<void>() : planner_.within_limits(view_, request, *partition, qos_flags_);
     if (!limits && limits.error().code != Errc::requested_nodes_not_in_partition) {
       if (!several && enforce == enforce_part_limits::none) return {};  // it waits until they are others
       if (!several || enforce == enforce_part_limits::all) return fail(Errc::requested_part_config_unavailable);
       if (enforce == enforce_part_limits::any) continue;
     }
-    Result<void> here = c_.admission.can_ever_run(view_, request, *partition, io::now());
+    Result<void> here = planner_.can_ever_run(view_, request, *partition, now);
     if (here) return here;
     refusal = std::move(here);
   }

@@ -1,13 +1,12 @@
-// handlers/submit/admission.hpp — which partitions a submitted job may wait in, and whether it could ever start there.
+// admission/admission.hpp — which partitions a submitted job may wait in, and whether it could ever start there.
 #pragma once
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "acct/claim.hpp"
-#include "handlers/context/controller.hpp"
-#include "leader/scheduler.hpp"
 #include "state/accounting.hpp"
+#include "translate/scheduler_view.hpp"
 #include "wire/msg/job_desc.hpp"
 
 namespace flurm::ctld {
@@ -34,13 +33,13 @@ Result<Partitions> asked_partitions(const state::ClusterState& state, const wire
 /// One submission, or change of a job that waits, against its partitions.
 class Admission {
  public:
-  Admission(Controller& c, const state::ClusterState& state, const Owner& owner, std::uint32_t uid,
+  Admission(sched::Planner& planner, const state::ClusterState& state, const Owner& owner, bool is_operator,
             state::ChargedTo charged_to)
-      : c_(c),
+      : planner_(planner),
         state_(state),
         view_(scheduler_view(state)),
         owner_(owner),
-        uid_(uid),
+        is_operator_(is_operator),
         charged_to_(charged_to),
         qos_flags_(acct::qos_flags(*state.books, charged_to.qos)) {}
 
@@ -50,22 +49,22 @@ class Admission {
   Result<void> enter(const model::JobRequest& request, Partitions& partitions);
 
   /// Errors: invalid_node_name, invalid_node_count, invalid_feature, invalid_licenses.
-  Result<void> knows_names(const model::JobRequest& request) { return c_.admission.knows_names(view_, request); }
+  Result<void> knows_names(const model::JobRequest& request) { return planner_.knows_names(view_, request); }
 
   /// Whether the job could start in one of the partitions if nothing else ran. One that their limits keep waiting is
   /// not asked that, unless `whatever_limits`. Errors: those of sched::can_ever_run(),
   /// requested_part_config_unavailable.
-  Result<void> could_start(const model::JobRequest& request, Partitions partitions, bool whatever_limits);
+  Result<void> could_start(const model::JobRequest& request, Partitions partitions, bool whatever_limits, TimeS now);
 
  private:
   /// Whether the partition takes jobs of this user, group, machine, account and QOS.
   Errc lets_in(const model::Partition& partition, const model::JobRequest& request) const;
 
-  Controller& c_;
+  sched::Planner& planner_;
   const state::ClusterState& state_;
   const sched::View view_;
   const Owner& owner_;
-  const std::uint32_t uid_;  // who submits
+  const bool is_operator_;  // who submits
   const state::ChargedTo charged_to_;
   const std::uint32_t qos_flags_;
 };

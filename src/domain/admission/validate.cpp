@@ -1,0 +1,200 @@
+// admission/validate.cpp — see validate.hpp.
+// The order of the checks is Slurm's, so that a request with several faults gets the same answer
+// (slurm 22.05 src/slurmctld/job_mgr.c _job_create(), job_allocate()).
+#include "admission/validate.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "admission/array_copies.hpp"
+#include "base/hostlist.hpp"
+#include "base/words.hpp"
+#include "conf/values.hpp"
+#include "model/bounds.hpp"
+#include "model/dependency.hpp"
+#include "model/tres_words.hpp"
+#include "state/reservations.hpp"
+#include "translate/job_defaults.hpp"
+#include "translate/job_request.hpp"
+#include "translate/mail_recipients.hpp"
+#include "translate/mcs.hpp"
+#include "translate/normalize.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// Source: slurm 22.05 src/slurmctld/job_mgr.c _valid_job_part().
+Result<void> check_times(const wire::JobDesc& desc, const Partitions& partitions, TimeS now) {
+  const std::uint32_t limit =
+      desc.time_limit == kNoVal32 ? partitions.front()->default_time : desc.time_limit;  // NO_VAL: not known yet
+  const bool least_given = desc.time_min != kNoVal32;
+  std::uint32_t longest = 0;
+  for (const model::Partition* partition : partitions) longest = std::max(longest, partition->max_time);
+  if (desc.time_limit == kNoVal32 && limit == 0)
+    return fail(Errc::invalid_time_limit, "the partition's DefaultTime is 0: set --time");
+  if (least_given && (desc.time_min > longest || desc.time_min > limit))
+    return fail(Errc::invalid_time_min_limit, "--time-min={} exceeds the time limit of {} minutes", desc.time_min,
+                std::min(limit, longest));
+  if (!desc.deadline) return {};
+  if (desc.deadline < now) return fail(Errc::invalid_time_limit, "the deadline has passed");
+  if (least_given && desc.time_min != 0 && desc.deadline < now + std::int64_t{desc.time_min} * 60)
+    return fail(Errc::invalid_time_min_limit, "--time-min={} does not fit before the deadline", desc.time_min);
+  return {};
+}
+
+/// The number behind the first `sign`; `number` stays where there is none.
+void read_behind(std::string_view text, char sign, std::uint32_t& number) {
+  if (const std::size_t at = text.find(sign); at != text.npos)
+    std::from_chars(text.data() + at + 1, text.data() + text.size(), number);
+}
+
+/// "0-9%4" or "[0-9]" to tasks and throttle; what is no number behind "%" is no throttle. tasks_max:
+/// SchedulerParameters=max_array_tasks.
+/// Source: slurm 22.05 src/slurmctld/job_mgr.c _parse_array_tok(), _create_job_array().
+Result<std::optional<model::ArrayPart>> array_part(const std::optional<std::string>& text,
+                                                   const model::Settings& settings, std::uint32_t tasks_max) {
+  if (!text || text->empty()) return std::nullopt;
+  if (settings.max_array_size == 0) return fail(Errc::invalid_array, "MaxArraySize is 0");
+  std::string tasks;
+  for (std::string_view each : split_names(*text)) {
+    each = each.substr(0, each.find('%'));
+    if (each.starts_with('[')) each.remove_prefix(1);
+    if (!tasks.empty()) tasks += ',';
+    tasks += each;
+  }
+  std::erase(tasks, ']');
+  model::ArrayPart part;
+  FLURM_TRY(part.pending, model::TaskSet::parse(tasks, settings.max_array_size - 1));
+  part.task_count = part.pending.count();
+  if (part.task_count > tasks_max)
+    return fail(Errc::invalid_array, "{} tasks; max_array_tasks allows {}", part.task_count, tasks_max);
+  part.task_min = part.pending.first();
+  part.task_max = part.pending.last();
+  read_behind(*text, ':', part.task_step);
+  read_behind(*text, '%', part.max_running);
+  return part;
+}
+
+/// What the configuration leaves of the request.
+void trim(model::JobRequest& request, const wire::JobDesc& desc, const conf::Config& config) {
+  if (!config.allow_spec_resources_usage) request.core_spec = kNoVal16;
+  if (request.reboot && config.reboot_program.empty()) request.reboot = 2;
+  if (desc.delay_boot == kNoVal32 && !config.sched_params.delay_boot.empty())
+    request.delay_boot = conf::parse_time_s(config.sched_params.delay_boot).value_or(0);
+  if (desc.req_switch == kNoVal32) return;
+  // NO_VAL, not asked for, is long.
+  request.wait4switch = std::min(desc.wait4switch, config.sched_params.max_switch_wait);
+}
+
+/// Each task of an array becomes a record that has these texts, in every list of jobs and in accounting.
+/// Errors: pathname_too_long.
+Result<void> fit_texts(model::JobRequest& request, std::uint32_t tasks, std::size_t nodes) {
+  for (SharedText* text : {&request.command, &request.submit_line})
+    if (text->size() > model::share_of_text(tasks)) *text = model::cut_to_share(*text, tasks);
+  for (SharedText* hosts : {&request.req_nodes, &request.exc_nodes})
+    if (!hosts->empty()) *hosts = model::short_host_list(*hosts, tasks, nodes);
+  return model::check_length("extra", request.extra, model::share_of_text(tasks));
+}
+
+}  // namespace
+
+Result<void> within_rights(const state::ClusterState& state, wire::JobDesc& desc, bool is_operator,
+                           bool is_administrator) {
+  if (state.drain.on) return fail(Errc::submissions_disabled, "{}", state.drain.text());
+  if (!is_operator) {
+    if (desc.priority != 0) desc.priority = kNoVal32;
+    desc.site_factor = kNoVal32;  // part of the priority
+    if (desc.nice < kNiceOffset) return fail(Errc::invalid_nice, "only operators may set a negative nice value");
+  }
+  if (is_administrator) return {};
+  if (desc.reboot && desc.reboot != kNoVal16) return fail(Errc::access_denied, "{}", kOnlyAdminsReboot);
+  if (desc.admin_comment) return fail(Errc::access_denied);
+  return {};
+}
+
+Result<state::SubmitJob> validate_job(const state::ClusterState& state, const conf::Config& config,
+                                      sched::Planner& planner, wire::JobDesc& desc, const Submitter& from,
+                                      Submission kind, TimeS now) {
+  const Owner& owner = from.owner;
+  const bool will_run = kind == Submission::will_run;
+  const bool batch = kind == Submission::batch || (will_run && desc.script);
+  const std::uint32_t script_bytes_max = config.sched_params.max_script_size;
+  if (desc.script && desc.script->size() > script_bytes_max)
+    return fail(Errc::pathname_too_long, "the script has {} bytes, but max_script_size is {}", desc.script->size(),
+                script_bytes_max);
+  if (batch && desc.script && desc.environment.empty()) return fail(Errc::environment_missing);
+  if (desc.bitflags & model::job_bit::expedited_requeue && !config.slurmctld_params.enable_expedited_requeue)
+    return fail(Errc::not_supported, "--requeue=expedite needs SlurmctldParameters=enable_expedited_requeue");
+  if (desc.mail_user && !desc.mail_user->empty() && !names_recipients(*desc.mail_user))
+    return fail(Errc::einval, "--mail-user: not a list of mail addresses or user names: {}", *desc.mail_user);
+
+  if (desc.x11 != 0) {
+    const bool forwards = config.prolog_flags & conf::kPrologX11;
+    if (!forwards || desc.script) return fail(Errc::x11_not_avail);
+  }
+
+  FLURM_TRY(Partitions partitions, asked_partitions(state, desc));
+  state::SubmitJob command;
+  FLURM_TRY(command.request, job_request(desc, state.settings, partitions.front()));
+  model::JobRequest& request = command.request;
+  request.client_version = from.version;
+  FLURM_TRY_VOID(normalize_nodes(request, desc));
+  if (batch && !desc.script) return fail(Errc::job_script_missing);
+  trim(request, desc, config);
+  apply_gpu_defaults(request, *partitions.front(), config, desc.cpus_per_task != kNoVal16,
+                     desc.pn_min_memory != kNoVal64);
+  request.user_name = owner.name;
+  if (request.mail_user.empty() && !config.mail_domain.empty())
+    request.mail_user = default_recipient(config, owner.name);
+  FLURM_TRY(const state::ChargedTo charged_to, state::find_charged_to(state, request, partition_names(partitions)));
+  FLURM_TRY_VOID(settle_mcs_label(request, config, owner.name, owner.groups));
+
+  Admission admission(planner, state, owner, from.is_operator, charged_to);
+  const std::uint32_t asked_nodes = std::exchange(request.min_nodes, desc.min_nodes);  // limits are for what was asked
+  const std::uint32_t least_nodes =
+      (*std::ranges::min_element(partitions, {}, &model::Partition::min_nodes))->min_nodes;
+  FLURM_TRY_VOID(admission.enter(request, partitions));
+  request.min_nodes = asked_nodes;
+  const bool may_be_more = request.max_nodes == 0 || request.max_nodes >= least_nodes;
+  if (may_be_more) request.min_nodes = std::max(asked_nodes, least_nodes);
+  FLURM_TRY_VOID(check_times(desc, partitions, now));
+  if (const Errc code = state::may_use(state, request.reservation, request, partition_names(partitions));
+      code != Errc::success)
+    return fail(code, "reservation {}", request.reservation);
+  const Result<void> normalized = normalize_tasks(request, state.settings);  // it may add licenses
+  FLURM_TRY_VOID(admission.knows_names(request));
+  if (!normalized) return fail(normalized.error());
+  FLURM_TRY_VOID(model::check_tres_binding(request.tres_bind));
+  FLURM_TRY_VOID(model::check_tres_frequency(request.tres_freq));
+  command.time_limit = desc.time_limit == kNoVal32 ? partitions.front()->default_time : desc.time_limit;
+  if (request.deadline && command.time_limit == kNoVal32 && desc.time_min == kNoVal32) request.time_min = 1;
+  FLURM_TRY(command.array, array_part(desc.array_inx, state.settings, config.sched_params.max_array_tasks));
+  const std::uint32_t tasks = command.array ? command.array->pending.count() : 1;
+  FLURM_TRY_VOID(fit_texts(request, tasks, state.nodes.size()));
+  command.partitions = partition_names(partitions);
+  // Its burst buffer is not read yet; apply() looks at that.
+  FLURM_TRY_VOID(
+      state::within_submit_limits(state, request, charged_to, command.partitions, tasks, nullptr, command.time_limit));
+  const bool held = desc.priority == 0 && !will_run;
+  if (!held) {
+    FLURM_TRY_VOID(admission.could_start(request, partitions, will_run, now));
+  }
+
+  request.batch = batch;
+  FLURM_TRY(command.dependencies, model::parse_dependencies(request.dependency));
+  FLURM_TRY_VOID(permits_expansion(config, command.dependencies));
+  FLURM_TRY_VOID(check_corresponding_copies(command.dependencies, tasks));
+  command.payload = job_payload(desc);
+  return command;
+}
+
+Result<void> permits_expansion(const conf::Config& config, const std::vector<model::Dependency>& dependencies) {
+  const bool permits = config.sched_params.permit_job_expansion;
+  const auto expands = [](const model::Dependency& each) { return each.type == model::Dependency::Type::expand; };
+  if (!permits && std::ranges::any_of(dependencies, expands))
+    return fail(Errc::not_supported, "--dependency=expand needs SchedulerParameters=permit_job_expansion");
+  return {};
+}
+
+}  // namespace flurm::ctld
