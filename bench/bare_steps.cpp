@@ -26,13 +26,13 @@
 #include <utility>
 
 #include "auth/munge.hpp"
+#include "base/slurm_releases.hpp"
 #include "exec/fd.hpp"
 #include "rpc/frames.hpp"
 #include "stepd/io_frames.hpp"
 #include "wire/msg/launch_tasks.hpp"
 #include "wire/msg/srun.hpp"
 #include "wire/msg/step_create.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm {
 namespace {

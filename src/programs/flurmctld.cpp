@@ -5,13 +5,13 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "base/slurm_releases.hpp"
 #include "ctld/service.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/notify.hpp"
 #include "daemon/options.hpp"
 #include "fmt/format.h"
 #include "version/version.hpp"
-#include "wire/versions.hpp"
 
 namespace {
 

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string_view>
 
+#include "base/slurm_releases.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/notify.hpp"
 #include "daemon/options.hpp"
@@ -11,7 +12,6 @@
 #include "dbd/service.hpp"
 #include "fmt/format.h"
 #include "version/version.hpp"
-#include "wire/versions.hpp"
 
 namespace {
 

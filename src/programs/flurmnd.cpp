@@ -6,14 +6,14 @@
 #include <filesystem>
 #include <string>
 
+#include "base/slurm_releases.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/notify.hpp"
 #include "daemon/options.hpp"
+#include "fmt/format.h"
 #include "noded/deputy.hpp"
 #include "noded/service.hpp"
-#include "fmt/format.h"
 #include "version/version.hpp"
-#include "wire/versions.hpp"
 
 namespace {
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/slurm_releases.hpp"
 #include "exec/step_key.hpp"
 
 namespace flurm::exec {
@@ -45,12 +46,14 @@ enum class SlurmRequest : std::int32_t {  // NOLINT(performance-enum-size): an i
 
 /// The protocols with which the language changed.
 namespace slurm_socket {
-inline constexpr std::uint16_t kOldestHeard = 0x2400, kOldest = 0x2600, kNewest = 0x2d00;  // 20.11, 22.05, 26.05
-inline constexpr std::uint16_t kNoCoreSpec = 0x2800, kCancelledState = 0x2800, kConfigurationSent = 0x2800;  // 23.11
-inline constexpr std::uint16_t kStepManager = 0x2900;                                                        // 24.05
-inline constexpr std::uint16_t kCertificate = 0x2b00;                                                        // 25.05
-inline constexpr std::uint16_t kSluid = 0x2c00;                                                              // 25.11
-inline constexpr std::uint16_t kOneMemoryLimit = 0x2d00;                                                     // 26.05
+inline constexpr std::uint16_t kOldestHeard = wire::v20_11, kOldest = wire::kOldestVersion,
+                               kNewest = wire::kNewestVersion;
+inline constexpr std::uint16_t kNoCoreSpec = wire::v23_11, kCancelledState = wire::v23_11,
+                               kConfigurationSent = wire::v23_11;
+inline constexpr std::uint16_t kStepManager = wire::v24_05;
+inline constexpr std::uint16_t kCertificate = wire::v25_05;
+inline constexpr std::uint16_t kSluid = wire::v25_11;
+inline constexpr std::uint16_t kOneMemoryLimit = wire::v26_05;
 }  // namespace slurm_socket
 
 /// "<node>_<job>.<step>", and ".<component>" where it has one: in the spool directory.

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
 #include "wire/msg/job_desc.hpp"
 #include "wire/msg/partition_info.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::jobsubmit {
 

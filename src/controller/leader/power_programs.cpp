@@ -13,6 +13,7 @@
 #include <map>
 
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "conf/power.hpp"
 #include "io/worker.hpp"
 #include "leader/effects.hpp"
@@ -20,7 +21,6 @@
 #include "state/power.hpp"
 #include "translate/sharing.hpp"
 #include "wire/msg/daemon_control.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {

@@ -2,11 +2,11 @@
 // with which only files are exchanged. The real daemons are in tests/e2e/migration/test_migration*.py.
 #include <random>
 
+#include "base/slurm_releases.hpp"
 #include "gtest/gtest.h"
 #include "migrate/orders.hpp"
 #include "state/world.hpp"
 #include "state_convert/handover.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::migrate {
 namespace {

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "conf/lines.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::migrate {
 

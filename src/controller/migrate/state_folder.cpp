@@ -11,8 +11,8 @@
 #include <filesystem>
 #include <vector>
 
+#include "base/slurm_releases.hpp"
 #include "exec/fd.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::migrate {
 namespace {

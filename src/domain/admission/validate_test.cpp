@@ -1,11 +1,11 @@
 // admission/validate_test.cpp — jobs go from slurm.conf and a request to a placement, without a controller.
 #include "admission/validate.hpp"
 
+#include "base/slurm_releases.hpp"
 #include "conf/slurm_conf.hpp"
 #include "gtest/gtest.h"
 #include "state/apply.hpp"
 #include "translate/configure.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {

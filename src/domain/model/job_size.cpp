@@ -3,12 +3,11 @@
 
 #include <algorithm>
 
+#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
 
 namespace flurm::model {
 namespace {
-
-constexpr std::uint16_t kProtocolOf2302 = 0x2700, kProtocolOf2605 = 0x2d00;  // this library does not use `wire`
 
 std::uint64_t divided_up(std::uint64_t a, std::uint64_t b) { return (a + b - 1) / b; }
 
@@ -46,7 +45,7 @@ void raise_node_cpus(JobSize& size, const JobRequest& r, std::uint16_t cpus) {
 
 }  // namespace
 
-bool has_current_client(const JobRequest& request) { return request.client_version >= kProtocolOf2302; }
+bool has_current_client(const JobRequest& request) { return request.client_version >= wire::v23_02; }
 
 bool tasks_follow_nodes(const JobRequest& request) {
   if (!has_tasks_per_node(request)) return false;
@@ -56,7 +55,7 @@ bool tasks_follow_nodes(const JobRequest& request) {
 }
 
 bool gets_partial_nodes(const JobRequest& request) {
-  return has_current_client(request) && request.client_version < kProtocolOf2605 && has_tasks_per_node(request) &&
+  return has_current_client(request) && request.client_version < wire::v26_05 && has_tasks_per_node(request) &&
          !tasks_follow_nodes(request);
 }
 

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/slurm_releases.hpp"
 #include "model/job_size.hpp"
 #include "sched/steps/task_layout.hpp"
 #include "translate/cred.hpp"
 #include "translate/tres.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {

@@ -3,12 +3,12 @@
 
 #include <vector>
 
+#include "base/slurm_releases.hpp"
 #include "sched/steps/step_place.hpp"
 #include "translate/gres.hpp"
 #include "translate/info.hpp"
 #include "translate/sharing.hpp"
 #include "translate/step.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {

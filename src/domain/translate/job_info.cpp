@@ -3,6 +3,7 @@
 
 #include "acct/preemption.hpp"
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "model/dependency.hpp"
 #include "model/job_attributes.hpp"
 #include "model/job_size.hpp"
@@ -12,7 +13,6 @@
 #include "translate/sharing.hpp"
 #include "translate/tres.hpp"
 #include "wire/msg/job_requests.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {

@@ -2,6 +2,7 @@
 #include "translate/launch.hpp"
 
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "model/job_size.hpp"
 #include "translate/allocation.hpp"
 #include "translate/gres.hpp"
@@ -9,7 +10,6 @@
 #include "translate/request_variables.hpp"
 #include "translate/sharing.hpp"
 #include "translate/tres.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {

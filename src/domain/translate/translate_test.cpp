@@ -1,6 +1,7 @@
 // translate/translate_test.cpp — records of jobs and steps for clients and nodes, and what settings mean for a job.
 #include <algorithm>
 
+#include "base/slurm_releases.hpp"
 #include "conf/slurm_conf.hpp"
 #include "gtest/gtest.h"
 #include "state/world.hpp"
@@ -13,7 +14,6 @@
 #include "translate/mcs.hpp"
 #include "translate/tres.hpp"
 #include "wire/msg/job_requests.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/slurm_releases.hpp"
 #include "daemon/folders.hpp"
 #include "exec/fd.hpp"
 #include "wire/msg/return_code.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 namespace {

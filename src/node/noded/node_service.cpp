@@ -8,6 +8,7 @@
 
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "base/slurm_releases.hpp"
 #include "daemon/begin.hpp"
 #include "io/worker.hpp"
 #include "noded/connection_owner.hpp"
@@ -20,7 +21,6 @@
 #include "wire/msg/process_job.hpp"
 #include "wire/msg/step_layout.hpp"
 #include "wire/sluids.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 namespace {

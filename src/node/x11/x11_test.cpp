@@ -9,11 +9,11 @@
 #include <thread>
 
 #include "auth/private_munged.hpp"
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "rpc/frames.hpp"
 #include "wire/msg/return_code.hpp"
 #include "wire/msg/srun.hpp"
-#include "wire/versions.hpp"
 #include "x11/tunnel.hpp"
 #include "x11/xauthority.hpp"
 

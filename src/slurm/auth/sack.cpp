@@ -13,9 +13,9 @@
 #include <utility>
 
 #include "auth/tokens.hpp"
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::auth {
 namespace {

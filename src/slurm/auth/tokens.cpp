@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/log.hpp"
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::auth {
 namespace {

@@ -9,10 +9,10 @@
 #include <fstream>
 
 #include "auth/request_credential.hpp"
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
 #include "gtest/gtest.h"
-#include "wire/versions.hpp"
 
 namespace flurm::auth {
 namespace {

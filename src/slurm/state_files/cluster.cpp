@@ -1,7 +1,7 @@
 // state_files/cluster.cpp — fields in the order of the file, with the releases that have them.
 #include "state_files/cluster.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::slurmstate {
 

@@ -1,12 +1,12 @@
 // state_files/files.hpp — the files that are packed as messages are: read to the last byte, and written.
 #pragma once
 #include <optional>
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
 #include "state_files/cluster.hpp"
 #include "state_files/job.hpp"
 #include "wire/msg/dbd_messages.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::slurmstate {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstring>
 #include <optional>
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::slurmstate {
 namespace {

@@ -4,11 +4,11 @@
 #include <limits>
 #include <utility>
 
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
 #include "wire/plugin_data.hpp"
 #include "wire/token.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::wire {
 

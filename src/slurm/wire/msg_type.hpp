@@ -5,7 +5,7 @@
 #include <span>
 #include <string_view>
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

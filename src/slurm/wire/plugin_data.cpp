@@ -1,7 +1,7 @@
 // wire/plugin_data.cpp — empty plugin data, as Slurm sends it.
 #include "wire/plugin_data.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

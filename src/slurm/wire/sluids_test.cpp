@@ -2,10 +2,10 @@
 #include "wire/sluids.hpp"
 
 #include "base/sluid.hpp"
+#include "base/slurm_releases.hpp"
 #include "gtest/gtest.h"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/step_info.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::wire {
 namespace {

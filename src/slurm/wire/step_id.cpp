@@ -1,7 +1,7 @@
 // wire/step_id.cpp — step ids over the versions.
 #include "wire/step_id.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

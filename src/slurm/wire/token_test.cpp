@@ -5,9 +5,9 @@
 
 #include <array>
 
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::wire {
 namespace {

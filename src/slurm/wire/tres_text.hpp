@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/slurm_releases.hpp"
 #include "codec/archive.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::wire {
 

@@ -15,11 +15,11 @@
 #include <sstream>
 
 #include "auth/munge.hpp"
+#include "base/slurm_releases.hpp"
 #include "io/task.hpp"
 #include "rpc/client.hpp"
 #include "rpc/frames.hpp"
 #include "wire/msg/dbd_messages.hpp"
-#include "wire/versions.hpp"
 
 namespace {
 

@@ -7,10 +7,10 @@
 
 #include "acct/coordinators.hpp"
 #include "acct/edit.hpp"
+#include "base/slurm_releases.hpp"
 #include "dbd/common/translate.hpp"
 #include "dbd/query/answers.hpp"
 #include "fmt/format.h"
-#include "wire/versions.hpp"
 
 namespace flurm::dbd {
 

@@ -7,7 +7,7 @@
 
 #include "acct/edit.hpp"
 #include "acct_wire/received.hpp"
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::dbd {
 namespace {

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <span>
 
+#include "base/slurm_releases.hpp"
 #include "codec/unpack.hpp"
 #include "fmt/format.h"
 #include "wire/msg_type.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::dbd {
 

@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/slurm_releases.hpp"
 #include "base/types.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::dbd {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "base/log.hpp"
 #include "base/result.hpp"
+#include "base/slurm_releases.hpp"
 #include "rpc/message.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::state {
 struct ClusterState;

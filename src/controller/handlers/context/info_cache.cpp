@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/slurm_releases.hpp"
 #include "state/priority.hpp"
 #include "translate/info.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {

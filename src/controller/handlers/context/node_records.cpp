@@ -1,10 +1,10 @@
 // handlers/context/node_records.cpp — see node_records.hpp.
 #include "handlers/context/node_records.hpp"
 
+#include "base/slurm_releases.hpp"
 #include "translate/info.hpp"
 #include "translate/shown_flags.hpp"
 #include "wire/msg/job_requests.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::ctld {
 namespace {

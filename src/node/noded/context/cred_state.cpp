@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "base/log.hpp"
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
 #include "wire/step_id.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 namespace {

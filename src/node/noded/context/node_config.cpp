@@ -11,6 +11,7 @@
 
 #include "base/bitmap.hpp"
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "conf/confinement.hpp"
 #include "conf/detected_gpus.hpp"
 #include "conf/other_conf.hpp"
@@ -22,7 +23,6 @@
 #include "noded/resources/cpu_binding.hpp"
 #include "noded/resources/nvml.hpp"
 #include "wire/plugin_data.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 namespace {

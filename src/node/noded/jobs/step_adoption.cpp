@@ -2,10 +2,10 @@
 #include <unistd.h>
 
 #include "base/log.hpp"
+#include "base/slurm_releases.hpp"
 #include "noded/jobs/launcher.hpp"
 #include "noded/supervisors/adopted_step.hpp"
 #include "noded/supervisors/orphaned_steps.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 

@@ -4,6 +4,7 @@
 #include "base/build_features.hpp"
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
+#include "base/slurm_releases.hpp"
 #include "conf/lines.hpp"
 #include "noded/context/confinement.hpp"
 #include "noded/jobs/launcher.hpp"
@@ -12,7 +13,6 @@
 #include "noded/resources/cpu_binding.hpp"
 #include "noded/resources/gres_environment.hpp"
 #include "noded/resources/memory_binding.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 namespace {

@@ -10,9 +10,9 @@
 #include "base/hostlist.hpp"
 #include "base/sluid.hpp"
 #include "base/slurm_numbers.hpp"
+#include "base/slurm_releases.hpp"
 #include "fmt/format.h"
 #include "model/job_size.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 namespace {

@@ -6,10 +6,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/slurm_releases.hpp"
 #include "exec/environment.hpp"
 #include "exec/identity.hpp"
 #include "wire/msg/batch_job_launch.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 

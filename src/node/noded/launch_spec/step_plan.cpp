@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "conf/lines.hpp"
 #include "conf/values.hpp"
 #include "exec/output_pattern.hpp"
@@ -15,7 +16,6 @@
 #include "noded/launch_spec/spank.hpp"
 #include "noded/launch_spec/step_names.hpp"
 #include "noded/launch_spec/step_tree.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 namespace {

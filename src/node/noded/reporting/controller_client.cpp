@@ -4,12 +4,12 @@
 #include <algorithm>
 
 #include "base/log.hpp"
+#include "base/slurm_releases.hpp"
 #include "model/job_state.hpp"
 #include "noded/reporting/rpc_peers.hpp"
 #include "wire/msg/job_info.hpp"
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/return_code.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 namespace {

@@ -36,7 +36,7 @@ io::Task<Result<std::uint32_t>> RpcNodes::ask(std::string node_name, Outgoing me
   auto address = address_of_(node_name);
   if (!address) co_return std::unexpected(address.error());
   const rpc::CallOptions options{.timeout_ms = 60'000, .connect_ms = 10'000};
-  std::vector<std::uint16_t> versions{wire::v22_05, wire::v24_05, wire::v26_05};  // each release hears one of them
+  std::vector<std::uint16_t> versions(wire::kProbeVersions.begin(), wire::kProbeVersions.end());
   std::erase(versions, version_);
   versions.insert(versions.begin(), version_);
   for (const std::uint16_t version : versions) {
@@ -48,7 +48,7 @@ io::Task<Result<std::uint32_t>> RpcNodes::ask(std::string node_name, Outgoing me
     version_ = version;
     co_return answer->as<wire::ReturnCode>().return_code;
   }
-  co_return fail(Errc::communications_receive, "{} answers in no version", node_name);
+  co_return fail(Errc::communications_receive, "{} did not respond in any protocol version", node_name);
 }
 
 Result<rpc::Address> node_address(const conf::Config& config, const std::string& name) {

@@ -4,10 +4,10 @@
 #include <string>
 
 #include "auth/authenticator.hpp"
+#include "base/slurm_releases.hpp"
 #include "conf/config.hpp"
 #include "noded/context/peers.hpp"
 #include "rpc/client.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 

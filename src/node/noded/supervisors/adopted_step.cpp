@@ -10,10 +10,10 @@
 
 #include "base/log.hpp"
 #include "base/slurm_numbers.hpp"
+#include "base/slurm_releases.hpp"
 #include "exec/process_table.hpp"
 #include "io/timer.hpp"
 #include "noded/supervisors/step_accounting.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::noded {
 namespace {

@@ -1,7 +1,7 @@
 // wire/msg/burst_buffer.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/burst_buffer.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

@@ -1,7 +1,7 @@
 // wire/msg/daemon_control.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/daemon_control.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

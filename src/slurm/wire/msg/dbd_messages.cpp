@@ -1,7 +1,7 @@
 // wire/msg/dbd_messages.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/dbd_messages.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

@@ -1,7 +1,7 @@
 // wire/msg/file_bcast.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/file_bcast.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

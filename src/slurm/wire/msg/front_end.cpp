@@ -1,7 +1,7 @@
 // wire/msg/front_end.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/front_end.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

@@ -1,7 +1,7 @@
 // wire/msg/job_complete.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/job_complete.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

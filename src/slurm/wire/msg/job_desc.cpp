@@ -1,9 +1,9 @@
 // wire/msg/job_desc.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/job_desc.hpp"
 
+#include "base/slurm_releases.hpp"
 #include "wire/plugin_data.hpp"
 #include "wire/tres_text.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::wire {
 

@@ -1,11 +1,11 @@
 // wire/msg/job_info.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/job_info.hpp"
 
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "wire/msg/records.hpp"
 #include "wire/plugin_data.hpp"
 #include "wire/tres_text.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::wire {
 

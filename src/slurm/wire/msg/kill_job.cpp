@@ -1,8 +1,8 @@
 // wire/msg/kill_job.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/kill_job.hpp"
 
+#include "base/slurm_releases.hpp"
 #include "wire/plugin_data.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::wire {
 

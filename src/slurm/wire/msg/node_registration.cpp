@@ -1,7 +1,7 @@
 // wire/msg/node_registration.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/node_registration.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

@@ -1,8 +1,8 @@
 // wire/msg/partition_info.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/partition_info.hpp"
 
+#include "base/slurm_releases.hpp"
 #include "wire/msg/records.hpp"
-#include "wire/versions.hpp"
 
 namespace flurm::wire {
 

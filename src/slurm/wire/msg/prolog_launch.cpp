@@ -1,7 +1,7 @@
 // wire/msg/prolog_launch.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/prolog_launch.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

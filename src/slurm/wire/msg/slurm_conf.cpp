@@ -1,7 +1,7 @@
 // wire/msg/slurm_conf.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/slurm_conf.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

@@ -1,7 +1,7 @@
 // wire/msg/step_layout.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/step_layout.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 

@@ -1,7 +1,7 @@
 // wire/msg/update_node.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/update_node.hpp"
 
-#include "wire/versions.hpp"
+#include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
 
