@@ -16,7 +16,7 @@ if(FLURM_FUZZ)
   add_executable(fuzz_streams fuzz_streams.cpp ${CMAKE_SOURCE_DIR}/src/node/stepd/io_frames.cpp
                               ${CMAKE_SOURCE_DIR}/src/node/stepd/pmi_text.cpp ${CMAKE_SOURCE_DIR}/src/node/noded/jobs/lz4.cpp
                               ${CMAKE_SOURCE_DIR}/src/node/noded/launch_spec/multi_prog.cpp ${CMAKE_SOURCE_DIR}/src/accounting/dbd/slurmdbd/sql_text.cpp)
-  target_link_libraries(fuzz_streams PRIVATE flurm_base)
+  target_link_libraries(fuzz_streams PRIVATE flurm_base PkgConfig::LZ4)
   target_compile_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
   target_link_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
   # One program for all parsers of texts, of as few files as it takes: each is compiled a second time for it.

@@ -41,12 +41,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     commands.set_version(version);
     read_all(commands, bytes, part);
   }
-  std::size_t given = 0;
-  const auto unpacked = noded::lz4_unpack(bytes, part * 16, [&](std::string_view piece) {
-    given += piece.size();
-    return true;
-  });
-  if (unpacked && given != part * 16) std::abort();
+  const auto unpacked = noded::lz4_unpack(bytes, part * 16);
+  if (unpacked && unpacked->size() != part * 16) std::abort();
   (void)noded::multi_prog_command(bytes, data[0]);
   // What stands before an error was whole statements.
   (void)dbd::read_sql(bytes, [](const dbd::SqlStatement& statement) -> Result<void> {

@@ -15,7 +15,7 @@ License:        GPL-3.0-or-later
 Source0:        flurm-%{version}.tar.gz
 
 BuildRequires:  cmake >= 3.25, ninja-build, pkgconf-pkg-config, python3, gcc-c++, glibc-static, libstdc++-static
-BuildRequires:  cli11-devel, cpp-httplib-devel, fmt-devel, hwloc-devel, json-devel, libuv-devel, munge-devel
+BuildRequires:  cli11-devel, cpp-httplib-devel, fmt-devel, hwloc-devel, json-devel, libuv-devel, libyaml-devel, lz4-devel, munge-devel
 BuildRequires:  openssl-devel, spdlog-devel, sqlite-devel, systemd-devel
 %{?with_kafka:BuildRequires: librdkafka-devel}
 %{?with_lua:BuildRequires: lua-devel}

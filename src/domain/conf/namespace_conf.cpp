@@ -14,6 +14,11 @@ namespace {
 constexpr std::string_view kWithoutEffect[] = {"clone_ns_script", "clone_ns_script_wait", "clone_ns_epilog",
                                                "clone_ns_epilog_wait", "user_ns_script"};
 
+Result<bool> namespace_flag(const Yaml& value) {
+  const auto flag = yaml_bool(value.text);
+  return flag && value.kind < Yaml::Kind::list ? Result<bool>(*flag) : parse_bool(value.text);
+}
+
 Result<void> take_directory(JobContainerConf& conf, std::string_view path) {
   if (!path.starts_with('/') || path == "/")
     return fail(Errc::einval, "'{}' cannot be a private directory; allowed: an absolute path other than /", path);
@@ -23,9 +28,9 @@ Result<void> take_directory(JobContainerConf& conf, std::string_view path) {
 
 Result<void> take(JobContainerConf& conf, const std::string& key, const Yaml& value, const Report& report) {
   if (key == "auto_base_path") {
-    FLURM_TRY(conf.auto_base_path, parse_bool(value.text));
+    FLURM_TRY(conf.auto_base_path, namespace_flag(value));
   } else if (key == "shared") {
-    FLURM_TRY(conf.shared, parse_bool(value.text));
+    FLURM_TRY(conf.shared, namespace_flag(value));
   } else if (key == "base_path" || key == "init_script") {
     if (!value.text.starts_with('/') && value.text != "none") return fail(Errc::einval, "must begin with '/'");
     (key == "base_path" ? conf.base_path : conf.init_script) = value.text == "none" ? "" : value.text;

@@ -94,7 +94,7 @@ class YamlReader {
   }
   bool flag(const Yaml& value, bool& out) const {
     const auto read = yaml_bool(value.text);
-    if (!read) return wrong("Expecting a boolean", kNoList);
+    if (!read || value.kind >= Yaml::Kind::list) return wrong("Expecting a boolean", kNoList);
     out = *read;
     return true;
   }

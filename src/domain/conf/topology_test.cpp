@@ -29,6 +29,25 @@ class TopologyFiles : public testing::Test {
   std::vector<Diagnostic> out;
 };
 
+TEST_F(TopologyFiles, all_forms_of_yaml_that_slurm_loads) {
+  const auto file = [](const std::string& flag, const std::string& nodes) {
+    return "- topology: other\n  flat: true\n- topology: t\n  cluster_default: " + flag +
+           "\n  tree:\n    switches:\n    - switch: s\n      nodes: " + nodes + "\n";
+  };
+  const std::string plain = file("true", "n[1-4]");
+  const std::string json =
+      "[\n\t{\"topology\": \"other\", \"flat\": true},\n\t{\"topology\": \"t\", "
+      "\"cluster_default\": true,\n\t\t\"tree\": {\"switches\": [{\"switch\": \"s\", \"nodes\": \"n[1-4]\"}]}}]";
+  const auto expected = yaml(plain).value();
+  ASSERT_EQ(expected.at(0).name, "t");
+  for (const std::string& text :
+       {json, "--- " + json, "%YAML 1.1\n---\n" + plain + "...\n", "\xef\xbb\xbf" + plain, file("1", "n[1-4]"),
+        file("y", "&anchor n[1-4]"), file("!!bool \"true\"", "!!str n[1-4]"), file("T", ">-\n        n[1-4]"),
+        file("on", "|\n        n[1-2]\n        n[3-4]"), file("true", "\"n[1-2],\\\n        n[3-4]\""),
+        file("true", "n1, n2,\n        n3, n4")})
+    EXPECT_TRUE(yaml(text) == expected) << text << refusal(text);
+}
+
 TEST_F(TopologyFiles, several_the_cluster_s_own_first) {
   const auto read = yaml(R"(
 - topology: side

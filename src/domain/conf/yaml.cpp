@@ -1,318 +1,167 @@
-// conf/yaml.cpp — see yaml.hpp. The text is cut into lines with their indentation first; a list item's rest counts as a
-// line of its own, which begins where the rest does.
+// conf/yaml.cpp — see yaml.hpp.
 #include "conf/yaml.hpp"
+
+#include <yaml.h>
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
+#include "base/utf8.hpp"
 #include "base/words.hpp"
-#include "fmt/format.h"
 
 namespace flurm::conf {
 namespace {
 
-bool yaml_blank(char c) { return c == ' ' || c == '\t' || c == '\r'; }
+// YAML requires quotes around the hostlist in `{nodes: n[1-4,7]}`, but release 0.2.0 did not. So the punctuation of
+// hostlist ranges passes through libyaml as characters from Unicode's private use area.
+constexpr std::string_view kRangePunctuation = "[,]", kMaskPrefix = "\xee\x80", kMaskSuffixes = "\x80\x81\x82";
 
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && yaml_blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && yaml_blank(text.back())) text.remove_suffix(1);
+std::string mask_ranges(std::string_view text) {
+  std::string masked;
+  std::size_t range_end = 0;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '[' && i > 0 && text[i - 1] > ' ' && !std::string_view("[{,:").contains(text[i - 1])) {
+      const std::size_t close = text.find_first_not_of("0123456789,-", i + 1);
+      if (close != text.npos && text[close] == ']') range_end = close + 1;
+    }
+    const std::size_t index = i < range_end ? kRangePunctuation.find(text[i]) : text.npos;
+    if (index == text.npos)
+      masked += text[i];
+    else
+      masked.append(kMaskPrefix) += kMaskSuffixes[index];
+  }
+  return masked;
+}
+
+std::string unmask_ranges(std::string_view masked) {
+  std::string text;
+  for (const char c : masked) {
+    if (text.ends_with(kMaskPrefix) && kMaskSuffixes.contains(c))
+      text.replace(text.size() - kMaskPrefix.size(), text.npos, 1, kRangePunctuation[kMaskSuffixes.find(c)]);
+    else
+      text += c;
+  }
   return text;
 }
 
-/// Where the quotes that begin at `at` end: the place after them, or npos.
-std::size_t after_quotes(std::string_view text, std::size_t at) {
-  const char quote = text[at];
-  for (std::size_t i = at + 1; i < text.size(); ++i) {
-    const bool escaped = quote == '"' ? text[i] == '\\' : text.substr(i).starts_with("''");
-    if (escaped)
-      ++i;
-    else if (text[i] == quote)
-      return i + 1;
-  }
-  return text.npos;
-}
-
-/// Quotes count where a value may begin.
-bool may_begin(std::string_view text, std::size_t at) {
-  const std::string_view before = trimmed(text.substr(0, at));
-  return before.empty() || std::string_view("-:,[{").find(before.back()) != before.npos;
-}
-
-/// The first place outside of quotes where `found` says so, or npos.
-template <class F>
-std::size_t find_bare(std::string_view text, F found) {
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if ((text[i] == '"' || text[i] == '\'') && may_begin(text, i)) {
-      i = after_quotes(text, i);
-      if (i == text.npos) return i;
-      --i;
-    } else if (found(i)) {
-      return i;
-    }
-  }
-  return text.npos;
-}
-
-std::string_view without_comment(std::string_view line) {
-  return line.substr(
-      0, find_bare(line, [&](std::size_t i) { return line[i] == '#' && (i == 0 || yaml_blank(line[i - 1])); }));
-}
-
-/// Where the colon after a key stands, or npos.
-std::size_t colon_of(std::string_view text) {
-  if (text.front() == '{' || text.front() == '[') return text.npos;
-  return find_bare(text,
-                   [&](std::size_t i) { return text[i] == ':' && (i + 1 == text.size() || yaml_blank(text[i + 1])); });
-}
-
-bool is_item(std::string_view text) { return text == "-" || text.starts_with("- "); }
-
-Result<std::string> unquoted(std::string_view text) {
-  const char quote = text.front();
-  if (after_quotes(text, 0) != text.size())
-    return fail(Errc::einval, "{}: the quotes do not end where the value does", text);
-  std::string out;
-  for (std::size_t i = 1; i + 1 < text.size(); ++i) {
-    char c = text[i];
-    if (quote == '\'' && c == '\'') ++i;
-    if (quote == '"' && c == '\\') {
-      c = text[++i];
-      if (c == 'n') c = '\n';
-      if (c == 't') c = '\t';
-    }
-    out += c;
-  }
-  return out;
-}
-
 template <class T>
-bool is_number(std::string_view text) {
+std::optional<T> yaml_number(std::string_view text) {
   T value{};
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc{} && end == text.data() + text.size();
+  return error == std::errc{} && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
 }
 
-Result<Yaml> value_of(std::string_view text) {
-  Yaml out;
-  if (text.empty() || text == "~" || same_word(text, "null")) return out;
-  if (text.front() == '"' || text.front() == '\'') {
-    out.kind = Yaml::Kind::string;
-    FLURM_TRY(out.text, unquoted(text));
-    return out;
-  }
-  if (std::string_view("&*!|>%@`").find(text.front()) != std::string_view::npos)
-    return fail(Errc::einval, "{}: anchors, tags and text over several lines are not read here", text);
-  out.text = text;
-  out.kind = yaml_bool(text)              ? Yaml::Kind::boolean
-             : is_number<long long>(text) ? Yaml::Kind::integer
-             : is_number<double>(text)    ? Yaml::Kind::number
-                                          : Yaml::Kind::string;
-  return out;
+Yaml::Kind scalar_kind(std::string_view text) {
+  if (text.empty() || text == "~" || same_word(text, "null")) return Yaml::Kind::null;
+  if (yaml_number<long long>(text)) return Yaml::Kind::integer;
+  if (yaml_number<double>(text)) return Yaml::Kind::number;
+  return yaml_bool(text) ? Yaml::Kind::boolean : Yaml::Kind::string;
 }
 
-Result<void> add(Yaml& to, std::string name, Yaml value) {
-  if (to.find(name)) return fail(Errc::einval, "{} is there twice", name);
-  to.members.emplace_back(std::move(name), std::move(value));
-  return {};
-}
-
-Result<std::string> key_of(std::string_view text) {
-  text = trimmed(text);
-  if (text.empty()) return fail(Errc::einval, "a value without a name");
-  if (text.front() == '"' || text.front() == '\'') return unquoted(text);
-  return std::string(text);
-}
-
-/// `{a: 1, b: [2, 3]}`. A plain value may have brackets of its own, as hostlists do.
-class Flow {
+/// Builds the tree from libyaml's events, so that the depth limit applies before the rest is read.
+class YamlParser {
  public:
-  explicit Flow(std::string_view text) : text_(text) {}
+  explicit YamlParser(std::string_view text) : text_(mask_ranges(text)) {
+    FLURM_CHECK(yaml_parser_initialize(&parser_), "out of memory");
+    yaml_parser_set_input_string(&parser_, reinterpret_cast<const unsigned char*>(text_.data()), text_.size());
+  }
+  YamlParser(const YamlParser&) = delete;
+  YamlParser& operator=(const YamlParser&) = delete;
+  ~YamlParser() {
+    yaml_event_delete(&event_);
+    yaml_parser_delete(&parser_);
+  }
 
-  Result<Yaml> all() {
-    FLURM_TRY(Yaml out, value(0));
-    skip();
-    if (at_ != text_.size()) return fail(Errc::einval, "'{}' after the brackets", text_.substr(at_));
-    return out;
+  Result<Yaml> first_document() {
+    do {
+      FLURM_TRY_VOID(advance());
+    } while (event_.type == YAML_STREAM_START_EVENT || event_.type == YAML_DOCUMENT_START_EVENT);
+    if (event_.type == YAML_STREAM_END_EVENT) return Yaml{};
+    FLURM_TRY(Yaml root, node(0));
+    if (event_.data.document_end.implicit) {
+      FLURM_TRY_VOID(advance());  // fails on trailing text
+    }
+    return root;
   }
 
  private:
-  void skip() {
-    while (at_ < text_.size() && yaml_blank(text_[at_])) ++at_;
-  }
-  bool take(char c) {
-    skip();
-    if (at_ == text_.size() || text_[at_] != c) return false;
-    ++at_;
-    return true;
-  }
-  /// Up to what ends a plain value or key here.
-  std::string_view plain(bool key) {
-    skip();
-    const std::size_t begin = at_;
-    if (at_ < text_.size() && (text_[at_] == '"' || text_[at_] == '\'')) {
-      at_ = std::min(after_quotes(text_, at_), text_.size());
-      return text_.substr(begin, at_ - begin);
-    }
-    for (int open = 0; at_ < text_.size(); ++at_) {
-      const char c = text_[at_];
-      if (c == '[') ++open;
-      if (open == 0 && (c == ',' || c == ']' || c == '}' || (key && c == ':'))) break;
-      if (c == ']') --open;
-    }
-    return trimmed(text_.substr(begin, at_ - begin));
+  Result<void> advance() {
+    yaml_event_delete(&event_);
+    if (yaml_parser_parse(&parser_, &event_)) return {};
+    std::size_t lines_before = parser_.problem_mark.line;
+    if (parser_.error == YAML_READER_ERROR)
+      lines_before = static_cast<std::size_t>(std::ranges::count(text_.substr(0, parser_.problem_offset), '\n'));
+    return fail(Errc::einval, "line {}: {}", lines_before + 1, parser_.problem ? parser_.problem : "out of memory");
   }
 
-  Result<Yaml> value(int depth) {
-    if (depth > kYamlDepthMax) return fail(Errc::einval, "more than {} levels", kYamlDepthMax);
-    Yaml out;
-    if (take('[')) {
-      out.kind = Yaml::Kind::list;
-      while (!take(']')) {
-        FLURM_TRY(Yaml item, value(depth + 1));
-        out.items.push_back(std::move(item));
-        if (!take(',') && (skip(), at_ == text_.size() || text_[at_] != ']'))
-          return fail(Errc::einval, "a ']' is missing");
-      }
-      return out;
-    }
-    if (!take('{')) return value_of(plain(false));
-    out.kind = Yaml::Kind::dictionary;
-    while (!take('}')) {
-      FLURM_TRY(std::string name, key_of(plain(true)));
-      if (!take(':')) return fail(Errc::einval, "{} without a value", name);
-      FLURM_TRY(Yaml member, value(depth + 1));
-      FLURM_TRY_VOID(add(out, std::move(name), std::move(member)));
-      if (!take(',') && (skip(), at_ == text_.size() || text_[at_] != '}'))
-        return fail(Errc::einval, "a '}}' is missing");
-    }
-    return out;
+  int line() const { return static_cast<int>(event_.start_mark.line) + 1; }
+
+  std::string scalar_text() const {
+    return unmask_ranges({reinterpret_cast<const char*>(event_.data.scalar.value), event_.data.scalar.length});
   }
 
-  std::string_view text_;
-  std::size_t at_ = 0;
-};
-
-struct TextLine {
-  std::size_t indent = 0;
-  std::string text;
-  int number = 0;
-};
-
-class Reader {
- public:
-  explicit Reader(std::string_view text) {
-    int number = 0;
-    while (!text.empty()) {
-      const std::size_t end = std::min(text.find('\n'), text.size());
-      std::string_view line = text.substr(0, end);
-      text.remove_prefix(std::min(end + 1, text.size()));
-      ++number;
-      line = without_comment(line);
-      const bool marks = line.starts_with("---") && trimmed(line) == "---";
-      if (trimmed(line) == "..." || (marks && !lines_.empty())) break;
-      if (marks || trimmed(line).empty()) continue;
-      const std::size_t indent = line.find_first_not_of(' ');
-      lines_.push_back({indent, std::string(trimmed(line)), number});
-      if (line[indent] == '\t') tab_ = number;
-    }
-  }
-
-  Result<Yaml> all() {
-    if (tab_ != 0) return fail(Errc::einval, "line {}: a tab as indentation", tab_);
-    if (lines_.empty()) return Yaml{};
-    auto out = node(0);
-    if (out && at_ < lines_.size()) out = fail(Errc::einval, "the indentation does not fit what is above");
-    if (out) return out;
-    return fail(Errc::einval, "line {}: {}", lines_[std::min(at_, lines_.size() - 1)].number, out.error().text);
-  }
-
- private:
-  bool more(std::size_t indent) const { return at_ < lines_.size() && lines_[at_].indent == indent; }
-
+  /// Consumes the node that starts at the current event.
   Result<Yaml> node(int depth) {
-    if (depth > kYamlDepthMax) return fail(Errc::einval, "more than {} levels", kYamlDepthMax);
-    const std::string_view text = lines_[at_].text;
-    if (is_item(text)) return list(depth);
-    if (colon_of(text) != text.npos) return dictionary(depth);
-    std::string whole(text);
-    return inline_value(std::move(whole));
+    if (depth > kYamlDepthMax)
+      return fail(Errc::einval, "line {}: nested more than {} levels deep", line(), kYamlDepthMax);
+    if (++nodes_ > kYamlValuesMax) return fail(Errc::einval, "line {}: more than {} values", line(), kYamlValuesMax);
+    if (event_.type == YAML_ALIAS_EVENT)
+      return fail(Errc::einval, "line {}: aliases are not supported: write out the value", line());
+    FLURM_TRY(Yaml value, event_.type == YAML_SCALAR_EVENT           ? scalar()
+                          : event_.type == YAML_SEQUENCE_START_EVENT ? list(depth)
+                                                                     : dictionary(depth));
+    FLURM_TRY_VOID(advance());
+    return value;
   }
 
-  /// What stands on this line, and on the next ones as long as brackets are open. Goes on to the line after it.
-  Result<Yaml> inline_value(std::string text) {
-    if (text.front() != '{' && text.front() != '[') {
-      FLURM_TRY(Yaml out, value_of(text));
-      ++at_;
-      return out;
-    }
-    const auto open = [](std::string_view part) {
-      std::ptrdiff_t count = 0;
-      (void)find_bare(part, [&](std::size_t i) {
-        if (part[i] == '{' || part[i] == '[') ++count;
-        if (part[i] == '}' || part[i] == ']') --count;
-        return false;
-      });
-      return count;
-    };
-    for (std::ptrdiff_t left = open(text); left > 0 && at_ + 1 < lines_.size();) {
-      const std::string& next = lines_[++at_].text;
-      left += open(next);
-      text += ' ';
-      text += next;
-    }
-    FLURM_TRY(Yaml out, Flow(text).all());
-    ++at_;
-    return out;
+  Result<Yaml> scalar() const {
+    const auto* tag = reinterpret_cast<const char*>(event_.data.scalar.tag);
+    const bool is_string = tag ? std::string_view(tag) == YAML_STR_TAG : !event_.data.scalar.plain_implicit;
+    Yaml value{.kind = Yaml::Kind::string, .text = scalar_text()};
+    if (!is_string) value.kind = scalar_kind(value.text);
+    if (value.kind == Yaml::Kind::null) value.text.clear();
+    return value;
   }
 
   Result<Yaml> list(int depth) {
-    Yaml out{.kind = Yaml::Kind::list, .text = {}, .items = {}, .members = {}};
-    const std::size_t indent = lines_[at_].indent;
-    while (more(indent) && is_item(lines_[at_].text)) {
-      TextLine& line = lines_[at_];
-      const std::size_t rest = line.text.find_first_not_of(' ', 1);
-      if (rest != line.text.npos) {
-        line.text.erase(0, rest);
-        line.indent += rest;
-      } else {
-        ++at_;
-      }
-      const bool there = rest != std::string::npos || (at_ < lines_.size() && lines_[at_].indent > indent);
-      FLURM_TRY(Yaml item, there ? node(depth + 1) : Result<Yaml>(Yaml{}));
-      out.items.push_back(std::move(item));
+    Yaml value{.kind = Yaml::Kind::list};
+    FLURM_TRY_VOID(advance());
+    while (event_.type != YAML_SEQUENCE_END_EVENT) {
+      FLURM_TRY(Yaml item, node(depth + 1));
+      value.items.push_back(std::move(item));
     }
-    return out;
+    return value;
   }
 
   Result<Yaml> dictionary(int depth) {
-    Yaml out{.kind = Yaml::Kind::dictionary, .text = {}, .items = {}, .members = {}};
-    const std::size_t indent = lines_[at_].indent;
-    while (more(indent) && !is_item(lines_[at_].text)) {
-      const std::string text = lines_[at_].text;
-      const int number = lines_[at_].number;
-      const std::size_t colon = colon_of(text);
-      if (colon == text.npos) return fail(Errc::einval, "'{}' where a name and a colon are expected", text);
-      FLURM_TRY(std::string name, key_of(std::string_view(text).substr(0, colon)));
-      const std::string_view rest = trimmed(std::string_view(text).substr(colon + 1));
-      Result<Yaml> value = Yaml{};
-      if (!rest.empty()) {
-        value = inline_value(std::string(rest));
-      } else {
-        ++at_;  // a list may begin right below its name
-        const bool below =
-            at_ < lines_.size() && (lines_[at_].indent > indent || (more(indent) && is_item(lines_[at_].text)));
-        if (below) value = node(depth + 1);
+    Yaml value{.kind = Yaml::Kind::dictionary};
+    std::set<std::string> names;
+    FLURM_TRY_VOID(advance());
+    while (event_.type != YAML_MAPPING_END_EVENT) {
+      const int key_line = line();
+      if (event_.type != YAML_SCALAR_EVENT) return fail(Errc::einval, "line {}: a key must be a string", key_line);
+      std::string name = scalar_text();
+      if (!names.insert(name).second) return fail(Errc::einval, "line {}: duplicate key '{}'", key_line, name);
+      FLURM_TRY_VOID(advance());
+      FLURM_TRY(Yaml member, node(depth + 1));
+      // YAML reads `{x:1}` and `{x 1}` as a key without a value. Release 0.2.0 accepted the first.
+      if (member.kind == Yaml::Kind::null && name.find_first_of(": ") != name.npos) {
+        const std::size_t colon = name.find(':');
+        if (colon == name.npos) return fail(Errc::einval, "line {}: expected ':' in '{}'", key_line, name);
+        member = {.kind = scalar_kind(name.substr(colon + 1)), .text = name.substr(colon + 1)};
+        name.resize(colon);
       }
-      if (!value) return value;
-      value->line = number;
-      FLURM_TRY_VOID(add(out, std::move(name), std::move(*value)));
+      member.line = key_line;
+      value.members.emplace_back(std::move(name), std::move(member));
     }
-    return out;
+    return value;
   }
 
-  std::vector<TextLine> lines_;
-  std::size_t at_ = 0;
-  int tab_ = 0;
+  const std::string text_;
+  yaml_parser_t parser_{};
+  yaml_event_t event_{};
+  std::size_t nodes_ = 0;
 };
 
 }  // namespace
@@ -329,18 +178,17 @@ std::string_view kind_name(Yaml::Kind kind) {
 }
 
 std::optional<bool> yaml_bool(std::string_view word) {
-  for (const char* yes : {"true", "yes", "on"})
+  for (const char* yes : {"true", "t", "yes", "y", "on"})
     if (same_word(word, yes)) return true;
-  for (const char* no : {"false", "no", "off"})
+  for (const char* no : {"false", "f", "no", "n", "off", ""})
     if (same_word(word, no)) return false;
+  if (const auto number = yaml_number<double>(word)) return *number != 0;
   return std::nullopt;
 }
 
 Result<Yaml> parse_yaml(std::string_view text) {
-  if (text.size() > kYamlBytesMax) return fail(Errc::einval, "more than {} bytes", kYamlBytesMax);
-  if (constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf"; text.starts_with(kByteOrderMark))
-    text.remove_prefix(kByteOrderMark.size());
-  return Reader(text).all();
+  if (text.size() > kYamlBytesMax) return fail(Errc::einval, "the file is larger than {} bytes", kYamlBytesMax);
+  return YamlParser(as_utf8(text)).first_document();  // libyaml rejects Latin-1 even in comments
 }
 
 }  // namespace flurm::conf

@@ -1,5 +1,4 @@
-// conf/yaml.hpp — YAML as configuration files use it: lists and mappings, by indentation or in brackets, and plain or
-// quoted values on one line. No anchors, tags or text over several lines. JSON that keeps to this is read as well.
+// conf/yaml.hpp — YAML and JSON as a tree of values, read by libyaml. As in Slurm, aliases are not supported.
 #pragma once
 #include <cstddef>
 #include <optional>
@@ -33,13 +32,13 @@ struct Yaml::Member {
 /// "dictionary", "64 bit integer": as Slurm calls them in what it says of a file.
 std::string_view kind_name(Yaml::Kind kind);
 
-inline constexpr std::size_t kYamlBytesMax = 16 << 20;
+inline constexpr std::size_t kYamlBytesMax = 16 << 20, kYamlValuesMax = 1'000'000;
 inline constexpr int kYamlDepthMax = 32;
 
 /// The first document of `text`. Errors: einval, with the line.
 Result<Yaml> parse_yaml(std::string_view text);
 
-/// "true", "yes", "on" and their opposites, in any case; nothing for other words.
+/// Slurm's spellings: "true", "t", "yes", "y", "on", their opposites, and numbers. Empty is false.
 std::optional<bool> yaml_bool(std::string_view word);
 
 }  // namespace flurm::conf

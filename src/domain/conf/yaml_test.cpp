@@ -33,9 +33,16 @@ TEST(Yaml, a_single_value) {
   EXPECT_EQ(parse_yaml("{\"a\": [1, 2]}")->find("a")->items.size(), 2U);
 }
 
+TEST(Yaml, forms_that_only_release_0_2_accepted) {
+  const auto read = parse_yaml("# caf\xe9\n{x:1, nodes: [n[1-4,7], r[1-2]n[3,5]], sizes: [[1,2],[3]]}").value();
+  EXPECT_EQ(read.find("x")->text, "1");
+  EXPECT_EQ(read.find("nodes")->items.at(1).text, "r[1-2]n[3,5]");
+  EXPECT_EQ(read.find("sizes")->items.at(0).items.size(), 2U);
+}
+
 TEST(Yaml, refuses) {
-  for (const char* text :
-       {"a: 1\na: 2", "a: 1\n  b: 2\n c: 3", "a: [1, 2", "a: {x 1}", "\ta: 1", "a: &x 1", "a: 1\nb", "a: 'x"})
+  for (const char* text : {"a: 1\na: 2", "a: 1\n  b: 2\n c: 3", "a: [1, 2", "a: {x 1}", "\ta: 1", "a: &x 1\nb: *x",
+                           "[1] 2", "? [a]\n: 1", "a: 1\nb", "a: 'x"})
     EXPECT_FALSE(parse_yaml(text)) << text;
   EXPECT_EQ(parse_yaml("a: 1\nb: *c").error().text.substr(0, 7), "line 2:");
   EXPECT_FALSE(parse_yaml(std::string(100, '[')));

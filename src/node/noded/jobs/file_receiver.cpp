@@ -47,19 +47,14 @@ Opened open_file(const exec::Identity& user, const std::string& path, bool force
 
 /// Writes a block and, behind the last one, sets mode and times. Returns errno. Errors: corrupt.
 Result<int> write_block(int fd, const wire::FileBcast& block) {
-  int error = 0;
-  const auto write = [&](std::string_view bytes) {
-    errno = 0;
-    if (!exec::write_all(fd, bytes)) error = errno != 0 ? errno : EIO;
-    return error == 0;
-  };
-  if (block.compress == kPlain)
-    write(block.block);
-  else if (block.compress != kLz4)
-    return fail(Errc::corrupt, "compression {}", block.compress);
-  else if (auto unpacked = lz4_unpack(block.block, block.uncomp_len, write); !unpacked && error == 0)
-    return fail(unpacked.error());
-  if (error != 0) return error;
+  std::string unpacked;
+  if (block.compress == kLz4) {
+    FLURM_TRY(unpacked, lz4_unpack(block.block, block.uncomp_len));
+  } else if (block.compress != kPlain) {
+    return fail(Errc::corrupt, "unsupported compression type {}", block.compress);
+  }
+  errno = 0;
+  if (!exec::write_all(fd, block.compress == kLz4 ? unpacked : block.block)) return errno != 0 ? errno : EIO;
   if (!(block.flags & wire::bcast_last_block)) return 0;
   if (fchmod(fd, block.modes & 0777) != 0) return errno;
   if (!block.atime) return 0;
@@ -104,7 +99,8 @@ io::Task<Errc> FileReceiver::receive(wire::FileBcast block, std::uint32_t uid, s
   transfer->touched = io::now();
   ++transfer->next_block;
   const bool last = block.flags & wire::bcast_last_block;
-  auto work = turns_.on_worker<io::Queue::slow>(
+  io::FairGate& gate = block.uncomp_len > kLz4DefaultBytes ? large_blocks_ : turns_;
+  auto work = gate.on_worker<io::Queue::slow>(
       uid, [transfer, block = std::move(block)] { return write_block(transfer->file.get(), block); });
   const auto written = co_await work;
   transfer->busy = false;
@@ -182,14 +178,14 @@ io::Task<Result<exec::Fd>> FileReceiver::job_space(std::uint32_t job_id) {
   const auto patience = io::Deadline::in_ms(std::uint64_t{node_.setup.config.msg_timeout} * 500);
   while (patience.left_ms() > 0) {
     const NodeJobPtr job = node_.jobs.find(job_id);
-    if (job && job->terminating) co_return fail(Errc::already_done, "the job is ending");
+    if (job && job->terminating) co_return fail(Errc::already_done, "the job is terminating");
     exec::Fd space = exec::find_job_space(base, job_id);
     // Steps that run without one began before jobs had such.
     if (space || (job && job->running_steps() > 0)) co_return space;
     auto pausing = io::sleep(node_.loop, kPauseMs);
     co_await pausing;
   }
-  co_return fail(Errc::eagain, "the job's own directories are not there yet, or no longer");
+  co_return fail(Errc::eagain, "the job's mount namespace does not exist");
 }
 
 std::size_t FileReceiver::transfers_of(std::uint32_t uid) const {

@@ -54,6 +54,7 @@ class FileReceiver {
 
   NodeContext& node_;
   io::FairGate turns_{node_.loop, {.each_user = 4, .all = 12}};  ///< at the slow workers, which others need too
+  io::FairGate large_blocks_{node_.loop, {.each_user = 1, .all = 2}};  ///< bounds the memory for decompression
   std::map<Key, std::shared_ptr<Transfer>> transfers_;
   std::map<LibraryKey, std::string> libraries_;
 };
