@@ -1,6 +1,7 @@
 // codec/dump.cpp — texts of messages.
 #include "codec/dump.hpp"
 
+#include "base/json_text.hpp"
 #include "fmt/format.h"
 
 namespace flurm::codec {
@@ -59,20 +60,7 @@ void Dumper::time(TimeS& v) {
 
 void Dumper::quoted(std::string_view text) {
   bool cut = style_ == Style::line && text.size() > kLineTextMax;
-  out_ += '"';
-  for (unsigned char c : cut ? text.substr(0, kLineTextMax) : text) {
-    if (c == '"' || c == '\\') {
-      out_ += '\\';
-      out_ += static_cast<char>(c);
-    } else if (c == '\n') {
-      out_ += "\\n";
-    } else if (c < 0x20) {
-      fmt::format_to(std::back_inserter(out_), "\\u{:04x}", c);
-    } else {
-      out_ += static_cast<char>(c);
-    }
-  }
-  out_ += '"';
+  append_json_string(out_, cut ? text.substr(0, kLineTextMax) : text);
   if (cut) fmt::format_to(std::back_inserter(out_), "+{}", text.size() - kLineTextMax);
 }
 

@@ -63,30 +63,30 @@ std::expected<Head, Refusal> parse_head(std::string_view text) {
   std::string_view line = take_until(text, "\r\n");
   const std::string_view method = take_until(line, " "), target = take_until(line, " ");
   if ((line != "HTTP/1.0" && line != "HTTP/1.1") || !target.starts_with('/'))
-    return refuse(400, "this is no request of HTTP/1");
+    return refuse(400, "not an HTTP/1.0 or HTTP/1.1 request");
   Head head;
   Request& request = head.request;
   head.wants_body = method != "HEAD";
   request.method = head.wants_body ? method : "GET";
   if (request.method != "GET" && method != "POST" && method != "PUT" && method != "DELETE")
-    return refuse(501, "no such method");
+    return refuse(501, "unsupported HTTP method");
   read_target(target, request);
   while (!text.empty())
-    if (!read_header(take_until(text, "\r\n"), request)) return refuse(400, "a header is out of form");
+    if (!read_header(take_until(text, "\r\n"), request)) return refuse(400, "malformed header");
   if (const auto coding = request.headers.find("transfer-encoding"); coding != request.headers.end()) {
     head.has_chunks = std::ranges::equal(coding->second, std::string_view("chunked"), {}, lower_letter);
     if (!head.has_chunks || request.headers.contains("content-length"))
-      return refuse(400, "a body has a Content-Length or is chunked");
+      return refuse(400, "send either Content-Length or Transfer-Encoding: chunked");
   }
   const auto length = request.headers.find("content-length");
   if (length != request.headers.end() && !read_whole_number(length->second, head.body_bytes, 10))
-    return refuse(400, "Content-Length is no number");
+    return refuse(400, "Content-Length is not a number");
   return head;
 }
 
 std::expected<bool, Refusal> take_body(Head& head, std::string& bytes, std::size_t body_bytes_max) {
   const auto too_long = std::unexpected(Refusal{413, "the body is too long"});
-  const auto out_of_form = std::unexpected(Refusal{400, "a chunk is out of form"});
+  const auto out_of_form = std::unexpected(Refusal{400, "malformed chunk"});
   std::string& body = head.request.body;
   if (!head.has_chunks) {
     if (head.body_bytes > body_bytes_max) return too_long;

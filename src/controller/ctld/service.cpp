@@ -10,6 +10,7 @@
 #include <iterator>
 #include <optional>
 
+#include "base/json_text.hpp"
 #include "conf/flurm_conf.hpp"
 #include "ctld/config_files.hpp"
 #include "ctld/control.hpp"
@@ -29,7 +30,6 @@
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "migrate/empty_start.hpp"
-#include "replica/json_text.hpp"
 #include "replica/restore.hpp"
 #include "replicated_log/directory.hpp"
 #include "state/format.hpp"
@@ -116,7 +116,9 @@ class Service {
       daemon::open_log(options_.manner, needs_);
     });
     if (http_port_ != 0)
-      core_.on_api([this](std::string head, std::string peer) { return answer_on_slurms_port(std::move(head), std::move(peer)); });
+      core_.on_api([this](http::Request head, std::string peer) {
+        return answer_on_slurms_port(std::move(head), std::move(peer));
+      });
     add_orders(control_, core_);
     control_.on("/api/upgrade", [this](std::uint32_t, Arguments arguments) { return upgrade(std::move(arguments)); });
   }
@@ -229,13 +231,12 @@ class Service {
   }
 
   /// Scripts that watch a migration ask ShadowPort. Only on this machine: a site may have closed HttpPort to others.
-  io::Task<rpc::WebPage> answer_on_slurms_port(std::string text, std::string peer) {
-    auto head = http::parse_head(text);
-    http::Response response = control_failed(403, "this port serves the API only to local clients; use HttpPort");
-    if (head && peer.starts_with("127.")) {
-      head->request.peer = peer.substr(0, peer.find(':'));
-      head->request.is_local = true;
-      auto answering = answer_http(std::move(head->request));
+  io::Task<rpc::WebPage> answer_on_slurms_port(http::Request request, std::string peer) {
+    http::Response response = control_failed(403, "ask HttpPort");
+    if (peer.starts_with("127.")) {
+      request.peer = peer.substr(0, peer.find(':'));
+      request.is_local = true;
+      auto answering = answer_http(std::move(request));
       response = co_await answering;
     }
     rpc::WebPage page{response.status, std::move(response.body), std::move(response.type)};

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/json_text.hpp"
 #include "base/types.hpp"
-#include "replica/json_text.hpp"
 
 namespace flurm::api {
 
@@ -39,7 +39,7 @@ class Json {
   Json(char begin, char end) : text_(1, begin), end_(end) {}
 
   void put(const Json& value) { text_.append(value.text_) += value.end_; }
-  void put(std::string_view value) { text_ += ctld::json_text(value); }
+  void put(std::string_view value) { text_ += json_text(value); }
   void put(double value) { text_ += std::isfinite(value) ? fmt::to_string(value) : "null"; }
   /// Unix seconds; null where it is not set.
   void put(TimeS value) { put(value ? std::optional(value.v) : std::nullopt); }

@@ -56,7 +56,7 @@ class Exposition {
 
 /// Without control characters, JSON's escapes are those of labels.
 std::string label(std::string_view name, std::string_view value) {
-  return fmt::format("{}={}", name, ctld::json_text(printable(value)));
+  return fmt::format("{}={}", name, json_text(printable(value)));
 }
 
 void add_jobs(Exposition& out, const Observed& now) {

@@ -1,11 +1,6 @@
-// jobcomp/elasticsearch.cpp — the only place that knows cpp-httplib's client; see receivers.hpp.
-#include <fcntl.h>
-#include <httplib.h>
-#include <sys/socket.h>
-
+// jobcomp/elasticsearch.cpp — see receivers.hpp.
 #include <algorithm>
 #include <charconv>
-#include <chrono>
 #include <optional>
 
 #include "fmt/format.h"
@@ -14,8 +9,7 @@
 namespace flurm::jobcomp {
 namespace {
 
-constexpr std::chrono::seconds kConnectPatience{10}, kAnswerPatience{30};
-constexpr std::size_t kAnswerBytesMax = 1U << 20, kAnswerBytesTold = 400;
+constexpr std::size_t kAnswerBytesTold = 400;
 
 struct Url {
   std::string origin, path, user, password;
@@ -63,31 +57,20 @@ bool is_about_document(int status, const std::string& answer) {
 }
 
 void post_all(const Url& url, std::span<const std::string> documents, Interruption& interruption, Delivered& out) {
-  httplib::Client client(url.origin);
-  client.set_keep_alive(true);
-  client.set_tcp_nodelay(true);
-  client.set_url_encode(false);
-  client.set_connection_timeout(kConnectPatience);
-  client.set_read_timeout(kAnswerPatience);
-  client.set_write_timeout(kAnswerPatience);
-  client.set_socket_options([&](int socket) { interruption.watch(socket); });
-  if (!url.user.empty()) client.set_basic_auth(url.user, url.password);
+  http_client::Client client({.origin = url.origin,
+                              .user = url.user,
+                              .password = url.password,
+                              .keep_alive = true,
+                              .interruption = &interruption});
   for (const std::string& document : documents) {
     if (interruption.raised()) return;
-    std::string answer;
-    httplib::Request request;
-    request.method = "POST";
-    request.path = url.path;
-    request.set_header("Content-Type", "application/json");
-    request.body = document;
-    request.content_receiver = [&](const char* data, std::size_t size, std::uint64_t, std::uint64_t) {
-      return answer.append(data, size).size() <= kAnswerBytesMax;
-    };
-    const httplib::Result result = client.send(request);
+    const auto result =
+        client.send({.method = "POST", .target = url.path, .content_type = "application/json", .body = document});
     if (!result) {
-      out.trouble = fmt::format("{}: no response ({})", url.origin, httplib::to_string(result.error()));
+      out.trouble = result.error().text;
       return;
     }
+    const std::string& answer = result->body;
     if (result->status != 200 && result->status != 201) {
       std::string why = fmt::format("{}: HTTP {}; {}", url.origin, result->status, answer.substr(0, kAnswerBytesTold));
       if (!is_about_document(result->status, answer)) {
@@ -102,30 +85,14 @@ void post_all(const Url& url, std::span<const std::string> documents, Interrupti
 
 }  // namespace
 
-void Interruption::raise() {
-  const std::lock_guard lock(mutex_);
-  raised_ = true;
-  if (socket_) shutdown(socket_.get(), SHUT_RDWR);
-}
-
-void Interruption::watch(int socket) {
-  const std::lock_guard lock(mutex_);
-  socket_ = exec::Fd(fcntl(socket, F_DUPFD_CLOEXEC, 0));
-  if (raised_) shutdown(socket, SHUT_RDWR);
-}
-
 Delivered post_to_elasticsearch(const std::string& url, std::span<const std::string> documents,
                                 Interruption& interruption) {
   Delivered out;
   const auto parsed = parse_url(url);
-  try {
-    if (parsed)
-      post_all(*parsed, documents, interruption, out);
-    else
-      out.trouble = "invalid JobCompLoc: expected a URL such as http://HOST:9200/INDEX/_doc";
-  } catch (const std::exception& error) {
-    out.trouble = error.what();
-  }
+  if (parsed)
+    post_all(*parsed, documents, interruption, out);
+  else
+    out.trouble = "JobCompLoc is no address like http://HOST:9200/INDEX/_doc";
   return out;
 }
 

@@ -1,7 +1,5 @@
 # Takes records of ended jobs to Elasticsearch and Kafka.
-include(httplib)
-flurm_find_httplib(httplib)
-flurm_library(NAME jobcomp SELDOM DEPS base exec EXTERNAL ${httplib})
+flurm_library(NAME jobcomp SELDOM DEPS base exec http_client)
 flurm_feature_source(kafka.cpp KAFKA)
 if(FLURM_WITH_KAFKA)
   pkg_check_modules(RDKAFKA IMPORTED_TARGET rdkafka)

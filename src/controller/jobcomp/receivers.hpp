@@ -1,30 +1,15 @@
 // jobcomp/receivers.hpp — JSON documents to Elasticsearch or Kafka. The functions block: they are for worker threads.
 #pragma once
-#include <atomic>
 #include <cstddef>
-#include <mutex>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "exec/fd.hpp"
+#include "http_client/client.hpp"
 
 namespace flurm::jobcomp {
 
-/// Ends a delivery from another thread, so that no daemon has to wait for a receiver before it stops.
-class Interruption {
- public:
-  /// Never blocks.
-  void raise();
-  bool raised() const { return raised_; }
-  /// raise() shuts this socket down, in place of the one before.
-  void watch(int socket);
-
- private:
-  std::atomic<bool> raised_ = false;
-  std::mutex mutex_;
-  exec::Fd socket_;  // a copy, so that its number is never another file's
-};
+using http_client::Interruption;
 
 struct Delivered {
   /// A document that the receiver will never take, and that must not hold up the others.

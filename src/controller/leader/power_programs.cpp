@@ -13,11 +13,11 @@
 #include <map>
 
 #include "base/hostlist.hpp"
+#include "base/json_text.hpp"
 #include "base/slurm_releases.hpp"
 #include "conf/power.hpp"
 #include "io/worker.hpp"
 #include "leader/effects.hpp"
-#include "replica/json_text.hpp"
 #include "state/power.hpp"
 #include "translate/sharing.hpp"
 #include "wire/msg/daemon_control.hpp"

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
+#include "base/json_text.hpp"
 #include "fmt/format.h"
 #include "io/event.hpp"
-#include "replica/json_text.hpp"
 #include "transport/bytes.hpp"
 
 namespace flurm::ctld {

@@ -73,7 +73,7 @@ TEST(ClusterStatus, who_is_away_makes_it_unhealthy_and_is_told_why) {
                             .stored = 0});
   EXPECT_FALSE(status.healthy());
   EXPECT_TRUE(status.has_quorum());
-  EXPECT_NE(to_json(status).find("\"reached\":false,\"error\":\"said \\\"no\\\"\\u000a\"}"), std::string::npos);
+  EXPECT_NE(to_json(status).find("\"reached\":false,\"error\":\"said \\\"no\\\"\\n\"}"), std::string::npos);
   EXPECT_NE(to_text(status).find("NOT HEALTHY"), std::string::npos);
   status.drain = "the cluster takes no new jobs: \"move\"";
   EXPECT_NE(to_json(status).find("\"drain\":\"the cluster takes no new jobs: \\\"move\\\"\","), std::string::npos);

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/json_text.hpp"
 #include "base/log.hpp"
 #include "fmt/format.h"
 #include "io/event.hpp"
 #include "io/timer.hpp"
-#include "replica/json_text.hpp"
 #include "transport/bytes.hpp"
 
 namespace flurm::ctld {

@@ -21,9 +21,8 @@ std::uint32_t parse_profile(std::string_view text) {
 
 /// "http://db:8086/prefix", "db:8086", "db".
 Result<void> take_url(InfluxConf& conf, std::string_view url) {
-  if (url.starts_with("https://"))
-    return fail(Errc::einval, "https is not supported; use an http:// URL and a TLS proxy");
-  if (url.starts_with("http://")) url.remove_prefix(7);
+  conf.tls = url.starts_with("https://");
+  if (conf.tls || url.starts_with("http://")) url.remove_prefix(url.find("//") + 2);
   const std::size_t slash = std::min(url.find('/'), url.size());
   conf.path = url.substr(slash);
   while (conf.path.ends_with('/')) conf.path.pop_back();
@@ -31,7 +30,7 @@ Result<void> take_url(InfluxConf& conf, std::string_view url) {
   const std::size_t colon = address.starts_with('[') ? address.find(':', address.find(']')) : address.find(':');
   conf.host = address.substr(0, colon);
   if (conf.host.starts_with('[') && conf.host.ends_with(']')) conf.host = conf.host.substr(1, conf.host.size() - 2);
-  conf.port = 80;
+  conf.port = conf.tls ? 443 : 80;
   if (colon != std::string_view::npos) {
     const char* const end = address.data() + address.size();
     const auto read = std::from_chars(address.data() + colon + 1, end, conf.port);

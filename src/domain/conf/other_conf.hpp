@@ -92,6 +92,7 @@ inline constexpr std::uint32_t kProfileNone = 1, kProfileEnergy = 2, kProfileTas
 struct InfluxConf {
   std::string host, path;  ///< of ProfileInfluxDBHost: "db" and "/prefix" of "http://db:8086/prefix"
   std::uint16_t port = 80;
+  bool tls = false;
   std::string database, retention_policy, user, password;
   std::uint32_t profile = kProfileAll;  ///< of jobs that do not say
   bool operator==(const InfluxConf&) const = default;

@@ -180,8 +180,9 @@ TEST(InfluxConf, says_where_samples_go) {
   const std::string rest = "\nProfileInfluxDBDatabase=slurm\nProfileInfluxDBRTPolicy=autogen\n";
   EXPECT_EQ(parse_influx_conf("ProfileInfluxDBHost=[::1]:99" + rest, "f", no_include, out)->host, "::1");
   EXPECT_EQ(parse_influx_conf("ProfileInfluxDBHost=db" + rest, "f", no_include, out)->port, 80);
+  EXPECT_EQ(parse_influx_conf("ProfileInfluxDBHost=https://db" + rest, "f", no_include, out)->port, 443);
   for (const std::string& wrong :
-       {std::string("ProfileInfluxDBHost=db"), rest, "ProfileInfluxDBHost=https://db" + rest,
+       {std::string("ProfileInfluxDBHost=db"), rest, "ProfileInfluxDBHost=ftp://db" + rest,
         "ProfileInfluxDBHost=db:http" + rest, "ProfileInfluxDBHost=db\nProfileInfluxDBPass=x" + rest,
         "ProfileInfluxDBHost=db\nProfileInfluxDBDefault=some" + rest})
     EXPECT_FALSE(parse_influx_conf(wrong, "f", no_include, out)) << wrong;

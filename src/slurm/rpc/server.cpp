@@ -170,16 +170,16 @@ io::Task<void> Server::State::serve(std::shared_ptr<State> self, std::list<Conne
 io::Task<void> Server::State::serve_page(std::shared_ptr<State>, Connection& connection) {
   auto reading = read_web_request(connection.stream, connection.buffer, io::Deadline::in_ms(options.request_timeout_ms));
   connection.waiting = true;  // a request that does not end gives way like a silent connection
-  Result<std::string> path = co_await reading;
+  Result<http::Request> request = co_await reading;
   connection.waiting = false;
-  if (!path) {
-    refuse(connection, path.error());
+  if (!request) {
+    refuse(connection, request.error());
     co_return;
   }
-  FLURM_TRACE("rpc.page", {"peer", connection.stream.peer()}, {"path", *path});
-  std::function<WebPage()> make = options.page(*path);
-  if (options.api && path->starts_with("/api/")) {
-    auto asking = options.api(connection.buffer.substr(0, connection.buffer.find("\r\n\r\n")), connection.stream.peer());
+  FLURM_TRACE("rpc.page", {"peer", connection.stream.peer()}, {"path", request->path});
+  std::function<WebPage()> make = options.page(request->path);
+  if (options.api && request->path.starts_with("/api/")) {
+    auto asking = options.api(std::move(*request), connection.stream.peer());
     WebPage page = co_await asking;
     make = [page = std::move(page)] { return page; };
   }

@@ -33,18 +33,17 @@ bool is_web_request(std::string_view begin) {
   return std::ranges::any_of(kMethods, [&](std::string_view method) { return begin.starts_with(method); });
 }
 
-io::Task<Result<std::string>> read_web_request(io::Stream& stream, std::string& buffer, io::Deadline deadline) {
+io::Task<Result<http::Request>> read_web_request(io::Stream& stream, std::string& buffer, io::Deadline deadline) {
   while (buffer.find("\r\n\r\n") == buffer.npos) {
-    if (buffer.size() > kRequestMax) co_return fail(Errc::parse, "a request of more than {} bytes", kRequestMax);
+    if (buffer.size() > kRequestMax) co_return fail(Errc::parse, "the HTTP request exceeds {} bytes", kRequestMax);
     auto reading = stream.read_append(buffer, deadline);
     const Result<std::size_t> read = co_await reading;
     if (!read) co_return fail(read.error());
-    if (*read == 0) co_return fail(Errc::closed, "the client ended within its request");
+    if (*read == 0) co_return fail(Errc::closed, "the client disconnected before the end of its request");
   }
-  const std::string_view line = std::string_view(buffer).substr(0, buffer.find("\r\n"));
-  const std::size_t from = line.find(' ') + 1, to = line.find_first_of(" ?", from);
-  if (to == line.npos || line[from] != '/') co_return fail(Errc::parse, "no request: {}", line.substr(0, 80));
-  co_return std::string(line.substr(from, to - from));
+  auto head = http::parse_head(std::string_view(buffer).substr(0, buffer.find("\r\n\r\n")));
+  if (!head) co_return fail(Errc::parse, "{}", head.error().reason);
+  co_return std::move(head->request);
 }
 
 std::string web_answer(const WebPage& page) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "http/request.hpp"
 #include "io/stream.hpp"
 #include "io/task.hpp"
 
@@ -15,15 +16,14 @@ struct WebPage {
   std::string text;
   std::string type = "text/plain; version=0.0.4";
 };
-/// Answers a request from its whole head.
-using WebApi = std::function<io::Task<WebPage>(std::string head, std::string peer)>;
+using WebApi = std::function<io::Task<WebPage>(http::Request request, std::string peer)>;
 
 /// The first bytes of a connection are those of such a request: no frame is as long as they would say.
 bool is_web_request(std::string_view begin);
 
-/// The path that is asked for, without the query. `buffer` holds what has come so far. Errors: io, timed_out, closed;
+/// `buffer` holds what has come so far. Errors: io, timed_out, closed;
 /// parse (longer than 8 KiB, or no request).
-io::Task<Result<std::string>> read_web_request(io::Stream& stream, std::string& buffer, io::Deadline deadline);
+io::Task<Result<http::Request>> read_web_request(io::Stream& stream, std::string& buffer, io::Deadline deadline);
 
 /// What goes back, whole.
 std::string web_answer(const WebPage& page);

@@ -156,7 +156,7 @@ class Elasticsearch(unittest.TestCase):
             logged(c, "invalid JobCompLoc: expected a URL")
             Path(c.conf).write_text(Path(c.conf).read_text().replace("ftp://127.0.0.1/x", "https://" + index.place))
             c.run("scontrol", "reconfigure")
-            logged(c, "SSLServerVerification")
+            logged(c, "cannot verify the certificate")
             self.assertEqual(index.documents, [])
             shutil.copy(certificate, trusted)
             self.assertEqual(index.names(1), ["kept"])

@@ -5,29 +5,28 @@
 #include "base/log.hpp"
 #include "fmt/format.h"
 #include "io/clock.hpp"
-#include "io/stream.hpp"
+#include "io/worker.hpp"
 
 namespace flurm::noded {
 namespace {
 
-constexpr std::size_t kBufferBytes = 16 * 1024, kAnswerMax = 16 * 1024;
-constexpr std::uint64_t kPostMs = 10'000;
-
-std::string base64(std::string_view text) {
-  constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); i += 3) {
-    std::uint32_t bits = 0;
-    for (std::size_t j = 0; j < 3; ++j)
-      bits = bits << 8 | (i + j < text.size() ? static_cast<unsigned char>(text[i + j]) : 0u);
-    for (std::size_t j = 0; j < 4; ++j) out += i + j > text.size() ? '=' : kDigits[bits >> (18 - 6 * j) & 63];
-  }
-  return out;
-}
+constexpr std::size_t kBufferBytes = 16 * 1024, kQueueBytesMax = std::size_t{8} << 20;
 
 /// Since the sample before; all of it where the number fell, because processes have gone.
 double grown(std::uint64_t now, std::uint64_t before) {
   return static_cast<double>(now >= before ? now - before : now);
+}
+
+Result<void> post_samples(const conf::InfluxConf& conf, std::string lines, http_client::Interruption& interruption) {
+  const std::string origin = http_client::origin_of(conf.host, conf.port, conf.tls);
+  http_client::Client client({.origin = origin,
+                              .user = conf.user,
+                              .password = conf.password,
+                              .io_timeout = std::chrono::seconds(10),
+                              .interruption = &interruption});
+  FLURM_TRY(const auto response, client.send(influx_request(conf, std::move(lines))));
+  if (response.status / 100 == 2) return {};
+  return fail(Errc::io, "{} returned HTTP status {}: {}", origin, response.status, response.body.substr(0, 400));
 }
 
 }  // namespace
@@ -65,14 +64,11 @@ std::string TaskSamples::take(const exec::StepState& state, TimeS now) {
   return lines;
 }
 
-std::string influx_request(const conf::InfluxConf& conf, const std::string& lines) {
-  std::string request = fmt::format("POST {}/write?db={}&rp={}&precision=s HTTP/1.1\r\nHost: {}:{}\r\n", conf.path,
-                                    conf.database, conf.retention_policy, conf.host, conf.port);
-  if (!conf.user.empty())
-    request += fmt::format("Authorization: Basic {}\r\n", base64(fmt::format("{}:{}", conf.user, conf.password)));
-  request += fmt::format("Content-Type: text/plain; charset=utf-8\r\nContent-Length: {}\r\nConnection: close\r\n\r\n",
-                         lines.size());
-  return request + lines;
+http_client::Request influx_request(const conf::InfluxConf& conf, std::string lines) {
+  return {.method = "POST",
+          .target = fmt::format("{}/write?db={}&rp={}&precision=s", conf.path, conf.database, conf.retention_policy),
+          .content_type = "text/plain; charset=utf-8",
+          .body = std::move(lines)};
 }
 
 void Profiler::follow(const NodeJobPtr& job, const StepLink::Ptr& link) {
@@ -86,10 +82,7 @@ io::Task<void> Profiler::sample(Profiler& self, NodeJobPtr job, StepLink::Ptr li
     auto asking = link->ask(exec::StepFrame::query);
     const auto reply = co_await asking;
     if (reply && reply->state) lines += samples.take(*reply->state, io::now());
-    if (lines.size() >= kBufferBytes) {
-      auto sending = self.send(std::exchange(lines, {}));
-      co_await sending;
-    }
+    if (lines.size() >= kBufferBytes) self.enqueue(std::exchange(lines, {}));
     const auto next = io::Deadline::in_ms(std::uint64_t{link->state().profile_interval_s} * 1000);
     while (!link->over() && next.left_ms() > 0) {
       auto waiting = job->changed.changed(next);
@@ -97,41 +90,35 @@ io::Task<void> Profiler::sample(Profiler& self, NodeJobPtr job, StepLink::Ptr li
     }
   }
   lines += samples.take(link->state(), io::now());
-  auto sending = self.send(std::move(lines));
-  co_await sending;
+  self.enqueue(lines);
 }
 
-io::Task<void> Profiler::send(std::string lines) {
-  if (lines.empty() || !conf_) co_return;
-  FLURM_TRACE("noded.profile", {"to", conf_->host}, {"bytes", lines.size()});
-  auto posting = post(std::move(lines));
-  const auto posted = co_await posting;
-  if (!posted && !std::exchange(failing_, true))  // once, until it works again
-    log(Level::error, "noded.profile_lost", {{"error", posted.error().text}});
-  if (posted) failing_ = false;
+void Profiler::enqueue(const std::string& lines) {
+  if (queue_.size() > kQueueBytesMax) return log_loss("the queue of samples is full: InfluxDB is too slow");
+  queue_ += lines;
+  if (!sending_) io::spawn(send_queue());
 }
 
-io::Task<Result<void>> Profiler::post(std::string lines) {
-  const conf::InfluxConf conf = *conf_;
-  const auto deadline = io::Deadline::in_ms(kPostMs);
-  auto connecting = io::connect_tcp(loop_, conf.host, conf.port, deadline);
-  auto stream = co_await connecting;
-  if (!stream) co_return fail(stream.error());
-  auto writing = stream->write_all(influx_request(conf, lines), deadline);
-  if (auto written = co_await writing; !written) co_return written;
-  std::string answer;
-  while (answer.size() < kAnswerMax && answer.find("\r\n") == std::string::npos) {
-    auto reading = stream->read_append(answer, deadline);
-    const auto n = co_await reading;
-    if (!n) co_return fail(n.error());
-    if (*n == 0) break;
+io::Task<void> Profiler::send_queue() {
+  sending_ = true;
+  while (conf_ && !queue_.empty()) {
+    FLURM_TRACE("noded.profile", {"to", conf_->host}, {"bytes", queue_.size()});
+    auto posting =
+        io::on_slow_worker(loop_, [conf = *conf_, lines = std::exchange(queue_, {}), stop = stop_]() mutable {
+          return post_samples(conf, std::move(lines), *stop);
+        });
+    const Result<void> posted = co_await posting;
+    if (posted)
+      failing_ = false;
+    else
+      log_loss(posted.error().text);
   }
-  // "HTTP/1.1 204 No Content"
-  const std::string first = answer.substr(0, answer.find("\r\n"));
-  const std::size_t blank = first.find(' ');
-  if (first.starts_with("HTTP/") && blank != std::string::npos && first.compare(blank + 1, 1, "2") == 0)
-    co_return Result<void>{};
-  co_return fail(Errc::io, "{}:{} says '{}'", conf.host, conf.port, first);
+  sending_ = false;
+}
+
+/// Once per outage.
+void Profiler::log_loss(const std::string& error) {
+  if (!std::exchange(failing_, true)) log(Level::error, "noded.profile_lost", {{"error", error}});
 }
 
 }  // namespace flurm::noded

@@ -7,6 +7,7 @@
 #include "base/types.hpp"
 #include "conf/other_conf.hpp"
 #include "exec/step_messages.hpp"
+#include "http_client/client.hpp"
 #include "io/loop.hpp"
 #include "noded/context/node_job.hpp"
 
@@ -30,7 +31,7 @@ class TaskSamples {
 };
 
 /// The request that stores the lines; they end up in the body.
-std::string influx_request(const conf::InfluxConf& conf, const std::string& lines);
+http_client::Request influx_request(const conf::InfluxConf& conf, std::string lines);
 
 /// Follows steps that are to be profiled, and sends what it sees when it is enough, and at their ends. Samples that
 /// cannot be sent are lost, as Slurm's.
@@ -39,17 +40,22 @@ class Profiler {
   /// All outlive what it does.
   Profiler(io::Loop& loop, const std::string& node_name, const std::optional<conf::InfluxConf>& conf)
       : loop_(loop), node_name_(node_name), conf_(conf) {}
+  ~Profiler() { stop_->raise(); }
   void follow(const NodeJobPtr& job, const StepLink::Ptr& link);
 
  private:
   static io::Task<void> sample(Profiler& self, NodeJobPtr job, StepLink::Ptr link);
-  io::Task<void> send(std::string lines);
-  io::Task<Result<void>> post(std::string lines);
+  void enqueue(const std::string& lines);
+  /// One request at a time, so that a slow database occupies one worker.
+  io::Task<void> send_queue();
+  void log_loss(const std::string& error);
 
   io::Loop& loop_;
   const std::string& node_name_;
   const std::optional<conf::InfluxConf>& conf_;
-  bool failing_ = false;
+  std::shared_ptr<http_client::Interruption> stop_ = std::make_shared<http_client::Interruption>();
+  std::string queue_;
+  bool sending_ = false, failing_ = false;
 };
 
 }  // namespace flurm::noded

@@ -64,7 +64,7 @@ TEST(TaskSamples, a_task_that_ended_is_told_of_once_more) {
   EXPECT_EQ(samples.take(state, TimeS{1002}), "");
 }
 
-TEST(InfluxRequest, names_the_database_and_who_asks) {
+TEST(InfluxRequest, names_the_database) {
   const conf::InfluxConf conf{.host = "db",
                               .path = "/metrics",
                               .port = 8086,
@@ -73,14 +73,10 @@ TEST(InfluxRequest, names_the_database_and_who_asks) {
                               .user = "writer",
                               .password = "secret",
                               .profile = conf::kProfileAll};
-  EXPECT_EQ(influx_request(conf, "a value=1 2\n"),
-            "POST /metrics/write?db=slurm&rp=autogen&precision=s HTTP/1.1\r\n"
-            "Host: db:8086\r\n"
-            "Authorization: Basic d3JpdGVyOnNlY3JldA==\r\n"
-            "Content-Type: text/plain; charset=utf-8\r\n"
-            "Content-Length: 12\r\n"
-            "Connection: close\r\n\r\n"
-            "a value=1 2\n");
+  const auto request = influx_request(conf, "a value=1 2\n");
+  EXPECT_EQ(request.method + " " + request.target, "POST /metrics/write?db=slurm&rp=autogen&precision=s");
+  EXPECT_EQ(request.content_type, "text/plain; charset=utf-8");
+  EXPECT_EQ(request.body, "a value=1 2\n");
 }
 
 }  // namespace

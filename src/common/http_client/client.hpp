@@ -1,0 +1,73 @@
+// http_client/client.hpp — a blocking HTTP and HTTPS client. Daemons call it on worker threads.
+#pragma once
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "base/result.hpp"
+#include "exec/fd.hpp"
+
+namespace httplib {
+class Client;
+}
+
+namespace flurm::http_client {
+
+/// Aborts a request from another thread, so that a daemon can stop without waiting for a server.
+class Interruption {
+ public:
+  /// Never blocks.
+  void raise();
+  bool raised() const { return raised_; }
+  /// raise() shuts this socket down, in place of the one before.
+  void watch(int socket);
+
+ private:
+  std::atomic<bool> raised_ = false;
+  std::mutex mutex_;
+  exec::Fd socket_;  // a copy, so that its number is never another file's
+};
+
+struct Options {
+  std::string origin;          ///< http[s]://host[:port]. Certificates are checked against the system's authorities.
+  std::string user, password;  ///< for basic authentication
+  std::chrono::seconds connect_timeout{10};
+  std::chrono::seconds io_timeout{30};  ///< of each read and write
+  std::size_t response_bytes_max = std::size_t{1} << 20;
+  bool keep_alive = false;
+  Interruption* interruption = nullptr;
+};
+
+struct Request {
+  std::string method = "GET";
+  std::string target;  ///< path and query, already percent-encoded
+  std::string authorization, content_type, body;
+};
+
+struct Response {
+  int status = 0;
+  std::string body;
+};
+
+/// Puts an IPv6 address in brackets.
+std::string origin_of(const std::string& host, std::uint16_t port, bool tls = false);
+
+class Client {
+ public:
+  explicit Client(Options options);
+  ~Client();
+
+  /// Errors: communications_connection (nothing was sent); io (the server may have received the request).
+  Result<Response> send(Request request);
+
+ private:
+  void configure();
+
+  Options options_;
+  std::unique_ptr<httplib::Client> client_;
+};
+
+}  // namespace flurm::http_client
