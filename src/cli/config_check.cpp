@@ -70,6 +70,8 @@ bool check_file(const std::string& file, std::string_view name, std::vector<Diag
     (void)conf::parse_influx_conf(*text, file, read_conf, out);
   } else if (name == "topology.conf") {
     (void)conf::parse_topology_conf(*text, file, read_conf, out);
+  } else if (name == "topology.yaml") {  // it refers to the nodes of slurm.conf
+    check_slurm_conf(file.substr(0, file.size() - name.size()) + "slurm.conf", out);
   } else if (name == "flurm.conf") {
     (void)site::load_flurm_conf(file, out);
   } else if (name.ends_with("slurmdbd.conf")) {

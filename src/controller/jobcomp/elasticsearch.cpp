@@ -92,7 +92,7 @@ Delivered post_to_elasticsearch(const std::string& url, std::span<const std::str
   if (parsed)
     post_all(*parsed, documents, interruption, out);
   else
-    out.trouble = "JobCompLoc is no address like http://HOST:9200/INDEX/_doc";
+    out.trouble = "invalid JobCompLoc: expected a URL such as http://HOST:9200/INDEX/_doc";
   return out;
 }
 

@@ -227,7 +227,7 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
   if (answered && attempt < kRevokedTries &&
       (*answered == Errc::node_credential_revoked || *answered == Errc::duplicate_job_id)) {
     ++refusals;
-    answered = fail(*answered, "{} is not done with an earlier run", job->batch_host);
+    answered = fail(*answered, "{} is still terminating an earlier run of the job", job->batch_host);
   }
   if (!answered) {
     log_retry("job.launch_retry", effect.job, job->batch_host, attempt, answered.error());
@@ -315,7 +315,7 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   }
   if (answered && *answered == Errc::node_credential_revoked && refusals < kRevokedTries) {
     ++refusals;  // as in launch_once()
-    answered = fail(*answered, "{} is not done with an earlier run", node->config.name);
+    answered = fail(*answered, "{} is still terminating an earlier run of the job", node->config.name);
   }
   if (!answered) {
     log_retry("job.prolog_retry", effect.job, node->config.name, attempt, answered.error());

@@ -152,7 +152,7 @@ io::Task<> Effects::run_power_program(state::Effect effect, state::effect::Power
       conf::power_action_of(*context_.config, change.power_action.empty() ? program.configured : change.power_action);
   if (!names.empty() && !action && !change.power_action.empty())
     log(Level::error, "power.program_failed",
-        {{"program", change.power_action}, {"nodes", list}, {"error", "there is no such PowerAction any more"}});
+        {{"program", change.power_action}, {"nodes", list}, {"error", "this PowerAction is no longer configured"}});
   if (action && action->on_node) run_on_nodes(delivery_, *state, names, *action);
   if (!names.empty() && action && !action->on_node) {
     std::uint16_t patience_s = std::max(context_.config->resume_timeout, context_.config->suspend_timeout);

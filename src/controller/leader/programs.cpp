@@ -256,7 +256,7 @@ io::Task<Result<std::size_t>> Effects::log_first_completions() {
     for (std::uint64_t look_ms = kLookFirstMs; !shipment->delivered; look_ms = std::min(2 * look_ms, kLookMs)) {
       if (epoch != leadership_epoch_) {
         shipment->interruption.raise();
-        co_return fail(Errc::closed, "ended with our leadership");
+        co_return fail(Errc::closed, "interrupted: this controller is no longer the leader");
       }
       auto pause = rest(look_ms);
       co_await pause;
@@ -293,7 +293,7 @@ io::Task<> Effects::log_completions() {
     const std::string now = logged ? "" : logged.error().text.substr(0, logged.error().text.find(';'));
     if (!logged && now != trouble)
       log(Level::error, "jobcomp.failed",
-          {{"error", logged.error().text}, {"effect", "records wait until JobCompLoc works"}});
+          {{"error", logged.error().text}, {"effect", "records are queued until JobCompLoc works"}});
     if (logged && !trouble.empty())
       log(Level::info, "jobcomp.works_again", {{"waiting", completions_.size() - *logged}});
     trouble = now;

@@ -171,7 +171,7 @@ io::Task<Effects::Tried> Effects::signal_once(const Effect& effect, model::NodeI
       {{"job_id", effect.job.v},
        {"node", node->config.name},
        {"attempt", attempt + 1},
-       {"error", answered ? "the job has not begun there yet" : answered.error().text}});
+       {"error", answered ? "the job has not started on the node yet" : answered.error().text}});
   co_return Tried{};
 }
 

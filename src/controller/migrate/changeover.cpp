@@ -117,11 +117,11 @@ Driver::Step Driver::stop_slurm(Migration migration) {
     if (hangs.left_ms() == 0 && seen.first > 0 && is_own_address(primary.address.host) &&
         kill(*seen.first, SIGKILL) == 0) {
       tell(fmt::format(
-          "killed slurmctld, which neither answered, wrote nor ended for {} s; what it had not saved is lost",
+          "killed slurmctld, which did not respond, save its state or exit for {} s; its unsaved state is lost",
           hang_ms / 1000));
       hangs = io::Deadline::never();
     }
-    std::string waits_for = seen.first ? "its process" : "";
+    std::string waits_for = seen.first ? "its process is still running" : "";
     for (const Slurm& each : all) {
       if (seen.first && told.contains(each.address.text())) continue;
       auto probing = each.probe();
@@ -131,7 +131,7 @@ Driver::Step Driver::stop_slurm(Migration migration) {
       if (is_primary ? !is_silent : !found) hangs = io::Deadline::in_ms(hang_ms);  // it lives, or is not asked yet
       if (!found && told.empty() && !seen.first) co_return fail(found.error());
       if (found == Slurm::Found::flurmctld && is_primary)
-        co_return fail(Errc::einval, "SlurmAddress {} leads to FLURM", each.address.text());
+        co_return fail(Errc::einval, "SlurmAddress {} points to FLURM, not to slurmctld", each.address.text());
       if (found && *found != Slurm::Found::slurmctld) continue;
       waits_for = found ? each.address.text() : found.error().text;
       if (!found) break;
@@ -143,12 +143,12 @@ Driver::Step Driver::stop_slurm(Migration migration) {
     if (std::exchange(stamp, seen.second) != seen.second || !waits_for.empty()) still = io::Deadline::in_ms(kStillMs);
     if (waits_for.empty() && (was_seen || still.left_ms() == 0)) co_return Result<void>();
     if (deadline.left_ms() == 0)
-      co_return fail(Errc::timed_out, "slurmctld has not ended within {} s: {}", kStopMs / 1000,
-                     waits_for.empty() ? "its files change" : waits_for);
+      co_return fail(Errc::timed_out, "slurmctld did not exit within {} s: {}", kStopMs / 1000,
+                     waits_for.empty() ? "its state files are still changing" : waits_for);
     auto pause = io::sleep(c_.loop, kPollMs);
     co_await pause;
   }
-  co_return fail(Errc::not_leader, "another controller goes on");
+  co_return fail(Errc::not_leader, "another controller is continuing the migration");
 }
 
 Driver::Step Driver::take_over() {
@@ -202,7 +202,7 @@ Driver::Step Driver::write_back() {
                                ? after_phase(ours->migration)
                                : after_failure(ours->migration, "FLURM keeps the cluster: " + written.error().text)));
   if (written)
-    tell(fmt::format("wrote {} job(s) for Slurm {}; what was there, and FLURM's state, are kept in {}",
+    tell(fmt::format("wrote {} job(s) for Slurm {}; the previous files and FLURM's state are saved in {}",
                      ours->jobs.size(), wire::release_name(ours->migration.slurm_protocol),
                      folder().kept_folder(ours->migration)));
   co_return written;
@@ -241,10 +241,10 @@ Driver::Step Driver::await_slurm() {
   });
   const std::vector<std::string> lost = co_await comparing;
   FLURM_AWAIT_VOID(move_to(
-      lost.empty()
-          ? after_phase(from)
-          : after_failure(from, "slurmctld runs, but has not kept these jobs (its log says why): " + some_of(lost))));
-  tell(fmt::format("slurmctld answers at {} with {} job(s); {} missing", slurm.address.text(),
+      lost.empty() ? after_phase(from)
+                   : after_failure(from, "slurmctld is running, but did not recover these jobs (see its log): " +
+                                             some_of(lost))));
+  tell(fmt::format("slurmctld is responding at {} with {} job(s); {} missing", slurm.address.text(),
                    lists.jobs.job_array.size(), lost.size()));
   co_return Result<void>();
 }

@@ -260,7 +260,7 @@ TEST(Handover, NamesWhatWouldBeLost) {
   Site site;
   site.submit();
   Files files = site.files();
-  EXPECT_EQ(site.read(files)->obstacles.at(0), "job 1: a job of FLURM has the same number");
+  EXPECT_EQ(site.read(files)->obstacles.at(0), "job 1: a FLURM job has the same ID");
   files["hash.7/job.17/script"] = files.extract("hash.1/job.1/script").mapped();
   const Import import = Site().read(files).value();
   EXPECT_EQ(import.obstacles.at(0), "job 1: its script or environment is missing in hash.1/job.1/");

@@ -77,21 +77,21 @@ Result<TokenKeys> TokenKeys::parse(std::string text, bool jwks) {
   TokenKeys keys;
   if (!jwks) {
     if (text.size() < kSecretMin)
-      return fail(Errc::einval, "a key of {} bytes: {} are the least", text.size(), kSecretMin);
+      return fail(Errc::einval, "the key has {} bytes; the minimum is {}", text.size(), kSecretMin);
     keys.keys_.push_back({.id = {}, .secret = std::move(text), .expires = {}});
     return keys;
   }
   const json object = json::parse(text, nullptr, false);
   const auto list = object.is_object() ? object.find("keys") : object.end();
   if (!object.is_object() || list == object.end() || !list->is_array() || list->empty() || list->size() > kKeysMax)
-    return fail(Errc::einval, "no JSON object with 1 to {} \"keys\"", kKeysMax);
+    return fail(Errc::einval, "expected a JSON object with 1 to {} \"keys\"", kKeysMax);
   bool chosen = false;
   for (const json& each : *list) {
     FLURM_TRY(TokenKey key, read_key(each, keys.keys_.size() + 1));
     if (std::ranges::find(keys.keys_, key.id, &TokenKey::id) != keys.keys_.end())
-      return fail(Errc::einval, "two keys with the \"kid\" \"{}\"", *key.id);
+      return fail(Errc::einval, "two keys have the \"kid\" \"{}\"", *key.id);
     if (same(text_of(each, "use"), "default")) {
-      if (std::exchange(chosen, true)) return fail(Errc::einval, "two keys whose \"use\" is \"default\"");
+      if (std::exchange(chosen, true)) return fail(Errc::einval, "more than one key has \"use\": \"default\"");
       keys.usual_ = keys.keys_.size();
     }
     keys.keys_.push_back(std::move(key));
@@ -108,15 +108,15 @@ Result<std::string> read_key_file(const std::string& file, std::optional<uid_t> 
     ~Close() { ::close(fd); }
   } const closing{fd};
   struct stat info{};
-  if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) return fail(Errc::einval, "{} is no file with a key", file);
+  if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) return fail(Errc::einval, "{} is not a regular file", file);
   if ((info.st_mode & forbidden) != 0)
-    return fail(Errc::einval, "the key in {} is insecure: others have rights to it (mode {:04o}); chmod 600 {}", file,
+    return fail(Errc::einval, "the key in {} is insecure: other users can access it (mode {:04o}); chmod 600 {}", file,
                 info.st_mode & 07777, file);
   if (slurm_user && info.st_uid != 0 && info.st_uid != geteuid() && info.st_uid != *slurm_user)
-    return fail(Errc::einval, "the key in {} is insecure: it belongs to user {}, neither to SlurmUser ({}) nor to root",
-                file, info.st_uid, *slurm_user);
+    return fail(Errc::einval, "the key in {} is insecure: it is owned by user {}, not by SlurmUser ({}) or root", file,
+                info.st_uid, *slurm_user);
   if (info.st_size > static_cast<off_t>(kFileMax))
-    return fail(Errc::einval, "{} has {} bytes: {} are the most", file, info.st_size, kFileMax);
+    return fail(Errc::einval, "{} has {} bytes; the limit is {}", file, info.st_size, kFileMax);
   std::string text(kFileMax + 1, '\0');
   std::size_t size = 0;
   while (size < text.size()) {

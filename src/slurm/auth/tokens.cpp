@@ -50,7 +50,7 @@ TimeS Tokens::now() const {
 Result<void> Tokens::reach() const {
   const auto file = find_token_keys(options_.folder);
   if (!file)
-    return fail(Errc::einval, "AuthType=auth/slurm needs a key: neither {}/slurm.jwks nor {}/slurm.key is there",
+    return fail(Errc::einval, "AuthType=auth/slurm needs a key: neither {}/slurm.jwks nor {}/slurm.key exists",
                 options_.folder, options_.folder);
   FLURM_TRY(TokenKeys read, TokenKeys::read(*file, options_.slurm_user));
   const std::lock_guard lock(mutex_);
@@ -75,7 +75,7 @@ Result<std::string> Tokens::make(wire::Claims claims) const {
   claims.issued = now();
   claims.expires = claims.issued + options_.ttl_s;
   if (key.expires && key.expires < claims.issued)
-    return fail(Errc::auth_cred_invalid, "the key \"{}\" that signs has expired: name another default in slurm.jwks",
+    return fail(Errc::auth_cred_invalid, "the signing key \"{}\" has expired: set another default in slurm.jwks",
                 key.id.value_or(""));
   claims.version = wire::kNewestVersion;
   claims.cluster = options_.cluster;
@@ -91,7 +91,7 @@ Result<wire::Claims> Tokens::open(std::string_view token, uid_t reader) const {
   const auto keys = this->keys();
   if (!keys) return fail(Errc::auth_cred_invalid, "auth/slurm has no key");
   const auto parts = wire::split_token(token);
-  if (!parts) return refuse("the credential is no token");
+  if (!parts) return refuse("the credential is not a token");
   const auto header_text = wire::from_base64(parts->header);
   const auto header =
       header_text ? wire::read_token_header(*header_text) : Result<wire::TokenHeader>(fail(Errc::corrupt));
@@ -104,24 +104,25 @@ Result<wire::Claims> Tokens::open(std::string_view token, uid_t reader) const {
   if (key->expires && key->expires < now)
     return refuse("the key \"{}\" of the token has expired", key->id.value_or(""));
   const auto mac = wire::from_base64(parts->signature);
-  if (!mac || !token_mac_matches(*key, parts->signed_text, *mac)) return refuse("the token is not signed with our key");
+  if (!mac || !token_mac_matches(*key, parts->signed_text, *mac))
+    return refuse("the token is not signed with this cluster's key");
   const auto text = wire::from_base64(parts->claims);
   auto claims = text ? wire::read_claims(*text) : Result<wire::Claims>(fail(text.error()));
   if (!claims) return refuse("{}", claims.error().text);
   if (claims->restrict_uid != wire::kAnyUser && claims->restrict_uid != reader)
     return refuse("the token is for user {}, not for {}", claims->restrict_uid, reader);
-  if (claims->expires < now) return refuse("the token has expired {} s ago", now - claims->expires);
-  if (claims->not_before > now) return refuse("the token is good in {} s only", claims->not_before - now);
+  if (claims->expires < now) return refuse("the token expired {} s ago", now - claims->expires);
+  if (claims->not_before > now) return refuse("the token is not valid for another {} s", claims->not_before - now);
   return claims;
 }
 
 Result<wire::Claims> Tokens::open_message(std::string_view token, uid_t reader) const {
   if (token.size() > kMessageTokenMax)
-    return refuse("a token of {} bytes, {} are the most", token.size(), kMessageTokenMax);
+    return refuse("the token has {} bytes; the limit is {}", token.size(), kMessageTokenMax);
   FLURM_TRY(wire::Claims claims, open(token, reader));
   // A job's credential says whose job it is, not who sends it.
   if (!is_of_message(claims))
-    return refuse("a token of the context \"{}\" is no credential of a message", claims.context);
+    return refuse("a token with context \"{}\" cannot authenticate a message", claims.context);
   return claims;
 }
 
@@ -193,12 +194,13 @@ Result<std::string> Tokens::sign(const wire::NodeAddrs& addresses, std::uint16_t
 /// Who holds the key is SlurmUser or a daemon of the cluster, so there is no signer to compare.
 Result<void> Tokens::verify(std::string_view signature, std::string_view signed_bytes, uid_t) const {
   const auto refused = [](const std::string& why) { return fail(Errc::node_invalid_job_credential, "{}", why); };
-  if (signature.size() > kJobTokenMax) return refused(fmt::format("a token of {} bytes", signature.size()));
+  if (signature.size() > kJobTokenMax)
+    return refused(fmt::format("the token is too long ({} bytes)", signature.size()));
   const auto claims = open(signature, geteuid());
   if (!claims && claims.error().code == Errc::auth_cred_invalid) return fail(claims.error());
   if (!claims) return refused(claims.error().text);
   if (claims->context != "launch" && claims->context != "sbcast")
-    return refused(fmt::format("auth/slurm: a token of the context \"{}\" is no credential of a job", claims->context));
+    return refused(fmt::format("auth/slurm: a token with context \"{}\" is not a job credential", claims->context));
   const auto text = wire::from_base64(wire::split_token(signature)->claims);
   if (!text || *text != signed_bytes) return refused("the token belongs to another credential");
   return {};

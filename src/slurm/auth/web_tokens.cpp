@@ -68,7 +68,7 @@ bool signed_by(EVP_PKEY* key, std::string_view text, std::string_view signature)
 }
 
 Result<TokenKey> read_secret(const std::string& file, uid_t slurm_user) {
-  if (file.empty()) return fail(Errc::einval, "AuthAltParameters names no jwt_key");
+  if (file.empty()) return fail(Errc::einval, "AuthAltParameters does not set jwt_key");
   FLURM_TRY(std::string text, read_key_file(file, slurm_user, S_IRWXO));
   const auto keys = TokenKeys::parse(std::move(text), false);
   if (!keys) return fail(Errc::einval, "{}: {}", file, keys.error().text);
@@ -76,14 +76,14 @@ Result<TokenKey> read_secret(const std::string& file, uid_t slurm_user) {
 }
 
 Result<PublicKeys> read_public_keys(const std::string& file, uid_t slurm_user) {
-  if (file.empty()) return fail(Errc::einval, "AuthAltParameters names no jwks");
+  if (file.empty()) return fail(Errc::einval, "AuthAltParameters does not set jwks");
   FLURM_TRY(const std::string text, read_key_file(file, slurm_user, S_IWOTH));
   const auto listed = wire::read_rsa_keys(text);
   if (!listed) return fail(Errc::einval, "{}: {}", file, listed.error().text);
   PublicKeys keys;
   for (const wire::RsaKey& each : *listed) {
     auto key = public_key(each);
-    if (!key) return fail(Errc::einval, "{}: \"{}\" is no RSA key", file, each.id);
+    if (!key) return fail(Errc::einval, "{}: \"{}\" is not a valid RSA key", file, each.id);
     keys.emplace(each.id, std::move(key));
   }
   return keys;
@@ -105,29 +105,30 @@ struct WebTokens::Keys {
     if (header->alg == "HS256") {
       if (!secret) return refuse_token("the token is signed with HS256, and no jwt_key could be read");
       if (!token_mac_matches(*secret, parts.signed_text, signature))
-        return refuse_token("the token is not signed with our key");
+        return refuse_token("the token is not signed with this cluster's key");
       return {};
     }
     if (header->alg != "RS256") return refuse_token("a token must be signed with HS256 or RS256");
     if (!public_keys) return refuse_token("the token is signed with RS256, and no jwks could be read");
     const auto key = public_keys->find(header->kid.value_or(""));
-    if (key == public_keys->end()) return refuse_token("the token's \"kid\" names no key of our jwks");
+    if (key == public_keys->end()) return refuse_token("the token's \"kid\" matches no key in the jwks file");
     if (!signed_by(key->second.get(), parts.signed_text, signature))
       return refuse_token("the token is not signed with the key \"{}\"", key->first);
     return {};
   }
 
   Result<wire::WebClaims> open(std::string_view token) const {
-    if (token.size() > kTokenMax) return refuse_token("a token of {} bytes, {} are the most", token.size(), kTokenMax);
+    if (token.size() > kTokenMax)
+      return refuse_token("the token has {} bytes; the limit is {}", token.size(), kTokenMax);
     const auto parts = wire::split_token(token);
-    if (!parts) return refuse_token("this is no token");
+    if (!parts) return refuse_token("malformed token");
     FLURM_TRY_VOID(check_signature(*parts));
     auto claims = wire::read_web_claims(wire::from_base64(parts->claims).value_or(""), options.user_claim);
     if (!claims) return refuse_token("{}", claims.error().text);
     const TimeS now{std::time(nullptr)};
-    if (claims->expires < now) return refuse_token("the token has expired {} s ago", now - claims->expires);
+    if (claims->expires < now) return refuse_token("the token expired {} s ago", now - claims->expires);
     if (claims->not_before > now + kClockAheadS)
-      return refuse_token("the token is good in {} s only", claims->not_before - now);
+      return refuse_token("the token is not valid for another {} s", claims->not_before - now);
     return claims;
   }
 };
@@ -173,16 +174,16 @@ Result<User> WebTokens::user_of(std::string_view token, const std::string& as_us
   }
   if (keys->options.identities == needed)
     return refuse_token("the token does not have its user's \"uid\", \"gid\" and \"id\"");
-  if (!is_name(claims.user)) return refuse_token("the token names no user");
+  if (!is_name(claims.user)) return refuse_token("the token has no valid user name");
   // Never a number: who may choose the name "0" at an identity provider would be root.
   auto user = users_.by_name(claims.user);
-  if (!user) return refuse_token("the token's user {} is not known here", claims.user);
+  if (!user) return refuse_token("the token's user {} is unknown", claims.user);
   if (as_user.empty() || as_user == claims.user) return user;
   if (user->uid != 0 && user->uid != slurm_user_)
     return refuse_token("a token of {} cannot act for another user", claims.user);
-  if (!is_name(as_user)) return refuse_token("the user for whom the token acts has no name");
+  if (!is_name(as_user)) return refuse_token("the requested user name is invalid");
   user = users_.by_name_or_number(as_user);
-  if (!user) return refuse_token("the user {}, for whom the token acts, is not known here", as_user);
+  if (!user) return refuse_token("the requested user {} is unknown", as_user);
   return user;
 }
 
@@ -190,7 +191,7 @@ Result<std::string> WebTokens::issue(const std::string& user_name, std::int64_t 
   const auto keys = this->keys();
   if (!keys) return fail(Errc::einval, "{}", not_accepted().text);
   if (!keys->secret) return fail(keys->secret.error());
-  if (!is_name(user_name)) return fail(Errc::einval, "a user's name is 1 to {} printable bytes", kNameMax);
+  if (!is_name(user_name)) return fail(Errc::einval, "a user name must have 1 to {} printable bytes", kNameMax);
   const TimeS now{std::time(nullptr)};
   const std::string text = wire::base64url(wire::write_token_header({.alg = "HS256", .kid = {}})) + "." +
                            wire::base64url(wire::write_web_claims(user_name, now, now + lifespan_s));

@@ -125,7 +125,7 @@ void from_claims(const Archive& ar, Claims& claims, Cred& m, std::string& wrong)
   codec::Unpacker unpacker(claims.payload, ar.version());
   body(unpacker, m);
   if (const auto done = unpacker.finish(); !done) wrong = done.error().text;
-  if (m.id.uid != claims.uid || m.id.gid != claims.gid) wrong = "a token that is for another user than its payload";
+  if (m.id.uid != claims.uid || m.id.gid != claims.gid) wrong = "the token and its payload name different users";
   if (claims.id && m.id.pw_name.empty()) m.id = std::move(*claims.id);
 }
 
@@ -147,7 +147,7 @@ void unpack_token(Archive& ar, C& m, std::string_view context) {
   auto text = parts ? from_base64(parts->claims) : Result<std::string>(fail(parts.error()));
   auto claims = text ? read_claims(*text) : Result<Claims>(fail(text.error()));
   if (!claims) return ar.reject(claims.error().text);
-  if (claims->context != context) return ar.reject("a token for something else");
+  if (claims->context != context) return ar.reject("the token has the wrong context");
   from_claims(ar, *claims, m, wrong);
   if (!wrong.empty()) return ar.reject(wrong);
   m.signed_bytes = std::move(*text);
@@ -196,7 +196,7 @@ void versioned_cred(Archive& ar, std::uint16_t& cred_version, Cred& cred) {
   ar("cred_version", version);
   if (ar.kind() == Kind::fuzz) version = kVersions[ar.choose(kVersions.size())];
   if (ar.fills()) cred_version = version;
-  if (!supported(version)) return ar.reject("credential of a version not spoken here");
+  if (!supported(version)) return ar.reject("the credential has an unsupported protocol version");
   ar.in_version(version, [&] { ar("cred", cred); });
 }
 

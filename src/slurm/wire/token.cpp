@@ -84,7 +84,7 @@ class Members {
   }
   Result<void> done() const {
     if (wrong_.empty()) return {};
-    return fail(Errc::corrupt, "a token whose \"{}\" is missing or cannot be", wrong_);
+    return fail(Errc::corrupt, "the token's \"{}\" is missing or invalid", wrong_);
   }
 
  private:
@@ -183,14 +183,14 @@ std::string base64url(std::string_view bytes) { return encode(bytes, false); }
 
 Result<std::string> from_base64(std::string_view text) {
   for (int i = 0; i < 2 && text.ends_with('='); ++i) text.remove_suffix(1);
-  if (text.size() % 4 == 1) return fail(Errc::corrupt, "no base64");
+  if (text.size() % 4 == 1) return fail(Errc::corrupt, "invalid base64");
   std::string out;
   out.reserve(text.size() * 3 / 4);
   std::uint32_t group = 0;
   unsigned bits = 0;
   for (const char digit : text) {
     const int value = kValues[static_cast<unsigned char>(digit)];
-    if (value < 0) return fail(Errc::corrupt, "no base64");
+    if (value < 0) return fail(Errc::corrupt, "invalid base64");
     group = group << 6 | static_cast<std::uint32_t>(value);
     bits += 6;
     if (bits < 8) continue;
@@ -202,7 +202,7 @@ Result<std::string> from_base64(std::string_view text) {
 
 Result<TokenParts> split_token(std::string_view token) {
   const std::size_t first = token.find('.'), second = first == token.npos ? token.npos : token.find('.', first + 1);
-  if (second == token.npos || token.find('.', second + 1) != token.npos) return fail(Errc::corrupt, "no token");
+  if (second == token.npos || token.find('.', second + 1) != token.npos) return fail(Errc::corrupt, "malformed token");
   return TokenParts{.header = token.substr(0, first),
                     .claims = token.substr(first + 1, second - first - 1),
                     .signature = token.substr(second + 1),
@@ -218,7 +218,7 @@ bool is_token(std::string_view text) {
 
 Result<TokenHeader> read_token_header(std::string_view text) {
   const json object = json::parse(text, nullptr, false);
-  if (!object.is_object()) return fail(Errc::corrupt, "a token whose header is no JSON object");
+  if (!object.is_object()) return fail(Errc::corrupt, "the token's header is not a JSON object");
   TokenHeader header;
   Members members(object);
   members.text("alg", header.alg);
@@ -248,7 +248,7 @@ std::string write_claims(const Claims& claims) {
 
 Result<Claims> read_claims(std::string_view text) {
   const json object = json::parse(text, nullptr, false);
-  if (!object.is_object()) return fail(Errc::corrupt, "a token whose claims are no JSON object");
+  if (!object.is_object()) return fail(Errc::corrupt, "the token's claims are not a JSON object");
   Claims claims;
   Members members(object);
   members.text("context", claims.context);
@@ -280,7 +280,7 @@ std::string write_web_claims(const std::string& user, TimeS issued, TimeS expire
 
 Result<WebClaims> read_web_claims(std::string_view text, const std::string& user_claim) {
   const json object = json::parse(text, nullptr, false);
-  if (!object.is_object()) return fail(Errc::corrupt, "a token whose claims are no JSON object");
+  if (!object.is_object()) return fail(Errc::corrupt, "the token's claims are not a JSON object");
   WebClaims claims;
   Members members(object);
   members.time("exp", claims.expires, true);
@@ -304,7 +304,7 @@ Result<std::vector<RsaKey>> read_rsa_keys(std::string_view text) {
   constexpr std::size_t kModulusMin = 2048 / 8, kModulusMax = 16384 / 8;  // RFC 7518, OpenSSL
   const json object = json::parse(text, nullptr, false);
   if (!object.contains("keys") || !object["keys"].is_array())
-    return fail(Errc::corrupt, "no JSON object with \"keys\"");
+    return fail(Errc::corrupt, "expected a JSON object with \"keys\"");
   std::vector<RsaKey> keys;
   for (const json& each : object["keys"]) {
     const auto member = [&](const char* name, std::string value = {}) {
@@ -318,7 +318,7 @@ Result<std::vector<RsaKey>> read_rsa_keys(std::string_view text) {
                   keys.size() + 1);
     keys.push_back(std::move(key));
   }
-  if (keys.empty()) return fail(Errc::corrupt, "no key is for RS256");
+  if (keys.empty()) return fail(Errc::corrupt, "there is no RS256 key");
   return keys;
 }
 

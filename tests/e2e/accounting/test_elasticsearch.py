@@ -7,7 +7,6 @@ import json
 import os
 import re
 import shutil
-import ssl
 import subprocess
 import threading
 import unittest
@@ -16,6 +15,7 @@ from unittest import mock
 
 from harness.accounted import Accounted
 from harness.cluster import Cluster, is_root, kill, main, me, wait_for
+from harness.tls import loopback_tls
 
 
 class Index(http.server.ThreadingHTTPServer):
@@ -145,12 +145,8 @@ class Elasticsearch(unittest.TestCase):
 
     def test_certificates_are_checked_and_a_wrong_address_is_told(self):
         cluster = indexing("ftp://127.0.0.1/x")
-        key, certificate, trusted = (f"{cluster.folder}/{name}.pem" for name in ("key", "certificate", "trusted"))
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", "/CN=127.0.0.1", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out",
-                        certificate], check=True, capture_output=True)
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(certificate, key)
+        context, certificate = loopback_tls(cluster.folder)
+        trusted = cluster.folder + "/trusted.pem"
         with mock.patch.dict(os.environ, SSL_CERT_FILE=trusted), Index(context) as index, cluster as c:
             c.submit("-Jkept")
             logged(c, "invalid JobCompLoc: expected a URL")

@@ -217,7 +217,7 @@ class JobSubmit(unittest.TestCase):
         for each in hung:
             self.assertIsNone(each.poll(), "it was answered before the script was ended")
         for each in hung:
-            self.assertIn("gives no answer", each.communicate()[1])
+            self.assertIn("did not respond", each.communicate()[1])
             self.assertNotEqual(each.returncode, 0)
         self.submit("afterwards")
 

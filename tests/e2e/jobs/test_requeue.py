@@ -147,7 +147,7 @@ class Mail(unittest.TestCase):
 
     def only_addresses_are_taken(self, c):
         """The program runs as SlurmUser, and some have options that run others."""
-        self.assertIn("neither mail addresses nor users", c.refused("sbatch", "--mail-user=--exec=touch x", "--wrap", "true"))
+        self.assertIn("not a list of mail addresses", c.refused("sbatch", "--mail-user=--exec=touch x", "--wrap", "true"))
         job = c.submit("--hold", "--mail-type=END", "--mail-user=me")
         self.assertIn("Invalid argument", c.refused("scontrol", "update", "jobid=" + job, "mailuser=--exec=id"))
         c.run("scontrol", "update", "jobid=" + job, "mailuser=me@example.org,you")

@@ -44,7 +44,7 @@ class Scrontab(ClusterTest):
 
     def test_a_file_has_a_thousand_entries_at_most(self):
         self.assertEqual(len(self.put("0 0 29 2 * true\n" * 1000)), 1000)
-        self.assertIn("1001 entries, at most 1000", self.put("0 0 29 2 * true\n" * 1001))
+        self.assertIn("1001 entries exceed the limit of 1000", self.put("0 0 29 2 * true\n" * 1001))
 
     def test_a_file_is_kept_shown_replaced_and_removed(self):
         self.assertTrue(self.listed().startswith("refused 2009"), "there is none yet")

@@ -109,7 +109,7 @@ class JobContainer(ClusterTest):
         self.addCleanup(hold.unlink, missing_ok=True)
         job, sbcast = self.job_that_awaits_a_file()
         self.assertIn("Resource temporarily unavailable", self.c.refused(*sbcast, user=USER))
-        self.assertIn("the job's own directories are not there yet", self.c.log("n1"))
+        self.assertIn("the job's mount namespace does not exist", self.c.log("n1"))
         threading.Timer(0.5, hold.unlink).start()
         self.c.run(*sbcast, user=USER)
         self.check_that_only_the_job_saw(job, sbcast[-1])

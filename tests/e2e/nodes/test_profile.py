@@ -6,8 +6,10 @@ import re
 import threading
 import unittest
 import urllib.parse
+from unittest import mock
 
 from harness.cluster import REAL, REAL_NODES, Cluster, ClusterTest, main, wait_for
+from harness.tls import loopback_tls
 
 
 class Database(http.server.BaseHTTPRequestHandler):
@@ -24,13 +26,17 @@ class Database(http.server.BaseHTTPRequestHandler):
 
 
 class ProfiledCluster(Cluster):
+    tls = None
+
     def up(self):
         self.database = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Database)
         self.database.requests = []
+        if self.tls:
+            self.database.socket = self.tls.wrap_socket(self.database.socket, server_side=True)
         threading.Thread(target=self.database.serve_forever, daemon=True).start()
         os.makedirs(self.dir + "/etc")
         with open(self.dir + "/etc/acct_gather.conf", "w") as file:
-            file.write(f"ProfileInfluxDBHost=http://127.0.0.1:{self.database.server_port}\n"
+            file.write(f"ProfileInfluxDBHost={'https' if self.tls else 'http'}://127.0.0.1:{self.database.server_port}\n"
                        "ProfileInfluxDBDatabase=slurm\nProfileInfluxDBRTPolicy=autogen\n"
                        "ProfileInfluxDBUser=writer\nProfileInfluxDBPass=secret\nProfileInfluxDBDefault=none\n")
         return super().up()
@@ -83,6 +89,18 @@ class Profile(ClusterTest):
         job = self.c.submit("--profile=task", "--wrap", "sleep 1.5")
         self.c.wait_end(job)
         wait_for(lambda: [line for line in self.lines() if f"job={job},step=-5,task=0" in line], 20, "samples")
+
+    def test_https(self):
+        cluster = ProfiledCluster(1, self.extra)
+        cluster.tls, certificate = loopback_tls(cluster.folder)
+        trusted = cluster.folder + "/trusted.pem"
+        with mock.patch.dict(os.environ, SSL_CERT_FILE=trusted), cluster as c:
+            c.run("srun", "--profile=task", "sleep", "1.5")
+            wait_for(lambda: "cannot verify the certificate" in c.log("n1"), 20, "the error")
+            self.assertEqual(c.database.requests, [])
+            os.link(certificate, trusted)
+            c.run("srun", "--profile=task", "sleep", "1.5")
+            wait_for(lambda: c.database.requests, 20, "samples")
 
     def test_none_where_nobody_asks(self):
         self.c.run("srun", "sleep", "1.5")

@@ -79,7 +79,8 @@ class Multiplied(ClusterTest):
             self.c.run("scontrol", "update", "job=" + array, "dependency=")
             self.split(array)
             self.assertIn("too long", self.c.refused("scontrol", "update", "job=" + array, "dependency=" + many))
-        self.assertIn("9999 dependencies for each of 400 records, at most 1000000", self.c.log("flurmctld"))
+        self.assertIn("9999 dependencies for each of 400 job records exceed the total limit of 1000000",
+                      self.c.log("flurmctld"))
 
     def test_tasks_in_many_ranges(self):
         array = self.c.submit("-H", "--array=0-20000:3,1-20000:3")

@@ -108,7 +108,7 @@ class Tokens(ClusterTest):
             done = self.c.try_run("sinfo", env={"SLURM_SACK_SOCKET": theirs})
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("Protocol authentication error", done.stderr)
-        self.assertIn("not signed with our key", self.c.log("flurmctld"))
+        self.assertIn("not signed with this cluster's key", self.c.log("flurmctld"))
 
 
 class Keys(ClusterTest):

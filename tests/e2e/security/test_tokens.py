@@ -171,23 +171,23 @@ class Tokens(unittest.TestCase):
             return made(alg, sun="root").rsplit(".", 1)[0] + "." + made(alg, sun=USER).rsplit(".", 1)[1]
 
         for token, reason in (
-                (made(sun=USER, exp=1), "has expired"), (made(sun=USER, exp=None), "is missing or cannot be"),
-                (made(sun=USER, nbf=2**40), "is good in"), (made("none", sun=USER), "HS256 or RS256"),
-                (forged("HS256"), "not signed with our key"), (forged("RS256"), "not signed with the key"),
-                (made(sun=USER, secret=self.c.jwks.read_bytes()), "not signed with our key"),
-                (made("RS256", kid="theirs", sun=USER), "names no key"), (made(sun="root\0x"), "names no user"),
-                (made(), "names no user"), (made(sun="0"), "not known here"),
-                ("gibberish", "is no token"), ("x" * 50000, "are the most")):
+                (made(sun=USER, exp=1), "token expired"), (made(sun=USER, exp=None), "is missing or invalid"),
+                (made(sun=USER, nbf=2**40), "is not valid for another"), (made("none", sun=USER), "HS256 or RS256"),
+                (forged("HS256"), "not signed with this cluster's key"), (forged("RS256"), "not signed with the key"),
+                (made(sun=USER, secret=self.c.jwks.read_bytes()), "not signed with this cluster's key"),
+                (made("RS256", kid="theirs", sun=USER), "matches no key"), (made(sun="root\0x"), "no valid user name"),
+                (made(), "no valid user name"), (made(sun="0"), "is unknown"),
+                ("gibberish", "malformed token"), ("x" * 50000, "the limit is")):
             with self.subTest(reason):
                 self.assert_refused(token, reason)
-        self.assert_refused(made(sun=USER, exp=1), "has expired", ["sacct"], "flurmdbd")
+        self.assert_refused(made(sun=USER, exp=1), "token expired", ["sacct"], "flurmdbd")
 
     @only_ours
     def test_options(self):
         self.addCleanup(self.c.configure, self.c.parameters)
         self.assertEqual(self.c.user_of(self.c.made("RS256", login=OTHER)), OTHER)
         guest = self.c.made(uid=54321, gid=54321, id={"name": "guest", "dir": "/", "shell": "/bin/sh", "gids": [54321]})
-        self.assert_refused(guest, "names no user")
+        self.assert_refused(guest, "no valid user name")
         self.c.configure(self.c.parameters + ",use_jwt_client_ids_only")
         self.assertEqual(self.c.user_of(guest), "guest")
         self.assert_refused(self.c.made(sun=USER), "does not have its user's")

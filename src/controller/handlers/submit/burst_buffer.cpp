@@ -32,7 +32,8 @@ io::Task<Result<std::string>> call_for_client(Controller& c, jobsubmit::BufferCa
   const std::string function = call.function;
   const std::uint32_t uid = call.uid;
   if (c.buffer_calls.size() >= kCallsMax || c.buffer_calls.count(uid) >= kCallsOfUserMax)
-    co_return fail(Errc::eagain, "too many calls of burst_buffer.lua are under way; allowed are {}, and {} of one user",
+    co_return fail(Errc::eagain,
+                   "too many calls of burst_buffer.lua are running (limit: {}, and {} per user); try again later",
                    kCallsMax, kCallsOfUserMax);
   const auto counted = c.buffer_calls.insert(uid);
   auto calling = call_buffer_script(c, std::move(call), std::move(job_script),
@@ -62,7 +63,7 @@ Result<std::optional<model::BurstBuffer>> buffer_of(Controller& c, wire::JobDesc
   if (directives.empty()) return std::nullopt;
   const auto state = c.replica.snapshot();
   if (state->format < state::kHasBurstBuffers)
-    return fail(kInvalid, "burst buffers need state format {}, which not all controllers know yet",
+    return fail(kInvalid, "burst buffers need state format {}, which not all controllers support yet",
                 state::kHasBurstBuffers);
   FLURM_TRY(model::BurstBuffer buffer, buffer_asked(directives, state->buffer_pools));
   FLURM_TRY_VOID(may_have_buffer(conf, desc.user_id, user_name));

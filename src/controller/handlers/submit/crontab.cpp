@@ -30,7 +30,7 @@ std::string lines_of(const wire::JobDesc& job) {
 
 /// The job of one line. It is a plain one but for its entry; its begin time is when it starts first.
 io::Task<Result<state::SubmitJob>> check_line(Controller& c, Sender from, wire::JobDesc job) {
-  if (!job.crontab_entry) co_return fail(Errc::error, "a job without a time");
+  if (!job.crontab_entry) co_return fail(Errc::error, "a crontab job has no schedule");
   auto entry = cron_entry(*job.crontab_entry);
   if (!entry) co_return std::unexpected(entry.error());
   job.begin_time = next_cron_start(*entry, io::now());
@@ -64,7 +64,7 @@ io::Task<Answer> update_crontab(Controller& c, Call call) {
   if ((request->uid != call.uid || request->gid != call.gid) && !c.is_slurm_user(call.uid))
     co_return refused(call, Errc::user_id_missing);
   if (const std::vector<wire::JobDesc>& jobs = request->jobs.jobs; jobs.size() > kEntriesMax)
-    co_return refused(call, Errc::einval, fmt::format("{} entries, at most {}", jobs.size(), kEntriesMax),
+    co_return refused(call, Errc::einval, fmt::format("{} entries exceed the limit of {}", jobs.size(), kEntriesMax),
                       lines_of(jobs[kEntriesMax]));
 
   state::UpdateCrontab command;

@@ -25,7 +25,8 @@ Result<std::vector<std::string>> named_nodes(const std::vector<wire::JobDesc>& c
     bytes += list.size();
   }
   const std::size_t most = model::share_of_text(components.size());
-  if (bytes > most) return fail(Errc::pathname_too_long, "the components' node lists have {} bytes, at most {}", bytes, most);
+  if (bytes > most)
+    return fail(Errc::pathname_too_long, "the components' node lists have {} bytes; the limit is {}", bytes, most);
   return lists;
 }
 
@@ -59,7 +60,8 @@ void add_words(std::string& words, std::size_t offset, std::string_view said) {
 /// invalid_array, eagain…
 io::Task<Result<state::SubmitHetJob>> checked(Controller& c, const Call& call, std::vector<wire::JobDesc> components,
                                               Submission kind, std::string& words) {
-  if (components.empty() || components.size() > kComponentsMax) co_return fail(Errc::error, "no components");
+  if (components.empty() || components.size() > kComponentsMax)
+    co_return fail(Errc::error, "a heterogeneous job needs 1 to {} components", kComponentsMax);
   const auto named = named_nodes(components);
   if (!named) co_return std::unexpected(named.error());
   leave_named_nodes(components, *named);

@@ -128,7 +128,7 @@ io::Task<Result<std::string>> ask_script(Controller& c, std::uint32_t uid, const
   auto verdict = co_await asking;
   if (!verdict) {
     log(Level::error, "job_submit.failed", {{"uid", uid}, {"error", verdict.error().text}});
-    co_return fail(Errc::error, "job_submit.lua of this site gives no answer; the controller's log says why");
+    co_return fail(Errc::error, "job_submit.lua did not respond; see the controller's log");
   }
   repeat(verdict->log, uid);
   if (verdict->code != 0) co_return fail(static_cast<Errc>(verdict->code), "{}", verdict->message);
