@@ -71,8 +71,10 @@ class Fates(test_accounting.AsSlurmdbd):
         whole = c.submit("-N1", "-n2", "-o", "/dev/null", "--wrap", "srun -n2 sh -c 'exit 3'; srun -J second true; srun -n1 sh -c 'kill -9 $$'; exit 4")
         c.wait_end(whole)
         self.told(c, "steps", whole)
-        killed = c.submit("-n1", "-o", "/dev/null", "--wrap", "srun sleep 100; exit 0")
+        killed = c.submit("-n1", "-o", "/dev/null", "--wrap",
+                          "srun -J sleep sh -c 'echo up > killed; exec sleep 100'; exit 0")
         wait_for(lambda: killed + ".0" in c.run("squeue", "-h", "-s", "-o", "%i"), 20, "a step")
+        c.wait_text("killed", "up")
         c.run("scancel", killed + ".0")
         c.wait_end(killed)
         self.told(c, "killed step", killed)

@@ -16,7 +16,8 @@ class Drain(unittest.TestCase):
         self.c.up()
 
     def test_new_jobs_are_refused_and_the_rest_goes_on(self):
-        running = self.c.submit("-N2", "--exclusive", "--wrap", "sleep 2")
+        running = self.c.submit("-N2", "--exclusive", "--wrap", "until [ -e running.go ]; do sleep 0.1; done")
+        self.c.wait_state(running, "RUNNING")
         waiting = self.c.submit("-N2", "--exclusive")
         self.c.flurm("drain", "new disks on Friday")
         self.assertIn("new disks", self.c.page("cluster", "status")["drain"])
@@ -27,6 +28,7 @@ class Drain(unittest.TestCase):
         self.c.refused("sbatch", "--test-only", "--wrap", "true")
         self.assertEqual(self.c.squeue("%i", "-t", "all"), before)
         self.c.run("scontrol", "update", f"JobId={waiting}", "Comment=still here")
+        self.c.run("touch", "running.go")
         for job in (running, waiting):
             self.assertEqual(self.c.wait_end(job)["JobState"], "COMPLETED")
         self.c.flurm("resume")
@@ -60,7 +62,7 @@ class Backup(unittest.TestCase):
         return {"SLURM_CONF": folder + "/slurm.conf"}
 
     def test_everything_is_lost_and_comes_back(self):
-        running = self.c.submit("-N1", script="sleep 4; echo first >> order")
+        running = self.c.submit("-N1", script="until [ -e running.go ]; do sleep 0.1; done; echo first >> order")
         waiting = self.c.submit(f"--dependency=afterok:{running}", "--export=ALL,WORD=second", script="echo $WORD >> order")
         held = self.c.submit("-H", "--array=1-3", "-o", "/dev/null")
         self.c.wait_state(running, "RUNNING")
@@ -82,6 +84,7 @@ class Backup(unittest.TestCase):
         self.assertIn("not empty", self.c.flurm_refused("backup", "restore", self.file))
         self.c.up()
         self.assertEqual([line for line in self.c.squeue("%i %u %j", "-t", "all") if line in queue], queue)
+        self.c.run("touch", "running.go")
         self.assertEqual(self.c.wait_end(waiting)["JobState"], "COMPLETED")
         self.assertEqual(self.c.read("order").split(), ["first", "second"])
         self.c.run("scontrol", "release", held)

@@ -270,6 +270,7 @@ class Release2411(ClusterTest):
         done = self.c.try_run("srun", "-N2", "-n3", "--label", "sh", "-c", "echo out of $SLURM_NTASKS; echo err >&2")
         self.assertEqual(sorted(done.stdout.splitlines()), [f"{task}: out of 3" for task in range(3)], done.stderr)
         self.assertEqual(sorted(done.stderr.splitlines()), [f"{task}: err" for task in range(3)])
+        wait_for(lambda: not self.c.squeue("%i"), 20, "empty queue")  # so that the next job gets n1
         failed = self.c.try_run("srun", "sh", "-c", "exit 5")
         self.assertEqual((failed.returncode, failed.stderr), (5, "srun: error: n1: task 0: Exited with exit code 5\n"))
         self.assertEqual(self.c.run("srun", "id", "-un", user="nobody", cwd="/tmp"), "nobody\n")
@@ -295,11 +296,14 @@ class Release2411(ClusterTest):
 
     def test_who_joins_a_step(self):
         """The commands of one release together: sattach and sstat speak what the step's srun spoke."""
-        self.c.run("sh", "-c", "srun -n2 --label sh -c 'touch up.$SLURM_PROCID; while [ ! -e go ]; do sleep 0.1; done; echo line' > /dev/null & "
+        self.c.run("sh", "-c", "srun -n2 --label sh -c 'echo up; touch up.$SLURM_PROCID; "
+                   "while [ ! -e go ]; do sleep 0.1; done; echo line' > /dev/null & "
                    "while [ ! -e up.0 -o ! -e up.1 ]; do sleep 0.1; done; step=$(squeue -h -s -o %i | grep '[.]0$'); "
-                   "sstat -a -n -P -o JobID,NTasks -j $step > shown; (sleep 1; touch go) & sattach --label $step > attached; wait; rm go")
+                   "sstat -a -n -P -o JobID,NTasks -j $step > shown; "
+                   "(until grep -qs up attached; do sleep 0.1; done; touch go) & "
+                   "sattach --label $step > attached; wait; rm go")
         self.assertRegex(self.c.read("shown"), r"^\d+\.0\|2\n$")
-        self.assertEqual(sorted(self.c.read("attached").splitlines()), ["0: line", "1: line"])
+        self.assertEqual(sorted(self.c.read("attached").splitlines()), ["0: line", "0: up", "1: line", "1: up"])
 
 
 class GenericResources(GresTest):

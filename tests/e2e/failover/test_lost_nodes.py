@@ -220,9 +220,10 @@ class Tree(LostTest):
     extra = LostTest.extra.replace("SlurmdTimeout=5", "SlurmdTimeout=300") + "TreeWidth=2\n"
 
     def test_a_dead_daemon(self):
-        salloc = self.start("salloc", "-N8", "--ntasks-per-node=1", "sh", "-c", """
+        seconds = 1 if REAL or REAL_NODES else 100  # until they are killed, which slurmd may miss
+        salloc = self.start("salloc", "-N8", "--ntasks-per-node=1", "sh", "-c", f"""
             echo held > held; while [ ! -e go ]; do sleep 0.1; done
-            srun -l --kill-on-bad-exit=0 sh -c 'echo $SLURMD_NODENAME; sleep 1'; echo code $?
+            srun -l --kill-on-bad-exit=0 sh -c 'echo $SLURMD_NODENAME; sleep {seconds}'; echo code $?
             srun -l -n7 -N7 -x n3 --overlap sh -c 'echo then $SLURMD_NODENAME'; echo code $?""")
         self.c.wait_text("held", "held")
         kill(self.c.pid("n3"))

@@ -169,7 +169,8 @@ class Nodes(unittest.TestCase):
         c.bin = shutil.copytree(c.bin, c.folder + "/installed")
         c.up()
         pid, installed = c.pid("n1"), c.bin + "/flurmnd"
-        long = c.submit("-w", "n1", "-o", "/dev/null", script="sleep 3; echo ended >> ended")
+        long = c.submit("-w", "n1", "-o", "/dev/null",
+                        script="until [ -e long.go ]; do sleep 0.1; done; echo ended >> ended")
         c.wait_state(long, "RUNNING")
         with open(c.conf) as file:
             port = next(int(line.split("=")[1]) for line in file if line.startswith("SlurmctldPort=")) + 1
@@ -182,6 +183,7 @@ class Nodes(unittest.TestCase):
                 c.flurm("upgrade", "--node", "n1")
                 self.assertEqual(os.readlink(f"/proc/{pid}/exe"), os.path.realpath(installed))
                 wait_for(lambda at=load.done: load.done > at + 20, 20, "work after it")
+        c.run("touch", "long.go")
         load.check(self)
         record = c.wait_end(long)
         self.assertEqual(record["JobState"], "COMPLETED", f"{record}\n{c.log('n1')[-5000:]}")

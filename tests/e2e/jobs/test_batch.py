@@ -79,6 +79,7 @@ class Batch(ClusterTest):
     def test_parsable_and_test_only(self):
         self.assertRegex(self.c.run("sbatch", "--parsable", "--wrap", "true"), r"^\d+\n$")
         self.assertRegex(self.c.run("sbatch", "--wrap", "true"), r"^Submitted batch job \d+\n$")
+        wait_for(lambda: not self.c.squeue("%i"), 20, "empty queue")
         done = self.c.try_run("sbatch", "--test-only", "-N2", "--wrap", "true")
         self.assertEqual(done.returncode, 0)
         self.assertRegex(done.stderr, r"sbatch: Job \d+ to start at \S+ using \d+ processors on nodes n\[1-2\] in partition debug")
@@ -109,9 +110,11 @@ class Arrays(ClusterTest):
             self.c.wait_text(f"step.{job}.5", f"{step}\n")
 
     def test_throttle(self):
-        job = self.c.submit("--array=0-5%2", "--wrap", "sleep 0.4")
+        job = self.c.submit("--array=0-5%2", "--wrap", "sleep 0.4; until [ -e throttle.go ]; do sleep 0.1; done")
         self.c.run("scontrol", "update", f"jobid={job}_5", "arraytaskthrottle=6")  # the array's, not a task's
-        most = 0
+        wait_for(lambda: len(self.c.squeue("%i", "-t", "R")) >= 2, 20, "two running tasks")
+        most = len(self.c.squeue("%i", "-t", "R"))
+        self.c.run("touch", "throttle.go")
         while self.c.squeue("%i"):
             most = max(most, len(self.c.squeue("%i", "-t", "R")))
             time.sleep(0.05)
@@ -131,16 +134,18 @@ class Arrays(ClusterTest):
 
 class Dependencies(ClusterTest):
     def test_afterok_waits_and_runs(self):
-        first = self.c.submit("--wrap", "sleep 0.7")
+        first = self.c.submit("--wrap", "until [ -e afterok.go ]; do sleep 0.1; done")
         second = self.c.submit(f"--dependency=afterok:{first}")
         self.c.wait_reason(second, "Dependency")
         self.assertEqual(self.c.job(second)["Dependency"], f"afterok:{first}(unfulfilled)")
+        self.c.run("touch", "afterok.go")
         self.c.wait_state(second, "COMPLETED")
 
     def test_afterok_of_a_failure_never_runs(self):
-        first = self.c.submit("--wrap", "sleep 0.3; exit 1")
+        first = self.c.submit("--wrap", "until [ -e failure.go ]; do sleep 0.1; done; exit 1")
         second = self.c.submit(f"--dependency=afterok:{first}")
         third = self.c.submit(f"--dependency=afternotok:{first}")
+        self.c.run("touch", "failure.go")
         self.c.wait_state(third, "COMPLETED")
         self.c.wait_reason(second, "DependencyNeverSatisfied")
 
@@ -154,9 +159,10 @@ class Dependencies(ClusterTest):
             self.c.wait_state(job, "COMPLETED")
 
     def test_singleton(self):
-        first = self.c.submit("-J", "single", "--wrap", "sleep 0.5")
+        first = self.c.submit("-J", "single", "--wrap", "until [ -e singleton.go ]; do sleep 0.1; done")
         second = self.c.submit("-J", "single", "--dependency=singleton", "--wrap", "true")
         self.c.wait_reason(second, "Dependency")
+        self.c.run("touch", "singleton.go")
         self.c.wait_state(second, "COMPLETED")
         self.assertEqual(self.c.state(first), "COMPLETED")
 
@@ -180,9 +186,11 @@ class Control(ClusterTest):
         self.c.run("scancel", other)
 
     def test_begin(self):
-        job = self.c.submit("--begin=now+2")
-        self.c.wait_reason(job, "BeginTime", seconds=2)
+        begin = time.strftime("%Y-%m-%dT%H:%M:%S", time.localtime(time.time() + 2))
+        job = self.c.submit("--begin=" + begin)
+        self.c.wait_reason(self.c.submit("--begin=now+1hour"), "BeginTime")
         self.c.wait_state(job, "COMPLETED", seconds=70)  # Slurm's scheduler may be that late
+        self.assertGreaterEqual(self.c.job(job)["StartTime"], begin)
 
     def test_cancel_a_running_job(self):
         job = self.c.submit("-o", "cancel.out", "--wrap", "trap 'echo got TERM; exit 0' TERM; echo started; sleep 1000 & wait")
@@ -201,10 +209,12 @@ class Control(ClusterTest):
         self.assertEqual(self.c.squeue("%i"), [])
 
     def test_signal_to_the_batch_script(self):
-        script = "trap 'echo got USR1' USR1; echo started; for i in 1 2 3 4 5 6 7 8 9 10; do sleep 0.2; done"
+        script = "trap 'echo got USR1' USR1; echo started; until [ -e signal.go ]; do sleep 0.1; done"
         job = self.c.submit("-o", "sig.out", script=script)
         self.c.wait_text("sig.out", "started")
         self.c.run("scancel", "--batch", "--signal=USR1", job)
+        self.c.wait_text("sig.out", "got USR1")
+        self.c.run("touch", "signal.go")
         self.c.wait_end(job)
         self.assertIn("got USR1", self.c.read("sig.out"))
 
@@ -235,11 +245,12 @@ class Control(ClusterTest):
         self.c.wait_reason(job, "job_requeued_in_held_state", seconds=30)
 
     def test_suspend_and_resume(self):
-        job = self.c.submit("--wrap", "sleep 2")
+        job = self.c.submit("--wrap", "until [ -e resumed.go ]; do sleep 0.1; done")
         self.c.wait_state(job, "RUNNING")
         self.c.run("scontrol", "suspend", job)
         self.c.wait_state(job, "SUSPENDED")
         self.c.run("scontrol", "resume", job)
+        self.c.run("touch", "resumed.go")
         self.c.wait_state(job, "COMPLETED")
 
     def test_update(self):
@@ -253,10 +264,11 @@ class Control(ClusterTest):
         self.assertEqual(record["NumNodes"][:1], "2")
 
     def test_priority_order(self):
-        running = self.c.submit("-N3", "--exclusive", "--wrap", "sleep 1.5")
+        running = self.c.submit("-N3", "--exclusive", "--wrap", "until [ -e order.go ]; do sleep 0.1; done")
         self.c.wait_state(running, "RUNNING")
         low = self.c.submit("-N3", "--exclusive", "--nice=500", "-o", "order", "--open-mode=append", "--wrap", "echo low")
         high = self.c.submit("-N3", "--exclusive", "-o", "order", "--open-mode=append", "--wrap", "echo high")
+        self.c.run("touch", "order.go")
         self.c.wait_state(low, "COMPLETED")
         self.assertEqual(self.c.state(high), "COMPLETED")
         self.assertEqual(self.c.read("order"), "high\nlow\n")

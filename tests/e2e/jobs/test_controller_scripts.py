@@ -6,12 +6,14 @@ import unittest
 from harness.cluster import Cluster, wait_for, main
 
 PROLOG = """#!/bin/sh
-/usr/bin/env | /usr/bin/sort > {work}/prolog.$SLURM_JOB_ID
+/usr/bin/env | /usr/bin/sort > {work}/new.$$
+/bin/mv {work}/new.$$ {work}/prolog.$SLURM_JOB_ID
 while [ -e {work}/wait ]; do /bin/sleep 0.1; done
 [ ! -e {work}/fail ]
 """
 EPILOG = """#!/bin/sh
-/usr/bin/env | /usr/bin/sort > {work}/epilog.$SLURM_JOB_ID
+/usr/bin/env | /usr/bin/sort > {work}/new.$$
+/bin/mv {work}/new.$$ {work}/epilog.$SLURM_JOB_ID
 while [ -e {work}/linger ]; do /bin/sleep 0.1; done
 """
 

@@ -77,9 +77,10 @@ class Requeue(ClusterTest):
         self.assertEqual((record["Reason"], record["NumTasks"]), ("JobHeldUser", "N/A"))
 
     def test_dependencies_that_never_come_true(self):
-        first = self.c.submit("--wrap", "sleep 1; exit 1")
+        first = self.c.submit("--wrap", "until [ -e first.go ]; do sleep 0.1; done; exit 1")
         killed = self.c.submit(f"--dependency=afterok:{first}", "--kill-on-invalid-dep=yes")
         waits = self.c.submit(f"--dependency=afterok:{first}", "--kill-on-invalid-dep=no")
+        self.c.run("touch", "first.go")
         record = self.c.wait_state(killed, "CANCELLED", seconds=70)
         self.assertEqual((record["Reason"], record["Dependency"]), ("DependencyNeverSatisfied", f"afterok:{first}(failed)"))
         self.c.wait_reason(waits, "DependencyNeverSatisfied", seconds=70)
@@ -102,9 +103,10 @@ class KillInvalidDepend(ClusterTest):
     extra = "DependencyParameters=kill_invalid_depend\n"
 
     def test_for_jobs_that_do_not_say(self):
-        first = self.c.submit("--wrap", "sleep 1; exit 1")
+        first = self.c.submit("--wrap", "until [ -e first.go ]; do sleep 0.1; done; exit 1")
         killed = self.c.submit(f"--dependency=afterok:{first}")
         waits = self.c.submit(f"--dependency=afterok:{first}", "--kill-on-invalid-dep=no")
+        self.c.run("touch", "first.go")
         self.c.wait_state(killed, "CANCELLED", seconds=70)
         self.c.wait_reason(waits, "DependencyNeverSatisfied", seconds=70)
 

@@ -57,7 +57,7 @@ class ResizeTest(StepTest):
 class Shrink(ResizeTest):
     def test_a_job_of_sbatch_gives_up_a_node(self):
         # slurmd kills one process after the other: a shell whose `sleep` was first must not end before its own turn.
-        task = "echo on $SLURMD_NODENAME; sleep 8 || exec sleep 60; echo over"
+        task = "echo on $SLURMD_NODENAME; until [ -e end.tasks ]; do sleep 0.1 || exec sleep 60; done; echo over"
         job = self.c.submit("-N3", "-n6", "-L", "lic:1", "-t10", "-o", "job.out",
                             script=f"srun -l sh -c '{task}'; echo code $?; exit 0")
         self.c.wait_text("job.out", "5: on n3")
@@ -84,6 +84,7 @@ class Shrink(ResizeTest):
         # All of the node is there for others.
         self.assertIn("n3", self.srun("--exclusive", "-w", "n3", "-n4", "sh", "-c", "echo $SLURMD_NODENAME"))
         self.c.wait_text("job.out", "n3: task 5: Killed")
+        self.release("tasks")
         self.c.wait_end(job)
         out = self.c.read("job.out")
         for task in range(5):
@@ -198,9 +199,9 @@ class Expand(ResizeTest):
 
     def test_what_cannot_be_given(self):
         salloc, job, _ = self.allocate("first", "-N1")
-        script = self.c.submit("-N1", f"--dependency=expand:{job}", "-o", "/dev/null", "--wrap", "sleep 60")
+        script = self.c.submit("-N1", f"--dependency=expand:{job}", "-o", "script.out", "--wrap", "echo up; sleep 60")
         self.c.wait_state(script, "RUNNING")
-        time.sleep(1)  # its batch step
+        self.c.wait_text("script.out", "up")  # its batch step
         self.assertIn("Job step already exists", self.refused(script, "NumNodes=0"))
         self.c.run("scancel", script)
         more, second, _ = self.allocate("second", "-N1", f"--dependency=expand:{job}")

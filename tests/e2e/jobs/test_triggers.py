@@ -48,11 +48,12 @@ class Triggers(ClusterTest):
         wait_for(there, 40, f"{words!r} told to the program")
 
     def test_end_of_a_job(self):
-        job = self.c.submit("--wrap", "sleep 2")
+        job = self.c.submit("--wrap", "until [ -e job.go ]; do sleep 0.1; done")
         self.set("--jobid", job, "--fini")
         (shown,) = self.shown("--jobid", job)
         self.assertEqual(shown[1:5], ["job", job, "fini", "0"])
         self.assertEqual(shown[6], self.program)
+        self.c.run("touch", "job.go")
         self.wait_told(job)
         wait_for(lambda: not self.shown("--jobid", job), 20, "the trigger gone")
 

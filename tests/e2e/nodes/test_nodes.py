@@ -59,10 +59,11 @@ class Nodes(ClusterTest):
         self.assertIn("n2 takes no jobs (down: no power)", done.stdout)
 
     def test_drain_of_a_busy_node(self):
-        job = self.c.submit("-w", "n2", "--wrap", "sleep 1.5")
+        job = self.c.submit("-w", "n2", "--wrap", "until [ -e busy.go ]; do sleep 0.1; done")
         self.c.wait_state(job, "RUNNING")
         self.c.run("scontrol", "update", "nodename=n2", "state=drain", "reason=x")
         self.assertEqual(self.c.node("n2")["State"], "MIXED+DRAIN")
+        self.c.run("touch", "busy.go")
         self.c.wait_state(job, "COMPLETED")
         wait_for(lambda: self.c.node("n2")["State"] == "IDLE+DRAIN", 20, "IDLE+DRAIN")
         self.c.run("scontrol", "update", "nodename=n2", "state=resume")
@@ -145,10 +146,11 @@ class Reconfigure(ClusterTest):
     def test_changed_partition_and_key(self):
         with open(self.c.conf, "a") as file:
             file.write("PartitionName=added Nodes=n1 MaxTime=5\n")
-        job = self.c.submit("--wrap", "sleep 1.5")
+        job = self.c.submit("--wrap", "until [ -e job.go ]; do sleep 0.1; done")
         self.c.wait_state(job, "RUNNING")
         self.c.run("scontrol", "reconfigure")
         wait_for(lambda: "added" in self.c.run("sinfo", "-h", "-o", "%P"), 10, "partition added")
+        self.c.run("touch", "job.go")
         self.c.wait_state(job, "COMPLETED")
         self.assertEqual(self.c.wait_end(self.c.submit("-p", "added"))["NodeList"], "n1")
 
@@ -174,19 +176,21 @@ class Restart(ClusterTest):
                  15, f"end of {name}")
 
     def test_job_outlives_the_node_daemon(self):
-        job = self.c.submit("-o", "out.%j", "--wrap", "echo begin; sleep 2; echo end")
+        job = self.c.submit("-o", "out.%j", "--wrap", "echo begin; until [ -e outlives.go ]; do sleep 0.1; done; echo end")
         node = self.c.wait_state(job, "RUNNING")["NodeList"]
         self.c.wait_text("out." + job, "begin")
         self.stop(node, signal.SIGKILL)
         self.assertEqual(self.c.local("up").returncode, 0)
+        self.c.run("touch", "outlives.go")
         self.assertEqual(self.c.wait_end(job)["JobState"], "COMPLETED")
         self.assertEqual(self.c.read("out." + job), "begin\nend\n")
 
     def test_job_ends_while_the_node_daemon_is_away(self):
-        job = self.c.submit("-o", "out.%j", "--wrap", "echo begin; sleep 1; exit 3")
+        job = self.c.submit("-o", "out.%j", "--wrap", "echo begin; until [ -e away.go ]; do sleep 0.1; done; exit 3")
         node = self.c.wait_state(job, "RUNNING")["NodeList"]
         self.c.wait_text("out." + job, "begin")
         self.stop(node, signal.SIGKILL)
+        self.c.run("touch", "away.go")
         self.c.run("sleep", "1.5")
         self.assertEqual(self.c.local("up").returncode, 0)
         self.assertEqual(self.c.wait_end(job)["ExitCode"], "3:0")
@@ -239,11 +243,12 @@ class Restart(ClusterTest):
 
     def test_controller_keeps_jobs_over_a_stop(self):
         waiting = self.c.submit("--begin=now+1hour", "-J", "later")
-        running = self.c.submit("--wrap", "sleep 2")
+        running = self.c.submit("--wrap", "until [ -e kept.go ]; do sleep 0.1; done")
         self.c.wait_state(running, "RUNNING")
         self.stop("flurmctld")
         self.assertEqual(self.c.local("up").returncode, 0)
         self.assertEqual(self.c.job(waiting)["JobName"], "later")
+        self.c.run("touch", "kept.go")
         self.c.wait_state(running, "COMPLETED")
         self.c.run("scancel", waiting)
 

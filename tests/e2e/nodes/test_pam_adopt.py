@@ -61,8 +61,8 @@ class Login(cgroups.CgroupTest):
 
     def test_a_login_is_part_of_the_job(self):
         self.configure("")
-        job = self.c.submit("--wrap", "sleep 300", user=USER)
-        self.c.wait_state(job, "RUNNING")
+        job = self.c.submit("--wrap", "echo ready; sleep 300", user=USER)
+        self.c.wait_text(f"slurm-{job}.out", "ready", 60)  # RUNNING does not mean that the extern step exists
         process = self.log_in()
 
         def inside():

@@ -114,9 +114,12 @@ class Accounts(unittest.TestCase):
         with Enforcing() as c:
             c.sacctmgr("add", "qos", "high")
             c.change("user", USER, "qos+=high")
-            own, given = c.sbatch("--qos=high", "--begin=now+5"), c.sbatch("--begin=now+5")
+            blocker = c.sbatch("-N2", "--exclusive", user=OTHER)
+            c.until(blocker, "RUNNING", "None")
+            own, given = c.sbatch("--qos=high"), c.sbatch()
             c.run("scontrol", "update", "jobid=" + given, "qos=high", user="root")
             c.change("user", USER, "qos-=high")
+            c.run("scancel", blocker)
             c.until(own, "PENDING", "InvalidQOS")
             c.until(given, "RUNNING", "None")
             c.change("user", USER, "qos+=high")

@@ -64,6 +64,8 @@ class ByAccount(unittest.TestCase):
             for account in ("a", "b"):
                 c.sacctmgr("add", "account", account)
                 c.sacctmgr("add", "user", "root", f"account={account}")
+            wait_for(lambda: "Account=b UserName=root" in c.run("scontrol", "show", "assoc_mgr", "flags=assoc"),
+                     what="the associations")
             job = lambda *words: c.submit("-n1", "-w", "n1", "-o", "/dev/null", *words, "--wrap", "sleep 300")
             first, second = job("-A", "a", "-L", "lic:2"), job("-A", "a")
             for each in (first, second):

@@ -65,7 +65,7 @@ class Completing(ClusterTest):
         cls.folder = tempfile.mkdtemp(prefix="flurm-")
         epilog = os.path.join(cls.folder, "epilog")
         with open(epilog, "w") as file:
-            file.write("#!/bin/sh\nsleep 4\n")
+            file.write(f"#!/bin/sh\nsleep 4\nuntil [ -e {cls.folder}/go ]; do sleep 0.1; done\n")
         os.chmod(cls.folder, 0o755)
         os.chmod(epilog, 0o755)
         cls.extra = SOON + f"Epilog={epilog}\nCompleteWait=20\n"
@@ -76,7 +76,16 @@ class Completing(ClusterTest):
         wait_for(lambda: self.c.state(first) == "COMPLETING", 30, "its epilog")
         second = self.c.submit("-w", "n2", "--wrap", "sleep 100")
         states = set()
-        wait_for(lambda: states.add((self.c.state(first), self.c.state(second))) or self.c.state(second) == "RUNNING", 60, "its start")
+
+        def started():
+            # In this order: otherwise the first job could end, and the second start, between the two queries.
+            of_second = self.c.state(second)
+            states.add((self.c.state(first), of_second))
+            return of_second == "RUNNING"
+
+        started()
+        self.c.run("touch", self.folder + "/go")
+        wait_for(started, 60, "its start")
         self.assertIn(("COMPLETING", "PENDING"), states)
         self.assertNotIn(("COMPLETING", "RUNNING"), states)
 

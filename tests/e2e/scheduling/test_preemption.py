@@ -41,7 +41,8 @@ class ByPartition(Preempting):
     extra = "PreemptType=preempt/partition_prio\nPreemptMode=CANCEL\n" + PARTITIONS
 
     def test_cancel(self):
-        low = self.running("low", "-N2", "--exclusive")
+        low = self.running("low", "-N2", "--exclusive", script="echo ready; exec sleep 1000")
+        self.c.wait_text(f"slurm-{low}.out", "ready")
         record = self.c.job(low)
         self.assertEqual(record["PreemptEligibleTime"], record["StartTime"])
         high = self.running("high")

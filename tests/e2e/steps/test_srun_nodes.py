@@ -206,17 +206,21 @@ class Others(ClusterTest):
 
     def test_sattach(self):
         job = self.c.submit("-n2", "-o", "/dev/null",
-                            script="srun -n2 sh -c 'touch up.$SLURM_PROCID; while [ ! -e go ]; do sleep 0.1; done; echo line $SLURM_PROCID'")
+                            script="srun -n2 sh -c 'echo up; touch up.$SLURM_PROCID; "
+                                   "while [ ! -e go ]; do sleep 0.1; done; echo line $SLURM_PROCID'")
         # A step that is known to the controller may have no tasks yet; a real slurmd sends clients away then too.
         wait_for(lambda: all(os.path.exists(f"{self.c.work}/up.{task}") for task in range(2)), 20, "the tasks")
         done = []
-        follower = threading.Thread(target=lambda: done.append(self.c.try_run("sattach", "--label", job + ".0")))
+        attach = f"exec sattach --label {job}.0 > attached"
+        follower = threading.Thread(target=lambda: done.append(self.c.try_run("sh", "-c", attach)))
         follower.start()
-        time.sleep(1)
+        for task in range(2):  # sattach gets the earlier output as soon as it is attached
+            self.c.wait_text("attached", f"{task}: up")
         open(self.c.work + "/go", "w").close()
         follower.join(30)
         os.unlink(self.c.work + "/go")
-        self.assertEqual(sorted(done[0].stdout.splitlines()), ["0: line 0", "1: line 1"], done[0].stderr)
+        self.assertEqual(sorted(self.c.read("attached").splitlines()), ["0: line 0", "0: up", "1: line 1", "1: up"],
+                         done[0].stderr)
         self.c.wait_state(job, "COMPLETED")
 
     def broadcast(self, *options):
@@ -641,11 +645,13 @@ class Survival(ClusterTest):
     nodes = 2
 
     def test_output_goes_on_and_ends_are_told(self):
-        script = "i=0; while [ $i -lt 400 ]; do head -c 26215 /dev/zero | tr '\\0' $SLURM_PROCID; i=$((i+1)); sleep 0.01; done; exit 4"
+        script = ("echo >> writing; i=0; while [ $i -lt 400 ]; do "
+                  "head -c 26215 /dev/zero | tr '\\0' $SLURM_PROCID; i=$((i+1)); sleep 0.01; done; exit 4")
         done = []
         runner = threading.Thread(target=lambda: done.append(self.c.try_run("srun", "-N2", "-n4", "sh", "-c", script, timeout=120)))
         runner.start()
         wait_for(lambda: self.c.squeue("%t") == [["R"]], 20, "the job")
+        self.c.wait_text("writing", "\n" * 4)
         time.sleep(1)
         for name in ("n1", "n2"):
             kill(self.c.pid(name))
@@ -682,13 +688,16 @@ class Survival(ClusterTest):
             self.assertEqual(self.c.read(f"code.{s}").strip(), str(s % 5), self.c.read(f"err.{s}"))
 
     def test_an_end_without_a_daemon(self):
+        script = "echo up > alone; until [ -e alone.go ]; do sleep 0.1; done; exit 6"
         done = []
         runner = threading.Thread(target=lambda: done.append(
-            self.c.try_run("srun", "-N1", "-w", "n1", "sh", "-c", "sleep 2; exit 6", timeout=60)))
+            self.c.try_run("srun", "-N1", "-w", "n1", "sh", "-c", script, timeout=60)))
         runner.start()
         wait_for(lambda: self.c.squeue("%t") == [["R"]], 20, "the job")
+        self.c.wait_text("alone", "up")
         time.sleep(0.5)
         kill(self.c.pid("n1"))
+        self.c.run("touch", "alone.go")
         time.sleep(3)
         self.c.up()
         runner.join(50)

@@ -253,7 +253,8 @@ class Foreign(StepTest):
 
     @unittest.skipIf(REAL or REAL_NODES, "our supervisor's sockets")
     def test_sockets_of_a_step(self):
-        job = self.c.submit("-o", "held.out", "--wrap", "srun sh -c 'echo up; sleep 5; echo end'")
+        job = self.c.submit("-o", "held.out", "--wrap",
+                            "srun sh -c 'echo up; until [ -e sockets.go ]; do sleep 0.1; done; echo end'")
         self.c.wait_text("held.out", "up")
         found = subprocess.run(["find", self.c.dir + "/spool", "-type", "s"], capture_output=True, text=True).stdout.split()
         self.assertTrue([path for path in found if path.endswith(".sock")], found)
@@ -281,17 +282,19 @@ for path in sys.argv[1:]:
         for line in told.splitlines():
             if line.endswith(".sock"):
                 self.assertTrue(line.startswith("closed"), line)
+        self.c.run("touch", "sockets.go")
         self.assertEqual(self.c.wait_end(job)["JobState"], "COMPLETED")
         self.assertEqual(self.c.read("held.out"), "up\nend\n")
 
     def test_streams_of_another(self):
-        job = self.c.submit("-o", "held2.out", "--wrap", "srun sh -c 'echo up; sleep 4'")
+        job = self.c.submit("-o", "held2.out", "--wrap", "srun sh -c 'echo up; until [ -e streams.go ]; do sleep 0.1; done'")
         self.c.wait_text("held2.out", "up")
         self.assertIn("no tasks running", self.c.try_run("sattach", job + ".0", user=self.user, timeout=30).stderr)
         for argv in (["scancel", job + ".0"], ["srun", "--jobid", job, "--overlap", "true"],
                      ["sbcast", "-f", "-j", job, "/bin/true", self.c.work + "/cast2"],
                      ["scontrol", "update", f"stepid={job}.0", "timelimit=1"]):
             self.assertNotEqual(self.c.try_run(*argv, user=self.user, timeout=30).returncode, 0, argv)
+        self.c.run("touch", "streams.go")
         self.assertEqual(self.c.wait_end(job)["JobState"], "COMPLETED")
 
 

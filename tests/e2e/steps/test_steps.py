@@ -44,10 +44,11 @@ class Srun(StepTest):
         self.assertEqual(done.returncode, 137)
 
     def test_waits_for_resources_and_is_told(self):
-        first = self.start("salloc", "-N3", "--exclusive", "sleep", "3")
+        first = self.start("salloc", "-N3", "--exclusive", "sh", "-c", "until [ -e first.go ]; do sleep 0.1; done")
         wait_for(lambda: self.c.squeue("%t") == [["R"]], 20, "the first allocation")
         second = self.start("srun", "-N1", "hostname")
         wait_for(lambda: ["PD"] in self.c.squeue("%t"), 20, "a waiting srun")
+        self.c.run("touch", "first.go")
         out = self.output_of(second)
         self.assertIn("queued and waiting for resources", out)
         self.assertIn("has been allocated resources", out)
@@ -100,10 +101,12 @@ class Srun(StepTest):
         wait_for(lambda: not self.c.squeue("%i"), 20, "empty queue")
 
     def test_notify(self):
-        process = self.start("salloc", "sleep", "4")
+        process = self.start("sh", "-c", "exec salloc sh -c 'until [ -e notify.go ]; do sleep 0.1; done' >notify.out 2>&1")
         job = wait_for(lambda: self.c.squeue("%i", "-t", "R"), 20, "an allocation")[0][0]
         self.c.run("scontrol", "notify", job, "the moon is full")
-        self.assertIn("the moon is full", self.output_of(process))
+        self.c.wait_text("notify.out", "the moon is full")
+        self.c.run("touch", "notify.go")
+        self.output_of(process)
 
 
 class Salloc(StepTest):
@@ -171,7 +174,10 @@ class StepsInScripts(StepTest):
         self.assertLess(max(times) - min(times), 6, out)
 
     def test_steps_that_need_all_follow_each_other(self):
-        _, out = self.script("for i in 1 2; do srun -n2 sh -c 'echo $SLURM_STEP_ID; sleep 1' & done; wait",
+        _, out = self.script("for i in 1 2; do srun -n2 sh -c 'echo $SLURM_STEP_ID; "
+                             "until [ -e follow.go ]; do sleep 0.1; done' & done",
+                             "until scontrol show step | grep -q State=PENDING; do sleep 0.1; done",
+                             "touch follow.go; wait",
                              options=("-n2", "-N1"))
         self.assertIn("temporarily disabled, retrying (Requested nodes are busy)", out)
         self.assertIn("Step created for job", out)
@@ -187,7 +193,9 @@ class StepsInScripts(StepTest):
     def test_overlap(self):
         # In salloc: a batch script's SLURM_MEM_PER_CPU makes Slurm 22.05 refuse --overlap for want of memory.
         done = self.c.try_run("salloc", "-n2", "-N1", "sh", "-c",
-                              "srun -n2 sleep 4 & sleep 1; srun --overlap -n2 sh -c 'echo over $SLURM_STEP_ID'; wait")
+                              "srun -n2 sh -c 'touch overlap.up; until [ -e overlap.go ]; do sleep 0.1; done' & "
+                              "until [ -e overlap.up ]; do sleep 0.1; done; "
+                              "srun --overlap -n2 sh -c 'echo over $SLURM_STEP_ID'; touch overlap.go; wait")
         self.assertEqual(done.stdout.count("over 1"), 2, done.stdout + done.stderr)
         self.assertNotIn("busy", done.stderr)
 

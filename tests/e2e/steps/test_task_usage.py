@@ -8,10 +8,10 @@ import unittest
 from harness.accounted import Measured, ORACLE
 from harness.cluster import REAL_NODES, main, wait_for
 
-# Writes and reads so many megabytes, perhaps holds some in memory, works a moment, and waits.
+# Writes and reads so many megabytes, perhaps holds some in memory, works a moment, and perhaps waits for tasks.go.
 PROGRAM = """
-import sys, time
-megabytes, data, ready, wait = int(sys.argv[1]), sys.argv[2], sys.argv[3], float(sys.argv[4])
+import os, sys, time
+megabytes, data, ready, wait = int(sys.argv[1]), sys.argv[2], sys.argv[3], sys.argv[4] == "1"
 with open(data, "wb", buffering=0) as file:
     for _ in range(megabytes):
         file.write(b"x" * 1000000)
@@ -23,7 +23,8 @@ end = time.process_time() + 1.2
 while time.process_time() < end:
     pass
 open(ready, "w").close()
-time.sleep(wait)
+while wait and not os.path.exists("tasks.go"):
+    time.sleep(0.1)
 """
 
 
@@ -82,10 +83,11 @@ class TaskUsage(unittest.TestCase):
         return wait_for(over, 30, "the step's record")
 
     def test_while_it_runs_and_afterwards(self):
-        job = self.c.submit("-N2", "-n2", "-o", "/dev/null", script=self.program("run", 4))
+        job = self.c.submit("-N2", "-n2", "-o", "/dev/null", script=self.program("run", 1))
         wait_for(lambda: all(os.path.exists(f"{self.c.work}/run.ready.{task}") for task in range(2)), 30, "the tasks")
         time.sleep(1.5)  # a sample
         row = self.sstat(job + ".0")
+        self.c.run("touch", "tasks.go")
         self.check(row)
         if not ORACLE:  # where slurmd begins to count is a matter of chance
             self.assertNotEqual(row["AveCPUFreq"], "0")
