@@ -349,6 +349,7 @@ TEST_F(LinkTest, encrypted_calls_cannot_be_read_or_changed_on_the_way) {
     seen_by_a[1].port = free_port();
     LinkOptions of_a = link_options(seen_by_a, 0), of_b = link_options(members, 1);
     of_a.tls = of_b.tls = tls;
+    of_a.silence_ms = of_b.silence_ms = 120'000;  // pings wait behind the large call, for seconds under TSan
     Wire wire(loop_, seen_by_a[1].port, members[1].port);
     Link& a = start(of_a);
     Link& b = start(of_b);
@@ -356,7 +357,8 @@ TEST_F(LinkTest, encrypted_calls_cannot_be_read_or_changed_on_the_way) {
     EXPECT_EQ(call(a, b.self(), kEcho, "nobody else's").value(), "echo nobody else's");
     EXPECT_EQ(wire.heard.find("nobody") == std::string::npos, tls == LinkTls::require);
     const std::string large(10'000'000, 'x');
-    EXPECT_EQ(call(a, b.self(), kEcho, large).value(), "echo " + large);
+    const auto echoed = call(a, b.self(), kEcho, large, 120'000);  // its speed is not under test
+    EXPECT_TRUE(echoed == "echo " + large) << (echoed ? "" : echoed.error().text);
     if (tls == LinkTls::no) continue;
     wire.spoil = true;
     EXPECT_FALSE(call(a, b.self(), kEcho, "changed", 2000));

@@ -27,5 +27,5 @@ extern "C" const char* __tsan_default_options() { return default_options(); }
 extern "C" const char* __lsan_default_suppressions() { return "leak:libpmix.so"; }
 /// libuv closes descriptors with a raw system call, so TSan takes a reused number for the descriptor that libuv
 /// watched. OpenPMIx's listener thread closes the pipe that woke it.
-extern "C" const char* __tsan_default_suppressions() { return "race:^epoll_ctl$\nrace:pmix_ptl_base_stop_listening"; }
+extern "C" const char* __tsan_default_suppressions() { return "race_top:^close$"; }
 // NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)

@@ -3,6 +3,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <fstream>
+
 #include "exec/fd.hpp"
 #include "exec/step_order.hpp"
 #include "noded/testing/node_world.hpp"
@@ -192,6 +194,9 @@ pid_t process_of(std::uint32_t uid, std::vector<std::string> environment) {
   open_until_exec.reset();
   char nothing;
   EXPECT_EQ(read(begun.get(), &nothing, 1), 0);
+  // exec closes descriptors before the new environment appears in /proc.
+  const std::string environment_file = fmt::format("/proc/{}/environ", pid);
+  for (int ms = 0; ms < 20'000 && std::ifstream(environment_file).peek() == EOF; ++ms) usleep(1000);
   return pid;
 }
 
