@@ -27,7 +27,7 @@ INDIRECT = {
     "power_programs.cpp": r'return \{config\.\w+_program, ".*',
     "power_saver.cpp": r"log_power\(.*",
     "session.cpp": r'\{"_[A-Z]+", "db\..*',
-    "tie_breaker.cpp": r"step_and_tell\(.*",
+    "tie_breaker.cpp": r"step_and_tell\(\s*.*",
 }
 
 

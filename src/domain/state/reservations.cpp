@@ -60,7 +60,7 @@ bool outstays(const ClusterState& state, const Job& job, TimeS now, std::int64_t
 enum class Due : std::uint8_t { nothing, used, idle, over };
 
 /// in_use() of many reservations, with one look at the queue.
-class Named {
+class NamedReservations {
  public:
   bool has(const ClusterState& state, const std::string& name) {
     if (!names_) {
@@ -79,7 +79,7 @@ class Named {
 };
 
 /// What has become of it, beside its jobs.
-Due due_of(const ClusterState& state, const Reservation& r, TimeS now, Named& named) {
+Due due_of(const ClusterState& state, const Reservation& r, TimeS now, NamedReservations& named) {
   const bool purges = r.has(flag::purge_comp);
   const bool is_over = !r.has(flag::time_float) && r.end < now && !r.recurring();
   if (!is_over && !(purges && r.start <= now && !r.has(flag::time_float))) return Due::nothing;
@@ -280,7 +280,7 @@ void pass_time(ClusterState& state, std::int64_t over_run_s) {
   for (JobId id : late)
     end_running(state, id, model::JobBase::timeout, model::JobReason::time_limit, Effect::End::time_limit);
   const auto before = state.reservations;
-  Named named;
+  NamedReservations named;
   for (const auto& each : before) {
     switch (due_of(state, *each, state.now, named)) {
       case Due::nothing:
@@ -301,7 +301,7 @@ void pass_time(ClusterState& state, std::int64_t over_run_s) {
 
 bool reservations_due(const ClusterState& state, TimeS now, std::int64_t over_run_s) {
   if (state.reservations.empty()) return false;
-  Named named;
+  NamedReservations named;
   for (const auto& each : state.reservations)
     if (due_of(state, *each, now, named) != Due::nothing) return true;
   return !state.active.for_each(

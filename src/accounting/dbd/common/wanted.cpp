@@ -17,14 +17,14 @@
 namespace flurm::dbd {
 namespace {
 
-bool before(std::string_view a, std::string_view b) {
+bool less_ignoring_case(std::string_view a, std::string_view b) {
   return std::ranges::lexicographical_compare(a, b, {}, lower_letter, lower_letter);
 }
 
 }  // namespace
 
 Wanted::Wanted(const std::vector<std::string>& list) : sorted_(list.begin(), list.end()) {
-  std::ranges::sort(sorted_, before);
+  std::ranges::sort(sorted_, less_ignoring_case);
 }
 
 Wanted::Wanted(const std::optional<std::vector<std::string>>& list) {
@@ -32,7 +32,7 @@ Wanted::Wanted(const std::optional<std::vector<std::string>>& list) {
 }
 
 bool Wanted::operator()(std::string_view item) const {
-  return sorted_.empty() || std::ranges::binary_search(sorted_, item, before);
+  return sorted_.empty() || std::ranges::binary_search(sorted_, item, less_ignoring_case);
 }
 
 bool Wanted::operator()(std::uint32_t number) const { return sorted_.empty() || (*this)(std::to_string(number)); }

@@ -17,13 +17,13 @@ bool wanted(const std::optional<std::vector<std::string>>& names, std::string_vi
   return !names || ctld::wanted(*names, name);
 }
 
-struct Viewer {
+struct ShareViewer {
   bool own_only = false;            // and those of the accounts that they coordinate
   std::string name;                 // empty: this machine does not know them
 };
 
 wire::SharesResponse shares_for(const state::ClusterState& state, const wire::SharesRequest& request,
-                                const Viewer& viewer) {
+                                const ShareViewer& viewer) {
   const acct::Books& books = *state.books;
   wire::SharesResponse response;
   for (const auto& [id, tres] : books.tres.rows()) response.tres_names.push_back(tres_name(*tres));
@@ -76,7 +76,7 @@ wire::SharesResponse shares_for(const state::ClusterState& state, const wire::Sh
 Answer share_info(Controller& c, const Call& call) {
   const auto* request = call.as<wire::SharesRequest>();
   if (!request) return rc_answer(call, Errc::communications_receive);
-  Viewer viewer{.own_only = c.config->private_data & conf::kPrivateUsage && !c.is_operator(call.uid)};
+  ShareViewer viewer{.own_only = c.config->private_data & conf::kPrivateUsage && !c.is_operator(call.uid)};
   if (const auto sender = c.users.cached_by_uid(call.uid)) viewer.name = sender->name;
   return long_answer(
       call, wire::MsgType::RESPONSE_SHARE_INFO,
