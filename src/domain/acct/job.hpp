@@ -29,7 +29,7 @@ enum JobStateNumber : std::uint32_t {
   job_base_mask = 0xff,
   job_requeue_flag = 0x400,
   job_resizing_flag = 0x2000,
-  job_revoked_flag = 0x10000,
+  job_revoked_flag = 0x80000,
 };
 
 /// How the columns of a job are filled and told where a member of the same name does it (job_columns.def).

@@ -430,7 +430,10 @@ void sift(std::vector<acct::Job>& jobs, const Question& question, const JobFilte
                   [&](const acct::Job& job) { return job.state > acct::job_suspended || !job_filter.of_owners(job); });
   } else {
     std::erase_if(jobs, [&](const acct::Job& job) { return !job_filter.passes(job); });
-    if (!(cond.flags & wire::JobCond::all_runs)) drop_earlier_runs(jobs);
+    if (!(cond.flags & wire::JobCond::all_runs)) {
+      std::erase_if(jobs, [](const auto& job) { return job.state == acct::job_revoked_flag; });
+      drop_earlier_runs(jobs);
+    }
   }
   // Scripts and environments are nobody else's, whatever the configuration says.
   if (question.hidden.jobs || (cond.flags & (wire::JobCond::scripts_only | wire::JobCond::environments_only) &&
