@@ -97,3 +97,11 @@ groups:
           severity: warning
         annotations:
           summary: "Job submission is disabled: run flurm resume to enable it"
+
+      - alert: FlurmSiblingUnreachable
+        expr: max by (sibling) (flurm_federation_sibling_reachable) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Cluster {{ $labels.sibling }} is unreachable: see flurm federation status"

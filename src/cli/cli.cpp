@@ -162,6 +162,17 @@ void observing_commands(CLI::App& app, int& status) {
   auto* cycle = scheduler->add_subcommand("run-cycle", "run a scheduling cycle now");
   cycle->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
   cycle->callback([&] { status = order_and_print(options.local_dir, "/api/scheduler/run-cycle", {}); });
+
+  auto* federation = app.add_subcommand("federation", "inspect the federation, or release a job's lock");
+  federation->require_subcommand(1);
+  add(*federation, "status", "show the member clusters, and the jobs locked by unreachable ones")
+      ->callback(page("/api/v1/federation", false));
+  auto* release = federation->add_subcommand("release",
+                                             "release a job's lock that an unreachable cluster holds. "
+                                             "Warning: if that cluster is still running the job, it runs twice");
+  release->add_option("JOBID", job, "job ID, as listed by 'flurm federation status'")->required();
+  release->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
+  release->callback([&] { status = order_and_print(options.local_dir, "/api/v1/federation/release", {{"job", job}}); });
 }
 
 void backup_commands(CLI::App& app, int& status) {

@@ -95,3 +95,17 @@ withPage('all views fit a telephone, dark and light', {viewport: {width: 360, he
   await page.getByRole('button', {name: 'Toggle dark mode'}).click();
   assert.ok(await brightness() > 200);
 });
+
+// This cluster is in no federation, so a member's responses are substituted.
+withPage('a member shows its federation and the copies of a job', {}, async (page, see) => {
+  const job = submit('-H', '--wrap', 'true');
+  await page.route('**/api/v1/federation', route => route.fulfill({json: {name: 'grid', clusters: [
+    {name: 'west', state: 'ACTIVE', software: 'Slurm', reachable: false, since: 1e9, synced: false, queued_messages: 2, locks: 1}]}}));
+  await page.route('**/explain', route => route.fulfill({json: {summary: 'It is pending on other clusters.', federation: [
+    {cluster: 'west', origin: false, reachable: true, copy: 'holds the lock'}]}}));
+  await page.getByRole('link', {name: 'Controllers'}).click();
+  await see('Federation grid');
+  await see('unreachable since');
+  await page.evaluate(id => location.hash = `job?id=${id}`, job);
+  await see('holds the lock');
+});

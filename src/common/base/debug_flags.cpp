@@ -38,7 +38,7 @@ constexpr DebugFlag kFlags[] = {
     {"DBD_Agent", 51, "accounting.*", "the controller's connection and requests to the accounting daemon"},
     {"Dependency", 53, "trace.dependency", "a job's remaining dependencies"},
     {"Energy", 18, "noded.energy*", "each energy reading that a node reports"},
-    {"Federation", 48, "", "federations are not supported"},
+    {"Federation", 48, "federation.sent federation.received", "messages between the clusters of a federation"},
     {"Gang", 13, "trace.turn", "jobs whose gang time slice starts or ends"},
     {"GLOB_SILENCE", 23, "", "only suppresses a message in Slurm's commands"},
     {"Gres", 6, "trace.gres gres.*", "the GRES allocated to a job on each node, and detected GPUs"},

@@ -503,6 +503,9 @@ rpc::ServerOptions Core::server_options() {
     (void)users_.by_uid(request.identity.uid);
     (void)hosts_.look_up(request.peer);
   };
+  options.keeps_sibling = [this](const std::string& cluster) {
+    return replica_.federation().keeps_connection(cluster, io::now());
+  };
   options.page = [this](const std::string& path) { return web_page(controller_, path); };
   return options;
 }

@@ -5,6 +5,7 @@
 
 #include "auth/users.hpp"
 #include "handlers/context/handlers.hpp"
+#include "handlers/federation/redirect.hpp"
 #include "io/worker.hpp"
 #include "replica/leader_proxy.hpp"
 #include "wire/sluids.hpp"
@@ -120,6 +121,11 @@ const std::map<MsgType, Route>& routes() {
       {REQUEST_SET_SUSPEND_EXC_PARTS, {set_power_exceptions, administrators, kEaccess}},
       {REQUEST_SET_SUSPEND_EXC_STATES, {set_power_exceptions, administrators, kEaccess}},
       {ACCOUNTING_UPDATE_MSG, {accounting_update, daemons, kDenied}},
+      // federation
+      {REQUEST_PERSIST_INIT, {sibling_connected, daemons, kNotRoot}},
+      {REQUEST_CTLD_MULT_MSG, {sibling_messages, daemons, kDenied}},
+      {REQUEST_SIB_JOB_LOCK, {sibling_messages, daemons, kDenied}},
+      {REQUEST_SIB_JOB_UNLOCK, {sibling_messages, daemons, kDenied}},
       {REQUEST_FED_INFO, {federation_info, anybody}},
       // the controller
       {REQUEST_PING, {ping, anybody}},
@@ -209,6 +215,7 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
     co_return rc_answer(call, route.refusal);
   }
   if (route.of != Of::process) replace_sluids(controller, call);
+  if (auto elsewhere = redirect(controller, call)) co_return std::move(*elsewhere);
   if (route.read) co_return route.read(controller, call);
   auto task = route.write(controller, std::move(call));
   co_return co_await task;

@@ -3,6 +3,7 @@
 #include "http_api/api.hpp"
 
 #include "http_api/explanation.hpp"
+#include "http_api/federation_status.hpp"
 #include "http_api/feed.hpp"
 #include "http_api/job_orders.hpp"
 #include "http_api/monitoring.hpp"
@@ -138,6 +139,8 @@ class Api::Routes {
         {"/api/inspect", operators, Kind::monitoring, observed<inspection>},
         {"/api/nodes", readers, Kind::list, nodes},
         {"/api/accounts", readers, Kind::list, accounts},
+        {"/api/v1/federation", readers, Kind::list, federation},
+        {"/api/v1/federation/clusters", readers, Kind::list, clusters},
         {"/api/jobs", readers, Kind::list, jobs},
         {"/api/jobs/{job}", readers, Kind::list, one_job},
         {"/api/jobs/{job}/explain", readers, Kind::explanation, explain},
@@ -216,6 +219,12 @@ class Api::Routes {
   }
   static http::Response accounts(Routes&, const Asked& asked) {
     return asked.answer(account_list(*asked.state, asked.viewer));
+  }
+  static http::Response federation(Routes&, const Asked& asked) {
+    return asked.answer(federation_status(*asked.state, asked.viewer));
+  }
+  static http::Response clusters(Routes&, const Asked& asked) {
+    return asked.answer(federation_clusters(*asked.state));
   }
   static http::Response jobs(Routes&, const Asked& asked) {
     return asked.answer(job_list(*asked.state, asked.viewer, asked.request.query));

@@ -50,6 +50,7 @@ class Explainer {
         .set("remedies", remedies)
         .set("priority", parts)
         .set("start", start(found));
+    siblings();
     return std::move(out_);
   }
 
@@ -77,7 +78,47 @@ class Explainer {
     return std::move(out_);
   }
 
+  /// The origin's record of a job that is on other clusters.
+  Report elsewhere() && {
+    const std::string holder = state_.federation.names(model::cluster_bit(job_.fed->holder));
+    begin(job_.state.ended()
+              ? fmt::format("ended as {} on cluster {}.", model::job_state_name({job_.state.base, 0}), holder)
+          : job_.fed->started ? fmt::format("is running on cluster {}.", holder)
+                              : "is pending on other clusters.");
+    if (!job_.state.ended()) siblings();
+    return std::move(out_);
+  }
+
  private:
+  void siblings() {
+    if (!job_.fed || job_.fed->local_only) return;
+    const fed::Federation& federation = state_.federation;
+    const model::Federated& record = *job_.fed;
+    const model::ClusterId origin = model::origin_of(job_.id);
+    Json clusters = Json::list();
+    out_.text += "\nFederation\n";
+    for (const fed::Member& member : federation.members) {
+      const model::ClusterSet bit = model::cluster_bit(member.id);
+      if (!(record.viable & bit) && member.id != origin) continue;
+      const fed::Sibling* sibling = federation.sibling(member.id);
+      const bool reachable = !sibling || sibling->reachable;
+      const std::string_view copy = record.holder == member.id  ? (record.started ? "running" : "holds the lock")
+                                    : !(record.viable & bit)    ? "not eligible"
+                                    : origin != federation.self ? (sibling ? "eligible" : "pending")
+                                    : record.active & bit       ? "pending"
+                                    : (record.declined | record.deferred) & bit ? "rejected or removed"
+                                                                                : "no copy";
+      clusters.add(Json::object()
+                       .set("cluster", member.name)
+                       .set("origin", member.id == origin)
+                       .set("reachable", reachable)
+                       .set("copy", copy));
+      say(fmt::format("  {}{}: {}{}", member.name, member.id == origin ? " (origin)" : "", copy,
+                      reachable ? "" : ", unreachable"));
+    }
+    out_.json.set("federation", clusters);
+  }
+
   void say(const std::string& text) { out_.text += printable(text) + "\n"; }
 
   void begin(const std::string& rest) {
@@ -273,6 +314,8 @@ class Explainer {
 
 Report explanation(sched::Planner& planner, const State& state, const conf::Config& config, const Viewer& viewer,
                    const model::Job& job, TimeS now) {
+  if (job.fed && job.state.has(model::job_flag::revoked) && (job.fed->started || job.fed->active))
+    return Explainer(state, viewer, job, now).elsewhere();
   if (!job.state.pending()) return Explainer(state, viewer, job, now).started();
   sched::Explanation found =
       sched::explain(planner, ctld::scheduler_view(state), ctld::scheduler_limits(config), job.id, now);

@@ -1,5 +1,5 @@
 # What a controller tells over HTTP. The files of page/ become part of the program.
-flurm_library(NAME http_api SELDOM DEPS base model conf acct state sched io auth rpc http replica leader handlers)
+flurm_library(NAME http_api SELDOM DEPS base model conf acct federation state sched io auth rpc http replica leader handlers)
 
 file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/page/*)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page_files})

@@ -107,6 +107,14 @@ void add_nodes(Exposition& out, const Census& census) {
   by_state("gpus", "GPUs by state", &Load::gpus, 1);
 }
 
+void add_siblings(Exposition& out, const fed::Federation& federation) {
+  const auto name = [&](model::ClusterId id) { return label("sibling", federation.names(model::cluster_bit(id))); };
+  out.gauge("federation_sibling_reachable", "1 if this sibling cluster is reachable");
+  for (const auto& [id, sibling] : federation.siblings) out.value(int{sibling.reachable}, name(id));
+  out.gauge("federation_messages_queued", "Messages that this sibling cluster has not acknowledged");
+  for (const auto& [id, sibling] : federation.siblings) out.value(sibling.outbox.size(), name(id));
+}
+
 void add_migration(Exposition& out, const ProcessFacts::Migration& migration) {
   out.gauge("migration_mode", "1 for the current migration mode").value(1, label("mode", migration.mode));
   out.gauge("migration_differences", "Differences between slurmctld's state and FLURM's copy of it")
@@ -164,6 +172,7 @@ std::string metrics(const Observed& now, MetricsFormat format) {
   if (now.process.serves) {
     add_jobs(out, now);
     add_nodes(out, now.census);
+    add_siblings(out, now.state.federation);
   }
   add_log(out, now.process);
   add_migration(out, now.process.migration);

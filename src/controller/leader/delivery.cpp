@@ -1,6 +1,8 @@
 // leader/delivery.cpp — see delivery.hpp.
 #include "leader/delivery.hpp"
 
+#include <netdb.h>
+
 #include "base/log.hpp"
 #include "io/users_host.hpp"
 #include "wire/msg/return_code.hpp"
@@ -105,6 +107,20 @@ io::Task<> Delivery::tell_client(rpc::Address client, wire::MsgType type, std::s
   if (!answered)
     log(Level::verbose, "client.not_told",
         {{"client", client.text()}, {"type", wire::msg_type_name(type)}, {"error", answered.error().text}});
+}
+
+wire::Addr resolved(const rpc::Address& at) {
+  addrinfo wish{};
+  wish.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (getaddrinfo(at.host.c_str(), nullptr, &wish, &found) != 0) return {};
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, freeaddrinfo);
+  if (found->ai_family == AF_INET) {
+    const auto& address = reinterpret_cast<const sockaddr_in*>(found->ai_addr)->sin_addr;
+    return wire::make_addr(std::string(reinterpret_cast<const char*>(&address), sizeof address), at.port);
+  }
+  const auto& address = reinterpret_cast<const sockaddr_in6*>(found->ai_addr)->sin6_addr;
+  return wire::make_addr(std::string(reinterpret_cast<const char*>(&address), sizeof address), at.port);
 }
 
 }  // namespace flurm::ctld

@@ -12,6 +12,9 @@
 
 namespace flurm::ctld {
 
+/// Blocks. Unspecified where the name service does not know it; the client looks for itself then.
+wire::Addr resolved(const rpc::Address& at);
+
 /// Where a node's daemon listens, and what it speaks (22.05 until it has registered).
 rpc::Address node_address(const model::Node& node);
 /// As far as its last registration says.

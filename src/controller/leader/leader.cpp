@@ -7,6 +7,7 @@
 #include "leader/buffer_keeper.hpp"
 #include "leader/client_watch.hpp"
 #include "leader/effects.hpp"
+#include "leader/federation_manager.hpp"
 #include "leader/leader_timer.hpp"
 #include "leader/node_monitor.hpp"
 #include "leader/power_saver.hpp"
@@ -20,6 +21,7 @@ struct Leader::Parts {
         reservations(context),
         scheduler(context, reservations),
         books_loader(context, accounting, scheduler),
+        federation(context, accounting, scheduler),
         timer(context, scheduler, reservations),
         client_watch(context, client, delivery, scheduler),
         effects(context, delivery, scheduler),
@@ -33,6 +35,7 @@ struct Leader::Parts {
   ReservationKeeper reservations;
   Scheduler scheduler;
   BooksLoader books_loader;
+  FederationManager federation;
   LeaderTimer timer;
   ClientWatch client_watch;
   Effects effects;
@@ -47,6 +50,7 @@ Leader::Leader(ControllerContext& context, rpc::Client& client, std::uint32_t no
 Leader::~Leader() = default;
 
 void Leader::start() {
+  parts_->federation.start();  // before the scheduler proposes anything
   parts_->effects.start();
   parts_->monitor.start();
   if (!parts_->context.replica.migration().beside_slurm()) parts_->power.start();
@@ -60,6 +64,7 @@ void Leader::start() {
 }
 
 void Leader::stop() {
+  parts_->federation.stop();
   parts_->accounting.stop();
   parts_->books_loader.stop();
   parts_->reporter.stop();
@@ -74,6 +79,7 @@ void Leader::stop() {
 
 void Leader::look() {
   parts_->effects.look();
+  parts_->federation.look();
   parts_->buffers.look();
   parts_->reporter.look();
 }

@@ -178,7 +178,12 @@ io::Task<bool> Scheduler::commit(sched::Plan plan, const state::ClusterState& pl
 
 io::Task<bool> Scheduler::commit_part(state::Schedule part, const state::ClusterState& planned_on) {
   using Start = state::Schedule::Start;
-  const auto starts = static_cast<std::uint32_t>(part.starts.size());
+  const auto has_lock = [&](const Start& each) {  // otherwise this only requests it
+    const model::Job* job = planned_on.job(each.job);
+    const model::ClusterId self = planned_on.federation.self;
+    return !job || !job->fed || model::origin_of(each.job) == self || job->fed->holder == self;
+  };
+  const auto starts = static_cast<std::uint32_t>(std::ranges::count_if(part.starts, has_lock));
   const auto backfilled = static_cast<std::uint32_t>(std::ranges::count(part.starts, true, &Start::backfilled));
   const std::uint32_t backfilled_het = backfilled_components(planned_on, part);
   const bool in_reservation =

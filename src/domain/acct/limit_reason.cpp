@@ -142,6 +142,7 @@ std::string reason_name(model::JobReason reason) {
       {cleaning, "Cleaning"},
       {prolog, "Prolog"},
       {deadline, "DeadLine"},
+      {fed_job_lock, "FedJobLock"},
       {out_of_memory, "OutOfMemory"},
       {dependency, "Dependency"},
       {part_node_limit, "PartitionNodeLimit"},

@@ -127,6 +127,7 @@ constexpr Option<CompletionOptions> kOptions<CompletionOptions>[] = {
 };
 template <>
 constexpr Option<DependencyOptions> kOptions<DependencyOptions>[] = {
+    {"disable_remote_singleton", &DependencyOptions::disable_remote_singleton},
     {"kill_invalid_depend", &DependencyOptions::kill_invalid_depend},
 };
 template <>

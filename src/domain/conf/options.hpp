@@ -79,7 +79,7 @@ struct CompletionOptions {
   std::string topic, topic_job_start;  ///< of jobcomp/kafka; empty: made of ClusterName
 };
 struct DependencyOptions {
-  bool kill_invalid_depend = false;
+  bool kill_invalid_depend = false, disable_remote_singleton = false;
 };
 struct CronOptions {
   bool enable = false;

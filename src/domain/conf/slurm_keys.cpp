@@ -144,7 +144,7 @@ std::span<const Key<Config>> slurm_keys() {
       plain("ExtSensorsFreq", later, &C::ext_sensors_freq),
       plain("ExtSensorsType", later, &C::ext_sensors_type),
       plain("FairShareDampeningFactor", acted, &C::fs_dampening_factor),
-      plain("FederationParameters", later, &C::fed_params),
+      plain("FederationParameters", clients, &C::fed_params),
       bounded("FirstJobId", acted, &C::first_job_id, 1),
       plain("GetEnvTimeout", later, &C::get_env_timeout),
       plain("GpuFreqDef", later, &C::gpu_freq_def),

@@ -52,6 +52,7 @@ const NodeShare* Allocation::share_on(NodeId node) const {
 }
 
 bool Job::misses_deadline(TimeS now) const {
+  if (runs_elsewhere()) return false;
   if (!request->deadline) return false;
   const bool could_start = priority != 0 && dependencies.empty() && request->begin_time <= now;
   std::int64_t minutes = 0;
@@ -211,6 +212,7 @@ void progress_fields(codec::Archive& ar, Job& j) {
   ar("steps_cpu_us", j.used.steps_cpu_us, codec::since(12));
   ar("node_memory_bytes", j.used.node_memory_bytes, codec::since(12));
   if (ar.version() >= 12) shared_optional(ar, "buffer", j.buffer);
+  ar("fed", codec::present_bool(j.fed), codec::since(15));
 }
 
 }  // namespace flurm::model

@@ -15,6 +15,7 @@
 #include "base/types.hpp"
 #include "model/burst_buffer.hpp"
 #include "model/cron.hpp"
+#include "model/federated.hpp"
 #include "model/gres.hpp"
 #include "model/job_state.hpp"
 #include "model/step_usage.hpp"
@@ -213,10 +214,15 @@ struct Job {
   std::vector<PriorityReached> priority_reached;
   std::uint64_t db_index = 0;  // of this run's record in accounting, where slurmctld began that; else 0
   std::shared_ptr<const BurstBuffer> buffer;  // null: it asked for none
+  Boxed<Federated> fed;                       // null outside a federation
 
   bool is_component_of(const HetPart& other) const { return het && het->leader() == other.leader(); }
   /// It has no burst buffer, or one that is ready for it to start.
   bool staged_in() const { return !buffer || buffer->step == BufferStep::staged_in; }
+  /// Another cluster has, or must first grant, the right to start it.
+  bool awaits_lock() const { return fed && fed->blocked; }
+  /// This is the origin's record of a job that another cluster has started. Its base state is still pending.
+  bool runs_elsewhere() const { return state.pending() && state.has(job_flag::revoked) && fed && fed->started; }
   /// Nothing is left of a burst buffer.
   bool staged_out() const { return !buffer || buffer->step == BufferStep::complete; }
   /// When accounting's present record of it begins: its submission, or the last change of its size.

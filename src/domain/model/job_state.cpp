@@ -36,6 +36,7 @@ std::string_view job_state_name(JobState state) {
   if (state.has(job_flag::completing)) return "COMPLETING";
   if (state.has(job_flag::configuring)) return "CONFIGURING";
   if (state.has(job_flag::stopped)) return "STOPPED";
+  if (state.has(job_flag::revoked)) return "REVOKED";
   const auto base = static_cast<std::size_t>(state.base);
   return base < kBaseNames.size() ? kBaseNames[base].name : "?";
 }

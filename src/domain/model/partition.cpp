@@ -182,6 +182,7 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("spec_cores_first", s.spec_cores_first, codec::since(12));
   ar("time_min_as_soft_limit", s.time_min_as_soft_limit, codec::since(12));
   ar("logs_starts", s.logs_starts, codec::since(13));
+  ar("remote_singletons", s.remote_singletons, codec::since(15));
 }
 
 }  // namespace flurm::model

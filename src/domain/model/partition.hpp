@@ -132,6 +132,7 @@ struct Settings {
   std::uint16_t max_batch_requeue = 5;
   bool backfill = true;
   TaskSet requeue_exit, requeue_exit_hold;  // exit codes after which a job starts over, or waits held to do so
+  bool remote_singletons = true;            // a singleton waits for jobs on all clusters of the federation
   bool kill_invalid_dependency = false;     // for jobs that do not say themselves
   bool ignore_prefer_validation = false;    // --prefer may name what no node can be for the job
   PriorityRule priority;                    // with `multifactor`

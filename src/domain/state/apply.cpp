@@ -7,6 +7,7 @@
 #include "state/accounting.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/federation.hpp"
 #include "state/gang.hpp"
 #include "state/priority.hpp"
 #include "state/usage.hpp"
@@ -39,7 +40,10 @@ Reply apply_command(ClusterState& state, const Command& command) {
   if ((std::exchange(state.turns_stale, false) && state.settings.preempt.gang()) || new_rules) arrange_turns(state);
   state.turns_stale = false;
   // A job that is cancelled because it can never start may decide about others.
-  while (std::exchange(state.dependencies_stale, false)) refresh_dependencies(state);
+  do {
+    while (std::exchange(state.dependencies_stale, false)) refresh_dependencies(state);
+    settle_federation(state);
+  } while (state.dependencies_stale);
   return reply;
 }
 

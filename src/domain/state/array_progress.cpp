@@ -31,7 +31,7 @@ bool is_counted(const model::Job* job) {
 
 Progress progress_of(const model::Job& job) {
   return {.known = true,
-          .pending = job.state.pending(),
+          .pending = job.state.pending() && !job.runs_elsewhere(),
           .ended = job.state.ended(),
           .finished = job.state.finished(),
           .good = job.state.finished() && job.state.base == model::JobBase::complete,

@@ -80,6 +80,7 @@ void rebuild_indexes(ClusterState& state) {
     } else if (!job->state.finished()) {
       state.active.set(id, job);
     }
+    if (job->fed && job->fed->due) state.federation_timers.set(id, job);
     if (!job->staged_out()) state.buffered.set(id, job);
     if (job->array && job->array->task != kNoVal32)
       state.array_tasks.set(std::uint64_t{job->array->array_job.v} << 32 | job->array->task,
@@ -235,6 +236,7 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("totals", s.totals, codec::since(kCountsJobs));
   ar("migration", s.migration, codec::since(kMigrates));
   ar("buffer_pools", s.buffer_pools, codec::since(kHasBurstBuffers));
+  ar("federation", s.federation, codec::since(kFederates));
 }
 
 std::string ClusterState::licenses() const {

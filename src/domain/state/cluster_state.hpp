@@ -15,6 +15,7 @@
 #include "acct/usage.hpp"
 #include "base/persistent_map.hpp"
 #include "base/types.hpp"
+#include "federation/federation.hpp"
 #include "model/format.hpp"
 #include "model/job.hpp"
 #include "model/node.hpp"
@@ -86,6 +87,7 @@ struct ClusterState {
   Sessions sessions;                 // of the controllers that proposed lately
   Drain drain;
   Migration migration;
+  fed::Federation federation;
   Totals totals;
   PersistentMap<model::Crontab> crontabs;  // by user id
   std::vector<model::BufferPool> buffer_pools;
@@ -124,6 +126,8 @@ struct ClusterState {
   PersistentMap<std::uint32_t> submitted;  // jobs that have not ended, by acct::scope_key(), tasks counted
   std::uint64_t tasks_without_record = 0;  // of all arrays, beyond the one record that stands for them
   std::uint64_t pending_tasks = 0;         // jobs that wait, each task of an array counted
+  PersistentMap<model::Job> federation_timers;  // jobs with Federated::due
+  std::vector<JobId> unsettled;                 // federated jobs that have changed; only inside apply()
   DependencyWatch dependency_watch;
   TurnWatch turn_watch;
   bool dependencies_stale = false;  // jobs changed such that dependencies must be tested; only set inside apply()

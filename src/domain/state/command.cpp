@@ -36,6 +36,8 @@ void fields(codec::Archive& ar, SubmitJob& c) {
   if (ar.version() < kOldestFormat) return;
   maybe(ar, "cron", c.cron);
   if (ar.version() >= kHasBurstBuffers) maybe(ar, "buffer", c.buffer);
+  ar("clusters", c.clusters, codec::since(kFederates));
+  ar("sibling_request", codec::bytes(c.sibling_request), codec::since(kFederates));
 }
 
 void fields(codec::Archive& ar, Schedule::Start& s) {
@@ -154,6 +156,10 @@ void fields(codec::Archive& ar, UpdateJobs& c) {
     if constexpr (attribute.has(model::job_rule::changes) && attribute.since > kOldestFormat)
       ar(attribute.name, codec::present_bool(member(c)), codec::since(attribute.since));
   });
+  if (ar.version() < kFederates) return;
+  maybe(ar, "clusters", c.clusters);
+  ar("sibling_request", codec::bytes(c.sibling_request));
+  ar("sibling_update", codec::bytes(c.sibling_update));
 }
 
 void fields(codec::Archive& ar, RequeueJobs& c) {
@@ -444,6 +450,40 @@ void fields(codec::Archive& ar, SettleDependencies& c) {
 
 void fields(codec::Archive& ar, SetBufferPools& c) { ar("pools", c.pools); }
 
+void fields(codec::Archive& ar, SetFederation& c) {
+  ar("name", c.name);
+  ar("self", c.self);
+  ar("members", c.members);
+  maybe(ar, "made_for", c.made_for);
+}
+
+void fields(codec::Archive& ar, SiblingMessages& c) {
+  ar("from", c.from);
+  ar("messages", c.messages);
+  ar("copies", c.copies);
+}
+
+void fields(codec::Archive& ar, SiblingEvent& c) {
+  ar("kind", c.kind);
+  ar("cluster", c.cluster);
+  ar("host", c.host);
+  ar("port", c.port);
+  ar("up_to", c.up_to);
+  ar("granted", c.granted);
+}
+
+void fields(codec::Archive& ar, FederationTick& c) {
+  ar("new_leader", c.new_leader);
+  ar("resolved", c.resolved);
+}
+
+void fields(codec::Archive& ar, RemoveSiblingJob& c) {
+  ar("job", c.job);
+  ar("cluster", c.cluster);
+}
+
+void fields(codec::Archive& ar, ReleaseJobLock& c) { ar("job", c.job); }
+
 void fields(codec::Archive& ar, StageIn& c) { ar("jobs", c.jobs); }
 
 void fields(codec::Archive& ar, BufferStepEnded& c) {
@@ -516,18 +556,65 @@ void fields(codec::Archive& ar, Entry& e) {
 }
 
 std::string_view command_name(const Command& command) {
-  constexpr std::string_view kNames[] = {"Configure",   "SubmitJob",    "Schedule",   "CancelJobs",   "UpdateJobs",
-                                         "RequeueJobs", "SuspendJobs",  "EndBatch",   "NodeCleaned",  "LaunchAnswered",
-                                         "RegisterNode", "NodesSeen",   "UpdateNodes", "PutPartition", "DeletePartition",
-                                         "EffectsDone", "Tick",         "TopJobs",     "UseFormat",    "SetDrain",
-                                         "PutReservation", "DeleteReservation", "AddNodes", "RemoveNode", "AwaitStart",
-                                         "EndAllocation", "CreateStep", "QueueStep",   "EndStep",      "SignalStep",
-                                         "UpdateStep",  "EndInactive",  "SubmitHetJob", "ControllerScriptEnded",
-                                         "SetTriggers", "ClearTriggers", "NoteEvent",   "RebootNodes", "PutBooks",
-                                         "ForgetReports", "ReportAll", "UpdateCrontab", "SetCronStarts",
-                                         "PreemptJobs", "SetDampening", "PowerNodes", "SetPowerExceptions",
-                                         "SetMigration", "Adopt", "SettleDependencies", "SetBufferPools", "StageIn",
-                                         "BufferStepEnded"};
+  constexpr std::string_view kNames[] = {"Configure",
+                                         "SubmitJob",
+                                         "Schedule",
+                                         "CancelJobs",
+                                         "UpdateJobs",
+                                         "RequeueJobs",
+                                         "SuspendJobs",
+                                         "EndBatch",
+                                         "NodeCleaned",
+                                         "LaunchAnswered",
+                                         "RegisterNode",
+                                         "NodesSeen",
+                                         "UpdateNodes",
+                                         "PutPartition",
+                                         "DeletePartition",
+                                         "EffectsDone",
+                                         "Tick",
+                                         "TopJobs",
+                                         "UseFormat",
+                                         "SetDrain",
+                                         "PutReservation",
+                                         "DeleteReservation",
+                                         "AddNodes",
+                                         "RemoveNode",
+                                         "AwaitStart",
+                                         "EndAllocation",
+                                         "CreateStep",
+                                         "QueueStep",
+                                         "EndStep",
+                                         "SignalStep",
+                                         "UpdateStep",
+                                         "EndInactive",
+                                         "SubmitHetJob",
+                                         "ControllerScriptEnded",
+                                         "SetTriggers",
+                                         "ClearTriggers",
+                                         "NoteEvent",
+                                         "RebootNodes",
+                                         "PutBooks",
+                                         "ForgetReports",
+                                         "ReportAll",
+                                         "UpdateCrontab",
+                                         "SetCronStarts",
+                                         "PreemptJobs",
+                                         "SetDampening",
+                                         "PowerNodes",
+                                         "SetPowerExceptions",
+                                         "SetMigration",
+                                         "Adopt",
+                                         "SettleDependencies",
+                                         "SetBufferPools",
+                                         "StageIn",
+                                         "BufferStepEnded",
+                                         "SetFederation",
+                                         "SiblingMessages",
+                                         "SiblingEvent",
+                                         "FederationTick",
+                                         "RemoveSiblingJob",
+                                         "ReleaseJobLock"};
   static_assert(std::size(kNames) == std::variant_size_v<CommandKinds>);
   return kNames[command.index()];
 }

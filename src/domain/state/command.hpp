@@ -12,6 +12,7 @@
 
 #include "acct/books.hpp"
 #include "base/types.hpp"
+#include "federation/federation.hpp"
 #include "model/job.hpp"
 #include "model/job_attributes.hpp"
 #include "model/node.hpp"
@@ -42,6 +43,8 @@ struct SubmitJob {
   bool operator_priority = false;         // the explicit priority was set by an operator
   std::optional<model::CronEntry> cron;   // only with UpdateCrontab
   std::optional<model::BurstBuffer> buffer;  // with `pool` and `size` set
+  std::string clusters;                      // --clusters
+  std::string sibling_request;               // model::Federated::request; empty: it runs only here
 };
 
 /// What the planner decided, on an older state: each start is checked again.
@@ -105,6 +108,8 @@ struct UpdateJobs {
   std::optional<TimeS> end_time;
   std::optional<std::uint32_t> array_throttle;
   bool reset_accrue_time = false;
+  std::optional<std::string> clusters;
+  std::string sibling_request, sibling_update;  // of one federated job: for later copies, and for existing ones
 };
 
 /// What is counted of generic resources.
@@ -459,6 +464,48 @@ struct BufferStepEnded {
   std::vector<std::string> environment;  // of slurm_bb_paths
 };
 
+/// The accounting daemon's record of our federation.
+struct SetFederation {
+  std::string name;
+  model::ClusterId self = 0;  // 0: the cluster is in none
+  std::vector<fed::Member> members;
+  std::optional<std::uint64_t> made_for;  // rejected with outdated unless this is Federation::revision
+};
+/// Reply::results has one entry per message: Errc::error for a lock that is not granted.
+struct SiblingMessages {
+  model::ClusterId from = 0;
+  std::vector<fed::Message> messages;
+  std::vector<SubmitJob> copies;  // one for each Kind::submit whose `code` is 0
+};
+/// What happened on a connection with a sibling.
+struct SiblingEvent {
+  enum class Kind : std::uint8_t {
+    connected,  // to us; it listens at `host`:`port`
+    responded,  // to our messages `up_to`, of which the locks `granted` succeeded
+    unreachable,
+  };
+  Kind kind = Kind::connected;
+  model::ClusterId cluster = 0;
+  std::string host;
+  std::uint16_t port = 0;
+  std::uint64_t up_to = 0;
+  std::vector<std::uint64_t> granted;
+};
+/// Runs the timers of federated jobs.
+struct FederationTick {
+  bool new_leader = false;
+  std::vector<fed::Message> resolved;  // of test_watches()
+};
+/// scancel --sibling.
+struct RemoveSiblingJob {
+  JobId job;
+  model::ClusterId cluster = 0;
+};
+/// flurm federation release.
+struct ReleaseJobLock {
+  JobId job;
+};
+
 using CommandKinds =
     std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                  NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition, DeletePartition,
@@ -467,7 +514,8 @@ using CommandKinds =
                  EndInactive, SubmitHetJob, ControllerScriptEnded, SetTriggers, ClearTriggers, NoteEvent, RebootNodes,
                  PutBooks, ForgetReports, ReportAll, UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening,
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
-                 BufferStepEnded>;
+                 BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
+                 ReleaseJobLock>;
 
 namespace detail {
 

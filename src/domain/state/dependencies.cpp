@@ -4,6 +4,7 @@
 #include <unordered_set>
 
 #include "state/edit.hpp"
+#include "state/federation.hpp"
 #include "state/mail.hpp"
 
 namespace flurm::state {
@@ -17,7 +18,9 @@ using Due = DependencyWatch::Due;
 /// A job of the same user and name that has begun and is not over, or has waited longer; null when there is none.
 const Job* ahead_of_singleton(const ClusterState& state, const Job& self) {
   const auto is_ahead = [&](const Job& other) {
-    if (other.id == self.id || other.state.finished() || (other.state.pending() && other.id > self.id)) return false;
+    if (other.id == self.id || other.state.finished() ||
+        (other.state.pending() && !other.runs_elsewhere() && other.id > self.id))
+      return false;
     if (self.array && other.array && self.array->array_job == other.array->array_job) return false;
     return other.request->user_id == self.request->user_id && other.request->name == self.request->name;
   };
@@ -41,6 +44,7 @@ const Job* record_of(const ClusterState& state, const Dependency& dependency) {
 
 Dependency::State test(const ClusterState& state, const Job& self, const Dependency& dependency) {
   using State = Dependency::State;
+  if (awaits_sibling(state, self, dependency)) return State::unfulfilled;
   if (dependency.type == Dependency::Type::singleton)
     return ahead_of_singleton(state, self) ? State::unfulfilled : State::fulfilled;
   if (is_slurms(state, dependency.job)) return State::unfulfilled;  // until SettleDependencies
@@ -129,7 +133,7 @@ void watch(ClusterState& state, const Job& job, const Dependency& dependency) {
   const bool corresponds = dependency.type == Dependency::Type::after_correspond && job.array;
   // Tasks are split off for those of the other array also when the dependency has failed.
   if (corresponds && job.array->task == kNoVal32) watch.waits_for(job.id, dependency.job, DependencyWatch::kAnyEnd);
-  if (dependency.state != Dependency::State::unfulfilled) return;
+  if (dependency.state != Dependency::State::unfulfilled || awaits_sibling(state, job, dependency)) return;
   if (dependency.type == Dependency::Type::singleton)
     return watch.waits_for(job.id, ahead_of_singleton(state, job)->id, kNoVal32);
   if (dependency.type == Dependency::Type::expand) return watch.make_due(job.id);  // the other's time limit decides, too

@@ -51,7 +51,8 @@ bool waits_alike(const Job& old, const Job& job) {
 
 /// To those who wait for it. A single task that leaves an array's record gets its own, which tells of itself.
 bool looks_alike(const Job& old, const Job& job) {
-  return old.state == job.state && old.staged_out() == job.staged_out() && task_number(old) == task_number(job) &&
+  return old.state == job.state && old.runs_elsewhere() == job.runs_elsewhere() &&
+         old.staged_out() == job.staged_out() && task_number(old) == task_number(job) &&
          (job.state.pending() || old.start_time == job.start_time) && old.pending_count() - job.pending_count() <= 1 &&
          (old.request == job.request || old.request->name == job.request->name);
 }

@@ -110,7 +110,8 @@ void put_job(ClusterState& state, Job job) {
   if (job.buffer) follow_job(state, job);
   note_for_report(state, old, job);
   const bool was_finished = old && old->state.finished();
-  if (old && old->state != job.state) state.dependencies_stale = state.turns_stale = true;
+  if (old && (old->state != job.state || old->runs_elsewhere() != job.runs_elsewhere()))
+    state.dependencies_stale = state.turns_stale = true;
   if (!job.state.suspended()) job.waits_turn = false;
   if (job.state.pending() && job.eligible_time && !job.accrue_time) job.accrue_time = accrues_from(state, job);
   state.tasks_without_record += job.pending_count();
@@ -155,6 +156,12 @@ void put_job(ClusterState& state, Job job) {
   } else if (shared->buffer) {
     state.buffered.erase(id.v);
   }
+  if (shared->fed && shared->fed->due) {
+    state.federation_timers.set(id.v, shared);
+  } else if (old && old->fed) {
+    state.federation_timers.erase(id.v);
+  }
+  if (shared->fed) state.unsettled.push_back(id);
   state.jobs.set(id.v, shared);
   count_in_array(state, old, shared.get());
   state.dependency_watch.changed(old, shared.get());
@@ -168,6 +175,17 @@ void edit_job(ClusterState& state, JobId id, const std::function<void(Job&)>& ch
   Job copy = *job;
   change(copy);
   put_job(state, std::move(copy));
+}
+
+void forget(ClusterState& state, const Job& job) {
+  if (job.array && job.array->task != kNoVal32)
+    state.array_tasks.erase(std::uint64_t{job.array->array_job.v} << 32 | job.array->task);
+  state.tasks_without_record -= job.pending_count() - 1;
+  count_in_array(state, &job, nullptr);
+  state.dependency_watch.changed(&job, nullptr);
+  state.jobs.erase(job.id.v);
+  state.dependencies_stale = true;
+  state.jobs_changed = state.now;
 }
 
 void roll_back(ClusterState& state, const ClusterState& before) {
@@ -206,6 +224,7 @@ JobId new_job_id(ClusterState& state) {
     std::uint32_t id = std::max(state.next_job_id, state.settings.first_job_id);
     if (id > state.settings.max_job_id) id = state.settings.first_job_id;
     state.next_job_id = id + 1;
+    id = state.federation.job_id(id).v;
     bool past = false;
     // An array's number stays taken while any of its tasks is known.
     const bool array = !state.array_tasks.for_each_from(std::uint64_t{id} << 32, [&](std::uint64_t key, const auto&) {

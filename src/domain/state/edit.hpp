@@ -25,6 +25,9 @@ JobId new_job_id(ClusterState& state);
 /// The priority of the next job by order of submission (slurm 22.05 priority/basic).
 std::uint32_t next_priority(ClusterState& state, const model::JobRequest& request);
 
+/// Purges a finished job.
+void forget(ClusterState& state, const model::Job& job);
+
 void add_effect(ClusterState& state, Effect effect);
 void remove_effect(ClusterState& state, std::uint64_t id);
 

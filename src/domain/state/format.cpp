@@ -79,6 +79,7 @@ std::span<const Feature> features() {
     features.push_back({13, "starts of jobs for Kafka"});
     features.push_back({model::kStoresAlikeJobs, "short records of waiting jobs"});
     features.push_back({15, "--oom-kill-step"});
+    features.push_back({kFederates, "federation"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();
@@ -96,6 +97,7 @@ std::uint16_t format_of(const Command& command) {
     return kMigrates;
   if (names_power_action<UpdateNodes>(command) || names_power_action<RebootNodes>(command)) return kChangesFeatures;
   if (const auto* tick = std::get_if<Tick>(&command); tick && tick->unheard_until) return kWaitsForNodes;
+  if (command.index() >= detail::kPositionOf<SetFederation>) return kFederates;
   if (!has_plain_licenses(command)) return kReadsLicensesAsSlurm;
   if (is_about_buffers(command)) return kHasBurstBuffers;
   return kIsNext && std::holds_alternative<SetDrain>(command) ? kFormat : kOldestFormat;

@@ -71,6 +71,9 @@ inline constexpr std::uint16_t kWaitsForNodes = 13;
 /// From which on lists of licenses may have gaps, and those behind a semicolon count for usage and limits.
 inline constexpr std::uint16_t kReadsLicensesAsSlurm = 13;
 
+/// From which on the cluster can be a member of a federation.
+inline constexpr std::uint16_t kFederates = 15;
+
 /// What a format brought that users can see.
 struct Feature {
   std::uint16_t since;

@@ -62,7 +62,7 @@ void add(ClusterState& state, Report report) {
 
 bool waits(const Job& job) { return job.state.pending() && !job.state.completing(); }
 bool begun(const Job& job) { return job.state.running() && !job.state.has(job_flag::configuring); }
-bool over(const Job& job) { return job.state.ended() || job.state.has(job_flag::requeue); }
+bool over(const Job& job) { return job.state.ended() || job.state.has(job_flag::requeue) || job.runs_elsewhere(); }
 
 /// Whether the records of a job that is not over differ.
 bool differ(const Job& a, const Job& b) {
@@ -179,7 +179,7 @@ void note_for_report(ClusterState& state, const Job* before, Job& now) {
 }
 
 void report_job(ClusterState& state, const Job* before, const std::shared_ptr<const Job>& now) {
-  if (before && logs_completions(state)) note_completion(state, *before, *now);
+  if (before && logs_completions(state) && !now->state.has(job_flag::revoked)) note_completion(state, *before, *now);
   if (!reporting(state)) return;
   if (before && before->restart_count != now->restart_count) {
     if (!before->state.has(job_flag::requeue)) {

@@ -38,7 +38,7 @@ void fields(codec::Archive& ar, PartitionTimes& times) {
 }
 
 void count_in_totals(ClusterState& state, const model::Job* before, const model::Job& now) {
-  if (state.format < kCountsJobs) return;
+  if (state.format < kCountsJobs || now.state.has(model::job_flag::revoked)) return;
   Totals& totals = state.totals;
   if (!before) {
     const bool split_from_array = now.array && now.array->array_job != now.id;

@@ -188,6 +188,8 @@ bool left_to_accounting(const state::ClusterState& state, const model::Job& job)
 }
 
 Result<void> check_release(const Writing& to, const model::Job& job) {
+  if (job.fed)
+    return fail(Errc::not_supported, "job {}: it is federated; remove the cluster from its federation first", job.id.v);
   if (!job.staged_out())
     return fail(Errc::not_supported, "job {}: it has a burst buffer, which Slurm cannot take over", job.id.v);
   if (job.state.pending() && job.request->any_of_nodes && to.protocol < wire::v24_11)

@@ -106,6 +106,7 @@ std::string job_tres(const Job& job, const RecordContext& c) {
 
 /// What the run of a job that a report says to have ended came to. Losing a node is worse than starting over.
 std::uint32_t end_state(const Job& job) {
+  if (job.state.has(model::job_flag::revoked)) return model::job_flag::revoked;
   if (job.state.has(model::job_flag::resizing)) return model::job_flag::resizing;
   if (!job.state.has(model::job_flag::requeue)) return static_cast<std::uint32_t>(job.state.base);
   if (lost_a_node(job)) return static_cast<std::uint32_t>(model::JobBase::node_fail);

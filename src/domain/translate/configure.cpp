@@ -172,6 +172,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.requeue_exit = exit_codes("RequeueExit", c.requeue_exit);
   s.requeue_exit_hold = exit_codes("RequeueExitHold", c.requeue_exit_hold);
   s.ignore_prefer_validation = c.sched_params.ignore_prefer_validation;
+  s.remote_singletons = !c.dependency_params.disable_remote_singleton;
   s.kill_invalid_dependency = c.dependency_params.kill_invalid_depend;
   return s;
 }

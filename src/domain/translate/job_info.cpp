@@ -260,6 +260,14 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   const model::Partition* partition = partition_of(state, job);
   info.priority = partition ? model::priority_of(scale, job, *partition) : job.priority;
   info.cluster = state.settings.cluster_name;
+  if (job.fed && !job.het) {
+    info.has_federation = true;
+    info.fed_origin_str = state.federation.names(model::cluster_bit(model::origin_of(job.id)));
+    info.fed_siblings_active = job.fed->active;
+    info.fed_siblings_active_str = state.federation.names(job.fed->active);
+    info.fed_siblings_viable = job.fed->viable;
+    info.fed_siblings_viable_str = state.federation.names(job.fed->viable);
+  }
   info.partition = partition && !job.state.pending() ? partition->name : job.partition;
   info.exit_code = job.exit_code;
   info.derived_ec = job.derived_exit_code;

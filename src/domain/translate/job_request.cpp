@@ -40,6 +40,7 @@ Result<void> check(const wire::JobDesc& desc) {
 Result<void> check_lengths(const wire::JobDesc& desc) {
   constexpr std::size_t kArrayBytesMax = std::size_t{128} << 10;
   FLURM_TRY_VOID(model::check_command(desc.argv, desc.environment, desc.spank_job_env));
+  FLURM_TRY_VOID(model::check_length("clusters", desc.clusters.value_or(""), 4096));
   Result<void> checked = model::check_length("array", desc.array_inx.value_or(""), kArrayBytesMax);
   model::for_each_job_attribute([&](auto attribute, auto member) {
     if constexpr (attribute.has(model::job_rule::asked)) {

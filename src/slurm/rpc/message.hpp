@@ -66,6 +66,7 @@ struct Reply;
 struct Request : Message {
   std::string peer;         ///< "127.0.0.1:40112", for logs
   bool persistent = false;  ///< came over a persistent connection; identity is that of its opening
+  std::string sibling;      ///< the cluster of a federation that opened that connection
   /// A handler that is about to wait may say what it will probably answer, and the credential for that is made
   /// meanwhile. It is sent only with that very answer. Empty where answers need none.
   std::function<void(Reply)> expect_answer;

@@ -11,6 +11,7 @@
 
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "codec/unpack.hpp"
 #include "io/event.hpp"
 #include "io/gate.hpp"
 #include "io/stream.hpp"
@@ -359,11 +360,19 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
   Connection& connection = *at;
   const auto& wish = init.as<wire::PersistInit>();
   std::uint16_t version = std::min(wish.version, wire::kNewestVersion);
+  const std::string sibling = wish.persist_type == wire::persist_fed ? wish.cluster_name : "";
   wire::PersistRc answer;
   answer.ret_info = version;
   if (!wire::supported(version)) {
     answer.rc = static_cast<std::uint32_t>(Errc::protocol_version);
     answer.comment = "protocol version not supported";
+  } else if (wish.persist_type == wire::persist_fed && options.keeps_sibling) {
+    init.sibling = sibling;
+    auto asking = handle(self, init);
+    const Reply reply = co_await asking;
+    const Errc code = codec::unpack<Errc>(reply.body, version).value_or(Errc::error);
+    answer.rc = static_cast<std::uint32_t>(code);
+    if (code != Errc::success) answer.comment = errc_text(code);
   } else if (wish.persist_type == wire::persist_fed) {
     // A sibling whose connection is accepted starts no job until it has been sent a list of jobs, which nobody here would.
     answer.rc = static_cast<std::uint32_t>(Errc::error);
@@ -379,6 +388,7 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
   while (!draining) {
     auto deadline =
         options.persistent_idle_ms ? io::Deadline::in_ms(options.persistent_idle_ms) : io::Deadline::never();
+    if (!sibling.empty()) deadline = io::Deadline::in_ms(1000);
     // Between requests it may be closed in favour of others, and its place among them is that of its last request.
     connection.waiting = true;
     connection.since_ms = io::monotonic_ms();
@@ -386,6 +396,8 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
     auto reading = read_frame(connection.stream, connection.buffer, options.frame_bytes_max, deadline);
     Result<std::string> frame = co_await reading;
     connection.waiting = false;
+    if (!sibling.empty() && (abandoned || !options.keeps_sibling(sibling))) co_return;
+    if (!sibling.empty() && !frame && frame.error().code == Errc::timed_out) continue;
     if (!frame) {
       if (!connection.buffer.empty()) refuse(connection, frame.error());
       co_return;
@@ -419,6 +431,7 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
       co_return;
     }
     if (is_given_up(connection, *request)) co_return;
+    request->sibling = sibling;
     auto handling = handle(self, std::move(*request));
     Reply reply = co_await handling;
     if (!reply.send) reply = Reply::rc(options.unanswered, version);

@@ -38,6 +38,9 @@ struct ServerOptions {
   /// On a persistent connection each request gets an answer: this code stands for Reply::none(). Where a handler says nothing
   /// so that the sender tries again, it must not be success.
   Errc unanswered = Errc::success;
+  /// Whether the connection of this sibling stays open; asked every second. The handler gets the request that opens it.
+  /// None: siblings are refused.
+  std::function<bool(const std::string& cluster)> keeps_sibling;
   /// Passes requests on to the nodes their header names; none: such requests are refused.
   Forwarder* forwarder = nullptr;
   /// What makes the page behind a path, for those who speak HTTP here; that runs on a worker. None: they are refused.

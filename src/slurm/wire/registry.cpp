@@ -38,6 +38,7 @@
 #include "wire/msg/prolog_launch.hpp"
 #include "wire/msg/reservation.hpp"
 #include "wire/msg/return_code.hpp"
+#include "wire/msg/sibling.hpp"
 #include "wire/msg/slurm_conf.hpp"
 #include "wire/msg/srun.hpp"
 #include "wire/msg/stats.hpp"
@@ -287,6 +288,13 @@ constexpr MessageInfo kRows[] = {
     row<HetJobAllocation>(RESPONSE_HET_JOB_ALLOCATION),
     row<JobAllocInfo>(REQUEST_HET_JOB_ALLOC_INFO),
     row<JobDescList>(REQUEST_SUBMIT_BATCH_HET_JOB),
+    row<MessageBatch>(REQUEST_CTLD_MULT_MSG),
+    row<MessageBatch>(RESPONSE_CTLD_MULT_MSG),
+    row<SiblingMessage>(REQUEST_SIB_MSG),
+    row<SiblingMessage>(REQUEST_SIB_JOB_LOCK),
+    row<SiblingMessage>(REQUEST_SIB_JOB_UNLOCK),
+    row<RemoteDependencies>(REQUEST_SEND_DEP),
+    row<DependencyResults>(REQUEST_UPDATE_ORIGIN_DEP),
     row<JobStepCreateRequest>(REQUEST_JOB_STEP_CREATE),
     row<JobStepCreateResponse>(RESPONSE_JOB_STEP_CREATE),
     row<JobStepKill>(REQUEST_CANCEL_JOB_STEP),

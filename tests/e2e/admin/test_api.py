@@ -50,7 +50,9 @@ class OpenCluster(unittest.TestCase):
                 self.assertIsNotNone(value, field)
         self.assertEqual(c.ask("/api/openapi.json"), OPENAPI)
         for path, methods in OPENAPI["paths"].items():
-            if path not in ("/api/events", "/api/v1/migration/mode", "/api/v1/migration/roll-back"):
+            if path == "/api/v1/federation/release":
+                self.assertIn("not in a federation", c.tool("federation", "release", "1").stderr)
+            elif path not in ("/api/events", "/api/v1/migration/mode", "/api/v1/migration/roll-back"):
                 c.ask(path.replace("{job}", c.submit("-H")), c.token(), next(iter(methods)).upper())
 
     def test_lists_agree_with_squeue(self):

@@ -36,6 +36,7 @@ TROUBLES = {
     "FlurmAccountingLoss": {
         "flurm_accounting_records_refused_total": ("3+0", "3+1"), "flurm_accounting_records_dropped_total":
         ("0+0", "0+0")},
+    "FlurmSiblingUnreachable": {'flurm_federation_sibling_reachable{sibling="b"}': ("1+0", "0+0")},
     "FlurmDraining": {"flurm_draining": ("0+0", "1+0")}, }
 
 

@@ -11,6 +11,7 @@
 #include "handlers/context/handlers.hpp"
 #include "io/worker.hpp"
 #include "leader/books_loader.hpp"
+#include "leader/federation_manager.hpp"
 #include "wire/msg/assoc_mgr.hpp"
 
 namespace flurm::ctld {
@@ -235,7 +236,12 @@ io::Task<Answer> accounting_update(Controller& c, Call call) {
   auto turn = c.accounting_news.enter();
   co_await turn;
   auto taking = take_accounting_news(c, *update);
-  const Result<Errc> taken = co_await taking;
+  Result<Errc> taken = co_await taking;
+  for (const auto& each : update->update_list) {
+    if (each.type != wire::UpdateType::update_feds) continue;
+    auto joining = update_membership(c, each.federations);
+    if (const Result<void> updated = co_await joining; !updated) taken = fail(updated.error());
+  }
   c.accounting_news.leave();
   // A change that all associations inherit has a record for each, and freeing these takes long too.
   c.loop.queue_work([read = std::move(call.request.message)]() mutable { read.reset(); }, [] {});

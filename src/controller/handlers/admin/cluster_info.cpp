@@ -1,5 +1,5 @@
 // handlers/admin/cluster_info.cpp — the cluster's statistics, configuration files, licenses, and the lists that are
-// empty, for there are no such things (federation, front ends).
+// empty, for there are no such things (front ends).
 #include <algorithm>
 #include <map>
 
@@ -8,6 +8,7 @@
 #include "io/clock.hpp"
 #include "model/licenses.hpp"
 #include "translate/build_info.hpp"
+#include "translate/federation.hpp"
 #include "translate/reservation.hpp"
 #include "translate/topology.hpp"
 #include "wire/msg/cluster.hpp"
@@ -176,8 +177,8 @@ Answer license_info(Controller& c, const Call& call) {
   return answer(call, wire::MsgType::RESPONSE_LICENSE_INFO, response);
 }
 
-Answer federation_info(Controller&, const Call& call) {
-  return answer(call, wire::MsgType::RESPONSE_FED_INFO, wire::FederationInfo{});
+Answer federation_info(Controller& c, const Call& call) {
+  return answer(call, wire::MsgType::RESPONSE_FED_INFO, federation_record(c.replica.federation()));
 }
 
 Answer front_end_info(Controller& c, const Call& call) {

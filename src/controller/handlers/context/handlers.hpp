@@ -3,6 +3,7 @@
 // Replica::propose(), reads through Replica::snapshot(). Internal to the room.
 #pragma once
 #include "handlers/context/controller.hpp"
+#include "wire/msg/job_desc.hpp"
 #include "wire/msg/node_registration.hpp"
 
 namespace flurm::ctld {
@@ -48,6 +49,8 @@ io::Task<Answer> requeue_job(Controller& c, Call call);
 io::Task<Answer> suspend_job(Controller& c, Call call);
 io::Task<Answer> top_job(Controller& c, Call call);
 io::Task<Answer> update_job(Controller& c, Call call);
+/// The same with the changes given apart from the request.
+io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish);
 
 io::Task<Answer> register_node(Controller& c, Call call);
 io::Task<Answer> batch_complete(Controller& c, Call call);
@@ -114,6 +117,10 @@ Answer share_info(Controller& c, const Call& call);
 io::Task<Answer> assoc_mgr_info(Controller& c, Call call);
 /// The accounting daemon brings news; answers when they are in the state.
 io::Task<Answer> accounting_update(Controller& c, Call call);
+
+// federation/siblings.cpp
+io::Task<Answer> sibling_connected(Controller& c, Call call);
+io::Task<Answer> sibling_messages(Controller& c, Call call);
 
 /// The answer for a job that is not there; array tasks are answered as such.
 Answer unknown_job(const Call& call, const std::string& named, const Error& error);

@@ -22,14 +22,15 @@ using model::Job;
 /// Who may see a job. Those of hidden partitions are shown on request.
 class Viewer {
  public:
-  Viewer(const Controller& c, const state::ClusterState& state, const Call& call, std::uint16_t show_flags)
-      : privacy_(c, call.uid) {
-    if (show_flags & wire::show_all || c.is_operator(call.uid)) return;
+  Viewer(const Controller& c, const state::ClusterState& state, const Call& call, std::uint16_t show_flags, bool by_id = false)
+      : privacy_(c, call.uid), hides_revoked_(!(show_flags & wire::show_all)) {
+    if (by_id || show_flags & wire::show_all || c.is_operator(call.uid)) return;
     for (const auto& partition : state.partitions)
       if (partition->flags & model::partition_flag::hidden) hidden_.push_back(partition->name);
   }
   bool sees(const Job& job) const {
     if (never_was(job) || !privacy_.shows(job)) return false;
+    if (hides_revoked_ && job.state.has(model::job_flag::revoked)) return false;
     for (const std::string& name : hidden_)
       if (job.partition == name) return false;
     return true;
@@ -45,6 +46,7 @@ class Viewer {
 
   JobPrivacy privacy_;
   std::vector<std::string> hidden_;
+  bool hides_revoked_ = false;
 };
 
 /// So many records are encoded at once; more of them are kept, and put together on a worker.
@@ -180,7 +182,7 @@ Answer job_info_single(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobReady>();
   if (!request) return rc_answer(call, Errc::communications_receive);
   const auto state = c.state_for(call);
-  const Viewer viewer(c, *state, call, request->show_flags | wire::show_all);
+  const Viewer viewer(c, *state, call, request->show_flags, true);
   const JobId id = request->step_id.job_id;
   std::vector<const Job*> jobs;
   const Job* named = state->job(id);

@@ -94,12 +94,19 @@ Answer unknown_job(const Call& call, const std::string& named, const Error& erro
 io::Task<Answer> kill_job(Controller& c, Call call) {
   const auto* request = call.as<wire::JobStepKill>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
-  if (!request->sibling.empty()) co_return rc_answer(call, Errc::job_not_federated);
+  if (!request->sibling.empty() && c.replica.federation().self == 0) co_return rc_answer(call, Errc::job_not_federated);
   auto snapshot = c.replica.snapshot();
   const std::string named = name_of(request->sjob_id, request->step_id.job_id);
   auto targets = targets_of(c, *snapshot, call, named);
   if (!targets) co_return error_answer(call, targets.error());
-  state::CancelJobs command{.targets = std::move(*targets), .signal = request->signal, .flags = request->flags, .uid = call.uid};
+  state::Command command = state::CancelJobs{
+      .targets = std::move(*targets), .signal = request->signal, .flags = request->flags, .uid = call.uid};
+  if (!request->sibling.empty()) {
+    const fed::Member* sibling = snapshot->federation.member(request->sibling);
+    const auto& permitted = std::get<state::CancelJobs>(command).targets;
+    if (!sibling || permitted.empty()) co_return rc_answer(call, Errc::invalid_cluster_name);
+    command = state::RemoveSiblingJob{.job = permitted.front().job, .cluster = sibling->id};
+  }
   auto proposal = c.replica.propose(std::move(command));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());

@@ -20,6 +20,7 @@
 #include "model/tres_words.hpp"
 #include "translate/job_request.hpp"
 #include "translate/normalize.hpp"
+#include "translate/sibling_messages.hpp"
 #include "wire/msg/job_desc.hpp"
 
 namespace flurm::ctld {
@@ -70,7 +71,7 @@ bool names_tres(const std::optional<std::string>& text) {
 /// What Slurm does not take, whatever the job: things that are not there.
 Errc unavailable(const Controller& c, const wire::JobDesc& desc) {
   if (desc.burst_buffer) return Errc::not_supported;
-  if (desc.clusters || desc.cluster_features) return Errc::error;  // of a federation
+  if ((desc.clusters || desc.cluster_features) && c.replica.federation().self == 0) return Errc::error;
   if (desc.core_spec != kNoVal16 && !c.config->allow_spec_resources_usage) return Errc::access_denied;
   if (desc.mail_user && !desc.mail_user->empty() && !names_recipients(*desc.mail_user)) return Errc::einval;
   return Errc::success;
@@ -238,6 +239,11 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   const auto* received = call.as<wire::JobDesc>();
   if (!received) co_return rc_answer(call, Errc::communications_receive);
   wire::JobDesc wish = *received;
+  auto changing = change_jobs(c, std::move(call), std::move(wish));
+  co_return co_await changing;
+}
+
+io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish) {
   const wire::JobDesc* desc = &wish;
   auto snapshot = c.replica.snapshot();
   const std::string named = desc->job_id_str ? *desc->job_id_str : std::to_string(desc->step_id.job_id.v);
@@ -329,6 +335,13 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   if (auto copied = check_array_copies(*snapshot, command.targets, dependencies); !copied) {
     log(Level::warn, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", copied.error().text}});
     co_return error_answer(call, copied.error());
+  }
+  if (first && !first->fed && (desc->clusters || desc->cluster_features))
+    co_return rc_answer(call, Errc::job_not_federated);
+  command.clusters = desc->clusters;
+  if (first && first->fed && !first->fed->request.empty() && command.targets.size() == 1) {
+    command.sibling_request = updated_request(first->fed->request, *desc);
+    command.sibling_update = sibling_update(*desc);
   }
   command.uid = call.uid;
   command.by_operator = c.is_operator(call.uid);

@@ -1,7 +1,6 @@
 // handlers/nodes/node_addresses.cpp — see the header.
 #include "handlers/nodes/node_addresses.hpp"
 
-#include <netdb.h>
 #include <netinet/in.h>
 
 #include <algorithm>
@@ -14,25 +13,6 @@
 #include "wire/msg/node_addrs.hpp"
 
 namespace flurm::ctld {
-namespace {
-
-/// Unspecified where the name service does not know it; the client looks for itself then.
-wire::Addr resolved(const rpc::Address& at) {
-  addrinfo wish{};
-  wish.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (getaddrinfo(at.host.c_str(), nullptr, &wish, &found) != 0) return {};
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, freeaddrinfo);
-  if (found->ai_family == AF_INET) {
-    const auto& address = reinterpret_cast<const sockaddr_in*>(found->ai_addr)->sin_addr;
-    return wire::make_addr(std::string(reinterpret_cast<const char*>(&address), sizeof address), at.port);
-  }
-  const auto& address = reinterpret_cast<const sockaddr_in6*>(found->ai_addr)->sin6_addr;
-  return wire::make_addr(std::string(reinterpret_cast<const char*>(&address), sizeof address), at.port);
-}
-
-}  // namespace
-
 bool needs_addresses(const state::ClusterState& state, const std::string& nodes) {
   constexpr std::uint32_t kElsewhere =
       model::node_flag::cloud | model::node_flag::dynamic_future | model::node_flag::dynamic_norm;

@@ -27,7 +27,8 @@ io::Task<Snapshot> looked_at(Controller& c, JobId id) {
   while (true) {
     auto snapshot = c.replica.snapshot();
     const model::Job* job = snapshot->job(id);
-    if (!job || !job->state.pending() || job->reason != model::JobReason::none || deadline.left_ms() == 0)
+    if (!job || !job->state.pending() || job->reason != model::JobReason::none || job->awaits_lock() ||
+        deadline.left_ms() == 0)
       co_return snapshot;
     auto waiting = c.replica.applied(c.replica.applied() + 1, deadline);
     (void)co_await waiting;
@@ -67,6 +68,7 @@ io::Task<Answer> allocate_resources(Controller& c, Call call) {
   auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, *received, Submission::interactive);
   auto [checked, words] = co_await checking;
   if (!checked) co_return refusal(call, checked.error(), std::move(words));
+  offer_to_siblings(c, *checked, *received);
   if (checked->request.resp_host.empty()) checked->request.resp_host = host_of(call.peer);
   const std::uint32_t job_uid = checked->request.user_id;
 

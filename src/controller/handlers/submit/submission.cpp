@@ -10,6 +10,7 @@
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "translate/sibling_messages.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -35,6 +36,7 @@ bool explained(const Error& error) {
   switch (error.code) {
     case Errc::invalid_partition_name:
     case Errc::requested_node_config_unavailable:
+    case Errc::fed_no_valid_clusters:
       return !error.text.empty();
     case Errc::access_denied:
       return error.text == kOnlyAdminsReboot;
@@ -94,7 +96,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   // The controller calls back the address that asked; a user does not choose names for it to look up.
   if (!c.is_slurm_user(from.uid)) desc.resp_host.reset();
   // What the client says of its machine counts as long as nothing hangs on it.
-  if (!desc.alloc_node || desc.alloc_node->empty() || hosts_matter(*c.replica.snapshot())) {
+  if (!from.peer.empty() && (!desc.alloc_node || desc.alloc_node->empty() || hosts_matter(*c.replica.snapshot()))) {
     auto asking = host_of(c, from.peer);
     desc.alloc_node = co_await asking;
   }
@@ -123,6 +125,12 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   }
   if (checked) checked->operator_priority = is_operator || desc.priority != priority;
   co_return Checked{std::move(checked), std::move(words)};
+}
+
+void offer_to_siblings(const Controller& c, state::SubmitJob& command, const wire::JobDesc& desc) {
+  if (c.replica.federation().self == 0) return;
+  command.clusters = desc.clusters.value_or("");
+  if (desc.immediate == 0) command.sibling_request = sibling_request(desc);
 }
 
 io::Task<> let_others_in(Controller& c) {

@@ -14,7 +14,7 @@ namespace flurm::ctld {
 /// Whose request it is, by its credential.
 struct Sender {
   std::uint32_t uid = 0, gid = 0;
-  std::string peer;
+  std::string peer;           ///< empty for the copy of a federated job, whose origin has named the host
   std::uint16_t version = 0;  ///< of the client's protocol
 };
 
@@ -29,6 +29,9 @@ struct Checked {
 /// Errors: what Slurm refuses, with its codes. `own_script` false: the script is that of another component.
 io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind,
                                    bool own_script = true);
+
+/// In a federation, lets the job run on other clusters.
+void offer_to_siblings(const Controller& c, state::SubmitJob& command, const wire::JobDesc& desc);
 
 /// The answer to a submission that is refused, in the words that Slurm has for it, if any, after those of the site.
 Answer refusal(const Call& call, const Error& error, std::string words = {});

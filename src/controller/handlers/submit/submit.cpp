@@ -20,6 +20,7 @@ Error without_words(Error error) {
 model::Job as_if_free(model::Job job, std::uint32_t lowest_priority) {
   job.dependencies.clear();
   job.buffer.reset();
+  job.fed.reset();
   if (job.priority == 0) job.priority = lowest_priority;
   return job;
 }
@@ -67,10 +68,11 @@ io::Task<Answer> submit_batch_job(Controller& c, Call call) {
   auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, *received, Submission::batch);
   auto [checked, words] = co_await checking;
   if (!checked) co_return refusal(call, checked.error(), std::move(words));
+  offer_to_siblings(c, *checked, *received);
   const std::string name = checked->request.name;
   const std::uint32_t job_uid = checked->request.user_id;
 
-  const JobId guess = c.next_job.begin(c.replica.snapshot()->next_job_id);
+  const JobId guess = c.next_job.begin(c.replica.federation().job_id(c.replica.snapshot()->next_job_id).v);
   if (call.request.expect_answer && (c.next_job.was_right() || !c.replica.is_proposing()))
     call.request.expect_answer(submitted(call, guess, words));
   auto proposal = c.replica.propose(std::move(*checked));
@@ -106,7 +108,7 @@ io::Task<Answer> job_will_run(Controller& c, Call call) {
   const auto charged_to = state::find_charged_to(*snapshot, request, checked->partitions);
   if (!charged_to) co_return refusal(call, charged_to.error());
   model::Job job;
-  job.id = JobId{snapshot->next_job_id};
+  job.id = snapshot->federation.job_id(snapshot->next_job_id);
   job.request = std::make_shared<const model::JobRequest>(std::move(request));
   job.assoc = charged_to->assoc;
   job.qos = charged_to->qos;

@@ -6,6 +6,8 @@ export const now = () => Date.now() / 1000 + clockOffset;
 const ON_NODES = new Set(['RUNNING', 'SUSPENDED', 'CONFIGURING', 'COMPLETING', 'STOPPED', 'RESIZING', 'SIGNALING']);
 export const isOnNodes = job => ON_NODES.has(job.state);
 export const isWaiting = job => job.held || job.state === 'PENDING' || job.state === 'EXPEDITING';
+// Pending or running on another cluster of the federation.
+export const isRemote = job => job.state === 'REVOKED' && !job.end_time;
 
 async function request(path, more) {
   const token = sessionStorage.getItem('token');

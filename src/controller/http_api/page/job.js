@@ -1,6 +1,7 @@
 // One job: what it is, why it waits or what it used, its steps and nodes over time, and what its user may do with it.
-import {ask, cluster, isOnNodes, isWaiting, now, polled} from './cluster.js';
+import {ask, cluster, isOnNodes, isRemote, isWaiting, now, polled} from './cluster.js';
 import {el, fill, hosts, jobLink, memory, meter, moment, note, section, span, table} from './dom.js';
+import {copies} from './federation.js';
 import {chart, endOf} from './plan.js';
 
 const LANES_MAX = 64;
@@ -20,8 +21,9 @@ const obstacle = each => el('div', {},
   el('b', {}, each.reason, each.partition && ` in ${each.partition}`), ` ${each.text} ${each.detail}`, each.until && ` Until ${moment(each.until)}.`,
   list([...each.jobs.map(({job, text}) => [jobLink(job), ` of user ${job.user} ${text}`]), each.other_jobs && `${each.other_jobs} other job(s)`]));
 
-const explained = ({summary, obstacles, remedies, eligible, start, priority, used, advice}) => [
+const explained = ({summary, obstacles, remedies, eligible, start, priority, used, advice, federation}) => [
   el('p', {}, summary),
+  federation && copies(federation),
   start && section('Expected start', start.nodes && el('p', {}, el('b', {}, moment(start.time)), ` on ${start.nodes}`), note(start.text)),
   remedies?.length > 0 && section(`${eligible ? 'Any' : 'If it were eligible, any'} one of these changes would start the job now`,
     list(remedies.map(each => el('code', {}, each)))),
@@ -68,13 +70,13 @@ export function job(main, parameters) {
       fill(head);
       return fill(body, note(`Job ${id} was not found. Use sacct for finished jobs that have been purged.`));
     }
-    const may = operator || user === shown.user, told = explanation(shown.state + shown.reason), more = details(shown.state).value;
+    const may = operator || user === shown.user, told = explanation(shown.state + shown.reason + isRemote(shown)), more = details(shown.state).value;
     if (more) noteSteps(more.steps);
     fill(head, el('h1', {}, `${shown.label} ${shown.name}`),
       may && isWaiting(shown) && (shown.held ? button('Release', 'release') : button('Hold', 'hold')),
-      may && (isWaiting(shown) || isOnNodes(shown)) && button('Cancel', 'cancel'));
+      may && (isWaiting(shown) || isOnNodes(shown) || isRemote(shown)) && button('Cancel', 'cancel'));
     fill(body, facts(shown), told.value ? explained(told.value) : note(told.error ?? 'Loading…'),
-      overTime(shown, [...steps.values()], more?.allocation ?? []));
+      shown.state !== 'REVOKED' && overTime(shown, [...steps.values()], more?.allocation ?? []));
   }
   return update;
 }

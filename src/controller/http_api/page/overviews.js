@@ -1,6 +1,7 @@
 // Nodes, accounts and controllers, each at a glance.
 import {cluster, isOnNodes, isWaiting, polled} from './cluster.js';
 import {count, el, field, fill, memory, meter, note, searchBox, section, table} from './dom.js';
+import {members} from './federation.js';
 
 const RESOURCES = [['cpus', 'CPUs', count], ['memory_mib', 'memory', memory], ['gpus', 'GPUs', count]];
 const ACCOUNTS_MAX = 500;
@@ -60,17 +61,18 @@ export function accounts(main) {
 }
 
 export function controllers(main) {
-  const status = polled('api/cluster/status', 2, update), body = main.appendChild(el('div', {}));
+  const status = polled('api/cluster/status', 2, update), federation = polled('api/v1/federation', 5, update);
+  const body = main.appendChild(el('div', {class: 'stack'}));
   const role = each => el('span', {class: each.reached ? 'good' : 'bad', title: each.error},
     !each.reached ? 'unreachable' : each.leads ? 'leader' : each.votes ? 'follower' : 'non-voting');
 
   function update() {
-    const {value, error} = status();
+    const {value, error} = status(), membership = federation().value;
     fill(body, !value ? note(error ?? 'Loading…') : section(value.healthy ? 'All controllers are healthy' : value.quorum ? 'Degraded' : 'No quorum',
       table(['Controller', 'State', 'Version', 'Term', 'Applied', 'Lag', 'Round trip'], value.details.map(each =>
         [each.name, role(each), each.version, each.term, each.applied, each.lag, each.round_trip_us ? `${each.round_trip_us / 1000} ms` : ''])),
       note(`This page is served by ${value.asked}.`), value.accounting && note(`${value.accounting.waiting} accounting records are queued.`),
-      value.drain && el('p', {class: 'bad'}, value.drain)));
+      value.drain && el('p', {class: 'bad'}, value.drain)), membership && members(membership));
   }
   return update;
 }

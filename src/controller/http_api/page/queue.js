@@ -1,23 +1,24 @@
 // The queue. Only the rows in sight exist as elements, however many jobs there are.
-import {cluster, isOnNodes, isWaiting, now} from './cluster.js';
+import {cluster, isOnNodes, isRemote, isWaiting, now} from './cluster.js';
 import {count, el, field, fill, hosts, jobLink, options, searchBox, span} from './dom.js';
 
 const ROW_PX = 32, SPARE_ROWS = 10;
-const since = job => isWaiting(job) ? job.submit_time : job.start_time;
-const seconds = job => (isWaiting(job) || isOnNodes(job) ? now() : job.end_time) - since(job);
+const hasEnded = job => !isOnNodes(job) && !isWaiting(job) && !isRemote(job);
+const since = job => isWaiting(job) || isRemote(job) ? job.submit_time : job.start_time;
+const seconds = job => (hasEnded(job) ? job.end_time : now()) - since(job);
 const COLUMNS = [
   {title: 'Job', value: job => job.id, shown: jobLink},
   {title: 'Name', value: job => job.name},
   {title: 'User', value: job => job.user, class: 'wide'},
   {title: 'Account', value: job => job.account, class: 'wide'},
   {title: 'Partition', value: job => job.partition, class: 'wide'},
-  {title: 'State', value: job => isOnNodes(job) ? 0 : isWaiting(job) ? 1 : 2,
+  {title: 'State', value: job => isOnNodes(job) ? 0 : hasEnded(job) ? 2 : 1,
     shown: job => el('span', {class: job.state}, job.state.toLowerCase())},
   {title: 'CPUs', value: job => job.cpus, class: 'wide'},
   {title: 'Time', value: job => -since(job), shown: job => span(seconds(job)), class: 'wide'},
   {title: 'Nodes / reason', value: job => isWaiting(job) ? job.reason : job.nodes},
 ];
-const STATES = {running: isOnNodes, pending: isWaiting, ended: job => !isOnNodes(job) && !isWaiting(job)};
+const STATES = {running: isOnNodes, pending: isWaiting, ended: hasEnded};
 
 // All words have to be found. "user:ann" and the like want a whole value.
 function testOf(word) {

@@ -26,7 +26,7 @@ void for_each_name(std::string_view list, F f) {
 }
 
 bool waits_for_nobody(const model::Job& job) {
-  return job.state.pending() && job.priority != 0 && job.dependencies.empty() && job.staged_in();
+  return job.state.pending() && job.priority != 0 && job.dependencies.empty() && job.staged_in() && !job.awaits_lock();
 }
 
 bool before(const QueueEntry& a, const QueueEntry& b) {

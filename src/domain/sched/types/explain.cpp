@@ -29,6 +29,9 @@ void add_ineligibility(const model::Job& job, const std::string& who, TimeS now,
       if (each.job.v != 0 && ++waits.job_count <= Obstacle::kJobsMax) waits.jobs.push_back(each.job);
     out.push_back(std::move(waits));
   }
+  if (job.awaits_lock())
+    out.push_back({.reason = JobReason::fed_job_lock,
+                   .text = who + " cannot start on this cluster without its federation lock."});
   if (!job.staged_in()) {
     const bool staging = job.buffer->stages_in();
     out.push_back(
@@ -49,6 +52,7 @@ std::shared_ptr<const model::Job> made_eligible(model::Job job) {
   job.request = std::move(request);
   job.dependencies.clear();
   job.buffer.reset();
+  job.fed.reset();
   if (job.priority == 0) {
     job.priority = 1;
     job.direct_set_priority = false;

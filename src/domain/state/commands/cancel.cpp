@@ -3,6 +3,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/cron.hpp"
 #include "state/edit.hpp"
+#include "state/federation.hpp"
 #include "state/format.hpp"
 #include "state/mail.hpp"
 #include "state/steps.hpp"
@@ -16,6 +17,8 @@ using model::JobReason;
 namespace job_flag = model::job_flag;
 
 Errc cancel_one(ClusterState& state, JobId id, const CancelJobs& command) {
+  if (state.job(id)->runs_elsewhere())
+    return Federating(state)->forward_signal(id, command.signal, command.flags, command.uid);
   const bool end = command.signal == kSigKill && !(command.flags & kill_flag::steps_only);
   if (end && command.flags & kill_flag::hurry && !state.job(id)->staged_out()) {
     hurry_buffer(state, id);
@@ -89,8 +92,10 @@ Errc requeue_one(ClusterState& state, JobId id, const RequeueJobs& command) {
   const Job& job = *state.job(id);
   if (!job.requeue_allowed) return Errc::disabled;
   if (!job.request->batch) return Errc::batch_only;
-  if (job.state.base == JobBase::pending) return Errc::job_pending;
-  if (job.state.running() || job.state.suspended()) {
+  if (job.state.base == JobBase::pending && !job.runs_elsewhere()) return Errc::job_pending;
+  if (job.runs_elsewhere()) {
+    if (const Errc code = Federating(state)->forward_requeue(id); code != Errc::success) return code;
+  } else if (job.state.running() || job.state.suspended()) {
     requeue_running(state, id, Effect::End::terminate, false);
   } else {
     mail_requeue(state, job);
@@ -115,7 +120,8 @@ Errc requeue_one(ClusterState& state, JobId id, const RequeueJobs& command) {
 
 Errc requeue(ClusterState& state, JobId id, const RequeueJobs& command) {
   const Job& job = *state.job(id);
-  if (command.running_only && !job.state.running() && !job.state.suspended()) return Errc::success;
+  if (command.running_only && !job.state.running() && !job.state.suspended() && !job.runs_elsewhere())
+    return Errc::success;
   if (!job.het) return requeue_one(state, id, command);
   if (job.het->offset != 0) return Errc::not_het_job_leader;
   Errc code = Errc::success;

@@ -57,6 +57,12 @@ Reply apply_to(ClusterState& state, const SettleDependencies& command);
 Reply apply_to(ClusterState& state, const SetBufferPools& command);
 Reply apply_to(ClusterState& state, const StageIn& command);
 Reply apply_to(ClusterState& state, const BufferStepEnded& command);
+Reply apply_to(ClusterState& state, const SetFederation& command);
+Reply apply_to(ClusterState& state, const SiblingMessages& command);
+Reply apply_to(ClusterState& state, const SiblingEvent& command);
+Reply apply_to(ClusterState& state, const FederationTick& command);
+Reply apply_to(ClusterState& state, const RemoveSiblingJob& command);
+Reply apply_to(ClusterState& state, const ReleaseJobLock& command);
 
 /// Sets Node::slurms as ClusterState::migration says.
 void mark_slurms_nodes(ClusterState& state);

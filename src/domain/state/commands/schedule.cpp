@@ -7,6 +7,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/features.hpp"
+#include "state/federation.hpp"
 #include "state/format.hpp"
 #include "state/gang.hpp"
 #include "state/mail.hpp"
@@ -27,8 +28,8 @@ using model::Node;
 constexpr std::uint16_t kNeverUsedUpSince = 11;
 
 bool eligible(const ClusterState& state, const Job& job) {
-  return job.state.pending() && job.priority != 0 && job.dependencies.empty() &&
-         job.request->begin_time <= state.now && job.staged_in();
+  return job.state.pending() && job.priority != 0 && job.dependencies.empty() && job.request->begin_time <= state.now &&
+         job.staged_in() && !job.awaits_lock();
 }
 
 bool shares_cores(const model::Partition& partition, const Job& job) {
@@ -141,6 +142,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
   }
   if (!eligible(state, *found) || found->misses_deadline(state.now) || !fits(state, *found, start)) return {};
   if (found->array && found->array->task == kNoVal32 && start.task == kNoVal32) return {};
+  if (found->fed && !Federating(state)->acquire(found->id)) return {};
   const JobId id = split_task(state, found->id, start.task);
   if (!id.v) return {};
 

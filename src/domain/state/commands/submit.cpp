@@ -4,10 +4,11 @@
 #include "base/words.hpp"
 #include "fmt/format.h"
 #include "model/job_sharing.hpp"
-#include "state/accrual.hpp"
 #include "state/accounting.hpp"
+#include "state/accrual.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/federation.hpp"
 #include "state/reservations.hpp"
 
 namespace flurm::state {
@@ -41,7 +42,15 @@ const Job* recent_job_of(const ClusterState& state, std::uint32_t user_id, JobId
   return nullptr;
 }
 
-Reply submit(ClusterState& state, const SubmitJob& command) {
+/// `id` and `record` are given for the copy of another cluster's job.
+Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {},
+             std::optional<model::Federated> record = {}) {
+  const bool is_copy = record.has_value();
+  if (!is_copy && state.federation.self != 0) {
+    auto own = origin_record(state, command);
+    if (!own) return {.code = own.error().code, .text = own.error().text};
+    record = std::move(*own);
+  }
   if (const Errc code = still_valid(state, command); code != Errc::success) return {.code = code};
   auto dependencies = command.dependencies;
   bind_dependencies(state, dependencies);
@@ -55,7 +64,7 @@ Reply submit(ClusterState& state, const SubmitJob& command) {
   const model::BurstBuffer* buffer = command.buffer ? &*command.buffer : nullptr;
   if (auto within = within_submit_limits(state, request, *charged_to, command.partitions, tasks, buffer, time_limit); !within)
     return {.code = within.error().code, .text = within.error().text};
-  const JobId id = new_job_id(state);
+  if (!is_copy) id = new_job_id(state);
   if (!id.v) return {.code = Errc::error_on_desc_to_record_copy};
   const auto is_self = [&](const model::Dependency& each) { return each.job == id; };
   if (std::ranges::any_of(dependencies, is_self))
@@ -63,6 +72,9 @@ Reply submit(ClusterState& state, const SubmitJob& command) {
 
   Job job;
   job.id = id;
+  job.fed = record;
+  job.restart_count = is_copy ? record->run : 0;
+  job.start_awaited = is_copy && !request.batch;
   const Job* earlier = recent_job_of(state, request.user_id, id);
   job.request = shared_with(std::move(request), earlier);
   job.assoc = charged_to->assoc;
@@ -108,6 +120,10 @@ Reply submit(ClusterState& state, const SubmitJob& command) {
 Reply drained(const ClusterState& state) { return {.code = Errc::submissions_disabled, .text = state.drain.text()}; }
 
 }  // namespace
+
+Errc submit_copy(ClusterState& state, const SubmitJob& command, JobId id, const model::Federated& record) {
+  return state.drain.on ? Errc::submissions_disabled : submit(state, command, id, record).code;
+}
 
 Reply apply_to(ClusterState& state, const SubmitJob& command) {
   return state.drain.on ? drained(state) : submit(state, command);

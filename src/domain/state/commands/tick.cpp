@@ -34,17 +34,6 @@ std::int64_t over_time_s(const ClusterState& state, const Job& job) {
   return minutes == kInfinite16 ? 365 * 24 * 3600 : std::int64_t{minutes} * 60;
 }
 
-void forget(ClusterState& state, const Job& job) {
-  if (job.array && job.array->task != kNoVal32)
-    state.array_tasks.erase(std::uint64_t{job.array->array_job.v} << 32 | job.array->task);
-  state.tasks_without_record -= job.pending_count() - 1;
-  count_in_array(state, &job, nullptr);
-  state.dependency_watch.changed(&job, nullptr);
-  state.jobs.erase(job.id.v);
-  state.dependencies_stale = true;
-  state.jobs_changed = state.now;
-}
-
 bool is_old(const ClusterState& state, const Job& job) {
   return job.state.finished() && job.staged_out() && state.now - job.end_time >= state.settings.min_job_age_s;
 }

@@ -9,6 +9,7 @@
 #include "state/accounting.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/federation.hpp"
 #include "state/priority.hpp"
 #include "state/reservations.hpp"
 #include "state/resize.hpp"
@@ -247,7 +248,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   if (job.state.ended()) return Errc::job_finished;
   if ((c.min_nodes || c.req_nodes) && (job.state.running() || job.state.suspended()))
     return update_with_size(state, id, c, shared);
-  if (only_pending(c) && !job.state.pending()) return Errc::job_not_pending;
+  if (only_pending(c) && (!job.state.pending() || job.runs_elsewhere())) return Errc::job_not_pending;
   if (c.licenses && !job.state.pending()) {
     if (!job.state.running()) return Errc::job_not_pending_nor_running;
     if (!c.by_operator && !c.licenses->empty()) return Errc::access_denied;
@@ -336,7 +337,9 @@ Reply apply_to(ClusterState& state, const UpdateJobs& command) {
       const Job& job = *state.job(id);
       TargetResult result{.job = job.array ? job.array->array_job : id};
       if (job.array) result.task = job.array->task;
-      result.code = update(state, id, change, shared);
+      const auto apply_change = [&] { return update(state, id, change, shared); };
+      const bool is_origin = job.fed && model::origin_of(id) == state.federation.self;
+      result.code = is_origin ? update_federated(state, id, change, apply_change) : apply_change();
       reply.results.push_back(result);
     }
   }

@@ -1,0 +1,162 @@
+// leader/federation_manager.cpp — see federation_manager.hpp.
+#include "leader/federation_manager.hpp"
+
+#include "io/clock.hpp"
+#include "io/worker.hpp"
+#include "state/federation.hpp"
+#include "state/format.hpp"
+#include "translate/federation.hpp"
+#include "wire/msg/dbd_messages.hpp"
+
+namespace flurm::ctld {
+
+io::Task<Result<void>> update_membership(ControllerContext& context, std::vector<wire::OptionalFederation> federations,
+                                         std::optional<std::uint64_t> made_for) {
+  auto change = membership_change(context.replica.snapshot()->federation, context.config->cluster_name, federations);
+  if (!change || context.replica.migration().beside_slurm()) co_return Result<void>{};
+  if (context.replica.format() < state::kFederates) {
+    log(Level::warn, "federation.needs_upgrade", {{"federation", change->name}});
+    co_return Result<void>{};
+  }
+  change->made_for = made_for;
+  auto proposal = context.replica.propose(*change);
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return fail(reply.error());
+  if (reply->code == Errc::success)
+    log(Level::info, "federation.members",
+        {{"federation", change->name}, {"id", change->self}, {"members", change->members.size()}});
+  co_return Result<void>{};
+}
+
+FederationManager::FederationManager(ControllerContext& context, AccountingLink& accounting, Scheduler& scheduler)
+    : context_(context), accounting_(accounting), scheduler_(scheduler) {
+  accounting_.on_connected([this] { return registered(); });
+}
+
+void FederationManager::start() {
+  io::spawn(run_timers());
+  io::spawn(poll_membership());
+}
+
+void FederationManager::stop() {
+  ++epoch_;
+  linking_ = false;
+  for (const auto& [id, link] : std::exchange(links_, {})) link->stop();
+  pauses_.end();
+}
+
+void FederationManager::look() {
+  if (!linking_) return;
+  const auto state = context_.replica.snapshot();
+  const fed::Federation& federation = state->federation;
+  std::erase_if(links_, [&](const auto& each) {
+    const bool left = !federation.sibling(each.first) || federation.member(each.first)->name != each.second->name();
+    if (left) each.second->stop();
+    return left;
+  });
+  for (const auto& [id, sibling] : federation.siblings) {
+    std::shared_ptr<SiblingLink>& link = links_[id];
+    if (link) {
+      link->look(federation);
+    } else {
+      link = std::make_shared<SiblingLink>(context_, scheduler_, *federation.member(id));
+      link->start();
+    }
+  }
+}
+
+io::Task<> FederationManager::run_timers() {
+  constexpr std::uint64_t kTickMs = 500;
+  for (const std::uint64_t epoch = epoch_; epoch == epoch_;) {
+    auto state = context_.replica.snapshot();
+    state::FederationTick tick{.new_leader = !linking_ && state->federation.self != 0};
+    if (linking_ && !state->federation.watches.empty()) {
+      auto testing =
+          io::on_worker(context_.loop, [state, now = io::now()] { return state::test_watches(*state, now); });
+      tick.resolved = co_await testing;
+    }
+    Result<state::Reply> reply;
+    if (tick.new_leader || !tick.resolved.empty() || state::federation_timer_due(*state, io::now())) {
+      auto proposal = context_.replica.propose(std::move(tick));
+      reply = co_await proposal;
+      scheduler_.request();
+    }
+    if (epoch != epoch_) break;
+    if (reply && !std::exchange(linking_, true)) look();  // the state is current now, as a sync requires
+    for (const auto& [id, link] : links_) link->check_delay();
+    state.reset();
+    auto pause = pauses_.rest(kTickMs);
+    co_await pause;
+  }
+}
+
+/// The accounting daemon does not repeat an update that failed, and 22.05 sends none when a controller registers.
+io::Task<> FederationManager::poll_membership() {
+  constexpr std::uint64_t kPollMs = 5000, kRoundsOutside = 60;  // a cluster that is no member asks less often
+  std::uint64_t round = 0;
+  for (const std::uint64_t epoch = epoch_; epoch == epoch_;) {
+    auto pause = pauses_.rest(kPollMs);
+    co_await pause;
+    if (epoch != epoch_ || !accounting_.connected() || context_.replica.format() < state::kFederates) continue;
+    if (context_.replica.snapshot()->federation.self == 0 && !awaits_format_ && ++round % kRoundsOutside != 0) continue;
+    auto draining = finish_draining();
+    co_await draining;
+    auto loading = load_members();
+    std::ignore = co_await loading;  // the link reports its own failures
+  }
+}
+
+io::Task<Result<void>> FederationManager::load_members() {
+  const std::uint64_t revision = context_.replica.snapshot()->federation.revision;
+  awaits_format_ = context_.replica.format() < state::kFederates;
+  auto asking = accounting_.ask(wire::MsgType::DBD_GET_FEDERATIONS,
+                                wire::FederationCond{.cluster_list = {context_.config->cluster_name}});
+  const Result<rpc::Response> response = co_await asking;
+  if (!response) co_return fail(response.error());
+  if (!response->is<wire::FederationList>()) co_return Result<void>{};
+  auto updating = update_membership(context_, response->as<wire::FederationList>().list, revision);
+  Result<void> updated = co_await updating;
+  scheduler_.request();
+  co_return updated;
+}
+
+io::Task<Result<void>> FederationManager::registered() {
+  auto loading = load_members();
+  Result<void> loaded = co_await loading;
+  const auto state = context_.replica.snapshot();
+  const fed::Member* self = state->federation.member(state->federation.self);
+  if (loaded && self && accounting_.version() == wire::v22_05) {  // only a change makes it announce our new address
+    auto announcing = set_own_state(self->state);
+    std::ignore = co_await announcing;
+  }
+  co_return loaded;
+}
+
+io::Task<Result<rpc::Response>> FederationManager::set_own_state(std::uint32_t state) {
+  wire::ModifyClusters change;
+  change.cond.cluster_list = {context_.config->cluster_name};
+  change.rec.flags = kNoVal32;
+  change.rec.fed_state = state;
+  return accounting_.ask(wire::MsgType::DBD_MODIFY_CLUSTERS, change);
+}
+
+io::Task<> FederationManager::finish_draining() {
+  const auto state = context_.replica.snapshot();
+  const fed::Member* self = state->federation.member(state->federation.self);
+  if (!self || !(self->state & fed::kDrain) || !state->pending.empty() || !state->active.empty()) co_return;
+  const bool leaves = self->state & fed::kRemove;
+  if (!leaves && (self->state & fed::kBaseMask) == fed::kInactive) co_return;
+  for (const auto& [id, sibling] : state->federation.siblings)
+    if (sibling.reachable && !sibling.outbox.empty()) co_return;
+  wire::ModifyFederations removal;
+  removal.cond.federation_list = {state->federation.name};
+  removal.rec.federation.emplace().flags = wire::flag_wish::not_set;
+  removal.rec.federation->cluster_list.emplace(1).front().name = "-" + self->name;
+  auto changing = leaves ? accounting_.ask(wire::MsgType::DBD_MODIFY_FEDERATIONS, removal)
+                         : set_own_state(fed::kInactive | fed::kDrain);
+  std::ignore = co_await changing;
+  auto committing = accounting_.ask(wire::MsgType::DBD_FINI, wire::DbdFini{.commit = 1});
+  std::ignore = co_await committing;
+}
+
+}  // namespace flurm::ctld
