@@ -51,6 +51,8 @@ if(FLURM_SANITIZE)
 else()
   flurm_test(NAME simulation KIND simulation COMMAND flurm-sim --seeds 400)
   flurm_test(NAME simulation_more_seeds KIND simulation COMMAND flurm-sim --seeds 1600 --from 401)
+  flurm_test(NAME simulation_federation KIND simulation COMMAND flurm-sim --federation --seeds 100)
+  flurm_test(NAME simulation_federation_more_seeds KIND simulation COMMAND flurm-sim --federation --seeds 4900 --from 101)
 endif()
 
 # The comparison with Slurm runs; what it measures in these seconds means nothing.

@@ -68,6 +68,8 @@ io::Task<> Client::submit() {
   desc.min_cpus = static_cast<std::uint32_t>(World::the().random().between(1, kNodeCpus));
   desc.min_nodes = desc.max_nodes = 1;
   desc.requeue = 1;
+  if (Random& random = World::the().random(); !cluster_choices_.empty() && random.chance(0.5))
+    desc.clusters = promises_.clusters[name] = cluster_choices_[random.between(0, cluster_choices_.size() - 1)];
   promises_.asked.insert(name);
   auto asking = ask(any_controller(), MsgType::REQUEST_SUBMIT_BATCH_JOB, codec::pack(desc, kVersion));
   const Result<rpc::Response> answer = co_await asking;
@@ -84,6 +86,7 @@ io::Task<> Client::submit() {
 }
 
 io::Task<> Client::cancel(std::uint32_t job) {
+  promises_.cancels_sent.insert(job);
   wire::JobStepKill kill;
   kill.step_id.job_id = JobId{job};
   kill.sjob_id = std::to_string(job);

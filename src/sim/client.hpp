@@ -20,6 +20,8 @@ struct Promises {
   std::map<std::uint32_t, Micros> accepted_at;
   std::set<std::string> asked;        // names; each was sent once
   std::set<std::uint32_t> cancelled;  // cancellations that were acknowledged
+  std::set<std::uint32_t> cancels_sent;
+  std::map<std::string, std::string> clusters;  // --clusters, by job name
   std::vector<std::string> faults;
   std::uint64_t reads = 0, refused = 0;
 };
@@ -29,6 +31,8 @@ class Client {
   Client(Machine& machine, std::vector<std::string> controllers, Promises& promises, std::function<bool()> calm)
       : machine_(machine), controllers_(std::move(controllers)), promises_(promises), calm_(std::move(calm)) {}
   void start();
+  /// Half of its jobs get one of these as --clusters.
+  void choose_clusters(std::vector<std::string> choices) { cluster_choices_ = std::move(choices); }
   /// Asks for nothing new.
   void rest() { resting_ = true; }
 
@@ -48,6 +52,7 @@ class Client {
   rpc::Client* client_ = nullptr;
   auth::Munge munge_;
   std::vector<std::uint32_t> own_;
+  std::vector<std::string> cluster_choices_;
   unsigned submissions_ = 0;
   bool resting_ = false;
 };

@@ -24,10 +24,11 @@ io::Task<> give(io::Task<Result<std::string>> order) {
 
 }  // namespace
 
-std::string slurm_conf(const std::vector<Machine*>& controllers, const std::vector<Machine*>& nodes) {
-  std::string out =
-      "ClusterName=sim\nSlurmUser=root\nAuthType=auth/munge\nSlurmdTimeout=300\nMessageTimeout=10\n"
-      "ReturnToService=2\nMinJobAge=100000\nSelectType=select/cons_tres\nSelectTypeParameters=CR_CPU\n";
+std::string slurm_conf(const std::vector<Machine*>& controllers, const std::vector<Machine*>& nodes,
+                       const std::string& cluster) {
+  std::string out = "ClusterName=" + cluster +
+                    "\nSlurmUser=root\nAuthType=auth/munge\nSlurmdTimeout=300\nMessageTimeout=10\n"
+                    "ReturnToService=2\nMinJobAge=100000\nSelectType=select/cons_tres\nSelectTypeParameters=CR_CPU\n";
   for (const Machine* machine : controllers)
     out += fmt::format("SlurmctldHost={}({})\n", machine->name, machine->address);
   for (const Machine* machine : nodes)

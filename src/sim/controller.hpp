@@ -15,7 +15,8 @@ class Core;
 namespace flurm::sim {
 
 /// slurm.conf of a cluster with these machines.
-std::string slurm_conf(const std::vector<Machine*>& controllers, const std::vector<Machine*>& nodes);
+std::string slurm_conf(const std::vector<Machine*>& controllers, const std::vector<Machine*>& nodes,
+                       const std::string& cluster = "sim");
 
 class Controller {
  public:

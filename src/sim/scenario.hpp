@@ -10,9 +10,12 @@ struct Outcome {
   std::uint64_t fingerprint = 0, events = 0;
   std::uint64_t jobs = 0, reads = 0, elections = 0, faults = 0;
   double virtual_s = 0;
+  std::uint64_t remote_runs = 0;  ///< on a cluster other than the origin
 };
 
 /// trace: what happens is printed as it happens. Once per (real) process.
 Outcome run_scenario(std::uint64_t seed, bool trace);
+/// The same for a federation of three clusters.
+Outcome run_federation_scenario(std::uint64_t seed, bool trace);
 
 }  // namespace flurm::sim

@@ -5,6 +5,8 @@
 // it hears so when it is back.
 #include "io/stream.hpp"
 
+#include <sys/socket.h>
+
 #include <coroutine>
 #include <deque>
 #include <map>
@@ -44,6 +46,7 @@ struct Stream::Impl : std::enable_shared_from_this<Stream::Impl> {
   // What is on its way to the other end.
   std::deque<Sent> sent;
   bool carrying = false;
+  bool severed = false;  // nothing more reaches the other end
 
   void send(Piece kind, std::string bytes = {}) {
     sent.push_back({kind, std::move(bytes)});
@@ -55,7 +58,7 @@ struct Stream::Impl : std::enable_shared_from_this<Stream::Impl> {
   }
   void arrive() {
     carrying = false;
-    if (sent.empty() || !other) return;
+    if (sent.empty() || !other || severed) return;
     if (!World::the().connected(*process->machine, *other->process->machine))
       return carry(World::the().random().between(50, 250) * sim::kMilli);
     if (process->machine->is_controller && other->process->machine->is_controller &&
@@ -66,10 +69,27 @@ struct Stream::Impl : std::enable_shared_from_this<Stream::Impl> {
       }
       return;
     }
+    if (links_clusters() && World::the().random().chance(World::the().sibling_breaks)) return sever();
     Sent piece = std::move(sent.front());
     sent.pop_front();
     other->take(std::move(piece));
     if (!sent.empty()) carry(World::the().random().between(1, 30));
+  }
+  bool links_clusters() const {
+    const std::uint32_t from = process->machine->federation_id, to = other->process->machine->federation_id;
+    return from != 0 && to != 0 && from != to;
+  }
+  /// The sender sees a reset at once, so what it repeats on a new connection can overtake the original.
+  void sever() {
+    World& world = World::the();
+    severed = true;
+    take({Piece::reset, {}});
+    if (world.random().chance(0.5)) return other->take({Piece::reset, {}});
+    sent.push_back({Piece::end, {}});
+    world.at(world.now() + world.random().between(0, World::kLateDeliveryMax), nullptr,
+             [to = other, late = std::exchange(sent, {})] {
+               for (const Sent& piece : late) to->take(piece);
+             });
   }
   void take(Sent piece) {
     if (!open || !process->alive) {
@@ -275,7 +295,17 @@ void Stream::keep_alive() {}
 const std::string& Stream::peer() const { return impl_->peer; }
 std::string Stream::peer_host() const { return impl_->peer.substr(0, impl_->peer.rfind(':')); }
 std::optional<PeerCredentials> Stream::peer_credentials() const { return std::nullopt; }
-int Stream::fd() const { return -1; }
+/// PersistentClient::peer_left() peeks at the descriptor, so a live connection between clusters needs an idle socket.
+int Stream::fd() const {
+  if (!impl_ || !impl_->links_clusters() || impl_->ended || impl_->was_reset) return -1;
+  static const int idle = [] {
+    int ends[2];
+    const int result = socketpair(AF_UNIX, SOCK_STREAM, 0, ends);
+    FLURM_CHECK(result == 0, "socketpair failed");
+    return ends[0];
+  }();
+  return idle;
+}
 
 Result<std::unique_ptr<Listener>> Listener::tcp(Loop& loop, const std::string& host, std::uint16_t port,
                                                 OnConnection on_connection) {

@@ -48,6 +48,7 @@ struct Machine {
   bool frozen = false;               ///< its processes get no time; what should happen to them waits
   bool is_controller = false;
   Disk disk;
+  std::uint32_t federation_id = 0;  ///< of a federated controller's cluster
 };
 
 /// A running program. Never freed: what refers to it may outlive it.
@@ -99,6 +100,9 @@ class World {
   Micros latency();
   double link_breaks = 0;  ///< chance that a connection between controllers breaks in place of carrying a piece
   Micros latency_max = 400;
+  /// The chance that a connection between clusters breaks. Its data in transit is lost, or delivered late.
+  double sibling_breaks = 0;
+  static constexpr Micros kLateDeliveryMax = 2 * kSecond;
 
   /// A number that two runs of one seed have in common.
   std::uint64_t fingerprint() const { return fingerprint_; }

@@ -32,6 +32,18 @@ BUGS = {
               "  }(c.replica, std::move(*checked)));\n"
               "  Result<state::Reply> reply = state::Reply{};\n"
               "  reply->job = JobId{snapshot->next_job_id};\n"),
+    "grant": ("a federation lock is granted before it is committed", "src/controller/handlers/federation/siblings.cpp",
+              "    bytes_ += frame.body.size();\n",
+              "    if (const auto job = c_.replica.snapshot()->jobs.get(message.job.v);\n"
+              "        message.kind == fed::Kind::lock && call_.type == wire::MsgType::REQUEST_SIB_JOB_LOCK &&\n"
+              "        job && job->state.pending() && job->fed && job->fed->holder == 0) {\n"
+              "      io::spawn([](Replica& replica, state::Command command) -> io::Task<> {\n"
+              "        auto proposal = replica.propose(std::move(command));\n"
+              "        (void)co_await proposal;\n"
+              "      }(c_.replica, state::SiblingMessages{.from = command_.from, .messages = {message}}));\n"
+              "      co_return;\n"
+              "    }\n"
+              "    bytes_ += frame.body.size();\n"),
     "vote": ("a vote is sent before it is stored", "src/consensus/raft/core_election.cpp",
              "  if (vote_is_stored()) send(from, VoteReply{false, true});", "  send(from, VoteReply{false, true});"),
     "term": ("an entry of an old term is committed by counting", "src/consensus/raft/core_replication.cpp",
@@ -42,6 +54,7 @@ BUGS = {
 }
 # Found by random histories of the log alone. The others take whole controllers: flurm-sim.
 TESTS = {"vote": "raft_driver_test", "term": "raft_test", "cut": "raft_driver_test"}
+SIM_OPTIONS = {"grant": ["--federation"]}
 
 
 def simulate(name: str, seeds: int, tree: pathlib.Path) -> list[tuple[int, str]]:
@@ -57,7 +70,8 @@ def simulate(name: str, seeds: int, tree: pathlib.Path) -> list[tuple[int, str]]
         if run.returncode < 0:  # an assertion has stopped it before it could name the seed
             found.append((0, run.stdout.splitlines()[-1]))
     else:
-        run = subprocess.run([tree / "build/release/bin/flurm-sim", "--seeds", str(seeds)], capture_output=True, text=True)
+        run = subprocess.run([tree / "build/release/bin/flurm-sim", "--seeds", str(seeds), *SIM_OPTIONS.get(name, [])],
+                             capture_output=True, text=True)
         found = re.findall(r"^seed (\d+): BROKEN: ([^;\n]*)", run.stdout, re.M)
     return sorted((int(seed), reason) for seed, reason in found)
 
