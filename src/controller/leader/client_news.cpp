@@ -1,4 +1,6 @@
 // leader/client_news.cpp — what the leader tells the sruns and sallocs that wait. A part of Effects.
+#include "leader/client_news.hpp"
+
 #include "base/hostlist.hpp"
 #include "io/worker.hpp"
 #include "leader/effects.hpp"
@@ -58,9 +60,10 @@ Message message_of(const state::ClusterState& state, const model::Job& job, cons
   }
 }
 
-/// For a client that submitted to another cluster, and so has neither our address nor our nodes'. Blocks.
-std::string allocation_for_remote_client(const state::ClusterState& state, const model::Job& job,
-                                         std::uint16_t version) {
+}  // namespace
+
+wire::ResourceAllocationResponse allocation_for_remote_client(const state::ClusterState& state, const model::Job& job,
+                                                              std::uint16_t version) {
   wire::ResourceAllocationResponse response = allocation_response(state, job);
   response.working_cluster_rec = member_record(state.federation, *state.federation.member(state.federation.self));
   response.working_cluster_rec->rpc_version = version;
@@ -69,10 +72,8 @@ std::string allocation_for_remote_client(const state::ClusterState& state, const
     for (const std::string& name : expand_hosts(response.node_list).value_or(std::vector<std::string>()))
       response.node_addr->push_back(state.node(name) ? resolved(node_address(*state.node(name))) : wire::Addr{});
   }
-  return codec::pack(response, version);
+  return response;
 }
-
-}  // namespace
 
 io::Task<> Effects::tell_client(Effect effect) {
   const auto& notice = effect.as<state::effect::NotifyClient>();
@@ -92,8 +93,9 @@ io::Task<> Effects::tell_client(Effect effect) {
     }
     Message message = message_of(*state, *job, effect, version);
     if (notice.news == Effect::News::started && job->fed && model::origin_of(job->id) != state->federation.self) {
-      auto packing = io::on_worker(
-          context_.loop, [state, job, version] { return allocation_for_remote_client(*state, *job, version); });
+      auto packing = io::on_worker(context_.loop, [state, job, version] {
+        return codec::pack(allocation_for_remote_client(*state, *job, version), version);
+      });
       message.body = co_await packing;
     }
     auto sending = delivery_.tell_client(client, message.type, std::move(message.body), version, job->request->user_id);

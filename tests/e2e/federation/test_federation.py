@@ -82,7 +82,8 @@ class Federation(unittest.TestCase):
 
     def test_users_see_the_running_copy(self):
         job = self.running_at_b()
-        self.assertEqual(self.a.run("squeue", "-hj", job, "-Ocluster,state", user=USER).split(), ["b", "RUNNING"])
+        rows = self.a.run("squeue", "--federation", "-hOjobid,cluster,state", user=USER).splitlines()
+        self.assertEqual([row.split() for row in rows if job in row], [[job, "b", "RUNNING"]])
         self.a.run("scontrol", "suspend", job)
         self.b.wait_record(job, JobState="SUSPENDED")
         self.c.run("scontrol", "resume", job)

@@ -1,13 +1,14 @@
 // handlers/submit/allocation.cpp — allocations that a client holds: salloc and srun ask for them, hear of them, give them
 // back.
+#include "translate/allocation.hpp"
 #include "conf/config.hpp"
-#include "io/clock.hpp"
-#include "io/timer.hpp"
-#include "handlers/context/handlers.hpp"
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/privacy.hpp"
+#include "handlers/context/handlers.hpp"
 #include "handlers/submit/submission.hpp"
-#include "translate/allocation.hpp"
+#include "io/clock.hpp"
+#include "io/timer.hpp"
+#include "leader/client_news.hpp"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/srun.hpp"
@@ -51,6 +52,10 @@ Result<const model::Job*> allocation_of(const Controller& c, const state::Cluste
   if (job->state.pending() || lacks_paths) return fail(Errc::job_pending);
   if (job->state.ended() || !job->allocation) return fail(Errc::already_done);
   return job;
+}
+
+bool is_remote_client(const Controller& c, const model::Job& job, const wire::JobAllocInfo& request) {
+  return job.fed && !job.het && !request.req_cluster.empty() && request.req_cluster != c.config->cluster_name;
 }
 
 }  // namespace
@@ -146,6 +151,10 @@ Answer allocation_info(Controller& c, const Call& call) {
   const auto snapshot = c.replica.snapshot();
   const auto job = allocation_of(c, *snapshot, call, request->step_id.job_id);
   if (!job) return error_answer(call, job.error());
+  if (is_remote_client(c, **job, *request))
+    return long_answer(call, wire::MsgType::RESPONSE_JOB_ALLOCATION_INFO, [snapshot, job, version = call.version] {
+      return allocation_for_remote_client(*snapshot, **job, version);
+    });
   return answer(call, wire::MsgType::RESPONSE_JOB_ALLOCATION_INFO, allocation_response(*snapshot, **job));
 }
 
@@ -162,6 +171,10 @@ Answer component_allocation_info(Controller& c, const Call& call) {
   if (named && named->het && named->het->offset != 0) return rc_answer(call, Errc::not_het_job_leader);
   const auto job = allocation_of(c, *snapshot, call, id);
   if (!job) return error_answer(call, job.error());
+  if (is_remote_client(c, **job, *request))
+    return long_answer(call, wire::MsgType::RESPONSE_HET_JOB_ALLOCATION, [snapshot, job, version = call.version] {
+      return wire::HetJobAllocation{{allocation_for_remote_client(*snapshot, **job, version)}};
+    });
   return answer(call, wire::MsgType::RESPONSE_HET_JOB_ALLOCATION, component_allocations(*snapshot, **job));
 }
 
