@@ -25,7 +25,11 @@ MemberCluster::MemberCluster(std::uint32_t cluster_id, std::string cluster_name,
   const auto snapshot_interval = static_cast<unsigned>(random.between(40, 400));
   for (Machine* machine : controller_machines)
     controllers.emplace_back(std::make_unique<Controller>(*machine, conf, snapshot_interval))->start();
-  for (Machine* machine : node_machines) nodes.emplace_back(std::make_unique<Node>(*machine, hosts, ledger))->start();
+  for (Machine* machine : node_machines) {
+    nodes.push_back(std::make_unique<Node>(*machine, hosts, ledger));
+    nodes.back()->reports_uptime = true;
+    nodes.back()->start();
+  }
   // Job lists are not checked, because an origin hides the jobs that run elsewhere.
   client = std::make_unique<Client>(world.add_machine(name + "-user"), hosts, promises, [] { return false; });
 }

@@ -79,6 +79,7 @@ io::Task<> Node::register_here() {
   if (std::exchange(registering_, true)) co_return;
   wire::NodeRegistrationStatus status;
   status.timestamp = status.slurmd_start_time = io::now();
+  if (reports_uptime) status.up_time = static_cast<std::uint32_t>(status.timestamp.v - 1);
   status.node_name = status.hostname = machine_.name;
   status.cpus = kNodeCpus;
   status.boards = 1;

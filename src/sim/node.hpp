@@ -33,6 +33,9 @@ struct Ledger {
 
 class Node {
  public:
+  /// False: it reports an uptime of 0, so that a late registration counts as a reboot and requeues its jobs.
+  bool reports_uptime = false;
+
   /// controllers: names of machines.
   Node(Machine& machine, std::vector<std::string> controllers, Ledger& ledger)
       : machine_(machine), controllers_(std::move(controllers)), ledger_(ledger) {}

@@ -25,7 +25,8 @@ TEST(StepProtocol, others_are_refused_by_name) {
   for (const int version : {0, kStepProtocolOldest - 1, kStepProtocol + 1}) {
     const auto read = unpack_state(codec::pack(StepState{}, static_cast<std::uint16_t>(version)));
     ASSERT_FALSE(read) << version;
-    EXPECT_TRUE(read.error().text.starts_with("version " + std::to_string(version))) << read.error().text;
+    EXPECT_TRUE(read.error().text.starts_with("unsupported protocol version " + std::to_string(version)))
+        << read.error().text;
   }
   EXPECT_FALSE(unpack_state("x"));
 }

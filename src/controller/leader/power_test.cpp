@@ -6,6 +6,7 @@
 #include <bit>
 
 #include "base/hostlist.hpp"
+#include "base/overloaded.hpp"
 #include "leader/power_plan.hpp"
 #include "state/world.hpp"
 
@@ -59,10 +60,13 @@ TEST_F(Power, an_action_that_a_request_names_counts_once) {
     std::string text;
     state::EffectsDone done;
     state.effects.for_each([&](std::uint64_t id, const auto& effect) {
-      const auto* resume = std::get_if<state::effect::ResumeNodes>(&effect->action);
-      const state::effect::PowerChange& change = resume ? static_cast<const state::effect::PowerChange&>(*resume)
-                                                        : std::get<state::effect::SuspendNodes>(effect->action);
-      text += fmt::format("{}:{} ", change.power_action, change.nodes);
+      const Overloaded describe{
+          [](const std::derived_from<state::effect::PowerChange> auto& each) {
+            return each.power_action + ":" + each.nodes;
+          },
+          [](const state::effect::RebootNode& each) { return each.power_action + ":" + each.features; },
+          [](const auto&) { return std::string("other"); }};
+      text += std::visit(describe, effect->action) + " ";
       done.effects.push_back(id);
       return true;
     });

@@ -16,11 +16,12 @@ class Offline : public testing::Test {
     std::vector<conf::Diagnostic> problems;
     config = conf::parse_slurm_conf(
                  "ClusterName=c\nSlurmctldHost=h\nSelectType=select/cons_tres\n"
-                 "NodeName=n[1-2] CPUs=4 State=IDLE\nPartitionName=all Nodes=ALL Default=YES\n"
+                 "NodeName=n[1-2] CPUs=4\nPartitionName=all Nodes=ALL Default=YES\n"
                  "PartitionName=admin Nodes=ALL RootOnly=YES\n",
                  "slurm.conf", {}, problems)
                  .value();
     run(configure_command(config, 0));
+    for (const char* node : {"n1", "n2"}) run(state::RegisterNode{.name = node, .config_overrides = true});
     desc.user_id = desc.group_id = 1000;
     desc.script = "#!/bin/sh\n";
     desc.work_dir = "/";
@@ -30,7 +31,8 @@ class Offline : public testing::Test {
     return state::apply(cluster, {.now = now, .command = std::move(command)});
   }
   Result<state::SubmitJob> validate() {
-    return validate_job(cluster, config, planner, desc, from, Submission::batch, now);
+    wire::JobDesc consumed = desc;
+    return validate_job(cluster, config, planner, consumed, from, Submission::batch, now);
   }
 
   TimeS now{1000};

@@ -54,7 +54,7 @@ TEST(Frame, unknown_versions_are_named) {
   auto frame = split_frame(std::string_view("\x23\x00\x00\x00", 4));
   ASSERT_FALSE(frame);
   EXPECT_EQ(frame.error().code, Errc::protocol_version);
-  EXPECT_EQ(frame.error().text, "protocol version 0x2300");
+  EXPECT_EQ(frame.error().text, "unsupported protocol version 0x2300");
 }
 
 TEST(Frame, of_older_releases_a_controllers_first_words_are_understood) {

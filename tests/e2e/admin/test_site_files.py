@@ -268,7 +268,7 @@ class Running(unittest.TestCase):
         c = Accounted(1, "AccountingStorageEnforce=qos\nPartitionName=q Nodes=n1 QOS=late\n", ours=True)
         self.addCleanup(c.__exit__)
         c.local("up", "--dbd", "--slurm-user", "root", "--nodes", "1", "--conf-extra", c.extra)
-        wait_for(lambda: "'sacctmgr add qos late' makes it" in c.log("flurmctld"), 20, "the reason")
+        wait_for(lambda: "run 'sacctmgr add qos late'" in c.log("flurmctld"), 20, "the reason")
         wait_for(lambda: "DOWN" in c.try_run("scontrol", "ping").stdout, 30, "the controller's end")
 
     def test_prologs_need_prep_script(self):

@@ -55,8 +55,8 @@ class Nodes(ClusterTest):
         done = self.c.local("up")
         self.c.run("scontrol", "update", "nodename=n[1-2]", "state=resume")
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("n1 takes no jobs (drained: broken fan)", done.stdout)
-        self.assertIn("n2 takes no jobs (down: no power)", done.stdout)
+        self.assertIn("n1 is not accepting jobs (drained: broken fan)", done.stdout)
+        self.assertIn("n2 is not accepting jobs (down: no power)", done.stdout)
 
     def test_drain_of_a_busy_node(self):
         job = self.c.submit("-w", "n2", "--wrap", "until [ -e busy.go ]; do sleep 0.1; done")

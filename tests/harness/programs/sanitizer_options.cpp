@@ -25,7 +25,9 @@ extern "C" const char* __ubsan_default_options() { return default_options(); }
 extern "C" const char* __tsan_default_options() { return default_options(); }
 /// OpenPMIx does not free everything when it is finalized.
 extern "C" const char* __lsan_default_suppressions() { return "leak:libpmix.so"; }
-/// libuv closes descriptors with a raw system call, so TSan takes a reused number for the descriptor that libuv
-/// watched. OpenPMIx's listener thread closes the pipe that woke it.
-extern "C" const char* __tsan_default_suppressions() { return "race_top:^close$"; }
+/// TSan sees neither libuv's close, which is a raw system call, nor the write-ahead log's openat(). So it takes a log
+/// file for the socket that had its number. OpenPMIx's listener thread closes the pipe that woke it.
+extern "C" const char* __tsan_default_suppressions() {
+  return "race:wal/posix_files.cpp\nrace:pmix_ptl_base_stop_listening";
+}
 // NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)

@@ -18,6 +18,7 @@
 #include "wire/msg/priority.hpp"
 #include "wire/msg/prolog_launch.hpp"
 #include "wire/msg/reservation.hpp"
+#include "wire/msg/sibling.hpp"
 #include "wire/msg/slurm_conf.hpp"
 #include "wire/msg/stats.hpp"
 #include "wire/msg/step_create.hpp"
@@ -322,6 +323,8 @@ void make_consistent(MsgType type, void* message) {
       return fix(static_cast<ArchiveCond*>(message)->job_cond);
     case MsgType::DBD_GOT_STATS:
       return fix(*static_cast<DbdStats*>(message));
+    case MsgType::REQUEST_UPDATE_ORIGIN_DEP:  // the unpacker reverses the list
+      return static_cast<DependencyResults*>(message)->depend_list.resize(1);
     case MsgType::REQUEST_PERSIST_INIT:  // the version is checked
       static_cast<PersistInit*>(message)->version = v22_05;
       return;
@@ -349,6 +352,8 @@ const char* one_way_reason(MsgType type) {
       return "the packer is in slurmdbd, not in the library";
     case MsgType::DBD_SEND_MULT_MSG:
     case MsgType::DBD_GOT_MULT_MSG:
+    case MsgType::REQUEST_CTLD_MULT_MSG:
+    case MsgType::RESPONSE_CTLD_MULT_MSG:
       return "the packer sends what was put into its buffers, the unpacker only points to what came";
     case MsgType::RESPONSE_SLURM_RC_MSG:
       return "the unpacker prints the text and keeps only the code";

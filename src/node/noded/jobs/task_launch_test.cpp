@@ -99,7 +99,7 @@ TEST_F(TaskLaunchTest, more_than_a_launch_may_bring_is_refused) {
     const rpc::Reply reply = answer_to(order, uid_);
     const auto said = codec::unpack<wire::ReturnCode2>(reply.body, test::kVersion).value();
     EXPECT_EQ(static_cast<Errc>(said.return_code), Errc::pathname_too_long);
-    EXPECT_NE(said.err_msg.find("limit"), std::string::npos);
+    EXPECT_NE(said.err_msg.find("too many"), std::string::npos);
   }
 }
 
