@@ -111,7 +111,9 @@ def commands(root: Path, build: Path, names: list[str], changed_only: bool) -> l
             "clang-tidy-19", "--quiet", "--extra-arg=-Wno-deprecated-declarations", "--warnings-as-errors=*",
             *(f"--extra-arg={word}" for word in ANALYZER_BUDGET), "-p",
             str(build), f"--header-filter=/({headers})$"]
-        out += [[*tidy, name] for name in sources]
+        # This build has no fuzz targets, so clang-tidy borrows the flags of some other file for them.
+        groups = [f"--extra-arg=-I{path}" for path in sorted(root.glob("src/*")) if path.is_dir()]
+        out += [[tidy[0], *(groups if name.startswith("fuzz/") else []), *tidy[1:], name] for name in sources]
     if python:
         out.append(["flake8", *python])
     if programs := [name for name in python if not is_test(name)]:

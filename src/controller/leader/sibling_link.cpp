@@ -88,6 +88,12 @@ io::Task<Result<void>> SiblingLink::report(std::shared_ptr<SiblingLink>, state::
 }
 
 io::Task<> SiblingLink::run(std::shared_ptr<SiblingLink>) {
+  // Slurm would connect back at once, which sibling_connected() refuses in the second of a failover.
+  const bool runs_slurm = !context_.replica.federation().sibling(id_)->runs_flurm();
+  while (runs_slurm && !stopped_ && io::now() == context_.replica.federation().resumed) {
+    auto pause = pauses_.rest(kReconnectMinMs);
+    co_await pause;
+  }
   for (std::uint64_t pause_ms = kReconnectMinMs; !stopped_; pause_ms = std::min(2 * pause_ms, kReconnectMaxMs)) {
     auto connecting = connect();
     Result<void> ended = co_await connecting;

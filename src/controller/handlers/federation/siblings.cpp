@@ -3,6 +3,7 @@
 #include "codec/unpack.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/submit/submission.hpp"
+#include "io/clock.hpp"
 #include "io/worker.hpp"
 #include "translate/sibling_messages.hpp"
 #include "wire/msg/persist.hpp"
@@ -154,9 +155,16 @@ io::Task<Answer> sibling_connected(Controller& c, Call call) {
   const auto* init = call.as<wire::PersistInit>();
   const model::ClusterId from = sending_sibling(c, call);
   if (!init || from == 0) co_return rc_answer(call, Errc::invalid_cluster_name);
+  const TimeS arrived = io::now();
   auto proposal =
       c.replica.propose(state::SiblingEvent{.cluster = from, .host = host_of(call.peer), .port = init->port});
   const Result<state::Reply> reply = co_await proposal;
+  // Slurm matches acknowledgements to all messages that it tried to send in the same second, including those that
+  // failed during our failover. It would delete these undelivered (slurm 26.05 src/slurmctld/fed_mgr.c
+  // _agent_thread()).
+  const fed::Sibling* sibling = c.replica.federation().sibling(from);
+  if (sibling && !sibling->runs_flurm() && (arrived == c.replica.federation().resumed || arrived == c.boot_time))
+    co_return rc_answer(call, Errc::eagain);
   co_return reply ? rc_answer(call, reply->code) : error_answer(call, reply.error());
 }
 

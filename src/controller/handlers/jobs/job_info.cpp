@@ -22,7 +22,8 @@ using model::Job;
 /// Who may see a job. Those of hidden partitions are shown on request.
 class Viewer {
  public:
-  Viewer(const Controller& c, const state::ClusterState& state, const Call& call, std::uint16_t show_flags, bool by_id = false)
+  Viewer(const Controller& c, const state::ClusterState& state, const Call& call, std::uint16_t show_flags,
+         bool by_id = false)
       : privacy_(c, call.uid), hides_revoked_(!(show_flags & wire::show_all)) {
     if (by_id || show_flags & wire::show_all || c.is_operator(call.uid)) return;
     for (const auto& partition : state.partitions)
