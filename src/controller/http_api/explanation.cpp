@@ -81,7 +81,9 @@ class Explainer {
   /// The origin's record of a job that is on other clusters.
   Report elsewhere() && {
     const std::string holder = state_.federation.names(model::cluster_bit(job_.fed->holder));
-    begin(job_.state.ended()
+    begin(job_.state.ended() && holder.empty()
+              ? "is no longer tracked here: its cluster has left the federation, or its lock was released."
+          : job_.state.ended()
               ? fmt::format("ended as {} on cluster {}.", model::job_state_name({job_.state.base, 0}), holder)
           : job_.fed->started ? fmt::format("is running on cluster {}.", holder)
                               : "is pending on other clusters.");
@@ -106,8 +108,9 @@ class Explainer {
                                     : !(record.viable & bit)    ? "not eligible"
                                     : origin != federation.self ? (sibling ? "eligible" : "pending")
                                     : record.active & bit       ? "pending"
-                                    : (record.declined | record.deferred) & bit ? "rejected or removed"
-                                                                                : "no copy";
+                                    : record.deferred & bit     ? "will be retried"
+                                    : record.declined & bit     ? "rejected or removed"
+                                                                : "no copy";
       clusters.add(Json::object()
                        .set("cluster", member.name)
                        .set("origin", member.id == origin)
@@ -314,7 +317,7 @@ class Explainer {
 
 Report explanation(sched::Planner& planner, const State& state, const conf::Config& config, const Viewer& viewer,
                    const model::Job& job, TimeS now) {
-  if (job.fed && job.state.has(model::job_flag::revoked) && (job.fed->started || job.fed->active))
+  if (job.fed && job.state.has(model::job_flag::revoked) && (job.fed->active || job.fed->deferred || job.state.ended()))
     return Explainer(state, viewer, job, now).elsewhere();
   if (!job.state.pending()) return Explainer(state, viewer, job, now).started();
   sched::Explanation found =

@@ -160,7 +160,7 @@ void Protocol::copy_rejected(ClusterId by, const Job& job, Errc code) {
   const bool transient =
       code == Errc::eagain || code == Errc::error_on_desc_to_record_copy || code == Errc::submissions_disabled;
   (transient ? record.deferred : record.declined) |= cluster_bit(by);
-  if (transient && !record.due) record.due = now_ + kResponseTimeoutS;
+  if (transient && !record.due) record.due = now_ + (code == Errc::eagain ? 3 : kResponseTimeoutS);
   revoke(job.id, record, cluster_bit(by));  // the rejection may be of an earlier copy
   store(job, record);
   if (!(record.viable & ~record.declined) && record.holder == 0)
