@@ -81,8 +81,8 @@ class Restarts(PeerTest):
         for _ in range(6):
             self.c.kill_node("n1")
             self.c.start_missing()
-        for job in jobs:
-            self.assertEqual(self.c.wait_end(job, seconds=60)["JobState"], "COMPLETED")
+        for job in jobs:  # slurmctld requeues a job whose launch a kill interrupted, and delays it by two minutes
+            self.assertEqual(self.c.wait_end(job, seconds=60 + 121)["JobState"], "COMPLETED")
             self.ran_once(job)
 
     def test_killed_supervisor(self):
