@@ -7,7 +7,7 @@ The clients are that release's, inside jobs too. The controller and the node dae
 
 From a shell, on three nodes with 8 CPUs and 4 stand-in GPUs each:
 
-    python3 side_by_side.py --release 26.05 --daemons slurm --conf MaxMemPerCPU=200 'srun -N2 hostname'
+    tests/sandbox.py tests/harness/side_by_side.py --release 26.05 --conf MaxMemPerCPU=200 'srun -N2 hostname'
 """
 
 import argparse
