@@ -215,7 +215,7 @@ class FederationHistory {
   void transmit() {
     if (network_.empty()) return;
     const auto position = below(4) ? network_.end() - 1 : network_.begin() + below(network_.size());
-    const Packet packet = *position;
+    const Packet packet = std::move(*position);
     network_.erase(position);
     if (below(4) == 0) network_.push_front(packet);
     if (below(10) == 0) return;
