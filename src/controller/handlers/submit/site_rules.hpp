@@ -4,6 +4,7 @@
 #include <string>
 
 #include "admission/admission.hpp"
+#include "handlers/context/controller.hpp"
 #include "jobsubmit/judges.hpp"
 #include "model/job.hpp"
 #include "wire/msg/job_desc.hpp"
