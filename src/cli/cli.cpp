@@ -134,6 +134,35 @@ void administration_commands(CLI::App& app, int& status) {
   versions->callback([&] { status = cluster_versions(options); });
 }
 
+void federation_commands(CLI::App& federation, int& status) {
+  static std::string local_dir;
+  static Fields arguments;
+  const auto add = [&](const char* name, const std::string& route, const char* description) {
+    auto* command = federation.add_subcommand(name, description);
+    command->add_option("--dir", local_dir, "directory of a local cluster")->type_name("DIR");
+    return command->callback(
+        [&status, route] { status = order_and_print(local_dir, "/api/v1/federation/" + route, arguments); });
+  };
+  const auto argument = [](CLI::App* command, const char* name, const char* field, const char* description) {
+    const auto store = [field](const std::string& value) { arguments[field] = value; };
+    return command->add_option_function<std::string>(name, store, description)->type_name("");
+  };
+  auto* release = add("release", "release",
+                      "release a job's lock that an unreachable cluster holds. "
+                      "Warning: if that cluster is still running the job, it runs twice");
+  argument(release, "JOBID", "job", "job ID, as listed by 'flurm federation status'")->required();
+  auto* routing = add("routing", "routing", "set which eligible clusters get the jobs that are submitted here");
+  argument(routing, "POLICY", "policy", "all (the default), round-robin or least-loaded")->required();
+  for (auto* command : {add("disable", "disable", "stop exchanging jobs with siblings; running jobs continue"),
+                        add("enable", "enable", "resume exchanging jobs with siblings")})
+    argument(command, "CLUSTER", "name", "only this sibling");
+  auto* member = add("add", "clusters", "add a cluster of the accounting database to the federation");
+  argument(member, "CLUSTER", "name", "its ClusterName")->required();
+  argument(member, "--host", "host", "its controller, while that is not registered with the accounting daemon")
+      ->type_name("HOST");
+  argument(member, "--port", "port", "its SlurmctldPort; required with --host")->type_name("PORT");
+}
+
 void observing_commands(CLI::App& app, int& status) {
   static ObserveOptions options;
   static std::string job;
@@ -163,16 +192,11 @@ void observing_commands(CLI::App& app, int& status) {
   cycle->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
   cycle->callback([&] { status = order_and_print(options.local_dir, "/api/scheduler/run-cycle", {}); });
 
-  auto* federation = app.add_subcommand("federation", "inspect the federation, or release a job's lock");
+  auto* federation = app.add_subcommand("federation", "inspect and manage the federation");
   federation->require_subcommand(1);
   add(*federation, "status", "show the member clusters, and the jobs locked by unreachable ones")
       ->callback(page("/api/v1/federation", false));
-  auto* release = federation->add_subcommand("release",
-                                             "release a job's lock that an unreachable cluster holds. "
-                                             "Warning: if that cluster is still running the job, it runs twice");
-  release->add_option("JOBID", job, "job ID, as listed by 'flurm federation status'")->required();
-  release->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
-  release->callback([&] { status = order_and_print(options.local_dir, "/api/v1/federation/release", {{"job", job}}); });
+  federation_commands(*federation, status);
 }
 
 void backup_commands(CLI::App& app, int& status) {

@@ -68,11 +68,12 @@ Client::Client(Options options) : options_(std::move(options)) {}
 Client::~Client() = default;
 
 void Client::configure() {
-  client_ = std::make_unique<httplib::Client>(options_.origin);
   // cpp-httplib 0.11 parses no hexadecimal letters in a URL's IPv6 address, but accepts them in a host name.
   if (const std::string& origin = options_.origin; origin.starts_with("http://[") && origin.contains("]:")) {
     const std::size_t begin = origin.find('[') + 1, end = origin.find("]:");
     client_ = std::make_unique<httplib::Client>(origin.substr(begin, end - begin), std::stoi(origin.substr(end + 2)));
+  } else {
+    client_ = std::make_unique<httplib::Client>(origin);
   }
   client_->set_keep_alive(options_.keep_alive);
   client_->set_tcp_nodelay(true);

@@ -35,6 +35,9 @@ class Arguments {
   std::map<std::string, std::string> values_;
 };
 
+/// The HTTP status that tells a client to try another controller.
+inline constexpr int kMisdirected = 421;
+
 /// 200 with {"message": …} for people and further members for programs.
 http::Response control_done(const std::string& message, const std::map<std::string, std::string>& more = {});
 /// {"error": text}. Status: 400 for einval, 403 eperm, 409 already/not_supported, 503 when the cluster could not do it

@@ -10,8 +10,6 @@ namespace {
 
 constexpr std::size_t kReasonMax = 1000;
 constexpr std::uint64_t kFenceMs = 3000;
-/// HTTP's word for: ask another controller.
-constexpr int kMisdirected = 421;
 
 io::Task<http::Response> set_drain(Core& core, state::SetDrain command) {
   const bool on = command.on;
@@ -58,20 +56,6 @@ io::Task<http::Response> run_cycle(Core& core) {
                                      c.statistics.pass_queue_length, c.statistics.pass_last_us / 1000.0));
 }
 
-io::Task<http::Response> release_job_lock(Core& core, std::uint32_t uid, Arguments arguments) {
-  const Result<std::uint64_t> id = arguments.number("job", kInfinite32);
-  if (!id) co_return control_failed(id.error());
-  if (core.replica().snapshot()->federation.self == 0)
-    co_return control_failed(409, "this cluster is not in a federation");
-  const JobId job{static_cast<std::uint32_t>(*id)};
-  auto proposal = core.replica().propose(state::ReleaseJobLock{job});
-  const Result<state::Reply> reply = co_await proposal;
-  if (!reply) co_return control_failed(reply.error());
-  if (reply->code != Errc::success) co_return control_failed(409, reply->text);
-  log(Level::warn, "federation.lock_released", {{"job", job.v}, {"uid", uid}});
-  co_return control_done(fmt::format("released the lock of job {}", job.v));
-}
-
 }  // namespace
 
 void add_orders(Control& control, Core& core) {
@@ -84,9 +68,6 @@ void add_orders(Control& control, Core& core) {
   });
   control.on("/api/backup", [&core](std::uint32_t, Arguments) { return back_up(core); });
   control.on("/api/scheduler/run-cycle", [&core](std::uint32_t, Arguments) { return run_cycle(core); });
-  control.on("/api/v1/federation/release", [&core](std::uint32_t uid, Arguments arguments) {
-    return release_job_lock(core, uid, std::move(arguments));
-  });
   control.on("/api/resume", [&core](std::uint32_t, Arguments) { return set_drain(core, {false, ""}); });
 }
 

@@ -15,6 +15,7 @@
 #include "ctld/config_files.hpp"
 #include "ctld/control.hpp"
 #include "ctld/core.hpp"
+#include "ctld/federation_routes.hpp"
 #include "ctld/migration.hpp"
 #include "ctld/orders.hpp"
 #include "daemon/authentication.hpp"
@@ -120,6 +121,7 @@ class Service {
         return answer_on_slurms_port(std::move(head), std::move(peer));
       });
     add_orders(control_, core_);
+    add_federation_routes(control_, core_);
     control_.on("/api/upgrade", [this](std::uint32_t, Arguments arguments) { return upgrade(std::move(arguments)); });
   }
 
@@ -248,7 +250,7 @@ class Service {
       auto answering = answer_migration(core_, http_read_, std::move(request));
       co_return co_await answering;
     }
-    if (control_.knows(request.path)) {
+    if (control_.knows(request.path) && (request.method == "POST" || !api::Api::knows(request.path))) {
       auto answering = control_.answer(std::move(request));
       co_return co_await answering;
     }

@@ -112,6 +112,8 @@ class Api::Routes {
     co_return response;
   }
 
+  static bool knows(std::string_view path) { return find(path); }
+
   void stop() {
     for (Worker& each : workers_) each.stop();
     feed_.stop();
@@ -254,6 +256,8 @@ Api::Api(ctld::Controller& controller, HttpRead without_token, std::function<Pro
     : routes_(std::make_unique<Routes>(controller, without_token, std::move(facts))) {}
 
 Api::~Api() = default;
+
+bool Api::knows(std::string_view path) { return Routes::knows(path); }
 
 void Api::stop() { routes_->stop(); }
 

@@ -19,6 +19,8 @@ class Api {
   Api(ctld::Controller& controller, conf::FlurmConf::HttpRead without_token, std::function<ProcessFacts()> facts);
   ~Api();
 
+  static bool knows(std::string_view path);
+
   /// The port for monitoring has /metrics and /health alone.
   enum class Port : std::uint8_t { api, monitoring };
   io::Task<http::Response> answer(http::Request request, Port port);

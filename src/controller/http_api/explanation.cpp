@@ -104,13 +104,15 @@ class Explainer {
       if (!(record.viable & bit) && member.id != origin) continue;
       const fed::Sibling* sibling = federation.sibling(member.id);
       const bool reachable = !sibling || sibling->reachable;
-      const std::string_view copy = record.holder == member.id  ? (record.started ? "running" : "holds the lock")
-                                    : !(record.viable & bit)    ? "not eligible"
-                                    : origin != federation.self ? (sibling ? "eligible" : "pending")
-                                    : record.active & bit       ? "pending"
-                                    : record.deferred & bit     ? "will be retried"
-                                    : record.declined & bit     ? "rejected or removed"
-                                                                : "no copy";
+      const std::string_view copy = record.holder == member.id ? (record.started ? "running" : "holds the lock")
+                                    : !(record.viable & bit)   ? "not eligible"
+                                    : federation.routing.disabled & bit         ? "disabled by an administrator"
+                                    : origin != federation.self                 ? (sibling ? "eligible" : "pending")
+                                    : record.active & bit                       ? "pending"
+                                    : record.deferred & bit                     ? "will be retried"
+                                    : record.declined & bit                     ? "rejected or removed"
+                                    : record.route && record.route != member.id ? "not chosen by the routing policy"
+                                                                                : "no copy";
       clusters.add(Json::object()
                        .set("cluster", member.name)
                        .set("origin", member.id == origin)

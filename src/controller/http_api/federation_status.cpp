@@ -46,6 +46,21 @@ void for_each_locked_job(const State& state, Visit visit) {
   });
 }
 
+void add_routing(Report& out, const fed::Federation& federation) {
+  const fed::Routing& routing = federation.routing;
+  out.text += fmt::format("\nrouting policy: {}\n", policy_name(routing.policy));
+  Json loads = Json::list();
+  for (const auto& [id, load] : routing.loads) {
+    const std::string name = federation.names(model::cluster_bit(id));
+    loads.add(Json::object().set("cluster", name).set("cpus", load.cpus).set("demand", load.demand));
+    out.text += fmt::format("  {}: {} of {} CPUs allocated or requested\n", printable(name), load.demand, load.cpus);
+  }
+  out.json.set("routing", policy_name(routing.policy)).set("loads", loads);
+  if (routing.disabled)
+    out.text += fmt::format("no jobs are exchanged with {} until 'flurm federation enable'\n",
+                            printable(federation.names(routing.disabled)));
+}
+
 void add_stranded_jobs(Report& out, const State& state, const Viewer& viewer) {
   constexpr const char* kLine = "{:<12} {:<12} {:<12} {}\n";
   Json jobs = Json::list();
@@ -87,6 +102,7 @@ Report federation_clusters(const State& state) {
     const fed::Sibling sibling = known ? *known : fed::Sibling{.reachable = self, .synced = self};
     const std::string_view software = self ? "FLURM" : sibling_software(sibling);
     const std::string address = member_address(member, sibling);
+    const bool disabled = federation.routing.disabled & model::cluster_bit(member.id);
     Json features = Json::list();
     for (const std::string& feature : member.features) features.add(feature);
     out.json.add(Json::object()
@@ -100,6 +116,7 @@ Report federation_clusters(const State& state) {
                      .set("reachable", sibling.reachable)
                      .set("since", sibling.since)
                      .set("synced", sibling.synced)
+                     .set("disabled", disabled)
                      .set("queued_messages", sibling.outbox.size())
                      .set("locks", locks[member.id]));
     out.text +=
@@ -121,6 +138,7 @@ Report federation_status(const State& state, const Viewer& viewer) {
                            state.settings.cluster_name);
   out.text += clusters.text;
   out.json.set("name", is_member ? std::optional(federation.name) : std::nullopt).set("clusters", clusters.json);
+  if (is_member) add_routing(out, federation);
   add_stranded_jobs(out, state, viewer);
   return out;
 }

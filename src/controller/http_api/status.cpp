@@ -40,6 +40,9 @@ Report health(const Observed& now) {
   const bool works = problems.empty();
   for (const std::string& name : process.unreached) problems.push_back("controller " + name + " is unreachable");
   if (process.lacks_accounting) problems.emplace_back("the accounting daemon is unreachable");
+  for (const auto& [id, sibling] : now.state.federation.siblings)
+    if (!sibling.reachable)
+      problems.push_back(fmt::format("sibling cluster {} is unreachable", now.state.federation.member(id)->name));
   const std::string_view word = !works ? "unhealthy" : problems.empty() ? "healthy" : "degraded";
   const std::int64_t down = census.nodes_in("down");
 

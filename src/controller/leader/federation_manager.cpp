@@ -3,6 +3,7 @@
 
 #include "io/clock.hpp"
 #include "io/worker.hpp"
+#include "leader/member_loads.hpp"
 #include "state/federation.hpp"
 #include "state/format.hpp"
 #include "translate/federation.hpp"
@@ -36,6 +37,7 @@ FederationManager::FederationManager(ControllerContext& context, AccountingLink&
 void FederationManager::start() {
   io::spawn(run_timers());
   io::spawn(poll_membership());
+  io::spawn(poll_loads());
 }
 
 void FederationManager::stop() {
@@ -67,10 +69,13 @@ void FederationManager::look() {
 
 io::Task<> FederationManager::run_timers() {
   constexpr std::uint64_t kTickMs = 500;
+  constexpr std::int64_t kRetestS = 10;  // of an unchanged state, for "after:ID+MINUTES"
+  std::pair<std::uint64_t, std::int64_t> tested;
   for (const std::uint64_t epoch = epoch_; epoch == epoch_;) {
     auto state = context_.replica.snapshot();
     state::FederationTick tick{.new_leader = !linking_ && state->federation.self != 0};
-    if (linking_ && !state->federation.watches.empty()) {
+    const std::pair version(state->sequence, io::now().v / kRetestS);
+    if (linking_ && !state->federation.watches.empty() && std::exchange(tested, version) != version) {
       auto testing =
           io::on_worker(context_.loop, [state, now = io::now()] { return state::test_watches(*state, now); });
       tick.resolved = co_await testing;
@@ -106,6 +111,20 @@ io::Task<> FederationManager::poll_membership() {
   }
 }
 
+io::Task<> FederationManager::poll_loads() {
+  constexpr std::uint64_t kSampleMs = 10'000;
+  for (const std::uint64_t epoch = epoch_; epoch == epoch_;) {
+    auto pause = pauses_.rest(kSampleMs);
+    co_await pause;
+    if (epoch != epoch_ || context_.replica.federation().routing.policy != fed::Policy::least_loaded) continue;
+    auto sampling = sample_member_loads(context_);
+    fed::Loads loads = co_await sampling;
+    if (epoch != epoch_ || loads == context_.replica.federation().routing.loads) continue;
+    auto proposal = context_.replica.propose(state::SetRouting{.loads = std::move(loads)});
+    std::ignore = co_await proposal;
+  }
+}
+
 io::Task<Result<void>> FederationManager::load_members() {
   const std::uint64_t revision = context_.replica.snapshot()->federation.revision;
   awaits_format_ = context_.replica.format() < state::kFederates;
@@ -116,7 +135,7 @@ io::Task<Result<void>> FederationManager::load_members() {
   if (!response->is<wire::FederationList>()) co_return Result<void>{};
   auto updating = update_membership(context_, response->as<wire::FederationList>().list, revision);
   Result<void> updated = co_await updating;
-  scheduler_.request();
+  if (context_.replica.federation().revision != revision) scheduler_.request();
   co_return updated;
 }
 
@@ -140,6 +159,36 @@ io::Task<Result<rpc::Response>> FederationManager::set_own_state(std::uint32_t s
   return accounting_.ask(wire::MsgType::DBD_MODIFY_CLUSTERS, change);
 }
 
+io::Task<Result<rpc::Response>> FederationManager::change_members(const std::string& change) {
+  wire::ModifyFederations request;
+  request.cond.federation_list = {context_.replica.federation().name};
+  request.rec.federation.emplace().flags = wire::flag_wish::not_set;
+  request.rec.federation->cluster_list.emplace(1).front().name = change;
+  return accounting_.ask(wire::MsgType::DBD_MODIFY_FEDERATIONS, request);
+}
+
+io::Task<Result<rpc::Response>> FederationManager::commit_changes() {
+  return accounting_.ask(wire::MsgType::DBD_FINI, wire::DbdFini{.commit = 1});
+}
+
+io::Task<Result<void>> FederationManager::add_member(std::string name) {
+  // The accounting daemon would take the cluster out of another federation without asking.
+  auto asking = accounting_.ask(wire::MsgType::DBD_GET_FEDERATIONS, wire::FederationCond{.cluster_list = {name}});
+  const Result<rpc::Response> current = co_await asking;
+  if (!current) co_return fail(current.error());
+  if (!current->is<wire::FederationList>()) co_return fail(Errc::unexpected_msg);
+  if (const auto other = membership_change({}, name, current->as<wire::FederationList>().list))
+    co_return fail(Errc::einval, "cluster {} is already in federation {}", name, other->name);
+  auto changing = change_members("+" + name);
+  std::ignore = co_await changing;
+  auto committing = commit_changes();
+  std::ignore = co_await committing;
+  auto loading = load_members();
+  Result<void> loaded = co_await loading;
+  if (!loaded || context_.replica.federation().member(name)) co_return loaded;
+  co_return fail(Errc::einval, "the accounting daemon did not add cluster {}; check 'sacctmgr list cluster'", name);
+}
+
 io::Task<> FederationManager::finish_draining() {
   const auto state = context_.replica.snapshot();
   const fed::Member* self = state->federation.member(state->federation.self);
@@ -148,14 +197,9 @@ io::Task<> FederationManager::finish_draining() {
   if (!leaves && (self->state & fed::kBaseMask) == fed::kInactive) co_return;
   for (const auto& [id, sibling] : state->federation.siblings)
     if (sibling.reachable && !sibling.outbox.empty()) co_return;
-  wire::ModifyFederations removal;
-  removal.cond.federation_list = {state->federation.name};
-  removal.rec.federation.emplace().flags = wire::flag_wish::not_set;
-  removal.rec.federation->cluster_list.emplace(1).front().name = "-" + self->name;
-  auto changing = leaves ? accounting_.ask(wire::MsgType::DBD_MODIFY_FEDERATIONS, removal)
-                         : set_own_state(fed::kInactive | fed::kDrain);
+  auto changing = leaves ? change_members("-" + self->name) : set_own_state(fed::kInactive | fed::kDrain);
   std::ignore = co_await changing;
-  auto committing = accounting_.ask(wire::MsgType::DBD_FINI, wire::DbdFini{.commit = 1});
+  auto committing = commit_changes();
   std::ignore = co_await committing;
 }
 

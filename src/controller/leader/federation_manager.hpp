@@ -19,13 +19,19 @@ class FederationManager {
   void stop();
   /// The state has changed.
   void look();
+  /// Adds a cluster of the accounting database to our federation. Errors: einval, and as AccountingLink::ask().
+  io::Task<Result<void>> add_member(std::string name);
 
  private:
   io::Task<> run_timers();
   io::Task<> poll_membership();
+  io::Task<> poll_loads();
   io::Task<Result<void>> load_members();
   io::Task<Result<void>> registered();
   io::Task<Result<rpc::Response>> set_own_state(std::uint32_t state);
+  /// `change` is "+NAME" or "-NAME".
+  io::Task<Result<rpc::Response>> change_members(const std::string& change);
+  io::Task<Result<rpc::Response>> commit_changes();
   io::Task<> finish_draining();
 
   ControllerContext& context_;

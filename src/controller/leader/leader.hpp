@@ -11,6 +11,7 @@
 namespace flurm::ctld {
 
 class AccountingLink;
+class FederationManager;
 
 /// Loop thread only.
 class Leader {
@@ -41,6 +42,7 @@ class Leader {
   /// Sends a request without a body to every node: to read its configuration again, to shut down.
   void tell_all_nodes(wire::MsgType type);
   const AccountingLink& accounting() const;
+  FederationManager& federation();
 
  private:
   struct Parts;

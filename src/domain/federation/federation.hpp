@@ -8,6 +8,7 @@
 #include "base/persistent_map.hpp"
 #include "base/result.hpp"
 #include "federation/message.hpp"
+#include "federation/routing.hpp"
 
 namespace flurm::fed {
 
@@ -62,6 +63,7 @@ struct Federation {
   std::uint64_t last_number = 0;
   TimeS resumed;                   ///< when the present leader began
   PersistentMap<Message> watches;  ///< other clusters' jobs that depend on ours, by job ID
+  Routing routing;
 
   const Member* member(ClusterId id) const;
   const Member* member(std::string_view cluster) const;
@@ -81,6 +83,11 @@ struct Federation {
   /// The sync for a sibling. `jobs` must be of the same snapshot: a sibling drops the copies that it omits.
   Message sync_for(ClusterId id, const PersistentMap<model::Job>& jobs, TimeS now) const;
 };
+
+/// What a pending job adds to Load::demand.
+inline std::uint32_t demand_of(const model::Job& job) {
+  return job.request->min_cpus == kNoVal32 ? 1 : job.request->min_cpus;
+}
 
 void fields(codec::Archive& ar, Member& member);
 void fields(codec::Archive& ar, Sibling& sibling);

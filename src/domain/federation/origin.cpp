@@ -30,10 +30,30 @@ void Protocol::revoke(JobId id, Record& record, ClusterSet from) {
   record.updating &= ~from;
 }
 
+/// The clusters that should have the released job in their queues. Updates Record::route.
+ClusterSet Protocol::destinations(const Job& job, Record& record) {
+  Routing& routing = federation_.routing;
+  ClusterSet candidates = record.viable & ~record.declined & ~record.deferred & ~routing.disabled;
+  if (routing.policy == Policy::all) {
+    record.route = 0;
+    return candidates;
+  }
+  if (record.holder != 0) return cluster_bit(record.holder);
+  ClusterSet ready = 0;
+  for (const Member& member : federation_.members) {
+    const Sibling* sibling = federation_.sibling(member.id);
+    if (member.accepts_jobs() && (!sibling || sibling->reachable)) ready |= cluster_bit(member.id);
+  }
+  if (candidates & ready) candidates &= ready;
+  if (!(candidates & cluster_bit(record.route))) record.route = routing.choose(candidates, demand_of(job));
+  return cluster_bit(record.route);
+}
+
 void Protocol::distribute(const Job& job, Record& record) {
   const ClusterSet holder = cluster_bit(record.holder);
-  const ClusterSet wanted =
-      is_released(job) && !record.started ? record.viable & ~record.declined & ~record.deferred : 0;
+  const ClusterSet wanted = record.started     ? 0
+                            : is_released(job) ? destinations(job, record)
+                                               : record.viable & ~record.declined & own_bit();
   revoke(job.id, record, record.active & ~wanted & ~holder);
   ClusterSet fresh = 0;
   for (auto& [id, sibling] : federation_.siblings) {
@@ -44,8 +64,7 @@ void Protocol::distribute(const Job& job, Record& record) {
       sibling.overflowed |= sibling.reachable;
   }
   send(fresh, {.kind = Kind::submit, .job = job.id, .viable = record.viable, .run = record.run}, record);
-  record.active = (record.active & ~own_bit()) | fresh | holder;
-  if (!record.started) record.active |= record.viable & ~record.declined & own_bit();
+  record.active = (record.active & ~own_bit()) | fresh | holder | (wanted & own_bit());
 }
 
 void Protocol::settle_own(const Job& job) {

@@ -73,14 +73,18 @@ void Protocol::set_members(std::string name, ClusterId self, std::vector<Member>
 /// Jobs that can run here become local. The others, and those whose lock is elsewhere, are left to the members.
 void Protocol::leave() {
   for_each_job([&](const model::Job& job) {
-    if (job.state.pending() && is_ours(job.id) && (job.state.has(model::job_flag::revoked) || job.fed->holder != 0))
+    const bool can_run_here = job.fed->viable & ~job.fed->declined & own_bit() && job.fed->holder == 0;
+    if (job.state.pending() && is_ours(job.id) && !can_run_here)
       jobs_.finish(job.id, model::JobBase::cancelled, 0);
     else if (job.state.pending() && !is_ours(job.id) && job.fed->viable != own_bit() &&
              job.fed->holder != federation_.self)
       return jobs_.remove(job.id);
     else
       fail_dependencies(job, federation_.others());
-    jobs_.edit(job.id, [](model::Job& changed) { changed.fed.reset(); });
+    jobs_.edit(job.id, [](model::Job& changed) {
+      changed.fed.reset();
+      if (changed.state.pending()) changed.state.flags &= ~model::job_flag::revoked;
+    });
     jobs_.test_dependencies(job.id);
   });
   federation_ = {.revision = federation_.revision, .last_number = federation_.last_number};
@@ -91,6 +95,7 @@ void Protocol::remove_member(ClusterId id) {
   const ClusterSet gone = cluster_bit(id);
   for_each_job([&](const model::Job& job) { fail_dependencies(job, gone); });
   federation_.siblings.erase(id);
+  federation_.routing.disabled &= ~gone;
   for_each_job([&](const model::Job& job) {
     if (job.state.finished()) return;
     Record record = *job.fed;
@@ -138,6 +143,13 @@ void Protocol::leader_changed() {
     sibling.synced = false;
     if (sibling.reachable && !sibling.runs_flurm()) sibling.sync_deadline = now_ + kSyncTimeoutS;
   }
+}
+
+void Protocol::set_routing(Policy policy, ClusterSet disabled) {
+  federation_.routing.policy = policy;
+  federation_.routing.disabled = disabled & federation_.others();
+  if (policy != Policy::least_loaded) federation_.routing.loads.clear();
+  settle_all();
 }
 
 bool Protocol::receive(ClusterId from, const Message& message, const Copy& copy) {

@@ -49,6 +49,8 @@ class Protocol {
   void set_reachable(ClusterId id, bool reachable);
   void connected(ClusterId id, std::string host, std::uint16_t port);
   void leader_changed();
+  /// Pending jobs are redistributed.
+  void set_routing(Policy policy, ClusterSet disabled);
 
   /// Returns false for a lock that is not granted. `copy` is for Kind::submit with `code` 0.
   bool receive(ClusterId from, const Message& message, const Copy& copy = {});
@@ -95,6 +97,7 @@ class Protocol {
 
   // origin.cpp
   void settle_own(const model::Job& job);
+  ClusterSet destinations(const model::Job& job, Record& record);
   void distribute(const model::Job& job, Record& record);
   void revoke(JobId id, Record& record, ClusterSet from);
   bool may_lock(const model::Job& job, ClusterId cluster) const;

@@ -20,6 +20,7 @@ bool Protocol::origin_is_down(JobId id) const {
 /// The clusters that must all grant the lock, or nothing if they cannot be asked now.
 std::optional<ClusterSet> Protocol::lock_keepers(const model::Job& job) const {
   const ClusterSet origin = cluster_bit(origin_of(job.id));
+  if (federation_.routing.disabled & origin) return std::nullopt;
   const ClusterSet keepers = origin_is_down(job.id) ? job.fed->viable & federation_.others() & ~origin : origin;
   if (!keepers && job.fed->viable & origin) return std::nullopt;
   for (const auto& [id, sibling] : federation_.siblings)

@@ -73,6 +73,19 @@ void fields(codec::Archive& ar, Sibling& sibling) {
   message_table(ar, "outbox", sibling.outbox, [](const Message& each) { return each.number; });
 }
 
+void fields(codec::Archive& ar, Load& load) {
+  ar("cpus", load.cpus);
+  ar("demand", load.demand);
+}
+
+void fields(codec::Archive& ar, Routing& routing) {
+  ar("policy", routing.policy);
+  ar("disabled", routing.disabled);
+  ar("loads", routing.loads);
+  ar("choices", routing.choices);
+  ar("last_choice", routing.last_choice);
+}
+
 void fields(codec::Archive& ar, Federation& federation) {
   ar("name", federation.name);
   ar("self", federation.self);
@@ -81,6 +94,7 @@ void fields(codec::Archive& ar, Federation& federation) {
   ar("siblings", federation.siblings);
   ar("last_number", federation.last_number);
   ar("resumed", federation.resumed);
+  ar("routing", federation.routing);
   message_table(ar, "watches", federation.watches, [](const Message& each) { return each.job.v; });
 }
 

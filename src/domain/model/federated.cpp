@@ -18,6 +18,7 @@ void fields(codec::Archive& ar, Federated& federated) {
   ar("issued", federated.issued);
   ar("changed", federated.changed);
   ar("due", federated.due);
+  ar("route", federated.route);
   ar("declined", federated.declined);
   ar("deferred", federated.deferred);
   ar("updating", federated.updating);

@@ -40,6 +40,7 @@ struct Federated {
   TimeS due;               ///< of its timer; 0: none
 
   // At the origin.
+  ClusterId route = 0;             ///< the one cluster that the routing policy chose
   ClusterSet declined = 0;         ///< rejected their copy, or lost it to scancel --sibling
   ClusterSet deferred = 0;         ///< rejected their copy for now, and get another when the timer expires
   ClusterSet updating = 0;         ///< have not confirmed an update

@@ -484,6 +484,13 @@ void fields(codec::Archive& ar, RemoveSiblingJob& c) {
 
 void fields(codec::Archive& ar, ReleaseJobLock& c) { ar("job", c.job); }
 
+void fields(codec::Archive& ar, SetRouting& c) {
+  ar("policy", codec::present_bool(c.policy));
+  ar("disable", c.disable);
+  ar("enable", c.enable);
+  ar("loads", codec::present_bool(c.loads));
+}
+
 void fields(codec::Archive& ar, StageIn& c) { ar("jobs", c.jobs); }
 
 void fields(codec::Archive& ar, BufferStepEnded& c) {
@@ -614,7 +621,8 @@ std::string_view command_name(const Command& command) {
                                          "SiblingEvent",
                                          "FederationTick",
                                          "RemoveSiblingJob",
-                                         "ReleaseJobLock"};
+                                         "ReleaseJobLock",
+                                         "SetRouting"};
   static_assert(std::size(kNames) == std::variant_size_v<CommandKinds>);
   return kNames[command.index()];
 }

@@ -505,6 +505,12 @@ struct RemoveSiblingJob {
 struct ReleaseJobLock {
   JobId job;
 };
+/// flurm federation routing, disable and enable, or a sample of the members' loads.
+struct SetRouting {
+  std::optional<fed::Policy> policy;
+  model::ClusterSet disable = 0, enable = 0;
+  std::optional<fed::Loads> loads;
+};
 
 using CommandKinds =
     std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
@@ -515,7 +521,7 @@ using CommandKinds =
                  PutBooks, ForgetReports, ReportAll, UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening,
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
-                 ReleaseJobLock>;
+                 ReleaseJobLock, SetRouting>;
 
 namespace detail {
 

@@ -31,7 +31,14 @@ class FederationHistory {
 
   void run() {
     exchange_all();
-    for (int step = 0; step < 600; ++step) disturb();
+    for (int step = 0; step < 600; ++step) {
+      disturb();
+      if (step >= 200 && below(40) == 0)
+        at(1 + below(3))
+            .run(state::SetRouting{
+                .policy = static_cast<fed::Policy>(below(3)), .disable = below(8), .enable = below(8)});
+    }
+    for (const ClusterId id : kIds) at(id).run(state::SetRouting{.enable = 7});
     for (const auto& [id, job] : expected_) update(id, kInfinite32);
     for (int round = 0; round < 150 && !is_idle(); ++round) {
       exchange_all();

@@ -6,7 +6,8 @@ const reachability = ({reachable, since}) => el('span', {class: reachable ? 'goo
 
 export const members = ({name, clusters}) => clusters.length > 0 && section(`Federation ${name}`,
   table(['Cluster', 'State', 'Software', 'Connection', 'Synced', 'Queued', 'Locks'], clusters.map(each => [
-    each.name, each.state.toLowerCase(), each.software, each.self ? 'this cluster' : reachability(each), each.synced ? 'yes' : 'no',
+    each.name, each.state.toLowerCase() + (each.disabled ? ', disabled' : ''), each.software,
+    each.self ? 'this cluster' : reachability(each), each.synced ? 'yes' : 'no',
     count(each.queued_messages), count(each.locks)])));
 
 export const copies = clusters => section('Federation', table(['Cluster', 'Job', 'Connection'],

@@ -184,6 +184,15 @@ Reply apply_to(ClusterState& state, const FederationTick& command) {
   return {};
 }
 
+Reply apply_to(ClusterState& state, const SetRouting& command) {
+  fed::Routing& routing = state.federation.routing;
+  const fed::Policy policy = command.policy.value_or(routing.policy);
+  if (command.loads && policy == fed::Policy::least_loaded) routing.loads = *command.loads;
+  if (command.policy || command.disable || command.enable)
+    Federating(state)->set_routing(policy, (routing.disabled | command.disable) & ~command.enable);
+  return {};
+}
+
 Reply apply_to(ClusterState& state, const RemoveSiblingJob& command) {
   return {.code = Federating(state)->remove_copy(command.job, command.cluster)};
 }

@@ -63,6 +63,7 @@ Reply apply_to(ClusterState& state, const SiblingEvent& command);
 Reply apply_to(ClusterState& state, const FederationTick& command);
 Reply apply_to(ClusterState& state, const RemoveSiblingJob& command);
 Reply apply_to(ClusterState& state, const ReleaseJobLock& command);
+Reply apply_to(ClusterState& state, const SetRouting& command);
 
 /// Sets Node::slurms as ClusterState::migration says.
 void mark_slurms_nodes(ClusterState& state);
