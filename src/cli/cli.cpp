@@ -42,6 +42,9 @@ void local_commands(CLI::App& app, int& status) {
   up->add_option("--nodes", options.nodes, "number of nodes (default 3)")->check(CLI::Range(1, 1000));
   up->add_option("--controllers", options.controllers, "number of controllers (default 1)")
       ->check(CLI::Range(1, kControllersMax));
+  up->add_option("--clusters", options.clusters,
+                 "number of clusters (default 1); several form a federation, with --dbd")
+      ->check(CLI::Range(1, kLocalClustersMax));
   up->add_flag("--dbd", options.dbd, "enable accounting with flurmdbd");
   up->add_option("--conf-extra", options.conf_extra,
                  "file with lines that replace or extend those of slurm.conf; 'Key=' removes a key")

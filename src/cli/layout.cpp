@@ -53,6 +53,12 @@ std::string controller_name(const Settings& settings, int i) {
 
 std::string loopback_address(int i) { return "127.0.0." + std::to_string(i); }
 
+std::string local_cluster_name(int member) { return member == 1 ? "local" : "local" + std::to_string(member); }
+
+Layout first_member(const Layout& layout, const Settings& settings) {
+  return settings.member == 1 ? layout : Layout{fs::path(layout.dir).parent_path().string()};
+}
+
 std::string default_local_dir() {
   if (geteuid() == 0) {
     // /var/lib/flurm must belong to SlurmUser, so only clusters of earlier releases are below it.
@@ -110,22 +116,31 @@ Result<Settings> load_settings(const Layout& layout) {
     const auto& [key, value] = line.pairs[0];
     if (key == "SlurmUser") settings.slurm_user = value;
     if (key == "Accounting") settings.dbd = value == "yes";
-    if (key == "Controllers") settings.controllers = static_cast<int>(conf::parse_number(value, 1, kControllersMax).value_or(0));
-    if (key == "Nodes") settings.nodes = static_cast<int>(conf::parse_number(value, 1, 1000).value_or(0));
-    if (key == "FirstPort")
-      settings.first_port = static_cast<std::uint16_t>(conf::parse_number(value, 1, 65535).value_or(0));
+    const auto number = [&line](std::uint16_t most) {
+      return static_cast<std::uint16_t>(conf::parse_number(line.pairs[0].value, 1, most).value_or(0));
+    };
+    if (key == "Controllers") settings.controllers = number(kControllersMax);
+    if (key == "Nodes") settings.nodes = number(1000);
+    if (key == "FirstPort") settings.first_port = number(65535);
+    if (key == "Clusters") settings.clusters = number(kLocalClustersMax);
+    if (key == "Joined") settings.joined = number(kLocalClustersMax);
+    if (key == "Member") settings.member = number(kLocalClustersMax);
+    if (key == "SharedDbdPort") settings.shared_dbd_port = number(65535);
   }
-  if (!problems.empty() || settings.nodes == 0 || settings.controllers == 0 || settings.first_port == 0 || settings.slurm_user.empty())
+  if (!problems.empty() || settings.nodes == 0 || settings.controllers == 0 || settings.first_port == 0 ||
+      settings.clusters == 0 || settings.member == 0 || settings.slurm_user.empty())
     return fail(Errc::corrupt, "{} is corrupt; delete it and run 'flurm local up' again", layout.settings());
   return settings;
 }
 
 Result<void> save_settings(const Layout& layout, const Settings& settings) {
-  return exec::replace_file(layout.settings(),
-                            fmt::format("# Written by `flurm local up`.\nControllers={}\nNodes={}\nFirstPort={}\nSlurmUser={}\nAccounting={}\n",
-                                        settings.controllers, settings.nodes, settings.first_port, settings.slurm_user,
-                                        settings.dbd ? "yes" : "no"),
-                            0644);
+  std::string text = fmt::format(
+      "# Written by `flurm local up`.\nControllers={}\nNodes={}\nFirstPort={}\nSlurmUser={}\nAccounting={}\n",
+      settings.controllers, settings.nodes, settings.first_port, settings.slurm_user, settings.dbd ? "yes" : "no");
+  if (settings.clusters > 1) text += fmt::format("Clusters={}\nJoined={}\n", settings.clusters, settings.joined);
+  if (settings.member > 1)
+    text += fmt::format("Member={}\nSharedDbdPort={}\n", settings.member, settings.shared_dbd_port);
+  return exec::replace_file(layout.settings(), text, 0644);
 }
 
 bool port_free(std::uint16_t port, const std::string& host) {

@@ -41,9 +41,13 @@ struct Settings {
   std::uint16_t first_port = 0;  ///< the controllers'; the nodes' follow
   std::string slurm_user;
   bool dbd = false;  ///< with an accounting daemon
+  int clusters = 1;  ///< in the first member of a federation: the number of members
+  int joined = 0;    ///< how many of them have been added to the federation
+  int member = 1;    ///< from 2: a sibling, which uses munged and flurmdbd of the cluster in its parent directory
+  std::uint16_t shared_dbd_port = 0;  ///< of a sibling
 };
 
-inline constexpr int kControllersMax = 15;
+inline constexpr int kControllersMax = 15, kLocalClustersMax = 8;
 inline constexpr int kPortsPerCluster = 1024;  ///< the controllers', up to 1000 nodes', the link's, HTTP's, accounting's
 inline constexpr int kLinkPortOffset = 1001, kHttpPortOffset = 1002, kDbdPortOffset = 1003;
 
@@ -51,6 +55,10 @@ inline constexpr int kLinkPortOffset = 1001, kHttpPortOffset = 1002, kDbdPortOff
 /// its own.
 std::string controller_name(const Settings& settings, int i);
 std::string loopback_address(int i);
+/// local, local2, local3, ...
+std::string local_cluster_name(int member);
+/// The cluster that runs munged and flurmdbd for this one.
+Layout first_member(const Layout& layout, const Settings& settings);
 
 /// The folder as an absolute path without links. With `create`, it and its subfolders are made; they belong to
 /// `slurm_user` where the controller writes. Errors: io, with what to do.

@@ -14,6 +14,7 @@
 
 #include "cli/layout.hpp"
 #include "cli/local_conf.hpp"
+#include "cli/local_federation.hpp"
 #include "cli/processes.hpp"
 #include "conf/slurm_conf.hpp"
 #include "exec/fd.hpp"
@@ -34,7 +35,7 @@ std::string node_name(int i) { return "n" + std::to_string(i); }
 std::vector<Daemon> daemons(const Layout& layout, const Settings& settings) {
   std::vector<Daemon> out;
   const bool has_key = has_token_key(layout);
-  if (!has_key)
+  if (!has_key && settings.member == 1)
     out.push_back({"munged",
                    {"munged", "--foreground", "--force", "--key-file=" + layout.munge("key"),
                     "--socket=" + layout.munge_socket(), "--pid-file=" + layout.munge("pid"),
@@ -148,6 +149,22 @@ Result<void> write_conf(const Layout& layout, const Settings& settings, bool run
   return {};
 }
 
+/// Applies --clusters, and checks what a member of a federation needs.
+Result<void> set_clusters(const Layout& layout, const LocalOptions& options, Settings& settings) {
+  if (const Layout first = first_member(layout, settings);
+      settings.member > 1 && (options.clusters || !daemon_pid(first, "flurmdbd")))
+    return fail(Errc::einval, "the cluster in {} belongs to a federation; use: flurm local up --dir {}", layout.dir,
+                first.dir);
+  if (options.clusters.value_or(settings.clusters) < settings.clusters)
+    return fail(Errc::einval, "the federation in {} has {} clusters; for fewer, choose another directory with --dir",
+                layout.dir, settings.clusters);
+  settings.clusters = options.clusters.value_or(settings.clusters);
+  if (settings.clusters == 1 && settings.member == 1) return {};
+  if (auto found = find_program("sacctmgr", kInstall); !found) return fail(found.error());
+  const std::string extra = options.conf_extra.empty() ? layout.extra() : options.conf_extra;
+  return check_federation_extra(exec::read_file(extra, conf::kConfTextMax).value_or(""));
+}
+
 /// Settings from the folder, changed as the options say.
 Result<Settings> settings_for(const Layout& layout, const LocalOptions& options) {
   Settings settings;
@@ -166,7 +183,8 @@ Result<Settings> settings_for(const Layout& layout, const LocalOptions& options)
                   layout.dir, settings.controllers, settings.controllers == 1 ? "" : "s");
     settings.controllers = *options.controllers;
   }
-  settings.dbd |= options.dbd;
+  if (auto done = set_clusters(layout, options, settings); !done) return fail(done.error());
+  settings.dbd |= settings.member == 1 && (options.dbd || settings.clusters > 1);
   if (!options.slurm_user.empty()) {
     if (geteuid() != 0 && options.slurm_user != auth::this_user().name)
       return fail(Errc::eperm, "only root can choose another user for the controller");
@@ -291,13 +309,9 @@ Result<void> wait_for_nodes(const Layout& layout, const Settings& settings, cons
               kPatience.count(), seen, log_tail(layout, controller_name(settings, 1)));
 }
 
-}  // namespace
-
-Result<void> local_up(const LocalOptions& options) {
+/// The caller holds the directory's lock.
+Result<void> start_cluster(const Layout& layout, const Settings& settings, const LocalOptions& options) {
   const auto begin = Clock::now();
-  FLURM_TRY(const Layout layout, open_layout(options.dir, true));
-  FLURM_TRY(const FolderLock lock, FolderLock::take(layout));
-  FLURM_TRY(const Settings settings, settings_for(layout, options));
   if (auto done = create_folders(layout, settings); !done) return done;
   if (!options.conf_extra.empty()) {
     FLURM_TRY(const std::string extra, exec::read_file(options.conf_extra, conf::kConfTextMax));
@@ -311,7 +325,8 @@ Result<void> local_up(const LocalOptions& options) {
   }
   const auto running = static_cast<std::size_t>(
       std::ranges::count_if(all, [&](const Daemon& daemon) { return daemon_pid(layout, daemon.name).has_value(); }));
-  const bool asked = options.nodes || options.controllers || options.dbd || !options.conf_extra.empty() || !options.slurm_user.empty();
+  const bool asked = options.nodes || options.controllers || options.clusters || options.dbd ||
+                     !options.conf_extra.empty() || !options.slurm_user.empty();
   if (auto done = write_conf(layout, settings, running > 0, asked); !done) return done;
   if (auto done = save_settings(layout, settings); !done) return done;
   if (auto done = make_munge_key(layout); !done) return done;
@@ -327,6 +342,38 @@ Result<void> local_up(const LocalOptions& options) {
     std::printf("The cluster in %s is up after %.1f s: %d controller%s on port %d, %d node%s.\n", layout.dir.c_str(),
                 seconds, settings.controllers, settings.controllers == 1 ? "" : "s", controller_port(layout, settings),
                 settings.nodes, settings.nodes == 1 ? "" : "s");
+  return {};
+}
+
+/// A new sibling copies the first member's settings. Later it follows the options that are given.
+Result<void> start_sibling(const Layout& first, Settings settings, int number, LocalOptions options) {
+  FLURM_TRY(const Layout layout, open_layout(sibling_layout(first, number).dir, true));
+  FLURM_TRY(const FolderLock lock, FolderLock::take(layout));
+  options.clusters.reset();
+  if (access(layout.settings().c_str(), F_OK) == 0) {
+    FLURM_TRY(settings, settings_for(layout, options));
+    return start_cluster(layout, settings, options);
+  }
+  settings.dbd = false;
+  settings.clusters = 1;
+  settings.member = number;
+  settings.shared_dbd_port = static_cast<std::uint16_t>(settings.first_port + kDbdPortOffset);
+  FLURM_TRY(settings.first_port, choose_ports(layout));
+  if (access(first.extra().c_str(), F_OK) == 0) options.conf_extra = first.extra();
+  return start_cluster(layout, settings, options);
+}
+
+}  // namespace
+
+Result<void> local_up(const LocalOptions& options) {
+  FLURM_TRY(const Layout layout, open_layout(options.dir, true));
+  FLURM_TRY(const FolderLock lock, FolderLock::take(layout));
+  FLURM_TRY(const Settings settings, settings_for(layout, options));
+  if (auto done = start_cluster(layout, settings, options); !done || settings.clusters == 1) return done;
+  for (int number = 2; number <= settings.clusters; ++number)
+    if (auto done = start_sibling(layout, settings, number, options); !done) return done;
+  if (auto done = federate(layout, settings); !done) return done;
+  std::printf("The federation is ready; 'flurm federation status' lists its members.\n");
   return {};
 }
 
@@ -357,6 +404,8 @@ int local_status(const LocalOptions& options) {
     std::printf("%-9s %s%s\n", daemon.name.c_str(), pid ? fmt::format("running  pid {}", *pid).c_str() : "stopped",
                 port.c_str());
   }
+  for (const Layout& sibling : existing_siblings(*layout, *settings))
+    all_run &= local_status({.dir = sibling.dir}) == 0;
   return all_run ? 0 : 3;
 }
 
@@ -378,6 +427,9 @@ Result<void> local_down(const LocalOptions& options) {
   FLURM_TRY(const Layout layout, open_layout(options.dir, false));
   FLURM_TRY(const Settings settings, load_settings(layout));
   FLURM_TRY(const FolderLock lock, FolderLock::take(layout));
+  Result<void> siblings;
+  for (const Layout& sibling : existing_siblings(layout, settings))
+    if (auto done = local_down({.dir = sibling.dir}); !done) siblings = done;
   // The controllers first: they must not see their nodes go and write that down as a failure.
   const auto all = daemons(layout, settings);
   for (const Daemon& daemon : all)
@@ -393,7 +445,7 @@ Result<void> local_down(const LocalOptions& options) {
   for (const Daemon& daemon : all) unlink(layout.record(daemon.name).c_str());
   if (!left.empty()) return fail(Errc::io, "{} process(es) did not exit, including PID {}", left.size(), left[0]);
   std::printf("The cluster in %s is down; its state is kept.\n", layout.dir.c_str());
-  return {};
+  return siblings;
 }
 
 }  // namespace flurm::cli

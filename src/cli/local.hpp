@@ -11,7 +11,7 @@ namespace flurm::cli {
 
 struct LocalOptions {
   std::string dir;  ///< empty: default_local_dir()
-  std::optional<int> nodes, controllers;
+  std::optional<int> nodes, controllers, clusters;
   bool dbd = false;
   std::string conf_extra;  ///< a file; empty: what an earlier `up` was given
   std::string slurm_user;

@@ -25,6 +25,10 @@ std::string identity(std::string_view line) {
   return key + "=" + (rest.empty() ? "" : conf::lower(rest[0]));
 }
 
+bool selects_token_key(std::string_view line) {
+  return identity(line) == "authtype" && conf::lower(line).find("auth/slurm") != std::string::npos;
+}
+
 bool is_default(const std::string& identity) { return identity.ends_with("=default"); }
 
 }  // namespace
@@ -32,14 +36,15 @@ bool is_default(const std::string& identity) { return identity.ends_with("=defau
 std::string local_slurm_conf(const Layout& layout, const Settings& settings, const std::string& host,
                              std::string_view extra) {
   const int port = settings.first_port;
-  std::vector<std::string> lines = {"ClusterName=local"};
+  const std::string munge_socket = first_member(layout, settings).munge_socket();
+  std::vector<std::string> lines = {"ClusterName=" + local_cluster_name(settings.member)};
   if (settings.controllers == 1) lines.push_back(fmt::format("SlurmctldHost={}(127.0.0.1)", host));
   for (int i = 1; i <= settings.controllers && settings.controllers > 1; ++i)
     lines.push_back(fmt::format("SlurmctldHost={}({})", controller_name(settings, i), loopback_address(i)));
   const std::vector<std::string> rest = {
       fmt::format("SlurmctldPort={}", port),
       "AuthType=auth/munge",
-      fmt::format("AuthInfo=socket={}", layout.munge_socket()),
+      fmt::format("AuthInfo=socket={}", munge_socket),
       fmt::format("SlurmUser={}", settings.slurm_user),
       "SlurmdUser=" + auth::this_user().name,
       fmt::format("StateSaveLocation={}/state", layout.dir),
@@ -63,11 +68,12 @@ std::string local_slurm_conf(const Layout& layout, const Settings& settings, con
   };
 
   lines.insert(lines.end(), rest.begin(), rest.end());
-  if (settings.dbd) {
+  if (settings.dbd || settings.member > 1) {
     lines.push_back("AccountingStorageType=accounting_storage/slurmdbd");
     lines.push_back("AccountingStorageHost=127.0.0.1");
-    lines.push_back("AccountingStoragePass=" + layout.munge_socket());
-    lines.push_back(fmt::format("AccountingStoragePort={}", port + kDbdPortOffset));
+    lines.push_back("AccountingStoragePass=" + munge_socket);
+    lines.push_back(
+        fmt::format("AccountingStoragePort={}", settings.dbd ? port + kDbdPortOffset : settings.shared_dbd_port));
   }
   // Several controllers cannot share a file that one of them may rotate; each writes what it prints.
   if (settings.controllers > 1)
@@ -94,9 +100,16 @@ std::string local_slurm_conf(const Layout& layout, const Settings& settings, con
 
 bool has_token_key(const Layout& layout) {
   const std::string extra = exec::read_file(layout.extra(), conf::kConfTextMax).value_or("");
-  return std::ranges::any_of(conf::split_list(extra, "\n"), [](std::string_view line) {
-    return identity(line) == "authtype" && conf::lower(line).find("auth/slurm") != std::string::npos;
-  });
+  return std::ranges::any_of(conf::split_list(extra, "\n"), selects_token_key);
+}
+
+Result<void> check_federation_extra(std::string_view extra) {
+  for (const std::string_view line : conf::split_list(extra, "\n"))
+    for (const char* key :
+         {"clustername", "slurmctldport", "accountingstoragetype", "statesavelocation", "slurmdspooldir"})
+      if (identity(line) == key || selects_token_key(line))
+        return fail(Errc::einval, "a local federation cannot use '{}'; remove that line from --conf-extra", line);
+  return {};
 }
 
 std::uint16_t controller_port(const Layout& layout, const Settings& settings) {

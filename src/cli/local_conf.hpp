@@ -16,6 +16,9 @@ std::string local_slurm_conf(const Layout& layout, const Settings& settings, con
 /// Whether what was given with --conf-extra has AuthType=auth/slurm: a key of the cluster's own in place of a munged.
 bool has_token_key(const Layout& layout);
 
+/// Errors: einval, for a line that cannot apply to every cluster of a federation.
+Result<void> check_federation_extra(std::string_view extra);
+
 std::string local_flurm_conf(const Layout& layout, const Settings& settings);
 
 /// slurmdbd.conf of the same cluster: accounting in a SQLite file, or what `extra` says.
