@@ -7,7 +7,7 @@ import contextlib
 import pathlib
 
 from harness.cluster import wait_for
-from harness.slurm_site import SLURMDBD_CONF, SlurmSite
+from harness.slurm_site import SlurmSite
 
 
 class Member(SlurmSite):
@@ -27,10 +27,7 @@ class Member(SlurmSite):
     def configure(self):
         super().configure()
         if self is self.first and not self.database:
-            common = SLURMDBD_CONF.partition("StorageType")[0].format(dir=self.dir, port=self.dbd_port)
-            storage = "StorageType=accounting_storage/sqlite\nStorageLoc={dir}/flurm/accounting.db\n"
-            self.write("slurmdbd.conf", common + storage, secret=True)
-            self.start("slurmdbd", program="flurmdbd")
+            self.start_sqlite_dbd()
 
     def record(self, job):
         """This cluster's own record of the job; empty if it has none."""
@@ -64,11 +61,11 @@ RECORD_RUN = "echo $SLURM_CLUSTER_NAME >>ran.$SLURM_JOB_ID"
 
 
 @contextlib.contextmanager
-def federation(kinds, dbd):
-    """Yields the members, named a, b, c and so on."""
+def federation(kinds, dbd, make=Member):
+    """Yields the members, named a, b, c and so on. `make` takes the arguments of Member."""
     with contextlib.ExitStack() as stack:
-        members = [stack.enter_context(Member("a", kinds[0], dbd=dbd))]
-        members += [stack.enter_context(Member(name, kind, members[0])) for name, kind in zip("bcdefg", kinds[1:])]
+        members = [stack.enter_context(make("a", kinds[0], dbd=dbd))]
+        members += [stack.enter_context(make(name, kind, members[0])) for name, kind in zip("bcdefg", kinds[1:])]
         wait_for(lambda: members[0].run("sacctmgr", "-n", "list", "cluster").count("127.0.0.1") == len(members), 60,
                  "the registrations")
         members[0].run("sacctmgr", "-i", "add", "federation", "fed", "clusters=" + ",".join(m.name for m in members))

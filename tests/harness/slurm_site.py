@@ -317,6 +317,13 @@ class SlurmSite(Cluster):
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.log(name)[-3000:]}") from None
 
+    def start_sqlite_dbd(self):
+        """Starts flurmdbd, for a site that has no database server."""
+        common = SLURMDBD_CONF.partition("StorageType")[0].format(dir=self.dir, port=self.dbd_port)
+        storage = "StorageType=accounting_storage/sqlite\nStorageLoc={dir}/flurm/accounting.db\n"
+        self.write("slurmdbd.conf", common + storage, secret=True)
+        self.start("slurmdbd", program="flurmdbd")
+
     def stop(self, name, how=signal.SIGTERM):
         """Waits until the daemon is gone; says whether it ran."""
         pid = self.pid(name)
