@@ -11,12 +11,15 @@ From a shell, on three nodes with 8 CPUs and 4 stand-in GPUs each:
 """
 
 import argparse
+import os
 import sys
+import unittest
 
-from harness.slurm_site import SlurmSite
+from harness.slurm_site import RELEASE, SlurmSite
 
 DAEMONS = {"flurm": ("flurmctld", "flurmnd"), "slurm": ("slurmctld", "slurmd"),
            "slurmctld": ("slurmctld", "flurmnd"), "slurmd": ("flurmctld", "slurmd")}
+only_flurm = unittest.skipIf(os.environ.get("FLURM_DAEMONS") == "slurm", "Slurm differs")
 
 
 class SideBySide(SlurmSite):
@@ -30,6 +33,15 @@ class SideBySide(SlurmSite):
 
     def hardware(self):
         return f"Sockets=2 CoresPerSocket={self.cpus // 2 // self.threads} ThreadsPerCore={self.threads}"
+
+
+def since(release):
+    return unittest.skipIf(RELEASE < release, f"new in {release}")
+
+
+def site_of_variant(**options):
+    """With the daemons that FLURM_DAEMONS names, so that a variant can check a test's expectations on Slurm."""
+    return SideBySide(RELEASE, *DAEMONS[os.environ.get("FLURM_DAEMONS", "flurm")], **options)
 
 
 def main():

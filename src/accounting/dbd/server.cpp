@@ -37,6 +37,14 @@ std::string refusal_of_token(const std::string& frame) {
   return rpc::bare_frame(wire::MsgType::PERSIST_RC, codec::pack(answer, parts->header.version));
 }
 
+std::string refusal_of_version() {
+  wire::PersistRc answer;
+  answer.rc = static_cast<std::uint32_t>(Errc::protocol_version);
+  answer.ret_info = wire::kProvisionalRelease.protocol;
+  answer.comment = fmt::format("this flurmdbd supports Slurm up to {}", wire::release_name(answer.ret_info));
+  return rpc::bare_frame(wire::MsgType::PERSIST_RC, codec::pack(answer, answer.ret_info));
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Server>> Server::listen(io::Loop& loop, const auth::Authenticator& authenticator, auth::Users& users,
@@ -117,7 +125,7 @@ io::Task<Result<void>> Server::greet(Place at) {
   Result<std::string> frame = co_await reading;
   if (!frame) co_return fail(frame.error());
   connection.busy = connection.working = true;
-  std::string refusal = refusal_of_token(*frame);
+  std::string refusal = wire::is_of_later_release(*frame) ? refusal_of_version() : refusal_of_token(*frame);
   struct Opened {
     rpc::Message message;
     Actor actor;
@@ -147,7 +155,7 @@ io::Task<Result<void>> Server::greet(Place at) {
   connection.uid = opened->actor.uid;
   connection.of_controller = opened->actor.super && wish.port != 0;
   connection.frame_bytes_max = opened->actor.super ? kFrameMax : kUsersFrameMax;
-  const std::uint16_t version = std::min(wish.version, wire::kNewestVersion);
+  const std::uint16_t version = std::min(wish.version, wire::kProvisionalRelease.protocol);
   wire::PersistRc answer;
   answer.ret_info = version;
   answer.flags = connection_flags(common_.settings.now()->conf);

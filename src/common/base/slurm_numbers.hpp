@@ -72,7 +72,8 @@ inline constexpr std::uint16_t cpu = 0x1, socket = 0x2, core = 0x4, board = 0x8,
 
 /// PREEMPT_MODE_*
 namespace preempt_mode {
-inline constexpr std::uint16_t off = 0, suspend = 0x1, requeue = 0x2, cancel = 0x8, within = 0x4000, gang = 0x8000;
+inline constexpr std::uint16_t off = 0, suspend = 0x1, requeue = 0x2, cancel = 0x8, priority = 0x2000, within = 0x4000,
+                               gang = 0x8000;
 }
 
 /// PARTITION_*: may jobs be submitted, may they start.

@@ -218,6 +218,8 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("node_fault", m.node_fault, codec::since(8));
   ar("signal_children", m.signal_children, codec::since(8));
   ar("memory_measure", m.memory_measure, codec::since(8));
+  ar("labels", m.labels, codec::since(8));
+  ar("kill_on_bad_exit", m.kill_on_bad_exit, codec::since(8));
 }
 
 Result<StepLaunch> unpack_launch(std::string_view body) { return unpack_greeting<StepLaunch>(body); }

@@ -151,6 +151,8 @@ struct StepLaunch {  // NOLINT(clang-analyzer-optin.performance.Padding): there 
   std::vector<std::string> arguments;  ///< of all tasks, behind their own
   std::string work_dir;
   bool append = false;
+  bool labels = true;             ///< false: streams of StreamKind::labelled share their file, but get no labels
+  bool kill_on_bad_exit = false;  ///< for a step without an srun
   LockedMemory locked_memory = LockedMemory::none;
   bool limit_adopted = false;  ///< a login that the step adopts gets the limits on memory that tasks have
   std::optional<std::uint32_t> umask;

@@ -60,6 +60,7 @@ const std::map<MsgType, Route>& routes() {
       {REQUEST_JOB_USER_INFO, {job_info_user, concerned}},
       {REQUEST_JOB_STATE, {job_states, concerned}},
       {REQUEST_BATCH_SCRIPT, {batch_script, concerned}},
+      {REQUEST_RESOURCE_LAYOUT, {resource_layout, concerned}},
       {REQUEST_JOB_READY, {job_ready, anybody}},
       {REQUEST_JOB_END_TIME, {job_end_time, anybody}},
       {REQUEST_JOB_NOTIFY, {notify_job, concerned}},
@@ -74,6 +75,7 @@ const std::map<MsgType, Route>& routes() {
       // steps
       {REQUEST_JOB_STEP_CREATE, {create_step, concerned}},
       {REQUEST_STEP_COMPLETE, {complete_step, concerned, Errc::success, Of::node}},
+      {REQUEST_STEPS_DRAINED_SUBSCRIBE, {await_steps, daemons, kDenied, Of::node}},
       {REQUEST_CANCEL_JOB_STEP, {cancel_step, concerned}},
       {REQUEST_UPDATE_JOB_STEP, {update_step, concerned}},
       {REQUEST_JOB_STEP_INFO, {step_info, concerned}},
@@ -87,6 +89,8 @@ const std::map<MsgType, Route>& routes() {
       // nodes, partitions, reservations
       {REQUEST_NODE_INFO, {node_info_all, concerned}},
       {REQUEST_NODE_INFO_SINGLE, {node_info_single, concerned}},
+      {REQUEST_HOSTLIST_EXPANSION, {expand_hostlist, concerned, Errc::success, Of::cluster, false}},
+      {REQUEST_SBCAST_CRED_NO_JOB, {sbcast_without_job, daemons, kNotRoot, Of::cluster, false}},
       {REQUEST_UPDATE_NODE, {update_node, administrators, kNotRoot}},
       {REQUEST_REBOOT_NODES, {reboot_nodes, administrators, kEaccess}},
       {REQUEST_CREATE_NODE, {create_nodes, administrators, kNotRoot}},

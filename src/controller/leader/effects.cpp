@@ -23,8 +23,8 @@ std::uint64_t backoff_ms(unsigned attempt) { return std::min<std::uint64_t>(250u
 constexpr unsigned kRevokedTries = 5;
 /// An epilog may take long; after this the node is told again, in case it lost the order.
 constexpr std::uint64_t kEpilogPatienceMs = 30'000;
-/// A node takes a credential for two minutes (slurm 22.05 src/common/slurm_cred.c DEFAULT_EXPIRATION_WINDOW).
-constexpr std::int64_t kCredentialAgeS = 60;
+/// Lets a task that requeues its own job receive the response before it is signalled.
+constexpr std::uint64_t kRequeueDelayMs = 200;
 
 wire::MsgType end_type(Effect::End end) {
   switch (end) {
@@ -49,12 +49,6 @@ std::uint32_t user_of(const state::ClusterState& state, const Effect& effect) {
 /// `attempt`: how many there were before this one.
 void log_retry(std::string_view event, JobId job, const std::string& node, unsigned attempt, const Error& error) {
   log(Level::warn, event, {{"job_id", job.v}, {"node", node}, {"attempt", attempt + 1}, {"error", error.text}});
-}
-
-/// An end that is ordered later bears a later time of the state, whichever controller orders it: a launch that arrives
-/// after it is known to be late. The clock only keeps the credential young enough.
-TimeS credential_time(const state::ClusterState& state, unsigned refusals) {
-  return std::max(state.now, io::now() - kCredentialAgeS) + refusals;
 }
 
 /// An order with a job's credential, which is signed here. Blocks on munged.
@@ -109,6 +103,7 @@ void Effects::start() {
   ++leadership_epoch_;
   next_ = 1;
   completions_.clear();
+  step_wakeups_.clear();
   look();
 }
 
@@ -146,7 +141,11 @@ void Effects::perform(const Effect& effect) {
       [&](const SignalStep&) { io::spawn(signal(effect)); },
       [&](const TimeOutStep&) { io::spawn(signal(effect)); },
       [&](const Mail&) { io::spawn(send_mail(effect)); },
-      [&](const NotifyClient&) { io::spawn(tell_client(effect)); },
+      [&](const NotifyClient& notice) {
+        io::spawn(notice.news == News::steps_ended ? notify_swait(effect) : tell_client(effect));
+      },
+      [&](const StartQueuedSteps&) { io::spawn(start_queued_steps(effect)); },
+      [&](const LaunchStep&) { io::spawn(launch_step(effect)); },
       [&](const LaunchPrologs&) { io::spawn(launch_prolog(effect)); },
       [&](const ControllerProlog&) { io::spawn(run_controller_script(effect)); },
       [&](const ControllerEpilog&) { io::spawn(run_controller_script(effect)); },
@@ -337,6 +336,12 @@ io::Task<> Effects::end_job(Effect effect) {
       co_await closing;
     }
     co_return;
+  }
+  if (job->state.has(model::job_flag::requeue) && job->failed_node.empty() && !job->preempt_time) {
+    const std::uint64_t epoch = leadership_epoch_;
+    auto pause = rest(kRequeueDelayMs);
+    co_await pause;
+    if (epoch != leadership_epoch_) co_return;
   }
   const auto order = std::make_shared<SharedOrder>();
   for (model::NodeId node : job->completing_nodes) io::spawn(end_on_node(effect, node, order));

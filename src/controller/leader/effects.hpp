@@ -89,6 +89,14 @@ class Effects {
   static std::vector<model::NodeId> nodes_to_signal(const state::ClusterState& state, const state::Effect& effect);
   io::Task<> signal_on_node(state::Effect effect, model::NodeId node, io::Event told);
   io::Task<Tried> signal_once(const state::Effect& effect, model::NodeId node, unsigned attempt, io::Deadline deadline);
+  // async_steps.cpp
+  io::Task<> start_queued_steps(state::Effect effect);
+  /// Returns whether to try again later even if none of the job's steps ends.
+  io::Task<bool> place_queued_steps(JobId job);
+  io::Task<> launch_step(state::Effect effect);
+  io::Task<> launch_step_on_node(state::Effect effect, std::uint32_t rank, io::Event launched);
+  io::Task<Tried> launch_step_once(const state::Effect& effect, std::uint32_t rank, unsigned attempt);
+  io::Task<> notify_swait(state::Effect effect);
   io::Task<> send_mail(state::Effect effect);
   /// Works off `completions_` in order, until none is left or this controller leads no more.
   io::Task<> log_completions();
@@ -129,6 +137,8 @@ class Effects {
   std::deque<Completion> completions_;  // log_completions() runs while there are any
   /// Of the signals under way for a job on a node, the last one's end.
   std::map<std::pair<JobId, model::NodeId>, std::shared_ptr<const io::Event>> last_signals_;
+  /// The StartQueuedSteps that the next pass answers, for each job for which start_queued_steps() runs.
+  std::map<JobId, std::vector<std::uint64_t>> step_wakeups_;
   Pauses pauses_{context_.loop};
   bool leads_ = false;
 };

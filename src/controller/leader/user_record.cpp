@@ -1,6 +1,8 @@
 // leader/user_record.cpp — see user_record.hpp.
 #include "leader/user_record.hpp"
 
+#include "io/clock.hpp"
+
 namespace flurm::ctld {
 
 UserRecord user_record(auth::Users& users, const model::Job& job, conf::LaunchOptions options) {
@@ -15,6 +17,11 @@ UserRecord user_record(auth::Users& users, const model::Job& job, conf::LaunchOp
     for (const std::uint32_t gid : record.gids)
       record.group_names.push_back(users.group_name(gid).value_or(std::to_string(gid)));
   return record;
+}
+
+TimeS credential_time(const state::ClusterState& state, unsigned refusals) {
+  constexpr std::int64_t kAgeMaxS = 60;  // half of the time for which a node accepts it
+  return std::max(state.now, io::now() - kAgeMaxS) + refusals;
 }
 
 }  // namespace flurm::ctld

@@ -9,4 +9,8 @@ namespace flurm::ctld {
 /// Asks the name service, which may block: on a worker. A user it does not know keeps the name from the submission.
 UserRecord user_record(auth::Users& users, const model::Job& job, conf::LaunchOptions options);
 
+/// The time for a new credential. A later termination has a later time of the state, whichever controller sends it, so
+/// a node recognizes a late launch. The clock only keeps the credential from expiring.
+TimeS credential_time(const state::ClusterState& state, unsigned refusals = 0);
+
 }  // namespace flurm::ctld

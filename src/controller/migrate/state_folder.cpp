@@ -94,7 +94,7 @@ Result<std::uint16_t> StateFolder::protocol() const {
   std::array<unsigned char, 2> bytes{};
   const bool whole = pread(fd.get(), bytes.data(), bytes.size(), 0) == 2;
   const auto protocol = static_cast<std::uint16_t>(bytes[0] << 8 | bytes[1]);
-  if (!whole || !wire::supported(protocol))
+  if (!whole || !wire::released(protocol))
     return fail(Errc::io, "{} has unsupported protocol version {:#x}; supported: Slurm {} to {}", path, protocol,
                 wire::release_name(wire::kOldestVersion), wire::release_name(wire::kNewestVersion));
   return protocol;

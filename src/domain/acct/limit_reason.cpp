@@ -143,6 +143,7 @@ std::string reason_name(model::JobReason reason) {
       {prolog, "Prolog"},
       {deadline, "DeadLine"},
       {fed_job_lock, "FedJobLock"},
+      {mpi_ports_busy, "MpiPortsBusy"},
       {out_of_memory, "OutOfMemory"},
       {dependency, "Dependency"},
       {part_node_limit, "PartitionNodeLimit"},

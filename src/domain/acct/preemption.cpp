@@ -27,14 +27,18 @@ std::uint32_t qos_below(const Books& books, const Qos& qos) {
 
 bool may_preempt(const PreemptRule& rule, const Books& books, const Contender& waiting, const Contender& running) {
   if (!rule.enabled()) return false;
+  const auto by_priority = [&](std::uint16_t own) {
+    return ((own == kNoVal16 ? 0 : own) | rule.mode) & rule.priority_flag;
+  };
   if (rule.by == PreemptRule::By::partition)
     return waiting.partition->priority_tier > running.partition->priority_tier &&
-           running.partition->preempt_mode != mode::off;
+           running.partition->preempt_mode != mode::off &&
+           (!by_priority(waiting.partition->preempt_mode) || waiting.priority >= running.priority);
   const Qos *own = qos_of(books, *waiting.job), *other = qos_of(books, *running.job);
   if (!own || !other) return false;
   if (own->id == other->id)
     return (own->preempt_mode | rule.mode) & mode::within && waiting.priority > running.priority;
-  return own->preempt.contains(other->id);
+  return own->preempt.contains(other->id) && (!by_priority(own->preempt_mode) || waiting.priority > running.priority);
 }
 
 std::uint16_t preempt_mode_of(const PreemptRule& rule, const Books& books, const model::Job& job,
@@ -43,7 +47,7 @@ std::uint16_t preempt_mode_of(const PreemptRule& rule, const Books& books, const
   if (rule.by == PreemptRule::By::partition && partition.preempt_mode != kNoVal16) own = partition.preempt_mode;
   if (rule.by == PreemptRule::By::qos)
     if (const Qos* qos = qos_of(books, job); qos && qos->preempt_mode != mode::off) own = qos->preempt_mode;
-  return static_cast<std::uint16_t>(own & ~(mode::gang | mode::within));
+  return static_cast<std::uint16_t>(own & ~(mode::gang | mode::within | rule.priority_flag));
 }
 
 std::uint32_t preempt_grace_s(const PreemptRule& rule, const Books& books, const model::Job& job,

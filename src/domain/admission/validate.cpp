@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "admission/array_copies.hpp"
+#include "admission/job_options.hpp"
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "conf/values.hpp"
@@ -78,6 +79,7 @@ Result<std::optional<model::ArrayPart>> array_part(const std::optional<std::stri
 
 /// What the configuration leaves of the request.
 void trim(model::JobRequest& request, const wire::JobDesc& desc, const conf::Config& config) {
+  if (config.slurmctld_params.enable_stepmgr) request.bitflags |= model::job_bit::step_manager;
   if (!config.allow_spec_resources_usage) request.core_spec = kNoVal16;
   if (request.reboot && config.reboot_program.empty()) request.reboot = 2;
   if (desc.delay_boot == kNoVal32 && !config.sched_params.delay_boot.empty())
@@ -140,6 +142,7 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   model::JobRequest& request = command.request;
   request.client_version = from.version;
   FLURM_TRY_VOID(normalize_nodes(request, desc));
+  FLURM_TRY_VOID(check_job_options(desc, request, config, state.settings));
   if (batch && !desc.script) return fail(Errc::job_script_missing);
   trim(request, desc, config);
   apply_gpu_defaults(request, *partitions.front(), config, desc.cpus_per_task != kNoVal16,
@@ -182,6 +185,7 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   }
 
   request.batch = batch;
+  request.extra_selects_nodes = config.sched_params.extra_constraints;  // only now: a node may match later
   FLURM_TRY(command.dependencies, model::parse_dependencies(request.dependency));
   FLURM_TRY_VOID(permits_expansion(config, command.dependencies));
   FLURM_TRY_VOID(check_corresponding_copies(command.dependencies, tasks));

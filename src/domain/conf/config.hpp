@@ -69,6 +69,7 @@ struct NodeDef {
   std::uint32_t suspend_time = kNoVal32;  ///< s; kNoVal32: not said
   std::string parameters, gres_conf;      ///< 25.11: SlurmdParameters and lines of gres.conf of these nodes alone
   std::uint16_t restricted_cores_per_gpu = 0;  ///< 24.11
+  std::string topology;                        ///< 25.05
   bool operator==(const NodeDef&) const = default;
 
   std::uint32_t cores() const { return std::uint32_t{sockets} * cores_per_socket; }

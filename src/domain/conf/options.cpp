@@ -28,6 +28,7 @@ constexpr std::nullptr_t kOptions = nullptr;
 
 template <>
 constexpr Option<SchedulerOptions> kOptions<SchedulerOptions>[] = {
+    {"extra_constraints", &SchedulerOptions::extra_constraints},
     {"assoc_limit_stop", &SchedulerOptions::assoc_limit_stop},
     {"delay_boot", &SchedulerOptions::delay_boot},
     {"disable_job_shrink", &SchedulerOptions::disable_job_shrink},
@@ -50,13 +51,13 @@ constexpr Option<SchedulerOptions> kOptions<SchedulerOptions>[] = {
 };
 template <>
 constexpr Option<PreemptOptions> kOptions<PreemptOptions>[] = {
-    {"reorder_count", &PreemptOptions::reorder_count},
-    {"send_user_signal", &PreemptOptions::send_user_signal},
-    {"strict_order", &PreemptOptions::strict_order},
+    {"min_exempt_priority", &PreemptOptions::min_exempt_priority}, {"reorder_count", &PreemptOptions::reorder_count},
+    {"send_user_signal", &PreemptOptions::send_user_signal},       {"strict_order", &PreemptOptions::strict_order},
     {"youngest_first", &PreemptOptions::youngest_first},
 };
 template <>
 constexpr Option<ControllerOptions> kOptions<ControllerOptions>[] = {
+    {"enable_stepmgr", &ControllerOptions::enable_stepmgr},
     {"allow_user_triggers", &ControllerOptions::allow_user_triggers},
     {"cloud_dns", &ControllerOptions::cloud_dns},
     {"cloud_reg_addrs", &ControllerOptions::cloud_reg_addrs},
@@ -132,6 +133,7 @@ constexpr Option<DependencyOptions> kOptions<DependencyOptions>[] = {
 };
 template <>
 constexpr Option<CronOptions> kOptions<CronOptions>[] = {
+    {"explicit_scancel", &CronOptions::explicit_scancel},
     {"enable", &CronOptions::enable},
 };
 template <>

@@ -36,10 +36,12 @@ struct SchedulerOptions {
   /// PreemptParameters as 22.05 writes them.
   bool preempt_strict_order = false, preempt_youngest_first = false;
   std::optional<std::uint32_t> preempt_reorder_count;
+  bool extra_constraints = false;
 };
 struct PreemptOptions {
   bool send_user_signal = false, strict_order = false, youngest_first = false;
   std::optional<std::uint32_t> reorder_count;
+  std::uint32_t min_exempt_priority = kInfinite32;
 };
 struct ControllerOptions {
   bool allow_user_triggers = false, disable_triggers = false, enable_configless = false,
@@ -47,6 +49,7 @@ struct ControllerOptions {
   std::optional<double> node_reg_mem_percent;  ///< 100 where no number is given
   bool cloud_dns = false, cloud_reg_addrs = false, idle_on_node_suspend = false, reboot_from_controller = false;
   std::uint32_t power_save_interval = 10, power_save_min_interval = 0;  ///< seconds
+  bool enable_stepmgr = false;
 };
 struct NodeOptions {
   bool contain_spank = false;     ///< SPANK plugins see the job's own directories
@@ -83,6 +86,7 @@ struct DependencyOptions {
 };
 struct CronOptions {
   bool enable = false;
+  bool explicit_scancel = false;
 };
 struct McsOptions {
   static constexpr char kEnd = ':';  ///< behind it stand the names of groups

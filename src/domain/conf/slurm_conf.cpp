@@ -342,7 +342,7 @@ class SlurmConfReader {
     if (c.preempt_type == "preempt/none" && (c.preempt_mode & ~preempt_mode::gang) != preempt_mode::off)
       error("PreemptMode", "needs PreemptType=preempt/partition_prio or preempt/qos");
     if (c.preempt_type != "preempt/none" &&
-        (c.preempt_mode & ~(preempt_mode::gang | preempt_mode::within)) == preempt_mode::off)
+        (c.preempt_mode & ~(preempt_mode::gang | preempt_mode::within | preempt_mode::priority)) == preempt_mode::off)
       error("PreemptType", "needs PreemptMode CANCEL, REQUEUE or SUSPEND,GANG");
     if (c.mcs_plugin == "mcs/group" && c.mcs_plugin_params.empty()) error("MCSPlugin", "mcs/group needs MCSParameters");
     if (!given("MCSPlugin") && !c.mcs_plugin_params.empty()) error("MCSParameters", "needs MCSPlugin");

@@ -354,6 +354,7 @@ std::span<const Key<NodeDef>> node_keys() {
       bounded("Sockets", acted, &N::sockets, 1, 65533),
       own<N>("State", acted, special::node_state),
       own<N>("SuspendTime", acted, special::node_suspend_time),
+      plain("Topology", acted, &N::topology),
       bounded("ThreadsPerCore", acted, &N::threads_per_core, 1, 65533),
       bounded("TmpDisk", acted, &N::tmp_disk, 0, kNoVal32 - 1),
       plain("TRESWeights", later, &N::tres_weights),

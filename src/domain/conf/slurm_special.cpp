@@ -59,14 +59,14 @@ Result<std::uint16_t> parse_preempt_mode(std::string_view value) {
   static constexpr Word kModes[] = {
       {"OFF", preempt_mode::off},         {"CLUSTER", preempt_mode::off},     {"CANCEL", preempt_mode::cancel},
       {"REQUEUE", preempt_mode::requeue}, {"SUSPEND", preempt_mode::suspend}, {"ON", preempt_mode::suspend},
-      {"GANG", preempt_mode::gang},       {"WITHIN", preempt_mode::within},
+      {"GANG", preempt_mode::gang},       {"WITHIN", preempt_mode::within},   {"PRIORITY", preempt_mode::priority},
   };
   std::uint64_t mode = 0;
   int modes = 0;
   for (std::string_view part : split_list(value)) {
     FLURM_TRY(const std::uint64_t one, parse_word(part, kModes));
     mode |= one;
-    modes += one != preempt_mode::gang && one != preempt_mode::within;
+    modes += one != preempt_mode::gang && one != preempt_mode::within && one != preempt_mode::priority;
   }
   if (modes > 1 || mode == (preempt_mode::gang | preempt_mode::within))
     return fail(Errc::einval,

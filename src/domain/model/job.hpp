@@ -37,8 +37,10 @@ namespace job_bit {
 inline constexpr std::uint64_t kill_invalid_dependency = 1u << 0, no_kill_invalid_dependency = 1u << 1,
                                gres_enforce_bind = 1u << 4, test_now_only = 1u << 5, spread_job = 1u << 8,
                                use_min_nodes = 1u << 9, ntasks_set = 1u << 14, cpus_set = 1u << 15,
-                               was_running = 1u << 20, cron_job = 1u << 22, memory_set = 1u << 23, backfill_sched = std::uint64_t{1} << 32,
-                               spread_segments = std::uint64_t{1} << 43, consolidate_segments = std::uint64_t{1} << 44,
+                               was_running = 1u << 20, cron_job = 1u << 22, memory_set = 1u << 23,
+                               backfill_sched = std::uint64_t{1} << 32, external = 1U << 24,
+                               step_manager = std::uint64_t{1} << 41, spread_segments = std::uint64_t{1} << 43,
+                               consolidate_segments = std::uint64_t{1} << 44,
                                expedited_requeue = std::uint64_t{1} << 45;  // slurm 25.11
 }
 
@@ -125,6 +127,7 @@ struct Allocation {
   std::vector<NodeShare> shares;
   std::string nodes;                     // the same as a hostlist
   bool whole_node = false;
+  std::string resv_ports;  // --resv-ports
   std::uint32_t total_cpus() const;
   const NodeShare* share_on(NodeId node) const;  ///< null: the job does not have the node
   bool operator==(const Allocation&) const = default;

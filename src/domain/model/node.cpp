@@ -42,6 +42,7 @@ void fields(codec::Archive& ar, NodeConfig& c) {
   ar("extra", c.extra);
   ar("initial_state", c.initial_state);
   ar("suspend_time", c.suspend_time, codec::since(11));
+  ar("topology", c.topology, codec::since(15));
 }
 
 void fields(codec::Archive& ar, NodeEnergy& e) {
@@ -110,6 +111,8 @@ void fields(codec::Archive& ar, Node& n) {
   ar("reboot_action", n.reboot_action, codec::since(12));
   ar("features_offered", n.features_offered, codec::since(12));
   ar("features_wanted", n.features_wanted, codec::since(12));
+  ar("resume_after", n.resume_after, codec::since(15));
+  ar("topology", codec::present_bool(n.topology), codec::since(15));
 }
 
 }  // namespace flurm::model

@@ -27,6 +27,7 @@ struct NodeConfig {
   std::string features, gres, tres_weights, reason, comment, extra;
   std::uint32_t initial_state = 0;  // base and flags that the State key asks for
   std::uint32_t suspend_time = kNoVal32;  // s; kNoVal32: as its partitions, or the cluster
+  std::string topology;                   // see model/node_topology.hpp
   bool operator==(const NodeConfig&) const = default;
 };
 
@@ -82,6 +83,8 @@ struct Node {
   std::string reboot_action;               // the PowerAction that was named with the flag reboot_requested
   std::string features_offered;            // that its helpers can set
   std::string features_wanted;             // of those: it is on its way to have them, for a job
+  TimeS resume_after;                      // when it returns to service by itself
+  std::optional<std::string> topology;     // set by scontrol, in place of the configured one
 
   // use
   std::vector<JobId> jobs;                 // hold resources here, sorted; suspended ones too

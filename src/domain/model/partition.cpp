@@ -97,6 +97,8 @@ void fields(codec::Archive& ar, PreemptRule& r) {
   ar("reorder_count", r.reorder_count);
   ar("send_user_signal", r.send_user_signal);
   ar("time_slice_s", r.time_slice_s);
+  ar("min_exempt_priority", r.min_exempt_priority, codec::since(15));
+  ar("priority_flag", r.priority_flag, codec::since(15));
 }
 
 void fields(codec::Archive& ar, PowerExceptions& e) {
@@ -183,6 +185,14 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("time_min_as_soft_limit", s.time_min_as_soft_limit, codec::since(12));
   ar("logs_starts", s.logs_starts, codec::since(13));
   ar("remote_singletons", s.remote_singletons, codec::since(15));
+  ar("node_sets", s.node_sets, codec::since(15));
+  ar("extra_constraints", s.extra_constraints, codec::since(15));
+}
+
+void fields(codec::Archive& ar, NodeSet& set) {
+  ar("name", set.name);
+  ar("nodes", set.nodes);
+  ar("feature", set.feature);
 }
 
 }  // namespace flurm::model

@@ -24,7 +24,7 @@ using flurm::kShareForce;
 struct Partition {
   std::string name;
   std::string nodes_text;  // as configured
-  std::string nodesets;
+  std::string nodesets;    // comma-separated; their present members belong to it too
   std::vector<NodeId> nodes;  // sorted; filled by the state from nodes_text
   std::uint32_t flags = 0;
   std::uint16_t state_up = partition_state::up;
@@ -75,6 +75,8 @@ struct PreemptRule {
   std::uint16_t reorder_count = 1;
   bool send_user_signal = false;     // of a job that is to be preempted, its --signal
   std::uint16_t time_slice_s = 30;   // SchedulerTimeSlice, of jobs that take turns
+  std::uint32_t min_exempt_priority = kInfinite32;  // jobs above it are never preempted
+  std::uint16_t priority_flag = 0;                  // preempt_mode::priority, or 0 in formats that ignore that flag
   bool enabled() const { return by != By::nothing && mode != preempt_mode::off; }
   bool gang() const { return mode & preempt_mode::gang; }
   bool operator==(const PreemptRule&) const = default;
@@ -108,6 +110,13 @@ struct FeatureRule {
   bool lets_boot(const JobRequest& request) const;
   bool operator==(const FeatureRule&) const = default;
 };
+
+/// A NodeSet line: these nodes, and those with this feature.
+struct NodeSet {
+  std::string name, nodes, feature;
+  bool operator==(const NodeSet&) const = default;
+};
+void fields(codec::Archive& ar, NodeSet& set);
 
 /// Settings that `apply` and the planner need, taken from slurm.conf by the controller and put in the log.
 namespace enforce_flag = flurm::enforce_flag;
@@ -163,6 +172,8 @@ struct Settings {
   PowerRule power;
   FeatureRule features;
   bool pack_serial_at_end = false, spec_cores_first = false, time_min_as_soft_limit = false;  // SchedulerParameters
+  std::vector<NodeSet> node_sets;
+  bool extra_constraints = false;
   bool operator==(const Settings&) const = default;
 };
 

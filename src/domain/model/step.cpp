@@ -40,6 +40,8 @@ void fields(codec::Archive& ar, StepRequest& r) {
   ar("host", r.host);
   ar("port", r.port);
   ar("srun_pid", r.srun_pid);
+  ar("ntasks_per_core", r.ntasks_per_core, codec::since(15));
+  ar("launch", codec::bytes(r.launch), codec::since(15));
 }
 
 void fields(codec::Archive& ar, StepShare& s) {

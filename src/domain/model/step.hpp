@@ -38,7 +38,8 @@ constexpr std::uint32_t number_of_slot(std::uint32_t slot) {
 /// Bits of StepRequest::flags (slurm 22.05 slurm/slurm.h SSF_*).
 namespace step_flag {
 inline constexpr std::uint32_t exclusive = 1 << 0, no_kill = 1 << 1, overcommit = 1 << 2, whole = 1 << 3,
-                               interactive = 1 << 4, memory_zero = 1 << 5, overlap = 1 << 6;
+                               interactive = 1 << 4, memory_zero = 1 << 5, overlap = 1 << 6, no_signal_failure = 1 << 7,
+                               async = 1 << 12;
 }
 
 /// How tasks are spread, in StepRequest::task_dist (slurm 22.05 slurm/slurm.h enum task_dist_states).
@@ -68,6 +69,8 @@ struct StepRequest {
   std::string host;
   std::uint16_t port = 0;
   std::uint32_t srun_pid = 0;
+  std::uint16_t ntasks_per_core = kNoVal16;
+  SharedText launch;  // of srun --async: the encoded parameters (translate/async_launch.hpp)
   bool operator==(const StepRequest&) const = default;
 };
 
@@ -119,7 +122,9 @@ struct Step {
            (now - start_time - suspended_s) / 60 >= std::int64_t{time_limit};
   }
   /// As clients know it.
-  std::uint32_t number() const { return state == State::pending ? kPendingStep : number_of_slot(slot); }
+  std::uint32_t number() const { return running() || queued() ? number_of_slot(slot) : kPendingStep; }
+  /// A pending step of srun --async. It has its number, and the controller will start it.
+  bool queued() const { return !running() && slot < kFirstStepInLine; }
   /// Of those that srun started as one step; NO_VAL: it is the whole step.
   std::uint32_t component() const { return component_of_slot(slot); }
   bool reserved() const { return slot >= kFirstReservedStep; }

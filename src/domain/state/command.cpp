@@ -277,6 +277,8 @@ void fields(codec::Archive& ar, UpdateNodes& c) {
   ar("instance_id", c.instance_id, codec::since(11));
   ar("instance_type", c.instance_type, codec::since(11));
   ar("power_action", c.power_action, codec::since(kChangesFeatures));
+  ar("resume_after_s", codec::present_bool(c.resume_after_s), codec::since(15));
+  ar("topology", codec::present_bool(c.topology), codec::since(15));
 }
 
 void fields(codec::Archive& ar, PutPartition& c) {
@@ -410,6 +412,7 @@ void fields(codec::Archive& ar, RebootNodes& c) {
   ar("reason", c.reason);
   ar("uid", c.uid);
   ar("power_action", c.power_action, codec::since(kChangesFeatures));
+  ar("force", c.force, codec::since(15));
 }
 
 void fields(codec::Archive& ar, UpdateCrontab& c) {
@@ -489,6 +492,15 @@ void fields(codec::Archive& ar, SetRouting& c) {
   ar("disable", c.disable);
   ar("enable", c.enable);
   ar("loads", codec::present_bool(c.loads));
+}
+
+void fields(codec::Archive& ar, StartQueuedStep& c) { ar("step", c.step); }
+
+void fields(codec::Archive& ar, AwaitSteps& c) {
+  ar("job", c.job);
+  ar("host", c.host);
+  ar("port", c.port);
+  ar("uid", c.uid);
 }
 
 void fields(codec::Archive& ar, StageIn& c) { ar("jobs", c.jobs); }
@@ -622,7 +634,9 @@ std::string_view command_name(const Command& command) {
                                          "FederationTick",
                                          "RemoveSiblingJob",
                                          "ReleaseJobLock",
-                                         "SetRouting"};
+                                         "SetRouting",
+                                         "StartQueuedStep",
+                                         "AwaitSteps"};
   static_assert(std::size(kNames) == std::variant_size_v<CommandKinds>);
   return kNames[command.index()];
 }

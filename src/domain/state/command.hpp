@@ -206,6 +206,8 @@ struct UpdateNodes {
   std::optional<std::uint32_t> weight, cpu_bind;
   std::optional<std::string> instance_id, instance_type;
   std::string power_action;  // in place of ResumeProgram or SuspendProgram, for the `state` that asks for one
+  std::optional<std::uint32_t> resume_after_s;  // with `state`; kInfinite32: never
+  std::optional<std::string> topology;
 };
 
 struct PutPartition {
@@ -291,6 +293,7 @@ struct CreateStep {
 };
 
 /// There is no room for a step now; its srun is to be told when there may be.
+/// A step with StepRequest::launch gets its number instead, and is queued. Errors: nodes_busy, if the queue is full.
 struct QueueStep {
   JobId job;
   std::uint32_t restart_count = 0;
@@ -359,6 +362,7 @@ struct RebootNodes {
   std::string reason;
   std::uint32_t uid = 0;
   std::string power_action;  // in place of RebootProgram
+  bool force = false;        // their jobs are requeued or fail
 };
 /// Something happened to a daemon, for which there may be triggers.
 struct NoteEvent {
@@ -512,6 +516,18 @@ struct SetRouting {
   std::optional<fed::Loads> loads;
 };
 
+/// Starts a queued step, which was placed on an older state. Errors: as CreateStep.
+struct StartQueuedStep {
+  CreateStep step;  // without its request
+};
+/// swait listens at `host`:`port`. Errors: steps_drained, eagain (too many wait).
+struct AwaitSteps {
+  JobId job;
+  std::string host;
+  std::uint16_t port = 0;
+  std::uint32_t uid = 0;
+};
+
 using CommandKinds =
     std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                  NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition, DeletePartition,
@@ -521,7 +537,7 @@ using CommandKinds =
                  PutBooks, ForgetReports, ReportAll, UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening,
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
-                 ReleaseJobLock, SetRouting>;
+                 ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps>;
 
 namespace detail {
 

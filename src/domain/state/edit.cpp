@@ -211,6 +211,7 @@ void edit_node(ClusterState& state, model::NodeId id, const std::function<void(N
   FLURM_CHECK(node, "node {}", id);
   auto copy = std::make_shared<Node>(*node);
   change(*copy);
+  if (!out_of_service(*copy)) copy->resume_after = {};
   const auto before = state.nodes.get(id);
   note_node_change(state, *before, *copy);
   state.nodes.set(id, copy);

@@ -34,9 +34,10 @@ auto mapping(SignalStep& a, Stored& s) {
   return std::pair(std::tie(a.signal, a.terminate, a.step, a.node), std::tie(s.signal, s.flags, s.step, s.node));
 }
 auto mapping(TimeOutStep& a, Stored& s) { return std::pair(std::tie(a.step), std::tie(s.step)); }
+auto mapping(LaunchStep& a, Stored& s) { return std::pair(std::tie(a.step), std::tie(s.step)); }
 auto mapping(NotifyClient& a, Stored& s) {
-  return std::pair(std::tie(a.op, a.step, a.news, a.host, a.text, a.port),
-                   std::tie(s.op, s.step, s.news, s.host, s.text, s.port));
+  return std::pair(std::tie(a.op, a.step, a.news, a.host, a.text, a.port, a.uid),
+                   std::tie(s.op, s.step, s.news, s.host, s.text, s.port, s.user_id));
 }
 auto mapping(RebootNode& a, Stored& s) {
   return std::pair(std::tie(a.node, a.power_action, a.features), std::tie(s.node, s.host, s.text));

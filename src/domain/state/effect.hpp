@@ -25,6 +25,7 @@ enum class News : std::uint8_t {
   suspended,     // `op` 1: resumed
   message,       // `text`
   step_missing,  // the node `text` registered without the step
+  steps_ended,   // for swait; sent once the job has no steps left
 };
 
 /// Sends the batch script to the job's batch host.
@@ -59,6 +60,7 @@ struct NotifyClient {
   News news = News::none;
   std::string host, text;
   std::uint16_t port = 0;
+  std::uint32_t uid = 0;  ///< of swait
 };
 /// Sends REQUEST_LAUNCH_PROLOG to each of the job's nodes.
 struct LaunchPrologs {};
@@ -89,11 +91,17 @@ struct PowerChange {
 struct ResumeNodes : PowerChange {};
 struct SuspendNodes : PowerChange {};
 struct ResumeFailed : PowerChange {};
+/// Places the job's queued steps.
+struct StartQueuedSteps {};
+/// Sends an asynchronous step to its nodes.
+struct LaunchStep {
+  std::uint32_t step = kNoVal32;
+};
 
 /// The position in this list is stored, so only append.
 using Action = std::variant<LaunchBatch, EndJob, SignalJob, SuspendJob, Mail, SignalStep, TimeOutStep, NotifyClient,
                             LaunchPrologs, ControllerProlog, ControllerEpilog, RebootNode, RunTrigger, LeaveNode,
-                            LogCompletion, ResumeNodes, SuspendNodes, ResumeFailed>;
+                            LogCompletion, ResumeNodes, SuspendNodes, ResumeFailed, StartQueuedSteps, LaunchStep>;
 
 }  // namespace effect
 

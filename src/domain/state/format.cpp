@@ -80,6 +80,7 @@ std::span<const Feature> features() {
     features.push_back({model::kStoresAlikeJobs, "short records of waiting jobs"});
     features.push_back({15, "--oom-kill-step"});
     features.push_back({kFederates, "federation"});
+    features.push_back({kManagesSteps, "srun --async"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();
@@ -88,6 +89,9 @@ std::span<const Feature> features() {
 
 std::uint16_t format_of(const Command& command) {
   if (const auto* use = std::get_if<UseFormat>(&command)) return use->format;
+  if (const auto* update = std::get_if<UpdateNodes>(&command); update && (update->resume_after_s || update->topology))
+    return 15;
+  if (const auto* reboot = std::get_if<RebootNodes>(&command); reboot && reboot->force) return 15;
   if (const auto* update = std::get_if<UpdateNodes>(&command); update && (update->instance_id || update->instance_type))
     return 11;
   if (std::holds_alternative<PowerNodes>(command) || std::holds_alternative<SetPowerExceptions>(command))
@@ -98,6 +102,7 @@ std::uint16_t format_of(const Command& command) {
   if (names_power_action<UpdateNodes>(command) || names_power_action<RebootNodes>(command)) return kChangesFeatures;
   if (const auto* tick = std::get_if<Tick>(&command); tick && tick->unheard_until) return kWaitsForNodes;
   if (command.index() >= detail::kPositionOf<SetFederation>) return kFederates;
+  if (const auto* step = std::get_if<QueueStep>(&command); step && !step->request.launch.empty()) return kManagesSteps;
   if (!has_plain_licenses(command)) return kReadsLicensesAsSlurm;
   if (is_about_buffers(command)) return kHasBurstBuffers;
   return kIsNext && std::holds_alternative<SetDrain>(command) ? kFormat : kOldestFormat;

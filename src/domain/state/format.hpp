@@ -73,6 +73,10 @@ inline constexpr std::uint16_t kReadsLicensesAsSlurm = 13;
 
 /// From which on the cluster can be a member of a federation.
 inline constexpr std::uint16_t kFederates = 15;
+/// The first format with srun --async, swait and ports of jobs.
+inline constexpr std::uint16_t kManagesSteps = 15;
+/// The first format in which KILL_FAIL_JOB and KILL_NO_SIG_FAIL have an effect.
+inline constexpr std::uint16_t kHonorsKillFlags = 15;
 
 /// What a format brought that users can see.
 struct Feature {

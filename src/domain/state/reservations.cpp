@@ -57,7 +57,7 @@ bool outstays(const ClusterState& state, const Job& job, TimeS now, std::int64_t
   return own && own->binds() && own->end + over_run_s < now;
 }
 
-enum class Due : std::uint8_t { nothing, used, idle, over };
+enum class Transition : std::uint8_t { nothing, used, idle, over };
 
 /// in_use() of many reservations, with one look at the queue.
 class NamedReservations {
@@ -79,17 +79,18 @@ class NamedReservations {
 };
 
 /// What has become of it, beside its jobs.
-Due due_of(const ClusterState& state, const Reservation& r, TimeS now, NamedReservations& named) {
+Transition due_of(const ClusterState& state, const Reservation& r, TimeS now, NamedReservations& named) {
   const bool purges = r.has(flag::purge_comp);
   const bool is_over = !r.has(flag::time_float) && r.end < now && !r.recurring();
-  if (!is_over && !(purges && r.start <= now && !r.has(flag::time_float))) return Due::nothing;
+  if (!is_over && !(purges && r.start <= now && !r.has(flag::time_float))) return Transition::nothing;
   if (is_over) {
     const bool runs = r.binds() && any_job(state, [&](const Job& job) { return job.reservation == r.name; });
-    return runs ? Due::nothing : Due::over;
+    return runs ? Transition::nothing : Transition::over;
   }
-  if (named.has(state, r.name)) return r.idle_since ? Due::used : Due::nothing;
-  if (!r.idle_since) return Due::idle;
-  return !r.recurring() && r.end > now && now - r.idle_since >= r.purge_after_s ? Due::over : Due::nothing;
+  if (named.has(state, r.name)) return r.idle_since ? Transition::used : Transition::nothing;
+  if (!r.idle_since) return Transition::idle;
+  return !r.recurring() && r.end > now && now - r.idle_since >= r.purge_after_s ? Transition::over
+                                                                                : Transition::nothing;
 }
 
 template <class F>
@@ -283,15 +284,15 @@ void pass_time(ClusterState& state, std::int64_t over_run_s) {
   NamedReservations named;
   for (const auto& each : before) {
     switch (due_of(state, *each, state.now, named)) {
-      case Due::nothing:
+      case Transition::nothing:
         break;
-      case Due::used:
+      case Transition::used:
         change(state, each->name, [](Reservation& r) { r.idle_since = {}; });
         break;
-      case Due::idle:
+      case Transition::idle:
         change(state, each->name, [&](Reservation& r) { r.idle_since = state.now; });
         break;
-      case Due::over:
+      case Transition::over:
         drop_reservation(state, *each);
         named = {};
         break;
@@ -303,7 +304,7 @@ bool reservations_due(const ClusterState& state, TimeS now, std::int64_t over_ru
   if (state.reservations.empty()) return false;
   NamedReservations named;
   for (const auto& each : state.reservations)
-    if (due_of(state, *each, now, named) != Due::nothing) return true;
+    if (due_of(state, *each, now, named) != Transition::nothing) return true;
   return !state.active.for_each(
       [&](std::uint64_t, const auto& job) { return !outstays(state, *job, now, over_run_s); });
 }

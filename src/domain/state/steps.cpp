@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "state/async_steps.hpp"
 #include "state/reports.hpp"
 #include "state/step_ports.hpp"
 
@@ -125,6 +126,7 @@ void finish_step(ClusterState& state, JobId job, std::uint32_t slot) {
   report_step(state, Report::Kind::step_end, step);
   erase_step(state, *step);
   wake_waiting(state, job);
+  wake_queued_steps(state, job);
 }
 
 void finish_steps(ClusterState& state, JobId job) {
@@ -134,6 +136,7 @@ void finish_steps(ClusterState& state, JobId job) {
     count_exit(state, *step);
     count_energy(state, *step);
     report_step(state, Report::Kind::step_end, step);
+    if (step->queued()) report_cancelled_step(state, *step, kNoVal32);
     if (!step->running()) tell_step(state, *step, {.news = Effect::News::try_again});  // it will be told that the job is over
     erase_step(state, *step);
   }

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 #include "state/apply.hpp"
+#include "state/async_steps.hpp"
 #include "state/priority.hpp"
 #include "state_convert/records.hpp"
 
@@ -113,8 +114,10 @@ Result<Import> read_slurm(const Files& files, const state::ClusterState& state, 
 
 Result<Files> write_slurm(const state::ClusterState& state, const conf::Config& config, std::uint16_t protocol,
                           const Files& former) {
-  if (!wire::supported(protocol))
-    return fail(Errc::not_supported, "unsupported Slurm protocol version {:#x}", protocol);
+  if (!wire::released(protocol)) return fail(Errc::not_supported, "unsupported Slurm protocol version {:#x}", protocol);
+  if (const JobId job = state::job_with_async_work(state); job.v != 0)
+    return fail(Errc::not_supported, "job {} has queued steps of srun --async or runs swait; wait for it or cancel it",
+                job.v);
   std::optional<model::PriorityScale> scale;
   if (state.settings.multifactor) scale = state::priority_scale(state, state.now);
   Writing to{

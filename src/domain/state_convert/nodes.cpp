@@ -39,6 +39,7 @@ void pair_node(auto& s, auto& node, auto pair) {
   pair(s.weight, node.config.weight);
   pair(s.instance_id, node.instance_id);
   pair(s.instance_type, node.instance_type);
+  pair(s.resume_after, node.resume_after);
   pair(s.next_state, node.next_state);
   pair(s.last_busy, node.last_busy);
   pair(s.last_response, node.last_response);
@@ -144,7 +145,7 @@ slurm::NodeGres write_pool(const state::ClusterState& state, const model::Node& 
 
 /// `record` keeps what we know nothing of: certificates, topology, cores near GPUs.
 void write_node(const Writing& to, const model::Node& node, slurm::Node& record) {
-  if (record.reason_time != node.reason_time) record.resume_after = {};
+  if (node.topology) record.topology_str = *node.topology;
   pair_hardware(record, node.config, kOutward);
   pair_node(record, node, kOutward);
   const wire::NodeInfo info = ctld::node_info(to.state, node);
@@ -214,7 +215,8 @@ std::vector<model::Node> read_nodes(Reading& in, const slurm::NodeFile& file) {
       in.out.notes.push_back(fmt::format("node {}: skipped, because it is not in slurm.conf", record.name));
     else if (!std::ranges::binary_search(in.state.migration.held_nodes, node->id))
       nodes.push_back(read_node(in, record, *node));
-    if (record.resume_after) in.out.notes.push_back(fmt::format("node {}: ResumeAfter is not migrated", record.name));
+    if (node && !record.topology_str.empty() && record.topology_str != node->config.topology)
+      in.out.notes.push_back(fmt::format("node {}: Topology is not migrated; set it again with scontrol", record.name));
   }
   return nodes;
 }

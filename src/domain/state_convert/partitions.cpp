@@ -1,6 +1,7 @@
 // state_convert/partitions.cpp — partitions, with what scontrol has changed of them.
 #include <algorithm>
 #include "base/words.hpp"
+#include "state/node_selection.hpp"
 #include "state_convert/records.hpp"
 #include "translate/info.hpp"
 
@@ -63,7 +64,7 @@ std::vector<model::Partition> read_partitions(Reading& in, const slurm::Partitio
     partition.flags = record.flags & ~model::partition_flag::power_down_on_idle;
     partition.power_down_on_idle = record.flags & model::partition_flag::power_down_on_idle;
     partition.nodes_text = known_nodes(in, record.nodes);
-    if (partition.nodesets != record.nodes) partition.nodesets.clear();
+    partition.nodesets = state::node_sets_in(in.state.settings, record.nodes);
     if (std::ranges::count(in.state.migration.closed_partitions, record.name) != 0)
       partition.state_up |= partition_state::submit;
     if (!known)
@@ -83,6 +84,8 @@ void write_partitions(Writing& to) {
     record.topology_name = partition->topology;
     record.flags = info.flags;
     record.nodes = partition->nodes_text == "ALL" ? "ALL" : info.nodesets.empty() ? info.nodes : info.nodesets;
+    if (const auto members = select_nodes(to.state, record.nodes); members && members->size() < partition->nodes.size())
+      record.nodes += "," + info.nodes;
   }
   to.put(std::move(file));
 }

@@ -128,6 +128,7 @@ void write_run(const Writing& to, const model::Job& ours, slurm::Job& s) {
   if (!job.other_partitions.empty()) s.partition += "," + job.other_partitions.str();
   if (!job.reservation.empty()) s.resv_name = job.reservation;
   if (!job.reservation.empty() && job.request->reservation.empty()) s.bit_flags |= record_bit::magnetic;
+  s.bit_flags &= ~model::job_bit::step_manager;  // its nodes run none
   s.bit_flags |= record_bit::accrual_over | (job.state.ended() ? record_bit::tres_final : 0);
   write_gres(to, job, s);
   if (job.state.finished()) return;

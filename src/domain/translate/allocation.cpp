@@ -11,21 +11,6 @@
 #include "translate/tres.hpp"
 
 namespace flurm::ctld {
-namespace {
-
-/// "2(x2),1"
-template <class T>
-std::string run_lengths(const std::vector<T>& values) {
-  std::vector<T> each;
-  std::vector<std::uint32_t> counts;
-  run_length(values, each, counts);
-  std::string out;
-  for (std::size_t i = 0; i < each.size(); ++i)
-    out += fmt::format("{}{}{}", i ? "," : "", each[i], counts[i] > 1 ? fmt::format("(x{})", counts[i]) : "");
-  return out;
-}
-
-}  // namespace
 
 std::vector<std::uint16_t> usable_cpus(const model::Job& job) {
   const std::uint16_t threads = job.request->threads_per_core;

@@ -10,6 +10,7 @@
 #include "base/log.hpp"
 #include "conf/lines.hpp"
 #include "conf/power.hpp"
+#include "state/node_selection.hpp"
 #include "translate/job_defaults.hpp"
 #include "translate/mcs.hpp"
 
@@ -79,6 +80,8 @@ model::PreemptRule preempt_rule(const conf::Config& c) {
   rule.reorder_count =
       static_cast<std::uint16_t>(std::min<std::uint32_t>(c.preempt_params.reorder_count.value_or(count), 1000));
   rule.send_user_signal = c.preempt_params.send_user_signal || c.slurmctld_params.preempt_send_user_signal;
+  rule.min_exempt_priority = c.preempt_params.min_exempt_priority;
+  rule.priority_flag = model::preempt_mode::priority;
   rule.time_slice_s = c.sched_time_slice;
   return rule;
 }
@@ -172,6 +175,8 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.requeue_exit = exit_codes("RequeueExit", c.requeue_exit);
   s.requeue_exit_hold = exit_codes("RequeueExitHold", c.requeue_exit_hold);
   s.ignore_prefer_validation = c.sched_params.ignore_prefer_validation;
+  s.extra_constraints = c.sched_params.extra_constraints;
+  for (const conf::NodeSetDef& set : c.node_sets) s.node_sets.push_back({set.name, set.nodes, set.feature});
   s.remote_singletons = !c.dependency_params.disable_remote_singleton;
   s.kill_invalid_dependency = c.dependency_params.kill_invalid_depend;
   return s;
@@ -204,6 +209,7 @@ model::NodeConfig node_config(const conf::NodeDef& d) {
   n.reason = d.reason;
   n.initial_state = d.state;
   n.suspend_time = d.suspend_time;
+  n.topology = d.topology;
   return n;
 }
 
@@ -232,8 +238,6 @@ model::Partition configured_partition(const conf::PartitionDef& d, const conf::C
     names += c.nodes[index].name;
   }
   p.nodes_text = conf::same_word(d.nodes, "ALL") ? "ALL" : names;  // all that there will be
-  for (const conf::NodeSetDef& set : c.node_sets)
-    if (d.nodes == set.name) p.nodesets = set.name;
   p.flags = flags_of(d, c);
   p.state_up = d.state;
   p.max_time = d.max_time_min;
@@ -286,8 +290,10 @@ state::Configure configure_command(const conf::Config& config, std::uint32_t slu
     }
   // As slurmctld: what a job has on each node is told in the order of their numbers, and read in that of their names.
   std::ranges::sort(command.nodes, [](const auto& a, const auto& b) { return compare_hosts(a.name, b.name) < 0; });
-  for (const conf::PartitionDef& partition : config.partitions)
+  for (const conf::PartitionDef& partition : config.partitions) {
     command.partitions.push_back(configured_partition(partition, config));
+    command.partitions.back().nodesets = state::node_sets_in(command.settings, partition.nodes);
+  }
   return command;
 }
 

@@ -1,5 +1,6 @@
 // translate/cred.hpp — the credentials by which nodes know what they may do for whom, without their signatures.
 #pragma once
+#include "fmt/format.h"
 #include "model/step.hpp"
 #include "state/cluster_state.hpp"
 #include "wire/cred.hpp"
@@ -36,6 +37,18 @@ void run_length(const std::vector<T>& values, std::vector<T>& out, std::vector<s
     }
     ++counts.back();
   }
+}
+
+/// "2(x2),1"
+template <class T>
+std::string run_lengths(const std::vector<T>& values) {
+  std::vector<T> each;
+  std::vector<std::uint32_t> counts;
+  run_length(values, each, counts);
+  std::string out;
+  for (std::size_t i = 0; i < each.size(); ++i)
+    out += fmt::format("{}{}{}", i ? "," : "", each[i], counts[i] > 1 ? fmt::format("(x{})", counts[i]) : "");
+  return out;
 }
 
 }  // namespace flurm::ctld

@@ -112,6 +112,8 @@ wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& no
   info.reason = node.reason;
   info.instance_id = node.instance_id;
   info.instance_type = node.instance_type;
+  info.resume_after = node.resume_after;
+  info.topology_str = node.topology.value_or(node.config.topology);
   info.suspend_time = state::power_times(state, node).idle;
   info.tres_fmt_str = tres_text(configured_amounts(state, node));
   set_gres(state, node, info);

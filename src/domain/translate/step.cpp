@@ -8,6 +8,7 @@
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
 #include "sched/steps/step_place.hpp"
+#include "state/step_ports.hpp"
 #include "translate/info.hpp"
 #include "translate/tres.hpp"
 
@@ -151,6 +152,7 @@ model::StepRequest step_request(const wire::JobStepCreateRequest& m, const Job& 
   r.pn_min_memory = m.pn_min_memory;
   r.time_limit = m.time_limit == kNoVal32 || m.time_limit == 0 ? kInfinite32 : m.time_limit;
   r.threads_per_core = m.threads_per_core;
+  r.ntasks_per_core = m.ntasks_per_core;
   r.relative = m.relative;
   r.plane_size = m.plane_size;
   r.resv_port_cnt = m.resv_port_cnt;
@@ -257,7 +259,7 @@ wire::JobStepInfo step_info(const state::ClusterState& state, const Job& job, co
   const model::StepRequest& r = *step.request;
   const bool interactive = step.slot == kInteractiveStep;
   wire::JobStepInfo info;
-  info.step_id = step_id(job, step.running() ? step.slot : kPendingStep);
+  info.step_id = step_id(job, step.number() == kPendingStep ? kPendingStep : step.slot);
   if (job.array) {
     info.array_job_id = job.array->array_job;
     info.array_task_id = job.array->task;
@@ -269,6 +271,10 @@ wire::JobStepInfo step_info(const state::ClusterState& state, const Job& job, co
   info.cluster = state.settings.cluster_name;
   info.partition = job.partition;
   info.start_protocol_ver = step.protocol_version;
+  if (step.queued()) {
+    info.name = r.name;
+    info.time_limit = step.time_limit;
+  }
   if (!step.running()) {
     info.num_cpus = info.num_tasks = r.num_tasks == kNoVal32 ? 0 : r.num_tasks;
     info.task_dist = model::task_dist::unknown;
@@ -309,6 +315,28 @@ wire::JobStepInfo step_info(const state::ClusterState& state, const Job& job, co
   info.job_name = job.request->name;
   info.cwd = job.request->work_dir;
   return info;
+}
+
+Result<state::CreateStep> with_placement(const state::ClusterState& state, const Job& job, state::CreateStep command,
+                                         std::uint16_t client_version) {
+  if (command.request.flags & model::step_flag::interactive) {
+    command.slot = kInteractiveStep;
+    command.placement = sched::interactive_placement(job);
+  } else {
+    const model::StepUses uses = state::step_uses(state, job.id);
+    const model::Partition* partition = state.partition(job.partition);
+    FLURM_TRY(command.placement, sched::place_step({.job = job,
+                                                    .uses = uses,
+                                                    .nodes = state.nodes,
+                                                    .settings = state.settings,
+                                                    .topology = partition ? partition->topology : std::string_view(),
+                                                    .tasks_per_core = command.request.ntasks_per_core},
+                                                   command.request));
+    FLURM_TRY_VOID(state::find_step_ports(state, job, command.request, command.placement));
+  }
+  command.nodes = step_nodes(state, command.placement);
+  command.protocol_version = oldest_version(state, command.placement.shares, client_version);
+  return command;
 }
 
 }  // namespace flurm::ctld

@@ -4,6 +4,7 @@
 
 #include "conf/config.hpp"
 #include "state/cluster_state.hpp"
+#include "state/command.hpp"
 #include "wire/msg/step_create.hpp"
 #include "wire/msg/step_info.hpp"
 
@@ -46,5 +47,11 @@ wire::JobStepCreateResponse step_created(const state::ClusterState& state, const
 /// As squeue -s and scontrol show it. Source: slurm 22.05 src/slurmctld/step_mgr.c _pack_ctld_job_step_info().
 wire::JobStepInfo step_info(const state::ClusterState& state, const model::Job& job, const model::Step& step,
                             TimeS now);
+
+/// Completes the command by choosing the step's resources. Errors: of sched::place_step() and state::find_step_ports().
+Result<state::CreateStep> with_placement(const state::ClusterState& state, const model::Job& job,
+                                         state::CreateStep command, std::uint16_t client_version);
+/// The step that got this error may fit later.
+inline bool may_come_later(Errc code) { return code == Errc::nodes_busy || code == Errc::ports_busy; }
 
 }  // namespace flurm::ctld

@@ -17,8 +17,10 @@
 #include "noded/supervisors/adopted_step.hpp"
 #include "noded/supervisors/step_accounting.hpp"
 #include "rpc/forward.hpp"
+#include "wire/k12.hpp"
 #include "wire/msg/daemon_control.hpp"
 #include "wire/msg/process_job.hpp"
+#include "wire/msg/srun.hpp"
 #include "wire/msg/step_layout.hpp"
 #include "wire/sluids.hpp"
 
@@ -96,6 +98,7 @@ const std::map<MsgType, NodeService::Route>& NodeService::routes() {
       {REQUEST_FILE_BCAST, {&NodeService::file_block, concerned, writes}},
       {REQUEST_FORWARD_DATA, {&NodeService::forward_data, concerned, writes}},
       {REQUEST_STEP_COMPLETE, {&NodeService::step_complete, daemons, writes}},
+      {REQUEST_STEPS_DRAINED_SUBSCRIBE, {&NodeService::relay_swait, concerned, writes}},
       {REQUEST_JOB_STEP_STAT, {&NodeService::step_stat, concerned, reads}},
       {REQUEST_TERMINATE_JOB, {&NodeService::end_job, daemons, writes}},
       {REQUEST_KILL_TIMELIMIT, {&NodeService::end_job, daemons, writes}},
@@ -418,6 +421,16 @@ io::Task<Reply> NodeService::step_complete(Request request) {
   co_return Reply::rc(code ? Errc::success : Errc::communications_connection, request.version());
 }
 
+/// swait expects a step manager on the batch host, but the controller manages all steps.
+io::Task<Reply> NodeService::relay_swait(Request request) {
+  if (!request.is<wire::StepsSubscription>()) co_return Reply::rc(Errc::einval, request.version());
+  auto subscription = request.take<wire::StepsSubscription>();
+  subscription.step_id.step_id = request.identity.uid;
+  auto asking = node_.controller.ask(Outgoing::of(MsgType::REQUEST_STEPS_DRAINED_SUBSCRIBE, std::move(subscription)));
+  const Result<std::uint32_t> code = co_await asking;
+  co_return Reply::rc(code ? static_cast<Errc>(*code) : Errc::controller_unreachable, request.version());
+}
+
 io::Task<Reply> NodeService::reattach_tasks(Request request) {
   if (!request.is<wire::ReattachTasks>()) co_return Reply::rc(Errc::einval, request.version());
   const auto& order = request.as<wire::ReattachTasks>();
@@ -458,6 +471,7 @@ io::Task<Result<exec::StepState>> NodeService::attach(wire::ReattachTasks order,
     auto attaching = adopted->attach(std::move(attach.client), uid);
     co_return co_await attaching;
   }
+  attach.client.io_key = wire::io_key_proof(attach.client.io_key, version);
   auto asking = link->ask(exec::StepFrame::attach, std::move(attach));
   auto reply = co_await asking;
   if (!reply) co_return fail(Errc::node_job_not_running);

@@ -61,6 +61,7 @@ class NodeService {
   io::Task<rpc::Reply> launch_prolog(rpc::Request request);
   io::Task<rpc::Reply> launch_tasks(rpc::Request request);
   io::Task<rpc::Reply> step_complete(rpc::Request request);
+  io::Task<rpc::Reply> relay_swait(rpc::Request request);
   io::Task<rpc::Reply> reattach_tasks(rpc::Request request);
   io::Task<rpc::Reply> file_block(rpc::Request request);
   io::Task<rpc::Reply> forward_data(rpc::Request request);

@@ -168,7 +168,9 @@ void StepIo::pass_on(Output& output) {
   const bool at_end = !output.fd;
   if (output.file >= 0) {
     const std::size_t lines = output.pending.rfind('\n') + 1;
-    const bool all = at_end || output.pending.size() - lines > kReadBytes;  // whoever writes no lines gets some
+    const bool unbuffered = !line_buffered_ && files_[static_cast<std::size_t>(output.file)].width == 0;
+    const bool all =
+        at_end || unbuffered || output.pending.size() - lines > kReadBytes;  // whoever writes no lines gets some
     const std::size_t whole = all ? output.pending.size() : lines;
     write_labelled(output, std::string_view(output.pending).substr(0, whole));
     output.pending.erase(0, whole);
@@ -191,6 +193,7 @@ void StepIo::pass_on(Output& output) {
 
 void StepIo::write_labelled(const Output& output, std::string_view text) {
   LabelledFile& file = files_[static_cast<std::size_t>(output.file)];
+  if (file.width == 0) return file.file.write(text);
   std::string labelled;
   while (!text.empty()) {
     const std::size_t line = std::min(text.find('\n'), text.size() - 1) + 1;

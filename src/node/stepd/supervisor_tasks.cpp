@@ -225,7 +225,7 @@ Result<int> Supervisor::labelled_file(const std::string& path) {
   FLURM_TRY(exec::Fd file, exec::open_as_user(launch_.user, path, launch_.append, launch_.umask, left_ms));
   unsigned width = 1;
   for (std::size_t rest = tasks_.size() - 1; (rest /= 10) > 0;) ++width;
-  const int number = static_cast<int>(io_.add_file(std::move(file), width, launch_.label_offset));
+  const int number = static_cast<int>(io_.add_file(std::move(file), launch_.labels ? width : 0, launch_.label_offset));
   labelled_files_.emplace_back(path, number);
   return number;
 }
@@ -374,6 +374,9 @@ void Supervisor::task_ended(Task& task, int wait_status) {
   task.state.exited = true;
   task.state.wait_status = static_cast<std::uint32_t>(wait_status);
   if (end_) return;
+  if (launch_.kill_on_bad_exit && wait_status != 0 && (tasks_.size() > 1 || launch_.node_count > 1) &&
+      !std::exchange(kill_wanted_, true))
+    tell_daemons();
   epilogs_due_.push_back(static_cast<std::size_t>(&task - tasks_.data()));
   if (epilog_pid_ == 0) next_epilog();
   const bool last = std::ranges::all_of(tasks_, [](const Task& each) { return each.pid == 0; });

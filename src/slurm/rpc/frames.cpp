@@ -41,6 +41,13 @@ std::string answer_authentication_failed(const wire::Header& request) {
   return wire::build_frame(std::move(header), std::nullopt, codec::pack(code, request.version));
 }
 
+std::string answer_unknown_version(std::string_view frame) {
+  if (!wire::is_of_later_release(frame)) return "";
+  const wire::Header header{.version = wire::kProvisionalRelease.protocol,
+                            .msg_type = wire::MsgType::RESPONSE_SLURM_RC};
+  return wire::build_frame(header, std::nullopt, codec::pack(Errc::protocol_version, header.version));
+}
+
 Result<void> authenticate(Message& message, const auth::Authenticator& authenticator, const OpenOptions& options) {
   if (options.for_another) return {};
   if (!message.auth) {
@@ -122,7 +129,7 @@ std::expected<Message, Refusal> open_frame(std::string frame, const auth::Authen
   Message message;
   message.frame = std::move(frame);
   Result<wire::Frame> split = wire::split_frame(message.frame);
-  if (!split) return std::unexpected(Refusal{split.error(), ""});
+  if (!split) return std::unexpected(Refusal{split.error(), answer_unknown_version(message.frame)});
   message.body_offset = message.frame.size() - split->body.size();
   message.header = std::move(split->header);
   message.auth = std::move(split->auth);

@@ -359,7 +359,7 @@ io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std:
                                                Request init) {
   Connection& connection = *at;
   const auto& wish = init.as<wire::PersistInit>();
-  std::uint16_t version = std::min(wish.version, wire::kNewestVersion);
+  std::uint16_t version = std::min(wish.version, wire::kProvisionalRelease.protocol);
   const std::string sibling = wish.persist_type == wire::persist_fed ? wish.cluster_name : "";
   wire::PersistRc answer;
   answer.ret_info = version;

@@ -31,7 +31,7 @@ ToTheEnd<T> to_the_end(std::vector<T>& list) {
 template <class Rest>
 void headed(Archive& ar, Header& m, Rest rest) {
   ar("protocol", m.protocol);
-  if (!wire::supported(m.protocol))
+  if (!wire::released(m.protocol))
     ar.reject(fmt::format("unsupported protocol version {:#x}; supported: Slurm {} to {}", m.protocol,
                           wire::release_name(wire::kOldestVersion), wire::release_name(wire::kNewestVersion)));
   ar("written", m.written);

@@ -92,6 +92,11 @@ Result<Frame> split_frame(std::string_view bytes) {
   if (leading_u16(bytes) == static_cast<std::uint16_t>(MsgType::REQUEST_PERSIST_INIT)) bytes.remove_prefix(2);
   auto version = leading_u16(bytes);
   const bool old = version == v20_11 || version == v21_08;
+  if (is_of_later_release(bytes)) {
+    const int later = (version - v26_05) / 0x100;  // there is a release every May and November
+    return fail(Errc::protocol_version, "unsupported protocol version {:#06x}, probably of Slurm {}.{}; upgrade FLURM",
+                version, 26 + later / 2, later % 2 == 0 ? "05" : "11");
+  }
   if (!supported(version) && !old) return fail(Errc::protocol_version, "unsupported protocol version {:#06x}", version);
   Frame frame;
   codec::Unpacker unpacker(bytes, version);
@@ -134,6 +139,13 @@ Header reply_header(const Header& request, MsgType type) {
   header.version = request.version;
   header.msg_type = type;
   return header;
+}
+
+bool is_of_later_release(std::string_view frame) {
+  if (frame.size() < 4) return false;
+  if (leading_u16(frame) == static_cast<std::uint16_t>(MsgType::REQUEST_PERSIST_INIT)) frame.remove_prefix(2);
+  const std::uint16_t version = leading_u16(frame);
+  return version > kProvisionalRelease.protocol && version % 0x100 == 0;
 }
 
 }  // namespace flurm::wire

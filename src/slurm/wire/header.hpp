@@ -83,4 +83,7 @@ std::string build_frame(Header header, const std::optional<AuthSection>& auth, s
 /// The header of an answer: the request's version, nothing to forward.
 Header reply_header(const Header& request, MsgType type);
 
+/// The frame is of a release after the newest known one. Its sender still reads that one's protocol.
+bool is_of_later_release(std::string_view frame);
+
 }  // namespace flurm::wire

@@ -6,6 +6,9 @@
 #include <cstring>
 #include <utility>
 
+#include "fmt/format.h"
+#include "fmt/ranges.h"
+
 namespace flurm::wire {
 namespace {
 
@@ -207,6 +210,12 @@ bool body_hash_matches(std::string_view payload, MsgType type, std::string_view 
     return named == bytes || (version < v22_05 && named == own_order);
   }
   return payload == body_hash(type, body);
+}
+
+std::string io_key_proof(std::string_view key, std::uint16_t version, bool is_token) {
+  if (version < v26_11) return std::string(key);
+  if (is_token) return std::string(key.substr(key.rfind('.') + 1));
+  return fmt::format("{:02x}", fmt::join(k12(key, ""), ""));
 }
 
 }  // namespace flurm::wire

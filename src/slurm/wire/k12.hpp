@@ -20,4 +20,7 @@ std::string body_hash(MsgType type, std::string_view body);
 /// accepted, as Slurm does by default.
 bool body_hash_matches(std::string_view payload, MsgType type, std::string_view body, std::uint16_t version);
 
+/// What a step's I/O connection sends to prove that it knows `key`. `is_token`: the key is a credential of cred/slurm.
+std::string io_key_proof(std::string_view key, std::uint16_t version, bool is_token = false);
+
 }  // namespace flurm::wire

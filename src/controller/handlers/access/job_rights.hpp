@@ -23,4 +23,9 @@ bool permits(const Controller& c, const Call& call, JobRight right, const model:
 bool permits_managing(const Controller& c, const Call& call, const state::ClusterState& state,
                       const state::Target& target);
 
+/// ScronParameters=explicit_scancel, for a request with these KILL_* flags.
+inline bool protects_cron_job(const conf::Config& config, const model::Job& job, std::uint16_t flags) {
+  return job.cron && job.cron->comes_back && config.scron_params.explicit_scancel && !(flags & kill_flag::cron);
+}
+
 }  // namespace flurm::ctld

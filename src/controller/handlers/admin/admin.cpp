@@ -1,5 +1,6 @@
 // handlers/admin/admin.cpp — what administrators do: change nodes and partitions, reconfigure, shut down, set log levels.
 #include <algorithm>
+#include <set>
 
 #include "acct/claim.hpp"
 #include "base/debug_flags.hpp"
@@ -11,6 +12,7 @@
 #include "handlers/context/handlers.hpp"
 #include "handlers/nodes/node_changes.hpp"
 #include "model/tres.hpp"
+#include "sched/types/extra_constraints.hpp"
 #include "translate/job_defaults.hpp"
 #include "wire/msg/daemon_control.hpp"
 #include "wire/msg/update_node.hpp"
@@ -54,7 +56,6 @@ model::Partition changed(model::Partition p, const wire::UpdatePartition& u) {
   take(p.billing_weights, u.billing_weights_str);
   take(p.deny_accounts, u.deny_accounts);
   take(p.deny_qos, u.deny_qos);
-  if (!u.nodes || !changes_nodes(*u.nodes)) take(p.nodes_text, u.nodes);
   take(p.qos, u.qos_char);
   take(p.topology, u.topology_name);
   take(p.job_defaults, u.job_defaults_str);
@@ -72,7 +73,7 @@ model::Partition changed(model::Partition p, const wire::UpdatePartition& u) {
   take(p.max_share, u.max_share, kNoVal16);
   take(p.over_time_limit, u.over_time_limit, kNoVal16);
   const std::uint16_t mode = u.preempt_mode & ~model::preempt_mode::gang;  // time slices are for the whole cluster
-  if (mode <= model::preempt_mode::cancel) p.preempt_mode = mode;
+  if ((mode & ~model::preempt_mode::priority) <= model::preempt_mode::cancel) p.preempt_mode = mode;
   take(p.priority_job_factor, u.priority_job_factor, kNoVal16);
   take(p.priority_tier, u.priority_tier, kNoVal16);
   take(p.state_up, u.state_up, kNoVal16);
@@ -158,31 +159,34 @@ bool may_run_action(const Controller& c, const Call& call, const std::string& na
   return false;
 }
 
-/// Of a hostlist, or "ALL". Errors: invalid_node_name.
-Result<std::vector<model::NodeId>> named_nodes(const state::ClusterState& state, const std::string& named) {
-  std::vector<model::NodeId> nodes;
-  if (named == "ALL" || named == "all") {
-    for (const auto& [name, id] : *state.node_ids) nodes.push_back(id);
-    return nodes;
-  }
-  FLURM_TRY(const std::vector<std::string> hosts, expand_hosts(named));
-  for (const std::string& host : hosts) {
-    const model::Node* node = node_or_host(state, host);
-    if (!node) return fail(Errc::invalid_node_name, "{}", host);
-    nodes.push_back(node->id);
-  }
-  return nodes;
+/// Nodes=, Nodes+= and Nodes-=. Errors: invalid_node_name.
+Result<void> set_partition_nodes(const state::ClusterState& state, model::Partition& partition,
+                                 const std::string& text) {
+  std::set<model::NodeId> nodes;
+  const auto change = [&](const std::string& name, bool adds) -> Result<void> {
+    FLURM_TRY(const auto named, select_nodes(state, name));
+    for (const model::NodeId id : named) {
+      nodes.erase(id);
+      if (adds) nodes.insert(id);
+    }
+    return {};
+  };
+  if (changes_nodes(text)) nodes.insert(partition.nodes.begin(), partition.nodes.end());
+  FLURM_TRY_VOID(changes_nodes(text) ? for_each_node_change(text, change) : change(text, true));
+  partition.nodesets = changes_nodes(text) ? "" : state::node_sets_in(state.settings, text);
+  partition.nodes_text = conf::same_word(text, "ALL") ? "ALL" : state::node_list(state, {nodes.begin(), nodes.end()});
+  return {};
 }
 
 }  // namespace
 
 /// scontrol reboot. Source: slurm 22.05 src/slurmctld/proc_req.c _slurm_rpc_reboot_nodes().
 io::Task<Answer> reboot_nodes(Controller& c, Call call) {
-  constexpr std::uint16_t kAsap = 1;
+  constexpr std::uint16_t kAsap = 1, kForce = 2;
   const auto* request = call.as<wire::Reboot>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
   const auto snapshot = c.replica.snapshot();
-  auto nodes = named_nodes(*snapshot, request->node_list.empty() ? "ALL" : request->node_list);
+  auto nodes = select_nodes(*snapshot, request->node_list.empty() ? "ALL" : request->node_list);
   if (!nodes) co_return rc_answer(call, Errc::invalid_node_name);
   if (!may_run_action(c, call, request->power_action_name, false)) co_return rc_answer(call, Errc::invalid_power_action);
   log(Level::info, "node.reboot_asked", {{"nodes", request->node_list}, {"uid", call.uid}, {"reason", request->reason}});
@@ -192,7 +196,8 @@ io::Task<Answer> reboot_nodes(Controller& c, Call call) {
                                              .next_state = request->next_state,
                                              .reason = request->reason,
                                              .uid = call.uid,
-                                             .power_action = request->power_action_name});
+                                             .power_action = request->power_action_name,
+                                             .force = (request->flags & kForce) != 0});
   Answer answer = co_await proposal;
   co_return answer;
 }
@@ -201,9 +206,12 @@ io::Task<Answer> update_node(Controller& c, Call call) {
   const auto* request = call.as<wire::UpdateNode>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
   const auto snapshot = c.replica.snapshot();
+  if (request->cert_token) co_return rc_answer(call, Errc::not_supported);
+  if (c.config->sched_params.extra_constraints && !sched::parse_node_extra(request->extra.value_or("")))
+    co_return rc_answer(call, Errc::invalid_extra);
   state::UpdateNodes command;
   const std::string named = request->node_names.value_or("");
-  auto nodes = named_nodes(*snapshot, named);
+  auto nodes = select_nodes(*snapshot, named);
   if (!nodes || nodes->empty()) co_return rc_answer(call, Errc::invalid_node_name);
   command.power_action = request->power_action_name.value_or("");
   if (!may_run_action(c, call, command.power_action, request->node_state == model::node_flag::power_up))
@@ -233,6 +241,8 @@ io::Task<Answer> update_node(Controller& c, Call call) {
   command.nodes = std::move(*nodes);
   command.uid = call.uid;
   if (request->node_state != kNoVal32) command.state = request->node_state;
+  if (request->resume_after != kNoVal32) command.resume_after_s = request->resume_after;
+  command.topology = request->topology_str;
   command.reason = request->reason;
   command.comment = request->comment;
   command.extra = request->extra;
@@ -266,18 +276,12 @@ io::Task<Answer> update_partition(Controller& c, Call call) {
     if (snapshot->settings.enforce & model::enforce_flag::qos && !acct::partition_qos(*snapshot->books, &command.partition))
       co_return rc_answer(call, Errc::invalid_qos);
   }
-  if (request->nodes && changes_nodes(*request->nodes)) {
-    std::vector<std::string> names;
-    for (const model::NodeId id : command.partition.nodes)
-      if (const model::Node* node = snapshot->node(id)) names.push_back(node->config.name);
-    const auto done = for_each_node_change(*request->nodes, [&](const std::string& node, bool adds) -> Result<void> {
-      std::erase(names, node);
-      if (adds) names.push_back(node);
-      return {};
-    });
-    if (!done) co_return error_answer(call, done.error());
-    command.partition.nodes_text = compress_hosts_sorted(names);
-  }
+  if (request->nodes && !set_partition_nodes(*snapshot, command.partition, *request->nodes))
+    co_return rc_answer(call, Errc::invalid_node_name);
+  if (const std::string topology = request->topology_name.value_or("");
+      !topology.empty() &&
+      std::ranges::count(model::topologies_of(snapshot->settings), topology, &model::Topology::name) == 0)
+    co_return rc_answer(call, Errc::requested_topo_config_unavailable);
   if (auto defaults = parse_job_defaults(command.partition.job_defaults); !defaults)
     co_return error_answer(call, defaults.error());
   log(Level::info, "partition.update", {{"partition", name}, {"uid", call.uid}});

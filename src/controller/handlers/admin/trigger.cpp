@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "base/hostlist.hpp"
+#include "codec/unpack.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/worker.hpp"
 #include "wire/msg/trigger.hpp"
@@ -75,6 +76,8 @@ io::Task<Answer> set_triggers(Controller& c, Call call) {
   if (!request || request->trigger_array.size() > kTriggersMax) co_return rc_answer(call, Errc::communications_receive);
   if (const Errc code = may_set_triggers(c.config->slurmctld_params, c.slurm_user, call.uid); code != Errc::success)
     co_return rc_answer(call, code);
+  // strigger --get looks for the job as it was named, before its SLUID was replaced.
+  const auto sent = codec::unpack<wire::TriggerInfoMsg>(call.request.body(), call.version).value_or(*request);
   state::SetTriggers command;
   Errc refused = Errc::success;
   const auto snapshot = c.replica.snapshot();
@@ -84,6 +87,7 @@ io::Task<Answer> set_triggers(Controller& c, Call call) {
       refused = trigger.error().code == Errc::einval ? Errc::einval : Errc::invalid_node_name;
       continue;
     }
+    trigger->target_id = sent.trigger_array[&info - request->trigger_array.data()].res_id.substr(0, kTriggerTextMax);
     auto looking = io::on_slow_worker(
         c.loop, [program = trigger->program, uid = call.uid, gid = call.gid] { return executable(program, uid, gid); });
     const bool may_run = co_await looking;

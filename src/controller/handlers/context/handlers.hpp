@@ -27,6 +27,7 @@ Answer job_end_time(Controller& c, const Call& call);
 Answer notify_job(Controller& c, const Call& call);
 
 io::Task<Answer> create_step(Controller& c, Call call);
+io::Task<Answer> await_steps(Controller& c, Call call);
 io::Task<Answer> complete_step(Controller& c, Call call);
 io::Task<Answer> cancel_step(Controller& c, Call call);
 io::Task<Answer> update_step(Controller& c, Call call);
@@ -39,6 +40,9 @@ Answer job_info_user(Controller& c, const Call& call);
 Answer job_states(Controller& c, const Call& call);
 Answer batch_script(Controller& c, const Call& call);
 Answer job_ready(Controller& c, const Call& call);
+Answer resource_layout(Controller& c, const Call& call);
+io::Task<Answer> expand_hostlist(Controller& c, Call call);
+io::Task<Answer> sbcast_without_job(Controller& c, Call call);
 Answer node_info_all(Controller& c, const Call& call);
 Answer node_info_single(Controller& c, const Call& call);
 Answer partition_info_all(Controller& c, const Call& call);

@@ -146,17 +146,20 @@ void add_steps(wire::JobStepInfoResponse& response, const state::ClusterState& s
   const auto is_wanted = [&](std::uint32_t number) { return wanted.step_id == kNoVal32 || wanted.step_id == number; };
   const bool script_ended = job.state.completing() && state.settings.accounting && !job.batch_step;
   const bool has_script = job.request->batch && (!job.het || job.het->offset == 0) && !script_ended;
+  // What sstat is to speak with the nodes.
+  const std::uint16_t of_nodes = job.allocation ? oldest_version(state, job.allocation->shares, version) : 0;
   const auto add_own = [&](wire::JobStepInfo step) {
-    // What sstat is to speak with the nodes.
-    if (job.allocation) step.start_protocol_ver = oldest_version(state, job.allocation->shares, version);
+    step.start_protocol_ver = of_nodes;
     response.job_steps.push_back(std::move(step));
   };
   if (has_script && is_wanted(kBatchStep)) add_own(batch_step_info(state, job, now));
   if (state.settings.extern_step && job.allocation && is_wanted(kExternStep))
     add_own(extern_step_info(state, job, now));
   state.for_steps_of(job.id, [&](const auto& step) {
-    if (is_wanted(step->number()) && (wanted.step_het_comp == kNoVal32 || wanted.step_het_comp == step->component()))
-      response.job_steps.push_back(ctld::step_info(state, job, *step, now));
+    if (!is_wanted(step->number()) || (wanted.step_het_comp != kNoVal32 && wanted.step_het_comp != step->component()))
+      return;
+    response.job_steps.push_back(ctld::step_info(state, job, *step, now));
+    if (!step->running()) response.job_steps.back().start_protocol_ver = of_nodes;
   });
 }
 
@@ -248,8 +251,9 @@ Answer job_states(Controller& c, const Call& call) {
   const auto* request = call.as<wire::JobStateRequest>();
   if (!request) return rc_answer(call, Errc::communications_receive);
   const auto state = c.state_for(call);
-  auto named =
-      each_job_once(request->job_ids, [](const auto& each) { return std::pair(each.job_id.v, each.array_task_id); });
+  auto named = each_job_once(request->job_ids, [](const auto& each) {
+    return std::tuple(each.job_id.v, each.array_task_id, each.het_job_offset);
+  });
   if (!named) return error_answer(call, named.error());
   const Viewer viewer(c, *state, call, wire::show_all);
   return long_answer(call, wire::MsgType::RESPONSE_JOB_STATE, [state, viewer, named = std::move(*named)] {
@@ -260,7 +264,12 @@ Answer job_states(Controller& c, const Call& call) {
     };
     if (named.empty()) state->jobs.for_each([&](std::uint64_t, const auto& job) { return add(job.get()); });
     for (const auto& wanted : named) {
-      if (wanted.array_task_id != kNoVal32)
+      if (const Job* first = state->job(wanted.job_id); first && first->het && first->het->offset == 0) {
+        for (const JobId id : first->het->components)
+          if (const Job* part = state->component(*first->het, id);
+              part && (wanted.het_job_offset == kNoVal32 || wanted.het_job_offset == part->het->offset))
+            add(part);
+      } else if (wanted.array_task_id != kNoVal32)
         add(state->array_task(wanted.job_id, wanted.array_task_id));
       else
         std::ranges::for_each(state->with_array(wanted.job_id), add);

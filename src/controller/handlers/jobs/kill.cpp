@@ -99,6 +99,11 @@ io::Task<Answer> kill_job(Controller& c, Call call) {
   const std::string named = name_of(request->sjob_id, request->step_id.job_id);
   auto targets = targets_of(c, *snapshot, call, named);
   if (!targets) co_return error_answer(call, targets.error());
+  for (state::Target& target : *targets) {
+    if (protects_cron_job(*c.config, *record_of(*snapshot, target), request->flags))
+      co_return rc_answer(call, Errc::cannot_cancel_cron_job);
+    if (request->flags & kill_flag::array_task) target.whole_array = false;
+  }
   state::Command command = state::CancelJobs{
       .targets = std::move(*targets), .signal = request->signal, .flags = request->flags, .uid = call.uid};
   if (!request->sibling.empty()) {
@@ -110,6 +115,7 @@ io::Task<Answer> kill_job(Controller& c, Call call) {
   auto proposal = c.replica.propose(std::move(command));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
+  if (reply->code == Errc::success && request->signal == state::kSigKill) ++c.statistics.jobs_canceled;
   log(Level::info, "job.kill", {{"jobs", named}, {"signal", request->signal}, {"uid", call.uid}, {"rc", errc_name(reply->code)}});
   c.leader.schedule_soon();
   co_return rc_answer(call, public_code(reply->code));

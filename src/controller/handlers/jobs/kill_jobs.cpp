@@ -130,6 +130,7 @@ class Selection {
 
   void take(state::Target target, const model::Job& job) {
     if (!has_right(c_, call_.uid, JobRight::manage, job)) return refuse(job, Errc::access_denied);
+    if (protects_cron_job(*c_.config, job, filter_.flags)) return refuse(job, Errc::cannot_cancel_cron_job);
     targets.push_back(std::move(target));
   }
 
@@ -168,6 +169,9 @@ io::Task<Answer> kill_jobs(Controller& c, Call call) {
                                                         .uid = call.uid});
     const Result<state::Reply> reply = co_await proposal;
     if (!reply) co_return error_answer(call, reply.error());
+    if (request->signal == kNoVal16 || request->signal == kKill)
+      c.statistics.jobs_canceled +=
+          static_cast<std::uint32_t>(std::ranges::count(reply->results, Errc::success, &state::TargetResult::code));
     // Successes are told only to who asked for them.
     for (const state::TargetResult& result : reply->results)
       if (result.code != Errc::success || request->flags & kill_flag::jobs_verbose)

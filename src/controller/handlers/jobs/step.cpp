@@ -11,14 +11,14 @@
 #include "leader/user_record.hpp"
 #include "model/bounds.hpp"
 #include "model/tres_words.hpp"
-#include "sched/steps/step_place.hpp"
-#include "state/step_ports.hpp"
+#include "translate/async_launch.hpp"
 #include "translate/job_request.hpp"
 #include "translate/step.hpp"
 #include "translate/usage.hpp"
 #include "wire/msg/job_complete.hpp"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/return_code.hpp"
+#include "wire/msg/srun.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -27,12 +27,6 @@ using model::Job;
 
 /// Controllers may place steps of one job in each other's way; at every try those of one of them pass.
 constexpr unsigned kPlaceTries = 200;
-
-/// A node takes a credential for two minutes (slurm 22.05 src/common/slurm_cred.c DEFAULT_EXPIRATION_WINDOW).
-constexpr std::int64_t kCredentialAgeS = 60;
-
-/// Nodes compare times of credentials with those of orders to end a job, which bear the state's time.
-TimeS credential_time(const state::ClusterState& state) { return std::max(state.now, io::now() - kCredentialAgeS); }
 
 const Job* named_job(const state::ClusterState& state, const wire::StepId& id, std::uint32_t array_task) {
   return array_task == kNoVal32 ? state.job(id.job_id) : state.array_task(id.job_id, array_task);
@@ -102,27 +96,8 @@ Result<state::CreateStep> placed(const Controller& c, const state::ClusterState&
   } else if (command.slot != kNoVal32 && command.slot > model::kStepNumberMax) {
     return fail(Errc::duplicate_step_id, "{}", command.slot);
   }
-  if (request.flags & model::step_flag::interactive) {
-    command.slot = kInteractiveStep;
-    command.placement = sched::interactive_placement(job);
-  } else {
-    const model::StepUses uses = state::step_uses(state, job.id);
-    const model::Partition* partition = state.partition(job.partition);
-    FLURM_TRY(command.placement, sched::place_step({.job = job,
-                                                    .uses = uses,
-                                                    .nodes = state.nodes,
-                                                    .settings = state.settings,
-                                                    .topology = partition ? partition->topology : std::string_view(),
-                                                    .tasks_per_core = request.ntasks_per_core},
-                                                   command.request));
-    FLURM_TRY_VOID(state::find_step_ports(state, command.request, command.placement));
-  }
-  command.nodes = step_nodes(state, command.placement);
-  command.protocol_version = oldest_version(state, command.placement.shares, client_version);
-  return command;
+  return with_placement(state, job, std::move(command), client_version);
 }
-
-bool may_come_later(Errc code) { return code == Errc::nodes_busy || code == Errc::ports_busy; }
 
 /// Creates the step, or lines it up. Errors: as placed(); nodes_busy: it is to wait.
 io::Task<Result<std::uint32_t>> create(Controller& c, JobId id, wire::JobStepCreateRequest request,
@@ -171,6 +146,32 @@ Result<Answer> step_granted(Controller& c, const conf::Config& config, const sta
   return out;
 }
 
+/// Errors: as placed() and async_parameters().
+Result<state::QueueStep> queued_step(const Controller& c, JobId id, const wire::JobStepCreateRequest& request) {
+  const auto state = c.replica.snapshot();
+  const Job& job = *state->job(id);
+  if (const auto now = placed(c, *state, job, request, wire::v26_05); !now && !may_come_later(now.error().code))
+    return fail(now.error().code);
+  state::QueueStep command{.job = id, .restart_count = job.restart_count, .request = step_request(request, job)};
+  command.request.port = 0;
+  FLURM_TRY(command.request.launch, async_parameters(*state, *c.config, job, request));
+  return command;
+}
+
+io::Task<Answer> submit_async_step(Controller& c, const Call& call, Result<state::QueueStep> command) {
+  if (!command && command.error().text.empty()) co_return error_answer(call, command.error());
+  if (!command)
+    co_return answer(call, wire::MsgType::RESPONSE_SLURM_RC_MSG,
+                     wire::ReturnCode2{static_cast<std::uint32_t>(command.error().code), command.error().text});
+  auto proposal = c.replica.propose(std::move(*command));
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return error_answer(call, reply.error());
+  if (reply->code != Errc::success) co_return rc_answer(call, public_code(reply->code));
+  co_return answer(call, wire::MsgType::RESPONSE_JOB_STEP_CREATE,
+                   wire::JobStepCreateResponse{.step_id = step_id(reply->job, reply->step),
+                                               .state = static_cast<std::uint32_t>(model::JobBase::pending)});
+}
+
 }  // namespace
 
 io::Task<Answer> create_step(Controller& c, Call call) {
@@ -189,6 +190,10 @@ io::Task<Answer> create_step(Controller& c, Call call) {
   for (const auto& checked :
        {model::check_tres_binding(request.tres_bind), model::check_tres_frequency(request.tres_freq)})
     if (!checked) co_return error_answer(call, checked.error());
+  if (request.flags & model::step_flag::async) {
+    auto submitting = submit_async_step(c, call, queued_step(c, id, request));
+    co_return co_await submitting;
+  }
   auto creating = create(c, id, std::move(request), call.version);
   const Result<std::uint32_t> number = co_await creating;
   if (!number) {
@@ -222,6 +227,22 @@ io::Task<Answer> create_step(Controller& c, Call call) {
   }
   log(Level::verbose, "step.created", {{"job_id", id.v}, {"step", *number}, {"nodes", step->nodes}});
   co_return std::move(*granted);
+}
+
+io::Task<Answer> await_steps(Controller& c, Call call) {
+  constexpr std::size_t kHostMax = 255;
+  const auto* request = call.as<wire::StepsSubscription>();
+  if (!request) co_return rc_answer(call, Errc::communications_receive);
+  const auto job = c.replica.snapshot()->jobs.get(request->step_id.job_id.v);
+  if (!job) co_return rc_answer(call, Errc::invalid_job_id);
+  const std::uint32_t uid = request->step_id.step_id;
+  if (uid != job->request->user_id && !c.is_slurm_user(uid)) co_return rc_answer(call, Errc::user_id_missing);
+  if (request->host.empty() || request->host.size() > kHostMax || request->port == 0)
+    co_return rc_answer(call, Errc::invalid_node_name);
+  auto proposal =
+      c.replica.propose(state::AwaitSteps{.job = job->id, .host = request->host, .port = request->port, .uid = uid});
+  const Result<state::Reply> reply = co_await proposal;
+  co_return reply ? rc_answer(call, public_code(reply->code)) : Answer::none();
 }
 
 io::Task<Answer> complete_step(Controller& c, Call call) {

@@ -18,6 +18,7 @@
 #include "model/gres_request.hpp"
 #include "model/job_attributes.hpp"
 #include "model/tres_words.hpp"
+#include "sched/types/extra_constraints.hpp"
 #include "translate/job_request.hpp"
 #include "translate/normalize.hpp"
 #include "translate/sibling_messages.hpp"
@@ -71,6 +72,8 @@ bool names_tres(const std::optional<std::string>& text) {
 /// What Slurm does not take, whatever the job: things that are not there.
 Errc unavailable(const Controller& c, const wire::JobDesc& desc) {
   if (desc.burst_buffer) return Errc::not_supported;
+  if (c.config->sched_params.extra_constraints && !sched::meets_extra_constraints(desc.extra.value_or(""), {}))
+    return Errc::invalid_extra;
   if ((desc.clusters || desc.cluster_features) && c.replica.federation().self == 0) return Errc::error;
   if (desc.core_spec != kNoVal16 && !c.config->allow_spec_resources_usage) return Errc::access_denied;
   if (desc.mail_user && !desc.mail_user->empty() && !names_recipients(*desc.mail_user)) return Errc::einval;
@@ -283,6 +286,8 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish) {
   }
   if (command.reboot && *command.reboot) *command.reboot = c.config->reboot_program.empty() ? 2 : 1;
   const model::Job* first = targets->empty() ? nullptr : record_of(*snapshot, targets->front());
+  if (first && command.mail_user == "" && !c.config->mail_domain.empty())
+    command.mail_user = default_recipient(*c.config, first->request->user_name);
   const bool waits = first && first->state.pending();
   Errc refused = check_lengths(*desc) ? unavailable(c, *desc) : Errc::pathname_too_long;
   if (refused == Errc::success && waits) refused = refuses_waiting(c, call, *snapshot, *desc);

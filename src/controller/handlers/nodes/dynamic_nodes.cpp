@@ -30,13 +30,11 @@ std::size_t room_for_nodes(const Controller& c, const state::ClusterState& state
   return c.config->max_node_cnt - std::min<std::size_t>(c.config->max_node_cnt, there);
 }
 
-/// Those that are there already are passed over, as are those beyond MaxNodeCount.
-std::vector<model::NodeConfig> new_ones(const Controller& c, const state::ClusterState& state,
-                                        const std::vector<conf::NodeDef>& defs) {
+/// Those that are there already are passed over.
+std::vector<model::NodeConfig> new_ones(const state::ClusterState& state, const std::vector<conf::NodeDef>& defs) {
   std::vector<model::NodeConfig> out;
-  const std::size_t room = room_for_nodes(c, state);
   for (const conf::NodeDef& def : defs)
-    if (!state.node(def.name) && out.size() < room) out.push_back(node_config(def));
+    if (!state.node(def.name)) out.push_back(node_config(def));
   return out;
 }
 
@@ -68,7 +66,10 @@ io::Task<Answer> create_nodes(Controller& c, Call call) {
                         call.version < wire::v25_05
                             ? "Only State=FUTURE and State=CLOUD allowed for nodes created by scontrol"
                             : "Only State=FUTURE, CLOUD, or EXTERNAL allowed for nodes created by scontrol");
-  state::AddNodes command{.nodes = new_ones(c, *c.replica.snapshot(), *defs)};
+  state::AddNodes command{.nodes = new_ones(*c.replica.snapshot(), *defs)};
+  if (command.nodes.size() > room_for_nodes(c, *c.replica.snapshot()))
+    co_return refusal(call, call.version < wire::v23_11 ? Errc::error : Errc::node_table_full,
+                      fmt::format("MaxNodeCount is {}", c.config->max_node_cnt));
   log(Level::info, "node.create", {{"uid", call.uid}, {"line", line}, {"nodes", command.nodes.size()}});
   auto proposal = propose(c, std::move(command));
   const Errc code = co_await proposal;
@@ -114,8 +115,8 @@ io::Task<Errc> add_registering_node(Controller& c, wire::NodeRegistrationStatus 
   def.hostname = status.hostname;
   def.addr = peer.substr(0, peer.rfind(':'));
   if (def.addr.empty()) def.addr = status.hostname;
-  state::AddNodes command{.nodes = new_ones(c, *c.replica.snapshot(), *defs)};
-  if (command.nodes.empty()) co_return Errc::invalid_node_name;
+  state::AddNodes command{.nodes = new_ones(*c.replica.snapshot(), *defs)};
+  if (command.nodes.empty() || room_for_nodes(c, *c.replica.snapshot()) == 0) co_return Errc::invalid_node_name;
   log(Level::info, "node.register_new", {{"node", status.node_name}, {"address", def.addr}, {"line", line}});
   auto proposal = propose(c, std::move(command));
   co_return co_await proposal;

@@ -22,13 +22,4 @@ Result<void> for_each_node_change(std::string_view text,
   return {};
 }
 
-const model::Node* node_or_host(const state::ClusterState& state, std::string_view name) {
-  const model::Node* found = state.node(name);
-  state.nodes.for_each([&](std::uint64_t, const auto& node) {
-    if (!found && !node->removed && node->config.hostname == name) found = node.get();
-    return !found;
-  });
-  return found;
-}
-
 }  // namespace flurm::ctld

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "base/result.hpp"
-#include "state/cluster_state.hpp"
+#include "state/node_selection.hpp"
 
 namespace flurm::ctld {
 
@@ -15,8 +15,5 @@ inline bool changes_nodes(std::string_view text) { return text.starts_with('+') 
 /// Calls `change` with each node, and whether it is added. Errors: invalid_node_name, and those of `change`.
 Result<void> for_each_node_change(std::string_view text,
                                   const std::function<Result<void>(const std::string& node, bool adds)>& change);
-
-/// The node of this name, or else the first one with this NodeHostname; null: none.
-const model::Node* node_or_host(const state::ClusterState& state, std::string_view name);
 
 }  // namespace flurm::ctld

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "admission/job_options.hpp"
 #include "auth/hosts.hpp"
 #include "auth/users.hpp"
 #include "handlers/submit/burst_buffer.hpp"
@@ -123,6 +124,8 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     auto processing = process_buffer(c, *checked);
     if (const Result<void> taken = co_await processing; !taken) checked = fail(taken.error());
   }
+  if (const std::string warning = ignored_options_warning(desc); checked && !warning.empty())
+    words += (words.empty() ? "" : "\n") + warning;
   if (checked) checked->operator_priority = is_operator || desc.priority != priority;
   co_return Checked{std::move(checked), std::move(words)};
 }

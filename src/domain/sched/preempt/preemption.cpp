@@ -171,7 +171,10 @@ void Preemption::recount(Usage& usage, const Bitmap& nodes, const Without& witho
       if (!without.aside.contains(id.v)) return usage.add_to_node(holding, share);
       Share coreless = share;
       std::ranges::fill(coreless.cores, 0);
+      const std::uint32_t exclusive_jobs = usage.at(node).exclusive_jobs;
       usage.add_to_node(holding, coreless);
+      usage.at(node).exclusive_jobs = exclusive_jobs;
+      ++usage.at(node).suspended_jobs;
     });
   });
   for (const Holding& holding : given_)
@@ -257,7 +260,7 @@ std::optional<Preemption::Way> Preemption::find(const QueueEntry& entry, const m
     if (entry.priority < each.least_priority || std::ranges::any_of(each.parts, is_gone)) continue;
     if (each.mode != model::preempt_mode::suspend)
       to_end.push_back(&each);
-    else if (view_.settings.preempt.gang())
+    else if (view_.settings.preempt.gang() && job.request->reboot != 1)
       to_suspend.push_back(&each);
   }
   if (auto way = find_by_suspending(to_suspend, fits)) return way;

@@ -35,10 +35,10 @@ Victims::May Victims::by_rules(const QueueEntry& entry, const model::Job& job, c
   const model::Partition* theirs = partition_of(running);
   const auto with_priority = [&](std::uint32_t priority) {
     const model::Partition* own = inventory_.cluster().partitions()[entry.partition].config.get();
-    return acct::may_preempt(view_.settings.preempt, *books_, {&job, own, priority}, {&running, theirs, 0});
+    return acct::may_preempt(view_.settings.preempt, *books_, {&job, own, priority}, {&running, theirs, 1});
   };
-  if (!theirs || !with_priority(1)) return May::never;
-  return with_priority(0) ? May::always : May::with_higher_priority;
+  if (!theirs || !with_priority(2)) return May::never;
+  return with_priority(0) ? May::always : with_priority(1) ? May::with_equal_priority : May::with_higher_priority;
 }
 
 bool Victims::borrows_from(const QueueEntry& entry, const model::Job& running) const {
@@ -79,9 +79,12 @@ std::optional<Victim> Victims::as_victim(const QueueEntry& entry, const model::J
     if (!partition || part->preempt_time || !has_its_turn) return std::nullopt;
     const May may = borrows_from(entry, *part) ? May::always : by_rules(entry, job, *part);
     if (may == May::never || acct::preemptable_from(rule, *books_, *part, *partition) > now_) return std::nullopt;
-    if (may == May::with_higher_priority)
-      victim.least_priority =
-          std::max(victim.least_priority, std::uint64_t{model::priority_of(scale_, *part, *partition)} + 1);
+    if (may != May::always || rule.min_exempt_priority != kInfinite32) {
+      const std::uint64_t priority = model::priority_of(scale_, *part, *partition);
+      if (priority > rule.min_exempt_priority) return std::nullopt;
+      if (may != May::always)
+        victim.least_priority = std::max(victim.least_priority, priority + (may == May::with_higher_priority ? 1 : 0));
+    }
     for (const Share& share : inventory_.holding(part->id).shares) victim.nodes.push_back(share.node);
   }
   std::ranges::sort(victim.nodes);

@@ -41,7 +41,7 @@ class Victims {
 
  private:
   /// What the rules say about two jobs.
-  enum class May : std::uint8_t { never, with_higher_priority, always };
+  enum class May : std::uint8_t { never, with_higher_priority, with_equal_priority, always };
 
   const model::Partition* partition_of(const model::Job& job) const;
   May by_rules(const QueueEntry& entry, const model::Job& job, const model::Job& running) const;

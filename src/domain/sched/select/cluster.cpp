@@ -169,6 +169,8 @@ void Cluster::add_features(const View& view) {
       if (found == to.end()) found = to.emplace(std::string(name), Bitmap(size())).first;
       found->second.set(by_id_[node->id]);
     };
+    if (view.settings.extra_constraints && !node->extra.empty())
+      extras_[by_id_[node->id]] = parse_node_extra(node->extra).value_or(NodeExtra());
     const model::FeatureRule& rule = view.settings.features;
     const bool as_configured = node->features_active.empty();
     for_each_item(as_configured ? node->config.features : node->features_active, [&](std::string_view name) {
@@ -185,6 +187,13 @@ void Cluster::add_features(const View& view) {
 NodeIndex Cluster::index_of(std::string_view name) const {
   const auto found = by_name_.find(std::string(name));
   return found == by_name_.end() ? kNoNode : found->second;
+}
+
+Bitmap Cluster::with_extra(std::string_view constraints) const {
+  Bitmap nodes(size());
+  for (const auto& [index, extra] : extras_)
+    if (meets_extra_constraints(constraints, extra).value_or(false)) nodes.set(index);
+  return nodes;
 }
 
 const Bitmap& Cluster::with_feature(std::string_view feature) const {

@@ -14,6 +14,7 @@
 #include "model/partition.hpp"
 #include "sched/types/core_set.hpp"
 #include "sched/types/demand.hpp"
+#include "sched/types/extra_constraints.hpp"
 #include "sched/types/plan.hpp"
 
 namespace flurm::sched {
@@ -78,6 +79,8 @@ class Cluster {
   const Bitmap& usable() const { return usable_; }
   /// Nodes whose weight is not that of the node before them.
   const Bitmap& weight_changes() const { return weight_changes_; }
+  /// The nodes that meet a job's --extra.
+  Bitmap with_extra(std::string_view constraints) const;
   const Bitmap& with_feature(std::string_view feature) const;
   /// Those that have it, or can be rebooted to.
   const Bitmap& able_to_have(std::string_view feature) const;
@@ -118,6 +121,7 @@ class Cluster {
   std::vector<Word> cores_;
   Bitmap usable_, none_, weight_changes_;
   std::map<std::string, Bitmap, std::less<>> features_, changeable_;
+  std::map<NodeIndex, NodeExtra> extras_;
   std::vector<PartitionInfo> partitions_;
   model::Licenses licenses_;
   bool preempts_by_partition_ = false, spec_cores_first_ = false;
@@ -129,6 +133,7 @@ struct NodeUse {
   std::uint32_t version = 0;  // grows with every change, within a pass
   std::uint64_t memory_mib = 0;
   std::uint32_t jobs = 0;
+  std::uint32_t suspended_jobs = 0;    // of those: the ones that a preemption would suspend
   std::uint32_t unshared_jobs = 0;     // that do not share their cores
   std::uint32_t exclusive_jobs = 0;    // that have the whole node
   std::uint32_t unit_jobs = 0;         // that have the whole block

@@ -156,11 +156,13 @@ bool Placer::is_unfit(const Attempt& a, NodeIndex node) const {
   if (use.jobs == 0) return false;
   const bool foreign = (d.same_user_only && use.only_user != a.user) || (use.user != kNoVal32 && use.user != a.user);
   const bool all_memory_taken = d.counts_memory && d.memory_mib == 0 && use.memory_mib != 0;
-  if (foreign || use.label != d.label || all_memory_taken || d.idle_nodes_only || use.exclusive_jobs != 0) return true;
+  const bool occupied = use.jobs > use.suspended_jobs || (d.all_gres && !use.gres.empty());
+  if (foreign || use.label != d.label || all_memory_taken || (d.idle_nodes_only && occupied) || use.exclusive_jobs != 0)
+    return true;
   for (const model::GresRequest& wish : d.gres)
     if (!has_free(least_of(wish), cluster_.node(node), use)) return true;
   if (d.sharing == Sharing::row) return use.unshared_jobs != 0;
-  return d.sharing == Sharing::exclusive || a.usage.shared_here(node, a.partition);
+  return (d.sharing == Sharing::exclusive && occupied) || a.usage.shared_here(node, a.partition);
 }
 
 /// As most nodes do. To see it takes a few bytes of each, where all else takes some lines of memory.

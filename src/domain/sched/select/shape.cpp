@@ -73,6 +73,8 @@ Result<Shape> shape_with(const model::JobRequest& request, const std::string& fe
   shape.partition = partition;
   shape.demand = make_demand(request, *info.config, settings);
   shape.nodes = info.nodes;
+  if (settings.extra_constraints && request.extra_selects_nodes && !request.extra.empty())
+    shape.nodes &= cluster.with_extra(request.extra);
   if (!request.exc_nodes.empty()) {
     FLURM_TRY(const Bitmap excluded, cluster.nodes_of(request.exc_nodes));
     shape.nodes.and_not(excluded);

@@ -55,9 +55,11 @@ void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
              in_one_word(r.contiguous, r.reboot, r.overcommit, r.any_of_nodes),
              r.pn_min_memory,
              r.bitflags & kBits};
+  static const SharedText kNone;
   texts.clear();
   append_texts(texts, r.req_nodes, r.exc_nodes, r.features, r.prefer, r.licenses, r.tres_per_job, r.tres_per_node,
-               r.tres_per_socket, r.tres_per_task, r.cpus_per_tres, r.mem_per_tres, r.mcs_label);
+               r.tres_per_socket, r.tres_per_task, r.cpus_per_tres, r.mem_per_tres, r.mcs_label,
+               r.extra_selects_nodes ? r.extra : kNone);
 }
 
 std::size_t ShapeKey::hash() const {

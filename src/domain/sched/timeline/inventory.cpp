@@ -106,7 +106,8 @@ bool Inventory::same_cluster(const View& view) {
   if (view.partitions != last_.partitions || view.settings != last_.settings) return false;
   bool same = true, same_weights = true;
   PersistentMap<model::Node>::diff(last_.nodes, view.nodes, [&](std::uint64_t, const auto& before, const auto& after) {
-    if (!before || !after || !same_hardware(*before, *after)) {
+    if (!before || !after || !same_hardware(*before, *after) ||
+        (view.settings.extra_constraints && before->extra != after->extra)) {
       same = false;
       return;
     }

@@ -186,6 +186,7 @@ class RemedySearch {
     once(!asked.req_nodes.empty(), "no --nodelist", [](Job&, Request& r) { r.req_nodes.clear(); });
     once(!asked.exc_nodes.empty(), "no --exclude", [](Job&, Request& r) { r.exc_nodes.clear(); });
     once(!asked.features.empty(), "no --constraint", [](Job&, Request& r) { r.features.clear(); });
+    once(asked.extra_selects_nodes && !asked.extra.empty(), "no --extra", [](Job&, Request& r) { r.extra.clear(); });
     once(!asked.reservation.empty(), "no --reservation", [](Job&, Request& r) { r.reservation.clear(); });
     const acct::Assoc* assoc = view_.books ? view_.books->assocs().find(job_.assoc) : nullptr;
     if (assoc && !assoc->partition.empty()) return;

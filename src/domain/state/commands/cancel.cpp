@@ -44,7 +44,8 @@ Errc cancel_one(ClusterState& state, JobId id, const CancelJobs& command) {
   if (command.flags & kill_flag::job_batch && !job.request->batch) return Errc::job_script_missing;
   if (end && !(command.flags & kill_flag::job_batch)) {  // killing the script alone lets the job end as failed
     edit_job(state, id, [&](Job& changed) { changed.cancelled_by = command.uid; });
-    end_running(state, id, JobBase::cancelled, JobReason::none, Effect::End::terminate);
+    const bool fails = command.flags & kill_flag::fail_job && state.format >= kHonorsKillFlags;
+    end_running(state, id, fails ? JobBase::failed : JobBase::cancelled, JobReason::none, Effect::End::terminate);
     return Errc::success;
   }
   if (state.format >= kShowsStopped && (command.signal == kSigStop || command.signal == kSigCont))

@@ -3,14 +3,16 @@
 #include <set>
 
 #include "base/hostlist.hpp"
+#include "model/node_topology.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/features.hpp"
 #include "state/format.hpp"
+#include "state/node_selection.hpp"
 #include "state/power.hpp"
-#include "state/triggers.hpp"
 #include "state/reports.hpp"
 #include "state/reservations.hpp"
+#include "state/triggers.hpp"
 
 namespace flurm::state {
 namespace {
@@ -42,6 +44,7 @@ model::NodeId add_node(ClusterState& state, const model::NodeConfig& config, std
   node->cores_used.assign((node->core_count() + 63) / 64, 0);
   set_initial(state, *node);
   node->flags |= flags;
+  if (flags & node_flag::dynamic_norm && !config.topology.empty()) node->topology = config.topology;
   configure_node(state, *node, config);
   keep_reported_features(state, *node, "");
   const model::NodeId id = node->id;
@@ -100,6 +103,30 @@ void resolve_anew(ClusterState& state) {
   follow_configuration(state);
 }
 
+model::NodePlaces configured_places(const std::vector<model::NodeConfig>& nodes) {
+  model::NodePlaces places;
+  for (const model::NodeConfig& node : nodes)
+    if (!node.topology.empty()) places[node.topology].push_back(node.name);
+  return places;
+}
+
+/// A place that was set at run time is dropped if the new topologies lack it.
+void restore_places(ClusterState& state, bool of_static_nodes) {
+  model::NodePlaces places;
+  for (const auto& [name, id] : *state.node_ids) {
+    if (!state.node(id)->topology) continue;
+    if (of_static_nodes || state.node(id)->has(node_flag::cloud | node_flag::dynamic_norm))
+      places[*state.node(id)->topology].push_back(name);
+    else
+      edit_node(state, id, [](Node& node) { node.topology.reset(); });
+  }
+  if (model::move_nodes(state.settings, places)) return;
+  for (const auto& each : places)
+    if (!model::move_nodes(state.settings, {each}))
+      for (const std::string& name : each.second)
+        edit_node(state, state.node(name)->id, [](Node& node) { node.topology.reset(); });
+}
+
 /// `name` is in the comma list.
 bool names(std::string_view list, std::string_view name) {
   while (!list.empty()) {
@@ -115,12 +142,13 @@ bool names(std::string_view list, std::string_view name) {
 Result<void> resolve_partition(const ClusterState& state, model::Partition& partition) {
   partition.nodes.clear();
   partition.total_nodes = partition.total_cpus = 0;
-  if (partition.nodes_text.empty()) return {};
+  if (!state.settings.node_sets.empty())
+    partition.nodes = select_nodes(state, node_sets_in(state.settings, partition.nodesets)).value_or(partition.nodes);
   Result<void> result;
   std::vector<std::string> hosts;
   if (partition.nodes_text == "ALL") {
     for (const auto& [name, id] : *state.node_ids) hosts.push_back(name);
-  } else {
+  } else if (!partition.nodes_text.empty()) {
     FLURM_TRY(hosts, expand_hosts(partition.nodes_text));
   }
   for (const std::string& host : hosts) {
@@ -144,6 +172,9 @@ Reply apply_to(ClusterState& state, const Configure& command) {
   put_nodes(state, command.nodes);
   std::vector<std::shared_ptr<const model::Partition>> partitions;
   Reply reply;
+  if (const auto moved = model::move_nodes(state.settings, configured_places(command.nodes)); !moved)
+    reply = {.code = moved.error().code, .text = moved.error().text};
+  restore_places(state, command.keep_updates);
   for (model::Partition partition : command.partitions) {
     const model::Partition* old = state.partition(partition.name);
     if (old && command.keep_updates) partition.state_up = old->state_up;
@@ -171,6 +202,8 @@ Reply apply_to(ClusterState& state, const SetDampening& command) {
 }
 
 Reply apply_to(ClusterState& state, const AddNodes& command) {
+  if (const auto moved = model::move_nodes(state.settings, configured_places(command.nodes)); !moved)
+    return {.code = moved.error().code, .text = moved.error().text};
   auto ids = std::make_shared<std::map<std::string, model::NodeId, std::less<>>>(*state.node_ids);
   for (const model::NodeConfig& config : command.nodes)
     if (!ids->contains(config.name)) ids->emplace(config.name, add_node(state, config, node_flag::dynamic_norm));
@@ -188,6 +221,7 @@ Reply apply_to(ClusterState& state, const RemoveNode& command) {
   for (const auto& reservation : state.reservations)
     if (reservation->active(state.now) && reservation->find(node->id)) return {.code = Errc::nodes_busy};
   const model::NodeId id = node->id;
+  if (node->topology) std::ignore = model::move_nodes(state.settings, {{"", {command.name}}});
   edit_node(state, id, [](Node& gone) { gone.removed = true; });
   auto ids = std::make_shared<std::map<std::string, model::NodeId, std::less<>>>(*state.node_ids);
   ids->erase(command.name);

@@ -64,6 +64,8 @@ Reply apply_to(ClusterState& state, const FederationTick& command);
 Reply apply_to(ClusterState& state, const RemoveSiblingJob& command);
 Reply apply_to(ClusterState& state, const ReleaseJobLock& command);
 Reply apply_to(ClusterState& state, const SetRouting& command);
+Reply apply_to(ClusterState& state, const StartQueuedStep& command);
+Reply apply_to(ClusterState& state, const AwaitSteps& command);
 
 /// Sets Node::slurms as ClusterState::migration says.
 void mark_slurms_nodes(ClusterState& state);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/hostlist.hpp"
+#include "model/node_topology.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/features.hpp"
@@ -314,6 +315,11 @@ Reply apply_to(ClusterState& state, const UpdateNodes& command) {
     for (model::NodeId id : command.nodes)
       if (const Node* node = state.node(id); node && !gres_may_become(state, *node, *command.gres))
         return {.code = Errc::invalid_gres};
+  model::NodePlaces places;
+  for (const model::NodeId id : command.nodes)
+    if (command.topology && state.node(id)) places[*command.topology].push_back(state.node(id)->config.name);
+  if (const auto moved = model::move_nodes(state.settings, places); !moved)
+    return {.code = moved.error().code, .text = moved.error().text};
   for (model::NodeId id : command.nodes) {
     if (!state.node(id)) {
       reply.code = Errc::invalid_node_name;
@@ -324,6 +330,7 @@ Reply apply_to(ClusterState& state, const UpdateNodes& command) {
       if (command.extra) node.extra = *command.extra;
       if (command.instance_id) node.instance_id = *command.instance_id;
       if (command.instance_type) node.instance_type = *command.instance_type;
+      if (command.topology) node.topology = command.topology;
       if (command.weight) node.config.weight = *command.weight;
       if (command.cpu_bind) node.config.cpu_bind = *command.cpu_bind;
       if (command.gres) node.config.gres = *command.gres;
@@ -334,8 +341,13 @@ Reply apply_to(ClusterState& state, const UpdateNodes& command) {
       if (command.reason) set_reason(state, node, *command.reason, command.uid);
     });
     if (command.state) {
+      const std::uint32_t before = state.node(id)->state_number();
       const Errc code = change_state(state, id, *command.state, command);
       if (code != Errc::success) reply.code = code;
+      const std::uint32_t after_s = command.resume_after_s.value_or(kInfinite32);
+      if (command.resume_after_s || (state.node(id)->resume_after && state.node(id)->state_number() != before))
+        edit_node(state, id,
+                  [&](Node& node) { node.resume_after = after_s == kInfinite32 ? TimeS{} : state.now + after_s; });
     }
     // A node that takes jobs needs no reason.
     const Node& now = *state.node(id);

@@ -36,20 +36,28 @@ bool is_late(const ClusterState& state, const Node& node, TimeS now) {
   return node.reboot_asked + std::int64_t{std::max(state.settings.reboot_timeout_s, for_features_s)} < now;
 }
 
+bool resumes(const Node& node, TimeS now) {
+  return node.resume_after && node.resume_after <= now && !node.has(node_flag::invalid_reg);
+}
+
 }  // namespace
 
 bool reboots_due(const ClusterState& state, TimeS now) {
-  return !state.nodes.for_each(
-      [&](std::uint64_t, const auto& node) { return !can_begin(*node) && !is_late(state, *node, now); });
+  return !state.nodes.for_each([&](std::uint64_t, const auto& node) {
+    return !can_begin(*node) && !is_late(state, *node, now) && !resumes(*node, now);
+  });
 }
 
 void reboot_nodes(ClusterState& state, TimeS unheard_until) {
   std::vector<model::NodeId> begin, late;
+  UpdateNodes resumed{.uid = state.settings.slurm_user, .state = node_flag::resume};
   state.nodes.for_each([&](std::uint64_t, const auto& node) {
+    if (resumes(*node, state.now)) resumed.nodes.push_back(node->id);
     if (can_begin(*node)) begin.push_back(node->id);
     if (is_late(state, *node, state.now) && node->reboot_asked >= unheard_until) late.push_back(node->id);
     return true;
   });
+  apply_to(state, resumed);
   for (model::NodeId id : begin) {
     edit_node(state, id, [&](Node& node) {
       node.base = NodeBase::down;
@@ -155,9 +163,9 @@ Reply apply_to(ClusterState& state, const RebootNodes& command) {
                                  node_flag::powered_down | node_flag::powering_down;
   for (model::NodeId id : command.nodes) {
     const Node* known = state.node(id);
-    if (!known || known->base == NodeBase::future || known->has(kNot)) continue;
+    if (!known || known->base == NodeBase::future || (command.force ? known->asleep() : known->has(kNot))) continue;
     edit_node(state, id, [&](Node& node) {
-      node.flags |= node_flag::reboot_requested;
+      node.flags = (node.flags & ~kNot) | node_flag::reboot_requested;
       node.next_state = command.next_state;
       node.reboot_action = command.power_action;
       if (!command.reason.empty()) set_reason(state, node, command.reason, command.uid);
@@ -169,7 +177,9 @@ Reply apply_to(ClusterState& state, const RebootNodes& command) {
       }
       if (node.reason.empty()) set_reason(state, node, "reboot requested", command.uid);
     });
+    if (command.force) take_node_down(state, id, "", command.uid);
   }
+  if (command.force) reboot_nodes(state, state.now);
   return {};
 }
 

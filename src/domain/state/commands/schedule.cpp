@@ -14,6 +14,7 @@
 #include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/reservations.hpp"
+#include "state/step_ports.hpp"
 #include "state/steps.hpp"
 
 namespace flurm::state {
@@ -48,6 +49,18 @@ bool taken(const ClusterState& state, const Job& job, const model::Partition& pa
     });
   };
   return std::ranges::any_of(node.jobs, in_the_way) || std::ranges::any_of(node.completing_jobs, in_the_way);
+}
+
+/// Preemption will suspend each job on the node with which this one cannot share it.
+bool suspends_rivals(const ClusterState& state, const Job& job, const model::Partition& partition, const Node& node,
+                     bool whole_node) {
+  constexpr std::uint16_t kSuspendsExclusiveJobs = 15;
+  const auto yields = [&](JobId id) {
+    const Job& other = *state.job(id);
+    return !(whole_node || other.allocation->whole_node) || stands_aside(state, job, partition, other);
+  };
+  return state.format >= kSuspendsExclusiveJobs && std::ranges::all_of(node.jobs, yields) &&
+         std::ranges::all_of(node.completing_jobs, yields);
 }
 
 /// What the share names of generic resources is there, and nobody else's.
@@ -85,10 +98,12 @@ bool fits(const ClusterState& state, const Job& job, const Schedule::Start& star
     if (&share != &start.shares.front() && share.node <= previous) return false;
     previous = share.node;
     const Node* node = state.node(share.node);
-    if (!node || !node->usable() || node->exclusive) return false;
+    if (!node || !node->usable()) return false;
     if (!std::binary_search(partition->nodes.begin(), partition->nodes.end(), share.node)) return false;
-    const bool alone = start.whole_node || needs_boot(*node, start.boot_features);
-    if (alone && (!node->jobs.empty() || !node->completing_jobs.empty())) return false;
+    const bool boots = needs_boot(*node, start.boot_features);
+    const bool conflicts =
+        node->exclusive || ((start.whole_node || boots) && (!node->jobs.empty() || !node->completing_jobs.empty()));
+    if (conflicts && (boots || !suspends_rivals(state, job, *partition, *node, start.whole_node))) return false;
     if (!sharing && taken(state, job, *partition, *node, share)) return false;
     if (!sharing && share.cores.empty() && node->cpus_used + share.cpus > node->config.cpus) return false;
     if (state.settings.cr_type & model::cr_bit::memory &&
@@ -142,6 +157,12 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
   }
   if (!eligible(state, *found) || found->misses_deadline(state.now) || !fits(state, *found, start)) return {};
   if (found->array && found->array->task == kNoVal32 && start.task == kNoVal32) return {};
+  const auto ports = find_job_ports(state, found->request->resv_port_cnt, start.shares);
+  if (!ports) {
+    if (found->reason != JobReason::mpi_ports_busy)
+      edit_job(state, found->id, [](Job& job) { job.reason = JobReason::mpi_ports_busy; });
+    return {};
+  }
   if (found->fed && !Federating(state)->acquire(found->id)) return {};
   const JobId id = split_task(state, found->id, start.task);
   if (!id.v) return {};
@@ -149,6 +170,8 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
   auto allocation = std::make_shared<model::Allocation>();
   allocation->shares = start.shares;
   allocation->whole_node = start.whole_node;
+  allocation->resv_ports = ports->text;
+  state.last_step_port = ports->last_given;
   std::vector<std::string> names;
   for (const model::NodeShare& share : start.shares) names.push_back(state.node(share.node)->config.name);
   allocation->nodes = compress_hosts_sorted(names);

@@ -1,9 +1,12 @@
 // state/commands/step.cpp — steps begin, wait, end, and are signalled.
 // Source: slurm 22.05 src/slurmctld/step_mgr.c.
 #include <algorithm>
+#include <csignal>
 
+#include "state/async_steps.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 #include "state/power.hpp"
 #include "state/reports.hpp"
 #include "state/step_ports.hpp"
@@ -98,7 +101,7 @@ Reply apply_to(ClusterState& state, const CreateStep& command) {
     return {.code = Errc::nodes_busy};
   StepPorts ports;
   if (slot != kInteractiveStep) {
-    auto found = find_step_ports(state, command.request, command.placement);
+    auto found = find_step_ports(state, *job, command.request, command.placement);
     if (!found) return {.code = found.error().code};
     ports = std::move(*found);
   }
@@ -134,6 +137,7 @@ Reply apply_to(ClusterState& state, const CreateStep& command) {
 Reply apply_to(ClusterState& state, const QueueStep& command) {
   const Job* job = state.job(command.job);
   if (const Errc code = refuses_steps(job, command.restart_count); code != Errc::success) return {.code = code};
+  if (!command.request.launch.empty()) return queue_async_step(state, command);
   std::uint32_t slot = kFirstStepInLine;
   std::uint32_t waiting = 0;
   bool has_place = false;
@@ -162,10 +166,12 @@ Reply apply_to(ClusterState& state, const EndStep& command) {
   if (!step || !step->running()) return {.code = Errc::invalid_job_id};
   const std::size_t nodes = step->placement->shares.size();
   if (command.range_first > command.range_last || command.range_last >= nodes) return {.code = Errc::einval};
+  const bool ignores_signal =
+      step->request->flags & model::step_flag::no_signal_failure && state.format >= kHonorsKillFlags;
+  const std::uint32_t status = ignores_signal && command.wait_status == kSigKill ? 0 : command.wait_status;
   bool over = false, is_news = false;
   edit_step(state, command.job, command.step, [&](Step& changed) {
-    if (changed.exit_code == kNoVal32 || command.wait_status == kSigOom || command.wait_status > changed.exit_code)
-      changed.exit_code = command.wait_status;
+    if (changed.exit_code == kNoVal32 || status == kSigOom || status > changed.exit_code) changed.exit_code = status;
     const std::size_t ended_before = changed.ended.size();
     for (std::uint32_t rank = command.range_first; rank <= command.range_last; ++rank) {
       const auto at = std::ranges::lower_bound(changed.ended, rank);
@@ -195,12 +201,24 @@ Reply apply_to(ClusterState& state, const SignalStep& command) {
                        .action = effect::SignalJob{.signal = signal, .flags = kill_flag::job_batch}});
     return {};
   }
+  if (const Step* step = state.step(command.job, command.step); step && step->queued()) {
+    if (signal != kSigKill && signal != SIGTERM && signal != SIGINT) return {.code = Errc::transition_state_no_update};
+    report_cancelled_step(state, *step, command.uid);
+    finish_step(state, command.job, command.step);
+    return {};
+  }
   const std::vector<std::uint32_t> slots = slots_of(state, command.job, command.step);
   if (slots.empty()) return {.code = Errc::invalid_job_id};
   for (const std::uint32_t slot : slots) {
     edit_step(state, command.job, slot, [&](Step& changed) {
       if (command.flags & kill_flag::oom) changed.exit_code = kSigOom;
-      if (signal == kSigKill) changed.killed_by = command.uid;
+      if (command.flags & kill_flag::no_sig_fail && state.format >= kHonorsKillFlags) {
+        auto request = std::make_shared<model::StepRequest>(*changed.request);
+        request->flags |= model::step_flag::no_signal_failure;
+        changed.request = std::move(request);
+      } else if (signal == kSigKill) {
+        changed.killed_by = command.uid;
+      }
     });
     if (signal == kSigKill) tell_step(state, *state.step(command.job, slot), {.news = Effect::News::ended});
     add_effect(state, {.job = command.job,
@@ -214,7 +232,7 @@ Reply apply_to(ClusterState& state, const UpdateStep& command) {
   if (!state.job(command.job)) return {.code = Errc::invalid_job_id};
   std::vector<std::uint32_t> slots;
   state.for_steps_of(command.job, [&](const auto& step) {
-    if (step->state == Step::State::running &&
+    if ((step->state == Step::State::running || step->queued()) &&
         (command.step == kNoVal32 || command.step == step->slot || command.step == step->number()))
       slots.push_back(step->slot);
   });

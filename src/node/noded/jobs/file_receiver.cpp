@@ -174,7 +174,7 @@ io::Task<Errc> FileReceiver::open(wire::FileBcast block, Key key) {
 io::Task<Result<exec::Fd>> FileReceiver::job_space(std::uint32_t job_id) {
   constexpr std::uint64_t kPauseMs = 20;
   const std::string base = node_.setup.settings.job_container.base_path;
-  if (base.empty()) co_return exec::Fd{};
+  if (base.empty() || job_id == 0) co_return exec::Fd{};
   const auto patience = io::Deadline::in_ms(std::uint64_t{node_.setup.config.msg_timeout} * 500);
   while (patience.left_ms() > 0) {
     const NodeJobPtr job = node_.jobs.find(job_id);

@@ -16,6 +16,7 @@
 #include "noded/launch_spec/spank.hpp"
 #include "noded/launch_spec/step_names.hpp"
 #include "noded/launch_spec/step_tree.hpp"
+#include "wire/k12.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -310,6 +311,8 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
   plan.node_count = static_cast<std::uint32_t>(order.tasks.size());
   plan.node_above = node_above(order.complete_nodelist, place.node_rank);
   plan.line_buffered = order.flags & wire::launch_buffered_io;
+  plan.labels = order.flags & wire::launch_label_io;
+  plan.kill_on_bad_exit = order.flags & wire::launch_local_io && order.flags & wire::launch_kill_on_bad_exit;
   plan.for_debugger = order.flags & wire::launch_parallel_debug;
   plan.label_offset = order.het_job_task_offset == kNoVal32 ? 0 : order.het_job_task_offset;
   plan.client = exec::StepClient{
@@ -317,7 +320,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
       .io_port = order.io_port.empty() ? std::uint16_t{0} : order.io_port[place.node_rank % order.io_port.size()],
       .message_port = place.message_port,
       .version = version,
-      .io_key = order.cred.signature};
+      .io_key = wire::io_key_proof(order.cred.signature, version, order.cred.signature.contains('.'))};
 
   exec::Environment env = step_environment(order, plan.user, facts, place);
   if (order.mpi_plugin_id == kMpiPmi2 && order.step_id.step_id != kInteractiveStep)
@@ -327,6 +330,10 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
     plan.pmix = pmix_of(order, env);
   export_oom_kill_step(env, order.oom_kill_step, version >= wire::v24_11, config);
   plan.opening = opening_line(order, config, version);
+  if (place.node_rank == 0 &&
+      (order.cpu_freq_max != kNoVal32 || order.cpu_freq_gov != kNoVal32 || !order.tres_freq.empty()))
+    plan.opening += fmt::format("{}flurmstepd: warning: --cpu-freq and --gpu-freq are not implemented",
+                                plan.opening.empty() ? "" : "\n");
   plan.terminal = terminal_of(order, env);
   plan.spank = spank_of(order, facts, settings);
   take_shell_settings(plan, env, settings, config);
@@ -361,7 +368,8 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
     task.out = stream_of(order.ofname, names, order);
     task.err = stream_of(order.efname, names, order);
     for (exec::TaskStream* stream : {&task.out, &task.err}) {
-      const bool labels = (order.flags & wire::launch_label_io) && stream->kind == exec::StreamKind::file;
+      const bool labels =
+          (order.flags & (wire::launch_label_io | wire::launch_local_io)) && stream->kind == exec::StreamKind::file;
       if (labels && stream->path != "/dev/null") stream->kind = exec::StreamKind::labelled;
     }
     if (multi_prog) {

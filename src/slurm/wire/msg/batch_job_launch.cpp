@@ -58,6 +58,7 @@ void fields(Archive& ar, BatchJobLaunch& m) {
   ar("cpu_freq_max", m.cpu_freq_max, since(v24_11));
   ar("cpu_freq_gov", m.cpu_freq_gov, since(v24_11));
   ar("oom_kill_step", m.oom_kill_step, since(v24_11));
+  ar("runtime", codec::unused<std::string>(), codec::since(v26_11));
 }
 
 }  // namespace flurm::wire

@@ -96,6 +96,7 @@ void fields(Archive& ar, DbdConfig& m) {
   ar("dbd_backup", m.dbd_backup);
   ar("dbd_host", m.dbd_host);
   ar("dbd_port", m.dbd_port);
+  ar("debug_flags", codec::unused<std::uint64_t>(), codec::since(v26_11));
   ar("debug_level", m.debug_level);
   ar("default_qos", m.default_qos);
   ar("flags", m.flags);
@@ -114,6 +115,8 @@ void fields(Archive& ar, DbdConfig& m) {
   ar("purge_usage", m.purge_usage);
   ar("purge_jobscript", m.purge_jobscript);
   ar("purge_jobenv", m.purge_jobenv);
+  ar("serializer_params", codec::unused<std::string>(), codec::since(v26_11));
+  ar("serializer_plugins", codec::unused<std::string>(), codec::since(v26_11));
   ar("storage_loc", codec::unused<std::string>());  // slurmdbd keeps these to itself
   ar("storage_pass_script", codec::unused<std::string>());
   ar("storage_user", codec::unused<std::string>());

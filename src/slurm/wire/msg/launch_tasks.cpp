@@ -111,6 +111,7 @@ void fields(Archive& ar, LaunchTasks& m) {
   bool no_stepmgr = false;
   ar("stepmgr_records", no_stepmgr, since(v24_05));
   if (no_stepmgr) ar.reject("step manager (stepmgr) records are not supported");
+  ar("runtime", codec::unused<std::string>(), codec::since(v26_11));
 }
 
 void fields(Archive& ar, ReattachTasks& m) {

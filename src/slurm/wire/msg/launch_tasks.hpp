@@ -37,6 +37,8 @@ enum LaunchFlag : std::uint32_t {
   launch_external_launcher = 1u << 5,  // since 23.11; before, the bit had another meaning
   launch_no_alloc = 1u << 6,
   launch_overcommit = 1u << 7,
+  launch_kill_on_bad_exit = 1u << 11,
+  launch_local_io = 1u << 12,  // srun --async
 };
 
 /// REQUEST_LAUNCH_TASKS. `tasks` has an entry per node of complete_nodelist, in its order. ofname, efname, ifname:

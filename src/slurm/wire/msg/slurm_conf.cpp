@@ -76,6 +76,7 @@ void fields(Archive& ar, SlurmConf& m) {
   ar("def_mem_per_cpu", m.def_mem_per_cpu);
   ar("debug_flags", m.debug_flags);
   ar("dependency_params", m.dependency_params);
+  ar("def_runtime_plugin", codec::unused<std::string>(), codec::since(v26_11));
   ar("eio_timeout", m.eio_timeout);
   ar("enforce_part_limits", m.enforce_part_limits);
   scripts(ar, "epilog", m.epilog);
@@ -208,6 +209,8 @@ void fields(Archive& ar, SlurmConf& m) {
   ar("select_type", m.select_type);
   ar("select_conf_key_pairs", m.select_conf_key_pairs);
   ar("select_type_param", m.select_type_param);
+  ar("serializer_params", codec::unused<std::string>(), codec::since(v26_11));
+  ar("serializer_plugins", codec::unused<std::string>(), codec::since(v26_11));
   ar("slurm_conf", m.slurm_conf);
   ar("slurm_user_id", m.slurm_user_id);
   ar("slurm_user_name", m.slurm_user_name);
@@ -236,6 +239,9 @@ void fields(Archive& ar, SlurmConf& m) {
   ar("slurmd_spooldir", m.slurmd_spooldir);
   ar("slurmd_syslog_debug", m.slurmd_syslog_debug);
   ar("slurmd_timeout", m.slurmd_timeout);
+  ar("slurmrestd_http_auth_params", codec::unused<std::string>(), codec::since(v26_11));
+  ar("slurmrestd_params", codec::unused<std::string>(), codec::since(v26_11));
+  ar("slurmstepd_params", codec::unused<std::string>(), codec::since(v26_11));
   ar("srun_epilog", m.srun_epilog);
   ar("srun_port_range_low", m.srun_port_range_low);
   ar("srun_port_range_high", m.srun_port_range_high);

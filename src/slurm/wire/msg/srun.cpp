@@ -45,4 +45,11 @@ void fields(Archive& ar, TaskExit& m) {
   ar("step_id", m.step_id);
 }
 
+void fields(codec::Archive& ar, StepsSubscription& m) {
+  ar("host", m.host);
+  ar("port", m.port);
+  ar("step_id", m.step_id);
+  ar("tls_cert", codec::unused<std::string>());
+}
+
 }  // namespace flurm::wire

@@ -61,4 +61,14 @@ struct TaskExit {
 };
 void fields(codec::Archive& ar, TaskExit& m);
 
+/// REQUEST_STEPS_DRAINED_SUBSCRIBE, from swait. flurmnd relays it to flurmctld with the sender's UID as the step
+/// number.
+struct StepsSubscription {
+  std::string host;
+  std::uint16_t port = 0;
+  StepId step_id;
+  bool operator==(const StepsSubscription&) const = default;
+};
+void fields(codec::Archive& ar, StepsSubscription& m);
+
 }  // namespace flurm::wire

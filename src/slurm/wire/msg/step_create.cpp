@@ -65,6 +65,7 @@ void fields(Archive& ar, LaunchParams& m) {
   ar("tres_bind", tres_text(m.tres_bind, TresForm::binding));
   ar("tres_freq", m.tres_freq);
   ar("oom_kill_step", m.oom_kill_step);
+  ar("runtime", codec::unused<std::string>(), codec::since(v26_11));
 }
 
 void fields(Archive& ar, JobStepCreateRequest& m) {

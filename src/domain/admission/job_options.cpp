@@ -1,0 +1,52 @@
+// admission/job_options.cpp — see job_options.hpp.
+#include "admission/job_options.hpp"
+
+#include <charconv>
+#include "base/words.hpp"
+#include "fmt/ranges.h"
+#include "sched/types/extra_constraints.hpp"
+#include "state/step_ports.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// Of "30" or "energy=5,task=30".
+std::optional<std::uint32_t> task_sampling_s(std::string_view frequencies) {
+  for (std::string_view item : split_names(frequencies)) {
+    if (item.starts_with("task=")) item.remove_prefix(5);
+    if (std::uint32_t seconds = 0; std::from_chars(item.data(), item.data() + item.size(), seconds).ec == std::errc{})
+      return seconds;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Result<void> check_job_options(const wire::JobDesc& desc, const model::JobRequest& request, const conf::Config& config,
+                               const model::Settings& settings) {
+  if (desc.bitflags & model::job_bit::external) return fail(Errc::einval, "--external is not implemented");
+  if (desc.req_context) return fail(Errc::einval, "--context is not implemented");
+  if (desc.container_type && !desc.container_type->ends_with("oci"))
+    return fail(Errc::einval, "only OCI containers are implemented");
+  // Sampling enforces memory limits, so a job must not slow it down.
+  const std::uint32_t site_s = task_sampling_s(config.job_acct_gather_freq).value_or(kNoVal16);
+  if (const auto own_s = task_sampling_s(request.acctg_freq);
+      own_s && site_s != 0 && request.pn_min_memory != 0 && (*own_s == 0 || *own_s > site_s))
+    return fail(Errc::invalid_acct_freq, "JobAcctGatherFrequency allows 1 to {} s", site_s);
+  if (request.resv_port_cnt != kNoVal16 && request.resv_port_cnt > state::configured_ports(settings))
+    return fail(Errc::ports_invalid, "MpiParams has {} ports", state::configured_ports(settings));
+  if (config.sched_params.extra_constraints && !sched::meets_extra_constraints(request.extra, {}))
+    return fail(Errc::invalid_extra);
+  return {};
+}
+
+std::string ignored_options_warning(const wire::JobDesc& desc) {
+  std::vector<std::string_view> ignored;
+  if (desc.cpu_freq_max != kNoVal32 || desc.cpu_freq_gov != kNoVal32) ignored.emplace_back("--cpu-freq");
+  if (desc.tres_freq && !desc.tres_freq->empty()) ignored.emplace_back("--gpu-freq");
+  if (desc.mem_update_delay != kNoVal16 && desc.mem_update_delay != 0) ignored.emplace_back("--mem-update");
+  if (desc.power_flags != 0) ignored.emplace_back("--power");
+  return ignored.empty() ? "" : fmt::format("warning: not implemented, and ignored: {}", fmt::join(ignored, ", "));
+}
+
+}  // namespace flurm::ctld

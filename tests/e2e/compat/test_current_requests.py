@@ -1,0 +1,93 @@
+"""Small requests and options of current clients."""
+
+import unittest
+
+from harness.cluster import wait_for
+from harness.side_by_side import only_flurm, since, site_of_variant
+from harness.slurm_site import main
+
+CONF = """MailDomain=example.org
+ScronParameters=enable,explicit_scancel
+JobAcctGatherType=jobacct_gather/linux
+JobAcctGatherFrequency=task=20"""
+
+
+class CurrentRequests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.site = cls.enterClassContext(site_of_variant(nodes=2, extra=CONF))
+
+    def submit(self, *options):
+        job = self.site.submit(*options, script="sleep 600")
+        self.addCleanup(self.site.try_run, "scancel", job)
+        return job
+
+    def test_mail_domain_after_an_update(self):
+        job = self.submit("-H", "--mail-type=end", "--mail-user=other@example.com")
+        self.site.run("scontrol", "update", "job", job, "mailuser=")
+        self.assertEqual(self.site.job(job)["MailUser"], "root@example.org")
+
+    def test_a_job_cannot_slow_down_sampling(self):
+        self.submit("-H", "--acctg-freq=energy=99,task=20")
+        for frequency in ("0", "task=21"):
+            self.assertIn("accounting frequency", self.site.refused("sbatch", "--acctg-freq", frequency, "--wrap=true"))
+
+    def test_sdiag_counts_cancellations(self):
+        self.site.run("sdiag", "-r")
+        self.site.run("scancel", self.submit("-H"))
+        self.assertRegex(self.site.run("sdiag"), r"Jobs canceled: +1\n")
+
+    def test_explicit_scancel(self):
+        self.site.run("scrontab", "-", stdin="#SCRON -J cron\n0 0 1 1 * true\n")
+        job = self.site.run("squeue", "-hncron", "-o%i").strip()
+        for options in ([], ["--ctld"]):
+            self.site.try_run("scancel", *options, job)
+            self.assertEqual(self.site.state(job), "PENDING")
+        self.site.run("scancel", "--cron", job)
+        self.site.wait_state(job, "CANCELLED")
+
+    def test_states_of_a_heterogeneous_job(self):
+        job = self.submit("-H", ":", "-H")
+        self.assertEqual(self.site.run("squeue", "--only-job-state", "-hj", job, "-o%T").split(), ["PENDING"] * 2)
+
+    def test_sstat_with_a_pending_step(self):
+        job = self.site.submit("-n1", script="for i in 1 2; do srun sh -c 'echo up; sleep 600' & done; wait")
+        self.addCleanup(self.site.run, "scancel", job)
+        self.site.wait_text(f"slurm-{job}.out", "up")
+        wait_for(lambda: "PENDING" in self.site.run("scontrol", "show", "step", job), 30, "the pending step")
+        self.assertEqual(self.site.try_run("sstat", "-aj", job).stderr, "")
+
+    def test_sbcast_without_an_allocation(self):
+        words = ("sbcast", "--no-allocation", "--nodelist=n2", "/etc/passwd", self.site.work + "/copy")
+        self.site.refused(*words, user="nobody")
+        self.site.run(*words)
+        self.site.run("cmp", "/etc/passwd", "copy")
+
+    @since("25.11")
+    def test_show_resources(self):
+        job = self.submit("-wn2", "-c8", "--mem=300", "--gpus=2")
+        self.site.wait_state(job, "RUNNING")
+        self.assertRegex(self.site.run("scontrol", "show", "resources", job),
+                         r"Node=n2 AbstractCores=0xFF Memory=300\n.*gpu.*0-1")
+        self.site.refused("scontrol", "show", "resources", job, user="nobody")
+
+    @since("26.05")
+    def test_trigger_by_sluid(self):
+        job = "--jobid=" + self.site.run("squeue", "-hOsluid", "-j", self.submit("-H")).strip()
+        self.site.run("strigger", "--set", "--fini", job, "--program=/bin/true", user="slurm")
+        self.assertIn("/bin/true", self.site.run("strigger", "--get", job))
+
+    @only_flurm
+    def test_options_that_are_not_implemented(self):
+        recent = self.site.release >= "26.05"
+        for option in ["--cpu-freq=low", "--gpu-freq=low"] + ["--mem-update=10@5"] * recent:
+            done = self.site.try_run("sbatch", option, "--wrap=true")
+            self.assertIn("not implemented, and ignored: " + option.partition("=")[0], done.stderr)
+            self.assertEqual(done.returncode, 0)
+        self.assertIn("not implemented", self.site.try_run("salloc", "srun", "--cpu-freq=low", "true").stderr)
+        if recent:
+            self.assertIn("--external is not implemented", self.site.refused("sbatch", "--external"))
+
+
+if __name__ == "__main__":
+    main()
