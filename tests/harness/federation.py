@@ -4,7 +4,9 @@ FLURM_SLURM selects the release of Slurm's daemons and of all clients.
 """
 
 import contextlib
+import os
 import pathlib
+import signal
 
 from harness.cluster import wait_for
 from harness.slurm_site import SlurmSite
@@ -13,7 +15,7 @@ from harness.slurm_site import SlurmSite
 class Member(SlurmSite):
     """One node with four CPUs. `kind` is "flurm" or "slurm"; so is `dbd`, which the first member runs."""
 
-    def __init__(self, name, kind, first=None, dbd=None):
+    def __init__(self, name, kind, first=None, dbd=None, extra=""):
         super().__init__(nodes=1, accounting=dbd == "slurm")
         self.name, self.kind, self.first = name, kind, first or self
         self.names = [name + "1"]
@@ -22,7 +24,7 @@ class Member(SlurmSite):
         socket = self.first.dir + "/munge/socket"
         self.extra = (f"ClusterName={name}\nAuthInfo=socket={socket},cred_expire=5\nAccountingStoragePass={socket}\n"
                       "AccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageHost=127.0.0.1\n"
-                      f"AccountingStoragePort={self.first.dbd_port}\nDebugFlags=Federation\n")
+                      f"AccountingStoragePort={self.first.dbd_port}\nDebugFlags=Federation\n{extra}\n")
 
     def configure(self):
         super().configure()
@@ -50,6 +52,20 @@ class Member(SlurmSite):
     def wait_synced(self, siblings):
         wait_for(lambda: self.run("scontrol", "show", "federation").count("Yes/Yes Synced:Yes") == siblings, 90,
                  f"the siblings of {self.name}")
+
+    @contextlib.contextmanager
+    def paused_until_requests(self, count):
+        """The controller gets the requests of the clients that are started in this block all at once."""
+        def unread():
+            sockets = self.run("ss", "-Htn", "state", "established", f"sport = :{self.port}")
+            return sum(int(line.split()[0]) > 200 for line in sockets.splitlines())  # not a sibling's ping
+        pid = self.pid("slurmctld")
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            yield
+            wait_for(lambda: unread() >= count, 30, "the requests")
+        finally:
+            os.kill(pid, signal.SIGCONT)
 
     def runs(self, job):
         """The clusters on which a job of the script RECORD_RUN has started."""

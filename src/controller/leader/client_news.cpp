@@ -1,11 +1,8 @@
 // leader/client_news.cpp — what the leader tells the sruns and sallocs that wait. A part of Effects.
-#include "leader/client_news.hpp"
-
-#include "base/hostlist.hpp"
 #include "io/worker.hpp"
 #include "leader/effects.hpp"
+#include "leader/remote_client.hpp"
 #include "translate/allocation.hpp"
-#include "translate/federation.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/daemon_control.hpp"
 #include "wire/msg/job_control.hpp"
@@ -62,19 +59,6 @@ Message message_of(const state::ClusterState& state, const model::Job& job, cons
 
 }  // namespace
 
-wire::ResourceAllocationResponse allocation_for_remote_client(const state::ClusterState& state, const model::Job& job,
-                                                              std::uint16_t version) {
-  wire::ResourceAllocationResponse response = allocation_response(state, job);
-  response.working_cluster_rec = member_record(state.federation, *state.federation.member(state.federation.self));
-  response.working_cluster_rec->rpc_version = version;
-  if (version < wire::v23_11) {
-    response.node_addr.emplace();
-    for (const std::string& name : expand_hosts(response.node_list).value_or(std::vector<std::string>()))
-      response.node_addr->push_back(state.node(name) ? resolved(node_address(*state.node(name))) : wire::Addr{});
-  }
-  return response;
-}
-
 io::Task<> Effects::tell_client(Effect effect) {
   const auto& notice = effect.as<state::effect::NotifyClient>();
   const auto state = context_.replica.snapshot();
@@ -92,9 +76,9 @@ io::Task<> Effects::tell_client(Effect effect) {
       co_await telling;
     }
     Message message = message_of(*state, *job, effect, version);
-    if (notice.news == Effect::News::started && job->fed && model::origin_of(job->id) != state->federation.self) {
-      auto packing = io::on_worker(context_.loop, [state, job, version] {
-        return codec::pack(allocation_for_remote_client(*state, *job, version), version);
+    if (notice.news == Effect::News::started && has_remote_client(*state, *job)) {
+      auto packing = io::on_worker(context_.loop, [state, config = context_.config, job, version] {
+        return pack_for_remote_client(*state, *config, component_allocations(*state, *job), bool(job->het), version);
       });
       message.body = co_await packing;
     }

@@ -2,6 +2,7 @@
 #include "federation/federation.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/words.hpp"
 
@@ -21,6 +22,8 @@ Result<ClusterSet> with_features(const std::vector<Member>& members, std::string
     if (!having) return fail(Errc::invalid_cluster_feature, "no cluster has the feature {}", feature);
     all |= having;
   }
+  if (negated && std::ranges::all_of(members, [&](const Member& each) { return (all & cluster_bit(each.id)) != 0; }))
+    return fail(Errc::invalid_cluster_feature, "the constraint excludes every cluster");
   return negated ? ~all : all;
 }
 
@@ -61,6 +64,21 @@ std::string Federation::names(ClusterSet clusters) const {
   for (const Member& each : members)
     if (clusters & cluster_bit(each.id)) list += (list.empty() ? "" : ",") + each.name;
   return list;
+}
+
+void Federation::note_removed(const model::Job& copy, TimeS now) {
+  if (std::exchange(removed_pruned, now) != now)
+    PersistentMap(removed).for_each([&](std::uint64_t key, const auto& each) {
+      if (each->submit_time < now) removed.erase(key);
+      return true;
+    });
+  if (copy.submit_time >= now)
+    removed.set(copy.id.v, std::make_shared<const RemovedCopy>(RemovedCopy{copy.id, copy.submit_time}));
+}
+
+TimeS Federation::submit_time_of_copy(JobId id, TimeS now) const {
+  const RemovedCopy* earlier = removed.find(id.v);
+  return earlier ? std::max(now, earlier->submit_time + 1) : now;
 }
 
 bool Federation::keeps_connection(std::string_view cluster, TimeS now) const {

@@ -36,6 +36,7 @@ struct Member {
 struct Sibling {
   PersistentMap<Message> outbox;  ///< unacknowledged, by number
   std::uint64_t received = 0;     ///< the number of its last message; 0 if it runs Slurm
+  std::uint64_t last_update = 0;  ///< the number of its last applied update, which is committed before `received`
   std::uint64_t last_sent = 0;    ///< the last number that it will have received when the outbox is empty
   bool reachable = false;
   TimeS since;                     ///< when `reachable` changed
@@ -54,6 +55,11 @@ struct Sibling {
   bool acknowledged(std::uint64_t number) const;
 };
 
+struct RemovedCopy {
+  JobId job;
+  TimeS submit_time;
+};
+
 struct Federation {
   std::string name;
   ClusterId self = 0;           ///< 0: this cluster is in no federation
@@ -63,6 +69,9 @@ struct Federation {
   std::uint64_t last_number = 0;
   TimeS resumed;                   ///< when the present leader began
   PersistentMap<Message> watches;  ///< other clusters' jobs that depend on ours, by job ID
+  /// The submit times of copies that were removed in the second of their submission, by job ID.
+  PersistentMap<RemovedCopy> removed;
+  TimeS removed_pruned;
   Routing routing;
 
   const Member* member(ClusterId id) const;
@@ -72,6 +81,10 @@ struct Federation {
   /// Comma-separated.
   std::string names(ClusterSet clusters) const;
   JobId job_id(std::uint32_t local) const { return JobId{self << model::kLocalJobIdBits | local}; }
+
+  /// Accounting identifies a record by job ID and submit time, so each copy of a job needs another time.
+  void note_removed(const model::Job& copy, TimeS now);
+  TimeS submit_time_of_copy(JobId id, TimeS now) const;
 
   /// Slurm starts no job while it is connected to us and lacks our sync, so we hang up if we cannot connect back.
   bool keeps_connection(std::string_view cluster, TimeS now) const;
@@ -91,6 +104,7 @@ inline std::uint32_t demand_of(const model::Job& job) {
 
 void fields(codec::Archive& ar, Member& member);
 void fields(codec::Archive& ar, Sibling& sibling);
+void fields(codec::Archive& ar, RemovedCopy& copy);
 void fields(codec::Archive& ar, Federation& federation);
 
 }  // namespace flurm::fed

@@ -76,6 +76,7 @@ void Protocol::settle_own(const Job& job) {
               .local_only = record.local_only,
               .viable = federation_.viable(record.clusters, job.request->cluster_features, record.local_only)
                             .value_or(record.viable),
+              .active = own_bit(),
               .run = job.restart_count,
               .issued = now_,
               .last_message = record.last_message,
@@ -91,9 +92,12 @@ void Protocol::settle_own(const Job& job) {
     record.due = {};
     return store(job, record);
   }
+  // As in Slurm, a held job gets no new copies, not even at its origin, and is revoked only when it loses that one.
+  const bool stays_inactive = job.priority == 0 && !record.started && !(record.active & own_bit());
   distribute(job, record);
   request_watches(job, record);
-  const bool revoked = !(record.active & own_bit());
+  const bool revoked = !(record.active & own_bit()) && (!stays_inactive || job.state.has(model::job_flag::revoked));
+  if (stays_inactive) record.active &= ~own_bit();
   record.blocked = revoked || record.holder != 0 || record.backs_off || is_inactive();
   if (record.started) record.due = {};
   store(job, record);

@@ -84,6 +84,7 @@ void Protocol::leave() {
     jobs_.edit(job.id, [](model::Job& changed) {
       changed.fed.reset();
       if (changed.state.pending()) changed.state.flags &= ~model::job_flag::revoked;
+      if (changed.state.ended()) changed.requeue_allowed = false;  // another cluster may have a record of it too
     });
     jobs_.test_dependencies(job.id);
   });

@@ -5,16 +5,16 @@
 namespace flurm::fed {
 namespace {
 
-template <class Key>
-void message_table(codec::Archive& ar, const char* name, PersistentMap<Message>& table, Key key) {
-  std::vector<Message> list;
+template <class Row, class Key>
+void keyed_table(codec::Archive& ar, const char* name, PersistentMap<Row>& table, Key key) {
+  std::vector<Row> list;
   table.for_each([&](std::uint64_t, const auto& each) {
     list.push_back(*each);
     return true;
   });
   ar(name, list);
   if (!ar.fills()) return;
-  for (const Message& each : list) table.set(key(each), std::make_shared<const Message>(each));
+  for (const Row& each : list) table.set(key(each), std::make_shared<const Row>(each));
 }
 
 }  // namespace
@@ -58,6 +58,7 @@ void fields(codec::Archive& ar, Member& member) {
 
 void fields(codec::Archive& ar, Sibling& sibling) {
   ar("received", sibling.received);
+  ar("last_update", sibling.last_update);
   ar("last_sent", sibling.last_sent);
   ar("reachable", sibling.reachable);
   ar("since", sibling.since);
@@ -70,7 +71,7 @@ void fields(codec::Archive& ar, Sibling& sibling) {
   ar("connected", sibling.connected);
   ar("host", sibling.host);
   ar("port", sibling.port);
-  message_table(ar, "outbox", sibling.outbox, [](const Message& each) { return each.number; });
+  keyed_table(ar, "outbox", sibling.outbox, [](const Message& each) { return each.number; });
 }
 
 void fields(codec::Archive& ar, Load& load) {
@@ -86,6 +87,11 @@ void fields(codec::Archive& ar, Routing& routing) {
   ar("last_choice", routing.last_choice);
 }
 
+void fields(codec::Archive& ar, RemovedCopy& copy) {
+  ar("job", copy.job);
+  ar("submit_time", copy.submit_time);
+}
+
 void fields(codec::Archive& ar, Federation& federation) {
   ar("name", federation.name);
   ar("self", federation.self);
@@ -95,7 +101,9 @@ void fields(codec::Archive& ar, Federation& federation) {
   ar("last_number", federation.last_number);
   ar("resumed", federation.resumed);
   ar("routing", federation.routing);
-  message_table(ar, "watches", federation.watches, [](const Message& each) { return each.job.v; });
+  keyed_table(ar, "watches", federation.watches, [](const Message& each) { return each.job.v; });
+  keyed_table(ar, "removed", federation.removed, [](const RemovedCopy& each) { return each.job.v; });
+  ar("removed_pruned", federation.removed_pruned);
 }
 
 }  // namespace flurm::fed

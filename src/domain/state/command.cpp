@@ -160,6 +160,8 @@ void fields(codec::Archive& ar, UpdateJobs& c) {
   maybe(ar, "clusters", c.clusters);
   ar("sibling_request", codec::bytes(c.sibling_request));
   ar("sibling_update", codec::bytes(c.sibling_update));
+  ar("sibling_request_before", codec::bytes(c.sibling_request_before));
+  ar("origin_message", c.origin_message);
 }
 
 void fields(codec::Archive& ar, RequeueJobs& c) {

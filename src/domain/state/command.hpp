@@ -110,6 +110,8 @@ struct UpdateJobs {
   bool reset_accrue_time = false;
   std::optional<std::string> clusters;
   std::string sibling_request, sibling_update;  // of one federated job: for later copies, and for existing ones
+  std::string sibling_request_before;           // rejected with outdated unless the job still has this one
+  std::uint64_t origin_message = 0;             // of a copy: the number of the message with this update, if it has one
 };
 
 /// What is counted of generic resources.

@@ -86,6 +86,7 @@ bool runs(const Job& job) { return job.state.running() || job.state.suspended();
 /// RequeueExit and RequeueExitHold. Source: slurm 22.05 src/slurmctld/job_mgr.c job_hold_requeue().
 void heed_exit_code(const ClusterState& state, Job& job) {
   if (!job.request->batch || !job.state.ended() || job.state.base == JobBase::cancelled) return;
+  if (job.fed && model::origin_of(job.id) != state.federation.self) return;  // its origin decides
   const std::uint32_t code = job.exit_code >> 8 & 0xff;
   if (code != 0 && job.requeue_allowed && expedites(state, job)) {
     job.state.flags |= job_flag::requeue | job_flag::expediting;
@@ -97,6 +98,7 @@ void heed_exit_code(const ClusterState& state, Job& job) {
     job.priority = 0;
     job.reason = model::JobReason::held_user;
   }
+  if (job.state.has(job_flag::requeue)) job.state.flags &= ~job_flag::revoked;  // accounting records REQUEUED
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ Result<model::Federated> origin_record(const ClusterState& state, const SubmitJo
 /// Queues the copy of another cluster's job.
 Errc submit_copy(ClusterState& state, const SubmitJob& command, JobId id, const model::Federated& record);
 
-/// Applies `update` to one of our federated jobs, and passes the change on to its copies.
+/// Applies `update` to a federated job. The origin passes the change on, and a sibling ignores a retransmission.
 Errc update_federated(ClusterState& state, JobId id, const UpdateJobs& command, const std::function<Errc()>& update);
 
 /// Another cluster has yet to report on this dependency.

@@ -3,21 +3,25 @@
 FLURM_MEMBERS says which run FLURM and which Slurm, and FLURM_DBD the same of the accounting daemon.
 """
 
+import functools
 import os
 import unittest
 
 from harness.cluster import wait_for
-from harness.federation import RECORD_RUN, federation
+from harness.federation import RECORD_RUN, Member, federation
 from harness.slurm_site import main
 
 MEMBERS = os.environ.get("FLURM_MEMBERS", "flurm,flurm,flurm").split(",")
+DBD = os.environ.get("FLURM_DBD", "flurm")
 USER = "daemon"
 
 
 class Federation(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.a, cls.b, cls.c = cls.all = cls.enterClassContext(federation(MEMBERS, os.environ.get("FLURM_DBD", "flurm")))
+        make = functools.partial(Member, extra="RequeueExitHold=6")
+        cls.a, cls.b, cls.c = cls.all = cls.enterClassContext(federation(MEMBERS, DBD, make))
+        cls.sacctmgr("modify cluster a set features=a")
         cls.sacctmgr("modify cluster b set features=b,remote")
         cls.sacctmgr("modify cluster c set features=c,remote")
         cls.wait_shown("Features:c,remote")
@@ -98,6 +102,7 @@ class Federation(unittest.TestCase):
 
     def test_constraints(self):
         for options, error in ((["--cluster-constraint=none"], "Invalid cluster feature"),
+                               (["--cluster-constraint=!a,remote"], "Invalid cluster feature"),
                                (["-Ma", "--cluster-constraint=b"], "No eligible clusters"),
                                (["-a1-2", "--cluster-constraint=b"], "must run on local cluster")):
             self.assertIn(error, self.a.refused("sbatch", *options, "--wrap=true"))
@@ -130,13 +135,45 @@ class Federation(unittest.TestCase):
         self.c.set_partition("up")
         self.c.wait_record(job, JobState="COMPLETED")
 
+    def test_constraints_of_a_held_job(self):
+        job = self.submit("--hold", "--cluster-constraint=a")
+        self.a.wait_record(job, JobState="PENDING", FedActiveSiblings="a")
+        for features, state, viable in ("remote", "REVOKED", "b,c"), ("", "PENDING", "a,b,c"), ("c", "PENDING", "c"):
+            self.a.run("scontrol", "update", "job", job, "clusterfeatures=" + features, user=USER)
+            self.a.wait_record(job, JobState=state, FedViableSiblings=viable, FedActiveSiblings="(null)")
+        self.a.run("scontrol", "release", job, user=USER)
+        self.c.wait_record(job, JobState="COMPLETED")
+
+    def test_clusters_and_features_can_be_changed_one_after_the_other(self):
+        job = self.pending_everywhere()
+        for change, viable in ("clusters=b", "b"), ("clusterfeatures=c", "(null)"), ("clusters=c", "c"):
+            self.a.run("scontrol", "update", "job", job, change, user=USER)
+            self.a.wait_record(job, JobState="REVOKED", FedViableSiblings=viable)
+        self.c.set_partition("up")
+        self.c.wait_record(job, JobState="COMPLETED")
+
     def test_requeue(self):
         job = self.running_at_b()
         self.c.run("scontrol", "requeue", job, user=USER)
         self.b.wait_record(job, JobState="RUNNING", Restarts="1")
+        wait_for(lambda: {"REQUEUED", "RUNNING"} <= {*self.b.run("sacct", "-DnXj", job, "-ostate").split()}, 60,
+                 "a record of each run")
         self.a.open_gate(self.id())
         self.b.wait_record(job, JobState="COMPLETED")
         self.assertEqual(self.a.runs(job), ["b", "b"])
+
+    def test_requeue_with_special_exit(self):
+        job = self.running_at_b()
+        self.a.run("scontrol", "requeuehold", "state=specialexit", job, user=USER)
+        self.a.wait_record(job, JobState="SPECIAL_EXIT", Restarts="1")
+        self.a.run("scancel", job)
+
+    def test_the_origin_applies_requeue_exit_hold(self):
+        job = self.submit("--cluster-constraint=b", script="exit 6")
+        self.a.wait_record(job, JobState="SPECIAL_EXIT", Restarts="1")
+        wait_for(lambda: self.a.run("sacct", "-DnXj", job, "-ostate").split() == ["REQUEUED", "PENDING"], 60,
+                 "the origin's records")
+        self.a.run("scancel", job)
 
     def test_node_failure(self):
         job = self.running_at_b()
@@ -201,6 +238,7 @@ class Federation(unittest.TestCase):
         self.b.wait_record(job, JobState="COMPLETED")
         self.sacctmgr("modify cluster b set fedstate=drain+remove")
         wait_for(lambda: not self.b.run("scontrol", "show", "federation"), 60, "the removal")
+        self.b.wait_record(job, Requeue="0")
         self.assertLess(int(self.submit(at=self.b)), 1 << 26)
         self.sacctmgr("modify federation fed set clusters+=b")
         for member in self.all:

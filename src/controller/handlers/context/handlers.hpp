@@ -54,7 +54,8 @@ io::Task<Answer> suspend_job(Controller& c, Call call);
 io::Task<Answer> top_job(Controller& c, Call call);
 io::Task<Answer> update_job(Controller& c, Call call);
 /// The same with the changes given apart from the request.
-io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish);
+/// `origin_message`: see state::UpdateJobs.
+io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::uint64_t origin_message = 0);
 
 io::Task<Answer> register_node(Controller& c, Call call);
 io::Task<Answer> batch_complete(Controller& c, Call call);

@@ -2,6 +2,7 @@
 #include "handlers/federation/redirect.hpp"
 
 #include <charconv>
+#include <string_view>
 
 #include "translate/federation.hpp"
 #include "wire/msg/job_control.hpp"
@@ -9,6 +10,13 @@
 
 namespace flurm::ctld {
 namespace {
+
+/// The job ID with which "12", "12_3" or "12+1" starts; 0 if there is none.
+JobId leading_job_id(std::string_view name) {
+  JobId id;
+  std::from_chars(name.data(), name.data() + name.size(), id.v);
+  return id;
+}
 
 JobId requested_job(std::string_view name, const wire::StepId& id) {
   return name.empty() ? id.job_id : leading_job_id(name);
@@ -19,6 +27,12 @@ const fed::Member* remote_origin(const state::ClusterState& state, JobId id) {
   const model::Job* job = state.job(id);
   const model::ClusterId origin = model::origin_of(id);
   return state.federation.sibling(origin) && (!job || job->fed) ? state.federation.member(origin) : nullptr;
+}
+
+/// The reachable origin of another cluster's job, unless the job has started here.
+const fed::Member* cancelling_cluster(const state::ClusterState& state, JobId id) {
+  const fed::Member* origin = remote_origin(state, id);
+  return origin && state.federation.sibling(origin->id)->reachable && !state.active.find(id.v) ? origin : nullptr;
 }
 
 const fed::Member* running_cluster(const state::ClusterState& state, JobId id) {
@@ -50,17 +64,6 @@ const fed::Member* responsible_cluster(const state::ClusterState& state, const r
 }
 
 }  // namespace
-
-JobId leading_job_id(std::string_view name) {
-  JobId id;
-  std::from_chars(name.data(), name.data() + name.size(), id.v);
-  return id;
-}
-
-const fed::Member* cancelling_cluster(const state::ClusterState& state, JobId id) {
-  const fed::Member* origin = remote_origin(state, id);
-  return origin && state.federation.sibling(origin->id)->reachable && !state.active.find(id.v) ? origin : nullptr;
-}
 
 std::optional<Answer> redirect(Controller& c, const Call& call) {
   if (c.replica.federation().self == 0 || !call.request.message) return std::nullopt;

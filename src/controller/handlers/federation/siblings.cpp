@@ -50,7 +50,7 @@ io::Task<Errc> update_copy(Controller& c, const Call& call, FromSibling received
   update.peer = call.peer;
   auto looking = owner_of(c, update.uid, false);  // the permission checks need the user's name
   co_await looking;
-  auto updating = change_jobs(c, std::move(update), std::move(*received.desc));
+  auto updating = change_jobs(c, std::move(update), std::move(*received.desc), received.message.number);
   const Answer result = co_await updating;
   co_return codec::unpack<Errc>(result.body, call.version).value_or(Errc::error);
 }
@@ -85,7 +85,8 @@ class Intake {
       auto decoding = io::on_worker(c_.loop, [&] { return decode_from_sibling(frame, call_.version); });
       received = co_await decoding;
     }
-    if (received && received->desc && model::origin_of(received->message.job) != command_.from)
+    const bool needs_origin = received && (received->desc || received->message.kind == fed::Kind::watch);
+    if (needs_origin && model::origin_of(received->message.job) != command_.from)
       received = fail(Errc::access_denied, "the sender is not the origin of job {}", received->message.job.v);
     if (!received) {
       log_refusal(call_, received.error().text);

@@ -8,6 +8,7 @@
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/job_targets.hpp"
 #include "handlers/context/handlers.hpp"
+#include "handlers/federation/updates.hpp"
 #include "handlers/submit/site_rules.hpp"
 #include "handlers/submit/submission.hpp"
 #include "io/clock.hpp"
@@ -21,7 +22,6 @@
 #include "sched/types/extra_constraints.hpp"
 #include "translate/job_request.hpp"
 #include "translate/normalize.hpp"
-#include "translate/sibling_messages.hpp"
 #include "wire/msg/job_desc.hpp"
 
 namespace flurm::ctld {
@@ -246,7 +246,7 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   co_return co_await changing;
 }
 
-io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish) {
+io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::uint64_t origin_message) {
   const wire::JobDesc* desc = &wish;
   auto snapshot = c.replica.snapshot();
   const std::string named = desc->job_id_str ? *desc->job_id_str : std::to_string(desc->step_id.job_id.v);
@@ -344,14 +344,11 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish) {
   if (first && !first->fed && (desc->clusters || desc->cluster_features))
     co_return rc_answer(call, Errc::job_not_federated);
   command.clusters = desc->clusters;
-  if (first && first->fed && !first->fed->request.empty() && command.targets.size() == 1) {
-    command.sibling_request = updated_request(first->fed->request, *desc);
-    command.sibling_update = sibling_update(*desc);
-  }
+  command.origin_message = origin_message;
   command.uid = call.uid;
   command.by_operator = c.is_operator(call.uid);
   if (command.priority == 0u && !command.by_operator) keep_operators_holds(*snapshot, command);
-  auto proposal = c.replica.propose(std::move(command));
+  auto proposal = propose_update(c, std::move(command), wish);
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   log(Level::info, "job.update", {{"jobs", named}, {"uid", call.uid}, {"rc", errc_name(reply->code)}});

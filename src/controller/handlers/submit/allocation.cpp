@@ -8,7 +8,7 @@
 #include "handlers/submit/submission.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
-#include "leader/client_news.hpp"
+#include "leader/remote_client.hpp"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/srun.hpp"
@@ -39,7 +39,14 @@ io::Task<Snapshot> looked_at(Controller& c, JobId id) {
 Answer allocated(Controller& c, const Call& call, const model::Job& job, std::string words, Errc code = Errc::success) {
   wire::ResourceAllocationResponse response = allocation_response(*c.replica.snapshot(), job, code);
   response.job_submit_user_msg = std::move(words);
-  return answer(call, wire::MsgType::RESPONSE_RESOURCE_ALLOCATION, response);
+  return allocation_answer(c, call, wire::MsgType::RESPONSE_RESOURCE_ALLOCATION, {{std::move(response)}},
+                           job.request->origin_cluster);
+}
+
+/// As in Slurm, the client of a federated job always waits for a notification from the cluster that starts it.
+Answer queued_in_federation(Controller& c, const Call& call, model::Job job, std::string words) {
+  job.allocation.reset();
+  return allocated(c, call, job, std::move(words), waiting_code(job));
 }
 
 /// The job whose allocation the client asks about. Errors: as Slurm's job_alloc_info().
@@ -54,11 +61,21 @@ Result<const model::Job*> allocation_of(const Controller& c, const state::Cluste
   return job;
 }
 
-bool is_remote_client(const Controller& c, const model::Job& job, const wire::JobAllocInfo& request) {
-  return job.fed && !job.het && !request.req_cluster.empty() && request.req_cluster != c.config->cluster_name;
-}
-
 }  // namespace
+
+Answer allocation_answer(Controller& c, const Call& call, wire::MsgType type, wire::HetJobAllocation allocations,
+                         std::string_view client_cluster) {
+  const bool as_list = type == wire::MsgType::RESPONSE_HET_JOB_ALLOCATION;
+  const auto state = c.replica.snapshot();
+  if (!is_remote_client(*state, client_cluster))
+    return as_list ? answer(call, type, allocations) : answer(call, type, allocations.components.front());
+  Answer out;
+  out.type = type;
+  out.make_body = [state, config = c.config, list = std::move(allocations), as_list, version = call.version] {
+    return pack_for_remote_client(*state, *config, list, as_list, version);
+  };
+  return out;
+}
 
 std::string host_of(const std::string& peer) {
   std::string host = peer.substr(0, peer.rfind(':'));
@@ -88,6 +105,8 @@ io::Task<Answer> allocate_resources(Controller& c, Call call) {
 
   auto looking = looked_at(c, id);
   auto snapshot = co_await looking;
+  if (const model::Job* job = snapshot->job(id); job && job->fed && !job->fed->local_only && !job->state.ended())
+    co_return queued_in_federation(c, call, *job, std::move(words));
   if (const model::Job* job = snapshot->job(id); job && job->state.pending()) {
     auto promise = c.replica.propose(state::AwaitStart{.job = id, .or_never = immediate});
     const Result<state::Reply> promised = co_await promise;
@@ -151,11 +170,8 @@ Answer allocation_info(Controller& c, const Call& call) {
   const auto snapshot = c.replica.snapshot();
   const auto job = allocation_of(c, *snapshot, call, request->step_id.job_id);
   if (!job) return error_answer(call, job.error());
-  if (is_remote_client(c, **job, *request))
-    return long_answer(call, wire::MsgType::RESPONSE_JOB_ALLOCATION_INFO, [snapshot, job, version = call.version] {
-      return allocation_for_remote_client(*snapshot, **job, version);
-    });
-  return answer(call, wire::MsgType::RESPONSE_JOB_ALLOCATION_INFO, allocation_response(*snapshot, **job));
+  return allocation_answer(c, call, wire::MsgType::RESPONSE_JOB_ALLOCATION_INFO,
+                           {{allocation_response(*snapshot, **job)}}, request->req_cluster);
 }
 
 /// Source: slurm 22.05 src/slurmctld/proc_req.c _slurm_rpc_het_job_alloc_info().
@@ -171,11 +187,8 @@ Answer component_allocation_info(Controller& c, const Call& call) {
   if (named && named->het && named->het->offset != 0) return rc_answer(call, Errc::not_het_job_leader);
   const auto job = allocation_of(c, *snapshot, call, id);
   if (!job) return error_answer(call, job.error());
-  if (is_remote_client(c, **job, *request))
-    return long_answer(call, wire::MsgType::RESPONSE_HET_JOB_ALLOCATION, [snapshot, job, version = call.version] {
-      return wire::HetJobAllocation{{allocation_for_remote_client(*snapshot, **job, version)}};
-    });
-  return answer(call, wire::MsgType::RESPONSE_HET_JOB_ALLOCATION, component_allocations(*snapshot, **job));
+  return allocation_answer(c, call, wire::MsgType::RESPONSE_HET_JOB_ALLOCATION, component_allocations(*snapshot, **job),
+                           request->req_cluster);
 }
 
 Answer job_end_time(Controller& c, const Call& call) {

@@ -145,7 +145,8 @@ io::Task<Answer> allocate_het_job(Controller& c, Call call) {
   if (!job) co_return rc_answer(call, Errc::already_done);
   wire::HetJobAllocation allocations = component_allocations(*snapshot, *job);
   if (!allocations.components.empty()) allocations.components.front().job_submit_user_msg = std::move(words);
-  co_return answer(call, wire::MsgType::RESPONSE_HET_JOB_ALLOCATION, allocations);
+  co_return allocation_answer(c, call, wire::MsgType::RESPONSE_HET_JOB_ALLOCATION, std::move(allocations),
+                              job->request->origin_cluster);
 }
 
 }  // namespace flurm::ctld

@@ -7,6 +7,7 @@
 #include "admission/validate.hpp"
 #include "handlers/context/controller.hpp"
 #include "state/command.hpp"
+#include "wire/msg/allocation.hpp"
 #include "wire/msg/job_desc.hpp"
 
 namespace flurm::ctld {
@@ -38,5 +39,10 @@ Answer refusal(const Call& call, const Error& error, std::string words = {});
 
 /// Between the jobs of one request: they hold the loop no longer than if each had been sent alone.
 io::Task<> let_others_in(Controller& c);
+
+/// A response with one allocation, or with all if `type` is that of a heterogeneous job.
+/// `client_cluster` is the name that the client has sent, if any.
+Answer allocation_answer(Controller& c, const Call& call, wire::MsgType type, wire::HetJobAllocation allocations,
+                         std::string_view client_cluster);
 
 }  // namespace flurm::ctld

@@ -24,6 +24,7 @@ void Federating::signal(JobId id, std::uint16_t signal, std::uint16_t flags, std
 void Federating::interrupt(JobId id) { requeue_running(state_, id, Effect::End::terminate, false); }
 
 void Federating::remove(JobId id) {
+  state_.federation.note_removed(*state_.job(id), state_.now);
   if (state_.job(id)->state.pending())
     edit_job(state_, id, [&](model::Job& job) {
       job.state = {model::JobBase::cancelled, model::job_flag::revoked};
@@ -36,7 +37,8 @@ void Federating::remove(JobId id) {
 void Federating::finish(JobId id, model::JobBase end, std::uint32_t wait_status) {
   namespace flag = model::job_flag;
   edit_job(state_, id, [&](model::Job& job) {
-    job.state = {end, flag::revoked | flag::completing | (end == model::JobBase::pending ? flag::requeue : 0)};
+    const std::uint32_t requeued = flag::requeue | (job.state.flags & flag::special_exit);
+    job.state = {end, flag::revoked | flag::completing | (end == model::JobBase::pending ? requeued : 0)};
     job.exit_code = wait_status;
     job.end_time = state_.now;
     if (!job.start_time || job.start_time > state_.now) job.start_time = state_.now;
@@ -66,6 +68,7 @@ Result<model::Federated> origin_record(const ClusterState& state, const SubmitJo
   if (!record.local_only) record.request = command.sibling_request;
   record.clusters = command.clusters;
   record.issued = state.now;
+  record.active = model::cluster_bit(federation.self);
   auto viable = federation.viable(command.clusters, command.request.cluster_features, record.local_only);
   if (!viable && command.array && federation.viable(command.clusters, command.request.cluster_features, false))
     viable.error().text = "federated job arrays must run on local cluster";
@@ -73,17 +76,40 @@ Result<model::Federated> origin_record(const ClusterState& state, const SubmitJo
   return record;
 }
 
+namespace {
+
+/// Clusters and features may contradict each other, because a user may be changing one after the other.
+Result<model::ClusterSet> viable_after_update(const fed::Federation& federation, const model::Federated& record,
+                                              std::string_view features) {
+  FLURM_TRY(const model::ClusterSet named, federation.viable(record.clusters, "", record.local_only));
+  FLURM_TRY(const model::ClusterSet featured, federation.viable("", features, record.local_only));
+  return named & featured;
+}
+
+Errc update_copy_once(ClusterState& state, JobId id, std::uint64_t number, const std::function<Errc()>& update) {
+  const fed::Sibling* origin = state.federation.sibling(model::origin_of(id));
+  if (!origin || number == 0) return update();
+  if (number <= std::max(origin->received, origin->last_update)) return Errc::success;
+  const Errc code = update();
+  if (code == Errc::success) state.federation.siblings.at(model::origin_of(id)).last_update = number;
+  return code;
+}
+
+}  // namespace
+
 Errc update_federated(ClusterState& state, JobId id, const UpdateJobs& command, const std::function<Errc()>& update) {
+  if (model::origin_of(id) != state.federation.self) return update_copy_once(state, id, command.origin_message, update);
   const auto before = state.jobs.get(id.v);
   model::Federated record = *before->fed;
+  if (!command.sibling_request.empty() && command.sibling_request_before != record.request.str()) return Errc::outdated;
   if (const fed::Sibling* holder = state.federation.sibling(record.holder);
       holder && !holder->has_room() && before->state.pending())
     return Errc::controller_unreachable;
   if (command.clusters || command.cluster_features) {
     if (!before->state.pending() || record.holder != 0) return Errc::job_not_pending;
     if (command.clusters) record.clusters = *command.clusters;
-    const auto viable = state.federation.viable(
-        record.clusters, command.cluster_features.value_or(before->request->cluster_features.str()), record.local_only);
+    const auto viable = viable_after_update(state.federation, record,
+                                            command.cluster_features.value_or(before->request->cluster_features.str()));
     if (!viable) return viable.error().code;
     record.viable = *viable;
     record.declined = 0;

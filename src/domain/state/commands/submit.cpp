@@ -74,7 +74,7 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {},
   job.id = id;
   job.fed = record;
   job.restart_count = is_copy ? record->run : 0;
-  job.start_awaited = is_copy && !request.batch;
+  job.start_awaited = record && !record->local_only && !request.batch;
   const Job* earlier = recent_job_of(state, request.user_id, id);
   job.request = shared_with(std::move(request), earlier);
   job.assoc = charged_to->assoc;
@@ -87,7 +87,7 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {},
   job.partition = command.partitions;
   job.time_limit = time_limit;
   job.dependencies = std::move(dependencies);
-  job.submit_time = state.now;
+  job.submit_time = is_copy ? state.federation.submit_time_of_copy(id, state.now) : state.now;
   job.requeue_allowed =
       command.request.requeue == kNoVal16 ? state.settings.job_requeue : command.request.requeue != 0;
 

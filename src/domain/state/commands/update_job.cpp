@@ -338,8 +338,7 @@ Reply apply_to(ClusterState& state, const UpdateJobs& command) {
       TargetResult result{.job = job.array ? job.array->array_job : id};
       if (job.array) result.task = job.array->task;
       const auto apply_change = [&] { return update(state, id, change, shared); };
-      const bool is_origin = job.fed && model::origin_of(id) == state.federation.self;
-      result.code = is_origin ? update_federated(state, id, change, apply_change) : apply_change();
+      result.code = job.fed ? update_federated(state, id, change, apply_change) : apply_change();
       reply.results.push_back(result);
     }
   }
