@@ -37,6 +37,7 @@ class MariaDb:
     memory = "64M"
     port = None
     address, enter = "127.0.0.1", ()  # where it listens, and the words before a command that is to run there
+    options = ()  # of mariadbd
 
     def __init__(self, folder):
         if not os.path.exists("/usr/sbin/mariadbd") or os.geteuid() != 0:
@@ -67,6 +68,7 @@ class MariaDb:
         self.process = subprocess.Popen(
             [*self.enter, "/usr/sbin/mariadbd", "--no-defaults", "--user=mysql", f"--datadir={self.folder}/data", f"--socket={self.socket}",
              f"--pid-file={self.folder}/pid", f"--bind-address={self.address}", f"--port={self.port}", "--skip-log-bin",
+             *self.options,
              f"--tmpdir={self.folder}/data",  # another server that starts clears the usual one
              # Each commit reaches the kernel: it outlives the server, not the machine.
              f"--innodb-buffer-pool-size={self.memory}", "--innodb-flush-log-at-trx-commit=2", f"--log-error={self.folder}/log"],

@@ -1,6 +1,5 @@
 // dbd/administration.cpp — connections, controllers, and the daemon itself: what is neither asked nor recorded.
 #include <cerrno>
-#include <map>
 
 #include "base/log.hpp"
 #include "conf/config.hpp"
@@ -16,19 +15,14 @@ using enum wire::MsgType;
 
 namespace {
 
-/// What is changed in a job, as the transaction log tells it.
-std::string changes_of(const wire::JobRec& wish) {
-  std::string text;
-  const auto add = [&](const char* name, const std::string& value) {
-    text += fmt::format("{}{}={}", text.empty() ? "" : ", ", name, value);
-  };
-  if (wish.derived_ec != kNoVal32) add("derived_ec", std::to_string(wish.derived_ec));
-  if (wish.derived_es) add("derived_es", "'" + *wish.derived_es + "'");
-  if (wish.admin_comment) add("admin_comment", "'" + *wish.admin_comment + "'");
-  if (wish.system_comment) add("system_comment", "'" + *wish.system_comment + "'");
-  if (!wish.wckey.empty()) add("wckey", "'" + wish.wckey + "'");
-  return text;
-}
+constexpr const char* kArchivesDisabled = "DisableArchiveCommands is set in slurmdbd.conf";
+/// DbdConfig::flags (slurm 26.05 slurm/slurmdb.h DBD_CONF_FLAG_*).
+constexpr std::pair<bool conf::SlurmdbdConf::*, std::uint32_t> kConfigFlags[] = {
+    {&conf::SlurmdbdConf::allow_no_default_account, 1 << 0},
+    {&conf::SlurmdbdConf::all_resources_absolute, wire::DbdConfig::all_resources_absolute},
+    {&conf::SlurmdbdConf::disable_coordinators, 1 << 2},
+    {&conf::SlurmdbdConf::disable_archive_commands, 1 << 4},
+    {&conf::SlurmdbdConf::disable_rollups, 1 << 5}};
 
 }  // namespace
 
@@ -71,54 +65,9 @@ Session::Answer Session::shut_down(const rpc::Message& request) {
   return rc(Errc::success, "", request.type());
 }
 
-/// A user may say of his own jobs what became of them; comments of administrators and others' jobs are for operators.
-Session::Answer Session::modify_jobs(const rpc::Message& request) {
-  const auto& message = request.as<wire::ModifyJob>();
-  const wire::JobRec& wish = message.rec;
-  Question asked = question();
-  asked.own_numbers = true;
-  const bool may_all = is_operator(*asked.books, actor_);
-  if (!may_all && (wish.admin_comment || wish.system_comment)) return rc(Errc::access_denied, kNoRight, DBD_MODIFY_JOB);
-  wire::JobCond cond = message.cond;
-  cond.flags |= wire::JobCond::no_steps | wire::JobCond::no_default_period;
-  if (cond.cluster_list.empty()) cond.cluster_list = {cluster_};
-  constexpr std::size_t kJobsMax = 1'000'000;
-  const auto found = dbd::get_jobs(asked, cond, kJobsMax);
-  if (!found) return rc(found.error().code, found.error().text, DBD_MODIFY_JOB);
-  std::map<std::string, std::set<Charged>> charged;
-  for (const wire::JobRec& job : *found) {
-    if (!may_all && job.uid != actor_.uid) return rc(Errc::access_denied, kNoRight, DBD_MODIFY_JOB);
-    if (!wish.wckey.empty() && !job.user.empty() && !asked.books->find_wckey(job.cluster, job.user, wish.wckey))
-      charged[job.cluster].insert({job.user, wish.wckey});
-  }
-  Result<void> written;
-  for (const auto& [cluster, wckeys] : charged)
-    if (written) written = add_wckeys(cluster, wckeys);
-  const auto books = common_.ledger.books();
-  wire::NameList names;
-  if (written)
-    written = common_.store.write([&](store::Writer& writer) -> Result<void> {
-      Reporter reporter{writer, *books, cluster_, common_.now()};
-      names.list.clear();
-      for (const wire::JobRec& each : *found)
-        if (auto job = writer.job(each.db_index)) names.list.push_back(modify_job(reporter, *std::move(job), wish));
-      return {};
-    });
-  if (written && !names.list.empty())
-    written = common_.ledger.change([&](acct::Books&, std::vector<acct::Transaction>& log) {
-      for (const wire::JobRec& job : *found)
-        log.push_back({0, common_.now(), static_cast<std::uint16_t>(DBD_MODIFY_JOB), actor_.name,
-                       fmt::format("job_db_inx={}", job.db_index), changes_of(wish), job.cluster});
-    });
-  if (!written) return rc(written.error().code, written.error().text, DBD_MODIFY_JOB);
-  if (names.list.empty())
-    return rc(Errc::success,
-              "Request didn't affect anything or your user doesn't have privilege to perform this action",
-              DBD_MODIFY_JOB);
-  return cond.flags & wire::JobCond::no_wait ? rc(Errc::success, "", DBD_MODIFY_JOB) : reply(DBD_GOT_LIST, names);
-}
-
 Session::Answer Session::dump_archive(const rpc::Message& request) {
+  if (common_.settings.now()->conf.disable_archive_commands)
+    return rc(Errc::disabled, kArchivesDisabled, request.type());
   const auto& cond = request.as<wire::ArchiveCond>();
   auto clusters = cond.job_cond.cluster_list;
   if (clusters.empty()) clusters = live_clusters(*common_.ledger.books());
@@ -130,6 +79,8 @@ Session::Answer Session::dump_archive(const rpc::Message& request) {
 
 /// Tried at once, so that who asks hears what is wrong with it; done when he commits.
 Session::Answer Session::load_archive(const rpc::Message& request) {
+  if (common_.settings.now()->conf.disable_archive_commands)
+    return rc(Errc::disabled, kArchivesDisabled, request.type());
   const auto& wish = request.as<wire::ArchiveRec>();
   if (wish.insert.empty() && wish.archive_file.empty()) return rc(Errc::error, "Error with request.", DBD_ARCHIVE_LOAD);
   if (!wish.insert.empty() && !is_sql(wish.insert))
@@ -164,15 +115,18 @@ wire::DbdConfig Session::configuration_in_numbers() const {
   told.debug_level = conf.debug_level;
   told.syslog_debug = conf.syslog_level.value_or(conf::kLogLevelEnd);
   told.default_qos = conf.default_qos;
-  if (conf.all_resources_absolute) told.flags |= wire::DbdConfig::all_resources_absolute;
+  for (const auto& [member, bit] : kConfigFlags)
+    if (conf.*member) told.flags |= bit;
   told.log_file = conf.log_file;
-  told.max_purge_limit = static_cast<std::uint32_t>(store::kPurgedAtOnce);
+  told.max_purge_limit = conf.max_purge_limit;
   told.max_time_range = conf.max_query_time_range_s;
   told.parameters = conf.parameters;
   told.persist_conn_rc_flags = connection_flags(conf);
   told.pid_file = conf.pid_file;
   told.purge_event = age(events);
   told.purge_job = age(jobs);
+  told.purge_jobscript = age(scripts);
+  told.purge_jobenv = age(environments);
   told.purge_resv = age(reservations);
   told.purge_step = age(steps);
   told.purge_suspend = age(suspensions);
@@ -193,6 +147,7 @@ Session::Answer Session::configuration(const rpc::Message&) {
   const auto add = [&](const char* name, std::string value) { list.list.push_back({name, std::move(value)}); };
   const auto add_flag = [&](const char* name, bool value) { add(name, value ? "Yes" : "No"); };
   const auto purged = [&](store::OldRecords kind) { return settings->purge.in_words(kind); };
+  add_flag("AllowNoDefAcct", conf.allow_no_default_account);
   add_flag("AllResourcesAbsolute", conf.all_resources_absolute);
   add("ArchiveDir", conf.archive_dir);
   add_flag("ArchiveEvents", conf.archive_events);
@@ -217,6 +172,7 @@ Session::Answer Session::configuration(const rpc::Message&) {
   add("DebugLevel", std::string(conf::log_level_word(conf.debug_level)));
   add("DebugLevelSyslog", conf.syslog_level ? std::string(conf::log_level_word(*conf.syslog_level)) : "");
   add("DefaultQOS", conf.default_qos);
+  if (version_ >= wire::v24_05) add_flag("DisableCoordDBD", conf.disable_coordinators);
   add("LogFile", conf.log_file);
   add("MaxQueryTimeRange", conf::time_text(conf.max_query_time_range_s));
   add("MessageTimeout", fmt::format("{} secs", conf.message_timeout_s));

@@ -6,6 +6,7 @@
 
 #include "base/log.hpp"
 #include "conf/options.hpp"
+#include "exec/program.hpp"
 #include "wire/msg/persist.hpp"
 
 namespace flurm::dbd {
@@ -16,6 +17,16 @@ Result<std::string> read_file(const std::string& path) {
   std::ifstream in(path);
   if (!in) return fail(Errc::io, "cannot read {}", path);
   return std::string(std::istreambuf_iterator<char>(in), {});
+}
+
+std::string password_from(const std::string& script, const store::Place& place) {
+  // Only its standard output is the password.
+  auto password = exec::try_program(
+      "/bin/sh", {"-c", "exec \"$0\" 2>/dev/null", script},
+      {"PATH=/usr/local/bin:/usr/bin:/bin", "SLURM_STORAGE_HOSTNAME=" + place.host,
+       "SLURM_STORAGE_PORT=" + std::to_string(place.port_in_use()), "SLURM_STORAGE_USER=" + place.user});
+  if (!password) throw store::DatabaseError("StoragePassScript " + script + " failed or timed out");
+  return std::move(*password);
 }
 
 }  // namespace
@@ -59,6 +70,11 @@ store::Place place_of(const conf::SlurmdbdConf& conf) {
   place.user = conf.storage_user.empty() ? conf.slurm_user : conf.storage_user;
   place.password = conf.storage_pass;
   place.port = conf.storage_port;
+  conf::has_option(conf.storage_parameters, "SSL_CA", &place.ca_file);
+  conf::has_option(conf.storage_parameters, "SSL_CERT", &place.certificate_file);
+  conf::has_option(conf.storage_parameters, "SSL_KEY", &place.key_file);
+  if (!conf.storage_pass_script.empty())
+    place.fetch_password = [script = conf.storage_pass_script, place] { return password_from(script, place); };
   return place;
 }
 

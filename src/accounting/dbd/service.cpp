@@ -29,7 +29,9 @@ namespace flurm::dbd {
 namespace {
 
 Policy policy_of(const conf::SlurmdbdConf& conf) {
-  Policy policy{.default_qos = {}, .absolute_resources = conf.all_resources_absolute};
+  Policy policy{.default_qos = {},
+                .absolute_resources = conf.all_resources_absolute,
+                .needs_default_account = !conf.allow_no_default_account};
   std::istringstream words(conf.default_qos);
   for (std::string name; std::getline(words, name, ',');)
     if (!name.empty()) policy.default_qos.push_back(name);
@@ -143,6 +145,7 @@ class Rereading {
       daemon::open_log(options_.manner, needs_);
       take_debug_flags(read->conf.debug_flags);
       rollup_.set_track_wckey(read->conf.track_wckey);
+      rollup_.set_disabled(read->conf.disable_rollups);
       daemon::configure_tokens(authenticator_, read->conf.auth_alt_types, read->conf.auth_alt_parameters, "");
       settings_.replace(std::move(*read));
       daemon::reread_keys(authenticator_);
@@ -178,6 +181,7 @@ Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Se
       }));
   Statistics statistics(io::now());
   Rollup rollup(*store, *ledger, statistics, conf.track_wckey);
+  rollup.set_disabled(conf.disable_rollups);
   Rereading rereading(options, needs, settings, rollup, *authenticator);
   std::optional<RollupClock> clock;
   std::unique_ptr<Server> server;

@@ -108,6 +108,7 @@ Session::Answer Session::answer(const rpc::Message& request) {
   const std::uint64_t begin = io::monotonic_us();
   rpc::trace_request(request, actor_.uid, host_);
   trace_topic(request, actor_.uid, cluster_);
+  actor_.may_coordinate = !common_.settings.now()->conf.disable_coordinators;
   Answer result = dispatch(request);
   if (sizeof result.type + result.body.size() > wire::kFrameBytesMax) result = too_large(request.type());
   FLURM_TRACE("rpc.handled", {"type", rpc::type_text(request.type())},
@@ -118,7 +119,7 @@ Session::Answer Session::answer(const rpc::Message& request) {
 
 bool Session::is_quick(std::string_view frame) const {
   constexpr std::size_t kBytesMax = 128, kRowsMax = 64;
-  if (frame.size() > kBytesMax || draft_ || !archives_.empty()) return false;
+  if (frame.size() > kBytesMax || draft_ || !archives_.empty() || !job_changes_.empty()) return false;
   switch (rpc::bare_frame_type(frame)) {
     case DBD_GET_TRES:
       return common_.ledger.books()->tres.rows().size() <= kRowsMax;
@@ -204,6 +205,7 @@ Session::Answer Session::finish(const rpc::Message& request) {
   const auto& message = request.as<wire::DbdFini>();
   std::optional<Draft> draft = std::exchange(draft_, std::nullopt);
   const std::vector<std::string> archives = std::exchange(archives_, {});
+  const std::vector<JobChange> job_changes = std::exchange(job_changes_, {});
   early_coordinators_.clear();
   Answer answer = rc(Errc::success, "", DBD_FINI);
   if (message.commit && !message.close_conn) {
@@ -213,6 +215,9 @@ Session::Answer Session::finish(const rpc::Message& request) {
     if (draft)
       if (auto committed = common_.ledger.commit(*draft, common_.now()); !committed)
         answer = rc(committed.error().code, committed.error().text, DBD_FINI);
+    for (const JobChange& each : job_changes)
+      if (auto written = commit_job_change(each); !written)
+        answer = rc(written.error().code, written.error().text, DBD_FINI);
   }
   answer.close = message.close_conn == 1;
   return answer;

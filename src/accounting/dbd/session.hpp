@@ -72,6 +72,15 @@ class Session {
   static const std::map<wire::MsgType, Route>& routes();
   static constexpr const char* kNoRunawayRight = "You must have an AdminLevel>=Operator to fix runaway jobs";
 
+  struct JobChange {
+    wire::JobRec values;
+    std::size_t bytes = 0;                                       ///< of `values`
+    std::vector<std::pair<std::uint64_t, std::string>> records;  ///< index and cluster
+    std::map<std::string, std::set<Charged>> new_wckeys;         ///< by cluster
+  };
+  Result<JobChange> prepare_job_change(const wire::ModifyJob& message, wire::NameList& names) const;
+  Result<void> commit_job_change(const JobChange& pending);
+
   Answer dispatch(const rpc::Message& request);
   Answer change(const rpc::Message& request, const Route& route);
   Answer record_all(const rpc::Message& request);
@@ -142,6 +151,7 @@ class Session {
   std::uint16_t port_;
   bool registered_ = false;
   std::optional<Draft> draft_;
+  std::vector<JobChange> job_changes_;           ///< not committed yet
   std::vector<std::string> early_coordinators_;  ///< requests of the draft whose accounts are not there yet
   std::vector<std::string> archives_;  // texts that are put back when the connection commits
 };

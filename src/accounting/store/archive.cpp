@@ -194,6 +194,8 @@ Plan plan(OldRecords kind, const std::string& cluster, TimeS until) {
     case OldRecords::suspensions:
     case OldRecords::steps:
     case OldRecords::jobs:
+    case OldRecords::scripts:
+    case OldRecords::environments:
       break;
   }
   return {"", {}};
@@ -216,6 +218,37 @@ void for_each_hash(Session& session, const std::string& where, const Row& values
   session.for_each("SELECT db_index, script_hash, env_hash FROM jobs WHERE " + where, values, [&](const Row& row) {
     for (const std::size_t kind : {1U, 2U}) visit(whole(row[0]), static_cast<std::int64_t>(kind), text_of(row[kind]));
   });
+}
+
+/// Removes those of the jobs that `where` finds. No index has the hashes, so all are looked for in one scan, and that
+/// in parts, because a server's response is in memory as a whole.
+void drop_hashes_of_jobs(Session& session, const std::string& where, Row values, Hashes& hashes) {
+  const std::string next_jobs = where + " AND db_index > ? ORDER BY db_index LIMIT 100000";
+  std::int64_t last = std::numeric_limits<std::int64_t>::min();
+  values.emplace_back();
+  for (std::optional<std::int64_t> before; !hashes.empty() && last != before;) {
+    before = last;
+    values.back() = last;
+    for_each_hash(session, next_jobs, values, [&](std::int64_t db_index, std::int64_t kind, std::string hash) {
+      last = db_index;
+      hashes.erase({kind, std::move(hash)});
+    });
+  }
+}
+
+/// Scripts or environments of the cluster's jobs that no job has needed since `until`.
+Selections old_texts(Session& session, std::int64_t kind, const std::string& cluster, TimeS until, std::size_t most) {
+  Hashes old;
+  session.for_each("SELECT hash FROM texts WHERE kind = ?", {kind},
+                   [&](const Row& row) { old.emplace(kind, text_of(row[0])); });
+  drop_hashes_of_jobs(session, fmt::format("NOT ({})", kEnded), {until.v}, old);
+  Hashes of_others = old;
+  drop_hashes_of_jobs(session, "cluster = ?", {cluster}, of_others);
+  Selections texts;
+  for (const auto& each : old)
+    if (!of_others.contains(each) && texts.size() < most)
+      texts.push_back({"texts", "kind = ? AND hash = ?", {kind, each.second}});
+  return texts;
 }
 
 /// Deletes the jobs with their steps and suspensions.
@@ -286,21 +319,18 @@ TakenOut Archiver::take_out(OldRecords kind, std::span<const OldKey> keys, TimeS
 
 void Archiver::drop_unused_texts(Hashes hashes) {
   if (session_.query("SELECT 1 FROM texts LIMIT 1").empty()) return;
-  // No index has the hashes, so all are looked for in one walk. A server's answer is in memory as a whole.
-  const std::string next_jobs = "db_index > ? ORDER BY db_index LIMIT 100000";
-  std::int64_t last = std::numeric_limits<std::int64_t>::min();
-  for (std::optional<std::int64_t> before; !hashes.empty() && last != before;) {
-    before = last;
-    for_each_hash(session_, next_jobs, {last}, [&](std::int64_t db_index, std::int64_t kind, std::string hash) {
-      last = db_index;
-      hashes.erase({kind, std::move(hash)});
-    });
-  }
+  drop_hashes_of_jobs(session_, "1 = 1", {}, hashes);
   for (const auto& [kind, hash] : hashes)
     session_.execute("DELETE FROM texts WHERE kind = ? AND hash = ?", {kind, hash});
 }
 
-TakenOut Archiver::take_out(OldRecords kind, const std::string& cluster, TimeS until, std::string* text) {
+TakenOut Archiver::take_out(OldRecords kind, const std::string& cluster, TimeS until, std::size_t most,
+                            std::string* text) {
+  if (kind == OldRecords::scripts || kind == OldRecords::environments) {
+    const Selections texts = old_texts(session_, kind == OldRecords::scripts ? 1 : 2, cluster, until, most);
+    if (text && text->empty()) *text = std::string(kFirstLine) + "\n";
+    return {.records = take_rows(session_, texts, text), .first = until, .last = until};
+  }
   Plan what = plan(kind, cluster, until);
   const std::string time = what.time;
   TakenOut taken;
@@ -314,7 +344,7 @@ TakenOut Archiver::take_out(OldRecords kind, const std::string& cluster, TimeS u
     if (first == 0) continue;
     if (!taken.first || first < taken.first.v) taken.first = TimeS{first};
     const std::int64_t end =
-        session_.number(fmt::format("SELECT {0}{1} ORDER BY {0} LIMIT 1 OFFSET {2}", time, old, kPurgedAtOnce - 1), values);
+        session_.number(fmt::format("SELECT {0}{1} ORDER BY {0} LIMIT 1 OFFSET {2}", time, old, most - 1), values);
     last = last == 0 ? (end ? end : until.v) : std::min(last, end ? end : until.v);
   }
   if (!taken.first) return taken;
@@ -344,6 +374,8 @@ void Archiver::remove(OldRecords kind, const std::string& cluster) {
         return Selection{"reservations", "cluster = ?", {cluster}};
       case OldRecords::transactions:
       case OldRecords::usage:
+      case OldRecords::scripts:
+      case OldRecords::environments:
         break;
     }
     return std::nullopt;

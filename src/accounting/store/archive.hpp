@@ -19,7 +19,17 @@
 namespace flurm::store {
 
 /// What is taken out together. Jobs bring their steps, suspensions, scripts and environments along.
-enum class OldRecords : std::uint8_t { events, suspensions, steps, jobs, reservations, transactions, usage };
+enum class OldRecords : std::uint8_t {
+  events,
+  suspensions,
+  steps,
+  jobs,
+  reservations,
+  transactions,
+  usage,
+  scripts,
+  environments
+};
 
 /// Of these there are millions, and no index has their times. So they are looked for once, beside the writers, and
 /// taken out by their keys.
@@ -40,9 +50,6 @@ std::vector<OldKey> old_keys(Session& session, OldRecords kind, const std::strin
 /// Kind and hash of scripts and environments.
 using Hashes = std::set<std::pair<std::int64_t, std::string>>;
 
-/// Records that one transaction takes out.
-inline constexpr std::int64_t kPurgedAtOnce = 20'000;
-
 struct TakenOut {
   std::uint64_t records = 0;
   TimeS first, last;  ///< of the records' own times: start, or submission
@@ -54,9 +61,10 @@ class Archiver {
  public:
   explicit Archiver(Session& session) : session_(session) {}
 
-  /// Deletes the oldest records of the cluster that were over at `until`, some ten thousand at once; until a call takes
+  /// Deletes the oldest records of the cluster that were over at `until`, about `most` at once; until a call takes
   /// none there may be more. Transactions are everybody's. `text`: what is deleted is appended to it; may be null.
-  TakenOut take_out(OldRecords kind, const std::string& cluster, TimeS until, std::string* text);
+  /// A script or environment is over when all jobs with the same one are.
+  TakenOut take_out(OldRecords kind, const std::string& cluster, TimeS until, std::size_t most, std::string* text);
   /// The same where goes_by_keys(), for some of old_keys() in their order.
   TakenOut take_out(OldRecords kind, std::span<const OldKey> keys, TimeS until, std::string* text);
   /// Deletes those of them that no job has. May read all jobs.

@@ -101,6 +101,7 @@ void columns(Columns& c, acct::Account& r) {
   c("description", r.description);
   c("organization", r.organization);
   c("coordinators", r.coordinators);
+  c("users_coordinate", r.users_coordinate);
   c("deleted", r.deleted);
   c("created", r.created);
   c("modified", r.modified);
@@ -223,6 +224,7 @@ void columns(Columns& c, acct::Resource& r) {
   c("description", r.description);
   c("manager", r.manager);
   c("amount", r.count);
+  c("last_consumed", r.last_consumed);
   c("flags", r.flags);
   c("kind", r.type);
   c("shares", r.shares);

@@ -95,7 +95,8 @@ Result<void> check_known(std::int64_t schema, std::span<const Migration> all) {
 const std::vector<Migration>& migrations() {
   static const std::vector<Migration> kMigrations = {
       {6, {first_schema().begin(), first_schema().end()}},
-      {7, {"ALTER TABLE jobs ADD COLUMN sluid BIGINT NOT NULL DEFAULT 0", "CREATE INDEX jobs_by_sluid ON jobs (sluid)"}},
+      {7,
+       {"ALTER TABLE jobs ADD COLUMN sluid BIGINT NOT NULL DEFAULT 0", "CREATE INDEX jobs_by_sluid ON jobs (sluid)"}},
       {8, {"ALTER TABLE assocs ADD COLUMN comment VARCHAR(4000) NOT NULL DEFAULT ''"}},
       // Each cluster that has left a trace goes on behind the one sequence that all had, so no number is given twice.
       {9,
@@ -107,6 +108,11 @@ const std::vector<Migration>& migrations() {
         "INSERT INTO last_numbers (cluster, assoc, wckey) SELECT known.name, a.value - 1, w.value - 1 FROM (SELECT "
         "name FROM clusters UNION SELECT cluster FROM wckeys UNION SELECT cluster FROM rollups) known, meta a, meta w "
         "WHERE a.name = 'next_assoc' AND w.name = 'next_wckey'"}},
+      {10,
+       {"ALTER TABLE accounts ADD COLUMN users_coordinate BIGINT NOT NULL DEFAULT 0",
+        "ALTER TABLE resources ADD COLUMN last_consumed BIGINT NOT NULL DEFAULT 0",
+        "ALTER TABLE jobs ADD COLUMN exclusive_use VARCHAR(16) NOT NULL DEFAULT ''",
+        "ALTER TABLE jobs ADD COLUMN oversubscribe VARCHAR(16) NOT NULL DEFAULT ''"}},
   };
   return kMigrations;
 }

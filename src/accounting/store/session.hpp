@@ -37,6 +37,11 @@ struct Place {
   std::string path;                        ///< of the SQLite file
   std::string host, name, user, password;  ///< of the others; an empty name: no database in particular
   std::uint16_t port = 0;                  ///< 0: the usual one
+  std::string ca_file, certificate_file, key_file;  ///< TLS is required if `ca_file` is set
+  /// Replaces `password`; called for each connection, on any thread. Throws DatabaseError.
+  std::function<std::string()> fetch_password;
+
+  std::uint16_t port_in_use() const { return port ? port : kind == Kind::pgsql ? 5432 : 3306; }
 };
 
 /// Not for two threads at once.

@@ -71,16 +71,21 @@ class SociServer final : public SqlServer {
  public:
   /// SOCI loads each backend from a shared library of its own, on first use.
   explicit SociServer(const Place& place) {
-    const std::string login =
-        fmt::format("user={} password={} host={}", quoted(place.user), quoted(place.password), quoted(place.host));
-    if (place.kind == Place::Kind::mysql) {
-      session_.open("mysql",
-                    fmt::format("{} {} port={} charset='utf8mb4'", place.name.empty() ? "" : "db=" + quoted(place.name),
-                                login, place.port ? place.port : 3306));
-    } else {
-      session_.open("postgresql",
-                    fmt::format("dbname={} {} port={}", quoted(place.name), login, place.port ? place.port : 5432));
+    const bool is_mysql = place.kind == Place::Kind::mysql;
+    std::string login = fmt::format("user={} password={} host={} port={}", quoted(place.user),
+                                    quoted(place.fetch_password ? place.fetch_password() : place.password),
+                                    quoted(place.host), place.port_in_use());
+    if (!place.ca_file.empty()) {
+      login += (is_mysql ? " sslca=" : " sslmode=verify-ca sslrootcert=") + quoted(place.ca_file);
+      if (!place.certificate_file.empty()) login += " sslcert=" + quoted(place.certificate_file);
+      if (!place.key_file.empty()) login += " sslkey=" + quoted(place.key_file);
     }
+    if (is_mysql)
+      session_.open(
+          "mysql", fmt::format("{} {} charset='utf8mb4'", place.name.empty() ? "" : "db=" + quoted(place.name), login));
+    else
+      session_.open("postgresql", fmt::format("dbname={} {}", quoted(place.name), login));
+    if (is_mysql && !place.ca_file.empty()) require_encryption();
   }
 
   void execute(const std::string& sql, const Row& values) override {
@@ -127,6 +132,13 @@ class SociServer final : public SqlServer {
     std::vector<double> doubles;
     std::vector<std::string> texts;
   };
+
+  /// The client library falls back to plain text if the server has no TLS.
+  void require_encryption() {
+    std::string name, cipher;
+    session_ << "SHOW SESSION STATUS LIKE 'Ssl_cipher'", soci::into(name), soci::into(cipher);
+    if (cipher.empty()) throw DatabaseError("StorageParameters has SSL_CA, but the database server does not use TLS");
+  }
 
   static void bind(Prepared& prepared, const Row& values) {
     // The places must not move while they are bound.

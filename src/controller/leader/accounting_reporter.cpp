@@ -57,8 +57,14 @@ std::string AccountingReporter::words_of(const state::ClusterState& state, const
   wire::PackedMessageList out;
   std::size_t bytes = 0;
   for (std::size_t i = 0; i < batch.reports.size() && bytes < kBatchBytesMax; ++i) {
-    const RecordContext context{
-        state, tres, nodes, config.store_job_comment, batch.db_index[i], batch.scale.get(), batch.own_numbers};
+    const RecordContext context{state,
+                                tres,
+                                nodes,
+                                config.store_job_comment,
+                                batch.db_index[i],
+                                batch.scale.get(),
+                                batch.own_numbers,
+                                config.store_no_stdio};
     out.list.push_back({report_message(*batch.reports[i], context, version)});
     bytes += out.list.back().bytes.size();
   }

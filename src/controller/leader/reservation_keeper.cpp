@@ -27,7 +27,8 @@ bool turn_over(const model::Reservation& r, TimeS now) {
 
 /// It might want other nodes.
 bool looks_for_nodes(const state::ClusterState& state, const model::Reservation& r) {
-  if (r.has(flag::spec_nodes | flag::static_nodes) || (!r.whole_nodes && r.nodes.size() > 1)) return false;
+  if (r.has(flag::spec_nodes | flag::static_nodes | flag::maint | flag::gres) || (!r.whole_nodes && r.nodes.size() > 1))
+    return false;
   return std::ranges::any_of(r.nodes, [&](const model::ReservedNode& reserved) {
     const model::Node* node = state.node(reserved.node);
     return !node || !node->usable() || (r.has(flag::replace) && !node->jobs.empty());

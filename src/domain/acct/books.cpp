@@ -24,9 +24,15 @@ std::uint32_t Resource::share(const std::string& cluster) const {
   return static_cast<std::uint32_t>(std::uint64_t{count} * at->second / 100);
 }
 
+std::uint64_t Resource::deficit(const std::string& cluster, std::uint64_t used) const {
+  const std::uint64_t expected = count - std::min(count, share(cluster)) + used;
+  return last_consumed - std::min<std::uint64_t>(last_consumed, expected);
+}
+
 std::uint64_t Resource::shared() const {
   std::uint64_t sum = 0;
-  for (const auto& [cluster, amount] : shares) sum += amount;
+  for (const auto& [cluster, amount] : shares)
+    sum = flags & kSharedPool ? std::max<std::uint64_t>(sum, amount) : sum + amount;
   return sum;
 }
 

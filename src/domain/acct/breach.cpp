@@ -70,6 +70,8 @@ bool Breaches::stop(TresKind kind, std::uint32_t id, std::uint64_t limit, std::u
       {"MaxTRESPerAccount", TresKind::max_account, qos_max_account, {}, Scope::qos_account},
       {"MaxTRESPerUser", TresKind::max_user, qos_max_user, {}, Scope::qos_user},
       {"MinTRES", TresKind::min_job, qos_min_job, {}},
+      {"MaxTRESRunMinsPerAccount", TresKind::account_run_mins, qos_account_run_mins, {}, Scope::qos_account},
+      {"MaxTRESRunMinsPerUser", TresKind::user_run_mins, qos_user_run_mins, {}, Scope::qos_user},
   };
   const Row& row = *std::ranges::find(kRows, kind, &Row::kind);
   const Tres* tres = books->tres.find(id);

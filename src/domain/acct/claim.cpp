@@ -92,7 +92,8 @@ Claimant claimant(const model::Job& job, std::uint32_t partition_qos) {
           .tasks = job.pending_count(),
           .time_limit = job.time_limit,
           .tres = {},
-          .nodes = {}};
+          .nodes = {},
+          .overridden = job.limits_overridden};
 }
 
 std::int64_t remaining_s(const model::Job& job, TimeS now) {

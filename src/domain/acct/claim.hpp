@@ -30,6 +30,11 @@ std::string why_not_admitted(const Books& books, const model::Partition& partiti
 /// Flags of the QOS that let its jobs go beyond a partition's limits; `id` 0: none.
 std::uint32_t qos_flags(const Books& books, std::uint32_t id);
 
+/// The TRES for each bit of Job::limits_overridden that has one.
+inline constexpr std::pair<std::uint8_t, TresId> kOverriddenTres[] = {{model::limit_override::cpus, tres_cpu},
+                                                                      {model::limit_override::nodes, tres_node},
+                                                                      {model::limit_override::memory, tres_mem}};
+
 /// The job as limits see it, without its TRES.
 Claimant claimant(const model::Job& job, std::uint32_t partition_qos);
 /// A job that holds nodes, with them and what it holds of them.

@@ -11,8 +11,13 @@ bool names(const Account* account, const std::string& user) {
   return account && !account->deleted && account->coordinators.contains(user);
 }
 
-/// The accounts that name a user, with all below them.
-Coordinated with_sub_accounts(const Books& books, Coordinated accounts) {
+/// The accounts that name the user, those of the user with UsersAreCoords, and all below them.
+Coordinated with_implied(const Books& books, const std::string& user, Coordinated accounts) {
+  if (user.empty()) return {};
+  for (const Assoc* each : books.assocs().of_user(user)) {
+    const Account* account = books.accounts.find_live(each->account);
+    if (!each->deleted && account && account->users_coordinate) accounts.emplace(account->name, true);
+  }
   std::vector<const Assoc*> open;
   for (const auto& [account, direct] : accounts)
     for (const Assoc* each : books.account_assocs(account)) open.push_back(each);
@@ -39,21 +44,26 @@ Coordinators::Coordinators(const Books& books) : books_(books) {
 Coordinated Coordinators::accounts_of(const std::string& user) const {
   Coordinated named;
   for (auto [at, last] = named_in_.equal_range(user); at != last; ++at) named.emplace(at->second, true);
-  return with_sub_accounts(books_, std::move(named));
+  return with_implied(books_, user, std::move(named));
 }
 
 Coordinated coordinated(const Books& books, const std::string& user) {
   Coordinated named;
   for (const auto& [name, account] : books.accounts.rows())
     if (names(account.get(), user)) named.emplace_hint(named.end(), name, true);
-  return with_sub_accounts(books, std::move(named));
+  return with_implied(books, user, std::move(named));
 }
 
 Coordinated coordinators_of(const Books& books, const std::string& account) {
   Coordinated users;
   const auto add = [&](const std::string& name, bool direct) {
-    if (const Account* found = books.accounts.find_live(name))
-      for (const std::string& user : found->coordinators) users.emplace(user, direct);
+    const Account* found = books.accounts.find_live(name);
+    if (!found) return;
+    for (const std::string& user : found->coordinators) users.emplace(user, direct);
+    if (!found->users_coordinate) return;
+    for (const Assoc* own : books.account_assocs(name))
+      for (const Assoc* each : books.children(own->id))
+        if (!each->deleted && !each->user.empty()) users.emplace(each->user, false);
   };
   add(account, true);
   for (const Assoc* each : books.account_assocs(account))

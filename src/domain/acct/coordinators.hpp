@@ -35,6 +35,7 @@ bool coordinates(const Books& books, const std::string& cluster, const std::stri
 class OwnAssocs {
  public:
   OwnAssocs(const Books& books, const std::string& user) : user_(user), accounts_(coordinated(books, user)) {}
+  OwnAssocs(std::string user, Coordinated accounts) : user_(std::move(user)), accounts_(std::move(accounts)) {}
   bool contains(const Assoc& assoc) const {
     return (!user_.empty() && assoc.user == user_) || accounts_.contains(assoc.account);
   }

@@ -184,6 +184,7 @@ void fields(codec::Archive& ar, Resource& r) {
   ar("deleted", r.deleted);
   ar("created", r.created);
   ar("modified", r.modified);
+  ar("last_consumed", r.last_consumed, codec::since(15));
 }
 
 void fields(codec::Archive& ar, Usage& u) {

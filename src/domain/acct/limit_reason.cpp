@@ -19,7 +19,8 @@ constexpr std::uint16_t kNumbers[][columns] = {
     {42, 126, 134, 141, 191, 161, 146, 154, 118},  {48, 128, 135, 50, 192, 162, 147, 155, 119},
     {124, 129, 136, 120, 193, 163, 148, 120, 120}, {169, 174, 170, 172, 196, 168, 171, 173, 175},
     {52, 130, 137, 54, 194, 164, 149, 156, 121},   {49, 127, 138, 142, 195, 165, 150, 157, 122},
-    {56, 131, 139, 143, 197, 166, 151, 158, 123}};
+    {56, 131, 139, 143, 197, 166, 151, 158, 123},  {203, 208, 204, 206, 202, 201, 205, 207, 209},
+    {212, 217, 213, 215, 211, 210, 214, 216, 218}};
 
 /// How the name of such a limit is put together, and for which resources "Limit" ends it.
 struct Words {
@@ -40,7 +41,9 @@ constexpr Words kWords[] = {{"AssocGrp", "", true, true, true},
                             {"Max", "PerAccount", false, false, false},
                             {"QOSMax", "PerUser", true, false, true},
                             {"QOSMax", "MinutesPerJob", true, false, false},
-                            {"QOSMin", "", false, false, false}};
+                            {"QOSMin", "", false, false, false},
+                            {"Max", "RunMinsPerAccount", false, false, false},
+                            {"Max", "RunMinsPerUser", false, false, false}};
 constexpr std::size_t kLimits = std::size(kWords);
 static_assert(std::size(kNumbers) == kLimits);
 

@@ -25,6 +25,8 @@ enum class TresLimit : std::uint8_t {
   qos_max_user,
   qos_max_mins_job,
   qos_min_job,
+  qos_account_run_mins,
+  qos_user_run_mins,
 };
 
 /// The others, with their numbers (slurm 22.05 slurm/slurm.h enum job_state_reason).

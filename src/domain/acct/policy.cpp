@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "acct/claim.hpp"
 #include "acct/limit_reason.hpp"
 #include "acct/running.hpp"
 #include "acct/taken.hpp"
@@ -103,16 +104,16 @@ std::uint32_t used_up(const TresCounts& limits, const TresCounts& minutes, const
   return 0;
 }
 
-/// GrpTRESRunMins: what the running ones and this one may still use.
+/// GrpTRESRunMins and MaxTRESRunMins: what the running ones and this one may still use.
 std::uint32_t running_over(const TresCounts& limits, const TresCounts& minutes, const Used& used, bool free_of_charge,
-                           Taken* sets, const Taken& taken) {
+                           Taken* sets, const Taken& taken, TresKind kind = TresKind::grp_run_mins) {
   for (const auto& [id, limit] : limits) {
-    if (taken.has(TresKind::grp_run_mins, id)) continue;
-    if (sets) sets->take(TresKind::grp_run_mins, id);
+    if (taken.has(kind, id)) continue;
+    if (sets) sets->take(kind, id);
     const std::uint64_t wanted = amount(minutes, id);
     const std::uint64_t running = still_to_run(used, id, free_of_charge);
     const bool over = wanted > limit || (wanted != 0 && wanted + running > limit);
-    if (over && taken.breaches.stop(TresKind::grp_run_mins, id, limit, running, wanted)) return id;
+    if (over && taken.breaches.stop(kind, id, limit, running, wanted)) return id;
   }
   return 0;
 }
@@ -129,6 +130,19 @@ bool is_too_long(const Taken& taken, std::uint32_t reason, std::uint32_t limit, 
 bool has_no_time(const Taken& taken, std::uint32_t reason, std::uint32_t limit, std::uint64_t gone, std::uint64_t wanted,
                  bool safe) {
   return (gone >= limit || (safe && gone + wanted > limit)) && taken.breaches.stop(reason, limit, gone, wanted);
+}
+
+/// The limits that an operator has overridden count as set already.
+Taken overridden_limits(const Claimant& job) {
+  using enum TresKind;
+  Taken taken;
+  if (job.overridden & model::limit_override::time)
+    for (const Plain limit : {Plain::max_wall, Plain::grp_wall}) taken.take(limit, 0);
+  for (const auto& [which, id] : kOverriddenTres)
+    if (job.overridden & which)
+      for (const TresKind kind : {grp, grp_mins, max_mins, max_job, max_node, min_job, max_account, max_user})
+        taken.take(kind, id);
+  return taken;
 }
 
 }  // namespace
@@ -243,7 +257,7 @@ std::uint32_t Policy::before_qos(const Qos& qos, const Claimant& job, std::uint3
 }
 
 std::uint32_t Policy::before(const Claimant& job, std::vector<Breach>* all) const {
-  Taken taken;
+  Taken taken = overridden_limits(job);
   taken.breaches = {.all = all, .books = books_.get(), .job = &job};
   const QosOrder order = qos_order(*books_, job);
   for (const Qos* qos : {order.first, order.second})
@@ -333,18 +347,25 @@ std::uint32_t Policy::after_qos(const Qos& qos, const Claimant& job, const TresC
     return reason(TresLimit::qos_min_job, id);
   const Assoc* own = books_->assocs().find(job.assoc);
   const Assoc* account = own ? books_->account_assoc(own->cluster, own->account) : nullptr;
-  if (account)
-    if (const auto id = over_limit(qos.max_tres_pa, job, used_by(scope_key(Scope::qos_account, qos.id, account->id)),
-                                   TresKind::max_account, &taken, taken, -1))
+  if (account) {
+    const Used of_account = used_by(scope_key(Scope::qos_account, qos.id, account->id));
+    if (const auto id = over_limit(qos.max_tres_pa, job, of_account, TresKind::max_account, &taken, taken, -1))
       return reason(TresLimit::qos_max_account, id);
-  if (const auto id = over_limit(qos.max_tres_pu, job, used_by(scope_key(Scope::qos_user, qos.id, job.user)),
-                                 TresKind::max_user, &taken, taken, -1))
+    if (const auto id = running_over(qos.max_tres_run_mins_pa, minutes, of_account, free_of_charge, &taken, taken,
+                                     TresKind::account_run_mins))
+      return reason(TresLimit::qos_account_run_mins, id);
+  }
+  const Used of_user = used_by(scope_key(Scope::qos_user, qos.id, job.user));
+  if (const auto id = over_limit(qos.max_tres_pu, job, of_user, TresKind::max_user, &taken, taken, -1))
     return reason(TresLimit::qos_max_user, id);
+  if (const auto id = running_over(qos.max_tres_run_mins_pu, minutes, of_user, free_of_charge, &taken, taken,
+                                   TresKind::user_run_mins))
+    return reason(TresLimit::qos_user_run_mins, id);
   return reason_none;
 }
 
 std::uint32_t Policy::after(const Claimant& job, std::vector<Breach>* all) const {
-  Taken taken;
+  Taken taken = overridden_limits(job);
   taken.breaches = {.all = all, .books = books_.get(), .job = &job};
   const QosOrder order = qos_order(*books_, job);
   const TresCounts minutes =

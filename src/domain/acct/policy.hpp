@@ -22,7 +22,7 @@ namespace qos_flag {
 inline constexpr std::uint32_t part_min_node = 1u << 0, part_max_node = 1u << 1, part_time_limit = 1u << 2,
                                enforce_usage_thres = 1u << 3, no_reserve = 1u << 4, req_resv = 1u << 5,
                                deny_limit = 1u << 6, over_part_qos = 1u << 7, no_decay = 1u << 8,
-                               usage_factor_safe = 1u << 9;
+                               usage_factor_safe = 1u << 9, relative = 1u << 10;
 }
 
 /// A job, as far as limits look at it.
@@ -33,6 +33,7 @@ struct Claimant {
   std::uint32_t time_limit = kInfinite32;               ///< minutes; NO_VAL: nobody has set one
   TresCounts tres;                                      ///< asked for, or held
   std::vector<std::uint32_t> nodes;                     ///< held, or about to be
+  std::uint8_t overridden = 0;                          ///< model::limit_override
 };
 
 /// What the limits of one association, QOS, or user or account of a QOS are held against.

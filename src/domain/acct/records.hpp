@@ -41,6 +41,7 @@ struct Account {
   std::set<std::string> coordinators;  ///< users
   bool deleted = false;
   TimeS created, modified;
+  bool users_coordinate = false;  ///< UsersAreCoords; only flurmdbd knows it, and sends controllers the users
   bool operator==(const Account&) const = default;
 };
 
@@ -149,16 +150,20 @@ struct LastNumbers {
 struct Resource {
   static constexpr std::uint32_t kLicense = 1;   ///< the only type there is
   static constexpr std::uint32_t kAbsolute = 1;  ///< flag: shares are numbers, not percent (since 23.02)
+  static constexpr std::uint32_t kSharedPool = 2;  ///< flag: each cluster has all of it or nothing
   std::uint32_t id = 0;
   std::string name, server, description, manager;
   std::uint32_t count = 0, flags = 0, type = kLicense;
   std::map<std::string, std::uint32_t> shares;  ///< percent of `count` by cluster
   bool deleted = false;
   TimeS created, modified;
+  std::uint32_t last_consumed = 0;  ///< in use anywhere, according to the license server
   bool operator==(const Resource&) const = default;
 
   /// What the cluster may use at most.
   std::uint32_t share(const std::string& cluster) const;
+  /// How many of the cluster's share are in use elsewhere while its own jobs hold `used`.
+  std::uint64_t deficit(const std::string& cluster, std::uint64_t used) const;
   /// What all clusters' shares add up to, and what they may add up to.
   std::uint64_t shared() const;
   std::uint64_t shared_max() const { return flags & kAbsolute ? count : 100; }

@@ -10,7 +10,20 @@
 namespace flurm::acct {
 
 /// Limits that are counted per resource, whoever sets them.
-enum class TresKind { grp, grp_mins, grp_run_mins, max_job, max_node, max_account, max_user, max_mins, min_job, count };
+enum class TresKind {
+  grp,
+  grp_mins,
+  grp_run_mins,
+  max_job,
+  max_node,
+  max_account,
+  max_user,
+  max_mins,
+  min_job,
+  account_run_mins,
+  user_run_mins,
+  count
+};
 /// The others.
 enum class Plain {
   grp_jobs,

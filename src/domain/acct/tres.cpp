@@ -1,8 +1,10 @@
 // acct/tres.cpp — reading, writing and merging TRES amounts.
 #include "acct/tres.hpp"
 
+#include <algorithm>
 #include <charconv>
 
+#include "base/words.hpp"
 #include "fmt/format.h"
 
 namespace flurm::acct {
@@ -38,6 +40,24 @@ void change_tres(TresCounts& own, const TresCounts& change) {
       own.erase(id);
     else
       own[id] = amount;
+}
+
+std::string resolve_increments(std::string_view change, const TresCounts& present) {
+  constexpr std::uint64_t kAmountMax = kNoVal64 - 1;
+  TresCounts result;
+  for (const std::string_view each : split_names(change)) {
+    std::string item(each);
+    const std::size_t at = item.find_first_of("+-");
+    const char sign = at == item.npos ? '=' : item[at];
+    if (at != item.npos) item.erase(at, 1);
+    for (auto [id, count] : parse_tres(item)) {
+      const std::uint64_t old = present.contains(id) ? std::min(present.at(id), kAmountMax) : 0;
+      if (sign == '+') count = old + std::min(count, kAmountMax - old);
+      if (sign == '-') count = old - std::min(count, old);
+      result.emplace(id, count);
+    }
+  }
+  return format_tres(result);
 }
 
 }  // namespace flurm::acct

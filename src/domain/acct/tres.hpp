@@ -33,4 +33,7 @@ void inherit_tres(TresCounts& own, const TresCounts& above);
 /// Each amount of `change` replaces ours or takes it away.
 void change_tres(TresCounts& own, const TresCounts& change);
 
+/// `change` with its increments and decrements ("1=+4,2=-100") replaced by their results, which are at least 0.
+std::string resolve_increments(std::string_view change, const TresCounts& present);
+
 }  // namespace flurm::acct

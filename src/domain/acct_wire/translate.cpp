@@ -1,5 +1,6 @@
 // acct_wire/translate.cpp — one small function per record and direction.
 #include "acct_wire/translate.hpp"
+#include "base/slurm_releases.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -15,6 +16,9 @@ wire::TresRec to_wire(const Tres& tres) {
 }
 
 namespace {
+
+/// slurm 26.05 slurm/slurmdb.h SLURMDB_ACCT_FLAG_USER_COORD*
+constexpr std::uint32_t kNoUsersAreCoords = 1U << 3, kUsersAreCoords = 1U << 16;
 
 std::optional<std::uint32_t> number_in(std::string_view text) {
   std::uint32_t value = 0;
@@ -228,6 +232,20 @@ void change(Assoc& assoc, const wire::AssocRec& wish) {
   }
 }
 
+void change(Qos& qos, wire::QosRec request, std::uint16_t version) {
+  if (version >= wire::v25_11)
+    for (const QosTres& each : kQosTres)
+      request.*each.theirs = resolve_increments(request.*each.theirs, qos.*each.ours);
+  change(qos, request);
+}
+
+void change(Assoc& assoc, wire::AssocRec request, std::uint16_t version) {
+  if (version >= wire::v25_11)
+    for (const AssocTres& each : kAssocTres)
+      request.*each.theirs = resolve_increments(request.*each.theirs, assoc.limits.*each.ours);
+  change(assoc, request);
+}
+
 namespace {
 
 /// What a wish sets, in words: "max_jobs=5, grp_tres='1=8'". What it takes away is NULL.
@@ -243,6 +261,7 @@ class Words {
   void quoted(const char* name, const std::string& value) { add(std::string(name) + "='" + value + "'"); }
   void tres(const char* name, const std::string& value) {
     if (value.empty()) return;
+    if (value.find_first_of("+-") != value.npos) return quoted(name, value);
     std::string counts;
     for (const auto& [id, count] : parse_tres(value))
       counts +=
@@ -329,13 +348,15 @@ wire::ResRec to_wire(const Resource& resource) {
   rec.type = resource.type;
   rec.allocated = static_cast<std::uint32_t>(resource.shared());
   rec.percent_used = static_cast<std::uint16_t>(rec.allocated);
-  rec.last_consumed = 0;
+  rec.last_consumed = resource.last_consumed;
   rec.last_update = resource.modified;
   return rec;
 }
 
 void change(Resource& resource, const wire::ResRec& wish) {
   change(resource.count, wish.count);
+  change(resource.last_consumed, wish.last_consumed);
+  if (wish.last_update) resource.modified = wish.last_update;
   if (wish.type != 0) resource.type = wish.type;
   if (wish.description) resource.description = *wish.description;
   if (!wish.manager.empty()) resource.manager = wish.manager;
@@ -374,8 +395,14 @@ wire::AccountRec to_wire(const Account& account) {
   rec.name = account.name;
   rec.description = account.description;
   rec.organization = account.organization;
-  rec.flags = account.deleted ? 1 : 0;
+  rec.flags = (account.deleted ? 1 : 0) | (account.users_coordinate ? kUsersAreCoords : 0);
   return rec;
+}
+
+bool change_flags(Account& account, std::uint32_t flags) {
+  if (!(flags & (kUsersAreCoords | kNoUsersAreCoords))) return false;
+  account.users_coordinate = !(flags & kNoUsersAreCoords);
+  return true;
 }
 
 std::vector<wire::CoordRec> to_wire(const Coordinated& names) {

@@ -41,4 +41,11 @@ Reservation to_acct(const wire::ReservationRec& reservation);
 /// "1,5,x": numbers of a list of texts; what is none is left out.
 std::vector<std::uint32_t> numbers(const std::vector<std::string>& list);
 
+/// change() for the request of a client. Since 25.11, a signed TRES amount is added to the present one.
+void change(Qos& qos, wire::QosRec request, std::uint16_t version);
+void change(Assoc& assoc, wire::AssocRec request, std::uint16_t version);
+
+/// Applies AccountRec::flags. Returns whether they set or clear anything.
+bool change_flags(Account& account, std::uint32_t flags);
+
 }  // namespace flurm::acct

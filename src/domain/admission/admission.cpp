@@ -94,7 +94,8 @@ Result<void> Admission::enter(const model::JobRequest& request, Partitions& part
                                : Result<void>(fail(code, "partition {}", partition->name));
     fits_one = fits_one || here;
     if (!here) refusal = std::move(here);
-    if (!refusal && (enforce == enforce_part_limits::all || (!let_in && enforce == enforce_part_limits::any))) break;
+    const bool bars_job = !let_in && code != Errc::invalid_qos && code != Errc::invalid_account;
+    if (!refusal && (enforce == enforce_part_limits::all || (bars_job && enforce == enforce_part_limits::any))) break;
     if (fits_one && enforce == enforce_part_limits::any) refusal = {};
   }
   if (enforce != enforce_part_limits::none && !refusal)

@@ -10,6 +10,7 @@
 #include "admission/array_copies.hpp"
 #include "admission/job_options.hpp"
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
 #include "conf/values.hpp"
 #include "model/bounds.hpp"
@@ -141,6 +142,8 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   FLURM_TRY(command.request, job_request(desc, state.settings, partitions.front()));
   model::JobRequest& request = command.request;
   request.client_version = from.version;
+  request.any_reservation =
+      from.version >= wire::v23_11 && (request.user_id == 0 || request.user_id == state.settings.slurm_user);
   FLURM_TRY_VOID(normalize_nodes(request, desc));
   FLURM_TRY_VOID(check_job_options(desc, request, config, state.settings));
   if (batch && !desc.script) return fail(Errc::job_script_missing);

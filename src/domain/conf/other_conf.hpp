@@ -152,6 +152,12 @@ struct SlurmdbdConf {
   std::string storage_host = "localhost", storage_user, storage_pass;
   std::uint16_t storage_port = 0;
   bool track_slurmctld_down = false, track_wckey = false;
+  bool allow_no_default_account = false, disable_archive_commands = false, disable_coordinators = false;
+  bool disable_rollups = false;
+  std::uint32_t max_purge_limit = 20'000;                             ///< records per transaction
+  std::string purge_job_scripts, purge_job_environments;              ///< empty: with their jobs
+  std::optional<bool> archive_job_scripts, archive_job_environments;  ///< unset: as archive_jobs
+  std::string storage_parameters, storage_pass_script;
   bool operator==(const SlurmdbdConf&) const = default;
 };
 Result<SlurmdbdConf> parse_slurmdbd_conf(std::string_view text, const std::string& file, const IncludeText& include,

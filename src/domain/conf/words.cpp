@@ -2,6 +2,7 @@
 #include "conf/words.hpp"
 
 #include "conf/config.hpp"
+#include "model/partition.hpp"
 
 namespace flurm::conf {
 namespace {
@@ -114,7 +115,7 @@ constexpr Word kProlog[] = {
 constexpr Word kPriorityFlag[] = {
     {"ACCRUE_ALWAYS", priority_flag::accrue_always},
     {"MAX_TRES", priority_flag::max_tres},
-    {"MAX_TRES_GRES", priority_flag::max_tres},
+    {"MAX_TRES_GRES", model::kMaxTresGres},
     {"SMALL_RELATIVE_TO_TIME", priority_flag::size_relative},
     {"DEPTH_OBLIVIOUS", priority_flag::depth_oblivious},
     {"CALCULATE_RUNNING", priority_flag::calculate_running},
@@ -177,7 +178,7 @@ constexpr Word kAccounting[] = {
     {"wckeys", enforce_flag::assocs | enforce_flag::wckeys},
     {"all", 0xffff & ~(enforce_flag::no_jobs | enforce_flag::no_steps)},
 };
-constexpr Word kStore[] = {{"job_comment", 1}, {"job_env", 2}, {"job_script", 4}, {"job_extra", 0}, {"no_stdio", 0}};
+constexpr Word kStore[] = {{"job_comment", 1}, {"job_env", 2}, {"job_script", 4}, {"job_extra", 0}, {"no_stdio", 8}};
 constexpr Word kPropagate[] = {{"0", 0}, {"1", 1}, {"2", 2}};
 
 constexpr Word kAcctStorage[] = {

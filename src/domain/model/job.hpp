@@ -155,6 +155,11 @@ struct JobUse {
   bool operator==(const JobUse&) const = default;
 };
 
+/// What an operator has set with scontrol update. Limits on it do not apply to the job.
+namespace limit_override {
+inline constexpr std::uint8_t time = 1, cpus = 2, nodes = 4, memory = 8;
+}
+
 /// A million may wait, so what most jobs lack takes the room of a pointer.
 struct Job {
   JobId id;
@@ -206,6 +211,7 @@ struct Job {
   std::uint64_t steps_energy_j = 0;               // of this run's steps that are over, but the batch and extern step
   std::uint32_t assoc = 0, qos = 0;                // ids in the books of accounting; 0: none
   bool qos_by_operator = false;                    // who may give a job any QOS, also one that its user may not use
+  std::uint8_t limits_overridden = 0;              // limit_override
   JobUse used;
   // for gang scheduling
   bool waits_turn = false;  // suspended because others have its cores for now, not by a person

@@ -78,7 +78,10 @@ void fields(codec::Archive& ar, PriorityRule& r) {
   ar("tres", r.tres);
   ar("max_age_s", r.max_age_s);
   ar("calc_period_s", r.calc_period_s);
-  ar("flags", r.flags);
+  // Controllers of earlier formats bill MAX_TRES_GRES as MAX_TRES, and all must compute the same usage.
+  auto flags = static_cast<std::uint16_t>(ar.version() >= 15 ? r.flags : r.flags & ~model::kMaxTresGres);
+  ar("flags", flags);
+  if (ar.fills()) r.flags = flags;
   ar("favor_small", r.favor_small);
   ar("half_life_s", r.half_life_s);
   ar("usage_reset", r.usage_reset);

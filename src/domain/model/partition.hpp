@@ -49,6 +49,9 @@ struct Partition {
   bool operator==(const Partition&) const = default;
 };
 
+/// PriorityFlags=MAX_TRES_GRES. PriorityRule::flags has priority_flag::max_tres with it.
+inline constexpr std::uint16_t kMaxTresGres = 1 << 11;
+
 /// What priority/multifactor weighs jobs with: PriorityWeight* and the like of slurm.conf.
 struct PriorityRule {
   std::uint32_t age = 0, job_size = 0, partition = 0;

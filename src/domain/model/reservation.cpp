@@ -52,6 +52,16 @@ bool nodes_in_common(const Reservation& a, const Reservation& b) {
 
 }  // namespace
 
+bool ReservedNode::has_device_of(const std::vector<GresShare>& others) const {
+  for (const GresShare& own : gres)
+    for (const GresShare& other : others) {
+      if (own.name != (is_shared_gres(other.name) ? "gpu" : other.name)) continue;
+      for (std::size_t i = 0; i < std::min(own.devices.size(), other.devices.size()); ++i)
+        if (own.devices[i] & other.devices[i]) return true;
+    }
+  return false;
+}
+
 const ReservedNode* Reservation::find(NodeId node) const {
   const auto at = std::ranges::lower_bound(nodes, node, {}, &ReservedNode::node);
   return at != nodes.end() && at->node == node ? &*at : nullptr;
@@ -146,6 +156,7 @@ std::string generated_name(const Reservation& r) {
 void fields(codec::Archive& ar, ReservedNode& n) {
   ar("node", n.node);
   ar("cores", n.cores);
+  ar("gres", n.gres, codec::since(15));
 }
 
 void fields(codec::Archive& ar, Reservation& r) {

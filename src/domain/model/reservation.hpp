@@ -24,7 +24,8 @@ inline constexpr std::uint64_t maint = bit(0), no_maint = bit(1), daily = bit(2)
                                no_weekend = bit(24), flex = bit(25), no_flex = bit(26), duration_plus = bit(27),
                                duration_minus = bit(28), no_hold_jobs = bit(29), replace_down = bit(30),
                                no_purge_comp = bit(31), magnetic = bit(32), no_magnetic = bit(33), skip = bit(34),
-                               hourly = bit(35), no_hourly = bit(36), user_delete = bit(39), no_user_delete = bit(40);
+                               hourly = bit(35), no_hourly = bit(36), user_delete = bit(39), no_user_delete = bit(40),
+                               gres = bit(37), tres_per_node = bit(38), force_start = bit(42);
 inline constexpr std::uint64_t recurring = hourly | daily | weekly | weekday | weekend;
 }  // namespace resv_flag
 
@@ -35,7 +36,11 @@ inline constexpr std::int64_t kReservedForEverS = 365 * 24 * 3600;
 struct ReservedNode {
   NodeId node = 0;
   std::vector<std::uint64_t> cores;
+  std::vector<GresShare> gres;  ///< devices, beside `cores`
   bool operator==(const ReservedNode&) const = default;
+
+  /// Whether one of its devices, or a part of one, is among `others`.
+  bool has_device_of(const std::vector<GresShare>& others) const;
 };
 
 struct Reservation {
@@ -79,6 +84,8 @@ struct Reservation {
   Period period(TimeS now) const;
   bool active(TimeS now) const;
 
+  /// The job may name it, whomever it admits.
+  bool is_open_to(const JobRequest& job) const { return job.any_reservation && !has(resv_flag::time_float); }
   /// A job of this user and account may use it.
   bool admits(std::uint32_t user, std::string_view account) const;
   bool admits_qos(std::string_view of_job) const;

@@ -159,7 +159,9 @@ double billing(const Amounts& amounts, const Partition* partition, std::uint16_t
   double on_nodes = 0, elsewhere = 0;
   for (const auto& [name, weight] : tres_weights(partition->billing_weights)) {
     const double cost = weight * static_cast<double>(count_of(amounts, name));
-    if (same_word(name.substr(0, name.find('/')), "license") || same_word(name, "bb/lua"))
+    const std::string_view kind = name.substr(0, name.find('/'));
+    const bool adds_gres = priority_flags & model::kMaxTresGres && same_word(kind, "gres");
+    if (adds_gres || same_word(kind, "license") || same_word(name, "bb/lua"))
       elsewhere += cost;
     else
       on_nodes = priority_flags & priority_flag::max_tres ? std::max(on_nodes, cost) : on_nodes + cost;

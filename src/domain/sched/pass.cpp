@@ -29,6 +29,7 @@ Pass::Pass(const Inventory& inventory, Usage& usage, const Queue& queue, Placer&
       careful_(cluster_.partitions().size()),
       full_(inventory.reservations().size()),
       answers_(queue.jobs().size()) {
+  licenses_.take(assoc_limits_.license_deficits());
   placer_.watch(usage_);
   for (const std::string& name : limits.closed_partitions)
     if (const std::size_t index = cluster_.partition_index(name); index < stopped_.size())

@@ -7,7 +7,9 @@
 
 #include "acct/claim.hpp"
 #include "acct/limit_reason.hpp"
+#include "acct/relative_qos.hpp"
 #include "base/words.hpp"
+#include "state/format.hpp"
 #include "state/usage.hpp"
 
 namespace flurm::state {
@@ -127,6 +129,28 @@ void settle_qos(const ClusterState& state, const acct::Assoc* assoc, model::JobR
   if (!known.empty()) request.qos = (chosen == known.end() ? known.front() : *chosen)->name;
 }
 
+bool is_relative(const ClusterState& state, std::uint32_t qos) {
+  return state.format >= kHasCurrentLimits && acct::qos_flags(*state.books, qos) & acct::qos_flag::relative;
+}
+
+acct::TresCounts requested_tres(const ClusterState& state, const model::JobRequest& request,
+                                const model::BurstBuffer* buffer, const model::Partition* partition) {
+  const std::string licenses = counted_licenses(state, request.licenses);
+  model::Amounts asked =
+      model::asked_amounts(request, state.settings.gres_types, model::memory_of_a_node(partition, state.nodes));
+  asked.buffer_mib = model::buffer_mib(buffer);
+  asked.licenses = licenses;
+  return acct::count_tres(*state.books, asked, partition, state.settings.priority.flags);
+}
+
+Result<void> check_claim(const ClusterState& state, acct::Claimant& job) {
+  const bool relative = is_relative(state, job.qos) || is_relative(state, job.partition_qos);
+  const auto books = relative ? books_with_absolute_limits(state) : state.books;
+  if (const std::uint32_t reason = acct::check_submission(*books, state.submitted, job))
+    return fail(Errc::accounting_policy, "{}", acct::limit_reason_name(reason));
+  return {};
+}
+
 }  // namespace
 
 Result<ChargedTo> find_charged_to(const ClusterState& state, model::JobRequest& request, std::string_view partitions,
@@ -161,6 +185,9 @@ Result<ChargedTo> find_charged_to(const ClusterState& state, model::JobRequest& 
       return fail(Errc::invalid_qos, "association {} may not use QOS {}", assoc->id, qos->name);
     if ((qos->flags & acct::qos_flag::req_resv) && request.reservation.empty())
       return fail(Errc::invalid_qos, "QOS {} is for reservations only", qos->name);
+    const auto has_it = [&](const auto& each) { return acct::partition_qos(books, each.get()) == qos->id; };
+    if (is_relative(state, qos->id) && std::ranges::any_of(state.partitions, has_it))
+      return fail(Errc::invalid_qos, "QOS {} is relative to a partition, so jobs cannot request it", qos->name);
   }
   FLURM_TRY_VOID(settle_wckey(state, request));
   return charged_to;
@@ -170,26 +197,47 @@ Result<void> within_submit_limits(const ClusterState& state, const model::JobReq
                                   std::string_view partitions, std::uint32_t tasks, const model::BurstBuffer* buffer,
                                   std::uint32_t& time_limit) {
   if (!(state.settings.enforce & model::enforce_flag::limits)) return {};
-  const std::string licenses = counted_licenses(state, request.licenses);
   for (std::string_view name : split_names(partitions)) {
     const model::Partition* partition = state.partition(name);
-    model::Amounts asked =
-        model::asked_amounts(request, state.settings.gres_types, model::memory_of_a_node(partition, state.nodes));
-    asked.buffer_mib = model::buffer_mib(buffer);
-    asked.licenses = licenses;
     acct::Claimant job{.assoc = charged_to.assoc,
                        .qos = charged_to.qos,
                        .partition_qos = acct::partition_qos(*state.books, partition),
                        .user = request.user_id,
                        .tasks = tasks,
                        .time_limit = time_limit,
-                       .tres = acct::count_tres(*state.books, asked, partition, state.settings.priority.flags),
+                       .tres = requested_tres(state, request, buffer, partition),
                        .nodes = {}};
-    if (const std::uint32_t reason = acct::check_submission(*state.books, state.submitted, job))
-      return fail(Errc::accounting_policy, "{}", acct::limit_reason_name(reason));
+    FLURM_TRY_VOID(check_claim(state, job));
     time_limit = job.time_limit;
   }
   return {};
+}
+
+/// Source: slurm 26.05 src/slurmctld/acct_policy.c acct_policy_validate_het_job().
+Result<void> sum_within_submit_limits(const ClusterState& state, const std::vector<JobId>& components) {
+  if (state.format < kHasCurrentLimits || !(state.settings.enforce & model::enforce_flag::limits)) return {};
+  acct::TresCounts sum;
+  std::vector<acct::Claimant> claims;
+  for (const JobId id : components) {
+    const model::Job& job = *state.job(id);
+    const model::Partition* partition = state.partition(split_names(job.partition).front());
+    for (const auto& [tres, count] : requested_tres(state, *job.request, job.buffer.get(), partition))
+      sum[tres] += count;
+    claims.push_back(acct::claimant(job, acct::partition_qos(*state.books, partition)));
+  }
+  for (acct::Claimant& claim : claims) {
+    claim.tres = sum;
+    claim.tasks = 0;
+    FLURM_TRY_VOID(check_claim(state, claim));
+  }
+  return {};
+}
+
+std::shared_ptr<const acct::Books> books_with_absolute_limits(const ClusterState& state) {
+  if (state.format < kHasCurrentLimits) return state.books;
+  model::Settings settings = state.settings;
+  settings.licenses = state.licenses();
+  return acct::with_absolute_limits(state.books, state.partitions, state.nodes, settings);
 }
 
 void count_submitted(ClusterState& state, const model::Job* before, const model::Job* after) {

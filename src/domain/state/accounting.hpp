@@ -40,6 +40,12 @@ Result<void> within_submit_limits(const ClusterState& state, const model::JobReq
                                   std::string_view partitions, std::uint32_t tasks, const model::BurstBuffer* buffer,
                                   std::uint32_t& time_limit);
 
+/// The same for the sum of the components of a heterogeneous job, which are in the state already.
+Result<void> sum_within_submit_limits(const ClusterState& state, const std::vector<JobId>& components);
+
+/// See acct::with_absolute_limits().
+std::shared_ptr<const acct::Books> books_with_absolute_limits(const ClusterState& state);
+
 /// Counts the job among those submitted, or does not any more. Null: there is none before, or after.
 void count_submitted(ClusterState& state, const model::Job* before, const model::Job* after);
 /// Counts all of them anew: the books have changed, or the partitions.

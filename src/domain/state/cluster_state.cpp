@@ -237,6 +237,7 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("migration", s.migration, codec::since(kMigrates));
   ar("buffer_pools", s.buffer_pools, codec::since(kHasBurstBuffers));
   ar("federation", s.federation, codec::since(kFederates));
+  ar("license_deficits", s.license_deficits, codec::since(kHasCurrentLimits));
 }
 
 std::string ClusterState::licenses() const {

@@ -88,6 +88,7 @@ struct ClusterState {
   Drain drain;
   Migration migration;
   fed::Federation federation;
+  std::string license_deficits;  // remote licenses of our share that are in use elsewhere, as a list of licenses
   Totals totals;
   PersistentMap<model::Crontab> crontabs;  // by user id
   std::vector<model::BufferPool> buffer_pools;

@@ -9,6 +9,7 @@
 #include "state/burst_buffers.hpp"
 #include "state/cron.hpp"
 #include "state/format.hpp"
+#include "state/licenses.hpp"
 #include "state/mail.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
@@ -299,6 +300,7 @@ void start_over(const ClusterState& state, Job& job) {
     job.reason = model::JobReason::held_user;
     job.state_desc = "job requeued in held state";
   }
+  hold_for_missing_licenses(state, job);
   job.epilog_failed = false;
   ++job.restart_count;
   job.sluid = job.db_index = 0;  // another one, as of a job of its own

@@ -73,6 +73,9 @@ inline constexpr std::uint16_t kReadsLicensesAsSlurm = 13;
 
 /// From which on the cluster can be a member of a federation.
 inline constexpr std::uint16_t kFederates = 15;
+/// From this format on, limits follow Slurm 26.05: operators' overrides, relative QOS, sums of heterogeneous jobs,
+/// licenses that are in use elsewhere or no longer exist, and reserved GRES.
+inline constexpr std::uint16_t kHasCurrentLimits = 15;
 /// The first format with srun --async, swait and ports of jobs.
 inline constexpr std::uint16_t kManagesSteps = 15;
 /// The first format in which KILL_FAIL_JOB and KILL_NO_SIG_FAIL have an effect.

@@ -33,9 +33,14 @@ bool meets_job(const ClusterState& state, const Reservation& made, TimeS now) {
     if (!made.name.empty() && job->reservation == made.name) return true;
     return std::ranges::none_of(job->allocation->shares, [&](const model::NodeShare& share) {
       const ReservedNode* node = made.find(share.node);
-      return node && (made.whole_nodes || overlap(node->cores, share.cores));
+      return node && (made.whole_nodes || overlap(node->cores, share.cores) || node->has_device_of(share.gres));
     });
   });
+}
+
+bool admits_job(const Reservation& r, const model::JobRequest& job, std::string_view partitions) {
+  return r.is_open_to(job) ||
+         (r.admits(job.user_id, job.account) && r.admits_qos(job.qos) && r.admits_partition(partitions));
 }
 
 bool names(const Job& job, std::string_view name) {
@@ -154,7 +159,8 @@ Errc obstacle(const ClusterState& state, const Reservation& made, const Reservat
     if (other.get() != old && model::clash(made, *other, now)) return Errc::reservation_overlap;
     if (!made.whole_nodes && !other->whole_nodes && other.get() != old && !old && model::meet(made, *other, now))
       for (const ReservedNode& node : made.nodes)
-        if (const ReservedNode* theirs = other->find(node.node); theirs && overlap(node.cores, theirs->cores))
+        if (const ReservedNode* theirs = other->find(node.node);
+            theirs && (overlap(node.cores, theirs->cores) || node.has_device_of(theirs->gres)))
           return Errc::nodes_busy;
   }
   if (meets_job(state, made, now)) return Errc::nodes_busy;
@@ -166,9 +172,7 @@ Errc may_use(const ClusterState& state, std::string_view list, const model::JobR
   for (std::string_view name : model::reservation_names(list)) {
     const Reservation* reservation = state.reservation(name);
     if (!reservation) return Errc::reservation_invalid;
-    if (!reservation->admits(job.user_id, job.account) || !reservation->admits_qos(job.qos) ||
-        !reservation->admits_partition(partitions))
-      return Errc::reservation_access;
+    if (!admits_job(*reservation, job, partitions)) return Errc::reservation_access;
   }
   return Errc::success;
 }
@@ -178,8 +182,7 @@ bool reservations_allow(const ClusterState& state, const Job& job, const Schedul
   const Reservation* own = nullptr;
   if (!start.reservation.empty()) {
     own = state.reservation(start.reservation);
-    if (!own || !own->admits(job.request->user_id, job.request->account)) return false;
-    if (!own->admits_qos(job.request->qos) || !own->admits_partition(start.partition)) return false;
+    if (!own || !admits_job(*own, *job.request, start.partition)) return false;
     if (own->binds() && !own->active(state.now)) return false;
     for (const model::NodeShare& share : start.shares) {
       if (!own->binds() || own->has(flag::any_nodes)) break;
@@ -195,7 +198,9 @@ bool reservations_allow(const ClusterState& state, const Job& job, const Schedul
     if (own ? !model::keeps_out(*own, *other) : other->tolerates(*job.request)) continue;
     for (const model::NodeShare& share : start.shares) {
       const ReservedNode* node = other->find(share.node);
-      if (node && (other->whole_nodes || start.whole_node || overlap(node->cores, share.cores))) return false;
+      if (node && (other->whole_nodes || start.whole_node || overlap(node->cores, share.cores) ||
+                   node->has_device_of(share.gres)))
+        return false;
     }
   }
   return true;

@@ -8,6 +8,7 @@
 
 #include "acct/claim.hpp"
 #include "base/words.hpp"
+#include "state/accounting.hpp"
 #include "state/format.hpp"
 #include "state/power.hpp"
 
@@ -89,7 +90,8 @@ std::vector<JobId> exhausted(const ClusterState& state, const Running& running) 
   namespace enforce = model::enforce_flag;
   std::vector<JobId> out;
   if (!(state.settings.enforce & enforce::limits)) return out;
-  const acct::Policy policy(state.books, state.assoc_usage, state.qos_usage, state.settings.enforce & enforce::safe);
+  const acct::Policy policy(books_with_absolute_limits(state), state.assoc_usage, state.qos_usage,
+                            state.settings.enforce & enforce::safe);
   for (const auto& job : running) {
     if (!job->state.running()) continue;
     const acct::Claimant claim = acct::holder(*state.books, *job, state.settings, state.partition(job->partition));

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include "acct/claim.hpp"
 #include "base/bitmap.hpp"
 #include "base/words.hpp"
 #include "state_convert/job_fields.hpp"
@@ -144,6 +145,9 @@ void read_progress(const Reading& in, const slurm::Job& s, model::Job& job) {
   job.waited_for = static_cast<model::JobReason>(s.state_reason_prev_db);
   job.launch_failures = std::max<std::uint32_t>(s.batch_flag, 1) - 1;
   job.qos_by_operator = s.limit_set.qos != 0;
+  if (s.limit_set.time == kInfinite16) job.limits_overridden = model::limit_override::time;
+  for (const auto& [bit, id] : acct::kOverriddenTres)
+    if (id <= s.limit_set.tres.size() && s.limit_set.tres[id - 1] == kInfinite16) job.limits_overridden |= bit;
   if (job.priority == 0) job.direct_set_priority = false;
   if (job.state.suspended()) {  // Slurm tells a person's doing by the priority 0
     job.waits_turn = job.priority != 0 && in.state.settings.preempt.gang();

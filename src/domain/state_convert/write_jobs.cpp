@@ -1,5 +1,6 @@
 // state_convert/write_jobs.cpp — our jobs as job_state and the folders beside it.
 #include <algorithm>
+#include "acct/claim.hpp"
 #include "state_convert/job_fields.hpp"
 #include "state_files/plain_files.hpp"
 #include "translate/info.hpp"
@@ -162,6 +163,9 @@ slurm::Job write_job(const Writing& to, const std::shared_ptr<const model::Job>&
   if (job.time_limit_signaled) s.warn_flags |= kWarningSent;
   if (job.qos_by_operator) s.limit_set.qos = kInfinite16;
   if (job.time_limit == kNoVal32) s.limit_set.time = 0;
+  if (job.limits_overridden & model::limit_override::time) s.limit_set.time = kInfinite16;
+  for (const auto& [bit, id] : acct::kOverriddenTres)
+    if (job.limits_overridden & bit && id <= s.limit_set.tres.size()) s.limit_set.tres[id - 1] = kInfinite16;
   s.details->begin_time = std::max(job.eligible_time, r.begin_time);
   s.details->features_use = job.preferred && job.allocation ? 2 : 1;
   s.select_plugin_id = wire::select_plugin_id(to.config.select_type);

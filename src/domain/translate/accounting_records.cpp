@@ -11,6 +11,7 @@
 #include "fmt/format.h"
 #include "model/job_attributes.hpp"
 #include "translate/launch.hpp"
+#include "translate/reservation.hpp"
 #include "translate/sharing.hpp"
 #include "translate/step.hpp"
 #include "translate/usage.hpp"
@@ -197,6 +198,7 @@ wire::DbdJobStart job_start_record(const Report& report, const RecordContext& c)
   }
   m.constraints = r.features;
   m.std_out = job.std_out_pattern();
+  if (c.no_stdio) m.std_in = m.std_out = m.std_err = "";
   m.db_index = record_number(job, c);
   m.sluid = job.sluid;
   const bool waits = job.state.base == model::JobBase::pending;
@@ -384,7 +386,9 @@ wire::ReservationRec reservation_record(const Report& report, const RecordContex
     for (std::uint64_t mask : reserved.cores) cores += static_cast<std::uint64_t>(__builtin_popcountll(mask));
     cpus += r.whole_nodes || reserved.cores.empty() ? node->config.cpus : cores;
   }
-  m.tres_str = c.tres.text({{"cpu", cpus}});
+  TresAmounts amounts{{"cpu", cpus}};
+  std::ranges::copy(reserved_gres(r), std::back_inserter(amounts));
+  m.tres_str = c.tres.text(amounts);
   if (report.kind == Report::Kind::reservation_gone) {
     m.time_end = m.time_start_prev = report.time;
     return m;

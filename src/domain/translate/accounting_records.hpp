@@ -41,6 +41,7 @@ struct RecordContext {
   std::uint64_t db_index = 0;                   // the job's number at the daemon; 0: not known
   const model::PriorityScale* scale = nullptr;  // with priority/multifactor
   bool own_numbers = false;                     // the controller numbers the records, as slurmdbd wants since 24.11
+  bool no_stdio = false;                        // AccountingStoreFlags=no_stdio
 };
 
 wire::DbdJobStart job_start_record(const state::Report& report, const RecordContext& context);

@@ -126,7 +126,8 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
                 .tres = c.priority_weight_tres,
                 .max_age_s = c.priority_max_age,
                 .calc_period_s = c.priority_calc_period,
-                .flags = c.priority_flags,
+                .flags = static_cast<std::uint16_t>(
+                    c.priority_flags | (c.priority_flags & model::kMaxTresGres ? priority_flag::max_tres : 0)),
                 .favor_small = c.priority_favor_small,
                 .half_life_s = c.priority_decay_hl,
                 .usage_reset = c.priority_reset_period,

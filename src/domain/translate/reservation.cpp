@@ -73,7 +73,18 @@ wire::ReserveInfo reservation_info(const state::ClusterState& state, const model
   info.node_list = compress_hosts_sorted(names);
   info.node_inx = node_bits(state, ids);
   if (cpus != 0) info.tres_str = fmt::format("cpu={}", cpus);
+  for (const auto& [name, amount] : reserved_gres(r)) info.tres_str += fmt::format(",{}={}", name, amount);
   return info;
+}
+
+std::map<std::string, std::uint64_t> reserved_gres(const model::Reservation& reservation) {
+  std::map<std::string, std::uint64_t> sums;
+  for (const model::ReservedNode& node : reservation.nodes)
+    for (const model::GresShare& each : node.gres) {
+      sums["gres/" + each.name] += each.count;
+      if (!each.type.empty()) sums["gres/" + each.name + ":" + each.type] += each.count;
+    }
+  return sums;
 }
 
 std::vector<std::uint32_t> reserved_flags(const state::ClusterState& state, TimeS now) {

@@ -1,5 +1,6 @@
 // translate/reservation.hpp — reservations as clients see them, and what they make nodes look like.
 #pragma once
+#include <map>
 #include <string>
 #include <vector>
 
@@ -20,5 +21,8 @@ TimeS reservations_turned(const state::ClusterState& state, TimeS now);
 
 /// How many of the license are reserved at the moment. Source: slurm 22.05 reservation.c set_reserved_license_count().
 std::uint32_t reserved_licenses(const state::ClusterState& state, const std::string& name, TimeS now);
+
+/// Counts by TRES name: "gres/gpu", and "gres/gpu:TYPE" for those that have one.
+std::map<std::string, std::uint64_t> reserved_gres(const model::Reservation& reservation);
 
 }  // namespace flurm::ctld

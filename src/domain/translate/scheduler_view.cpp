@@ -16,7 +16,8 @@ sched::View scheduler_view(const state::ClusterState& state) {
                    .books = state.books,
                    .assoc_usage = state.assoc_usage,
                    .qos_usage = state.qos_usage,
-                   .usage_counted = state.usage_counted};
+                   .usage_counted = state.usage_counted,
+                   .license_deficits = state.license_deficits};
   view.settings.licenses = state.licenses();
   return view;
 }

@@ -121,6 +121,12 @@ class Tokens(unittest.TestCase):
         self.assertEqual(self.c.token("username=root"), "")
         self.assertEqual(self.c.token("lifespan=901"), "")
 
+    def test_an_invalid_max_token_lifespan_still_limits(self):
+        self.addCleanup(self.c.configure, self.c.parameters)
+        self.c.configure(self.c.parameters + "s")
+        self.assertNotEqual(self.c.token("lifespan=1800"), "")
+        self.assertEqual(self.c.token("lifespan=1801"), "")
+
     def test_clients_are_who_their_token_says(self):
         token = self.c.token()
         job = self.c.submit("-H", token=token, user=USER)

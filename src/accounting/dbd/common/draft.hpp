@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "acct/books.hpp"
+#include "acct/coordinators.hpp"
 #include "rpc/request_table.hpp"
 #include "store/store.hpp"
 #include "wire/registry.hpp"
@@ -19,11 +20,13 @@ struct Actor {
   std::string name;
   bool super = false;  ///< root or SlurmUser
   std::uint16_t version = wire::kNewestVersion;  ///< spoken by the program: some rules are newer than others
+  bool may_coordinate = true;                    ///< false with DisableCoordDBD
 };
 
 /// The user's rights in these books.
 bool is_operator(const acct::Books& books, const Actor& actor);
 bool is_administrator(const acct::Books& books, const Actor& actor);
+acct::Coordinated coordinated_by(const acct::Books& books, const Actor& actor);
 /// What is for those whom it concerns its handler judges.
 bool may_send(rpc::Sender sender, const acct::Books& books, const Actor& actor);
 /// How Slurm says no.
@@ -51,6 +54,7 @@ struct Draft {
 struct Policy {
   std::vector<std::string> default_qos;  ///< names, of those that a new cluster begins with; empty: "normal"
   bool absolute_resources = false;       ///< clusters' shares of resources are numbers, not percent
+  bool needs_default_account = true;     ///< false with AllowNoDefAcct
 };
 /// Their ids; those that are not there are left out.
 std::vector<std::uint32_t> default_qos(const acct::Books& books, const Policy& policy);

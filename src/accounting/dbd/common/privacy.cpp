@@ -24,7 +24,7 @@ PrivateData PrivateData::of(std::string_view text) {
 }
 
 std::set<std::uint32_t> own_branches(const acct::Books& books, const Actor& actor) {
-  const acct::OwnAssocs own(books, actor.name);
+  const acct::OwnAssocs own(actor.name, coordinated_by(books, actor));
   std::set<std::uint32_t> seen;
   for (const auto& [id, each] : books.assocs().rows()) {
     if (!own.contains(*each)) continue;
@@ -36,7 +36,7 @@ std::set<std::uint32_t> own_branches(const acct::Books& books, const Actor& acto
 bool may_see_usage(const acct::Books& books, const Actor& actor, const PrivateData& hidden, const std::string& user,
                    const std::string& account) {
   if (!hidden.usage || is_operator(books, actor) || user == actor.name) return true;
-  return !account.empty() && acct::coordinated(books, actor.name).contains(account);
+  return !account.empty() && coordinated_by(books, actor).contains(account);
 }
 
 }  // namespace flurm::dbd

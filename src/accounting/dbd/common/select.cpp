@@ -117,4 +117,9 @@ std::string describe(const acct::Books& books, const acct::Assoc& assoc, bool re
   return text;
 }
 
+bool has_attributes(const acct::Account& account, const wire::AccountCond& cond) {
+  if (account.users_coordinate ? cond.no_users_are_coords : cond.users_are_coords) return false;
+  return wanted(cond.description_list, account.description) && wanted(cond.organization_list, account.organization);
+}
+
 }  // namespace flurm::dbd

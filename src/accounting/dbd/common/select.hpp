@@ -39,4 +39,7 @@ std::vector<std::uint32_t> select_qos(const acct::Books& books, const wire::QosC
 /// How a person is told which association it is.
 std::string describe(const acct::Books& books, const acct::Assoc& assoc, bool removing);
 
+/// Whether its description, organization and flags meet the condition.
+bool has_attributes(const acct::Account& account, const wire::AccountCond& cond);
+
 }  // namespace flurm::dbd

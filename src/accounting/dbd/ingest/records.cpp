@@ -4,7 +4,9 @@
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <array>
 
+#include "base/slurm_releases.hpp"
 #include "dbd/common/periods.hpp"
 #include "dbd/common/translate.hpp"
 #include "fmt/format.h"
@@ -51,6 +53,15 @@ void keep_new(T& own, U now) {
 }
 void keep_new(std::string& own, const std::string& now) {
   if (!now.empty()) own = now;
+}
+
+void record_sharing(const Reporter& reporter, const wire::DbdJobStart& m, acct::Job& job) {
+  constexpr std::array kExclusive{"NO", "NODE", "USER", "MCS", "TOPO"};
+  constexpr std::array kOversubscribe{"NO", "YES", "OK"};
+  const acct::Cluster* cluster = reporter.books.clusters.find(reporter.cluster);
+  if (!cluster || cluster->rpc_version < wire::v26_05) return;
+  if (m.exclusive < kExclusive.size()) job.exclusive = kExclusive[m.exclusive];
+  if (m.oversubscribe < kOversubscribe.size()) job.oversubscribe = kOversubscribe[m.oversubscribe];
 }
 
 }  // namespace
@@ -103,6 +114,7 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   job.het_job_id = m.het_job_id;
   job.het_job_offset = m.het_job_id ? m.het_job_offset : kNoVal32;
   job.restart_count = m.restart_cnt;
+  record_sharing(reporter, m, job);
   job.start = resized ? submit : m.start_time;
   keep_new(job.tres_alloc, m.tres_alloc_str);
   keep_new(job.tres_req, m.tres_req_str);
@@ -337,12 +349,18 @@ void fix_runaway(Reporter& reporter, const wire::JobList& message) {
   }
 }
 
-std::string modify_job(Reporter& reporter, acct::Job job, const wire::JobRec& wish) {
+void modify_job(Reporter& reporter, acct::Job job, const wire::JobRec& wish) {
   if (wish.derived_ec != kNoVal32) job.derived_ec = wish.derived_ec;
   if (wish.derived_es) job.derived_es = *wish.derived_es;
   if (wish.admin_comment) job.admin_comment = *wish.admin_comment;
   if (wish.system_comment) job.system_comment = *wish.system_comment;
   keep_new(job.extra, wish.extra);
+  if (!wish.tres_alloc_str.empty()) {
+    acct::TresCounts tres = acct::parse_tres(job.tres_alloc);
+    acct::change_tres(tres, acct::parse_tres(wish.tres_alloc_str));
+    job.tres_alloc = acct::format_tres(tres);
+    reporter.writer.stale_from(job.cluster, job.start ? job.start : job.submit);
+  }
   if (!wish.wckey.empty()) {
     job.wckey = wish.wckey;
     if (const acct::Wckey* wckey = reporter.books.find_wckey(job.cluster, job.user, wish.wckey))
@@ -351,7 +369,6 @@ std::string modify_job(Reporter& reporter, acct::Job job, const wire::JobRec& wi
   }
   job.modified = reporter.now;
   reporter.writer.put(job);
-  return fmt::format("{} submitted at {}", job.job_id, stamp(job.submit));
 }
 
 }  // namespace flurm::dbd

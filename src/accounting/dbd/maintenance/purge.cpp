@@ -44,6 +44,8 @@ constexpr Kind kKinds[] = {
     {OldRecords::events, "event_table", "SLURM_ARCHIVE_EVENTS", "SLURM_ARCHIVE_LAST_EVENT"},
     {OldRecords::suspensions, "suspend_table", "SLURM_ARCHIVE_SUSPEND", "SLURM_ARCHIVE_LAST_SUSPEND"},
     {OldRecords::steps, "step_table", "SLURM_ARCHIVE_STEPS", "SLURM_ARCHIVE_LAST_STEP"},
+    {OldRecords::scripts, "job_script_table", "SLURM_ARCHIVE_JOB_SCRIPT", "SLURM_ARCHIVE_LAST_JOB_SCRIPT"},
+    {OldRecords::environments, "job_env_table", "SLURM_ARCHIVE_JOB_ENV", "SLURM_ARCHIVE_LAST_JOB_ENV"},
     {OldRecords::jobs, "job_table", "SLURM_ARCHIVE_JOBS", "SLURM_ARCHIVE_LAST_JOB"},
     {OldRecords::reservations, "resv_table", "SLURM_ARCHIVE_RESV", "SLURM_ARCHIVE_LAST_RESV"},
     {OldRecords::transactions, "txn_table", "SLURM_ARCHIVE_TXN", "SLURM_ARCHIVE_LAST_TXN"},
@@ -141,6 +143,7 @@ struct Purge {
   const Kind& kind;
   TimeS until;
   const std::string* folder;  ///< of the archives; null: none are made
+  std::size_t at_once;
 
   /// One transaction, in which `take(archiver, text)` takes records out.
   template <class Take>
@@ -158,7 +161,7 @@ struct Purge {
   Result<std::uint64_t> by_time() const {
     for (std::uint64_t records = 0;;) {
       FLURM_TRY(const store::TakenOut taken, batch([&](store::Archiver archiver, std::string* text) {
-                  return archiver.take_out(kind.records, cluster, until, text);
+                  return archiver.take_out(kind.records, cluster, until, at_once, text);
                 }));
       if (taken.records == 0) return records;
       records += taken.records;
@@ -171,7 +174,7 @@ struct Purge {
     std::uint64_t records = 0;
     store::Hashes texts;
     for (std::span<const store::OldKey> rest = keys; !rest.empty();) {
-      const auto part = rest.first(std::min<std::size_t>(rest.size(), store::kPurgedAtOnce));
+      const auto part = rest.first(std::min(rest.size(), at_once));
       rest = rest.subspan(part.size());
       FLURM_TRY(store::TakenOut taken, batch([&](store::Archiver archiver, std::string* text) {
                   store::TakenOut out = archiver.take_out(kind.records, part, until, text);
@@ -195,7 +198,7 @@ Result<void> purge_kind(store::Store& store, const std::string& cluster, const K
   const std::uint32_t age = rules.ages[index(kind.records)];
   if (age == kNoVal32) return {};
   FLURM_TRY(const TimeS until, limit(age, now));
-  const Purge going{store, cluster, kind, until, age & kArchive ? &rules.folder : nullptr};
+  const Purge going{store, cluster, kind, until, age & kArchive ? &rules.folder : nullptr, rules.at_once};
   FLURM_TRY(const std::uint64_t records, store::goes_by_keys(kind.records) ? going.by_keys() : going.by_time());
   if (records != 0)
     log(Level::info, "dbd.purged", {{"cluster", cluster}, {"records", records}, {"of", kind.file}, {"until", until.v}});
@@ -205,7 +208,8 @@ Result<void> purge_kind(store::Store& store, const std::string& cluster, const K
 }  // namespace
 
 Result<PurgeRules> PurgeRules::of(const conf::SlurmdbdConf& conf) {
-  PurgeRules rules{.folder = conf.archive_dir, .script = conf.archive_script};
+  PurgeRules rules{
+      .folder = conf.archive_dir, .script = conf.archive_script, .at_once = std::max(conf.max_purge_limit, 1U)};
   const auto set = [&](OldRecords kind, const std::string& after, bool archive) -> Result<void> {
     std::uint32_t& age = rules.ages[index(kind)];
     age = kNoVal32;
@@ -221,6 +225,13 @@ Result<PurgeRules> PurgeRules::of(const conf::SlurmdbdConf& conf) {
   FLURM_TRY_VOID(set(OldRecords::reservations, conf.purge_resvs, conf.archive_resvs));
   FLURM_TRY_VOID(set(OldRecords::transactions, conf.purge_txn, conf.archive_txn));
   FLURM_TRY_VOID(set(OldRecords::usage, conf.purge_usage, conf.archive_usage));
+  // Without an age of their own they go with their jobs, or just before them if they are archived differently.
+  const auto set_text = [&](OldRecords kind, const std::string& after, std::optional<bool> own) {
+    const bool archive = own.value_or(conf.archive_jobs);
+    return set(kind, after.empty() && archive != conf.archive_jobs ? conf.purge_jobs : after, archive);
+  };
+  FLURM_TRY_VOID(set_text(OldRecords::scripts, conf.purge_job_scripts, conf.archive_job_scripts));
+  FLURM_TRY_VOID(set_text(OldRecords::environments, conf.purge_job_environments, conf.archive_job_environments));
   return rules;
 }
 
@@ -241,6 +252,8 @@ PurgeRules PurgeRules::changed(const wire::ArchiveCond& wish) const {
   set(OldRecords::reservations, wish.purge_resv);
   set(OldRecords::transactions, wish.purge_txn);
   set(OldRecords::usage, wish.purge_usage);
+  if (wish.purge_jobscript != 0) set(OldRecords::scripts, wish.purge_jobscript);  // 0: the client is too old
+  if (wish.purge_jobenv != 0) set(OldRecords::environments, wish.purge_jobenv);
   return rules;
 }
 

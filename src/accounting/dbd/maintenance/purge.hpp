@@ -15,9 +15,10 @@ namespace flurm::dbd {
 struct PurgeRules {
   /// Of each store::OldRecords how old they get, as messages say it: hours, days or months with the unit as a bit, and
   /// one for "into an archive first". kNoVal32: they stay.
-  std::array<std::uint32_t, 7> ages;
+  std::array<std::uint32_t, 9> ages;
   std::string folder;  ///< for archives
   std::string script;  ///< does it all instead of us; empty: none
+  std::size_t at_once = 1;  ///< MaxPurgeLimit
 
   /// Errors: einval (an age that is none).
   static Result<PurgeRules> of(const conf::SlurmdbdConf& conf);
@@ -29,7 +30,7 @@ struct PurgeRules {
 
 std::vector<std::string> live_clusters(const acct::Books& books);
 
-/// Takes out of the store what is older than the rules allow, in transactions of some ten thousand records. An archive
+/// Takes out of the store what is older than the rules allow, in transactions of `at_once` records. An archive
 /// is on disk before its records are gone. Errors: db_connection, io (an archive), einval (an age without unit).
 Result<void> purge(store::Store& store, const std::vector<std::string>& clusters, const PurgeRules& rules, TimeS now);
 

@@ -71,7 +71,8 @@ Result<void> Rollup::roll(const std::string& cluster, TimeS start, TimeS end, Ti
     const TimeS to = begin_of(period, until);
     if (from >= to) continue;
     const std::uint64_t begin = io::monotonic_us();
-    result = period == Period::hour ? roll_hours(cluster, from, to) : roll_sums(cluster, period, from, to);
+    if (!disabled_)
+      result = period == Period::hour ? roll_hours(cluster, from, to) : roll_sums(cluster, period, from, to);
     if (!result) break;
     took[index] = io::monotonic_us() - begin;
     // What was asked for out of turn says nothing of what lies between.

@@ -26,6 +26,8 @@ class Rollup {
   Result<void> run(TimeS start, TimeS end, TimeS now, Turn turn);
   /// TrackWCKey of another configuration. Any thread.
   void set_track_wckey(bool track) { track_wckey_ = track; }
+  /// DisableRollups: periods are marked as done without being computed. Any thread.
+  void set_disabled(bool disabled) { disabled_ = disabled; }
   /// Ends what runs at the next opportunity. Any thread.
   void stop() { stopping_ = true; }
 
@@ -44,7 +46,7 @@ class Rollup {
   Ledger& ledger_;
   Statistics& statistics_;
   std::atomic<bool> track_wckey_;
-  std::atomic<bool> stopping_ = false;
+  std::atomic<bool> stopping_ = false, disabled_ = false;
 };
 
 }  // namespace flurm::dbd

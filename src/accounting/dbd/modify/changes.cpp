@@ -28,6 +28,10 @@ bool is_administrator(const acct::Books& books, const Actor& actor) {
   return level_of(books, actor) >= acct::AdminLevel::admin;
 }
 
+acct::Coordinated coordinated_by(const acct::Books& books, const Actor& actor) {
+  return actor.may_coordinate ? acct::coordinated(books, actor.name) : acct::Coordinated();
+}
+
 bool may_send(rpc::Sender sender, const acct::Books& books, const Actor& actor) {
   switch (sender) {
     case rpc::Sender::operators:
@@ -49,8 +53,7 @@ std::vector<std::uint32_t> default_qos(const acct::Books& books, const Policy& p
 }
 
 bool may_change(const Change& change, const std::string& account) {
-  return is_operator(change.books, change.actor) ||
-         acct::coordinated(change.books, change.actor.name).contains(account);
+  return is_operator(change.books, change.actor) || coordinated_by(change.books, change.actor).contains(account);
 }
 
 namespace {
@@ -119,7 +122,8 @@ std::optional<Outcome> take_assocs(const Change& change, const std::set<std::uin
   std::vector<std::string> refused = change.actor.version < wire::v23_11
                                          ? defaults_among_others(books, guarded)
                                          : defaults_kept(books, acct::with_below(books, guarded));
-  if (!refused.empty()) return Outcome::list(std::move(refused), Errc::no_remove_default_account);
+  if (!refused.empty() && change.policy.needs_default_account)
+    return Outcome::list(std::move(refused), Errc::no_remove_default_account);
   std::map<std::string, std::vector<std::uint32_t>> by_cluster;
   for (std::uint32_t id : all)
     if (const acct::Assoc* assoc = books.assocs().find(id)) by_cluster[assoc->cluster].push_back(assoc->number());

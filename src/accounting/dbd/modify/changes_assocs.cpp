@@ -63,7 +63,7 @@ Outcome add_assocs(const Change& change, const wire::AssocList& message) {
   if (!is_op) {
     if (!books.users.find_live(change.actor.name))
       return Outcome::refused(Errc::error, "Your user has not been added to the accounting system yet.");
-    const auto own = acct::coordinated(books, change.actor.name);
+    const auto own = coordinated_by(books, change.actor);
     for (const wire::AssocRec& each : message.list) {
       const std::string account = !each.user.empty() ? each.acct : each.parent_acct.empty() ? "root" : each.parent_acct;
       if (!own.contains(account)) return Outcome::no_right();
@@ -85,7 +85,7 @@ Outcome add_assocs(const Change& change, const wire::AssocList& message) {
     wish.account = each.acct;
     wish.user = each.user;
     wish.partition = each.user.empty() ? "" : each.partition;
-    dbd::change(wish, each);
+    dbd::change(wish, each, change.actor.version);
     const std::string parent = each.parent_acct.empty() ? "root" : each.parent_acct;
     // Neighbours made one after the other stand in that order, before those that were there.
     const std::pair place(each.cluster, each.user.empty() ? parent : each.acct);
@@ -102,7 +102,8 @@ Outcome add_assocs(const Change& change, const wire::AssocList& message) {
     if (each.is_def == 1 && (is_op || !books.default_assoc(each.cluster, each.user)))
       acct::make_default(books, id, change.now);
   }
-  for (const auto& [cluster, user] : touched) acct::ensure_default(books, cluster, user, change.now);
+  if (change.policy.needs_default_account)
+    for (const auto& [cluster, user] : touched) acct::ensure_default(books, cluster, user, change.now);
   return Outcome::done();
 }
 
@@ -152,7 +153,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
   acct::Books& books = change.books;
   wire::AssocRec wish = message.rec;
   const bool is_op = is_operator(books, change.actor);
-  const auto coordinates = acct::coordinated(books, change.actor.name);
+  const auto coordinates = coordinated_by(books, change.actor);
   // Users may choose their own default account and default QOS, and nothing else.
   const bool own_default = !is_op && coordinates.empty() && message.cond.user_list &&
                            message.cond.user_list->size() == 1 && message.cond.user_list->front() == change.actor.name;
@@ -188,7 +189,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
     }
     names.push_back(name);
     acct::Assoc changed = *books.assocs().find(placed.assoc->id);
-    dbd::change(changed, wish);
+    dbd::change(changed, wish, change.actor.version);
     changed.modified = change.now;
     const std::uint32_t id = changed.id;
     const bool user = !changed.user.empty();
@@ -205,7 +206,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
 Outcome remove_assocs(const Change& change, const wire::AssocCond& cond) {
   const acct::Books& books = change.books;
   const bool is_op = is_operator(books, change.actor);
-  const auto coordinates = acct::coordinated(books, change.actor.name);
+  const auto coordinates = coordinated_by(books, change.actor);
   if (!is_op && coordinates.empty()) return Outcome::no_right();
   std::vector<std::string> names;
   std::set<std::uint32_t> ids;

@@ -43,7 +43,7 @@ const char* level_name(std::uint16_t level) {
 
 Outcome add_accounts_cond(const Change& change, const wire::AddAccountsCond& message) {
   const acct::Books& books = change.books;
-  if (!is_operator(books, change.actor) && acct::coordinated(books, change.actor.name).empty())
+  if (!is_operator(books, change.actor) && coordinated_by(books, change.actor).empty())
     return Outcome::refused(Errc::access_denied, "Only admins/operators/coordinators can add accounts");
   const std::string parent = message.cond.assoc.parent_acct.empty() ? "root" : message.cond.assoc.parent_acct;
   const std::string description = message.rec.description.value_or("");
@@ -56,6 +56,7 @@ Outcome add_accounts_cond(const Change& change, const wire::AddAccountsCond& mes
     text += fmt::format("  {}\n", name);
     wire::AccountRec& rec = accounts.list.emplace_back();
     rec.name = name;
+    rec.flags = message.rec.flags;
     rec.description = description.empty() ? name : description;
     rec.organization = !organization.empty() ? organization : parent != "root" ? parent : name;
   }
@@ -101,7 +102,7 @@ Outcome add_users_cond(const Change& change, const wire::AddUsersCond& message) 
   if (!is_operator(books, change.actor)) {
     if (wish.admin_level != 0)
       return Outcome::refused(Errc::access_denied, "Only admins/operators can add an admin/operator");
-    if (acct::coordinated(books, change.actor.name).empty())
+    if (coordinated_by(books, change.actor).empty())
       return Outcome::refused(Errc::access_denied, "Only admins/operators/coordinators can add accounts");
   }
   std::string text, places, keys;

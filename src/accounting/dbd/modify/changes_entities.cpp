@@ -63,7 +63,7 @@ Outcome add_clusters(const Change& change, const wire::ClusterList& message) {
     if (auto joined = change_federation(change.books, cluster, each); !joined)
       return Outcome::refused(joined.error().code, "Failed to add cluster.");
     acct::Assoc root;
-    dbd::change(root, each.root_assoc);
+    dbd::change(root, each.root_assoc, change.actor.version);
     if (root.qos.empty()) root.qos = default_qos(change.books, change.policy);
     acct::add_cluster(change.books, std::move(cluster), root, change.now);
     const std::string limits = in_words(each.root_assoc);
@@ -125,7 +125,7 @@ Outcome remove_clusters(const Change& change, const wire::ClusterCond& cond) {
 
 Outcome add_accounts(const Change& change, const wire::AccountList& message) {
   const bool is_op = is_operator(change.books, change.actor);
-  if (!is_op && acct::coordinated(change.books, change.actor.name).empty()) return Outcome::no_right();
+  if (!is_op && coordinated_by(change.books, change.actor).empty()) return Outcome::no_right();
   wire::AssocList assocs;
   for (const wire::AccountRec& each : message.list) {
     if (each.name.empty()) return Outcome::refused(Errc::error, "An account needs a name");
@@ -136,7 +136,12 @@ Outcome add_accounts(const Change& change, const wire::AccountList& message) {
     account.organization = each.organization.value_or("");
     account.created = old ? old->created : change.now;
     account.modified = change.now;
-    if (old && !old->deleted) account.coordinators = old->coordinators;
+    if (old && !old->deleted) {
+      account.coordinators = old->coordinators;
+      account.users_coordinate = old->users_coordinate;
+    }
+    const bool sets_flags = acct::change_flags(account, each.flags);
+    if (sets_flags && old && !old->deleted && !is_op) return Outcome::no_right();
     change.note(each.name,
                 fmt::format("description='{}', organization='{}'", account.description, account.organization));
     change.books.accounts.set(each.name, std::move(account));
@@ -151,26 +156,28 @@ std::vector<std::string> select_accounts(const acct::Books& books, const wire::A
   std::vector<std::string> names;
   const Wanted named(cond.assoc_cond.acct_list);
   for (const auto& [name, each] : books.accounts.rows())
-    if (!each->deleted && named(name) && wanted(cond.description_list, each->description) &&
-        wanted(cond.organization_list, each->organization))
-      names.push_back(name);
+    if (!each->deleted && named(name) && has_attributes(*each, cond)) names.push_back(name);
   return names;
 }
 
 }  // namespace
 
 Outcome modify_accounts(const Change& change, const wire::ModifyAccounts& message) {
-  if (!message.rec.description && !message.rec.organization) return Outcome::nothing();
+  acct::Account flagged;
+  const bool sets_flags = acct::change_flags(flagged, message.rec.flags);
+  if (!message.rec.description && !message.rec.organization && !sets_flags) return Outcome::nothing();
   std::vector<std::string> names = select_accounts(change.books, message.cond);
   if (names.empty()) return Outcome::nothing();
   std::string info;
   for (const std::string& name : names) {
     acct::Account changed = *change.books.accounts.find(name);
     if (message.rec.description) changed.description = *message.rec.description;
+    acct::change_flags(changed, message.rec.flags);
     if (message.rec.organization) changed.organization = *message.rec.organization;
     changed.modified = change.now;
     change.books.accounts.set(name, std::move(changed));
   }
+  if (sets_flags) add_to(info, fmt::format("flags={}", to_wire(flagged).flags));
   if (message.rec.description) add_to(info, fmt::format("description='{}'", *message.rec.description));
   if (message.rec.organization) add_to(info, fmt::format("organization='{}'", *message.rec.organization));
   change.note("(" + named(names) + ")", info);
@@ -194,7 +201,7 @@ Outcome remove_accounts(const Change& change, const wire::AccountCond& cond) {
 
 Outcome add_users(const Change& change, const wire::UserList& message) {
   const bool is_op = is_operator(change.books, change.actor);
-  if (!is_op && acct::coordinated(change.books, change.actor.name).empty()) return Outcome::no_right();
+  if (!is_op && coordinated_by(change.books, change.actor).empty()) return Outcome::no_right();
   wire::AssocList assocs;
   wire::WckeyList wckeys;
   for (const wire::UserRec& each : message.list) {
@@ -329,7 +336,7 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
 Outcome remove_users(const Change& change, const wire::UserCond& cond) {
   acct::Books& books = change.books;
   const bool is_op = is_operator(books, change.actor);
-  const auto coordinates = acct::coordinated(books, change.actor.name);
+  const auto coordinates = coordinated_by(books, change.actor);
   if (!is_op && coordinates.empty()) return Outcome::no_right();
   std::vector<std::string> names = select_users(books, cond);
   if (names.empty() && !names_users(cond)) return Outcome::refused(Errc::success, "No error");
@@ -378,7 +385,7 @@ Outcome add_coordinators(const Change& change, const wire::AcctCoord& message) {
 }
 
 Outcome remove_coordinators(const Change& change, const wire::AcctCoord& message) {
-  if (!is_operator(change.books, change.actor) && acct::coordinated(change.books, change.actor.name).empty())
+  if (!is_operator(change.books, change.actor) && coordinated_by(change.books, change.actor).empty())
     return Outcome::no_right();
   std::vector<std::string> names;
   const Wanted accounts(message.acct_list), leaving(message.cond.assoc_cond.user_list);

@@ -19,7 +19,7 @@ Outcome add_qos(const Change& change, const wire::QosList& message) {
     qos.name = each.name;
     qos.created = old ? old->created : change.now;
     qos.modified = change.now;
-    dbd::change(qos, each);
+    dbd::change(qos, each, change.actor.version);
     if (acct::preemption_loop(change.books, qos.id, qos.preempt))
       return Outcome::refused(Errc::qos_preemption_loop, "QOS Preemption loop detected");
     change.books.qos.set(qos.id, std::move(qos));
@@ -35,7 +35,7 @@ Outcome modify_qos(const Change& change, const wire::ModifyQos& message) {
   std::string where;
   for (std::uint32_t id : select_qos(change.books, message.cond, false)) {
     acct::Qos changed = *change.books.qos.find(id);
-    dbd::change(changed, message.rec);
+    dbd::change(changed, message.rec, change.actor.version);
     changed.modified = change.now;
     if (acct::preemption_loop(change.books, id, changed.preempt))
       return Outcome::refused(Errc::qos_preemption_loop, "QOS Preemption loop detected");

@@ -40,6 +40,14 @@ std::string share_name(const acct::Resource& resource, const std::string& cluste
   return fmt::format("Cluster - {}\t- {}", cluster, full_name(resource));
 }
 
+/// slurm 26.05 slurm/slurm_errno.h ESLURM_INVALID_SHARED_POOL_ALLOWED
+constexpr Errc kInvalidPoolShare{7014};
+
+bool splits_shared_pool(const acct::Resource& resource) {
+  const auto is_part = [&](const auto& share) { return share.second != 0 && share.second != resource.shared_max(); };
+  return resource.flags & acct::Resource::kSharedPool && std::ranges::any_of(resource.shares, is_part);
+}
+
 constexpr const char* kNotAdded = "Failed to add system resource.";
 
 }  // namespace
@@ -84,6 +92,7 @@ Outcome add_resources(const Change& change, const wire::ResList& message) {
     }
     for (const wire::ClusResRec& share : each.clus_res_list) {
       resource.shares[share.cluster] = acct::share_of(share).value_or(0);
+      if (splits_shared_pool(resource)) return Outcome::refused(kInvalidPoolShare, kNotAdded);
       if (resource.shared() > resource.shared_max()) return Outcome::refused(Errc::over_allocate, kNotAdded);
       change.note(fmt::format("{}@{}", resource.id, share.cluster),
                   fmt::format("percent_allowed={}", resource.shares[share.cluster]));
@@ -97,7 +106,8 @@ Outcome add_resources(const Change& change, const wire::ResList& message) {
 Outcome modify_resources(const Change& change, const wire::ModifyRes& message) {
   const wire::ResRec& wish = message.rec;
   const auto share = acct::share_of(wish);
-  const bool counts = wish.count != kNoVal32 || wish.type != 0 || !(wish.flags & wire::flag_wish::not_set);
+  const bool counts = wish.count != kNoVal32 || wish.last_consumed != kNoVal32 || wish.type != 0 ||
+                      !(wish.flags & wire::flag_wish::not_set);
   if (!counts && !share && !wish.description && wish.manager.empty()) return Outcome::unaffected();
   const bool of_clusters = share || !message.cond.cluster_list.empty() || !message.cond.allowed_list.empty();
   std::vector<std::string> names;
@@ -109,7 +119,10 @@ Outcome modify_resources(const Change& change, const wire::ModifyRes& message) {
     acct::change(changed, wish);
     if (share)
       for (const std::string& cluster : clusters) changed.shares[cluster] = *share;
-    if (share && changed.shared() > changed.shared_max())
+    const bool toggles_pool = (changed.flags ^ each->flags) & acct::Resource::kSharedPool;
+    if ((share || toggles_pool) && splits_shared_pool(changed))
+      return Outcome::refused(kInvalidPoolShare, "With SharedPool, Allowed must be 0 or the whole resource");
+    if ((share || toggles_pool) && changed.shared() > changed.shared_max())
       return Outcome::refused(Errc::over_allocate, "You can not allocate more than 100% of a resource");
     changed.modified = change.now;
     if (!of_clusters) names.push_back(full_name(changed));

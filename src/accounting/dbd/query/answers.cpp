@@ -100,7 +100,7 @@ wire::ClusterList get_clusters(const Question& question, const wire::ClusterCond
 wire::AccountList get_accounts(const Question& question, const wire::AccountCond& cond) {
   const acct::Books& books = *question.books;
   wire::AccountList answer;
-  const auto own = question.hidden.accounts ? acct::coordinated(books, question.actor.name) : acct::Coordinated();
+  const auto own = question.hidden.accounts ? coordinated_by(books, question.actor) : acct::Coordinated();
   if (question.hidden.accounts && own.empty()) {
     answer.return_code = static_cast<std::uint32_t>(Errc::access_denied);
     return answer;
@@ -117,8 +117,7 @@ wire::AccountList get_accounts(const Question& question, const wire::AccountCond
   for (const auto& [name, each] : books.accounts.rows()) {
     if ((each->deleted && !cond.with_deleted) || !named(name)) continue;
     if (question.hidden.accounts && !own.contains(name)) continue;
-    if (!wanted(cond.description_list, each->description) || !wanted(cond.organization_list, each->organization))
-      continue;
+    if (!has_attributes(*each, cond)) continue;
     wire::AccountRec rec = to_wire(*each);
     if (cond.with_coords) rec.coordinators = acct::to_wire(acct::coordinators_of(books, name));
     if (auto at = assocs.find(name); at != assocs.end()) rec.assoc_list = std::move(at->second);

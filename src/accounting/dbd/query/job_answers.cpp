@@ -438,7 +438,7 @@ void sift(std::vector<acct::Job>& jobs, const Question& question, const JobFilte
   // Scripts and environments are nobody else's, whatever the configuration says.
   if (question.hidden.jobs || (cond.flags & (wire::JobCond::scripts_only | wire::JobCond::environments_only) &&
                                !is_operator(*question.books, question.actor))) {
-    const acct::OwnAssocs own(*question.books, question.actor.name);
+    const acct::OwnAssocs own(question.actor.name, coordinated_by(*question.books, question.actor));
     std::erase_if(jobs, [&](const acct::Job& job) {
       const acct::Assoc* assoc = question.books->find_assoc(job.cluster, job.assoc_id);
       return job.uid != question.actor.uid && !(assoc && own.contains(*assoc));

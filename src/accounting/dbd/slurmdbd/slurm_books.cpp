@@ -4,6 +4,7 @@
 #include <charconv>
 #include <tuple>
 
+#include "acct_wire/translate.hpp"
 #include "dbd/slurmdbd/slurm_tables.hpp"
 
 namespace flurm::dbd {
@@ -205,6 +206,7 @@ void add_resources(acct::Books& books, store::Session& session) {
     resource.server = row.text("server");
     resource.count = row.small("count");
     resource.type = row.small("type");
+    resource.last_consumed = row.small("last_consumed");
     resource.flags = row.small("flags");
     stamp(row, resource);
     const std::uint32_t id = resource.id;
@@ -243,6 +245,7 @@ void add_entities(acct::Books& books, store::Session& session) {
     account.name = row.text("name");
     account.description = row.text("description");
     account.organization = row.text("organization");
+    acct::change_flags(account, row.small("flags"));
     stamp(row, account);
     books.accounts.set(row.text("name"), std::move(account));
   });

@@ -252,6 +252,9 @@ class Loading {
         writer_.put(acct::Suspension{job, row.time("time_start"), row.time("time_end")});
         return {};
       }
+      case OldRecords::scripts:
+      case OldRecords::environments:
+        return {};  // no table has these kinds
       case OldRecords::events:
         writer_.put(event_of(row, cluster));
         return {};

@@ -21,7 +21,7 @@ Result<std::int64_t> token_lifespan(const std::string& parameters, std::uint64_t
   if (std::string text; conf::has_option(parameters, "max_token_lifespan", &text)) {
     const auto number = conf::parse_number(text, 1, kLifespanMaxS);
     if (!number) log(Level::error, "token.no_limit", {{"max_token_lifespan", text}, {"error", number.error().text}});
-    most_s = number.value_or(most_s);
+    most_s = number.value_or(kUsualLifespanS);
   }
   if (asked_s > kLifespanMaxS) return fail(Errc::einval, "lifespan exceeds the maximum of {} s", kLifespanMaxS);
   if (asked_s > most_s && !privileged)

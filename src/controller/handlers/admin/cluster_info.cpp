@@ -7,6 +7,7 @@
 #include "handlers/context/handlers.hpp"
 #include "io/clock.hpp"
 #include "model/licenses.hpp"
+#include "state/licenses.hpp"
 #include "translate/build_info.hpp"
 #include "translate/federation.hpp"
 #include "translate/reservation.hpp"
@@ -159,18 +160,21 @@ Answer license_info(Controller& c, const Call& call) {
   const auto state = c.replica.snapshot();
   wire::LicenseInfoMsg response;
   response.last_update = state->now;
-  model::Licenses used;
-  state->active.for_each([&](std::uint64_t, const auto& job) {
-    if (job->state.running() || job->state.suspended())
-      for (const auto& [name, count] : model::licenses_of(job->request->licenses)) used[name] += count;
-    return true;
-  });
+  model::Licenses used = state::licenses_in_use(*state);
   for (const auto& [name, total] : model::licenses_of(state->licenses())) {
     wire::LicenseInfo info;
     info.name = name;
     info.total = static_cast<std::uint32_t>(std::min<std::uint64_t>(total, kInfinite32));
     info.in_use = static_cast<std::uint32_t>(std::min<std::uint64_t>(used[name], kInfinite32));
-    info.remote = name.find('@') != name.npos;
+    const std::size_t at = name.rfind('@');
+    info.remote = at != name.npos;
+    if (const auto* resource =
+            state->books->find_resource(name.substr(0, at), name.substr(at + 1), acct::Resource::kLicense);
+        resource && info.remote) {
+      info.last_consumed = resource->last_consumed;
+      info.last_deficit = static_cast<std::uint32_t>(model::license_count(state->license_deficits, name));
+      info.last_update = resource->modified;
+    }
     info.reserved = reserved_licenses(*state, name, io::now());
     response.lic_array.push_back(std::move(info));
   }

@@ -1,4 +1,5 @@
 // handlers/jobs/resource_layout.cpp — scontrol show resources.
+#include "base/bitmap.hpp"
 #include "handlers/context/handlers.hpp"
 #include "wire/msg/allocation.hpp"
 #include "wire/msg/job_requests.hpp"

@@ -119,7 +119,8 @@ Result<void> change_users(model::Reservation& r, const std::string& text, const 
     const auto known = std::ranges::find(r.user_ids, ids[i]);
     const auto at = known - r.user_ids.begin();
     if (removes(changes[i], r.users_denied)) {
-      if (known == r.user_ids.end()) continue;
+      if (known == r.user_ids.end())
+        return fail(Errc::user_id_missing, "user {} is not listed in the reservation", changes[i].name);
       r.user_ids.erase(known);
       names.erase(names.begin() + at);
     } else if (known == r.user_ids.end()) {

@@ -9,6 +9,7 @@
 #include "handlers/context/controller.hpp"
 #include "handlers/nodes/node_changes.hpp"
 #include "handlers/reservations/reservation_lists.hpp"
+#include "handlers/reservations/reservation_tres.hpp"
 #include "leader/reservation_keeper.hpp"
 #include "leader/scheduler.hpp"
 #include "sched/timeline/reserve.hpp"
@@ -27,7 +28,8 @@ constexpr std::int64_t kLateS = 600;  // a time so far back is still taken for n
 constexpr std::uint64_t kCreateFlags = flag::maint | flag::flex | flag::overlap | flag::ignore_jobs | flag::recurring |
                                        flag::static_nodes | flag::any_nodes | flag::part_nodes | flag::first_cores |
                                        flag::time_float | flag::purge_comp | flag::replace | flag::replace_down |
-                                       flag::no_hold_jobs | flag::magnetic | flag::user_delete;
+                                       flag::no_hold_jobs | flag::magnetic | flag::user_delete | flag::tres_per_node |
+                                       flag::force_start;
 
 /// Flags that an update sets, and those by which it takes them back; 0: it cannot.
 struct Pair {
@@ -115,7 +117,7 @@ Result<void> take_times(const UpdateReservation& asked, TimeS now, Reservation& 
   r.start = given(asked.start_time) ? asked.start_time : now;
   if (r.has(flag::time_float))
     r.start = std::max(r.start, now);
-  else if (r.start < now - kLateS)
+  else if (r.start < now - kLateS && !r.has(flag::force_start))
     return fail(Errc::invalid_time_value, "StartTime is in the past");
   r.duration = asked.duration;
   if (given(asked.end_time))
@@ -172,36 +174,45 @@ Result<void> check_keeps_something(const Reservation& r) {
 }
 
 /// Slurm looks at a list of nodes before it looks for cores on them.
-Result<void> choose_nodes(const state::ClusterState& state, const UpdateReservation& asked, TimeS now, Reservation& r) {
+Result<void> choose_nodes(const state::ClusterState& state, const UpdateReservation& asked,
+                          const std::vector<model::GresCount>& gres, TimeS now, Reservation& r) {
+  if (!gres.empty()) r.flags |= flag::gres;
+  if (!gres.empty() && r.has(flag::any_nodes | flag::replace | flag::replace_down))
+    return fail(Errc::not_supported, "GRES cannot be combined with ANY_NODES or REPLACE");
   sched::Wish wish = sched::wish_of(r);
   wish.core_counts = counts(asked.core_cnts, asked.core_cnt);
+  wish.gres = gres;
+  const bool whole_nodes = wish.core_counts.empty() && gres.empty();
   if (given(asked.node_list)) {
     FLURM_TRY_VOID(take_nodes(state, *asked.node_list, r));
     Reservation without_jobs = r;
-    if (!wish.core_counts.empty()) without_jobs.flags |= flag::ignore_jobs;
+    if (!whole_nodes) without_jobs.flags |= flag::ignore_jobs;
     FLURM_TRY_VOID(check_obstacle(state, without_jobs, nullptr, now));
-    if (wish.core_counts.empty()) return {};
-    if (wish.core_counts.size() < r.nodes.size())
-      return fail(Errc::invalid_core_count, "CoreCnt has {} values for {} nodes", wish.core_counts.size(),
-                  r.nodes.size());
-    wish.core_counts.resize(r.nodes.size());
+    if (whole_nodes) return {};
+    r.flags &= ~(gres.empty() ? 0 : flag::all_nodes | flag::part_nodes);  // which stand for whole nodes
+    const bool is_total = asked.core_cnts.empty();  // clients before 23.11 send a count for each node
+    if (!wish.core_counts.empty() && (is_total ? wish.core_counts.front() : wish.core_counts.size()) < r.nodes.size())
+      return fail(Errc::invalid_core_count, "CoreCnt does not cover all {} nodes", r.nodes.size());
+    if (is_total)
+      wish.node_counts = {static_cast<std::uint32_t>(r.nodes.size())};
+    else
+      wish.core_counts.resize(r.nodes.size());
     wish.among = ids_of(r.nodes);
   } else {
     if (r.has(flag::any_nodes)) return {};
     r.flags &= ~flag::part_nodes;
     wish.node_counts = node_counts(asked);
-    if (wish.node_counts.empty() && wish.core_counts.empty())
-      return fail(Errc::invalid_node_name, "no nodes requested");
+    if (wish.node_counts.empty() && whole_nodes) return fail(Errc::invalid_node_name, "no nodes requested");
   }
   if (r.partition.empty()) {
     const model::Partition* fallback = state.default_partition();
     if (!fallback) return fail(Errc::default_partition_not_set);
     r.partition = wish.partition = fallback->name;
   }
-  if (!wish.core_counts.empty() && state.settings.select_linear)
+  if (!whole_nodes && state.settings.select_linear)
     return fail(Errc::invalid_cpu_count, "cores cannot be reserved with select/linear");
   FLURM_TRY(r.nodes, sched::choose_reserved(scheduler_view(state), wish, now));
-  r.whole_nodes = wish.core_counts.empty();
+  r.whole_nodes = whole_nodes;
   return {};
 }
 
@@ -222,8 +233,9 @@ Result<void> take_access(const state::ClusterState& state, const UpdateReservati
 
 }  // namespace
 
-Result<Reservation> new_reservation(const state::ClusterState& state, const UpdateReservation& asked,
-                                    const People& people, TimeS now) {
+Result<Reservation> new_reservation(const state::ClusterState& state, UpdateReservation asked, const People& people,
+                                    TimeS now) {
+  FLURM_TRY(const auto gres, expand_tres(state, asked));
   Reservation r;
   r.name = asked.name.value_or("");
   r.flags = asked.flags == kNoVal64 ? 0 : asked.flags & kCreateFlags;
@@ -247,7 +259,7 @@ Result<Reservation> new_reservation(const state::ClusterState& state, const Upda
   if (asked.purge_comp_time != kNoVal32) r.purge_after_s = asked.purge_comp_time;
   const bool floats = r.has(flag::time_float);
   r.flags &= ~flag::time_float;  // it is looked at from now
-  FLURM_TRY_VOID(choose_nodes(state, asked, now, r));
+  FLURM_TRY_VOID(choose_nodes(state, asked, gres, now, r));
   if (!counts(asked.core_cnts, asked.core_cnt).empty() && r.whole_nodes)
     return fail(Errc::invalid_cpu_count, "CoreCnt requires nodes");
   FLURM_TRY_VOID(check_keeps_something(r));
@@ -395,10 +407,12 @@ Result<void> change_nodes(const state::ClusterState& state, const UpdateReservat
 
 }  // namespace
 
-Result<Reservation> changed_reservation(const state::ClusterState& state, const UpdateReservation& asked,
-                                        const People& people, TimeS now, bool& skips) {
+Result<Reservation> changed_reservation(const state::ClusterState& state, UpdateReservation asked, const People& people,
+                                        TimeS now, bool& skips) {
   const Reservation* old = state.reservation(asked.name.value_or(""));
   if (!old) return fail(Errc::reservation_invalid, "unknown reservation {}", asked.name.value_or(""));
+  FLURM_TRY(const auto gres, expand_tres(state, asked));
+  if (!gres.empty()) return fail(Errc::not_supported, "the GRES of a reservation cannot be changed");
   Reservation r = *old;
   const bool other_nodes = asked.node_list || !asked.node_cnts.empty() || asked.node_cnt != kNoVal32;
   if ((!r.whole_nodes && other_nodes) || !counts(asked.core_cnts, asked.core_cnt).empty())

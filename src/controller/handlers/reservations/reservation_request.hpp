@@ -23,13 +23,13 @@ struct People {
 /// invalid_partition_name, reservation_user_group, reservation_empty, invalid_account, user_id_missing,
 /// group_id_missing, invalid_licenses, not_supported, reservation_overlap, nodes_busy, invalid_core_count,
 /// reservation_invalid, and those of sched::choose_reserved(). Source: slurm 22.05 reservation.c create_resv().
-Result<model::Reservation> new_reservation(const state::ClusterState& state, const wire::UpdateReservation& asked,
+Result<model::Reservation> new_reservation(const state::ClusterState& state, wire::UpdateReservation asked,
                                            const People& people, TimeS now);
 
 /// What update makes of the one of that name. `skips` goes out true when its next occurrence is to be left out: it is
 /// then moved on already. Errors: reservation_invalid, core_reservation_update, not_supported, reservation_no_skip,
 /// reservation_started, reservation_busy, and those above. Source: slurm 22.05 reservation.c update_resv().
-Result<model::Reservation> changed_reservation(const state::ClusterState& state, const wire::UpdateReservation& asked,
+Result<model::Reservation> changed_reservation(const state::ClusterState& state, wire::UpdateReservation asked,
                                                const People& people, TimeS now, bool& skips);
 
 }  // namespace flurm::ctld

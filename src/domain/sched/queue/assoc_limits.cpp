@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "acct/claim.hpp"
+#include "acct/relative_qos.hpp"
 
 namespace flurm::sched {
 
@@ -18,7 +19,8 @@ bool has_threshold(const acct::Qos& qos) {
 
 }  // namespace
 
-AssocLimits::AssocLimits(const View& view, const Cluster& cluster, acct::Running& running, TimeS now) : cluster_(cluster) {
+AssocLimits::AssocLimits(const View& view, const Cluster& cluster, acct::Running& running, TimeS now)
+    : cluster_(cluster), license_deficits_(view.license_deficits) {
   const model::Settings& settings = view.settings;
   if (!view.books || !(settings.enforce & (enforce::assocs | enforce::limits))) return;
   books_ = view.books;
@@ -30,7 +32,8 @@ AssocLimits::AssocLimits(const View& view, const Cluster& cluster, acct::Running
   if (!(settings.enforce & enforce::limits)) return;
   for (const PartitionInfo& info : cluster.partitions())
     partition_qos_.push_back(acct::partition_qos(*books_, info.config.get()));
-  policy_.emplace(books_, view.assoc_usage, view.qos_usage, settings.enforce & enforce::safe);
+  policy_.emplace(acct::with_absolute_limits(books_, view.partitions, view.nodes, settings), view.assoc_usage,
+                  view.qos_usage, settings.enforce & enforce::safe);
   running.update(books_, view.active, settings, [&](std::string_view name) { return cluster.partition_named(name); });
   policy_->count_in(running, now);
 }

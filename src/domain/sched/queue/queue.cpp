@@ -58,7 +58,7 @@ std::span<const ReservationIndex> reservations_of(const model::Job& job, const R
   for (std::string_view name : model::reservation_names(request.reservation)) {
     const auto found =
         std::ranges::find(reservations, name, [](const auto& each) { return std::string_view(each->name); });
-    if (found == reservations.end() || !admits(*found)) return {};
+    if (found == reservations.end() || !((*found)->is_open_to(request) || admits(*found))) return {};
     out.push_back(static_cast<ReservationIndex>(found - reservations.begin()));
   }
   if (!out.empty()) return out;
@@ -120,7 +120,8 @@ void Queue::clear() {
 }
 
 std::uint32_t Queue::claim_kind_of(const model::Job& job) {
-  const std::array<std::uint32_t, 5> key{job.assoc, job.qos, job.request->user_id, job.time_limit, job.qos_by_operator};
+  const std::array<std::uint32_t, 5> key{job.assoc, job.qos, job.request->user_id, job.time_limit,
+                                         job.limits_overridden * 2U + job.qos_by_operator};
   return claim_kinds_.try_emplace(key, static_cast<std::uint32_t>(claim_kinds_.size())).first->second;
 }
 

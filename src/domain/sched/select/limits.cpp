@@ -69,7 +69,8 @@ model::JobReason partition_reason(const model::Job& job, const PartitionInfo& in
                                   const model::Settings& settings, const acct::Books* books) {
   using model::JobReason;
   const model::JobRequest& request = *job.request;
-  switch (broken_limit(request, job.time_limit, info, books ? acct::qos_flags(*books, job.qos) : 0)) {
+  const std::uint32_t time_limit = job.limits_overridden & model::limit_override::time ? kNoVal32 : job.time_limit;
+  switch (broken_limit(request, time_limit, info, books ? acct::qos_flags(*books, job.qos) : 0)) {
     case Errc::success:
       break;
     case Errc::invalid_time_limit:

@@ -24,6 +24,15 @@ void limit_sockets(std::uint32_t cpus_max, const NodeInfo& node, const Word* bus
   }
 }
 
+/// gres_rooms() as if the barred devices were in use.
+std::vector<GresRoom> unreserved_gres(const Barred* barred, NodeIndex node, const Demand& demand, const NodeInfo& info,
+                                      const NodeUse& use, Near near, Cores free) {
+  if (!barred || !barred->devices.contains(node)) return gres_rooms(demand, info, use, near, free);
+  NodeUse more = use;
+  std::ranges::copy(barred->devices.at(node), std::back_inserter(more.gres));
+  return gres_rooms(demand, info, more, near, free);
+}
+
 /// --mem-per-gpu.
 std::uint64_t memory_for(const Demand& demand, const std::vector<model::GresShare>& gres) {
   std::uint64_t memory = 0;
@@ -347,7 +356,7 @@ void Placer::free_cores(const Attempt& a, NodeIndex node, Taken taken, Cores fre
     case Taken::By::nobody:
       break;
   }
-  if (barred_) remove(barred_->data() + node * cluster_.words());
+  if (barred_) remove(barred_->cores.data() + node * cluster_.words());
 }
 
 Room Placer::room_on(const Attempt& a, NodeIndex node, ConstCores free) const {
@@ -377,7 +386,7 @@ Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near,
   if (d.whole_node && count(free) != all) return {};
   if (d.gres.empty()) return offer_of(d, info, room_on(a, node, free), free);
 
-  std::vector<GresRoom> rooms = gres_rooms(d, info, a.usage.at(node), near, free);
+  std::vector<GresRoom> rooms = unreserved_gres(barred_, node, d, info, a.usage.at(node), near, free);
   if (rooms.empty()) return {};
   Offer offer = offer_of(d, info, room_on(a, node, free), free);
   if (offer.cpus == 0) return {};
@@ -480,7 +489,7 @@ std::optional<std::vector<std::vector<model::GresShare>>> Placer::devices_of(con
     free_cores(a, c.node, taken, free);
     nodes.push_back({.node = &info,
                      .use = &use,
-                     .rooms = gres_rooms(d, info, use, near, free),
+                     .rooms = unreserved_gres(barred_, c.node, d, info, use, near, free),
                      .cores = c.cores,
                      .tasks = c.tasks,
                      .taken = {}});

@@ -31,6 +31,12 @@ enum class Outcome : std::uint8_t {
   reserved,     // its reservation does not let it, or not yet
 };
 
+/// What reservations withhold from a job on nodes that it may use.
+struct Barred {
+  std::vector<Word> cores;  // as Cluster::all_cores()
+  std::map<NodeIndex, std::vector<model::GresShare>> devices;
+};
+
 class Placer {
  public:
   explicit Placer(const Cluster& cluster);
@@ -47,8 +53,8 @@ class Placer {
   Outcome place(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& available, Holding& holding,
                 const Bitmap* within = nullptr);
 
-  /// Cores that are out of bounds from now on, as Cluster::all_cores(); null for none.
-  void bar(const std::vector<Word>* cores) { barred_ = cores; }
+  /// Applies until the next call; null for nothing.
+  void bar(const Barred* barred) { barred_ = barred; }
 
   /// The same on `nodes`, without asking why it fails.
   bool fits(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Holding& holding);
@@ -132,7 +138,7 @@ class Placer {
 
   const Cluster& cluster_;
   const Usage *watched_ = nullptr, *also_watched_ = nullptr;
-  const std::vector<Word>* barred_ = nullptr;
+  const Barred* barred_ = nullptr;
   std::array<Kept, 3> kept_;  // by Near
   /// By user too, where that matters.
   using AllKeptForOne = std::map<std::tuple<const Demand*, std::uint32_t, Taken, Near>, KeptForOne>;

@@ -39,7 +39,9 @@ ReservationIndex Reservations::find(std::string_view name) const {
 bool Reservations::concerns(const Claim& claim, ReservationIndex index) const {
   const model::Reservation& other = *all_[index].config;
   if (index == claim.own || other.nodes.empty()) return false;
-  if (claim.own != kNoReservation) return model::keeps_out(config(claim.own), other);
+  if (claim.own != kNoReservation)
+    return model::keeps_out(config(claim.own), other) ||
+           (other.has(flag::gres) && !config(claim.own).has(flag::maint | flag::overlap));
   return !other.tolerates(*claim.request);
 }
 
@@ -48,10 +50,37 @@ bool Reservations::whole_for(const Claim& claim, const Reserved& reserved) const
   return reserved.config->whole_nodes || (claim.own == kNoReservation && claim.shape->demand.whole_node);
 }
 
+Barred& Reservations::barred_of(ReservationAccess& access) const {
+  if (!access.barred) access.barred = std::make_shared<Barred>();
+  access.barred->cores.resize(cluster_.size() * cluster_.words());
+  return *access.barred;
+}
+
+void Reservations::bar_devices(const model::Reservation& reservation, bool others, ReservationAccess& access) const {
+  if (!reservation.has(flag::gres)) return;
+  for (const model::ReservedNode& node : reservation.nodes) {
+    const NodeIndex index = cluster_.index_of(node.node);
+    if (index == kNoNode) continue;
+    for (const model::GresPool& pool : cluster_.node(index).gres) {
+      if (std::ranges::find(node.gres, pool.name, &model::GresShare::name) == node.gres.end()) continue;
+      model::GresShare barred{.name = pool.name, .device_count = pool.devices};
+      for (std::uint32_t device = 0; device < pool.devices; ++device) {
+        const auto has_it = [&](const model::GresShare& each) {
+          return each.name == pool.name && model::has_device(each.devices, device);
+        };
+        if (std::ranges::any_of(node.gres, has_it) != others) model::set_device(barred.devices, device);
+      }
+      barred.count = model::device_count(barred.devices);
+      if (barred.count != 0) barred_of(access).devices[index].push_back(std::move(barred));
+    }
+  }
+}
+
 void Reservations::stay_inside(const Claim& claim, TimeS from, ReservationAccess& access) {
   const Reserved& own = all_[claim.own];
   const model::Reservation& config = *own.config;
-  if (!config.admits_partition(cluster_.partitions()[claim.shape->partition].config->name))
+  if (!config.is_open_to(*claim.request) &&
+      !config.admits_partition(cluster_.partitions()[claim.shape->partition].config->name))
     access.closed = ReservationAccess::Closed::ended;
   if (!config.binds()) return;
   if (from < own.period.start || (config.nodes.empty() && !config.has(flag::any_nodes))) {
@@ -65,9 +94,9 @@ void Reservations::stay_inside(const Claim& claim, TimeS from, ReservationAccess
       !claim.shape->required.subset_of(access.nodes))
     access.closed = ReservationAccess::Closed::ended;
   if (own.cores.empty() || config.has(flag::any_nodes)) return;
-  auto barred = std::make_shared<std::vector<Word>>(own.cores.size());
-  for (std::size_t w = 0; w < own.cores.size(); ++w) (*barred)[w] = ~own.cores[w];
-  access.barred = std::move(barred);
+  Barred& barred = barred_of(access);
+  for (std::size_t w = 0; w < own.cores.size(); ++w) barred.cores[w] = ~own.cores[w];
+  bar_devices(config, true, access);
 }
 
 ReservationAccess Reservations::access(const Claim& claim, TimeS from, TimeS until) {
@@ -78,13 +107,14 @@ ReservationAccess Reservations::access(const Claim& claim, TimeS from, TimeS unt
   if (claim.own != kNoReservation) stay_inside(claim, from, out);
   const Shape& shape = *claim.shape;
   const PartitionInfo& partition = cluster_.partitions()[shape.partition];
-  std::shared_ptr<std::vector<Word>> barred;
   for (ReservationIndex i = 0; i < all_.size(); ++i) {
     const Reserved& other = all_[i];
     if (!concerns(claim, i) || !other.period.meets(from, until)) continue;
     const model::Reservation& config = *other.config;
     having_say.push_back(i);
+    bar_devices(config, false, out);
     if (claim.own != kNoReservation) {
+      if (!config.whole_nodes) continue;
       if (out.nodes.intersects(other.nodes)) out.overlap = true;
       out.nodes.and_not(other.nodes);
       continue;
@@ -104,10 +134,9 @@ ReservationAccess Reservations::access(const Claim& claim, TimeS from, TimeS unt
       out.nodes.and_not(other.nodes);
       continue;
     }
-    if (!barred) barred = std::make_shared<std::vector<Word>>(other.cores.size());
-    for (std::size_t w = 0; w < other.cores.size(); ++w) (*barred)[w] |= other.cores[w];
+    Barred& barred = barred_of(out);
+    for (std::size_t w = 0; w < other.cores.size(); ++w) barred.cores[w] |= other.cores[w];
   }
-  if (barred) out.barred = std::move(barred);
   if (claim.own != kNoReservation && out.closed == ReservationAccess::Closed::no && out.overlap && out.nodes.none())
     out.closed = ReservationAccess::Closed::maintenance;
   if (claim.own == kNoReservation && having_say.empty()) return out;

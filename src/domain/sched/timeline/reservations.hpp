@@ -43,7 +43,7 @@ struct ReservationAccess {
   bool overlap = false;                             // some of its partition is reserved, or of its own reservation
   TimeS until;                                      // Closed::maintenance, required: when that may be otherwise
   Bitmap nodes;                                     // that it may use, of all
-  std::shared_ptr<const std::vector<Word>> barred;  // cores that it may not use, as Cluster::all_cores(); null: none
+  std::shared_ptr<Barred> barred;                   // null: nothing
 };
 
 class Reservations {
@@ -76,6 +76,9 @@ class Reservations {
     model::Licenses licenses;
   };
   bool whole_for(const Claim& claim, const Reserved& reserved) const;
+  Barred& barred_of(ReservationAccess& access) const;
+  /// Bars its devices, or all others of their kinds.
+  void bar_devices(const model::Reservation& reservation, bool others, ReservationAccess& access) const;
   void stay_inside(const Claim& claim, TimeS from, ReservationAccess& access);
 
   const Cluster& cluster_;

@@ -2,8 +2,10 @@
 #include "sched/timeline/reserve.hpp"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 
+#include "sched/timeline/reserve_gres.hpp"
 #include "sched/types/features.hpp"
 
 namespace flurm::sched {
@@ -17,6 +19,7 @@ using ReservedNodes = std::vector<model::ReservedNode>;
 struct Level {
   Bitmap nodes;
   std::vector<Word> taken;  // as Cluster::all_cores()
+  std::map<NodeIndex, std::vector<model::GresShare>> devices;
 };
 
 class Chooser {
@@ -31,6 +34,7 @@ class Chooser {
       FLURM_TRY(const Constraint constraint, read_features());
       const auto nodes_of = [&](std::string_view feature) { return cluster_.with_feature(feature); };
       const auto counted = constraint.counted(nodes_of);
+      if (!counted.empty() && !wish_.gres.empty()) return fail(Errc::not_supported, "feature counts with GRES");
       if (!counted.empty()) return by_feature_counts(counted);
       const Bitmap fit = constraint.nodes(levels_.back().nodes, nodes_of);
       std::uint64_t wanted = 0;
@@ -39,6 +43,7 @@ class Chooser {
         return fail(Errc::requested_node_config_unavailable, "not enough nodes have features {}", wish_.features);
       for (Level& level : levels_) level.nodes &= fit;
     }
+    if (!wish_.gres.empty()) return pick_devices();
     picked_ = Bitmap(cluster_.size());
     if (wish_.core_counts.empty())
       for (std::uint32_t count : wish_.node_counts) pick_nodes(count);
@@ -69,6 +74,26 @@ class Chooser {
     return out;
   }
 
+  /// Without what reservations have at that time, except those with one of the flags `ignored`.
+  Level unreserved(Level free, std::uint64_t ignored) const {
+    model::Reservation made;
+    made.start = wish_.start;
+    made.end = wish_.end;
+    made.flags = wish_.flags;
+    for (const auto& other : view_.reservations) {
+      if (other->name == wish_.replaces || other->has(ignored) || !model::meet(made, *other, now_)) continue;
+      for (const model::ReservedNode& node : other->nodes) {
+        const NodeIndex index = cluster_.index_of(node.node);
+        if (index == kNoNode) continue;
+        for (const model::GresShare& each : node.gres) free.devices[index].push_back(each);
+        if (other->whole_nodes) free.nodes.clear(index);
+        for (std::size_t w = 0; w < std::min(node.cores.size(), cluster_.words()); ++w)
+          free.taken[index * cluster_.words() + w] |= node.cores[w];
+      }
+    }
+    return free;
+  }
+
   Result<void> make_levels() {
     Bitmap all = wish_.among.empty() ? partition_->nodes : indices(wish_.among);
     all.and_not(indices(wish_.apart_from));
@@ -79,22 +104,9 @@ class Chooser {
     });
     const std::vector<Word> none(cluster_.size() * cluster_.words());
     const Bitmap available = online & cluster_.usable();
-    Level free{available, none};
-    model::Reservation made;
-    made.start = wish_.start;
-    made.end = wish_.end;
-    made.flags = wish_.flags;
-    for (const auto& other : view_.reservations) {
-      if (other->name == wish_.replaces || !model::meet(made, *other, now_)) continue;
-      for (const model::ReservedNode& node : other->nodes) {
-        const NodeIndex index = cluster_.index_of(node.node);
-        if (index == kNoNode) continue;
-        if (other->whole_nodes) free.nodes.clear(index);
-        for (std::size_t w = 0; w < std::min(node.cores.size(), cluster_.words()); ++w)
-          free.taken[index * cluster_.words() + w] |= node.cores[w];
-      }
-    }
-    levels_.push_back(std::move(free));
+    levels_.push_back(unreserved({available, none}, 0));
+    if (wish_.core_counts.empty() && wish_.gres.empty())
+      levels_.push_back(unreserved({available, none}, flag::overlap));
     if (has(flag::overlap | flag::maint)) levels_.push_back({available, none});
     if (has(flag::maint)) {
       levels_.push_back({std::move(online), none});
@@ -116,7 +128,7 @@ class Chooser {
 
   Result<ReservedNodes> by_feature_counts(const std::vector<Constraint::Counted>& counted) {
     picked_ = Bitmap(cluster_.size());
-    Level& level = levels_.back();
+    Level& level = has(flag::overlap | flag::maint) ? levels_.back() : levels_.front();
     const Bitmap all = level.nodes;
     Bitmap kept = indices(wish_.kept);
     for (Constraint::Counted part : counted) {
@@ -207,17 +219,38 @@ class Chooser {
     }
   }
 
+  void mark_jobs(Level& level) const {
+    if (has(flag::ignore_jobs)) return;
+    for_each_job([&](const model::Job& job) {
+      for (const model::NodeShare& share : job.allocation->shares) {
+        const NodeIndex node = cluster_.index_of(share.node);
+        if (node == kNoNode) continue;
+        for (std::size_t w = 0; w < std::min(share.cores.size(), cluster_.words()); ++w)
+          level.taken[node * cluster_.words() + w] |= share.cores[w];
+        for (const model::GresShare& each : share.gres) level.devices[node].push_back(each);
+      }
+    });
+  }
+
+  Result<ReservedNodes> pick_devices() {
+    Level& level = levels_.front();
+    mark_jobs(level);
+    GresReserver reserver(wish_);
+    ReservedNodes out;
+    level.nodes.for_each([&](std::size_t i) {
+      const auto node = static_cast<NodeIndex>(i);
+      if (reserver.done()) return;
+      if (auto taken = reserver.take(cluster_.node(node), free_cores(level, node), level.devices[node]))
+        out.push_back(std::move(*taken));
+    });
+    if (!reserver.done()) return fail(Errc::nodes_busy, "not enough devices and cores are available");
+    std::ranges::sort(out, {}, &model::ReservedNode::node);
+    return out;
+  }
+
   void pick_cores() {
     for (Level& level : levels_) {
-      if (!has(flag::ignore_jobs))
-        for_each_job([&](const model::Job& job) {
-          for (const model::NodeShare& share : job.allocation->shares) {
-            const NodeIndex node = cluster_.index_of(share.node);
-            if (node == kNoNode) continue;
-            for (std::size_t w = 0; w < std::min(share.cores.size(), cluster_.words()); ++w)
-              level.taken[node * cluster_.words() + w] |= share.cores[w];
-          }
-        });
+      mark_jobs(level);
       if (pick_cores_on(level)) return;
       picked_.clear_all();
       cores_.clear();
@@ -313,7 +346,8 @@ Result<ReservedNodes> choose_reserved(const View& view, const Wish& wish, TimeS 
 }
 
 ReservedNodes exchanged(const View& view, const Cluster& cluster, const model::Reservation& r, TimeS now) {
-  if (r.nodes.empty() || r.has(flag::spec_nodes | flag::static_nodes) || (!r.whole_nodes && r.nodes.size() > 1))
+  if (r.nodes.empty() || r.has(flag::spec_nodes | flag::static_nodes | flag::maint | flag::gres) ||
+      (!r.whole_nodes && r.nodes.size() > 1))
     return r.nodes;
   const auto good = [&](const model::ReservedNode& reserved) {
     const model::Node* node = view.nodes.find(reserved.node);

@@ -8,6 +8,7 @@
 #include "state/accounting.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/licenses.hpp"
 
 namespace flurm::state {
 namespace {
@@ -131,7 +132,8 @@ Reply apply_to(ClusterState& state, const PutBooks& command) {
   acct::Books books;
   if (!command.whole) books = *state.books;
   merge(books, command);
-  state.books = std::make_shared<const acct::Books>(std::move(books));
+  const auto before = std::exchange(state.books, std::make_shared<const acct::Books>(std::move(books)));
+  update_license_deficits(state, *before);
   ++state.books_version;
   for (std::uint32_t id : command.assocs_unused) forget_usage(state, id);
   for (std::uint32_t id : command.qos_unused) state.qos_usage.erase(id);

@@ -142,6 +142,10 @@ Reply apply_to(ClusterState& state, const SubmitHetJob& command) {
     part.components.push_back(reply.job);
   }
   if (part.components.empty()) return {.code = Errc::einval};
+  if (auto within = sum_within_submit_limits(state, part.components); !within) {
+    roll_back(state, before);
+    return {.code = within.error().code, .text = within.error().text};
+  }
   for (JobId id : part.components) {
     edit_job(state, id, [&](Job& job) { job.het = part; });
     ++part.offset;

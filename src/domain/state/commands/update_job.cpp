@@ -195,6 +195,19 @@ Errc check_limits(ClusterState& state, const Job& before, const Job& after, cons
   return Errc::accounting_policy;
 }
 
+/// An operator's value overrides limits until the user changes what they depend on.
+/// Source: slurm 26.05 src/slurmctld/job_mgr.c _update_job(), ADMIN_SET_LIMIT.
+std::uint8_t overrides_after(std::uint8_t before, const UpdateJobs& c) {
+  namespace bit = model::limit_override;
+  const int time = c.time_limit || c.end_time ? bit::time : 0;
+  const int size = (c.min_cpus || c.max_cpus ? bit::cpus : 0) |
+                   (c.min_nodes || c.max_nodes || c.num_tasks ? bit::nodes : 0) | (c.pn_min_memory ? bit::memory : 0);
+  if (c.by_operator) return static_cast<std::uint8_t>(before | time | size);
+  if (c.partitions || c.qos || c.account) return 0;
+  const bool resizes = size || c.cpus_per_task || c.pn_min_cpus || c.req_nodes || c.shared || changes_tres(c);
+  return static_cast<std::uint8_t>((resizes ? before & bit::time : before) & ~time);
+}
+
 /// All records of an array get the same dependencies. The search for a circle may take the whole queue, and is made once.
 class Circles {
  public:
@@ -297,6 +310,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
     job.partition = *c.partitions;
   }
   if (const Errc code = check_limits(state, before, job, c); code != Errc::success) return code;
+  if (state.format >= kHasCurrentLimits) job.limits_overridden = overrides_after(job.limits_overridden, c);
   if (c.reset_accrue_time && job.accrue_time) job.accrue_time = state.now;
   if (c.requeue) job.requeue_allowed = *c.requeue != 0;
   if (c.array_throttle && job.array) job.array->max_running = *c.array_throttle;

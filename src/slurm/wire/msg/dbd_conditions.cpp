@@ -78,7 +78,13 @@ void fields(Archive& ar, QosCond& m) {
 void fields(Archive& ar, AccountCond& m) {
   ar("assoc_cond", m.assoc_cond);
   ar("description_list", absent_if_empty(m.description_list));
-  ar("flags", Flags<std::uint32_t>{{{&m.with_deleted, 1}, {&m.with_assocs, 2}, {&m.with_coords, 4}}}, since(v24_05));
+  ar("flags",
+     Flags<std::uint32_t>{{{&m.with_deleted, 1},
+                           {&m.with_assocs, 2},
+                           {&m.with_coords, 4},
+                           {&m.no_users_are_coords, 8},
+                           {&m.users_are_coords, 1 << 16}}},
+     since(v24_05));
   ar("organization_list", absent_if_empty(m.organization_list));
   ar("with_assocs", as<std::uint16_t>(m.with_assocs), until(v24_05));
   ar("with_coords", as<std::uint16_t>(m.with_coords), until(v24_05));

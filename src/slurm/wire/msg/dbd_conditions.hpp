@@ -38,6 +38,7 @@ struct AccountCond {
   AssocCond assoc_cond;
   std::vector<std::string> description_list, organization_list;
   bool with_assocs = false, with_coords = false, with_deleted = false;
+  bool users_are_coords = false, no_users_are_coords = false;  ///< only accounts with, or without, that flag
   bool operator==(const AccountCond&) const = default;
 };
 void fields(codec::Archive& ar, AccountCond& m);

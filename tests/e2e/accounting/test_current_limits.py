@@ -1,0 +1,314 @@
+"""Accounting, limits, licenses and reservations as current Slurm has them.
+
+FLURM_SLURM selects the clients, and FLURM_DAEMONS=slurm checks the expected results against Slurm's daemons.
+"""
+
+import re
+import time
+import unittest
+
+from harness.cluster import wait_for
+from harness.side_by_side import since, site_of_variant
+from harness.slurm_site import RELEASE, main
+
+USER, OTHER = "daemon", "bin"
+SETTINGS = """AccountingStorageEnforce=limits,qos
+EnforcePartLimits=ANY
+PriorityType=priority/multifactor
+PartitionName=debug Nodes=ALL Default=YES MaxTime=100
+PartitionName=billed Nodes=n1 TRESBillingWeights=CPU=1,Mem=1G,GRES/gpu=10
+PartitionName=closed Nodes=ALL AllowQos=normal
+"""
+SETTINGS += "AccountingStoreFlags=no_stdio\n" * (RELEASE >= "24.05")
+SETTINGS += "PriorityFlags=MAX_TRES_GRES\n" * (RELEASE >= "25.05")
+site = None
+
+
+def setUpModule():
+    global site
+    site = unittest.enterModuleContext(site_of_variant(accounting=True, extra=SETTINGS))
+    wait_for(lambda: any(row["ControlHost"] for row in site.table("cluster")), 60, "the registration")
+    sacctmgr("add account lab")
+    sacctmgr(f"add user {USER},{OTHER} account=lab")
+    wait_accepted()
+
+
+def sacctmgr(line, **options):
+    return site.sacctmgr("-nP", *line.split(), **options).strip()
+
+
+def wait_accepted(*options):
+    wait_for(lambda: site.try_run("sbatch", "--test-only", "-t1", *options, "--wrap=true", user=USER).returncode == 0,
+             60, "the accounting update")
+
+
+class Case(unittest.TestCase):
+    def tearDown(self):
+        site.run("scancel", "--state=pending")
+        site.run("scancel", "--state=running")
+        wait_for(lambda: not site.run("squeue", "-h"), 60, "an empty queue")
+
+    def submit(self, options="", command="sleep 900", user=USER):
+        return site.submit("-o/dev/null", "-t5", *options.split(), "--wrap", command, user=user)
+
+    def running(self, options="", **more):
+        job = self.submit(options, **more)
+        site.wait_state(job, "RUNNING")
+        return job
+
+    def refusal(self, options, user=USER):
+        return site.refused("sbatch", *options.split(), "--wrap=true", user=user)
+
+
+class Records(Case):
+    def sacct(self, job, fields, *options):
+        return site.run("sacct", "-nXPj", job, "-o", fields, *options).strip()
+
+    def ended(self, options=""):
+        job = self.submit(options, "true")
+        wait_for(lambda: self.sacct(job, "state") == "COMPLETED", 60, "the job's record")
+        return job
+
+    def test_a_change_of_a_job_needs_a_commit(self):
+        job = self.ended()
+        for answer, expected in ("N", "0:0"), ("y", "0:7"):
+            site.try_run("sacctmgr", "modify", "job", "where", f"jobid={job}", "set", "derivedexitcode=7", stdin=answer)
+            self.assertEqual(self.sacct(job, "derivedexitcode"), expected)
+
+    def test_a_job_is_listed_until_its_end(self):
+        job = self.ended()
+        end = time.mktime(time.strptime(self.sacct(job, "end"), "%Y-%m-%dT%H:%M:%S"))
+        for start, expected in (end, job), (end + 1, ""):
+            self.assertEqual(self.sacct(job, "jobid", time.strftime("-S%FT%T", time.localtime(start)), "-Enow+1day"),
+                             expected)
+
+    @since("25.11")
+    def test_the_tres_of_a_job_can_be_corrected(self):
+        job = self.ended()
+        sacctmgr(f"modify job where jobid={job} set tres=energy=500")
+        self.assertIn("cpu=1,energy=500,", self.sacct(job, "alloctres"))
+
+    @since("26.05")
+    def test_exclusive_and_oversubscribe(self):
+        for option, expected in ("", "NO|NO"), ("--exclusive", "NODE|NO"), ("--exclusive=user", "USER|NO"):
+            self.assertEqual(self.sacct(self.ended(option), "exclusive,oversubscribe"), expected)
+
+    @since("24.05")
+    def test_no_stdio(self):
+        self.assertEqual(self.sacct(self.ended("-e/dev/null"), "stdin,stdout,stderr"), "||")
+
+    @since("25.05")
+    def test_max_tres_gres(self):
+        self.assertIn("billing=14,", self.sacct(self.ended("-pbilled -c2 --mem=4G -G1"), "alloctres"))
+
+    @since("25.11")
+    def test_increments_of_tres_limits(self):
+        for kind, listed in ("qos", "qos amended"), ("account", "assoc account=amended"):
+            sacctmgr(f"add {kind} amended MaxTRES=cpu=10,node=2")
+            for change, expected in (("cpu-=3", "cpu=7,node=2"), ("cpu+=5,node-=1", "cpu=12,node=1"),
+                                     ("cpu-=50,node=-1", "cpu=0"), ("node+=4", "cpu=0,node=4")):
+                sacctmgr(f"modify {kind} amended set MaxTRES={change}")
+                self.assertEqual(sacctmgr(f"list {listed} format=MaxTRES"), expected)
+
+    @since("24.05")
+    def test_users_are_coords(self):
+        sacctmgr("add account team flags=UsersAreCoords")
+        sacctmgr(f"add user {OTHER},{USER} account=team")
+        wait_accepted("-Ateam")
+        self.assertEqual(sacctmgr("list account where flags=UsersAreCoords format=account,flags"),
+                         "team|UsersAreCoords")
+        sacctmgr("add user games account=team", user=OTHER)
+        job = self.submit("-Ateam --hold")
+        rename = ("scontrol", "update", "job", job, "name=other")
+        site.run(*rename, user=OTHER)
+        sacctmgr("modify account team set flags=NoUsersAreCoords")
+        site.refused("sacctmgr", "-i", "add", "user", "man", "account=team", user=OTHER)
+        wait_for(lambda: site.try_run(*rename, user=OTHER).returncode, 30, "the loss of the permission")
+
+
+class Limits(Case):
+    def qos(self, name, limits):
+        sacctmgr(f"add qos {name} {limits}")
+        sacctmgr(f"modify user {USER} set qos+={name}")
+        wait_accepted("-q" + name)
+
+    def test_an_operators_time_limit_overrides_max_wall_and_max_time(self):
+        self.qos("short", "MaxWall=10")
+        job = self.submit("-qshort -t30")
+        site.run("scontrol", "update", "job", job, "timelimit=20", user=USER)
+        site.wait_reason(job, "QOSMaxWallDurationPerJobLimit")
+        site.run("scontrol", "update", "job", job, "timelimit=120")
+        site.wait_state(job, "RUNNING")
+        self.assertEqual(site.job(job)["TimeLimit"], "02:00:00")
+
+    def test_a_users_change_ends_the_override(self):
+        self.qos("brief", "MaxWall=10")
+        job = self.submit("-qbrief --hold")
+        site.run("scontrol", "update", "job", job, "timelimit=20")
+        site.run("scontrol", "update", "job", job, "timelimit=30", user=USER)
+        site.run("scontrol", "release", job)
+        site.wait_reason(job, "QOSMaxWallDurationPerJobLimit")
+
+    def test_an_operators_size_overrides_tres_limits(self):
+        self.qos("small", "MaxTRES=cpu=4,node=1,mem=1000")
+        for options, reason, change in (("-n5", "QOSMaxCpuPerJobLimit", "numtasks=6 numcpus=6"),
+                                        ("--mem=2000", "QOSMaxMemoryPerJob", "minmemorynode=1500")):
+            with self.subTest(change):
+                job = self.submit("-qsmall " + options)
+                site.wait_reason(job, reason)
+                site.run("scontrol", "update", "job", job, *change.split())
+                site.wait_state(job, "RUNNING")
+
+    @since("23.11")
+    def test_relative_qos(self):
+        self.qos("quarter", "flags=Relative,DenyOnLimit MaxTRESPerUser=cpu=25")
+        site.run("scontrol", "reconfigure")  # Slurm needs it
+        self.assertIn("QOSMaxCpuPerUserLimit", self.refusal("-qquarter -n7"))
+        self.running("-qquarter -n6")
+        site.wait_reason(self.submit("-qquarter"), "QOSMaxCpuPerUserLimit")
+
+    @since("23.11")
+    def test_relative_qos_of_a_partition(self):
+        self.qos("half", "flags=Relative MaxTRES=cpu=50")
+        site.run("scontrol", "create", "partitionname=half", "nodes=n1", "qos=half")
+        site.wait_reason(self.submit("-phalf -n5"), "QOSMaxCpuPerJobLimit")
+        self.running("-phalf -n4")
+        self.assertIn("Invalid qos", self.refusal("-qhalf"))
+
+    @since("24.11")
+    def test_running_minutes_per_user_and_account(self):
+        for scope in "User", "Account":
+            self.qos(scope.lower() + "_minutes", f"MaxTRESRunMinsPer{scope}=cpu=7")
+            self.running(f"-q{scope.lower()}_minutes")
+            site.wait_reason(self.submit(f"-q{scope.lower()}_minutes"), "MaxCpuRunMinsPer" + scope)
+
+    def test_the_components_of_a_heterogeneous_job_count_together(self):
+        self.qos("deny", "flags=DenyOnLimit MaxTRESPerUser=cpu=4")
+        self.assertIn("violates accounting/QOS policy", self.refusal("-qdeny -n3 : -qdeny -n2"))
+        self.submit("-qdeny -n2 : -qdeny -n2")
+
+    @since("26.05")
+    def test_one_partition_that_allows_the_qos_is_enough(self):
+        self.qos("special", "")
+        self.assertIn("Invalid qos", self.refusal("-qspecial -pclosed"))
+        for partitions in "closed,debug", "debug,closed":
+            self.assertEqual(site.job(self.running("-qspecial -p" + partitions))["Partition"], "debug")
+
+
+class Licenses(Case):
+    def wait_shown(self, name, text):
+        wait_for(lambda: text in site.run("scontrol", "-o", "show", "licenses", name), 30, text)
+
+    @since("23.02")
+    def test_last_consumed(self):
+        sacctmgr("add resource cad server=db count=10 cluster=site allowed=60")
+        self.wait_shown("cad@db", "Total=6")
+        self.running("-Lcad@db:1")
+        sacctmgr("modify resource cad set lastconsumed=8")
+        self.assertEqual(sacctmgr("list resource cad format=lastconsumed"), "8")
+        self.wait_shown("cad@db", "LastConsumed=8 LastDeficit=3")
+        self.running("-Lcad@db:2")
+        job = self.submit("-Lcad@db:1")
+        site.wait_reason(job, "Licenses")
+        sacctmgr("modify resource cad set lastconsumed=3")
+        site.wait_state(job, "RUNNING")
+
+    @since("26.05")
+    def test_shared_pool(self):
+        sacctmgr("add cluster second")
+        sacctmgr("add resource pool server=db count=10 flags=SharedPool cluster=site,second allowed=100")
+        self.wait_shown("pool@db", "Total=10")
+        for change in "cluster=site set allowed=50", "set flags-=SharedPool":
+            site.try_run("sacctmgr", "-i", "modify", "resource", "pool", *change.split())
+            self.assertEqual(sacctmgr("list resource pool withclusters format=allowed,flags").split(),
+                             ["100|SharedPool"] * 2)
+        sacctmgr("delete cluster second")
+
+    @since("26.05")
+    def test_a_requeued_job_is_held_if_its_licenses_are_gone(self):
+        sacctmgr("add resource shrinks server=db count=4 cluster=site allowed=100")
+        self.wait_shown("shrinks@db", "Total=4")
+        job = self.running("-Lshrinks@db:3")
+        sacctmgr("modify resource shrinks set count=2")
+        self.wait_shown("shrinks@db", "Total=2")
+        site.run("scontrol", "requeue", job)
+        site.wait_reason(job, "License_request_'shrinks@db:3'_is_no_longer_valid,_holding_job")
+
+
+class Reservations(Case):
+    def create(self, name, options):
+        site.run("scontrol", "create", "reservation=" + name, "start=now", "duration=120", "user=" + USER,
+                 *options.split())
+        self.addCleanup(site.run, "scontrol", "delete", "reservation=" + name)
+        return self.shown(name)
+
+    def shown(self, name):
+        return dict(re.findall(r"(\w+)=(\S*)", site.run("scontrol", "-o", "show", "reservation", name)))
+
+    def gpus(self, job):
+        return re.search(r"IDX:([\d,-]+)", site.run("scontrol", "-d", "show", "job", job))[1]
+
+    def assert_waits(self, job):
+        wait_for(lambda: site.state(job) != "PENDING" or site.job(job)["Reason"] != "None", 30, "the scheduler")
+        self.assertEqual(site.state(job), "PENDING")
+        site.run("scancel", job)
+
+    @since("23.11")
+    def test_reserved_gpus(self):
+        self.assertEqual(self.create("gpus", "nodes=n1 TRES=gres/gpu=2,cpu=3")["TRES"], "cpu=3,gres/gpu=2")
+        self.assert_waits(self.submit("-wn1 -N1 -G3", user=OTHER))
+        self.assertEqual(self.gpus(self.running("--reservation=gpus -G2")), "0-1")
+        self.assertEqual(self.gpus(self.running("-wn1 -N1 -G2", user=OTHER)), "2-3")
+
+    @since("23.11")
+    def test_reserved_gpus_are_not_those_of_jobs_or_other_reservations(self):
+        self.running("-wn1 -G1")
+        for name in "second", "third":
+            self.create(name, "partition=billed nodecnt=1 TRES=gres/gpu=1,cpu=2")
+        self.assertEqual([self.gpus(self.running("-G1 --reservation=" + name)) for name in ("third", "second")],
+                         ["2", "1"])
+        site.refused("scontrol", "create", "reservation", "start=now", "duration=1", "user=root", "partition=billed",
+                     "TRES=gres/gpu=2")
+
+    @since("23.11")
+    def test_tres(self):
+        for options, expected in (("nodecnt=2 TRESPerNode=gres/gpu=1,cpu=2", {"TRES": "cpu=4,gres/gpu=2"}),
+                                  ("TRES=gres/gpu=6", {"NodeCnt": "2"}),
+                                  ("nodecnt=2 TRESPerNode=cpu=3", {"NodeCnt": "2", "CoreCnt": "6"}),
+                                  ("nodes=n[1-2] corecnt=4", {"NodeCnt": "2", "CoreCnt": "4"}),
+                                  ("TRES=node=2", {"NodeCnt": "2", "CoreCnt": "16"})):
+            with self.subTest(options):
+                shown = self.create("tres", options)
+                self.assertEqual({key: shown[key] for key in expected}, expected)
+            self.doCleanups()
+
+    @since("23.11")
+    def test_root_and_slurm_user_may_use_any(self):
+        self.create("theirs", "nodes=n3")
+        self.assertEqual(site.job(self.running("--reservation=theirs", user="root"))["NodeList"], "n3")
+        self.assertIn("Access denied", self.refusal("--reservation=theirs", OTHER))
+
+    @since("26.05")
+    def test_removing_a_user_who_is_not_listed(self):
+        self.create("listed", "nodes=n1")
+        self.assertIn("Invalid user id", site.refused("scontrol", "update", "reservation=listed", "users-=" + OTHER))
+
+    @since("25.05")
+    def test_force_start(self):
+        start = time.strftime("%FT%T", time.localtime(time.time() - 3600))
+        shown = self.create("daily", f"nodes=n1 start={start} flags=daily,force_start")
+        self.assertEqual((shown["StartTime"], shown["State"]), (start, "ACTIVE"))
+
+    @since("26.05")
+    def test_replacement_of_down_nodes(self):
+        self.assertEqual(self.create("maintenance", "nodecnt=1 flags=maint")["Nodes"], "n1")
+        self.assertEqual(self.create("plain", "nodecnt=1")["Nodes"], "n2")
+        self.create("layered", "nodes=n3 flags=overlap")
+        site.run("scontrol", "update", "node=n[1-2]", "state=drain", "reason=test")
+        self.addCleanup(site.run, "scontrol", "update", "node=n[1-2]", "state=resume")
+        wait_for(lambda: self.shown("plain")["Nodes"] == "n3", 90, "the replacement")
+        self.assertEqual(self.shown("maintenance")["Nodes"], "n1")
+
+
+if __name__ == "__main__":
+    main()
