@@ -93,6 +93,13 @@ class Federation(unittest.TestCase):
         self.c.run("scontrol", "resume", job)
         self.b.wait_record(job, JobState="RUNNING")
 
+    def test_a_suspended_exclusive_task_makes_way_for_the_next(self):
+        array = self.submit("-a1-2", "--exclusive", script=self.gate, at=self.b)
+        self.b.wait_record(array + "_1", JobState="RUNNING")
+        self.a.run("scontrol", "suspend", array + "_1")
+        self.b.wait_record(array + "_2", JobState="RUNNING")
+        self.b.run("scancel", array)
+
     def test_the_exit_code_reaches_the_origin(self):
         self.a.wait_record(self.submit("--cluster-constraint=remote", script="exit 3"), ExitCode="3:0")
 

@@ -247,7 +247,10 @@ void add_use(NodeUse& use, Cores busy, const Holding& holding, const Share& shar
   use.label = holding.label;
   use.memory_mib += share.memory_mib;
   if (holding.sharing != Sharing::row) ++use.unshared_jobs;
-  if (holding.whole_node || holding.sharing == Sharing::exclusive) ++use.exclusive_jobs;
+  if (holding.suspended)
+    ++use.suspended_jobs;
+  else if (holding.whole_node || holding.sharing == Sharing::exclusive)
+    ++use.exclusive_jobs;
   if (holding.whole_units) ++use.unit_jobs;
   if (holding.user_exclusive) use.user = use.user == kNoVal32 || use.user == holding.user ? holding.user : kInfinite32;
   for (std::size_t w = 0; w < share.cores.size() && w < busy.size(); ++w) busy[w] |= share.cores[w];
@@ -351,7 +354,7 @@ Holding holding_of(const model::Job& job, const Cluster& cluster) {
   const bool cleaning_up = job.state.completing();
   // One that a person suspended leaves its cores to others until it goes on, and keeps memory and devices.
   // Source: slurm 22.05 src/plugins/select/cons_tres/select_cons_tres.c select_p_job_suspend().
-  const bool set_aside = job.state.suspended() && !job.waits_turn;
+  held.suspended = job.state.suspended() && !job.waits_turn;
   std::vector<model::NodeId> cleaning = job.completing_nodes;
   std::ranges::sort(cleaning);
   held.shares.reserve(cleaning_up ? cleaning.size() : job.allocation->shares.size());
@@ -360,7 +363,7 @@ Holding holding_of(const model::Job& job, const Cluster& cluster) {
     const NodeIndex index = cluster.index_of(share.node);
     if (index == kNoNode) continue;
     held.shares.push_back({index, share.cpus, share.memory_mib, CoreSet(share.cores), share.gres});
-    if (!set_aside) continue;
+    if (!held.suspended) continue;
     held.shares.back().cpus = 0;
     held.shares.back().cores = {};
   }

@@ -133,7 +133,7 @@ struct NodeUse {
   std::uint32_t version = 0;  // grows with every change, within a pass
   std::uint64_t memory_mib = 0;
   std::uint32_t jobs = 0;
-  std::uint32_t suspended_jobs = 0;    // of those: the ones that a preemption would suspend
+  std::uint32_t suspended_jobs = 0;    // of those: the ones that are suspended, or that a preemption would suspend
   std::uint32_t unshared_jobs = 0;     // that do not share their cores
   std::uint32_t exclusive_jobs = 0;    // that have the whole node
   std::uint32_t unit_jobs = 0;         // that have the whole block
@@ -164,6 +164,7 @@ struct Holding {
   std::uint64_t label = 0;  // label_number()
   bool preferred = false;  // on nodes with the features of --prefer
   const std::string* boot_features = nullptr;  // of its shape, where some of its nodes have to be rebooted for them
+  bool suspended = false;                      // by a person, so it keeps only memory and devices
 };
 
 /// Counts one share of a holding in.

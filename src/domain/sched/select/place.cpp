@@ -165,7 +165,7 @@ bool Placer::is_unfit(const Attempt& a, NodeIndex node) const {
   if (use.jobs == 0) return false;
   const bool foreign = (d.same_user_only && use.only_user != a.user) || (use.user != kNoVal32 && use.user != a.user);
   const bool all_memory_taken = d.counts_memory && d.memory_mib == 0 && use.memory_mib != 0;
-  const bool occupied = use.jobs > use.suspended_jobs || (d.all_gres && !use.gres.empty());
+  const bool occupied = use.jobs > use.suspended_jobs || d.reboots || (d.all_gres && !use.gres.empty());
   if (foreign || use.label != d.label || all_memory_taken || (d.idle_nodes_only && occupied) || use.exclusive_jobs != 0)
     return true;
   for (const model::GresRequest& wish : d.gres)

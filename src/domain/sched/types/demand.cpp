@@ -108,7 +108,8 @@ void set_sharing(Demand& demand, const model::JobRequest& request, const model::
   demand.all_gres = request.shared == job_shared::none || partition.max_share == 0;
   demand.same_user_only =
       request.shared == job_shared::user || (partition.flags & model::partition_flag::exclusive_user);
-  if (request.reboot != 0 || partition.max_share == 0)
+  demand.reboots = request.reboot != 0;
+  if (demand.reboots || partition.max_share == 0)
     demand.idle_nodes_only = true;
   else if (forced && demand.rows > 1)
     demand.idle_nodes_only = false;

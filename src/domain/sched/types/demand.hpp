@@ -62,6 +62,7 @@ struct Demand {
   Sharing sharing = Sharing::cores;
   bool whole_node = false;
   bool idle_nodes_only = false;
+  bool reboots = false;  // so not even a suspended job may be on its nodes
   bool same_user_only = false;
   std::uint64_t label = 0;  // its nodes are for jobs of this label (label_number()); 0: it goes with those of none
 

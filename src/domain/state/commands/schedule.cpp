@@ -51,12 +51,13 @@ bool taken(const ClusterState& state, const Job& job, const model::Partition& pa
   return std::ranges::any_of(node.jobs, in_the_way) || std::ranges::any_of(node.completing_jobs, in_the_way);
 }
 
-/// Preemption will suspend each job on the node with which this one cannot share it.
+/// Each job on the node with which this one cannot share it is suspended, or will be by preemption.
 bool suspends_rivals(const ClusterState& state, const Job& job, const model::Partition& partition, const Node& node,
                      bool whole_node) {
   constexpr std::uint16_t kSuspendsExclusiveJobs = 15;
   const auto yields = [&](JobId id) {
     const Job& other = *state.job(id);
+    if (other.state.suspended() && !other.waits_turn) return true;
     return !(whole_node || other.allocation->whole_node) || stands_aside(state, job, partition, other);
   };
   return state.format >= kSuspendsExclusiveJobs && std::ranges::all_of(node.jobs, yields) &&
