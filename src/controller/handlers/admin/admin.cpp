@@ -6,6 +6,7 @@
 #include "base/debug_flags.hpp"
 #include "base/hostlist.hpp"
 #include "base/log_places.hpp"
+#include "base/slurm_releases.hpp"
 #include "conf/lines.hpp"
 #include "conf/power.hpp"
 #include "conf/slurm_conf.hpp"
@@ -241,7 +242,8 @@ io::Task<Answer> update_node(Controller& c, Call call) {
   command.nodes = std::move(*nodes);
   command.uid = call.uid;
   if (request->node_state != kNoVal32) command.state = request->node_state;
-  if (request->resume_after != kNoVal32) command.resume_after_s = request->resume_after;
+  // 22.05 sends the user's ID in this field.
+  if (call.version >= wire::v23_02 && request->resume_after != kNoVal32) command.resume_after_s = request->resume_after;
   command.topology = request->topology_str;
   command.reason = request->reason;
   command.comment = request->comment;
