@@ -97,15 +97,16 @@ io::Task<> FederationManager::run_timers() {
 
 /// The accounting daemon does not repeat an update that failed, and 22.05 sends none when a controller registers.
 io::Task<> FederationManager::poll_membership() {
-  constexpr std::uint64_t kPollMs = 5000, kRoundsOutside = 60;  // a cluster that is no member asks less often
+  constexpr std::uint64_t kPollMs = 1000, kRoundsInside = 5, kRoundsOutside = 300;  // a member asks more often
   std::uint64_t round = 0;
   for (const std::uint64_t epoch = epoch_; epoch == epoch_;) {
     auto pause = pauses_.rest(kPollMs);
     co_await pause;
     if (epoch != epoch_ || !accounting_.connected() || context_.replica.format() < state::kFederates) continue;
-    if (context_.replica.snapshot()->federation.self == 0 && !awaits_format_ && ++round % kRoundsOutside != 0) continue;
     auto draining = finish_draining();
     co_await draining;
+    const bool outside = context_.replica.snapshot()->federation.self == 0 && !awaits_format_;
+    if (++round % (outside ? kRoundsOutside : kRoundsInside) != 0) continue;
     auto loading = load_members();
     std::ignore = co_await loading;  // the link reports its own failures
   }

@@ -99,7 +99,6 @@ void heed_exit_code(const ClusterState& state, Job& job) {
     job.priority = 0;
     job.reason = model::JobReason::held_user;
   }
-  if (job.state.has(job_flag::requeue)) job.state.flags &= ~job_flag::revoked;  // accounting records REQUEUED
 }
 
 }  // namespace

@@ -185,6 +185,7 @@ void report_job(ClusterState& state, const Job* before, const std::shared_ptr<co
     if (!before->state.has(job_flag::requeue)) {
       Job again = *before;
       again.state.flags |= job_flag::requeue;
+      if (again.state.completing()) again.state.flags &= ~job_flag::revoked;  // RequeueExit, after a run on a sibling
       add(state, {.kind = Kind::job_end, .job = std::make_shared<const Job>(std::move(again))});
     }
     add_start(state, before, now);

@@ -153,7 +153,7 @@ class Federation(unittest.TestCase):
 
     def test_clusters_and_features_can_be_changed_one_after_the_other(self):
         job = self.pending_everywhere()
-        for change, viable in ("clusters=b", "b"), ("clusterfeatures=c", "(null)"), ("clusters=c", "c"):
+        for change, viable in ("clusters=b", "b"), ("clusterfeatures=c", None), ("clusters=c", "c"):
             self.a.run("scontrol", "update", "job", job, change, user=USER)
             self.a.wait_record(job, JobState="REVOKED", FedViableSiblings=viable)
         self.c.set_partition("up")
