@@ -87,6 +87,12 @@ class Clients(unittest.TestCase):
         self.a.wait_record(self.submit("-Ma", "-Jsingle", "-dsingleton"), JobState="COMPLETED")
         self.b.wait_record(same_cluster, JobState="PENDING", Reason="Dependency")
 
+    def test_a_job_for_several_clusters_may_have_a_begin_time(self):
+        begin = time.strftime("%FT%T", time.localtime(time.time() + 3600))
+        self.assertIn("to start at " + begin,
+                      self.a.try_run("sbatch", "--test-only", "--begin", begin, "--wrap=true", user=USER).stderr)
+        self.a.wait_record(self.submit("-Ma,b", "--begin", begin), JobState="PENDING", Reason="BeginTime")
+
     def check_remote_allocations(self):
         for words in ["srun", "-Mb"], ["salloc", "-Mb", "srun"], ["srun", "-Mb", "--begin=now+2"]:
             self.assertEqual(self.words(*words, "printenv", "SLURMD_NODENAME"), ["b1"])

@@ -1,4 +1,7 @@
 // handlers/submit/submit.cpp — REQUEST_SUBMIT_BATCH_JOB and REQUEST_JOB_WILL_RUN.
+#include <algorithm>
+#include <utility>
+
 #include "handlers/access/privacy.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/submit/submission.hpp"
@@ -35,6 +38,9 @@ io::Task<Answer> foretold(Controller& c, Call call, Replica::Snapshot snapshot, 
     log(Level::warn, "job.forecast_dropped", {{"uid", call.uid}, {"waiting", c.forecasts.count(call.uid)}});
     co_return rc_answer(call, Errc::eagain);
   }
+  auto request = std::make_shared<model::JobRequest>(*job.request);
+  const TimeS begin = std::exchange(request->begin_time, TimeS{});  // the scheduler plans no job before its begin time
+  job.request = std::move(request);
   auto work = io::on_slow_worker(c.loop, [view = scheduler_view(*snapshot), job, now = io::now()] {
     return sched::forecast(view, sched::Limits{}, job, now);
   });
@@ -47,7 +53,7 @@ io::Task<Answer> foretold(Controller& c, Call call, Replica::Snapshot snapshot, 
   response.node_list = forecast->nodes;
   response.part_name = forecast->partition;
   response.proc_cnt = forecast->cpus;
-  response.start_time = forecast->start;
+  response.start_time = std::max(forecast->start, begin);
   for (JobId each : forecast->preempted) response.preemptee_job_id.push_back(each.v);
   co_return answer(call, wire::MsgType::RESPONSE_JOB_WILL_RUN, response);
 }
