@@ -16,6 +16,7 @@
 #include "migrate/await.hpp"
 #include "migrate/driver.hpp"
 #include "replicated_log/backup.hpp"
+#include "state/federation.hpp"
 #include "wire/msg/daemon_control.hpp"
 
 namespace flurm::migrate {
@@ -41,6 +42,14 @@ bool has_open_effects(const state::ClusterState& state) {
       [](std::uint64_t, const state::EffectPtr& effect) { return effect->is<state::effect::EndJob>(); });
 }
 
+/// Messages, unused locks and results of dependencies, which reachable siblings settle within seconds.
+bool has_open_exchanges(const state::ClusterState& state) {
+  for (const auto& [id, sibling] : state.federation.siblings)
+    if (sibling.reachable && !sibling.outbox.empty()) return true;
+  return !state.federation_timers.for_each([](std::uint64_t, const auto& job) { return job->fed->holder == 0; }) ||
+         !state::test_watches(state, state.now).empty();
+}
+
 Result<void> write_files(const StateFolder& folder, const state::ClusterState& state, const conf::Config& config,
                          std::uint64_t index) {
   const std::string kept = folder.kept_folder(state.migration);
@@ -64,7 +73,8 @@ Result<void> write_files(const StateFolder& folder, const state::ClusterState& s
   FLURM_TRY_VOID(exec::replace_file(kept + "/flurm.backup", backup, 0600));
   std::string expected;
   state.jobs.for_each([&](std::uint64_t id, const auto& job) {
-    if (!job->state.ended()) expected += fmt::format("{}\n", id);
+    const bool is_revocable = job->fed && job->state.pending() && model::origin_of(job->id) != state.federation.self;
+    if (!job->state.ended() && !is_revocable) expected += fmt::format("{}\n", id);
     return true;
   });
   FLURM_TRY_VOID(exec::replace_file(expected_file(folder), expected, 0600));
@@ -185,7 +195,9 @@ Driver::Step Driver::wait_for_quiet() {
   for (std::uint64_t pause_ms = kRequestsMs; deadline.left_ms() != 0; pause_ms = kPollMs) {
     auto pause = io::sleep(c_.loop, pause_ms);
     co_await pause;
-    if (!has_open_effects(*state()) && (state()->reports.empty() || !c_.leader.accounting().connected())) break;
+    if (!has_open_effects(*state()) && !has_open_exchanges(*state()) &&
+        (state()->reports.empty() || !c_.leader.accounting().connected()))
+      break;
   }
   FLURM_AWAIT_VOID(move_to(after_phase(from)));
   co_return Result<void>();

@@ -9,6 +9,7 @@
 #include "io/worker.hpp"
 #include "migrate/await.hpp"
 #include "state/format.hpp"
+#include "wire/msg/cluster.hpp"
 
 namespace flurm::migrate {
 
@@ -166,7 +167,15 @@ Driver::Step Driver::check_fit(Order order) {
   FLURM_AWAIT_VOID(sync());
   if (!sight_.copy || (!sight_.answers && order.mode != Mode::standalone))
     co_return fail(Errc::eagain, "{}", sight_.error);
-  if (order.mode != Mode::standalone) co_return clients_can_be_sent_on(*c_.config);
+  if (order.mode != Mode::standalone) {
+    const Slurm slurm = Slurm::of(client_, state()->migration);
+    FLURM_AWAIT(const rpc::Response response, slurm.ask(wire::MsgType::REQUEST_FED_INFO, ""));
+    if (response.is<wire::FederationInfo>() && response.as<wire::FederationInfo>().federation)
+      co_return fail(
+          Errc::einval,
+          "a member of a federation cannot share its jobs between two controllers; use 'flurm migrate take-over'");
+    co_return clients_can_be_sent_on(*c_.config);
+  }
   const Copy copy = *sight_.copy;
   if (!copy.import.obstacles.empty())
     co_return fail(Errc::eagain, "nothing was changed: {}", some_of(copy.import.obstacles));

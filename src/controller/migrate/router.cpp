@@ -64,6 +64,12 @@ io::Task<Answer> Router::route(Call call) {
   if (call.request.is<wire::LastUpdate>() && call.as<wire::LastUpdate>()->last_update == kProbeTime)
     co_return rc_answer(call, Errc::eagain);
   const state::Migration& migration = c_.replica.migration();
+  // A sibling is never held or redirected: Slurm's scheduler would block, or take the response for a granted lock.
+  if (!call.request.sibling.empty()) {
+    if (migration.frozen() || migration.beside_slurm()) co_return unanswered(call);
+    auto dispatching = dispatch(c_, std::move(call));
+    co_return co_await dispatching;
+  }
   if (migration.beside_slurm()) {
     auto looking = c_.leader_proxy().in_touch();  // a job that another controller has just taken is ours
     const bool is_current = co_await looking;

@@ -159,8 +159,9 @@ Result<Whose> whose(ctld::Controller& controller, const state::ClusterState& our
     case REQUEST_PRIORITY_FACTORS:
     case REQUEST_SHARE_INFO:
       return takes_all_jobs(ours.migration) ? Whose::ours : Whose::slurms;
-    case REQUEST_PING:
     case REQUEST_FED_INFO:
+      return controller.with_slurms && controller.with_slurms->federation.self != 0 ? Whose::slurms : Whose::ours;
+    case REQUEST_PING:
     case REQUEST_CONFIG:
     case REQUEST_BUILD_INFO:
     case REQUEST_STATS_INFO:

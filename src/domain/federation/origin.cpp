@@ -11,12 +11,20 @@ using model::JobBase;
 
 /// A lock that is not used, or an update that is not confirmed, within this time is investigated.
 constexpr std::int64_t kResponseTimeoutS = 30;
+/// How long a job that was taken over from slurmctld waits to learn whether a sibling has started it.
+constexpr std::int64_t kTakeoverTimeoutS = 120;
 
 /// Held and dependent jobs exist only at their origin.
 bool is_released(const Job& job) { return job.state.pending() && job.priority != 0 && job.dependencies.empty(); }
 
 /// Slurm's messages have no numbers, so only its start time tells a repeated message about an earlier run.
 bool is_of_this_run(const Job& job, TimeS start) { return job.restart_count == 0 || start > job.fed->issued; }
+
+/// Slurm starts jobs without our lock. So may FLURM have done, while this cluster ran Slurm.
+bool may_run_unlocked(const Federation& federation, ClusterId cluster, const Job& job, TimeS start) {
+  return (!federation.sibling(cluster)->runs_flurm() || job.fed->awaited & cluster_bit(cluster)) &&
+         is_of_this_run(job, start);
+}
 
 }  // namespace
 
@@ -109,6 +117,8 @@ bool Protocol::may_lock(const Job& job, ClusterId cluster) const {
   const Record& record = *job.fed;
   if (!is_released(job) || record.started || (record.holder != 0 && record.holder != cluster)) return false;
   if (!(record.active & ~record.updating & cluster_bit(cluster))) return false;
+  if (record.awaited & federation_.others() & ~cluster_bit(cluster) && now_ - federation_.resumed < kTakeoverTimeoutS)
+    return false;
   if (const Sibling* asking = federation_.sibling(cluster)) {
     if (!asking->acknowledged(record.last_revoke)) return false;  // it asks for a copy that is about to be removed
     // Slurm replaces even a running copy when a submission is repeated.
@@ -136,6 +146,7 @@ bool Protocol::receive_own(ClusterId from, const Job& job, const Message& messag
     case Kind::lock:
       if (!may_lock(job, from)) return false;
       record.holder = from;
+      record.awaited &= ~cluster_bit(from);
       record.changed = now_;
       record.due = now_ + kResponseTimeoutS;
       break;
@@ -194,8 +205,9 @@ void Protocol::copy_rejected(ClusterId by, const Job& job, Errc code) {
 void Protocol::copy_started(ClusterId by, const Job& job, TimeS time) {
   Record record = *job.fed;
   if (record.holder != by) {
-    // Only Slurm starts a job without our lock. A copy whose lock an operator released is being revoked.
-    if (federation_.sibling(by)->runs_flurm() || !is_of_this_run(job, time)) return;
+    // A copy whose lock an operator released is being revoked.
+    if (!may_run_unlocked(federation_, by, job, time)) return;
+    if (!record.started && record.awaited & cluster_bit(record.holder)) record.holder = 0;  // slurmctld's file was old
     if (record.holder != 0 || !job.state.pending()) {
       revoke(job.id, record, cluster_bit(by));
       return store(job, record);
@@ -219,8 +231,9 @@ void Protocol::copy_started(ClusterId by, const Job& job, TimeS time) {
 void Protocol::copy_ended(ClusterId at, const Job& job, const JobSummary& end) {
   Record record = *job.fed;
   const bool from_slurm = !federation_.sibling(at)->runs_flurm();
-  const bool without_lock =
-      from_slurm && record.holder == 0 && record.active & cluster_bit(at) && is_of_this_run(job, end.start_time);
+  const bool without_lock = !record.started && !(cluster_bit(record.holder) & ~record.awaited) &&
+                            (record.active | record.awaited) & cluster_bit(at) &&
+                            may_run_unlocked(federation_, at, job, end.start_time);
   if (!job.state.pending() || (record.holder != at && !without_lock)) return;
   record.holder = at;
   record.started = record.end_reported = true;
@@ -246,8 +259,16 @@ void Protocol::reconcile_own(ClusterId with, const Job& job, const JobSummary* t
   const bool is_stale = !sibling.acknowledged(record.last_message) ||
                         (sibling.runs_flurm() ? sync.received < std::min(record.last_message, sibling.last_sent)
                                               : record.changed >= sync.time);
-  if (theirs && !sibling.runs_flurm() && !state.pending() && is_of_this_run(job, theirs->start_time))
+  // A FLURM holder has reported this already, unless it ran Slurm then.
+  if (theirs && !state.pending() &&
+      (may_run_unlocked(federation_, with, job, theirs->start_time) || (sibling.runs_flurm() && record.holder == with)))
     return state.finished() ? copy_ended(with, job, *theirs) : copy_started(with, job, theirs->start_time);
+  if (record.awaited & bit && sibling.runs_flurm() && sync.received == 0) {
+    ++federation_.siblings.at(with).syncs_wanted;  // it still takes us for Slurm, and may use a lock of that time
+  } else if (record.awaited & bit) {
+    record.awaited &= ~bit;
+    if (record.holder == with && !record.started) record.holder = 0;
+  }
   if (is_stale || job.state.ended()) return store(job, record);
   if (record.holder == with && record.started) {
     if (theirs && state.finished()) return copy_ended(with, job, *theirs);

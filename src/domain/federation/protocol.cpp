@@ -184,6 +184,11 @@ void Protocol::receive_sync(ClusterId from, const Message& sync) {
   // its count, so that the list which follows can be trusted.
   if (sync.number > kUnorderedSync && sync.received < sibling.last_sent && sibling.outbox.empty())
     ++sibling.syncs_wanted;
+  // An origin that has migrated from Slurm does not know the locks that were granted before.
+  if (sync.number != 0 && !sibling.runs_flurm())
+    for_each_job([&](const model::Job& job) {
+      if (origin_of(job.id) == from) expire(job.id);
+    });
   sibling.received = sync.number;
   if (sync.number == kUnorderedSync) return;
   for_each_job([&](const model::Job& job) {

@@ -183,7 +183,6 @@ void write_accounting(Writing& to) {
   write_reports(to);
   // Only read while slurmdbd is away, and replaced as soon as that is back.
   if (!to.former_file<slurm::BooksFile>()) to.put(slurm::BooksFile{});
-  to.put(slurm::FederationFile{});
   slurm::ConfigFile config;
   config.accounting_storage_type = to.config.accounting_storage_type;
   if (!to.former_file<slurm::ConfigFile>()) to.put(std::move(config));

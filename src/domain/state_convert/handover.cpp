@@ -50,9 +50,6 @@ Result<void> check_cluster(Reading& in) {
     in.out.obstacles.push_back(
         fmt::format("the state files belong to cluster {}, not {}", name, in.state.settings.cluster_name));
   FLURM_TRY_VOID(in.file<slurm::ConfigFile>());
-  FLURM_TRY(const auto federated, in.file<slurm::FederationFile>());
-  if (federated.federation)
-    in.out.obstacles.push_back(fmt::format("the cluster is in federation {}", federated.federation->name));
   return {};
 }
 
@@ -76,6 +73,13 @@ Result<void> add_cluster(Reading& in) {
   in.places = node_places(in.state, nodes);
   add_in_parts(in, &Adoption::reservations, read_reservations(in, reservations));
   return {};
+}
+
+Result<void> add_federation(Reading& in) {
+  FLURM_TRY(const auto file, in.file<slurm::FederationFile>());
+  if (auto membership = read_membership(in, file)) add_and_apply(in, std::move(*membership));
+  if (in.state.federation.self != 0) in.out.commands.emplace_back(state::FederationTick{.new_leader = true});
+  return read_watches(in, file);
 }
 
 Result<void> add_jobs(Reading& in, const slurm::JobFile& file) {
@@ -107,6 +111,7 @@ Result<Import> read_slurm(const Files& files, const state::ClusterState& state, 
   FLURM_TRY_VOID(check_cluster(in));
   FLURM_TRY_VOID(add_cluster(in));
   if (part != Part::without_jobs) {
+    FLURM_TRY_VOID(add_federation(in));
     FLURM_TRY_VOID(add_jobs(in, jobs));
   }
   return std::move(in.out);
@@ -137,6 +142,7 @@ Result<Files> write_slurm(const state::ClusterState& state, const conf::Config& 
   write_reservations(to);
   write_triggers(to);
   write_crontabs(to);
+  FLURM_TRY_VOID(write_federation(to));
   FLURM_TRY_VOID(write_jobs(to));
   return std::move(to.out);
 }

@@ -10,6 +10,7 @@
 #include "state_files/files.hpp"
 #include "state_files/plain_files.hpp"
 #include "translate/info.hpp"
+#include "translate/sibling_messages.hpp"
 #include "wire/msg_type.hpp"
 
 namespace flurm::handover {
@@ -307,6 +308,69 @@ TEST(Handover, BesideSlurmOnlyJobsAreReported) {
   site.submit();
   ASSERT_EQ(site.state.reports.size(), 1U);
   EXPECT_EQ(site.state.reports.find(site.state.next_report - 1)->kind, Report::Kind::job_start);
+}
+
+/// Cluster 1, with a job of which cluster 2 has a copy.
+struct MemberSite : Site {
+  JobId shared;
+
+  MemberSite() {
+    run(state::SetFederation{
+        .name = "f", .self = 1, .members = {{.id = 1, .name = "test"}, {.id = 2, .name = "b", .host = "b"}}});
+    acknowledge();
+    state::SubmitJob command = job();
+    command.sibling_request = ctld::sibling_request({});
+    shared = run(command).job;
+    acknowledge();
+  }
+  void acknowledge() {
+    run(state::SiblingEvent{
+        .kind = state::SiblingEvent::Kind::responded, .cluster = 2, .up_to = state.federation.last_number});
+  }
+};
+
+Errc from_sibling(Site& site, fed::Message message) {
+  return site.run(state::SiblingMessages{.from = 2, .messages = {std::move(message)}}).results.at(0).code;
+}
+
+TEST(Handover, FederatedJobWaitsUntilItsSiblingKnowsOfTheTakeover) {
+  const MemberSite before;
+  Site after;
+  after.adopt(before.files());
+  for (const std::uint64_t received : {0U, 1U}) {
+    after.start(before.shared);
+    ASSERT_EQ(after.shown(before.shared), "PENDING");
+    from_sibling(after, {.kind = fed::Kind::sync, .number = 9, .jobs = {{.id = before.shared}}, .received = received});
+    after.now = after.now + 3;
+    after.run(state::FederationTick{});
+  }
+  after.start(before.shared);
+  EXPECT_EQ(after.shown(before.shared), "RUNNING");
+}
+
+TEST(Handover, UnusedLockSurvivesBothDirections) {
+  MemberSite before;
+  ASSERT_EQ(from_sibling(before, {.kind = fed::Kind::lock, .job = before.shared}), Errc::success);
+  for (const std::uint16_t protocol : wire::kVersions) {
+    Site after;
+    after.adopt(before.files(protocol));
+    EXPECT_EQ(after.at(before.shared).fed->holder, 2U);
+    EXPECT_FALSE(after.at(before.shared).fed->started);
+  }
+}
+
+TEST(Handover, NoLockIsGrantedBeforeARollback) {
+  MemberSite site;
+  site.state.migration.going_back = true;
+  EXPECT_EQ(from_sibling(site, {.kind = fed::Kind::lock, .job = site.shared}), Errc::error);
+}
+
+TEST(Handover, SyncOfAMigratedHolderReplacesItsLostStart) {
+  MemberSite site;
+  from_sibling(site, {.kind = fed::Kind::lock, .job = site.shared});
+  from_sibling(
+      site, {.kind = fed::Kind::sync, .number = 9, .jobs = {{.id = site.shared, .state = 1, .start_time = site.now}}});
+  EXPECT_TRUE(site.at(site.shared).runs_elsewhere());
 }
 
 // FLURM_JOBS=100000 to see how long it takes.

@@ -8,7 +8,8 @@ namespace flurm::handover {
 /// Of Job::bit_flags, beside model::job_bit (slurm 26.05 slurm/slurm.h).
 namespace record_bit {
 inline constexpr std::uint64_t has_folder = 1U << 2, tres_final = 1U << 11, accrual_over = 1U << 18,
-                               default_qos = 1U << 27, dependent = 1U << 29, magnetic = 1U << 30,
+                               default_account = 1U << 25, default_partition = 1U << 26, default_qos = 1U << 27,
+                               default_wckey = 1U << 28, dependent = 1U << 29, magnetic = 1U << 30,
                                step_manager = std::uint64_t{1} << 41, implied_max_nodes = std::uint64_t{1} << 47;
 }
 /// Of Job::db_flags.
@@ -17,6 +18,8 @@ inline constexpr std::uint32_t at_submission = 2, by_backfill = 8, start_told = 
 }
 /// Of Job::job_state until 24.05: the accounting daemon is to be told again.
 inline constexpr std::uint32_t kUpdateAccounting = 1U << 9;
+/// Of Job::job_state: a federated job is being terminated for a requeue.
+inline constexpr std::uint32_t kRequeueFederated = 1U << 20;
 /// Of Job::warn_flags.
 inline constexpr std::uint16_t kWarningSent = 1U << 15;
 /// Of ArrayTasks::array_flags.
@@ -34,6 +37,10 @@ inline constexpr std::pair<std::string_view, std::uint32_t model::ArrayPart::*> 
     {"SLURM_ARRAY_TASK_MIN=", &model::ArrayPart::task_min},
     {"SLURM_ARRAY_TASK_MAX=", &model::ArrayPart::task_max},
     {"SLURM_ARRAY_TASK_STEP=", &model::ArrayPart::task_step}};
+
+inline bool is_released(const model::Job& job) {
+  return job.state.pending() && job.priority != 0 && job.dependencies.empty();
+}
 
 inline bool runs_script(const model::Job& job) { return job.request->batch && (!job.het || job.het->offset == 0); }
 

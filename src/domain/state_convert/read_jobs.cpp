@@ -41,7 +41,6 @@ struct Kin {
 
 Result<void> check_support(const Reading& in, const slurm::Job& s, const model::Job& job) {
   if (job.state.finished()) return {};
-  if (s.fed_details) return fail(Errc::not_supported, "it belongs to a federation");
   if (!s.burst_buffer.empty()) return fail(Errc::not_supported, "it has a burst buffer");
   if (!s.switch_jobinfo.empty()) return fail(Errc::not_supported, "it has resources of a switch plugin");
   if (s.bit_flags & record_bit::step_manager && !job.state.pending())
@@ -112,30 +111,11 @@ Result<model::HetPart> read_het(const slurm::Job& s, const std::map<std::uint32_
   return part;
 }
 
-Result<std::vector<model::Dependency>> read_dependencies(const slurm::Details& d) {
-  using Type = model::Dependency::Type;
-  using State = model::Dependency::State;
-  std::vector<model::Dependency> out;
-  if (d.dependency.empty()) return out;  // none is in the way any more
-  for (const slurm::Dependency& each : d.depend_list) {
-    const auto type = static_cast<Type>(each.depend_type);
-    if (type < Type::after || type > Type::after_burst_buffer ||
-        each.depend_state > static_cast<std::uint32_t>(State::failed))
-      return fail(Errc::dependency, "its dependency {} has an unknown type or state", d.dependency);
-    out.push_back({.type = type,
-                   .job = {each.job_id},
-                   .task = type == Type::singleton ? kNoVal32 : each.array_task_id,
-                   .after_minutes = each.depend_time / 60,
-                   .or_next = (each.depend_flags & 1) != 0,
-                   .state = static_cast<State>(each.depend_state)});
-  }
-  return out;
-}
-
 void read_progress(const Reading& in, const slurm::Job& s, model::Job& job) {
   job.state = model::JobState::from_number(s.job_state);
   job.state.flags &= job_flag::special_exit | job_flag::completing | job_flag::stopped | job_flag::reservation_deleted |
-                     job_flag::expediting | (job.state.running() ? job_flag::configuring | job_flag::power_up_node : 0);
+                     job_flag::expediting | job_flag::revoked |
+                     (job.state.running() ? job_flag::configuring | job_flag::power_up_node : 0);
   job.restart_count = s.restart_cnt;
   if (job.state.base == model::JobBase::pending && job.state.completing()) {
     job.state.flags |= job_flag::requeue;  // we count the next run when it begins to wait
@@ -208,9 +188,10 @@ Result<state::AdoptedJob> read_job(Reading& in, const slurm::Job& s, Kin& kin) {
   model::Job& job = out.job;
   pair_job(s, job, kInward);
   job.request = std::make_shared<const model::JobRequest>(read_request(in, s));
-  FLURM_TRY(job.dependencies, read_dependencies(*s.details));
+  FLURM_TRY(job.dependencies, read_dependencies(s.details->dependency, s.details->depend_list));
   read_progress(in, s, job);
   FLURM_TRY_VOID(check_support(in, s, job));
+  FLURM_TRY_VOID(read_federated(in, s, job));
   FLURM_TRY(job.payload, read_payload(in, s, job, kin));
   if (s.array_job_id != 0) {
     FLURM_TRY(job.array, read_array(s, kin.arrays[s.array_job_id], job.state.ended()));
@@ -223,7 +204,7 @@ Result<state::AdoptedJob> read_job(Reading& in, const slurm::Job& s, Kin& kin) {
     cron->comes_back = s.bit_flags & model::job_bit::cron_job;
     job.cron = std::move(cron);
   }
-  if (!job.state.pending()) {
+  if (!job.state.pending() && !job.state.has(job_flag::revoked)) {
     FLURM_TRY_VOID(read_run(in, s, out));
   }
   if (job.state.pending() && s.details->job_size_bitmap.present())
@@ -241,9 +222,10 @@ void pass_lost_numbers(Reading& in, const std::set<std::uint32_t>& known) {
   for (const auto& [path, content] : in.files) {
     if (!path.starts_with("hash.") || !path.ends_with("/script")) continue;
     const std::uint32_t id = leading_number(path.substr(kNumberAt));
-    if (id < first_free || id >= in.state.settings.max_job_id || known.contains(id)) continue;
+    const std::uint32_t local = id ^ in.state.federation.job_id(0).v;  // too large if another cluster is its origin
+    if (local < first_free || local >= in.state.settings.max_job_id || known.contains(id)) continue;
     in.out.notes.push_back(fmt::format("job {}: slurmctld saved its script, but no job record", id));
-    in.out.next_job_id = std::max(in.out.next_job_id, id + 1);
+    in.out.next_job_id = std::max(in.out.next_job_id, local + 1);
   }
 }
 

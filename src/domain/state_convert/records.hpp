@@ -26,6 +26,7 @@ struct Reading {
   NodePlaces places;
   std::map<std::uint32_t, std::string> user_names;  // as far as they were found
   std::map<std::string, std::uint32_t> user_ids;
+  std::map<std::uint32_t, model::ClusterId> locks;  // of fed_mgr_state, by job ID
 
   /// An empty one where it is missing. Errors: corrupt.
   template <class File>
@@ -162,6 +163,24 @@ bool is_whole_node(std::uint8_t whole_node, std::uint16_t protocol);
 Result<void> read_steps(const Reading& in, const slurm::Job& record, const Row& row, state::AdoptedJob& into);
 /// Also counts in the record's resources what they take. `job`: of in_order_of().
 void write_steps(const Writing& to, const model::Job& job, const Row& row, slurm::Job& record);
+
+// dependencies.cpp
+/// Errors: dependency.
+Result<std::vector<model::Dependency>> read_dependencies(std::string_view text,
+                                                         const std::vector<slurm::Dependency>& records);
+std::vector<slurm::Dependency> write_dependencies(const Writing& to,
+                                                  const std::vector<model::Dependency>& dependencies);
+
+// read_federation.cpp, write_federation.cpp
+/// Nothing if the state has these members already. Sets Reading::locks.
+std::optional<state::SetFederation> read_membership(Reading& in, const slurm::FederationFile& file);
+/// Adds the commands for other clusters' jobs that depend on ours. Errors: dependency.
+Result<void> read_watches(Reading& in, const slurm::FederationFile& file);
+/// Sets Job::fed. Errors: the job cannot be taken over now.
+Result<void> read_federated(const Reading& in, const slurm::Job& record, model::Job& job);
+void write_federated(const Writing& to, const model::Job& job, slurm::Job& record);
+/// Errors: not_supported, for an exchange with a sibling that slurmctld would not finish.
+Result<void> write_federation(Writing& to);
 
 // read_jobs.cpp, write_jobs.cpp
 inline std::string job_folder(std::uint32_t job) { return fmt::format("hash.{}/job.{}/", job % 10, job); }

@@ -49,19 +49,6 @@ void write_implied_tasks(slurm::Details& d) {
   d.pn_min_cpus = d.orig_pn_min_cpus = std::max(d.pn_min_cpus, std::uint32_t{d.ntasks_per_node} * d.cpus_per_task);
 }
 
-void write_dependencies(const model::Job& job, slurm::Job& s) {
-  for (const model::Dependency& each : job.dependencies) {
-    slurm::Dependency& out = s.details->depend_list.emplace_back();
-    out.job_id = each.job.v;
-    out.array_task_id = out.parsed_array_task_id = each.task;
-    out.depend_type = static_cast<std::uint16_t>(each.type);
-    out.depend_flags = each.or_next;
-    out.depend_state = static_cast<std::uint32_t>(each.state);
-    out.depend_time = each.after_minutes * 60;
-    s.bit_flags |= record_bit::dependent;
-  }
-}
-
 /// What the record has as clients are told.
 void write_shown(const wire::JobInfo& info, slurm::Job& s) {
   s.array_job_id = info.array_job_id.v;
@@ -154,7 +141,9 @@ slurm::Job write_job(const Writing& to, const std::shared_ptr<const model::Job>&
   pair_payload(s, *job.payload, kOutward);
   write_shown(ctld::job_info(to.state, job, 0, to.scale), s);
   write_recorded(to, shared, s);
-  write_dependencies(job, s);
+  s.details->depend_list = write_dependencies(to, job.dependencies);
+  if (!job.dependencies.empty()) s.bit_flags |= record_bit::dependent;
+  write_federated(to, job, s);
   if (job.array) write_array(job, s);
   if (to.protocol >= wire::v25_05) s.details->std_out = job.std_out_pattern();  // its nodes have no default
   if (job.state.pending() && to.protocol >= wire::v23_02) write_implied_tasks(*s.details);
@@ -193,8 +182,6 @@ bool left_to_accounting(const state::ClusterState& state, const model::Job& job)
 }
 
 Result<void> check_release(const Writing& to, const model::Job& job) {
-  if (job.fed)
-    return fail(Errc::not_supported, "job {}: it is federated; remove the cluster from its federation first", job.id.v);
   if (!job.staged_out())
     return fail(Errc::not_supported, "job {}: it has a burst buffer, which Slurm cannot take over", job.id.v);
   if (job.state.pending() && job.request->any_of_nodes && to.protocol < wire::v24_11)

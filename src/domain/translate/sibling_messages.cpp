@@ -26,10 +26,6 @@ constexpr std::pair<fed::Kind, std::uint16_t> kSiblingTypes[] = {
     {fed::Kind::updated, 11}};
 constexpr std::uint16_t kDependencyIsRemote = 2;
 
-wire::JobDesc stored_request(std::string_view bytes) {
-  return codec::unpack<wire::JobDesc>(bytes, kStoredRequestVersion).value_or(wire::JobDesc{});
-}
-
 /// Slurm accepts these from a sibling as if root had set them, and dependencies and holds are the origin's.
 void clear_origin_fields(wire::JobDesc& desc) {
   desc.priority = desc.site_factor = kNoVal32;
@@ -181,6 +177,10 @@ Result<void> take_nested(FromSibling& out, const wire::SiblingMessage& m, std::u
 }
 
 }  // namespace
+
+wire::JobDesc stored_request(std::string_view bytes) {
+  return codec::unpack<wire::JobDesc>(bytes, kStoredRequestVersion).value_or(wire::JobDesc{});
+}
 
 std::string sibling_request(wire::JobDesc desc) {
   clear_origin_fields(desc);

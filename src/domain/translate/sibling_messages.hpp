@@ -16,6 +16,8 @@ namespace flurm::ctld {
 std::string sibling_request(wire::JobDesc desc);
 /// The same after an update.
 std::string updated_request(std::string_view request, const wire::JobDesc& update);
+/// The reverse of sibling_request().
+wire::JobDesc stored_request(std::string_view bytes);
 /// The part of an update that concerns copies.
 std::string sibling_update(wire::JobDesc update);
 

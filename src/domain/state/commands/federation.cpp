@@ -174,7 +174,11 @@ Reply apply_to(ClusterState& state, const SiblingMessages& command) {
       copy = {&job->payload,
               [&, job](const model::Federated& record) { return submit_copy(state, *job, message.job, record); }};
     }
-    const bool accepted = Federating(state)->receive(command.from, message, copy);
+    // Before a rollback no new lock is granted: slurmctld would never release one whose unlock it missed.
+    const model::Job* known = state.job(message.job);
+    const bool denied =
+        state.migration.going_back && message.kind == fed::Kind::lock && known && known->fed && known->fed->holder == 0;
+    const bool accepted = !denied && Federating(state)->receive(command.from, message, copy);
     reply.results.push_back({.job = message.job, .code = accepted ? Errc::success : Errc::error});
     settle_federation(state);
   }

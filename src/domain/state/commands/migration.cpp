@@ -44,6 +44,8 @@ bool may_follow(const Migration& from, const Migration& to) {
 void forget_what_slurm_has(ClusterState& state) {
   state.jobs = state.pending = state.active = state.dependent = state.planned = state.timed = state.buffered = {};
   state.effects = state.job_effects = {};
+  state.federation = {.revision = state.federation.revision, .last_number = state.federation.last_number};
+  state.federation_timers = {};
   state.array_tasks = {};
   state.array_counts = {};
   state.dependency_watch.forget();
