@@ -12,6 +12,7 @@
 #include "cli/site.hpp"
 #include "conf/confinement.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/plugin_files.hpp"
 #include "conf/required_features.hpp"
 #include "conf/support.hpp"
 #include "conf/topology.hpp"
@@ -48,6 +49,7 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
   }
   for (const char* other : {"gres.conf", "cgroup.conf", "job_container.conf", "namespace.yaml", "oci.conf"})
     if (access((folder + other).c_str(), F_OK) == 0) check_file(folder + other, other, out);
+  conf::check_file_support("slurmdbd.conf", folder + "slurmdbd.conf", read_conf, out);
 }
 
 /// Reads `file` with the reader for its kind, told by its name; slurm.conf is what has no other name. True for that.
@@ -76,7 +78,11 @@ bool check_file(const std::string& file, std::string_view name, std::vector<Diag
     (void)site::load_flurm_conf(file, out);
   } else if (name.ends_with("slurmdbd.conf")) {
     (void)conf::parse_slurmdbd_conf(*text, file, read_conf, out);
-  } else {
+  } else if (name == "helpers.conf") {
+    conf::parse_helpers_conf(*text, file, read_conf, out);
+  } else if (name == "burst_buffer.conf") {
+    conf::parse_burst_buffer_conf(*text, file, read_conf, out);
+  } else if (!conf::is_companion(name)) {
     check_slurm_conf(file, out);
     return true;
   }
@@ -88,9 +94,9 @@ void print_verdicts(const std::string& file) {
   constexpr std::size_t kWidth = 100;
   std::vector<Diagnostic> said_before;
   const conf::Lines read = conf::read_lines(read_conf(file).value_or(""), file, read_conf, said_before);
-  std::map<std::pair<conf::Verdict::Is, std::string>, std::string> groups;
-  for (const conf::Verdict& each : conf::verdicts_of(read.lines)) {
-    std::string& names = groups[{each.is, each.text()}];
+  std::map<std::pair<conf::Setting::State, std::string>, std::string> groups;
+  for (const auto& [each, line] : conf::settings_in("slurm.conf", read.lines)) {
+    std::string& names = groups[{each.state, each.verdict()}];
     const std::string name = each.within.empty() ? each.name : fmt::format("{}:{}", each.within, each.name);
     names += names.empty() || names.size() - names.rfind('\n') + name.size() > kWidth ? "\n  " : " ";
     names += name;
@@ -102,7 +108,9 @@ void print_verdicts(const std::string& file) {
 
 int config_check(const std::string& file) {
   std::vector<Diagnostic> out;
-  if (check_file(file, file.substr(file.rfind('/') + 1), out) && !conf::has_errors(out)) print_verdicts(file);
+  const std::string name = file.substr(file.rfind('/') + 1);
+  if (check_file(file, name, out) && !conf::has_errors(out)) print_verdicts(file);
+  if (conf::is_companion(name) && name != "topology.yaml") conf::check_file_support(name, file, read_conf, out);
 
   // In the order of lines, not of the passes over them.
   std::ranges::stable_sort(out, {}, [](const Diagnostic& d) { return std::tie(d.file, d.line); });

@@ -154,7 +154,7 @@ TEST_F(Local, config_check_tells_by_its_status) {
   const std::string file = layout_.dir + "/slurm.conf";
   ASSERT_TRUE(exec::replace_file(file, local_slurm_conf(layout_, settings_, "host", ""), 0644));
   EXPECT_EQ(config_check(file), 0);
-  ASSERT_TRUE(exec::replace_file(layout_.dir + "/cgroup.conf", "Foo=1\n", 0644));
+  ASSERT_TRUE(exec::replace_file(layout_.dir + "/cgroup.conf", "ConstrainCores=perhaps\n", 0644));
   EXPECT_EQ(config_check(file), 1);
   ASSERT_TRUE(exec::replace_file(layout_.dir + "/cgroup.conf", "", 0644));
   ASSERT_TRUE(exec::replace_file(layout_.dir + "/acct_gather.conf", "EnergyIPMIFrequency=10\n", 0644));

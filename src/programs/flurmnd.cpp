@@ -11,6 +11,7 @@
 #include "daemon/notify.hpp"
 #include "daemon/options.hpp"
 #include "fmt/format.h"
+#include "noded/controller_lookup.hpp"
 #include "noded/deputy.hpp"
 #include "noded/service.hpp"
 #include "version/version.hpp"
@@ -131,7 +132,11 @@ int main(int argc, char** argv) {
   const std::string built_in = "/etc/slurm/slurm.conf";
   if (options.conf_file.empty() && options.conf_server.empty()) options.conf_file = environment("SLURM_CONF");
   if (options.conf_file.empty() && options.conf_server.empty()) {
-    if (access(built_in.c_str(), F_OK) != 0) options.conf_server = environment("SLURM_CONF_SERVER");
+    if (access(built_in.c_str(), F_OK) != 0) {
+      options.conf_server = environment("SLURM_CONF_SERVER");
+      const bool serves = !wishes.check && !wishes.gres && wishes.emulated.empty() && wishes.deputy.empty();
+      if (options.conf_server.empty() && serves) options.conf_server = flurm::noded::controllers_from_dns();
+    }
     if (options.conf_server.empty()) options.conf_file = built_in;
   }
   std::error_code error;

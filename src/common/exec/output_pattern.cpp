@@ -5,6 +5,7 @@
 #include <charconv>
 #include <climits>
 
+#include "base/sluid.hpp"
 #include "fmt/format.h"
 
 namespace flurm::exec {
@@ -54,8 +55,11 @@ bool append_value(std::string& out, char letter, unsigned width, const OutputNam
       number(names.node_index);
       break;
     case 'r':
-      if (!batch) return false;
       number(names.restart_count);
+      break;
+    case 'S':
+      if (names.sluid == 0) return false;
+      out += sluid_text(names.sluid);
       break;
     case 's':
       if (batch) {

@@ -14,9 +14,10 @@ struct OutputNames {
   std::uint32_t node_index = 0, task_id = 0;
   std::string_view host, user, job_name, work_dir;
   std::uint32_t restart_count = 0;
+  std::uint64_t sluid = 0;  ///< 0: unknown, and %S stays
 };
 
-/// The absolute path that `pattern` names: %A %a %b %j %J %N %n %r %s %t %u %x and %%, numbers padded with zeros to
+/// The absolute path that `pattern` names: %A %a %b %j %J %N %n %r %S %s %t %u %x and %%, numbers padded with zeros to
 /// the width given between % and the letter (at most 10). An unknown letter stays as it is, with its %. A pattern
 /// with a backslash is taken literally, without the backslashes. A relative one starts at the working directory;
 /// one that is only a number names the single task that gets the stream, /dev/null for the others.

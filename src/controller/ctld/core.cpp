@@ -507,6 +507,10 @@ rpc::ServerOptions Core::server_options() {
     return replica_.federation().keeps_connection(cluster, io::now());
   };
   options.page = [this](const std::string& path) { return web_page(controller_, path); };
+  if (controller_.config->comm_params.disable_http) {
+    options.page = {};
+    options.api = {};
+  }
   return options;
 }
 

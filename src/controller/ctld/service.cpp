@@ -21,6 +21,7 @@
 #include "daemon/authentication.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/notify.hpp"
+#include "daemon/port.hpp"
 #include "daemon/signals.hpp"
 #include "exec/fd.hpp"
 #include "exec/program.hpp"
@@ -65,11 +66,12 @@ constexpr std::uint64_t kOrderMs = 60'000;
 constexpr std::size_t kBackupMax = std::size_t{8} << 30;
 
 /// `joins`: it is going to meet the other controllers, which a restore does not.
-Result<conf::FlurmConf> load_flurm_conf(const std::string& config_file, const conf::Config& config, bool joins) {
+Result<conf::FlurmConf> load_flurm_conf(const std::string& config_file, LoadedConfig& loaded, bool joins) {
   std::vector<conf::Diagnostic> diagnostics;
   auto conf = site::load_flurm_conf(std::filesystem::path(config_file).parent_path() / "flurm.conf", diagnostics);
   unsetenv("FLURM_COOKIE");  // not for the programs that we start
-  if (conf && joins) site::check_controllers(config, *conf, {diagnostics, config_file, 0});
+  loaded.diagnostics.insert(loaded.diagnostics.end(), diagnostics.begin(), diagnostics.end());
+  if (conf && joins) site::check_controllers(*loaded.config, *conf, {diagnostics, config_file, 0});
   log_diagnostics(diagnostics);
   if (conf && conf::has_errors(diagnostics)) return fail(Errc::einval, "{}", conf::first_error(diagnostics, 0));
   return conf;
@@ -374,8 +376,11 @@ Result<Plan> read_configuration(const ServiceOptions& options) {
   const conf::Config& config = *plan.loaded.config;
   if (const auto topologies = read_topologies(config, plan.loaded.files); !topologies)
     return std::unexpected(topologies.error());
-  FLURM_TRY(plan.flurm_conf, load_flurm_conf(options.config_file, config, options.restore_file.empty()));
+  FLURM_TRY(plan.flurm_conf, load_flurm_conf(options.config_file, plan.loaded, options.restore_file.empty()));
   FLURM_TRY(plan.membership, membership(config, plan.flurm_conf, host_name()));
+  if (config.comm_params.no_ctld_in_addr_any && plan.membership.rpc_host.empty()) {
+    FLURM_TRY(plan.membership.rpc_host, daemon::host_address());
+  }
   plan.migrates = options.shadow || options.checks_migration ||
                   access(migrate::StateFolder(config.state_save_location).own_folder().c_str(), F_OK) == 0;
   if (const std::uint16_t pinned = plan.flurm_conf.state_format; plan.migrates && pinned != 0 && pinned < state::kMigrates)
@@ -481,6 +486,7 @@ Result<void> run_service(const ServiceOptions& options) {
     return print_migration_check(setup);
   }
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
+  if (!needs.log_file.empty()) log_diagnostics(setup.loaded.diagnostics);  // so far only on standard error
   umask(0022);
   log(Level::info, "ctld.data_dir", {{"folder", setup.flurm_conf.ra_data_dir}});
   // Left alone at the end: what still waits for the answer of a node refers to it.

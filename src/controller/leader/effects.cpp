@@ -9,7 +9,9 @@
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "leader/defer_batch.hpp"
 #include "leader/user_record.hpp"
+#include "state/edit.hpp"
 #include "translate/launch.hpp"
 
 namespace flurm::ctld {
@@ -40,6 +42,21 @@ wire::MsgType end_type(Effect::End end) {
 }
 
 bool has_node(const model::Job& job, model::NodeId node) { return job.allocation && job.allocation->share_on(node); }
+
+constexpr std::uint64_t kPrologPollMs = 100;
+
+/// The script of the job waits for the prolog of a node that it still has.
+bool awaits_prologs(const ControllerContext& context, JobId id) {
+  if (!defers_batch(context)) return false;
+  const auto state = context.replica.snapshot();
+  const Effect* prologs = state::open_prologs(*state, id);
+  const model::Job* job = state->job(id);
+  if (!prologs || !job->request->batch || !(job->state.running() || job->state.suspended())) return false;
+  const auto& completed = prologs->as<state::effect::LaunchPrologs>().completed;
+  return !std::ranges::all_of(job->allocation->shares, [&](const model::NodeShare& share) {
+    return std::ranges::binary_search(completed, share.node);
+  });
+}
 
 std::uint32_t user_of(const state::ClusterState& state, const Effect& effect) {
   const model::Job* job = state.job(effect.job);
@@ -186,7 +203,19 @@ io::Task<> Effects::until_over(io::FairGate& gate, const Effect& effect,
   }
 }
 
+io::Task<bool> Effects::prologs_completed(Effect effect) {
+  const std::uint64_t epoch = leadership_epoch_;
+  while (epoch == leadership_epoch_ && awaits_prologs(context_, effect.job) &&
+         job_of(*context_.replica.snapshot(), effect)) {
+    auto pause = rest(kPrologPollMs);
+    co_await pause;
+  }
+  co_return epoch == leadership_epoch_;
+}
+
 io::Task<> Effects::launch(Effect effect) {
+  auto waiting = prologs_completed(effect);
+  if (const bool leads = co_await waiting; !leads) co_return;
   unsigned refusals = 0;
   auto launching =
       until_over(launch_gate_, effect, [&](unsigned attempt) { return launch_once(effect, attempt, refusals); });
@@ -252,6 +281,7 @@ io::Task<> Effects::launch_prolog(Effect effect) {
   std::vector<io::Event> told;
   if (const auto job = job_of(*state, effect))
     for (model::NodeId node : nodes_of(*job)) {
+      if (std::ranges::binary_search(effect.as<state::effect::LaunchPrologs>().completed, node)) continue;
       told.emplace_back(context_.loop);
       io::spawn(prolog_on_node(effect, node, order, told.back()));
     }
@@ -259,7 +289,10 @@ io::Task<> Effects::launch_prolog(Effect effect) {
     auto waiting = one.wait(io::Deadline::never());
     (void)co_await waiting;
   }
-  if (epoch != leadership_epoch_ || !open_effect(*context_.replica.snapshot(), effect)) co_return;
+  if (epoch != leadership_epoch_) co_return;
+  auto completing = prologs_completed(effect);
+  const bool leads = co_await completing;
+  if (!leads || !open_effect(*context_.replica.snapshot(), effect)) co_return;
   auto closing = done(effect);
   co_await closing;
 }
@@ -324,6 +357,10 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   if (*answered != Errc::success)
     log(Level::error, "job.prolog_refused",
         {{"job_id", effect.job.v}, {"node", node->config.name}, {"rc", static_cast<std::int32_t>(*answered)}});
+  if (*answered != Errc::success && defers_batch(context_)) {  // no report will come
+    auto closing = propose(state::EffectsDone{.effects = {effect.id}, .node = id});
+    co_await closing;
+  }
   co_return Tried{.over = true};
 }
 

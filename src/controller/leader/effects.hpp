@@ -68,6 +68,8 @@ class Effects {
   static std::vector<model::NodeId> nodes_of(const model::Job& job);
 
   void perform(const state::Effect& effect);
+  /// Waits only with PrologFlags=DeferBatch. Returns whether this controller has led all the time.
+  io::Task<bool> prologs_completed(state::Effect effect);
   io::Task<> launch(state::Effect effect);
   io::Task<Tried> launch_once(const state::Effect& effect, unsigned attempt, unsigned& refusals);
   io::Task<> launch_prolog(state::Effect effect);

@@ -25,8 +25,19 @@ bool health_check_wanted(const Node& node, std::uint16_t states) {
   if (node.base == NodeBase::down || node.base == NodeBase::unknown) return false;
   if ((states & conf::kHealthAny) == conf::kHealthAny) return true;
   const bool used = node.cpus_used != 0, full = node.cpus_used >= node.config.cpus;
+  if (states & conf::kHealthNondrainedIdle && !used && !node.has(model::node_flag::drain)) return true;
   return (states & conf::kHealthIdle && !used) || (states & conf::kHealthAlloc && full) ||
          (states & conf::kHealthMixed && used && !full);
+}
+
+/// Whether a periodic check falls between two moments, given in seconds since the monitor started.
+bool health_check_due(const conf::Config& config, const Node& node, std::int64_t nodes, std::int64_t from_s,
+                      std::int64_t to_s) {
+  const std::int64_t interval_s = config.health_check_interval;
+  const std::uint16_t states = config.health_check_node_state;
+  if (interval_s == 0 || states & (conf::kHealthStartOnly | conf::kHealthRebootOnly)) return false;
+  const std::int64_t offset_s = states & conf::kHealthCycle ? node.id * interval_s / nodes : 0;
+  return (from_s + offset_s) / interval_s != (to_s + offset_s) / interval_s && health_check_wanted(node, states);
 }
 
 }  // namespace
@@ -40,7 +51,7 @@ NodeMonitor::NodeMonitor(ControllerContext& context, Delivery& delivery, Schedul
 
 void NodeMonitor::start() {
   const TimeS now = io::now();
-  beaten_ = health_checked_ = energy_asked_ = now;
+  beaten_ = started_ = energy_asked_ = now;
   const auto state = context_.replica.snapshot();
   // Every node gets SlurmdTimeout from now to show itself, whatever it was before.
   state->nodes.for_each([&](std::uint64_t id, const auto&) {
@@ -83,6 +94,7 @@ void NodeMonitor::tell_all(wire::MsgType type) {
 void NodeMonitor::beat() {
   const TimeS now = io::now();
   const auto state = context_.replica.snapshot();
+  const TimeS before = beaten_;
   // While this process stood still, or its clock leapt, nobody was asked: that is no silence of the nodes.
   if (const std::int64_t gap_s = now - std::exchange(beaten_, now); gap_s > kBeatLateS) {
     log(Level::warn, "ctld.stood_still", {{"seconds", gap_s}});
@@ -94,9 +106,6 @@ void NodeMonitor::beat() {
     changeable_ = state->settings.features.changeable;
     tell_all(wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS);
   }
-  const bool health_due = context_.config->health_check_interval && !context_.config->health_check_program.empty() &&
-                          now - health_checked_ >= context_.config->health_check_interval;
-  if (health_due) health_checked_ = now;
   const std::int64_t energy_every_s = context_.config->acct_gather_node_freq;
   const bool energy_due = energy_every_s != 0 &&
                           context_.config->acct_gather_energy_type != "acct_gather_energy/none" &&
@@ -106,6 +115,9 @@ void NodeMonitor::beat() {
   if (!energy_.empty()) io::spawn(keep({.measured = std::exchange(energy_, {})}));
   state->nodes.for_each([&](std::uint64_t key, const auto& node) {
     const auto id = static_cast<model::NodeId>(key);
+    if (context_.config->health_check_node_state & conf::kHealthRebootOnly &&
+        node->has(model::node_flag::reboot_issued))
+      rebooting_.insert(id);
     if (!watchable(*node)) {
       watched_.erase(id);  // its silence so far is not held against it when it comes back
       return true;
@@ -113,7 +125,9 @@ void NodeMonitor::beat() {
     auto [at, fresh] = watched_.try_emplace(id);
     Watch& watch = at->second;
     if (fresh) watch.last_heard = now;
-    if (health_due && health_check_wanted(*node, context_.config->health_check_node_state))
+    const bool rebooted = !node->has(model::node_flag::reboot_issued) && rebooting_.erase(id) != 0;
+    if (!context_.config->health_check_program.empty() &&
+        (rebooted || health_check_due(*context_.config, *node, state->next_node_id, before - started_, now - started_)))
       io::spawn(check_health(id));
     if (energy_due && !watch.silent && !node->has(model::node_flag::no_respond)) io::spawn(ask_energy(id));
     const std::int64_t timeout_s = context_.config->slurmd_timeout;

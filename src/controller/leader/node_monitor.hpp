@@ -2,6 +2,7 @@
 // silent ones. What it believes of a node's last sign of life is this process's own; the state learns of changes only.
 #pragma once
 #include <map>
+#include <set>
 
 #include "io/gate.hpp"
 #include "io/timer.hpp"
@@ -44,7 +45,8 @@ class NodeMonitor {
   io::Gate gate_;
   io::Timer timer_;
   std::map<model::NodeId, Watch> watched_;
-  TimeS beaten_, health_checked_, energy_asked_;
+  std::set<model::NodeId> rebooting_;  // get a health check when they are back
+  TimeS beaten_, started_, energy_asked_;
   std::vector<std::string> changeable_;           // features, as of the last call for registrations
   std::vector<state::NodesSeen::Energy> energy_;  // what nodes answered since the last beat
 };

@@ -45,13 +45,8 @@ class Checker {
   }
 
   void check_keys() {
-    // Jobs that rely on these would run wrongly, or not at all.
-    constexpr std::string_view kNeeded[] = {"BurstBufferType", "SwitchType", "TLSType", "NodeFeaturesPlugins",
-                                            "JobSubmitPlugins"};
-    for (const conf::Diagnostic& each : site_.loaded.diagnostics) {
-      const bool is_needed = std::ranges::count(kNeeded, each.key) != 0 && each.message.contains("FLURM");
-      add(is_needed ? problem : warning, is_needed ? "plugins" : "slurm.conf", conf::to_string(each));
-    }
+    for (const conf::Diagnostic& each : site_.loaded.diagnostics)
+      add(each.critical ? problem : warning, each.critical ? "plugins" : "slurm.conf", conf::to_string(each));
     if (found_.empty()) add(good, "slurm.conf", "all keys and plugins keep their effect");
     if (const auto able = clients_can_be_sent_on(config_); !able) add(warning, "MUNGE", able.error().text);
   }

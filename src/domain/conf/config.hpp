@@ -20,6 +20,7 @@ enum PrologFlag : std::uint16_t {
   kPrologSerial = 0x8,
   kPrologX11 = 0x10,
   kPrologDeferBatch = 0x20,
+  kPrologForceRequeue = 0x40,
 };
 enum ReconfigFlag : std::uint16_t { kKeepPartInfo = 1, kKeepPartState = 2, kKeepPowerSaveSettings = 4 };
 enum PrivateData : std::uint16_t {
@@ -38,7 +39,10 @@ enum HealthCheck : std::uint16_t {
   kHealthIdle = 0x1,
   kHealthAlloc = 0x2,
   kHealthMixed = 0x4,
+  kHealthNondrainedIdle = 0x8,
   kHealthAny = 0xf,
+  kHealthStartOnly = 0x200,
+  kHealthRebootOnly = 0x400,
   kHealthCycle = 0x8000,
 };
 /// SlurmctldDebug and kin: 0 quiet, 1 fatal, 2 error, 3 info, 4 verbose, 5…9 debug…debug5.

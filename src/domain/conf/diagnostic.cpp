@@ -24,6 +24,11 @@ std::string first_error(const std::vector<Diagnostic>& diagnostics, std::size_t 
   return {};
 }
 
+void Report::critical(std::string_view key, std::string message) const {
+  warning(key, std::move(message));
+  out.back().critical = true;  // which may be "too many warnings"
+}
+
 void Report::add(Severity severity, std::string_view key, std::string message) const {
   // A warning for each of thousands of nodes must not add up to an error.
   if (severity == Severity::warning && out.size() >= kDiagnosticsMax / 2) {

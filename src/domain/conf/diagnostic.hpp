@@ -15,6 +15,7 @@ struct Diagnostic {
   int line = 0;  ///< first line of a continued one; 0 for the file as a whole
   std::string key;
   std::string message;  ///< what is wrong and what is allowed
+  bool critical = false;  ///< a warning that jobs will fail or escape the site's rules; it prevents a migration
   bool operator==(const Diagnostic&) const = default;
 };
 
@@ -36,6 +37,7 @@ struct Report {
 
   void error(std::string_view key, std::string message) const { add(Severity::error, key, std::move(message)); }
   void warning(std::string_view key, std::string message) const { add(Severity::warning, key, std::move(message)); }
+  void critical(std::string_view key, std::string message) const;
   Report at(std::string_view other_file, int other_line) const { return {out, other_file, other_line}; }
 
  private:

@@ -2,6 +2,7 @@
 #include "conf/flurm_conf.hpp"
 
 #include "conf/records.hpp"
+#include "conf/support.hpp"
 
 namespace flurm::conf {
 namespace {
@@ -69,37 +70,26 @@ struct FlurmKey {
 std::span<const FlurmKey> flurm_keys() {
   using C = FlurmConf;
   static const FlurmKey kKeys[] = {
-      {{.name = "ControllerName", .support = Support::acted, .field = &C::controller_name}, "FLURM_NODE_NAME"},
-      {{.name = "Controllers", .support = Support::acted, .custom = controllers}, "FLURM_CLUSTER_NODES"},
-      {{.name = "Cookie", .support = Support::acted, .field = &C::cookie}, {}},
-      {{.name = "CookieFile", .support = Support::acted, .field = &C::cookie_file}, {}},
-      {{.name = "ControllerPort", .support = Support::acted, .field = &C::controller_port, .low = 1, .high = 65535},
-       {}},
-      {{.name = "LinkTls", .support = Support::acted, .custom = link_tls}, {}},
-      {{.name = "HttpPort", .support = Support::acted, .field = &C::http_port, .low = 0, .high = 65535}, {}},
-      {{.name = "HttpAddress", .support = Support::acted, .custom = http_address}, {}},
-      {{.name = "HttpRead", .support = Support::acted, .custom = http_read}, {}},
-      {{.name = "MetricsPort", .support = Support::acted, .custom = metrics_port}, {}},
-      {{.name = "ConfigFile", .support = Support::acted, .field = &C::config_file}, {}},
-      {{.name = "RaDataDir", .support = Support::acted, .field = &C::ra_data_dir}, "FLURM_RA_DATA_DIR"},
-      {{.name = "LogDir", .support = Support::acted, .field = &C::log_dir}, {}},
-      {{.name = "RaftElectionTimeout", .support = Support::acted, .custom = election_timeout}, {}},
-      {{.name = "RaftHeartbeatInterval",
-        .support = Support::acted,
-        .field = &C::raft_heartbeat_interval_ms,
-        .low = 1,
-        .high = 60000},
-       {}},
-      {{.name = "RaftSnapshotInterval",
-        .support = Support::acted,
-        .field = &C::raft_snapshot_interval,
-        .low = 16,
-        .high = 100000000},
-       {}},
-      {{.name = "ShadowPort", .support = Support::acted, .field = &C::shadow_port, .low = 1, .high = 65535}, {}},
-      {{.name = "SyncInterval", .support = Support::acted, .field = &C::sync_interval_s, .low = 1, .high = 3600}, {}},
-      {{.name = "SlurmAddress", .support = Support::acted, .field = &C::slurm_address}, {}},
-      {{.name = "StateFormat", .support = Support::acted, .field = &C::state_format, .low = 0, .high = 65535}, {}},
+      {{.name = "ControllerName", .field = &C::controller_name}, "FLURM_NODE_NAME"},
+      {{.name = "Controllers", .custom = controllers}, "FLURM_CLUSTER_NODES"},
+      {{.name = "Cookie", .field = &C::cookie}, {}},
+      {{.name = "CookieFile", .field = &C::cookie_file}, {}},
+      {{.name = "ControllerPort", .field = &C::controller_port, .low = 1, .high = 65535}, {}},
+      {{.name = "LinkTls", .custom = link_tls}, {}},
+      {{.name = "HttpPort", .field = &C::http_port, .low = 0, .high = 65535}, {}},
+      {{.name = "HttpAddress", .custom = http_address}, {}},
+      {{.name = "HttpRead", .custom = http_read}, {}},
+      {{.name = "MetricsPort", .custom = metrics_port}, {}},
+      {{.name = "ConfigFile", .field = &C::config_file}, {}},
+      {{.name = "RaDataDir", .field = &C::ra_data_dir}, "FLURM_RA_DATA_DIR"},
+      {{.name = "LogDir", .field = &C::log_dir}, {}},
+      {{.name = "RaftElectionTimeout", .custom = election_timeout}, {}},
+      {{.name = "RaftHeartbeatInterval", .field = &C::raft_heartbeat_interval_ms, .low = 1, .high = 60000}, {}},
+      {{.name = "RaftSnapshotInterval", .field = &C::raft_snapshot_interval, .low = 16, .high = 100000000}, {}},
+      {{.name = "ShadowPort", .field = &C::shadow_port, .low = 1, .high = 65535}, {}},
+      {{.name = "SyncInterval", .field = &C::sync_interval_s, .low = 1, .high = 3600}, {}},
+      {{.name = "SlurmAddress", .field = &C::slurm_address}, {}},
+      {{.name = "StateFormat", .field = &C::state_format, .low = 0, .high = 65535}, {}},
   };
   return kKeys;
 }
@@ -142,6 +132,14 @@ std::string variable_name(const FlurmKey& key) {
   return name;
 }
 
+void apply_flurm_key(const Key<FlurmConf>& key, std::string_view name, std::string_view value, const Report& report,
+                     FlurmConf& conf) {
+  if (auto done = apply(key, value, conf); !done) return report.error(name, done.error().text);
+  const std::uint32_t longest_ms = 2 * conf.raft_election_timeout_min_ms;
+  if (key.custom == election_timeout && conf.raft_election_timeout_max_ms != longest_ms)
+    report.warning(name, fmt::format("the maximum is always twice the minimum; using {}", longest_ms));
+}
+
 void read_line(const Line& line, const Report& report, FlurmConf& conf) {
   const auto& [name, value] = line.pairs[0];
   if (line.pairs.size() > 1) report.error(name, fmt::format("'{}' does not belong on this line", line.pairs[1].key));
@@ -150,11 +148,7 @@ void read_line(const Line& line, const Report& report, FlurmConf& conf) {
       return report.error(name, fmt::format("is not a valid key; the equivalent is in {}", other.home));
   for (const FlurmKey& one : flurm_keys()) {
     if (!same_word(one.key.name, name)) continue;
-    const FlurmConf old = conf;
-    if (auto done = apply(one.key, value, conf); !done)
-      report.error(one.key.name, done.error().text);
-    else if (one.key.support == Support::later && !(conf == old))
-      report.warning(one.key.name, "is accepted but has no effect in FLURM yet");
+    apply_flurm_key(one.key, one.key.name, value, report, conf);
     return;
   }
   report.error(name, "is not a key of flurm.conf");
@@ -166,14 +160,14 @@ Result<FlurmConf> parse_flurm_conf(std::string_view text, const std::string& fil
                                    const Environment& environment, std::vector<Diagnostic>& out) {
   const std::size_t before = out.size();
   FlurmConf conf;
-  for (const Line& line : read_lines(text, file, include, out).lines)
-    read_line(line, {out, line.file, line.number}, conf);
+  const std::vector<Line> lines = read_lines(text, file, include, out).lines;
+  for (const Line& line : lines) read_line(line, {out, line.file, line.number}, conf);
+  check_support("flurm.conf", lines, out);
   for (const FlurmKey& one : flurm_keys()) {
     const std::string name = variable_name(one);
     auto it = environment.find(name);
     if (it == environment.end()) continue;
-    if (auto done = apply(one.key, it->second, conf); !done)
-      Report{out, "environment", 0}.error(name, done.error().text);
+    apply_flurm_key(one.key, name, it->second, {out, "environment", 0}, conf);
   }
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   return conf;

@@ -5,6 +5,7 @@
 #include "conf/node_gres.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/records.hpp"
+#include "conf/support_table.hpp"
 
 namespace flurm::conf {
 namespace {
@@ -23,6 +24,7 @@ class GresReader {
 
   void line(const Line& line) {
     const Report report{out_, line.file, line.number};
+    if (!find_setting("gres.conf", "", line.pairs[0].key)) return;
     if (same_word(line.pairs[0].key, "AutoDetect") && line.pairs.size() == 1)
       return autodetect(line.pairs[0].value, report, conf_.autodetect);
     if (!same_word(line.pairs[0].key, "Name") && !same_word(line.pairs[0].key, "NodeName"))
@@ -65,8 +67,6 @@ class GresReader {
       if (auto known = parse_flags(value, kGresFlags); !known) report.error(key, known.error().text);
     } else if (is("AutoDetect")) {
       autodetect(value, report, gres.autodetect);
-    } else {
-      report.error(key, "is not a key of gres.conf");
     }
   }
 

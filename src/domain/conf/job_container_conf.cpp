@@ -33,9 +33,8 @@ Result<void> take(JobContainerConf& conf, const Pair& pair) {
   }
   if (same_word(pair.key, "Shared")) {
     FLURM_TRY(conf.shared, parse_bool(pair.value));
-    return {};
   }
-  return fail(Errc::einval, "is not a key of job_container.conf");
+  return {};
 }
 
 }  // namespace

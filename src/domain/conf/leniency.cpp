@@ -19,6 +19,7 @@ constexpr Reset kResets[] = {
     {"Boards", 0, 0, "1"},
     {"CoresPerSocket", 0, 0, "1"},
     {"CPUs", 0, 0, "1"},
+    {"HealthCheckTimeout", 0, 0, "60"},
     {"JobFileAppend", 2, kInfinite16, "1"},
     {"JobRequeue", 2, kInfinite16, "1"},
     {"MaxArraySize", 4000002, kInfinite32, "4000001"},

@@ -9,11 +9,6 @@
 namespace flurm::conf {
 namespace {
 
-/// What other namespaces there are, and programs around them, is not made here: the job's directories are its own all
-/// the same.
-constexpr std::string_view kWithoutEffect[] = {"clone_ns_script", "clone_ns_script_wait", "clone_ns_epilog",
-                                               "clone_ns_epilog_wait", "user_ns_script"};
-
 Result<bool> namespace_flag(const Yaml& value) {
   const auto flag = yaml_bool(value.text);
   return flag && value.kind < Yaml::Kind::list ? Result<bool>(*flag) : parse_bool(value.text);
@@ -42,18 +37,11 @@ Result<void> take(JobContainerConf& conf, const std::string& key, const Yaml& va
     for (const Yaml& each : value.items) {
       const Yaml* path = each.find("path");
       if (!path) return fail(Errc::einval, "needs a path");
-      FLURM_TRY_VOID(take_directory(conf, path->text));
-      if (each.members.size() > 1) report.warning(key, "only 'path' is implemented; the other fields are ignored");
+      if (path->text.contains('%'))
+        report.warning(key, fmt::format("{} is not made private: patterns are not implemented", path->text));
+      else
+        FLURM_TRY_VOID(take_directory(conf, path->text));
     }
-  } else if (key == "clone_ns_flags") {
-    for (const Yaml& flag : value.items)
-      if (flag.text != "CLONE_NEWNS")
-        report.warning(key,
-                       flag.text + " has no effect in FLURM yet: only mount namespaces (CLONE_NEWNS) are supported");
-  } else if (std::ranges::find(kWithoutEffect, key) != std::end(kWithoutEffect)) {
-    report.warning(key, "has no effect in FLURM yet");
-  } else {
-    return fail(Errc::einval, "is not a key of namespace.yaml");
   }
   return {};
 }
@@ -84,9 +72,6 @@ Result<JobContainerConf> parse_namespace_conf(std::string_view text, std::string
       if (auto taken = take(conf, key, value, report); !taken) report.error(key, taken.error().text);
     }
   };
-  for (const auto& [key, value] : whole->members)
-    if (key != "defaults" && key != "node_confs" && key != "disable_bpf_token")
-      Report{out, file, value.line}.error(key, "is not a key of namespace.yaml");
   take_all(whole->find("defaults"));
   if (const Yaml* nodes = whole->find("node_confs"))
     for (const Yaml& each : nodes->items)

@@ -125,17 +125,21 @@ class Merger {
   std::vector<NodeGres> out_;
 };
 
-/// One record for each file, `count` of a shared kind divided among them.
+/// One record for each device, `count` of a shared kind divided among them.
 std::vector<NodeGres> one_per_file(const std::vector<NodeGres>& records) {
   std::vector<NodeGres> out;
-  for (const NodeGres& record : records)
+  for (const NodeGres& record : records) {
+    if (record.flags & gres_flag::several_files) {
+      out.push_back(record);
+      continue;
+    }
     for (const std::string& file : record.files) {
       NodeGres one = record;
       one.files = {file};
       one.count = record.flags & gres_flag::shared ? record.count / record.files.size() : 1;
-      one.flags &= ~gres_flag::several_files;
       out.push_back(std::move(one));
     }
+  }
   return out;
 }
 

@@ -8,6 +8,7 @@
 #include "conf/records.hpp"
 #include "conf/slurm_conf.hpp"
 #include "conf/slurm_keys.hpp"
+#include "conf/support_table.hpp"
 
 namespace flurm::conf {
 
@@ -134,7 +135,7 @@ class NodeReader {
     for (auto key : {"NodeHostname", "NodeAddr", "BcastAddr"})
       if (find_value(line, key) != nullptr) report.error(key, "is not allowed with NodeName=DEFAULT");
     NodeDef scratch;
-    apply_line(node_keys(), line, kOwnKeys, report, warned_, scratch);
+    apply_line(node_keys(), line, kOwnKeys, report, scratch);
     defaults_.add(line);
     config_.node_defaults.push_back(line);
   }
@@ -146,7 +147,7 @@ class NodeReader {
     const std::vector<Pair> inherited = defaults_.missing_in(own, node_keys_exclude);
     for (const Pair& pair : inherited)
       if (const auto* key = find_key(node_keys(), pair.key)) (void)apply(*key, pair.value, node);
-    apply_line(node_keys(), own, kOwnKeys, report, warned_, node);
+    apply_line(node_keys(), own, kOwnKeys, report, node);
     line.pairs.insert(line.pairs.end(), inherited.begin(), inherited.end());
 
     derive_counts(line, report, node);
@@ -209,7 +210,7 @@ class NodeReader {
   std::vector<Diagnostic>& out_;
   Config& config_;
   Inherited defaults_;
-  std::set<std::string> warned_, names_;
+  std::set<std::string> names_;
 };
 
 }  // namespace
@@ -227,6 +228,9 @@ Result<std::vector<NodeDef>> parse_node_line(std::string_view text, const Config
   if (read.lines.size() != 1 || !same_word(read.lines[0].pairs[0].key, "NodeName") ||
       same_word(read.lines[0].pairs[0].value, "DEFAULT"))
     return fail(Errc::einval, "'{}' is not a single NodeName line", text);
+  for (const Pair& pair : std::span(read.lines[0].pairs).subspan(1))
+    if (!find_setting("slurm.conf", "NodeName", pair.key))
+      return fail(Errc::einval, "{} is not a key of NodeName lines", pair.key);
   std::vector<Line> lines = config.node_defaults;
   lines.push_back(read.lines[0]);
   Config scratch;

@@ -5,25 +5,28 @@
 namespace flurm::conf {
 namespace {
 
+/// A boolean until 22.05.
+Result<void> create_env_file(std::string_view value, OciConf& out) {
+  out.env_file_separator = same_word(value, "newline") ? '\n' : '\0';
+  out.create_env_file = same_word(value, "newline") || same_word(value, "null") || parse_bool(value).value_or(false);
+  if (out.create_env_file || same_word(value, "disabled") || parse_bool(value)) return {};
+  return fail(Errc::einval, "'{}' is not allowed; allowed: null, newline, disabled", value);
+}
+
 std::span<const Key<OciConf>> oci_keys() {
   using C = OciConf;
-  constexpr Support kUsed = Support::acted;
   static const Key<C> kKeys[] = {
-      {.name = "ContainerPath", .support = kUsed, .field = &C::container_path},
-      {.name = "CreateEnvFile", .support = kUsed, .field = &C::create_env_file},
-      {.name = "RunTimeCreate", .support = kUsed, .field = &C::create},
-      {.name = "RunTimeDelete", .support = kUsed, .field = &C::remove},
-      {.name = "RunTimeKill", .support = kUsed, .field = &C::kill},
-      {.name = "RunTimeQuery", .support = kUsed, .field = &C::query},
-      {.name = "RunTimeRun", .support = kUsed, .field = &C::run},
-      {.name = "RunTimeStart", .support = kUsed, .field = &C::start},
+      {.name = "ContainerPath", .field = &C::container_path},
+      {.name = "CreateEnvFile", .custom = create_env_file},
+      {.name = "RunTimeCreate", .field = &C::create},
+      {.name = "RunTimeDelete", .field = &C::remove},
+      {.name = "RunTimeKill", .field = &C::kill},
+      {.name = "RunTimeQuery", .field = &C::query},
+      {.name = "RunTimeRun", .field = &C::run},
+      {.name = "RunTimeStart", .field = &C::start},
   };
   return kKeys;
 }
-
-constexpr std::string_view kOciWithoutEffect[] = {
-    "DebugFlags",    "DisableCleanup",    "DisableHooks", "EnvExclude", "FileDebug",  "IgnoreFileConfigJson",
-    "MountSpoolDir", "RunTimeEnvExclude", "SrunArgs",     "SrunPath",   "StdIODebug", "SyslogDebug"};
 
 /// Of what the other patterns may say, the container itself is not known yet.
 bool names_a_place(std::string_view pattern) {
@@ -39,19 +42,15 @@ bool names_a_place(std::string_view pattern) {
 Result<OciConf> parse_oci_conf(std::string_view text, const std::string& file, const IncludeText& include,
                                std::vector<Diagnostic>& out) {
   const std::size_t before = out.size();
-  const KeyFile<OciConf> kind{.name = "oci.conf",
-                              .keys = oci_keys(),
-                              .without_effect = kOciWithoutEffect,
-                              .why = "is accepted but has no effect in FLURM yet"};
-  FLURM_TRY(OciConf conf, parse_key_file(kind, text, file, include, out));
+  FLURM_TRY(OciConf conf, parse_key_file(oci_keys(), text, file, include, out));
   if (conf.run.empty() && (conf.create.empty() || conf.start.empty() || conf.query.empty()))
     Report{out, file}.error("RunTimeRun",
                             "is required unless RunTimeCreate, RunTimeStart and RunTimeQuery are all set");
   if (!conf.container_path.empty() && !names_a_place(conf.container_path))
-    Report{out, file}.error("ContainerPath",
-                            fmt::format("'{}' is not allowed; allowed: a path that begins with /, with "
-                                        "%%, %j, %n, %s, %t, %u and %U",
-                                        conf.container_path));
+    Report{out, file}.warning(
+        "ContainerPath",
+        fmt::format("'{}' is ignored; supported: a path that begins with /, with %%, %j, %n, %s, %t, %u and %U",
+                    std::exchange(conf.container_path, {})));
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   return conf;
 }

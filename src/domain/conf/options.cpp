@@ -76,6 +76,8 @@ template <>
 constexpr Option<NodeOptions> kOptions<NodeOptions>[] = {
     {"config_overrides", &NodeOptions::config_overrides},
     {"contain_spank", &NodeOptions::contain_spank},
+    {"l3cache_as_socket", &NodeOptions::l3cache_as_socket},
+    {"numa_node_as_socket", &NodeOptions::numa_node_as_socket},
     {"shutdown_on_reboot", &NodeOptions::shutdown_on_reboot},
 };
 template <>
@@ -88,6 +90,7 @@ constexpr Option<AuthOptions> kOptions<AuthOptions>[] = {
 };
 template <>
 constexpr Option<CommunicationOptions> kOptions<CommunicationOptions>[] = {
+    {"disable_http", &CommunicationOptions::disable_http},
     {"DisableIPv4", &CommunicationOptions::disable_ipv4},
     {"EnableIPv6", &CommunicationOptions::enable_ipv6},
     {"keepaliveinterval", &CommunicationOptions::keepalive_interval, 0, 0x7fffffff, true},
@@ -209,13 +212,6 @@ template <class Options>
 std::vector<WrongOption> OptionList<Options>::wrong() const {
   Options again;
   return read(text_, again);
-}
-
-template <class Options>
-std::vector<std::string_view> OptionList<Options>::names() {
-  std::vector<std::string_view> out;
-  for (const Option<Options>& option : kOptions<Options>) out.push_back(option.name);
-  return out;
 }
 
 template class OptionList<SchedulerOptions>;

@@ -6,7 +6,7 @@
 //     if (config.sched_params.enable_user_top) …
 //
 // Assigning a text sets both. An option is described in two lines: its member here, with the default, and its row in
-// options.cpp, with the name and the range. What has no row may be an option of Slurm's and is passed over.
+// options.cpp, with the name and the range. It also needs a row in support.tsv.
 //
 // Names count in any case, and of an option that is given twice the first. A flag is set by being named, whatever
 // stands behind '='. Of a number the digits at its beginning count; one that has none, or is out of range, is as if it
@@ -55,6 +55,7 @@ struct NodeOptions {
   bool contain_spank = false;     ///< SPANK plugins see the job's own directories
   bool config_overrides = false;  ///< nodes count as configured, whatever they register with
   bool shutdown_on_reboot = false;
+  bool l3cache_as_socket = false, numa_node_as_socket = false;
 };
 struct AuthOptions {
   std::string socket;               ///< munged's; empty: the usual one
@@ -65,6 +66,7 @@ struct AuthOptions {
 };
 struct CommunicationOptions {
   bool disable_ipv4 = false, enable_ipv6 = false, no_in_addr_any = false, no_ctld_in_addr_any = false;
+  bool disable_http = false;
   std::optional<std::uint32_t> keepalive_interval, keepalive_probes, keepalive_time;
 };
 struct TopologyOptions {
@@ -114,8 +116,6 @@ class OptionList : public Options {
   operator const std::string&() const { return text_; }
   bool empty() const { return text_.empty(); }
   std::vector<WrongOption> wrong() const;
-  /// Of the options that have a row.
-  static std::vector<std::string_view> names();
   bool operator==(const OptionList& other) const { return text_ == other.text_; }
 
  private:

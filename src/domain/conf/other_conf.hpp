@@ -80,6 +80,7 @@ struct OciConf {
   std::string create, start, run, query, kill, remove;
   std::string container_path;  ///< pattern of the directory of a step's container; empty: below the daemon's spool
   bool create_env_file = false;
+  char env_file_separator = '\0';
   bool operator==(const OciConf&) const = default;
 };
 Result<OciConf> parse_oci_conf(std::string_view text, const std::string& file, const IncludeText& include,

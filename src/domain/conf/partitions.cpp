@@ -32,8 +32,6 @@ class PartitionReader {
         set.nodes = value;
       else if (same_word(key, "Feature"))
         set.feature = value;
-      else
-        report.error(key, "is not a key of NodeSet lines; allowed: Nodes, Feature");
     }
     if (set.nodes.empty() && set.feature.empty()) report.warning("NodeSet", "is empty without Nodes or Feature");
     if (same_word(set.name, "ALL") || place_.contains(set.name))
@@ -53,7 +51,7 @@ class PartitionReader {
     const Report report{out_, line.file, line.number};
     PartitionDef part;
     if (same_word(line.pairs[0].value, "DEFAULT")) {
-      apply_line(partition_keys(), line, {}, report, warned_, part);
+      apply_line(partition_keys(), line, {}, report, part);
       defaults_.add(line);
       return;
     }
@@ -63,7 +61,7 @@ class PartitionReader {
                           fmt::format("'{}' is not a valid name; allowed: letters, digits, '.', '_', '-'", part.name));
     for (const Pair& pair : defaults_.missing_in(line, partition_keys_exclude))
       if (const auto* key = find_key(partition_keys(), pair.key)) (void)apply(*key, pair.value, part);
-    apply_line(partition_keys(), line, {}, report, warned_, part);
+    apply_line(partition_keys(), line, {}, report, part);
     if (std::ranges::any_of(config_.partitions, [&](const auto& other) { return other.name == part.name; }))
       return report.error("PartitionName", fmt::format("{} is configured twice", part.name));
     finish(report, part);
@@ -81,8 +79,6 @@ class PartitionReader {
         auto state = parse_node_state(value);
         if (!state) return report.warning("State", "the line is ignored: " + state.error().text);
         down.state = *state;
-      } else {
-        report.error(key, "is not a key of DownNodes lines; allowed: State, Reason");
       }
     }
     std::set<std::uint32_t> nodes;
@@ -166,7 +162,6 @@ class PartitionReader {
   Inherited defaults_;
   std::map<std::string, std::uint32_t, std::less<>> place_;
   std::map<std::string, std::set<std::uint32_t>, std::less<>> sets_;
-  std::set<std::string> warned_;
 };
 
 }  // namespace

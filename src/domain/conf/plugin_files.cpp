@@ -69,19 +69,16 @@ Result<void> take_helpers_line(const Line& line, HelpersConf& conf) {
   if (line.pairs.size() > 1) return fail(Errc::einval, "'{}' does not belong on this line", line.pairs[1].key);
   if (same_word(key, "BootTime")) return take_seconds(value, conf.boot_time);
   if (same_word(key, "ExecTime")) return take_seconds(value, conf.exec_time);
-  if (same_word(key, "NodeRebootWeight")) return {};  // of 22.05; nodes that need a reboot always come last
   if (same_word(key, "MutuallyExclusive")) {
     conf.exclusive.push_back(value);
   } else if (same_word(key, "AllowUserBoot")) {
     const auto users = split_list(value);
     conf.boot_users.assign(users.begin(), users.end());
-  } else {
-    return fail(Errc::einval, "is not a key of helpers.conf");
   }
   return {};
 }
 
-Result<void> take_buffer_key(const Pair& pair, BurstBufferConf& conf, const Report& report) {
+Result<void> take_buffer_key(const Pair& pair, BurstBufferConf& conf) {
   static constexpr Word kFlags[] = {{"DisablePersistent", 0},
                                     {"EmulateCray", 0},
                                     {"EnablePersistent", 0},
@@ -108,10 +105,6 @@ Result<void> take_buffer_key(const Pair& pair, BurstBufferConf& conf, const Repo
   } else if (same_word(key, "PrivateData")) {
     FLURM_TRY(const bool on, parse_bool(value));
     if (on) conf.flags |= BurstBufferConf::kPrivateData;
-  } else if (same_word(key, "DefaultPool") || same_word(key, "GetSysState") || same_word(key, "GetSysStatus")) {
-    report.warning(key, "is not used by burst_buffer/lua");
-  } else {
-    return fail(Errc::einval, "is not a key of burst_buffer.conf");
   }
   return {};
 }
@@ -133,7 +126,7 @@ BurstBufferConf parse_burst_buffer_conf(std::string_view text, const std::string
   for (const Line& line : read_lines(text, file, include, out).lines) {
     const Report report{out, line.file, line.number};
     for (const Pair& pair : line.pairs)
-      if (const auto taken = take_buffer_key(pair, conf, report); !taken) report.error(pair.key, taken.error().text);
+      if (const auto taken = take_buffer_key(pair, conf); !taken) report.error(pair.key, taken.error().text);
   }
   return conf;
 }

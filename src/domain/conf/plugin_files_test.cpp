@@ -29,9 +29,9 @@ TEST_F(PluginFiles, helpers) {
   EXPECT_EQ(config.helpers.features.at(1), (HelpersConf::Feature{"mig=off", "/m", "n[1-2]", true}));
   EXPECT_EQ(config.helpers.exec_time, 3U);
   EXPECT_TRUE(read(on, "Feature=a Helper=/h\n").contains("need a RebootProgram"));
-  EXPECT_TRUE(read("NodeFeaturesPlugins=knl_generic\n").contains("FLURM has no plugin knl_generic"));
+  EXPECT_TRUE(read("NodeFeaturesPlugins=knl_generic\n").contains("knl_generic is not implemented"));
   for (const char* line : {"Feature=1a", "Feature=a Helper=h", "NodeName=n", "Feature=a Flags=x", "BootTime=soon",
-                           "A=b", "Feature=a Helper=/1\nFeature=a Helper=/2"})
+                           "Feature=a Helper=/1\nFeature=a Helper=/2"})
     EXPECT_TRUE(read(on, line).contains("/etc/helpers.conf:")) << line;
 }
 
@@ -42,7 +42,7 @@ TEST_F(PluginFiles, burst_buffers) {
   EXPECT_EQ(config.burst_buffer.flags, BurstBufferConf::kTeardownFailure);
   EXPECT_EQ(config.burst_buffer.stage_in_timeout, 2073600U);
   EXPECT_TRUE(read(on, "AllowUsers=a\nDenyUsers=b\n").contains("burst_buffer.conf:2: error"));
-  EXPECT_TRUE(read("BurstBufferType=burst_buffer/datawarp\n").contains("FLURM has no plugin"));
+  EXPECT_TRUE(read("BurstBufferType=burst_buffer/datawarp\n").contains("datawarp is not implemented"));
 }
 
 TEST_F(PluginFiles, power_actions) {

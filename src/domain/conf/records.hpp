@@ -23,11 +23,11 @@ class Inherited {
   std::map<std::string, Pair> values_;  // by key in lower case
 };
 
-/// Applies all pairs of `line` but the first to `out`, reporting unknown keys, bad values, keys given twice, and (once
-/// per key in `warned`) keys without effect. Keys in `own` are left to the caller.
+/// Applies all pairs of `line` but the first to `out`, reporting bad values and keys given twice.
+/// Keys in `own` are left to the caller.
 template <class T>
 void apply_line(std::span<const Key<T>> keys, const Line& line, std::span<const std::string_view> own,
-                const Report& report, std::set<std::string>& warned, T& out) {
+                const Report& report, T& out) {
   std::set<std::string> seen;
   for (std::size_t i = 1; i < line.pairs.size(); ++i) {
     const Pair& pair = line.pairs[i];
@@ -35,16 +35,11 @@ void apply_line(std::span<const Key<T>> keys, const Line& line, std::span<const 
       report.warning(pair.key, "is set twice on this line; using the last value");
     if (std::ranges::any_of(own, [&](std::string_view name) { return same_word(name, pair.key); })) continue;
     const Key<T>* key = find_key(keys, pair.key);
-    if (key == nullptr) {
-      report.error(pair.key, "is not a key of " + line.pairs[0].key + " lines");
-      continue;
-    }
+    if (key == nullptr) continue;
     T before = out;
     if (auto done = apply(*key, pair.value, out); !done) {
       report.error(key->name, done.error().text);
       out = std::move(before);
-    } else if (key->support == Support::later && !(out == before) && warned.insert(std::string(key->name)).second) {
-      report.warning(key->name, "is accepted but has no effect in FLURM yet");
     }
   }
 }

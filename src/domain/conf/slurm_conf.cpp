@@ -21,49 +21,9 @@ constexpr std::string_view kRecords[] = {"NodeName", "PartitionName", "NodeSet",
 constexpr std::string_view kSeveral[] = {"Prolog", "Epilog", "PrologSlurmctld", "EpilogSlurmctld"};
 /// Older spelling of SlurmctldHost.
 constexpr std::string_view kOldHosts[] = {"ControlMachine", "ControlAddr", "BackupController", "BackupAddr"};
-/// Of AcctGatherEnergyType: what exec/energy_meter.hpp reads.
-constexpr std::string_view kMeasuredEnergy[] = {"none", "rapl", "pm_counters"};
-
-/// Of JobCompType: what leader/job_completions.hpp writes.
-constexpr std::string_view kLoggedCompletions[] = {"jobcomp/none", "jobcomp/filetxt", "jobcomp/script",
-                                                   "jobcomp/elasticsearch", "jobcomp/kafka"};
-
-/// Of JobSubmitPlugins: what handlers/submit/site_rules.cpp asks.
-constexpr std::string_view kSubmitPlugins[] = {"lua", "require_timelimit", "all_partitions"};
 
 bool is_one_of(std::string_view key, std::span<const std::string_view> names) {
   return std::ranges::any_of(names, [&](std::string_view name) { return same_word(name, key); });
-}
-
-/// Edits needed to turn a into b, for suggestions.
-std::size_t distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  for (std::size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (std::size_t i = 1; i <= a.size(); ++i) {
-    std::size_t diagonal = row[0];
-    row[0] = i;
-    for (std::size_t j = 1; j <= b.size(); ++j) {
-      const std::size_t above = row[j];
-      row[j] = std::min({row[j] + 1, row[j - 1] + 1, diagonal + (a[i - 1] != b[j - 1])});
-      diagonal = above;
-    }
-  }
-  return row.back();
-}
-
-std::string unknown_key(std::string_view key) {
-  std::string_view best;
-  std::size_t best_distance = 3;
-  static const std::vector<KeyInfo> keys = slurm_conf_keys();
-  for (const KeyInfo& known : keys) {
-    if (std::max(key.size(), known.name.size()) - std::min(key.size(), known.name.size()) >= best_distance) continue;
-    if (std::size_t d = distance(lower(key), lower(known.name)); d < best_distance) {
-      best = known.name;
-      best_distance = d;
-    }
-  }
-  return best.empty() ? "is not a key of slurm.conf"
-                      : fmt::format("is not a key of slurm.conf; did you mean {}?", best);
 }
 
 class SlurmConfReader {
@@ -90,23 +50,21 @@ class SlurmConfReader {
     const auto& [name, value] = line.pairs[0];
     if (is_one_of(name, kRecords)) return;
     if (same_word(name, "PowerAction")) return power_action(line, report);
+    const Key<Config>* key = find_key(slurm_keys(), name);
+    if (!key && !is_one_of(name, kOldHosts)) return;
     if (line.pairs.size() > 1)
       report.error(name, fmt::format("'{}' does not belong on this line; quote a value that contains spaces",
                                      line.pairs[1].key));
     const bool again = !given_.emplace(lower(name), line.number).second;
     if (again && !is_one_of(name, kSeveral)) report.warning(name, "is set more than once; using the last value");
-    if (is_one_of(name, kOldHosts)) {
+    if (!key) {
       old_hosts_[lower(name)] = value;
       return;
     }
-    const Key<Config>* key = find_key(slurm_keys(), name);
-    if (key == nullptr) return report.error(name, unknown_key(name));
     Config before = config_;
     if (auto done = apply(*key, value, config_); !done) {
       report.error(key->name, done.error().text);
       config_ = std::move(before);
-    } else if (key->support == Support::later && !again && !(config_ == before) && why_not_needed(name).empty()) {
-      report.warning(key->name, "is accepted but has no effect in FLURM yet");
     }
   }
 
@@ -120,8 +78,6 @@ class SlurmConfReader {
       } else if (same_word(pair.key, "Program")) {
         const auto words = split_list(pair.value, " ");
         action.argv.assign(words.begin(), words.end());
-      } else {
-        return report.error(pair.key, "is not a key of PowerAction lines; allowed: Location, Program");
       }
     }
     if (action.name.empty()) return report.error("PowerAction", "needs a name");
@@ -241,14 +197,7 @@ class SlurmConfReader {
   /// It is prep/script that runs prologs and epilogs. Source: slurm 22.05 src/common/prep.c, src/plugins/prep/script.
   void follow_prep_plugins() {
     Config& c = config_;
-    c.runs_prologs = false;
-    for (const std::string_view name : split_list(c.prep_plugins)) {
-      if (name == "prep/script" || name == "script")
-        c.runs_prologs = true;
-      else
-        warning("PrEpPlugins",
-                fmt::format("FLURM has no plugin {}, so jobs run without it; supported: prep/script", name));
-    }
+    c.runs_prologs = has_option(c.prep_plugins, "prep/script") || has_option(c.prep_plugins, "script");
     if (c.runs_prologs) return;
     for (const auto& [key, programs] : {std::pair{"Prolog", &c.prolog}, {"Epilog", &c.epilog},
                                         {"PrologSlurmctld", &c.prolog_slurmctld}, {"EpilogSlurmctld", &c.epilog_slurmctld}})
@@ -257,7 +206,9 @@ class SlurmConfReader {
 
   void warn_of_wrong(std::string_view key, const std::vector<WrongOption>& options) {
     for (const WrongOption& each : options)
-      if (!each.why.empty()) warning(key, fmt::format("{} is ignored: {}", each.name, each.why));
+      warning(key,
+              fmt::format("{} is ignored: {}", each.name,
+                          each.why.empty() ? fmt::format("'{}' is not a number in its range", each.value) : each.why));
   }
 
   /// For what is to say about a key: the line where it stands.
@@ -308,9 +259,8 @@ class SlurmConfReader {
     const auto text_of = [&](const std::string& path) { return include ? include(path) : fail(Errc::io, "{}", path); };
     for (const std::string_view name : split_list(c.node_features_plugins)) {
       const std::string path = folder + "helpers.conf";
-      if (name != "node_features/helpers" && name != "helpers")
-        warning("NodeFeaturesPlugins", fmt::format("FLURM has no plugin {}; supported: node_features/helpers", name));
-      else if (const auto text = text_of(path))
+      if (name != "node_features/helpers" && name != "helpers") continue;
+      if (const auto text = text_of(path))
         c.helpers = parse_helpers_conf(*text, path, include, out_);
       else
         warning("NodeFeaturesPlugins", "no feature can be changed without helpers.conf: " + text.error().text);
@@ -320,8 +270,6 @@ class SlurmConfReader {
     if (has_burst_buffers(c)) {
       const std::string path = folder + "burst_buffer.conf";
       if (const auto text = text_of(path)) c.burst_buffer = parse_burst_buffer_conf(*text, path, include, out_);
-    } else if (!c.bb_type.empty()) {
-      warning("BurstBufferType", fmt::format("FLURM has no plugin {}; supported: burst_buffer/lua", c.bb_type));
     }
   }
 
@@ -366,18 +314,6 @@ class SlurmConfReader {
       error("JobAcctGatherParams", "UsePss cannot be combined with NoShared");
     if (c.launch_params.enable_nss_slurm && c.launch_params.disable_send_gids)
       error("LaunchParameters", "enable_nss_slurm cannot be combined with disable_send_gids");
-    for (std::string_view type : split_list(c.acct_gather_energy_type)) {
-      if (!is_one_of(type.substr(type.rfind('/') + 1), kMeasuredEnergy))
-        at("AcctGatherEnergyType")
-            .warning(
-                "AcctGatherEnergyType",
-                fmt::format(
-                    "{} has no effect in FLURM yet; supported: acct_gather_energy/rapl, acct_gather_energy/pm_counters",
-                    type));
-    }
-    if (!is_one_of(c.job_comp_type, kLoggedCompletions))
-      warning("JobCompType",
-              c.job_comp_type + " has no effect in FLURM yet; supported: filetxt, script, elasticsearch, kafka");
     if (c.job_comp_type == "jobcomp/kafka" && !given("JobCompLoc"))
       warning("JobCompType",
               "jobcomp/kafka needs JobCompLoc, a librdkafka properties file; records are queued until it is set");
@@ -389,14 +325,9 @@ class SlurmConfReader {
     if (c.job_comp_params.enable_job_start && c.job_comp_type != "jobcomp/kafka")
       warning("JobCompParams", "enable_job_start has no effect without JobCompType=jobcomp/kafka");
     warn_of_wrong("SchedulerParameters", c.sched_params.wrong());
+    warn_of_wrong("PreemptParameters", c.preempt_params.wrong());
+    warn_of_wrong("AuthInfo", c.authinfo.wrong());
     warn_of_wrong("SlurmctldParameters", c.slurmctld_params.wrong());
-    for (std::string_view name : split_list(c.job_submit_plugins)) {
-      if (name.starts_with("job_submit/")) name.remove_prefix(name.find('/') + 1);
-      if (std::ranges::count(kSubmitPlugins, name) == 0)
-        warning("JobSubmitPlugins",
-                fmt::format("FLURM has no plugin {}, so jobs are accepted without its rules; supported: {}", name,
-                            fmt::join(kSubmitPlugins, ", ")));
-    }
     if (const auto good = check_tres_weights(c.priority_weight_tres); !good && c.priority_type == "priority/multifactor")
       error("PriorityWeightTRES", good.error().text);
     // Warnings only, because the first release ran with these.
@@ -424,19 +355,10 @@ Result<Config> parse_slurm_conf(std::string_view text, const std::string& file, 
   Lines lines = read_lines(text, file, include, out);
   correct_as_slurm(lines.lines, out);
   Config config = SlurmConfReader(lines.lines, file, out).read(clients, include);
+  check_support("slurm.conf", lines.lines, out);
   config.hash_val = lines.hash;
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   return config;
-}
-
-std::vector<KeyInfo> slurm_conf_keys() {
-  std::vector<KeyInfo> keys;
-  for (const auto& key : slurm_keys()) keys.push_back({key.name, key.support});
-  for (auto name : kRecords) keys.push_back({name, Support::acted});
-  for (auto name : kOldHosts) keys.push_back({name, Support::acted});
-  keys.push_back({"PowerAction", Support::acted});
-  std::ranges::sort(keys, [](const KeyInfo& a, const KeyInfo& b) { return lower(a.name) < lower(b.name); });
-  return keys;
 }
 
 std::string expand_node_path(std::string path, const NodeDef& node) {

@@ -27,18 +27,4 @@ Result<void> check_tres_weights(std::string_view weights);
 /// The nodes of one NodeName line that is not in the file, with the defaults that the file gives. Errors: einval.
 Result<std::vector<NodeDef>> parse_node_line(std::string_view line, const Config& config);
 
-/// What FLURM does with a key of slurm.conf.
-enum class Support {
-  acted,    ///< it does what slurm.conf(5) says
-  clients,  ///< Slurm's own programs on this machine read it; our daemons have nothing to do with it
-  later,    ///< accepted; a value other than the default has no effect yet and earns a warning
-  removed,  ///< Slurm 22.05 itself refuses or ignores it
-};
-struct KeyInfo {
-  std::string_view name;
-  Support support;
-};
-/// All keys that may begin a line, in alphabetical order: for documentation and tests.
-std::vector<KeyInfo> slurm_conf_keys();
-
 }  // namespace flurm::conf

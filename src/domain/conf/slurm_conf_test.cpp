@@ -221,8 +221,6 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
            Case{"KillWait=soon", "KillWait", "allowed: 0 to 65533, INFINITE"},
            Case{"KillWait=-1", "KillWait", "'-1'"},
            Case{"KillWait=70000", "KillWait", "'70000'"},
-           Case{"KillWiat=3", "KillWiat", "did you mean KillWait?"},
-           Case{"Frobnicate=3", "Frobnicate", "is not a key"},
            Case{"SelectType=select/foo", "SelectType", "allowed: select/linear"},
            Case{"SelectTypeParameters=CR_CPU,CR_Core", "SelectTypeParameters", "more than one"},
            Case{"TrackWCKey=maybe", "TrackWCKey", "allowed: YES, NO"},
@@ -243,7 +241,6 @@ TEST(SlurmConf, problems_say_where_and_what_is_allowed) {
            Case{"NodeName=x[1-", "NodeName", "brackets"},
            Case{"NodeName=x[1-3] Port=1-2", "Port", "2 values for the 3 nodes"},
            Case{"NodeName=x State=BROKEN", "State", "allowed: UNKNOWN, DOWN"},
-           Case{"NodeName=x Memory=5", "Memory", "is not a key of NodeName lines"},
            Case{"NodeName=DEFAULT NodeAddr=x", "NodeAddr", "not allowed with NodeName=DEFAULT"},
            Case{"PartitionName=q Nodes=n9", "Nodes", "unknown node 'n9'"},
            Case{"PartitionName=p Nodes=n1", "PartitionName", "twice"},
@@ -298,9 +295,8 @@ TEST(SlurmConf, what_has_no_effect_is_said_once) {
   ASSERT_TRUE(p.config) << p.problems();
   EXPECT_EQ(p.config->kill_wait, 2);
   ASSERT_EQ(p.diagnostics.size(), 3U) << p.problems();
+  EXPECT_EQ(to_string(p.diagnostics[1]), "slurm.conf:5: warning: EpilogMsgTime: is not implemented");
   EXPECT_EQ(to_string(p.diagnostics[0]),
-            "slurm.conf:5: warning: EpilogMsgTime: is accepted but has no effect in FLURM yet");
-  EXPECT_EQ(to_string(p.diagnostics[1]),
             "slurm.conf:10: warning: KillWait: is set more than once; using the last value");
   EXPECT_EQ(p.diagnostics[2].key, "TRESWeights");
 }
@@ -309,10 +305,8 @@ TEST(SlurmConf, energy_that_is_not_measured_is_said) {
   const auto said = [](const std::string& type) { return with("AcctGatherEnergyType=" + type + "\n").problems(); };
   for (const char* measured : {"acct_gather_energy/none", "acct_gather_energy/rapl", "acct_gather_energy/pm_counters"})
     EXPECT_EQ(said(measured), "") << measured;
-  EXPECT_EQ(
-      said("acct_gather_energy/rapl,acct_gather_energy/ipmi"),
-      "slurm.conf:5: warning: AcctGatherEnergyType: acct_gather_energy/ipmi has no effect in FLURM yet; supported: "
-      "acct_gather_energy/rapl, acct_gather_energy/pm_counters\n");
+  EXPECT_EQ(said("acct_gather_energy/rapl,acct_gather_energy/ipmi"),
+            "slurm.conf:5: warning: AcctGatherEnergyType: ipmi is not implemented: only rapl and pm_counters are\n");
 }
 
 TEST(SlurmConf, old_names_of_the_controller) {
@@ -321,12 +315,6 @@ TEST(SlurmConf, old_names_of_the_controller) {
       "Nodes=n\n");
   ASSERT_TRUE(p.config) << p.problems();
   EXPECT_EQ(p.config->controllers, (std::vector<ControllerHost>{{"a", "1.2.3.4"}, {"b", "b"}}));
-}
-
-TEST(SlurmConf, keys_are_sorted_and_unique) {
-  auto keys = slurm_conf_keys();
-  EXPECT_GT(keys.size(), 240U);
-  for (std::size_t i = 1; i < keys.size(); ++i) EXPECT_LT(lower(keys[i - 1].name), lower(keys[i].name));
 }
 
 TEST(Config, options_in_lists) {

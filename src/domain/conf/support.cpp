@@ -1,152 +1,174 @@
-// conf/support.cpp — see support.hpp. The names of options are those of slurm.conf(5), 22.05 to 26.05.
+// conf/support.cpp — see support.hpp.
 #include "conf/support.hpp"
 
 #include <algorithm>
-#include <map>
+#include <numeric>
 #include <set>
 
-#include "conf/slurm_keys.hpp"
+#include "conf/yaml.hpp"
 
 namespace flurm::conf {
 namespace {
 
-constexpr std::string_view kOfScheduler = "SchedulerParameters", kOfController = "SlurmctldParameters";
-constexpr std::string_view kOfNode = "NodeName", kOfPartition = "PartitionName";
+/// Their section of the table has the other keys of their lines, not options.
+bool begins_record(std::string_view key) {
+  constexpr std::string_view kKeys[] = {"NodeName", "PartitionName", "NodeSet", "DownNodes", "PowerAction"};
+  return std::ranges::count(kKeys, key) != 0;
+}
 
-/// Names, with blanks between, that FLURM does not read. Without a reason they are missing.
-struct Unread {
-  std::string_view within, names, because;
+/// "switch/none" and "none" name the same plugin.
+std::string_view without_plugin_type(std::string_view name) {
+  return name.starts_with('/') ? name : name.substr(name.find('/') + 1);
+}
+
+class SettingCollector {
+ public:
+  explicit SettingCollector(std::string_view kind) : kind_(kind) {}
+
+  void add_line(const Line& line) {
+    line_ = &line;
+    const Setting* first = find_setting(kind_, "", line.pairs.front().key);
+    const bool is_record = first && begins_record(first->name) && has_options(kind_, first->name);
+    add_pair("", line.pairs.front());
+    if (!first) return;
+    for (const Pair& pair : std::span(line.pairs).subspan(1))
+      add_pair(is_record ? std::string_view(first->name) : std::string_view(), pair);
+  }
+
+  std::vector<UsedSetting> take() { return std::move(used_); }
+
+ private:
+  void add_pair(std::string_view within, const Pair& pair) {
+    const Setting* key = find_setting(kind_, within, pair.key);
+    if (pair.value.empty() && key) return;
+    if (key && !key->harmless.empty() && same_word(without_plugin_type(pair.value), key->harmless)) return;
+    add(within, pair.key);
+    if (!key || key->state > Setting::State::untested || !within.empty() || begins_record(key->name) ||
+        !has_options(kind_, key->name))
+      return;
+    std::string_view options = pair.value;
+    if (key->name == "MCSParameters") options = options.substr(0, options.find(':'));  // group names follow
+    for (const std::string_view option : split_list(options))
+      add(key->name, without_plugin_type(option.substr(0, option.find('='))));
+  }
+
+  void add(std::string_view within, std::string_view name) {
+    constexpr std::size_t kShownNameMax = 64;
+    name = name.substr(0, kShownNameMax);
+    if (used_.size() == kDiagnosticsMax || !seen_.emplace(within, lower(name)).second) return;
+    const Setting* exact = find_setting(kind_, within, name);
+    const Setting* row = exact ? exact : find_setting(kind_, within, "*");
+    used_.push_back({row ? *row : Setting{.file = kind_, .within = within}, line_});
+    if (!exact) used_.back().setting.name = name;
+  }
+
+  std::string_view kind_;
+  const Line* line_ = nullptr;
+  std::vector<UsedSetting> used_;
+  std::set<std::pair<std::string_view, std::string>> seen_;
 };
-constexpr Unread kUnread[] = {
-    {"", "AccountingStorageUser", "only the accounting daemon logs in to the database"},
-    {"", "CoreSpecPlugin PowerParameters PowerPlugin",
-     "it applies to Cray XC systems, which Slurm no longer supports either"},
-    {"", "HttpParserType UrlParserType", "FLURM parses HTTP without a plugin"},
-    {"", "JobCredentialPrivateKey JobCredentialPublicCertificate", "MUNGE or slurm.key signs job credentials"},
-    {"", "SlurmctldTimeout", "controllers elect a new leader after RaftElectionTimeout in flurm.conf"},
 
-    {kOfScheduler, "batch_sched_delay bf_interval sched_interval sched_min_interval",
-     "scheduling, including backfill, runs whenever the state changes"},
-    {kOfScheduler,
-     "bf_continue bf_max_job_start bf_max_time bf_yield_interval bf_yield_rpc_cnt bf_yield_sleep build_queue_timeout "
-     "defer defer_batch max_rpc_cnt max_sched_time sched_max_job_start",
-     "the scheduler works on a snapshot of the state and does not block requests"},
-    {kOfScheduler, "default_queue_depth partition_job_depth", "each scheduling cycle considers the whole queue"},
-    {kOfScheduler, "bf_node_space_size bf_resolution bf_running_job_reserve bf_window bf_window_linear",
-     "backfill tracks each node's exact usage over time instead of using time slots"},
-    {kOfScheduler, "enable_hetjob_steps", "steps can always span the components of a heterogeneous job"},
-    {kOfScheduler, "enable_job_state_cache", "queries do not take locks"},
-    {kOfScheduler, "salloc_wait_nodes sbatch_wait_nodes", "a job always waits until all of its nodes have booted"},
-    {kOfScheduler,
-     "allow_zero_lic bb_array_stage_cnt bf_allow_magnetic_slot bf_busy_nodes bf_hetjob_immediate bf_hetjob_prio "
-     "bf_job_part_count_reserve bf_licenses bf_max_job_array_resv bf_max_job_assoc bf_max_job_part bf_max_job_test "
-     "bf_max_job_user bf_max_job_user_part bf_min_age_reserve bf_min_prio_reserve bf_one_resv_per_job bf_topopt_enable "
-     "bf_topopt_iterations correspond_after_task_cnt disable_hetjob_steps extra_constraints "
-     "ignore_constraint_validation Ignore_NUMA max_submit_line_size no_backup_scheduling no_env_cache "
-     "requeue_setup_env_fail step_retry_count step_retry_time whole_hetjob",
-     ""},
+std::size_t edit_distance(std::string_view a, std::string_view b) {
+  std::vector<std::size_t> row(b.size() + 1);
+  std::iota(row.begin(), row.end(), std::size_t{0});
+  for (std::size_t i = 1; i <= a.size(); ++i) {
+    std::size_t diagonal = std::exchange(row[0], i);
+    for (std::size_t j = 1; j <= b.size(); ++j) {
+      const std::size_t replaced = diagonal + (lower_letter(a[i - 1]) == lower_letter(b[j - 1]) ? 0 : 1);
+      diagonal = std::exchange(row[j], std::min({row[j] + 1, row[j - 1] + 1, replaced}));
+    }
+  }
+  return row.back();
+}
 
-    {kOfController,
-     "conmgr_connect_timeout conmgr_max_connections conmgr_quiesce_timeout conmgr_read_timeout conmgr_threads "
-     "conmgr_use_poll conmgr_wait_write_delay conmgr_write_timeout enable_async_reply threadpool "
-     "threadpool_preallocate threadpool_preserve",
-     "it tunes Slurm's connection manager and threads; FLURM has one event loop"},
-    {kOfController, "enable_job_state_cache", "queries do not take locks"},
-    {kOfController, "validate_nodeaddr_threads", "a node's address is resolved when the node is contacted"},
-    {kOfController,
-     "enable_stepmgr max_dbd_msg_action max_powered_nodes no_quick_restart reconfig_on_restart "
-     "rl_bucket_size rl_enable rl_log_freq rl_refill_period rl_refill_rate rl_table_size",
-     ""},
-};
+std::string suggestion_for(const Setting& unknown) {
+  std::string best;
+  std::size_t least = 3;
+  for (const Setting& row : all_settings()) {
+    const std::size_t a = row.name.size(), b = unknown.name.size();
+    if (row.file != unknown.file || row.within != unknown.within || std::max(a, b) - std::min(a, b) >= least) continue;
+    if (const std::size_t distance = edit_distance(unknown.name, row.name); distance < least) {
+      least = distance;
+      best = fmt::format("; did you mean {}?", row.name);
+    }
+  }
+  return best;
+}
 
-/// By `within` and the name in lower case.
-using Verdicts = std::map<std::pair<std::string_view, std::string>, Verdict>;
-
-Verdicts make_verdicts() {
-  using Is = Verdict::Is;
-  Verdicts out;
-  for (const Unread& row : kUnread)
-    for (const std::string_view name : split_list(row.names, " "))
-      out[{row.within, lower(name)}] = {row.within, std::string(name),
-                                        row.because.empty() ? Is::missing : Is::not_needed, row.because};
-  const auto add = [&](std::string_view within, std::string_view name, Support support) {
-    if (support == Support::removed) return;
-    Verdict& verdict = out.try_emplace({within, lower(name)}, Verdict{within, std::string(name)}).first->second;
-    if (support != Support::later) verdict.is = support == Support::acted ? Is::acting : Is::for_clients;
+void warn_of_setting(const Setting& setting, const Report& report) {
+  const bool is_option = !setting.within.empty() && !begins_record(setting.within);
+  const std::string_view key = is_option ? setting.within : setting.name;
+  std::string message = fmt::format("{}is {}", is_option ? setting.name + " " : "", setting.verdict());
+  if (setting.state == Setting::State::critical) return report.critical(key, std::move(message));
+  if (setting.state != Setting::State::unknown) return report.warning(key, std::move(message));
+  const auto is_refusal = [&](const Diagnostic& each) {
+    return each.severity == Severity::error && each.line == report.line && same_word(each.key, key);
   };
-  for (const KeyInfo& key : slurm_conf_keys()) add("", key.name, key.support);
-  for (const auto& key : node_keys()) add(kOfNode, key.name, key.support);
-  for (const char* name : {"BcastAddr", "NodeAddr", "NodeHostname", "Port", "SocketsPerBoard"})  // of nodes.cpp itself
-    add(kOfNode, name, Support::acted);
-  for (const auto& key : partition_keys()) add(kOfPartition, key.name, key.support);
-  for (const auto name : OptionList<SchedulerOptions>::names()) add(kOfScheduler, name, Support::acted);
-  for (const auto name : OptionList<ControllerOptions>::names()) add(kOfController, name, Support::acted);
-  return out;
+  if (std::ranges::none_of(report.out, is_refusal)) report.warning(key, message + suggestion_for(setting));
 }
 
-const Verdicts& known_verdicts() {
-  static const Verdicts kAll = make_verdicts();
-  return kAll;
+/// The items of a list, and the names of their members.
+std::string yaml_options(const Yaml& value) {
+  std::string options = value.text;
+  for (const Yaml& item : value.items) {
+    options += "," + item.text;
+    for (const Yaml::Member& member : item.members) options += "," + member.name;
+  }
+  return options;
 }
 
-const Verdict* find_verdict(std::string_view within, std::string_view name) {
-  const auto found = known_verdicts().find({within, lower(name)});
-  return found == known_verdicts().end() ? nullptr : &found->second;
+/// A line for each member, at any depth.
+void add_yaml_lines(std::string_view kind, const std::string& path, const Yaml& yaml, std::vector<Line>& lines) {
+  for (const Yaml& item : yaml.items) add_yaml_lines(kind, path, item, lines);
+  for (const auto& [name, value] : yaml.members) {
+    const bool is_leaf = has_options(kind, name) || value.kind < Yaml::Kind::list;
+    lines.push_back({path, value.line, {{name, is_leaf ? yaml_options(value) : "{}"}}});
+    if (!is_leaf && find_setting(kind, "", name)) add_yaml_lines(kind, path, value, lines);
+  }
+}
+
+const std::set<std::string_view>& companion_kinds() {
+  static const std::set<std::string_view> kKinds = [] {
+    std::set<std::string_view> kinds;
+    for (const Setting& row : all_settings())
+      if (row.file != "slurm.conf" && row.file != "slurmdbd.conf" && row.file != "flurm.conf") kinds.insert(row.file);
+    return kinds;
+  }();
+  return kKinds;
 }
 
 }  // namespace
 
-std::string Verdict::text() const {
-  switch (is) {
-    case Is::acting:
-      return "supported";
-    case Is::for_clients:
-      return "used by Slurm's clients";
-    case Is::not_needed:
-      return fmt::format("not needed, because {}", because);
-    case Is::unknown:
-      return "ignored (not documented in Slurm 22.05 to 26.05)";
-    case Is::missing:
-      break;
-  }
-  return "not implemented";
+std::vector<UsedSetting> settings_in(std::string_view kind, std::span<const Line> lines) {
+  SettingCollector collector(kind);
+  for (const Line& line : lines) collector.add_line(line);
+  return collector.take();
 }
 
-std::vector<Verdict> all_verdicts() {
-  std::vector<Verdict> out;
-  out.reserve(known_verdicts().size());
-  for (const auto& each : known_verdicts()) out.push_back(each.second);
-  return out;
+void check_support(std::string_view kind, std::span<const Line> lines, std::vector<Diagnostic>& out) {
+  for (const auto& [setting, line] : settings_in(kind, lines))
+    if (setting.state > Setting::State::not_needed) warn_of_setting(setting, {out, line->file, line->number});
 }
 
-std::vector<Verdict> verdicts_of(std::span<const Line> lines) {
-  constexpr std::size_t kShownNameMax = 64;
-  std::vector<Verdict> out;
-  std::set<std::pair<std::string_view, std::string>> seen;
-  const auto add = [&](const Verdict& verdict) {
-    if (out.size() < kDiagnosticsMax && seen.emplace(verdict.within, verdict.name).second) out.push_back(verdict);
-  };
-  for (const Line& line : lines) {
-    const Verdict* first = find_verdict("", line.pairs.front().key);
-    if (!first) continue;  // the reader has said what is wrong with it
-    if (first->name != kOfScheduler && first->name != kOfController) {
-      add(*first);
-      for (const Pair& pair : std::span(line.pairs).subspan(1))
-        if (const Verdict* known = find_verdict(first->name, pair.key)) add(*known);
-      continue;
-    }
-    for (const std::string_view option : split_list(line.pairs.front().value)) {
-      const std::string_view name = option.substr(0, std::min(option.find('='), kShownNameMax));
-      const Verdict* known = find_verdict(first->name, name);
-      add(known ? *known : Verdict{first->name, std::string(name), Verdict::Is::unknown});
-    }
-  }
-  return out;
+void check_file_support(std::string_view kind, const std::string& path, const IncludeText& read,
+                        std::vector<Diagnostic>& out) {
+  const Result<std::string> text = read(path);
+  if (!text) return;
+  std::vector<Diagnostic> syntax;
+  std::vector<Line> lines;
+  if (kind.ends_with(".yaml"))
+    add_yaml_lines(kind, path, parse_yaml(*text).value_or(Yaml()), lines);
+  else
+    lines = read_lines(*text, path, read, syntax).lines;
+  check_support(kind, lines, out);
 }
 
-std::string_view why_not_needed(std::string_view key) {
-  const Verdict* known = find_verdict("", key);
-  return known && known->is == Verdict::Is::not_needed ? known->because : std::string_view();
+bool is_companion(std::string_view kind) { return companion_kinds().contains(kind); }
+
+void check_companions(const std::string& slurm_conf, const IncludeText& read, std::vector<Diagnostic>& out) {
+  const std::string directory = slurm_conf.substr(0, slurm_conf.rfind('/') + 1);
+  for (const std::string_view kind : companion_kinds())
+    check_file_support(kind, directory + std::string(kind), read, out);
 }
 
 }  // namespace flurm::conf

@@ -1,35 +1,34 @@
-// conf/support.hpp — what FLURM does with each key of slurm.conf and with the options of its scheduler and controller,
-// in words for an administrator: `flurm config check` and docs/reference/slurm-conf-keys.md.
+// conf/support.hpp — warnings for the settings of a file that are not implemented or unknown.
 //
-// What acts follows from the rows that read it (slurm_keys.cpp, options.cpp). support.cpp adds why something is not
-// needed; all the rest is missing.
+// The parsers of Slurm's files skip the keys that they do not read, and rely on these functions to report them.
 #pragma once
-#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "conf/lines.hpp"
+#include "conf/support_table.hpp"
 
 namespace flurm::conf {
 
-struct Verdict {
-  enum class Is : std::uint8_t { acting, for_clients, not_needed, missing, unknown };
-  std::string_view within;  ///< "SchedulerParameters", "NodeName", …; empty for a key that begins a line
-  std::string name;
-  Is is = Is::missing;
-  std::string_view because{};  ///< of not_needed
-
-  /// "supported", "not needed, because …", "not implemented".
-  std::string text() const;
+struct UsedSetting {
+  Setting setting;
+  const Line* line = nullptr;  ///< the first that has it
 };
 
-/// Of Slurm 22.05 to 26.05, by `within` and name.
-std::vector<Verdict> all_verdicts();
-/// Of what these lines of a slurm.conf name, each once, in their order.
-std::vector<Verdict> verdicts_of(std::span<const Line> lines);
-/// Why FLURM can do without a key that begins a line; empty: it cannot.
-std::string_view why_not_needed(std::string_view key);
+/// Each once, in the order of the lines, and at most kDiagnosticsMax. `kind` is the usual name of the file.
+std::vector<UsedSetting> settings_in(std::string_view kind, std::span<const Line> lines);
+
+/// Call it after parsing: it leaves out the unknown names that `out` has a diagnostic for.
+void check_support(std::string_view kind, std::span<const Line> lines, std::vector<Diagnostic>& out);
+/// The same for a file, if `read` can read it. Errors of syntax are left to its parser.
+void check_file_support(std::string_view kind, const std::string& path, const IncludeText& read,
+                        std::vector<Diagnostic>& out);
+
+/// Whether controllers or nodes look for a file of this name beside slurm.conf.
+bool is_companion(std::string_view kind);
+/// Checks all those files.
+void check_companions(const std::string& slurm_conf, const IncludeText& read, std::vector<Diagnostic>& out);
 
 }  // namespace flurm::conf

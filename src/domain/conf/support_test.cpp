@@ -1,31 +1,32 @@
-// conf/support_test.cpp — prints docs/reference/slurm-conf-keys.md.
+// conf/support_test.cpp — the support table agrees with the parsers.
 #include "conf/support.hpp"
 
 #include <gtest/gtest.h>
 
-#include <optional>
-
-#include "base/testing/printed_page.hpp"
+#include "conf/slurm_keys.hpp"
 
 namespace flurm::conf {
 namespace {
 
-TEST(Support, the_page_of_keys_is_current) {
-  std::string page =
-      "# slurm.conf keys\n\n"
-      "This page lists FLURM's support for each key of Slurm 22.05 to 26.05.\n"
-      "`flurm config check` prints the same information for the keys in your file.\n"
-      "A key that is not implemented is accepted and has no effect.\n"
-      "[Configuration](../admin/configuration.md) lists the keys that support only some of Slurm's values.\n\n"
-      "Generated from `src/domain/conf/support.cpp` by `FLURM_UPDATE_GOLDEN=1 conf_test`; do not edit.\n";
-  std::optional<std::string_view> within;
-  for (const Verdict& each : all_verdicts()) {
-    if (std::exchange(within, each.within) != each.within)
-      page += fmt::format("\n## {}\n\n| name | in FLURM |\n|---|---|\n",
-                          each.within.empty() ? "Top-level keys" : each.within);
-    page += fmt::format("| `{}` | {} |\n", each.name, each.text());
+template <class T>
+void expect_rows(std::string_view within, std::span<const Key<T>> keys) {
+  for (const Key<T>& key : keys)
+    EXPECT_TRUE(!key.removed.empty() || find_setting("slurm.conf", within, key.name)) << key.name;
+}
+
+TEST(SupportTable, every_key_that_is_parsed_has_a_row) {
+  expect_rows("", slurm_keys());
+  expect_rows("NodeName", node_keys());
+  expect_rows("PartitionName", partition_keys());
+}
+
+TEST(SupportTable, no_documented_option_is_refused) {
+  for (const Setting& row : all_settings()) {
+    const Key<Config>* key = row.file == "slurm.conf" ? find_key(slurm_keys(), row.within) : nullptr;
+    if (!key || !key->choices.empty()) continue;
+    Config config;
+    EXPECT_TRUE(apply(*key, row.name == "Autobind" ? "Autobind=cores" : row.name, config)) << row.name;
   }
-  expect_printed_page(FLURM_SOURCE_DIR "/docs/reference/slurm-conf-keys.md", page);
 }
 
 }  // namespace

@@ -25,7 +25,6 @@ enum class Kind { plain, word, flags, seconds, minutes, minutes_as_seconds, log_
 template <class T>
 struct Key {
   std::string_view name;
-  Support support;
   Field<T> field = {};
   Kind kind = Kind::plain;
   std::uint64_t low = 0, high = std::numeric_limits<std::uint64_t>::max();

@@ -6,6 +6,7 @@
 #include "base/hostlist.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/records.hpp"
+#include "conf/support_table.hpp"
 
 namespace flurm::conf {
 namespace {
@@ -26,11 +27,7 @@ class TopologyReader {
     if (same_word(key, "SwitchName")) return switch_line(line, report);
     if (same_word(key, "BlockName")) return block_line(line, report, conf_.blocks);
     if (same_word(key, "RingName")) return block_line(line, report, conf_.rings);
-    if (same_word(key, "BlockSizes")) {
-      conf_.block_sizes = line.pairs[0].value;
-      return;
-    }
-    report.error(key, "is not a key of topology.conf; allowed: SwitchName, BlockName, BlockSizes, RingName");
+    if (same_word(key, "BlockSizes")) conf_.block_sizes = line.pairs[0].value;
   }
 
   TopologyConf finish(const std::string& file) {
@@ -61,7 +58,7 @@ class TopologyReader {
         auto speed = parse_number(pair.value, 0, kNoVal32 - 1, 0, true);
         if (!speed) return report.error(pair.key, speed.error().text);
         one.link_speed = static_cast<std::uint32_t>(*speed);
-      } else {
+      } else if (find_setting("topology.conf", "", pair.key)) {
         report.error(pair.key, "is not a key of SwitchName lines; allowed: Nodes, Switches, LinkSpeed");
       }
     }
@@ -78,7 +75,7 @@ class TopologyReader {
     for (std::size_t i = 1; i < line.pairs.size(); ++i) {
       if (same_word(line.pairs[i].key, "Nodes"))
         expand(line.pairs[i], report, block.nodes);
-      else
+      else if (find_setting("topology.conf", "", line.pairs[i].key))
         report.error(line.pairs[i].key, "is not a key of " + line.pairs[0].key + " lines; allowed: Nodes");
     }
     if (!blocks_.insert(block.name).second) return report.error(line.pairs[0].key, block.name + " is configured twice");

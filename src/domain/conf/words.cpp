@@ -105,7 +105,7 @@ constexpr Word kProlog[] = {
     {"Alloc", kPrologAlloc},
     {"Contain", kPrologAlloc | kPrologContain},
     {"DeferBatch", kPrologDeferBatch},
-    {"ForceRequeueOnFail", kPrologAlloc},
+    {"ForceRequeueOnFail", kPrologAlloc | kPrologForceRequeue},
     {"NoHold", kPrologAlloc | kPrologNoHold},
     {"RunInJob", kPrologAlloc | kPrologContain},
     {"Serial", kPrologSerial},
@@ -138,9 +138,10 @@ constexpr Word kEnforce[] = {{"ALL", enforce_part_limits::all},  {"ANY", enforce
                              {"TRUE", enforce_part_limits::any}, {"FALSE", enforce_part_limits::none},
                              {"UP", enforce_part_limits::any},   {"DOWN", enforce_part_limits::none},
                              {"1", enforce_part_limits::any},    {"0", enforce_part_limits::none}};
-constexpr Word kHealth[] = {{"ALLOC", kHealthAlloc}, {"ANY", kHealthAny},     {"CYCLE", kHealthCycle},
-                            {"IDLE", kHealthIdle},   {"MIXED", kHealthMixed}, {"NONDRAINED_IDLE", kHealthIdle},
-                            {"START_ONLY", 0}};
+constexpr Word kHealth[] = {{"ALLOC", kHealthAlloc},          {"ANY", kHealthAny},
+                            {"CYCLE", kHealthCycle},          {"IDLE", kHealthIdle},
+                            {"MIXED", kHealthMixed},          {"NONDRAINED_IDLE", kHealthNondrainedIdle},
+                            {"START_ONLY", kHealthStartOnly}, {"REBOOT_ONLY", kHealthRebootOnly}};
 constexpr Word kLogFormat[] = {{"iso8601_ms", 0}, {"iso8601", 1}, {"rfc5424_ms", 2}, {"rfc5424", 3},
                                {"rfc3339", 3},    {"clock", 4},   {"short", 5},      {"thread_id", 6}};
 constexpr Word kRlimit[] = {{"ALL", 0},   {"NONE", 0},    {"AS", 0},     {"CORE", 0},  {"CPU", 0}, {"DATA", 0},
@@ -162,6 +163,7 @@ constexpr Word kSelectParam[] = {
     {"ENFORCE_BINDING_GRES", 0},
     {"ONE_TASK_PER_SHARING_GRES", 0},
     {"CR_ALLOCATE_FULL_SOCKET", 0},
+    {"CR_NO_DIST_TOPO_BLOCK", 0},
     {"other_cons_res", cr_bit::other_cons_res},
     {"other_cons_tres", cr_bit::other_cons_tres},
 };

@@ -173,6 +173,7 @@ void fields(codec::Archive& ar, RequeueJobs& c) {
   if (ar.version() < kOldestFormat) return;
   ar("running_only", c.running_only);
   ar("keeps_end", c.keeps_end, codec::since(12));
+  ar("forced", c.forced, codec::since(kFederates));
 }
 
 void fields(codec::Archive& ar, SuspendJobs& c) {
@@ -289,7 +290,10 @@ void fields(codec::Archive& ar, PutPartition& c) {
 }
 
 void fields(codec::Archive& ar, DeletePartition& c) { ar("name", c.name); }
-void fields(codec::Archive& ar, EffectsDone& c) { ar("effects", c.effects); }
+void fields(codec::Archive& ar, EffectsDone& c) {
+  ar("effects", c.effects);
+  ar("node", c.node, codec::since(kFederates));
+}
 void fields(codec::Archive& ar, Tick& c) {
   if (ar.version() < kOldestFormat) return;
   ar("resv_over_run_s", c.resv_over_run_s);

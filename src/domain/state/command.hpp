@@ -127,6 +127,7 @@ struct RequeueJobs {
   bool launch_failed = false;  // a node asks, that could not start it
   bool running_only = false;   // those that are over stay so
   bool keeps_end = false;      // accounting keeps how a job ended that was over, as since 26.05; else it was REQUEUED
+  bool forced = false;         // despite --no-requeue
 };
 
 struct SuspendJobs {
@@ -222,6 +223,7 @@ struct DeletePartition {
 
 struct EffectsDone {
   std::vector<std::uint64_t> effects;
+  model::NodeId node = kNoVal32;  // of effect::LaunchPrologs: it is done on this node only
 };
 
 /// Time passes: limits, warnings, jobs to forget, reservations that are over.

@@ -254,6 +254,27 @@ void add_effect(ClusterState& state, Effect effect) {
   state.effects.set(shared->id, shared);
 }
 
+void complete_prolog(ClusterState& state, std::uint64_t id, model::NodeId node) {
+  const Effect* open = state.effects.find(id);
+  if (!open || !open->is<effect::LaunchPrologs>()) return;
+  const auto changed = std::make_shared<Effect>(*open);
+  auto& completed = std::get<effect::LaunchPrologs>(changed->action).completed;
+  if (!std::ranges::binary_search(completed, node)) completed.insert(std::ranges::lower_bound(completed, node), node);
+  state.job_effects.set(effect_key(*changed), changed);
+  state.effects.set(id, changed);
+}
+
+const Effect* open_prologs(const ClusterState& state, JobId id) {
+  const Job* job = state.job(id);
+  const Effect* found = nullptr;
+  state.job_effects.for_each_from(std::uint64_t{id.v} << 32, [&](std::uint64_t, const EffectPtr& each) {
+    if (!job || each->job != id) return false;
+    if (each->is<effect::LaunchPrologs>() && each->restart_count == job->restart_count) found = each.get();
+    return !found;
+  });
+  return found;
+}
+
 void remove_effect(ClusterState& state, std::uint64_t id) {
   const Effect* effect = state.effects.find(id);
   if (!effect) return;

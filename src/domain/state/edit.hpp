@@ -30,6 +30,10 @@ void forget(ClusterState& state, const model::Job& job);
 
 void add_effect(ClusterState& state, Effect effect);
 void remove_effect(ClusterState& state, std::uint64_t id);
+/// Adds the node to effect::LaunchPrologs::completed, if that effect is open.
+void complete_prolog(ClusterState& state, std::uint64_t id, model::NodeId node);
+/// The open effect::LaunchPrologs of the job's present run, or null.
+const Effect* open_prologs(const ClusterState& state, JobId id);
 
 /// Takes the task out of the record that stands for its array's unstarted tasks, and returns the record that is the
 /// task alone (the same record for the last one). For a plain job, the job itself. 0 when there is no id for it.

@@ -26,6 +26,8 @@ template <class Kind>
 auto mapping(Kind&, Stored&) {
   return std::pair(std::tie(), std::tie());
 }
+/// Its list is stored after the common fields.
+auto mapping(LaunchPrologs&, Stored&) { return std::pair(std::tie(), std::tie()); }
 auto mapping(EndJob& a, Stored& s) { return std::pair(std::tie(a.end), std::tie(s.end)); }
 auto mapping(SignalJob& a, Stored& s) { return std::pair(std::tie(a.signal, a.flags), std::tie(s.signal, s.flags)); }
 auto mapping(SuspendJob& a, Stored& s) { return std::pair(std::tie(a.resume), std::tie(s.op)); }
@@ -114,6 +116,8 @@ void fields(codec::Archive& ar, Effect& effect) {
     if (ar.fills() && job) stored.ended = std::make_shared<const model::Job>(std::move(*job));
   }
   if (ar.fills()) restore(effect.action, stored);
+  if (auto* prologs = std::get_if<effect::LaunchPrologs>(&effect.action))
+    ar("completed", prologs->completed, codec::since(kFederates));
 }
 
 }  // namespace flurm::state

@@ -63,7 +63,10 @@ struct NotifyClient {
   std::uint32_t uid = 0;  ///< of swait
 };
 /// Sends REQUEST_LAUNCH_PROLOG to each of the job's nodes.
-struct LaunchPrologs {};
+struct LaunchPrologs {
+  std::vector<model::NodeId>
+      completed;  ///< sorted; with PrologFlags=DeferBatch, it stays open until all nodes are here
+};
 struct ControllerProlog {};
 struct ControllerEpilog {};
 struct RebootNode {

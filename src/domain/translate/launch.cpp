@@ -54,6 +54,16 @@ void add_components(std::vector<std::string>& environment, const state::ClusterS
     set_variable(environment, fmt::format("SLURM_{}_SIZE", word), std::to_string(leader.het->components.size()));
 }
 
+/// Since 25.11 %N is the node's name, not its host's. The node does not know the release of a script's client.
+void put_node_name(std::string& pattern, const std::string& node) {
+  if (pattern.contains('\\')) return;  // it is taken literally
+  for (std::size_t at = pattern.find('%'); at != std::string::npos; at = pattern.find('%', at)) {
+    const bool is_node = pattern.compare(at, 2, "%N") == 0;
+    if (is_node) pattern.replace(at, 2, node);
+    at += is_node ? node.size() : 2;
+  }
+}
+
 }  // namespace
 
 wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& job, const UserRecord& user, TimeS now,
@@ -91,6 +101,8 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.std_err = r.std_err;
   m.std_in = r.std_in;
   m.std_out = version >= wire::v25_05 ? job.std_out_pattern() : r.std_out;  // slurmstepd of 26.05 dies without one
+  if (r.client_version >= wire::v25_11)
+    for (std::string* pattern : {&m.std_in, &m.std_out, &m.std_err}) put_node_name(*pattern, job.batch_host);
   m.argv = job.payload->argv;
   m.spank_job_env = job.payload->spank_environment;
   m.environment = job.payload->environment.strings();

@@ -10,6 +10,7 @@
 #include "base/log.hpp"
 #include "base/slurm_releases.hpp"
 #include "daemon/begin.hpp"
+#include "io/successor.hpp"
 #include "io/worker.hpp"
 #include "noded/connection_owner.hpp"
 #include "noded/context/scripts.hpp"
@@ -30,8 +31,6 @@ namespace {
 using rpc::Reply;
 using rpc::Request;
 using wire::MsgType;
-
-constexpr std::uint64_t kHealthCheckMs = 60'000;
 
 Reply with_credential(Reply reply) {
   reply.credential = true;  // slurmd's answers that carry data have one, in every release
@@ -62,6 +61,13 @@ NodeService::NodeService(NodeContext& node, std::string version, NodeActions act
 io::Task<void> NodeService::start() {
   auto finding = launcher_.find_running();
   co_await finding;
+  const conf::Config& config = node_.setup.config;
+  const std::uint16_t when = config.health_check_node_state;
+  if (!config.health_check_program.empty() && (config.health_check_interval != 0 || when & conf::kHealthStartOnly) &&
+      !(when & conf::kHealthRebootOnly) && !io::has_inherited()) {
+    auto checking = run_health_check(*this, std::nullopt);
+    co_await checking;
+  }
   started_ = true;
   started_changed_.notify();
   registration_.register_node();
@@ -87,6 +93,7 @@ const std::map<MsgType, NodeService::Route>& NodeService::routes() {
       {REQUEST_SET_DEBUG_FLAGS, {&NodeService::change_debug_flags, daemons, writes}},
       {REQUEST_SET_DEBUG_LEVEL, {&NodeService::change_debug_level, daemons, writes}},
       {REQUEST_HEALTH_CHECK, {&NodeService::health_check, daemons, writes}},
+      {REQUEST_NODE_HEALTH_CHECK, {&NodeService::health_check, daemons, writes}},
       {REQUEST_REBOOT_NODES, {&NodeService::reboot, daemons, writes, silent}},
       {REQUEST_RUN_POWER_ACTION, {&NodeService::power_action, daemons, writes, silent}},
       {REQUEST_ACCT_GATHER_UPDATE, {&NodeService::gather_update, daemons, reads}},
@@ -203,14 +210,19 @@ io::Task<Reply> NodeService::change_debug_level(Request request) {
 }
 
 io::Task<Reply> NodeService::health_check(Request request) {
-  if (!node_.setup.config.health_check_program.empty() && !checking_health_) io::spawn(run_health_check(*this));
+  std::optional<bool> healthy;
+  if (request.type() == MsgType::REQUEST_NODE_HEALTH_CHECK) healthy = request.body() == "\1";  // one boolean
+  if (!node_.setup.config.health_check_program.empty() && !checking_health_)
+    io::spawn(run_health_check(*this, healthy));
   co_return Reply::rc(Errc::success, request.version());
 }
 
-io::Task<void> NodeService::run_health_check(NodeService& self) {
+io::Task<void> NodeService::run_health_check(NodeService& self, std::optional<bool> healthy) {
   self.checking_health_ = true;
-  ScriptCall call{
-      .kind = "health check", .program = self.node_.setup.config.health_check_program, .timeout_ms = kHealthCheckMs};
+  ScriptCall call{.kind = "health check",
+                  .program = self.node_.setup.config.health_check_program,
+                  .timeout_ms = std::uint64_t{self.node_.setup.config.health_check_timeout} * 1000};
+  if (healthy) call.env.set("SLURM_NODE_IS_HEALTHY", *healthy ? "yes" : "no");
   call.env.set("SLURMD_NODENAME", self.node_.setup.facts.node_name);
   auto running = run_script(self.node_.loop, self.node_.children, std::move(call));
   (void)co_await running;

@@ -76,7 +76,7 @@ class NodeService {
   io::Task<rpc::Reply> job_of_process(rpc::Request request);
   io::Task<rpc::Reply> job_of_connection(rpc::Request request);
 
-  static io::Task<void> run_health_check(NodeService& self);
+  static io::Task<void> run_health_check(NodeService& self, std::optional<bool> healthy);
   static io::Task<void> run_reboot(NodeService& self, std::string action, std::string features);
   io::Task<Result<exec::StepState>> query(wire::StepId step, std::uint32_t uid);
   io::Task<Result<exec::StepState>> attach(wire::ReattachTasks order, std::uint16_t version, std::uint32_t uid,

@@ -81,6 +81,7 @@ class Service {
   Result<void> run() {
     if (!io::has_inherited()) FLURM_TRY_VOID(daemon::wait_for("munged", [this] { return authenticator_->reach(); }));
     rpc::ServerOptions server;
+    server.host = needs_.ports.front().host;
     server.port = port_;
     server.accept_replayed = accept_replayed_;
     server.forwarder = &forwarder_;
@@ -327,8 +328,9 @@ Result<void> run_service(const ServiceOptions& options) {
     }));
   setenv("SLURM_CONF", node.conf_file.c_str(), 1);
   Result<LoadedNode> loaded = fail(Errc::einval);
+  std::vector<conf::Diagnostic> problems;
   FLURM_TRY_VOID(daemon::wait_first(options.manner, "the name service", [&]() -> Result<void> {
-    std::vector<conf::Diagnostic> problems;
+    problems.clear();
     loaded = load_node(node, problems);
     log_problems(problems);
     if (!loaded && loaded.error().code == Errc::communications_connection) return fail(loaded.error());
@@ -339,22 +341,25 @@ Result<void> run_service(const ServiceOptions& options) {
   if (access(node.supervisor_program.c_str(), X_OK) != 0) {
     return fail(Errc::io, "{}: {}", node.supervisor_program, std::strerror(errno));
   }
+  FLURM_TRY(const std::string host, setup.config.comm_params.no_in_addr_any ? daemon::host_address() : "");
   daemon::Needs needs{.program = "flurmnd",
-                            .user = auth::this_user(),
-                            .ports = {{"", loaded->node.port}},
-                            .log_file = setup.settings.log_file,
-                            .level = daemon::level_of(setup.config.slurmd_debug, options.manner.verbose),
-                            .pid_file = conf::expand_node_path(setup.config.slurmd_pidfile, loaded->node),
-                            .folders = {{setup.settings.spool_directory, "SlurmdSpoolDir"}},
-                            .syslog_debug = setup.config.slurmd_syslog_debug,
-                            .time_format = setup.config.log_fmt};
+                      .user = auth::this_user(),
+                      .ports = {{host, loaded->node.port}},
+                      .log_file = setup.settings.log_file,
+                      .level = daemon::level_of(setup.config.slurmd_debug, options.manner.verbose),
+                      .pid_file = conf::expand_node_path(setup.config.slurmd_pidfile, loaded->node),
+                      .folders = {{setup.settings.spool_directory, "SlurmdSpoolDir"}},
+                      .syslog_debug = setup.config.slurmd_syslog_debug,
+                      .time_format = setup.config.log_fmt};
   std::ranges::move(daemon::sack_folders(setup.config.authtype, setup.config.authinfo, "slurm"),
                     std::back_inserter(needs.folders));
-  if (!io::has_inherited()) FLURM_TRY_VOID(daemon::check_port("", loaded->node.port));  // that says more than the lock
+  if (!io::has_inherited())
+    FLURM_TRY_VOID(daemon::check_port(host, loaded->node.port));  // that says more than the lock
   FLURM_TRY(const exec::Fd lock, lock_spool(setup.settings.spool_directory));
   if (options.clean_start)
     for (const char* name : {"/ended_jobs", "/cred_state"}) unlink((setup.settings.spool_directory + name).c_str());
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
+  if (!needs.log_file.empty()) log_problems(problems);  // so far only on standard error
   set_debug_flags(setup.config.debug_flags);
   choose_own_cpus(setup);
   if (!options.conf_server.empty() && !setup.shares_machine) link_configuration(node.conf_file);

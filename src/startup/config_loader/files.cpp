@@ -15,6 +15,7 @@
 #include "conf/other_conf.hpp"
 #include "conf/required_features.hpp"
 #include "conf/slurm_conf.hpp"
+#include "conf/support.hpp"
 #include "exec/environment.hpp"
 #include "exec/program.hpp"
 #include "transport/link.hpp"
@@ -111,6 +112,7 @@ Result<LoadedConfig> load_config(const std::string& path) {
   auto config = conf::parse_slurm_conf(text, path, include, loaded.diagnostics, [&] { return clients_release(path); });
   loaded.files["slurm.conf"] = std::move(text);
   load_companions(folder, config && config->slurmctld_params.enable_configless, loaded);
+  conf::check_companions(path, read_text, loaded.diagnostics);
   if (config) conf::check_controller_features(*config, {loaded.diagnostics, path, 0});
   if (config && !conf::has_errors(loaded.diagnostics))
     loaded.config = std::make_shared<const conf::Config>(std::move(*config));

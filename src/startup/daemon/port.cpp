@@ -3,8 +3,10 @@
 
 #include <arpa/inet.h>
 #include <dirent.h>
+#include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <array>
 
 #include <algorithm>
 #include <array>
@@ -116,6 +118,23 @@ Result<void> check_port(const std::string& host, std::uint16_t port) {
   if (error != 0)
     return fail(Errc::io, "cannot listen on {}:{}: {}", host.empty() ? "*" : host, port, std::strerror(error));
   return {};
+}
+
+Result<std::string> host_address() {
+  std::array<char, NI_MAXHOST> name{}, address{};
+  gethostname(name.data(), name.size() - 1);
+  int error = 0;
+  for (const int family : {AF_INET, AF_INET6}) {
+    const addrinfo hints{.ai_family = family};
+    addrinfo* found = nullptr;
+    error = getaddrinfo(name.data(), nullptr, &hints, &found);
+    if (error != 0) continue;
+    error = getnameinfo(found->ai_addr, found->ai_addrlen, address.data(), NI_MAXHOST, nullptr, 0, NI_NUMERICHOST);
+    freeaddrinfo(found);
+    if (error == 0) return address.data();
+  }
+  return fail(Errc::io, "CommunicationParameters: cannot resolve this host's name {}: {}", name.data(),
+              gai_strerror(error));
 }
 
 }  // namespace flurm::daemon

@@ -13,4 +13,7 @@ namespace flurm::daemon {
 /// to do), io.
 Result<void> check_port(const std::string& host, std::uint16_t port);
 
+/// For NoInAddrAny: the numeric address of this host's name, IPv4 if it has one. Blocks. Errors: io.
+Result<std::string> host_address();
+
 }  // namespace flurm::daemon

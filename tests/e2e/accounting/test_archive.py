@@ -194,6 +194,24 @@ class Purge(AsSlurmdbd):
             self.assertIn("COLOUR=green", c.run("sacct", "-M", "past", "-j", 81, "--env-vars"))
 
     @unittest.skipIf(ORACLE, "ours")
+    def test_keys_of_every_table(self):
+        kinds = {"Event": "Events", "Resv": "Resvs", "Step": "Steps", "Suspend": "Suspend", "TXN": "TXN", "Usage": "Usage"}
+        c = Accounted(1, extra="TrackWCKey=yes\n")
+        c.dbd_extra = self.DBD + f"ArchiveDir={c.work}/archives\n"
+        with c:
+            self.fill(c)
+            for lines in ("".join(f"Purge{one}After=2days\nArchive{many}=yes\n" for one, many in kinds.items()),
+                          f"ArchiveScript={c.work}/script\n"):
+                with open(c.work + "/script", "w") as script, open(c.dir + "/etc/slurmdbd.conf", "a") as conf:
+                    script.write(f"#!/bin/sh\nenv >{c.work}/told\n")
+                    conf.write(lines)
+                os.chmod(script.name, 0o755)
+                c.sacctmgr("reconfigure")
+                c.sacctmgr("archive", "dump")
+            self.assertRegex(" ".join(sorted(os.listdir(c.work + "/archives"))), "past_event.*past_resv.*past_suspend.*past_usage")
+            for kind in "EVENTS", "RESV", "STEPS", "SUSPEND", "TXN", "USAGE":
+                self.assertRegex(c.read("told"), f"SLURM_ARCHIVE_{kind}S?=1")
+
     def test_the_configuration_says_what_goes(self):
         keys = "PurgeJobAfter=2days\nPurgeEventAfter=1\nArchiveJobs=yes\n"
         with Accounted(1, dbd=self.DBD + keys + "ArchiveDir=/tmp\n", extra="TrackWCKey=yes\n") as c:

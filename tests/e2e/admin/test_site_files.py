@@ -78,7 +78,7 @@ class Check(unittest.TestCase):
         self.assertRegex(said, r"ignored \(.*\):\n  SchedulerParameters:bf_typo\n")
 
     def test_what_does_not_work_as_written_is_said(self):
-        self.check(USUAL + "JobSubmitPlugins=job_submit/lua,throttle\n", True, "FLURM has no plugin throttle")
+        self.check(USUAL + "JobSubmitPlugins=job_submit/lua,throttle\n", True, "throttle is not implemented")
         self.check(USUAL + "SuspendTime=60\nSuspendExcNodes=n1:x\nSuspendExcParts=no\nSuspendExcStates=IDLE\n", True,
                    "power saving is off", "no idle node is powered down", "unknown partition no", "IDLE is ignored")
 
@@ -88,14 +88,14 @@ class Check(unittest.TestCase):
         self.check(USUAL + "RebootProgram=again\nPowerAction=again Location=slurmd Program=/sbin/again\n", True)
         self.check(USUAL + "PartitionName=q TRESBillingWeights=CPU=.5,Mem=0.25GB,gres/gpu:a100=2\n", True)
         self.check(USUAL + "PartitionName=q QOS=nosuch\n", True, "QOS: has no effect without", "no QOS nosuch")
-        self.check(USUAL + "PrEpPlugins=prep/ours\nEpilog=/bin/true\n", True, "FLURM has no plugin prep/ours",
+        self.check(USUAL + "PrEpPlugins=prep/ours\nEpilog=/bin/true\n", True, "ours is not implemented",
                    "Epilog: is not run, because PrEpPlugins lacks prep/script")
         self.check(USUAL + "TopologyPlugin=topology/3d_torus\n", True, "does not reorder the nodes")
         self.check(USUAL + "JobCompParams=enable_job_start\n", True, "has no effect without JobCompType=jobcomp/kafka")
 
     def test_refused(self):
         for line, said in (("FastSchedule=2", "config_overrides"), ("TaskPlugin=nosuch", "task/affinity"),
-                           ("PowerAction=a Where=b", "Location, Program"), ("Licenses=a:x", "name:count"),
+                           ("PowerAction=a Where=b", "needs Location="), ("Licenses=a:x", "name:count"),
                            ("PrivateData=jbos", "jobs"),
                            ("PartitionName=q TRESBillingWeights=cpu=abc", "is not a valid weight"),
                            ("PartitionName=q TRESBillingWeights=cpu", "is not a valid weight"),

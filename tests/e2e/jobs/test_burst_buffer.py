@@ -230,6 +230,20 @@ class BurstBuffers(unittest.TestCase):
             self.assertRegex(c.run("srun", "--bb=" + SOME, "printenv", "SCRATCH", user="nobody"), r"^/fast/\d+\n$")
             self.assertIn("--bb must begin with #BB_LUA", c.refused("srun", "--bb=capacity=1", "true", user="nobody"))
 
+    def test_other_keys(self):
+        conf = "AllowUsers=nobody\nDirective=SITE\nFlags=TeardownFailure,PrivateData\nOtherTimeout=3\nStageOutTimeout=3\n"
+        with Buffered(conf, extra="DebugFlags=BurstBuffer\n") as c:
+            request = SOME.replace("BB_LUA", "SITE")
+            self.assertIn("permission denied", c.refused("sbatch", stdin=f"#!/bin/sh\n{request}\n", user="daemon"))
+            waiting = c.ask(request, body="sleep 300")
+            c.wait_state(waiting, "RUNNING", seconds=60)
+            self.assertEqual(["JobID=" in c.run("scontrol", "show", "burst", user=user) for user in ("nobody", "daemon")],
+                             [True, False])
+            for function in "data_out", "setup":
+                c.touch("hold." + function)
+                c.wait_call("teardown", c.ask(request))
+            self.assertIn(" burst_buffer.call ", c.log("flurmctld"))
+
     def test_functions_that_fail_or_hang(self):
         with Buffered("StageInTimeout=3\n") as c:
             c.touch("hold.data_in")

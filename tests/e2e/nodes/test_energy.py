@@ -73,7 +73,7 @@ class Energy(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.c = Metered(extra="JobAcctGatherFrequency=task=1\nAcctGatherEnergyType=acct_gather_energy/pm_counters\nAcctGatherNodeFreq=1\n" +
-                        cls.extra)
+                        "DebugFlags=Energy\n" + cls.extra)
         cls.c.__enter__()
 
     @classmethod
@@ -167,6 +167,7 @@ class OfSteps(Energy):
 
 class OfNodes(Energy):
     def test_power_of_nodes_follows(self):
+        wait_for(lambda: ORACLE or REAL_NODES or " noded.energy " in self.c.log("n1"), 60, "its log")
         over = threading.Event()
 
         def burn():

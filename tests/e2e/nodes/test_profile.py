@@ -52,7 +52,7 @@ class Profile(ClusterTest):
     nodes = 1
     cluster_type = ProfiledCluster
     extra = ("AcctGatherProfileType=acct_gather_profile/influxdb\nJobAcctGatherType=jobacct_gather/linux\n"
-             "JobAcctGatherFrequency=task=1\n")
+             "JobAcctGatherFrequency=task=1\nDebugFlags=Profile\n")
 
     def setUp(self):
         super().setUp()
@@ -89,6 +89,7 @@ class Profile(ClusterTest):
         job = self.c.submit("--profile=task", "--wrap", "sleep 1.5")
         self.c.wait_end(job)
         wait_for(lambda: [line for line in self.lines() if f"job={job},step=-5,task=0" in line], 20, "samples")
+        wait_for(lambda: REAL or REAL_NODES or " noded.profile" in self.c.log("n1"), 60, "its log")
 
     def test_https(self):
         cluster = ProfiledCluster(1, self.extra)

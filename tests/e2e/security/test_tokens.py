@@ -194,6 +194,8 @@ class Tokens(unittest.TestCase):
         self.assertEqual(self.c.user_of(self.c.made("RS256", login=OTHER)), OTHER)
         guest = self.c.made(uid=54321, gid=54321, id={"name": "guest", "dir": "/", "shell": "/bin/sh", "gids": [54321]})
         self.assert_refused(guest, "no valid user name")
+        self.c.configure(self.c.parameters + ",use_jwt_client_ids")
+        self.assertEqual([self.c.user_of(each) for each in (guest, self.c.made(sun=USER))], ["guest", USER])
         self.c.configure(self.c.parameters + ",use_jwt_client_ids_only")
         self.assertEqual(self.c.user_of(guest), "guest")
         self.assert_refused(self.c.made(sun=USER), "does not have its user's")

@@ -60,7 +60,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
 io::Task<Answer> register_node(Controller& c, Call call);
 io::Task<Answer> batch_complete(Controller& c, Call call);
 io::Task<Answer> epilog_complete(Controller& c, Call call);
-Answer prolog_complete(Controller& c, const Call& call);
+io::Task<Answer> prolog_complete(Controller& c, Call call);
 
 io::Task<Answer> create_nodes(Controller& c, Call call);
 io::Task<Answer> delete_nodes(Controller& c, Call call);

@@ -157,6 +157,7 @@ io::Task<Answer> requeue_job(Controller& c, Call call) {
                              .launch_failed = has(model::job_flag::launch_failed) && c.is_slurm_user(call.uid),
                              .running_only = (request->flags & 0xff) == kRunning,
                              .keeps_end = call.version >= wire::v26_05};
+  command.forced = command.launch_failed && c.config->prolog_flags & conf::kPrologForceRequeue;
   auto proposal = c.replica.propose(std::move(command));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());

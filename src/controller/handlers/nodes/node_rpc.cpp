@@ -9,6 +9,8 @@
 #include "handlers/context/handlers.hpp"
 #include "handlers/nodes/reported_run.hpp"
 #include "io/clock.hpp"
+#include "leader/defer_batch.hpp"
+#include "state/edit.hpp"
 #include "translate/info.hpp"
 #include "translate/step.hpp"
 #include "translate/usage.hpp"
@@ -268,12 +270,19 @@ io::Task<Answer> batch_complete(Controller& c, Call call) {
 
 /// Steps wait for the prolog on the nodes. A node whose prolog failed asks for its job to start over, and says so when it
 /// registers anew: see trouble().
-Answer prolog_complete(Controller&, const Call& call) {
+io::Task<Answer> prolog_complete(Controller& c, Call call) {
   const auto* report = call.as<wire::CompleteProlog>();
   if (report && report->prolog_rc != 0)
     log(Level::error, "job.prolog_failed",
         {{"job_id", report->step_id.job_id.v}, {"node", report->node_name}, {"rc", report->prolog_rc}});
-  return rc_answer(call, Errc::success);
+  if (!report || report->prolog_rc != 0 || !defers_batch(c)) co_return rc_answer(call, Errc::success);
+  const auto snapshot = c.replica.snapshot();
+  const state::Effect* prologs = state::open_prologs(*snapshot, report->step_id.job_id);
+  const model::Node* node = snapshot->node(report->node_name);
+  if (!prologs || !node) co_return rc_answer(call, Errc::success);
+  auto proposal = c.replica.propose(state::EffectsDone{.effects = {prologs->id}, .node = node->id});
+  const Result<state::Reply> reply = co_await proposal;
+  co_return reply ? rc_answer(call, Errc::success) : Answer::none();
 }
 
 io::Task<Answer> epilog_complete(Controller& c, Call call) {

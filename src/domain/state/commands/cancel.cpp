@@ -91,7 +91,7 @@ Errc hold_requeued(ClusterState& state, JobId id, const RequeueJobs& command) {
 
 Errc requeue_one(ClusterState& state, JobId id, const RequeueJobs& command) {
   const Job& job = *state.job(id);
-  if (!job.requeue_allowed) return Errc::disabled;
+  if (!job.requeue_allowed && !command.forced) return Errc::disabled;
   if (!job.request->batch) return Errc::batch_only;
   if (job.state.base == JobBase::pending && !job.runs_elsewhere()) return Errc::job_pending;
   if (job.runs_elsewhere()) {

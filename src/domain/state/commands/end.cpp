@@ -150,7 +150,8 @@ Reply apply_to(ClusterState& state, const ControllerScriptEnded& command) {
 }
 
 Reply apply_to(ClusterState& state, const EffectsDone& command) {
-  for (std::uint64_t id : command.effects) remove_effect(state, id);
+  for (std::uint64_t id : command.effects)
+    command.node == kNoVal32 ? remove_effect(state, id) : complete_prolog(state, id, command.node);
   return {};
 }
 

@@ -17,6 +17,7 @@
 #include "conf/other_conf.hpp"
 #include "conf/required_features.hpp"
 #include "conf/slurm_conf.hpp"
+#include "conf/support.hpp"
 #include "daemon/folders.hpp"
 #include "daemon/log_dir.hpp"
 #include "exec/fd.hpp"
@@ -113,11 +114,7 @@ CoresOf cores_by_cpu(const Hardware& hardware, const CpuMap& cpus) {
 /// The GPUs that AutoDetect finds; nothing where it is not asked to look, or cannot.
 std::optional<std::vector<conf::NodeGres>> detect_gpus(const std::string& how, const CoresOf& cores_of,
                                                        const conf::Report& report) {
-  if (how.empty() || how == "off") return std::nullopt;
-  if (how != "nvml") {
-    report.warning("AutoDetect", how + " is not implemented (only nvml is); using only the devices listed in File");
-    return std::nullopt;
-  }
+  if (how != "nvml") return std::nullopt;
   auto gpus = find_nvidia_gpus(cores_of);
   if (gpus) return std::move(*gpus);
   report.warning("AutoDetect", gpus.error().text + "; using only the devices listed in File");
@@ -153,10 +150,15 @@ Hardware hardware_of(const conf::Config& config, const conf::NodeDef& node, Hard
   return hardware;
 }
 
+SocketKind socket_kind(const conf::Config& config) {
+  if (config.slurmd_params.l3cache_as_socket) return SocketKind::l3_cache;
+  return config.slurmd_params.numa_node_as_socket ? SocketKind::numa_node : SocketKind::package;
+}
+
 /// The NodeName line of a node that no file names. What is said of it goes before what is found.
-Result<std::string> dynamic_line(const NodeOptions& options) {
+Result<std::string> dynamic_line(const NodeOptions& options, SocketKind sockets) {
   const std::string name = options.node_name.empty() ? short_host_name() : options.node_name;
-  FLURM_TRY(const Hardware found, detect_hardware());
+  FLURM_TRY(const Hardware found, detect_hardware(sockets));
   std::string line = "NodeName=" + name;
   const auto given = [&](std::string_view key) {
     std::string_view rest = options.dynamic_conf;
@@ -225,7 +227,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   setup.booted = options.booted;
   setup.instance = options.instance;
   if (options.dynamic) {
-    FLURM_TRY(setup.dynamic_line, dynamic_line(options));
+    FLURM_TRY(setup.dynamic_line, dynamic_line(options, socket_kind(setup.config)));
     const std::uint32_t hash = setup.config.hash_val;  // of the file as others have it
     problems.clear();
     FLURM_TRY(setup.config, conf::parse_slurm_conf(text + "\n" + setup.dynamic_line + "\n", options.conf_file,
@@ -242,7 +244,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
 
   FLURM_TRY(setup.slurm_user_id, user_id(setup.config.slurm_user_name));
   loaded.authentication = authentication(setup.config, options.conf_file, setup.slurm_user_id);
-  FLURM_TRY(setup.measured, detect_hardware());
+  FLURM_TRY(setup.measured, detect_hardware(socket_kind(setup.config)));
   setup.hardware = hardware_of(setup.config, loaded.node, *setup.measured);
   FLURM_TRY(setup.cpus, detect_cpus());
   setup.supervisor_program = options.supervisor_program;
@@ -268,6 +270,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
                                  ? setup.config.plugstack
                                  : options.conf_file.substr(0, options.conf_file.rfind('/') + 1) + "plugstack.conf";
   setup.settings.plugin_dir = setup.config.plugindir;
+  conf::check_companions(options.conf_file, read_conf_file, problems);
   FLURM_TRY_VOID(read_cgroup_conf(options.conf_file, setup.settings, problems));
   conf::check_confinement(setup.config, setup.settings.cgroup, {problems, options.conf_file, 0});
   // RealMemory=1 is the default, and would limit every job to MinRAMSpace.

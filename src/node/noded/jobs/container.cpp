@@ -202,7 +202,7 @@ Result<void> put_in_container(exec::StepLaunch& plan, const std::string& bundle,
   env.merge(task.env);
   std::ranges::move(std::exchange(plan.arguments, {}), std::back_inserter(task.argv));
   std::string environment;
-  for (const std::string& entry : env.entries()) environment.append(entry).push_back('\0');
+  for (const std::string& entry : env.entries()) environment.append(entry).push_back(conf.env_file_separator);
   FLURM_TRY(const ContainerConfig config,
             container_config(users_config, bundle, task.argv, env.entries(), plan.key.step_id == kBatchStep));
   names.root = config.root;

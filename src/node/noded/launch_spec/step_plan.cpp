@@ -22,7 +22,7 @@ namespace flurm::noded {
 namespace {
 
 // slurm 22.05 common/slurm_mpi.h; PMIx has a number for each version of its library that srun was built with.
-constexpr std::uint32_t kMpiPmi2 = 102, kMpiPmixFirst = 104, kMpiPmixLast = 107;
+constexpr std::uint32_t kMpiPmi2 = 102, kMpiPmixFirst = 104, kMpiPmixLast = 108;
 
 template <class T>
 std::optional<T> number(std::string_view text, int base = 10) {
@@ -52,6 +52,7 @@ void plan_streams(exec::StepLaunch& plan, const wire::BatchJobLaunch& job, const
   names.array_job_id = job.array_job_id.v;
   names.array_task_id = job.array_task_id;
   names.restart_count = job.restart_cnt;
+  names.sluid = job.cred.step_id.sluid;
   names.host = facts.host_name;
   names.user = plan.user.name;
   names.job_name = env.get("SLURM_JOB_NAME").value_or("");
@@ -339,17 +340,25 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
   take_shell_settings(plan, env, settings, config);
   plan.env = std::move(env).take_entries();
 
+  constexpr std::uint32_t kWaitForChildren = 1U << 10;
+  if (order.flags & kWaitForChildren) return fail(Errc::not_supported, "--wait-for-children is not implemented");
   const bool multi_prog = order.flags & wire::launch_multi_prog;
   if (multi_prog && order.argv.size() < 2) return fail(Errc::einval, "no --multi-prog configuration");
   const auto arguments = std::ranges::next(order.argv.begin(), multi_prog ? 2 : 1, order.argv.end());
   plan.arguments.assign(arguments, order.argv.end());
 
   exec::OutputNames names;
-  names.job_id = names.array_job_id = job_id;
-  names.array_task_id = kNoVal32;
+  const auto variable = [&](const char* name) {
+    return number<std::uint32_t>(exec::value_in(plan.env, name).value_or(""));
+  };
+  names.job_id = job_id;
+  names.array_job_id = variable("SLURM_ARRAY_JOB_ID").value_or(job_id);
+  names.array_task_id = variable("SLURM_ARRAY_TASK_ID").value_or(kNoVal32);
+  names.restart_count = variable("SLURM_RESTART_COUNT").value_or(0);
+  names.sluid = order.cred.step_id.sluid;
   names.step_id = order.step_id.step_id;
   names.node_index = place.node_rank;
-  names.host = facts.host_name;
+  names.host = version >= wire::v25_11 ? facts.node_name : facts.host_name;
   names.user = plan.user.name;
   names.job_name = exec::value_in(plan.env, "SLURM_JOB_NAME").value_or("");
   names.work_dir = plan.work_dir;

@@ -12,6 +12,7 @@
 #include <cstring>
 #include <ctime>
 #include <memory>
+#include <set>
 
 #include "fmt/format.h"
 #include "noded/resources/cpu_binding.hpp"
@@ -37,6 +38,7 @@ Result<Topology> load(const std::string* synthetic) {
       hwloc_topology_set_all_types_filter(raw, HWLOC_TYPE_FILTER_KEEP_STRUCTURE) != 0 ||
       hwloc_topology_set_type_filter(raw, HWLOC_OBJ_CORE, HWLOC_TYPE_FILTER_KEEP_ALL) != 0 ||
       hwloc_topology_set_type_filter(raw, HWLOC_OBJ_PACKAGE, HWLOC_TYPE_FILTER_KEEP_ALL) != 0 ||
+      hwloc_topology_set_type_filter(raw, HWLOC_OBJ_L3CACHE, HWLOC_TYPE_FILTER_KEEP_ALL) != 0 ||
       (synthetic && hwloc_topology_set_synthetic(raw, synthetic->c_str()) != 0) || hwloc_topology_load(raw) != 0) {
     return fail(Errc::io, "hwloc: {}", std::strerror(errno));
   }
@@ -47,11 +49,20 @@ std::uint16_t count(hwloc_topology_t topology, hwloc_obj_type_t type) {
   return static_cast<std::uint16_t>(std::clamp(hwloc_get_nbobjs_by_type(topology, type), 1, 0xfffd));
 }
 
-Hardware counted(hwloc_topology_t topology) {
+std::uint16_t count_sockets(hwloc_topology_t topology, SocketKind kind) {
+  std::set<int> first_cpus;  // a NUMA node of high-bandwidth or expansion memory has the CPUs of another, or none
+  const hwloc_obj_type_t type = kind == SocketKind::l3_cache ? HWLOC_OBJ_L3CACHE : HWLOC_OBJ_NUMANODE;
+  for (hwloc_obj_t each = hwloc_get_next_obj_by_type(topology, type, nullptr); each; each = each->next_cousin)
+    if (!hwloc_bitmap_iszero(each->cpuset)) first_cpus.insert(hwloc_bitmap_first(each->cpuset));
+  if (kind == SocketKind::package || first_cpus.empty()) return count(topology, HWLOC_OBJ_PACKAGE);
+  return static_cast<std::uint16_t>(first_cpus.size());
+}
+
+Hardware counted(hwloc_topology_t topology, SocketKind sockets) {
   Hardware hardware;
   hardware.cpus = count(topology, HWLOC_OBJ_PU);
   const std::uint16_t cores = std::min(count(topology, HWLOC_OBJ_CORE), hardware.cpus);
-  hardware.sockets = std::min(count(topology, HWLOC_OBJ_PACKAGE), cores);
+  hardware.sockets = std::min(count_sockets(topology, sockets), cores);
   hardware.cores_per_socket = std::max<std::uint16_t>(1, cores / hardware.sockets);
   hardware.threads_per_core = std::max<std::uint16_t>(1, hardware.cpus / cores);
   return hardware;
@@ -59,9 +70,9 @@ Hardware counted(hwloc_topology_t topology) {
 
 }  // namespace
 
-Result<Hardware> detect_hardware() {
+Result<Hardware> detect_hardware(SocketKind sockets) {
   FLURM_TRY(const Topology topology, load(nullptr));
-  Hardware hardware = counted(topology.get());
+  Hardware hardware = counted(topology.get(), sockets);
   hardware.memory_mib = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) *
                         static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)) / (1024 * 1024);
   utsname system{};
@@ -90,7 +101,7 @@ Result<CpuMap> detect_cpus() {
 
 Result<Hardware> count_hardware(const std::string& synthetic) {
   FLURM_TRY(const Topology topology, load(&synthetic));
-  return counted(topology.get());
+  return counted(topology.get(), SocketKind::package);
 }
 
 std::uint32_t disk_mib(const std::string& path) {

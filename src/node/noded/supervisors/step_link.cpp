@@ -27,11 +27,12 @@ constexpr std::uint64_t kFoundGreetingMs = 2'000;
 /// A supervisor that takes nothing still has its step. Beyond this, requests to it fail at once.
 constexpr std::size_t kUnsentBytesMax = std::size_t{64} << 20;
 
-/// A supervisor needs nothing of our environment but the time zone, and for plugins that ask Slurm's library the
-/// configuration.
+/// A supervisor needs nothing of our environment but the time zone, and for plugins the configuration and the PATH
+/// in which they find their programs.
 std::vector<std::string> supervisor_environment() {
-  std::vector<std::string> env{"PATH=/usr/bin:/bin"};
-  for (const char* name : {"TZ", "SLURM_CONF"})
+  std::vector<std::string> env;
+  if (!std::getenv("PATH")) env.emplace_back("PATH=/usr/bin:/bin");
+  for (const char* name : {"PATH", "TZ", "SLURM_CONF"})
     if (const char* value = std::getenv(name)) env.push_back(fmt::format("{}={}", name, value));
   return env;
 }

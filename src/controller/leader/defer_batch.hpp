@@ -1,0 +1,15 @@
+// leader/defer_batch.hpp — PrologFlags=DeferBatch: a batch script starts after the prologs of all its nodes.
+#pragma once
+#include "leader/controller_context.hpp"
+#include "state/format.hpp"
+
+namespace flurm::ctld {
+
+/// With NoHold, nodes do not report the end of their prologs.
+inline bool defers_batch(const ControllerContext& context) {
+  const std::uint16_t flags = context.config->prolog_flags;
+  return flags & conf::kPrologDeferBatch && !(flags & conf::kPrologNoHold) &&
+         context.replica.format() >= state::kFederates;
+}
+
+}  // namespace flurm::ctld

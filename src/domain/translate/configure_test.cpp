@@ -1,0 +1,107 @@
+// translate/configure_test.cpp — settings whose effect takes minutes, from the text of slurm.conf to the state.
+#include "translate/configure.hpp"
+
+#include "conf/slurm_conf.hpp"
+#include "gtest/gtest.h"
+#include "state/federation.hpp"
+#include "state/world.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+struct ConfiguredWorld : state::test::World {
+  conf::Config config;
+
+  explicit ConfiguredWorld(const std::string& lines) : World(1) {
+    use_newest_format();
+    std::vector<conf::Diagnostic> problems;
+    const std::string usual =
+        "ClusterName=test\nSlurmctldHost=h\nSelectType=select/cons_tres\n"
+        "NodeName=n1 CoresPerSocket=4 RealMemory=1000\nPartitionName=all Nodes=n1 ";
+    config = conf::parse_slurm_conf(usual + lines, "slurm.conf", {}, problems).value();
+    run(configure_command(config, 0));
+  }
+
+  JobId running() {
+    const JobId id = submit();
+    start(id);
+    run(state::LaunchAnswered{.job = id});
+    return id;
+  }
+
+  bool runs_after(JobId id, std::int64_t minutes) {
+    now = now + minutes * 60;
+    run(state::Tick{});
+    return at(id).state.running();
+  }
+};
+
+TEST(Configured, over_time_limit_of_the_cluster_or_partition) {
+  for (const char* lines : {"\nOverTimeLimit=5", "OverTimeLimit=5\nOverTimeLimit=1"}) {
+    ConfiguredWorld w(lines);
+    const JobId id = w.running();
+    EXPECT_TRUE(w.runs_after(id, 14)) << lines;
+    EXPECT_FALSE(w.runs_after(id, 2)) << lines;
+  }
+}
+
+TEST(Configured, min_job_age) {
+  ConfiguredWorld w("\nMinJobAge=90");
+  const JobId id = w.running();
+  w.finish(id);
+  for (const char* expected : {"COMPLETED", "gone"}) {
+    w.now = w.now + 60;
+    w.run(state::Tick{});
+    EXPECT_EQ(w.shown(id), expected);
+  }
+}
+
+TEST(Configured, delay_and_limit_of_requeues_after_failed_launches) {
+  const auto failed_launch = [](const char* lines) {
+    ConfiguredWorld w(lines);
+    const JobId id = w.running();
+    w.run(state::EndBatch{.job = id, .slurm_rc = Errc::node_create_batch_dir});
+    w.clean(id);
+    return std::pair(w.at(id).reason, w.at(id).request->begin_time - w.now);
+  };
+  EXPECT_EQ(failed_launch("\nMaxBatchRequeue=1").first, model::JobReason::max_requeue);
+  EXPECT_EQ(failed_launch("\nAuthInfo=cred_expire=30").second, 31);
+  EXPECT_EQ(failed_launch("\nSchedulerParameters=requeue_delay=7").second, 8);
+}
+
+TEST(Configured, records_that_accounting_does_not_get) {
+  const auto records = [](const std::string& enforce) {
+    ConfiguredWorld w("\nAccountingStorageType=accounting_storage/slurmdbd\n" + enforce);
+    w.run(state::ForgetReports{.up_to = w.state.next_report});
+    w.finish(w.running());
+    std::pair<bool, bool> jobs_and_steps;
+    w.state.reports.for_each([&](std::uint64_t, const auto& report) {
+      (report->step ? jobs_and_steps.second : jobs_and_steps.first) = true;
+      return true;
+    });
+    return jobs_and_steps;
+  };
+  EXPECT_EQ(records(""), std::pair(true, true));
+  EXPECT_EQ(records("AccountingStorageEnforce=nosteps"), std::pair(true, false));
+  EXPECT_EQ(records("AccountingStorageEnforce=nojobs"), std::pair(false, false));
+}
+
+TEST(Configured, keep_power_save_settings) {
+  ConfiguredWorld w("\nReconfigFlags=KeepPowerSaveSettings");
+  const model::PowerExceptions changed = w.state.settings.power.exceptions = {"n1", "", ""};
+  state::Configure command = configure_command(w.config, 0);
+  keep_partitions(command, w.config.reconfig_flags, w.state);
+  w.run(command);
+  EXPECT_EQ(w.state.settings.power.exceptions, changed);
+}
+
+TEST(Configured, disable_remote_singleton) {
+  for (const bool disabled : {false, true}) {
+    ConfiguredWorld w(disabled ? "\nDependencyParameters=disable_remote_singleton" : "");
+    w.run(state::SetFederation{.name = "f", .self = 1, .members = {{.id = 1, .name = "test"}, {.id = 2, .name = "b"}}});
+    EXPECT_EQ(w.at(w.submit_after("singleton")).dependencies.empty(), disabled);
+  }
+}
+
+}  // namespace
+}  // namespace flurm::ctld

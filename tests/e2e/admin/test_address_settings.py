@@ -1,0 +1,113 @@
+"""Where daemons listen, and how they find each other. Runs in a network of its own."""
+
+import ctypes
+import os
+import pathlib
+import socket
+import struct
+import subprocess
+import threading
+import unittest
+from unittest import mock
+
+from harness import namespaces
+from harness.cluster import wait_for
+from harness.configured import Configured
+from harness.federation import Member
+from harness.slurm_site import main
+
+CLONE_NEWUTS = 0x4000000
+
+
+def setUpModule():
+    namespaces.private_network()
+    if ctypes.CDLL(None).unshare(CLONE_NEWUTS) != 0:
+        raise unittest.SkipTest("needs a UTS namespace")
+    socket.sethostname("head")
+    namespaces.private_directory("/etc")
+    for name, text in (("hosts", "127.0.0.1 localhost\n127.0.0.5 head\n"), ("resolv.conf", "nameserver 127.0.0.1\n")):
+        pathlib.Path("/etc", name).unlink(missing_ok=True)
+        pathlib.Path("/etc", name).write_text(text)
+    pathlib.Path("/etc/slurm/slurm.conf").unlink(missing_ok=True)
+
+
+class Addressed(Configured):
+    def __init__(self, *lines, node="NodeHostname=head", **options):
+        super().__init__(*lines, **options)
+        self.node_address = node
+
+    def machines(self):
+        return f"SlurmctldPort={self.port}\nSlurmdPort={self.port + 10}\nNodeName=n1 {self.node_address}\n"
+
+
+def serve_srv_records(server, records):
+    """Answers one query with these (priority, port) pairs of localhost."""
+    query, client = server.recvfrom(512)
+    question = query[12:query.index(b"\0", 12) + 5]
+    assert question.startswith(b"\x0a_slurmctld\x04_tcp"), question
+    answers = [struct.pack("!3HI4H", 0xc00c, 33, 1, 0, 17, priority, 0, port) + b"\x09localhost\0"
+               for priority, port in records]
+    server.sendto(query[:2] + struct.pack("!5H", 0x8180, 1, len(answers), 0, 0) + question + b"".join(answers), client)
+
+
+class Addresses(unittest.TestCase):
+    def test_only_the_hosts_address_and_no_http(self):
+        with Addressed("SlurmctldHost=head", "CommunicationParameters=NoInAddrAny,NoCtldInAddrAny,disable_http") as c:
+            c.wait_state(c.submit(), "COMPLETED")
+            for port in c.port, c.port + 10:
+                self.assertRaises(ConnectionRefusedError, socket.create_connection, ("127.0.0.1", port))
+            with socket.create_connection(("head", c.port), 60) as connection:
+                connection.sendall(b"GET /livez HTTP/1.1\r\n\r\n")
+                self.assertNotIn(b"HTTP", connection.recv(100))
+
+    def test_old_names_of_slurmctld_host(self):
+        c = Addressed("ControlMachine=head", "ControlAddr=127.0.0.6", "BackupController=b", "BackupAddr=127.0.0.7")
+        start = c.start
+
+        def start_both(name):
+            if name == "slurmctld":
+                c.spawn("env", "FLURM_NODE_NAME=b", f"FLURM_RA_DATA_DIR={c.dir}/flurm/b", "flurmctld", "-D",
+                        stderr=subprocess.DEVNULL)
+            start(name)
+        c.start = start_both
+        with c:
+            c.wait_state(c.submit(), "COMPLETED")
+            self.assertEqual(c.run("scontrol", "ping").count(" is UP"), 2)
+
+    def test_controllers_of_flurm_conf(self):
+        with (mock.patch.dict(os.environ, FLURM_COOKIE="x" * 32),
+              Addressed("SlurmctldHost=head", "SlurmctldHost=absent(127.0.0.9)",
+                        flurm_extra="Controllers=localhost\nControllerName=localhost\nLinkTls=require") as c):
+            c.wait_state(c.submit(), "COMPLETED")
+
+    def test_slurmctld_addr(self):
+        with Addressed("SlurmctldHost=head(198.51.100.1)", "SlurmctldAddr=127.0.0.7") as c:  # no route to the first
+            c.wait_state(c.submit(), "COMPLETED")
+
+    def test_accounting_backup_host(self):
+        c = Member("a", "flurm", dbd="flurm")
+        c.extra = c.extra.replace("Host=127.0.0.1", "Host=198.51.100.1\nAccountingStorageBackupHost=127.0.0.1")
+        with c:
+            c.stop("slurmdbd")
+            with open(c.dir + "/etc/slurmdbd.conf", "a") as file:
+                file.write("DbdAddr=127.0.0.1\n")
+            c.start("slurmdbd")
+            self.assertRaises(ConnectionRefusedError, socket.create_connection, ("head", c.dbd_port))
+            job = c.submit()
+            wait_for(lambda: "COMPLETED" in c.run("sacct", "-j", job), 60, "the record")
+
+    def test_configless_node_asks_dns(self):
+        with (Addressed("SlurmctldHost=head", "SlurmctldParameters=enable_configless") as c,
+              socket.socket(type=socket.SOCK_DGRAM) as server):
+            c.stop("n1")
+            c.run("mount", "--mkdir", "-t", "tmpfs", "none", "/run/slurm")
+            server.bind(("127.0.0.1", 53))
+            threading.Thread(target=serve_srv_records, args=(server, [(20, c.port), (10, 1)]), daemon=True).start()
+            c.spawn("env", "-u", "SLURM_CONF", "flurmnd", "-D", "-N", "n1", f"--authinfo=socket={c.dir}/munge/socket",
+                    stderr=subprocess.DEVNULL)
+            c.wait_state(c.submit(), "COMPLETED", seconds=60)
+            self.assertTrue(pathlib.Path(c.dir, "spool/n1/conf-cache/slurm.conf").exists())
+
+
+if __name__ == "__main__":
+    main()

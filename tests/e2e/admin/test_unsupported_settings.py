@@ -1,0 +1,64 @@
+"""Settings that are not implemented or unknown cause warnings, and stop no daemon."""
+
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from harness import built_programs
+from harness.configured import Configured
+from harness.slurm_site import main
+
+USUAL = "ClusterName=c\nSlurmctldHost=localhost\nNodeName=a\nSelectType=select/cons_tres\n"
+
+
+class Warnings(unittest.TestCase):
+    def check(self, name, text):
+        with tempfile.TemporaryDirectory() as directory:
+            pathlib.Path(directory, "slurm.conf").write_text(USUAL)
+            with open(f"{directory}/{name}", "a") as file:
+                file.write(text + "\n")
+            return [subprocess.check_output([built_programs() + "/flurm", "config", "check", f"{directory}/{each}"],
+                                            text=True) for each in {"slurm.conf", name}]
+
+    def test_config_check(self):
+        for name, text, warning in (
+                ("slurm.conf", "KilWait=1", "KilWait: is ignored (unknown to this release of FLURM); did you mean KillWait"),
+                ("slurm.conf", "NewRecord=a Size=1", "NewRecord: is ignored"),
+                ("slurm.conf", "PartitionName=p Colour=red", "Colour: is ignored"),
+                ("slurm.conf", "DefRuntimePlugin=runtime/oci", "DefRuntimePlugin: is not implemented"),
+                ("slurm.conf", "LaunchParameters=test_exec,new=1", "LaunchParameters: new is ignored"),
+                ("slurm.conf", "TaskPluginParam=SlurmdSpecOverride", "TaskPluginParam: SlurmdSpecOverride is not impl"),
+                ("slurm.conf", "SchedulerParameters=max_array_tasks=x", "SchedulerParameters: max_array_tasks is ignored"),
+                ("flurm.conf", "ConfigFile=/a", "ConfigFile: is not implemented"),
+                ("flurm.conf", "RaftElectionTimeout=100-900", "RaftElectionTimeout: the maximum is always twice"),
+                ("gres.conf", "AutoDetect=rsmi", "AutoDetect: rsmi is not implemented"),
+                ("mpi.conf", "PMIxEnv=A=1", "PMIxEnv: is not implemented"),
+                ("job_container.conf", "CloneNSScript=/a", "CloneNSScript: is not implemented"),
+                ("namespace.yaml", "defaults: {dir_confs: [{path: /a, tmpfs: true}]}", "dir_confs: tmpfs is not impl"),
+                *((name + ".conf", "New=1", "New: is ignored") for name in (
+                    "slurmdbd", "cgroup", "gres", "topology", "helpers", "burst_buffer", "job_container"))):
+            for output in self.check(name, text):
+                with self.subTest(name=name, text=text):
+                    self.assertIn("warning: " + warning, output)
+                    self.assertIn("0 errors, 1 warning\n", output)
+
+    def test_values_that_need_no_implementation(self):
+        text = "SwitchType=switch/none\nHashPlugin=hash/k12\nSlurmctldTimeout=9\nSerializerPlugins=json\nTLSType=tls/none"
+        self.assertIn("0 warnings", self.check("slurm.conf", text)[0])
+
+    def test_logs(self):
+        with Configured("SlurmdParameters=config_overrides,new", files={"cgroup.conf": "New=1\n"}) as c:
+            for daemon in "slurmctld", "n1":
+                self.assertIn("SlurmdParameters: new is ignored", c.log(daemon))
+                self.assertIn("cgroup.conf:1: warning: New: is ignored", c.log(daemon))
+
+    def test_migrate_check(self):
+        with Configured("JobSubmitPlugins=throttle", controller="slurmctld", files={"mpi.conf": "PMIxEnv=A=1\n"}) as c:
+            output = c.try_migrate("check").stdout
+            self.assertRegex(output, "PROBLEM.*throttle is not implemented")
+            self.assertRegex(output, "(?m)^(?!.*PROBLEM).*PMIxEnv: is not implemented")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,139 @@
+"""Settings of slurm.conf that limit, place and order jobs."""
+
+import unittest
+
+from harness.cluster import wait_for
+from harness.configured import Configured
+from harness.slurm_site import main
+
+USER = "daemon"
+
+
+class Limits(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.c = cls.enterClassContext(Configured(
+            "MaxStepCount=2", "MaxTasksPerNode=3", "JobRequeue=0", "DisableRootJobs=yes", "FirstJobId=500",
+            "DefMemPerNode=70", "MaxMemPerNode=900", "MaxArraySize=5", "EnforcePartLimits=ALL", "MCSPlugin=mcs/label",
+            "SchedulerParameters=enable_user_top,max_switch_wait=60", "SlurmctldParameters=user_resv_delete",
+            "NodeName=x[1-2] NodeAddr=127.0.0.1 Port=[1-2] Feature=red Boards=2 SocketsPerBoard=2 CPUs=8 TmpDisk=50",
+            "NodeName=y NodeAddr=127.0.0.1 Port=3 Procs=6 CoresPerSocket=3 Features=blue State=DRAIN Reason=new", "DownNodes=x1 State=DRAIN Reason=fan",
+            "NodeSet=reds Feature=red", "NodeSet=first Nodes=n1", "PartitionName=sets Nodes=reds,first",
+            "PartitionName=own Nodes=n1 DisableRootJobs=no DefMemPerCPU=20 DefaultTime=9 Hidden=yes MaxMemPerNode=50",
+            "PartitionName=whole Nodes=n1 OverSubscribe=EXCLUSIVE DefMemPerNode=30"))
+
+    def test_steps(self):
+        job = self.c.submit("-oout", script="srun -O -n4 true; for i in 1 2 3; do srun echo step$i; done", user=USER)
+        self.c.wait_end(job, 60)
+        self.assertRegex(self.c.read("out"), "(?s)Task count specification invalid.*step1.*step2.*Step limit reached")
+
+    def test_defaults(self):
+        record = self.c.wait_end(self.c.submit("--switches=1@60", "--mcs-label=any", user=USER), 60)
+        self.assertGreaterEqual(int(record["JobId"]), 500)
+        self.assertIn("mem=70M", record["TRES"])
+        self.assertEqual((record["Switches"], record["MCS_label"]), ("1@00:01:00", "any"))
+        self.assertIn("disabled", self.c.refused("scontrol", "requeue", record["JobId"]))
+
+    def test_refusals(self):
+        self.assertIn("Invalid user id", self.c.refused("sbatch", "--wrap=true"))
+        self.assertIn("Memory", self.c.refused("sbatch", "--mem=901", "--wrap=true", user=USER))
+        self.assertIn("array", self.c.refused("sbatch", "-a5", "--wrap=true", user=USER))
+
+    def test_partitions(self):
+        record = self.c.wait_end(self.c.submit("-pown", "-n2"), 60)
+        self.assertIn("mem=40M", record["TRES"])
+        self.assertEqual(record["TimeLimit"], "00:09:00")
+        self.assertIn("Memory", self.c.refused("sbatch", "-pown", "--mem=51", "--wrap=true"))
+        self.assertNotIn("own", self.c.run("sinfo", "-ho%R", user=USER))
+        self.assertIn("cpu=4,mem=30M", self.c.wait_end(self.c.submit("-pwhole", user=USER), 60)["TRES"])
+
+    def test_nodes(self):
+        self.assertEqual(self.c.partition("sets")["Nodes"], "n1,x[1-2]")
+        self.assertEqual(self.c.run("sinfo", "-hN", "-pdebug", "-tdrain", "-o%N %E"), "x1 fan\ny new\n")
+        self.assertEqual(self.c.run("sinfo", "-hnx2", "-pdebug", "-o%X %c"), "4 8\n")
+        self.assertEqual(self.c.run("sinfo", "-hny", "-pdebug", "-o%c %f"), "6 blue\n")
+        self.c.submit("-wx2", "--tmp=50", user=USER)
+        self.c.refused("sbatch", "-wx2", "--tmp=51", "--wrap=true", user=USER)
+
+    def test_users_reorder_jobs_and_delete_reservations(self):
+        first, second = (self.c.submit("--begin=now+1hour", user="nobody") for _ in range(2))
+        self.c.run("scontrol", "top", second, user="nobody")
+        self.assertGreater(int(self.c.job(second)["Priority"]), int(self.c.job(first)["Priority"]))
+        self.c.run("scontrol", "create", "reservation=r", "start=now+400days", "duration=1", "nodes=n1", "users=nobody")
+        self.c.run("scontrol", "delete", "reservation=r", user="nobody")
+
+
+class Submission(unittest.TestCase):
+    def test_defaults_for_gpus(self):
+        with Configured("DefCpuPerGPU=3", "DefMemPerGPU=70", "DefMemPerCPU=11", gpus=1) as c:
+            self.assertIn("cpu=3,mem=70M", c.wait_end(c.submit("--gres=gpu:1"), 60)["TRES"])
+            self.assertIn("cpu=2,mem=22M", c.wait_end(c.submit("-n2"), 60)["TRES"])
+
+    def test_expedited_requeue(self):
+        with Configured("SlurmctldParameters=enable_expedited_requeue", nodes=2, release="26.05") as c:
+            job = c.running("--requeue=expedite")["JobId"]
+            c.run("scontrol", "update", "node=n1", "state=down", "reason=test")
+            self.assertEqual(c.wait_state(job, "RUNNING", seconds=60)["Restarts"], "1")
+
+    def test_plugins_and_max_job_count(self):
+        with Configured("JobSubmitPlugins=require_timelimit,all_partitions", "PartitionName=more Nodes=ALL",
+                        "MaxJobCount=1") as c:
+            self.assertIn("Time limit", c.refused("sbatch", "--wrap=true"))
+            self.assertEqual(c.job(c.submit("-H", "-t1"))["Partition"], "debug,more")
+            with open(c.work + "/full", "w") as errors:
+                c.spawn("sbatch", "-t1", "--wrap=true", stderr=errors)
+            c.wait_text("full", "retrying", 60)
+
+
+class Placement(unittest.TestCase):
+    def test_units(self):
+        for unit, cpus in (("CR_CPU", "2"), ("CR_CPU_Memory", "2"), ("CR_Core,CR_ONE_TASK_PER_CORE", "4")):
+            with self.subTest(unit), Configured("SelectTypeParameters=" + unit, cpus=8, threads=2) as c:
+                self.assertEqual(c.running("-n2", "--mem=9000")["NumCPUs"], cpus)
+                second = c.submit("--mem=9000")
+                c.wait_reason(second, "Resources") if "Memory" in unit else c.wait_state(second, "COMPLETED")
+
+    def test_least_loaded_nodes_and_packed_tasks(self):
+        with Configured("SelectTypeParameters=CR_Core,CR_LLN,CR_Pack_Nodes", nodes=2) as c:
+            self.assertEqual(c.run("srun", "--exclusive", "-N2", "-n5", "printenv", "SLURMD_NODENAME").count("n1"), 4)
+            wait_for(lambda: not c.squeue("%i"), 60, "an empty queue")
+            self.assertEqual([c.running()["NodeList"] for _ in range(2)], ["n1", "n2"])
+
+    def test_builtin_scheduler_does_not_backfill(self):
+        with Configured("SchedulerType=sched/builtin") as c:
+            c.running("-t60")
+            c.submit("-n4", "-t60")
+            c.wait_reason(c.submit("-t1"), "Priority")
+
+    def test_exclusive_blocks_of_a_partitions_topology(self):
+        topologies = ("- {topology: plain, cluster_default: true, flat: true}\n- topology: racks\n  block: {block_sizes: "
+                      "[2], blocks: [{block: a, nodes: 'n[1-2]'}, {block: b, nodes: 'n[3-4]'}]}\n")
+        with Configured("PartitionName=p Nodes=ALL Default=yes Topology=racks ExclusiveTopo=yes",
+                        "PartitionName=whole Nodes=ALL Exclusive=NODE", nodes=4,
+                        files={"topology.yaml": topologies}, release="26.05") as c:
+            self.assertEqual(c.wait_end(c.submit("-pwhole"), 60)["NumCPUs"], "4")
+            self.assertCountEqual([c.running()["NodeList"] for _ in range(2)], ["n1", "n3"])
+
+    def test_anchors_of_a_torus(self):
+        torus = ("- topology: t\n  torus3d:\n    toruses:\n    - {name: a, dims: {x: 4, y: 1, z: 1}, nodes: 'n[1-4]', "
+                 "placements: [{dims: {x: 2, y: 1, z: 1}, anchor_seed: {x: 1, y: 0, z: 0}, "
+                 "anchor_spacing: {x: 4, y: 1, z: 1}}]}\n")
+        with Configured(files={"topology.yaml": torus}, nodes=4, release="26.05") as c:
+            self.assertEqual(c.running("-N2", "--exclusive")["NodeList"], "n[2-3]")
+            c.wait_reason(c.submit("-N2", "--exclusive"), "Resources")
+
+    def test_running_jobs_keep_priority_factors(self):
+        with Configured("PriorityType=priority/multifactor", "PriorityWeightPartition=10",
+                        "PriorityFlags=CALCULATE_RUNNING,NO_NORMAL_ALL",
+                        "PartitionName=p Nodes=ALL Default=yes Priority=7") as c:
+            self.assertEqual(c.run("sprio", "-ho%Y", "-j", c.running()["JobId"]).split(), ["70"])
+
+    def test_time_slices_are_logged(self):
+        with Configured("PreemptMode=GANG", "DebugFlags=Gang", "PartitionName=p Nodes=ALL Default=yes Shared=FORCE") as c:
+            c.running("-n4")
+            c.wait_state(c.submit("-n4", script=c.gate("end")), "SUSPENDED")
+            c.wait_log("slurmctld", " trace.turn ")
+
+
+if __name__ == "__main__":
+    main()
