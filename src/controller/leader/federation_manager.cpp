@@ -156,6 +156,7 @@ io::Task<Result<rpc::Response>> FederationManager::set_own_state(std::uint32_t s
   wire::ModifyClusters change;
   change.cond.cluster_list = {context_.config->cluster_name};
   change.rec.flags = kNoVal32;
+  change.rec.plugin_id_select = 0;  // slurmdbd before 24.05 takes any other value for an incomplete registration
   change.rec.fed_state = state;
   return accounting_.ask(wire::MsgType::DBD_MODIFY_CLUSTERS, change);
 }

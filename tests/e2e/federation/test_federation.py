@@ -234,6 +234,11 @@ class Federation(unittest.TestCase):
         for member in self.all:
             member.wait_synced(2)
 
+    def test_the_idle_origin_becomes_drained(self):
+        for change, shown in ("drain", "DRAINED"), ("active", "ACTIVE"):
+            self.sacctmgr("modify cluster a set fedstate=" + change)
+            self.wait_shown("ID:1 FedState:" + shown)
+
     def test_withdrawal_by_draining_and_rejoining(self):
         job = self.running_at_b()
         self.sacctmgr("modify cluster b set fedstate=drain")
