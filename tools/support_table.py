@@ -12,7 +12,7 @@ STATES = {"supported": "supported", "not-needed": "not needed", "untested": "unt
           "critical": "**not implemented**"}
 INTRODUCTION = """# Configuration keys
 
-This page lists every key of Slurm's configuration files from 22.05 to 26.05, those announced for 26.11, and their options.
+This page lists the keys of Slurm's configuration files from 22.05 to 26.05, those new in 26.11, and their options.
 `flurm config check` reports the same for [your files](../admin/configuration.md).
 
 | state | meaning |

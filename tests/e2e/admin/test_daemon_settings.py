@@ -18,14 +18,20 @@ POWER = ("SuspendProgram={etc}/off", "ResumeProgram=/bin/true", "SlurmctldParame
 OFF = {"off": "echo $1 >>off"}
 
 
+def page(port, path):
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{port}{path}") as body:
+        return body.read()
+
+
 class Controller(unittest.TestCase):
     def test_debug_flags(self):
         with Configured("DebugFlags=JobComp,ConMgr,Metrics,Route", "JobCompType=jobcomp/filetxt", "TreeWidth=1",
                         "JobCompLoc={work}/done", "SlurmdDebug=verbose", nodes=3, release="26.05") as c:
             c.run("srun", "-N3", "true")
-            urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://127.0.0.1:{c.port}/livez").close()
-            for daemon, event in (("slurmctld", " jobcomp."), ("slurmctld", " rpc.accepted "), ("slurmctld", " rpc.page "),
-                                  ("n1", " rpc.route "), ("n1", "verbose noded.step_complete")):
+            page(c.port, "/livez")
+            for daemon, event in (("slurmctld", " jobcomp."), ("slurmctld", " rpc.accepted "),
+                                  ("slurmctld", " rpc.page "), ("n1", " rpc.route "),
+                                  ("n1", "verbose noded.step_complete")):
                 c.wait_log(daemon, event)
 
     def test_resume_rate(self):
@@ -91,6 +97,23 @@ class Controller(unittest.TestCase):
             c.submit()
             self.assertEqual(leaders(), [leader])
 
+    def test_return_to_service(self):
+        for value, state in ("0", "DOWN"), ("1", "IDLE"):
+            with Configured("ReturnToService=" + value, "SlurmdTimeout=5") as c:
+                c.stop("n1")
+                wait_for(lambda: "DOWN" in c.node("n1")["State"], 60, "SlurmdTimeout")
+                started = c.node("n1")["SlurmdStartTime"]
+                c.start("n1")
+                wait_for(lambda: c.node("n1")["SlurmdStartTime"] != started, 60, "the registration")
+                self.assertIn(state, c.node("n1")["State"])
+
+    def test_sync_interval(self):
+        """By default, the copy would have the job within 10 s."""
+        with Configured(controller="slurmctld", flurm_extra="SyncInterval=3600") as c:
+            c.migrate("shadow")
+            c.wait_end(c.submit("-Jlate", "--begin=now+12"), 60)
+            self.assertNotIn(b'"late"', page(c.http_port, "/api/jobs"))
+
     def test_slurm_address(self):
         with Configured(controller="slurmctld", flurm_extra="SlurmAddress=127.0.0.8") as c:
             self.assertIn(f"at 127.0.0.8:{c.port} accepts", c.try_migrate("check").stdout)
@@ -98,8 +121,8 @@ class Controller(unittest.TestCase):
 
 class Accounting(unittest.TestCase):
     def test_debug_flags(self):
-        queries = {"Assoc": "assoc", "Event": "event", "QOS": "qos", "Reservation": "reservation", "Resource": "resource",
-                   "TRES": "tres", "WCKey": "wckey"}
+        queries = {"Assoc": "assoc", "Event": "event", "QOS": "qos", "Reservation": "reservation",
+                   "Resource": "resource", "TRES": "tres", "WCKey": "wckey"}
         flags = ",".join("DB_" + each for each in (*queries, "Archive", "Usage"))
         with Accounted(1, ours=True,
                        dbd=f"DebugFlags={flags},Network,NetworkRaw\nDebugLevel=error\nMaxQueryTimeRange=1-0\n") as c:

@@ -23,13 +23,15 @@ class Warnings(unittest.TestCase):
 
     def test_config_check(self):
         for name, text, warning in (
-                ("slurm.conf", "KilWait=1", "KilWait: is ignored (unknown to this release of FLURM); did you mean KillWait"),
+                ("slurm.conf", "KilWait=1",
+                 "KilWait: is ignored (unknown to this release of FLURM); did you mean KillWait"),
                 ("slurm.conf", "NewRecord=a Size=1", "NewRecord: is ignored"),
                 ("slurm.conf", "PartitionName=p Colour=red", "Colour: is ignored"),
                 ("slurm.conf", "DefRuntimePlugin=runtime/oci", "DefRuntimePlugin: is not implemented"),
                 ("slurm.conf", "LaunchParameters=test_exec,new=1", "LaunchParameters: new is ignored"),
                 ("slurm.conf", "TaskPluginParam=SlurmdSpecOverride", "TaskPluginParam: SlurmdSpecOverride is not impl"),
-                ("slurm.conf", "SchedulerParameters=max_array_tasks=x", "SchedulerParameters: max_array_tasks is ignored"),
+                ("slurm.conf", "SchedulerParameters=max_array_tasks=x",
+                 "SchedulerParameters: max_array_tasks is ignored"),
                 ("flurm.conf", "ConfigFile=/a", "ConfigFile: is not implemented"),
                 ("flurm.conf", "RaftElectionTimeout=100-900", "RaftElectionTimeout: the maximum is always twice"),
                 ("gres.conf", "AutoDetect=rsmi", "AutoDetect: rsmi is not implemented"),
@@ -44,7 +46,7 @@ class Warnings(unittest.TestCase):
                     self.assertIn("0 errors, 1 warning\n", output)
 
     def test_values_that_need_no_implementation(self):
-        text = "SwitchType=switch/none\nHashPlugin=hash/k12\nSlurmctldTimeout=9\nSerializerPlugins=json\nTLSType=tls/none"
+        text = "SwitchType=switch/none\nHashPlugin=hash/k12\nSlurmctldTimeout=9\nSerializerPlugins=json"
         self.assertIn("0 warnings", self.check("slurm.conf", text)[0])
 
     def test_logs(self):

@@ -17,7 +17,8 @@ class Limits(unittest.TestCase):
             "DefMemPerNode=70", "MaxMemPerNode=900", "MaxArraySize=5", "EnforcePartLimits=ALL", "MCSPlugin=mcs/label",
             "SchedulerParameters=enable_user_top,max_switch_wait=60", "SlurmctldParameters=user_resv_delete",
             "NodeName=x[1-2] NodeAddr=127.0.0.1 Port=[1-2] Feature=red Boards=2 SocketsPerBoard=2 CPUs=8 TmpDisk=50",
-            "NodeName=y NodeAddr=127.0.0.1 Port=3 Procs=6 CoresPerSocket=3 Features=blue State=DRAIN Reason=new", "DownNodes=x1 State=DRAIN Reason=fan",
+            "NodeName=y NodeAddr=127.0.0.1 Port=3 Procs=6 CoresPerSocket=3 Features=blue State=DRAIN Reason=new",
+            "DownNodes=x1 State=DRAIN Reason=fan",
             "NodeSet=reds Feature=red", "NodeSet=first Nodes=n1", "PartitionName=sets Nodes=reds,first",
             "PartitionName=own Nodes=n1 DisableRootJobs=no DefMemPerCPU=20 DefaultTime=9 Hidden=yes MaxMemPerNode=50",
             "PartitionName=whole Nodes=n1 OverSubscribe=EXCLUSIVE DefMemPerNode=30"))
@@ -106,8 +107,8 @@ class Placement(unittest.TestCase):
             c.wait_reason(c.submit("-t1"), "Priority")
 
     def test_exclusive_blocks_of_a_partitions_topology(self):
-        topologies = ("- {topology: plain, cluster_default: true, flat: true}\n- topology: racks\n  block: {block_sizes: "
-                      "[2], blocks: [{block: a, nodes: 'n[1-2]'}, {block: b, nodes: 'n[3-4]'}]}\n")
+        topologies = ("- {topology: plain, cluster_default: true, flat: true}\n- topology: racks\n  block: "
+                      "{block_sizes: [2], blocks: [{block: a, nodes: 'n[1-2]'}, {block: b, nodes: 'n[3-4]'}]}\n")
         with Configured("PartitionName=p Nodes=ALL Default=yes Topology=racks ExclusiveTopo=yes",
                         "PartitionName=whole Nodes=ALL Exclusive=NODE", nodes=4,
                         files={"topology.yaml": topologies}, release="26.05") as c:
@@ -120,7 +121,8 @@ class Placement(unittest.TestCase):
                  "anchor_spacing: {x: 4, y: 1, z: 1}}]}\n")
         with Configured(files={"topology.yaml": torus}, nodes=4, release="26.05") as c:
             self.assertEqual(c.running("-N2", "--exclusive")["NodeList"], "n[2-3]")
-            c.wait_reason(c.submit("-N2", "--exclusive"), "Resources")
+            second = c.submit("-N2", "--exclusive")
+            wait_for(lambda: "topology" in c.squeue("%r", "-j", second)[0][0], 60, "the reason")
 
     def test_running_jobs_keep_priority_factors(self):
         with Configured("PriorityType=priority/multifactor", "PriorityWeightPartition=10",
@@ -129,7 +131,8 @@ class Placement(unittest.TestCase):
             self.assertEqual(c.run("sprio", "-ho%Y", "-j", c.running()["JobId"]).split(), ["70"])
 
     def test_time_slices_are_logged(self):
-        with Configured("PreemptMode=GANG", "DebugFlags=Gang", "PartitionName=p Nodes=ALL Default=yes Shared=FORCE") as c:
+        with Configured("PreemptMode=GANG", "DebugFlags=Gang",
+                        "PartitionName=p Nodes=ALL Default=yes Shared=FORCE") as c:
             c.running("-n4")
             c.wait_state(c.submit("-n4", script=c.gate("end")), "SUSPENDED")
             c.wait_log("slurmctld", " trace.turn ")

@@ -16,7 +16,8 @@ GATE = "flock -s {work}/script.gate true"
 
 class HealthChecks(unittest.TestCase):
     def site(self, *lines, script=NOTE, **options):
-        return self.enterContext(Configured("HealthCheckProgram={etc}/check", *lines, scripts={"check": script}, **options))
+        return self.enterContext(
+            Configured("HealthCheckProgram={etc}/check", *lines, scripts={"check": script}, **options))
 
     def test_at_start_and_with_a_timeout(self):
         c = self.site("HealthCheckInterval=60000", "HealthCheckTimeout=2", script=NOTE + "; sleep 50; echo late >>ran",
@@ -39,7 +40,8 @@ class HealthChecks(unittest.TestCase):
         wait_for(lambda: c.words("ran") == ["n1"], 60, "the check")
 
     def test_states(self):
-        c = self.site("HealthCheckInterval=2", "HealthCheckNodeState=NONDRAINED_IDLE,ALLOC,MIXED", nodes=4, release="24.11")
+        c = self.site("HealthCheckInterval=2", "HealthCheckNodeState=NONDRAINED_IDLE,ALLOC,MIXED", nodes=4,
+                      release="24.11")
         c.run("scontrol", "update", "node=n4", "state=drain", "reason=test")
         c.running("-wn2")
         c.running("-wn3", "-n4")
@@ -106,7 +108,8 @@ class Steps(unittest.TestCase):
     def test_surroundings(self):
         with Configured("TaskProlog={etc}/before", "TmpFS=/proc", "LaunchParameters=slurmstepd_memlock",
                         scripts={"before": "echo export SITE=here"}) as c:
-            self.assertRegex(c.run("srun", "sh", "-c", "echo $SITE; grep VmLck /proc/$PPID/status"), r"here\nVmLck:\s*[1-9]")
+            self.assertRegex(c.run("srun", "sh", "-c", "echo $SITE; grep VmLck /proc/$PPID/status"),
+                             r"here\nVmLck:\s*[1-9]")
             self.assertRegex(c.run("scontrol", "show", "slurmd", env={"SLURMD_NODENAME": "n1"}), r"disk space *= 0 MB")
             self.assertIn(f"PATH={c.bin}:", c.run("srun", "sh", "-c", "cat /proc/$PPID/environ"), "for SPANK plugins")
 
@@ -190,7 +193,8 @@ class Steps(unittest.TestCase):
         oci = 'CreateEnvFile=newline\nRunTimeRun="grep -x SITE=here %e"\nRunTimeKill=true\nRunTimeDelete=true\n'
         bundle = '{"root": {"path": "/"}, "process": {"env": [], "args": []}}'
         with Configured(files={"oci.conf": oci, "config.json": bundle}, release="24.11") as c:
-            self.assertEqual(c.run("srun", f"--container={c.dir}/etc", "/bin/true", env={"SITE": "here"}), "SITE=here\n")
+            self.assertEqual(c.run("srun", f"--container={c.dir}/etc", "/bin/true", env={"SITE": "here"}),
+                             "SITE=here\n")
 
     def test_helper_that_hangs(self):
         with Configured("NodeFeaturesPlugins=node_features/helpers", scripts={"helper": "sleep 8; echo late >ran"},
@@ -216,8 +220,8 @@ class Namespaces(unittest.TestCase):
             c.wait_log("n1", " noded.namespace ")
 
     def test_job_container_conf(self):
-        self.check("tmpfs", {"job_container.conf": "AutoBasePath=true\nBasePath={dir}/base Dirs={work}/private Shared=true\n"
-                                                   "InitScript={etc}/init\nEntireStepInNS=true\n"})
+        self.check("tmpfs", {"job_container.conf": "AutoBasePath=true\nBasePath={dir}/base Dirs={work}/private\n"
+                                                   "Shared=true\nInitScript={etc}/init\nEntireStepInNS=true\n"})
 
     def test_namespace_yaml(self):
         for directories in ("dirs: {work}/private", "dir_confs: [{path: {work}/private}]"):
