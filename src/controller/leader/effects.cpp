@@ -401,7 +401,11 @@ io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId i
   const std::uint16_t version = node_version(*node);
   io::SharedBytes body = order.find(state->now, version);
   if (!body) {
-    body = io::share(codec::pack(kill_job_message(*job, state->now), version));
+    wire::KillJob message = kill_job_message(*job, state->now);
+    // Only MUNGE credentials can be unsigned.
+    if (!context_.config->epilog.empty() && context_.authenticator.plugin() == wire::AuthSection::munge)
+      message.cred = epilog_cred(*state, *job, version);
+    body = io::share(codec::pack(message, version));
     order.keep(state->now, version, body);
   }
   const Effect::End end = effect.as<state::effect::EndJob>().end;

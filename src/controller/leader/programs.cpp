@@ -9,7 +9,9 @@
 #include "auth/users.hpp"
 #include "base/debug_flags.hpp"
 #include "base/hostlist.hpp"
+#include "base/sharing_words.hpp"
 #include "base/sluid.hpp"
+#include "base/slurm_releases.hpp"
 #include "exec/environment.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
@@ -21,6 +23,7 @@
 #include "leader/shipment.hpp"
 #include "translate/allocation.hpp"
 #include "translate/cred.hpp"
+#include "translate/sharing.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -131,7 +134,11 @@ exec::Environment script_environment(const state::ClusterState& state, const mod
   set_unless_empty(env, "SLURM_JOB_CONSTRAINTS", r.features);
   set_unless_empty(env, "SLURM_JOB_STDERR", r.std_err);
   set_unless_empty(env, "SLURM_JOB_STDIN", r.std_in);
-  set_unless_empty(env, "SLURM_JOB_STDOUT", r.std_out);
+  set_unless_empty(env, "SLURM_JOB_STDOUT", r.client_version >= wire::v25_05 ? job.std_out_pattern() : r.std_out.str());
+  const Sharing sharing = sharing_of(state, job);
+  env.set("SLURM_JOB_EXCLUSIVE", sharing.exclusive_word());
+  env.set("SLURM_JOB_OVERSUBSCRIBE",
+          r.client_version >= wire::v26_05 ? sharing.oversubscribe_word() : shared_word(shown_shared(state, job)));
   set_unless_empty(env, "SLURM_JOB_WORK_DIR", r.work_dir);
   return env;
 }

@@ -5,6 +5,7 @@
 
 #include "acct/claim.hpp"
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
 
 namespace flurm::ctld {
@@ -24,6 +25,13 @@ const model::Partition* open_or_alternate(const state::ClusterState& state, cons
   while (partition && !open(partition) && steps_left-- > 0)
     partition = partition->alternate.empty() ? nullptr : state.partition(partition->alternate);
   return partition && open(partition) ? partition : nullptr;
+}
+
+/// Whether a job that exceeds this limit of its partition is still rejected if no nodes could run it.
+/// Source: slurm 24.11, 26.05 src/slurmctld/job_mgr.c _select_nodes_base().
+bool checks_nodes_despite(Errc limit, const model::JobRequest& request) {
+  if (request.client_version < wire::v26_05) return request.client_version >= wire::v23_02;
+  return limit == Errc::invalid_time_limit || limit == Errc::invalid_task_memory;
 }
 
 }  // namespace
@@ -116,7 +124,11 @@ Result<void> Admission::could_start(const model::JobRequest& request, Partitions
     const Result<void> limits =
         whatever_limits ? Result<void>() : planner_.within_limits(view_, request, *partition, qos_flags_);
     if (!limits && limits.error().code != Errc::requested_nodes_not_in_partition) {
-      if (!several && enforce == enforce_part_limits::none) return {};  // it waits until they are others
+      if (!several && enforce == enforce_part_limits::none) {  // it waits for other limits
+        if (!checks_nodes_despite(limits.error().code, request)) return {};
+        Result<void> nodes = planner_.can_ever_run(view_, request, *partition, now);
+        return !nodes && nodes.error().code == Errc::requested_node_config_unavailable ? nodes : Result<void>();
+      }
       if (!several || enforce == enforce_part_limits::all) return fail(Errc::requested_part_config_unavailable);
       if (enforce == enforce_part_limits::any) continue;
     }

@@ -15,6 +15,7 @@
 #include "conf/values.hpp"
 #include "model/bounds.hpp"
 #include "model/dependency.hpp"
+#include "model/job_size.hpp"
 #include "model/tres_words.hpp"
 #include "state/reservations.hpp"
 #include "translate/job_defaults.hpp"
@@ -95,8 +96,13 @@ void trim(model::JobRequest& request, const wire::JobDesc& desc, const conf::Con
 Result<void> fit_texts(model::JobRequest& request, std::uint32_t tasks, std::size_t nodes) {
   for (SharedText* text : {&request.command, &request.submit_line})
     if (text->size() > model::share_of_text(tasks)) *text = model::cut_to_share(*text, tasks);
-  for (SharedText* hosts : {&request.req_nodes, &request.exc_nodes})
-    if (!hosts->empty()) *hosts = model::short_host_list(*hosts, tasks, nodes);
+  if (!request.exc_nodes.empty()) request.exc_nodes = model::short_host_list(request.exc_nodes, tasks, nodes);
+  constexpr std::size_t kListedTasksMax = 16384;
+  const bool keeps_repetitions = model::lists_nodes_of_tasks(request) &&
+                                 request.req_nodes.size() <= model::share_of_text(tasks) &&
+                                 count_hosts(request.req_nodes.str()).value_or(kNoVal32) <= kListedTasksMax / tasks;
+  if (!request.req_nodes.empty() && !keeps_repetitions)
+    request.req_nodes = model::short_host_list(request.req_nodes, tasks, nodes);
   return model::check_length("extra", request.extra, model::share_of_text(tasks));
 }
 
@@ -144,7 +150,10 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   request.client_version = from.version;
   request.any_reservation =
       from.version >= wire::v23_11 && (request.user_id == 0 || request.user_id == state.settings.slurm_user);
+  if (model::has_current_client(request) && !desc.argv.empty()) request.command = desc.argv.front();
   FLURM_TRY_VOID(normalize_nodes(request, desc));
+  if (!request.node_counts.empty() && state.format < 15)
+    return fail(Errc::einval, "--nodes: a list of node counts needs all controllers to be upgraded");
   FLURM_TRY_VOID(check_job_options(desc, request, config, state.settings));
   if (batch && !desc.script) return fail(Errc::job_script_missing);
   trim(request, desc, config);

@@ -1,6 +1,7 @@
 // conf/words.cpp — word tables; numbers are those of slurm/slurm.h 22.05.
 #include "conf/words.hpp"
 
+#include "base/gres_selection.hpp"
 #include "conf/config.hpp"
 #include "model/partition.hpp"
 
@@ -158,10 +159,10 @@ constexpr Word kSelectParam[] = {
     {"CR_CORE_DEFAULT_DIST_BLOCK", cr_bit::core_default_dist_block},
     {"CR_LLN", cr_bit::least_loaded},
     {"CR_PACK_NODES", cr_bit::pack_nodes},
-    {"LL_SHARED_GRES", 0},
-    {"MULTIPLE_SHARING_GRES_PJ", 0},
-    {"ENFORCE_BINDING_GRES", 0},
-    {"ONE_TASK_PER_SHARING_GRES", 0},
+    {"LL_SHARED_GRES", gres_select::least_loaded},
+    {"MULTIPLE_SHARING_GRES_PJ", gres_select::multiple_sharing},
+    {"ENFORCE_BINDING_GRES", gres_select::enforce_binding},
+    {"ONE_TASK_PER_SHARING_GRES", gres_select::one_task_per_sharing},
     {"CR_ALLOCATE_FULL_SOCKET", 0},
     {"CR_NO_DIST_TOPO_BLOCK", 0},
     {"other_cons_res", cr_bit::other_cons_res},

@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "base/bitmap.hpp"
+#include "base/slurm_releases.hpp"
 #include "base/types.hpp"
 #include "codec/archive.hpp"
 #include "fmt/format.h"
@@ -205,14 +206,34 @@ std::string gres_shortfall(std::string_view kinds, std::string_view configured, 
   return {};
 }
 
+std::uint64_t GresShare::shares_on(std::uint32_t device) const {
+  if (!has_device(devices, device)) return 0;
+  return device < per_device.size() ? per_device[device] : count / std::max(model::device_count(devices), 1U);
+}
+
+void GresShare::add_shares(std::uint32_t device, std::uint64_t shares) {
+  if (shares == 0) return;
+  if (per_device.empty() && count != shares_on(device))
+    for (std::uint32_t each = 0; each < device_count; ++each) per_device.push_back(shares_on(each));
+  if (device < per_device.size()) per_device[device] += shares;
+  set_device(devices, device);
+  count += shares;
+}
+
+std::uint64_t shares_in_use(std::span<const GresShare> held, const GresShare& like, std::uint32_t device) {
+  std::uint64_t sum = 0;
+  for (const GresShare& share : held)
+    if (share.name == like.name && share.count != kNeverUsedUp) sum += share.shares_on(device);
+  return sum;
+}
+
 void add_gres_use(GresUse& use, const GresPool& pool, const GresShare& share) {
   use.on_device.resize(pool.devices);
   use.of_type.resize(pool.types.size());
   if (share.count == kNeverUsedUp) return;
   use.count += share.count;
-  const std::uint32_t given = device_count(share.devices);
   for (std::uint32_t device = 0; device < pool.devices; ++device)
-    if (has_device(share.devices, device)) use.on_device[device] += pool.shared ? share.count / given : 1;
+    if (has_device(share.devices, device)) use.on_device[device] += pool.shared ? share.shares_on(device) : 1;
   for (std::size_t type = 0; type < pool.types.size(); ++type)
     if (pool.types[type].name == share.type) use.of_type[type] += share.count;
 }
@@ -255,9 +276,19 @@ std::string gres_text(std::span<const GresPool> pools, std::uint32_t sockets, st
   return fmt::format("{}", fmt::join(out, ","));
 }
 
-std::string gres_used_text(const GresPool& pool, const GresUse& use) {
+std::string shares_text(const GresPool& pool, const GresUse& use, const std::string* type) {
   std::vector<std::string> out;
-  if (!pool.told_apart || pool.groups.empty()) {
+  for (const GresGroup& group : pool.groups)
+    if (!type || group.type == *type)
+      out.push_back(
+          fmt::format("{}/{}", group.first < use.on_device.size() ? use.on_device[group.first] : 0, group.count));
+  return fmt::format("{}", fmt::join(out, ","));
+}
+
+std::string gres_used_text(const GresPool& pool, const GresUse& use, std::uint16_t version) {
+  const bool lists_shares = pool.shared && version >= wire::v23_11;
+  std::vector<std::string> out;
+  if (!(pool.told_apart || lists_shares) || pool.groups.empty()) {
     for (std::size_t type = 0; type < pool.types.size(); ++type)
       out.push_back(
           fmt::format("{}:{}:{}", pool.name, pool.types[type].name, type < use.of_type.size() ? use.of_type[type] : 0));
@@ -269,13 +300,20 @@ std::string gres_used_text(const GresPool& pool, const GresUse& use) {
     if (std::ranges::find(done, first.type) != done.end()) continue;
     done.push_back(first.type);
     std::vector<std::uint64_t> mask;
+    std::uint64_t shares = 0;
     for (const GresGroup& group : pool.groups)
       for (std::uint32_t device = group.first; group.type == first.type && device < group.first + group.devices;
            ++device)
-        if (device < use.on_device.size() && use.on_device[device] != 0) set_device(mask, device);
-    const std::uint32_t count = device_count(mask);  // of devices, of a shared kind too: as Slurm has it
-    out.push_back(fmt::format("{}:{}:{}(IDX:{})", pool.name, first.type.empty() ? "(null)" : first.type, count,
-                              count == 0 ? "N/A" : device_list(mask)));
+        if (device < use.on_device.size() && use.on_device[device] != 0) {
+          set_device(mask, device);
+          shares += use.on_device[device];
+        }
+    const std::string name = pool.name + (!first.type.empty()       ? ":" + first.type
+                                          : version >= wire::v26_05 ? ""
+                                                                    : ":(null)");
+    const std::uint32_t count = device_count(mask);  // 22.05 counts the devices of a shared kind too
+    out.push_back(lists_shares ? fmt::format("{}:{}({})", name, shares, shares_text(pool, use, &first.type))
+                               : fmt::format("{}:{}(IDX:{})", name, count, count == 0 ? "N/A" : device_list(mask)));
   }
   return fmt::format("{}", fmt::join(out, ","));
 }
@@ -319,6 +357,7 @@ void fields(codec::Archive& ar, GresShare& s) {
   ar("count", s.count);
   ar("device_count", s.device_count);
   ar("devices", s.devices);
+  ar("per_device", s.per_device, codec::since(15));
 }
 
 }  // namespace flurm::model

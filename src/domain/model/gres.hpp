@@ -41,12 +41,19 @@ struct GresShare {
   std::uint64_t count = 0;
   std::uint32_t device_count = 0;      // that the node has; 0: they are not told apart
   std::vector<std::uint64_t> devices;  // mask of those that are given
+  std::vector<std::uint64_t> per_device;  // of a shared kind on several devices; empty: divided evenly
   bool operator==(const GresShare&) const = default;
+
+  /// Of a shared kind: how much lies on the device, and adding to that.
+  std::uint64_t shares_on(std::uint32_t device) const;
+  void add_shares(std::uint32_t device, std::uint64_t shares);
 
   /// What nobody else can have meanwhile.
   std::uint64_t used_up() const { return count == kNeverUsedUp ? 0 : count; }
 };
 void fields(codec::Archive& ar, GresShare& share);
+/// What `held` has on a device, of the shared kind of `like`.
+std::uint64_t shares_in_use(std::span<const GresShare> held, const GresShare& like, std::uint32_t device);
 
 /// Devices of a pool that are alike.
 struct GresGroup {
@@ -116,8 +123,10 @@ void add_gres_use(GresUse& use, const GresPool& pool, const GresShare& share);
 
 /// "gpu:tesla:4(S:0-1)" for scontrol show node.
 std::string gres_text(std::span<const GresPool> pools, std::uint32_t sockets, std::uint32_t cores_per_socket);
-/// "gpu:tesla:1(IDX:0)", of the pool's use.
-std::string gres_used_text(const GresPool& pool, const GresUse& use);
+/// "gpu:tesla:1(IDX:0)", of the pool's use, for a client of this protocol version.
+std::string gres_used_text(const GresPool& pool, const GresUse& use, std::uint16_t version = 0);
+/// "1/4,0/4": used and configured shares of each device of a shared pool, or of those of one type.
+std::string shares_text(const GresPool& pool, const GresUse& use, const std::string* type = nullptr);
 /// "gpu:tesla:2(IDX:0-1)" or "craynetwork(CNT:2)".
 std::string gres_share_text(const GresShare& share);
 

@@ -163,7 +163,7 @@ Result<std::vector<GresRequest>> gres_requests(const JobRequest& r, std::string_
   return wishes;
 }
 
-Result<void> settle_gres(JobRequest& r, const Settings& settings) {
+Result<void> settle_gres(JobRequest& r, const Settings& settings, bool shares_per_task) {
   const bool more = !r.cpus_per_tres.empty() || !r.tres_per_job.empty() || !r.tres_per_socket.empty() ||
                     !r.tres_per_task.empty() || !r.mem_per_tres.empty();
   if (!more && r.tres_per_node.empty() && !given(r.ntasks_per_tres)) return {};
@@ -187,6 +187,7 @@ Result<void> settle_gres(JobRequest& r, const Settings& settings) {
     FLURM_TRY_VOID(settle(wish, r));
     if (!is_shared_gres(wish.name)) continue;
     shared = true;  // it lies on one device of each node: only a count for the node makes sense
+    if (shares_per_task && wish.per_task != 0) continue;
     if ((wish.per_job && r.max_nodes != 1) || (wish.per_socket && r.sockets_per_node != 1) ||
         (wish.per_task && r.num_tasks != 1))
       return refuse(wish, "a shared GRES must be requested per node");

@@ -38,6 +38,7 @@ Result<std::vector<GresRequest>> gres_requests(const JobRequest& request, std::s
 /// Checks that the counts of a request fit together, and fills in what follows from them: numbers of tasks, nodes and
 /// CPUs. Errors: invalid_gres, invalid_gres_type, unsupported_gres (not with select/linear).
 /// Source: slurm 22.05 src/common/gres.c gres_job_state_validate(), _test_gres_cnt().
-Result<void> settle_gres(JobRequest& request, const Settings& settings);
+/// `shares_per_task`: a shared kind may be requested for each of several tasks, as from 23.11 on.
+Result<void> settle_gres(JobRequest& request, const Settings& settings, bool shares_per_task = false);
 
 }  // namespace flurm::model

@@ -5,6 +5,7 @@
 
 #include "base/slurm_releases.hpp"
 #include "base/words.hpp"
+#include "model/step.hpp"
 
 namespace flurm::model {
 namespace {
@@ -62,6 +63,20 @@ bool gets_partial_nodes(const JobRequest& request) {
 std::uint32_t task_count(const JobRequest& request, std::size_t nodes) {
   if (tasks_follow_nodes(request)) return count32(nodes, request.ntasks_per_node);
   return request.num_tasks == kNoVal32 ? 0 : request.num_tasks;
+}
+
+std::vector<std::uint32_t> listed_node_counts(const JobRequest& request) {
+  std::vector<std::uint32_t> out;
+  if (request.node_counts.empty()) return out;
+  if (const auto counts = TaskSet::parse(request.node_counts.str(), kListedNodeCountMax))
+    for (std::uint32_t count = counts->first(); count <= counts->last(); ++count)
+      if (counts->contains(count)) out.push_back(count);
+  return out;
+}
+
+bool lists_nodes_of_tasks(const JobRequest& request) {
+  return (request.task_dist & task_dist::base_mask) == task_dist::arbitrary && !request.req_nodes.empty() &&
+         !request.overcommit && has_current_client(request);
 }
 
 std::uint32_t count32(std::uint64_t a, std::uint64_t b) {

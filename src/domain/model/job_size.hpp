@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "model/job.hpp"
 #include "model/partition.hpp"
@@ -22,6 +23,13 @@ bool gets_partial_nodes(const JobRequest& request);
 
 /// The job's tasks on an allocation of `nodes` nodes; 0 if the request does not say.
 std::uint32_t task_count(const JobRequest& request, std::size_t nodes);
+
+/// The counts of --nodes=2,4 in ascending order; empty for a plain count or range.
+inline constexpr std::uint32_t kListedNodeCountMax = 16384;  // as in Slurm
+std::vector<std::uint32_t> listed_node_counts(const JobRequest& request);
+
+/// --distribution=arbitrary: each mention in the node list is a task, and gets its CPUs on that node.
+bool lists_nodes_of_tasks(const JobRequest& request);
 
 /// Products that saturate below NO_VAL, so that an oversized request is rejected and does not wrap around.
 std::uint16_t count16(std::uint64_t a, std::uint64_t b);

@@ -187,6 +187,8 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("spec_cores_first", s.spec_cores_first, codec::since(12));
   ar("time_min_as_soft_limit", s.time_min_as_soft_limit, codec::since(12));
   ar("logs_starts", s.logs_starts, codec::since(13));
+  ar("shares_span_devices", s.shares_span_devices, codec::since(15));
+  ar("counts_whole_nodes", s.priority.counts_whole_nodes, codec::since(15));
   ar("remote_singletons", s.remote_singletons, codec::since(15));
   ar("node_sets", s.node_sets, codec::since(15));
   ar("extra_constraints", s.extra_constraints, codec::since(15));

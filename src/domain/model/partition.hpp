@@ -63,6 +63,7 @@ struct PriorityRule {
   std::uint16_t usage_reset = 0;       // PriorityUsageResetPeriod: 0 none, 1 now, 2 daily … 6 yearly
   std::uint32_t fair_share = 0, association = 0, qos = 0;
   std::uint16_t damping = 1;  // FairShareDampeningFactor
+  bool counts_whole_nodes = false;  // in the size of exclusive jobs; false in earlier formats
   bool operator==(const PriorityRule&) const = default;
 };
 
@@ -144,6 +145,7 @@ struct Settings {
   std::uint16_t max_batch_requeue = 5;
   bool backfill = true;
   TaskSet requeue_exit, requeue_exit_hold;  // exit codes after which a job starts over, or waits held to do so
+  bool shares_span_devices = false;  // MULTIPLE_SHARING_GRES_PJ, which earlier formats cannot store the result of
   bool remote_singletons = true;            // a singleton waits for jobs on all clusters of the federation
   bool kill_invalid_dependency = false;     // for jobs that do not say themselves
   bool ignore_prefer_validation = false;    // --prefer may name what no node can be for the job

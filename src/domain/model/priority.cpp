@@ -77,7 +77,7 @@ PriorityFactors priority_factors(const PriorityScale& scale, const Job& job, con
   const PriorityRule& rule = scale.rule_;
   const JobRequest& request = *job.request;
   const double nodes = request.min_nodes;
-  const double cpus = request.max_cpus != kNoVal32 ? request.max_cpus : request.min_cpus;
+  double cpus = request.max_cpus != kNoVal32 ? request.max_cpus : request.min_cpus;
   PriorityFactors out;
   out.site = std::int64_t{request.site_factor} - kNiceOffset;
   out.nice = std::int64_t{request.nice} - kNiceOffset;
@@ -98,6 +98,10 @@ PriorityFactors priority_factors(const PriorityScale& scale, const Job& job, con
   }
   if (auto of = scale.accounts_.qos.find(job.qos); of != scale.accounts_.qos.end()) out.qos = rule.qos * of->second;
   if (rule.job_size) {
+    // As in Slurm, an exclusive job counts with all CPUs of its nodes from the first recalculation on.
+    const bool exclusive = request.shared == job_shared::none || partition.max_share == 0;
+    if (rule.counts_whole_nodes && exclusive && PriorityScale::at(rule, at) > job.submit_time)
+      cpus = std::max(cpus, nodes * share(partition.total_cpus, partition.total_nodes));
     double size = (share(nodes, scale.nodes_) + share(cpus, scale.cpus_)) / 2;
     if (rule.flags & priority_flag::size_relative) {
       const std::uint32_t limit = job.time_limit != kNoVal32 ? job.time_limit : partition.max_time;

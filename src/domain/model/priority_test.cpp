@@ -81,6 +81,15 @@ TEST_F(PriorityTest, size_is_half_nodes_and_half_processors) {
   EXPECT_EQ(factors({}).job_size, 1000 * (16 / 32.) / 4);
 }
 
+TEST_F(PriorityTest, an_exclusive_job_counts_whole_nodes_from_the_first_recalculation) {
+  rule_ = {.job_size = 1000, .counts_whole_nodes = true};
+  request_.shared = job_shared::none;
+  EXPECT_EQ(factors(TimeS{1199}).job_size, 375);
+  EXPECT_EQ(factors(TimeS{1200}).job_size, 500);
+  rule_.counts_whole_nodes = false;
+  EXPECT_EQ(factors(TimeS{1200}).job_size, 375);
+}
+
 TEST_F(PriorityTest, a_partition_counts_relative_to_the_best) {
   rule_ = {.partition = 100};
   EXPECT_EQ(factors({}, 0).partition, 25);

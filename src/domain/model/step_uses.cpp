@@ -33,6 +33,8 @@ bool gres_fits(const NodeShare& given, const StepUse& use, const StepShare& want
       count += held.count;
       if (!is_shared_gres(mine.name) && overlap(held.devices, mine.devices)) return false;
     }
+    for (std::uint32_t device = 0; apart && device < of_job->per_device.size(); ++device)
+      if (shares_in_use(use.gres, mine, device) + mine.shares_on(device) > of_job->per_device[device]) return false;
     return count <= of_job->count;
   });
 }

@@ -72,8 +72,9 @@ bool each_part(std::string_view text, char separator, Check check) {
 
 Result<void> check_tres_binding(std::string_view text) {
   const bool good = each_part(text, '+', [](std::string_view name, std::string_view how) {
+    // Only GPUs can be bound in other ways than per task.
     const bool is_gres = name.starts_with("gres/");
-    return (is_gres || name == "gpu") && is_binding(how, is_gres && is_shared_gres(name.substr(5)));
+    return !name.empty() && is_binding(how, is_gres ? is_shared_gres(name.substr(5)) : name != "gpu");
   });
   if (!good) return fail(Errc::invalid_tres, "--tres-bind={}", text);
   return {};

@@ -34,9 +34,11 @@ Result<void> read_gres(const Reading& in, const wire::GresJobState& record, Row&
   for (std::size_t i = 0; record.gres_cnt_node_alloc && i < row.shares.size(); ++i) {
     const std::uint64_t count = item_or_zero(*record.gres_cnt_node_alloc, i);
     const wire::Bits devices = record.gres_bit_alloc ? item_or_zero(*record.gres_bit_alloc, i) : wire::Bits{};
-    if (count != 0)
-      row.shares[i].gres.push_back(
-          {std::string(*kind), record.type_name, count, devices.size(), mask_of(devices, 0, devices.size())});
+    if (count == 0) continue;
+    row.shares[i].gres.push_back(
+        {std::string(*kind), record.type_name, count, devices.size(), mask_of(devices, 0, devices.size())});
+    if (devices.count() > 1 && i < record.gres_per_bit_alloc.size() && record.gres_per_bit_alloc[i].counts)
+      row.shares[i].gres.back().per_device = *record.gres_per_bit_alloc[i].counts;
   }
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include "acct/tres.hpp"
 #include "base/bitmap.hpp"
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
 #include "fmt/format.h"
@@ -164,7 +165,7 @@ void TresIds::add(const wire::TresRec& tres) {
 std::map<std::uint32_t, std::uint64_t> TresIds::by_id(const TresAmounts& amounts) const {
   std::map<std::uint32_t, std::uint64_t> out;
   for (const auto& [name, count] : amounts)
-    if (const auto id = ids_.find(name); id != ids_.end() && count != 0) out[id->second] = count;
+    if (const auto id = ids_.find(name); id != ids_.end() && (count != 0 || name == "mem")) out[id->second] = count;
   return out;
 }
 
@@ -198,6 +199,8 @@ wire::DbdJobStart job_start_record(const Report& report, const RecordContext& c)
   }
   m.constraints = r.features;
   m.std_out = job.std_out_pattern();
+  if (r.batch && r.std_out.empty() && r.client_version >= wire::v24_05 && r.client_version < wire::v25_05)
+    m.std_out = r.work_dir.str() + "/" + m.std_out;
   if (c.no_stdio) m.std_in = m.std_out = m.std_err = "";
   m.db_index = record_number(job, c);
   m.sluid = job.sluid;
@@ -223,7 +226,8 @@ wire::DbdJobStart job_start_record(const Report& report, const RecordContext& c)
   const model::Partition* partition = partition_of(c.state, job);
   m.priority = partition ? model::priority_of(c.scale, job, *partition) : job.priority;
   m.qos_id = job.qos;
-  m.qos_req = r.qos;
+  constexpr std::uint64_t kUsesDefaultQos = 1U << 27;  // USE_DEFAULT_QOS
+  if (!(r.bitflags & kUsesDefaultQos)) m.qos_req = r.qos;
   m.req_cpus = static_cast<std::uint32_t>(unless(r.min_cpus, kNoVal32));
   m.req_mem = unless(r.pn_min_memory, kNoVal64);
   m.restart_cnt = static_cast<std::uint16_t>(job.restart_count);

@@ -61,6 +61,7 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
   m.uid = r.user_id;
   m.gid = r.group_id;
   m.user_name = r.user_name;
+  m.group_name = r.group_name;
   m.ntasks_per_board = r.ntasks_per_board;
   m.ntasks_per_core = r.ntasks_per_core == kNoVal16 ? kInfinite16 : r.ntasks_per_core;
   m.ntasks_per_socket = r.ntasks_per_socket == kNoVal16 ? kInfinite16 : r.ntasks_per_socket;
@@ -97,6 +98,7 @@ wire::HetJobAllocation component_allocations(const state::ClusterState& state, c
 
 Errc waiting_code(const model::Job& job) {
   using model::JobReason;
+  const model::JobRequest& r = *job.request;
   switch (job.reason) {
     case JobReason::held_user:
     case JobReason::held_admin:
@@ -106,8 +108,14 @@ Errc waiting_code(const model::Job& job) {
     case JobReason::part_down:
     case JobReason::part_inactive:
       return Errc::partition_down;
-    case JobReason::part_node_limit:
     case JobReason::part_time_limit:
+    case JobReason::memory_limit:
+      return model::has_current_client(r) ? Errc::success : Errc::requested_part_config_unavailable;
+    case JobReason::part_node_limit:
+      // 24.11 says nothing if the minimum of a range is within the limit.
+      if (model::has_current_client(r) && r.client_version < wire::v26_05 && r.max_nodes > r.min_nodes)
+        return Errc::success;
+      [[fallthrough]];
     case JobReason::part_config:
       return Errc::requested_part_config_unavailable;
     default:

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/gres_selection.hpp"
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
 #include "conf/lines.hpp"
@@ -178,6 +179,8 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.ignore_prefer_validation = c.sched_params.ignore_prefer_validation;
   s.extra_constraints = c.sched_params.extra_constraints;
   for (const conf::NodeSetDef& set : c.node_sets) s.node_sets.push_back({set.name, set.nodes, set.feature});
+  s.shares_span_devices = c.select_type_param & gres_select::multiple_sharing;
+  s.priority.counts_whole_nodes = true;
   s.remote_singletons = !c.dependency_params.disable_remote_singleton;
   s.kill_invalid_dependency = c.dependency_params.kill_invalid_depend;
   return s;

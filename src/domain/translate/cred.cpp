@@ -5,6 +5,7 @@
 
 #include "base/slurm_releases.hpp"
 #include "sched/steps/step_place.hpp"
+#include "translate/allocation.hpp"
 #include "translate/gres.hpp"
 #include "translate/info.hpp"
 #include "translate/sharing.hpp"
@@ -49,24 +50,23 @@ wire::Cred job_cred(const state::ClusterState& state, const Job& job, const User
   cred.job_licenses = r.licenses;
   const Sharing sharing = sharing_of(state, job);
   cred.job_exclusive = sharing.exclusive;
-  cred.job_oversubscribe = sharing.oversubscribe;
+  cred.job_oversubscribe = r.client_version >= wire::v26_05 ? sharing.oversubscribe : shown_shared(state, job);
   cred.job_restart_cnt = static_cast<std::uint16_t>(job.restart_count);
   cred.job_start_time = job.start_time;
   cred.job_end_time = job.end_time;
   cred.job_std_err = r.std_err;
   cred.job_std_in = r.std_in;
-  cred.job_std_out = r.std_out;
+  cred.job_std_out = r.client_version >= wire::v25_05 ? job.std_out_pattern() : r.std_out.str();
   cred.job_hostlist = job.allocation->nodes;
   cred.job_nhosts = static_cast<std::uint32_t>(job.allocation->shares.size());
-  cred.job_ntasks = r.num_tasks == kNoVal32 ? 1 : r.num_tasks;
+  cred.job_ntasks = r.num_tasks == kNoVal32 ? 0 : r.num_tasks;
   cred.ctime = now;
   cred.job_core_bitmap = resources.core_bitmap;
   cred.tot_core_cnt = resources.core_bitmap.size();
   cred.cores_per_socket = resources.cores_per_socket;
   cred.sockets_per_node = resources.sockets_per_node;
   cred.sock_core_rep_count = resources.sock_core_rep_count;
-  cred.cpu_array = resources.cpu_array_value;
-  cred.cpu_array_reps = resources.cpu_array_reps;
+  run_length(usable_cpus(job), cred.cpu_array, cred.cpu_array_reps);
   run_length(resources.memory_allocated, cred.job_mem_alloc, cred.job_mem_alloc_rep_count);
   return cred;
 }

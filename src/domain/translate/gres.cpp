@@ -22,6 +22,7 @@ struct ByNode {
   std::uint64_t total = 0;
   std::vector<std::uint64_t> counts;
   std::vector<wire::Bits> bits;
+  std::vector<const model::GresShare*> shares;
   bool with_devices = false;
 };
 
@@ -33,10 +34,12 @@ void add(std::vector<ByNode>& out, const model::GresShare& share, std::size_t no
                                         .type = share.type,
                                         .total = 0,
                                         .counts = std::vector<std::uint64_t>(nodes),
-                                        .bits = std::vector<wire::Bits>(nodes)});
+                                        .bits = std::vector<wire::Bits>(nodes),
+                                        .shares = std::vector<const model::GresShare*>(nodes)});
   const bool used_up = share.count != model::kNeverUsedUp;
   same->total = used_up ? same->total + share.count : share.count;
   same->counts[node] = used_up ? same->counts[node] + share.count : share.count;
+  same->shares[node] = &share;
   same->bits[node] = device_bits(share);
   same->with_devices = same->with_devices || share.device_count != 0;
 }
@@ -70,7 +73,7 @@ void set_held(Record& record, ByNode& each) {
     if (!devices.present()) continue;
     auto& counts = record.gres_per_bit_alloc[node].counts.emplace(devices.size());
     for (std::uint32_t device = 0; device < devices.size(); ++device)
-      if (devices.test(device)) counts[device] = each.counts[node] / devices.count();
+      counts[device] = each.shares[node]->shares_on(device);
   }
   record.gres_cnt_node_alloc = std::move(each.counts);
   if (each.with_devices) record.gres_bit_alloc = std::move(each.bits);

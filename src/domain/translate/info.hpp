@@ -14,7 +14,7 @@ namespace flurm::ctld {
 /// -d). scale: of priority/multifactor, if that is in force. Source: slurm 22.05 job_mgr.c pack_job().
 wire::JobInfo job_info(const state::ClusterState& state, const model::Job& job, std::uint16_t show_flags,
                        const model::PriorityScale* scale = nullptr, LargestNodes* largest = nullptr);
-wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& node);
+wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& node, std::uint16_t client_version = 0);
 model::NodeEnergy node_energy(const wire::AcctGatherEnergy& report);
 wire::PartitionInfo partition_info(const state::ClusterState& state, const model::Partition& partition);
 

@@ -4,6 +4,7 @@
 #include "acct/preemption.hpp"
 #include "base/hostlist.hpp"
 #include "base/slurm_releases.hpp"
+#include "base/words.hpp"
 #include "model/dependency.hpp"
 #include "model/job_attributes.hpp"
 #include "model/job_size.hpp"
@@ -52,11 +53,12 @@ std::uint32_t expected_nodes(const state::ClusterState& state, const Job& job, L
 std::uint64_t shown_memory(const state::ClusterState& state, const Job& job) {
   const JobRequest& r = *job.request;
   if (r.mem_per_tres.empty() || r.bitflags & model::job_bit::memory_set) return r.pn_min_memory;
+  if (job.allocation && !model::has_current_client(r)) return 0;
   const model::Partition* partition = partition_of(state, job);
   return partition && partition->def_mem_per_cpu ? partition->def_mem_per_cpu : state.settings.def_mem_per_cpu;
 }
 
-wire::MultiCoreData multi_core(const JobRequest& r) {
+wire::MultiCoreData multi_core(const JobRequest& r, const model::Settings& settings) {
   wire::MultiCoreData m;
   m.boards_per_node = r.boards_per_node;
   m.sockets_per_board = r.sockets_per_board;
@@ -66,6 +68,7 @@ wire::MultiCoreData multi_core(const JobRequest& r) {
   m.ntasks_per_board = r.ntasks_per_board;
   m.ntasks_per_socket = r.ntasks_per_socket == kNoVal16 ? kInfinite16 : r.ntasks_per_socket;
   m.ntasks_per_core = r.ntasks_per_core == kNoVal16 ? kInfinite16 : r.ntasks_per_core;
+  if (r.ntasks_per_core == kNoVal16 && settings.cr_type & cr_bit::one_task_per_core) m.ntasks_per_core = 1;
   m.plane_size = r.plane_size == kNoVal16 ? 0 : r.plane_size;
   return m;
 }
@@ -96,7 +99,7 @@ void set_times(const state::ClusterState& state, wire::JobInfo& info, const Job&
   info.submit_time = job.submit_time;
   info.eligible_time = job.eligible_time;
   if (!info.eligible_time && job.request->begin_time >= job.submit_time) info.eligible_time = job.request->begin_time;
-  info.accrue_time = job.accrue_time;
+  if (job.started_by != model::StartedBy::submission) info.accrue_time = job.accrue_time;
   info.start_time = job.start_time;
   info.end_time = job.end_time;
   if (job.state.pending()) {
@@ -125,12 +128,19 @@ void show_spread_memory(const state::ClusterState& state, wire::JobInfo& info, c
   if (job.state.pending()) info.num_cpus = std::max(info.num_tasks, 1u) * size.cpus_per_task;
 }
 
+/// Current releases show the nodes that a trial placement took. There is none for held or oversized jobs.
+bool had_trial_placement(const Job& job) {
+  return model::has_current_client(*job.request) && job.priority != 0 &&
+         job.reason != model::JobReason::part_node_limit && job.reason != model::JobReason::part_config;
+}
+
 /// The upper end of NumNodes for a pending job that gave none; 0: no range is shown.
-std::uint32_t implied_max_nodes(const JobRequest& r, const wire::JobInfo& info) {
+std::uint32_t implied_max_nodes(const Job& job, const wire::JobInfo& info) {
+  const JobRequest& r = *job.request;
   if (r.client_version >= wire::v26_05 && r.num_tasks != kNoVal32)
     return r.ntasks_per_node != 0 ? info.num_nodes : std::max(r.num_tasks, info.num_nodes);
   const bool plain = r.ntasks_per_node == 0 && info.cpus_per_task == 1 && r.ntasks_per_core >= kNoVal16;
-  return plain && model::has_current_client(r) ? info.num_nodes : 0;
+  return plain && model::has_current_client(r) && !had_trial_placement(job) ? info.num_nodes : 0;
 }
 
 void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& job, LargestNodes& largest) {
@@ -144,6 +154,10 @@ void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& 
     info.max_cpus = r.max_cpus == kNoVal32 ? 0 : r.max_cpus;
     info.num_nodes = expected_nodes(state, job, largest);
     info.max_nodes = r.max_nodes;
+    const bool takes_most =
+        r.max_nodes > r.min_nodes && !(r.bitflags & model::job_bit::use_min_nodes) && r.tres_per_job.empty();
+    if (const model::Partition* partition = takes_most && had_trial_placement(job) ? partition_of(state, job) : nullptr)
+      info.num_nodes = std::max(info.num_nodes, std::min(r.max_nodes, partition->total_nodes));
   }
   info.num_tasks = r.num_tasks;
   if (r.num_tasks == kNoVal32) {
@@ -159,9 +173,13 @@ void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& 
   const Sharing sharing = sharing_of(state, job);
   info.oversubscribe = sharing.oversubscribe;
   info.exclusive = sharing.exclusive;
-  info.mc_ptr = multi_core(r);
+  info.mc_ptr = multi_core(r, state.settings);
   show_spread_memory(state, info, job);
-  if (job.state.pending() && r.max_nodes == 0) info.max_nodes = implied_max_nodes(r, info);
+  if ((job.state.pending() || !job.allocation) && r.max_nodes == 0) info.max_nodes = implied_max_nodes(job, info);
+  if (const auto counts = model::listed_node_counts(r); !counts.empty() && job.state.pending()) {
+    info.job_size_str = wire::Bits(counts.back() + 1);
+    for (const std::uint32_t count : counts) info.job_size_str.set(count);
+  }
 }
 
 void set_place(const state::ClusterState& state, wire::JobInfo& info, const Job& job) {
@@ -198,8 +216,61 @@ void set_request(const state::ClusterState& state, wire::JobInfo& info, const Jo
   if (!job.state.pending()) info.tres_alloc_str = allocated_tres(state, job);
 }
 
+/// From 23.11 on a shared kind is shown with each device's part: "shard:3(3/4,0/4)".
+std::string gres_detail(const state::ClusterState& state, const Job& job, model::NodeId id,
+                        const model::GresShare& gres) {
+  std::string text = model::gres_share_text(gres);
+  const model::Node* node = state.node(id);
+  if (!node || !model::is_shared_gres(gres.name) || gres.device_count == 0 ||
+      job.request->client_version < wire::v23_11)
+    return text;
+  for (const auto& pool :
+       model::gres_pools(state.settings.gres_types, node->config.gres, node->gres_reported, node->core_count())) {
+    if (pool.name != gres.name) continue;
+    model::GresUse use;
+    model::add_gres_use(use, pool, gres);
+    text.resize(text.rfind('(') + 1);
+    text.append(model::shares_text(pool, use)).append(")");
+  }
+  return text;
+}
+
+/// With the fields that only --json shows.
+wire::JobResources shown_resources(const state::ClusterState& state, const Job& job,
+                                   const model::Partition* partition) {
+  constexpr std::uint32_t kAvailable = 0, kOneRow = 1, kReserved = 64000;  // NODE_CR_*
+  constexpr std::uint8_t kWholeNodeUser = 2;
+  const JobRequest& r = *job.request;
+  wire::JobResources out = job_resources(state, job);
+  const std::uint16_t max_share = partition ? partition->max_share : 1;
+  const bool shares = max_share & model::kShareForce || (max_share > 1 && r.shared == job_shared::ok);
+  out.node_req = max_share == 0 ? kReserved : shares ? kAvailable : kOneRow;
+  if (r.shared == job_shared::none) out.whole_node = 1;
+  if (r.shared == job_shared::user) out.whole_node |= kWholeNodeUser;
+  out.threads_per_core = r.threads_per_core;
+  const model::JobSize size = model::job_size(r, partition, state.settings);
+  const std::uint32_t least = std::max(size.min_cpus, out.nhosts * size.pn_min_cpus);
+  out.ncpus = r.overcommit && r.num_tasks != kNoVal32 ? std::min(r.num_tasks, least) : std::max(out.ncpus, least);
+  return out;
+}
+
+/// For a job that names several partitions, highest tier first.
+void set_partition_priorities(const state::ClusterState& state, wire::JobInfo& info, const Job& job,
+                              const model::PriorityScale* scale) {
+  const std::string& names = job.state.pending() ? job.partition : job.request->partition.str();
+  if (!scale || !names.contains(',')) return;
+  std::vector<const model::Partition*> partitions;
+  for (const std::string_view name : split_names(names))
+    if (const model::Partition* partition = state.partition(name)) partitions.push_back(partition);
+  std::ranges::stable_sort(partitions, std::ranges::greater(), &model::Partition::priority_tier);
+  for (const model::Partition* partition : partitions) {
+    info.priority_array_names.append(info.priority_array.empty() ? "" : ",").append(partition->name);
+    info.priority_array.push_back(model::priority_of(scale, job, *partition));
+  }
+}
+
 /// "gpu:tesla:2,net:4" of all nodes, and with `detail` what each has.
-void set_gres(wire::JobInfo& info, const Job& job, bool detail) {
+void set_gres(const state::ClusterState& state, wire::JobInfo& info, const Job& job, bool detail) {
   const std::vector<model::GresCount> total = model::held_amounts(job).gres;
   for (const model::GresCount& sum : total)
     info.gres_total += fmt::format("{}{}{}{}:{}", info.gres_total.empty() ? "" : ",", sum.name,
@@ -207,7 +278,8 @@ void set_gres(wire::JobInfo& info, const Job& job, bool detail) {
   if (!detail || total.empty()) return;
   for (const model::NodeShare& share : job.allocation->shares) {
     std::string& here = info.gres_detail_str.emplace_back();
-    for (const model::GresShare& gres : share.gres) here += (here.empty() ? "" : ",") + model::gres_share_text(gres);
+    for (const model::GresShare& gres : share.gres)
+      here += (here.empty() ? "" : ",") + gres_detail(state, job, share.node, gres);
   }
 }
 
@@ -259,6 +331,8 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.time_limit = time_limit_of(state, job);
   const model::Partition* partition = partition_of(state, job);
   info.priority = partition ? model::priority_of(scale, job, *partition) : job.priority;
+  set_partition_priorities(state, info, job, scale);
+  info.assoc_id = job.assoc;
   info.cluster = state.settings.cluster_name;
   if (job.fed && !job.het) {
     info.has_federation = true;
@@ -291,8 +365,8 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.show_flags = show_flags;
   const bool detail = show_flags & wire::show_detail;
   if (job.allocation && !job.state.pending()) {
-    set_gres(info, job, detail);
-    if (detail) info.job_resrcs = job_resources(state, job);
+    set_gres(state, info, job, detail);
+    if (detail) info.job_resrcs = shown_resources(state, job, partition);
   }
   return info;
 }

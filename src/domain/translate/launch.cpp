@@ -115,11 +115,15 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   if (job.buffer)
     for (const std::string_view entry : job.buffer->environment)
       set_variable(m.environment, entry.substr(0, entry.find('=')), entry.substr(entry.find('=') + 1));
+  if (r.client_version >= wire::v24_11)
+    set_variable(m.environment, "SLURM_OOM_KILL_STEP", "0");  // the node corrects it
   if (r.overcommit) set_variable(m.environment, "SLURM_OVERCOMMIT", "1");
   // Also here, because launches since 25.05 have no field for it; and never that of the job that submitted this one.
   std::erase_if(m.environment, [](const std::string& entry) { return entry.starts_with("SLURM_NODE_ALIASES="); });
   if (!m.alias_list.empty()) set_variable(m.environment, "SLURM_NODE_ALIASES", m.alias_list);
   if (r.client_version >= wire::v26_05) {
+    for (const char* name : {"SLURM_STEP_ID", "SLURM_STEPID"})
+      set_variable(m.environment, name, std::to_string(static_cast<std::int32_t>(kBatchStep)));
     const Sharing sharing = sharing_of(state, job);
     set_variable(m.environment, "SLURM_JOB_OVERSUBSCRIBE", sharing.oversubscribe_word());
     set_variable(m.environment, "SLURM_JOB_EXCLUSIVE", sharing.exclusive_word());
@@ -202,6 +206,15 @@ wire::KillJob kill_step_message(const Job& job, const wire::StepId& step, TimeS 
   m.time = now;
   m.work_dir = job.request->work_dir;
   return m;
+}
+
+std::optional<wire::Cred> epilog_cred(const state::ClusterState& state, const Job& job, std::uint16_t version) {
+  const auto exists = [&](const model::NodeShare& share) { return state.node(share.node) != nullptr; };
+  if (!job.allocation || !std::ranges::all_of(job.allocation->shares, exists)) return std::nullopt;
+  wire::Cred cred =
+      extern_cred(state, job, {.name = job.request->user_name.str(), .gids = {job.request->group_id}}, state.now);
+  cred.signed_bytes = wire::pack_cred_body(cred, version);
+  return cred;
 }
 
 wire::KillJob kill_job_message(const Job& job, TimeS now) {

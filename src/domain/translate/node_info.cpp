@@ -30,7 +30,8 @@ std::vector<model::GresUse> gres_use(const state::ClusterState& state, const mod
   return out;
 }
 
-void set_gres(const state::ClusterState& state, const model::Node& node, wire::NodeInfo& info) {
+void set_gres(const state::ClusterState& state, const model::Node& node, std::uint16_t client_version,
+              wire::NodeInfo& info) {
   const model::NodeConfig& config = node.config;
   info.gres = config.gres;
   info.gres_drain = "N/A";
@@ -39,7 +40,7 @@ void set_gres(const state::ClusterState& state, const model::Node& node, wire::N
     info.gres = model::gres_text(pools, config.sockets, config.cores);
   const std::vector<model::GresUse> use = gres_use(state, node, pools);
   for (std::size_t i = 0; i < pools.size(); ++i)
-    info.gres_used += (i == 0 ? "" : ",") + model::gres_used_text(pools[i], use[i]);
+    info.gres_used += (i == 0 ? "" : ",") + model::gres_used_text(pools[i], use[i], client_version);
   for (std::string_view counted : conf::split_list(state.settings.counted_gres)) {
     const std::string name(counted);
     std::uint64_t used = 0;
@@ -55,7 +56,7 @@ void set_gres(const state::ClusterState& state, const model::Node& node, wire::N
 
 }  // namespace
 
-wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& node) {
+wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& node, std::uint16_t client_version) {
   const model::NodeConfig& config = node.config;
   wire::NodeInfo info;
   info.name = config.name;
@@ -116,7 +117,7 @@ wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& no
   info.topology_str = node.topology.value_or(node.config.topology);
   info.suspend_time = state::power_times(state, node).idle;
   info.tres_fmt_str = tres_text(configured_amounts(state, node));
-  set_gres(state, node, info);
+  set_gres(state, node, client_version, info);
   return info;
 }
 

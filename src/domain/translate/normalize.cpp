@@ -5,6 +5,7 @@
 #include <charconv>
 #include <set>
 
+#include "base/gres_selection.hpp"
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "model/gres_request.hpp"
@@ -47,7 +48,7 @@ Result<void> check_gpus_of_tasks(const model::JobRequest& r, const model::Settin
 Result<void> derive_from_gres(model::JobRequest& r, const model::Settings& settings) {
   const SharedText per_task = r.tres_per_task;
   if (!per_task.str().contains("gres")) r.tres_per_task = "";
-  Result<void> derived = model::settle_gres(r, settings);
+  Result<void> derived = model::settle_gres(r, settings, model::has_current_client(r));
   r.tres_per_task = per_task;
   return derived;
 }
@@ -122,10 +123,17 @@ UpdatedCounts updated_counts(const model::JobRequest& before, const state::Updat
 
 Result<void> normalize_nodes(model::JobRequest& request, const wire::JobDesc& desc) {
   if (desc.job_size_str && !desc.job_size_str->empty()) {
-    constexpr std::uint32_t kLargestSize = 16384;  // as in Slurm
-    const auto sizes = model::TaskSet::parse(*desc.job_size_str, kLargestSize);
-    if (!sizes || sizes->count() != sizes->last() - sizes->first() + 1)
-      return fail(Errc::einval, "--nodes: a list of node counts is not implemented; give one count or a range MIN-MAX");
+    constexpr std::uint32_t kCountsMax = 256;  // the scheduler may try each
+    const auto sizes = model::TaskSet::parse(*desc.job_size_str, model::kListedNodeCountMax);
+    if (!sizes || sizes->empty())
+      return fail(Errc::einval, "--nodes: a listed count must not exceed {}", model::kListedNodeCountMax);
+    if (sizes->count() != sizes->last() - sizes->first() + 1) {
+      if (sizes->count() > kCountsMax)
+        return fail(Errc::einval, "--nodes: at most {} counts can be listed", kCountsMax);
+      request.node_counts = sizes->text();
+      request.min_nodes = std::max(request.min_nodes, sizes->first());
+      if (request.max_nodes == 0) request.max_nodes = sizes->last();
+    }
   }
   if (!model::has_current_client(request) || request.req_nodes.empty()) return {};
   const auto named = expand_hosts(request.req_nodes.str());
@@ -138,6 +146,8 @@ Result<void> normalize_nodes(model::JobRequest& request, const wire::JobDesc& de
 
 Result<void> normalize_tasks(model::JobRequest& request, const model::Settings& settings) {
   const bool current = model::has_current_client(request);
+  if (request.bitflags & kGresOneTaskPerSharing && !settings.shares_span_devices)
+    return fail(Errc::invalid_gres, "one-task-per-sharing needs SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ");
   correct_gpu_tasks(request, settings);
   if (current && request.num_tasks != kNoVal32) request.bitflags |= model::job_bit::ntasks_set;
   if (current && model::tasks_follow_nodes(request)) request.num_tasks = model::task_count(request, request.min_nodes);

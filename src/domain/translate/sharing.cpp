@@ -1,8 +1,7 @@
 // translate/sharing.cpp — see sharing.hpp.
 #include "translate/sharing.hpp"
 
-#include <array>
-
+#include "base/sharing_words.hpp"
 #include "translate/tres.hpp"
 
 namespace flurm::ctld {
@@ -39,14 +38,16 @@ Sharing sharing_of(const state::ClusterState& state, const model::Job& job) {
   return out;
 }
 
-std::string_view Sharing::oversubscribe_word() const { return std::array{"NO", "YES", "OK"}[oversubscribe]; }
-std::string_view Sharing::exclusive_word() const { return std::array{"NO", "NODE", "USER", "MCS", "TOPO"}[exclusive]; }
+std::string_view Sharing::oversubscribe_word() const { return flurm::oversubscribe_word(oversubscribe); }
+std::string_view Sharing::exclusive_word() const { return flurm::exclusive_word(exclusive); }
 
-/// The job's own answer where it gave one, else what its partition says.
+/// What the partition has imposed; otherwise the job's request, or the partition's default.
 std::uint16_t shown_shared(const state::ClusterState& state, const model::Job& job) {
+  const model::Partition* partition = partition_of(state, job);
+  if (partition && job.allocation && partition->max_share == 0) return job_shared::none;
+  if (partition && job.allocation && forced(*partition)) return job_shared::ok;
   if (job.request->shared != kNoVal16) return job.request->shared;
   if (job.request->core_spec != kNoVal16) return job_shared::none;
-  const model::Partition* partition = partition_of(state, job);
   if (!partition) return kNoVal16;
   if (partition->flags & model::partition_flag::exclusive_topo) return job_shared::topo;
   if (partition->flags & model::partition_flag::exclusive_user) return job_shared::user;

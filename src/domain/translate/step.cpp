@@ -287,6 +287,8 @@ wire::JobStepInfo step_info(const state::ClusterState& state, const Job& job, co
   info.num_cpus = interactive ? 0 : step.placement->cpu_count;
   info.num_tasks = step.placement->num_tasks;
   info.task_dist = interactive ? 0 : r.task_dist;
+  if ((info.task_dist & model::task_dist::base_mask) == model::task_dist::unknown)
+    info.task_dist = (info.task_dist & ~model::task_dist::base_mask) | model::task_dist::block;
   info.cpu_freq_min = interactive ? 0 : r.cpu_freq_min;
   info.cpu_freq_max = interactive ? 0 : r.cpu_freq_max;
   info.cpu_freq_gov = interactive ? 0 : r.cpu_freq_gov;
@@ -303,7 +305,9 @@ wire::JobStepInfo step_info(const state::ClusterState& state, const Job& job, co
   info.resv_ports = step.resv_ports;
   info.nodes = step.nodes;
   info.node_inx = node_bits(state, step.nodes);
-  info.tres_fmt_alloc_str = interactive ? "" : tres_text(allocated_amounts(step, state.settings));
+  TresAmounts amounts = allocated_amounts(step, state.settings);
+  std::ranges::sort(amounts);
+  info.tres_fmt_alloc_str = interactive ? "" : tres_text(amounts);
   info.cpus_per_tres = r.cpus_per_tres;
   info.mem_per_tres = r.mem_per_tres;
   info.tres_bind = r.tres_bind;

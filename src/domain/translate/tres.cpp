@@ -37,9 +37,7 @@ TresAmounts plain_amounts(std::uint64_t cpus, const Shares& shares, const model:
     memory += share.memory_mib;
     for (const model::GresShare& each : share.gres) model::add_gres(gres, {each.name, each.type, each.used_up()});
   }
-  TresAmounts out{{"cpu", cpus}};
-  if (memory) out.push_back({"mem", memory});
-  out.push_back({"node", shares.size()});
+  TresAmounts out{{"cpu", cpus}, {"mem", memory}, {"node", shares.size()}};
   add_counted_gres(out, gres, settings);
   return out;
 }
@@ -67,7 +65,7 @@ std::string tres_text(const TresAmounts& amounts) {
     if (!out.empty()) out += ',';
     out += name;
     out += '=';
-    out += name == "mem" || name == "bb/lua" ? memory_text(count) : std::to_string(count);
+    out += count != 0 && (name == "mem" || name == "bb/lua") ? memory_text(count) : std::to_string(count);
   }
   return out;
 }

@@ -319,7 +319,9 @@ io::Task<Reply> NodeService::launch_prolog(Request request) {
 io::Task<Reply> NodeService::end_job(Request request) {
   if (!request.is<wire::KillJob>()) co_return Reply::rc(Errc::einval, request.version());
   if (request.type() == MsgType::REQUEST_TERMINATE_JOB) files_.forget(request.as<wire::KillJob>().step_id.job_id.v);
-  auto ending = terminator_.end_job(request.type(), request.as<wire::KillJob>());
+  wire::KillJob order = request.as<wire::KillJob>();
+  note_version(order.cred, request.version());
+  auto ending = terminator_.end_job(request.type(), std::move(order));
   const Errc rc = co_await ending;
   co_return Reply::rc(rc, request.version());
 }

@@ -127,7 +127,7 @@ class WithoutReference(unittest.TestCase):
         "sbatch --ntasks-per-node=2 -G6 job": "task2,3 NODEID=1 CPUS_ON_NODE=2 GPUS_ON_NODE=2",
         "sbatch -N2 --ntasks-per-node=2 --mincpus=4 job": "TASKS_PER_NODE=2(x2) JOB_CPUS_PER_NODE=4(x2)",
         "sbatch -N2 --gpus-per-node=2 --gpus-per-task=1 job": "TASKS_PER_NODE=2(x2) JOB_CPUS_PER_NODE=2(x2)",
-        "sbatch -N1,3 job": "a list of node counts is not implemented",
+        "sbatch -N1-999:2 job": "at most 256 counts",
         "sbatch --mem-per-cpu=13107200 job": "Requested node configuration is not available",  # 65536 CPUs
         "salloc -Q -n4 -G2 step --gpus-per-task=1": "Invalid generic resource",
         "salloc -Q -n2 --mem=300 srun --external-launcher scontrol show step": "TRES=cpu=2,mem=300M,node=1",

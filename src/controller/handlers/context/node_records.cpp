@@ -35,7 +35,7 @@ bool is_shown(const model::Node& node, std::uint16_t show_flags) {
 
 wire::NodeInfo shown_info(const state::ClusterState& state, const model::Node& node, std::uint16_t show_flags,
                           const std::vector<std::uint32_t>& reserved, std::uint16_t version) {
-  wire::NodeInfo info = node_info(state, node);
+  wire::NodeInfo info = node_info(state, node, version);
   if (info.version.starts_with("flurm-")) info.version = wire::slurm_version(version);
   if (node.id < reserved.size()) info.node_state |= reserved[node.id];
   if ((show_flags & wire::show_detail) == 0) {

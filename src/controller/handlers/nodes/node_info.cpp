@@ -1,6 +1,7 @@
 // handlers/nodes/node_info.cpp — what sinfo and scontrol show node, partition ask.
 #include <algorithm>
 
+#include "base/slurm_releases.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/context/node_records.hpp"
 #include "io/clock.hpp"
@@ -66,6 +67,10 @@ Answer partition_info_all(Controller& c, const Call& call) {
     const auto records = kept->of(*state);
     for (const wire::PartitionInfo& each : *records)
       if (shows_all || !(each.flags & model::partition_flag::hidden)) reply.partition_array.push_back(each);
+    if (version >= wire::v24_11)
+      for (wire::PartitionInfo& each : reply.partition_array)
+        if (const auto* partition = state->partition(each.name); partition && partition->nodes_text == "ALL")
+          each.nodesets = "ALL";
     return codec::pack(reply, version);
   };
   return out;

@@ -1,6 +1,7 @@
 // handlers/submit/allocation.cpp — allocations that a client holds: salloc and srun ask for them, hear of them, give them
 // back.
 #include "translate/allocation.hpp"
+#include "base/slurm_releases.hpp"
 #include "conf/config.hpp"
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/privacy.hpp"
@@ -8,6 +9,7 @@
 #include "handlers/submit/submission.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
+#include "io/worker.hpp"
 #include "leader/remote_client.hpp"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/job_requests.hpp"
@@ -34,6 +36,13 @@ io::Task<Snapshot> looked_at(Controller& c, JobId id) {
     auto waiting = c.replica.applied(c.replica.applied() + 1, deadline);
     (void)co_await waiting;
   }
+}
+
+io::Task<std::string> name_of_group(Controller& c, std::uint32_t gid) {
+  if (auto known = c.users.cached_group_name(gid)) co_return std::move(*known);
+  auto lookup = io::on_worker(c.loop, [&users = c.users, gid] { return users.group_name(gid).value_or(""); });
+  std::string name = co_await lookup;
+  co_return name;
 }
 
 Answer allocated(Controller& c, const Call& call, const model::Job& job, std::string words, Errc code = Errc::success) {
@@ -93,6 +102,10 @@ io::Task<Answer> allocate_resources(Controller& c, Call call) {
   offer_to_siblings(c, *checked, *received);
   if (checked->request.resp_host.empty()) checked->request.resp_host = host_of(call.peer);
   const std::uint32_t job_uid = checked->request.user_id;
+  if (call.version >= wire::v23_02 && call.version < wire::v26_05) {  // srun sets SLURM_JOB_GROUP from it
+    auto lookup = name_of_group(c, checked->request.group_id);
+    checked->request.group_name = co_await lookup;
+  }
 
   auto proposal = c.replica.propose(std::move(*checked));
   const Result<state::Reply> submitted = co_await proposal;

@@ -54,7 +54,7 @@ class Picker {
     if (d_.spread) return finish(pick_in_order(by_weight()));
     if (d_.least_loaded && d_.unit != Unit::node) return finish(pick_least_loaded());
     if (d_.from_end) return finish(pick_from_end());
-    return finish(pick_runs());
+    return finish((takes_first_fit(d_) && pick_first_fit()) || pick_runs());
   }
 
  private:
@@ -81,7 +81,7 @@ class Picker {
 
   /// CPUs to count on here: no more than the job may have, less one core (of this node) for each node still to come.
   std::uint32_t limit(std::size_t i, std::uint32_t cpus) {
-    if (d_.whole_node) return cpus;
+    if (d_.whole_node || d_.spreads_evenly()) return cpus;
     const std::int64_t nodes = std::max<std::int64_t>(min_nodes_left_ - 1, 0);
     std::int64_t reserve = nodes;
     if (kept_back_) reserve *= cpus_per_core(d_, cluster_.node(index(i)));
@@ -98,7 +98,7 @@ class Picker {
     picked_.set(i);
     for (std::size_t wish = 0; wish < gres_left_.size(); ++wish)
       gres_left_[wish] -= static_cast<std::int64_t>(offers_[i].gres[wish]);
-    total_cpus_ += cpus;
+    total_cpus_ += d_.spreads_evenly() ? d_.cpus_per_task : cpus;
     cpus_left_ -= cpus;
     max_cpus_left_ -= cpus;
     --nodes_left_;
@@ -163,6 +163,18 @@ class Picker {
     std::ranges::reverse(order);
     std::ranges::stable_sort(order, {}, [&](std::size_t i) { return weight(i); });
     return pick_in_order(order);
+  }
+
+  bool pick_first_fit() {
+    if (nodes_left_ != 1) return false;
+    std::size_t best = kNone;
+    nodes_.for_each([&](std::size_t i) {
+      const bool better = best == kNone || weight(i) < weight(best);
+      if (better && !picked_.test(i) && usable(i) >= std::max<std::int64_t>(cpus_left_, 1) && has_gres_left(i))
+        best = i;
+    });
+    if (best != kNone) take(best, limit(best, usable(best)));
+    return best != kNone;
   }
 
   void build_runs() {

@@ -22,6 +22,12 @@ struct Choice {
   std::function<void(const Bitmap&)> ask;
 };
 
+/// 26.05 gives a job of one node the first node of the lowest weight that fits, and earlier releases the tightest.
+/// Source: slurm 26.05 select/cons_tres job_test.c _get_one_res().
+inline bool takes_first_fit(const Demand& d) {
+  return d.release >= wire::v26_05 && d.unit != Unit::node && d.wanted_nodes == 1 && (d.max_nodes == 1 || d.tasks == 1);
+}
+
 /// Picks nodes out of `nodes`, which goes out as the ones chosen. offers[i].cpus of a chosen node goes out as the
 /// CPUs counted on there. False when they do not suffice; `nodes` is then of no meaning.
 ///

@@ -272,9 +272,15 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
   std::vector<Hand> hands;
   hands.reserve(nodes.size());
   for (const Chosen& chosen : nodes)
-    hands.push_back({.usable = chosen.cpus, .cpus_per_core = cluster.node(chosen.node).cpus_per_core});
+    hands.push_back(
+        {.usable = chosen.cpus, .cpus_per_core = d.spreads_evenly() ? 1U : cluster.node(chosen.node).cpus_per_core});
   const bool planes = (d.task_dist & kNodeMask) == dist::plane && !d.overcommit;
-  if (planes) {
+  if (d.listed_tasks.size() == hands.size()) {
+    for (std::size_t i = 0; i < hands.size(); ++i) {
+      hands[i].tasks = d.listed_tasks[i];
+      hands[i].cpus = std::max<std::uint32_t>(hands[i].tasks * d.cpus_per_task, d.cpus_per_node);
+    }
+  } else if (planes) {
     std::uint32_t tasks = cpus_to_deal(d, nodes);
     if (d.cpus_per_task > 1) tasks /= d.cpus_per_task;
     deal_planes(d, std::max(tasks, 1u), hands);

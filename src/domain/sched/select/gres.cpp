@@ -56,7 +56,8 @@ std::uint32_t socket_of(const NodeInfo& node, const GresGroup& group, Near near,
   return node.sockets;
 }
 
-void count_devices(const NodeInfo& node, const NodeUse& use, Near near, ConstCores free, GresRoom& room) {
+void count_devices(const Demand& d, const NodeInfo& node, const NodeUse& use, Near near, ConstCores free,
+                   GresRoom& room) {
   const GresPool& pool = *room.pool;
   const GresUse held = use_of(pool, use);
   const std::vector<Word> elsewhere = used_otherwise(node, pool, use);
@@ -79,7 +80,8 @@ void count_devices(const NodeInfo& node, const NodeUse& use, Near near, ConstCor
       model::set_device(devices, device);
       available += here;
     }
-    if (pool.shared) room.most = std::max(room.most, available);  // all of it lies on one device
+    if (pool.shared) available = usable_shares(d, *room.wish, available);
+    if (pool.shared && (!d.shares_span_devices || pool.one_sharing)) room.most = std::max(room.most, available);
     (everywhere ? room.any : room.by_socket[socket]) += available;
     room.total += available;
   }
@@ -173,11 +175,10 @@ class CoreLimit {
     const std::uint32_t each = cpus_each(d_, wish);
     const std::uint64_t available = gather(room, near, each);
     std::uint64_t usable = available;
-    if (each != 0) {
-      usable = std::min<std::uint64_t>(usable, cpus_ / each);
-      if (room.most != 0) usable = std::min(usable, room.most);
-    }
+    if (each != 0) usable = std::min<std::uint64_t>(usable, cpus_ / each);
+    if ((each != 0 || room.pool->shared) && room.most != 0) usable = std::min(usable, room.most);
     if (usable == 0 || wish.per_node > usable || wish.per_task > usable) return false;
+    if (wish.cpus_each != 0 && d_.is_current()) limit_tasks_to(usable * each);
     if (wish.per_task != 0)
       tasks_max_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(tasks_max_, usable / wish.per_task));
     if (d_.tasks_by_gres && wish.name == "gpu")
@@ -195,11 +196,23 @@ class CoreLimit {
   }
 
   void finish() {
-    if (!has_cpus_each_) cpus_ = std::min<std::uint64_t>(cpus_, std::uint64_t{tasks_max_} * d_.cpus_per_task);
+    if (!has_cpus_each_) cpus_ = std::min<std::uint64_t>(cpus_, cpus_of_tasks());
   }
   void note_cpus_each() { has_cpus_each_ = true; }
 
  private:
+  /// At least --mincpus.
+  std::uint64_t cpus_of_tasks() const {
+    return std::max<std::uint64_t>(std::uint64_t{tasks_max_} * d_.cpus_per_task, d_.cpus_per_node);
+  }
+
+  /// With --cpus-per-gpu, current releases put no more tasks on a node than the CPUs of its devices hold.
+  void limit_tasks_to(std::uint64_t cpus) {
+    const std::uint64_t tasks = cpus < d_.cpus_per_node ? 0 : cpus / d_.cpus_per_task;
+    tasks_max_ =
+        static_cast<std::uint32_t>(std::min<std::uint64_t>(tasks_max_, std::max<std::uint64_t>(tasks, tasks_min_)));
+  }
+
   void set_tasks() {
     if (d_.tasks_per_node != 0) {
       tasks_min_ = tasks_max_ = d_.tasks_per_node;
@@ -211,6 +224,7 @@ class CoreLimit {
     } else if (d_.tasks == 1 || (d_.tasks == d_.min_nodes && d_.tasks == d_.asked_max_nodes)) {
       tasks_min_ = tasks_max_ = 1;
     }
+    if (d_.release >= wire::v26_05 && d_.tasks >= tasks_min_) tasks_max_ = std::min(tasks_max_, d_.tasks);
     if (d_.overcommit) return;
     const std::uint32_t fitting = cpus_ / d_.cpus_per_task;
     tasks_max_ = fitting < tasks_min_ ? 0 : std::min(tasks_max_, fitting);
@@ -222,7 +236,7 @@ class CoreLimit {
       clear(free_, core);
       --on_socket_[socket];
       --total_;
-      if (total_ * node_.cpus_per_core < cpus_) cpus_ -= std::min<std::uint32_t>(cpus_, node_.cpus_per_core);
+      cpus_ = std::min<std::uint32_t>(cpus_, total_ * cpus_per_core(d_, node_));
       return;
     }
   }
@@ -262,7 +276,7 @@ class CoreLimit {
     std::uint64_t cores = 0;
     for (;; --tasks_max_) {
       if (tasks_max_ < tasks_min_) return false;
-      cores = (std::uint64_t{tasks_max_} * d_.cpus_per_task + per_core - 1) / per_core;
+      cores = (cpus_of_tasks() + per_core - 1) / per_core;
       if (cores <= total_) break;
     }
     if (each != 0) {
@@ -306,12 +320,17 @@ class CoreLimit {
 std::uint64_t free_on(std::uint32_t device, std::uint64_t shares, const GresPool& pool, const NodeUse& use) {
   for (const model::GresShare& share : use.gres) {
     if (!model::has_device(share.devices, device) || share.count == model::kNeverUsedUp || share.name != pool.name) continue;
-    shares -= std::min(shares, pool.shared ? share.count / model::device_count(share.devices) : 1);
+    shares -= std::min(shares, pool.shared ? share.shares_on(device) : 1);
   }
   return shares;
 }
 
 }  // namespace
+
+std::uint64_t usable_shares(const Demand& d, const GresRequest& wish, std::uint64_t free) {
+  if (wish.per_task == 0) return free;
+  return std::min<std::uint64_t>(free / wish.per_task, d.one_task_per_device ? 1 : free) * wish.per_task;
+}
 
 bool has_free(const GresNeed& need, const NodeInfo& node, const NodeUse& use) {
   const auto pool = std::ranges::find(node.gres, need.name, &GresPool::name);
@@ -340,7 +359,7 @@ std::vector<GresRoom> gres_rooms(const Demand& d, const NodeInfo& node, const No
     if (pool == node.gres.end() || pool->count == 0) return {};
     room.pool = &*pool;
     if (pool->devices != 0)
-      count_devices(node, use, near, free, room);
+      count_devices(d, node, use, near, free, room);
     else
       count_types(use, std::max({wish.per_node, wish.per_socket, wish.per_task, std::uint64_t{1}}), room);
     keep_to_sockets(node, near, free, room);
@@ -357,6 +376,11 @@ std::vector<GresRoom> gres_rooms(const Demand& d, const NodeInfo& node, const No
 
 bool fit_cores(const Demand& d, const NodeInfo& node, std::vector<GresRoom>& rooms, Near near, Cores free,
                std::uint32_t& cpus) {
+  for (const GresRoom& room : rooms)
+    if (room.pool->count_only && room.wish->per_task != 0) {
+      const std::uint64_t tasks = std::min<std::uint64_t>(room.total / room.wish->per_task, cpus);
+      cpus = std::min<std::uint64_t>(cpus, std::max<std::uint64_t>(tasks * d.cpus_per_task, d.cpus_per_node));
+    }
   if (std::ranges::all_of(rooms, [](const GresRoom& room) { return room.pool->count_only; })) return cpus != 0;
   CoreLimit limit(d, node, free, cpus);
   for (GresRoom& room : rooms) {

@@ -40,6 +40,9 @@ inline GresNeed least_of(const model::GresRequest& wish) {
 /// So many are free by their numbers alone, without which gres_rooms() finds none. It takes no memory.
 bool has_free(const GresNeed& need, const NodeInfo& node, const NodeUse& use);
 
+/// How many of a device's free shares the job can use. Those of one task lie on one device.
+std::uint64_t usable_shares(const Demand& demand, const model::GresRequest& wish, std::uint64_t free);
+
 /// Whether cores must lie near devices, should, or need not.
 enum class Near : std::uint8_t { must, should, need_not };
 
@@ -64,8 +67,14 @@ struct GresNode {
 /// Picks the devices on all of a job's nodes. False when counts for the whole job cannot be reached.
 bool pick_gres(const Demand& demand, std::vector<GresNode>& nodes);
 
-/// What a job gets that has the node for itself: all but shared kinds, and of those with Flags=explicit what it asked
-/// for.
-std::vector<model::GresShare> all_gres(const NodeInfo& node, const std::vector<model::GresShare>& asked);
+/// --gres-flags=enforce-binding: adds one of `offered` to `cores` for each group of devices in `gres` that has none
+/// nearby. Returns how many it added.
+std::uint32_t add_cores_near(const NodeInfo& node, const std::vector<model::GresShare>& gres, ConstCores offered,
+                             Cores cores);
+
+/// What an exclusive job gets: everything, but of kinds with Flags=explicit only `asked`. It gets the GPUs as shares if
+/// it requests a shared kind.
+std::vector<model::GresShare> all_gres(const Demand& demand, const NodeInfo& node,
+                                       const std::vector<model::GresShare>& asked);
 
 }  // namespace flurm::sched

@@ -31,6 +31,12 @@ class Picking {
     return sum;
   }
 
+  /// Current releases begin with each socket's part of `wanted`, in proportion to the job's cores there.
+  void in_proportion(std::uint64_t wanted) {
+    for (std::uint32_t s = 0; s < node_.sockets && links_.empty(); ++s)
+      take(s, wanted * cores_on_[s] / std::max(total_cores(), 1U), 0);
+  }
+
   /// One near each socket that the job uses, more there, then any: those best linked to the ones taken come first.
   void for_node(std::uint64_t wanted) {
     for (std::int64_t s = -1; s < node_.sockets && count_ < wanted; ++s)
@@ -160,49 +166,88 @@ class Picking {
   std::uint64_t count_ = 0;
 };
 
-/// Shares of one device: near the job's sockets where there are enough.
-bool pick_part(const GresNode& node, const GresRoom& room, const Picking& picking, std::uint64_t wanted,
-               std::vector<Word>& mask) {
-  model::GresUse held;
-  held.on_device.resize(room.pool->devices);
-  for (const model::GresShare& share : node.use->gres)
-    if (share.name == room.pool->name) model::add_gres_use(held, *room.pool, share);
-  const auto from = [&](const std::vector<Word>& devices) {
-    for (const model::GresGroup& group : room.pool->groups)
-      if (model::has_device(devices, group.first) && group.count >= held.on_device[group.first] + wanted) {
-        model::set_device(mask, group.first);
-        return true;
-      }
-    return false;
-  };
-  if (from(room.any_devices)) return true;
-  for (const bool near : {true, false})
-    for (std::uint32_t s = 0; s < room.socket_devices.size(); ++s)
-      if (picking.uses(s) == near && from(room.socket_devices[s])) return true;
-  return false;
+/// The entry of `out` for a group's type; a new one if there is none.
+model::GresShare& entry_for(const GresPool& pool, const model::GresGroup& group, std::vector<model::GresShare>& out) {
+  const auto same = std::ranges::find_if(
+      out, [&](const model::GresShare& share) { return share.name == pool.name && share.type == group.type; });
+  if (same != out.end()) return *same;
+  return out.emplace_back(model::GresShare{.name = pool.name, .type = group.type, .device_count = pool.devices});
 }
 
-/// Adds what was picked, a share for each type.
-void add_devices(const GresRoom& room, const std::vector<Word>& mask, std::uint64_t part,
-                 std::vector<model::GresShare>& out) {
-  for (const model::GresGroup& group : room.pool->groups) {
-    std::vector<Word> here;
-    for (std::uint32_t device = group.first; device < group.first + group.devices; ++device)
-      if (model::has_device(mask, device)) model::set_device(here, device);
-    const std::uint32_t devices = model::device_count(here);
-    if (devices == 0) continue;
-    const auto same = std::ranges::find_if(
-        out, [&](const model::GresShare& share) { return share.name == room.pool->name && share.type == group.type; });
-    model::GresShare& share = same != out.end() ? *same
-                                                : out.emplace_back(model::GresShare{.name = room.pool->name,
-                                                                                    .type = group.type,
-                                                                                    .count = 0,
-                                                                                    .device_count = room.pool->devices,
-                                                                                    .devices = {}});
-    share.count += room.pool->shared ? part : devices;
-    share.devices.resize(std::max(share.devices.size(), here.size()));
-    for (std::size_t w = 0; w < here.size(); ++w) share.devices[w] |= here[w];
+/// Takes the shares of one request on one node.
+/// Source: slurm 26.05 select/cons_tres gres_select_filter.c _set_shared_node_bits(), _set_shared_task_bits().
+class SharePicker {
+ public:
+  SharePicker(const Demand& d, GresNode& node, const GresRoom& room, const Picking& picking)
+      : d_(d), node_(node), room_(room) {
+    add_candidates(room.any_devices);
+    for (const bool near : {true, false})
+      for (std::uint32_t s = 0; s < room.socket_devices.size(); ++s)
+        if (picking.uses(s) == near) add_candidates(room.socket_devices[s]);
   }
+
+  bool pick(std::uint64_t wanted) {
+    const std::uint64_t per_task = room_.wish->per_task;
+    const bool may_span = d_.shares_span_devices && !room_.pool->one_sharing;
+    if (!may_span || per_task == 0) {
+      const auto one = std::ranges::find_if(candidates_, [&](const Candidate& each) { return each.free >= wanted; });
+      if (one != candidates_.end()) {
+        take(*one, wanted);
+        return true;
+      }
+    }
+    if (!may_span) return false;
+    for (const Candidate& each : candidates_) {
+      const std::uint64_t shares = std::min(wanted, usable_shares(d_, *room_.wish, each.free));
+      take(each, shares);
+      wanted -= shares;
+    }
+    return wanted == 0;
+  }
+
+ private:
+  struct Candidate {
+    const model::GresGroup* group = nullptr;
+    std::uint64_t free = 0;
+  };
+
+  void add_candidates(const std::vector<Word>& devices) {
+    const auto first = std::ssize(candidates_);
+    const model::GresShare kind{.name = room_.pool->name};
+    for (const model::GresGroup& group : room_.pool->groups) {
+      if (!model::has_device(devices, group.first)) continue;
+      const std::uint64_t used = model::shares_in_use(node_.use->gres, kind, group.first);
+      if (used < group.count) candidates_.push_back({&group, group.count - used});
+    }
+    if (d_.least_loaded_device)
+      std::stable_sort(candidates_.begin() + first, candidates_.end(), [](const Candidate& a, const Candidate& b) {
+        return a.free * b.group->count > b.free * a.group->count;
+      });
+  }
+
+  void take(const Candidate& from, std::uint64_t shares) {
+    if (shares != 0) entry_for(*room_.pool, *from.group, node_.taken).add_shares(from.group->first, shares);
+  }
+
+  const Demand& d_;
+  GresNode& node_;
+  const GresRoom& room_;
+  std::vector<Candidate> candidates_;  // best first
+};
+
+/// Adds whole devices, with an entry for each type.
+void add_devices(const GresPool& pool, const std::vector<Word>& mask, std::vector<model::GresShare>& out) {
+  for (const model::GresGroup& group : pool.groups)
+    for (std::uint32_t device = group.first; device < group.first + group.devices; ++device) {
+      if (!model::has_device(mask, device)) continue;
+      model::GresShare& share = entry_for(pool, group, out);
+      if (pool.shared) {
+        share.add_shares(device, group.count);
+      } else {
+        model::set_device(share.devices, device);
+        ++share.count;
+      }
+    }
 }
 
 /// The same where there are numbers only.
@@ -264,7 +309,7 @@ class WishPicker {
       if (rooms[i]->pool->devices == 0)
         add_counts(nodes_[i], *rooms[i], counts[i], nodes_[i].taken);
       else if (!rooms[i]->pool->shared)
-        add_devices(*rooms[i], pickings[i].devices(), 0, nodes_[i].taken);
+        add_devices(*rooms[i]->pool, pickings[i].devices(), nodes_[i].taken);
     }
     return true;
   }
@@ -291,13 +336,11 @@ class WishPicker {
       return wanted <= room.total;
     }
     if (room.pool->shared) {
-      std::vector<Word> mask;
-      if (!pick_part(node, room, picking, wanted, mask)) return false;
-      add_devices(room, mask, wanted, node.taken);
       count = wanted;
-      return true;
+      return SharePicker(d_, node, room, picking).pick(wanted);
     }
     if (wish_.per_node != 0) {
+      if (d_.is_current()) picking.in_proportion(wanted);
       picking.for_node(wanted);
     } else if (wish_.per_socket != 0) {
       picking.for_sockets(wish_.per_socket);
@@ -307,6 +350,7 @@ class WishPicker {
       std::uint64_t most = left;
       const std::uint32_t cpus = wish_.cpus_each ? wish_.cpus_each : wish_.tasks_each * std::uint32_t{d_.cpus_per_task};
       if (cpus != 0) most = std::min<std::uint64_t>(most, picking.total_cores() * node.node->cpus_per_core / cpus);
+      if (d_.is_current()) picking.in_proportion(most);
       picking.for_job_near(most);
     }
     count = picking.taken();
@@ -333,22 +377,46 @@ bool pick_gres(const Demand& d, std::vector<GresNode>& nodes) {
   return true;
 }
 
-std::vector<model::GresShare> all_gres(const NodeInfo& node, const std::vector<model::GresShare>& asked) {
+std::uint32_t add_cores_near(const NodeInfo& node, const std::vector<model::GresShare>& gres, ConstCores offered,
+                             Cores cores) {
+  std::uint32_t added = 0;
+  const auto add_for = [&](const model::GresGroup& group) {
+    std::uint32_t candidate = kNoVal32;
+    for (std::uint32_t core = 0; core < node.core_count(); ++core) {
+      if (!model::has_device(group.cores, core)) continue;
+      if (count(cores, core - core % node.cores, node.cores) != 0) return;
+      if (has(offered, core)) candidate = std::min(candidate, core);
+    }
+    if (candidate == kNoVal32) return;
+    set(cores, candidate);
+    ++added;
+  };
+  for (const model::GresShare& share : gres)
+    for (const model::GresGroup& group : std::ranges::find(node.gres, share.name, &GresPool::name)->groups)
+      for (std::uint32_t device = group.first; device < group.first + group.devices; ++device)
+        if (model::has_device(share.devices, device)) add_for(group);
+  return added;
+}
+
+std::vector<model::GresShare> all_gres(const Demand& d, const NodeInfo& node,
+                                       const std::vector<model::GresShare>& asked) {
+  const auto shared = std::ranges::find_if(d.gres, model::is_shared_gres, &GresRequest::name);
+  const std::string form_of_gpus = shared == d.gres.end() ? "gpu" : shared->name;
   std::vector<model::GresShare> out;
   for (const GresPool& pool : node.gres) {
     if (pool.on_request)
       std::ranges::copy_if(asked, std::back_inserter(out), [&](const auto& share) { return share.name == pool.name; });
-    if (pool.shared || pool.on_request || pool.count == 0) continue;
+    if ((pool.shared || pool.name == "gpu") && pool.name != form_of_gpus) continue;
+    if (pool.on_request || pool.count == 0) continue;
     if (pool.devices == 0) {
       for (const model::GresType& type : pool.types) out.push_back({pool.name, type.name, type.count, 0, {}});
       if (pool.types.empty()) out.push_back({pool.name, "", pool.count, 0, {}});
       continue;
     }
-    GresRoom room;
-    room.pool = &pool;
     std::vector<Word> all;
-    for (std::uint32_t device = 0; device < pool.devices; ++device) model::set_device(all, device);
-    add_devices(room, all, 0, out);
+    const std::uint32_t devices = pool.shared && pool.one_sharing ? 1 : pool.devices;
+    for (std::uint32_t device = 0; device < devices; ++device) model::set_device(all, device);
+    add_devices(pool, all, out);
   }
   mark_never_used_up(node, out);
   return out;

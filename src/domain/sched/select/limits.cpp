@@ -43,7 +43,12 @@ bool within_memory_limit(const model::JobRequest& r, const PartitionInfo& info, 
     std::uint64_t cpus = std::max<std::uint64_t>(d.tasks_per_node, 1);
     if (d.tasks != 0 && d.asked_max_nodes != 0)
       cpus = std::max<std::uint64_t>(cpus, (d.tasks + d.asked_max_nodes - 1) / d.asked_max_nodes);
-    memory *= std::max<std::uint64_t>(cpus * d.cpus_per_task, d.cpus_per_node);
+    cpus = std::max<std::uint64_t>(cpus * d.cpus_per_task, d.cpus_per_node);
+    if (d.all_gres && info.nodes.any())
+      cpus = cluster.node(static_cast<NodeIndex>(info.nodes.first())).cpus;  // exclusive
+    memory *= cpus;
+  } else if (memory == 0 && !r.mem_per_tres.empty()) {
+    memory = make_demand(r, *info.config, settings).memory_mib;
   } else if (memory == 0 && info.nodes.any()) {
     memory = cluster.node(static_cast<NodeIndex>(info.nodes.first())).memory_mib;
   }

@@ -64,6 +64,23 @@ std::uint32_t take_cores(const Demand& d, const NodeInfo& node, std::uint32_t pe
   return cpus;
 }
 
+/// Current releases offer only the first cores that whole tasks can use. Returns their CPUs.
+/// Source: slurm 24.11 select/cons_tres job_test.c _allocate_sc().
+std::uint32_t keep_cores_of_tasks(const Demand& d, const NodeInfo& node, std::uint32_t tasks, std::uint32_t cpus,
+                                  Cores free) {
+  const std::uint32_t per_core = cpus_per_core(d, node), per_task = d.cpus_per_task;
+  if (d.tasks_per_core == 1 && per_task > per_core) return cpus;
+  const std::uint64_t of_all_tasks = std::uint64_t{least_nodes(d)} * d.tasks_per_node * per_task;
+  if (d.tasks_per_node != 0 && d.min_cpus <= of_all_tasks) tasks = std::min<std::uint32_t>(tasks, d.tasks_per_node);
+  const std::uint32_t kept = std::max<std::uint32_t>(std::min(tasks, cpus / per_task) * per_task, d.cpus_per_node);
+  if (kept >= cpus) return cpus;
+  std::uint32_t core = 0;
+  for (std::uint32_t found = 0; found < kept && core < node.core_count(); ++core)
+    if (has(free, core)) found += per_core;
+  if (core < node.core_count()) clear(free, core, node.core_count() - core);
+  return kept;
+}
+
 /// What MaxCPUsPerNode leaves to the job here; 0 when nothing.
 std::uint32_t partition_room(const Demand& d, const Room& room, std::uint32_t free_cpus) {
   const std::uint32_t limit = d.partition_cpus_per_node_max;
@@ -132,7 +149,9 @@ Offer offer_of(const Demand& d, const NodeInfo& node, const Room& room, Cores fr
       free_cores * per_core < d.cpus_per_node || (tasks < d.tasks_per_node && !d.overcommit))
     return nothing();
 
-  std::uint32_t cpus = std::min(take_cores(d, node, per_core, sockets, free), partition_cpus);
+  std::uint32_t cpus = take_cores(d, node, per_core, sockets, free);
+  if (d.is_current() && d.gres.empty() && !d.whole_node) cpus = keep_cores_of_tasks(d, node, tasks, cpus, free);
+  cpus = std::min(cpus, partition_cpus);
   if (cpus < tasks_wanted_here(d) * d.cpus_per_task) return nothing();
   if (d.counts_memory) {
     std::uint32_t unit_cpus = d.unit == Unit::cpu ? 1 : node.cpus_per_core;

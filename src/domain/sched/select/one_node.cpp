@@ -82,6 +82,20 @@ std::optional<NodeIndex> OneNodeOffers::tightest_in(const Run& run) const {
   return best;
 }
 
+std::optional<NodeIndex> OneNodeOffers::first_fit(const Bitmap& nodes) const {
+  const Bitmap open = nodes & offering_;
+  std::optional<NodeIndex> best;
+  for (std::size_t i = open.first(); i < open.size();) {
+    const auto node = static_cast<NodeIndex>(i++);
+    if (cpus_[node] >= cpus_wanted_) {
+      if (!best || cluster_.node(node).weight < cluster_.node(*best).weight) best = node;
+      i = cluster_.weight_changes().first(i);
+    }
+    if (i < open.size()) i = open.first(i);
+  }
+  return best;
+}
+
 std::optional<NodeIndex> OneNodeOffers::choose(const Bitmap& nodes) const {
   std::optional<Run> best;
   for (std::size_t at = 0; at < nodes.size();) {

@@ -55,8 +55,10 @@ class OneNodeOffers {
       if (unknown != 0) sum_up(word);
     }
   }
-  /// These two are about nodes that were learnt.
+  /// These are about nodes that were learnt.
   std::optional<NodeIndex> choose(const Bitmap& nodes) const;
+  /// The same for takes_first_fit().
+  std::optional<NodeIndex> first_fit(const Bitmap& nodes) const;
   /// Those of them that offer something.
   Bitmap offering(const Bitmap& nodes) const { return nodes & offering_; }
 

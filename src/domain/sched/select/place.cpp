@@ -136,6 +136,8 @@ bool Placer::place_counted(const Shape& shape, std::uint32_t user, const Usage& 
   Bitmap picked(nodes.size());
   for (const Constraint::Counted& counted : shape.counted) {
     Demand part = shape.demand;
+    part.node_counts.clear();
+    part.listed_tasks.clear();
     part.min_nodes = part.wanted_nodes = part.min_cpus = counted.count;
     if (part.tasks_per_node != 0) part.tasks = counted.count * part.tasks_per_node;
     Bitmap some = nodes & counted.nodes;
@@ -206,7 +208,22 @@ void Placer::leave_closed_units(const Attempt& a, Bitmap& nodes) const {
   if (closed.any()) nodes.and_not(topology.whole_units(closed));
 }
 
+/// --nodes=2,4: the largest count that fits.
+bool Placer::attempt_node_counts(const Attempt& a, Holding& holding) {
+  Demand sized = a.demand;
+  const std::vector<std::uint32_t> counts = std::exchange(sized.node_counts, {});
+  std::size_t most = std::min<std::size_t>(sized.max_nodes, without_unfit(a).count());
+  if (sized.tasks != 0) most = std::min<std::size_t>(most, sized.tasks);
+  for (std::size_t i = counts.size(); i-- > 0 && counts[i] >= a.demand.min_nodes;) {
+    if (counts[i] > most) continue;
+    sized.min_nodes = sized.wanted_nodes = sized.max_nodes = counts[i];
+    if (attempt({sized, a.nodes, a.required, a.usage, a.partition, a.user, a.nodes_only, true}, holding)) return true;
+  }
+  return false;
+}
+
 bool Placer::attempt(const Attempt& a, Holding& holding) {
+  if (!a.demand.node_counts.empty()) return attempt_node_counts(a, holding);
   return a.demand.unit == Unit::node ? attempt_by_weight(a, holding) : attempt_on(a, holding);
 }
 
@@ -246,7 +263,7 @@ std::optional<bool> Placer::attempt_shortly(const Attempt& a, Taken taken, Near 
   OneNodeOffers& offers = is_kept ? one_node_offers(a, taken, near) : once.emplace(cluster_, d.min_cpus);
   learn_offers(a, taken, near, is_flat, offers);
   if (!is_flat) return attempt_in_places(a, offers.offering(a.nodes), taken, near, holding);
-  const std::optional<NodeIndex> chosen = offers.choose(a.nodes);
+  const std::optional<NodeIndex> chosen = takes_first_fit(d) ? offers.first_fit(a.nodes) : offers.choose(a.nodes);
   if (!chosen) return offers.offering(a.nodes).any() ? std::nullopt : std::optional(false);
   Bitmap one(cluster_.size());
   one.set(*chosen);
@@ -391,8 +408,10 @@ Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near,
   Offer offer = offer_of(d, info, room_on(a, node, free), free);
   if (offer.cpus == 0) return {};
   if (!d.whole_node && !fit_cores(d, info, rooms, near, free, offer.cpus)) return {};
-  for (const model::GresRequest& wish : d.gres)
-    offer.gres.push_back(std::ranges::find(rooms, &wish, &GresRoom::wish)->total);
+  for (const model::GresRequest& wish : d.gres) {
+    const GresRoom& room = *std::ranges::find(rooms, &wish, &GresRoom::wish);
+    offer.gres.push_back(room.pool->shared && room.most != 0 ? std::min(room.total, room.most) : room.total);
+  }
   return offer;
 }
 
@@ -452,9 +471,22 @@ bool Placer::attempt_near(const Attempt& a, const Bitmap& nodes, Taken taken, Ne
   return choose(a, candidates, {}) && give(a, candidates, taken, near, holding);
 }
 
+bool Placer::has_listed_tasks(const Attempt& a) const {
+  bool enough = true;
+  std::size_t next = 0;
+  a.required->for_each(
+      [&](std::size_t i) { enough &= offers_[i].cpus / a.demand.cpus_per_task >= a.demand.listed_tasks[next++]; });
+  return enough;
+}
+
 bool Placer::choose(const Attempt& a, Bitmap& nodes, std::function<void(const Bitmap&)> ask) {
   const Demand& d = a.demand;
   if ((a.required && !a.required->subset_of(nodes)) || !nodes.has_at_least(least_nodes(d))) return false;
+  if (!d.listed_tasks.empty() && a.required && a.required->count() == d.listed_tasks.size()) {
+    nodes = *a.required;
+    if (ask) ask(nodes);
+    return has_listed_tasks(a);
+  }
   const Choice choice{.demand = &d,
                       .cluster = &cluster_,
                       .required = a.required,
@@ -497,7 +529,7 @@ std::optional<std::vector<std::vector<model::GresShare>>> Placer::devices_of(con
   if (picks && !pick_gres(d, nodes)) return std::nullopt;
   for (std::size_t i = 0; i < nodes.size(); ++i) out[i] = std::move(nodes[i].taken);
   for (std::size_t i = 0; i < chosen.size() && d.all_gres; ++i)
-    out[i] = all_gres(cluster_.node(chosen[i].node), out[i]);
+    out[i] = all_gres(d, cluster_.node(chosen[i].node), out[i]);
   return out;
 }
 
@@ -525,6 +557,9 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
   for (std::size_t i = 0; i < chosen.size(); ++i) {
     Chosen& c = chosen[i];
     const NodeInfo& info = cluster_.node(c.node);
+    if (near == Near::must && !d.whole_node && d.unit != Unit::socket)
+      c.cpus += add_cores_near(info, (*gres)[i], ConstCores(free_).subspan(c.node * words, words), c.cores) *
+                info.cpus_per_core;
     std::uint32_t counted = c.cpus;  // those left to the system are the job's too, as far as counting goes
     if (d.core_spec != kNoVal16) {
       own_cores(d, c.node, c.cores);

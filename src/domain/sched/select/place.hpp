@@ -89,6 +89,7 @@ class Placer {
   bool place_counted(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, bool nodes_only,
                      Holding& holding);
   bool attempt(const Attempt& attempt, Holding& holding);
+  bool attempt_node_counts(const Attempt& attempt, Holding& holding);
   bool attempt_by_weight(const Attempt& attempt, Holding& holding);
   bool attempt_on(const Attempt& attempt, Holding& holding);
   /// Cores near devices are tried first, where they matter. `fit`: without_unfit(), once it was needed.
@@ -110,6 +111,7 @@ class Placer {
   /// Takes out of `free`, the job's own cores, those that are out of bounds.
   void free_cores(const Attempt& attempt, NodeIndex node, Taken taken, Cores free) const;
   Room room_on(const Attempt& attempt, NodeIndex node, ConstCores free) const;
+  bool has_listed_tasks(const Attempt& attempt) const;
   bool give(const Attempt& attempt, const Bitmap& chosen, Taken taken, Near near, Holding& holding);
   /// The devices of each chosen node; none when they cannot be had.
   std::optional<std::vector<std::vector<model::GresShare>>> devices_of(const Attempt& attempt,

@@ -2,8 +2,11 @@
 #include "sched/select/shape.hpp"
 
 #include <algorithm>
+#include <map>
 
+#include "base/hostlist.hpp"
 #include "base/words.hpp"
+#include "model/job_size.hpp"
 #include "sched/select/gres.hpp"
 #include "sched/select/topology.hpp"
 
@@ -66,6 +69,24 @@ Result<void> add_boots(Shape& shape, const Constraint& constraint, const Cluster
   return {};
 }
 
+/// How often the list names each of its nodes, in the cluster's order. Empty unless that adds up to `tasks`.
+Result<std::vector<std::uint32_t>> tasks_of_listed_nodes(const std::string& list, std::uint32_t tasks,
+                                                         const Cluster& cluster) {
+  FLURM_TRY(const auto names, expand_hosts(list));
+  std::vector<std::uint32_t> out;
+  if (names.size() != tasks) return out;
+  std::map<std::string, std::uint32_t> by_name;
+  for (const std::string& name : names) ++by_name[name];
+  std::map<std::size_t, std::uint32_t> by_node;
+  for (const auto& [name, mentions] : by_name) {
+    FLURM_TRY(const Bitmap node, cluster.nodes_of(name));
+    by_node[node.first()] += mentions;
+  }
+  out.reserve(by_node.size());
+  for (const auto& [node, mentions] : by_node) out.push_back(mentions);
+  return out;
+}
+
 Result<Shape> shape_with(const model::JobRequest& request, const std::string& features, std::size_t partition,
                          const Cluster& cluster, const model::Settings& settings) {
   const PartitionInfo& info = cluster.partitions()[partition];
@@ -90,6 +111,10 @@ Result<Shape> shape_with(const model::JobRequest& request, const std::string& fe
     shape.demand.min_nodes = std::max(shape.demand.min_nodes, count);
     shape.demand.wanted_nodes = std::max(shape.demand.wanted_nodes, count);
     shape.demand.min_cpus = std::max(shape.demand.min_cpus, count);
+    if (model::lists_nodes_of_tasks(request)) {
+      FLURM_TRY(auto tasks, tasks_of_listed_nodes(request.req_nodes.str(), shape.demand.tasks, cluster));
+      if (tasks.size() == count && shape.demand.min_nodes == count) shape.demand.listed_tasks = std::move(tasks);
+    }
   }
   if (!features.empty()) {
     FLURM_TRY(const Constraint constraint, Constraint::parse(features));

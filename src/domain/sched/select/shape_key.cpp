@@ -5,6 +5,7 @@
 #include <functional>
 #include <limits>
 
+#include "base/gres_selection.hpp"
 #include "sched/types/demand.hpp"
 
 namespace flurm::sched {
@@ -42,7 +43,8 @@ void append_texts(std::string& to, const std::same_as<SharedText> auto&... texts
 void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
   namespace bit = model::job_bit;
   constexpr std::uint64_t kBits = bit::spread_segments | bit::consolidate_segments | bit::spread_job |
-                                  bit::use_min_nodes | bit::ntasks_set | bit::gres_enforce_bind | kGresDisableBinding;
+                                  bit::use_min_nodes | bit::ntasks_set | bit::gres_enforce_bind | kGresDisableBinding |
+                                  kGresOneTaskPerSharing;
   const model::JobRequest& r = request;
   numbers = {in_one_word(static_cast<std::uint32_t>(partition), r.num_tasks),
              in_one_word(r.min_cpus, r.max_cpus),
@@ -57,8 +59,8 @@ void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
              r.bitflags & kBits};
   static const SharedText kNone;
   texts.clear();
-  append_texts(texts, r.req_nodes, r.exc_nodes, r.features, r.prefer, r.licenses, r.tres_per_job, r.tres_per_node,
-               r.tres_per_socket, r.tres_per_task, r.cpus_per_tres, r.mem_per_tres, r.mcs_label,
+  append_texts(texts, r.node_counts, r.req_nodes, r.exc_nodes, r.features, r.prefer, r.licenses, r.tres_per_job,
+               r.tres_per_node, r.tres_per_socket, r.tres_per_task, r.cpus_per_tres, r.mem_per_tres, r.mcs_label,
                r.extra_selects_nodes ? r.extra : kNone);
 }
 

@@ -85,7 +85,8 @@ Result<std::vector<std::uint64_t>> take_cores(const model::NodeConfig& node, con
     wanted = wish.cpus_per_task > per_core ? wish.tasks * ((wish.cpus_per_task + per_core - 1) / per_core)
                                            : (wish.tasks * wish.cpus_per_task + per_core - 1) / per_core;
     // The job's own tasks share cores, so the step would wait for ever.
-    if (wanted > count(share.cores)) wanted = (wish.tasks * wish.cpus_per_task + per_core - 1) / per_core;
+    if (wish.tasks_share_cores || wanted > count(share.cores))
+      wanted = (wish.tasks * wish.cpus_per_task + per_core - 1) / per_core;
   }
   if (wanted > share.cpus && !wish.overcommit)
     return fail(Errc::too_many_requested_cpus, "the step needs {} cores, but the job has {} CPUs on {}", wanted,

@@ -60,6 +60,17 @@ Result<std::vector<GresRequest>> limits_of_steps(const StepView& view, const Gre
   return std::vector{held};
 }
 
+/// Adds up to `count` of the job's shares to `mine`, from its first devices.
+void take_shares(const GresShare& of_job, std::span<const GresShare> of_others, std::uint64_t count, GresShare& mine) {
+  for (std::uint32_t device = 0; device < of_job.device_count; ++device) {
+    const std::uint64_t all = of_job.shares_on(device), used = model::shares_in_use(of_others, of_job, device);
+    mine.add_shares(device, std::min(count - mine.count, all - std::min(all, used)));
+  }
+  // Shares that were taken over without their count per device may not divide evenly.
+  if (of_job.per_device.empty() && mine.count < count)
+    mine = {of_job.name, of_job.type, count, of_job.device_count, of_job.devices};
+}
+
 /// The total of something that goes with each device.
 std::uint64_t sum_for(const std::vector<GresRequest>& wishes, const std::vector<GresShare>& taken, auto each) {
   std::uint64_t sum = 0;
@@ -87,7 +98,7 @@ Result<StepGres> StepGres::make(const StepView& view, const model::StepRequest& 
   if (out.wishes_.empty()) return out;
   for (const GresRequest& wish : out.wishes_) {
     FLURM_TRY(const std::vector<GresRequest> job, limits_of_steps(view, wish));
-    FLURM_TRY_VOID(check(wish, job, r.min_nodes));
+    FLURM_TRY_VOID(check(wish, job, model::has_current_client(*view.job.request) ? 1 : r.min_nodes));
     if (r.num_tasks != kNoVal32 && model::has_current_client(*view.job.request) && job.front().per_job != 0 &&
         wish.per_task > job.front().per_job / r.num_tasks)
       return fail(Errc::invalid_gres, "The step's {} tasks need more {} than its job has", r.num_tasks, wish.name);
@@ -162,7 +173,9 @@ Result<std::vector<GresShare>> StepGres::take(const model::NodeShare& share, con
     } else if (wish.per_job != 0) {  // the rest on the last node; before it, one is left for each node to come
       const std::uint64_t left = wish.per_job - std::min(wish.per_job, total_[i]);
       const std::uint64_t others = nodes_left - 1;
-      needed = others == 0 ? left : std::min(count_on(share, wish, false), left - std::min(left, others));
+      needed = others == 0 ? left
+                           : std::min(count_on(share, wish, false),
+                                      left > others ? left - others : std::min<std::uint64_t>(left, 1));
     } else {
       needed = count_on(share, wish, false);
     }
@@ -179,9 +192,11 @@ Result<std::vector<GresShare>> StepGres::take(const model::NodeShare& share, con
       if (overlap_) held = 0;
       GresShare mine{given.name, given.type, 0, given.device_count, {}};
       std::uint64_t count = std::min(needed, given.count - std::min(given.count, held));
-      if (given.device_count == 0 || model::is_shared_gres(given.name)) {
-        mine.devices = given.devices;
+      if (given.device_count == 0) {
         mine.count = count;
+      } else if (model::is_shared_gres(given.name)) {
+        const std::span<const GresShare> of_others = view_->uses.on(share.node).gres;
+        take_shares(given, overlap_ ? of_others.first(0) : of_others, count, mine);
       } else {
         for (const bool near : {true, false})
           for (std::uint32_t device = 0; device < given.device_count && mine.count < count; ++device) {

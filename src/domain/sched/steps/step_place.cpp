@@ -244,7 +244,7 @@ class NodeChoice {
   Result<bool> has_gres(std::size_t i) {
     const bool alone = r_.max_nodes == 1 || shares_.size() == 1;
     const std::uint32_t per_task = std::max<std::uint32_t>(per_task_, 1);
-    const std::uint32_t ever = usable_[i];
+    const std::uint32_t ever = std::min(usable_[i], model::count32(gres_.tasks_on(shares_[i], true), per_task));
     const std::uint32_t tasks = gres_.enough_on(shares_[i], alone, false) ? gres_.tasks_on(shares_[i], false) : 0;
     usable_[i] = static_cast<std::uint32_t>(std::min<std::uint64_t>(usable_[i], std::uint64_t{tasks} * per_task));
     memory_blocked_cpus_ += ever - usable_[i];
@@ -539,6 +539,7 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
   mine.tasks = std::move(tasks);
   CoreWish wish{.tasks = count,
                 .cpus_per_task = padded_cpus(view, r, share, count, out.cpus_per_task),
+                .tasks_share_cores = model::has_current_client(*view.job.request),
                 .all = whole || (!overcommit && r.cpu_count == view.job.allocation->total_cpus()),
                 .overcommit = overcommit,
                 .shares = (r.flags & step_flag::overlap) != 0,

@@ -1,6 +1,7 @@
 // sched/types/demand.cpp — requests with their defaults.
 #include "sched/types/demand.hpp"
 
+#include "base/gres_selection.hpp"
 #include "model/job_size.hpp"
 #include "model/step.hpp"
 
@@ -58,9 +59,12 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
   });
   demand.enforce_binding = request.bitflags & model::job_bit::gres_enforce_bind;
   demand.disable_binding = request.bitflags & kGresDisableBinding;
+  demand.shares_span_devices = settings.shares_span_devices;
+  demand.least_loaded_device = settings.cr_type & gres_select::least_loaded;
+  demand.one_task_per_device = request.bitflags & kGresOneTaskPerSharing;
   for (const model::GresRequest& wish : demand.gres) {
     // A count for the whole job lies on as few nodes as may be (slurm 22.05 select/cons_tres job_test.c _eval_nodes()).
-    if (wish.per_job != 0 && !demand.spread) demand.wanted_nodes = demand.min_nodes;
+    if (wish.per_job != 0 && (!demand.spread || demand.is_current())) demand.wanted_nodes = demand.min_nodes;
     // Clients that find the number of tasks from --gpus and --gpus-per-task ask for no CPUs for them.
     if (wish.per_task != 0 && !demand.overcommit)
       demand.min_cpus = std::max(demand.min_cpus, demand.tasks * demand.cpus_per_task);
@@ -132,6 +136,8 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
                    const model::Settings& settings) {
   const std::uint16_t cr_type = cr_type_of(partition, settings);
   Demand demand;
+  demand.release = request.client_version;
+  demand.node_counts = model::listed_node_counts(request);
   demand.unit = unit_of(cr_type, settings);
   demand.counts_memory = cr_type & model::cr_bit::memory;
   demand.least_loaded = (cr_type & model::cr_bit::least_loaded) || (partition.flags & model::partition_flag::lln);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "base/slurm_releases.hpp"
 #include "model/gres_request.hpp"
 #include "model/job.hpp"
 #include "model/partition.hpp"
@@ -28,9 +29,16 @@ enum class Sharing : std::uint8_t {
 };
 
 struct Demand {
+  std::uint16_t release = 0;  // the client's protocol version: Slurm's releases place jobs differently
+  bool is_current() const { return release >= wire::v23_02; }
+  /// 26.05 gives each node of --spread-job the same number of tasks, and earlier releases fill cores first.
+  bool spreads_evenly() const { return spread && release >= wire::v26_05; }
+
   // size; max_nodes and wanted_nodes already within the partition's limits
   std::uint32_t min_nodes = 1, max_nodes = kNodesMax, wanted_nodes = 1;
   std::uint32_t asked_max_nodes = 0;  // 0: not asked for
+  std::vector<std::uint32_t> node_counts;   // --nodes=2,4, ascending; empty: any
+  std::vector<std::uint32_t> listed_tasks;  // --distribution=arbitrary: for each required node, in their order
   std::uint32_t min_cpus = 1;
   std::uint32_t max_cpus = kNoVal32;
   std::uint32_t tasks = 0;  // 0: not asked for
@@ -57,6 +65,7 @@ struct Demand {
   bool all_gres = false;          // whatever was asked for, the job has all that its nodes have
   bool enforce_binding = false;   // cores lie near devices or the job does not start
   bool disable_binding = false;   // or it does not matter where they lie
+  bool shares_span_devices = false, least_loaded_device = false, one_task_per_device = false;  // of shared kinds
 
   // with whom
   Sharing sharing = Sharing::cores;

@@ -73,6 +73,7 @@ void change_request(JobRequest& r, const UpdateJobs& c) {
       if (member(c)) member(r) = *member(c);
   });
   if (c.dependency_text) r.dependency = *c.dependency_text;
+  if (c.min_nodes) r.node_counts = "";
   follow_counts(r, c);
 }
 

@@ -118,7 +118,7 @@ io::Task<Errc> Launcher::launch_batch(wire::BatchJobLaunch order) {
       const std::uint32_t wait_status = node_.ended.wait_status(job_id);
       if (wait_status == kNoVal32) co_return Errc::success;
       NodeJobPtr over = node_.jobs.find_or_make(job_id);
-      over->facts = prolog_facts(order);
+      over->facts = of_version(prolog_facts(order), order.cred_version);
       over->restart_count = order.restart_cnt;
       over->batch_ordered = true;
       over->wait_status = wait_status;
@@ -144,7 +144,7 @@ io::Task<Errc> Launcher::launch_batch(wire::BatchJobLaunch order) {
     co_return noted.error().code;
   }
   ++job->launching;
-  if (job->prolog == NodeJob::Prolog::not_run) job->facts = prolog_facts(order);
+  if (job->prolog == NodeJob::Prolog::not_run) job->facts = of_version(prolog_facts(order), order.cred_version);
   io::spawn(run_batch(*this, std::move(job), std::move(order)));
   co_return Errc::success;
 }
@@ -359,7 +359,8 @@ io::Task<Errc> Launcher::launch_prolog(wire::PrologLaunch order, std::uint16_t v
   if (node_.ended.refuses(order.job_id.v, order.cred.job_restart_cnt, order.cred.job_start_time, order.cred.ctime))
     co_return Errc::node_credential_revoked;
   NodeJobPtr job = node_.jobs.find_or_make(order.job_id.v);
-  if (job->prolog == NodeJob::Prolog::not_run && !job->terminating) job->facts = prolog_facts(order);
+  if (job->prolog == NodeJob::Prolog::not_run && !job->terminating)
+    job->facts = of_version(prolog_facts(order), version);
   io::spawn(run_prolog_order(*this, std::move(job), x11_of(order, version, node_.setup.facts, node_.setup.config)));
   co_return Errc::success;
 }

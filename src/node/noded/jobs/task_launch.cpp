@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/build_features.hpp"
+#include "base/gres_selection.hpp"
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
 #include "base/slurm_releases.hpp"
@@ -97,7 +98,8 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
   if (!job->steps_seen.insert(step_id).second) co_return fail(Errc::node_step_exists);
   job->restart_count = order.cred.job_restart_cnt;
   job->start_time = order.cred.job_start_time;
-  if (job->prolog == NodeJob::Prolog::not_run && job->facts.uid == 0) job->facts = prolog_facts(order);
+  if (job->prolog == NodeJob::Prolog::not_run && job->facts.uid == 0)
+    job->facts = of_version(prolog_facts(order), version);
 
   StepPlace place{.node_rank = static_cast<std::uint32_t>(rank), .client_host = std::move(client_host)};
   if (!order.resp_port.empty()) place.message_port = order.resp_port[place.node_rank % order.resp_port.size()];
@@ -239,7 +241,8 @@ Result<void> Launcher::bind_memory_of(exec::StepLaunch& plan, const wire::Launch
 void Launcher::bind_devices(exec::StepLaunch& plan, const wire::LaunchTasks& order,
                             const std::vector<GresHeld>& held) const {
   const NodeSetup& setup = node_.setup;
-  const GpuBinding binding = parse_gpu_binding(order.accel_bind_type, order.tres_bind);
+  GpuBinding binding = parse_gpu_binding(order.accel_bind_type, order.tres_bind);
+  binding.tasks_share = order.flags & kLaunchAllowTaskSharing;
   for (std::size_t i = 0; i < plan.tasks.size(); ++i) {
     std::vector<bool> near;
     for (const GresHeld& each : held)
@@ -253,7 +256,7 @@ void Launcher::bind_devices(exec::StepLaunch& plan, const wire::LaunchTasks& ord
     if (bound.devices && sees_own_devices()) {
       std::vector<GresHeld> mine = held;
       for (GresHeld& each : mine)
-        if (each.kind->name == "gpu") each.devices = *bound.devices;
+        if (each.kind->name == binding.kind) each.devices = *bound.devices;
       task.denied_devices = denied_devices(setup.gres, mine);
     }
     if (bound.report.empty()) continue;

@@ -132,7 +132,6 @@ void set_task(exec::Environment& env, const wire::BatchJobLaunch& job, const exe
                                                facts.controller_port, facts.protocol, facts.select_plugin_id));
   env.set("SLURM_JOB_GID", std::to_string(user.gid));
   env.set("SLURMD_NODENAME", facts.node_name);
-  if (!job.tres_bind.empty()) env.set("SLURMD_TRES_BIND", job.tres_bind);
   if (!job.tres_freq.empty()) env.set("SLURMD_TRES_FREQ", job.tres_freq);
 }
 

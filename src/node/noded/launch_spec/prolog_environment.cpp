@@ -5,6 +5,9 @@
 
 #include <string_view>
 
+#include "base/sharing_words.hpp"
+#include "base/slurm_numbers.hpp"
+#include "base/slurm_releases.hpp"
 #include "fmt/format.h"
 
 namespace flurm::noded {
@@ -16,7 +19,21 @@ void set_unless_empty(exec::Environment& env, std::string_view name, const std::
   if (!value.empty()) env.set(name, value);
 }
 
+/// The variables that releases after 22.05 have added.
+void set_newer_variables(exec::Environment& env, const wire::Cred& credential) {
+  const std::uint16_t core_spec = credential.job_core_spec == kNoVal16 ? std::uint16_t{0} : credential.job_core_spec;
+  env.set("SLURM_JOB_CORE_SPEC_COUNT", std::to_string(core_spec & ~kCoreSpecThread));
+  env.set("SLURM_JOB_CORE_SPEC_TYPE", core_spec & kCoreSpecThread ? "threads" : "cores");
+  set_unless_empty(env, "SLURM_JOB_NODELIST", credential.job_hostlist);
+  const bool has_exclusive = credential.job_exclusive != kNoVal16;
+  if (has_exclusive) env.set("SLURM_JOB_EXCLUSIVE", exclusive_word(credential.job_exclusive));
+  // For clients before 26.05 the value also tells for whom the nodes are exclusive.
+  const bool combined = !has_exclusive || credential.job_oversubscribe == credential.job_exclusive;
+  env.set("SLURM_JOB_OVERSUBSCRIBE", (combined ? shared_word : oversubscribe_word)(credential.job_oversubscribe));
+}
+
 void set_from_credential(exec::Environment& env, const wire::Cred& credential) {
+  if (credential.job_start_time) set_newer_variables(env, credential);  // a credential of 22.05 has none
   set_run(env, credential);
   set_unless_empty(env, "SLURM_JOB_EXTRA", credential.job_extra);
   set_unless_empty(env, "SLURM_JOB_QOS", credential.job_qos);
@@ -62,6 +79,15 @@ exec::Environment common(const PrologJob& job, const NodeFacts& facts) {
 }
 
 }  // namespace
+
+void note_version(std::optional<wire::Cred>& credential, std::uint16_t version) {
+  if (credential && version < wire::v26_05) credential->job_exclusive = kNoVal16;
+}
+
+PrologJob of_version(PrologJob job, std::uint16_t version) {
+  note_version(job.credential, version);
+  return job;
+}
 
 exec::Environment prolog_environment(const PrologJob& job, const NodeFacts& facts) {
   exec::Environment env = common(job, facts);

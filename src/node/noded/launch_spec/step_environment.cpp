@@ -2,6 +2,7 @@
 #include "noded/launch_spec/step_environment.hpp"
 
 #include "fmt/format.h"
+#include "wire/tres_text.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -67,7 +68,7 @@ void set_mem_bind(exec::Environment& env, std::uint16_t type, const std::string&
 }  // namespace
 
 exec::Environment step_environment(const wire::LaunchTasks& order, const exec::Identity& user, const NodeFacts& facts,
-                                   const StepPlace& place) {
+                                   const StepPlace& place, std::uint16_t version) {
   exec::Environment env(order.env);
   const std::uint32_t step_id = order.step_id.step_id;
   const bool interactive = step_id == kInteractiveStep;
@@ -101,9 +102,11 @@ exec::Environment step_environment(const wire::LaunchTasks& order, const exec::I
                                                facts.controller_port, facts.protocol, facts.select_plugin_id));
   env.set("SLURM_JOB_GID", std::to_string(user.gid));
   env.set("SLURMD_NODENAME", facts.node_name);
-  // Bindings to devices mean something only between several tasks.
+  // Before 26.05 a node's only task is not bound to devices.
   const bool one_task = order.tasks[place.node_rank].global_task_ids.size() <= 1;
-  if (!order.tres_bind.empty() && (!one_task || interactive)) env.set("SLURMD_TRES_BIND", order.tres_bind);
+  if (!order.tres_bind.empty() && (!one_task || interactive || version >= wire::v26_05))
+    env.set("SLURMD_TRES_BIND",
+            version >= wire::v23_11 ? wire::new_tres_words(order.tres_bind, wire::TresForm::binding) : order.tres_bind);
   if (!interactive && env.get("SLURM_MPI_TYPE") == "none") env.unset("SLURM_MPI_TYPE");
   if (!order.tres_freq.empty()) env.set("SLURMD_TRES_FREQ", order.tres_freq);
   return env;

@@ -24,7 +24,7 @@ struct StepPlace {
 /// What all tasks of the node see. Variables as slurmstepd 22.05 gives them (common/env.c setup_env,
 /// slurmstepd/task.c); tests/e2e compares the two.
 exec::Environment step_environment(const wire::LaunchTasks& order, const exec::Identity& user, const NodeFacts& facts,
-                                   const StepPlace& place);
+                                   const StepPlace& place, std::uint16_t version);
 /// What differs between them.
 std::vector<std::string> task_environment(const wire::LaunchTasks& order, const StepPlace& place,
                                           std::uint32_t local_id);

@@ -323,7 +323,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
       .version = version,
       .io_key = wire::io_key_proof(order.cred.signature, version, order.cred.signature.contains('.'))};
 
-  exec::Environment env = step_environment(order, plan.user, facts, place);
+  exec::Environment env = step_environment(order, plan.user, facts, place, version);
   if (order.mpi_plugin_id == kMpiPmi2 && order.step_id.step_id != kInteractiveStep)
     plan.pmi = take_pmi(order, place, env);
   if (order.mpi_plugin_id >= kMpiPmixFirst && order.mpi_plugin_id <= kMpiPmixLast &&

@@ -49,6 +49,12 @@ std::vector<GresHeld> held_by(const NodeResources& resources, std::span<const Re
       if (held.devices.size() < bits.size()) held.devices.resize(bits.size());
       for (std::uint32_t bit = 0; bit < bits.size(); ++bit)
         if (bits.test(bit)) held.devices[bit] = true;
+      if constexpr (requires { record.gres_per_bit_alloc; }) {
+        if (*node >= record.gres_per_bit_alloc.size() || !record.gres_per_bit_alloc[*node].counts) continue;
+        const auto& counts = *record.gres_per_bit_alloc[*node].counts;
+        held.shares.resize(held.devices.size());
+        for (std::size_t i = 0; i < counts.size() && i < held.shares.size(); ++i) held.shares[i] += counts[i];
+      }
     }
     if (held.count != 0 || std::ranges::count(held.devices, true) != 0) out.push_back(std::move(held));
   }
@@ -70,11 +76,14 @@ struct Lists {
 
 /// Of the devices in `held` those in `usable`.
 Lists lists_of(const GresKind& kind, const std::vector<bool>& held, const std::vector<bool>& usable,
-               bool count_from_zero) {
+               bool count_from_zero, bool sees_all_held = false) {
   Lists lists;
   std::uint32_t position = 0;
   for (const GresDevice* device : devices_in(kind, held)) {
-    if (!usable[device->index]) continue;
+    if (!usable[device->index]) {
+      position += sees_all_held;
+      continue;
+    }
     const std::uint32_t number = count_from_zero ? position++ : device->index;
     const char* comma = lists.global.empty() ? "" : ",";
     const bool by_id = kind.flags & flag::env_uuid && !device->unique_id.empty();
@@ -140,6 +149,19 @@ std::uint32_t value_for(const std::vector<GpuBinding::Run>& list, std::uint32_t 
   return list.empty() ? 0 : std::ranges::upper_bound(list, task % list.back().end, {}, &GpuBinding::Run::end)->value;
 }
 
+/// The device that has a task's shares, if each task takes them from the first that has enough. Otherwise all devices.
+std::vector<bool> device_of_shares(const GresHeld& held, std::uint32_t per_task, std::uint32_t local_id) {
+  std::uint64_t tasks = 0;
+  for (std::size_t i = 0; i < held.shares.size(); ++i) {
+    tasks += held.shares[i] / std::max(per_task, 1U);
+    if (tasks <= local_id) continue;
+    std::vector<bool> out(held.devices.size());
+    out[i] = true;
+    return out;
+  }
+  return held.devices;
+}
+
 /// The devices that a task may use.
 std::vector<bool> usable(const GpuBinding& binding, const GresHeld& held, std::uint32_t local_id,
                          const std::vector<bool>& near, bool count_from_zero) {
@@ -168,6 +190,7 @@ std::vector<bool> usable(const GpuBinding& binding, const GresHeld& held, std::u
       break;
     }
     case How::per_task:
+      if (binding.kind == "shard") return device_of_shares(held, binding.number, local_id);
       for (std::uint64_t i = std::uint64_t{local_id} * binding.number;
            i < (std::uint64_t{local_id} + 1) * binding.number && i < own.size(); ++i)
         out[own[i]] = true;
@@ -268,9 +291,10 @@ GpuBinding parse_gpu_binding(std::uint16_t accel_bind_type, std::string_view tre
     out.how = How::closest;
     return out;
   }
-  const std::size_t at = tres_bind.find("gpu:");
+  if (!tres_bind.contains("gpu:") && tres_bind.contains("shard:")) out.kind = "shard";
+  const std::size_t at = tres_bind.find(fmt::format("{}:", out.kind));
   if (at == tres_bind.npos) return out;
-  tres_bind.remove_prefix(at + 4);
+  tres_bind.remove_prefix(at + out.kind.size() + 1);
   const auto starts = [&](std::string_view word) {
     if (tres_bind.size() < word.size() || !conf::same_word(tres_bind.substr(0, word.size()), word)) return false;
     tres_bind.remove_prefix(word.size());
@@ -298,11 +322,11 @@ GpuBinding parse_gpu_binding(std::uint16_t accel_bind_type, std::string_view tre
 GpuTask bind_gpus(const GpuBinding& binding, std::span<const GresHeld> held, std::uint32_t local_id,
                   const std::vector<bool>& near, bool count_from_zero) {
   GpuTask out;
-  const auto gpus = std::ranges::find_if(held, [](const GresHeld& each) { return each.kind->name == "gpu"; });
+  const auto gpus = std::ranges::find_if(held, [&](const GresHeld& each) { return each.kind->name == binding.kind; });
   if (gpus == held.end() || gpus->devices.empty() || binding.how == GpuBinding::How::none) return out;
   const std::vector<bool> mine = usable(binding, *gpus, local_id, near, count_from_zero);
-  const Lists lists = lists_of(*gpus->kind, gpus->devices, mine, count_from_zero);
-  out.devices = mine;
+  const Lists lists = lists_of(*gpus->kind, gpus->devices, mine, count_from_zero, binding.tasks_share);
+  if (!binding.tasks_share) out.devices = mine;
   out.env.push_back("SLURM_STEP_GPUS=" + lists.global);
   for (const Variable& variable : kVendors)
     if (gpus->kind->flags & variable.flag) out.env.push_back(fmt::format("{}={}", variable.name, lists.seen));

@@ -19,6 +19,7 @@ struct GresHeld {
   const GresKind* kind = nullptr;
   std::uint64_t count = 0;
   std::vector<bool> devices;  ///< by index; empty: they are not told apart
+  std::vector<std::uint64_t> shares;  ///< of a shared kind, by index; empty before 23.11
 };
 
 /// By the credential, in the order of GresTypes; kinds of which there is nothing are left out.
@@ -52,13 +53,15 @@ struct GpuBinding {
   };
   std::vector<Run> list;  ///< of map and mask
   bool verbose = false;
+  std::string_view kind = "gpu";
+  bool tasks_share = false;  ///< --gres-flags=allow-task-sharing: the task can open all devices of the step
 };
 GpuBinding parse_gpu_binding(std::uint16_t accel_bind_type, std::string_view tres_bind);
 
 struct GpuTask {
   std::vector<std::string> env;  ///< NAME=value; empty: as the step's
   std::string report;            ///< what verbose says
-  std::optional<std::vector<bool>> devices;  ///< of the kind gpu, as GresHeld; none: as the step's
+  std::optional<std::vector<bool>> devices;  ///< of the binding's kind, as GresHeld; none: as the step's
 };
 /// The devices of one task. near: for each device, whether it lies near a CPU of the task. count_from_zero: the task
 /// sees no others.
