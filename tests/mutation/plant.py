@@ -44,6 +44,8 @@ BUGS = {
               "      co_return;\n"
               "    }\n"
               "    bytes_ += frame.body.size();\n"),
+    "cores": ("a job's cores come from one socket instead of all in turn", "src/domain/sched/select/distribute.cpp",
+              "  return d.block_cores && sockets == 0;", "  return sockets == 0;"),
     "vote": ("a vote is sent before it is stored", "src/consensus/raft/core_election.cpp",
              "  if (vote_is_stored()) send(from, VoteReply{false, true});", "  send(from, VoteReply{false, true});"),
     "term": ("an entry of an old term is committed by counting", "src/consensus/raft/core_replication.cpp",
@@ -57,11 +59,27 @@ TESTS = {"vote": "raft_driver_test", "term": "raft_test", "cut": "raft_driver_te
 SIM_OPTIONS = {"grant": ["--federation"]}
 
 
+def build(tree: pathlib.Path, *targets: str) -> None:
+    subprocess.run(["cmake", "--build", "build/release", "--target", *targets], cwd=tree, check=True,
+                   stdout=subprocess.DEVNULL, env=os.environ | {"CCACHE_BASEDIR": str(tree)})
+
+
+def compare_with_slurm(programs: pathlib.Path) -> list[tuple[int, str]]:
+    """The recorded seeds of the differential test in which a job gets other cores. Needs root."""
+    run = subprocess.run([ROOT / "tests/sandbox.py", ROOT / "tests/e2e/compat/test_generated.py", "Generated"],
+                         capture_output=True, text=True,
+                         env=os.environ | {"FLURM_BIN": str(programs), "FLURM_SLURM": "24.11"})
+    found = re.findall(r"^FAIL: [^\n]*seed=(\d+).*?^ +(job/CPU_IDs[^\n]*)", run.stderr, re.M | re.S)
+    return sorted({int(seed): reason for seed, reason in found}.items())
+
+
 def simulate(name: str, seeds: int, tree: pathlib.Path) -> list[tuple[int, str]]:
     """The seeds that found something, and what."""
+    if name == "cores":
+        build(tree, "flurmctld", "flurmdbd", "flurmnd", "flurmstepd")
+        return compare_with_slurm(tree / "build/release/bin")
     target = TESTS.get(name, "flurm-sim")
-    subprocess.run(["cmake", "--build", "build/release", "--target", target], cwd=tree, check=True,
-                   stdout=subprocess.DEVNULL, env=os.environ | {"CCACHE_BASEDIR": str(tree)})
+    build(tree, target)
     if name in TESTS:
         run = subprocess.run([tree / "build/release/tests" / target, "--gtest_filter=*Random.*"], text=True,
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -87,7 +105,8 @@ def plant(name, seeds, tree):
     (tree / file).write_text(text)
     broken = simulate(name, seeds, tree)
     (tree / file).write_text(sound)
-    print(f"{name}: {what}: {len(broken)} of {seeds} histories", flush=True)
+    tried = "the recorded seeds" if name == "cores" else f"{seeds} histories"
+    print(f"{name}: {what}: {len(broken)} of {tried}", flush=True)
     for seed, reason in broken[:3]:
         print(f"    seed {seed}: {reason}", flush=True)
     return bool(broken)

@@ -1,0 +1,1 @@
+"""The generated differential test; see docs/development/differential-test.md."""
