@@ -16,6 +16,7 @@
 #include "model/dependency.hpp"
 #include "model/task_set.hpp"
 #include "noded/jobs/container_config.hpp"
+#include "sched/types/extra_constraints.hpp"
 #include "sched/types/features.hpp"
 #include "store/archive.hpp"
 
@@ -62,6 +63,13 @@ void constraint(std::string_view text) {
   std::ignore = read->nodes(all, nodes_of);
   std::ignore = read->alternatives(nodes_of);
   std::ignore = read->counted(nodes_of);
+}
+
+/// A node's Extra, and a job's on the next line.
+void extra(std::string_view text) {
+  const std::size_t end = text.find('\n');
+  const auto node = sched::parse_node_extra(text.substr(0, end));
+  std::ignore = sched::meets_extra_constraints(text.substr(end + 1), node.value_or(sched::NodeExtra{}));
 }
 
 void container(std::string_view text) {
@@ -145,7 +153,7 @@ using Parser = void (*)(std::string_view);
 constexpr std::pair<std::string_view, Parser> kParsers[] = {
     {"dependency", dependency}, {"array", array},    {"constraint", constraint},
     {"container", container},   {"http", http_head}, {"configuration", configuration},
-    {"archive", archive}};
+    {"archive", archive},       {"extra", extra}};
 
 Parser chosen_parser() {
   const char* wanted = std::getenv("FLURM_PARSER");

@@ -51,6 +51,7 @@ void fields(codec::Archive& ar, StepShare& s) {
   ar("cores", s.cores);
   ar("tasks", s.tasks);
   ar("gres", s.gres);
+  ar("cpus_per_task", s.cpus_per_task, codec::since(15));
 }
 
 void fields(codec::Archive& ar, StepPlacement& p) {

@@ -82,6 +82,7 @@ struct StepShare {
   std::vector<std::uint64_t> cores;   // bit mask over the node's cores
   std::vector<std::uint32_t> tasks;   // their numbers
   std::vector<GresShare> gres;        // of the job's
+  std::uint16_t cpus_per_task = 0;    // with --cpus-per-gpu; 0: that of the placement
   bool operator==(const StepShare&) const = default;
 };
 

@@ -19,7 +19,8 @@ inline constexpr std::uint32_t up = 1u << 0, down = 1u << 1, fail = 1u << 2, tim
                                primary_back = 1u << 10, primary_leads = 1u << 11, primary_records_full = 1u << 12,
                                backup_failed = 1u << 13, backup_back = 1u << 14, backup_leads = 1u << 15,
                                database_daemon_failed = 1u << 16, database_daemon_back = 1u << 17,
-                               database_failed = 1u << 18, database_back = 1u << 19, burst_buffer = 1u << 20;
+                               database_failed = 1u << 18, database_back = 1u << 19, burst_buffer = 1u << 20,
+                               draining = 1U << 21, resume = 1U << 22;
 }
 
 /// TriggerTarget and trigger_event of something that happened, and the node that it happened to.

@@ -80,6 +80,8 @@ inline constexpr std::uint16_t kHasCurrentLimits = 15;
 inline constexpr std::uint16_t kManagesSteps = 15;
 /// The first format in which KILL_FAIL_JOB and KILL_NO_SIG_FAIL have an effect.
 inline constexpr std::uint16_t kHonorsKillFlags = 15;
+/// The first format with strigger --draining and --resume.
+inline constexpr std::uint16_t kTriggersOnDraining = 15;
 
 /// What a format brought that users can see.
 struct Feature {

@@ -6,6 +6,7 @@
 
 #include "base/hostlist.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 
 namespace flurm::state {
 namespace {
@@ -28,6 +29,7 @@ struct Pulled {
 };
 
 bool down(const Node& node) { return node.base == model::NodeBase::down; }
+bool in_service(const Node& node) { return !down(node) && !node.has(node_flag::drain | node_flag::fail); }
 bool drained(const Node& node) {
   return node.has(node_flag::drain | node_flag::fail) && node.jobs.empty() && node.completing_jobs.empty();
 }
@@ -66,7 +68,7 @@ std::string names_of(const ClusterState& state, const Trigger& trigger, std::vec
 
 std::optional<Pulled> pulled_by_nodes(const ClusterState& state, const Trigger& trigger, TimeS now) {
   const TimeS later = now + trigger.offset_s();
-  for (std::uint32_t what : {event::down, event::drained, event::fail, event::up}) {
+  for (std::uint32_t what : {event::down, event::drained, event::fail, event::up, event::draining, event::resume}) {
     if (!(trigger.events & what)) continue;
     std::vector<model::NodeId> nodes;
     for (const TriggerEvent& each : state.events)
@@ -154,6 +156,9 @@ void note_node_change(ClusterState& state, const Node& before, const Node& after
   if (!drained(before) && drained(after)) note(event::drained);
   if (!before.has(node_flag::fail) && after.has(node_flag::fail)) note(event::fail);
   if (down(before) && !down(after)) note(event::up);
+  if (state.format < kTriggersOnDraining) return;
+  if (!before.has(node_flag::drain) && after.has(node_flag::drain)) note(event::draining);
+  if (!in_service(before) && in_service(after)) note(event::resume);
 }
 
 bool triggers_due(const ClusterState& state, TimeS now) {

@@ -203,9 +203,14 @@ wire::StepLayout step_layout(const Step& step) {
   layout.task_cnt = step.placement->num_tasks;
   layout.task_dist = step.reserved() ? 0 : step.request->task_dist;
   for (const model::StepShare& share : step.placement->shares) layout.tids.push_back(share.tasks);
-  if (step.placement->cpus_per_task > 0) {
-    layout.cpt_compact_array.push_back(step.placement->cpus_per_task);
-    layout.cpt_compact_reps.push_back(layout.node_cnt);
+  for (const model::StepShare& share : step.placement->shares) {
+    const std::uint16_t cpus = share.cpus_per_task;
+    if (cpus == 0) break;
+    if (layout.cpt_compact_array.empty() || layout.cpt_compact_array.back() != cpus) {
+      layout.cpt_compact_array.push_back(cpus);
+      layout.cpt_compact_reps.push_back(0);
+    }
+    ++layout.cpt_compact_reps.back();
   }
   return layout;
 }

@@ -63,6 +63,22 @@ class CurrentRequests(unittest.TestCase):
         self.site.run(*words)
         self.site.run("cmp", "/etc/passwd", "copy")
 
+    def test_draining_and_resume_triggers(self):
+        self.site.wait_state(self.submit("-wn1"), "RUNNING")
+        for event, change in (("draining", ["state=drain", "reason=test"]), ("resume", ["state=resume"])):
+            program = f"{self.site.work}/{event}"
+            self.site.run("install", "/dev/stdin", program, stdin='#!/bin/sh\necho "$1" >"$0.out"\n')
+            self.site.run("strigger", "--set", "--node", "--" + event, "--program=" + program, user="slurm")
+            self.addCleanup(self.site.try_run, "scontrol", "update", "node=n1", "state=resume")
+            self.site.run("scontrol", "update", "node=n1", *change)
+            self.site.wait_text(event + ".out", "n1")
+
+    def test_a_task_is_bound_to_the_cpus_of_its_gpus(self):
+        with site_of_variant(nodes=1, cpus=2, extra="TaskPlugin=task/affinity") as site:
+            for option in ("-c1", "-c2", "--cpus-per-gpu=2"):
+                self.assertEqual(site.run("srun", "-n1", "-G1", option, "--cpu-bind=threads", "nproc").strip(),
+                                 option[-1], option)
+
     @since("25.11")
     def test_show_resources(self):
         job = self.submit("-wn2", "-c8", "--mem=300", "--gpus=2")

@@ -554,6 +554,7 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
     if (wish.cpus_per_task > share.cpus)
       return fail(Errc::too_many_requested_cpus, "the GPUs require {} CPUs, more than the job has on {}",
                   wish.cpus_per_task, node.config.name);
+    mine.cpus_per_task = static_cast<std::uint16_t>(wish.cpus_per_task / std::max(count, 1U));
   }
   const std::uint32_t asked = whole ? share.cpus : wish.tasks * wish.cpus_per_task;
   std::uint32_t cpus = asked;

@@ -32,6 +32,15 @@ PrologJob prolog_facts(const wire::LaunchTasks& order) {
           .credential = order.cred};
 }
 
+/// With --cpus-per-gpu, the controller computes it for each node.
+std::uint16_t cpus_per_task_on(const wire::LaunchTasks& order, std::uint32_t node_rank) {
+  for (std::size_t i = 0; i < std::min(order.cpt_compact_array.size(), order.cpt_compact_reps.size()); ++i) {
+    if (node_rank < order.cpt_compact_reps[i]) return order.cpt_compact_array[i];
+    node_rank -= order.cpt_compact_reps[i];
+  }
+  return order.cpus_per_task;
+}
+
 }  // namespace
 
 /// What slurmd checks before a step: who asks, the credential, and that both are about this step on this node.
@@ -136,6 +145,7 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
   if (cores) place.cpus = step_cpus(order.cred, *cores, setup.hardware.cpus);
   order.node_cpus = static_cast<std::uint16_t>(place.cpus);
   order.job_core_spec = order.cred.job_core_spec;
+  order.cpus_per_task = cpus_per_task_on(order, place.node_rank);
   const bool is_launcher = version >= wire::v23_11 && order.flags & wire::launch_external_launcher;
   if (order.step_id.step_id == kInteractiveStep || is_launcher) {
     order.cpu_bind_type = cpu_bind_none;
