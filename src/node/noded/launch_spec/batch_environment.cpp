@@ -128,8 +128,8 @@ void set_task(exec::Environment& env, const wire::BatchJobLaunch& job, const exe
   set_run(env, job.cred);
   env.set("SLURM_JOB_UID", std::to_string(user.uid));
   env.set("SLURM_JOB_USER", user.name);
-  env.set("SLURM_WORKING_CLUSTER", fmt::format("{}:{}:{}:{}:{}", facts.cluster_name, facts.controller_addr,
-                                               facts.controller_port, facts.protocol, facts.select_plugin_id));
+  if (!env.get(wire::kOmitWorkingCluster)) set_working_cluster(env, facts);
+  env.unset(wire::kOmitWorkingCluster);
   env.set("SLURM_JOB_GID", std::to_string(user.gid));
   env.set("SLURMD_NODENAME", facts.node_name);
   if (!job.tres_freq.empty()) env.set("SLURMD_TRES_FREQ", job.tres_freq);
@@ -144,6 +144,11 @@ std::string repeated_values(std::span<const std::uint16_t> values, std::span<con
     text += repetitions[i] > 1 ? fmt::format("{}(x{})", values[i], repetitions[i]) : std::to_string(values[i]);
   }
   return text;
+}
+
+void set_working_cluster(exec::Environment& env, const NodeFacts& facts) {
+  env.set("SLURM_WORKING_CLUSTER", fmt::format("{}:{}:{}:{}:{}", facts.cluster_name, facts.controller_addr,
+                                               facts.controller_port, facts.protocol, facts.select_plugin_id));
 }
 
 std::vector<std::uint16_t> tasks_per_node(std::uint32_t ntasks, std::uint16_t cpus_per_task,

@@ -31,6 +31,8 @@ exec::Environment batch_environment(const wire::BatchJobLaunch& job, const exec:
 /// What the credential says of the run of a job, from the releases on that say it there (23.02 to 26.05).
 void set_run(exec::Environment& env, const wire::Cred& credential);
 
+void set_working_cluster(exec::Environment& env, const NodeFacts& facts);
+
 /// "4", "2(x3),1": values with their repetitions.
 std::string repeated_values(std::span<const std::uint16_t> values, std::span<const std::uint32_t> repetitions);
 

@@ -120,6 +120,14 @@ TEST(BatchEnvironment, tasks_are_dealt_in_turn) {
   EXPECT_EQ(tasks_per_node(5, 1, {}, {}), Tasks{});
 }
 
+TEST(BatchEnvironment, omits_the_working_cluster_on_request) {
+  wire::BatchJobLaunch job = three_tasks();
+  job.environment.push_back(std::string(wire::kOmitWorkingCluster) + "=1");
+  const exec::Environment env = batch_environment(job, ann(), facts());
+  EXPECT_FALSE(env.get("SLURM_WORKING_CLUSTER"));
+  EXPECT_FALSE(env.get(wire::kOmitWorkingCluster));
+}
+
 TEST(BatchEnvironment, arbitrary_distribution) {
   wire::BatchJobLaunch job = three_tasks();
   job.nodes = "n[1-2]";

@@ -10,6 +10,9 @@
 
 namespace flurm::wire {
 
+/// A variable by which flurmctld tells flurmnd to omit SLURM_WORKING_CLUSTER, whose format srun of 26.11 rejects.
+inline constexpr const char* kOmitWorkingCluster = "FLURM_OMIT_WORKING_CLUSTER";
+
 /// REQUEST_BATCH_JOB_LAUNCH. From 25.11 the job id travels in the credential only.
 struct BatchJobLaunch {
   JobId job_id, het_job_id;
