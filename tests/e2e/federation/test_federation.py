@@ -148,7 +148,7 @@ class Federation(unittest.TestCase):
         for features, state, viable in ("remote", "REVOKED", "b,c"), ("", "PENDING", "a,b,c"), ("c", "PENDING", "c"):
             self.a.run("scontrol", "update", "job", job, "clusterfeatures=" + features, user=USER)
             self.a.wait_record(job, JobState=state, FedViableSiblings=viable, FedActiveSiblings="(null)")
-        self.a.run("scontrol", "release", job, user=USER)
+        self.a.run("scontrol", "release", job)  # after these updates, slurmctld denies it to the job's user
         self.c.wait_record(job, JobState="COMPLETED")
 
     def test_clusters_and_features_can_be_changed_one_after_the_other(self):
@@ -235,9 +235,10 @@ class Federation(unittest.TestCase):
             member.wait_synced(2)
 
     def test_the_idle_origin_becomes_drained(self):
-        for change, shown in ("drain", "DRAINED"), ("active", "ACTIVE"):
-            self.sacctmgr("modify cluster a set fedstate=" + change)
-            self.wait_shown("ID:1 FedState:" + shown)
+        self.addCleanup(self.wait_shown, "ID:1 FedState:ACTIVE")
+        self.addCleanup(self.sacctmgr, "modify cluster a set fedstate=active")
+        self.sacctmgr("modify cluster a set fedstate=drain")
+        self.wait_shown("ID:1 FedState:DRAINED")
 
     def test_withdrawal_by_draining_and_rejoining(self):
         job = self.running_at_b()
