@@ -100,7 +100,8 @@ class TaskUsage(unittest.TestCase):
 
     @unittest.skipIf(ORACLE, "slurmd knows what its last sample saw")
     def test_of_tasks_that_no_sample_saw(self):
-        job = self.c.submit("-N2", "-n2", "-o", "/dev/null", "--acctg-freq=task=600", script=self.program("short", 0))
+        job = self.c.submit("-N2", "-n2", "-o", "/dev/null", "--acctg-freq=task=600", "--mem=0",
+                            script=self.program("short", 0))
         self.c.wait_end(job)
         self.check(self.recorded(job + ".0"))
 

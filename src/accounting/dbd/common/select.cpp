@@ -122,4 +122,12 @@ bool has_attributes(const acct::Account& account, const wire::AccountCond& cond)
   return wanted(cond.description_list, account.description) && wanted(cond.organization_list, account.organization);
 }
 
+bool has_attributes(const acct::Cluster& cluster, const wire::ClusterCond& cond) {
+  return wanted(cond.cluster_list, cluster.name) && wanted(cond.federation_list, cluster.federation) &&
+         wanted(cond.rpc_version_list, cluster.rpc_version) &&
+         wanted(cond.plugin_id_select_list, cluster.plugin_id_select) &&
+         (cond.classification == 0 || cond.classification & cluster.classification) &&
+         (cond.flags == kNoVal32 || cond.flags & cluster.flags);
+}
+
 }  // namespace flurm::dbd

@@ -41,5 +41,7 @@ std::string describe(const acct::Books& books, const acct::Assoc& assoc, bool re
 
 /// Whether its description, organization and flags meet the condition.
 bool has_attributes(const acct::Account& account, const wire::AccountCond& cond);
+/// Whether it meets the condition, be it deleted or not.
+bool has_attributes(const acct::Cluster& cluster, const wire::ClusterCond& cond);
 
 }  // namespace flurm::dbd

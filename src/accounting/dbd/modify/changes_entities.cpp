@@ -44,9 +44,7 @@ void retire(const Change& change, acct::Table<std::string, T>& table, const std:
 }
 
 bool selected(const acct::Cluster& cluster, const wire::ClusterCond& cond) {
-  return !cluster.deleted && wanted(cond.cluster_list, cluster.name) &&
-         wanted(cond.federation_list, cluster.federation) &&
-         (cond.classification == 0 || (cond.classification & cluster.classification));
+  return !cluster.deleted && has_attributes(cluster, cond);
 }
 
 }  // namespace

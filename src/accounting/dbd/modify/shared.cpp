@@ -255,8 +255,13 @@ void change_flags(acct::Federation& federation, std::uint32_t wish) {
 
 std::vector<std::string> select_federations(const acct::Books& books, const wire::FederationCond& cond) {
   std::vector<std::string> names;
+  std::set<std::string> of_clusters;
+  for (const auto& [name, each] : books.clusters.rows())
+    if (!each->deleted && wanted(cond.cluster_list, name)) of_clusters.insert(each->federation);
   for (const auto& [name, each] : books.federations.rows())
-    if (!each->deleted && wanted(cond.federation_list, name)) names.push_back(name);
+    if (!each->deleted && wanted(cond.federation_list, name) &&
+        (cond.cluster_list.empty() || of_clusters.contains(name)))
+      names.push_back(name);
   return names;
 }
 

@@ -79,11 +79,7 @@ wire::QosList get_qos(const Question& question, const wire::QosCond& cond) {
 wire::ClusterList get_clusters(const Question& question, const wire::ClusterCond& cond) {
   wire::ClusterList answer;
   for (const auto& [name, each] : question.books->clusters.rows()) {
-    if (!wanted(cond.cluster_list, name) || (each->deleted && !cond.with_deleted)) continue;
-    if (!wanted(cond.rpc_version_list, each->rpc_version) || !wanted(cond.federation_list, each->federation)) continue;
-    if (cond.classification && !(cond.classification & each->classification)) continue;
-    if (!wanted(cond.plugin_id_select_list, each->plugin_id_select)) continue;
-    if (cond.flags != kNoVal32 && !(each->flags & cond.flags)) continue;
+    if ((each->deleted && !cond.with_deleted) || !has_attributes(*each, cond)) continue;
     wire::ClusterRec rec = to_wire(*each);
     // Clients speak to the controller in this protocol, and none of them one later than its own.
     rec.rpc_version = std::min(rec.rpc_version, question.version);

@@ -6,6 +6,7 @@
 
 #include "acct/coordinators.hpp"
 #include "base/hostlist.hpp"
+#include "base/words.hpp"
 #include "codec/pack.hpp"
 #include "dbd/common/translate.hpp"
 #include "dbd/common/wanted.hpp"
@@ -30,7 +31,8 @@ struct JobFilter {
   std::set<std::uint32_t> het_jobs;  // of which all components are wanted
   NamedSteps named{cond.step_list};
   Wanted names{cond.jobname_list}, partitions{cond.partition_list}, qos{cond.qos_list}, wckeys{cond.wckey_list};
-  Wanted reasons{cond.reason_list}, constraints{cond.constraint_list}, reservations{cond.resvid_list};
+  Wanted reasons{cond.reason_list}, reservations{cond.resvid_list};
+  std::set<std::string_view> constraints{cond.constraint_list.begin(), cond.constraint_list.end()};
   Wanted groups{cond.groupid_list}, accounts{cond.acct_list}, assocs{cond.associd_list}, users{cond.userid_list};
 
   bool selected(const acct::Job& job) const;
@@ -107,16 +109,21 @@ bool JobFilter::on_nodes(const std::string& list) const {
 bool JobFilter::passes(const acct::Job& job) const {
   if (!selected(job) || !in_period(job)) return false;
   if (!names(job.name) || !partitions(job.partition) || !qos(job.qos_id) || !wckeys(job.wckey) ||
-      !reasons(job.state_reason_prev) || !constraints(job.constraints) || !groups(job.gid) ||
-      !reservations(job.resv_id) || !of_owners(job))
+      !reasons(job.state_reason_prev) || !groups(job.gid) || !reservations(job.resv_id) || !of_owners(job))
     return false;
+  const auto is_requested = [&](std::string_view part) {
+    return part.empty() ? job.constraints.empty()
+                        : !std::ranges::search(job.constraints, part, {}, lower_letter, lower_letter).empty();
+  };
+  if (!std::ranges::all_of(constraints, is_requested)) return false;
   // What it ran on; one that never did has none.
   if (is_given(cond.cpus_min) &&
       !within(acct::parse_tres(job.tres_alloc)[acct::tres_cpu], cond.cpus_min, cond.cpus_max))
     return false;
   if (!within(job.alloc_nodes, cond.nodes_min, cond.nodes_max)) return false;
   if (!within(job.timelimit, cond.timelimit_min, cond.timelimit_max)) return false;
-  if (cond.db_flags != kNoVal32 && cond.db_flags != 1 && !(job.flags & cond.db_flags)) return false;
+  if (cond.db_flags != kNoVal32 && cond.db_flags != 1 && job.flags != cond.db_flags && !(job.flags & cond.db_flags))
+    return false;
   return on_nodes(job.nodes);
 }
 
@@ -466,6 +473,7 @@ bool for_each_job(const Question& question, const wire::JobCond& cond, store::Re
   }
   filter.hints = hints_of(job_filter);
   JobRecords records(question, job_filter, reader);
+  const Wanted reservation_names(cond.resv_list);
   bool taken = true;
   reader.jobs_in_parts(filter, kJobsAtOnce, [&](std::vector<acct::Job> jobs) {
     sift(jobs, question, job_filter);
@@ -473,7 +481,7 @@ bool for_each_job(const Question& question, const wire::JobCond& cond, store::Re
     taken = std::ranges::all_of(jobs, [&](const acct::Job& job) {
       wire::JobRec rec = records.tell(job);
       if (question.own_numbers) rec.db_index = job.db_index;
-      return take(rec);
+      return !reservation_names(rec.resv_name) || take(rec);
     });
     return taken;
   });
