@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes docs/reference/slurm-conf-keys.md from src/domain/conf/support.tsv, and prints the counts."""
+"""Writes the reference pages of the support tables for settings and requests, and prints the counts."""
 
 import collections
 import itertools
@@ -7,10 +7,9 @@ import pathlib
 from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-PAGE = ROOT / "docs/reference/slurm-conf-keys.md"
 STATES = {"supported": "supported", "not-needed": "not needed", "untested": "untested", "missing": "not implemented",
           "critical": "**not implemented**"}
-INTRODUCTION = """# Configuration keys
+ABOUT_SETTINGS = """# Configuration keys
 
 This page lists the keys of Slurm's configuration files from 22.05 to 26.05, those new in 26.11, and their options.
 `flurm config check` reports the same for [your files](../admin/configuration.md).
@@ -21,8 +20,21 @@ This page lists the keys of Slurm's configuration files from 22.05 to 26.05, tho
 | not needed | it has no effect in FLURM's daemons, for the reason given |
 | not implemented | it has no effect, and causes a warning. In bold, `flurm migrate check` reports it as a problem |
 | untested | FLURM applies it, but no test observes the effect, so it causes a warning too |
+"""
+ABOUT_REQUESTS = """# Request fields and flags
 
-Generated from `src/domain/conf/support.tsv` by `tools/support_table.py`; do not edit.
+This page lists the fields of the [request structures](protocol/messages.md) that each daemon accepts, and their
+[flag bits](#flags), under Slurm's names. Debug flags have [their own page](debug-flags.md).
+
+| state | meaning |
+|---|---|
+| supported | the named test observes its effect, in at least one of the requests and releases that have it |
+| not needed | it needs no effect, for the reason given, which refers to Slurm 26.05 |
+| not implemented | the request is *refused*, the user is *warned*, or the value is *ignored* without a message |
+| untested | no test is known to observe an effect, and there may be none |
+
+If a request edits a record, such as a partition or a QOS, the observed effect can be the changed record.
+The states are model-labelled, from reading the tests and the sources.
 """
 
 
@@ -35,10 +47,20 @@ class Row(NamedTuple):
     harmless: str = ""
 
 
-def read_rows() -> list[Row]:
+class Table(NamedTuple):
+    source: pathlib.Path
+    page: pathlib.Path
+    introduction: str
+
+
+SETTINGS = Table(ROOT / "src/domain/conf/support.tsv", ROOT / "docs/reference/slurm-conf-keys.md", ABOUT_SETTINGS)
+REQUESTS = Table(ROOT / "src/slurm/wire/support.tsv", ROOT / "docs/reference/request-fields.md", ABOUT_REQUESTS)
+
+
+def read_rows(table: Table) -> list[Row]:
     rows = []
     file = within = ""
-    for line in (ROOT / "src/domain/conf/support.tsv").read_text().splitlines():
+    for line in table.source.read_text().splitlines():
         if line.startswith("["):
             file, _, within = line.strip("[]").partition(" ")
         elif line and not line.startswith("#"):
@@ -46,22 +68,31 @@ def read_rows() -> list[Row]:
     return rows
 
 
+def entries(table: Table) -> list[Row]:
+    """Returns a row for each name; a line of the table can list several."""
+    return [row._replace(name=name) for row in read_rows(table) for name in row.name.split()]
+
+
 def table_line(row: Row) -> str:
     details = [] if row.detail == "-" else [f"`{row.detail}`" if row.state == "supported" else row.detail]
     if row.harmless:
         details.append(f"no warning for `{row.harmless}`")
-    name = "any other" if row.name == "*" else f"`{row.name}`"
+    name = "any other" if row.name == "*" else ", ".join(f"`{name}`" for name in row.name.split())
     return f"| {name} | {STATES[row.state]} | {'; '.join(details)} |\n"
 
 
-def page(rows: list[Row]) -> str:
-    text = INTRODUCTION
-    for (file, within), section in itertools.groupby(rows, lambda row: (row.file, row.within)):
-        text += f"\n### {within}\n" if within else f"\n## {file}\n"
-        text += "\n| name | state | test or reason |\n|---|---|---|\n" + "".join(map(table_line, section))
+def page(table: Table) -> str:
+    text = table.introduction
+    text += f"\nGenerated from `{table.source.relative_to(ROOT)}` by `tools/support_table.py`; do not edit.\n"
+    for file, rows in itertools.groupby(read_rows(table), lambda row: row.file):
+        text += f"\n## {file}\n"
+        for within, section in itertools.groupby(rows, lambda row: row.within):
+            text += f"\n### {within}\n" if within else ""
+            text += "\n| name | state | test or reason |\n|---|---|---|\n" + "".join(map(table_line, section))
     return text
 
 
 if __name__ == "__main__":
-    PAGE.write_text(page(read_rows()))
-    print(dict(collections.Counter(row.state for row in read_rows())))
+    for each in SETTINGS, REQUESTS:
+        each.page.write_text(page(each))
+        print(each.page.name, dict(collections.Counter(row.state for row in entries(each))))

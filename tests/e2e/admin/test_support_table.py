@@ -1,5 +1,6 @@
-"""Every setting has a state in src/domain/conf/support.tsv, and the tests that it names exist."""
+"""Every setting, request field and flag bit has a state in a support.tsv, and the tests named there exist."""
 
+import collections
 import gzip
 import pathlib
 import re
@@ -11,7 +12,9 @@ from harness.slurm_site import RELEASE, release_folder
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 TOOL = runpy.run_path(str(ROOT / "tools/support_table.py"))
-ROWS = TOOL["read_rows"]()
+TABLES = TOOL["SETTINGS"], TOOL["REQUESTS"]
+SETTINGS, REQUESTS = map(TOOL["entries"], TABLES)
+PROTOCOL = ROOT / "docs/reference/protocol"
 RECORDS = {"NODE": "NodeName", "DOWN NODE": "DownNodes", "NODESET": "NodeSet", "PARTITION": "PartitionName",
            "POWERACTION": "PowerAction"}
 
@@ -32,37 +35,85 @@ def documented(page):
                 yield key, name
 
 
-class SupportTable(unittest.TestCase):
+def request_fields(daemon, not_needed):
+    """Returns (daemon, structure, field) for a daemon's requests, and for the structures in their needed fields."""
+    structures = dict(re.findall(r"(?m)^### (\w+)\n\n.*\n.*\n((?:\|.*\n)*)", (PROTOCOL / "messages.md").read_text()))
+    del structures["Addr"], structures["Bits"]  # each encodes one value
+    queue = re.findall(r"(?m)^\| \d+ \| \w+ \| (\w+)", (PROTOCOL / f"{daemon}.md").read_text())
+    found = []
+    while queue:
+        structure = queue.pop(0)
+        for field, kind in re.findall(r"(?m)^\| (\w*) \| ([^|]*)", structures.pop(structure, "")):
+            if field:  # the list in a list message has no name
+                found.append((daemon, structure, field))
+            if (daemon, structure, field) not in not_needed:
+                queue += re.findall(r"\w+", kind)
+    return found
+
+
+def flag_bits(header):
+    """Returns the constants of a C header that are written as a single bit."""
+    return re.findall(r"(?m)^(?:#define)?\s+([A-Z]\w+)[ \t=]+(?:SLURM_BIT|1 <<|0x0*[1248]0*\b)", header)
+
+
+class Tables(unittest.TestCase):
     def test_rows(self):
-        names = [(row.file, row.within, row.name.lower()) for row in ROWS]
-        for row, name in zip(ROWS, names):
-            self.assertEqual(names.count(name), 1, row)
+        names = collections.Counter((row.file, row.within, row.name.lower()) for row in SETTINGS + REQUESTS)
+        self.assertEqual([name for name, count in names.items() if count > 1], [])
+        for row in SETTINGS + REQUESTS:
             self.assertIn(row.state, TOOL["STATES"], row)
             self.assertTrue(row.detail.strip("-") or row.state not in ("supported", "not-needed", "critical"), row)
+        for row in SETTINGS:
             self.assertTrue(not row.within or (row.file, "", row.within.lower()) in names, row)
 
     def test_named_tests_exist(self):
         files = [*ROOT.glob("tests/**/test_*.py"), *ROOT.glob("src/**/*_test.cpp")]
-        for named in {row.detail for row in ROWS if row.state == "supported"}:
+        for named in {row.detail for row in SETTINGS + REQUESTS if row.state == "supported"}:
             file, case = named.split()
             text = "".join(path.read_text() for path in files if path.name == file)
             with self.subTest(named):
                 self.assertTrue(re.search(rf"(def|class) {case}\(|TEST\w*\(\w+,\s+{case}\)", text))
 
+    def test_pages_are_current(self):
+        for table in TABLES:
+            self.assertTrue(table.page.read_text() == TOOL["page"](table), "run tools/support_table.py")
+
+
+class Requests(unittest.TestCase):
+    def test_rows_match_the_fields(self):
+        listed = {row[:3] for row in REQUESTS if row.file != "flags"}
+        not_needed = {row[:3] for row in REQUESTS if row.state == "not-needed"}
+        fields = {each for page in PROTOCOL.glob("flurm*.md") for each in request_fields(page.stem, not_needed)}
+        self.assertEqual(fields - listed, set(), "these fields have no row in src/slurm/wire/support.tsv")
+        self.assertEqual(listed - fields, set(), "these rows name no field of a request")
+
+    def test_missing_entries_say_what_happens(self):
+        for row in REQUESTS:
+            self.assertTrue(row.state != "missing" or row.detail.startswith(("refused", "warned", "ignored")), row)
+
+    def test_flag_bits_have_rows(self):
+        headers = list(pathlib.Path(release_folder(RELEASE) + "/usr/include/slurm").glob("slurm*.h"))
+        if not headers:
+            self.skipTest("needs the headers of libslurm-dev")
+        prefixes = tuple(row.within.removesuffix("*") for row in REQUESTS if row.within.endswith("*"))
+        bits = {name for path in headers for name in flag_bits(path.read_text()) if name.startswith(prefixes)}
+        self.assertGreater(len(bits), 150)
+        self.assertEqual(bits - {row.name for row in REQUESTS}, set())
+
+
+class Settings(unittest.TestCase):
     def test_options_that_are_parsed_have_rows(self):
         parsed = re.findall(r'\{"(\w+)", &', (ROOT / "src/domain/conf/options.cpp").read_text())
-        self.assertEqual({name.lower() for name in parsed} - {row.name.lower() for row in ROWS if row.within}, set())
-
-    def test_page_is_current(self):
-        self.assertTrue(TOOL["PAGE"].read_text() == TOOL["page"](ROWS), "run tools/support_table.py")
+        listed = {row.name.lower() for row in SETTINGS if row.within}
+        self.assertEqual({name.lower() for name in parsed} - listed, set())
 
     def test_manual_pages_are_covered(self):
         pages = pathlib.Path(release_folder(RELEASE) + "/usr/share/man/man5")
         if not (pages / "slurm.conf.5.gz").exists():
             self.skipTest("this host does not install manual pages")
-        known = {(row.file, row.within.lower(), row.name.lower()) for row in ROWS}
-        known |= {(row.file, "", row.name) for row in ROWS if row.file.endswith(".yaml")}
-        found = [(file, *each) for file in {row.file for row in ROWS} for path in pages.glob(file + ".5.gz")
+        known = {(row.file, row.within.lower(), row.name.lower()) for row in SETTINGS}
+        known |= {(row.file, "", row.name) for row in SETTINGS if row.file.endswith(".yaml")}
+        found = [(file, *each) for file in {row.file for row in SETTINGS} for path in pages.glob(file + ".5.gz")
                  for each in documented(gzip.decompress(path.read_bytes()).decode())]
         self.assertGreater(len(found), 500)
         self.assertEqual([each for each in found if tuple(map(str.lower, each)) not in known], [])
