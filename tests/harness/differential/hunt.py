@@ -6,10 +6,12 @@
 
 import argparse
 import collections
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
 from harness.differential import compare
+from harness.differential.answers import CACHE, Answers
 from harness.differential.generator import JOBS_PER_SEED, generate
 
 
@@ -19,6 +21,17 @@ def verdict(found):
     if found.differences():
         return "differ"
     return "excused as a whole" if found.is_excused() else "agree"
+
+
+def run_seed(release, seed):
+    config, cases = generate(seed)
+    try:
+        with Answers(release, "slurm", config, CACHE) as slurm:
+            slurm.of(cases)
+    except subprocess.TimeoutExpired:
+        print(f"Seed {seed} is not compared: Slurm stopped responding.", flush=True)
+        return []
+    return compare.run(release, config, cases)
 
 
 def main():
@@ -32,7 +45,7 @@ def main():
     seeds = range(options.first, options.first + options.seeds)
     totals = collections.defaultdict(collections.Counter)
     with ThreadPoolExecutor(options.parallel) as pool:
-        for seed, results in zip(seeds, pool.map(lambda each: compare.run(options.release, *generate(each)), seeds)):
+        for seed, results in zip(seeds, pool.map(lambda each: run_seed(options.release, each), seeds)):
             for found in results:
                 totals[type(found.case).__name__][verdict(found)] += 1
                 if found.differences():
