@@ -79,6 +79,25 @@ class CurrentRequests(unittest.TestCase):
                 self.assertEqual(site.run("srun", "-n1", "-G1", option, "--cpu-bind=threads", "nproc").strip(),
                                  option[-1], option)
 
+    def test_an_update_as_another_user(self):
+        job = self.site.submit("-H", "-t5", "--wrap=true", user="daemon")
+        self.site.refused("scontrol", "--uid=daemon", "update", "job", job, "timelimit=9")
+        self.site.refused("scontrol", "--uid=root", "update", "job", job, "timelimit=9", user="daemon")
+        self.site.run("scontrol", "--uid=daemon", "update", "job", job, "timelimit=3")
+        self.assertEqual(self.site.job(job)["TimeLimit"], "00:03:00")
+
+    def test_sbcast_to_a_component(self):
+        job = self.submit("-wn1", ":", "-wn2")
+        wait_for(lambda: self.site.run("squeue", "-hj", job, "-o%t").split() == ["R", "R"], 90, "the components")
+        done = self.site.try_run("sbcast", "-vj", job + "+1", "/etc/passwd", self.site.work + "/component")
+        self.assertRegex(done.stderr, r"node_list += n2")
+
+    @only_flurm
+    def test_an_update_that_is_not_implemented(self):
+        job = self.submit("-H")
+        for change in ("mcslabel=x", "numnodes=1,2"):
+            self.assertIn("not supported", self.site.refused("scontrol", "update", "job", job, change))
+
     @since("25.11")
     def test_show_resources(self):
         job = self.submit("-wn2", "-c8", "--mem=300", "--gpus=2")

@@ -349,6 +349,8 @@ io::Task<Answer> sbcast_credential(Controller& c, Call call) {
   if (!request) co_return rc_answer(call, Errc::communications_receive);
   const auto snapshot = c.replica.snapshot();
   const Job* found = named_job(*snapshot, request->step_id, request->array_task_id);
+  if (const std::uint32_t offset = request->het_job_offset; found && found->het && offset != kNoVal32)
+    found = offset < found->het->components.size() ? snapshot->job(found->het->components[offset]) : nullptr;
   if (!found) co_return rc_answer(call, Errc::invalid_job_id);
   const auto job = snapshot->jobs.get(found->id.v);
   if (job->state.pending()) co_return rc_answer(call, Errc::job_pending);

@@ -71,7 +71,8 @@ bool names_tres(const std::optional<std::string>& text) {
 
 /// What Slurm does not take, whatever the job: things that are not there.
 Errc unavailable(const Controller& c, const wire::JobDesc& desc) {
-  if (desc.burst_buffer) return Errc::not_supported;
+  if (desc.burst_buffer || desc.mcs_label || desc.job_size_str || desc.ntasks_per_socket != kNoVal16)
+    return Errc::not_supported;
   if (c.config->sched_params.extra_constraints && !sched::meets_extra_constraints(desc.extra.value_or(""), {}))
     return Errc::invalid_extra;
   if ((desc.clusters || desc.cluster_features) && c.replica.federation().self == 0) return Errc::error;
@@ -242,6 +243,12 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   const auto* received = call.as<wire::JobDesc>();
   if (!received) co_return rc_answer(call, Errc::communications_receive);
   wire::JobDesc wish = *received;
+  if (wish.user_id != kNoVal32 && wish.user_id != as_authenticated && wish.user_id != call.uid) {  // scontrol --uid
+    if (!c.is_administrator(call.uid)) co_return rc_answer(call, Errc::user_id_missing);
+    call.uid = wish.user_id;
+    auto looking = owner_of(c, call.uid, false);  // the permission checks need the user's name
+    co_await looking;
+  }
   auto changing = change_jobs(c, std::move(call), std::move(wish));
   co_return co_await changing;
 }
