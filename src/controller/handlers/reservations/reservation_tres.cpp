@@ -8,6 +8,7 @@
 #include "base/words.hpp"
 #include "conf/lines.hpp"
 #include "conf/values.hpp"
+#include "fmt/ranges.h"
 #include "state/format.hpp"
 
 namespace flurm::ctld {
