@@ -24,7 +24,7 @@ This page lists the keys of Slurm's configuration files from 22.05 to 26.05, tho
 ABOUT_REQUESTS = """# Request fields and flags
 
 This page lists the fields of the [request structures](protocol/messages.md) that each daemon accepts, and their
-[flag bits](#flags), under Slurm's names. Debug flags have [their own page](debug-flags.md).
+[flag bits](#flags), under Slurm's names from 22.05 to 26.05. Debug flags have [their own page](debug-flags.md).
 
 | state | meaning |
 |---|---|
