@@ -81,8 +81,8 @@ class CurrentRequests(unittest.TestCase):
 
     def test_an_update_as_another_user(self):
         job = self.site.submit("-H", "-t5", "--wrap=true", user="daemon")
-        self.site.refused("scontrol", "--uid=daemon", "update", "job", job, "timelimit=9")
-        self.site.refused("scontrol", "--uid=root", "update", "job", job, "timelimit=9", user="daemon")
+        self.site.refused("scontrol", "--uid=daemon", "update", "job", job, "admincomment=x")
+        self.site.refused("scontrol", "--uid=root", "update", "job", job, "admincomment=x", user="daemon")
         self.site.run("scontrol", "--uid=daemon", "update", "job", job, "timelimit=3")
         self.assertEqual(self.site.job(job)["TimeLimit"], "00:03:00")
 

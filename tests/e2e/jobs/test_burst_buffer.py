@@ -231,13 +231,15 @@ class BurstBuffers(unittest.TestCase):
             self.assertIn("--bb must begin with #BB_LUA", c.refused("srun", "--bb=capacity=1", "true", user="nobody"))
 
     def test_other_keys(self):
-        conf = "AllowUsers=nobody\nDirective=SITE\nFlags=TeardownFailure,PrivateData\nOtherTimeout=3\nStageOutTimeout=3\n"
+        conf = ("AllowUsers=nobody\nDirective=SITE\nFlags=TeardownFailure,PrivateData\nOtherTimeout=3\n"
+                "StageOutTimeout=3\n")
         with Buffered(conf, extra="DebugFlags=BurstBuffer\n") as c:
             request = SOME.replace("BB_LUA", "SITE")
             self.assertIn("permission denied", c.refused("sbatch", stdin=f"#!/bin/sh\n{request}\n", user="daemon"))
             waiting = c.ask(request, body="sleep 300")
             c.wait_state(waiting, "RUNNING", seconds=60)
-            self.assertEqual(["JobID=" in c.run("scontrol", "show", "burst", user=user) for user in ("nobody", "daemon")],
+            self.assertEqual(["JobID=" in c.run("scontrol", "show", "burst", user=user)
+                              for user in ("nobody", "daemon")],
                              [True, False])
             for function in "data_out", "setup":
                 c.touch("hold." + function)
