@@ -189,13 +189,14 @@ Result<std::uint16_t> choose_ports(const Layout& layout) {
   for (int i = 0; i < kBlocks; ++i) {
     const auto port = static_cast<std::uint16_t>(
         kFirst + static_cast<int>((hash + static_cast<unsigned>(i)) % kBlocks) * kPortsPerCluster);
-    bool free = true;
+    // Before probing: a cluster that is starting there would take the probe's socket for its own daemon.
+    bool free = reserve_ports(port);
     for (std::uint16_t offset = 0; free && offset < 8; ++offset)
       free = port_free(static_cast<std::uint16_t>(port + offset));
     // Also that of an accounting daemon: Slurm's takes its time to end, and the next cluster may be begun meanwhile.
     for (const int offset : {kLinkPortOffset, kHttpPortOffset, kDbdPortOffset})
       free = free && port_free(static_cast<std::uint16_t>(port + offset));
-    if (free && reserve_ports(port)) return port;
+    if (free) return port;
   }
   return fail(Errc::io, "no free ports between {} and {}", kFirst, kFirst + kBlocks * kPortsPerCluster);
 }
