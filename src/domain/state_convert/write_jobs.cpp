@@ -70,6 +70,7 @@ void write_shown(const wire::JobInfo& info, slurm::Job& s) {
   s.tres_fmt_req_str = info.tres_req_str;
   s.tres_fmt_alloc_str = info.tres_alloc_str;
   s.details->dependency = info.dependency;
+  s.details->accrue_time = info.accrue_time;
   s.details->mc = info.mc_ptr;
   if (s.job_state & job_flag::completing) s.nodes_completing = info.nodes;
 }
