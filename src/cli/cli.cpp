@@ -43,7 +43,7 @@ void local_commands(CLI::App& app, int& status) {
   up->add_option("--controllers", options.controllers, "number of controllers (default 1)")
       ->check(CLI::Range(1, kControllersMax));
   up->add_option("--clusters", options.clusters,
-                 "number of clusters (default 1); several form a federation, with --dbd")
+                 "number of clusters (default 1); several form a federation and imply --dbd")
       ->check(CLI::Range(1, kLocalClustersMax));
   up->add_flag("--dbd", options.dbd, "enable accounting with flurmdbd");
   up->add_option("--conf-extra", options.conf_extra,

@@ -50,7 +50,7 @@ io::Task<http::Response> switch_siblings(Core& core, std::uint32_t, Arguments ar
   model::ClusterSet siblings = federation.others();
   if (const std::string name = arguments.text("name"); !name.empty())
     siblings &= federation.member(name) ? model::cluster_bit(federation.member(name)->id) : 0;
-  if (!siblings) co_return control_failed(400, "no such sibling; see 'flurm federation status'");
+  if (!siblings) co_return control_failed(400, "no such sibling; name another member from 'flurm federation status'");
   state::SetRouting command;
   (kEnable ? command.enable : command.disable) = siblings;
   auto setting = commit_and_report(
@@ -71,7 +71,7 @@ io::Task<http::Response> add_sibling(Core& core, std::uint32_t uid, Arguments ar
   const auto port = static_cast<std::uint16_t>(arguments.number("port", kInfinite16).value_or(0));
   if (!is_plain_name(name)) co_return control_failed(400, "'name' must be the name of a cluster");
   if ((arguments.has("host") || arguments.has("port")) && (!is_plain_name(host) || port == 0))
-    co_return control_failed(400, "'host' must be a host name or address, and 'port' an integer from 1 to 65535");
+    co_return control_failed(400, "give both 'host' (a name or address) and 'port' (1 to 65535), or neither");
   if (!core.replica().federation().member(name)) {
     if (!core.replicated_log().leads()) co_return control_failed(kMisdirected, "this controller is not the leader");
     auto adding = core.controller().leader.federation().add_member(name);

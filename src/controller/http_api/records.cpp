@@ -132,6 +132,9 @@ Result<const Job*> find_job(const State& state, const Viewer& viewer, std::strin
               ? state.component(*job->het, job->het->components[*part])
               : nullptr;
   if (job && viewer.jobs.shows(*job)) return job;
+  if (const fed::Member* origin = state.federation.member(model::origin_of({*id}));
+      origin && origin->id != state.federation.self)
+    return fail(Errc::invalid_job_id, "job {} not found on this cluster; ask its origin, {}", label, origin->name);
   return fail(Errc::invalid_job_id, "job {} not found; use sacct for finished jobs, which are purged after MinJobAge",
               label);
 }

@@ -52,6 +52,9 @@ class OpenCluster(unittest.TestCase):
         for path, methods in OPENAPI["paths"].items():
             if path == "/api/v1/federation/release":
                 self.assertIn("not in a federation", c.tool("federation", "release", "1").stderr)
+            elif path.startswith("/api/v1/federation/"):
+                for method in methods:  # changes need a MUNGE credential
+                    c.ask(path, c.token(), method.upper(), status=401 if method == "post" else 200)
             elif path not in ("/api/events", "/api/v1/migration/mode", "/api/v1/migration/roll-back"):
                 c.ask(path.replace("{job}", c.submit("-H")), c.token(), next(iter(methods)).upper())
 

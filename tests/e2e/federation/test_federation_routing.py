@@ -2,10 +2,12 @@
 
 import json
 import os
+import pathlib
 import unittest
 
 from harness.cluster import wait_for
 from harness.federation import RECORD_RUN, federation
+from harness.frames import setting
 from harness.slurm_site import main
 
 MEMBERS = os.environ.get("FLURM_MEMBERS", "flurm,flurm,flurm").split(",")
@@ -81,6 +83,16 @@ class Routing(unittest.TestCase):
         self.a.wait_record(theirs, JobState="PENDING", Reason="FedJobLock")
         self.flurm("add", "b", "--host=127.0.0.1", f"--port={self.b.port}")
         self.assertEqual(self.ran_at(theirs), ["a"])
+
+    def test_the_manuals_http_request(self):
+        page = pathlib.Path(__file__).resolve().parents[3] / "docs/admin/federation.md"
+        (example,) = (block for block in page.read_text().split("```") if "curl" in block)
+        example = example.replace("CONTROLLER:HTTPPORT", f"127.0.0.1:{self.a.http_port}")
+        response = self.a.run("sh", "-ec", example.replace("| munge", "| munge -S " + setting(self.a, "socket")))
+        self.assertIn("round-robin", self.flurm("status"), response)
+
+    def test_explain_names_the_origin_of_a_job_without_a_copy(self):
+        self.assertIn("ask its origin, b", self.a.refused("flurm", "explain", self.b.submit("-H", "--wrap=true")))
 
     def test_add(self):
         self.a.run("sacctmgr", "-i", "add", "federation", "other", "clusters=c")
