@@ -26,7 +26,7 @@ class Clients(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         # sreport ends a report at the full hour nearest to now. In this time zone, that is the next one.
-        os.environ["TZ"] = f"XXX-0:{(31 - time.gmtime().tm_min) % 60:02}"
+        os.environ["TZ"] = f"LOC-0:{(31 - time.gmtime().tm_min) % 60:02}"
         time.tzset()
         make = functools.partial(Member, extra=SETTINGS)
         cls.a, cls.b = cls.enterClassContext(federation([DAEMONS] * 2, DAEMONS, make))

@@ -30,7 +30,8 @@ class DynamicNodes(ClusterTest):
             self.assertIn(part, record)
         self.assertEqual(self.partition_nodes(), "d[1-2],n[1-2]")
         self.create("nodename=d1", "State=FUTURE")  # is there already
-        self.create("nodename=e[1-9]", "State=FUTURE")  # as many as there may be
+        self.c.refused("scontrol", "create", "nodename=e[1-9]", "State=FUTURE")  # beyond MaxNodeCount
+        self.create("nodename=e1", "State=FUTURE")
         self.assertEqual(self.shown(), ["d1", "d2", "e1", "n1", "n2"])
         job = self.c.submit("--wrap", "sleep 1000")
         node = self.c.wait_state(job, "RUNNING")["NodeList"]
