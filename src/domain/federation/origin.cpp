@@ -117,8 +117,8 @@ bool Protocol::may_lock(const Job& job, ClusterId cluster) const {
   const Record& record = *job.fed;
   if (!is_released(job) || record.started || (record.holder != 0 && record.holder != cluster)) return false;
   if (!(record.active & ~record.updating & cluster_bit(cluster))) return false;
-  if (record.awaited & federation_.others() & ~cluster_bit(cluster) && now_ - federation_.resumed < kTakeoverTimeoutS)
-    return false;
+  // Also for the awaited sibling itself: its request may be an old one, queued ahead of the report of a start.
+  if (record.awaited & federation_.others() && now_ - federation_.resumed < kTakeoverTimeoutS) return false;
   if (const Sibling* asking = federation_.sibling(cluster)) {
     if (!asking->acknowledged(record.last_revoke)) return false;  // it asks for a copy that is about to be removed
     // Slurm replaces even a running copy when a submission is repeated.

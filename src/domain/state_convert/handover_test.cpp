@@ -348,6 +348,17 @@ TEST(Handover, FederatedJobWaitsUntilItsSiblingKnowsOfTheTakeover) {
   EXPECT_EQ(after.shown(before.shared), "RUNNING");
 }
 
+TEST(Handover, StartBehindAnOldLockRequestIsRecorded) {
+  const MemberSite before;
+  Site after;
+  after.adopt(before.files());
+  after.run(state::FederationTick{.new_leader = true});
+  std::uint64_t number = 9;
+  for (const fed::Kind kind : {fed::Kind::lock, fed::Kind::unlock, fed::Kind::start})
+    from_sibling(after, {.kind = kind, .job = before.shared, .number = ++number, .time = after.now});
+  EXPECT_TRUE(after.at(before.shared).runs_elsewhere());
+}
+
 TEST(Handover, UnusedLockSurvivesBothDirections) {
   MemberSite before;
   ASSERT_EQ(from_sibling(before, {.kind = fed::Kind::lock, .job = before.shared}), Errc::success);

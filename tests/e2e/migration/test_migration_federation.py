@@ -1,6 +1,7 @@
 """Takeover and rollback of cluster a, whose sibling b runs Slurm and whose sibling c runs FLURM."""
 
 import os
+import re
 import unittest
 
 from harness.cluster import wait_for
@@ -129,7 +130,7 @@ class FederationMember(unittest.TestCase):
         c.wait_record(job, JobState="CANCELLED")
         self.expect_one_run_each()
         c.stop("slurmctld")
-        a.wait_synced(1)
+        wait_for(lambda: re.search(" c:.*Recv:No/", a.run("scontrol", "show", "federation")), 60, "the loss of c")
         self.submit(a, "c")
         a.migrate("roll-back")
         c.start("slurmctld")
