@@ -32,9 +32,11 @@ class FederationMember(unittest.TestCase):
         for member in self.all:
             member.wait_synced(2)
 
-    def expect_one_run_each(self):
+    def expect_one_run_each(self, keeps_copies_of_b=None):
         def queue():
-            return [member.run("squeue", "--local", "-aho%i %T %r") for member in self.all]
+            return [(member.name, job, state) for member in self.all
+                    for job, state in map(str.split, member.run("squeue", "--local", "-aho%i %T").splitlines())
+                    if (member, int(job) >> 26, state) != (keeps_copies_of_b, 2, "PENDING")]
         try:
             wait_for(lambda: all(map(self.a.runs, self.jobs)) and not any(queue()), 180, "the end of all jobs")
         except AssertionError:
@@ -100,7 +102,8 @@ class FederationMember(unittest.TestCase):
                 self.submit(member, "abc", "-plate", "-n2")
             self.set_late("up")
             self.migrate(verb)
-            self.expect_one_run_each()
+            # Slurm sends no revocation while disconnected, and slurmctld does not make up for it. FLURM must.
+            self.expect_one_run_each(keeps_copies_of_b=self.a if verb == "roll-back" else None)
             self.set_late("down")
 
     def test_job_that_a_sibling_started_while_slurmctld_was_down(self):
