@@ -94,7 +94,8 @@ class Requests(unittest.TestCase):
     def test_flag_bits_have_rows(self):
         headers = list(pathlib.Path(release_folder(RELEASE) + "/usr/include/slurm").glob("slurm*.h"))
         if not headers:
-            self.skipTest("needs the headers of libslurm-dev")
+            self.skipTest("only the host's release is installed with headers" if release_folder(RELEASE) else
+                          "needs the headers of libslurm-dev")
         prefixes = tuple(row.within.removesuffix("*") for row in REQUESTS if row.within.endswith("*"))
         bits = {name for path in headers for name in flag_bits(path.read_text()) if name.startswith(prefixes)}
         self.assertGreater(len(bits), 150)
