@@ -228,6 +228,7 @@ class Cluster:
 
     def start_now(self, job_id):
         """A job that starts over need not wait for its time any more."""
+        wait_for(lambda: self.state(job_id) != "COMPLETING", 60, f"the cleanup of job {job_id}")
         self.run("scontrol", "update", f"jobid={job_id}", "starttime=now")
 
     def squeue(self, form, *options):
