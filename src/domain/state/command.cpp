@@ -78,6 +78,7 @@ void fields(codec::Archive& ar, CancelJobs& c) {
   ar("signal", c.signal);
   ar("flags", c.flags);
   ar("uid", c.uid);
+  ar("admin_comment", c.admin_comment, codec::since(kHonorsKillFlags));
 }
 
 void fields(codec::Archive& ar, UpdateJobs& c) {
@@ -173,7 +174,8 @@ void fields(codec::Archive& ar, RequeueJobs& c) {
   if (ar.version() < kOldestFormat) return;
   ar("running_only", c.running_only);
   ar("keeps_end", c.keeps_end, codec::since(12));
-  ar("forced", c.forced, codec::since(kFederates));
+  ar("forced", c.forced, codec::since(kHasPrologFlags));
+  ar("environment_failed", c.environment_failed, codec::since(kHasPrologFlags));
 }
 
 void fields(codec::Archive& ar, SuspendJobs& c) {
@@ -292,7 +294,7 @@ void fields(codec::Archive& ar, PutPartition& c) {
 void fields(codec::Archive& ar, DeletePartition& c) { ar("name", c.name); }
 void fields(codec::Archive& ar, EffectsDone& c) {
   ar("effects", c.effects);
-  ar("node", c.node, codec::since(kFederates));
+  ar("node", c.node, codec::since(kHasPrologFlags));
 }
 void fields(codec::Archive& ar, Tick& c) {
   if (ar.version() < kOldestFormat) return;

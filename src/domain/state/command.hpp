@@ -89,6 +89,7 @@ struct CancelJobs {
   std::uint16_t signal = kSigKill;
   std::uint16_t flags = 0;  // KILL_* of slurm 22.05 slurm/slurm.h
   std::uint32_t uid = 0;    // who asked
+  std::string admin_comment;  // replaces that of the jobs, unless it is empty
 };
 
 /// scontrol update job, hold, release: a request, of which only what is to change is there.
@@ -128,6 +129,7 @@ struct RequeueJobs {
   bool running_only = false;   // those that are over stay so
   bool keeps_end = false;      // accounting keeps how a job ended that was over, as since 26.05; else it was REQUEUED
   bool forced = false;         // despite --no-requeue
+  bool environment_failed = false;  // with launch_failed: --get-user-env failed
 };
 
 struct SuspendJobs {

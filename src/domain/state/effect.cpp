@@ -117,7 +117,7 @@ void fields(codec::Archive& ar, Effect& effect) {
   }
   if (ar.fills()) restore(effect.action, stored);
   if (auto* prologs = std::get_if<effect::LaunchPrologs>(&effect.action))
-    ar("completed", prologs->completed, codec::since(kFederates));
+    ar("completed", prologs->completed, codec::since(kHasPrologFlags));
 }
 
 }  // namespace flurm::state

@@ -82,6 +82,12 @@ inline constexpr std::uint16_t kManagesSteps = 15;
 inline constexpr std::uint16_t kHonorsKillFlags = 15;
 /// The first format with strigger --draining and --resume.
 inline constexpr std::uint16_t kTriggersOnDraining = 15;
+/// The first format with strigger --burst_buffer.
+inline constexpr std::uint16_t kTriggersOnBuffers = 15;
+/// The first format with PrologFlags=DeferBatch and ForceRequeueOnFail.
+inline constexpr std::uint16_t kHasPrologFlags = 15;
+/// The first format in which slurmd -F takes the place of a FUTURE node.
+inline constexpr std::uint16_t kMapsFutureNodes = 15;
 
 /// What a format brought that users can see.
 struct Feature {

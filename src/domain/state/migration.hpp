@@ -47,6 +47,7 @@ struct Migration {
   std::vector<model::NodeId> given_nodes;      // ours once Slurm's jobs have left them; sorted
   std::vector<model::NodeId> held_nodes;       // ours now; sorted
   std::vector<std::string> closed_partitions;  // take no jobs in Slurm because we said so
+  std::vector<std::string> paused_partitions;  // set down in Slurm for the takeover of a federation member
   std::string failure;                         // why the last step was given up
 
   bool beside_slurm() const { return mode != Mode::standalone; }

@@ -7,6 +7,7 @@
 #include "codec/archive.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 
 namespace flurm::state {
 namespace {
@@ -88,6 +89,7 @@ void fields(codec::Archive& ar, Migration& migration) {
   ar("held_nodes", migration.held_nodes);
   ar("closed_partitions", migration.closed_partitions);
   ar("failure", migration.failure);
+  ar("paused_partitions", migration.paused_partitions, codec::since(kFederates));
 }
 
 std::string_view name_of(Mode mode) { return kModeNames.at(static_cast<std::size_t>(mode)); }
