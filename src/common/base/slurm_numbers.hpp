@@ -61,7 +61,7 @@ enum CpuBind : std::uint16_t {
 inline constexpr std::uint32_t kCpuBindOff = 0x80000, kAutoBindThreads = 0x4000, kAutoBindCores = 0x10000,
                                kAutoBindSockets = 0x20000;
 /// TaskPluginParam=OOMKillStep.
-inline constexpr std::uint32_t kOomKillStep = 0x100000;
+inline constexpr std::uint32_t kOomKillStep = 0x100000, kSlurmdSpecOverride = 0x200000;
 
 /// CR_*: SelectTypeParameters.
 namespace cr_bit {

@@ -43,6 +43,8 @@ class ProcessTracker {
   virtual Result<void> join(TaskIndex task) = 0;
   /// Each task must call join() itself, so none can be started by another.
   virtual bool separates_tasks() const { return false; }
+  /// Whether a process of the task is left. Needs separates_tasks().
+  virtual bool has_processes(std::size_t /*task*/) { return false; }
   /// Makes a process that somebody else started one of the step, with all that it starts from now on. Any process: the
   /// caller knows who asks. Errors: io.
   virtual Result<void> adopt(pid_t pid) = 0;
@@ -76,6 +78,7 @@ struct TrackerOptions {
   std::optional<StepCgroup> cgroup;          ///< none: the supervisor's descendants are found in /proc
   std::vector<DeviceNumber> denied_devices;  ///< which the processes of this step cannot open
   std::vector<Task> tasks;                   ///< by local ID
+  bool moves_caller = true;                  ///< cgroup v2: into the cgroup of the step's daemon
 };
 
 /// Makes the calling process the reaper of orphaned descendants (all kinds need it) and sets the mechanism up.

@@ -56,12 +56,17 @@ void fields(codec::Archive& ar, StepPmi& m) {
 void fields(codec::Archive& ar, StepNode& m) {
   ar("name", m.name);
   ar("tasks", m.tasks);
+  ar("component", m.component, codec::since(8));
 }
 
 void fields(codec::Archive& ar, StepPmix& m) {
   ar("nodes", m.nodes);
   ar("text", m.text);
   ar("abort_port", m.abort_port);
+  ar("own_node", m.own_node, codec::since(8));
+  ar("env", m.env, codec::since(8));
+  ar("tmp_directory", m.tmp_directory, codec::since(8));
+  ar("fence_timeout_s", m.fence_timeout_s, codec::since(8));
 }
 
 void fields(codec::Archive& ar, StepX11& m) {
@@ -83,6 +88,12 @@ void fields(codec::Archive& ar, SpankOption& m) {
   ar("value", m.value);
 }
 
+void fields(codec::Archive& ar, SpaceMount& m) {
+  ar("base", m.base);
+  ar("options", m.options);
+  ar("tmpfs", m.tmpfs);
+}
+
 void fields(codec::Archive& ar, StepSpace& m) {
   ar("base", m.base);
   ar("make_base", m.make_base);
@@ -90,6 +101,9 @@ void fields(codec::Archive& ar, StepSpace& m) {
   ar("directories", m.directories);
   ar("init_script", m.init_script);
   ar("init_env", m.init_env);
+  ar("mounts", m.mounts, codec::since(8));
+  ar("clone_script", m.clone_script, codec::since(8));
+  ar("clone_script_wait_s", m.clone_script_wait_s, codec::since(8));
 }
 
 void fields(codec::Archive& ar, StepSpank& m) {
@@ -220,6 +234,8 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("memory_measure", m.memory_measure, codec::since(8));
   ar("labels", m.labels, codec::since(8));
   ar("kill_on_bad_exit", m.kill_on_bad_exit, codec::since(8));
+  ar("wait_for_children", m.wait_for_children, codec::since(8));
+  ar("mpi_job_id", m.mpi_job_id, codec::since(8));
 }
 
 Result<StepLaunch> unpack_launch(std::string_view body) { return unpack_greeting<StepLaunch>(body); }

@@ -66,13 +66,18 @@ struct StepPmi {
 struct StepNode {
   std::string name;
   std::vector<std::uint32_t> tasks;  ///< global ids, by local id
+  std::uint32_t component = 0;       ///< of a heterogeneous step
 };
 
 /// srun --mpi=pmix.
 struct StepPmix {
-  std::vector<StepNode> nodes;   ///< of the step, in its order
-  std::string text;              ///< "7.0"
-  std::uint16_t abort_port = 0;  ///< srun's, which takes the status that MPI_Abort was given; 0: none
+  std::vector<StepNode> nodes;        ///< of the step, in its order
+  std::string text;                   ///< "7.0"
+  std::uint16_t abort_port = 0;       ///< srun's, which takes the status that MPI_Abort was given; 0: none
+  std::uint32_t own_node = kNoVal32;  ///< index into `nodes`; kNoVal32: StepLaunch::node_rank
+  std::vector<std::string> env;       ///< of the server
+  std::string tmp_directory = "/tmp";
+  std::uint32_t fence_timeout_s = 0;  ///< 0: none
 };
 
 /// srun --x11: where the display of the job's user is, and what opens it.
@@ -94,6 +99,13 @@ struct SpankOption {
   std::string name, plugin, value;
 };
 
+/// How one of the job's private directories is mounted.
+struct SpaceMount {
+  std::string base;  ///< empty: that of StepSpace
+  std::string options;
+  bool tmpfs = false;
+};
+
 /// Directories that the job has for itself on this node (job_container/tmpfs).
 struct StepSpace {
   std::string base;  ///< below it the job's directory, which is made by the first step that needs it
@@ -101,6 +113,9 @@ struct StepSpace {
   std::vector<std::string> directories;
   std::string init_script;
   std::vector<std::string> init_env;
+  std::vector<SpaceMount> mounts;  ///< empty, or one for each directory
+  std::string clone_script;        ///< runs once the namespace exists
+  std::uint32_t clone_script_wait_s = 10;
 };
 
 /// The site's SPANK plugins, if any, and what they may ask about the step and StepLaunch does not say otherwise.
@@ -133,6 +148,9 @@ struct StepNames {
 
 /// Which of the supervisor's memory is never paged out.
 enum class LockedMemory : std::uint8_t { none, present, all };
+
+/// srun --wait-for-children: whether a task lasts until its last process exits.
+enum class WaitForChildren : std::uint8_t { no, after_success, always };
 
 /// What protocol 7 and older have in place of StepCgroup.
 struct OldCgroup {
@@ -194,6 +212,8 @@ struct StepLaunch {  // NOLINT(clang-analyzer-optin.performance.Padding): there 
   std::string node_fault;                       ///< why the step's limits cannot be applied; the launch fails then
   bool signal_children = true;                  ///< else signals that can be caught go to the tasks alone
   MemoryMeasure memory_measure = MemoryMeasure::rss;
+  WaitForChildren wait_for_children = WaitForChildren::no;
+  std::uint32_t mpi_job_id = 0;  ///< for StepState
 };
 
 void fields(codec::Archive& ar, TaskStream& m);
@@ -206,6 +226,7 @@ void fields(codec::Archive& ar, StepNode& m);
 void fields(codec::Archive& ar, StepPmix& m);
 void fields(codec::Archive& ar, StepX11& m);
 void fields(codec::Archive& ar, SpankOption& m);
+void fields(codec::Archive& ar, SpaceMount& m);
 void fields(codec::Archive& ar, StepSpace& m);
 void fields(codec::Archive& ar, StepSpank& m);
 void fields(codec::Archive& ar, NamedGroup& m);

@@ -67,6 +67,7 @@ void fields(codec::Archive& ar, StepState& m) {
   ar("profile_interval_s", m.profile_interval_s);
   ar("sluid", m.sluid, codec::since(7));
   ar("cgroup", codec::present_u8(m.cgroup), codec::since(8));
+  ar("mpi_job_id", m.mpi_job_id, codec::since(8));
 }
 
 void fields(codec::Archive& ar, StepReply& m) {

@@ -21,6 +21,7 @@ enum PrologFlag : std::uint16_t {
   kPrologX11 = 0x10,
   kPrologDeferBatch = 0x20,
   kPrologForceRequeue = 0x40,
+  kPrologRunInJob = 0x80,
 };
 enum ReconfigFlag : std::uint16_t { kKeepPartInfo = 1, kKeepPartState = 2, kKeepPowerSaveSettings = 4 };
 enum PrivateData : std::uint16_t {

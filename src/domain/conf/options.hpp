@@ -55,7 +55,7 @@ struct NodeOptions {
   bool contain_spank = false;     ///< SPANK plugins see the job's own directories
   bool config_overrides = false;  ///< nodes count as configured, whatever they register with
   bool shutdown_on_reboot = false;
-  bool l3cache_as_socket = false, numa_node_as_socket = false;
+  bool l3cache_as_socket = false, numa_node_as_socket = false, allow_ecores = false;
 };
 struct AuthOptions {
   std::string socket;               ///< munged's; empty: the usual one

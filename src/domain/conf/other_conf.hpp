@@ -58,12 +58,24 @@ struct CgroupConf {
 Result<CgroupConf> parse_cgroup_conf(std::string_view text, const std::string& file, const IncludeText& include,
                                      std::vector<Diagnostic>& out);
 
+/// How one of a job's private directories is mounted (dir_confs of namespace.yaml).
+struct PrivateMount {
+  std::string base_path;  ///< empty: that of JobContainerConf
+  std::string options;
+  bool tmpfs = false;
+  bool operator==(const PrivateMount&) const = default;
+};
+
 /// job_container.conf: what each job has for itself (JobContainerType=job_container/tmpfs).
 struct JobContainerConf {
   std::string base_path;  ///< below it jobs have their directories; empty: nothing is private here
   bool auto_base_path = false, shared = false;
   std::string init_script;
   std::vector<std::string> directories = {"/tmp", "/dev/shm"};
+  std::vector<PrivateMount> mounts;  ///< empty, or one for each directory
+  std::string clone_script, clone_epilog;
+  std::uint32_t clone_script_wait_s = 10, clone_epilog_wait_s = 10;
+  bool entire_step = false;
   bool operator==(const JobContainerConf&) const = default;
 };
 /// As the node reads it: lines with NodeName hold for those nodes.

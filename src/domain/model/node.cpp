@@ -113,6 +113,8 @@ void fields(codec::Archive& ar, Node& n) {
   ar("features_wanted", n.features_wanted, codec::since(12));
   ar("resume_after", n.resume_after, codec::since(15));
   ar("topology", codec::present_bool(n.topology), codec::since(15));
+  ar("reported_cpu_spec", n.reported_cpu_spec, codec::since(15));
+  ar("reported_mem_spec", n.reported_mem_spec, codec::since(15));
 }
 
 }  // namespace flurm::model

@@ -66,6 +66,8 @@ struct Node {
   std::uint16_t reported_cpus = 0, reported_boards = 0, reported_sockets = 0, reported_cores = 0,
                 reported_threads = 0;
   std::uint64_t reported_memory = 0;
+  std::string reported_cpu_spec;        // SlurmdSpecOverride: replaces that of `config`, unless it is empty
+  std::uint64_t reported_mem_spec = 0;  // likewise
   std::uint32_t reported_tmp_disk = 0;
   std::uint32_t cpu_load = kNoVal32;       // × 100
   std::uint64_t free_memory = kNoVal64;    // MiB

@@ -244,6 +244,8 @@ void fields(codec::Archive& ar, RegisterNode& c) {
   ar("running_steps", c.running_steps);
   ar("energy", c.energy);
   ar("features_offered", c.features_offered, codec::since(kChangesFeatures));
+  ar("cpu_spec_list", c.cpu_spec_list, codec::since(15));
+  ar("mem_spec_limit", c.mem_spec_limit, codec::since(15));
 }
 
 void fields(codec::Archive& ar, NodesSeen::Load& l) {

@@ -184,6 +184,8 @@ struct RegisterNode {
   std::optional<std::vector<RunningStep>> running_steps;  // nothing: not known, in older entries of the log
   model::NodeEnergy energy;
   std::string features_offered;  // that its helpers can set; with these, `features_active` counts
+  std::string cpu_spec_list;     // with SlurmdSpecOverride; empty: as configured
+  std::uint64_t mem_spec_limit = 0;  // likewise
 };
 
 /// What the pings of a round brought, or what nodes said of their energy.

@@ -35,7 +35,8 @@ struct Cred {
   std::string job_alias_list, job_comment, job_constraints;
   TimeS job_end_time;
   std::string job_extra;
-  std::uint16_t job_exclusive = 0, job_oversubscribe = 0;
+  std::uint16_t job_exclusive = kNoVal16;  // kNoVal16 before 26.05
+  std::uint16_t job_oversubscribe = 0;
   std::string job_partition, job_qos, job_reservation;
   std::uint16_t job_restart_cnt = 0;
   TimeS job_start_time;
