@@ -20,7 +20,7 @@ std::string changes_of(const wire::JobRec& wish) {
   if (wish.admin_comment) add("admin_comment", "'" + *wish.admin_comment + "'");
   if (wish.system_comment) add("system_comment", "'" + *wish.system_comment + "'");
   if (!wish.wckey.empty()) add("wckey", "'" + wish.wckey + "'");
-  if (!wish.extra.empty()) add("extra", "'" + wish.extra + "'");
+  if (wish.extra) add("extra", "'" + *wish.extra + "'");
   if (!wish.tres_alloc_str.empty()) add("tres_alloc", "'" + wish.tres_alloc_str + "'");
   return text;
 }

@@ -111,6 +111,8 @@ const std::vector<Migration>& migrations() {
       {10,
        {"ALTER TABLE accounts ADD COLUMN users_coordinate BIGINT NOT NULL DEFAULT 0",
         "ALTER TABLE resources ADD COLUMN last_consumed BIGINT NOT NULL DEFAULT 0",
+        "ALTER TABLE reservations ADD COLUMN time_force BIGINT NOT NULL DEFAULT 0",
+        "ALTER TABLE jobs ADD COLUMN original_sluid BIGINT NOT NULL DEFAULT 0",
         "ALTER TABLE jobs ADD COLUMN exclusive_use VARCHAR(16) NOT NULL DEFAULT ''",
         "ALTER TABLE jobs ADD COLUMN oversubscribe VARCHAR(16) NOT NULL DEFAULT ''"}},
   };

@@ -98,6 +98,7 @@ struct Reservation {
   std::uint64_t flags = 0;
   TimeS start, end;
   double unused_wall = 0;  ///< s
+  TimeS forced;            ///< when it was created, if FORCE_START put its start before that
   bool deleted = false;
 };
 

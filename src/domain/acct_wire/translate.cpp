@@ -184,7 +184,7 @@ wire::AssocRec to_wire(const Assoc& assoc) {
   rec.parent_id = assoc.parent_id;
   rec.is_def = assoc.is_default ? 1 : 0;
   rec.flags = assoc.deleted ? 1 : 0;
-  rec.comment = assoc.comment;
+  if (!assoc.comment.empty()) rec.comment = assoc.comment;
   rec.shares_raw = assoc.shares;
   for (const AssocNumber& each : kAssocNumbers) rec.*each.theirs = assoc.limits.*each.ours;
   for (const AssocTres& each : kAssocTres) rec.*each.theirs = format_tres(assoc.limits.*each.ours);
@@ -196,7 +196,7 @@ wire::AssocRec to_wire(const Assoc& assoc) {
 }
 
 void change(Assoc& assoc, const wire::AssocRec& wish) {
-  if (!wish.comment.empty()) assoc.comment = wish.comment;
+  if (wish.comment) assoc.comment = *wish.comment;
   if (wish.shares_raw == kInfinite32)
     assoc.shares = 1;
   else
@@ -284,7 +284,7 @@ class Words {
 
 std::string in_words(const wire::AssocRec& wish) {
   Words words;
-  if (!wish.comment.empty()) words.quoted("comment", wish.comment);
+  if (wish.comment) words.quoted("comment", *wish.comment);
   words.number("shares", wish.shares_raw == kInfinite32 ? 1 : wish.shares_raw);
   if (wish.is_def == 1) words.add("is_def=1");
   for (const AssocNumber& each : kAssocNumbers) words.number(each.name, wish.*each.theirs);

@@ -176,7 +176,7 @@ struct Config {
   /// The key's value with the TRES that always count behind it.
   std::string accounting_storage_tres = "cpu,mem,energy,node,billing,fs/disk,vmem,pages";
   std::string accounting_storage_type = "accounting_storage/none", accounting_storage_user = "root";
-  bool store_job_comment = false, store_job_env = false, store_job_script = false,
+  bool store_job_comment = false, store_job_env = false, store_job_script = false, store_job_extra = false,
        store_no_stdio = false;  ///< AccountingStoreFlags
   std::string acct_gather_energy_type = "acct_gather_energy/none";
   std::string acct_gather_filesystem_type = "acct_gather_filesystem/none";

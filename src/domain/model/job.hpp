@@ -128,6 +128,7 @@ struct Allocation {
   std::string nodes;                     // the same as a hostlist
   bool whole_node = false;
   std::string resv_ports;  // --resv-ports
+  std::string license_choice;  // of a request with alternatives ("a|b:2"), the one that the job holds
   std::uint32_t total_cpus() const;
   const NodeShare* share_on(NodeId node) const;  ///< null: the job does not have the node
   bool operator==(const Allocation&) const = default;
@@ -244,6 +245,10 @@ struct Job {
   /// The reservations that it is in or asked for, as clients see them.
   const std::string& shown_reservation() const {
     return request->reservation.empty() ? reservation : request->reservation;
+  }
+  /// The licenses that its run holds or held; before a run, those that it requests.
+  const std::string& licenses() const {
+    return allocation && !allocation->license_choice.empty() ? allocation->license_choice : request->licenses.str();
   }
   /// Where a batch job writes: as asked for, or the pattern that stands for its usual file (slurm 24.05).
   std::string std_out_pattern() const {

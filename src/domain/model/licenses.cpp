@@ -5,6 +5,7 @@
 #include <charconv>
 #include <limits>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 namespace flurm::model {
@@ -58,6 +59,20 @@ std::uint64_t license_count(std::string_view text, std::string_view name) {
   while (!text.empty())
     if (const LicenseItem item = take_license(text); item.name == name) sum += item.count.value_or(0);
   return sum;
+}
+
+std::vector<std::string_view> license_alternatives(std::string_view text) {
+  std::vector<std::string_view> items;
+  if (!text.contains('|')) return items;
+  for (const auto item : std::views::split(text, '|'))
+    if (!item.empty()) items.emplace_back(item.begin(), item.end());
+  return items;
+}
+
+std::string all_license_alternatives(std::string_view text) {
+  std::string all(text);
+  std::ranges::replace(all, '|', ',');
+  return all;
 }
 
 bool are_plain_licenses(std::string_view text) {

@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.hpp"
 
@@ -22,6 +23,11 @@ Result<Licenses> parse_licenses(std::string_view text);
 Licenses licenses_of(std::string_view text);
 /// How many of that license the text has.
 std::uint64_t license_count(std::string_view text, std::string_view name);
+
+/// The items of a job's request for one of several licenses, "a:2|b", in order. Empty for any other request.
+std::vector<std::string_view> license_alternatives(std::string_view text);
+/// Such a request as a list of all its items; any other one unchanged.
+std::string all_license_alternatives(std::string_view text);
 
 /// Whether the first release reads it, too: names and counts are not empty, and counts are digits within 32 bits.
 bool are_plain_licenses(std::string_view text);

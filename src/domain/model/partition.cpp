@@ -190,6 +190,8 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("shares_span_devices", s.shares_span_devices, codec::since(15));
   ar("counts_whole_nodes", s.priority.counts_whole_nodes, codec::since(15));
   ar("remote_singletons", s.remote_singletons, codec::since(15));
+  ar("allow_zero_licenses", s.allow_zero_licenses, codec::since(15));
+  ar("fuzzy_licenses", s.fuzzy_licenses, codec::since(15));
   ar("node_sets", s.node_sets, codec::since(15));
   ar("extra_constraints", s.extra_constraints, codec::since(15));
 }

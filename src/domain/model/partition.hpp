@@ -139,6 +139,7 @@ struct Settings {
   std::uint64_t def_mem_per_cpu = 0, max_mem_per_cpu = 0;
   std::uint16_t max_tasks_per_node = 512;
   std::string licenses;  // "lica:8,licb:4"
+  bool allow_zero_licenses = false, fuzzy_licenses = false;  // allow_zero_lic, RemoteFuzzyMatch
   bool select_linear = false;
   std::uint16_t cr_type = 0;  // CR_* bits of SelectTypeParameters
   bool multifactor = false;

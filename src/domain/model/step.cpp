@@ -42,6 +42,12 @@ void fields(codec::Archive& ar, StepRequest& r) {
   ar("srun_pid", r.srun_pid);
   ar("ntasks_per_core", r.ntasks_per_core, codec::since(15));
   ar("launch", codec::bytes(r.launch), codec::since(15));
+  ar("cwd", r.cwd, codec::since(15));
+  ar("std_in", r.std_in, codec::since(15));
+  ar("std_out", r.std_out, codec::since(15));
+  ar("std_err", r.std_err, codec::since(15));
+  ar("container_id", r.container_id, codec::since(15));
+  ar("container_type", r.container_type, codec::since(15));
 }
 
 void fields(codec::Archive& ar, StepShare& s) {

@@ -71,6 +71,7 @@ struct StepRequest {
   std::uint32_t srun_pid = 0;
   std::uint16_t ntasks_per_core = kNoVal16;
   SharedText launch;  // of srun --async: the encoded parameters (translate/async_launch.hpp)
+  SharedText cwd, std_in, std_out, std_err, container_id, container_type;  // only displayed and recorded
   bool operator==(const StepRequest&) const = default;
 };
 

@@ -52,6 +52,7 @@ void fields(codec::Archive& ar, Schedule::Start& s) {
   ar("backfilled", s.backfilled);
   ar("time_limit", s.time_limit);
   ar("boot_features", s.boot_features, codec::since(kChangesFeatures));
+  ar("license_choice", s.license_choice, codec::since(15));
 }
 
 void fields(codec::Archive& ar, Schedule::Wait& w) {

@@ -60,6 +60,7 @@ struct Schedule {
     bool backfilled = false;  // jobs before it wait on
     std::uint32_t time_limit = kNoVal32;  // minutes, where it is to end earlier than it asked for (--time-min)
     std::string boot_features;            // those of its nodes that lack one of them are rebooted to get them
+    std::string license_choice;           // Allocation::license_choice
   };
   struct Wait {
     JobId job;

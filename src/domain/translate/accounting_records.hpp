@@ -42,6 +42,7 @@ struct RecordContext {
   const model::PriorityScale* scale = nullptr;  // with priority/multifactor
   bool own_numbers = false;                     // the controller numbers the records, as slurmdbd wants since 24.11
   bool no_stdio = false;                        // AccountingStoreFlags=no_stdio
+  bool store_extra = false;                     // AccountingStoreFlags=job_extra
 };
 
 wire::DbdJobStart job_start_record(const state::Report& report, const RecordContext& context);

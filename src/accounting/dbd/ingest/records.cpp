@@ -354,7 +354,7 @@ void modify_job(Reporter& reporter, acct::Job job, const wire::JobRec& wish) {
   if (wish.derived_es) job.derived_es = *wish.derived_es;
   if (wish.admin_comment) job.admin_comment = *wish.admin_comment;
   if (wish.system_comment) job.system_comment = *wish.system_comment;
-  keep_new(job.extra, wish.extra);
+  if (wish.extra) job.extra = *wish.extra;
   if (!wish.tres_alloc_str.empty()) {
     acct::TresCounts tres = acct::parse_tres(job.tres_alloc);
     acct::change_tres(tres, acct::parse_tres(wish.tres_alloc_str));

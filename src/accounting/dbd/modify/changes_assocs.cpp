@@ -79,7 +79,7 @@ Outcome add_assocs(const Change& change, const wire::AssocList& message) {
     if (each.cluster.empty() || each.acct.empty())
       return Outcome::refused(Errc::error, "An association needs a cluster and an account");
     if (!has_all_qos(change, each.cluster, each.acct, each.qos_list)) return Outcome::no_right();
-    if (each.comment.size() > acct::Assoc::kCommentMax) return too_long_a_comment();
+    if (each.comment && each.comment->size() > acct::Assoc::kCommentMax) return too_long_a_comment();
     acct::Assoc wish;
     wish.cluster = each.cluster;
     wish.account = each.acct;
@@ -163,7 +163,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
     wish.def_qos_id = message.rec.def_qos_id;
   }
   if (!is_op && !own_default && coordinates.empty()) return Outcome::no_right();
-  if (wish.comment.size() > acct::Assoc::kCommentMax) return too_long_a_comment();
+  if (wish.comment && wish.comment->size() > acct::Assoc::kCommentMax) return too_long_a_comment();
   std::string info = in_words(wish);
   if (!wish.parent_acct.empty())
     info = fmt::format("parent_acct='{}'{}{}", wish.parent_acct, info.empty() ? "" : ", ", info);

@@ -336,6 +336,7 @@ wire::JobRec JobRecords::tell(const acct::Job& job) {
   if (job.sluid) rec.db_index = job.sluid;  // sacct shows this one as the SLUID, the other as the first (slurm 25.11)
   rec.associd = job.assoc_id;
   rec.derived_es = if_any(job.derived_es);
+  rec.extra = if_any(job.extra);
   rec.exitcode = static_cast<std::uint32_t>(job.exit_code);
   rec.jobid = job.job_id;
   rec.jobname = job.name;

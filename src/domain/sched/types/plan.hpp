@@ -58,6 +58,7 @@ struct Placement {
   bool backfilled = false;  // jobs before it wait on, and it does not delay them
   std::uint32_t time_limit = kNoVal32;  // minutes; with less than it asked for (--time-min) it delays nobody
   std::string boot_features;            // that some of its nodes have to be rebooted for
+  std::string license_choice;           // Allocation::license_choice
   bool operator==(const Placement&) const = default;
 };
 

@@ -32,7 +32,8 @@ void fields(codec::Archive& ar, ClusterAccountingRec& m);
 
 struct AssocRec {
   std::optional<std::vector<AccountingRec>> accounting_list;
-  std::string acct, cluster, comment;
+  std::string acct, cluster;
+  std::optional<std::string> comment;  // none: unchanged
   std::uint32_t def_qos_id = kNoVal32, flags = 0, shares_raw = kNoVal32;
   std::string grp_tres_mins, grp_tres_run_mins, grp_tres;
   std::uint32_t grp_jobs = kNoVal32, grp_jobs_accrue = kNoVal32, grp_submit_jobs = kNoVal32, grp_wall = kNoVal32,

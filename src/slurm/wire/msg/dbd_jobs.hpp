@@ -124,7 +124,7 @@ void fields(codec::Archive& ar, DbdStepComplete& m);
 
 /// DBD_NODE_STATE.
 struct DbdNodeState {
-  static constexpr std::uint16_t down = 1, up = 2;  ///< new_state
+  static constexpr std::uint16_t down = 1, up = 2, update = 3;  ///< new_state
   std::string hostlist, extra, instance_id, instance_type, reason;
   std::uint32_t reason_uid = 0;
   std::uint16_t new_state = 0;
@@ -234,7 +234,8 @@ struct JobRec {
   TimeS eligible, end;
   std::string env, exclusive;
   std::uint32_t exitcode = 0;
-  std::string extra, failed_node;
+  std::optional<std::string> extra;  // none: unchanged
+  std::string failed_node;
   std::uint32_t flags = 0, gid = 0, jobid = 0;
   std::string jobname;
   std::uint32_t lft = 0;
