@@ -48,6 +48,7 @@ void fields(codec::Archive& ar, StepRequest& r) {
   ar("std_err", r.std_err, codec::since(15));
   ar("container_id", r.container_id, codec::since(15));
   ar("container_type", r.container_type, codec::since(15));
+  ar("cpus_per_task", r.cpus_per_task, codec::since(15));
 }
 
 void fields(codec::Archive& ar, StepShare& s) {

@@ -70,6 +70,7 @@ struct StepRequest {
   std::uint16_t port = 0;
   std::uint32_t srun_pid = 0;
   std::uint16_t ntasks_per_core = kNoVal16;
+  std::uint16_t cpus_per_task = 0;  // 0: it follows from cpu_count
   SharedText launch;  // of srun --async: the encoded parameters (translate/async_launch.hpp)
   SharedText cwd, std_in, std_out, std_err, container_id, container_type;  // only displayed and recorded
   bool operator==(const StepRequest&) const = default;

@@ -148,6 +148,8 @@ class Planner {
   Result<void> knows_names(const View& view, const model::JobRequest& request);
   Result<void> can_ever_run(const View& view, const model::JobRequest& request, const model::Partition& partition,
                             TimeS now = {});
+  /// How many nodes the last can_ever_run() chose; 0 if it chose none.
+  std::uint32_t trial_nodes() const;
   Result<Forecast> forecast(const View& view, const Limits& limits, const model::Job& job, TimeS now);
   /// A pass, and all that is in the way of one queued job after it; for explain() of sched/types/explain.hpp.
   Explanation examine(const View& view, const Limits& limits, JobId job, TimeS now);
