@@ -1,6 +1,7 @@
 // acct_wire/translate.cpp — one small function per record and direction.
 #include "acct_wire/translate.hpp"
 #include "base/slurm_releases.hpp"
+#include "wire/plugin_data.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -322,7 +323,7 @@ wire::ClusterRec to_wire(const Cluster& cluster) {
   rec.dimensions = cluster.dimensions;
   rec.classification = cluster.classification;
   rec.flags = cluster.flags;
-  rec.plugin_id_select = cluster.plugin_id_select;
+  rec.plugin_id_select = wire::select_plugin_or_default(cluster.plugin_id_select);
   rec.nodes = cluster.nodes;
   rec.tres_str = format_tres(cluster.tres);
   rec.fed_name = cluster.federation;

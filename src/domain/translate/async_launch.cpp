@@ -8,6 +8,7 @@
 #include "sched/steps/step_place.hpp"
 #include "state/format.hpp"
 #include "translate/cred.hpp"
+#include "translate/launch.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -29,11 +30,8 @@ std::uint32_t async_flags(const wire::LaunchParams& p, std::uint32_t of_step) {
 /// The variables that srun sets once it knows the step's layout.
 void export_step_layout(wire::LaunchTasks& launch, const model::Step& step, bool preserve_env) {
   const auto set = [&](std::initializer_list<std::string_view> names, const auto& value) {
-    for (const std::string_view name : names) {
-      const std::string prefix = fmt::format("SLURM_{}=", name);
-      std::erase_if(launch.env, [&](const std::string& each) { return each.starts_with(prefix); });
-      launch.env.push_back(fmt::format("{}{}", prefix, value));
-    }
+    for (const std::string_view name : names)
+      set_variable(launch.env, fmt::format("SLURM_{}", name), fmt::format("{}", value));
   };
   std::vector<std::size_t> tasks;
   tasks.reserve(launch.tasks.size());

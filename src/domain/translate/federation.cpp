@@ -45,11 +45,8 @@ wire::ClusterRec member_record(const fed::Federation& federation, const fed::Mem
                           .fed_state = member.state,
                           .flags = member.flags,
                           .name = member.name,
-                          .plugin_id_select = member.select_plugin,
+                          .plugin_id_select = wire::select_plugin_or_default(member.select_plugin),
                           .rpc_version = member.version};
-  // Protocols since 24.05 do not carry it, but an older srun crashes without one.
-  if (member.select_plugin == 0 || member.select_plugin == kNoVal32)
-    record.plugin_id_select = wire::select_plugin_id("select/cons_tres");
   if (!member.features.empty()) record.fed_feature_list = member.features;
   if (const fed::Sibling* sibling = federation.sibling(member.id); sibling && sibling->reachable) {
     record.fed_send_open = record.fed_sync_sent = true;

@@ -16,13 +16,6 @@ namespace {
 
 using model::Job;
 
-void set_variable(std::vector<std::string>& environment, std::string_view name, std::string_view value) {
-  std::erase_if(environment, [&](std::string_view entry) {
-    return entry.starts_with(name) && entry.substr(name.size()).starts_with('=');
-  });
-  environment.push_back(fmt::format("{}={}", name, value));
-}
-
 /// What the script is told of all components. Source: slurm 22.05 src/slurmctld/job_scheduler.c _set_het_job_env().
 void add_components(std::vector<std::string>& environment, const state::ClusterState& state, const Job& leader) {
   for (JobId id : leader.het->components) {
@@ -65,6 +58,13 @@ void put_node_name(std::string& pattern, const std::string& node) {
 }
 
 }  // namespace
+
+void set_variable(std::vector<std::string>& environment, std::string_view name, std::string_view value) {
+  std::erase_if(environment, [&](std::string_view entry) {
+    return entry.starts_with(name) && entry.substr(name.size()).starts_with('=');
+  });
+  environment.push_back(fmt::format("{}={}", name, value));
+}
 
 wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& job, const UserRecord& user, TimeS now,
                                   std::uint16_t version) {

@@ -8,6 +8,9 @@
 
 namespace flurm::ctld {
 
+/// Sets `name` in a list of NAME=VALUE.
+void set_variable(std::vector<std::string>& environment, std::string_view name, std::string_view value);
+
 /// REQUEST_BATCH_JOB_LAUNCH without its signature: cred.signed_bytes is set for `version`, cred.signature is not.
 /// Source: slurm 22.05 src/slurmctld/job_scheduler.c build_launch_job_msg().
 wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const model::Job& job, const UserRecord& user,

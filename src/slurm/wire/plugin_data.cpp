@@ -2,10 +2,15 @@
 #include "wire/plugin_data.hpp"
 
 #include "base/slurm_releases.hpp"
+#include "base/types.hpp"
 
 namespace flurm::wire {
 
 using codec::since, codec::until, codec::unused;
+
+std::uint32_t select_plugin_or_default(std::uint32_t reported) {
+  return reported == 0 || reported == kNoVal32 ? kSelectPlugin : reported;
+}
 
 std::uint32_t select_plugin_id(std::string_view select_type) {
   if (select_type == "select/cons_res") return 101;

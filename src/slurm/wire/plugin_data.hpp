@@ -11,6 +11,8 @@ namespace flurm::wire {
 inline constexpr std::uint32_t kSelectPlugin = 109;
 /// That of any SelectType (slurm 22.05 slurm/slurm.h enum select_plugin_type); 0: there is none of that name.
 std::uint32_t select_plugin_id(std::string_view select_type);
+/// For a cluster's record. Controllers since 24.05 do not report their plugin, but older clients need one.
+std::uint32_t select_plugin_or_default(std::uint32_t reported);
 
 /// Protocol 22.05 only: the plugin's number, and no data behind it. Other numbers are read and forgotten.
 void select_jobinfo(codec::Archive& ar);

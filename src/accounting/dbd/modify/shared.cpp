@@ -7,7 +7,6 @@
 #include "dbd/modify/changes.hpp"
 #include "dbd/query/answers.hpp"
 #include "fmt/format.h"
-#include "wire/plugin_data.hpp"
 
 namespace flurm::dbd {
 
@@ -169,8 +168,6 @@ wire::FederationList tell_federations(const acct::Books& books) {
     wire::FederationRec rec{.name = name, .flags = each->flags, .cluster_list = std::vector<wire::ClusterRec>()};
     for (const auto& [member, cluster] : books.clusters.rows())
       if (!cluster->deleted && cluster->federation == name) rec.cluster_list->push_back(to_wire(*cluster));
-    for (wire::ClusterRec& member : *rec.cluster_list)  // as in get_clusters()
-      if (member.plugin_id_select == 0) member.plugin_id_select = wire::select_plugin_id("select/cons_tres");
     answer.list.push_back({std::move(rec)});
   }
   return answer;

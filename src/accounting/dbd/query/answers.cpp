@@ -17,7 +17,6 @@
 #include "dbd/common/wanted.hpp"
 #include "fmt/format.h"
 #include "model/node.hpp"
-#include "wire/plugin_data.hpp"
 
 namespace flurm::dbd {
 
@@ -83,8 +82,6 @@ wire::ClusterList get_clusters(const Question& question, const wire::ClusterCond
     wire::ClusterRec rec = to_wire(*each);
     // Clients speak to the controller in this protocol, and none of them one later than its own.
     rec.rpc_version = std::min(rec.rpc_version, question.version);
-    // Later controllers do not say it, and earlier clients want to know it.
-    if (rec.plugin_id_select == 0) rec.plugin_id_select = wire::select_plugin_id("select/cons_tres");
     if (const acct::Assoc* root = question.books->account_assoc(name, "root"))
       rec.root_assoc = tell_assoc(*question.books, {root, 1, 0});
     answer.list.push_back(std::move(rec));
