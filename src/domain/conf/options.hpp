@@ -49,7 +49,7 @@ struct ControllerOptions {
        enable_expedited_requeue = false, preempt_send_user_signal = false, user_resv_delete = false;
   std::optional<double> node_reg_mem_percent;  ///< 100 where no number is given
   bool cloud_dns = false, cloud_reg_addrs = false, idle_on_node_suspend = false, reboot_from_controller = false;
-  std::uint32_t power_save_interval = 10, power_save_min_interval = 0;  ///< seconds
+  std::uint32_t power_save_interval = 1, power_save_min_interval = 0;  ///< seconds
   bool enable_stepmgr = false;
 };
 struct NodeOptions {

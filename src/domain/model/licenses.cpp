@@ -69,12 +69,6 @@ std::vector<std::string_view> license_alternatives(std::string_view text) {
   return items;
 }
 
-std::string all_license_alternatives(std::string_view text) {
-  std::string all(text);
-  std::ranges::replace(all, '|', ',');
-  return all;
-}
-
 bool are_plain_licenses(std::string_view text) {
   while (!text.empty())
     if (!take_license(text).is_plain) return false;

@@ -1,6 +1,7 @@
 // model/licenses.hpp — lists of licenses as slurm.conf, jobs and reservations have them: "matlab:2,ansys".
 //
 // Commas or semicolons part the items, and empty ones are skipped. A count follows ':' or '='; without one it is 1.
+// A job may separate all its items with '|' instead. Such a list counts as all of them until the job holds one.
 // Source: slurm 22.05 src/slurmctld/licenses.c _build_license_list().
 #pragma once
 #include <cstdint>
@@ -26,8 +27,6 @@ std::uint64_t license_count(std::string_view text, std::string_view name);
 
 /// The items of a job's request for one of several licenses, "a:2|b", in order. Empty for any other request.
 std::vector<std::string_view> license_alternatives(std::string_view text);
-/// Such a request as a list of all its items; any other one unchanged.
-std::string all_license_alternatives(std::string_view text);
 
 /// Whether the first release reads it, too: names and counts are not empty, and counts are digits within 32 bits.
 bool are_plain_licenses(std::string_view text);

@@ -124,6 +124,7 @@ void fields(codec::Archive& ar, FeatureRule& r) {
   ar("exclusive", r.exclusive);
   ar("boot_users", r.boot_users);
   ar("boot_time_s", r.boot_time_s);
+  ar("cycles_cloud_nodes", r.cycles_cloud_nodes, codec::since(15));
 }
 
 void fields(codec::Archive& ar, Settings& s) {
@@ -192,6 +193,7 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("remote_singletons", s.remote_singletons, codec::since(15));
   ar("allow_zero_licenses", s.allow_zero_licenses, codec::since(15));
   ar("fuzzy_licenses", s.fuzzy_licenses, codec::since(15));
+  ar("reserves_for_subaccounts", s.reserves_for_subaccounts, codec::since(15));
   ar("node_sets", s.node_sets, codec::since(15));
   ar("extra_constraints", s.extra_constraints, codec::since(15));
 }

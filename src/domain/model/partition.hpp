@@ -109,6 +109,7 @@ struct FeatureRule {
   std::vector<std::string> exclusive;   // comma lists, of each of which a job can have one
   std::vector<std::string> boot_users;  // names or numbers of those whose jobs may change them; empty: all
   std::uint32_t boot_time_s = 0;
+  bool cycles_cloud_nodes = false;  // there is no RebootProgram: cloud nodes get features only when they power up
   bool enabled() const { return !changeable.empty(); }
   bool changes(std::string_view feature) const;
   bool lets_boot(const JobRequest& request) const;
@@ -140,6 +141,7 @@ struct Settings {
   std::uint16_t max_tasks_per_node = 512;
   std::string licenses;  // "lica:8,licb:4"
   bool allow_zero_licenses = false, fuzzy_licenses = false;  // allow_zero_lic, RemoteFuzzyMatch
+  bool reserves_for_subaccounts = false;                     // the Accounts of a reservation include those below them
   bool select_linear = false;
   std::uint16_t cr_type = 0;  // CR_* bits of SelectTypeParameters
   bool multifactor = false;

@@ -27,8 +27,9 @@ struct Report {
     reservation_new,
     reservation_changed,  // began at `start_before` until now
     reservation_gone,
-    flush_jobs,  // nothing that the daemon takes for running does
-    unsent,      // `message`, which slurmctld could not deliver before it was taken over
+    flush_jobs,     // nothing that the daemon takes for running does
+    unsent,         // `message`, which slurmctld could not deliver before it was taken over
+    node_instance,  // the instance ID, instance type or extra field of `node` changed
   };
   std::uint64_t number = 0;    // 1, 2, …; those of steps may have been dropped
   std::uint64_t sequence = 0;  // ClusterState::sequence of the command that it is of

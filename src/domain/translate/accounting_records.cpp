@@ -424,6 +424,7 @@ std::string report_message(const Report& report, const RecordContext& c, std::ui
       return packed(MsgType::DBD_STEP_COMPLETE, step_end_record(report, c));
     case Report::Kind::node_down:
     case Report::Kind::node_up:
+    case Report::Kind::node_instance:
       return packed(MsgType::DBD_NODE_STATE, node_record(report, c));
     case Report::Kind::reservation_new:
       return packed(MsgType::DBD_ADD_RESV, reservation_record(report, c));

@@ -70,7 +70,7 @@ class Controller(unittest.TestCase):
             wait_for(lambda: "ResumeTimeout" in c.node("n1").get("Reason", ""), 60, "the end of ResumeTimeout")
 
     def test_power_save_intervals(self):
-        """With the default intervals, n2 would be suspended within 11 s."""
+        """With the default intervals, n2 would be suspended within 3 s."""
         for options in "power_save_interval=600", "power_save_interval=1,power_save_min_interval=600":
             with Configured(*POWER[:2], "SlurmctldParameters=" + options, "SuspendTime=1", "SuspendExcNodes=n1",
                             scripts=OFF, nodes=2) as c:

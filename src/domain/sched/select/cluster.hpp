@@ -34,6 +34,7 @@ struct NodeInfo {
   std::uint64_t real_memory_mib = 0;
   std::uint32_t tmp_disk_mib = 0, weight = 1;
   bool usable = false;
+  bool may_boot = true;  // for other features
   std::vector<model::GresPool> gres;
   std::uint32_t kind = 0;  // nodes of one kind have the same sockets, cores, and CPUs per core
   NodeIndex twin = 0;      // the first of the nodes in a row that offer the same when they are idle
@@ -100,6 +101,7 @@ class Cluster {
   model::McsSelect mcs_select() const { return mcs_select_; }
   bool spec_cores_first() const { return spec_cores_first_; }
   const model::Licenses& licenses() const { return licenses_; }
+  bool allows_zero_licenses() const { return allows_zero_licenses_; }
 
   /// The hostlist of a set of nodes.
   std::string hostlist(const Bitmap& nodes) const;
@@ -124,6 +126,7 @@ class Cluster {
   std::map<NodeIndex, NodeExtra> extras_;
   std::vector<PartitionInfo> partitions_;
   model::Licenses licenses_;
+  bool allows_zero_licenses_ = false;
   bool preempts_by_partition_ = false, spec_cores_first_ = false;
   model::McsSelect mcs_select_ = model::McsSelect::never;
 };
