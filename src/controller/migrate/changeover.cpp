@@ -102,6 +102,7 @@ Driver::Step Driver::adopt(handover::Import import) {
 Driver::Step Driver::stop_slurm(Migration migration) {
   const auto config = c_.config;
   const StateFolder files = folder();
+  FLURM_AWAIT_VOID(quiesce_slurm());
   auto fence = [&] { return files.set_fence(true, config->cluster_name); };
   FLURM_AWAIT_VOID(io::on_slow_worker(c_.loop, fence));
   const Slurm primary = Slurm::of(client_, migration);
@@ -162,13 +163,15 @@ Driver::Step Driver::stop_slurm(Migration migration) {
 }
 
 Driver::Step Driver::take_over() {
-  const Migration from = state()->migration;
+  Migration from = state()->migration;
   const bool may_give_up = from.phase == Phase::stopping_slurm;
   Result<handover::Import> found;
   if (may_give_up) {
     auto stopping = stop_slurm(from);
     const Result<void> stopped = co_await stopping;
     if (!stopped) found = fail(stopped.error());
+    from = state()->migration;  // with the paused partitions
+    if (from.phase != Phase::stopping_slurm) co_return Result<void>();
   }
   if (found) {
     auto importing = import(handover::Part::all);
@@ -221,7 +224,7 @@ Driver::Step Driver::write_back() {
 }
 
 Driver::Step Driver::await_slurm() {
-  const Migration from = state()->migration;
+  Migration from = state()->migration;
   const auto config = c_.config;
   const StateFolder files = folder();
   auto open = [&]() -> Result<bool> {
@@ -239,6 +242,8 @@ Driver::Step Driver::await_slurm() {
     co_return Result<void>();
   }
   FLURM_AWAIT(const Lists lists, slurm.lists());
+  FLURM_AWAIT_VOID(resume_partitions(slurm, lists));
+  from.paused_partitions.clear();
   auto comparing = io::on_slow_worker(c_.loop, [&] {
     std::set<std::string, std::less<>> kept;
     for (const wire::JobInfo& job : lists.jobs.job_array)

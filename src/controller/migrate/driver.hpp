@@ -72,6 +72,11 @@ class Driver {
   Step follow_copy();
   io::Task<> keep_slurm_registered();
 
+  // quiesce.cpp
+  Step quiesce_slurm();
+  Step pause_partitions(Slurm slurm);
+  Step resume_partitions(Slurm slurm, const Lists& lists);
+
   // changeover.cpp
   io::Task<Result<handover::Import>> import(handover::Part part);
   Step adopt(handover::Import import);

@@ -49,6 +49,14 @@ io::Task<Result<Slurm::Found>> Slurm::probe() const {
   co_return fail(response.error());
 }
 
+io::Task<Result<wire::JobInfoArray>> Slurm::jobs() const {
+  const std::string all = codec::pack(wire::JobInfoRequest{.show_flags = wire::show_all}, version);
+  FLURM_AWAIT(const rpc::Response response, ask(wire::MsgType::REQUEST_JOB_INFO, all));
+  wire::JobInfoArray list;
+  if (const Result<void> taken = take_list(response, list); !taken) co_return fail(taken.error());
+  co_return list;
+}
+
 io::Task<Result<Lists>> Slurm::lists() const {
   using enum wire::MsgType;
   FLURM_AWAIT(const Found found, probe());
@@ -58,13 +66,11 @@ io::Task<Result<Lists>> Slurm::lists() const {
     co_return fail(Errc::einval, "{} is a FLURM controller: set SlurmAddress in flurm.conf to the address of slurmctld",
                    address.text());
   const std::string all = codec::pack(wire::NodeInfoRequest{.show_flags = wire::show_all}, version);
-  const std::string all_jobs = codec::pack(wire::JobInfoRequest{.show_flags = wire::show_all}, version);
-  FLURM_AWAIT(const rpc::Response jobs, ask(REQUEST_JOB_INFO, all_jobs));
+  FLURM_AWAIT(wire::JobInfoArray all_jobs, jobs());
   FLURM_AWAIT(const rpc::Response nodes, ask(REQUEST_NODE_INFO, all));
   FLURM_AWAIT(const rpc::Response partitions, ask(REQUEST_PARTITION_INFO, all));
   co_return [&]() -> Result<Lists> {
-    Lists lists;
-    FLURM_TRY_VOID(take_list(jobs, lists.jobs));
+    Lists lists{.jobs = std::move(all_jobs)};
     FLURM_TRY_VOID(take_list(nodes, lists.nodes));
     FLURM_TRY_VOID(take_list(partitions, lists.partitions));
     return lists;

@@ -40,6 +40,7 @@ struct Slurm {
   io::Task<Result<void>> order(wire::MsgType type, std::string body) const;
   /// `nobody` only where the machine says so: behind silence it may well run.
   io::Task<Result<Found>> probe() const;
+  io::Task<Result<wire::JobInfoArray>> jobs() const;
   io::Task<Result<Lists>> lists() const;
 };
 

@@ -67,6 +67,8 @@ std::vector<model::Partition> read_partitions(Reading& in, const slurm::Partitio
     partition.nodesets = state::node_sets_in(in.state.settings, record.nodes);
     if (std::ranges::count(in.state.migration.closed_partitions, record.name) != 0)
       partition.state_up |= partition_state::submit;
+    if (std::ranges::count(in.state.migration.paused_partitions, record.name) != 0)
+      partition.state_up |= partition_state::sched;
     if (!known)
       in.out.notes.push_back(
           fmt::format("partition {}: not in slurm.conf; it exists only until that file is reread", record.name));

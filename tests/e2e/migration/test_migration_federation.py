@@ -2,6 +2,8 @@
 
 import os
 import re
+import signal
+import subprocess
 import unittest
 
 from harness.cluster import wait_for
@@ -105,6 +107,34 @@ class FederationMember(unittest.TestCase):
             # Slurm sends no revocation while disconnected, and slurmctld does not make up for it. FLURM must.
             self.expect_one_run_each(keeps_copies_of_b=self.a if verb == "roll-back" else None)
             self.set_late("down")
+
+    def test_takeover_waits_for_revocations(self):
+        a, b, c = self.all
+        job = self.submit(a, "abc", "-plate")
+        for member in self.all:
+            member.wait_record(job, JobState="PENDING")
+        a.migrate("shadow")
+        for sibling in b, c:
+            os.kill(sibling.pid("slurmctld"), signal.SIGSTOP)
+        try:
+            a.run("scontrol", "update", "partition=late", "state=up")
+            wait_for(lambda: a.runs(job), 75, "the start")
+            takeover = a.spawn(*a.migrate_command("take-over"), stdout=subprocess.DEVNULL)
+            wait_for(lambda: a.partition("late")["State"] == "DOWN", 60, "the paused partition")
+        finally:
+            for sibling in b, c:
+                os.kill(sibling.pid("slurmctld"), signal.SIGCONT)
+        self.assertEqual(takeover.wait(180), 0)
+        self.assertEqual(a.run("sinfo", "-aho%R %a").split(), ["debug", "up", "late", "up"])
+        self.set_late("up")
+        self.expect_one_run_each()
+
+    def test_failed_takeover_restores_the_partitions(self):
+        self.a.migrate("shadow")
+        os.mkdir(self.a.state_dir + "/clustername.flurm")  # prevents the fence
+        self.assertNotEqual(self.a.try_migrate("take-over").returncode, 0)
+        self.assertTrue(os.path.exists(self.a.state_dir + "/fed_mgr_state"), "slurmctld did not save its state")
+        wait_for(lambda: self.a.run("sinfo", "-aho%R %a").split() == ["debug", "up", "late", "down"], 60, "the states")
 
     def test_job_that_a_sibling_started_while_slurmctld_was_down(self):
         job = self.submit(self.a, "abc", "-plate")
