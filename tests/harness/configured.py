@@ -31,3 +31,13 @@ class Configured(SideBySide):
 
     def wait_log(self, daemon, text):
         wait_for(lambda: text in self.log(daemon), 60, f"{text!r} in the log of {daemon}")
+
+
+class WithAccounting(Configured):
+    """With flurmdbd on SQLite."""
+
+    def configure(self):
+        self.extra += ("\nAccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageHost=127.0.0.1\n"
+                       f"AccountingStoragePort={self.dbd_port}\nAccountingStoragePass={self.dir}/munge/socket\n")
+        super().configure()
+        self.start_sqlite_dbd()

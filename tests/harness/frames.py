@@ -64,9 +64,9 @@ def receive(connection):
         return stream.read(*struct.unpack(">I", stream.read(4)))
 
 
-def ask(cluster, kind, body, user=None):
+def ask(cluster, kind, body, user=None, version=VERSION):
     """Type and body of the controller's answer."""
-    request = frame(cluster, kind, body, user)
+    request = frame(cluster, kind, body, user, version=version)
     with connect(setting(cluster, "SlurmctldPort")) as connection:
         connection.sendall(request)
         answer = receive(connection)

@@ -52,7 +52,7 @@ constexpr DebugFlag kFlags[] = {
     {"Namespace, JobContainer", 24, "noded.namespace", "a job's private directories"},
     {"Network", 10, "rpc.accepted rpc.frame rpc.answer", "connections, and the size of each frame that is read"},
     {"NetworkRaw", 4, "rpc.raw", "the first 256 bytes of each request body, which may contain users' secrets"},
-    {"NO_CONF_HASH", 5, "", "slurm.conf mismatches between daemons are never logged"},
+    {"NO_CONF_HASH", 5, "", "suppresses the warning node.config_differs"},
     {"NodeFeatures", 47, "trace.features", "changes of a node's features"},
     {"Power", 42, "power.*", "nodes that are suspended and resumed"},
     {"Priority", 11, "trace.priority", "changes of a job's stored priority"},

@@ -100,6 +100,7 @@ void Core::end(Result<void> result) {
 }
 
 io::Task<> Core::close() {
+  daemon_triggers_.reset();
   migration_.stop();
   if (membership_tracker_) membership_tracker_->stop();
   if (tie_breaker_) tie_breaker_->stop();
@@ -229,6 +230,7 @@ io::Task<Result<void>> Core::start() {
   });
   if (!listening) co_return std::unexpected(listening.error());
   server_ = std::move(*listening);
+  daemon_triggers_.emplace(controller_, *link_, *log_, membership_.members.front().id);
   move_ports();
   const auto state = replica_.snapshot();
   log(Level::info, "ctld.started",

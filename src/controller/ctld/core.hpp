@@ -14,6 +14,7 @@
 #include "conf/flurm_conf.hpp"
 #include "conf/other_conf.hpp"
 #include "ctld/config_files.hpp"
+#include "ctld/daemon_triggers.hpp"
 #include "ctld/primary_programs.hpp"
 #include "daemon/sack_server.hpp"
 #include "handlers/context/controller.hpp"
@@ -174,6 +175,7 @@ class Core final : private ControllerProcess {
   std::optional<LeaderProxy> leader_proxy_;
   std::optional<StateHashCheck> state_hash_check_;
   std::optional<Formats> formats_;
+  std::optional<DaemonTriggers> daemon_triggers_;
   std::unique_ptr<rpc::Server> server_;
   std::unique_ptr<daemon::SackServer> sack_server_;  // users' programs get their credentials there
   io::Timer removal_;  // is announced, and should come

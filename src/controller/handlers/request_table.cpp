@@ -4,6 +4,7 @@
 #include <map>
 
 #include "auth/users.hpp"
+#include "handlers/access/visibility.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/federation/redirect.hpp"
 #include "io/worker.hpp"
@@ -212,6 +213,10 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
       return user && (!groups_too || users.group_names_of(*user));
     });
     co_await look_up;
+  }
+  if (visibility_needs_groups(controller, call)) {
+    auto refreshing = refresh_groups(controller, call.uid);
+    co_await refreshing;
   }
   if (!may_send(controller, call.uid, route.sender)) {
     log(Level::warn, "rpc.not_allowed",

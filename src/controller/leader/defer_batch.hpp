@@ -9,7 +9,7 @@ namespace flurm::ctld {
 inline bool defers_batch(const ControllerContext& context) {
   const std::uint16_t flags = context.config->prolog_flags;
   return flags & conf::kPrologDeferBatch && !(flags & conf::kPrologNoHold) &&
-         context.replica.format() >= state::kFederates;
+         context.replica.format() >= state::kHasPrologFlags;
 }
 
 }  // namespace flurm::ctld

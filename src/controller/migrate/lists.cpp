@@ -6,6 +6,7 @@
 
 #include "codec/unpack.hpp"
 #include "handlers/access/privacy.hpp"
+#include "handlers/access/visibility.hpp"
 #include "handlers/request_table.hpp"
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/job_state.hpp"
@@ -27,25 +28,21 @@ std::uint16_t ask_for_all(rpc::Request& request) {
 struct Joiner {
   ctld::Replica::Snapshot ours, copy;
   ctld::JobPrivacy privacy;
-  bool shows_hidden;
+  ctld::Visibility visibility;
 
-  bool shows_partition(const std::string& name) const {
-    const model::Partition* partition = shows_hidden ? nullptr : ours->partition(name);
-    return !partition || !(partition->flags & model::partition_flag::hidden);
-  }
   bool shows_job(JobId id) const {
     return privacy.shows_all() || (copy && copy->job(id) && privacy.shows(*copy->job(id)));
   }
 
   void join(wire::JobInfoArray& all, wire::JobInfoArray& own) const {
     std::erase_if(all.job_array, [&](const auto& job) {
-      return !shows_partition(job.partition) || !privacy.shows(job.user_id, job.account, job.mcs_label);
+      return !visibility.shows_any(job.partition) || !privacy.shows(job.user_id, job.account, job.mcs_label);
     });
     std::ranges::move(own.job_array, std::back_inserter(all.job_array));
   }
   void join(wire::JobStepInfoResponse& all, wire::JobStepInfoResponse& own) const {
     std::erase_if(all.job_steps, [&](const auto& step) {
-      return !shows_partition(step.partition) || !shows_job(step.step_id.job_id);
+      return !visibility.shows_any(step.partition) || !shows_job(step.step_id.job_id);
     });
     std::ranges::move(own.job_steps, std::back_inserter(all.job_steps));
   }
@@ -60,7 +57,7 @@ struct Joiner {
         each = std::move(own.node_array[node->id]);
   }
   void join(wire::PartitionInfoArray& all, wire::PartitionInfoArray&) const {
-    std::erase_if(all.partition_array, [&](const auto& each) { return !shows_partition(each.name); });
+    std::erase_if(all.partition_array, [&](const auto& each) { return !visibility.shows_any(each.name); });
     for (wire::PartitionInfo& each : all.partition_array)
       if (std::ranges::count(ours->migration.closed_partitions, each.name) != 0)
         each.state_up |= partition_state::submit;
@@ -105,7 +102,7 @@ io::Task<ctld::Answer> joined_list(ctld::Controller& controller, Slurm slurm, ct
     co_return own;
   if (theirs->type() != own.type) co_return rc_answer(call, Errc::controller_unreachable);
   Joiner joiner{ours, controller.with_slurms, ctld::JobPrivacy(controller, call.uid),
-                (flags & show_all) != 0 || controller.is_operator(call.uid)};
+                ctld::Visibility(controller, *ours, call.uid, static_cast<std::uint16_t>(flags))};
   ctld::Answer both{.type = own.type};
   both.make_body = [joiner = std::move(joiner), theirs = std::move(*theirs), own = std::move(own)]() mutable {
     const std::string body = own.make_body ? own.make_body() : std::move(own.body);

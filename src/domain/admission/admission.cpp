@@ -65,13 +65,20 @@ Result<Partitions> asked_partitions(const state::ClusterState& state, const wire
   return open;
 }
 
+bool allows_groups(const model::Partition& partition, const std::vector<std::string>& groups) {
+  return partition.allow_groups.empty() || partition.allow_groups == "ALL" ||
+         shares_name(partition.allow_groups, groups);
+}
+
+bool groups_matter(const state::ClusterState& state) {
+  return !std::ranges::all_of(state.partitions, [](const auto& partition) { return allows_groups(*partition, {}); });
+}
+
 Errc bars_user(const model::Partition& partition, const Owner& owner, std::uint32_t user_id, bool privileged) {
   namespace flag = model::partition_flag;
   if (partition.flags & flag::root_only && !privileged) return Errc::access_denied;
   if (partition.flags & flag::no_root && user_id == 0) return Errc::user_id_missing;
-  const bool selective = !partition.allow_groups.empty() && partition.allow_groups != "ALL" && user_id != 0;
-  if (selective && !shares_name(partition.allow_groups, owner.groups))
-    return Errc::job_missing_required_partition_group;
+  if (user_id != 0 && !allows_groups(partition, owner.groups)) return Errc::job_missing_required_partition_group;
   return Errc::success;
 }
 

@@ -24,6 +24,10 @@ std::string partition_names(const Partitions& partitions);
 
 /// Whether the partition is for this user at all; `privileged`: an operator asks. Else as Admission::enter().
 Errc bars_user(const model::Partition& partition, const Owner& owner, std::uint32_t user_id, bool privileged);
+/// Whether AllowGroups admits a user with these groups.
+bool allows_groups(const model::Partition& partition, const std::vector<std::string>& groups);
+/// Whether any partition has AllowGroups.
+bool groups_matter(const state::ClusterState& state);
 
 /// The partitions that the request names, or that of its reservation, or the default one; an alternate in the place of
 /// one that takes no jobs. Errors: invalid_partition_name with Slurm's words for the user, default_partition_not_set,

@@ -46,6 +46,10 @@ std::string ignored_options_warning(const wire::JobDesc& desc) {
   if (desc.tres_freq && !desc.tres_freq->empty()) ignored.emplace_back("--gpu-freq");
   if (desc.mem_update_delay != kNoVal16 && desc.mem_update_delay != 0) ignored.emplace_back("--mem-update");
   if (desc.power_flags != 0) ignored.emplace_back("--power");
+  if (desc.network && !desc.network->empty()) ignored.emplace_back("--network");
+  if (desc.wait_all_nodes == 0 && desc.script) ignored.emplace_back("--wait-all-nodes=0");
+  if (desc.ntasks_per_board != 0 && desc.ntasks_per_board < kNoVal16) ignored.emplace_back("ntasks_per_board");
+  if (desc.restart_cnt != 0 && desc.restart_cnt != kNoVal16) ignored.emplace_back("restart_cnt");
   return ignored.empty() ? "" : fmt::format("warning: not implemented, and ignored: {}", fmt::join(ignored, ", "));
 }
 

@@ -91,6 +91,11 @@ std::uint16_t format_of(const Command& command) {
   if (const auto* use = std::get_if<UseFormat>(&command)) return use->format;
   if (const auto* update = std::get_if<UpdateNodes>(&command); update && (update->resume_after_s || update->topology))
     return 15;
+  if (const auto* update = std::get_if<UpdateNodes>(&command);
+      update && update->state == model::node_flag::dynamic_future)
+    return kMapsFutureNodes;
+  if (const auto* cancel = std::get_if<CancelJobs>(&command); cancel && !cancel->admin_comment.empty())
+    return kHonorsKillFlags;
   if (const auto* reboot = std::get_if<RebootNodes>(&command); reboot && reboot->force) return 15;
   if (const auto* update = std::get_if<UpdateNodes>(&command); update && (update->instance_id || update->instance_type))
     return 11;

@@ -7,6 +7,7 @@
 #include "base/hostlist.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
+#include "state/reboot.hpp"
 
 namespace flurm::state {
 namespace {
@@ -29,7 +30,6 @@ struct Pulled {
 };
 
 bool down(const Node& node) { return node.base == model::NodeBase::down; }
-bool in_service(const Node& node) { return !down(node) && !node.has(node_flag::drain | node_flag::fail); }
 bool drained(const Node& node) {
   return node.has(node_flag::drain | node_flag::fail) && node.jobs.empty() && node.completing_jobs.empty();
 }
@@ -118,6 +118,8 @@ std::string_view daemon_event_name(std::uint32_t what) {
       return "primary_database_failure";
     case event::database_back:
       return "primary_database_resumed_operation";
+    case event::burst_buffer:
+      return "burst_buffer";
     default:
       return "";
   }
@@ -158,7 +160,7 @@ void note_node_change(ClusterState& state, const Node& before, const Node& after
   if (down(before) && !down(after)) note(event::up);
   if (state.format < kTriggersOnDraining) return;
   if (!before.has(node_flag::drain) && after.has(node_flag::drain)) note(event::draining);
-  if (!in_service(before) && in_service(after)) note(event::resume);
+  if (out_of_service(before) && !out_of_service(after)) note(event::resume);
 }
 
 bool triggers_due(const ClusterState& state, TimeS now) {

@@ -213,6 +213,12 @@ std::optional<std::string> Users::cached_group_name(gid_t gid) const {
   return *it->second.answer;
 }
 
+bool Users::has_current_groups(uid_t uid) const {
+  const std::scoped_lock lock(mutex_);
+  const auto it = groups_.find(uid);
+  return it != groups_.end() && it->second.until_ms > now_ms();
+}
+
 std::optional<std::vector<std::string>> Users::cached_groups_of(uid_t uid) const {
   std::vector<gid_t> groups;
   {

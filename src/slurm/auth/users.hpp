@@ -58,6 +58,8 @@ class Users {
   std::optional<std::string> cached_group_name(gid_t gid) const;
   /// Their names, of those that were asked for by name.
   std::optional<std::vector<std::string>> cached_groups_of(uid_t uid) const;
+  /// Whether groups_of() has a result that has not expired.
+  bool has_current_groups(uid_t uid) const;
 
   /// Who a user of another machine is, whom this one's name service need not know: goes before what that says, until
   /// told otherwise. group_names: as long as gids.

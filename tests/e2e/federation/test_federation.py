@@ -103,6 +103,14 @@ class Federation(unittest.TestCase):
     def test_the_exit_code_reaches_the_origin(self):
         self.a.wait_record(self.submit("--cluster-constraint=remote", script="exit 3"), ExitCode="3:0")
 
+    def test_a_copy_keeps_its_owner_and_source(self):
+        job = self.pending_everywhere()
+        self.b.wait_record(job, UserId="daemon(1)", GroupId="daemon(1)", FedViableSiblings="a,b,c",
+                           **{"AllocNode:Sid": self.a.record(job)["AllocNode:Sid"]})
+        self.a.run("scontrol", "update", "job", job, "clusters=a,b")
+        self.b.wait_record(job, FedViableSiblings="a,b")
+        self.a.run("scancel", job)
+
     def test_srun_and_salloc(self):
         for words in (["srun", "--cluster-constraint=b"], ["salloc", "--cluster-constraint=b", "srun"]):
             self.assertEqual(self.a.run(*words, "printenv", "SLURMD_NODENAME", user=USER), "b1\n")

@@ -2,6 +2,7 @@
 
 import contextlib
 import re
+import socket
 import struct
 import unittest
 
@@ -43,20 +44,20 @@ def batch_codes(connection, *messages):
 class SiblingMessages(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.a, b = cls.enterClassContext(federation(["flurm", "flurm"], "flurm"))
-        for member in cls.a, b:
+        cls.a, cls.b = cls.enterClassContext(federation(["flurm", "flurm"], "flurm"))
+        for member in cls.a, cls.b:
             member.set_partition("down")
         cls.job = cls.a.submit("--wrap=true")
-        b.wait_record(cls.job, JobState="PENDING")
+        cls.b.wait_record(cls.job, JobState="PENDING")
 
     def tearDown(self):
         record = self.a.record(self.job)
         self.assertEqual((record["JobState"], record["FedActiveSiblings"]), ("PENDING", "a,b"))
         self.assertNotEqual(record["Reason"], "FedJobLock")
 
-    def connect(self, cluster="b", user="slurm", kind=FEDERATION_CONNECTION, expected=0):
+    def connect(self, cluster="b", user="slurm", kind=FEDERATION_CONNECTION, expected=0, port=0):
         connection = self.enterContext(frames.connect(self.a.port))
-        body = struct.pack(">H", frames.VERSION) + frames.packed(cluster) + struct.pack(">HH", kind, 0)
+        body = struct.pack(">H", frames.VERSION) + frames.packed(cluster) + struct.pack(">HH", kind, port)
         connection.sendall(frames.frame(self.a, PERSIST_INIT, body, user))
         self.assertEqual(last_number(frames.receive(connection)[:-2]), expected)
         return connection
@@ -70,6 +71,16 @@ class SiblingMessages(unittest.TestCase):
     def test_a_user_cannot_connect_as_a_sibling(self):
         with self.logged(r"REQUEST_PERSIST_INIT.*uid=1\b"):
             self.assertEqual(self.connect(user="daemon", expected=USER_ID_MISSING).recv(1), b"")
+
+    def test_a_sibling_is_called_at_the_port_that_it_names(self):
+        self.b.stop("slurmctld")
+        self.addCleanup(self.b.start, "slurmctld")
+        wait_for(lambda: " b::0 " in self.a.run("scontrol", "show", "federation"), 60, "the loss of b")
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            server.settimeout(60)
+            self.connect(port=server.getsockname()[1])
+            with server.accept()[0] as connection:
+                self.assertEqual(struct.unpack_from(">H", frames.receive(connection), 4), (PERSIST_INIT,))
 
     def test_only_other_members_can_connect(self):
         for name in "a", "unknown":

@@ -5,6 +5,7 @@ import re
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from harness import frames
 from harness.accounted import Accounted
 from harness.cluster import REAL, Cluster, is_root, kill, main, wait_for
 
@@ -248,9 +249,12 @@ class BurstBuffers(unittest.TestCase):
 
     def test_functions_that_fail_or_hang(self):
         with Buffered("StageInTimeout=3\n") as c:
+            c.run("install", "/dev/stdin", "note", stdin='#!/bin/sh\necho $1 >"$0.out"\n')
+            c.run("strigger", "--set", "--burst_buffer", f"-p{c.work}/note", user=frames.setting(c, "SlurmUser"))
             c.touch("hold.data_in")
             job = c.ask()
             wait_for(lambda: c.job(job)["Priority"] == "0", 60, "the hold")
+            c.wait_text("note.out", "burst_buffer")
             self.assertEqual("burst_buffer/lua: slurm_bb_data_in: timed out", c.squeue("%r", "-j", job)[0][0])
             self.assertIn("JobID=" + job, c.burst(), "it is kept for somebody to look at")
             c.remove("hold.data_in")

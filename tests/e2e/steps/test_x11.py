@@ -1,8 +1,10 @@
 """srun --x11 and salloc --x11: X clients on the nodes reach the display that the user came from (Xvfb stands for it)."""
 
+import concurrent.futures
 import os
 import re
 import shutil
+import socket
 import socket
 import subprocess
 import tempfile
@@ -95,6 +97,17 @@ class Forwarding(DisplayTest):
         (display,) = displays(said)
         self.assertRegex(display, r"^localhost:[2-9]\d\.0$")
         self.assertIn("vendor string:", said)
+
+    def test_a_display_on_a_tcp_port(self):
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            server.settimeout(60)
+            display = f"localhost:{server.getsockname()[1] - 6000}"
+            client = "n=${DISPLAY#*:}; exec 3<>/dev/tcp/127.0.0.1/$((6000 + ${n%.*})); echo hello >&3; cat <&3"
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                pool.submit(self.c.try_run, "srun", "--x11", "bash", "-c", client, user=USER,
+                            env={"DISPLAY": display, "XAUTHORITY": self.keys_of_user(display)})
+                with server.accept()[0] as connection:
+                    self.assertEqual(connection.recv(6), b"hello\n")
 
     def test_a_client_of_a_step_in_an_allocation(self):
         said = self.x11("salloc", "--x11", "-N2", "srun", "xdpyinfo")

@@ -24,8 +24,11 @@ bool permits_managing(const Controller& c, const Call& call, const state::Cluste
                       const state::Target& target);
 
 /// ScronParameters=explicit_scancel, for a request with these KILL_* flags.
-inline bool protects_cron_job(const conf::Config& config, const model::Job& job, std::uint16_t flags) {
-  return job.cron && job.cron->comes_back && config.scron_params.explicit_scancel && !(flags & kill_flag::cron);
+inline bool protects_cron_job(const conf::Config& config, const model::Job& job, std::uint16_t flags,
+                              std::uint16_t version) {
+  constexpr std::uint16_t kNoCron = 1U << 9;  // clients before 24.05 state the opposite
+  const bool is_explicit = version >= wire::v24_05 ? (flags & kill_flag::cron) != 0 : (flags & kNoCron) == 0;
+  return job.cron && job.cron->comes_back && config.scron_params.explicit_scancel && !is_explicit;
 }
 
 }  // namespace flurm::ctld

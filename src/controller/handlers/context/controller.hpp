@@ -60,6 +60,7 @@ struct Controller : ControllerContext {
   io::Gate reservation_changes{loop, 1}, power_exception_changes{loop, 1};  ///< in_turn.hpp
   std::unique_ptr<jobsubmit::Judges> judges;  ///< run job_submit.lua, once there was something to ask
   std::multiset<std::uint32_t> buffer_calls;  ///< for whose requests functions of burst_buffer.lua run
+  std::set<std::uint32_t> group_lookups;      ///< users whose groups refresh_groups() is looking up
   std::set<JobId> allocations_ending;         ///< their clients have said so, and it is not in the log yet
   Replica::Snapshot with_slurms;              ///< our jobs and those of a slurmctld beside us, seconds old; or null
 

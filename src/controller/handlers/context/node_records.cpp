@@ -58,6 +58,7 @@ std::string NodeRecords::list(const state::ClusterState& state, const NodeView& 
   std::vector<std::string_view> records(state.next_node_id);
   state.nodes.for_each([&](std::uint64_t id, const std::shared_ptr<const model::Node>& node) {
     if (!is_shown(*node, view.show_flags) || (!view.shows_away && is_away(*node))) return true;
+    if (id < view.hidden.size() && view.hidden[id]) return true;
     Record& record = kept.at(id);
     auto allocations = allocations_on(state, *node);
     if (record.node != node || record.flags != flags[id] || record.allocations != allocations) {

@@ -21,7 +21,8 @@ namespace flurm::ctld {
 /// How a client has asked.
 struct NodeView {
   std::uint16_t version = 0, show_flags = 0;
-  bool shows_away = true;  ///< nodes in a cloud that are switched off
+  bool shows_away = true;      ///< nodes in a cloud that are switched off
+  std::vector<bool> hidden{};  ///< by node ID; may be empty
 };
 
 bool is_shown(const model::Node& node, std::uint16_t show_flags);

@@ -5,6 +5,7 @@
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/job_targets.hpp"
 #include "handlers/access/privacy.hpp"
+#include "handlers/access/visibility.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/clock.hpp"
 #include "state/burst_buffers.hpp"
@@ -24,17 +25,14 @@ class Viewer {
  public:
   Viewer(const Controller& c, const state::ClusterState& state, const Call& call, std::uint16_t show_flags,
          bool by_id = false)
-      : privacy_(c, call.uid), hides_revoked_(!(show_flags & wire::show_all)) {
-    if (by_id || show_flags & wire::show_all || c.is_operator(call.uid)) return;
-    for (const auto& partition : state.partitions)
-      if (partition->flags & model::partition_flag::hidden) hidden_.push_back(partition->name);
-  }
+      : privacy_(c, call.uid),
+        visibility_(c, state, call.uid, by_id ? wire::show_all : show_flags),
+        hides_revoked_(!(show_flags & wire::show_all)) {}
+
   bool sees(const Job& job) const {
     if (never_was(job) || !privacy_.shows(job)) return false;
     if (hides_revoked_ && job.state.has(model::job_flag::revoked)) return false;
-    for (const std::string& name : hidden_)
-      if (job.partition == name) return false;
-    return true;
+    return visibility_.shows_any(job.partition);
   }
 
  private:
@@ -46,7 +44,7 @@ class Viewer {
   }
 
   JobPrivacy privacy_;
-  std::vector<std::string> hidden_;
+  Visibility visibility_;
   bool hides_revoked_ = false;
 };
 

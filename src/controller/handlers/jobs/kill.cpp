@@ -15,6 +15,9 @@
 namespace flurm::ctld {
 namespace {
 
+/// JOB_GETENV_FAILED and JOB_RECONFIG_FAIL, which only requests have.
+constexpr std::uint32_t kEnvironmentFailed = 1U << 9, kNodeReconfigurationFailed = 1U << 17;
+
 /// Drops the jobs the caller has no right to; access_denied when none is left.
 Result<std::vector<state::Target>> allowed(const Controller& c, const state::ClusterState& state, const Call& call,
                                            std::vector<state::Target> targets) {
@@ -100,9 +103,10 @@ io::Task<Answer> kill_job(Controller& c, Call call) {
   auto targets = targets_of(c, *snapshot, call, named);
   if (!targets) co_return error_answer(call, targets.error());
   for (state::Target& target : *targets) {
-    if (protects_cron_job(*c.config, *record_of(*snapshot, target), request->flags))
+    if (protects_cron_job(*c.config, *record_of(*snapshot, target), request->flags, call.version))
       co_return rc_answer(call, Errc::cannot_cancel_cron_job);
-    if (request->flags & kill_flag::array_task) target.whole_array = false;
+    // Before 23.11 this bit meant the whole array.
+    if (request->flags & kill_flag::array_task && call.version >= wire::v23_11) target.whole_array = false;
   }
   state::Command command = state::CancelJobs{
       .targets = std::move(*targets), .signal = request->signal, .flags = request->flags, .uid = call.uid};
@@ -124,6 +128,7 @@ io::Task<Answer> kill_job(Controller& c, Call call) {
 io::Task<Answer> requeue_job(Controller& c, Call call) {
   const auto* request = call.as<wire::JobRequeue>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
+  if (request->flags & kNodeReconfigurationFailed) co_return rc_answer(call, Errc::not_supported);
   // A flurmnd died between taking the launch and beginning it. Nothing has run, so the same run is launched again.
   if (const auto job = c.replica.snapshot()->jobs.get(request->step_id.job_id.v);
       job && job->state.running() && request->flags == model::job_flag::configuring && c.is_slurm_user(call.uid) &&
@@ -158,6 +163,10 @@ io::Task<Answer> requeue_job(Controller& c, Call call) {
                              .running_only = (request->flags & 0xff) == kRunning,
                              .keeps_end = call.version >= wire::v26_05};
   command.forced = command.launch_failed && c.config->prolog_flags & conf::kPrologForceRequeue;
+  command.environment_failed = command.launch_failed && has(kEnvironmentFailed);
+  // Current versions of slurmd leave this decision to the controller.
+  if (command.environment_failed || (command.launch_failed && !c.config->sched_params.nohold_on_prolog_fail))
+    command.hold = true;
   auto proposal = c.replica.propose(std::move(command));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());

@@ -8,10 +8,13 @@
 #include "handlers/access/job_targets.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/worker.hpp"
+#include "model/bounds.hpp"
 #include "wire/msg/job_control.hpp"
 
 namespace flurm::ctld {
 namespace {
+
+constexpr std::size_t kCancelCommentMax = 1024;  // each job gets a copy
 
 /// `state` of the request as a base state; none when it selects nothing, which Slurm says by the number after the last.
 std::optional<model::JobBase> wanted_state(const wire::KillJobs& filter) {
@@ -130,7 +133,8 @@ class Selection {
 
   void take(state::Target target, const model::Job& job) {
     if (!has_right(c_, call_.uid, JobRight::manage, job)) return refuse(job, Errc::access_denied);
-    if (protects_cron_job(*c_.config, job, filter_.flags)) return refuse(job, Errc::cannot_cancel_cron_job);
+    if (protects_cron_job(*c_.config, job, filter_.flags, call_.version))
+      return refuse(job, Errc::cannot_cancel_cron_job);
     targets.push_back(std::move(target));
   }
 
@@ -147,6 +151,10 @@ io::Task<Answer> kill_jobs(Controller& c, Call call) {
   const auto* request = call.as<wire::KillJobs>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
   if (selects_nothing(*request)) co_return rc_answer(call, Errc::signal_jobs_invalid);
+  if (!request->admin_comment.empty() && !c.is_administrator(call.uid))
+    co_return rc_answer(call, Errc::user_id_missing);
+  if (const auto fits = model::check_length("admin_comment", request->admin_comment, kCancelCommentMax); !fits)
+    co_return error_answer(call, fits.error());
   auto nodes = HostSet::parse(request->nodelist);
   if (!nodes) co_return error_answer(call, nodes.error());
   auto snapshot = c.replica.snapshot();
@@ -166,7 +174,8 @@ io::Task<Answer> kill_jobs(Controller& c, Call call) {
     auto proposal = c.replica.propose(state::CancelJobs{.targets = std::move(selection.targets),
                                                         .signal = request->signal == kNoVal16 ? kKill : request->signal,
                                                         .flags = request->flags,
-                                                        .uid = call.uid});
+                                                        .uid = call.uid,
+                                                        .admin_comment = request->admin_comment});
     const Result<state::Reply> reply = co_await proposal;
     if (!reply) co_return error_answer(call, reply.error());
     if (request->signal == kNoVal16 || request->signal == kKill)

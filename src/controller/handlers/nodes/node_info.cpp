@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/slurm_releases.hpp"
+#include "handlers/access/visibility.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/context/node_records.hpp"
 #include "io/clock.hpp"
@@ -25,11 +26,13 @@ Answer node_info_all(Controller& c, const Call& call) {
   const bool shows_away = call.version >= wire::v23_02 || c.config->private_data & conf::kPrivateCloudNodes;
   Answer out;
   out.type = wire::MsgType::RESPONSE_NODE_INFO;
-  out.make_body = [state, kept = c.node_records, now = io::now(),
-                   view =
-                       NodeView{.version = call.version, .show_flags = request->show_flags, .shows_away = shows_away}] {
-    return kept->list(*state, view, now);
-  };
+  out.make_body =
+      [state, kept = c.node_records, now = io::now(), visibility = Visibility(c, *state, call.uid, request->show_flags),
+       view =
+           NodeView{.version = call.version, .show_flags = request->show_flags, .shows_away = shows_away}]() mutable {
+        view.hidden = visibility.hidden_nodes(*state);
+        return kept->list(*state, view, now);
+      };
   return out;
 }
 
@@ -42,7 +45,8 @@ Answer node_info_single(Controller& c, const Call& call) {
   wire::NodeInfoArray reply;
   reply.last_update = state->now;
   const model::Node* node = state->node(request->node_name);
-  if (node && is_shown(*node, request->show_flags)) {
+  const std::vector<bool> hidden = Visibility(c, *state, call.uid, request->show_flags).hidden_nodes(*state);
+  if (node && is_shown(*node, request->show_flags) && (hidden.empty() || !hidden[node->id])) {
     reply.hidden_nodes = wire::Bits(1);
     reply.node_array.push_back(
         shown_info(*state, *node, request->show_flags, shown_flags(*state, io::now()), call.version));
@@ -61,12 +65,12 @@ Answer partition_info_all(Controller& c, const Call& call) {
   Answer out;
   out.type = wire::MsgType::RESPONSE_PARTITION_INFO;
   out.make_body = [state, kept = c.partition_records, version = call.version,
-                   shows_all = request->show_flags & wire::show_all || c.is_operator(call.uid)] {
+                   visibility = Visibility(c, *state, call.uid, request->show_flags)] {
     wire::PartitionInfoArray reply;
     reply.last_update = state->now;
     const auto records = kept->of(*state);
     for (const wire::PartitionInfo& each : *records)
-      if (shows_all || !(each.flags & model::partition_flag::hidden)) reply.partition_array.push_back(each);
+      if (visibility.shows_any(each.name)) reply.partition_array.push_back(each);
     if (version >= wire::v24_11)
       for (wire::PartitionInfo& each : reply.partition_array)
         if (const auto* partition = state->partition(each.name); partition && partition->nodes_text == "ALL")

@@ -7,6 +7,7 @@
 #include "base/hostlist.hpp"
 #include "codec/unpack.hpp"
 #include "handlers/context/handlers.hpp"
+#include "handlers/nodes/future_nodes.hpp"
 #include "handlers/nodes/reported_run.hpp"
 #include "io/clock.hpp"
 #include "leader/defer_batch.hpp"
@@ -141,12 +142,31 @@ std::optional<state::UpdateNodes> cloud_address(const conf::Config& config, cons
   return out;
 }
 
+Answer registration_response(const Call& call, const std::string& name) {
+  return answer(call, wire::MsgType::RESPONSE_NODE_REGISTRATION,
+                wire::NodeRegistrationResponse{.tres_list = counted_tres(), .node_name = name});
+}
+
+void compare_configuration(const conf::Config& config, const wire::NodeRegistrationStatus& status) {
+  constexpr std::uint64_t kNoConfHash = 1U << 5;
+  if (status.hash_val != kNoVal32 && status.hash_val != config.hash_val && !(config.debug_flags & kNoConfHash))
+    log(Level::warn, "node.config_differs", {{"node", status.node_name}});
+}
+
 }  // namespace
 
 io::Task<Answer> register_node(Controller& c, Call call) {
   const auto* status = call.as<wire::NodeRegistrationStatus>();
   if (!status) co_return rc_answer(call, Errc::communications_receive);
   auto snapshot = c.replica.snapshot();
+  compare_configuration(*c.config, *status);
+  if (asks_for_name(*snapshot, *status)) {
+    auto assigning = assign_future_node(c, *status, call.peer);
+    const Result<std::string> name = co_await assigning;
+    log(name ? Level::info : Level::warn, "node.future_assigned",
+        {{"host", status->hostname}, {"node", name.value_or("")}});
+    co_return name ? registration_response(call, *name) : error_answer(call, name.error());
+  }
   if (!snapshot->node(status->node_name) && status->dynamic_type == wire::NodeRegistrationStatus::comes_by_itself) {
     auto adding = add_registering_node(c, *status, call.peer);
     const Errc added = co_await adding;
@@ -231,9 +251,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
     }
   c.leader.schedule_soon();
   if (!(status->flags & wire::slurmd_reg_flag_resp)) co_return rc_answer(call, Errc::success);
-  wire::NodeRegistrationResponse response;
-  response.tres_list = counted_tres();
-  co_return answer(call, wire::MsgType::RESPONSE_NODE_REGISTRATION, response);
+  co_return registration_response(call, status->dynamic_type != 0 ? status->node_name : "");
 }
 
 io::Task<Answer> batch_complete(Controller& c, Call call) {

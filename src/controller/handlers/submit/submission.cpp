@@ -26,12 +26,6 @@ Owner look_up_owner(auth::Users& users, std::uint32_t uid) {
   return owner;
 }
 
-bool groups_matter(const state::ClusterState& state) {
-  return std::any_of(state.partitions.begin(), state.partitions.end(), [](const auto& partition) {
-    return !partition->allow_groups.empty() && partition->allow_groups != "ALL";
-  });
-}
-
 /// The refusals that Slurm explains to the user besides the code; the texts of the others are for our log.
 bool explained(const Error& error) {
   switch (error.code) {

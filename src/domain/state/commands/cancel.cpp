@@ -74,12 +74,21 @@ Errc cancel(ClusterState& state, JobId id, const CancelJobs& command) {
   return code;
 }
 
+void set_admin_comment(ClusterState& state, JobId id, const std::string& comment) {
+  edit_job(state, id, [&](Job& changed) {
+    auto request = std::make_shared<model::JobRequest>(*changed.request);
+    request->admin_comment = comment;
+    changed.request = std::move(request);
+  });
+}
+
 Errc hold_requeued(ClusterState& state, JobId id, const RequeueJobs& command) {
   edit_job(state, id, [&](Job& changed) {
     changed.priority = 0;
     changed.reason = JobReason::held_user;
     if (command.launch_failed) {
-      changed.state_desc = "launch failed requeued held";
+      changed.state_desc =
+          command.environment_failed ? "user env retrieval failed requeued held" : "launch failed requeued held";
     } else {
       changed.state_desc = command.hold ? "job requeued in held state" : "job requeued in special exit state";
     }
@@ -191,8 +200,11 @@ Reply for_targets(ClusterState& state, const std::vector<Target>& targets, Split
 
 Reply apply_to(ClusterState& state, const CancelJobs& command) {
   const bool ends = command.signal == kSigKill && !(command.flags & kill_flag::steps_only);
-  return for_targets(state, command.targets, ends ? Split::few : Split::each,
-                     [&](JobId id) { return cancel(state, id, command); });
+  return for_targets(state, command.targets, ends ? Split::few : Split::each, [&](JobId id) {
+    if (!command.admin_comment.empty() && !state.job(id)->state.ended())
+      set_admin_comment(state, id, command.admin_comment);
+    return cancel(state, id, command);
+  });
 }
 
 Reply apply_to(ClusterState& state, const RequeueJobs& command) {

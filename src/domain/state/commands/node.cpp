@@ -235,6 +235,21 @@ Reply apply_to(ClusterState& state, const NodesSeen& seen) {
 
 namespace {
 
+/// A daemon that was started with -F becomes the first of the nodes that is still in state FUTURE. That node takes jobs
+/// once the daemon has registered again.
+Errc map_future_node(ClusterState& state, const UpdateNodes& command) {
+  const auto found = std::ranges::find_if(
+      command.nodes, [&](model::NodeId id) { return state.node(id) && state.node(id)->base == NodeBase::future; });
+  if (found == command.nodes.end()) return Errc::invalid_node_name;
+  edit_node(state, *found, [&](Node& node) {
+    node.base = NodeBase::unknown;
+    node.flags |= node_flag::dynamic_future | node_flag::no_respond;
+    node.config.address = command.address.value_or("");
+    node.config.hostname = command.hostname.value_or("");
+  });
+  return Errc::success;
+}
+
 /// scontrol update nodename=… state=…: a base state, or a flag that is set or taken back.
 Errc change_state(ClusterState& state, model::NodeId id, std::uint32_t asked, const UpdateNodes& command) {
   const std::uint32_t base = asked & 0xf;
@@ -283,7 +298,10 @@ Errc change_state(ClusterState& state, model::NodeId id, std::uint32_t asked, co
     });
   } else if (base == static_cast<std::uint32_t>(NodeBase::future)) {
     if (base_in_use(*node) != NodeBase::idle) return Errc::invalid_node_state;
-    edit_node(state, id, [&](Node& changed) { changed.base = NodeBase::future; });
+    edit_node(state, id, [&](Node& changed) {
+      changed.base = NodeBase::future;
+      if (state.format >= kMapsFutureNodes) changed.flags &= ~node_flag::dynamic_future;
+    });
   } else {
     return Errc::invalid_node_state;
   }
@@ -310,6 +328,7 @@ bool gres_may_become(const ClusterState& state, const Node& node, const std::str
 }  // namespace
 
 Reply apply_to(ClusterState& state, const UpdateNodes& command) {
+  if (command.state == node_flag::dynamic_future && command.hostname) return {.code = map_future_node(state, command)};
   Reply reply;
   if (command.gres)
     for (model::NodeId id : command.nodes)

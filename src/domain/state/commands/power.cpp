@@ -205,6 +205,10 @@ void follow_power_rule(ClusterState& state) {
 
 void configure_node(const ClusterState& state, Node& node, const model::NodeConfig& config) {
   const model::NodeConfig before = std::exchange(node.config, config);
+  if (state.format >= kMapsFutureNodes && node.has(node_flag::dynamic_future)) {
+    node.config.address = before.address;
+    node.config.hostname = before.hostname;
+  }
   if (state.format < kSavesPower) return;
   node.flags |= config.initial_state & node_flag::cloud;
   if (!node.has(node_flag::cloud)) return;
