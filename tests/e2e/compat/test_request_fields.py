@@ -10,7 +10,7 @@ from harness.configured import Configured, WithAccounting
 from harness.slurm_site import main
 
 USER = "daemon"
-REQUEST_JOB_STATE, REQUEST_KILL_JOB, KILL_NO_CRON, SLURM_23_11 = 2056, 5032, 1 << 9, 40 << 8
+REQUEST_JOB_STATE, REQUEST_KILL_JOB, KILL_NO_CRON, SLURM_23_11 = 2057, 5032, 1 << 9, 40 << 8
 TOPOLOGIES = """- {topology: plain, cluster_default: true, flat: true}
 - {topology: racks, block: {block_sizes: [2], blocks: [{block: a, nodes: 'n[1-2]'}, {block: b, nodes: 'n[3-4]'}]}}
 - topology: tree
@@ -49,7 +49,7 @@ class RequestFields(unittest.TestCase):
         self.c.running("-pp", "-Jsecret")
         self.c.submit("-H", "-pp,debug", "-Jboth")
         queries = (("sinfo -ho%R", "p"), ("squeue -ho%j", "secret"), ("squeue -uroot -ho%j", "secret"),
-                   ("squeue -sho%P", "p"), ("scontrol show nodes", "NodeName=n4"), ("sinfo -nn4 -ho%N", "n4"))
+                   ("squeue --steps -ho%P", "p"), ("scontrol show nodes", "NodeName=n4"), ("sinfo -nn4 -ho%N", "n4"))
         for setting, shown in ("allowgroups=bin", False), ("allowgroups=bin,daemon", True), ("hidden=yes", False):
             self.scontrol("update partition=p " + setting)
             for query, word in queries:

@@ -9,6 +9,8 @@
 #include "handlers/access/job_targets.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/timer.hpp"
+#include "leader/defer_batch.hpp"
+#include "state/edit.hpp"
 #include "state/format.hpp"
 #include "wire/msg/job_control.hpp"
 
@@ -48,6 +50,7 @@ io::Task<bool> is_about_a_repeated_launch(Controller& c, JobId id) {
     const model::Job* job = state->job(id);
     const model::Node* node = job ? state->node(job->batch_host) : nullptr;
     if (!node || !runs_slurmd(*node) || !job->request->batch || job->launched || job->state.pending()) co_return false;
+    if (defers_batch(c) && state::open_prologs(*state, id)) co_return false;  // no launch was sent yet
     auto pause = io::sleep(c.loop, kLookMs);
     co_await pause;
   }
