@@ -121,25 +121,30 @@ Result<void> Admission::enter(const model::JobRequest& request, Partitions& part
 }
 
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c _select_nodes_parts().
-Result<void> Admission::could_start(const model::JobRequest& request, Partitions partitions, bool whatever_limits,
+Result<void> Admission::could_start(model::JobRequest& request, Partitions partitions, bool whatever_limits,
                                     TimeS now) {
   const std::uint16_t enforce = state_.settings.enforce_part_limits;
   const bool several = partitions.size() > 1;
   std::ranges::stable_sort(partitions, std::ranges::greater(), &model::Partition::priority_tier);
   Result<void> refusal = fail(Errc::requested_part_config_unavailable);
+  const auto try_in = [&](const model::Partition& partition) {
+    Result<void> possible = planner_.can_ever_run(view_, request, partition, now);
+    if (state_.format >= 15) request.trial_nodes = planner_.trial_nodes();
+    return possible;
+  };
   for (const model::Partition* partition : partitions) {
     const Result<void> limits =
         whatever_limits ? Result<void>() : planner_.within_limits(view_, request, *partition, qos_flags_);
     if (!limits && limits.error().code != Errc::requested_nodes_not_in_partition) {
       if (!several && enforce == enforce_part_limits::none) {  // it waits for other limits
         if (!checks_nodes_despite(limits.error().code, request)) return {};
-        Result<void> nodes = planner_.can_ever_run(view_, request, *partition, now);
+        Result<void> nodes = try_in(*partition);
         return !nodes && nodes.error().code == Errc::requested_node_config_unavailable ? nodes : Result<void>();
       }
       if (!several || enforce == enforce_part_limits::all) return fail(Errc::requested_part_config_unavailable);
       if (enforce == enforce_part_limits::any) continue;
     }
-    Result<void> here = planner_.can_ever_run(view_, request, *partition, now);
+    Result<void> here = try_in(*partition);
     if (here) return here;
     refusal = std::move(here);
   }

@@ -56,9 +56,9 @@ class Admission {
   Result<void> knows_names(const model::JobRequest& request) { return planner_.knows_names(view_, request); }
 
   /// Whether the job could start in one of the partitions if nothing else ran. One that their limits keep waiting is
-  /// not asked that, unless `whatever_limits`. Errors: those of sched::can_ever_run(),
+  /// not asked that, unless `whatever_limits`. Sets JobRequest::trial_nodes. Errors: those of sched::can_ever_run(),
   /// requested_part_config_unavailable.
-  Result<void> could_start(const model::JobRequest& request, Partitions partitions, bool whatever_limits, TimeS now);
+  Result<void> could_start(model::JobRequest& request, Partitions partitions, bool whatever_limits, TimeS now);
 
  private:
   /// Whether the partition takes jobs of this user, group, machine, account and QOS.

@@ -29,19 +29,21 @@ void multiply_cpus(JobSize& size, const JobRequest& r, std::uint64_t factor) {
   }
 }
 
-/// --mem is worth `cpus` CPUs on each node: they are divided among the tasks.
+/// --mem is worth `cpus` CPUs on each node: they are divided among the tasks. Unlike in Slurm, a task never loses CPUs.
 void raise_node_cpus(JobSize& size, const JobRequest& r, std::uint16_t cpus) {
+  const bool current = has_current_client(r), per_node = has_tasks_per_node(r);
   size.pn_min_cpus = cpus;
-  if (!has_current_client(r) && !has_tasks_per_node(r)) return;
-  const std::uint64_t nodes = has_tasks_per_node(r) ? 1 : std::max(minimum_nodes(r), 1U);
+  if (current) size.min_cpus = std::max<std::uint32_t>(size.min_cpus, cpus);
+  if (!current && !per_node) return;
+  const std::uint64_t nodes = per_node ? 1 : std::max(minimum_nodes(r), 1U);
   const std::uint32_t all_tasks = task_count(r, minimum_nodes(r));
-  const std::uint64_t tasks = has_tasks_per_node(r) ? r.ntasks_per_node : std::max<std::uint64_t>(all_tasks, nodes);
+  const std::uint64_t tasks = per_node ? r.ntasks_per_node : std::max<std::uint64_t>(all_tasks, nodes);
   const std::uint16_t per_task = count16(divided_up(cpus * nodes, tasks), 1);
-  if (per_task <= size.cpus_per_task) return;
+  if (per_task < size.cpus_per_task || (per_task == size.cpus_per_task && r.max_nodes != r.min_nodes)) return;
   size.cpus_per_task = per_task;
-  if (r.overcommit) return;
-  size.pn_min_cpus = count16(per_task * tasks / nodes, 1);
-  size.min_cpus = std::max(size.min_cpus, count32(std::max(all_tasks, 1U), per_task));
+  if (current) size.pn_min_cpus = count16(per_task * tasks / nodes, 1);
+  // Where all nodes have the same tasks, their minimum implies the total.
+  if (!per_node && all_tasks != 0) size.min_cpus = tasks % nodes == 0 ? size.pn_min_cpus : count32(tasks, per_task);
 }
 
 }  // namespace
@@ -88,18 +90,29 @@ std::uint16_t count16(std::uint64_t a, std::uint64_t b) {
   return static_cast<std::uint16_t>(std::min(count32(a, b), 0xfff0U));
 }
 
-JobSize job_size(const JobRequest& request, const Partition* partition, const Settings& settings) {
+bool memory_follows_partition(const JobRequest& request) {
+  if (request.pn_min_memory == kNoVal64) return true;
+  if (request.bitflags & job_bit::memory_set || !request.mem_per_tres.empty() || request.client_version == 0)
+    return false;
+  return request.pn_min_memory == 0 || request.partition.str().contains(',');
+}
+
+JobSize job_size(const JobRequest& request, const Partition* partition, const Settings& settings,
+                 std::uint64_t node_memory_mib) {
   JobSize size{.cpus_per_task = at_least_one(request.cpus_per_task),
                .pn_min_cpus = at_least_one(request.pn_min_cpus),
                .min_cpus = request.min_cpus == kNoVal32 ? minimum_nodes(request) : request.min_cpus,
                .pn_min_memory = request.pn_min_memory};
-  if (size.pn_min_memory == kNoVal64)
+  if (size.pn_min_memory == kMemoryPerCpu) size.pn_min_memory = 0;
+  if (memory_follows_partition(request))
     size.pn_min_memory =
         partition && partition->def_mem_per_cpu ? partition->def_mem_per_cpu : settings.def_mem_per_cpu;
   const std::uint64_t limit =
       partition && partition->max_mem_per_cpu ? partition->max_mem_per_cpu : settings.max_mem_per_cpu;
   if (limit <= kMemoryPerCpu) return size;  // none, or MaxMemPerNode
-  const std::uint64_t factor = divided_up(size.pn_min_memory & ~kMemoryPerCpu, limit & ~kMemoryPerCpu);
+  const bool all_memory = size.pn_min_memory == 0 && request.mem_per_tres.empty();
+  const std::uint64_t factor =
+      divided_up(all_memory ? node_memory_mib : size.pn_min_memory & ~kMemoryPerCpu, limit & ~kMemoryPerCpu);
   if (size.pn_min_memory & kMemoryPerCpu) {
     if (factor > 1) multiply_cpus(size, request, factor);
   } else if (factor > size.pn_min_cpus) {

@@ -39,12 +39,17 @@ std::uint32_t count32(std::uint64_t a, std::uint64_t b);
 struct JobSize {
   std::uint16_t cpus_per_task = 1, pn_min_cpus = 1;
   std::uint32_t min_cpus = 1;
-  std::uint64_t pn_min_memory = 0;  ///< MiB; kMemoryPerCpu may be set
+  std::uint64_t pn_min_memory = 0;  ///< MiB; kMemoryPerCpu may be set, and alone means no memory (DefMemPerCPU=0)
 };
 
+/// The job gets the default memory of the partition that runs it, not the value that was stored at submission.
+bool memory_follows_partition(const JobRequest& request);
+
 /// A job that exceeds MaxMemPerCPU gets more CPUs. The stored request is not changed, because the limit depends on the
-/// partition (which may be null). Source: slurm 22.05, 24.11 src/slurmctld/job_mgr.c _valid_pn_min_mem().
-JobSize job_size(const JobRequest& request, const Partition* partition, const Settings& settings);
+/// partition (which may be null). `node_memory_mib`: what --mem=0 stands for there.
+/// Source: slurm 22.05, 24.11 src/slurmctld/job_mgr.c _valid_pn_min_mem().
+JobSize job_size(const JobRequest& request, const Partition* partition, const Settings& settings,
+                 std::uint64_t node_memory_mib);
 
 /// A --tres-per-task list with `cpus` as the count of its "cpu" entry, if it has one. srun exits if that entry and
 /// --cpus-per-task disagree.

@@ -178,7 +178,7 @@ const Shape& Pass::shape_of(const QueueEntry& entry) {
   const Shape& asked = own.anywhere && waited_for_switches(entry) ? *own.anywhere : own;
   if (asked.demand.max_nodes <= asked.demand.min_nodes) return asked;
   const std::uint64_t nodes = assoc_limits_.nodes_at_most(job_of(entry), entry.partition);
-  if (nodes >= asked.demand.max_nodes || nodes < asked.demand.min_nodes) return asked;
+  if (nodes >= asked.demand.max_nodes || nodes < least_nodes(asked.demand)) return asked;
   const auto [at, added] = narrowed_.try_emplace({&asked, static_cast<std::uint32_t>(nodes)});
   if (added) {
     at->second = asked;

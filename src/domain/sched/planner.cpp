@@ -1,7 +1,7 @@
 // sched/planner.cpp — the planner's public face: what is kept between calls, and calls that keep nothing.
 #include <algorithm>
+#include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "acct/fair_share.hpp"
@@ -47,7 +47,9 @@ struct Planner::Kept {
   acct::Running running;
   std::optional<model::PriorityScale> scale;  // with priority/multifactor
   TimeS scale_at, usage_counted;
-  std::set<std::string> possible_shapes;  // by shape_key(): to find that out takes a look at every node
+  std::uint32_t trial_nodes = 0;
+  std::map<std::string, std::uint32_t>
+      possible_shapes;  // trial_nodes by shape_key(): to find that out takes a look at every node
   LastBackfill last_backfill;
   BackfillInput backfill_input;
 
@@ -85,10 +87,13 @@ struct Planner::Kept {
     constexpr std::size_t kShapesMax = 1000, kKeyBytesMax = 4096;
     std::string key = shape_key(request, partition);
     if (!settings.features.lets_boot(request)) key += '!';
-    if (possible_shapes.contains(key)) return sched::knows_names(request, inventory.cluster());
-    FLURM_TRY_VOID(possible(request, partition, inventory.cluster(), settings, *placer, nullptr));
+    if (const auto known = possible_shapes.find(key); known != possible_shapes.end()) {
+      trial_nodes = known->second;
+      return sched::knows_names(request, inventory.cluster());
+    }
+    FLURM_TRY(trial_nodes, possible(request, partition, inventory.cluster(), settings, *placer, nullptr));
     if (possible_shapes.size() == kShapesMax) possible_shapes.clear();
-    if (key.size() <= kKeyBytesMax) possible_shapes.insert(std::move(key));
+    if (key.size() <= kKeyBytesMax) possible_shapes.emplace(std::move(key), trial_nodes);
     return {};
   }
   Pass pass(const View& view, const Limits& limits, TimeS now) {
@@ -143,6 +148,7 @@ Result<void> Planner::can_ever_run(const View& view, const model::JobRequest& re
   const std::size_t index = cluster.partition_index(partition.name);
   if (index == cluster.partitions().size()) return fail(Errc::invalid_partition_name, "partition {}", partition.name);
   const std::vector<std::string_view> names = model::reservation_names(request.reservation);
+  kept_->trial_nodes = 0;
   if (!now || names.empty()) return kept_->is_possible(request, index, view.settings);
   // It is asked about this moment alone, and a site may have thousands for later.
   std::vector<std::shared_ptr<const model::Reservation>> at_stake;
@@ -150,8 +156,12 @@ Result<void> Planner::can_ever_run(const View& view, const model::JobRequest& re
     if (each->period(now).meets(now, now + 1) || std::ranges::find(names, each->name) != names.end())
       at_stake.push_back(each);
   Reservations reservations(at_stake, cluster, now);
-  return possible_in(request, index, cluster, view.settings, *kept_->placer, reservations, names, now);
+  FLURM_TRY(kept_->trial_nodes,
+            possible_in(request, index, cluster, view.settings, *kept_->placer, reservations, names, now));
+  return {};
 }
+
+std::uint32_t Planner::trial_nodes() const { return kept_->trial_nodes; }
 
 Result<Forecast> Planner::forecast(const View& view, const Limits& limits, const model::Job& job, TimeS now) {
   View with = view;

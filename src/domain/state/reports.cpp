@@ -193,6 +193,10 @@ void report_job(ClusterState& state, const Job* before, const std::shared_ptr<co
   }
   const bool started = before && before->state.pending() && (now->state.running() || now->state.suspended());
   const bool goes_on = !over(*now) && !now->state.completing();
+  // Only the start record has the reason for which a job waited.
+  const bool gave_up =
+      state.format >= 15 && before && waits(*before) && over(*now) && now->waited_for != JobReason::none;
+  if (gave_up) add_start(state, before, std::make_shared<const Job>(*before));
   if (before && now->resize_time && before->resize_time != now->resize_time)
     add_resized(state, *before, now);
   else if (!before || started || (goes_on && differ(*before, *now)))

@@ -11,6 +11,7 @@
 #include "codec/unpack.hpp"
 #include "fmt/format.h"
 #include "model/job_attributes.hpp"
+#include "translate/effective_size.hpp"
 #include "translate/launch.hpp"
 #include "translate/reservation.hpp"
 #include "translate/sharing.hpp"
@@ -228,7 +229,7 @@ wire::DbdJobStart job_start_record(const Report& report, const RecordContext& c)
   m.qos_id = job.qos;
   constexpr std::uint64_t kUsesDefaultQos = 1U << 27;  // USE_DEFAULT_QOS
   if (!(r.bitflags & kUsesDefaultQos)) m.qos_req = r.qos;
-  m.req_cpus = static_cast<std::uint32_t>(unless(r.min_cpus, kNoVal32));
+  m.req_cpus = effective_size(c.state, job).min_cpus;
   m.req_mem = unless(r.pn_min_memory, kNoVal64);
   m.restart_cnt = static_cast<std::uint16_t>(job.restart_count);
   m.resv_id = reservation_id(c.state, job);

@@ -8,6 +8,7 @@
 #include "model/job_size.hpp"
 #include "sched/steps/task_layout.hpp"
 #include "translate/cred.hpp"
+#include "translate/effective_size.hpp"
 #include "translate/tres.hpp"
 
 namespace flurm::ctld {
@@ -26,11 +27,13 @@ std::vector<std::uint16_t> usable_cpus(const model::Job& job) {
 
 std::string cpus_per_node(const model::Job& job) { return run_lengths(usable_cpus(job)); }
 
-std::string tasks_per_node(const model::Job& job, std::uint16_t cpus_per_task) {
+std::string tasks_per_node(const state::ClusterState& state, const model::Job& job) {
+  const std::uint16_t cpus_per_task = effective_size(state, job).cpus_per_task;
+  const bool packed = state.settings.cr_type & cr_bit::pack_nodes;
   std::vector<std::uint32_t> slots;
   for (const std::uint16_t cpus : usable_cpus(job)) slots.push_back(std::max(cpus / cpus_per_task, 1));
   const std::uint32_t tasks = model::task_count(*job.request, slots.size());
-  return run_lengths(tasks == 0 || slots.empty() ? slots : sched::block_task_counts(slots, tasks));
+  return run_lengths(tasks == 0 || slots.empty() ? slots : sched::block_task_counts(slots, tasks, packed));
 }
 
 std::string node_aliases(const state::ClusterState& state, const model::Job& job) {
@@ -68,7 +71,7 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
   m.ntasks_per_tres = r.ntasks_per_tres;
   m.segment_size = r.segment_size;
   m.tres_per_node = r.tres_per_node;
-  const model::JobSize size = model::job_size(r, partition_of(state, job), state.settings);
+  const model::JobSize size = effective_size(state, job);
   m.tres_per_task = model::with_cpus_per_task(r.tres_per_task, size.cpus_per_task);
   m.start_protocol_ver = r.client_version;
   if (r.bitflags & model::job_bit::memory_set) m.pn_min_memory = size.pn_min_memory;
@@ -78,7 +81,7 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
   if (job.buffer)
     m.environment.insert(m.environment.end(), job.buffer->environment.begin(), job.buffer->environment.end());
   if (r.client_version >= wire::v26_05)  // earlier clients compute it
-    m.environment.push_back("SLURM_TASKS_PER_NODE=" + tasks_per_node(job, size.cpus_per_task));
+    m.environment.push_back("SLURM_TASKS_PER_NODE=" + tasks_per_node(state, job));
   m.alias_list = node_aliases(state, job);
   run_length(usable_cpus(job), m.cpus_per_node, m.cpu_count_reps);
   return m;

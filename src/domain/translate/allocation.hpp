@@ -11,7 +11,7 @@ std::vector<std::uint16_t> usable_cpus(const model::Job& job);
 
 /// The values of SLURM_JOB_CPUS_PER_NODE and SLURM_TASKS_PER_NODE, such as "2(x2),1". The job has an allocation.
 std::string cpus_per_node(const model::Job& job);
-std::string tasks_per_node(const model::Job& job, std::uint16_t cpus_per_task);
+std::string tasks_per_node(const state::ClusterState& state, const model::Job& job);
 
 /// Where the job's cloud nodes are, for clients before 23.11: "c1:[10.0.0.5]:host5,…"; "TBD" while they boot. Later
 /// clients get addresses with each step. Source: slurm 22.05 src/slurmctld/node_scheduler.c set_job_alias_list().

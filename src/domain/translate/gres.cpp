@@ -9,13 +9,6 @@
 namespace flurm::ctld {
 namespace {
 
-wire::Bits device_bits(const model::GresShare& share) {
-  if (share.device_count == 0) return {};
-  wire::Bits bits(share.device_count);
-  bits.set_from(0, share.device_count, share.devices);
-  return bits;
-}
-
 /// Counts and devices of one kind and type on all of the job's nodes.
 struct ByNode {
   std::string name, type;
@@ -152,6 +145,13 @@ std::vector<wire::GresPrep> gres_for_scripts(const model::Job& job) {
     if (each.with_devices) record.gres_bit_alloc = std::move(each.bits);
   }
   return out;
+}
+
+wire::Bits device_bits(const model::GresShare& share) {
+  if (share.device_count == 0) return {};
+  wire::Bits bits(share.device_count);
+  bits.set_from(0, share.device_count, share.devices);
+  return bits;
 }
 
 }  // namespace flurm::ctld

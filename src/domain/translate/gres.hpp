@@ -17,4 +17,7 @@ std::vector<wire::GresStepState> step_gres(const model::Job& job, const model::S
 /// What prolog and epilog are told of: gpus and parts of them.
 std::vector<wire::GresPrep> gres_for_scripts(const model::Job& job);
 
+/// Empty for a kind without devices.
+wire::Bits device_bits(const model::GresShare& share);
+
 }  // namespace flurm::ctld

@@ -58,7 +58,9 @@ void apply_gpu_defaults(model::JobRequest& request, const model::Partition& part
   const JobDefaults own = parse_job_defaults(partition.job_defaults).value_or(JobDefaults{});
   const std::uint64_t cpus = own.cpus_per_gpu ? own.cpus_per_gpu : config.def_cpu_per_gpu;
   const std::uint64_t mib = own.mib_per_gpu ? own.mib_per_gpu : config.def_mem_per_gpu;
-  if (cpus && !cpus_given && request.cpus_per_tres.empty()) request.cpus_per_tres = fmt::format("gres:gpu:{}", cpus);
+  const bool tasks_per_gpu = request.ntasks_per_tres != 0 && request.ntasks_per_tres != kNoVal16;
+  if (cpus && !cpus_given && !tasks_per_gpu && request.cpus_per_tres.empty())
+    request.cpus_per_tres = fmt::format("gres:gpu:{}", cpus);
   if (mib && !memory_given && request.mem_per_tres.empty()) {
     request.mem_per_tres = fmt::format("gres:gpu:{}", mib);
     request.pn_min_memory = 0;  // it comes with the devices

@@ -10,6 +10,8 @@
 #include "model/job_size.hpp"
 #include "model/tres.hpp"
 #include "state/burst_buffers.hpp"
+#include "translate/allocation.hpp"
+#include "translate/effective_size.hpp"
 #include "translate/info.hpp"
 #include "translate/sharing.hpp"
 #include "translate/tres.hpp"
@@ -28,31 +30,45 @@ std::string node_names(const state::ClusterState& state, const std::vector<model
   return compress_hosts_sorted(names);
 }
 
-std::uint32_t time_limit_of(const state::ClusterState& state, const Job& job) {
-  const model::Partition* partition = partition_of(state, job);
-  return partition ? model::time_limit_in(job, *partition) : job.time_limit;
+/// Slurm shows a job that could start in none of its partitions as in the last one that it tried.
+const model::Partition* last_tried_partition(const state::ClusterState& state, const Job& job) {
+  const std::size_t comma = job.partition.rfind(',');
+  if (comma == std::string::npos || job.priority == 0 || job.reason == model::JobReason::none)
+    return partition_of(state, job);
+  return state.partition(std::string_view(job.partition).substr(comma + 1));
 }
 
-/// CPUs of the largest node where the job may run. Looks at each node.
-/// How many nodes a waiting job will need at least, by its tasks and the largest node of its partition.
-std::uint32_t expected_nodes(const state::ClusterState& state, const Job& job, LargestNodes& largest) {
+/// NumNodes of a job without nodes: those of its trial placement, or an estimate from its tasks and the largest node.
+/// Source: slurm 26.05 src/slurmctld/job_mgr.c _pack_node_cnt().
+void set_expected_nodes(const state::ClusterState& state, wire::JobInfo& info, const Job& job, LargestNodes& largest) {
   const JobRequest& r = *job.request;
+  const bool current = model::has_current_client(r);
   const std::uint32_t tasks = r.num_tasks == kNoVal32 ? 0 : r.num_tasks;
-  const std::uint32_t per_task = r.cpus_per_task == kNoVal16 || r.cpus_per_task == 0 ? 1 : r.cpus_per_task;
-  if (r.ntasks_per_node && r.ntasks_per_node != kNoVal16) return std::max(tasks / r.ntasks_per_node, r.min_nodes);
-  if (tasks <= 1 && per_task == 1) return std::max(tasks, r.min_nodes);
-  const model::Partition* partition = partition_of(state, job);
-  const std::uint32_t per_node = std::max((partition ? largest.cpus(state, *partition) : 1) / per_task, 1u);
-  if (per_task > 1 && model::has_current_client(r)) return std::max(tasks / per_node, r.min_nodes);
-  if (per_task > 1)  // Slurm 22.05 counts one more where tasks do not fill the last node, and be it the first
-    return std::max(tasks / per_node, r.min_nodes) + (tasks % per_node ? 1 : 0);
-  return std::max((tasks + per_node - 1) / per_node, r.min_nodes);
+  const std::uint32_t most_nodes = r.ntasks_per_node == 0 ? tasks : (tasks + r.ntasks_per_node - 1) / r.ntasks_per_node;
+  info.max_nodes = r.max_nodes == 0 && r.client_version >= wire::v26_05 ? most_nodes : r.max_nodes;
+  if (r.max_nodes == 0 && r.bitflags & model::job_bit::spread_job)
+    info.max_nodes = std::min(tasks, static_cast<std::uint32_t>(state.nodes.size()));
+  info.num_nodes = r.trial_nodes;
+  if (r.trial_nodes != 0) return;
+  if (r.ntasks_per_node != 0 && r.ntasks_per_node != kNoVal16) {
+    info.num_nodes = std::max(tasks / r.ntasks_per_node, r.min_nodes);
+    return;
+  }
+  const model::Partition* partition = tasks > 1 || info.cpus_per_task > 1 ? partition_of(state, job) : nullptr;
+  const std::uint32_t per_node = std::max((partition ? largest.cpus(state, *partition) : 1) / info.cpus_per_task, 1U);
+  if (info.cpus_per_task > 1) {  // 22.05 counts one more node if the tasks do not fill the last
+    info.num_nodes = std::max(tasks / per_node, r.min_nodes) + (!current && tasks % per_node != 0 ? 1 : 0);
+    return;
+  }
+  info.num_nodes = std::max((tasks + per_node - 1) / per_node, r.min_nodes);
+  const bool by_cores = r.ntasks_per_core < kNoVal16 || state.settings.cr_type & cr_bit::one_task_per_core;
+  if (current && !by_cores) info.max_nodes = std::max(info.max_nodes, info.num_nodes);
 }
 
 /// Where memory comes with devices, the default that the job would have without them is shown.
-std::uint64_t shown_memory(const state::ClusterState& state, const Job& job) {
+std::uint64_t shown_memory(const state::ClusterState& state, const Job& job, const model::JobSize& size) {
   const JobRequest& r = *job.request;
-  if (r.mem_per_tres.empty() || r.bitflags & model::job_bit::memory_set) return r.pn_min_memory;
+  if (r.mem_per_tres.empty() || r.bitflags & model::job_bit::memory_set) return size.pn_min_memory;
   if (job.allocation && !model::has_current_client(r)) return 0;
   const model::Partition* partition = partition_of(state, job);
   return partition && partition->def_mem_per_cpu ? partition->def_mem_per_cpu : state.settings.def_mem_per_cpu;
@@ -116,48 +132,21 @@ void set_times(const state::ClusterState& state, wire::JobInfo& info, const Job&
   info.preemptable_time = preemptable_time(state, job);
 }
 
-/// Where MaxMemPerCPU gives each task more CPUs with less memory each, that is shown, as in Slurm.
-void show_spread_memory(const state::ClusterState& state, wire::JobInfo& info, const Job& job) {
-  const JobRequest& r = *job.request;
-  const model::JobSize size = model::job_size(r, partition_of(state, job), state.settings);
-  if (!r.tres_per_task.empty()) info.tres_per_task = model::with_cpus_per_task(r.tres_per_task, size.cpus_per_task);
-  if (model::has_current_client(r)) info.pn_min_cpus = size.pn_min_cpus;
-  if (size.cpus_per_task == std::max<std::uint16_t>(info.cpus_per_task, 1)) return;
-  info.pn_min_memory = size.pn_min_memory;
-  info.cpus_per_task = size.cpus_per_task;
-  if (job.state.pending()) info.num_cpus = std::max(info.num_tasks, 1u) * size.cpus_per_task;
-}
-
-/// Current releases show the nodes that a trial placement took. There is none for held or oversized jobs.
-bool had_trial_placement(const Job& job) {
-  return model::has_current_client(*job.request) && job.priority != 0 &&
-         job.reason != model::JobReason::part_node_limit && job.reason != model::JobReason::part_config;
-}
-
-/// The upper end of NumNodes for a pending job that gave none; 0: no range is shown.
-std::uint32_t implied_max_nodes(const Job& job, const wire::JobInfo& info) {
-  const JobRequest& r = *job.request;
-  if (r.client_version >= wire::v26_05 && r.num_tasks != kNoVal32)
-    return r.ntasks_per_node != 0 ? info.num_nodes : std::max(r.num_tasks, info.num_nodes);
-  const bool plain = r.ntasks_per_node == 0 && info.cpus_per_task == 1 && r.ntasks_per_core >= kNoVal16;
-  return plain && model::has_current_client(r) && !had_trial_placement(job) ? info.num_nodes : 0;
-}
-
 void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& job, LargestNodes& largest) {
   const JobRequest& r = *job.request;
+  const model::JobSize size = effective_size(state, job);
+  info.cpus_per_task = size.cpus_per_task;
+  info.pn_min_cpus = size.pn_min_cpus;
+  info.pn_min_memory = shown_memory(state, job, size);
+  if (!r.tres_per_task.empty()) info.tres_per_task = model::with_cpus_per_task(r.tres_per_task, size.cpus_per_task);
   if (job.allocation && !job.state.pending()) {
     info.num_cpus = job.allocation->total_cpus();
     info.num_nodes = job.state.completing() ? static_cast<std::uint32_t>(job.completing_nodes.size())
                                             : static_cast<std::uint32_t>(job.allocation->shares.size());
   } else {
-    info.num_cpus = r.min_cpus;
+    info.num_cpus = size.min_cpus;
     info.max_cpus = r.max_cpus == kNoVal32 ? 0 : r.max_cpus;
-    info.num_nodes = expected_nodes(state, job, largest);
-    info.max_nodes = r.max_nodes;
-    const bool takes_most =
-        r.max_nodes > r.min_nodes && !(r.bitflags & model::job_bit::use_min_nodes) && r.tres_per_job.empty();
-    if (const model::Partition* partition = takes_most && had_trial_placement(job) ? partition_of(state, job) : nullptr)
-      info.num_nodes = std::max(info.num_nodes, std::min(r.max_nodes, partition->total_nodes));
+    set_expected_nodes(state, info, job, largest);
   }
   info.num_tasks = r.num_tasks;
   if (r.num_tasks == kNoVal32) {
@@ -167,15 +156,11 @@ void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& 
       info.num_tasks = r.min_nodes;  // unknown for a job that ended without any nodes
     }
   }
-  info.cpus_per_task = r.cpus_per_task == kNoVal16 ? 1 : r.cpus_per_task;
-  info.pn_min_memory = shown_memory(state, job);
   info.shared = shown_shared(state, job);
   const Sharing sharing = sharing_of(state, job);
   info.oversubscribe = sharing.oversubscribe;
   info.exclusive = sharing.exclusive;
   info.mc_ptr = multi_core(r, state.settings);
-  show_spread_memory(state, info, job);
-  if ((job.state.pending() || !job.allocation) && r.max_nodes == 0) info.max_nodes = implied_max_nodes(job, info);
   if (const auto counts = model::listed_node_counts(r); !counts.empty() && job.state.pending()) {
     info.job_size_str = wire::Bits(counts.back() + 1);
     for (const std::uint32_t count : counts) info.job_size_str.set(count);
@@ -248,7 +233,8 @@ wire::JobResources shown_resources(const state::ClusterState& state, const Job& 
   if (r.shared == job_shared::none) out.whole_node = 1;
   if (r.shared == job_shared::user) out.whole_node |= kWholeNodeUser;
   out.threads_per_core = r.threads_per_core;
-  const model::JobSize size = model::job_size(r, partition, state.settings);
+  if (!(state.settings.cr_type & (cr_bit::core | cr_bit::socket))) out.cpus = usable_cpus(job);
+  const model::JobSize size = effective_size(state, job);
   const std::uint32_t least = std::max(size.min_cpus, out.nhosts * size.pn_min_cpus);
   out.ncpus = r.overcommit && r.num_tasks != kNoVal32 ? std::min(r.num_tasks, least) : std::max(out.ncpus, least);
   return out;
@@ -328,7 +314,8 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.state_reason = static_cast<std::uint32_t>(job.reason);
   info.reboot = r.reboot ? 1 : 0;
   info.restart_cnt = static_cast<std::uint16_t>(job.restart_count + (starts_over ? 1 : 0));
-  info.time_limit = time_limit_of(state, job);
+  const model::Partition* tried = last_tried_partition(state, job);
+  info.time_limit = tried ? model::time_limit_in(job, *tried) : job.time_limit;
   const model::Partition* partition = partition_of(state, job);
   info.priority = partition ? model::priority_of(scale, job, *partition) : job.priority;
   set_partition_priorities(state, info, job, scale);
@@ -342,7 +329,7 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
     info.fed_siblings_viable = job.fed->viable;
     info.fed_siblings_viable_str = state.federation.names(job.fed->viable);
   }
-  info.partition = partition && !job.state.pending() ? partition->name : job.partition;
+  info.partition = tried && !job.state.pending() ? tried->name : job.partition;
   info.exit_code = job.exit_code;
   info.derived_ec = job.derived_exit_code;
   info.requeue = job.requeue_allowed;

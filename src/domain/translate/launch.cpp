@@ -5,6 +5,7 @@
 #include "base/slurm_releases.hpp"
 #include "model/job_size.hpp"
 #include "translate/allocation.hpp"
+#include "translate/effective_size.hpp"
 #include "translate/gres.hpp"
 #include "translate/info.hpp"
 #include "translate/request_variables.hpp"
@@ -35,13 +36,13 @@ void add_components(std::vector<std::string>& environment, const state::ClusterS
     set("SLURM_JOB_PARTITION", job->partition);
     if (!r.qos.empty()) set("SLURM_JOB_QOS", r.qos);
     if (!job->reservation.empty()) set("SLURM_JOB_RESERVATION", job->reservation);
-    const model::JobSize size = model::job_size(r, state.partition(job->partition), state.settings);
+    const model::JobSize size = effective_size(state, *job);
     if (r.pn_min_memory & model::kMemoryPerCpu) {
       set("SLURM_MEM_PER_CPU", std::to_string(size.pn_min_memory & ~model::kMemoryPerCpu));
     } else if (r.pn_min_memory != 0) {
       set("SLURM_MEM_PER_NODE", std::to_string(r.pn_min_memory));
     }
-    set("SLURM_TASKS_PER_NODE", tasks_per_node(*job, size.cpus_per_task));
+    set("SLURM_TASKS_PER_NODE", tasks_per_node(state, *job));
   }
   for (const char* word : {"PACK", "HET"})
     set_variable(environment, fmt::format("SLURM_{}_SIZE", word), std::to_string(leader.het->components.size()));
@@ -76,7 +77,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   m.user_name = user.name;
   m.gids = user.gids;
   m.partition = job.partition;
-  const model::JobSize size = model::job_size(r, partition_of(state, job), state.settings);
+  const model::JobSize size = effective_size(state, job);
   m.ntasks = model::task_count(r, job.allocation->shares.size());  // 0: SLURM_NTASKS is not set
   if (job.het && model::tasks_follow_nodes(r)) m.ntasks = 0;       // srun would apply it to every component
   m.pn_min_memory = size.pn_min_memory;
@@ -111,7 +112,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
   if (r.ntasks_per_node != 0 && !job.het && model::has_current_client(r))
     set_variable(m.environment, "SLURM_NTASKS_PER_NODE", std::to_string(r.ntasks_per_node));
   if (version >= wire::v26_05)  // its slurmd leaves this to the controller
-    set_variable(m.environment, "SLURM_TASKS_PER_NODE", tasks_per_node(job, size.cpus_per_task));
+    set_variable(m.environment, "SLURM_TASKS_PER_NODE", tasks_per_node(state, job));
   if (job.buffer)
     for (const std::string_view entry : job.buffer->environment)
       set_variable(m.environment, entry.substr(0, entry.find('=')), entry.substr(entry.find('=') + 1));

@@ -150,13 +150,14 @@ Result<void> normalize_tasks(model::JobRequest& request, const model::Settings& 
     return fail(Errc::invalid_gres, "one-task-per-sharing needs SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ");
   correct_gpu_tasks(request, settings);
   if (current && request.num_tasks != kNoVal32) request.bitflags |= model::job_bit::ntasks_set;
-  if (current && model::tasks_follow_nodes(request)) request.num_tasks = model::task_count(request, request.min_nodes);
+  const bool derives_tasks = model::tasks_follow_nodes(request) && (current || request.num_tasks == kNoVal32);
+  if (derives_tasks) request.num_tasks = model::task_count(request, request.min_nodes);
   FLURM_TRY_VOID(check_gpus_of_tasks(request, settings));
   FLURM_TRY_VOID(derive_from_gres(request, settings));
-  if (!current) return {};
+  if (!current && !derives_tasks) return {};
   request.pn_min_cpus = std::max(request.pn_min_cpus, node_cpus(request));
   if (request.num_tasks != kNoVal32) request.min_cpus = std::max(request.min_cpus, job_cpus(request));
-  request.min_cpus = std::max(request.min_cpus, cpus_for_gres(request, settings));
+  if (current) request.min_cpus = std::max(request.min_cpus, cpus_for_gres(request, settings));
   request.max_cpus = std::max(request.max_cpus, request.min_cpus);
   return add_licenses_of_tasks(request);
 }

@@ -23,7 +23,7 @@ Sharing sharing_of(const state::ClusterState& state, const model::Job& job) {
   const std::uint32_t flags = partition ? partition->flags : 0;
   const bool topo = r.shared == job_shared::topo || flags & model::partition_flag::exclusive_topo;
   const bool whole = max_share == 0 || r.shared == job_shared::none || r.core_spec != kNoVal16;
-  if (max_share != 0 && (r.shared == job_shared::ok || (partition && forced(*partition))))
+  if (max_share != 0 && (r.shared == job_shared::ok || (partition && job.allocation && forced(*partition))))
     return {.oversubscribe = job_oversubscribe::yes};
   Sharing out;
   if (!whole && max_share > 1) out.oversubscribe = job_oversubscribe::ok;

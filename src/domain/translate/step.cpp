@@ -9,6 +9,7 @@
 #include "conf/lines.hpp"
 #include "sched/steps/step_place.hpp"
 #include "state/step_ports.hpp"
+#include "translate/cred.hpp"
 #include "translate/info.hpp"
 #include "translate/tres.hpp"
 
@@ -71,7 +72,7 @@ void set_tres(const wire::JobStepCreateRequest& m, const model::JobRequest& of_j
   r.tres_per_socket = own ? kept(m.tres_per_socket) : of_job.tres_per_socket;
   r.tres_per_task = own ? kept(m.tres_per_task) : of_job.tres_per_task;
   r.ntasks_per_tres = m.ntasks_per_tres == kNoVal16 ? std::uint16_t{0} : m.ntasks_per_tres;
-  if (r.ntasks_per_tres != 0 && !own && m.num_tasks != kNoVal32)
+  if (r.ntasks_per_tres != 0 && !own && m.num_tasks != kNoVal32 && !r.tres_per_node.contains("gpu"))
     r.tres_per_step = fmt::format("gres:gpu:{}", m.num_tasks / r.ntasks_per_tres);
 }
 
@@ -84,11 +85,12 @@ void set_counts(const wire::JobStepCreateRequest& m, const Job& job, model::Step
   r.max_nodes = said(m.max_nodes) ? m.max_nodes : 0;
   r.num_tasks = m.num_tasks;
   r.cpu_count = said(m.cpu_count) ? m.cpu_count : m.num_tasks;
+  for (std::string_view part : conf::split_list(m.tres_per_task))
+    if (part.starts_with("cpu:") || part.starts_with("cpu="))
+      std::from_chars(part.data() + 4, part.data() + part.size(), r.cpus_per_task);
   if (said(m.num_tasks)) return;
-  for (std::string_view part : conf::split_list(m.tres_per_task)) {
-    if (!part.starts_with("cpu:") && !part.starts_with("cpu=")) continue;
-    r.cpu_count = 0;
-    std::from_chars(part.data() + 4, part.data() + part.size(), r.cpu_count);
+  if (r.cpus_per_task != 0) {
+    r.cpu_count = r.cpus_per_task;
     return;
   }
   // Programs of earlier releases: a task for each CPU, or for each node.
@@ -146,7 +148,8 @@ model::StepRequest step_request(const wire::JobStepCreateRequest& m, const Job& 
   r.container = m.container;
   r.submit_line = m.submit_line;
   r.features = m.features;
-  r.node_list = m.node_list;
+  // srun repeats the list from which its job got only some nodes.
+  if (!of_job.any_of_nodes || m.node_list != of_job.req_nodes.str()) r.node_list = m.node_list;
   r.exc_nodes = m.exc_nodes;
   set_counts(m, job, r);
   r.pn_min_memory = m.pn_min_memory;
@@ -203,15 +206,10 @@ wire::StepLayout step_layout(const Step& step) {
   layout.task_cnt = step.placement->num_tasks;
   layout.task_dist = step.reserved() ? 0 : step.request->task_dist;
   for (const model::StepShare& share : step.placement->shares) layout.tids.push_back(share.tasks);
-  for (const model::StepShare& share : step.placement->shares) {
-    const std::uint16_t cpus = share.cpus_per_task;
-    if (cpus == 0) break;
-    if (layout.cpt_compact_array.empty() || layout.cpt_compact_array.back() != cpus) {
-      layout.cpt_compact_array.push_back(cpus);
-      layout.cpt_compact_reps.push_back(0);
-    }
-    ++layout.cpt_compact_reps.back();
-  }
+  std::vector<std::uint16_t> cpus;
+  for (const model::StepShare& share : step.placement->shares)
+    if (share.cpus_per_task != 0) cpus.push_back(share.cpus_per_task);
+  run_length(cpus, layout.cpt_compact_array, layout.cpt_compact_reps);
   return layout;
 }
 

@@ -2,7 +2,8 @@
 """Job and step requests of current clients, compared with the recorded results of Slurm's own daemons.
 
 Each line of job_requests/NAME.cases is a shell command that runs on an idle cluster; job_requests/probe reports what it
-was given. NAME.RELEASE.json holds Slurm's results. differences.json lists, with reasons, where FLURM's are different.
+was given. NAME.RELEASE.json holds Slurm's results. replacements.json holds FLURM's where they differ, each under the
+name of its entry in the table of intended differences.
 
 FLURM_SLURM    the release: 24.11 (default) or 26.05
 FLURM_DAEMONS  flurm (default); slurm, to check the recordings; slurmctld or slurmd, for a mixed cluster
@@ -20,6 +21,7 @@ import unittest
 
 from harness import debian13
 from harness.cluster import main, wait_for
+from harness.differential.intended import INTENDED
 from harness.side_by_side import DAEMONS, SideBySide
 
 DATA = pathlib.Path(__file__).with_name("job_requests")
@@ -63,12 +65,13 @@ def result_of(site, case):
 
 
 def with_differences(name, case, recorded):
-    """Slurm's result, changed as differences.json says."""
+    """Slurm's result, changed as replacements.json says."""
     text = "\n".join(recorded)
-    for entry in json.loads((DATA / "differences.json").read_text()):
+    for entry in json.loads((DATA / "replacements.json").read_text()):
+        assert any(each.name == entry["intended"] for each in INTENDED), entry["intended"]
         applies = entry["daemon"] in DAEMONS[SIDE] and entry.get("release", RELEASE) == RELEASE
         for slurm, flurm in entry.get(name, {}).get(case, {}).items() if applies else ():
-            assert slurm in text, f"differences.json: Slurm's result has no {slurm!r}"
+            assert slurm in text, f"replacements.json: Slurm's result has no {slurm!r}"
             text = text.replace(slurm, flurm)
     return text.splitlines()
 

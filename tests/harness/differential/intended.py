@@ -6,9 +6,13 @@ An entry needs a reason why FLURM's result is the better one. A fault of FLURM d
 import re
 import typing
 
+from harness.differential import conditions as c
+
 ABSENT = "<absent>"
 RECORD = "(job|pending|ended)"
 ENVIRONMENT = r"(script|step\d\.task|(pro|epi)log_\w+)"
+PRIORITY = rf"{RECORD}/Priority|json/(hold|priority.*)|sacct.job/Priority"
+MEMORY_PER_NODE = "MaxMemPerCPU.*(--mem=|MinMemoryNode)|DefMemPerNode.*MaxMemPerCPU"
 STEPS = r"(step\d|sacct\.\d|files|prolog_slurmd).*"
 REQUEST = (rf"{RECORD}/(ReqTRES|Priority)|json/(tres_req_str|priority|priority_by_partition.priority)|"
            r"sacct.job/(Req(CPUS|Mem|TRES)|Priority)|(pending|ended)/NumCPUs|json/cpus")
@@ -16,7 +20,8 @@ REQUEST = (rf"{RECORD}/(ReqTRES|Priority)|json/(tres_req_str|priority|priority_b
 
 class Intended(typing.NamedTuple):
     """`fields`, `slurm_value` and `flurm_value` are patterns for a whole name or value. `case` is searched for in the
-    release, configuration and command. `when` takes the Comparison."""
+    release, configuration and command. `when` takes the Comparison. test_job_requests.py refers to entries by `name`;
+    those with empty `fields` occur only there."""
 
     flurm: str
     slurm: str
@@ -25,6 +30,7 @@ class Intended(typing.NamedTuple):
     flurm_value: str = ".*"
     case: str = ""
     when: typing.Callable = bool
+    name: str = ""
 
     def applies(self, found):
         return re.search(self.case, f"{found.release} {found.config} {found.case}") and self.when(found)
@@ -32,75 +38,6 @@ class Intended(typing.NamedTuple):
     def allows(self, found, name):
         return (re.fullmatch(self.fields, name) and re.fullmatch(self.slurm_value, found.slurm.get(name, ABSENT))
                 and re.fullmatch(self.flurm_value, found.flurm.get(name, ABSENT)))
-
-
-def number(pattern, text):
-    match = re.search(pattern + r"(\d+)", text or "")
-    return int(match[1]) if match else 0
-
-
-def option(found, name):
-    return number(f"--{name}=", " ".join(getattr(found.case, "options", ())))
-
-
-def count(side, field, prefix="^"):
-    return number(prefix, side.get("job/" + field) or side.get("ended/" + field))
-
-
-def ran(side):
-    return "job/" in side
-
-
-def rejected(side):
-    return "Requested node configuration is not available" in side.get("client/text", "")
-
-
-def gpus(side):
-    return sum(map(int, re.findall(r"gpu:(?:\w+:)?(\d+)", side.get("job/JOB_GRES", ""))))
-
-
-def equal_without(pattern, *names):
-    """Whether these fields are equal once the pattern is removed."""
-    def shown(side):
-        return [re.sub(pattern, "", side.get(name, "")) for name in names]
-    return lambda found: shown(found.slurm) == shown(found.flurm)
-
-
-def pends_while_idle(found):
-    reason = found.slurm.get("pending/Reason")
-    stuck = reason == "JobHeldAdmin" or (reason == "Resources" and not found.case.neighbour)
-    return stuck and (ran(found.flurm) or rejected(found.flurm))
-
-
-def lacks_gpus(found):
-    too_wide = 0 < option(found, "ntasks") < count(found.slurm, "NumNodes")
-    return (ran(found.slurm) and option(found, "gpus") and (too_wide or gpus(found.slurm) < option(found, "gpus"))
-            and (rejected(found.flurm) or gpus(found.flurm) == option(found, "gpus")))
-
-
-def has_partial_nodes(found):
-    return 0 < option(found, "ntasks") < count(found.flurm, "NumNodes") * option(found, "ntasks-per-node")
-
-
-def wastes_cpus(found):
-    needed = max(count(found.slurm, "NumTasks") * count(found.slurm, "CPUs/Task"),
-                 gpus(found.slurm) * count(found.slurm, "CpusPerTres", "gpu:"))
-    return (ran(found.slurm) and ran(found.flurm) and gpus(found.slurm) == gpus(found.flurm) > 0
-            and needed <= count(found.flurm, "NumCPUs") < count(found.slurm, "NumCPUs"))
-
-
-def lacks_cpus(found):
-    needed = max(count(found.slurm, "ReqTRES", "cpu="), option(found, "ntasks"))
-    return ran(found.flurm) and 0 < count(found.slurm, "AllocTRES", "cpu=") < needed <= count(found.flurm, "NumCPUs")
-
-
-def understates_cpus(found):
-    of_tasks = count(found.slurm, "NumTasks") * max(option(found, "cpus-per-task"), 1)
-    return count(found.slurm, "ReqTRES", "cpu=") < of_tasks == count(found.flurm, "ReqTRES", "cpu=")
-
-
-def only_flurm_runs_step(found):
-    return "Unable to create step" in found.slurm.get("step0/text", "") and "step0.task/" in found.flurm
 
 
 INTENDED = (
@@ -121,8 +58,8 @@ INTENDED = (
     Intended("tells `Prolog` and `Epilog` all GPUs of a job", "lists only those of one type",
              r"\w+_slurmd/(\w+_VISIBLE_DEVICES|GPU_DEVICE_ORDINAL|ZE_AFFINITY_MASK|SLURM_JOB_GPUS)",
              when=lambda found: re.search(r"big:[1-9].*small:[1-9]", found.slurm.get("job/GRES", ""))),
-    Intended("sets `AccrueTime` when a job is released", "leaves it unset if the job starts at once",
-             rf"{RECORD}/AccrueTime|json/accrue_time", "Unknown|0", case="--hold"),
+    Intended("sets `AccrueTime` for a released job or an array task", "leaves it unset if the job starts at once",
+             rf"{RECORD}/AccrueTime|json/accrue_time", "Unknown|0", case="--hold|--array"),
     Intended("sets `SLURM_JOB_PARTITION` to the partition that runs the job", "22.05 can list all that were requested",
              ENVIRONMENT + "/SLURM_JOB_PARTITION", ".*,.*", r"\w+"),
     Intended("uses a job's new name in `SLURM_JOB_NAME` and `%x`", "22.05 keeps the name from submission",
@@ -131,46 +68,141 @@ INTENDED = (
              "json/flags.(ACCRUE_COUNT_CLEARED|JOB_IMPLICIT_MAX_NODES|PARTITION_ASSIGNED|SKIP_TRES_STRING_ACCOUNTING)"),
     Intended("still shows the devices of a job that has ended", "clears `gres_detail`", "json/gres_detail", ""),
     Intended("lists only the GPU types that a job has", "26.05 also lists `gpu:TYPE:0`",
-             "job/(JOB_)?GRES", when=equal_without(r",gpu:\w+:0(\(IDX:\))?|gpu:\w+:0(\(IDX:\))?,", "job/GRES")),
+             "job/(JOB_)?GRES", when=c.equal_without(r",gpu:\w+:0(\(IDX:\))?|gpu:\w+:0(\(IDX:\))?,", "job/GRES")),
     Intended("records the usage that the kernel reports at a task's exit, even with `jobacct_gather/none`",
              "records none", r"sacct\.\w+/(Ave|Max|MinCPU|TRESUsage|ConsumedEnergy).*", "0?"),
     Intended("records the priority with which a released job started", "keeps the 0 of the hold",
              "sacct.job/Priority", "0", case="--hold"),
     Intended("applies `DefCpuPerGPU` and `DefMemPerGPU` at submission, so they count in `ReqTRES`; `-c` and `--mem` "
              "hide them", "applies them at node selection, and shows them even if they are overridden",
-             rf"{REQUEST}|{RECORD}/((Cpus|Mem)PerTres|MinMemory.*|TRES)|json/(cpus_per_tres|memory_per_.*)",
+             rf"{REQUEST}|{RECORD}/((Cpus|Mem)PerTres|MinMemory.*|TRES)|json/(cpus_per_tres|memory_per_.*)|"
+             rf"{ENVIRONMENT}/SLURM_MEM_PER_(CPU|NODE)",
              case="Def(Cpu|Mem)PerGPU.*--g(res=g)?pu"),
     Intended("counts the CPUs of all tasks in `ReqTRES`", "counts too few for `--ntasks-per-node` with a node range",
-             REQUEST, when=understates_cpus),
+             REQUEST, when=c.understates_cpus),
     Intended("says which generic resource a rejected step lacks", "gives only an error code, or other words",
-             r"(step\d|client)/text", ".*Unable to create step.*", ".*The step.*Invalid generic resource.*"),
+             r"(step\d|client)/text", ".*Unable to create step.*", ".*The step.*Invalid generic resource.*",
+             name="step GRES message"),
+    Intended("shows nothing for a node on which a job has no GRES", "shows `(null)`", "job/GRES",
+             when=c.equal_without(r"\(null\)", "job/GRES")),
+    Intended("records why a job waited as its `Reason` in accounting",
+             "does so only if its scheduler happens to see the reason before a record is sent", "sacct.job/Reason",
+             "None", "JobHeldUser|QOSMax.*|Partition.*|BadConstraints|MaxMemPerLimit"),
+    Intended("shows the requested CPUs of a job that was cancelled before its start",
+             "shows those of its last trial allocation", "ended/NumCPUs|json/cpus", when=c.never_started),
+    Intended("gives a job the same priority whether or not it was held",
+             "counts the CPUs that `MaxMemPerCPU` adds only when it recalculates the priority", PRIORITY,
+             case="MaxMemPerCPU.*--hold"),
+    Intended("updates the memory in `ReqTRES` with a job's size", "keeps the old value",
+             rf"{RECORD}/(Req)?TRES|json/tres_req_str|sacct.job/Req(Mem|TRES)", case="update NumNodes",
+             when=c.equal_without(r"(mem|billing)=[\w.]+", "ended/ReqTRES"), name="memory after an update"),
+    Intended("updates the script's variables with `TasksPerNode`", "keeps the old task count there", "",
+             name="variables after an update"),
+    Intended("shows the GPU count that follows from `--ntasks-per-gpu` alone", "omits it", "", name="derived GPUs"),
+    Intended("warns that `--cpu-freq` is not implemented", "sets the frequency", "", name="CPU frequency"),
+    Intended("starts an allocation at submission if any of its partitions allows that",
+             "leaves it to the scheduler if it exceeds a limit of the first",
+             rf"{RECORD}/AccrueTime|json/accrue_time|sacct.job/Flags", case="(srun|salloc) .*--partition=small,main"),
+    Intended("rejects the removal of a user who is not in a reservation", "22.05 reports success", r"change\d/text",
+             "Reservation updated.*", ".*Invalid user id.*", case="^22.*Users-="),
     # Where Slurm contradicts the request, or fails.
-    Intended("rejects a step that can never fit its job", "26.05 can wait for ever", "step0/text",
+    Intended("rejects a step that can never fit its job", "26.05 can wait for ever", r"step\d/text",
              ".*nodes are busy.*", ".*(Memory required|More processors).*"),
     Intended("runs a job that an idle cluster can run, and otherwise rejects it",
-             "leaves some pending for ever or holds them, such as `--exclusive` with shards", when=pends_while_idle),
+             "leaves some pending for ever or holds them, such as `--exclusive` with shards", when=c.pends_while_idle),
     Intended("allocates all GPUs of `--gpus`, or rejects the job",
              "can start it with fewer GPUs, or on more nodes than it has tasks",
-             when=lacks_gpus),
+             when=c.lacks_gpus),
     Intended("treats `--ntasks-per-node` as a maximum if `--ntasks` is smaller, as Slurm's manual says",
              "rejects some such jobs",
-             when=lambda found: rejected(found.slurm) and ran(found.flurm) and has_partial_nodes(found)),
+             when=lambda found: c.rejected(found.slurm) and c.ran(found.flurm) and c.has_partial_nodes(found)),
     Intended("keeps the task count", "22.05 replaces it with nodes times `--ntasks-per-node`",
              rf"{RECORD}/NumTasks|{ENVIRONMENT}/SLURM_(JOB_NTASKS|TASKS_PER_NODE)", case="^22.*--ntasks-per-node",
-             when=lambda found: count(found.slurm, "NumTasks") > count(found.flurm, "NumTasks")),
+             when=lambda found: c.count(found.slurm, "NumTasks") > c.count(found.flurm, "NumTasks")),
     Intended("allocates only the CPUs that the tasks and GPUs need",
              "adds more with `--cpus-per-gpu` or `--gres-flags=enforce-binding`",
-             case="enforce-binding|cpus-per-gpu|DefCpuPerGPU", when=wastes_cpus),
+             case="enforce-binding|cpus-per-gpu|DefCpuPerGPU", when=c.wastes_cpus, name="surplus CPUs"),
     Intended("allocates a CPU for each task of `--ntasks` with `--ntasks-per-gpu`", "can allocate fewer",
-             case="--ntasks-per-gpu", when=lacks_cpus),
+             case="--ntasks-per-gpu", when=c.lacks_cpus),
     Intended("applies `CR_LLN` to jobs of one node", "26.05 gives them the first node that fits",
              case="^26.*CR_LLN.*neighbour.*nodelist=n1",
              when=lambda found: (found.slurm.get("job/NodeList"), found.flurm.get("job/NodeList")) == ("n1", "n2")),
     Intended("runs a step with one thread per core under `CR_CPU`", "26.05 finds the job's own allocation too small",
-             STEPS, case="^26.*CR_CPU.*(nomultithread|compute_bound|threads-per-core)", when=only_flurm_runs_step),
+             STEPS, case="^26.*CR_CPU.*(nomultithread|compute_bound|threads-per-core)", when=c.only_flurm_runs_step),
     Intended("lets `srun --overlap` share memory, as Slurm's manual says", "can reject the step",
              r"(step1|sacct\.1|files).*", case="--overlap",
              when=lambda found: "Memory required" in found.slurm.get("step1/text", "")),
+    Intended("keeps the priority of a job with `BadConstraints`, so that it starts once suitable nodes are added",
+             "holds it", PRIORITY, when=c.all_of(c.slurm_says("pending/Reason", "BadConstraints"),
+                                                 c.flurm_says("pending/Reason", "BadConstraints"))),
+    Intended("rejects a job that no nodes can run, even if it also exceeds a limit", "leaves it pending for the limit",
+             case="accounting", when=c.all_of(c.slurm_says("pending/Reason", "^QOSMax|PartitionTimeLimit"),
+                                              lambda found: c.rejected(found.flurm))),
+    Intended("lets a node range wait for a QOS's node limit, like any other job",
+             "reports that no nodes fit", when=c.all_of(c.flurm_says("pending/Reason", "QOSMaxNode"),
+                                                        c.only_slurm_rejects)),
+    Intended("changes a job's partition", "without accounting, can fail with a stale `errno`", case="update Partition",
+             when=c.slurm_says("update/text", "Resource temporarily unavailable")),
+    Intended("keeps `--ntasks` when a job is updated or released",
+             "24.11 replaces it with nodes times `--ntasks-per-node` or `--ntasks-per-gpu`",
+             case="^24.*--hold.*--ntasks-per-(node|gpu)", name="tasks after a release",
+             when=lambda found: c.count(found.slurm, "NumTasks") != c.count(found.flurm, "NumTasks")),
+    Intended("keeps `TresPerTask` equal to the CPUs per task when `MaxMemPerCPU` raises them",
+             "does not for memory per node, and `srun` 26.05 then exits",
+             rf"{RECORD}/TresPerTask|json/tres_per_task|{ENVIRONMENT}/SLURM_TRES_PER_TASK|{STEPS}",
+             case=MEMORY_PER_NODE, name="raised TresPerTask",
+             when=lambda found: found.slurm.get("ended/TresPerTask") != found.flurm.get("ended/TresPerTask")),
+    Intended("resets `SLURM_TRES_PER_TASK` in a job that another job submitted", "26.05 keeps it, and `srun` exits", "",
+             name="inherited TresPerTask"),
+    Intended("requires only the CPUs per node that `MaxMemPerCPU` calls for",
+             "raises `MinCPUsNode` to a node's share of all tasks",
+             rf"{RECORD}/(MinCPUsNode|NumCPUs)|json/minimum_cpus_per_node|sacct.job/ReqCPUS", case=MEMORY_PER_NODE,
+             when=c.more_in_slurm("MinCPUsNode"), name="raised MinCPUsNode"),
+    Intended("lets a job that `MaxMemPerCPU` resizes span nodes", "puts all tasks on the minimum number, or rejects it",
+             case=f"^2[46](?=.*--ntasks=).*({MEMORY_PER_NODE})", when=c.only_slurm_rejects),
+    Intended("never lowers `--cpus-per-task`", "can lower it when it applies `MaxMemPerCPU`", case=MEMORY_PER_NODE,
+             when=lambda found: 0 < c.count(found.slurm, "CPUs/Task") < c.option(found, "cpus-per-task")),
+    Intended("allocates the CPUs of every task on one node",
+             "can allocate too few with `MaxMemPerCPU`, `--ntasks-per-gpu` or a plane distribution",
+             case="MaxMemPerCPU|ntasks-per-gpu|plane=", when=c.only_slurm_lacks("tasks"), name="too few CPUs"),
+    Intended("allocates `MinCPUsNode` on each node",
+             "can allocate fewer CPUs, or reject the job, if the tasks need fewer",
+             case="--mincpus|MaxMemPerCPU",
+             when=lambda found: c.only_slurm_lacks("mincpus")(found)
+             or c.option(found, "mincpus") and c.only_slurm_rejects(found)),
+    Intended("allocates `--gpus-per-task` for the job's tasks", "also allocates them for CPUs that have no task",
+             case="--gpus-per-task", when=c.surplus_gpus),
+    Intended("puts `--ntasks-per-gpu` tasks on each GPU", "can put more on one and none on another", "",
+             name="tasks per GPU"),
+    Intended("gives an exclusive job as few nodes as hold its tasks",
+             "counts only the cores near the GPUs, and takes more nodes", case="gres=sockets.*(EXCLUSIVE|--exclusive )",
+             when=c.all_of(c.more_in_slurm("NumNodes"), c.satisfied)),
+    Intended("runs an exclusive job with CPUs or tasks per GPU",
+             "rejects it unless a node has that many for all of its GPUs",
+             case="^(?=.*(EXCLUSIVE|--exclusive )).*(-per-gpu|DefCpuPerGPU)", when=c.only_slurm_rejects),
+    Intended("runs a job with a GPU total that fits only its second partition", "22.05 rejects it",
+             case="^22.*small,main.*--gpus(=|-per-task)", when=c.only_slurm_rejects),
+    Intended("gives a step without `--exact` all cores of a `CR_CPU` job with `--ntasks-per-core=1`",
+             "gives it only as many cores as would hold the CPUs with all threads", r"step\d.task/SLURM_CPUS_ON_NODE",
+             case=":2 .*CR_CPU.*--ntasks-per-core=1"),
+    Intended("binds a step's tasks by its own `--gpus-per-task`", "26.05 reports an error about the job's value",
+             r"step\d/text", ".*Bind request gres/gpu:per_task.*", "exit 0"),
+    Intended("gives an external launcher the GPU variables", "26.05 removes them with `--gpus-per-task`", "",
+             name="launcher GPUs"),
+    Intended("reports success when it releases a job that exceeds its partition", "releases it, but reports an error",
+             "update/text", ".*slurm_suspend error: Requested partition configuration.*"),
+    Intended("applies `MaxMemPerCPU` to a job whose time limit an operator has raised above `MaxTime`", "skips it",
+             case="MaxMemPerCPU.*update TimeLimit", when=c.fewer_in_slurm("CPUs/Task")),
+    Intended("runs a step with more tasks than the CPUs of its GPUs, if the job has the CPUs", "can reject it", STEPS,
+             case="^2[46].*--cpus-per-gpu",
+             when=c.all_of(c.only_flurm_runs_step, c.slurm_says("step0/text", "More processors"))),
+    Intended("runs an overlapping step on a job's `--gpus` over several nodes", "22.05 finds too few", STEPS,
+             case="^22.*--gpus=.*--overlap", when=c.slurm_says("step0/text", "Insufficient GRES")),
+    Intended("accepts `srun --gres=none` in a job with `--gpus-per-node`", "rejects the combination as invalid", STEPS,
+             case="--gpus-per-node.*--gres=none",
+             when=lambda found: any("Invalid Trackable" in found.slurm.get(f"step{n}/text", "") for n in (0, 1))),
+    Intended("shows a task all GPUs of its step with `--gpu-bind=none`", "22.05 can leave the variables unset",
+             r"step\d.task/\w*(_DEVICE|GPU|ZE_AFF).*", ABSENT, case="^22.*--gpu-bind=none"),
 )
 
 

@@ -90,7 +90,7 @@ class JobRun:
         if self.case.update and self.client.wait(TIMEOUT) == 0:
             update = f"scontrol update JobId={self.job_id()} {' '.join(self.case.update)}"
             self.texts["update.text"] = shell(self.site, update)
-            self.site.run("scontrol", "release", self.job_id())
+            self.texts["update.text"] += self.site.try_run("scontrol", "release", self.job_id()).stderr
         self.wait()
         if self.neighbour or "timeout.text" in self.texts:
             self.site.run("scancel", "--user=" + USER)

@@ -1,18 +1,18 @@
 // handlers/jobs/resource_layout.cpp — scontrol show resources.
 #include "base/bitmap.hpp"
 #include "handlers/context/handlers.hpp"
+#include "translate/gres.hpp"
 #include "wire/msg/allocation.hpp"
 #include "wire/msg/job_requests.hpp"
 
 namespace flurm::ctld {
 namespace {
 
-template <class Bits>
-Bits bits_of_mask(const std::vector<std::uint64_t>& mask, std::uint32_t size) {
-  Bits bits(size);
-  for (std::uint32_t i = 0; i < size && i / 64 < mask.size(); ++i)
-    if (mask[i / 64] >> (i % 64) & 1) bits.set(i);
-  return bits;
+std::string core_mask(const model::Node& node, const model::NodeShare& share) {
+  Bitmap cores(node.core_count());
+  for (std::uint32_t core = 0; core < node.core_count(); ++core)
+    if (model::has_device(share.cores, core)) cores.set(core);
+  return cores.hex();
 }
 
 wire::NodeLayout node_layout(const model::Node& node, const model::NodeShare& share) {
@@ -21,11 +21,11 @@ wire::NodeLayout node_layout(const model::Node& node, const model::NodeShare& sh
                           .sockets_per_node = node.config.sockets,
                           .cores_per_socket = node.config.cores,
                           .channel = kNoVal32,
-                          .core_bitmap = bits_of_mask<Bitmap>(share.cores, node.core_count()).hex()};
+                          .core_bitmap = core_mask(node, share)};
   layout.gres.emplace();
   for (const model::GresShare& each : share.gres) {
     layout.gres->push_back({.name = each.name, .type = each.type, .count = each.used_up()});
-    if (each.device_count != 0) layout.gres->back().index = bits_of_mask<wire::Bits>(each.devices, each.device_count);
+    if (each.device_count != 0) layout.gres->back().index = device_bits(each);
   }
   return layout;
 }

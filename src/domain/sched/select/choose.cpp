@@ -46,6 +46,7 @@ class Picker {
     if (choice_.required && !choice_.required->subset_of(nodes_)) return false;
     if ((d_.spread || (d_.least_loaded && d_.unit != Unit::node)) && d_.tasks != 0)
       max_nodes_left_ = std::min<std::int64_t>(max_nodes_left_, d_.tasks);
+    if (d_.spreads_evenly() && !d_.whole_node) return finish(pick_evenly());
     if (choice_.required && choice_.required->any()) {
       const std::optional<bool> settled = pick_required();
       if (settled) return finish(*settled);
@@ -79,9 +80,21 @@ class Picker {
     return success;
   }
 
+  /// The CPUs that --cpus-per-gpu requires for the devices that the job will take on this node.
+  std::int64_t cpus_of_gres(std::size_t i) const {
+    std::int64_t cpus = 0;
+    for (std::size_t wish = 0; wish < gres_left_.size() && d_.is_current(); ++wish) {
+      const std::int64_t left = gres_left_[wish] - std::max<std::int64_t>(min_nodes_left_ - 1, 0);
+      if (d_.gres[wish].per_task == 0)
+        cpus =
+            std::max(cpus, std::min(left, static_cast<std::int64_t>(offers_[i].gres[wish])) * d_.gres[wish].cpus_each);
+    }
+    return cpus;
+  }
+
   /// CPUs to count on here: no more than the job may have, less one core (of this node) for each node still to come.
   std::uint32_t limit(std::size_t i, std::uint32_t cpus) {
-    if (d_.whole_node || d_.spreads_evenly()) return cpus;
+    if (d_.whole_node || cpus == 0) return cpus;
     const std::int64_t nodes = std::max<std::int64_t>(min_nodes_left_ - 1, 0);
     std::int64_t reserve = nodes;
     if (kept_back_) reserve *= cpus_per_core(d_, cluster_.node(index(i)));
@@ -89,7 +102,7 @@ class Picker {
     const std::int64_t room = max_cpus_left_ - reserve;
     if (cpus > room) {
       if (reserve > nodes) kept_back_->emplace_back(i, offers_[i].cpus);
-      cpus = static_cast<std::uint32_t>(std::max<std::int64_t>(room, d_.cpus_per_node));
+      cpus = static_cast<std::uint32_t>(std::max<std::int64_t>({room, d_.cpus_per_node, cpus_of_gres(i)}));
       offers_[i].cpus = cpus;
     }
     return cpus;
@@ -98,7 +111,7 @@ class Picker {
     picked_.set(i);
     for (std::size_t wish = 0; wish < gres_left_.size(); ++wish)
       gres_left_[wish] -= static_cast<std::int64_t>(offers_[i].gres[wish]);
-    total_cpus_ += d_.spreads_evenly() ? d_.cpus_per_task : cpus;
+    total_cpus_ += cpus;
     cpus_left_ -= cpus;
     max_cpus_left_ -= cpus;
     --nodes_left_;
@@ -106,6 +119,10 @@ class Picker {
     --max_nodes_left_;
   }
   std::uint32_t usable(std::size_t i) const { return cpus_for_tasks(d_, offers_[i].cpus); }
+  std::uint32_t usable_now(std::size_t i) {
+    if (choice_.revise) choice_.revise(i, {gres_left_, min_nodes_left_});
+    return usable(i);
+  }
   std::uint32_t weight(std::size_t i) const { return choice_.weights ? cluster_.node(index(i)).weight : 0; }
   static NodeIndex index(std::size_t i) { return static_cast<NodeIndex>(i); }
 
@@ -115,7 +132,7 @@ class Picker {
     bool lacking = false;
     choice_.required->for_each([&](std::size_t i) {
       if (lacking || max_nodes_left_ <= 0) return;
-      const std::uint32_t cpus = limit(i, usable(i));
+      const std::uint32_t cpus = limit(i, usable_now(i));
       lacking = cpus == 0;
       take(i, cpus);
     });
@@ -137,10 +154,46 @@ class Picker {
   bool pick_in_order(const std::vector<std::size_t>& order) {
     for (std::size_t i : order) {
       if (max_nodes_left_ <= 0) break;
-      const std::uint32_t cpus = limit(i, usable(i));
+      const std::uint32_t cpus = limit(i, usable_now(i));
       if (cpus == 0) continue;
       take(i, cpus);
       if (enough()) return true;
+    }
+    return cpus_left_ <= 0 && min_nodes_left_ <= 0 && enough_gres();
+  }
+
+  /// The nodes of --spread-job: the required ones, then as many as it wants, and more while CPUs are missing.
+  std::vector<std::size_t> nodes_to_spread_over() const {
+    std::vector<std::size_t> order = by_weight(), out;
+    const auto required = [&](std::size_t i) { return choice_.required && choice_.required->test(i); };
+    std::ranges::stable_partition(order, required);
+    std::int64_t cpus = 0;
+    for (const std::size_t i : order) {
+      if (std::ssize(out) >= max_nodes_left_ || (std::ssize(out) >= nodes_left_ && cpus >= cpus_left_ && enough_gres()))
+        break;
+      if (usable(i) == 0 && required(i)) return {};
+      if (usable(i) != 0) out.push_back(i);
+      cpus += usable(i);
+    }
+    std::ranges::sort(out);
+    return out;
+  }
+
+  /// Counts on one task after the other on all of them in turn.
+  bool pick_evenly() {
+    const std::vector<std::size_t> nodes = nodes_to_spread_over();
+    std::vector<std::uint32_t> cpus(nodes.size());
+    for (std::int64_t left = cpus_left_, before = 0; left > 0 && std::exchange(before, left) != left;)
+      for (std::size_t k = 0; k < nodes.size() && left > 0; ++k) {
+        if (cpus[k] + d_.cpus_per_task > usable(nodes[k])) continue;
+        cpus[k] += d_.cpus_per_task;
+        left -= d_.cpus_per_task;
+      }
+    const bool counts_gres = !enough_gres();
+    for (std::size_t k = 0; k < nodes.size(); ++k) {
+      const std::uint32_t here = limit(nodes[k], std::max<std::uint32_t>(cpus[k], d_.cpus_per_node));
+      if (counts_gres) offers_[nodes[k]].cpus = here;
+      take(nodes[k], here);
     }
     return cpus_left_ <= 0 && min_nodes_left_ <= 0 && enough_gres();
   }
@@ -312,6 +365,7 @@ class Picker {
 bool choose(const Choice& choice, Bitmap& nodes, std::vector<Offer>& offers, KeptBack* kept_back) {
   Bitmap left = nodes;
   if (Picker(choice, nodes, offers, kept_back).pick()) return true;
+  if (!choice.retries) return false;
 
   // Nodes that offer little may have been taken in the place of ones that offer more: try without them.
   std::size_t count = left.count();
@@ -352,7 +406,7 @@ bool choose_nodes(const Choice& asked, Bitmap& nodes, std::vector<Offer>& offers
   KeptBack kept_back;
   if (choose(choice, nodes, offers, &kept_back)) return true;
   // A node with wide cores may have kept back more than a node with narrow ones can give: Slurm leaves it at that.
-  if (kept_back.empty()) return false;
+  if (kept_back.empty() || !choice.retries) return false;
   for (std::size_t i = kept_back.size(); i-- > 0;) offers[kept_back[i].first].cpus = kept_back[i].second;
   nodes = all;
   return choose(choice, nodes, offers, nullptr);

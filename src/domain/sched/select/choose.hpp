@@ -19,7 +19,10 @@ struct Choice {
   std::uint32_t min_cpus = 1;
   bool weights = true;  // runs of nodes end where the weight changes
   /// The offers of these nodes are about to be read. Empty: all are there already.
-  std::function<void(const Bitmap&)> ask;
+  std::function<void(const Bitmap&)> ask = {};
+  /// Recomputes a node's offer for what the nodes before it have left. Empty: offers do not depend on that.
+  std::function<void(std::size_t, const Progress&)> revise = {};
+  bool retries = true;  // without the nodes that offer least
 };
 
 /// 26.05 gives a job of one node the first node of the lowest weight that fits, and earlier releases the tightest.

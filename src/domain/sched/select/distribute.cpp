@@ -31,7 +31,7 @@ std::uint32_t tasks_to_deal(const Demand& d, const std::vector<Chosen>& nodes) {
       d.cpus_per_node <= d.tasks_per_node * d.cpus_per_task && d.min_cpus <= d.tasks * d.cpus_per_task;
   if (d.partial_nodes && only_tasks_need_cpus) return std::max(d.tasks, static_cast<std::uint32_t>(nodes.size()));
   std::uint32_t tasks = cpus_to_deal(d, nodes);
-  if (!d.overcommit && d.cpus_per_task > 1)
+  if ((!d.overcommit || (d.is_current() && d.tasks == 0)) && d.cpus_per_task > 1)
     tasks =
         d.tasks_per_node == 0 ? tasks / d.cpus_per_task : d.tasks_per_node * static_cast<std::uint32_t>(nodes.size());
   return std::max(tasks, 1u);
@@ -66,9 +66,7 @@ void deal_tasks(const Demand& d, std::uint32_t tasks_max, std::vector<Hand>& han
     for (; more > 0 && dealt < tasks_max && hand.has_room(per_task) && !full(hand); --more, ++dealt)
       hand.deal(per_task);
   }
-  const auto comes_with_tasks = [](const model::GresRequest& wish) { return wish.per_task != 0; };
-  const bool one_decides = d.overcommit && std::ranges::none_of(d.gres, comes_with_tasks);
-  if (one_decides || hands.empty()) return;  // with -O, one task on each node decides
+  if (d.one_task_decides || hands.empty()) return;
   while (dealt < tasks_max) {
     bool room = false;
     for (Hand& hand : hands) {
@@ -272,18 +270,18 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
   std::vector<Hand> hands;
   hands.reserve(nodes.size());
   for (const Chosen& chosen : nodes)
-    hands.push_back(
-        {.usable = chosen.cpus, .cpus_per_core = d.spreads_evenly() ? 1U : cluster.node(chosen.node).cpus_per_core});
-  const bool planes = (d.task_dist & kNodeMask) == dist::plane && !d.overcommit;
+    hands.push_back({.usable = chosen.cpus, .cpus_per_core = cluster.node(chosen.node).cpus_per_core});
+  const bool planes = (d.task_dist & kNodeMask) == dist::plane && !d.one_task_decides;
   if (d.listed_tasks.size() == hands.size()) {
     for (std::size_t i = 0; i < hands.size(); ++i) {
       hands[i].tasks = d.listed_tasks[i];
       hands[i].cpus = std::max<std::uint32_t>(hands[i].tasks * d.cpus_per_task, d.cpus_per_node);
     }
   } else if (planes) {
-    std::uint32_t tasks = cpus_to_deal(d, nodes);
-    if (d.cpus_per_task > 1) tasks /= d.cpus_per_task;
-    deal_planes(d, std::max(tasks, 1u), hands);
+    const std::uint32_t tasks = d.is_current() ? tasks_to_deal(d, nodes) : cpus_to_deal(d, nodes) / d.cpus_per_task;
+    deal_planes(d, std::max(tasks, 1U), hands);
+    for (Hand& hand : hands)
+      if (hand.tasks == 0) hand.deal(d.cpus_per_task);
   } else {
     deal_tasks(d, tasks_to_deal(d, nodes), hands);
   }
@@ -298,7 +296,7 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
 }
 
 std::uint32_t cpus_for_memory(const Demand& d, const NodeInfo& node, std::uint32_t cpus) {
-  if (d.unit != Unit::core && d.unit != Unit::socket) return cpus;
+  if (d.unit == Unit::node || (d.unit == Unit::cpu && !d.whole_node)) return cpus;
   if (d.threads == 0 || d.threads >= node.cpus_per_core) return cpus;
   return cpus / node.cpus_per_core * d.threads;
 }

@@ -11,6 +11,7 @@
 
 #include "model/gres.hpp"
 #include "sched/select/cluster.hpp"
+#include "sched/select/offer.hpp"
 #include "sched/types/cores.hpp"
 #include "sched/types/demand.hpp"
 
@@ -43,17 +44,20 @@ bool has_free(const GresNeed& need, const NodeInfo& node, const NodeUse& use);
 /// How many of a device's free shares the job can use. Those of one task lie on one device.
 std::uint64_t usable_shares(const Demand& demand, const model::GresRequest& wish, std::uint64_t free);
 
-/// Whether cores must lie near devices, should, or need not.
-enum class Near : std::uint8_t { must, should, need_not };
+/// The two attempts at a job with devices. The first wants all cores near them, and tasks in proportion to them.
+enum class Near : std::uint8_t { should, need_not };
+
+/// The CPUs that the job requests for each device; 0: none.
+std::uint32_t cpus_each(const Demand& demand, const model::GresRequest& wish);
 
 /// What the node can give of each of the demand's wishes; empty when it cannot give enough of one.
-/// `free`: cores that are free; with Near::must those that lie near nothing useful are taken out.
+/// `free`: cores that are free; with enforce-binding those that lie near nothing useful are taken out.
 std::vector<GresRoom> gres_rooms(const Demand& demand, const NodeInfo& node, const NodeUse& use, Near near, Cores free);
 
 /// Leaves of `free` the cores that the job takes for its devices, and of `cpus`, the job's on this node, what those
-/// have. False when the node cannot serve the job.
+/// have. False when the node cannot serve the job. `progress` is null before the first node is chosen.
 bool fit_cores(const Demand& demand, const NodeInfo& node, std::vector<GresRoom>& rooms, Near near, Cores free,
-               std::uint32_t& cpus);
+               std::uint32_t& cpus, const Progress* progress);
 
 /// A chosen node.
 struct GresNode {
@@ -62,6 +66,7 @@ struct GresNode {
   std::vector<GresRoom> rooms;
   CoreSet cores;                        // the job's
   std::uint32_t tasks = 0;              // the job's there
+  std::span<const std::uint64_t> offered;  // Offer::gres
   std::vector<model::GresShare> taken;  // out
 };
 /// Picks the devices on all of a job's nodes. False when counts for the whole job cannot be reached.

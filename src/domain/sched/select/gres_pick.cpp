@@ -14,10 +14,10 @@ using model::GresRequest;
 /// One wish on one node: devices are taken out of the room's masks.
 class Picking {
  public:
-  Picking(const GresNode& node, const GresRoom& room, const Demand& d)
+  Picking(const GresNode& node, const GresRoom& room, const Demand& d, std::uint32_t tasks)
       : node_(*node.node), room_(room), cores_on_(node_.sockets), taken_(), tasks_on_(node_.sockets) {
     for (std::uint32_t s = 0; s < node_.sockets; ++s) cores_on_[s] = count(node.cores, s * node_.cores, node_.cores);
-    deal_tasks(node, d.cpus_per_task);
+    deal_tasks(tasks, d.cpus_per_task);
     for (std::uint32_t cores : cores_on_) used_.push_back(cores != 0);
     reach_sockets(d.sockets);
     links_.assign(room.pool->links.empty() ? 0 : room.pool->devices, 0);
@@ -102,8 +102,8 @@ class Picking {
   }
 
   /// Tasks by socket, as the job's cores let them lie.
-  void deal_tasks(const GresNode& node, std::uint32_t cpus_per_task) {
-    std::uint32_t left = std::max(node.tasks, 1u);
+  void deal_tasks(std::uint32_t tasks, std::uint32_t cpus_per_task) {
+    std::uint32_t left = std::max(tasks, 1U);
     const std::uint32_t each = std::max(cpus_per_task, 1u);
     for (std::uint32_t s = 0; s < node_.sockets; ++s) {
       const std::uint32_t fit = std::max(cores_on_[s] * node_.cpus_per_core / each, cores_on_[s] != 0 ? 1u : 0u);
@@ -286,8 +286,10 @@ class WishPicker {
       const auto room = std::ranges::find(node.rooms, &wish_, &GresRoom::wish);
       if (room == node.rooms.end()) return false;
       rooms.push_back(&*room);
-      pickings.emplace_back(node, *room, d_);
     }
+    const std::vector<std::uint32_t> tasks = tasks_with_devices(rooms);
+    pickings.reserve(nodes_.size());
+    for (std::size_t i = 0; i < nodes_.size(); ++i) pickings.emplace_back(nodes_[i], *rooms[i], d_, tasks[i]);
     std::uint64_t total = 0;
     std::vector<std::uint64_t> counts(nodes_.size());
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
@@ -316,6 +318,31 @@ class WishPicker {
 
  private:
   bool counted_for_job() const { return !wish_.per_node && !wish_.per_socket && !wish_.per_task; }
+
+  /// CPUs beyond those of the tasks, as with --mincpus, were dealt as further tasks. Those get no devices.
+  std::vector<std::uint32_t> tasks_with_devices(const std::vector<const GresRoom*>& rooms) const {
+    std::vector<std::uint32_t> tasks(nodes_.size(), 1);
+    if (wish_.per_task == 0) return tasks;
+    std::uint64_t sum = 0;
+    for (std::size_t i = 0; i < nodes_.size(); ++i) {
+      const std::uint64_t most = d_.tasks_per_node != 0 ? d_.tasks_per_node : rooms[i]->total / wish_.per_task;
+      sum += tasks[i] = std::min<std::uint64_t>(d_.overcommit && d_.tasks_per_node != 0 ? most : nodes_[i].tasks, most);
+    }
+    if (d_.tasks == 0 || (d_.tasks_per_node != 0 && !d_.partial_nodes)) return tasks;
+    for (std::uint32_t level = std::ranges::max(tasks); level > 1 && sum > d_.tasks; --level)
+      for (std::size_t i = tasks.size(); i-- > 0 && sum > d_.tasks;) {
+        if (tasks[i] != level) continue;
+        --tasks[i];
+        --sum;
+      }
+    for (std::uint64_t before = 0; d_.overcommit && std::exchange(before, sum) != sum;)
+      for (std::size_t i = 0; i < tasks.size() && sum < d_.tasks; ++i) {
+        if (tasks[i] >= rooms[i]->total / wish_.per_task) continue;
+        ++tasks[i];
+        ++sum;
+      }
+    return tasks;
+  }
 
   bool pick_on(std::size_t i, const GresRoom& room, Picking& picking, std::uint64_t total, std::uint64_t others,
                std::uint64_t& count) {
@@ -348,8 +375,10 @@ class WishPicker {
       picking.for_tasks(wish_.per_task);
     } else {
       std::uint64_t most = left;
-      const std::uint32_t cpus = wish_.cpus_each ? wish_.cpus_each : wish_.tasks_each * std::uint32_t{d_.cpus_per_task};
+      const std::uint32_t cpus = cpus_each(d_, wish_);
       if (cpus != 0) most = std::min<std::uint64_t>(most, picking.total_cores() * node.node->cpus_per_core / cpus);
+      if (d_.is_current() && room.pool->told_apart)
+        most = std::min(most, node.offered[static_cast<std::size_t>(&wish_ - d_.gres.data())]);
       if (d_.is_current()) picking.in_proportion(most);
       picking.for_job_near(most);
     }

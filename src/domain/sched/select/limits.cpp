@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "acct/claim.hpp"
+#include "model/job_size.hpp"
 
 namespace flurm::sched {
 namespace {
@@ -37,8 +38,9 @@ bool within_memory_limit(const model::JobRequest& r, const PartitionInfo& info, 
                          const model::Settings& settings) {
   const std::uint64_t limit = info.config->max_mem_per_cpu ? info.config->max_mem_per_cpu : settings.max_mem_per_cpu;
   if (r.pn_min_memory == kNoVal64 || limit == 0 || (limit & model::kMemoryPerCpu)) return true;
-  std::uint64_t memory = r.pn_min_memory & ~model::kMemoryPerCpu;
-  if (r.pn_min_memory & model::kMemoryPerCpu) {
+  const std::uint64_t asked = model::job_size(r, &*info.config, settings, 0).pn_min_memory;
+  std::uint64_t memory = asked & ~model::kMemoryPerCpu;
+  if (asked & model::kMemoryPerCpu) {
     const Demand d = make_demand(r, *info.config, settings);
     std::uint64_t cpus = std::max<std::uint64_t>(d.tasks_per_node, 1);
     if (d.tasks != 0 && d.asked_max_nodes != 0)

@@ -37,7 +37,7 @@ std::uint32_t take_cores(const Demand& d, const NodeInfo& node, std::uint32_t pe
                          const std::array<bool, kSocketsMax>& sockets, Cores free) {
   std::uint32_t socket_cpus_max = node.cores * per_core;
   if (d.tasks_per_socket != 0) socket_cpus_max = d.tasks_per_socket * d.cpus_per_task;
-  const bool core_to_each_task = d.tasks_per_core == 1 && d.cpus_per_task > per_core;
+  const bool core_to_each_task = d.tasks_per_core == 1 && d.cpus_per_task > per_core && !d.all_threads;
   std::uint32_t cpus = 0, rest_of_task = d.cpus_per_task;
   for (std::uint32_t s = 0; s < node.sockets; ++s) {
     if (sockets[s] && d.tasks_per_socket == 0 && !core_to_each_task) {
@@ -69,9 +69,10 @@ std::uint32_t take_cores(const Demand& d, const NodeInfo& node, std::uint32_t pe
 std::uint32_t keep_cores_of_tasks(const Demand& d, const NodeInfo& node, std::uint32_t tasks, std::uint32_t cpus,
                                   Cores free) {
   const std::uint32_t per_core = cpus_per_core(d, node), per_task = d.cpus_per_task;
-  if (d.tasks_per_core == 1 && per_task > per_core) return cpus;
+  if (d.tasks_per_core == 1 && per_task > per_core) return cpus - cpus % per_task;
   const std::uint64_t of_all_tasks = std::uint64_t{least_nodes(d)} * d.tasks_per_node * per_task;
-  if (d.tasks_per_node != 0 && d.min_cpus <= of_all_tasks) tasks = std::min<std::uint32_t>(tasks, d.tasks_per_node);
+  if (d.tasks_per_node != 0 && !d.whole_node && d.min_cpus <= of_all_tasks)
+    tasks = std::min<std::uint32_t>(tasks, d.tasks_per_node);
   const std::uint32_t kept = std::max<std::uint32_t>(std::min(tasks, cpus / per_task) * per_task, d.cpus_per_node);
   if (kept >= cpus) return cpus;
   std::uint32_t core = 0;
@@ -95,7 +96,7 @@ std::uint32_t partition_room(const Demand& d, const Room& room, std::uint32_t fr
 
 std::uint32_t cpus_per_core(const Demand& demand, const NodeInfo& node) {
   std::uint32_t usable = node.cpus_per_core;
-  if (demand.tasks_per_core != 0)
+  if (demand.tasks_per_core != 0 && !demand.all_threads)
     usable = std::min<std::uint32_t>(usable, std::uint32_t{demand.tasks_per_core} * demand.cpus_per_task);
   if (demand.threads != 0) usable = std::min<std::uint32_t>(usable, demand.threads);
   return usable;
@@ -150,7 +151,7 @@ Offer offer_of(const Demand& d, const NodeInfo& node, const Room& room, Cores fr
     return nothing();
 
   std::uint32_t cpus = take_cores(d, node, per_core, sockets, free);
-  if (d.is_current() && d.gres.empty() && !d.whole_node) cpus = keep_cores_of_tasks(d, node, tasks, cpus, free);
+  if (d.is_current() && d.gres.empty()) cpus = keep_cores_of_tasks(d, node, tasks, cpus, free);
   cpus = std::min(cpus, partition_cpus);
   if (cpus < tasks_wanted_here(d) * d.cpus_per_task) return nothing();
   if (d.counts_memory) {

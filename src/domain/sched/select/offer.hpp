@@ -1,6 +1,7 @@
 // sched/select/offer.hpp — what one node can give to one job: the CPUs, and the cores they may come from.
 #pragma once
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "sched/select/cluster.hpp"
@@ -19,6 +20,12 @@ struct Offer {
   std::uint32_t cpus = 0;      // 0: nothing
   std::uint32_t max_cpus = 0;  // free ones, whatever the job can use of them: how loaded the node is
   std::vector<std::uint64_t> gres;  // for each of the demand's wishes; empty when there are none
+};
+
+/// What a job still lacks while its nodes are chosen.
+struct Progress {
+  std::span<const std::int64_t> gres;  // of each count for the whole job
+  std::int64_t nodes = 0;              // including the one in question
 };
 
 /// Logical CPUs of one core that the job's tasks use.

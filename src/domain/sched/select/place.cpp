@@ -82,9 +82,9 @@ Outcome Placer::place(const Shape& shape, std::uint32_t user, const Usage& usage
   return some_busy ? Outcome::busy : Outcome::not_available;
 }
 
-bool Placer::possible(const Shape& shape, const Bitmap& nodes) {
-  Holding ignored;
-  return place_in(shape, kNoVal32, empty_, nodes, true, ignored);
+std::uint32_t Placer::nodes_when_idle(const Shape& shape, const Bitmap& nodes) {
+  Holding trial;
+  return place_in(shape, kNoVal32, empty_, nodes, true, trial) ? static_cast<std::uint32_t>(trial.shares.size()) : 0;
 }
 
 bool Placer::fits(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Holding& holding) {
@@ -278,7 +278,7 @@ bool Placer::attempt_in_places(const Attempt& a, Bitmap offering, Taken taken, N
     gathered |= nodes.and_not(gathered);
     gather_offers(a, nodes, taken, near);
   };
-  return choose(a, offering, ask) && give(a, offering, taken, near, holding);
+  return choose(a, offering, {.ask = ask}) && give(a, offering, taken, near, holding);
 }
 
 bool Placer::required_offer(const Attempt& a, Taken taken, Near near) {
@@ -390,7 +390,7 @@ Room Placer::room_on(const Attempt& a, NodeIndex node, ConstCores free) const {
   return room;
 }
 
-Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near, Cores free) {
+Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near, Cores free, const Progress* progress) {
   const Demand& d = a.demand;
   const NodeInfo& info = cluster_.node(node);
   if (d.gres_unknown) return {};
@@ -407,7 +407,7 @@ Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near,
   if (rooms.empty()) return {};
   Offer offer = offer_of(d, info, room_on(a, node, free), free);
   if (offer.cpus == 0) return {};
-  if (!d.whole_node && !fit_cores(d, info, rooms, near, free, offer.cpus)) return {};
+  if (!fit_cores(d, info, rooms, near, free, offer.cpus, progress)) return {};
   for (const model::GresRequest& wish : d.gres) {
     const GresRoom& room = *std::ranges::find(rooms, &wish, &GresRoom::wish);
     offer.gres.push_back(room.pool->shared && room.most != 0 ? std::min(room.total, room.most) : room.total);
@@ -459,16 +459,22 @@ bool Placer::attempt_beside(const Attempt& a, std::optional<Bitmap>& fit, Taken 
     if (!fit) fit = without_unfit(a);
     return fit->has_at_least(a.demand.min_nodes) && attempt_near(a, *fit, taken, near, holding);
   };
-  const Demand& d = a.demand;
-  if (d.gres.empty() || d.disable_binding) return with(Near::need_not);
-  if (d.enforce_binding) return with(Near::must);
-  return with(Near::should) || with(Near::need_not);
+  return (!a.demand.gres.empty() && with(Near::should)) || with(Near::need_not);
 }
 
 bool Placer::attempt_near(const Attempt& a, const Bitmap& nodes, Taken taken, Near near, Holding& holding) {
   Bitmap candidates = nodes;
   gather_offers(a, candidates, taken, near);
-  return choose(a, candidates, {}) && give(a, candidates, taken, near, holding);
+  Choice choice{.retries = near == Near::need_not};
+  if (!any_node_has_gres(a.demand) && cluster_.partitions()[a.partition].topology->is_flat_for(a.demand))
+    choice.revise = [&](std::size_t node, const Progress& progress) {
+      CoreSet free(cluster_.words());
+      Offer offer = offer_on(a, static_cast<NodeIndex>(node), taken, near, free, &progress);
+      if (offer.cpus == 0) return;
+      offers_[node] = std::move(offer);
+      std::ranges::copy(ConstCores(free), free_.data() + node * cluster_.words());
+    };
+  return choose(a, candidates, std::move(choice)) && give(a, candidates, taken, near, holding);
 }
 
 bool Placer::has_listed_tasks(const Attempt& a) const {
@@ -479,23 +485,22 @@ bool Placer::has_listed_tasks(const Attempt& a) const {
   return enough;
 }
 
-bool Placer::choose(const Attempt& a, Bitmap& nodes, std::function<void(const Bitmap&)> ask) {
+bool Placer::choose(const Attempt& a, Bitmap& nodes, Choice choice) {
   const Demand& d = a.demand;
   if ((a.required && !a.required->subset_of(nodes)) || !nodes.has_at_least(least_nodes(d))) return false;
   if (!d.listed_tasks.empty() && a.required && a.required->count() == d.listed_tasks.size()) {
     nodes = *a.required;
-    if (ask) ask(nodes);
+    if (choice.ask) choice.ask(nodes);
     return has_listed_tasks(a);
   }
-  const Choice choice{.demand = &d,
-                      .cluster = &cluster_,
-                      .required = a.required,
-                      .min_nodes = least_nodes(d),
-                      .max_nodes = d.max_nodes,
-                      .wanted_nodes = d.wanted_nodes,
-                      .min_cpus = d.min_cpus,
-                      .weights = d.unit != Unit::node,
-                      .ask = std::move(ask)};
+  choice.demand = &d;
+  choice.cluster = &cluster_;
+  choice.required = a.required;
+  choice.min_nodes = least_nodes(d);
+  choice.max_nodes = d.max_nodes;
+  choice.wanted_nodes = d.wanted_nodes;
+  choice.min_cpus = d.min_cpus;
+  choice.weights = d.unit != Unit::node;
   const std::uint32_t leaves_max = a.nodes_only ? 0 : d.leaf_switches_max;  // it gets over that by waiting
   const Topology& topology = *cluster_.partitions()[a.partition].topology;
   return topology.choose(choice, leaves_max, nodes, offers_) && nodes.count() <= d.max_nodes;
@@ -524,6 +529,7 @@ std::optional<std::vector<std::vector<model::GresShare>>> Placer::devices_of(con
                      .rooms = unreserved_gres(barred_, c.node, d, info, use, near, free),
                      .cores = c.cores,
                      .tasks = c.tasks,
+                     .offered = offers_[c.node].gres,
                      .taken = {}});
   }
   if (picks && !pick_gres(d, nodes)) return std::nullopt;
@@ -551,15 +557,23 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
              .whole_units = d.whole_units,
              .user = a.user,
              .label = d.label};
+  const bool adds_cores =
+      d.enforce_binding && !d.gres.empty() && !d.whole_node && d.unit != Unit::socket && !a.nodes_only;
+  const auto reach = [&](Chosen& c, const std::vector<model::GresShare>& devices) {
+    const NodeInfo& info = cluster_.node(c.node);
+    c.cpus +=
+        add_cores_near(info, devices, ConstCores(free_).subspan(c.node * words, words), c.cores) * info.cpus_per_core;
+  };
+  // Current releases take a core on each socket that was offered, and then choose the devices.
+  if (adds_cores && d.is_current())
+    for (Chosen& c : chosen) reach(c, all_gres(d, cluster_.node(c.node), {}));
   auto gres = devices_of(a, chosen, taken, near);
   if (!gres) return false;
   holding.shares.reserve(chosen.size());
   for (std::size_t i = 0; i < chosen.size(); ++i) {
     Chosen& c = chosen[i];
     const NodeInfo& info = cluster_.node(c.node);
-    if (near == Near::must && !d.whole_node && d.unit != Unit::socket)
-      c.cpus += add_cores_near(info, (*gres)[i], ConstCores(free_).subspan(c.node * words, words), c.cores) *
-                info.cpus_per_core;
+    if (adds_cores) reach(c, (*gres)[i]);
     std::uint32_t counted = c.cpus;  // those left to the system are the job's too, as far as counting goes
     if (d.core_spec != kNoVal16) {
       own_cores(d, c.node, c.cores);
@@ -568,7 +582,7 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
     }
     std::uint64_t memory = 0;
     if (d.counts_memory && !a.nodes_only) {
-      memory = d.memory_mib == 0 ? info.memory_mib : d.memory_mib;
+      memory = d.memory_mib == 0 && !d.memory_per_cpu ? info.memory_mib : d.memory_mib;
       if (d.memory_per_cpu) memory *= cpus_for_memory(d, info, c.cpus);
       if (d.memory_by_gres) memory = memory_for(d, (*gres)[i]);
       if (a.usage.at(c.node).memory_mib + memory > info.memory_mib) return false;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/bitmap.hpp"
+#include "sched/select/choose.hpp"
 #include "sched/select/cluster.hpp"
 #include "sched/select/distribute.hpp"
 #include "sched/select/gres.hpp"
@@ -61,7 +62,9 @@ class Placer {
 
   /// It fits on `nodes` if nothing else ran, as far as choosing nodes goes: like Slurm, this lets pass a job whose
   /// cores, once dealt out, would need more memory than the nodes have.
-  bool possible(const Shape& shape, const Bitmap& nodes);
+  bool possible(const Shape& shape, const Bitmap& nodes) { return nodes_when_idle(shape, nodes) != 0; }
+  /// How many of them it would get; 0 if it does not fit.
+  std::uint32_t nodes_when_idle(const Shape& shape, const Bitmap& nodes);
 
  private:
   /// One attempt: a demand, nodes to take from, nodes that must be among them.
@@ -98,8 +101,8 @@ class Placer {
   std::optional<bool> attempt_shortly(const Attempt& attempt, Taken taken, Near near, Holding& holding);
   /// Gathers offers only where the topology looks.
   bool attempt_in_places(const Attempt& attempt, Bitmap offering, Taken taken, Near near, Holding& holding);
-  /// `nodes` come in as those that offer something, and go out as the ones chosen. `ask`: see Choice.
-  bool choose(const Attempt& attempt, Bitmap& nodes, std::function<void(const Bitmap&)> ask);
+  /// `nodes` come in as those that offer something, and go out as the ones chosen. The demand completes `choice`.
+  bool choose(const Attempt& attempt, Bitmap& nodes, Choice choice);
   /// Each node that the job names has something for it.
   bool required_offer(const Attempt& attempt, Taken taken, Near near);
   bool attempt_near(const Attempt& attempt, const Bitmap& nodes, Taken taken, Near near, Holding& holding);
@@ -132,7 +135,8 @@ class Placer {
   OneNodeOffers& one_node_offers(const Attempt& attempt, Taken taken, Near near);
   /// `usable_only`: an offer that the job's tasks cannot use counts as none.
   void learn_offers(const Attempt& attempt, Taken taken, Near near, bool usable_only, OneNodeOffers& offers);
-  Offer offer_on(const Attempt& attempt, NodeIndex node, Taken taken, Near near, Cores free);
+  Offer offer_on(const Attempt& attempt, NodeIndex node, Taken taken, Near near, Cores free,
+                 const Progress* progress = nullptr);
   /// Null: such offers are not kept.
   Kept* kept_for(const Attempt& attempt, Taken taken, Near near);
   /// Puts those of `nodes` into offers_ and free_, and leaves in `nodes` those that offer something.
@@ -141,7 +145,7 @@ class Placer {
   const Cluster& cluster_;
   const Usage *watched_ = nullptr, *also_watched_ = nullptr;
   const Barred* barred_ = nullptr;
-  std::array<Kept, 3> kept_;  // by Near
+  std::array<Kept, 2> kept_;  // by Near
   /// By user too, where that matters.
   using AllKeptForOne = std::map<std::tuple<const Demand*, std::uint32_t, Taken, Near>, KeptForOne>;
   AllKeptForOne kept_for_one_, also_kept_for_one_;

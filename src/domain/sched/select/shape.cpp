@@ -92,7 +92,9 @@ Result<Shape> shape_with(const model::JobRequest& request, const std::string& fe
   const PartitionInfo& info = cluster.partitions()[partition];
   Shape shape;
   shape.partition = partition;
-  shape.demand = make_demand(request, *info.config, settings);
+  const bool all_memory = request.pn_min_memory == 0 && info.nodes.any();
+  shape.demand = make_demand(request, *info.config, settings,
+                             all_memory ? cluster.node(static_cast<NodeIndex>(info.nodes.first())).memory_mib : 0);
   shape.nodes = info.nodes;
   if (settings.extra_constraints && request.extra_selects_nodes && !request.extra.empty())
     shape.nodes &= cluster.with_extra(request.extra);

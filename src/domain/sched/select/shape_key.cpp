@@ -6,7 +6,7 @@
 #include <limits>
 
 #include "base/gres_selection.hpp"
-#include "sched/types/demand.hpp"
+#include "model/job_size.hpp"
 
 namespace flurm::sched {
 namespace {
@@ -43,7 +43,7 @@ void append_texts(std::string& to, const std::same_as<SharedText> auto&... texts
 void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
   namespace bit = model::job_bit;
   constexpr std::uint64_t kBits = bit::spread_segments | bit::consolidate_segments | bit::spread_job |
-                                  bit::use_min_nodes | bit::ntasks_set | bit::gres_enforce_bind | kGresDisableBinding |
+                                  bit::use_min_nodes | bit::ntasks_set | bit::gres_enforce_bind |
                                   kGresOneTaskPerSharing;
   const model::JobRequest& r = request;
   numbers = {in_one_word(static_cast<std::uint32_t>(partition), r.num_tasks),
@@ -54,7 +54,7 @@ void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
              in_one_word(r.core_spec, r.plane_size, r.pn_min_tmp_disk),
              in_one_word(r.task_dist, r.req_switch),
              in_one_word(r.ntasks_per_tres, r.segment_size, r.shared, r.client_version),
-             in_one_word(r.contiguous, r.reboot, r.overcommit, r.any_of_nodes),
+             in_one_word(r.contiguous, r.reboot, r.overcommit, r.any_of_nodes, model::memory_follows_partition(r)),
              r.pn_min_memory,
              r.bitflags & kBits};
   static const SharedText kNone;

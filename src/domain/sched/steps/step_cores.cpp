@@ -75,6 +75,12 @@ std::uint32_t cpus_per_core(const StepView& view, const model::StepRequest& r, c
   return used_threads_per_core(view, r, node);
 }
 
+std::vector<std::uint64_t> idle_cores(const model::NodeShare& share, const model::StepUse& use) {
+  std::vector<Word> idle = share.cores;
+  for (std::size_t i = 0; i < idle.size() && i < use.cores.size(); ++i) idle[i] &= ~use.cores[i];
+  return idle;
+}
+
 Result<std::vector<std::uint64_t>> take_cores(const model::NodeConfig& node, const model::NodeShare& share,
                                               const model::StepUse& use, const CoreWish& wish) {
   // Where the job's cores are not told apart, the step's are not either.
@@ -88,13 +94,11 @@ Result<std::vector<std::uint64_t>> take_cores(const model::NodeConfig& node, con
     if (wish.tasks_share_cores || wanted > count(share.cores))
       wanted = (wish.tasks * wish.cpus_per_task + per_core - 1) / per_core;
   }
-  if (wanted > share.cpus && !wish.overcommit)
-    return fail(Errc::too_many_requested_cpus, "the step needs {} cores, but the job has {} CPUs on {}", wanted,
-                share.cpus, node.name);
+  if (wanted > count(share.cores) && !wish.overcommit)
+    return fail(Errc::too_many_requested_cpus, "the step needs {} cores, but the job has {} on {}", wanted,
+                count(share.cores), node.name);
 
-  std::vector<Word> free = share.cores;
-  if (!wish.shares)
-    for (std::size_t i = 0; i < free.size() && i < use.cores.size(); ++i) free[i] &= ~use.cores[i];
+  const std::vector<Word> free = wish.shares ? share.cores : idle_cores(share, use);
   const std::uint32_t per_task = wish.tasks > 0 ? std::max<std::uint32_t>(wanted / wish.tasks, 1) : 1;
   std::vector<Word> out(share.cores.size());
   std::uint32_t taken = 0;
@@ -106,6 +110,9 @@ Result<std::vector<std::uint64_t>> take_cores(const model::NodeConfig& node, con
       ++taken;
     }
   };
+  std::vector<Word> near(std::min(wish.near.size(), free.size()));
+  for (std::size_t i = 0; i < near.size(); ++i) near[i] = wish.near[i] & free[i];
+  if (!near.empty()) take(near);
   take(free);
   if (taken < wanted && !wish.overcommit)
     return fail(Errc::nodes_busy, "{} of {} cores are free on {}", taken, wanted, node.name);

@@ -25,7 +25,11 @@ struct CoreWish {
   bool shares = false;      // other steps' cores are as good
   std::uint32_t task_dist = 0;
   std::uint32_t cpus_per_core = 1;
+  std::vector<std::uint64_t> near = {};  // to the step's devices: taken first
 };
+
+/// The job's cores that no step holds.
+std::vector<std::uint64_t> idle_cores(const model::NodeShare& share, const model::StepUse& use);
 
 /// The cores as a mask like NodeShare::cores: from all sockets in turn, a task's cores together, unless the distribution
 /// asks to fill sockets. Errors: too_many_requested_cpus (more than the job has there), nodes_busy.

@@ -220,6 +220,39 @@ Result<std::vector<GresShare>> StepGres::take(const model::NodeShare& share, con
   return out;
 }
 
+std::vector<std::uint64_t> StepGres::cores_near(const model::Node& node, const std::vector<GresShare>& taken) const {
+  std::vector<std::uint64_t> cores;
+  const auto add = [&](const model::GresGroup& group, const GresShare& share) {
+    cores.resize(std::max(cores.size(), group.cores.size()));
+    for (std::uint32_t device = group.first; device < group.first + group.devices; ++device)
+      for (std::size_t w = 0; w < group.cores.size() && model::has_device(share.devices, device); ++w)
+        cores[w] |= group.cores[w];
+  };
+  for (const auto& pool :
+       model::gres_pools(view_->settings.gres_types, node.config.gres, node.gres_reported, node.core_count()))
+    for (const GresShare& share : taken)
+      if (share.name == pool.name)
+        for (const model::GresGroup& group : pool.groups) add(group, share);
+  return cores;
+}
+
+void StepGres::keep_sufficient_nodes(std::vector<bool>& nodes, std::uint32_t least) const {
+  for (const GresRequest& wish : wishes_) {
+    if (wish.per_job == 0 || least == 0) continue;
+    std::vector<std::pair<std::size_t, std::uint64_t>> counts;
+    for (std::size_t i = 0; i < nodes.size(); ++i)
+      if (nodes[i]) counts.emplace_back(i, count_on(view_->job.allocation->shares[i], wish, false));
+    const std::uint64_t part = (wish.per_job + least - 1) / least;
+    std::ranges::stable_sort(counts, std::ranges::greater(),
+                             [&](const auto& each) { return std::min(each.second, part); });
+    std::uint64_t missing = wish.per_job;
+    for (std::size_t k = 0; k < counts.size(); ++k) {
+      if (missing == 0 && k >= least) nodes[counts[k].first] = false;
+      missing -= std::min(missing, counts[k].second);
+    }
+  }
+}
+
 bool StepGres::brings_cpus() const {
   return std::ranges::any_of(wishes_, [](const GresRequest& wish) { return wish.cpus_each != 0; });
 }

@@ -22,10 +22,16 @@ class StepGres {
   /// Tasks for which the node has enough; NO_VAL: any number.
   std::uint32_t tasks_on(const model::NodeShare& share, bool ever) const;
 
-  /// What the step takes on its next node, `last` being its last one. `cores`: the step's; devices near them come
+  /// What the step takes on its next node, of `nodes_left`. Devices near `cores` come
   /// first. Errors: nodes_busy, insufficient_gres.
   Result<std::vector<model::GresShare>> take(const model::NodeShare& share, const std::vector<std::uint64_t>& cores,
                                              std::uint32_t tasks, std::uint32_t nodes_left);
+
+  /// The cores near these devices, as a mask.
+  std::vector<std::uint64_t> cores_near(const model::Node& node, const std::vector<model::GresShare>& taken) const;
+  /// For a count for the whole step: keeps the first of the job's `nodes` that together have it, richer ones first.
+  /// Source: slurm 24.11 src/stepmgr/gres_stepmgr.c gres_stepmgr_step_test_per_step().
+  void keep_sufficient_nodes(std::vector<bool>& nodes, std::uint32_t least) const;
 
   /// MiB that go with what was taken; 0: nothing was said.
   std::uint64_t memory_for(const std::vector<model::GresShare>& taken) const;

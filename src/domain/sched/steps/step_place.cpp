@@ -11,6 +11,7 @@
 #include "sched/steps/step_cores.hpp"
 #include "sched/steps/step_gres.hpp"
 #include "sched/steps/task_layout.hpp"
+#include "sched/types/cores.hpp"
 
 namespace flurm::sched {
 namespace {
@@ -36,18 +37,52 @@ bool known_distribution(std::uint32_t task_dist) {
          (core == 0 || socket != 0);
 }
 
+/// The job's CPUs on a node, without the threads that it leaves idle.
+std::uint32_t job_cpus_on(const StepView& view, const NodeShare& share) {
+  const model::Node& node = *view.nodes.find(share.node);
+  if (share.cores.empty() || job_threads_per_core(view.job, node) == node.config.threads) return share.cpus;
+  return std::min<std::uint32_t>(share.cpus, count(share.cores) * job_threads_per_core(view.job, node));
+}
+
+/// Whether a step is charged for the idle threads of its cores. They are not the job's if it was given single CPUs.
+bool pays_for_idle_threads(const StepView& view, const NodeShare& share) {
+  if (view.settings.cr_type & (cr_bit::core | cr_bit::socket) || view.settings.select_linear) return true;
+  return !model::has_current_client(*view.job.request) &&
+         share.cpus == count(share.cores) * view.nodes.find(share.node)->config.threads;
+}
+
+/// The CPUs that other steps hold. Current releases count all threads of their cores.
+std::uint32_t busy_cpus(const StepView& view, const NodeShare& share) {
+  const StepUse& use = view.uses.on(share.node);
+  std::uint32_t cpus = use.cpus;
+  if (cpus != 0 && model::has_current_client(*view.job.request) && !share.cores.empty()) {
+    const std::uint32_t cores = std::max(count(share.cores), 1U);
+    cpus = std::max(cpus, count(use.cores) * ((share.cpus + cores - 1) / cores));
+  }
+  return std::min<std::uint32_t>(cpus, share.cpus);
+}
+
 /// srun has multiplied tasks by their CPUs; 0 when the product tells nothing, or the job cannot hold all tasks that
 /// way.
-std::uint32_t cpus_per_task(const model::StepRequest& request, const model::Allocation& allocation) {
+std::uint32_t cpus_per_task(const StepView& view, const model::StepRequest& request) {
+  if (request.cpus_per_task != 0 && model::has_current_client(*view.job.request)) return request.cpus_per_task;
   if (request.num_tasks == kNoVal32) return std::max(request.cpu_count, 1u);
   if (request.cpu_count == 0 || request.cpu_count % request.num_tasks != 0) return 0;
   const std::uint32_t per_task = std::max<std::uint32_t>(request.cpu_count / request.num_tasks, 1);
   std::uint64_t fitting = 0;
-  for (const NodeShare& share : allocation.shares) {
-    if (per_task > share.cpus) return 0;
-    fitting += share.cpus / per_task;
+  for (const NodeShare& share : view.job.allocation->shares) {
+    if (per_task > job_cpus_on(view, share)) return 0;
+    fitting += job_cpus_on(view, share) / per_task;
   }
   return fitting >= request.num_tasks ? per_task : 0;
+}
+
+/// In current releases that is the step's option, and in 22.05 the job's.
+bool one_task_per_core(const StepView& view) {
+  const model::JobRequest& job = *view.job.request;
+  if (model::has_current_client(job)) return view.tasks_per_core == 1;
+  return job.ntasks_per_core == 1 ||
+         (job.ntasks_per_core == kNoVal16 && view.settings.cr_type & cr_bit::one_task_per_core);
 }
 
 /// Tasks a node takes without sharing CPUs.
@@ -56,11 +91,11 @@ std::uint32_t slots_on(const StepView& view, const model::StepRequest& r, const 
   const model::Node& node = *view.nodes.find(share.node);
   static const StepUse kUnused;
   const StepUse& use = r.flags & step_flag::overlap ? kUnused : view.uses.on(share.node);
-  std::uint32_t cpus = share.cpus - std::min<std::uint32_t>(share.cpus, use.cpus);
+  std::uint32_t cpus = share.cpus - (use.cpus != 0 ? busy_cpus(view, share) : 0);
   std::uint32_t each = std::max<std::uint32_t>(per_task, 1);
   if (one_thread_per_core(view, r)) {
     cpus = std::max<std::uint32_t>(cpus / node.config.threads, 1);
-  } else if (view.job.request->ntasks_per_core == 1) {
+  } else if (one_task_per_core(view)) {
     each = std::max<std::uint32_t>(each, used_threads_per_core(view, r, node));
   }
   if (r.pn_min_memory & model::kMemoryPerCpu && view.settings.cr_type & cr_bit::memory) {
@@ -146,6 +181,8 @@ class NodeChoice {
       return available_;
     }
     FLURM_TRY_VOID(take_named());
+    if (model::has_current_client(*view_.job.request) && size(picked_) == 0 && r_.relative == kNoVal16)
+      gres_.keep_sufficient_nodes(available_, r_.min_nodes);
     FLURM_TRY_VOID(leave_out_idle_and_relative());
     if (r_.num_tasks == kNoVal32) {
       FLURM_TRY_VOID(count_tasks(free_for_many()));
@@ -225,8 +262,8 @@ class NodeChoice {
       const StepUse& use = use_of(i);
       usable_[i] = shares_[i].cpus;
       if (!overlap) {
-        usable_[i] = whole && use.cpus > 0 ? 0 : usable_[i] - std::min(usable_[i], use.cpus);
-        blocked_cpus_ += use.cpus;
+        usable_[i] = whole && use.cpus > 0 ? 0 : usable_[i] - busy_cpus(view_, shares_[i]);
+        blocked_cpus_ += busy_cpus(view_, shares_[i]);
         if (usable_[i] == 0) ++blocked_nodes_;
       }
       if (usable_[i] == 0) continue;
@@ -235,7 +272,7 @@ class NodeChoice {
         FLURM_TRY(available_[i], has_gres(i));
       }
     }
-    if (gres_lacking_ > 0 && gres_lacking_ >= r_.min_nodes)
+    if (gres_lacking_ > 0 && std::uint64_t{gres_lacking_} + std::max(r_.min_nodes, 1U) > shares_.size())
       return fail(Errc::invalid_gres, "The step requests more generic resources than its job has on its nodes");
     return {};
   }
@@ -347,8 +384,9 @@ class NodeChoice {
 
   /// Where all nodes gave the same number of CPUs, a number of CPUs is a number of nodes.
   Result<void> count_nodes_for_cpus() {
-    const std::uint32_t each = shares_.front().cpus;
-    const bool same = std::ranges::all_of(shares_, [&](const NodeShare& share) { return share.cpus == each; });
+    const std::uint32_t each = job_cpus_on(view_, shares_.front());
+    const bool same =
+        std::ranges::all_of(shares_, [&](const NodeShare& share) { return job_cpus_on(view_, share) == each; });
     if (r_.cpu_count == 0 || each == 0 || !same) return {};
     std::uint32_t cpus = r_.cpu_count;
     const std::uint32_t threads = node(0).config.threads;
@@ -545,10 +583,11 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
                 .shares = (r.flags & step_flag::overlap) != 0,
                 .task_dist = r.task_dist,
                 .cpus_per_core = cpus_per_core(view, r, node)};
-  // With --cpus-per-gpu the CPUs follow from the devices. Otherwise the devices are chosen near the cores.
-  const bool devices_first = gres.brings_cpus() && !overcommit && model::has_current_client(*view.job.request);
-  if (devices_first) {
-    FLURM_TRY(mine.gres, gres.take(share, share.cores, count, left));
+  if (gres.wanted()) {
+    FLURM_TRY(mine.gres, gres.take(share, idle_cores(share, view.uses.on(share.node)), count, left));
+    if (!wish.all) wish.near = gres.cores_near(node, mine.gres);
+  }
+  if (gres.brings_cpus() && !overcommit && model::has_current_client(*view.job.request)) {
     wish.tasks = 1;
     wish.cpus_per_task = std::max(model::count32(gres.cpus_for(mine.gres), 1), count);
     if (wish.cpus_per_task > share.cpus)
@@ -559,15 +598,14 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
   const std::uint32_t asked = whole ? share.cpus : wish.tasks * wish.cpus_per_task;
   std::uint32_t cpus = asked;
   const std::uint32_t used = used_threads_per_core(view, r, node);
-  if (!whole && used < node.config.threads) cpus = (cpus + used - 1) / used * node.config.threads;
+  if (!whole && used < node.config.threads && pays_for_idle_threads(view, share))
+    cpus = (cpus + used - 1) / used * node.config.threads;
   mine.cpus = static_cast<std::uint16_t>(std::min<std::uint32_t>(cpus, 0xffff));
   out.cpu_count += mine.cpus;
   mine.memory_mib = memory_of(view, r, share, asked, node);
   FLURM_TRY(mine.cores, take_cores(node.config, share, view.uses.on(share.node), wish));
-  if (gres.wanted() && !devices_first) {
-    FLURM_TRY(mine.gres, gres.take(share, mine.cores, count, left));
-  }
-  if (const std::uint64_t memory = gres.memory_for(mine.gres)) {
+  if (const std::uint64_t memory = gres.memory_for(mine.gres);
+      memory != 0 && r.pn_min_memory == 0 && view.settings.cr_type & cr_bit::memory) {
     mine.memory_mib = memory;
     out.counts_memory = out.counts_cpus;
   }
@@ -594,9 +632,14 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
 
   model::StepPlacement out;
   if (r.flags & step_flag::overcommit && r.num_tasks != kNoVal32) r.cpu_count = 0;
-  out.cpus_per_task = static_cast<std::uint16_t>(std::min(cpus_per_task(r, allocation), 0xffffu));
+  out.cpus_per_task = static_cast<std::uint16_t>(std::min(cpus_per_task(view, r), 0xffffu));
   out.counts_cpus = !(r.flags & step_flag::overlap);
   out.counts_memory = out.counts_cpus && r.pn_min_memory != 0;
+  const auto lacks_memory = [&](const NodeShare& share) {
+    return share.memory_mib < (r.pn_min_memory & ~model::kMemoryPerCpu);
+  };
+  if (view.settings.cr_type & cr_bit::memory && std::ranges::all_of(allocation.shares, lacks_memory))
+    return fail(Errc::invalid_task_memory, "the job has too little memory on each of its nodes");
 
   FLURM_TRY(StepGres gres, StepGres::make(view, r));
   if (const std::uint32_t tasks = gres.implied_tasks(r.min_nodes); tasks > r.num_tasks) {

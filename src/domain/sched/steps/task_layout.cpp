@@ -98,11 +98,11 @@ Layout planes(const Counts& slots, std::uint32_t tasks, std::uint16_t size) {
 
 }  // namespace
 
-Counts block_task_counts(const Counts& slots, std::uint32_t tasks) {
+Counts block_task_counts(const Counts& slots, std::uint32_t tasks, bool packed) {
   const std::uint64_t all = std::accumulate(slots.begin(), slots.end(), std::uint64_t{0});
   const auto nodes = static_cast<std::uint32_t>(slots.size());
   const auto extra = static_cast<std::uint32_t>(tasks > all ? (tasks - all) / nodes : 0);
-  Counts counts = deal(slots, tasks - extra * nodes);
+  Counts counts = (packed ? pack : deal)(slots, tasks - extra * nodes);
   for (std::uint32_t& count : counts) count += extra;
   return counts;
 }

@@ -24,6 +24,6 @@ Result<std::vector<std::vector<std::uint32_t>>> lay_out_tasks(const TaskLayoutRe
 
 /// How many tasks each node gets in a block distribution. `slots` is not empty. The time does not depend on how far
 /// `tasks` exceeds them.
-std::vector<std::uint32_t> block_task_counts(const std::vector<std::uint32_t>& slots, std::uint32_t tasks);
+std::vector<std::uint32_t> block_task_counts(const std::vector<std::uint32_t>& slots, std::uint32_t tasks, bool packed);
 
 }  // namespace flurm::sched

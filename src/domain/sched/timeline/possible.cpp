@@ -87,8 +87,8 @@ Result<void> knows_names(const model::JobRequest& request, const Cluster& cluste
   return check_licenses(request, cluster);
 }
 
-Result<void> possible(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
-                      const model::Settings& settings, Placer& placer, const Bitmap* within) {
+Result<std::uint32_t> possible(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
+                               const model::Settings& settings, Placer& placer, const Bitmap* within) {
   FLURM_TRY_VOID(knows_names(request, cluster));
   FLURM_TRY(const Shape made, make_shape(request, partition, cluster, settings));
   const Shape& anywhere = made.preferred && !settings.ignore_prefer_validation ? *made.preferred : made;
@@ -108,16 +108,17 @@ Result<void> possible(const model::JobRequest& request, std::size_t partition, c
   const bool node_limit = shape.demand.max_nodes < shape.demand.min_nodes;  // waits for the partition to change
   if (shape.nodes.none()) return fail(Errc::requested_node_config_unavailable, "{}", words(shape.lack));
   const bool misplaced = shape.required.size() != 0 && !shape.required.subset_of(shape.nodes);
-  if (misplaced || (!node_limit && !placer.possible(shape, shape.nodes)))
+  const std::uint32_t nodes = misplaced ? 0 : placer.nodes_when_idle(shape, shape.nodes);
+  if (misplaced || (!node_limit && nodes == 0))
     return std::unexpected(Error{Errc::requested_node_config_unavailable, {}});
-  return {};
+  return nodes;
 }
 
-Result<void> possible_in(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
-                         const model::Settings& settings, Placer& placer, Reservations& reservations,
-                         const std::vector<std::string_view>& names, TimeS now) {
+Result<std::uint32_t> possible_in(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
+                                  const model::Settings& settings, Placer& placer, Reservations& reservations,
+                                  const std::vector<std::string_view>& names, TimeS now) {
   FLURM_TRY(const Shape shape, make_shape(request, partition, cluster, settings));
-  Result<void> refusal = fail(Errc::reservation_invalid);
+  Result<std::uint32_t> refusal = fail(Errc::reservation_invalid);
   for (std::string_view name : names) {
     const ReservationIndex own = reservations.find(name);
     if (own == kNoReservation) continue;

@@ -10,12 +10,13 @@ namespace flurm::sched {
 Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster);
 
 /// can_ever_run() with the cluster prepared. `within`: only on these nodes; null: on all.
-Result<void> possible(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
-                      const model::Settings& settings, Placer& placer, const Bitmap* within);
+/// Returns the number of nodes that it chose.
+Result<std::uint32_t> possible(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
+                               const model::Settings& settings, Placer& placer, const Bitmap* within);
 
 /// The same for a job that names reservations: one of them suffices, and one that has not begun may yet change.
-Result<void> possible_in(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
-                         const model::Settings& settings, Placer& placer, Reservations& reservations,
-                         const std::vector<std::string_view>& names, TimeS now);
+Result<std::uint32_t> possible_in(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
+                                  const model::Settings& settings, Placer& placer, Reservations& reservations,
+                                  const std::vector<std::string_view>& names, TimeS now);
 
 }  // namespace flurm::sched

@@ -38,12 +38,18 @@ void set_cpus_and_memory(Demand& demand, const model::JobRequest& request, const
   const std::uint16_t of_one_task = model::has_current_client(request) ? size.cpus_per_task : asked(request.cpus_per_task);
   demand.cpus_per_node = std::max(size.pn_min_cpus, of_one_task);
   demand.memory_mib = size.pn_min_memory & ~model::kMemoryPerCpu;
-  demand.memory_per_cpu = size.pn_min_memory > model::kMemoryPerCpu;
+  demand.memory_per_cpu = size.pn_min_memory >= model::kMemoryPerCpu;
   if (demand.tasks_per_node == 0) return;
   const bool follow = model::tasks_follow_nodes(request);
   if (!demand.overcommit && demand.tasks != 1)
-    demand.cpus_per_node = std::max(demand.cpus_per_node, model::count16(size.cpus_per_task, demand.tasks_per_node));
-  if (follow && demand.asked_max_nodes > demand.min_nodes) demand.tasks = 0;  // it does not limit the nodes
+    demand.cpus_per_node = std::max(
+        demand.cpus_per_node,
+        model::count16(size.cpus_per_task,
+                       std::min<std::uint32_t>(demand.tasks_per_node, demand.tasks != 0 ? demand.tasks : kNoVal32)));
+  if (demand.tasks != 0 && (demand.spread || demand.least_loaded || !demand.is_current()))
+    demand.max_nodes = std::min(demand.max_nodes, std::max(demand.tasks, demand.min_nodes));
+  if (follow && demand.asked_max_nodes > demand.min_nodes && !request.tres_per_task.str().contains("gres"))
+    demand.tasks = 0;
   demand.partial_nodes = model::gets_partial_nodes(request);
 }
 
@@ -58,13 +64,14 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
     return !wish.per_job && !wish.per_node && !wish.per_socket && !wish.per_task;
   });
   demand.enforce_binding = request.bitflags & model::job_bit::gres_enforce_bind;
-  demand.disable_binding = request.bitflags & kGresDisableBinding;
   demand.shares_span_devices = settings.shares_span_devices;
   demand.least_loaded_device = settings.cr_type & gres_select::least_loaded;
   demand.one_task_per_device = request.bitflags & kGresOneTaskPerSharing;
   for (const model::GresRequest& wish : demand.gres) {
     // A count for the whole job lies on as few nodes as may be (slurm 22.05 select/cons_tres job_test.c _eval_nodes()).
     if (wish.per_job != 0 && (!demand.spread || demand.is_current())) demand.wanted_nodes = demand.min_nodes;
+    if (wish.per_job != 0 && demand.spreads_evenly())  // each node gets a device
+      demand.max_nodes = std::min<std::uint64_t>(demand.max_nodes, std::max<std::uint64_t>(wish.per_job, min_nodes));
     // Clients that find the number of tasks from --gpus and --gpus-per-task ask for no CPUs for them.
     if (wish.per_task != 0 && !demand.overcommit)
       demand.min_cpus = std::max(demand.min_cpus, demand.tasks * demand.cpus_per_task);
@@ -79,6 +86,8 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
       demand.cpus_per_node = std::max(demand.cpus_per_node, model::count16(tasks, demand.cpus_per_task));
     }
     if (wish.cpus_each == 0) continue;
+    demand.all_threads =
+        settings.cr_type & model::cr_bit::one_task_per_core && (wish.per_task == 0 || demand.tasks_per_node != 0);
     const std::uint32_t sockets = std::max<std::uint32_t>(demand.sockets, 1);
     std::uint64_t here = 1, all = wish.per_job;
     if (wish.per_node != 0) {
@@ -132,8 +141,8 @@ std::uint64_t label_number(const model::JobRequest& request, model::McsSelect se
   return hash | 1;
 }
 
-Demand make_demand(const model::JobRequest& request, const model::Partition& partition,
-                   const model::Settings& settings) {
+Demand make_demand(const model::JobRequest& request, const model::Partition& partition, const model::Settings& settings,
+                   std::uint64_t node_memory_mib) {
   const std::uint16_t cr_type = cr_type_of(partition, settings);
   Demand demand;
   demand.release = request.client_version;
@@ -157,6 +166,7 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
   demand.wanted_nodes = fewest ? demand.min_nodes : demand.max_nodes;
 
   demand.overcommit = request.overcommit;
+  demand.one_task_decides = request.overcommit && request.tres_per_task.empty();
   demand.tasks_per_node = asked(request.ntasks_per_node);
   demand.tasks_per_socket = asked(request.ntasks_per_socket);
   demand.tasks_per_core = asked(request.ntasks_per_core);
@@ -166,7 +176,7 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
   demand.cores = asked(request.cores_per_socket);
   demand.threads = asked(request.threads_per_core);
   demand.core_spec = request.core_spec;
-  set_cpus_and_memory(demand, request, model::job_size(request, &partition, settings));
+  set_cpus_and_memory(demand, request, model::job_size(request, &partition, settings, node_memory_mib));
   demand.tmp_disk_mib = asked(request.pn_min_tmp_disk);
 
   demand.task_dist = request.task_dist == kNoVal32 ? model::task_dist::cyclic : request.task_dist;

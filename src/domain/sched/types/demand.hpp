@@ -12,9 +12,6 @@
 
 namespace flurm::sched {
 
-/// Of JobRequest::bitflags, --gres-flags=disable-binding (slurm 22.05 slurm/slurm.h GRES_DISABLE_BIND).
-inline constexpr std::uint64_t kGresDisableBinding = 1u << 19;
-
 /// Most nodes a job may ask for, so that sums of node counts stay small.
 inline constexpr std::uint32_t kNodesMax = 500000;
 
@@ -53,6 +50,7 @@ struct Demand {
   std::uint32_t task_dist = 0;  // SLURM_DIST_*
   std::uint16_t plane_size = 0;
   bool overcommit = false, contiguous = false, spread = false;
+  bool one_task_decides = false;        // --overcommit: the CPUs of a node are those of one task
   bool partial_nodes = false;           // tasks_per_node is a maximum: a node with fewer tasks gets fewer CPUs
   std::uint32_t leaf_switches_max = 0;  // 0: as many as it takes
   std::uint32_t segment = 0;            // nodes that have to lie together; 0: all of them
@@ -64,7 +62,7 @@ struct Demand {
   bool tasks_by_gres = false;     // --ntasks-per-gpu holds on each node, not only for the job
   bool all_gres = false;          // whatever was asked for, the job has all that its nodes have
   bool enforce_binding = false;   // cores lie near devices or the job does not start
-  bool disable_binding = false;   // or it does not matter where they lie
+  bool all_threads = false;       // CPUs per GPU override CR_ONE_TASK_PER_CORE
   bool shares_span_devices = false, least_loaded_device = false, one_task_per_device = false;  // of shared kinds
 
   // with whom
@@ -99,9 +97,10 @@ inline std::uint32_t least_nodes(const Demand& d) {
 std::uint64_t label_number(const model::JobRequest& request, model::McsSelect select);
 
 /// `request` in `partition`. A job's node limits may leave no room (min_nodes > max_nodes): it cannot run there.
+/// `node_memory_mib`: see model::job_size().
 /// Sources: slurm 22.05 src/slurmctld/job_mgr.c _copy_job_desc_to_job_record(), node_scheduler.c get_node_cnts() and
 /// _resolve_shared_status(), select/cons_common job_test.c _get_job_node_req().
-Demand make_demand(const model::JobRequest& request, const model::Partition& partition,
-                   const model::Settings& settings);
+Demand make_demand(const model::JobRequest& request, const model::Partition& partition, const model::Settings& settings,
+                   std::uint64_t node_memory_mib = 0);
 
 }  // namespace flurm::sched

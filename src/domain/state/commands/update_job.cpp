@@ -51,6 +51,8 @@ void leave_out(UpdateJobs& c, const Job& job) {
 
 /// More nodes, or more CPUs on each, are more tasks and CPUs in all.
 void follow_counts(JobRequest& r, const UpdateJobs& c) {
+  if (c.min_nodes || c.max_nodes || c.num_tasks || c.min_cpus || c.cpus_per_task || c.ntasks_per_node)
+    r.trial_nodes = 0;
   const std::uint32_t on_each = r.pn_min_cpus == kNoVal16 ? 1 : std::max<std::uint16_t>(r.pn_min_cpus, 1);
   const std::uint32_t on_nodes = on_each * r.min_nodes;
   if (c.min_nodes) {

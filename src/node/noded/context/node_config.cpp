@@ -260,6 +260,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   }
   setup.facts.controller_port = setup.config.slurmctld_port;
   setup.facts.protocol = wire::kOldestVersion;  // what clients of every release here can be told
+  setup.facts.pack_nodes = setup.config.select_type_param & cr_bit::pack_nodes;
   setup.facts.select_plugin_id = wire::select_plugin_id(setup.config.select_type);
   setup.settings.spool_directory = conf::expand_node_path(setup.config.slurmd_spooldir, loaded.node);
   setup.settings.log_file =

@@ -86,7 +86,7 @@ std::uint32_t implied_tasks(const exec::Environment& env, const wire::BatchJobLa
   return model::count32(per_node, std::accumulate(job.cpu_count_reps.begin(), job.cpu_count_reps.end(), 0u));
 }
 
-void set_tasks(exec::Environment& env, const wire::BatchJobLaunch& job) {
+void set_tasks(exec::Environment& env, const wire::BatchJobLaunch& job, bool packed) {
   const std::uint16_t cpus_per_task =
       job.cpus_per_task == 0 || job.cpus_per_task == kNoVal16 ? std::uint16_t{1} : job.cpus_per_task;
   if (env.get("SLURM_CPUS_PER_TASK")) env.set("SLURM_CPUS_PER_TASK", std::to_string(cpus_per_task));
@@ -101,7 +101,7 @@ void set_tasks(exec::Environment& env, const wire::BatchJobLaunch& job) {
   }
   std::vector<std::uint16_t> tasks;
   if (const auto list = env.get("SLURM_ARBITRARY_NODELIST")) tasks = tasks_by_list(*list);
-  if (tasks.empty()) tasks = tasks_per_node(ntasks, cpus_per_task, job.cpus_per_node, job.cpu_count_reps);
+  if (tasks.empty()) tasks = tasks_per_node(ntasks, cpus_per_task, job.cpus_per_node, job.cpu_count_reps, packed);
   env.set("SLURM_TASKS_PER_NODE", run_lengths(tasks));
 }
 
@@ -153,7 +153,7 @@ void set_working_cluster(exec::Environment& env, const NodeFacts& facts) {
 
 std::vector<std::uint16_t> tasks_per_node(std::uint32_t ntasks, std::uint16_t cpus_per_task,
                                           std::span<const std::uint16_t> cpus_per_node,
-                                          std::span<const std::uint32_t> repetitions) {
+                                          std::span<const std::uint32_t> repetitions, bool packed) {
   std::vector<std::uint16_t> room = unrolled(cpus_per_node, repetitions);
   std::uint32_t fit = 0;
   std::uint16_t room_max = 0;
@@ -168,9 +168,12 @@ std::vector<std::uint16_t> tasks_per_node(std::uint32_t ntasks, std::uint16_t cp
   for (std::uint32_t round = 0; left > 0 && !tasks.empty(); ++round) {
     const bool crowded = round >= room_max;  // more tasks than CPUs: everyone takes one more in turn
     for (std::size_t i = 0; i < room.size() && left > 0; ++i) {
-      if (!crowded && round >= room[i]) continue;
-      if (++tasks[i] == 0xffff) return tasks;
-      --left;
+      if (!crowded && tasks[i] >= room[i]) continue;
+      const std::uint32_t more =
+          packed && round != 0 && !crowded ? std::min<std::uint32_t>(left, room[i] - tasks[i]) : 1;
+      tasks[i] = static_cast<std::uint16_t>(tasks[i] + more);
+      if (tasks[i] == 0xffff) return tasks;
+      left -= more;
     }
   }
   return tasks;
@@ -187,7 +190,7 @@ exec::Environment batch_environment(const wire::BatchJobLaunch& job, const exec:
                                     const NodeFacts& facts) {
   exec::Environment env(job.environment);
   set_allocation(env, job, facts);
-  set_tasks(env, job);
+  set_tasks(env, job, facts.pack_nodes);
   set_memory_and_account(env, job);
   set_task(env, job, user, facts);
   return env;

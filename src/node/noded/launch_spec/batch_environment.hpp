@@ -21,6 +21,7 @@ struct NodeFacts {
   std::uint32_t controller_port = 6817;
   std::uint16_t protocol = 0;          ///< that clients in the job should find the controller speaking
   std::uint32_t select_plugin_id = 0;  ///< of SelectType, part of SLURM_WORKING_CLUSTER
+  bool pack_nodes = false;             ///< CR_Pack_Nodes
 };
 
 /// Everything the script sees except what only the task knows (SLURM_TASK_PID, TMPDIR) and the limits, which the task
@@ -40,6 +41,6 @@ std::string repeated_values(std::span<const std::uint16_t> values, std::span<con
 /// as at least one task. 0 tasks: as many as fit. (slurm 22.05 slurm_step_layout.c, block distribution)
 std::vector<std::uint16_t> tasks_per_node(std::uint32_t ntasks, std::uint16_t cpus_per_task,
                                           std::span<const std::uint16_t> cpus_per_node,
-                                          std::span<const std::uint32_t> repetitions);
+                                          std::span<const std::uint32_t> repetitions, bool packed = false);
 
 }  // namespace flurm::noded

@@ -1,0 +1,142 @@
+"""When an entry of intended.py applies. `found` is a Comparison, and `side` the fields of Slurm or FLURM."""
+
+import re
+
+
+def number(pattern, text):
+    match = re.search(pattern + r"(\d+)", text or "")
+    return int(match[1]) if match else 0
+
+
+def option(found, name):
+    return number(f"--{name}=", " ".join(getattr(found.case, "options", ())))
+
+
+def count(side, field, prefix="^"):
+    return number(prefix, side.get("job/" + field) or side.get("ended/" + field))
+
+
+def ran(side):
+    return "job/" in side
+
+
+def rejected(side):
+    return "Requested node configuration is not available" in side.get("client/text", "")
+
+
+def gpus(side):
+    return sum(map(int, re.findall(r"gpu:(?:\w+:)?(\d+)", side.get("job/JOB_GRES", ""))))
+
+
+def equal_without(pattern, *names):
+    """Whether these fields are equal once the pattern is removed."""
+    def shown(side):
+        return [re.sub(pattern, "", side.get(name, "")) for name in names]
+    return lambda found: shown(found.slurm) == shown(found.flurm)
+
+
+def pends_while_idle(found):
+    has_room = not getattr(found.case, "neighbour", ()) or count(found.flurm, "NumNodes") == 1 and not has(found, "n2")
+    stuck = reason(found.slurm) == "JobHeldAdmin" or (reason(found.slurm) == "Resources" and has_room)
+    return stuck and (ran(found.flurm) or rejected(found.flurm) or reason(found.flurm) == "BadConstraints")
+
+
+def lacks_gpus(found):
+    too_wide = 0 < option(found, "ntasks") < count(found.slurm, "NumNodes")
+    return (ran(found.slurm) and option(found, "gpus") and (too_wide or gpus(found.slurm) < option(found, "gpus"))
+            and (rejected(found.flurm) or gpus(found.flurm) == option(found, "gpus")))
+
+
+def has_partial_nodes(found):
+    return 0 < option(found, "ntasks") < count(found.flurm, "NumNodes") * option(found, "ntasks-per-node")
+
+
+def wastes_cpus(found):
+    needed = max(count(found.slurm, "NumTasks") * count(found.slurm, "CPUs/Task"),
+                 gpus(found.slurm) * count(found.slurm, "CpusPerTres", "gpu:"))
+    return (ran(found.slurm) and ran(found.flurm) and gpus(found.slurm) == gpus(found.flurm) > 0
+            and needed <= count(found.flurm, "NumCPUs") < count(found.slurm, "NumCPUs"))
+
+
+def lacks_cpus(found):
+    needed = max(count(found.slurm, "ReqTRES", "cpu="), option(found, "ntasks"))
+    return ran(found.flurm) and 0 < count(found.slurm, "AllocTRES", "cpu=") < needed <= count(found.flurm, "NumCPUs")
+
+
+def understates_cpus(found):
+    of_tasks = count(found.slurm, "NumTasks") * max(option(found, "cpus-per-task"), 1)
+    return count(found.slurm, "ReqTRES", "cpu=") < of_tasks == count(found.flurm, "ReqTRES", "cpu=")
+
+
+def only_flurm_runs_step(found):
+    return "Unable to create step" in found.slurm.get("step0/text", "") and "step0.task/" in found.flurm
+
+
+def has(found, pattern):
+    return bool(re.search(pattern, " ".join(getattr(found.case, "options", ()) + getattr(found.case, "update", ()))))
+
+
+def reason(side):
+    return side.get("pending/Reason", "")
+
+
+def per_node(text):
+    """The numbers of "2(x2),1"."""
+    return [int(value) for value, times in re.findall(r"(\d+)(?:\(x(\d+)\))?", text) for _ in range(int(times or 1))]
+
+
+def shortages(found, side):
+    """What a job's allocation lacks of its request, as a set of words."""
+    cpus = per_node(side.get("prolog_slurmctld/SLURM_JOB_CPUS_PER_NODE")
+                    or side.get("script/SLURM_JOB_CPUS_PER_NODE") or side["step0.task/SLURM_JOB_CPUS_PER_NODE"])
+    tasks = option(found, "ntasks") or len(cpus) * max(option(found, "ntasks-per-node"), 1)
+    if option(found, "ntasks-per-gpu"):
+        tasks = option(found, "ntasks-per-gpu") * min(gpus(side), number(r"--gpus=(?:\w+:)?", str(found.case)) or 99,
+                                                      len(cpus) * (count(side, "TresPerNode", ":") or 99))
+    per_task = max(option(found, "cpus-per-task"), count(side, "CPUs/Task"))
+    shares_cpus = has(found, "--overcommit")
+    checks = {"tasks": not shares_cpus and sum(each // per_task for each in cpus) < tasks or min(cpus) < per_task,
+              "mincpus": min(cpus) < max(option(found, "mincpus"), count(found.flurm, "MinCPUsNode")),
+              "gpus": gpus(side) < max(option(found, "gpus"), tasks * option(found, "gpus-per-task"))}
+    return {name for name, lacks in checks.items() if lacks}
+
+
+def satisfied(found):
+    return ran(found.flurm) and not shortages(found, found.flurm)
+
+
+def only_slurm_lacks(what):
+    return lambda found: (ran(found.slurm) and ran(found.flurm)
+                          and what in shortages(found, found.slurm) - shortages(found, found.flurm))
+
+
+def only_slurm_rejects(found):
+    return rejected(found.slurm) and (satisfied(found) or reason(found.flurm).startswith(("Partition", "QOS")))
+
+
+def more_in_slurm(field):
+    return lambda found: count(found.slurm, field) > count(found.flurm, field) > 0
+
+
+def fewer_in_slurm(field):
+    return lambda found: 0 < count(found.slurm, field) < count(found.flurm, field)
+
+
+def all_of(*conditions):
+    return lambda found: all(condition(found) for condition in conditions)
+
+
+def slurm_says(field, pattern):
+    return lambda found: re.search(pattern, found.slurm.get(field, ""))
+
+
+def flurm_says(field, pattern):
+    return lambda found: re.search(pattern, found.flurm.get(field, ""))
+
+
+def never_started(found):
+    return reason(found.slurm) and reason(found.flurm)
+
+
+def surplus_gpus(found):
+    return gpus(found.slurm) > gpus(found.flurm) and satisfied(found)
