@@ -28,7 +28,8 @@ std::vector<state::Schedule> parts_of(sched::Plan plan, const state::ClusterStat
                                    .reservation = std::move(placement.reservation),
                                    .backfilled = placement.backfilled,
                                    .time_limit = placement.time_limit,
-                                   .boot_features = std::move(placement.boot_features)});
+                                   .boot_features = std::move(placement.boot_features),
+                                   .license_choice = std::move(placement.license_choice)});
   }
   std::size_t text_bytes = 0;
   for (sched::Waiting& waiting : plan.waiting) {

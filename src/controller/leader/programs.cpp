@@ -118,7 +118,7 @@ exec::Environment script_environment(const state::ClusterState& state, const mod
   env.set("SLURM_JOB_GROUP", group);
   env.set("SLURM_JOBID", std::to_string(job.id.v));
   env.set("SLURM_JOB_ID", std::to_string(job.id.v));
-  set_unless_empty(env, "SLURM_JOB_LICENSES", r.licenses);
+  set_unless_empty(env, "SLURM_JOB_LICENSES", job.licenses());
   env.set("SLURM_JOB_NAME", r.name);
   if (job.allocation) {
     env.set("SLURM_JOB_NODELIST", job.allocation->nodes);

@@ -17,6 +17,7 @@
 #include "model/dependency.hpp"
 #include "model/job_size.hpp"
 #include "model/tres_words.hpp"
+#include "state/licenses.hpp"
 #include "state/reservations.hpp"
 #include "translate/job_defaults.hpp"
 #include "translate/job_request.hpp"
@@ -178,6 +179,7 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
       code != Errc::success)
     return fail(code, "reservation {}", request.reservation);
   const Result<void> normalized = normalize_tasks(request, state.settings);  // it may add licenses
+  request.licenses = state::with_license_servers(state, request.licenses);
   FLURM_TRY_VOID(admission.knows_names(request));
   if (!normalized) return fail(normalized.error());
   FLURM_TRY_VOID(model::check_tres_binding(request.tres_bind));

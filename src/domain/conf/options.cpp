@@ -33,6 +33,7 @@ constexpr Option<SchedulerOptions> kOptions<SchedulerOptions>[] = {
     {"delay_boot", &SchedulerOptions::delay_boot},
     {"disable_job_shrink", &SchedulerOptions::disable_job_shrink},
     {"enable_user_top", &SchedulerOptions::enable_user_top},
+    {"allow_zero_lic", &SchedulerOptions::allow_zero_lic},
     {"ignore_prefer_validation", &SchedulerOptions::ignore_prefer_validation},
     {"max_array_tasks", &SchedulerOptions::max_array_tasks},
     {"max_script_size", &SchedulerOptions::max_script_size, 0, 512u << 20, true},

@@ -195,6 +195,7 @@ Result<void> job_requeue(std::string_view value, Config& out) {
 }
 
 Result<void> licenses(std::string_view value, Config& out) {
+  if (value.contains('|')) return fail(Errc::einval, "only jobs can separate licenses by '|'");
   for (const std::string_view part : split_list(value, ",;"))
     if (const auto read = model::parse_licenses(part); !read) return fail(Errc::einval, "{}", read.error().text);
   out.licenses = value;

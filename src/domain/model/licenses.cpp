@@ -19,7 +19,7 @@ struct LicenseItem {
 
 /// Takes the first item off the list.
 LicenseItem take_license(std::string_view& list) {
-  const std::string_view text = list.substr(0, list.find_first_of(",;"));
+  const std::string_view text = list.substr(0, list.find_first_of(",;|"));
   list.remove_prefix(std::min(text.size() + 1, list.size()));
   const std::size_t mark = text.find_first_of(":=");
   LicenseItem item{.text = text, .name = text.substr(0, mark), .count = 1, .is_plain = mark != 0 && !text.empty()};
@@ -39,6 +39,8 @@ LicenseItem take_license(std::string_view& list) {
 }  // namespace
 
 Result<Licenses> parse_licenses(std::string_view text) {
+  if (text.contains('|') && text.find_first_of(",;") != std::string_view::npos)
+    return fail(Errc::invalid_licenses, "licenses cannot be separated by both ',' and '|'");
   Licenses licenses;
   while (!text.empty()) {
     const LicenseItem item = take_license(text);

@@ -67,7 +67,7 @@ Amounts asked_amounts(const Job& job, std::string_view gres_types, std::uint64_t
 }
 
 Amounts held_amounts(const Job& job) {
-  Amounts out{.nodes = job.allocation->shares.size(), .gres = {}, .licenses = job.request->licenses};
+  Amounts out{.nodes = job.allocation->shares.size(), .gres = {}, .licenses = job.licenses()};
   out.buffer_mib = buffer_mib(job.buffer.get());
   for (const NodeShare& share : job.allocation->shares) {
     out.cpus += share.cpus;

@@ -139,12 +139,25 @@ bool Pass::waits_for_reservation(const QueueEntry& entry) {
   return true;
 }
 
-bool Pass::has_licenses(const QueueEntry& entry) const {
+std::optional<std::string_view> Pass::choose_licenses(const QueueEntry& entry, const LicensePool& pool) const {
+  if (entry.shape->licenses.empty()) return "";
   const Claim claim = claim_of(entry, *entry.shape);
   const TimeS until = now_ + duration_s(job_of(entry).time_limit, &partition_of(entry));
-  return licenses_.has(entry.shape->licenses, [&](std::string_view name) {
+  const auto reserved = [&](std::string_view name) {
     return reservations_.empty() ? 0 : reservations_.licenses_kept(claim, name, now_, until);
-  });
+  };
+  const auto alternatives = model::license_alternatives(job_of(entry).request->licenses);
+  if (alternatives.empty() && pool.has(entry.shape->licenses, reserved)) return "";
+  for (const std::string_view each : alternatives)
+    if (pool.has(model::licenses_of(each), reserved)) return each;
+  return std::nullopt;
+}
+
+void Pass::take_licenses(const QueueEntry& entry, LicensePool& pool) const {
+  if (const std::string_view choice = choose_licenses(entry, pool).value_or(""); !choice.empty())
+    pool.take(choice);
+  else
+    pool.take(entry.shape->licenses);
 }
 
 bool Pass::waited_for_switches(const QueueEntry& entry) const {
@@ -300,7 +313,7 @@ JobReason Pass::over_limit(const QueueEntry& entry, const Holding& holding) {
 void Pass::take_place(const QueueEntry& entry, Holding holding) {
   assoc_limits_.begin(job_of(entry), entry.partition, holding);
   usage_.add(holding);
-  licenses_.take(entry.shape->licenses);
+  take_licenses(entry, licenses_);
   count_task(job_of(entry));
   if (preemption_) preemption_->add(holding);
   const std::int64_t boot_s = holding.boot_features ? inventory_.settings().features.boot_time_s : 0;
@@ -318,7 +331,8 @@ void Pass::start(const QueueEntry& entry, std::uint32_t task, Holding holding, s
                       .reservation = {},
                       .backfilled = plan_.backfill.ran,
                       .time_limit = minutes,
-                      .boot_features = holding.boot_features ? *holding.boot_features : std::string()};
+                      .boot_features = holding.boot_features ? *holding.boot_features : std::string(),
+                      .license_choice = std::string(choose_licenses(entry, licenses_).value_or(""))};
   if (entry.reservation != kNoReservation) placement.reservation = reservations_.config(entry.reservation).name;
   placement.shares.reserve(holding.shares.size());
   for (const Share& share : holding.shares)

@@ -93,7 +93,10 @@ class Pass {
   /// A limit of accounting keeps it waiting with these resources: the reason.
   model::JobReason over_limit(const QueueEntry& entry, const Holding& holding);
   bool waits_for_reservation(const QueueEntry& entry);
-  bool has_licenses(const QueueEntry& entry) const;
+  /// The first of the job's alternatives that `pool` has free; empty if it has no alternatives. None: it has to wait.
+  std::optional<std::string_view> choose_licenses(const QueueEntry& entry, const LicensePool& pool) const;
+  bool has_licenses(const QueueEntry& entry) const { return choose_licenses(entry, licenses_).has_value(); }
+  void take_licenses(const QueueEntry& entry, LicensePool& pool) const;
   bool waited_for_switches(const QueueEntry& entry) const;
   /// Its shape; one without reboots where its user may not cause any, or --delay-boot is not over.
   const Shape& bootable(const QueueEntry& entry) const;

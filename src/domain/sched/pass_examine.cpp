@@ -156,7 +156,7 @@ class Pass::Examination {
                      "The job requests " + job_.request->licenses.str() + "."),
                  [&](const model::Job& other) {
                    return std::ranges::any_of(entry.shape->licenses, [&](const auto& license) {
-                     return model::license_count(other.request->licenses, license.first) != 0;
+                     return model::license_count(other.licenses(), license.first) != 0;
                    });
                  });
   }

@@ -57,10 +57,7 @@ void Pass::start_together(const QueueEntry& first) {
       }
       const TimeS until = now_ + duration_s(job_of(*entry).time_limit, &partition_of(*entry));
       const Claim claim = claim_of(*entry, *entry->shape);
-      const bool licensed = licenses.has(entry->shape->licenses, [&](std::string_view name) {
-        return reservations_.empty() ? 0 : reservations_.licenses_kept(claim, name, now_, until);
-      });
-      if (!licensed) return tell_all(JobReason::licenses);
+      if (!choose_licenses(*entry, licenses)) return tell_all(JobReason::licenses);
       ReservationAccess access;
       if (!reservations_.empty()) access = reservations_.access(claim, now_, until);
       if (access.closed != ReservationAccess::Closed::no) {
@@ -90,7 +87,7 @@ void Pass::start_together(const QueueEntry& first) {
       }
       if (trial) trial->add(holding);
       for (const Share& share : holding.shares) taken.set(share.node);
-      licenses.take(entry->shape->licenses);
+      take_licenses(*entry, licenses);
       places.emplace_back(entry, std::move(holding));
       placed = true;
       break;

@@ -41,10 +41,11 @@ bool is_about_buffers(const Command& command) {
          std::holds_alternative<BufferStepEnded>(command);
 }
 
-bool has_plain_licenses(const Command& command) {
-  if (const auto* update = std::get_if<UpdateJobs>(&command)) return model::are_plain_licenses(update->licenses.value_or(""));
-  if (const auto* put = std::get_if<PutReservation>(&command)) return model::are_plain_licenses(put->reservation.licenses);
-  return !submits_any(command, [](const SubmitJob& job) { return !model::are_plain_licenses(job.request.licenses); });
+template <class Test>
+bool all_license_lists(const Command& command, Test test) {
+  if (const auto* update = std::get_if<UpdateJobs>(&command)) return test(update->licenses.value_or(""));
+  if (const auto* put = std::get_if<PutReservation>(&command)) return test(put->reservation.licenses);
+  return !submits_any(command, [&](const SubmitJob& job) { return !test(job.request.licenses); });
 }
 
 }  // namespace
@@ -108,7 +109,8 @@ std::uint16_t format_of(const Command& command) {
   if (const auto* tick = std::get_if<Tick>(&command); tick && tick->unheard_until) return kWaitsForNodes;
   if (command.index() >= detail::kPositionOf<SetFederation>) return kFederates;
   if (const auto* step = std::get_if<QueueStep>(&command); step && !step->request.launch.empty()) return kManagesSteps;
-  if (!has_plain_licenses(command)) return kReadsLicensesAsSlurm;
+  if (!all_license_lists(command, [](std::string_view list) { return !list.contains('|'); })) return kHasCurrentLimits;
+  if (!all_license_lists(command, model::are_plain_licenses)) return kReadsLicensesAsSlurm;
   if (is_about_buffers(command)) return kHasBurstBuffers;
   return kIsNext && std::holds_alternative<SetDrain>(command) ? kFormat : kOldestFormat;
 }

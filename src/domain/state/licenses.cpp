@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "model/license_request.hpp"
 #include "state/format.hpp"
 
 namespace flurm::state {
@@ -11,7 +12,7 @@ model::Licenses licenses_in_use(const ClusterState& state) {
   model::Licenses used;
   state.active.for_each([&](std::uint64_t, const auto& job) {
     if (job->state.running() || job->state.suspended())
-      for (const auto& [name, count] : model::licenses_of(job->request->licenses)) used[name] += count;
+      for (const auto& [name, count] : model::licenses_of(job->licenses())) used[name] += count;
     return true;
   });
   return used;
@@ -35,13 +36,18 @@ void update_license_deficits(ClusterState& state, const acct::Books& before) {
 }
 
 void hold_for_missing_licenses(const ClusterState& state, model::Job& job) {
-  if (state.format < kHasCurrentLimits || job.priority == 0) return;
-  for (const auto& [name, count] : model::licenses_of(job.request->licenses)) {
-    if (count <= model::license_count(state.licenses(), name)) continue;
-    job.priority = 0;
-    job.reason = model::JobReason::held_admin;
-    job.state_desc = fmt::format("License request '{}' is no longer valid, holding job", job.request->licenses.str());
-  }
+  const std::string& request = job.request->licenses;
+  if (state.format < kHasCurrentLimits || job.priority == 0 || request.empty()) return;
+  if (model::check_license_request(request, model::licenses_of(state.licenses()), state.settings.allow_zero_licenses))
+    return;
+  job.priority = 0;
+  job.reason = model::JobReason::held_admin;
+  job.state_desc = fmt::format("License request '{}' is no longer valid, holding job", request);
+}
+
+std::string with_license_servers(const ClusterState& state, std::string_view list) {
+  if (!state.settings.fuzzy_licenses || list.empty()) return std::string(list);
+  return model::with_license_servers(list, model::licenses_of(state.licenses()));
 }
 
 }  // namespace flurm::state

@@ -15,4 +15,7 @@ void update_license_deficits(ClusterState& state, const acct::Books& before);
 /// Holds a requeued job that requests more of a license than is configured now.
 void hold_for_missing_licenses(const ClusterState& state, model::Job& job);
 
+/// model::with_license_servers() under LicenseParameters=RemoteFuzzyMatch; otherwise the list unchanged.
+std::string with_license_servers(const ClusterState& state, std::string_view list);
+
 }  // namespace flurm::state

@@ -139,7 +139,7 @@ bool licenses_left(const ClusterState& state, const Reservation& made, TimeS now
   const std::string all = state.licenses();
   if (state.format < kReadsLicensesAsSlurm && !model::are_plain_licenses(all)) return false;
   Result<model::Licenses> wanted = model::parse_licenses(made.licenses);
-  if (!wanted) return false;
+  if (!wanted || made.licenses.contains('|')) return false;
   const auto period = made.period(now);
   for (const auto& other : state.reservations)
     if (other->name != made.name && other->period(now).meets(period.start, period.end))

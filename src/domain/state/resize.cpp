@@ -104,8 +104,9 @@ Errc merge(ClusterState& state, JobId from, JobId to) {
   if (has_gres(giver) || has_gres(*taker)) return Errc::error;
 
   const auto given = giver.allocation;
-  const std::string licenses = giver.request->licenses;
+  const std::string licenses = sum_of_licenses(taker->licenses(), giver.licenses());
   auto all = std::make_shared<Allocation>(*taker->allocation);
+  all->license_choice.clear();
   for (const NodeShare& share : given->shares) {
     leave_node(state, giver, share.node, Effect::End::completed);
     const auto at = std::ranges::lower_bound(all->shares, share.node, {}, &NodeShare::node);
@@ -125,7 +126,7 @@ Errc merge(ClusterState& state, JobId from, JobId to) {
   edit_job(state, to, [&](Job& job) {
     job.resize_time = resized_at(state, job);
     job.allocation = all;
-    set_licenses(job, sum_of_licenses(job.request->licenses, licenses));
+    set_licenses(job, licenses);
   });
   for (const NodeShare& share : given->shares)
     edit_node(state, share.node, [&](model::Node& node) { std::erase(node.jobs, from); });

@@ -121,7 +121,7 @@ void write_run(const Writing& to, const model::Job& ours, slurm::Job& s) {
   s.bit_flags |= record_bit::accrual_over | (job.state.ended() ? record_bit::tres_final : 0);
   write_gres(to, job, s);
   if (job.state.finished()) return;
-  s.licenses_allocated = s.licenses;
+  s.licenses_allocated = job.licenses();
   s.node_cnt = s.total_nodes;
   if (job.state.completing()) {
     // Where only EpilogSlurmctld is left, a node has to say once more that it is done, or the job would never be.

@@ -117,6 +117,8 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.max_mem_per_cpu = c.max_mem_per_cpu;
   s.max_tasks_per_node = c.max_tasks_per_node;
   s.licenses = fmt::format("{}", fmt::join(conf::split_list(c.licenses, ",;"), ","));  // without blanks and gaps
+  s.allow_zero_licenses = c.sched_params.allow_zero_lic;
+  s.fuzzy_licenses = conf::has_option(c.license_params, "RemoteFuzzyMatch");
   s.select_linear = c.select_type == "select/linear";
   s.cr_type = c.select_type_param;
   s.mcs_select = mcs_rule(c).select;

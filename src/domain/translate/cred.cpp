@@ -47,7 +47,7 @@ wire::Cred job_cred(const state::ClusterState& state, const Job& job, const User
   cred.job_partition = job.partition;
   cred.job_qos = r.qos;
   cred.job_reservation = job.shown_reservation();
-  cred.job_licenses = r.licenses;
+  cred.job_licenses = job.licenses();
   const Sharing sharing = sharing_of(state, job);
   cred.job_exclusive = sharing.exclusive;
   cred.job_oversubscribe = r.client_version >= wire::v26_05 ? sharing.oversubscribe : shown_shared(state, job);

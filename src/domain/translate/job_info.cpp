@@ -334,7 +334,7 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.derived_ec = job.derived_exit_code;
   info.requeue = job.requeue_allowed;
   if (job.allocation && !job.state.finished()) info.resv_ports = job.allocation->resv_ports;
-  if (job.allocation) info.licenses_allocated = r.licenses;
+  if (job.allocation) info.licenses_allocated = job.licenses();
   if (job.state.running() || job.state.suspended()) info.bitflags |= model::job_bit::was_running;
   if (job.cron) {
     info.cronspec = job.cron->spec;

@@ -20,6 +20,7 @@
 #include "model/job_attributes.hpp"
 #include "model/tres_words.hpp"
 #include "sched/types/extra_constraints.hpp"
+#include "state/licenses.hpp"
 #include "translate/job_request.hpp"
 #include "translate/normalize.hpp"
 #include "wire/msg/job_desc.hpp"
@@ -287,6 +288,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   add_ended_tasks(*snapshot, *targets);
   state::UpdateJobs command = changes(*desc, snapshot->settings);
   if (command.account) command.account = conf::lower(*command.account);
+  if (command.licenses) command.licenses = state::with_license_servers(*snapshot, *command.licenses);
   if (!snapshot->settings.accounting) {  // nobody knows accounts and QOS then
     command.account.reset();
     command.qos.reset();

@@ -13,6 +13,7 @@
 #include "leader/reservation_keeper.hpp"
 #include "leader/scheduler.hpp"
 #include "sched/timeline/reserve.hpp"
+#include "state/licenses.hpp"
 #include "state/reservations.hpp"
 
 namespace flurm::ctld {
@@ -246,7 +247,7 @@ Result<Reservation> new_reservation(const state::ClusterState& state, UpdateRese
   if (asked.users) FLURM_TRY_VOID(set_users(r, *asked.users, people));
   if (asked.groups) FLURM_TRY_VOID(set_groups(r, *asked.groups, people));
   FLURM_TRY_VOID(take_access(state, asked, r, set_names));
-  r.licenses = asked.licenses.value_or("");
+  r.licenses = state::with_license_servers(state, asked.licenses.value_or(""));
   if (!state::licenses_left(state, r, now))
     return fail(Errc::invalid_licenses, "licenses {} are not available", r.licenses);
   if (r.has(flag::time_float) && r.recurring())
@@ -312,7 +313,7 @@ Result<void> change_licenses(const state::ClusterState& state, const UpdateReser
   const bool no_nodes = asked.node_cnts.empty() && asked.node_cnt == kNoVal32 ? r.nodes.empty() : nodes.empty();
   if (asked.licenses->empty() && no_nodes)
     return fail(Errc::invalid_licenses, "a reservation without nodes requires licenses");
-  r.licenses = *asked.licenses;
+  r.licenses = state::with_license_servers(state, *asked.licenses);
   if (!state::licenses_left(state, r, now))
     return fail(Errc::invalid_licenses, "licenses {} are not available", r.licenses);
   return {};

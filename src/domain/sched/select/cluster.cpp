@@ -66,7 +66,9 @@ std::uint32_t wake_cost(const model::Node& node) {
 }
 
 Cluster::Cluster(const View& view)
-    : licenses_(model::licenses_of(view.settings.licenses)), spec_cores_first_(view.settings.spec_cores_first) {
+    : licenses_(model::licenses_of(view.settings.licenses)),
+      allows_zero_licenses_(view.settings.allow_zero_licenses),
+      spec_cores_first_(view.settings.spec_cores_first) {
   add_nodes(view);
   weigh(view);
   add_features(view);

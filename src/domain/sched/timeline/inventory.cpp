@@ -180,9 +180,9 @@ void Inventory::remove(const model::Job& job) {
 void Inventory::count(const model::Job& job, bool running) {
   if (job.state.completing()) return;
   if (running)
-    licenses_.take(job.request->licenses);
+    licenses_.take(job.licenses());
   else
-    licenses_.give_back(job.request->licenses);
+    licenses_.give_back(job.licenses());
   if (job.array) running_tasks_[job.array->array_job.v] += running ? 1u : ~0u;
 }
 

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "model/license_request.hpp"
+
 namespace flurm::sched {
 namespace {
 
@@ -50,17 +52,6 @@ Result<void> check_batch_features(const model::JobRequest& r) {
   return {};
 }
 
-Result<void> check_licenses(const model::JobRequest& r, const Cluster& cluster) {
-  if (r.licenses.empty()) return {};
-  FLURM_TRY(const auto asked, model::parse_licenses(r.licenses));
-  for (const auto& [name, count] : asked) {
-    const auto found = cluster.licenses().find(name);
-    if (found == cluster.licenses().end() || found->second < count)
-      return fail(Errc::invalid_licenses, "cannot allocate {} of license {}: not enough are configured", count, name);
-  }
-  return {};
-}
-
 /// Slurm's words for what a node lacks.
 std::string_view words(Lack lack) {
   switch (lack) {
@@ -84,7 +75,8 @@ Result<void> knows_names(const model::JobRequest& request, const Cluster& cluste
   if (request.min_nodes == 0) return fail(Errc::invalid_node_count, "the node count is 0");
   FLURM_TRY_VOID(check_names(request, cluster));
   FLURM_TRY_VOID(check_batch_features(request));
-  return check_licenses(request, cluster);
+  if (request.licenses.empty()) return {};
+  return model::check_license_request(request.licenses, cluster.licenses(), cluster.allows_zero_licenses());
 }
 
 Result<std::uint32_t> possible(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,

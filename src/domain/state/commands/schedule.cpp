@@ -4,6 +4,7 @@
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "fmt/format.h"
+#include "model/licenses.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/features.hpp"
@@ -147,6 +148,12 @@ const Node& batch_host(const ClusterState& state, const Job& job) {
   return *state.node(job.allocation->shares.front().node);
 }
 
+/// The job's licenses may have changed since the plan was made.
+bool requests_license_choice(const Job& job, std::string_view choice) {
+  const auto alternatives = model::license_alternatives(job.request->licenses);
+  return alternatives.empty() ? choice.empty() : std::ranges::count(alternatives, choice) != 0;
+}
+
 /// The job, or the task that is split off for it, has its nodes now. 0 when it cannot start.
 JobId start_job(ClusterState& state, const Schedule::Start& start) {
   const Job* found = state.job(start.job);
@@ -158,6 +165,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
   }
   if (!eligible(state, *found) || found->misses_deadline(state.now) || !fits(state, *found, start)) return {};
   if (found->array && found->array->task == kNoVal32 && start.task == kNoVal32) return {};
+  if (!requests_license_choice(*found, start.license_choice)) return {};
   const auto ports = find_job_ports(state, found->request->resv_port_cnt, start.shares);
   if (!ports) {
     if (found->reason != JobReason::mpi_ports_busy)
@@ -171,6 +179,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
   auto allocation = std::make_shared<model::Allocation>();
   allocation->shares = start.shares;
   allocation->whole_node = start.whole_node;
+  allocation->license_choice = start.license_choice;
   allocation->resv_ports = ports->text;
   state.last_step_port = ports->last_given;
   std::vector<std::string> names;

@@ -183,6 +183,20 @@ Errc change_charged_to(const ClusterState& state, Job& job, JobRequest& request,
   return Errc::success;
 }
 
+/// A running job holds its new licenses at once, so it cannot get alternatives.
+Errc change_held_licenses(Job& job, const UpdateJobs& c) {
+  if (!c.licenses || job.state.pending()) return Errc::success;
+  if (!job.state.running()) return Errc::job_not_pending_nor_running;
+  if (!c.by_operator && !c.licenses->empty()) return Errc::access_denied;
+  if (c.licenses->contains('|')) return Errc::invalid_licenses;
+  if (job.allocation && !job.allocation->license_choice.empty()) {
+    auto allocation = std::make_shared<model::Allocation>(*job.allocation);
+    allocation->license_choice.clear();
+    job.allocation = std::move(allocation);
+  }
+  return Errc::success;
+}
+
 /// Asking for more is held against the limits again; one who is beyond them already may do as he likes.
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c _update_job().
 Errc check_limits(ClusterState& state, const Job& before, const Job& after, const UpdateJobs& c) {
@@ -265,10 +279,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   if ((c.min_nodes || c.req_nodes) && (job.state.running() || job.state.suspended()))
     return update_with_size(state, id, c, shared);
   if (only_pending(c) && (!job.state.pending() || job.runs_elsewhere())) return Errc::job_not_pending;
-  if (c.licenses && !job.state.pending()) {
-    if (!job.state.running()) return Errc::job_not_pending_nor_running;
-    if (!c.by_operator && !c.licenses->empty()) return Errc::access_denied;
-  }
+  if (const Errc code = change_held_licenses(job, c); code != Errc::success) return code;
   if (!c.by_operator) {
     if (changes_any<rule::operators>(c)) return Errc::access_denied;
     if (c.contiguous && *c.contiguous >= job.request->contiguous) return Errc::access_denied;

@@ -1,0 +1,44 @@
+// model/license_request.cpp — see license_request.hpp.
+#include "model/license_request.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+namespace flurm::model {
+namespace {
+
+std::string_view full_license_name(std::string_view name, const Licenses& configured) {
+  if (configured.contains(name)) return name;
+  const std::string prefix = std::string(name) + '@';
+  const auto matches = [&](auto at) { return at != configured.end() && at->first.starts_with(prefix); };
+  const auto first = configured.lower_bound(prefix);
+  return matches(first) && !matches(std::next(first)) ? std::string_view(first->first) : name;
+}
+
+}  // namespace
+
+Result<void> check_license_request(std::string_view request, const Licenses& configured, bool any_count) {
+  FLURM_TRY_VOID(parse_licenses(request));
+  std::vector<std::string_view> lists = license_alternatives(request);
+  if (lists.empty()) lists.push_back(request);
+  for (const std::string_view list : lists)
+    for (const auto& [name, count] : licenses_of(list)) {
+      const auto found = configured.find(name);
+      if (found == configured.end() || (found->second < count && !any_count))
+        return fail(Errc::invalid_licenses, "cannot allocate {} of license {}: not enough are configured", count, name);
+    }
+  return {};
+}
+
+std::string with_license_servers(std::string_view request, const Licenses& configured) {
+  std::string out;
+  while (!request.empty()) {
+    const std::string_view item = request.substr(0, std::min(request.find_first_of(",;|"), request.size()) + 1);
+    const std::string_view name = item.substr(0, item.find_first_of(":=,;|"));
+    out.append(full_license_name(name, configured)).append(item.substr(name.size()));
+    request.remove_prefix(item.size());
+  }
+  return out;
+}
+
+}  // namespace flurm::model
