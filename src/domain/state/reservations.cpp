@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 
+#include "acct/account_lists.hpp"
 #include "model/licenses.hpp"
 #include "state/edit.hpp"
 #include "state/reports.hpp"
@@ -38,9 +39,10 @@ bool meets_job(const ClusterState& state, const Reservation& made, TimeS now) {
   });
 }
 
-bool admits_job(const Reservation& r, const model::JobRequest& job, std::string_view partitions) {
-  return r.is_open_to(job) ||
-         (r.admits(job.user_id, job.account) && r.admits_qos(job.qos) && r.admits_partition(partitions));
+bool admits_job(const ClusterState& state, const Reservation& r, const model::JobRequest& job,
+                std::string_view partitions) {
+  return r.is_open_to(job) || (acct::admits_owner(r, job, state.books.get(), state.settings) && r.admits_qos(job.qos) &&
+                               r.admits_partition(partitions));
 }
 
 bool names(const Job& job, std::string_view name) {
@@ -172,7 +174,7 @@ Errc may_use(const ClusterState& state, std::string_view list, const model::JobR
   for (std::string_view name : model::reservation_names(list)) {
     const Reservation* reservation = state.reservation(name);
     if (!reservation) return Errc::reservation_invalid;
-    if (!admits_job(*reservation, job, partitions)) return Errc::reservation_access;
+    if (!admits_job(state, *reservation, job, partitions)) return Errc::reservation_access;
   }
   return Errc::success;
 }
@@ -182,7 +184,7 @@ bool reservations_allow(const ClusterState& state, const Job& job, const Schedul
   const Reservation* own = nullptr;
   if (!start.reservation.empty()) {
     own = state.reservation(start.reservation);
-    if (!own || !admits_job(*own, *job.request, start.partition)) return false;
+    if (!own || !admits_job(state, *own, *job.request, start.partition)) return false;
     if (own->binds() && !own->active(state.now)) return false;
     for (const model::NodeShare& share : start.shares) {
       if (!own->binds() || own->has(flag::any_nodes)) break;

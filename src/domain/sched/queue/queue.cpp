@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "acct/account_lists.hpp"
 #include "acct/claim.hpp"
 #include "sched/select/limits.hpp"
 #include "sched/types/fetch_ahead.hpp"
@@ -47,13 +48,14 @@ std::uint16_t tier_in(const model::Job& job, const model::Partition& partition) 
 /// one that it names is not there, or not for it. It may stand in `out`, which keeps its memory from one job to the
 /// next.
 std::span<const ReservationIndex> reservations_of(const model::Job& job, const Reservable& reservations,
+                                                  const acct::Books* books, const model::Settings& settings,
                                                   std::vector<ReservationIndex>& out) {
   static constexpr std::array kInNone{kNoReservation};
   const model::JobRequest& request = *job.request;
   if (reservations.empty() && request.reservation.empty()) return kInNone;
   out.clear();
   const auto admits = [&](const auto& each) {
-    return each->admits(request.user_id, request.account) && each->admits_qos(request.qos);
+    return acct::admits_owner(*each, request, books, settings) && each->admits_qos(request.qos);
   };
   for (std::string_view name : model::reservation_names(request.reservation)) {
     const auto found =
@@ -166,7 +168,7 @@ std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const mo
   queued.told_text = !job.state_desc.empty();
   queued.told_place = job.start_time || !job.sched_nodes.empty();
   if (job.het) ++components_;
-  const auto where = reservations_of(job, reservations, where_);
+  const auto where = reservations_of(job, reservations, books, settings, where_);
   if (where.empty()) {
     queued.limited = JobReason::reservation;
     add_limited(place);
@@ -215,7 +217,7 @@ void Queue::update(const PersistentMap<model::Job>& pending, const Cluster& clus
       QueuedJob& queued = jobs_[*place];
       remove_limited(queued);
       if (queued.job->het) --components_;
-      const auto where = reservations_of(*queued.job, reservations, where_);
+      const auto where = reservations_of(*queued.job, reservations, books, settings, where_);
       for_each_name(queued.job->partition, [&](std::string_view name) {
         const std::size_t index = cluster.partition_index(name);
         if (index == cluster.partitions().size() || queued.limited != JobReason::none) return;

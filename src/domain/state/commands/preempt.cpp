@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "acct/account_lists.hpp"
 #include "acct/preemption.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -36,7 +37,8 @@ bool borrows_from(const ClusterState& state, const Job& preemptor, const Job& jo
   const auto names = model::reservation_names(preemptor.request->reservation);
   const auto is_own = [&](const model::Reservation& each) {
     if (!names.empty()) return std::ranges::find(names, each.name) != names.end();
-    return each.has(model::resv_flag::magnetic) && each.admits(preemptor.request->user_id, preemptor.request->account);
+    return each.has(model::resv_flag::magnetic) &&
+           acct::admits_owner(each, *preemptor.request, state.books.get(), state.settings);
   };
   return std::ranges::any_of(state.reservations,
                              [&](const auto& each) { return is_own(*each) && each->lends_to(job); });
