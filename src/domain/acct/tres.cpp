@@ -43,7 +43,7 @@ void change_tres(TresCounts& own, const TresCounts& change) {
 }
 
 std::string resolve_increments(std::string_view change, const TresCounts& present) {
-  constexpr std::uint64_t kAmountMax = kNoVal64 - 1;
+  constexpr std::uint64_t kAmountMax = 0xfffffffffffffff0;  // MAX_VAL64
   TresCounts result;
   for (const std::string_view each : split_names(change)) {
     std::string item(each);

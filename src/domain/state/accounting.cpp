@@ -8,6 +8,7 @@
 #include "acct/claim.hpp"
 #include "acct/limit_reason.hpp"
 #include "acct/relative_qos.hpp"
+#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
 #include "state/format.hpp"
 #include "state/usage.hpp"
@@ -151,6 +152,30 @@ Result<void> check_claim(const ClusterState& state, acct::Claimant& job) {
   return {};
 }
 
+/// Source: slurm 24.11 src/slurmctld/acct_policy.c acct_policy_validate_het_job().
+Result<void> check_sum(const ClusterState& state, std::vector<acct::Claimant> claims) {
+  acct::TresCounts sum;
+  for (const acct::Claimant& claim : claims)
+    for (const auto& [tres, count] : claim.tres) sum[tres] += count;
+  for (acct::Claimant& claim : claims) {
+    claim.tres = sum;
+    claim.tasks = 0;
+    FLURM_TRY_VOID(check_claim(state, claim));
+  }
+  return {};
+}
+
+/// Whether all could run at once if nothing else did. Source: slurm 26.05 src/slurmctld/proc_req.c _het_job_val_add().
+Result<void> check_together(const ClusterState& state, const std::vector<acct::Claimant>& claims) {
+  acct::Policy policy(books_with_absolute_limits(state), {}, {}, state.settings.enforce & model::enforce_flag::safe);
+  for (const acct::Claimant& claim : claims) {
+    for (const std::uint32_t reason : {policy.before(claim), policy.after(claim)})
+      if (reason != 0) return fail(Errc::accounting_policy, "{}", acct::limit_reason_name(reason));
+    policy.begin(claim);
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<ChargedTo> find_charged_to(const ClusterState& state, model::JobRequest& request, std::string_view partitions,
@@ -213,24 +238,19 @@ Result<void> within_submit_limits(const ClusterState& state, const model::JobReq
   return {};
 }
 
-/// Source: slurm 26.05 src/slurmctld/acct_policy.c acct_policy_validate_het_job().
 Result<void> sum_within_submit_limits(const ClusterState& state, const std::vector<JobId>& components) {
   if (state.format < kHasCurrentLimits || !(state.settings.enforce & model::enforce_flag::limits)) return {};
-  acct::TresCounts sum;
   std::vector<acct::Claimant> claims;
+  bool by_sum = false;
   for (const JobId id : components) {
     const model::Job& job = *state.job(id);
     const model::Partition* partition = state.partition(split_names(job.partition).front());
-    for (const auto& [tres, count] : requested_tres(state, *job.request, job.buffer.get(), partition))
-      sum[tres] += count;
-    claims.push_back(acct::claimant(job, acct::partition_qos(*state.books, partition)));
+    by_sum = job.request->client_version < wire::v26_05;
+    acct::Claimant& claim = claims.emplace_back(acct::claimant(job, acct::partition_qos(*state.books, partition)));
+    claim.tres = requested_tres(state, *job.request, job.buffer.get(), partition);
+    if (partition && !by_sum) claim.time_limit = model::time_limit_in(job, *partition);
   }
-  for (acct::Claimant& claim : claims) {
-    claim.tres = sum;
-    claim.tasks = 0;
-    FLURM_TRY_VOID(check_claim(state, claim));
-  }
-  return {};
+  return by_sum ? check_sum(state, std::move(claims)) : check_together(state, claims);
 }
 
 std::shared_ptr<const acct::Books> books_with_absolute_limits(const ClusterState& state) {
