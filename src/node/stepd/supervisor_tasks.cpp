@@ -160,7 +160,8 @@ Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
 Result<void> Supervisor::fork_each(std::vector<exec::TaskSpec>& specs, exec::OfAllTasks& of_all) {
   for (std::size_t i = 0; i < tasks_.size(); ++i) {
     // The tasks are one process group, which is the first one's; so the step has one, as a shell's job has.
-    if (!is_batch() && !specs[i].terminal) specs[i].group = i == 0 || launch_.terminal ? 0 : tasks_.front().pid;
+    // In a session of its own the group would be orphaned, and the kernel would discard SIGTSTP.
+    if (!specs[i].terminal) specs[i].group = i == 0 || launch_.terminal ? 0 : tasks_.front().pid;
     const auto siblings =
         exec::siblings_of_first(std::span(specs).subspan(i, tracker_->separates_tasks() ? 1 : specs.size() - i));
     FLURM_TRY(exec::StartingTask starting, exec::start_task(specs[i], of_all, *tracker_, siblings));
