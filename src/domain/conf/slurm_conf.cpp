@@ -266,7 +266,7 @@ class SlurmConfReader {
         warning("NodeFeaturesPlugins", "no feature can be changed without helpers.conf: " + text.error().text);
     }
     if (!reboot_action(c) && !std::ranges::all_of(c.helpers.features, &HelpersConf::Feature::rebootless))
-      warning("NodeFeaturesPlugins", "features without Flags=rebootless need a RebootProgram");
+      warning("NodeFeaturesPlugins", "features without Flags=rebootless need a RebootProgram, except on cloud nodes");
     if (has_burst_buffers(c)) {
       const std::string path = folder + "burst_buffer.conf";
       if (const auto text = text_of(path)) c.burst_buffer = parse_burst_buffer_conf(*text, path, include, out_);

@@ -87,14 +87,17 @@ model::PreemptRule preempt_rule(const conf::Config& c) {
   return rule;
 }
 
-model::FeatureRule feature_rule(const conf::HelpersConf& helpers) {
+model::FeatureRule feature_rule(const conf::Config& c) {
+  const conf::HelpersConf& helpers = c.helpers;
   if (helpers.features.empty()) return {};
   std::set<std::string> names;
   for (const conf::HelpersConf::Feature& each : helpers.features) names.insert(each.name);
   return {.changeable = {names.begin(), names.end()},
           .exclusive = helpers.exclusive,
           .boot_users = helpers.boot_users,
-          .boot_time_s = helpers.boot_time};
+          .boot_time_s = helpers.boot_time,
+          .cycles_cloud_nodes = !conf::reboot_action(c) &&
+                                std::ranges::none_of(helpers.features, &conf::HelpersConf::Feature::rebootless)};
 }
 
 model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
@@ -157,7 +160,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
              .cloud_dns = c.slurmctld_params.cloud_dns,
              .suspend_timeout_s = c.suspend_timeout,
              .exceptions = {c.suspend_exc_nodes, c.suspend_exc_parts, c.suspend_exc_states}};
-  s.features = feature_rule(c.helpers);
+  s.features = feature_rule(c);
   s.pack_serial_at_end = c.sched_params.pack_serial_at_end;
   s.spec_cores_first = c.sched_params.spec_cores_first;
   s.time_min_as_soft_limit = c.sched_params.time_min_as_soft_limit;

@@ -48,8 +48,9 @@ void weigh_power(const View& view, std::vector<NodeInfo>& nodes) {
   if (!view.settings.power.enabled) return;
   std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint32_t> places;
   std::vector<const std::uint32_t*> place_of;
-  for (const NodeInfo& info : nodes) {
+  for (NodeInfo& info : nodes) {
     const model::Node& node = *view.nodes.find(info.id);
+    info.may_boot = node.asleep() || !node.has(model::node_flag::cloud) || !view.settings.features.cycles_cloud_nodes;
     place_of.push_back(&places[{wake_cost(node), node.config.weight}]);
   }
   std::uint32_t next = 0;

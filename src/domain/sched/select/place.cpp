@@ -121,7 +121,8 @@ bool Placer::place_booting(const Shape& shape, std::uint32_t user, const Usage& 
   for (const Shape::Boot& boot : shape.boots) {
     Bitmap some = nodes & boot.nodes;
     (nodes & boot.to_boot).for_each([&](std::size_t i) {
-      if (!usage.idle(static_cast<NodeIndex>(i))) some.clear(i);
+      const auto node = static_cast<NodeIndex>(i);
+      if (!usage.idle(node) || (!nodes_only && !cluster_.node(node).may_boot)) some.clear(i);
     });
     if (!fits_on(some)) continue;
     holding.boot_features = &boot.features;

@@ -72,12 +72,14 @@ void settle_features(ClusterState& state, model::NodeId id, bool woke) {
   const auto node = state.nodes.get(id);
   if (node->features_wanted.empty() || node->has(model::node_flag::reboot_issued)) return;
   const bool lacks = needs_boot(*node, node->features_wanted);
-  if (lacks && woke) return reboot_now(state, id);
-  // Without helpers of its own the node cannot tell; RebootProgram was given the features.
-  const bool failed = lacks && !node->features_offered.empty();
+  const model::FeatureRule& rule = state.settings.features;
+  const bool cycled = rule.cycles_cloud_nodes && node->has(model::node_flag::cloud);
+  if (lacks && woke && !cycled) return reboot_now(state, id);
+  // Without helpers of its own the node cannot tell; RebootProgram or ResumeProgram was given the features.
+  const bool failed =
+      lacks && !node->features_offered.empty() && !(cycled && mixed_features(rule, node->features_active, "").empty());
   edit_node(state, id, [&](model::Node& changed) {
-    if (lacks && !failed)
-      changed.features_active = mixed_features(state.settings.features, node->features_wanted, node->features_active);
+    if (lacks && !failed) changed.features_active = mixed_features(rule, node->features_wanted, node->features_active);
     changed.features_wanted.clear();
   });
   if (failed)
