@@ -30,8 +30,7 @@ Session::Answer Session::fix_runaway_jobs(const rpc::Message& request) {
   const auto books = common_.ledger.books();
   const auto written = common_.store.write([&](store::Writer& writer) -> Result<void> {
     Reporter reporter{writer, *books, cluster_, common_.now()};
-    fix_runaway(reporter, request.as<wire::JobList>());
-    return {};
+    return fix_runaway(reporter, request.as<wire::JobList>());
   });
   return written ? rc(Errc::success, "", request.type())
                  : rc(written.error().code, written.error().text, request.type());

@@ -346,6 +346,7 @@ void columns(Columns& c, acct::Reservation& r) {
   c("time_end", r.end);
   c("unused_wall", r.unused_wall);
   c("deleted", r.deleted);
+  c("time_force", r.forced);
 }
 
 }  // namespace flurm::store

@@ -64,7 +64,8 @@ std::string AccountingReporter::words_of(const state::ClusterState& state, const
                                 batch.db_index[i],
                                 batch.scale.get(),
                                 batch.own_numbers,
-                                config.store_no_stdio};
+                                config.store_no_stdio,
+                                config.store_job_extra};
     out.list.push_back({report_message(*batch.reports[i], context, version)});
     bytes += out.list.back().bytes.size();
   }

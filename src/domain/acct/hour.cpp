@@ -68,12 +68,13 @@ Hour::Hour(TimeS start, TimeS end, std::span<const Event> events, std::span<cons
     : start_(start), end_(end) {
   usage_.start = start;
   for (const Reservation& each : reservations) {
-    const std::int64_t seconds = overlap(each.start, each.end, start, end);
+    const TimeS in_force = std::max(each.start, each.forced);
+    const std::int64_t seconds = overlap(in_force, each.end, start, end);
     if (seconds < 1) continue;
     Reserved& reserved = reservations_.emplace_back();
     reserved.id = each.id;
     reserved.flags = each.flags;
-    reserved.start = std::max(each.start, start);
+    reserved.start = std::max(in_force, start);
     reserved.end = std::min(each.end, end);
     reserved.began = each.start;
     reserved.unused_wall = static_cast<double>(seconds);

@@ -458,6 +458,7 @@ wire::ReservationRec to_wire(const Reservation& reservation) {
   rec.node_inx = reservation.node_inx;
   rec.time_start = reservation.start;
   rec.time_end = reservation.end;
+  rec.time_force = reservation.forced;
   rec.tres_str = reservation.tres;
   rec.unused_wall = reservation.unused_wall;
   return rec;
@@ -475,6 +476,7 @@ Reservation to_acct(const wire::ReservationRec& rec) {
   reservation.node_inx = rec.node_inx;
   reservation.start = rec.time_start;
   reservation.end = rec.time_end;
+  reservation.forced = rec.time_force;
   reservation.tres = rec.tres_str;
   reservation.unused_wall = rec.unused_wall;
   return reservation;

@@ -142,6 +142,7 @@ Result<void> accounting_store_flags(std::string_view value, Config& out) {
   out.store_job_env = (flags & 2) != 0;
   out.store_job_script = (flags & 4) != 0;
   out.store_no_stdio = (flags & 8) != 0;
+  out.store_job_extra = (flags & 16) != 0;
   return {};
 }
 

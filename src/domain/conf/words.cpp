@@ -181,7 +181,7 @@ constexpr Word kAccounting[] = {
     {"wckeys", enforce_flag::assocs | enforce_flag::wckeys},
     {"all", 0xffff & ~(enforce_flag::no_jobs | enforce_flag::no_steps)},
 };
-constexpr Word kStore[] = {{"job_comment", 1}, {"job_env", 2}, {"job_script", 4}, {"job_extra", 0}, {"no_stdio", 8}};
+constexpr Word kStore[] = {{"job_comment", 1}, {"job_env", 2}, {"job_script", 4}, {"job_extra", 16}, {"no_stdio", 8}};
 constexpr Word kPropagate[] = {{"0", 0}, {"1", 1}, {"2", 2}};
 
 constexpr Word kAcctStorage[] = {

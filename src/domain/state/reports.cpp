@@ -155,6 +155,15 @@ bool out_of_use(const Node& node) {
   return node.has(node_flag::drain | node_flag::fail) && node.jobs.empty() && node.completing_jobs.empty();
 }
 
+/// What is set while the node is out of use is reported when it returns.
+bool has_new_instance(const Node& before, const Node& now) {
+  const auto is_off = [](const Node& node) { return out_of_use(node) || node.has(node_flag::powered_down); };
+  if (is_off(now)) return false;
+  if (is_off(before)) return !now.instance_id.empty() || !now.instance_type.empty() || !now.extra.empty();
+  return before.instance_id != now.instance_id || before.instance_type != now.instance_type ||
+         before.extra != now.extra;
+}
+
 }  // namespace
 
 bool reporting(const ClusterState& state) { return state.settings.accounting; }
@@ -246,6 +255,8 @@ void report_node(ClusterState& state, const Node& before, const std::shared_ptr<
   } else if (!out && (was_out || before.base == model::NodeBase::unknown) && now->base != model::NodeBase::unknown) {
     add(state, {.kind = Kind::node_up, .node = now});
   }
+  if (state.format >= kHasCurrentLimits && has_new_instance(before, *now))
+    add(state, {.kind = Kind::node_instance, .node = now});
 }
 
 void report_reservation(ClusterState& state, Kind kind, const std::shared_ptr<const model::Reservation>& reservation,

@@ -23,6 +23,12 @@ void pair_step_request(auto& s, auto& r, auto pair) {
   pair(s.network, r.network);
   pair(s.container, r.container);
   pair(s.submit_line, r.submit_line);
+  pair(s.cwd, r.cwd);
+  pair(s.std_in, r.std_in);
+  pair(s.std_out, r.std_out);
+  pair(s.std_err, r.std_err);
+  pair(s.container_id, r.container_id);
+  pair(s.container_type, r.container_type);
   pair(s.pn_min_memory, r.pn_min_memory);
   pair(s.cpu_count, r.cpu_count);
   pair(s.flags, r.flags);

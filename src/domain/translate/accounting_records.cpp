@@ -257,7 +257,7 @@ wire::DbdJobComplete job_end_record(const Report& report, const RecordContext& c
   m.derived_ec = job.derived_exit_code;
   m.end_time = std::max(job.end_time, job.resize_time);
   m.exit_code = job.exit_code;
-  m.extra = job.request->extra;
+  if (c.store_extra) m.extra = job.request->extra;
   m.failed_node = job.failed_node;
   m.job_id = job.id.v;
   m.job_state = end_state(job);
@@ -304,6 +304,12 @@ wire::DbdStepStart step_start_record(const Report& report, const RecordContext& 
   m.step_id = step_id(job.id, step.slot);
   m.state = kRunning;
   m.submit_line = r.submit_line;
+  m.cwd = r.cwd;
+  if (!c.no_stdio) {
+    m.std_in = r.std_in;
+    m.std_out = r.std_out;
+    m.std_err = r.std_err;
+  }
   m.task_dist = laid_out(step) ? distribution(step) : 0;
   m.time_limit = step.time_limit;
   m.total_tasks = task_count(job, step);
@@ -343,6 +349,13 @@ wire::DbdNodeState node_record(const Report& report, const RecordContext& c) {
   m.event_time = report.time;
   m.new_state = wire::DbdNodeState::up;
   if (report.kind == Report::Kind::node_up) return m;
+  if (report.kind == Report::Kind::node_instance) {
+    m.new_state = wire::DbdNodeState::update;  // before 23.11 it counts as "up", which the node is
+    m.extra = node.extra;
+    m.instance_id = node.instance_id;
+    m.instance_type = node.instance_type;
+    return m;
+  }
   m.new_state = wire::DbdNodeState::down;
   m.reason = node.reason.empty() && node.asleep() ? "Powered down" : node.reason;
   m.reason_uid = node.reason_uid == kNoVal32 ? c.state.settings.slurm_user : node.reason_uid;
@@ -398,6 +411,8 @@ wire::ReservationRec reservation_record(const Report& report, const RecordContex
     m.time_end = m.time_start_prev = report.time;
     return m;
   }
+  const bool just_created = report.kind == Report::Kind::reservation_new && report.sequence == r.version;
+  if (just_created && r.has(model::resv_flag::force_start) && r.start < report.time) m.time_force = report.time;
   m.name = r.name;
   m.assocs = assoc_list(c.state, r);
   m.comment = r.comment;
@@ -413,8 +428,13 @@ std::string report_message(const Report& report, const RecordContext& c, std::ui
     return codec::pack(type, version) + codec::pack(body, version);
   };
   switch (report.kind) {
-    case Report::Kind::job_start:
-      return packed(MsgType::DBD_JOB_START, job_start_record(report, c));
+    case Report::Kind::job_start: {
+      wire::DbdJobStart start = job_start_record(report, c);
+      // flurmdbd numbers the records itself, but needs the new SLUID of a resized job.
+      if (version >= wire::v25_11 && start.db_index == 0 && report.job->resize_time)
+        start.db_index = report.job->db_index;
+      return packed(MsgType::DBD_JOB_START, start);
+    }
     case Report::Kind::job_end:
       return packed(MsgType::DBD_JOB_COMPLETE, job_end_record(report, c));
     case Report::Kind::job_suspend:

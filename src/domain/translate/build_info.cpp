@@ -22,6 +22,7 @@ std::uint32_t conf_flags(const conf::Config& conf) {
   add(conf.track_wckey, 0x20);
   add(!conf.comm_params.disable_ipv4, 0x40);
   add(conf.comm_params.enable_ipv6, 0x80);
+  add(conf.store_job_extra, 0x100);
   add(conf.store_job_script, 0x200);
   add(conf.store_job_env, 0x400);
   add(conf.store_no_stdio, 0x10000);

@@ -147,6 +147,12 @@ model::StepRequest step_request(const wire::JobStepCreateRequest& m, const Job& 
   r.network = m.network.empty() ? of_job.network : m.network;
   r.container = m.container;
   r.submit_line = m.submit_line;
+  r.cwd = m.cwd;
+  r.std_in = m.std_in;
+  r.std_out = m.std_out;
+  r.std_err = m.std_err;
+  r.container_id = m.container_id;
+  r.container_type = m.container_type;
   r.features = m.features;
   // srun repeats the list from which its job got only some nodes.
   if (!of_job.any_of_nodes || m.node_list != of_job.req_nodes.str()) r.node_list = m.node_list;
@@ -271,6 +277,12 @@ wire::JobStepInfo step_info(const state::ClusterState& state, const Job& job, co
   info.srun_host = r.host;
   info.srun_pid = r.srun_pid;
   info.submit_line = r.submit_line;
+  info.cwd = r.cwd;
+  info.std_in = r.std_in;
+  info.std_out = r.std_out;
+  info.std_err = r.std_err;
+  info.container_id = r.container_id;
+  info.container_type = r.container_type;
   info.cluster = state.settings.cluster_name;
   info.partition = job.partition;
   info.start_protocol_ver = step.protocol_version;

@@ -53,7 +53,8 @@ std::vector<const wire::SelectedStep*> NamedSteps::of(const acct::Job& job) cons
     const auto same = std::ranges::equal_range(sorted_, key, {}, key_of);
     found.insert(found.end(), same.begin(), same.end());
   };
-  if (job.sluid != 0) add({job.sluid, 0, 0});
+  for (const std::uint64_t sluid : {job.sluid, job.original_sluid})
+    if (sluid != 0) add({sluid, 0, 0});
   for (const std::uint32_t id : {job.job_id, job.array_job_id, job.het_job_id})
     for (const std::uint32_t task : {kNoVal32, job.array_task_id}) add({0, id, task});
   std::ranges::sort(found);

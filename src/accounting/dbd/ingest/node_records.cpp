@@ -4,6 +4,7 @@
 #include "base/hostlist.hpp"
 #include "dbd/common/translate.hpp"
 #include "dbd/ingest/records.hpp"
+#include "model/node.hpp"
 
 namespace flurm::dbd {
 
@@ -17,6 +18,40 @@ std::vector<acct::Event> open_events(Reporter& reporter, std::vector<std::string
   return reporter.writer.events(filter);
 }
 
+/// An instance is stored in the node's last power-down event. A node without one gets one of no duration.
+/// Source: slurm 26.05 src/plugins/accounting_storage/mysql/as_mysql_cluster.c as_mysql_node_update().
+void record_instance(Reporter& reporter, const std::string& node, const wire::DbdNodeState& m) {
+  std::vector<acct::Event> events = reporter.writer.events({.clusters = {reporter.cluster}, .nodes = {node}});
+  std::ranges::sort(events, std::ranges::greater(), &acct::Event::start);
+  acct::Event event{
+      .cluster = reporter.cluster, .node = node, .state = model::node_flag::powered_down, .reason = "node-update"};
+  event.start = event.end = m.event_time ? m.event_time : reporter.now;
+  for (const acct::Event& each : events) {
+    if (each.state & model::node_flag::powered_down) {
+      event = each;
+      break;
+    }
+    if (each.start == event.start) event.start = event.end = each.start - 1;  // the start is the key
+  }
+  event.extra = m.extra;
+  event.instance_id = m.instance_id;
+  event.instance_type = m.instance_type;
+  reporter.writer.put(event);
+}
+
+/// `old` with the values that a change gives.
+acct::Reservation merged(acct::Reservation old, const acct::Reservation& change) {
+  using R = acct::Reservation;
+  for (const auto text : {&R::assocs, &R::nodes, &R::node_inx, &R::tres, &R::name})
+    if (!(change.*text).empty()) old.*text = change.*text;
+  old.comment = change.comment;
+  if (change.end) old.end = change.end;
+  if (change.flags != kNoVal64) old.flags = change.flags;
+  if (old.start != change.start) old.unused_wall = 0;
+  old.start = change.start;
+  return old;
+}
+
 }  // namespace
 
 void record_node_state(Reporter& reporter, const wire::DbdNodeState& m) {
@@ -24,6 +59,10 @@ void record_node_state(Reporter& reporter, const wire::DbdNodeState& m) {
   if (!nodes) return;
   reporter.touch(m.event_time);
   for (const std::string& node : nodes->names()) {
+    if (m.new_state == wire::DbdNodeState::update) {
+      record_instance(reporter, node, m);
+      continue;
+    }
     std::vector<acct::Event> open = open_events(reporter, {node});
     auto old = std::ranges::find(open, node, &acct::Event::node);
     if (m.new_state == wire::DbdNodeState::down) {
@@ -126,30 +165,23 @@ void record_reservation(Reporter& reporter, wire::MsgType type, const wire::Rese
   acct::Reservation wish = to_acct(m);
   wish.cluster = reporter.cluster;
   reporter.touch(wish.start);
-  if (type == wire::MsgType::DBD_ADD_RESV) return reporter.writer.put(wish);
-  for (acct::Reservation& each : reporter.writer.reservations({reporter.cluster}, {wish.id})) {
-    const bool meant = each.start == wish.start || each.start == m.time_start_prev;
-    if (!meant) continue;
-    if (type == wire::MsgType::DBD_REMOVE_RESV) {
-      each.end = reporter.now;
-      each.deleted = each.start >= reporter.now;  // it never was in force
-      return reporter.writer.put(each);
-    }
-    if (each.start < reporter.now && each.start != wish.start) {
-      each.end = wish.start;
-      reporter.writer.put(each);
-      return reporter.writer.put(wish);
-    }
-    acct::Reservation changed = each;
-    if (!wish.assocs.empty()) changed.assocs = wish.assocs;
-    if (!wish.nodes.empty()) changed.nodes = wish.nodes;
-    if (!wish.tres.empty()) changed.tres = wish.tres;
-    if (!wish.name.empty()) changed.name = wish.name;
-    if (wish.end) changed.end = wish.end;
-    if (wish.flags != kNoVal64) changed.flags = wish.flags;
-    return reporter.writer.put(changed);
+  std::vector<acct::Reservation> records = reporter.writer.reservations({reporter.cluster}, {wish.id});
+  auto old = std::ranges::find(records, wish.start, &acct::Reservation::start);
+  if (old == records.end() && type == wire::MsgType::DBD_MODIFY_RESV)
+    old = std::ranges::find(records, m.time_start_prev, &acct::Reservation::start);
+  if (type == wire::MsgType::DBD_REMOVE_RESV) {
+    if (old == records.end()) return;
+    const TimeS removed = m.time_start_prev ? m.time_start_prev : reporter.now;
+    old->end = old->end ? std::min(old->end, removed) : removed;
+    old->deleted = old->start >= removed;  // it never was in force
+    return reporter.writer.put(*old);
   }
-  if (type == wire::MsgType::DBD_MODIFY_RESV) reporter.writer.put(wish);
+  if (old == records.end()) return reporter.writer.put(wish);
+  reporter.writer.put(merged(*old, wish));
+  if (old->start == wish.start) return;
+  old->deleted = old->start >= std::min(reporter.now, wish.start);  // it was moved before it began
+  old->end = wish.start;
+  reporter.writer.put(*old);
 }
 
 }  // namespace flurm::dbd

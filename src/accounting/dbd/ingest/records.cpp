@@ -4,8 +4,8 @@
 #include <sys/wait.h>
 
 #include <algorithm>
-#include <array>
 
+#include "base/sharing_words.hpp"
 #include "base/slurm_releases.hpp"
 #include "dbd/common/periods.hpp"
 #include "dbd/common/translate.hpp"
@@ -55,13 +55,22 @@ void keep_new(std::string& own, const std::string& now) {
   if (!now.empty()) own = now;
 }
 
-void record_sharing(const Reporter& reporter, const wire::DbdJobStart& m, acct::Job& job) {
-  constexpr std::array kExclusive{"NO", "NODE", "USER", "MCS", "TOPO"};
-  constexpr std::array kOversubscribe{"NO", "YES", "OK"};
+bool reports_as(const Reporter& reporter, std::uint16_t version) {
   const acct::Cluster* cluster = reporter.books.clusters.find(reporter.cluster);
-  if (!cluster || cluster->rpc_version < wire::v26_05) return;
-  if (m.exclusive < kExclusive.size()) job.exclusive = kExclusive[m.exclusive];
-  if (m.oversubscribe < kOversubscribe.size()) job.oversubscribe = kOversubscribe[m.oversubscribe];
+  return cluster != nullptr && cluster->rpc_version >= version;
+}
+
+void record_sharing(const Reporter& reporter, const wire::DbdJobStart& m, acct::Job& job) {
+  if (!reports_as(reporter, wire::v26_05)) return;
+  job.exclusive = exclusive_word(m.exclusive);
+  job.oversubscribe = oversubscribe_word(m.oversubscribe);
+}
+
+/// The first report after a resize has the new SLUID as its index.
+void record_new_sluid(const wire::DbdJobStart& m, const std::optional<acct::Job>& old, acct::Job& job) {
+  if (old ? old->original_sluid == 0 : m.sluid == 0 || m.db_index <= m.sluid || m.db_index == kNoVal64) return;
+  job.original_sluid = m.sluid;
+  job.sluid = old ? old->sluid : m.db_index;
 }
 
 }  // namespace
@@ -115,6 +124,7 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   job.het_job_offset = m.het_job_id ? m.het_job_offset : kNoVal32;
   job.restart_count = m.restart_cnt;
   record_sharing(reporter, m, job);
+  record_new_sluid(m, old, job);
   job.start = resized ? submit : m.start_time;
   keep_new(job.tres_alloc, m.tres_alloc_str);
   keep_new(job.tres_req, m.tres_req_str);
@@ -154,6 +164,10 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
 void record_job_complete(Reporter& reporter, const wire::DbdJobComplete& m) {
   if (!m.end_time && !m.start_time) return;  // it never was
   acct::Job job = job_for(reporter, m.db_index, m.job_id, m.assoc_id, m.submit_time);
+  if (job.nodes.empty()) {  // its start was never reported
+    job.nodes = m.nodes;
+    job.start = m.start_time;
+  }
   job.end = m.end_time ? m.end_time : m.start_time;
   if (m.job_state & acct::job_resizing_flag)
     job.state = acct::job_resizing_flag;
@@ -240,7 +254,8 @@ void record_step_start(Reporter& reporter, const wire::DbdStepStart& m) {
   step.std_out = m.std_out;
   step.std_err = m.std_err;
   step.timelimit = m.time_limit;
-  if (!ended) step.state = acct::job_running;
+  const bool queued = m.state == acct::job_pending && reports_as(reporter, wire::v26_05);
+  if (!ended) step.state = queued ? acct::job_pending : acct::job_running;
   reporter.writer.put(step);
 }
 
@@ -315,22 +330,15 @@ void record_step_complete(Reporter& reporter, const wire::DbdStepComplete& m) {
   reporter.writer.put(job);
 }
 
-namespace {
-
-/// The job that clients were told of under this number: its SLUID, or our own.
-std::optional<acct::Job> told_as(Reporter& reporter, std::uint64_t number) {
-  store::JobFilter filter;
-  filter.sluids = {number};
-  for (const acct::Job& job : reporter.writer.jobs(filter))
-    if (job.cluster == reporter.cluster && !job.end) return job;
-  return reporter.writer.job(number);
-}
-
-}  // namespace
-
-void fix_runaway(Reporter& reporter, const wire::JobList& message) {
+Result<void> fix_runaway(Reporter& reporter, const wire::JobList& message) {
+  constexpr std::uint32_t kAltered = 1U << 5;  // SLURMDB_JOB_FLAG_ALTERED: this job's state is for all of them
+  const auto altered =
+      std::ranges::find_if(message.list, [](const auto& each) { return (each.flags & kAltered) != 0; });
+  const std::uint32_t state = altered == message.list.end() ? std::uint32_t{acct::job_complete} : altered->state;
+  if (state != acct::job_complete && state != acct::job_failed)
+    return fail(Errc::einval, "a runaway job can only end as COMPLETED or FAILED");
   for (const wire::JobRec& each : message.list) {
-    auto job = told_as(reporter, each.db_index);
+    auto job = reporter.writer.job(each.cluster, each.jobid, each.submit);
     if (!job || job->end) continue;
     // Nobody knows when it ended: the last moment that is certain.
     TimeS last = std::max({job->submit, job->eligible, job->start});
@@ -338,15 +346,16 @@ void fix_runaway(Reporter& reporter, const wire::JobList& message) {
       last = std::max({last, step.start, step.end});
       if (step.end) continue;
       step.end = std::max(step.start, job->start);
-      step.state = acct::job_complete;
+      step.state = state;
       reporter.writer.put(step);
     }
     job->end = last;
-    job->state = acct::job_complete;
+    job->state = state;
     job->modified = reporter.now;
-    reporter.touch(last);
+    reporter.writer.stale_from(job->cluster, last);
     reporter.writer.put(*job);
   }
+  return {};
 }
 
 void modify_job(Reporter& reporter, acct::Job job, const wire::JobRec& wish) {

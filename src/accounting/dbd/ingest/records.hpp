@@ -46,7 +46,8 @@ void flush_jobs(Reporter& reporter, TimeS when);
 /// The cluster has these resources from now on. True when that is news.
 bool record_cluster_tres(Reporter& reporter, const wire::DbdClusterTres& message, bool& first, bool& nodes_changed);
 /// Ends what the message lists although no controller knows it any more.
-void fix_runaway(Reporter& reporter, const wire::JobList& message);
+/// Errors: einval (an end state other than COMPLETED and FAILED).
+Result<void> fix_runaway(Reporter& reporter, const wire::JobList& message);
 void record_reservation(Reporter& reporter, wire::MsgType type, const wire::ReservationRec& message);
 /// Comments and the like, as an administrator or its user wishes.
 void modify_job(Reporter& reporter, acct::Job job, const wire::JobRec& wish);

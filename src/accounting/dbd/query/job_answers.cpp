@@ -334,6 +334,7 @@ wire::JobRec JobRecords::tell(const acct::Job& job) {
   rec.admin_comment = if_any(job.admin_comment);
   rec.array_task_id = job.array_job_id ? job.array_task_id : kNoVal32;
   if (job.sluid) rec.db_index = job.sluid;  // sacct shows this one as the SLUID, the other as the first (slurm 25.11)
+  if (job.original_sluid) rec.sluid = job.original_sluid;
   rec.associd = job.assoc_id;
   rec.derived_es = if_any(job.derived_es);
   rec.extra = if_any(job.extra);
@@ -472,6 +473,9 @@ bool for_each_job(const Question& question, const wire::JobCond& cond, store::Re
     });
     filter.job_ids.insert(filter.job_ids.end(), job_filter.het_jobs.begin(), job_filter.het_jobs.end());
   }
+  if (cond.flags & wire::JobCond::all_runs && !filter.sluids.empty())  // also their records after a resize
+    for (const acct::Job& job : reader.jobs({.clusters = filter.clusters, .sluids = filter.sluids}))
+      filter.job_ids.push_back(job.job_id);
   filter.hints = hints_of(job_filter);
   JobRecords records(question, job_filter, reader);
   const Wanted reservation_names(cond.resv_list);

@@ -112,7 +112,7 @@ constexpr Column kReservation[] = {
     {"deleted"},     {"flags"},
     {"id_resv"},     {"resv_name"},
     {"nodelist"},    {"node_inx"},
-    {"time_end"},    {"", since(v25_05)},  // time_force
+    {"time_end"},    {"time_force", since(v25_05)},
     {"time_start"},  {"tres"},
     {"unused_wall"},
 };

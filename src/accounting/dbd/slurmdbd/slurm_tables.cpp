@@ -193,6 +193,7 @@ acct::Reservation reservation_of(const SlurmRow& row, const std::string& cluster
   reservation.flags = row.number("flags");
   reservation.start = row.time("time_start");
   reservation.end = row.time("time_end");
+  row.read("time_force", reservation.forced);
   reservation.unused_wall = row.real("unused_wall", 0);
   reservation.deleted = row.flag("deleted");
   return reservation;
