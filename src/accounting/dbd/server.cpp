@@ -5,6 +5,7 @@
 
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "dbd/common/select.hpp"
 #include "dbd/modify/publish.hpp"
 #include "io/event.hpp"
 #include "io/worker.hpp"
@@ -245,6 +246,7 @@ io::Task<void> Server::serve_requests(Place at) {
 void Server::publish(const acct::Books& before, const acct::Books& now) {
   for (const auto& [name, cluster] : now.clusters.rows()) {
     if (cluster->deleted || cluster->control_port == 0 || !wire::supported(cluster->rpc_version)) continue;
+    if (is_external(cluster->flags)) continue;
     const wire::AccountingUpdate update = updates(before, now, name, cluster->rpc_version);
     if (update.update_list.empty()) continue;
     if (log_enabled(Level::debug2)) {

@@ -7,6 +7,7 @@
 #include "base/log.hpp"
 #include "codec/unpack.hpp"
 #include "dbd/common/periods.hpp"
+#include "dbd/common/select.hpp"
 #include "dbd/ingest/records.hpp"
 #include "dbd/modify/changes.hpp"
 #include "fmt/format.h"
@@ -402,6 +403,10 @@ Session::Answer Session::record_bundle(Reporter& reporter, const rpc::Message& r
 
 Session::Answer Session::register_from(const rpc::Message& request) {
   const auto& message = request.as<wire::DbdRegisterCtld>();
+  const auto books = common_.ledger.books();
+  const acct::Cluster* known = books->clusters.find_live(cluster_);
+  if (known != nullptr && is_external(message.flags) && !is_external(known->flags))
+    return rc(Errc::access_denied, "a cluster of this name exists and is not external", DBD_REGISTER_CTLD);
   if (message.port != 0) port_ = message.port;
   return register_controller(message.dimensions, message.flags, message.plugin_id_select);
 }

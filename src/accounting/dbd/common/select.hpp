@@ -44,4 +44,10 @@ bool has_attributes(const acct::Account& account, const wire::AccountCond& cond)
 /// Whether it meets the condition, be it deleted or not.
 bool has_attributes(const acct::Cluster& cluster, const wire::ClusterCond& cond);
 
+/// Flags of a cluster that reports here through AccountingStorageExternalHost, and has its associations elsewhere.
+inline bool is_external(std::uint32_t cluster_flags) {
+  constexpr std::uint32_t kExternal = 1U << 12;  // CLUSTER_FLAG_EXT
+  return cluster_flags != kNoVal32 && (cluster_flags & kExternal) != 0;
+}
+
 }  // namespace flurm::dbd

@@ -35,6 +35,18 @@ Outcome too_long_a_comment() {
                           fmt::format("An association's comment must not exceed {} bytes", acct::Assoc::kCommentMax));
 }
 
+/// UsersAreCoords is stored for the account, on all clusters. An association has the same bits for it.
+bool contradicts_account(const acct::Books& books, const std::string& name, std::uint32_t flags) {
+  const acct::Account* account = books.accounts.find_live(name);
+  acct::Account flagged;
+  return acct::change_flags(flagged, flags) && account != nullptr &&
+         flagged.users_coordinate != account->users_coordinate;
+}
+
+Outcome flag_of_accounts() {
+  return Outcome::refused(Errc::not_supported, "UsersAreCoords can only be set for an account");
+}
+
 /// What is told of a new association.
 std::string told(const acct::Assoc& assoc, const std::string& parent, const wire::AssocRec& wish) {
   std::string text = fmt::format("acct='{}'", assoc.account);
@@ -80,6 +92,7 @@ Outcome add_assocs(const Change& change, const wire::AssocList& message) {
       return Outcome::refused(Errc::error, "An association needs a cluster and an account");
     if (!has_all_qos(change, each.cluster, each.acct, each.qos_list)) return Outcome::no_right();
     if (each.comment && each.comment->size() > acct::Assoc::kCommentMax) return too_long_a_comment();
+    if (contradicts_account(books, each.acct, each.flags)) return flag_of_accounts();
     acct::Assoc wish;
     wish.cluster = each.cluster;
     wish.account = each.acct;
@@ -164,6 +177,9 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
   }
   if (!is_op && !own_default && coordinates.empty()) return Outcome::no_right();
   if (wish.comment && wish.comment->size() > acct::Assoc::kCommentMax) return too_long_a_comment();
+  const auto selected = select_assocs(books, message.cond);
+  for (const acct::Books::Placed& placed : selected)
+    if (contradicts_account(books, placed.assoc->account, wish.flags)) return flag_of_accounts();
   std::string info = in_words(wish);
   if (!wish.parent_acct.empty())
     info = fmt::format("parent_acct='{}'{}{}", wish.parent_acct, info.empty() ? "" : ", ", info);
@@ -171,7 +187,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
 
   std::vector<std::string> names;
   Touched touched;
-  for (const acct::Books::Placed& placed : select_assocs(books, message.cond)) {
+  for (const acct::Books::Placed& placed : selected) {
     const acct::Assoc* old = books.assocs().find(placed.assoc->id);
     // Without users named it is accounts that are meant.
     if (!message.cond.user_list && !old->user.empty()) continue;

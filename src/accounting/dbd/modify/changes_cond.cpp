@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "acct/coordinators.hpp"
+#include "dbd/common/select.hpp"
 #include "dbd/modify/changes.hpp"
 #include "fmt/format.h"
 
@@ -16,7 +17,7 @@ std::vector<std::string> clusters_of(const acct::Books& books, const wire::AddAs
   if (!cond.cluster_list.empty()) return cond.cluster_list;
   std::vector<std::string> names;
   for (const auto& [name, each] : books.clusters.rows())
-    if (!each->deleted) names.push_back(name);
+    if (!each->deleted && !is_external(each->flags)) names.push_back(name);
   return names;
 }
 

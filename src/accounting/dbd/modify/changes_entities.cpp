@@ -74,6 +74,10 @@ Outcome add_clusters(const Change& change, const wire::ClusterList& message) {
 }
 
 Outcome modify_clusters(const Change& change, const wire::ModifyClusters& message) {
+  const wire::ClusterRec& values = message.rec;
+  if (!values.control_host.empty() || values.control_port != 0 || values.rpc_version != 0 || values.dimensions != 0)
+    return Outcome::refused(Errc::not_supported,
+                            "Only a controller's registration sets its address, version and dimensions");
   std::vector<std::string> names;
   std::string info;
   if (message.rec.classification) add_to(info, fmt::format("classification={}", message.rec.classification));

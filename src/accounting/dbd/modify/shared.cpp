@@ -175,6 +175,10 @@ wire::FederationList tell_federations(const acct::Books& books) {
 
 wire::FederationList get_federations(const Question& question, const wire::FederationCond& cond) {
   wire::FederationList answer = tell_federations(*question.books);
+  for (const auto& [name, each] : question.books->federations.rows())
+    if (each->deleted && cond.with_deleted)
+      answer.list.push_back(
+          {wire::FederationRec{.name = name, .flags = each->flags, .cluster_list = std::vector<wire::ClusterRec>()}});
   std::erase_if(answer.list, [&](const wire::OptionalFederation& each) {
     return !wanted(cond.federation_list, each.federation->name) ||
            (!cond.cluster_list.empty() &&
