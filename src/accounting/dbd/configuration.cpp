@@ -29,25 +29,34 @@ std::string password_from(const std::string& script, const store::Place& place) 
   return std::move(*password);
 }
 
-}  // namespace
-
-Result<conf::SlurmdbdConf> load_configuration(const std::string& path) {
+Result<conf::SlurmdbdConf> parse_file(const std::string& path, std::vector<conf::Diagnostic>& diagnostics) {
   FLURM_TRY(const std::string text, read_file(path));
-  std::vector<conf::Diagnostic> diagnostics;
   const auto include = [dir = std::filesystem::path(path).parent_path()](const std::string& file) {
     return read_file((dir / file).string());
   };
   auto conf = conf::parse_slurmdbd_conf(text, path, include, diagnostics);
-  for (const conf::Diagnostic& each : diagnostics)
-    log(each.severity == conf::Severity::error ? Level::error : Level::warn, "conf.line",
-        {{"text", conf::to_string(each)}});
+  log_diagnostics(diagnostics);
   return conf;
 }
 
+}  // namespace
+
+void log_diagnostics(const std::vector<conf::Diagnostic>& diagnostics) {
+  for (const conf::Diagnostic& each : diagnostics)
+    log(each.severity == conf::Severity::error ? Level::error : Level::warn, "conf.line",
+        {{"text", conf::to_string(each)}});
+}
+
+Result<conf::SlurmdbdConf> load_configuration(const std::string& path) {
+  std::vector<conf::Diagnostic> diagnostics;
+  return parse_file(path, diagnostics);
+}
+
 Result<Settings::Values> load_settings(const std::string& path) {
-  FLURM_TRY(conf::SlurmdbdConf conf, load_configuration(path));
+  std::vector<conf::Diagnostic> diagnostics;
+  FLURM_TRY(conf::SlurmdbdConf conf, parse_file(path, diagnostics));
   FLURM_TRY(PurgeRules purge, PurgeRules::of(conf));
-  return Settings::Values{std::move(conf), std::move(purge)};
+  return Settings::Values{std::move(conf), std::move(purge), std::move(diagnostics)};
 }
 
 std::uint16_t connection_flags(const conf::SlurmdbdConf& conf) {

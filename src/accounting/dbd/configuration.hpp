@@ -4,6 +4,7 @@
 #include <mutex>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "conf/other_conf.hpp"
 #include "dbd/maintenance/purge.hpp"
@@ -13,6 +14,7 @@ namespace flurm::dbd {
 
 /// Reads the file and what it includes; what is wrong with lines is logged. Errors: io, einval.
 Result<conf::SlurmdbdConf> load_configuration(const std::string& path);
+void log_diagnostics(const std::vector<conf::Diagnostic>& diagnostics);
 
 store::Place place_of(const conf::SlurmdbdConf& conf);
 
@@ -25,6 +27,7 @@ class Settings {
   struct Values {
     conf::SlurmdbdConf conf;
     PurgeRules purge;
+    std::vector<conf::Diagnostic> diagnostics;
   };
   explicit Settings(Values values) : values_(std::make_shared<const Values>(std::move(values))) {}
 

@@ -236,7 +236,7 @@ Result<void> run_service(const ServiceOptions& options) {
   }));
   const daemon::Needs needs = needs_of(options, values.conf, slurm_user);
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
-  if (!needs.log_file.empty()) std::ignore = load_configuration(options.config_file);  // its warnings, now to that file
+  if (!needs.log_file.empty()) log_diagnostics(values.diagnostics);  // now also to that file
   take_debug_flags(values.conf.debug_flags);
   Settings settings(std::move(values));
   auth::Users users;
