@@ -2,14 +2,29 @@
 #include "acct/account_lists.hpp"
 
 #include <algorithm>
-#include <vector>
+
+#include "base/slurm_releases.hpp"
+#include "base/words.hpp"
 
 namespace flurm::acct {
+namespace {
 
-std::string_view listed_account(const Books& books, const Assoc* assoc, std::span<const std::string_view> names) {
-  for (; assoc != nullptr; assoc = books.assocs().find(assoc->parent_id))
-    if (std::ranges::find(names, assoc->account) != names.end()) return assoc->account;
-  return {};
+template <class Names>
+const Assoc* nearest_listed(const Books& books, const Assoc* assoc, const Names& names) {
+  while (assoc != nullptr && std::ranges::find(names, assoc->account) == names.end())
+    assoc = books.assocs().find(assoc->parent_id);
+  return assoc;
+}
+
+}  // namespace
+
+std::uint32_t assoc_for_partition(const Books& books, const model::Partition& partition, std::uint32_t assoc,
+                                  const model::JobRequest& job) {
+  const bool allows_all = partition.allow_accounts.empty() || same_word(partition.allow_accounts, "all");
+  const std::string& list = allows_all ? partition.deny_accounts : partition.allow_accounts;
+  if (list.empty() || job.client_version < wire::v23_02) return assoc;
+  const Assoc* listed = nearest_listed(books, books.assocs().find(assoc), split_names(list));
+  return listed != nullptr ? listed->id : assoc;
 }
 
 bool admits_owner(const model::Reservation& reservation, const model::JobRequest& job, const Books* books,
@@ -17,10 +32,9 @@ bool admits_owner(const model::Reservation& reservation, const model::JobRequest
   const bool names_pairs = !reservation.user_ids.empty() && !reservation.users_denied && !reservation.accounts_denied;
   if (books == nullptr || !settings.reserves_for_subaccounts || reservation.account_names.empty() || names_pairs)
     return reservation.admits(job.user_id, job.account);
-  const std::vector<std::string_view> names(reservation.account_names.begin(), reservation.account_names.end());
-  const std::string_view listed =
-      listed_account(*books, books->account_assoc(settings.cluster_name, job.account), names);
-  return reservation.admits(job.user_id, listed.empty() ? std::string_view(job.account) : listed);
+  const Assoc* listed =
+      nearest_listed(*books, books->account_assoc(settings.cluster_name, job.account), reservation.account_names);
+  return reservation.admits(job.user_id, listed != nullptr ? listed->account : job.account.str());
 }
 
 }  // namespace flurm::acct

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "acct/account_lists.hpp"
 #include "base/words.hpp"
 #include "fmt/core.h"
 #include "model/licenses.hpp"
@@ -40,9 +39,8 @@ Errc admits(const Books& books, const model::Partition& partition, std::uint32_t
   };
   const Assoc* assoc = books.assocs().find(assoc_id);
   if (restricts(partition.allow_accounts)) {
-    if (listed_account(books, assoc, split_names(partition.allow_accounts)).empty()) return Errc::invalid_account;
-  } else if (!partition.deny_accounts.empty() &&
-             !listed_account(books, assoc, split_names(partition.deny_accounts)).empty()) {
+    if (!assoc || !lists(partition.allow_accounts, assoc->account)) return Errc::invalid_account;
+  } else if (!partition.deny_accounts.empty() && assoc && lists(partition.deny_accounts, assoc->account)) {
     return Errc::invalid_account;
   }
   if (books.qos.size() == 0) return Errc::success;  // names of QOS mean nothing

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "acct/account_lists.hpp"
 #include "acct/claim.hpp"
 #include "base/hostlist.hpp"
 #include "base/slurm_releases.hpp"
@@ -92,7 +93,8 @@ Errc Admission::lets_in(const model::Partition& partition, const model::JobReque
   }
   // Else it waits for another account, QOS or partition.
   if (state_.settings.enforce_part_limits == enforce_part_limits::none) return Errc::success;
-  return acct::admits(*state_.books, partition, charged_to_.assoc, charged_to_.qos);
+  return acct::admits(*state_.books, partition,
+                      acct::assoc_for_partition(*state_.books, partition, charged_to_.assoc, request), charged_to_.qos);
 }
 
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c _valid_job_part(), _validate_min_mem_partition().

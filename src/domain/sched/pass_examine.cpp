@@ -3,6 +3,7 @@
 #include <deque>
 #include <functional>
 
+#include "acct/account_lists.hpp"
 #include "acct/claim.hpp"
 #include "base/words.hpp"
 #include "model/licenses.hpp"
@@ -137,7 +138,9 @@ class Pass::Examination {
         case JobReason::qos:
           say(reason == JobReason::qos ? "The partition does not allow the job's QOS."
                                        : "The partition does not allow the job's account.",
-              acct::why_not_admitted(*view_.books, *config, job_.assoc, job_.qos));
+              acct::why_not_admitted(*view_.books, *config,
+                                     acct::assoc_for_partition(*view_.books, *config, job_.assoc, *job_.request),
+                                     job_.qos));
           config->allow_accounts = config->deny_accounts = "";
           break;
         default:

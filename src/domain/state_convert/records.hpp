@@ -67,7 +67,9 @@ struct Writing {
             .nodes = nodes,
             .store_comment = config.store_job_comment,
             .scale = scale,
-            .own_numbers = protocol >= wire::v24_11};
+            .own_numbers = protocol >= wire::v24_11,
+            .no_stdio = config.store_no_stdio,
+            .store_extra = config.store_job_extra};
   }
 };
 

@@ -185,7 +185,9 @@ std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const mo
     if (reason != JobReason::none) {
       limited = reason;
       if (books && (reason == JobReason::account || reason == JobReason::qos))
-        queued.limited_text = acct::why_not_admitted(*books, *partition.config, job.assoc, job.qos);
+        queued.limited_text = acct::why_not_admitted(
+            *books, *partition.config, acct::assoc_for_partition(*books, *partition.config, job.assoc, *job.request),
+            job.qos);
       return;
     }
     const Shape* shape = shapes_.find(*job.request, index, cluster, settings);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "acct/account_lists.hpp"
 #include "acct/claim.hpp"
 #include "model/job_size.hpp"
 
@@ -91,7 +92,9 @@ model::JobReason partition_reason(const model::Job& job, const PartitionInfo& in
   if (info.config->state_up == model::partition_state::inactive) return JobReason::part_inactive;
   if (!within_memory_limit(request, info, cluster, settings)) return JobReason::memory_limit;
   if (!books) return JobReason::none;
-  if (const Errc code = acct::admits(*books, *info.config, job.assoc, job.qos); code != Errc::success)
+  if (const Errc code = acct::admits(*books, *info.config,
+                                     acct::assoc_for_partition(*books, *info.config, job.assoc, *job.request), job.qos);
+      code != Errc::success)
     return code == Errc::invalid_account ? JobReason::account : JobReason::qos;
   return JobReason::none;
 }
