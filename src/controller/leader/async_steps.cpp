@@ -161,15 +161,8 @@ io::Task<Effects::Tried> Effects::launch_step_once(const state::Effect& effect, 
 }
 
 io::Task<> Effects::notify_swait(state::Effect effect) {
-  constexpr std::uint64_t kPollMinMs = 20, kPollMaxMs = 500;
-  const std::uint64_t epoch = leadership_epoch_;
-  for (std::uint64_t ms = kPollMinMs; state::has_unfinished_steps(*context_.replica.snapshot(), effect.job);
-       ms = std::min(ms + kPollMinMs, kPollMaxMs)) {
-    auto pause = rest(ms);
-    co_await pause;
-    if (epoch != leadership_epoch_) co_return;
-  }
   const auto& notice = effect.as<state::effect::NotifyClient>();
+  if (notice.step == kNoVal32) co_return;  // see state::release_swait()
   auto telling = delivery_.tell_client({notice.host, notice.port}, wire::MsgType::SRUN_STEPS_DRAINED, "", wire::v26_05,
                                        notice.uid);
   co_await telling;

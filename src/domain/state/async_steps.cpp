@@ -23,6 +23,15 @@ bool is_for_swait(const Effect& each) {
   return each.is<effect::NotifyClient>() && each.as<effect::NotifyClient>().news == Effect::News::steps_ended;
 }
 
+std::vector<EffectPtr> swait_effects(const ClusterState& state, JobId job) {
+  std::vector<EffectPtr> found;
+  state.job_effects.for_each_from(std::uint64_t{job.v} << 32, [&](std::uint64_t, const EffectPtr& each) {
+    if (each->job == job && is_for_swait(*each)) found.push_back(each);
+    return each->job == job;
+  });
+  return found;
+}
+
 }  // namespace
 
 bool has_unfinished_steps(const ClusterState& state, JobId job) {
@@ -100,18 +109,23 @@ Reply apply_to(ClusterState& state, const StartQueuedStep& command) {
 Reply apply_to(ClusterState& state, const AwaitSteps& command) {
   constexpr std::size_t kWaitersMax = 64;
   if (!has_unfinished_steps(state, command.job)) return {.code = Errc::steps_drained};
-  std::size_t waiters = 0;
-  state.job_effects.for_each_from(std::uint64_t{command.job.v} << 32, [&](std::uint64_t, const EffectPtr& each) {
-    if (each->job == command.job && is_for_swait(*each)) ++waiters;
-    return each->job == command.job;
-  });
-  if (waiters >= kWaitersMax) return {.code = Errc::eagain};
+  if (swait_effects(state, command.job).size() >= kWaitersMax) return {.code = Errc::eagain};
   add_effect(state,
              {.job = command.job,
               .restart_count = state.job(command.job)->restart_count,
               .action = effect::NotifyClient{
                   .news = Effect::News::steps_ended, .host = command.host, .port = command.port, .uid = command.uid}});
   return {};
+}
+
+void release_swait(ClusterState& state, JobId job, std::uint32_t slot) {
+  if (slot >= model::kFirstStepInLine || has_unfinished_steps(state, job)) return;
+  for (const EffectPtr& waiting : swait_effects(state, job)) {
+    Effect due = *waiting;
+    if (std::exchange(std::get<effect::NotifyClient>(due.action).step, slot) != kNoVal32) continue;
+    remove_effect(state, waiting->id);
+    add_effect(state, std::move(due));
+  }
 }
 
 }  // namespace flurm::state

@@ -16,4 +16,8 @@ void wake_queued_steps(ClusterState& state, JobId job);
 /// Gives accounting the record of a queued step that will never start.
 void report_cancelled_step(ClusterState& state, model::Step step, std::uint32_t uid);
 
+/// After the step in `slot` was removed. If it was the last one, each effect for swait is replaced by one that has this
+/// step. Only those are sent.
+void release_swait(ClusterState& state, JobId job, std::uint32_t slot);
+
 }  // namespace flurm::state

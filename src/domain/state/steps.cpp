@@ -41,7 +41,9 @@ void erase_step(ClusterState& state, const Step& step) {
     keep_uses(state, step.job, std::move(uses));
   }
   release_step_ports(state, step);
-  state.steps.erase(step_key(step.job, step.slot));
+  const auto [job, slot] = std::pair(step.job, step.slot);  // erasing may destroy `step`
+  state.steps.erase(step_key(job, slot));
+  release_swait(state, job, slot);
   state.jobs_changed = state.now;
 }
 

@@ -47,6 +47,20 @@ class AsyncSteps(unittest.TestCase):
         self.assertEqual(self.site.read(f"slurm-{job}.out").split(), "+0 -0 +1 -1 +2 -2 +3 -3".split())
         self.wait_record(job + ".3", "FAILED|3:0")
 
+    def test_swait_does_not_wait_for_an_srun_that_is_pending(self):
+        job = self.start("-n1")
+        self.wait_step(self.queue(job, script=self.gate), "RUNNING")
+        piped = {"user": OWNER, "stderr": subprocess.PIPE, "text": True}
+        srun = self.site.spawn("srun", "--jobid", job, "-n1", "sleep", "900", **piped)
+        self.addCleanup(srun.communicate, timeout=60)
+        self.addCleanup(self.site.try_run, "scancel", job)
+        wait_for(lambda: ".TBD" in self.site.run("scontrol", "show", "step", job), 30, "the pending step")
+        waiter = self.site.spawn("swait", "-v", job, **piped)
+        self.assertTrue(any("waiting" in line for line in waiter.stderr))
+        self.site.open_gate(self.id())
+        waiter.communicate(timeout=60)
+        self.assertEqual(waiter.returncode, 0)
+
     def test_streams_and_environment(self):
         job = self.start("-N2", "-n4")
         step = self.queue(job, "-N2", "-n4", script="cat; echo $SLURM_PROCID $SLURM_STEP_TASKS_PER_NODE")
