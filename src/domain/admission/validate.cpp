@@ -182,6 +182,7 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   request.licenses = state::with_license_servers(state, request.licenses);
   FLURM_TRY_VOID(admission.knows_names(request));
   if (!normalized) return fail(normalized.error());
+  FLURM_TRY_VOID(model::check_tres_per_task(request.tres_per_task));
   FLURM_TRY_VOID(model::check_tres_binding(request.tres_bind));
   FLURM_TRY_VOID(model::check_tres_frequency(request.tres_freq));
   command.time_limit = desc.time_limit == kNoVal32 ? partitions.front()->default_time : desc.time_limit;

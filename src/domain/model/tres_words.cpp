@@ -88,4 +88,19 @@ Result<void> check_tres_frequency(std::string_view text) {
   return {};
 }
 
+Result<void> check_tres_per_task(std::string_view text) {
+  constexpr std::string_view kLicense = "license/";
+  for (const std::string_view entry : split_names(text)) {
+    if (entry.starts_with("gres:") || entry.starts_with("gres/")) continue;  // parse_gres_wish() checks those
+    const std::string_view name = entry.substr(0, entry.find_first_of(":="));
+    const std::string_view count = name == entry ? "1" : entry.substr(name.size() + 1);
+    const bool is_license =
+        name.starts_with(kLicense) && name != kLicense && !name.substr(kLicense.size()).contains('/');
+    if ((!same_word(name, "cpu") && !is_license) || count.empty() ||
+        count.find_first_not_of("0123456789") != std::string_view::npos)
+      return fail(Errc::invalid_tres, "invalid --tres-per-task entry '{}'", entry);
+  }
+  return {};
+}
+
 }  // namespace flurm::model

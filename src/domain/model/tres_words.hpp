@@ -13,4 +13,7 @@ Result<void> check_tres_binding(std::string_view text);
 /// "gpu:medium,memory=high". Errors: invalid_tres. Source: slurm 26.05 src/common/tres_frequency.c.
 Result<void> check_tres_frequency(std::string_view text);
 
+/// The form of the CPUs and licenses in --tres-per-task: "cpu=2,license/cad:1". Errors: invalid_tres.
+Result<void> check_tres_per_task(std::string_view text);
+
 }  // namespace flurm::model

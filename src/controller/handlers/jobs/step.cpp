@@ -188,7 +188,8 @@ io::Task<Answer> create_step(Controller& c, Call call) {
     id = job->id;
   }
   for (const auto& checked :
-       {model::check_tres_binding(request.tres_bind), model::check_tres_frequency(request.tres_freq)})
+       {model::check_tres_binding(request.tres_bind), model::check_tres_frequency(request.tres_freq),
+        model::check_tres_per_task(request.tres_per_task)})
     if (!checked) co_return error_answer(call, checked.error());
   if (request.flags & model::step_flag::async) {
     auto submitting = submit_async_step(c, call, queued_step(c, id, request));

@@ -326,7 +326,8 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   if (auto demand = check_demand(c, *snapshot, command, *targets); !demand)
     co_return error_answer(call, demand.error());
   for (const auto& checked : {model::check_tres_binding(command.tres_bind.value_or("")),
-                              model::check_tres_frequency(command.tres_freq.value_or(""))})
+                              model::check_tres_frequency(command.tres_freq.value_or("")),
+                              model::check_tres_per_task(command.tres_per_task.value_or(""))})
     if (!checked) co_return error_answer(call, checked.error());
   if (command.dependency_text) {
     auto dependencies = model::parse_dependencies(*command.dependency_text);
