@@ -50,10 +50,10 @@ void shift(TimeS& time, int days, int hours) {
 
 bool move_to_next_occurrence(model::Reservation& r, TimeS now) {
   int days = 0, hours = 0;
-  const std::time_t seconds = now.v;
-  std::tm today{};
-  localtime_r(&seconds, &today);
-  const int weekday = today.tm_wday;  // 0: Sunday
+  const std::time_t seconds = r.period(now).start.v;
+  std::tm begins{};
+  localtime_r(&seconds, &begins);
+  const int weekday = begins.tm_wday;  // 0: Sunday
   if (r.has(flag::time_float)) return false;
   if (r.has(flag::hourly))
     hours = 1;

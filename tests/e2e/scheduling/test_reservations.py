@@ -180,6 +180,24 @@ class Administration(ReservationTest):
         self.update("x", "Flags-=DAILY")
         self.assertEqual(self.refuse_update("x", "Skip"), "Reservation given is not skipable, try deleting instead")
 
+    def test_flags_are_removed(self):
+        for flag, nodes in (("HOURLY", "n1"), ("WEEKLY", "n1"), ("WEEKDAY", "n1"), ("WEEKEND", "n1"), ("ANY_NODES", "n1"),
+                            ("IGNORE_JOBS", "n1"), ("STATIC", "n1"), ("PART_NODES", "ALL")):
+            self.create("x", "Users=root", "PartitionName=debug", "Nodes=" + nodes, "Flags=" + flag, times=SOON)
+            self.assertIn(flag, self.show("x")["Flags"])
+            self.update("x", "Flags-=" + flag)
+            self.assertEqual(self.show("x")["Flags"], "SPEC_NODES", flag)
+            self.delete("x")
+
+    def test_next_occurrence(self):
+        for flag, first, following in (("HOURLY", "04T10", "04T11"), ("WEEKLY", "04T10", "11T10"), ("WEEKDAY", "03T10", "04T10"),
+                                       ("WEEKDAY", "04T10", "07T10"), ("WEEKEND", "05T10", "06T10"), ("WEEKEND", "06T10", "12T10")):
+            self.create("x", "Users=root", "Nodes=n1", "Flags=" + flag, times=(f"StartTime=2036-01-{first}:00", "Duration=5"))
+            self.update("x", "Skip")
+            shown = self.show("x")["StartTime"]
+            self.delete("x")
+            self.assertEqual(shown, f"2036-01-{following}:00:00", "the 4th is a Friday")
+
     def test_times_change(self):
         self.create("x", "Users=root", "Nodes=n1", times=SOON)
         for words, duration in (("Duration=60", "01:00:00"), ("Duration+=10", "01:10:00"), ("Duration-=30", "00:40:00"),
