@@ -307,6 +307,23 @@ TEST(Accounting, what_is_used_up_fades_and_is_forgotten) {
   EXPECT_TRUE(s.state.qos_usage.empty());
 }
 
+TEST(Accounting, the_usage_of_a_qos_with_no_decay_stays) {
+  Site s;
+  s.state.settings.multifactor = true;
+  s.state.settings.priority.half_life_s = 1000;
+  auto books = std::make_shared<acct::Books>(*s.state.books);
+  books->qos.set(1, {.id = 1, .name = "normal", .flags = acct::qos_flag::no_decay});
+  s.state.books = books;
+  s.run(Tick{});
+  const JobId id = s.run(s.by_ann()).job;
+  s.start(id, 0, 0b11);
+  s.now = s.now + 50;
+  s.finish(id);
+  s.now = s.now + 1000;
+  s.run(Tick{});
+  EXPECT_NEAR(s.state.qos_usage.find(1)->wall, 50, 1e-6);
+}
+
 TEST(Accounting, what_runs_at_the_first_count_is_counted_from_its_start) {
   Site s;
   s.state.settings.multifactor = true;

@@ -18,6 +18,8 @@ PriorityType=priority/multifactor
 PartitionName=debug Nodes=ALL Default=YES MaxTime=100
 PartitionName=billed Nodes=n1 TRESBillingWeights=CPU=1,Mem=1G,GRES/gpu=10
 PartitionName=closed Nodes=ALL AllowQos=normal
+PartitionName=science Nodes=ALL AllowAccounts=science
+PartitionName=arts Nodes=ALL DenyAccounts=science
 """
 SETTINGS += "AccountingStoreFlags=no_stdio\n" * (RELEASE >= "24.05")
 SETTINGS += "PriorityFlags=MAX_TRES_GRES\n" * (RELEASE >= "25.05")
@@ -28,7 +30,8 @@ def setUpModule():
     global site
     site = unittest.enterModuleContext(site_of_variant(accounting=True, extra=SETTINGS))
     wait_for(lambda: any(row["ControlHost"] for row in site.table("cluster")), 60, "the registration")
-    sacctmgr("add account lab")
+    sacctmgr("add account science")
+    sacctmgr("add account lab parent=science")
     sacctmgr(f"add user {USER},{OTHER} account=lab")
     wait_accepted()
 
@@ -96,6 +99,10 @@ class Records(Case):
     @since("24.05")
     def test_no_stdio(self):
         self.assertEqual(self.sacct(self.ended("-e/dev/null"), "stdin,stdout,stderr"), "||")
+
+    @since("23.02")
+    def test_extra_is_not_stored_by_default(self):
+        self.assertEqual(self.sacct(self.ended("--extra=note"), "extra"), "")
 
     @since("25.05")
     def test_max_tres_gres(self):
@@ -188,6 +195,18 @@ class Limits(Case):
         self.submit("-qdeny -n2 : -qdeny -n2")
 
     @since("26.05")
+    def test_each_component_counts_towards_its_own_qos(self):
+        self.qos("left", "flags=DenyOnLimit MaxTRESPerUser=cpu=2")
+        self.qos("right", "GrpTRES=node=1")
+        self.submit("-qleft -n2 : -qright -n2")
+        self.assertIn("violates accounting/QOS policy", self.refusal("-qright -N1 : -qright -N1"))
+
+    def test_partitions_include_subaccounts(self):
+        allowed, denied = ("science", "arts") if RELEASE >= "23.02" else ("arts", "science")
+        self.running("-p" + allowed)
+        self.assertIn("Invalid account", self.refusal("-p" + denied))
+
+    @since("26.05")
     def test_one_partition_that_allows_the_qos_is_enough(self):
         self.qos("special", "")
         self.assertIn("Invalid qos", self.refusal("-qspecial -pclosed"))
@@ -236,8 +255,8 @@ class Licenses(Case):
 
 
 class Reservations(Case):
-    def create(self, name, options):
-        site.run("scontrol", "create", "reservation=" + name, "start=now", "duration=120", "user=" + USER,
+    def create(self, name, options, users=USER):
+        site.run("scontrol", "create", "reservation=" + name, "start=now", "duration=120", "user=" + users,
                  *options.split())
         self.addCleanup(site.run, "scontrol", "delete", "reservation=" + name)
         return self.shown(name)
@@ -292,6 +311,34 @@ class Reservations(Case):
     def test_removing_a_user_who_is_not_listed(self):
         self.create("listed", "nodes=n1")
         self.assertIn("Invalid user id", site.refused("scontrol", "update", "reservation=listed", "users-=" + OTHER))
+
+    def test_accounts_include_their_subaccounts(self):
+        self.create("denied", "nodes=n1 accounts=-science")
+        self.assertIn("Access denied", self.refusal("--reservation=denied"))
+        self.create("allowed", "nodes=n2 accounts=science", users="-" + OTHER)
+        self.running("--reservation=allowed")
+
+    def test_a_qos_that_requires_one(self):
+        sacctmgr("add qos reserved flags=RequiresReservation")
+        sacctmgr(f"modify user {USER} set qos+=reserved")
+        self.create("required", "nodes=n1")
+        wait_accepted("-qreserved", "--reservation=required")
+        self.assertIn("Invalid qos", self.refusal("-qreserved"))
+
+    @since("25.11")
+    def test_access_by_qos_and_partition(self):
+        self.create("narrow", "nodes=n1 qos=normal allowedpartitions=billed")
+        self.assertIn("Access denied", self.refusal("--reservation=narrow"))
+        self.running("--reservation=narrow -pbilled")
+        self.create("abnormal", "nodes=n2 qos=-normal")
+        self.assertIn("Access denied", self.refusal("--reservation=abnormal"))
+
+    @since("24.05")
+    def test_comment_and_user_delete(self):
+        self.assertEqual(self.create("own", "nodes=n1 comment=hello flags=daily,user_delete")["Comment"], "hello")
+        site.run("scontrol", "update", "reservation=own", "skip", user=USER)
+        site.run("scontrol", "update", "reservation=own", "flags-=user_delete")
+        site.refused("scontrol", "delete", "reservation=own", user=USER)
 
     @since("25.05")
     def test_force_start(self):

@@ -253,6 +253,12 @@ class Control(ClusterTest):
         self.c.run("touch", "resumed.go")
         self.c.wait_state(job, "COMPLETED")
 
+    def test_sigtstp_stops_the_script(self):
+        """Suspension begins with it. The kernel discards it for an orphaned process group."""
+        job = self.c.submit("-otstp", "--wrap", "sleep 60 & kill -TSTP $!; until grep stopped /proc/$!/status; do sleep 0.1; done")
+        self.c.wait_text("tstp", "stopped")
+        self.c.wait_end(job)
+
     def test_update(self):
         job = self.c.submit("--hold", "-t", "10")
         self.c.run("scontrol", "update", f"jobid={job}", "timelimit=20", "name=other", "comment=note", "nice=100", "numnodes=2")

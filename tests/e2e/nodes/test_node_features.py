@@ -166,6 +166,22 @@ class NodeFeatures(unittest.TestCase):
             c.wait_text("calls", "halt")
             self.assertEqual("switch on c1\nreset c1 nps2\nhalt c1 c1\n", c.read("calls"))
 
+    def test_without_a_reboot_program_a_cloud_node_is_powered_up_for_features(self):
+        c = Cloud(1, "SuspendTime=3000\nResumeTimeout=3000\nSuspendTimeout=1\n", "Features=nps1,nps2")
+        add_helpers(c, "NodeName=c1 Feature=nps1,nps2 Helper=/bin/true\n", "")
+        with c:
+            first = c.submit("-C", "nps1")
+            c.wait_call("Resume", "c1")
+            c.boot("c1")
+            self.assertEqual("COMPLETED", c.wait_end(first)["JobState"])
+            second = c.submit("-C", "nps2")
+            c.wait_reason(second, "Resources")
+            c.set_node("c1", "state=power_down")
+            c.halt("c1")
+            c.wait_call("Resume", "c1", 2)
+            c.boot("c1")
+            self.assertEqual("COMPLETED", c.wait_end(second)["JobState"])
+
 
 if __name__ == "__main__":
     main()

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "base/sharing_words.hpp"
 #include "base/slurm_releases.hpp"
@@ -66,9 +67,17 @@ void record_sharing(const Reporter& reporter, const wire::DbdJobStart& m, acct::
   job.oversubscribe = oversubscribe_word(m.oversubscribe);
 }
 
+/// Distinguishes a SLUID, which contains its time, from one of our own record numbers.
+bool is_sluid_of(std::uint64_t number, TimeS created) {
+  constexpr std::int64_t kToleranceS = 3600;
+  const auto milliseconds = static_cast<std::int64_t>(number << 12 >> 22);
+  return std::abs(milliseconds / 1000 - created.v) <= kToleranceS;
+}
+
 /// The first report after a resize has the new SLUID as its index.
 void record_new_sluid(const wire::DbdJobStart& m, const std::optional<acct::Job>& old, acct::Job& job) {
-  if (old ? old->original_sluid == 0 : m.sluid == 0 || m.db_index <= m.sluid || m.db_index == kNoVal64) return;
+  if (old ? old->original_sluid == 0 : m.sluid == 0 || m.db_index == m.sluid || !is_sluid_of(m.db_index, job.submit))
+    return;
   job.original_sluid = m.sluid;
   job.sluid = old ? old->sluid : m.db_index;
 }

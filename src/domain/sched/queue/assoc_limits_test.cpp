@@ -213,6 +213,42 @@ TEST_F(AssocLimitsTest, a_qos_may_free_a_job_of_the_partitions_time_limit) {
   EXPECT_EQ(w.step().starts.size(), 1u);
 }
 
+TEST_F(AssocLimitsTest, a_qos_may_free_a_job_of_the_partitions_node_limits) {
+  auto partition = std::make_shared<model::Partition>(*w.view.partitions.front());
+  partition->min_nodes = partition->max_nodes = 2;
+  w.view.partitions = {partition};
+  for (const auto& [flag, nodes] :
+       {std::pair(acct::qos_flag::part_min_node, 1u), {acct::qos_flag::part_max_node, 3u}}) {
+    submit(3, job().nodes(nodes, nodes));
+    EXPECT_TRUE(w.step().starts.empty());
+    books.qos.set(1, {.id = 1, .name = "normal", .flags = flag});
+    keep();
+    EXPECT_EQ(w.step().starts.at(0).shares.size(), nodes);
+  }
+}
+
+TEST_F(AssocLimitsTest, no_reserve_lets_later_jobs_delay_a_job) {
+  submit(3, job().exclusive());
+  w.step();
+  submit(3, job().nodes(4, 4).exclusive());
+  submit(3, job().minutes(600));
+  EXPECT_TRUE(w.step().starts.empty());
+  books.qos.set(1, {.id = 1, .name = "normal", .flags = acct::qos_flag::no_reserve});
+  keep();
+  EXPECT_EQ(w.step().starts.size(), 1u);
+}
+
+TEST_F(AssocLimitsTest, usage_factor_safe_scales_the_time_limit) {
+  w.view.settings.enforce |= model::enforce_flag::safe;
+  books.qos.set(1, {.id = 1, .name = "normal", .flags = acct::qos_flag::usage_factor_safe, .usage_factor = 2});
+  limit(2, [](acct::AssocLimits& l) { l.grp_tres_mins[acct::tres_cpu] = 100; });
+  submit(3, job().minutes(60));
+  EXPECT_TRUE(w.step().starts.empty());
+  books.qos.set(1, {.id = 1, .name = "normal", .usage_factor = 2});
+  keep();
+  EXPECT_EQ(w.step().starts.size(), 1u);
+}
+
 TEST_F(AssocLimitsTest, accounts_that_a_partition_does_not_take_wait) {
   auto partition = std::make_shared<model::Partition>(*w.view.partitions.front());
   partition->deny_accounts = "lab";

@@ -193,6 +193,16 @@ TEST(Reserved, licenses_too) {
   EXPECT_EQ(where(w, brief), "n1");
 }
 
+TEST(Reserved, jobs_of_one_pass_take_the_license_alternatives_that_are_left) {
+  World w = four_nodes();
+  w.reserve("a", "n1", 0, kHour).licenses = "lica:4";
+  for (int i = 0; i < 3; ++i) w.submit(job().licenses("lica:4|licb:3"));
+  const Plan plan = w.step();
+  ASSERT_EQ(plan.starts.size(), 2u);
+  EXPECT_EQ(plan.starts[0].license_choice, "lica:4");
+  EXPECT_EQ(plan.starts[1].license_choice, "licb:3");
+}
+
 TEST(Reserved, a_job_that_gives_way_may_use_it) {
   World w = four_nodes();
   w.reserve("a", "n[1-4]", 600, kHour).max_start_delay_s = 60;
@@ -311,6 +321,22 @@ TEST(Reserve, nodes_that_fail_are_exchanged) {
   EXPECT_EQ(w.view.nodes.find(better[1].node)->config.name, "n3");
   r.flags = flag::spec_nodes;
   EXPECT_EQ(exchanged(w.view, Cluster(w.view), r, w.now), r.nodes) << "nodes that were named stay";
+  r.flags = flag::static_nodes;
+  EXPECT_EQ(exchanged(w.view, Cluster(w.view), r, w.now), r.nodes);
+}
+
+TEST(Reserved, a_floating_one_stays_ahead) {
+  World w = four_nodes();
+  model::Reservation& r = w.reserve("a", "n[1-4]", 0, kHour);
+  r.flags = flag::time_float;
+  r.start = TimeS{kHour};
+  r.duration = 60;
+  w.now = w.now + 5 * kHour;
+  const JobId brief = w.submit(job().minutes(50));
+  w.submit(job().minutes(70));
+  const Plan plan = w.step();
+  ASSERT_EQ(plan.starts.size(), 1u);
+  EXPECT_EQ(plan.starts[0].job, brief);
 }
 
 /// No job is started on nodes or cores that others have reserved for any moment of its time limit; one in a reservation
