@@ -173,7 +173,8 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   FLURM_TRY_VOID(admission.enter(request, partitions));
   request.min_nodes = asked_nodes;
   const bool may_be_more = request.max_nodes == 0 || request.max_nodes >= least_nodes;
-  if (may_be_more) request.min_nodes = std::max(asked_nodes, least_nodes);
+  const bool may_be_fewer = acct::qos_flags(*state.books, charged_to.qos) & acct::qos_flag::part_min_node;
+  if (may_be_more && !may_be_fewer) request.min_nodes = std::max(asked_nodes, least_nodes);
   FLURM_TRY_VOID(check_times(desc, partitions, now));
   if (const Errc code = state::may_use(state, request.reservation, request, partition_names(partitions));
       code != Errc::success)

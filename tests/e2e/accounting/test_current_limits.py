@@ -201,6 +201,12 @@ class Limits(Case):
         self.submit("-qleft -n2 : -qright -n2")
         self.assertIn("violates accounting/QOS policy", self.refusal("-qright -N1 : -qright -N1"))
 
+    def test_a_qos_waives_the_node_limits_of_a_partition(self):
+        self.qos("free", "flags=PartitionMinNodes,PartitionMaxNodes")
+        site.run("scontrol", "create", "partitionname=pairs", "nodes=n[1-3]", "minnodes=2", "maxnodes=2")
+        for nodes in "1", "3":
+            self.assertEqual(site.job(self.running("-ppairs -qfree -N" + nodes))["NumNodes"], nodes)
+
     def test_partitions_include_subaccounts(self):
         allowed, denied = ("science", "arts") if RELEASE >= "23.02" else ("arts", "science")
         self.running("-p" + allowed)

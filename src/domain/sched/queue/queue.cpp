@@ -81,7 +81,7 @@ const Shape* Shapes::find(const model::JobRequest& request, std::size_t partitio
   Place& place = place_of(hash, key_);
   if (place.known == kNoVal32) {
     place = {hash, static_cast<std::uint32_t>(known_.size())};
-    Result<Shape> shape = make_shape(request, partition, cluster, settings);
+    Result<Shape> shape = make_shape(request, partition, cluster, settings, true);
     known_.push_back({key_, shape ? std::make_unique<const Shape>(std::move(*shape)) : nullptr});
   }
   last_request_ = &request;

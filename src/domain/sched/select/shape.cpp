@@ -87,13 +87,24 @@ Result<std::vector<std::uint32_t>> tasks_of_listed_nodes(const std::string& list
   return out;
 }
 
+/// The partition without the node limits that the request does not meet.
+std::shared_ptr<const model::Partition> without_unmet_limits(const PartitionInfo& info, const model::JobRequest& r) {
+  const auto exceeds = [&](std::uint32_t count) { return count != kNoVal32 && count > info.config->max_nodes; };
+  const bool below = r.min_nodes < info.config->min_nodes, above = exceeds(r.min_nodes) || exceeds(r.max_nodes);
+  if (!below && !above) return info.config;
+  auto lifted = std::make_shared<model::Partition>(*info.config);
+  if (below) lifted->min_nodes = 0;
+  if (above) lifted->max_nodes = kInfinite32;
+  return lifted;
+}
+
 Result<Shape> shape_with(const model::JobRequest& request, const std::string& features, std::size_t partition,
-                         const Cluster& cluster, const model::Settings& settings) {
+                         const Cluster& cluster, const model::Settings& settings, bool admitted) {
   const PartitionInfo& info = cluster.partitions()[partition];
   Shape shape;
   shape.partition = partition;
   const bool all_memory = request.pn_min_memory == 0 && info.nodes.any();
-  shape.demand = make_demand(request, *info.config, settings,
+  shape.demand = make_demand(request, *(admitted ? without_unmet_limits(info, request) : info.config), settings,
                              all_memory ? cluster.node(static_cast<NodeIndex>(info.nodes.first())).memory_mib : 0);
   shape.nodes = info.nodes;
   if (settings.extra_constraints && request.extra_selects_nodes && !request.extra.empty())
@@ -146,15 +157,15 @@ std::shared_ptr<const Shape> without_boots(Shape shape) {
 }  // namespace
 
 Result<Shape> make_shape(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
-                         const model::Settings& settings) {
-  FLURM_TRY(Shape shape, shape_with(request, request.features, partition, cluster, settings));
+                         const model::Settings& settings, bool admitted) {
+  FLURM_TRY(Shape shape, shape_with(request, request.features, partition, cluster, settings, admitted));
   if (request.req_switch != 0 && cluster.partitions()[partition].topology->has_switches()) {
     shape.anywhere = std::make_shared<const Shape>(shape);
     shape.demand.leaf_switches_max = request.req_switch;
   }
   if (!shape.boots.empty()) shape.unbooted = without_boots(shape);
   if (request.prefer.empty()) return shape;
-  FLURM_TRY(Shape preferred, shape_with(request, request.prefer, partition, cluster, settings));
+  FLURM_TRY(Shape preferred, shape_with(request, request.prefer, partition, cluster, settings, admitted));
   shape.preferred = without_boots(std::move(preferred));  // a preference is not worth a reboot
   return shape;
 }

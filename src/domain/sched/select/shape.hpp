@@ -39,8 +39,9 @@ struct Shape {
   std::shared_ptr<const Shape> preferred;  // --prefer: the same with these features, which is tried first
 };
 
+/// `admitted`: it passed the partition's limits, so its QOS waives a node limit that it does not meet.
 /// Errors: invalid_feature, invalid_node_name, invalid_licenses for text in the request that cannot be read.
 Result<Shape> make_shape(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
-                         const model::Settings& settings);
+                         const model::Settings& settings, bool admitted = false);
 
 }  // namespace flurm::sched
