@@ -29,7 +29,7 @@ void PowerSaver::beat() {
   ++beats_;
   absence_.beat(io::now());
   if (!state->settings.power.enabled || committing_) return;
-  if (beats_ - looked_ < config.slurmctld_params.power_save_min_interval) return;
+  if (beats_ - looked_ <= config.slurmctld_params.power_save_min_interval) return;
   const PowerLook look{.now = io::now(),
                        .leading_since = absence_.ended(),
                        .resume_max = resume_rate_.allowed(config.resume_rate, io::monotonic_ms()),

@@ -33,6 +33,7 @@
 #include "noded/daemon.hpp"
 #include "noded/launch_spec/spank.hpp"
 #include "noded/node_service.hpp"
+#include "noded/predecessor.hpp"
 #include "noded/reporting/controller_client.hpp"
 #include "noded/reporting/rpc_peers.hpp"
 #include "rpc/forward.hpp"
@@ -41,12 +42,14 @@
 namespace flurm::noded {
 namespace {
 
+constexpr const char* kSpoolLock = "/flurmnd.lock";
+
 constexpr std::uint64_t kDrainMs = 1000, kUpgradeDrainMs = 5000, kOwnMemoryMs = 30'000;
 
 /// Makes the spool directory and holds a lock in it: two daemons would take each other's steps.
 Result<exec::Fd> lock_spool(const std::string& spool) {
   FLURM_TRY_VOID(daemon::make_folder(spool, auth::this_user()));
-  const std::string path = spool + "/flurmnd.lock";
+  const std::string path = spool + kSpoolLock;
   exec::Fd lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock) return fail(Errc::io, "{}: {}", path, std::strerror(errno));
   if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0)
@@ -353,6 +356,8 @@ Result<void> run_service(const ServiceOptions& options) {
                       .time_format = setup.config.log_fmt};
   std::ranges::move(daemon::sack_folders(setup.config.authtype, setup.config.authinfo, "slurm"),
                     std::back_inserter(needs.folders));
+  if (options.booted && !io::has_inherited())
+    stop_predecessor(needs.pid_file, setup.settings.spool_directory + kSpoolLock);
   if (!io::has_inherited())
     FLURM_TRY_VOID(daemon::check_port(host, loaded->node.port));  // that says more than the lock
   FLURM_TRY(const exec::Fd lock, lock_spool(setup.settings.spool_directory));

@@ -63,6 +63,17 @@ class PowerSaving(unittest.TestCase):
         with ThreadPoolExecutor() as pool:
             self.assertEqual(*pool.map(life_of_nodes, (True, False)), "Slurm's is the first")
 
+    def test_a_daemon_that_reports_a_boot_replaces_the_running_one(self):
+        with Cloud(1, PATIENT + ",cloud_reg_addrs\n") as c:
+            job = c.submit("-wc1")
+            c.wait_call("Resume", "c1")
+            c.boot("c1")
+            c.wait_end(job)
+            old = c.machines["old"] = c.machines.pop("c1")
+            c.boot("c1")
+            self.assertEqual(old.wait(60), 0)
+            self.assertEqual(c.wait_end(c.submit("-wc1"))["JobState"], "COMPLETED")
+
     def test_machines_with_gpus_at_addresses_of_their_own(self):
         c = Cloud(2, PATIENT + ",cloud_reg_addrs,idle_on_node_suspend\nGresTypes=gpu\n", "Gres=gpu:2")
         os.makedirs(c.dir + "/etc")
