@@ -92,6 +92,7 @@ struct JobDesc {
   std::uint16_t x11_target_port = 0;
   std::optional<std::string> cpus_per_tres, mem_per_tres, tres_bind, tres_freq, tres_per_job, tres_per_node,
       tres_per_socket, tres_per_task;
+  bool task_gres_with_colons = false;  ///< derived: the client wrote "gres/gpu:1" in tres_per_task, not "gres/gpu=1"
   std::optional<CronEntry> crontab_entry;
   std::uint16_t segment_size = kNoVal16;
   bool operator==(const JobDesc&) const = default;
