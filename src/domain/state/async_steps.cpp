@@ -55,7 +55,9 @@ Reply queue_async_step(ClusterState& state, const QueueStep& command) {
   constexpr std::size_t kStepsMax = 10'000, kBytesMax = std::size_t{64} << 20;
   std::size_t steps = 0, bytes = 0;
   const auto fills_queue = [&](const model::Step& step) {
-    if (!step.request->launch.empty()) bytes += step.request->launch.size() + step.request->submit_line.size();
+    if (const model::StepRequest& r = *step.request; !r.launch.empty())
+      bytes += r.launch.size() + r.submit_line.size() + r.cwd.size() + r.std_in.size() + r.std_out.size() +
+               r.std_err.size() + r.container_id.size() + r.container_type.size();
     return (step.queued() && ++steps >= kStepsMax) || bytes >= kBytesMax;
   };
   if (any_numbered_step(state, command.job, fills_queue))

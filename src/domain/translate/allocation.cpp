@@ -10,6 +10,7 @@
 #include "translate/cred.hpp"
 #include "translate/effective_size.hpp"
 #include "translate/tres.hpp"
+#include "wire/tres_text.hpp"
 
 namespace flurm::ctld {
 
@@ -73,6 +74,7 @@ wire::ResourceAllocationResponse allocation_response(const state::ClusterState& 
   m.tres_per_node = r.tres_per_node;
   const model::JobSize size = effective_size(state, job);
   m.tres_per_task = model::with_cpus_per_task(r.tres_per_task, size.cpus_per_task);
+  if (r.task_gres_with_colons) m.tres_per_task = wire::new_tres_words(m.tres_per_task, wire::TresForm::counts);
   m.start_protocol_ver = r.client_version;
   if (r.bitflags & model::job_bit::memory_set) m.pn_min_memory = size.pn_min_memory;
   if (!job.allocation || job.state.pending()) return m;

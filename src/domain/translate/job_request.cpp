@@ -65,6 +65,7 @@ Result<model::JobRequest> job_request(const wire::JobDesc& desc, const model::Se
   r.account = conf::lower(r.account);  // as accounting has them
   r.alloc_resp_port = desc.alloc_resp_port;
   r.other_port = desc.other_port;
+  r.task_gres_with_colons = desc.task_gres_with_colons;
   r.command = command_line(desc.argv);
 
   r.min_nodes = or32(desc.min_nodes, 1);

@@ -60,6 +60,13 @@ class Requests(unittest.TestCase):
         for entry in "license/a:1license/a:1", "license//a":
             self.site.refused("salloc", "-La", "srun", "-n1", "--tres-per-task=" + entry, "true")
 
+    def test_tres_per_task_is_exported_as_written(self):
+        for entry in "gres/gpu:1", "gres/gpu=1":
+            options, show = ("-n1", "--tres-per-task=" + entry), "printenv SLURM_TRES_PER_TASK"
+            self.site.run("sbatch", "-W", "-otres", *options, "--wrap", show)
+            seen = [self.site.run(client, *options, *show.split()) for client in ("salloc", "srun")]
+            self.assertEqual([self.site.read("tres"), *seen], [entry + "\n"] * 3)
+
     def test_allow_zero_lic(self):
         self.site.wait_reason(self.submit("a:3"), "Licenses")
 

@@ -6,6 +6,23 @@
 #include "wire/tres_text.hpp"
 
 namespace flurm::wire {
+namespace {
+
+/// As tres_text(), and keeps the separator that the user wrote before the counts.
+struct TaskTres {
+  std::optional<std::string>& value;
+  bool& with_colons;
+  void code(codec::Archive& ar) {
+    if (!ar.fills()) return tres_text(value, with_colons ? TresForm::counts : TresForm::per_task).code(ar);
+    ar.item(value);
+    if (!value || ar.version() < v23_11) return;
+    std::string own = old_tres_words(*value, TresForm::per_task);
+    with_colons = new_tres_words(own, TresForm::counts) == *value && new_tres_words(own, TresForm::per_task) != *value;
+    value = std::move(own);
+  }
+};
+
+}  // namespace
 
 using codec::absent_if_empty, codec::Archive, codec::counted, codec::present_u8, codec::secret, codec::since,
     codec::until;
@@ -148,7 +165,7 @@ void fields(Archive& ar, JobDesc& m) {
   ar("tres_per_job", tres_text(m.tres_per_job));
   ar("tres_per_node", tres_text(m.tres_per_node));
   ar("tres_per_socket", tres_text(m.tres_per_socket));
-  ar("tres_per_task", tres_text(m.tres_per_task, TresForm::per_task));
+  ar("tres_per_task", TaskTres{m.tres_per_task, m.task_gres_with_colons});
   ar("crontab_entry", present_u8(m.crontab_entry));
   ar("segment_size", m.segment_size, since(v24_05));
 }
