@@ -350,10 +350,11 @@ class Once(unittest.TestCase):
             wait_for(lambda: of_database() == jobs, 90, "the records of all jobs")
         except AssertionError:
             self.assertEqual(of_database(), jobs)
-        # An srun whose controller dies under it says so and gives up.
+        # An srun whose controller dies under it says so and gives up. Its step may have been committed before that.
         stepped = [row[0] for row in jobs if not c.read("out." + row[0])]
         self.assertEqual([row[0] for row in of_database(".batch")], [row[0] for row in jobs])
-        self.assertEqual([row[0] for row in of_database(".0")], stepped)
+        steps = [row[0] for row in of_database(".0")]
+        self.assertEqual(steps, sorted({*steps, *stepped}))
 
 
 if __name__ == "__main__":
