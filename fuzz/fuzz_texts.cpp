@@ -7,6 +7,7 @@
 
 #include "conf/detected_gpus.hpp"
 #include "conf/flurm_conf.hpp"
+#include "conf/mpi_conf.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/plugin_files.hpp"
 #include "conf/slurm_conf.hpp"
@@ -118,6 +119,8 @@ void configuration(std::string_view bytes) {
     std::ignore = conf::parse_fake_gpus(text, "file", said);
   } else if (name == "#cgroup.conf") {
     std::ignore = conf::parse_cgroup_conf(text, "file", include, said);
+  } else if (name == "#mpi.conf") {
+    std::ignore = conf::parse_mpi_conf(text, "file", include, said);
   } else if (name == "#oci.conf") {
     std::ignore = conf::parse_oci_conf(text, "file", include, said);
   } else if (name == "#acct_gather.conf") {

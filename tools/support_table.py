@@ -19,7 +19,6 @@ This page lists the keys of Slurm's configuration files from 22.05 to 26.05, tho
 | supported | the named test observes its effect |
 | not needed | it has no effect in FLURM's daemons, for the reason given |
 | not implemented | it has no effect, and causes a warning. In bold, `flurm migrate check` reports it as a problem |
-| untested | FLURM applies it, but no test observes the effect, so it causes a warning too |
 """
 ABOUT_REQUESTS = """# Request fields and flags
 

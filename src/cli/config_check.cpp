@@ -11,6 +11,7 @@
 
 #include "cli/site.hpp"
 #include "conf/confinement.hpp"
+#include "conf/mpi_conf.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/plugin_files.hpp"
 #include "conf/required_features.hpp"
@@ -47,7 +48,7 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     if (const auto cgroup = conf::parse_cgroup_conf(read_conf(cgroup_file).value_or(""), cgroup_file, read_conf, reported_below))
       conf::check_confinement(*config, *cgroup, {out, file, 0});
   }
-  for (const char* other : {"gres.conf", "cgroup.conf", "job_container.conf", "namespace.yaml", "oci.conf"})
+  for (const char* other : {"gres.conf", "cgroup.conf", "job_container.conf", "namespace.yaml", "oci.conf", "mpi.conf"})
     if (access((folder + other).c_str(), F_OK) == 0) check_file(folder + other, other, out);
   conf::check_file_support("slurmdbd.conf", folder + "slurmdbd.conf", read_conf, out);
 }
@@ -68,6 +69,8 @@ bool check_file(const std::string& file, std::string_view name, std::vector<Diag
       conf::Report{out, file, 0}.error("", read.error().text);
   } else if (name == "oci.conf") {
     (void)conf::parse_oci_conf(*text, file, read_conf, out);
+  } else if (name == "mpi.conf") {
+    (void)conf::parse_mpi_conf(*text, file, read_conf, out);
   } else if (name == kGather) {
     (void)conf::parse_influx_conf(*text, file, read_conf, out);
   } else if (name == "topology.conf") {

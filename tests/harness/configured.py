@@ -4,6 +4,7 @@ import pathlib
 
 from harness.cluster import wait_for
 from harness.side_by_side import SideBySide
+from harness.slurm_site import overridden
 
 
 class Configured(SideBySide):
@@ -28,6 +29,11 @@ class Configured(SideBySide):
     def running(self, *options, **more):
         """The record of a new job that runs until open_gate("end")."""
         return self.wait_state(self.submit(*options, script=self.gate("end"), **more), "RUNNING", seconds=60)
+
+    def reconfigure(self, *lines):
+        """Replaces the lines of slurm.conf that have these keys."""
+        self.write("slurm.conf", overridden(pathlib.Path(self.conf).read_text(), "\n".join(lines)))
+        self.run("scontrol", "reconfigure")
 
     def wait_log(self, daemon, text):
         wait_for(lambda: text in self.log(daemon), 60, f"{text!r} in the log of {daemon}")

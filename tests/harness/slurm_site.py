@@ -198,7 +198,7 @@ class SlurmSite(Cluster):
                 dir=self.dir, port=self.dbd_port, database_host=self.database_host, database_port=self.database.port))
         if "default=yes" not in self.extra.lower():
             lines += "PartitionName=debug Nodes=ALL Default=YES\n"
-        if self.root:
+        if self.root and not os.path.exists(self.dir + "/etc/cgroup.conf"):
             self.write("cgroup.conf", "CgroupPlugin=disabled\n")
         self.write("slurm.conf", overridden(lines, self.extra))
         self.write("flurm.conf", overridden(

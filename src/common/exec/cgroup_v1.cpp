@@ -39,6 +39,9 @@ class CgroupV1Tracker final : public CgroupTracker {
   }
 
   std::vector<pid_t> pids() override { return cgroup_processes(step("freezer")); }
+  bool has_processes(std::size_t task) override {
+    return !spec().controllers.empty() && !cgroup_processes(leaf(spec().controllers.front(), task)).empty();
+  }
   void kill_all() override {
     freeze();
     signal(SIGKILL);

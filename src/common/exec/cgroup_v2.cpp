@@ -36,6 +36,7 @@ class CgroupV2Tracker final : public CgroupTracker {
       const auto& denied = options_.tasks[task].denied_devices;
       if (!denied.empty()) FLURM_TRY_VOID(deny_devices_v2(cgroup_child(user_, task_name(task)), denied));
     }
+    if (!options_.moves_caller) return {};
     if (spec().path.base.empty()) return {};  // without a scope the step daemon could not move out again
     FLURM_TRY_VOID(create_cgroups(step_, "slurm"));
     return move_to_cgroup(step_ + "/slurm", 0);
@@ -49,6 +50,9 @@ class CgroupV2Tracker final : public CgroupTracker {
   }
 
   std::vector<pid_t> pids() override { return cgroup_processes(user_); }
+  bool has_processes(std::size_t task) override {
+    return !cgroup_processes(cgroup_child(user_, task_name(task))).empty();
+  }
   void kill_all() override { kill_below(user_); }
   void freeze() override { std::ignore = write_cgroup(user_, "cgroup.freeze", "1"); }
   void thaw() override { std::ignore = write_cgroup(user_, "cgroup.freeze", "0"); }

@@ -20,13 +20,16 @@
 #include <filesystem>
 #include <thread>
 
+#include "exec/space_mounts.hpp"
 #include "exec/spawn.hpp"
 #include "fmt/format.h"
 
 namespace flurm::exec {
 namespace {
 
-constexpr int kInitScriptMs = 10'000;
+constexpr std::uint32_t kInitScriptS = 10;
+/// In the job's directory: links to its directories below other base paths.
+constexpr std::string_view kBackingLink = ".backing";
 constexpr std::string_view kShm = "/dev/shm";  // always a file system of its own
 
 Error trouble(std::string_view what) {
@@ -40,11 +43,21 @@ bool holds_namespace(int fd) {
   return fstatfs(fd, &about) == 0 && about.f_type == NSFS_MAGIC;
 }
 
-/// What the job sees as `directory`.
-std::string source_of(const std::string& private_dir, const std::string& directory) {
-  std::string name = directory;
+SpaceMount mount_of(const StepSpace& space, std::size_t index) {
+  return index < space.mounts.size() ? space.mounts[index] : SpaceMount{};
+}
+
+std::string backing_link(const std::string& private_dir, std::size_t index) {
+  return fmt::format("{}/../{}{}", private_dir, kBackingLink, index);
+}
+
+/// What the job sees as that directory; empty for a tmpfs.
+std::string source_of(const StepSpace& space, std::size_t index, const std::string& private_dir) {
+  const SpaceMount how = mount_of(space, index);
+  std::string name = space.directories[index];
+  if (how.tmpfs || name == kShm) return {};
   std::ranges::replace(name, '/', '_');
-  return fmt::format("{}/{}", private_dir, name);
+  return fmt::format("{}/{}", how.base.empty() ? private_dir : backing_link(private_dir, index), name);
 }
 
 Result<void> make_directory(const std::string& path, mode_t mode) {
@@ -58,20 +71,18 @@ Result<void> make_base(const std::string& base) {
   return make_directory(base, 0755);
 }
 
-Result<void> run_init_script(const StepSpace& space, const std::string& private_dir) {
-  if (space.init_script.empty()) return {};
-  SpawnSpec script{.program = space.init_script, .env = space.init_env};
-  script.env.push_back("SLURM_JOB_MOUNTPOINT_SRC=" + private_dir);
+Result<void> run_space_script(const SpawnSpec& script, std::uint64_t timeout_s) {
+  if (script.program.empty()) return {};
   FLURM_TRY(const pid_t pid, spawn(script));
   int status = -1;
-  for (int waited_ms = 0; waitpid(pid, &status, WNOHANG) == 0; waited_ms += 10) {
+  for (std::uint64_t waited_ms = 0; waitpid(pid, &status, WNOHANG) == 0; waited_ms += 10) {
     poll(nullptr, 0, 10);
-    if (waited_ms < kInitScriptMs) continue;
+    if (waited_ms < timeout_s * 1000) continue;
     kill(-pid, SIGKILL);
     waitpid(pid, &status, 0);
     break;
   }
-  if (status != 0) return fail(Errc::node_setup_environment, "{} failed with status {}", space.init_script, status);
+  if (status != 0) return fail(Errc::node_setup_environment, "{} failed with status {}", script.program, status);
   return {};
 }
 
@@ -87,13 +98,9 @@ const char* mount_all(const StepSpace& space, const std::string& private_dir, in
   // What is mounted inside stays inside; with `shared`, what is mounted outside comes in.
   if (mount(nullptr, "/", nullptr, MS_REC | (space.shared ? MS_SLAVE : MS_PRIVATE), nullptr) != 0)
     return "setting the mount propagation of /";
-  for (const std::string& directory : space.directories) {
-    if (directory == kShm) {
-      if (mount("tmpfs", directory.c_str(), "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") != 0) return "tmpfs";
-    } else if (mount(source_of(private_dir, directory).c_str(), directory.c_str(), nullptr, MS_BIND, nullptr) != 0) {
-      return directory.c_str();
-    }
-  }
+  for (std::size_t i = 0; i < space.directories.size(); ++i)
+    if (!mount_private(source_of(space, i, private_dir), space.directories[i], mount_of(space, i).options))
+      return space.directories[i].c_str();
   return nullptr;
 }
 
@@ -146,6 +153,42 @@ Result<void> make_namespace(const StepSpace& space, const std::string& private_d
   return fail(Errc::node_setup_environment, "{}: {}", holder, std::strerror(EINVAL));
 }
 
+/// The directory must be root's, because its base path may be writable by all.
+Result<void> make_backing(const std::string& directory, const std::string& link) {
+  FLURM_TRY_VOID(make_directory(directory, 0700));
+  if (struct stat about{}; lstat(directory.c_str(), &about) != 0 || !S_ISDIR(about.st_mode) || about.st_uid != 0)
+    return fail(Errc::node_setup_environment, "{} is not a directory that root owns", directory);
+  if (symlink(directory.c_str(), link.c_str()) != 0) return std::unexpected(trouble(link));
+  return {};
+}
+
+Result<void> make_sources(const StepSpace& space, const std::string& private_dir, std::uint32_t job_id,
+                          const Identity& owner) {
+  FLURM_TRY_VOID(make_directory(private_dir, 0711));
+  for (std::size_t i = 0; i < space.directories.size(); ++i) {
+    const std::string source = source_of(space, i, private_dir), base = mount_of(space, i).base;
+    if (source.empty()) continue;
+    if (!base.empty() && space.make_base) FLURM_TRY_VOID(make_base(base));
+    if (!base.empty()) FLURM_TRY_VOID(make_backing(place_of(base, job_id), backing_link(private_dir, i)));
+    FLURM_TRY_VOID(make_directory(source, 0700));
+    if (lchown(source.c_str(), owner.uid, static_cast<gid_t>(-1)) != 0) return std::unexpected(trouble(source));
+  }
+  return {};
+}
+
+/// The job's directories below other base paths, and then `place`.
+std::vector<std::filesystem::path> directories_to_remove(const std::string& place) {
+  std::vector<std::filesystem::path> found;
+  std::error_code error;
+  // Only root may have made the links.
+  if (struct stat about{}; lstat(place.c_str(), &about) == 0 && S_ISDIR(about.st_mode) && about.st_uid == 0)
+    for (std::filesystem::directory_iterator entry(place, error), end; !error && entry != end; entry.increment(error))
+      if (entry->path().filename().string().starts_with(kBackingLink))
+        found.push_back(std::filesystem::read_symlink(entry->path(), error));
+  found.emplace_back(place);
+  return found;
+}
+
 Result<void> make_space(const StepSpace& space, const std::string& place, std::uint32_t job_id, const Identity& owner) {
   // A mount of a namespace can stand only where mounts do not spread.
   if (mount(place.c_str(), place.c_str(), nullptr, MS_BIND, nullptr) != 0 ||
@@ -154,15 +197,15 @@ Result<void> make_space(const StepSpace& space, const std::string& place, std::u
   const std::string holder = place + "/.ns", private_dir = fmt::format("{}/.{}", place, job_id);
   const Fd file(open(holder.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file) return std::unexpected(trouble(holder));
-  FLURM_TRY_VOID(run_init_script(space, private_dir));
-  FLURM_TRY_VOID(make_directory(private_dir, 0711));
-  for (const std::string& directory : space.directories) {
-    const std::string source = source_of(private_dir, directory);
-    if (directory == kShm) continue;
-    FLURM_TRY_VOID(make_directory(source, 0700));
-    if (lchown(source.c_str(), owner.uid, static_cast<gid_t>(-1)) != 0) return std::unexpected(trouble(source));
-  }
-  return make_namespace(space, private_dir, holder);
+  SpawnSpec script{.program = space.init_script, .env = space.init_env};
+  script.env.push_back("SLURM_JOB_MOUNTPOINT_SRC=" + private_dir);
+  FLURM_TRY_VOID(run_space_script(script, kInitScriptS));
+  FLURM_TRY_VOID(make_sources(space, private_dir, job_id, owner));
+  FLURM_TRY_VOID(make_namespace(space, private_dir, holder));
+  FLURM_TRY_VOID(make_directory(place + "/ns", 0700));
+  if (symlink("../.ns", (place + "/ns/mnt").c_str()) != 0) return std::unexpected(trouble(place));
+  script.program = space.clone_script;
+  return run_space_script(script, space.clone_script_wait_s);
 }
 
 Fd open_holder(const std::string& place) {
@@ -195,6 +238,10 @@ Result<Fd> open_job_space(const StepSpace& space, std::uint32_t job_id, const Id
   Fd there = open_holder(place);
   if (!there) return std::unexpected(trouble(place));
   return there;
+}
+
+std::string job_space_path(const std::string& base, std::uint32_t job_id, bool as_directory) {
+  return place_of(base, job_id) + (as_directory ? "/ns" : "/.ns");
 }
 
 Fd find_job_space(const std::string& base, std::uint32_t job_id) {
@@ -237,8 +284,10 @@ Result<void> remove_job_space(const std::string& base, std::uint32_t job_id) {
   while (umount2(place.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
   }
   std::error_code error;
-  std::filesystem::remove_all(place, error);  // does not follow links, nor into directories that change under it
-  if (error) return fail(Errc::io, "{}: {}", place, error.message());
+  for (const std::filesystem::path& directory : directories_to_remove(place)) {
+    std::filesystem::remove_all(directory, error);  // does not follow links, nor into directories that change under it
+    if (error) return fail(Errc::io, "{}: {}", directory.string(), error.message());
+  }
   return {};
 }
 

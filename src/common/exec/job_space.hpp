@@ -16,10 +16,12 @@
 namespace flurm::exec {
 
 /// The job's namespace, made if it is not there; one of several steps that come at once makes it. `owner` gets the
-/// directories. Blocks as long as the init script, ten seconds at most. Needs root.
+/// directories. Blocks while the site's scripts run. Needs root.
 /// Errors: node_setup_environment.
 Result<Fd> open_job_space(const StepSpace& space, std::uint32_t job_id, const Identity& owner);
 
+/// The file for nsenter --mount, or a directory that has it as "mnt".
+std::string job_space_path(const std::string& base, std::uint32_t job_id, bool as_directory);
 /// The job's namespace, if it has one.
 Fd find_job_space(const std::string& base, std::uint32_t job_id);
 

@@ -11,6 +11,7 @@
 #include "base/log.hpp"
 #include "io/clock.hpp"
 #include "io/event.hpp"
+#include "io/host_address.hpp"
 #include "io/stream_impl.hpp"
 #include "io/successor.hpp"
 #include "io/timer.hpp"
@@ -223,10 +224,7 @@ Task<Result<sockaddr_storage>> resolve(Loop& loop, std::string host, std::uint16
       [](uv_getaddrinfo_t* request, int result, addrinfo* list) {
         std::unique_ptr<ResolveRequest> self(static_cast<ResolveRequest*>(request->data));
         if (result == 0 && list) {
-          // IPv4 where there is one: Slurm's daemons listen there, and "localhost" often names both.
-          const addrinfo* chosen = list;
-          while (chosen && chosen->ai_family != AF_INET) chosen = chosen->ai_next;
-          if (!chosen) chosen = list;
+          const addrinfo* chosen = &preferred_address(*list);
           sockaddr_storage address{};
           std::memcpy(&address, chosen->ai_addr, chosen->ai_addrlen);
           self->done.set(address);

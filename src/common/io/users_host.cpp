@@ -2,12 +2,12 @@
 #include "io/users_host.hpp"
 
 #include <arpa/inet.h>
-#include <netdb.h>
 
 #include <deque>
 #include <map>
 
 #include "io/event.hpp"
+#include "io/host_address.hpp"
 #include "io/worker.hpp"
 
 namespace flurm::io {
@@ -17,24 +17,6 @@ namespace {
 using Turn = OneShot<std::optional<std::string>>;
 /// By user, while a name of his is looked up: those that wait.
 thread_local std::map<std::uint32_t, std::deque<std::pair<std::string, Turn>>> lines;
-
-/// Blocks. IPv4 where there is one, as connect_tcp() chooses.
-Result<std::string> numeric_address(const std::string& host) {
-  addrinfo hints{}, *list = nullptr;
-  hints.ai_socktype = SOCK_STREAM;
-  char text[NI_MAXHOST] = "";
-  int status = getaddrinfo(host.c_str(), nullptr, &hints, &list);
-  if (status == 0) {
-    const addrinfo* chosen = list;
-    for (const addrinfo* each = list->ai_next; each && chosen->ai_family != AF_INET; each = each->ai_next)
-      if (each->ai_family == AF_INET) chosen = each;
-    status = getnameinfo(chosen->ai_addr, chosen->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST);
-    freeaddrinfo(list);
-  }
-  if (status != 0)
-    return fail(Errc::communications_connection, "cannot resolve host {}: {}", host, gai_strerror(status));
-  return text;
-}
 
 }  // namespace
 

@@ -2,10 +2,9 @@
 #include "transport/resolve.hpp"
 
 #include <arpa/inet.h>
-#include <netdb.h>
 #include <sys/socket.h>
 
-#include <memory>
+#include "io/host_address.hpp"
 
 namespace flurm::cluster {
 
@@ -16,18 +15,7 @@ bool is_numeric(const std::string& host) {
 
 Result<std::string> look_up(const std::string& host) {
   if (is_numeric(host)) return host;
-  addrinfo hints{}, *list = nullptr;
-  hints.ai_socktype = SOCK_STREAM;
-  if (const int status = getaddrinfo(host.c_str(), nullptr, &hints, &list); status != 0)
-    return fail(Errc::communications_connection, "{}: {}", host, gai_strerror(status));
-  const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(list, freeaddrinfo);
-  const addrinfo* chosen = list;
-  while (chosen && chosen->ai_family != AF_INET) chosen = chosen->ai_next;
-  if (!chosen) chosen = list;
-  char text[NI_MAXHOST];
-  const int status = getnameinfo(chosen->ai_addr, chosen->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST);
-  if (status != 0) return fail(Errc::communications_connection, "{}: {}", host, gai_strerror(status));
-  return std::string(text);
+  return io::numeric_address(host);
 }
 
 }  // namespace flurm::cluster

@@ -28,6 +28,7 @@
 #include "http/server.hpp"
 #include "http_api/api.hpp"
 #include "io/clock.hpp"
+#include "io/host_address.hpp"
 #include "io/successor.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -378,6 +379,7 @@ Result<Plan> read_configuration(const ServiceOptions& options) {
     return std::unexpected(topologies.error());
   FLURM_TRY(plan.flurm_conf, load_flurm_conf(options.config_file, plan.loaded, options.restore_file.empty()));
   FLURM_TRY(plan.membership, membership(config, plan.flurm_conf, host_name()));
+  io::prefer_ipv6(config.comm_params.disable_ipv4);
   if (config.comm_params.no_ctld_in_addr_any && plan.membership.rpc_host.empty()) {
     FLURM_TRY(plan.membership.rpc_host, daemon::host_address());
   }

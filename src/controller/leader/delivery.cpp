@@ -4,6 +4,7 @@
 #include <netdb.h>
 
 #include "base/log.hpp"
+#include "io/host_address.hpp"
 #include "io/users_host.hpp"
 #include "wire/msg/return_code.hpp"
 
@@ -115,11 +116,12 @@ wire::Addr resolved(const rpc::Address& at) {
   addrinfo* found = nullptr;
   if (getaddrinfo(at.host.c_str(), nullptr, &wish, &found) != 0) return {};
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, freeaddrinfo);
-  if (found->ai_family == AF_INET) {
-    const auto& address = reinterpret_cast<const sockaddr_in*>(found->ai_addr)->sin_addr;
+  const addrinfo& chosen = io::preferred_address(*found);
+  if (chosen.ai_family == AF_INET) {
+    const auto& address = reinterpret_cast<const sockaddr_in*>(chosen.ai_addr)->sin_addr;
     return wire::make_addr(std::string(reinterpret_cast<const char*>(&address), sizeof address), at.port);
   }
-  const auto& address = reinterpret_cast<const sockaddr_in6*>(found->ai_addr)->sin6_addr;
+  const auto& address = reinterpret_cast<const sockaddr_in6*>(chosen.ai_addr)->sin6_addr;
   return wire::make_addr(std::string(reinterpret_cast<const char*>(&address), sizeof address), at.port);
 }
 

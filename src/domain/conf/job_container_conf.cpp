@@ -1,6 +1,7 @@
 // conf/job_container_conf.cpp — job_container.conf(5), as one node reads it.
 #include "base/hostlist.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/table.hpp"
 #include "conf/values.hpp"
 
 namespace flurm::conf {
@@ -12,10 +13,12 @@ Result<void> take(JobContainerConf& conf, const Pair& pair) {
     conf.base_path = pair.value == "none" ? std::string{} : pair.value;
     return {};
   }
-  if (same_word(pair.key, "InitScript")) {
+  for (const auto& [key, path] : {std::pair{"InitScript", &conf.init_script},
+                                  {"CloneNSScript", &conf.clone_script},
+                                  {"CloneNSEpilog", &conf.clone_epilog}}) {
+    if (!same_word(pair.key, key)) continue;
     if (!pair.value.starts_with('/')) return fail(Errc::einval, "must begin with '/'");
-    conf.init_script = pair.value;
-    return {};
+    *path = pair.value;
   }
   if (same_word(pair.key, "Dirs")) {
     conf.directories.clear();
@@ -27,14 +30,16 @@ Result<void> take(JobContainerConf& conf, const Pair& pair) {
     }
     return {};
   }
-  if (same_word(pair.key, "AutoBasePath")) {
-    FLURM_TRY(conf.auto_base_path, parse_bool(pair.value));
-    return {};
-  }
-  if (same_word(pair.key, "Shared")) {
-    FLURM_TRY(conf.shared, parse_bool(pair.value));
-  }
-  return {};
+  using C = JobContainerConf;
+  static const Key<C> kPlainKeys[] = {
+      {.name = "AutoBasePath", .field = &C::auto_base_path},
+      {.name = "CloneNSEpilog_Wait", .field = &C::clone_epilog_wait_s},
+      {.name = "CloneNSScript_Wait", .field = &C::clone_script_wait_s},
+      {.name = "EntireStepInNS", .field = &C::entire_step},
+      {.name = "Shared", .field = &C::shared},
+  };
+  const Key<C>* key = find_key<C>(kPlainKeys, pair.key);
+  return key ? apply(*key, pair.value, conf) : Result<void>{};
 }
 
 }  // namespace

@@ -21,27 +21,43 @@ Result<void> take_directory(JobContainerConf& conf, std::string_view path) {
   return {};
 }
 
-Result<void> take(JobContainerConf& conf, const std::string& key, const Yaml& value, const Report& report) {
+Result<void> take_path(std::string& path, const Yaml& value) {
+  if (!value.text.starts_with('/') && value.text != "none") return fail(Errc::einval, "must begin with '/'");
+  path = value.text == "none" ? "" : value.text;
+  return {};
+}
+
+Result<void> take_mount(JobContainerConf& conf, const Yaml& entry) {
+  const Yaml* path = entry.find("path");
+  if (!path) return fail(Errc::einval, "needs a path");
+  FLURM_TRY_VOID(take_directory(conf, path->text));
+  PrivateMount& mount = conf.mounts.emplace_back();
+  if (const Yaml* options = entry.find("options")) mount.options = options->text;
+  if (const Yaml* tmpfs = entry.find("tmpfs")) {
+    FLURM_TRY(mount.tmpfs, namespace_flag(*tmpfs));
+  }
+  const Yaml* base = entry.find("base_path");
+  return base ? take_path(mount.base_path, *base) : Result<void>{};
+}
+
+Result<void> take(JobContainerConf& conf, const std::string& key, const Yaml& value) {
+  if (key == "base_path") return take_path(conf.base_path, value);
+  if (key == "init_script") return take_path(conf.init_script, value);
+  if (key == "clone_ns_script") return take_path(conf.clone_script, value);
+  if (key == "clone_ns_epilog") return take_path(conf.clone_epilog, value);
   if (key == "auto_base_path") {
     FLURM_TRY(conf.auto_base_path, namespace_flag(value));
   } else if (key == "shared") {
     FLURM_TRY(conf.shared, namespace_flag(value));
-  } else if (key == "base_path" || key == "init_script") {
-    if (!value.text.starts_with('/') && value.text != "none") return fail(Errc::einval, "must begin with '/'");
-    (key == "base_path" ? conf.base_path : conf.init_script) = value.text == "none" ? "" : value.text;
-  } else if (key == "dirs") {
+  } else if (key == "clone_ns_script_wait" || key == "clone_ns_epilog_wait") {
+    FLURM_TRY(const std::uint64_t seconds, parse_number(value.text, 0, kNoVal32));
+    (key == "clone_ns_script_wait" ? conf.clone_script_wait_s : conf.clone_epilog_wait_s) =
+        static_cast<std::uint32_t>(seconds);
+  } else if (key == "dirs" || key == "dir_confs") {
     conf.directories.clear();
+    conf.mounts.clear();
     for (const std::string_view directory : split_list(value.text)) FLURM_TRY_VOID(take_directory(conf, directory));
-  } else if (key == "dir_confs") {
-    conf.directories.clear();
-    for (const Yaml& each : value.items) {
-      const Yaml* path = each.find("path");
-      if (!path) return fail(Errc::einval, "needs a path");
-      if (path->text.contains('%'))
-        report.warning(key, fmt::format("{} is not made private: patterns are not implemented", path->text));
-      else
-        FLURM_TRY_VOID(take_directory(conf, path->text));
-    }
+    for (const Yaml& each : value.items) FLURM_TRY_VOID(take_mount(conf, each));
   }
   return {};
 }
@@ -69,7 +85,8 @@ Result<JobContainerConf> parse_namespace_conf(std::string_view text, std::string
   const auto take_all = [&](const Yaml* options) {
     for (const auto& [key, value] : options ? options->members : std::vector<Yaml::Member>{}) {
       const Report report{out, file, value.line};
-      if (auto taken = take(conf, key, value, report); !taken) report.error(key, taken.error().text);
+      if (key == "dirs" && options->find("dir_confs")) continue;
+      if (auto taken = take(conf, key, value); !taken) report.error(key, taken.error().text);
     }
   };
   take_all(whole->find("defaults"));

@@ -75,6 +75,7 @@ constexpr Option<ControllerOptions> kOptions<ControllerOptions>[] = {
 };
 template <>
 constexpr Option<NodeOptions> kOptions<NodeOptions>[] = {
+    {"allow_ecores", &NodeOptions::allow_ecores},
     {"config_overrides", &NodeOptions::config_overrides},
     {"contain_spank", &NodeOptions::contain_spank},
     {"l3cache_as_socket", &NodeOptions::l3cache_as_socket},

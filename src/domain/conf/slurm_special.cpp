@@ -311,7 +311,7 @@ Result<void> task_plugin_param(std::string_view value, Config& out) {
       {"threads", cpu_bind_to_threads},
       {"verbose", cpu_bind_verbose},
       {"SlurmdOffSpec", 0x40000},
-      {"SlurmdSpecOverride", 0},
+      {"SlurmdSpecOverride", kSlurmdSpecOverride},
       {"OOMKillStep", kOomKillStep},
       {"autobind=none", 0},
       {"autobind=threads", kAutoBindThreads},

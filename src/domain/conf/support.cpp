@@ -43,7 +43,7 @@ class SettingCollector {
     if (pair.value.empty() && key) return;
     if (key && !key->harmless.empty() && same_word(without_plugin_type(pair.value), key->harmless)) return;
     add(within, pair.key);
-    if (!key || key->state > Setting::State::untested || !within.empty() || begins_record(key->name) ||
+    if (!key || key->state > Setting::State::not_needed || !within.empty() || begins_record(key->name) ||
         !has_options(kind_, key->name))
       return;
     std::string_view options = pair.value;

@@ -18,7 +18,7 @@ struct SupportTable {
 
 /// test_support_table.py checks the syntax.
 SupportTable parse_support_table(std::string_view text) {
-  constexpr std::string_view kStates[] = {"supported", "not-needed", "untested", "missing", "critical"};
+  constexpr std::string_view kStates[] = {"supported", "not-needed", "missing", "critical"};
   SupportTable table;
   std::vector<std::string_view> section(2);
   for (const std::string_view line : split_list(text, "\n")) {
@@ -55,8 +55,6 @@ std::string Setting::verdict() const {
       return "supported";
     case State::not_needed:
       return fmt::format("not needed, because {}", detail);
-    case State::untested:
-      return "not supported yet: FLURM applies it, but no test observes the effect";
     case State::unknown:
       return "ignored (unknown to this release of FLURM)";
     case State::missing:

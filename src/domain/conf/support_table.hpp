@@ -8,7 +8,7 @@
 namespace flurm::conf {
 
 struct Setting {
-  enum class State : std::uint8_t { supported, not_needed, untested, missing, critical, unknown };
+  enum class State : std::uint8_t { supported, not_needed, missing, critical, unknown };
 
   std::string_view file;    ///< "slurm.conf"
   std::string_view within;  ///< the key that it is an option of, or that begins its line; else empty

@@ -108,7 +108,7 @@ constexpr Word kProlog[] = {
     {"DeferBatch", kPrologDeferBatch},
     {"ForceRequeueOnFail", kPrologAlloc | kPrologForceRequeue},
     {"NoHold", kPrologAlloc | kPrologNoHold},
-    {"RunInJob", kPrologAlloc | kPrologContain},
+    {"RunInJob", kPrologAlloc | kPrologContain | kPrologRunInJob},
     {"Serial", kPrologSerial},
     {"X11", kPrologAlloc | kPrologContain | kPrologX11},
 };

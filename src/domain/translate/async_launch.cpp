@@ -19,6 +19,7 @@ constexpr std::uint16_t kAsyncLayout = wire::v26_05;
 std::uint32_t async_flags(const wire::LaunchParams& p, std::uint32_t of_step) {
   constexpr std::uint32_t kSameBits = 0xe00;  // allow-task-sharing, --wait-for-children, --kill-on-bad-exit
   std::uint32_t flags = wire::launch_local_io | (of_step & kSameBits);
+  if (p.parallel_debug) flags |= wire::launch_parallel_debug;
   if (p.multi_prog) flags |= wire::launch_multi_prog;
   if (p.buffered_stdio) flags |= wire::launch_buffered_io;
   if (p.labelio) flags |= wire::launch_label_io;
@@ -85,7 +86,7 @@ void copy_task_options(const wire::LaunchParams& p, wire::LaunchTasks& m) {
   m.task_epilog = p.task_epilog;
   m.slurmd_debug = static_cast<std::uint16_t>(p.slurmd_debug);
   m.open_mode = p.open_mode;
-  m.ifname = async_file(p.input_filename, "/dev/null");
+  m.ifname = is_stream_of_srun(p.input_filename) ? "/dev/null" : async_file(p.input_filename, "/dev/null");
   m.ofname = async_file(p.output_filename, "slurm-%J.out");
   m.efname = async_file(p.error_filename, m.ofname);
 }
@@ -102,11 +103,11 @@ Result<std::string> async_parameters(const state::ClusterState& state, const con
   if (!request.launch_params || request.launch_params->pty || request.flags & model::step_flag::interactive)
     return fail(Errc::not_supported, "an asynchronous step cannot be interactive");
   wire::LaunchParams p = *request.launch_params;
-  if (std::ranges::any_of(std::array{p.input_filename, p.output_filename, p.error_filename}, is_stream_of_srun))
-    return fail(Errc::not_supported, "with --async, --input, --output and --error must name files");
+  if (is_stream_of_srun(p.output_filename) || is_stream_of_srun(p.error_filename))
+    return fail(Errc::not_supported, "with --async, --output and --error must name files");
   if (p.mpi_plugin_name.empty()) p.mpi_plugin_name = config.mpi_default;
-  if (!p.mpi_plugin_name.empty() && !p.mpi_plugin_name.ends_with("none") && !p.mpi_plugin_name.contains("pmix"))
-    return fail(Errc::not_supported, "--async needs --mpi=none or --mpi=pmix");
+  if (!p.mpi_plugin_name.empty() && !p.mpi_plugin_name.ends_with("none"))
+    return fail(Errc::not_supported, "--async needs --mpi=none");
   FLURM_TRY_VOID(model::check_command(p.argv, p.env, p.spank_job_env));
   std::string encoded = codec::pack(p, kAsyncLayout);
   FLURM_TRY_VOID(model::check_length("step command and environment", encoded, 8 * model::kTextBytesMax));
@@ -115,7 +116,7 @@ Result<std::string> async_parameters(const state::ClusterState& state, const con
 
 Result<wire::LaunchTasks> async_launch(const state::ClusterState& state, const conf::Config& config,
                                        const model::Job& job, const model::Step& step) {
-  constexpr std::uint32_t kMpiNone = 101, kMpiPmix = 107;
+  constexpr std::uint32_t kMpiNone = 101;
   constexpr std::uint16_t kUnits = cpu_bind_to_threads | cpu_bind_to_cores | cpu_bind_to_sockets | cpu_bind_to_ldoms;
   FLURM_TRY(const auto p, codec::unpack<wire::LaunchParams>(step.request->launch.str(), kAsyncLayout));
   const wire::JobStepCreateResponse created = step_created(state, config, job, step);
@@ -125,7 +126,7 @@ Result<wire::LaunchTasks> async_launch(const state::ClusterState& state, const c
     m.cpu_bind_type |= created.def_cpu_bind_type & (kUnits | cpu_bind_none);
   m.step_id = created.step_id;
   m.flags = async_flags(p, step.request->flags);
-  m.mpi_plugin_id = p.mpi_plugin_name.contains("pmix") ? kMpiPmix : kMpiNone;
+  m.mpi_plugin_id = kMpiNone;
   m.oom_kill_step = p.oom_kill_step == kNoVal16 ? (config.task_plugin_param & kOomKillStep) != 0 : p.oom_kill_step == 1;
   m.complete_nodelist = step.nodes;
   m.ntasks = step.placement->num_tasks;

@@ -103,5 +103,56 @@ TEST(Configured, disable_remote_singleton) {
   }
 }
 
+// The tests that support.tsv names for these keys start from the settings, not from the text.
+TEST(Configured, priority_keys_reach_the_settings) {
+  const ConfiguredWorld w(
+      "\nPriorityType=priority/"
+      "multifactor\nPriorityDecayHalfLife=2\nPriorityUsageResetPeriod=WEEKLY\nFairShareDampeningFactor="
+      "4\nPriorityCalcPeriod=3\nPriorityMaxAge=10\nPriorityWeightAge=7\nPriorityFavorSmall=yes");
+  const model::PriorityRule& r = w.state.settings.priority;
+  EXPECT_EQ(fmt::format("{} {} {} {} {} {} {}", r.half_life_s, r.usage_reset, r.damping, r.calc_period_s, r.max_age_s,
+                        r.age, r.favor_small),
+            "120 3 4 180 600 7 true");
+  namespace flag = model::priority_flag;
+  for (const auto& [name, bit] : std::map<std::string, int>{{"ACCRUE_ALWAYS", flag::accrue_always},
+                                                            {"DEPTH_OBLIVIOUS", flag::depth_oblivious},
+                                                            {"NO_NORMAL_PART", flag::no_normal_partition},
+                                                            {"NO_NORMAL_QOS", flag::no_normal_qos},
+                                                            {"NO_NORMAL_TRES", flag::no_normal_tres},
+                                                            {"SMALL_RELATIVE_TO_TIME", flag::size_relative}})
+    EXPECT_EQ(ConfiguredWorld("\nPriorityFlags=" + name).state.settings.priority.flags & ~flag::fair_tree, bit) << name;
+}
+
+TEST(Configured, scheduling_keys_reach_the_settings) {
+  const ConfiguredWorld w(
+      "\nSchedulerParameters=assoc_limit_stop,ignore_prefer_validation,requeue_on_resume_failure\nTopologyParam="
+      "TopoOptional\nAccountingStorageType=accounting_storage/"
+      "slurmdbd\nAccountingStorageEnforce=safe\nSlurmctldParameters=allow_user_triggers,disable_triggers\nMaxJobId="
+      "50000\nMaxDBDMsgs=12345\nPreemptExemptTime=2\nSchedulerTimeSlice=7\nBatchStartTimeout=33");
+  const model::Settings& s = w.state.settings;
+  EXPECT_TRUE(w.config.sched_params.assoc_limit_stop && s.ignore_prefer_validation && s.power.requeue_on_failure);
+  EXPECT_TRUE(s.topology_optional && (s.enforce & model::enforce_flag::safe) != 0);
+  EXPECT_TRUE(w.config.slurmctld_params.allow_user_triggers && w.config.slurmctld_params.disable_triggers);
+  EXPECT_EQ(fmt::format("{} {} {} {} {}", s.max_job_id, s.reports_max, s.preempt.exempt_s, s.preempt.time_slice_s,
+                        s.batch_start_timeout_s),
+            "50000 12345 120 7 33");
+  for (const char* lines :
+       {"\nPreemptParameters=youngest_first,send_user_signal",
+        "\nSchedulerParameters=preempt_youngest_first\nSlurmctldParameters=preempt_send_user_signal"}) {
+    const model::PreemptRule rule = ConfiguredWorld(lines).state.settings.preempt;
+    EXPECT_TRUE(rule.youngest_first && rule.send_user_signal) << lines;
+  }
+}
+
+TEST(Configured, batch_start_timeout) {
+  ConfiguredWorld w("\nBatchStartTimeout=90");
+  const JobId id = w.running();
+  for (const bool is_kept : {true, false}) {
+    w.now = w.now + 60;
+    w.run(state::RegisterNode{.name = "n1", .config_overrides = true});
+    EXPECT_EQ(w.at(id).state.running(), is_kept);
+  }
+}
+
 }  // namespace
 }  // namespace flurm::ctld

@@ -22,11 +22,12 @@ std::vector<rpc::Address> parse_servers(std::string_view servers) {
     const auto comma = servers.find(',');
     const std::string_view server = servers.substr(0, comma);
     servers = comma == std::string_view::npos ? std::string_view{} : servers.substr(comma + 1);
-    const auto colon = server.rfind(':');
+    const auto colon = server.ends_with(']') ? std::string_view::npos : server.rfind(':');
     rpc::Address address{std::string(server.substr(0, colon)), kControllerPort};
     if (colon != std::string_view::npos) {
       std::from_chars(server.data() + colon + 1, server.data() + server.size(), address.port);
     }
+    if (address.host.starts_with('[')) address.host = address.host.substr(1, address.host.size() - 2);
     if (!address.host.empty()) addresses.push_back(std::move(address));
   }
   return addresses;

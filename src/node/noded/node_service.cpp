@@ -43,6 +43,18 @@ AdoptedStep::Ptr adopted_step(const JobTable& jobs, JobId job_id, std::uint32_t 
   return job && job->steps.contains(step_id) ? AdoptedStep::of(job->steps[step_id]) : nullptr;
 }
 
+/// The components of a heterogeneous step are addressed by their leader's job ID. srun supplies that ID, so it counts
+/// only among the steps of user `uid`.
+StepLink::Ptr mpi_step(const JobTable& jobs, std::uint32_t job_id, std::uint32_t step_id, std::uint32_t uid) {
+  if (const NodeJobPtr job = jobs.find(job_id); job && job->steps.contains(step_id)) return job->steps[step_id];
+  for (const auto& [id, job] : jobs.all()) {
+    const auto step = job->steps.find(step_id);
+    if (step != job->steps.end() && step->second->state().mpi_job_id == job_id && job->facts.uid == uid)
+      return step->second;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 NodeService::NodeService(NodeContext& node, std::string version, NodeActions actions)
@@ -319,9 +331,7 @@ io::Task<Reply> NodeService::launch_prolog(Request request) {
 io::Task<Reply> NodeService::end_job(Request request) {
   if (!request.is<wire::KillJob>()) co_return Reply::rc(Errc::einval, request.version());
   if (request.type() == MsgType::REQUEST_TERMINATE_JOB) files_.forget(request.as<wire::KillJob>().step_id.job_id.v);
-  wire::KillJob order = request.as<wire::KillJob>();
-  note_version(order.cred, request.version());
-  auto ending = terminator_.end_job(request.type(), std::move(order));
+  auto ending = terminator_.end_job(request.type(), request.as<wire::KillJob>());
   const Errc rc = co_await ending;
   co_return Reply::rc(rc, request.version());
 }
@@ -383,24 +393,23 @@ io::Task<Reply> NodeService::file_block(Request request) {
 }
 
 /// For the process manager of a step, which Slurm names by its socket's path: "<spool>/sock.pmi2.<job>.<step>". Our own
-/// nodes call PMIx's the same, Slurm's "stepd.slurm.pmix.<job>.<step>".
+/// nodes call PMIx's the same, with ".<uid>" in a heterogeneous job; Slurm's "stepd.slurm.pmix.<job>.<step>".
 io::Task<Reply> NodeService::forward_data(Request request) {
   const std::uint16_t version = request.version();
   if (!request.is<wire::ForwardData>()) co_return Reply::rc(Errc::einval, version);
   const auto& message = request.as<wire::ForwardData>();
-  unsigned job_id = 0, step_id = 0;
+  const std::uint32_t sender = request.identity.uid;
+  unsigned job_id = 0, step_id = 0, owner = sender;
   const std::string name = message.address.substr(message.address.rfind('/') + 1);
   const bool slurm_pmix = std::sscanf(name.c_str(), "stepd.slurm.pmix.%u.%u", &job_id, &step_id) == 2;
-  if (!slurm_pmix && std::sscanf(name.c_str(), "sock.pmi2.%u.%u", &job_id, &step_id) != 2) {
+  if (!slurm_pmix && std::sscanf(name.c_str(), "sock.pmi2.%u.%u.%u", &job_id, &step_id, &owner) < 2) {
     co_return Reply::rc(Errc::einval, version);
   }
-  NodeJobPtr job = node_.jobs.find(job_id);
-  const auto it = job ? job->steps.find(step_id) : decltype(job->steps.end()){};
-  if (!job || it == job->steps.end()) co_return Reply::rc(Errc::invalid_job_id, version);
-  if (request.identity.uid != job->facts.uid && !node_.may_command(request.identity.uid)) {
+  const StepLink::Ptr link = mpi_step(node_.jobs, job_id, step_id, owner);
+  if (!link) co_return Reply::rc(Errc::invalid_job_id, version);
+  if (const std::uint32_t user = node_.may_command(sender) ? owner : sender;
+      user != link->state().uid && !node_.may_command(user))
     co_return Reply::rc(Errc::eperm, version);
-  }
-  StepLink::Ptr link = it->second;
   FLURM_TRACE("noded.mpi_data", {"job_id", job_id}, {"step", step_id}, {"bytes", message.data.size()});
   if (const auto adopted = AdoptedStep::of(link)) {
     auto handing = adopted->take_data(name, request.identity.uid, message.data);

@@ -180,6 +180,10 @@ TEST_F(NodeServiceTest, credentials_are_judged) {
 TEST_F(NodeServiceTest, a_launch_after_the_order_to_end_is_refused) {
   EXPECT_EQ(rc(MsgType::REQUEST_TERMINATE_JOB, end(7, io::now() + 5)), Errc::kill_job_already_complete);
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "exit 0")), Errc::node_credential_revoked);
+  wire::BatchJobLaunch later = launch(7, "exit 0");
+  later.cred.ctime = io::now() + 60;
+  EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, later), Errc::success);
+  hear(MsgType::REQUEST_COMPLETE_BATCH_SCRIPT);
 }
 
 TEST_F(NodeServiceTest, who_may_command) {

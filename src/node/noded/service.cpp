@@ -24,6 +24,7 @@
 #include "daemon/signals.hpp"
 #include "exec/program.hpp"
 #include "io/clock.hpp"
+#include "io/host_address.hpp"
 #include "io/successor.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -344,6 +345,7 @@ Result<void> run_service(const ServiceOptions& options) {
   if (access(node.supervisor_program.c_str(), X_OK) != 0) {
     return fail(Errc::io, "{}: {}", node.supervisor_program, std::strerror(errno));
   }
+  io::prefer_ipv6(setup.config.comm_params.disable_ipv4);
   FLURM_TRY(const std::string host, setup.config.comm_params.no_in_addr_any ? daemon::host_address() : "");
   daemon::Needs needs{.program = "flurmnd",
                       .user = auth::this_user(),

@@ -13,6 +13,7 @@ struct Letter {
     result,        ///< of a fence, to all others
     wanted,        ///< what `task` has published, as request `number`
     found,         ///< the answer: `status` and `data`
+    aborted,       ///< by `task` of another component, with `status`
   };
   Kind kind{};
   std::string fence;         ///< names the tasks that take part

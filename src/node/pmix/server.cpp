@@ -145,8 +145,8 @@ struct Callbacks {
   }
   static pmix_status_t aborted(const pmix_proc_t* proc, void*, int status, const char text[], pmix_proc_t[],
                                std::size_t, pmix_op_cbfunc_t, void*) {
-    the_server->send(StepFrame::pmix_abort,
-                     exec::PmixAbort{.task = proc->rank, .status = status, .text = text ? text : ""});
+    const std::lock_guard lock(the_server->mutex_);
+    the_server->abort_step({.task = proc->rank, .status = status, .text = text ? text : ""});
     return PMIX_OPERATION_SUCCEEDED;
   }
   static pmix_status_t fence(const pmix_proc_t procs[], std::size_t count, const pmix_info_t[], std::size_t, char* data,
@@ -175,6 +175,7 @@ int Server::run() {
   exec::StepFrameReader reader(exec::kLinkFrameMax);
   bool serving = false;
   while (true) {
+    if (step_.fence_timeout_s != 0) wait_and_time_fences();
     std::array<char, 65536> buffer;
     const ssize_t n = read(socket_, buffer.data(), buffer.size());
     if (n < 0 && errno == EINTR) continue;
@@ -207,7 +208,11 @@ int Server::run() {
 
 Result<void> Server::start(const exec::PmixSetup& setup) {
   step_ = setup.step;
-  node_rank_ = setup.node_rank;
+  node_rank_ = step_.own_node != kNoVal32 ? step_.own_node : setup.node_rank;
+  for (const std::string& entry : step_.env) {
+    const std::size_t equals = entry.find('=');
+    setenv(entry.substr(0, equals).c_str(), entry.substr(equals + 1).c_str(), 1);
+  }
   if (node_rank_ >= step_.nodes.size())
     return fail(Errc::einval, "PMIx: node rank {} is not part of the step", node_rank_);
   for (std::uint32_t node = 0; node < step_.nodes.size(); ++node) {
@@ -219,7 +224,7 @@ Result<void> Server::start(const exec::PmixSetup& setup) {
   fences_ =
       std::make_unique<Fences>(node_rank_, [this](std::uint32_t node, Letter letter) { send_letter(node, letter); });
 
-  std::string directory = "/tmp/flurm-pmix.XXXXXX";
+  std::string directory = step_.tmp_directory + "/flurm-pmix.XXXXXX";
   if (!mkdtemp(directory.data())) return fail(Errc::io, "{}: {}", directory, std::strerror(errno));
   directory_ = directory;
   pmix_server_module_t module{};
@@ -269,7 +274,7 @@ Result<void> Server::describe_step() {
     for (const std::uint32_t task : step_.nodes[node].tasks) {
       Infos about;
       about.add_rank(PMIX_RANK, task);
-      about.add(PMIX_APPNUM, std::uint32_t{0});
+      about.add(PMIX_APPNUM, step_.nodes[node].component);
       about.add_rank(PMIX_APPLDR, 0);
       about.add_rank(PMIX_GLOBAL_RANK, task);
       about.add_rank(PMIX_APP_RANK, task);
@@ -323,7 +328,31 @@ void Server::fence(const pmix_proc* tasks, std::size_t count, std::string data, 
   nodes.insert(node_rank_);
   const std::lock_guard lock(mutex_);
   fences_->enter(fmt::format("{}", fmt::join(ranks, ",")), {nodes.begin(), nodes.end()}, std::move(data),
-                 std::move(done));
+                 [this, entry = fence_starts_.insert(Clock::now()), done = std::move(done)](std::string all) mutable {
+                   fence_starts_.erase(entry);
+                   done(std::move(all));
+                 });
+}
+
+/// Each component of a heterogeneous step is a step of its own, which one of its nodes must cancel.
+void Server::abort_step(const exec::PmixAbort& why) {
+  std::set<std::uint32_t> informed{step_.nodes[node_rank_].component};
+  for (std::uint32_t node = 0; node < step_.nodes.size(); ++node)
+    if (informed.insert(step_.nodes[node].component).second)
+      send_letter(node, {.kind = Letter::Kind::aborted, .task = why.task, .status = why.status, .data = why.text});
+  send(StepFrame::pmix_abort, why);
+}
+
+/// Returns when the socket is readable, or after it has aborted the step because of PMIxTimeout.
+void Server::wait_and_time_fences() {
+  for (pollfd readable{socket_, POLLIN, 0}; poll(&readable, 1, 1000) <= 0;) {
+    const std::lock_guard lock(mutex_);
+    if (fence_starts_.empty() || Clock::now() - *fence_starts_.begin() < std::chrono::seconds(step_.fence_timeout_s))
+      continue;
+    const std::string text =
+        fmt::format("a fence did not complete within PMIxTimeout={} s", std::exchange(step_.fence_timeout_s, 0));
+    return abort_step({.task = kNoVal32, .status = 1, .text = text});
+  }
 }
 
 bool Server::find(std::uint32_t task, Found found) {
@@ -344,6 +373,9 @@ void Server::take(const exec::StepParcel& parcel) {
       return fences_->take(parcel.from, std::move(*letter));
     case Letter::Kind::wanted:
       return answer(parcel.from, letter->number, letter->task);
+    case Letter::Kind::aborted:
+      return send(StepFrame::pmix_abort,
+                  exec::PmixAbort{.task = letter->task, .status = letter->status, .text = letter->data});
     case Letter::Kind::found:
       if (auto found = wanted_.extract(letter->number)) found.mapped()(letter->status, std::move(letter->data));
       return;

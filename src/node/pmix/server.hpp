@@ -1,9 +1,11 @@
 // pmix/server.hpp — OpenPMIx's server library for the tasks of one node, and the socket to the step's supervisor.
 #pragma once
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,11 +30,15 @@ class Server {
 
  private:
   friend struct Callbacks;
+  using Clock = std::chrono::steady_clock;
   using Found = std::move_only_function<void(std::int32_t status, std::string data)>;
 
   Result<void> start(const exec::PmixSetup& setup);
   Result<void> describe_step();
   Result<void> expect_tasks(exec::PmixReady& ready);
+  void wait_and_time_fences();
+  /// Needs `mutex_`.
+  void abort_step(const exec::PmixAbort& why);
   void take(const exec::StepParcel& parcel);
   void answer(std::uint32_t node, std::uint64_t number, std::uint32_t task);
   void send_letter(std::uint32_t node, const Letter& letter);
@@ -51,6 +57,7 @@ class Server {
 
   std::mutex mutex_, writing_;
   std::unique_ptr<Fences> fences_;
+  std::multiset<Clock::time_point> fence_starts_;  ///< of those that are not complete
   std::map<std::uint32_t, std::uint64_t> sent_;  ///< parcels to each node
   std::uint64_t requests_ = 0;
   std::map<std::uint64_t, Found> wanted_;

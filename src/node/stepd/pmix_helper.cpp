@@ -22,8 +22,8 @@ constexpr std::size_t kOutgoingMax = 16u << 20;
 
 }  // namespace
 
-Result<PmixHelper> PmixHelper::start(const exec::StepLaunch& launch, const OomShield& shield) {
-  FLURM_TRY(Helper started, start_helper(kPmixProgram, launch.user, shield));
+Result<PmixHelper> PmixHelper::start(const exec::StepLaunch& launch, const OomShield& shield, int mount_namespace) {
+  FLURM_TRY(Helper started, start_helper(kPmixProgram, launch.user, shield, mount_namespace));
   PmixHelper helper(std::move(started));
   const exec::PmixSetup setup{.step = *launch.pmix, .node_rank = launch.node_rank};
   const std::string bytes = exec::step_frame(StepFrame::pmix_setup, codec::pack(setup, exec::kStepProtocol));

@@ -25,7 +25,7 @@ class PmixHelper {
  public:
   /// Starts it and waits until it serves; launch.pmix is set. Errors: node_fork_failed, node_execve_failed; what it
   /// says is in the text.
-  static Result<PmixHelper> start(const exec::StepLaunch& launch, const OomShield& shield);
+  static Result<PmixHelper> start(const exec::StepLaunch& launch, const OomShield& shield, int mount_namespace);
 
   /// For the task's environment. local_id: below the number of this node's tasks.
   const std::vector<std::string>& env(std::size_t local_id) const { return tasks_[local_id].env; }

@@ -236,7 +236,7 @@ void Supervisor::reap() {
     for (Task& task : tasks_) {
       if (task.pid != pid) continue;
       measure_ended(task, used);
-      task_ended(task, status);
+      parent_exited(task, status);
     }
     if (pid == epilog_pid_) {
       epilog_pid_ = 0;
@@ -245,6 +245,7 @@ void Supervisor::reap() {
       next_epilog();
     }
   }
+  end_childless_tasks();
   check_oom_kill_step();
 }
 
@@ -335,6 +336,7 @@ exec::StepState Supervisor::state() const {
   state.node_above = launch_.node_above;
   state.profile_interval_s = launch_.profile_interval_s;
   state.sluid = launch_.sluid;
+  state.mpi_job_id = launch_.mpi_job_id;
   if (launch_.cgroup) state.cgroup = launch_.cgroup->path;
   state.clients = clients_;
   state.launch_told = launch_told_;
@@ -469,6 +471,7 @@ void Supervisor::give_up() {
     if (!task.lives()) continue;
     task.pid = 0;
     task.started_by = nullptr;
+    task.parent_status.reset();
     task.state.exited = true;
     task.state.wait_status = SIGKILL;
   }

@@ -76,8 +76,9 @@ class Supervisor {
     std::uint64_t clocked_us = 0;    ///< of CPU time, for which `cycles` were counted
     double cycles = 0;               ///< microseconds times frequency
     unsigned last_cpu = 0;           ///< of one that has ended
+    std::optional<int> parent_status;  ///< --wait-for-children: it has exited, but some of its children have not
 
-    bool lives() const { return pid > 0 || started_by != nullptr; }
+    bool lives() const { return pid > 0 || started_by != nullptr || parent_status; }
   };
 
   // Lifecycle (supervisor.cpp)
@@ -137,6 +138,8 @@ class Supervisor {
   void meet_sibling(const Task& first, const exec::TaskReport& report);
   void end_reports(Task& task);
   void streams_are_open(Task& task);
+  void parent_exited(Task& task, int wait_status);
+  void end_childless_tasks();
   void task_ended(Task& task, int wait_status);
   void next_epilog();
   void fail_launch(std::int32_t rc);

@@ -51,6 +51,8 @@ Result<void> Supervisor::confine() {
   }
   tracker_ = std::move(*tracker);
   if (!note.empty()) log_line(note);
+  if (launch_.wait_for_children != exec::WaitForChildren::no && !tracker_->separates_tasks())
+    return fail(Errc::not_supported, "--wait-for-children needs cgroups");
   check_oom_kill_step();
   return {};
 }

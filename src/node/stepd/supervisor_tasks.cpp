@@ -79,7 +79,7 @@ Result<void> Supervisor::start_tasks() {
   std::vector<exec::TaskSpec> specs(tasks_.size());
   std::vector<exec::Fd> theirs;  // the tasks' ends, which only they keep
   if (launch_.pmix) {
-    FLURM_TRY(PmixHelper helper, PmixHelper::start(launch_, oom_shield_));
+    FLURM_TRY(PmixHelper helper, PmixHelper::start(launch_, oom_shield_, space_.get()));
     pmix_.emplace(std::move(helper));
     tracker_->leave_out(pmix_->pid());
   }
@@ -223,6 +223,8 @@ Result<int> Supervisor::labelled_file(const std::string& path) {
   const std::uint64_t now = monotonic_ms();
   if (labelled_files_.empty()) files_open_by_ms_ = now + kOpenFilesMs;
   const auto left_ms = static_cast<int>(std::min(files_open_by_ms_ - std::min(files_open_by_ms_, now), kOpenFileMs));
+  const exec::InJobSpace inside(space_.get());
+  if (inside.failed()) return fail(Errc::node_io_error, "cannot enter the job's mount namespace to open {}", path);
   FLURM_TRY(exec::Fd file, exec::open_as_user(launch_.user, path, launch_.append, launch_.umask, left_ms));
   unsigned width = 1;
   for (std::size_t rest = tasks_.size() - 1; (rest /= 10) > 0;) ++width;
@@ -272,7 +274,10 @@ void Supervisor::handle_pmix() {
   }
   const auto abort = pmix_->take_abort();
   if (!abort) return;
-  log_line(fmt::format("task {} aborted the step: status {}: {}", abort->task, abort->status, abort->text));
+  if (abort->task == kNoVal32)
+    tell_user("PMIx: " + abort->text);
+  else
+    log_line(fmt::format("task {} aborted the step: status {}: {}", abort->task, abort->status, abort->text));
   tell_abort(*abort);
   kill_wanted_ = true;
   tell_daemons();
@@ -368,6 +373,22 @@ void Supervisor::streams_are_open(Task& task) {
 
 // --- end ----------------------------------------------------------------------------------------------------------
 
+void Supervisor::parent_exited(Task& task, int wait_status) {
+  using enum exec::WaitForChildren;
+  const exec::WaitForChildren waits = launch_.wait_for_children;
+  if (waits == no || (waits == after_success && wait_status != 0)) return task_ended(task, wait_status);
+  take_reports(task);
+  task.pid = 0;
+  task.parent_status = wait_status;
+}
+
+/// A task's last process is an orphan, so this process reaps it and needs no polling.
+void Supervisor::end_childless_tasks() {
+  for (std::size_t i = 0; i < tasks_.size(); ++i)
+    if (tasks_[i].parent_status && (everyone_gone_ || !tracker_->has_processes(i)))
+      task_ended(tasks_[i], *std::exchange(tasks_[i].parent_status, std::nullopt));
+}
+
 void Supervisor::task_ended(Task& task, int wait_status) {
   take_reports(task);  // what it said before it ended
   if (task.report) end_reports(task);
@@ -380,7 +401,7 @@ void Supervisor::task_ended(Task& task, int wait_status) {
     tell_daemons();
   epilogs_due_.push_back(static_cast<std::size_t>(&task - tasks_.data()));
   if (epilog_pid_ == 0) next_epilog();
-  const bool last = std::ranges::all_of(tasks_, [](const Task& each) { return each.pid == 0; });
+  const bool last = std::ranges::all_of(tasks_, [](const Task& each) { return each.pid == 0 && !each.parent_status; });
   if (last) {
     stage_ = StepStage::ending;
   } else if (exits_told_at_ms_ == 0) {
@@ -407,7 +428,9 @@ void Supervisor::next_epilog() {
       exec::Environment env(launch_.env);
       env.merge(launch_.tasks[at].env);
       env.set("SLURM_SCRIPT_CONTEXT", "epilog_task");
-      auto pid = oom_shield_.without([&] {
+      auto pid = oom_shield_.without([&]() -> Result<pid_t> {
+        const exec::InJobSpace inside(space_.get());
+        if (inside.failed()) return fail(Errc::io, "cannot enter the job's mount namespace to run {}", program);
         return exec::start_as_user(launch_.user, program, std::move(env), launch_.work_dir, *tracker_,
                                    tasks_[at].stderr_file ? tasks_[at].stderr_file->fd() : -1);
       });

@@ -5,6 +5,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include "auth/sha3.hpp"
 #include "auth/web_tokens.hpp"
 #include "base/debug_flags.hpp"
 #include "wire/k12.hpp"
@@ -70,7 +71,8 @@ Result<void> authenticate(Message& message, const auth::Authenticator& authentic
   bool acceptable = decoded.validity == auth::Validity::good ||
                     (decoded.validity == auth::Validity::replayed && options.accept_replayed);
   if (!acceptable) return fail(Errc::protocol_authentication, "{}", auth::validity_text(decoded.validity));
-  if (!wire::body_hash_matches(decoded.payload, message.type(), message.body(), message.version())) {
+  if (!auth::sha3_matches(decoded.payload, message.type(), message.body()) &&
+      !wire::body_hash_matches(decoded.payload, message.type(), message.body(), message.version())) {
     return fail(Errc::protocol_authentication, "the credential does not match the message");
   }
   message.identity = {decoded.uid, decoded.gid};

@@ -18,6 +18,8 @@
 #include <fstream>
 #include <set>
 
+#include "io/host_address.hpp"
+
 namespace flurm::daemon {
 namespace {
 
@@ -121,20 +123,11 @@ Result<void> check_port(const std::string& host, std::uint16_t port) {
 }
 
 Result<std::string> host_address() {
-  std::array<char, NI_MAXHOST> name{}, address{};
+  std::array<char, NI_MAXHOST> name{};
   gethostname(name.data(), name.size() - 1);
-  int error = 0;
-  for (const int family : {AF_INET, AF_INET6}) {
-    const addrinfo hints{.ai_family = family};
-    addrinfo* found = nullptr;
-    error = getaddrinfo(name.data(), nullptr, &hints, &found);
-    if (error != 0) continue;
-    error = getnameinfo(found->ai_addr, found->ai_addrlen, address.data(), NI_MAXHOST, nullptr, 0, NI_NUMERICHOST);
-    freeaddrinfo(found);
-    if (error == 0) return address.data();
-  }
-  return fail(Errc::io, "CommunicationParameters: cannot resolve this host's name {}: {}", name.data(),
-              gai_strerror(error));
+  auto address = io::numeric_address(name.data());
+  if (!address) return fail(Errc::io, "CommunicationParameters: {}", address.error().text);
+  return address;
 }
 
 }  // namespace flurm::daemon

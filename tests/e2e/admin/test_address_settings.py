@@ -3,6 +3,7 @@
 import ctypes
 import os
 import pathlib
+import re
 import socket
 import struct
 import subprocess
@@ -25,7 +26,8 @@ def setUpModule():
         raise unittest.SkipTest("needs a UTS namespace")
     socket.sethostname("head")
     namespaces.private_directory("/etc")
-    for name, text in (("hosts", "127.0.0.1 localhost\n127.0.0.5 head\n"), ("resolv.conf", "nameserver 127.0.0.1\n")):
+    hosts = "127.0.0.1 localhost\n127.0.0.5 head\n127.0.0.6 both\n::1 both\n"
+    for name, text in (("hosts", hosts), ("resolv.conf", "nameserver 127.0.0.1\n")):
         pathlib.Path("/etc", name).unlink(missing_ok=True)
         pathlib.Path("/etc", name).write_text(text)
     pathlib.Path("/etc/slurm/slurm.conf").unlink(missing_ok=True)
@@ -59,6 +61,21 @@ class Addresses(unittest.TestCase):
             with socket.create_connection(("head", c.port), 60) as connection:
                 connection.sendall(b"GET /livez HTTP/1.1\r\n\r\n")
                 self.assertNotIn(b"HTTP", connection.recv(100))
+
+    def test_ipv6(self):
+        # Without another address than ::1, Slurm's commands resolve no name to IPv6.
+        subprocess.run(["ip", "address", "add", "fd00::1", "dev", "lo"], check=True)
+        self.addCleanup(subprocess.run, ["ip", "address", "del", "fd00::1/128", "dev", "lo"])
+        with Addressed("SlurmctldHost=head(both)", "CommunicationParameters=EnableIPv6,DisableIPv4",
+                       "SlurmctldParameters=enable_configless", "DebugFlags=WorkQueue",
+                       node="NodeHostname=head NodeAddr=both") as c:
+            c.stop("n1")
+            c.run("mount", "--mkdir", "-t", "tmpfs", "none", "/run/slurm")
+            c.start("n1", f"--conf-server=[::1]:{c.port}", f"--authinfo=socket={c.dir}/munge/socket")
+            c.wait_end(c.submit("-oout", script="srun printenv SLURM_LAUNCH_NODE_IPADDR"), 60)
+            self.assertEqual(c.read("out"), "::1\n")
+            for daemon in "slurmctld", "n1":
+                self.assertEqual(set(re.findall(r"peer=\"?(\S+):", c.log(daemon))), {"[::1]"})
 
     def test_old_names_of_slurmctld_host(self):
         c = Addressed("ControlMachine=head", "ControlAddr=127.0.0.6", "BackupController=b", "BackupAddr=127.0.0.7")

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import signal
 import time
 import unittest
@@ -12,7 +13,7 @@ from harness.accounted import Accounted
 from harness.cloud import Cloud
 from harness.cluster import Cluster, wait_for
 from harness.configured import Configured
-from harness.slurm_site import main
+from harness.slurm_site import main, overridden
 
 POWER = ("SuspendProgram={etc}/off", "ResumeProgram=/bin/true", "SlurmctldParameters=power_save_interval=1")
 OFF = {"off": "echo $1 >>off"}
@@ -84,6 +85,29 @@ class Controller(unittest.TestCase):
             c.run("scontrol", "update", "reservation=r", "endtime=now+2")
             c.wait_end(c.submit("--begin=now+4"), 60)
             self.assertEqual(c.state(job), "RUNNING")
+
+    @mock.patch.dict(os.environ, FLURM_RAFT_ELECTION_TIMEOUT="6000", FLURM_RAFT_HEARTBEAT_INTERVAL="3000")
+    def test_heartbeat_interval(self):
+        """By default, the leader would send something every 50 ms."""
+        with Cluster(1, controllers=3) as c:
+            port = re.search(r"ControllerPort=(\d+)", pathlib.Path(c.dir, "etc/flurm.conf").read_text())[1]
+
+            def quiet_ms():
+                return min(map(int, re.findall(r"lastrcv:(\d+)", c.run("ss", "-ti", "sport", port))), default=0)
+            wait_for(lambda: quiet_ms() > 500, 60, "a pause between heartbeats")
+
+    def test_sack(self):
+        with Configured() as c:
+            c.write("slurm.key", "k" * 32, secret=True)
+            c.run("mount", "-t", "tmpfs", "none", "/run")
+            tokens = "AuthType=auth/slurm\nCredType=cred/slurm\nDebugFlags=Sack\nAuthInfo="
+            for starts, (option, serves) in enumerate((("disable_sack", False), ("cred_expire=60", True)), 1):
+                c.stop("n1")
+                c.write("slurm.conf", overridden(pathlib.Path(c.conf).read_text(), tokens + option))
+                c.start("n1")
+                wait_for(lambda: c.log("n1").count(" noded.started ") > starts, 60, "the start")
+                self.assertEqual(" sack.serves " in c.log("n1"), serves)
+                self.assertEqual(c.try_run("test", "-S", "/run/slurm/sack.socket").returncode == 0, serves)
 
     @mock.patch.dict(os.environ, FLURM_RAFT_ELECTION_TIMEOUT="10000")
     def test_no_election_within_the_timeout(self):

@@ -29,15 +29,14 @@ class Warnings(unittest.TestCase):
                 ("slurm.conf", "PartitionName=p Colour=red", "Colour: is ignored"),
                 ("slurm.conf", "DefRuntimePlugin=runtime/oci", "DefRuntimePlugin: is not implemented"),
                 ("slurm.conf", "LaunchParameters=test_exec,new=1", "LaunchParameters: new is ignored"),
-                ("slurm.conf", "TaskPluginParam=SlurmdSpecOverride", "TaskPluginParam: SlurmdSpecOverride is not impl"),
+                ("slurm.conf", "TopologyParam=RouteTree", "TopologyParam: RouteTree is not impl"),
                 ("slurm.conf", "SchedulerParameters=max_array_tasks=x",
                  "SchedulerParameters: max_array_tasks is ignored"),
                 ("flurm.conf", "ConfigFile=/a", "ConfigFile: is not implemented"),
                 ("flurm.conf", "RaftElectionTimeout=100-900", "RaftElectionTimeout: the maximum is always twice"),
                 ("gres.conf", "AutoDetect=rsmi", "AutoDetect: rsmi is not implemented"),
-                ("mpi.conf", "PMIxEnv=A=1", "PMIxEnv: is not implemented"),
-                ("job_container.conf", "CloneNSScript=/a", "CloneNSScript: is not implemented"),
-                ("namespace.yaml", "defaults: {dir_confs: [{path: /a, tmpfs: true}]}", "dir_confs: tmpfs is not impl"),
+                ("mpi.conf", "PMIxDebug=1", "PMIxDebug: is not implemented"),
+                ("namespace.yaml", "defaults: {clone_ns_flags: [CLONE_NEWPID]}", "clone_ns_flags: CLONE_NEWPID is not"),
                 *((name + ".conf", "New=1", "New: is ignored") for name in (
                     "slurmdbd", "cgroup", "gres", "topology", "helpers", "burst_buffer", "job_container"))):
             for output in self.check(name, text):
@@ -56,10 +55,10 @@ class Warnings(unittest.TestCase):
                 self.assertIn("cgroup.conf:1: warning: New: is ignored", c.log(daemon))
 
     def test_migrate_check(self):
-        with Configured("JobSubmitPlugins=throttle", controller="slurmctld", files={"mpi.conf": "PMIxEnv=A=1\n"}) as c:
+        with Configured("JobSubmitPlugins=throttle", controller="slurmctld", files={"mpi.conf": "PMIxDebug=1\n"}) as c:
             output = c.try_migrate("check").stdout
             self.assertRegex(output, "PROBLEM.*throttle is not implemented")
-            self.assertRegex(output, "(?m)^(?!.*PROBLEM).*PMIxEnv: is not implemented")
+            self.assertRegex(output, "(?m)^(?!.*PROBLEM).*PMIxDebug: is not implemented")
 
 
 if __name__ == "__main__":

@@ -88,6 +88,8 @@ class Federation(unittest.TestCase):
         job = self.running_at_b()
         rows = self.a.run("squeue", "--federation", "-hOjobid,cluster,state", user=USER).splitlines()
         self.assertEqual([row.split() for row in rows if job in row], [[job, "b", "RUNNING"]])
+        if self.a.programs.get("slurmctld") == "flurmctld":
+            self.assertIn(" federation.sent ", self.a.log("slurmctld"))
         self.a.run("scontrol", "suspend", job)
         self.b.wait_record(job, JobState="SUSPENDED")
         self.c.run("scontrol", "resume", job)

@@ -100,6 +100,63 @@ class Placement(unittest.TestCase):
             wait_for(lambda: not c.squeue("%i"), 60, "an empty queue")
             self.assertEqual([c.running()["NodeList"] for _ in range(2)], ["n1", "n2"])
 
+    def preempted(self, c, victims, request, settings):
+        """For each setting, the places in `victims` of the jobs that `request` would preempt. Their tiers ascend."""
+        jobs = [c.running(f"-pt{tier}", *each.split())["JobId"] for tier, each in enumerate(victims)]
+        for lines in settings:
+            c.reconfigure(*lines.split())
+            said = c.try_run("sbatch", "--test-only", "-pt4", *request.split(), "--wrap=true").stderr
+            yield sorted(map(jobs.index, said.partition("Preempts: ")[2].strip().split(",")))
+
+    def test_order_of_preemption(self):
+        lines = ["PreemptType=preempt/partition_prio", "PreemptMode=CANCEL",
+                 *(f"PartitionName=t{tier} Nodes=ALL PriorityTier={tier + 1}" for tier in range(5))]
+        for option, shape, victims, request, usual, changed in (
+                ("reorder_count=0", {"cpus": 8}, ("-n1", "-n1", "-n3", "-n3"), "-n6", [2, 3], [0, 1, 2, 3]),
+                ("strict_order", {"nodes": 2}, ("-wn1", "-wn2", "-N2", "-N2 -c2"), "-N2 -c3", [2, 3], [0, 1, 3])):
+            settings = ("", "SchedulerParameters=preempt_" + option,
+                        "SchedulerParameters=bf_continue PreemptParameters=" + option)
+            with self.subTest(option), Configured(*lines, release="24.11", **shape) as c:
+                self.assertEqual(list(self.preempted(c, victims, request, settings)), [usual, changed, changed])
+
+    def test_backfill_allows_for_the_boot_time(self):
+        helpers = "Feature=a,b Helper={dir}/etc/helper\nBootTime="
+        with Configured("NodeFeaturesPlugins=node_features/helpers", "RebootProgram=/bin/true", nodes=2,
+                        scripts={"helper": "echo a"}, files={"helpers.conf": helpers + "3000"}) as c:
+            c.running("--exclusive", "-t60")
+            c.wait_reason(c.submit("--exclusive", "-N2", "-t60"), "Resources")
+            longer, shorter = (c.submit("-Cb", "--exclusive", limit) for limit in ("-t30", "-t5"))
+            c.wait_state(shorter, "CONFIGURING", seconds=60)
+            self.assertEqual(c.state(longer), "PENDING")
+
+    def test_weight_and_limits_of_partitions(self):
+        with Configured("PartitionName=far Nodes=ALL AllocNodes=elsewhere", "SuspendProgram=/bin/true",
+                        "PartitionName=once Nodes=n1 MaxCPUsPerSocket=1 PowerDownOnIdle=yes", "SuspendTime=3000",
+                        "ResumeProgram=/bin/true", nodes=2, release="24.11") as c:
+            c.run("sed", "-i", "s/^NodeName=n1 /&Weight=9 /", c.conf)
+            c.reconfigure()
+            self.assertEqual(c.running()["NodeList"], "n2")
+            self.assertIn("denied", c.refused("sbatch", "-pfar", "--wrap=true"))
+            c.refused("sbatch", "-ponce", "-n3", "--wrap=true")
+            c.wait_end(c.submit("-ponce", "-n2"), 60)
+            wait_for(lambda: "_DOWN" in c.node("n1")["State"], 60, "PowerDownOnIdle")
+
+    def test_whole_nodes_that_share_by_memory(self):
+        with Configured("SelectType=select/linear", "SelectTypeParameters=CR_Memory",
+                        "PartitionName=p Nodes=ALL Default=yes OverSubscribe=FORCE") as c:
+            self.assertEqual([c.running("--mem=7000")["NumCPUs"] for _ in range(2)], ["4"] * 2)
+            c.wait_reason(c.submit("--mem=7000"), "Resources")
+
+    def test_labels_that_do_not_select_nodes(self):
+        with Configured("MCSPlugin=mcs/user", "MCSParameters=enforced,noselect") as c:
+            for user in "daemon", "nobody":
+                c.running("--exclusive=mcs", user=user)
+
+    def test_link_speed(self):
+        with Configured("TopologyPlugin=topology/tree",
+                        files={"topology.conf": "SwitchName=s Nodes=n1 LinkSpeed=7"}) as c:
+            self.assertIn("LinkSpeed=7", c.run("scontrol", "show", "topology"))
+
     def test_builtin_scheduler_does_not_backfill(self):
         with Configured("SchedulerType=sched/builtin") as c:
             c.running("-t60")

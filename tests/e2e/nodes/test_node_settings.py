@@ -113,6 +113,74 @@ class Steps(unittest.TestCase):
             self.assertRegex(c.run("scontrol", "show", "slurmd", env={"SLURMD_NODENAME": "n1"}), r"disk space *= 0 MB")
             self.assertIn(f"PATH={c.bin}:", c.run("srun", "sh", "-c", "cat /proc/$PPID/environ"), "for SPANK plugins")
 
+    def test_task_epilog_priority_and_appending(self):
+        with Configured("TaskEpilog={etc}/after", "PropagatePrioProcess=1", "JobFileAppend=1",
+                        scripts={"after": NOTE}) as c:
+            for _ in range(2):
+                c.run("nice", "-n40", "srun", "-oout.%t", "nice")
+            self.assertEqual((c.words("out.0"), c.words("ran")), (["19"] * 2, ["n1"] * 2))
+
+    @mock.patch.dict(os.environ, HWLOC_SYNTHETIC="package:2 core:2 pu:1")
+    def test_binding_of_a_node_and_block_distribution(self):
+        c = Configured("TaskPlugin=task/affinity", "SelectTypeParameters=CR_Core,CR_CORE_DEFAULT_DIST_BLOCK")
+        c.hardware = lambda: "Sockets=2 CoresPerSocket=2 CpuBind=core"
+        with c:
+            self.assertIn("SLURM_CPU_BIND_LIST=0x1,0x2\n", c.run("salloc", "--exclusive", "srun", "-n2", "env"))
+
+    def test_topology_address(self):
+        for plugin, text, address in (
+                ("tree", "SwitchName=s Nodes=n[1-2]\nSwitchName=top Switches=s", "top.s.n2 switch.switch.node"),
+                ("block", "BlockName=b Nodes=n[1-2]\nBlockSizes=2", "b.n2 block.node"),
+                ("ring", "RingName=r Nodes=n[1-2]", "r:1.n2 ring:position.node"),
+                ("flat", "- {topology: t, ring: {rings: [{ring: y, nodes: 'n2,n1'}]}}", "y:0.n2 ring:position.node")):
+            files = {"topology.yaml" if plugin == "flat" else "topology.conf": text}
+            with Configured("TopologyPlugin=topology/" + plugin, files=files, nodes=2, release="26.05") as c:
+                shown = c.run("srun", "-wn2", "printenv", "SLURM_TOPOLOGY_ADDR", "SLURM_TOPOLOGY_ADDR_PATTERN")
+                self.assertEqual(shown.split(), address.split())
+
+    def test_efficiency_cores(self):
+        def part(kind, index, mask, inside=""):
+            return (f'<object type="{kind}" os_index="{index}" cpuset="{mask:#x}" complete_cpuset="{mask:#x}" '
+                    f'nodeset="0x1" complete_nodeset="0x1">{inside}</object>')
+        cores = "".join(part("Core", i, 1 << i, part("PU", i, 1 << i)) for i in range(4))
+        xml = (f'<topology version="2.0">{part("Machine", 0, 15, part("NUMANode", 0, 15) + cores)}'
+               '<cpukind cpuset="0xc"><info name="CoreType" value="IntelAtom"/></cpukind></topology>')
+        for option, configured, found in ("", 2, 2), (",allow_ecores", 2, 4), ("", 4, 4):
+            c = Configured("SlurmdParameters=config_overrides" + option, cpus=configured, files={"cpus.xml": xml})
+            with mock.patch.dict(os.environ, HWLOC_XMLFILE=c.dir + "/etc/cpus.xml"), c:
+                self.assertRegex(c.run("scontrol", "show", "slurmd", env={"SLURMD_NODENAME": "n1"}),
+                                 f"Actual CPUs *= {found}")
+
+    def test_gpu_variables(self):
+        for flags, expected in (("nvidia_gpu_env,env_uuid", ["CUDA_VISIBLE_DEVICES=GPU-a"]), ("no_gpu_env", []),
+                                ("amd_gpu_env", ["ROCR_VISIBLE_DEVICES=0"])):
+            c = Configured("GresTypes=gpu", files={"gres.conf": "Name=gpu File=/dev/null Flags=" + flags,
+                                                   "fake_gpus.conf": "(null)|4|0-3|(null)|/dev/null|GPU-a"})
+            c.hardware = lambda: "CPUs=4 Gres=gpu:1"
+            with c:
+                self.assertEqual(re.findall(r"\w+_VISIBLE_DEVICES=.*", c.run("srun", "-G1", "env")), expected)
+
+    def test_groups_come_from_the_node(self):
+        """Only the node knows the user's second group."""
+        with Configured("LaunchParameters=disable_send_gids", files={"group": "local:x:4242:daemon\n"}) as c:
+            c.stop("n1")
+            node = c.spawn("unshare", "-m", "sh", "-c",
+                           f"mount --bind {c.dir}/etc/group /etc/group && exec flurmnd -D -N n1 2>/dev/null")
+            c.wait_end(c.submit("-oout", script="id -G", user="daemon"), 60)
+            node.terminate()
+            node.wait()
+            self.assertIn("4242", c.words("out"))
+
+    def test_message_timeout(self):
+        """By default, the node would give up on the missing prolog request after 20 s, and drain."""
+        with Configured("MessageTimeout=100", nodes=2) as c:
+            c.stop("n1")
+            c.write("slurm.conf", pathlib.Path(c.conf).read_text() + "PrologFlags=Alloc\n")
+            c.start("n1")
+            job = c.submit("-wn1")
+            c.wait_end(c.submit("-wn2", "--begin=now+23"), 90)
+            self.assertEqual(c.state(job), "RUNNING")
+
     def test_kill_wait(self):
         with Configured("KillWait=0") as c:
             job = c.submit("-oout", script="trap '' TERM; echo up; sleep 25; echo late")
@@ -146,10 +214,10 @@ class Steps(unittest.TestCase):
             sluid = c.run("squeue", "-htall", "-Osluid").strip()
             self.assertEqual(sorted(os.listdir(c.work)), [f"batch.n1.{sluid}", f"step.{job}.7.0.n1.{sluid}.0"])
 
-    def test_wait_for_children_is_refused(self):
+    def test_wait_for_children_needs_cgroups(self):
         with Configured(release="26.05") as c:
             c.write("slurm.conf", pathlib.Path(c.conf).read_text().replace("linuxproc", "cgroup"))  # srun checks that
-            self.assertIn("not supported", c.refused("srun", "--wait-for-children", "true"))
+            self.assertIn("needs cgroups", c.refused("srun", "--wait-for-children", "true"))
 
     def test_default_binding(self):
         for unit, mask in (("Threads", "1"), ("Cores", "3"), ("Sockets", "F"), ("None", None)):
@@ -221,7 +289,7 @@ class Namespaces(unittest.TestCase):
 
     def test_job_container_conf(self):
         self.check("tmpfs", {"job_container.conf": "AutoBasePath=true\nBasePath={dir}/base Dirs={work}/private\n"
-                                                   "Shared=true\nInitScript={etc}/init\nEntireStepInNS=true\n"})
+                                                   "Shared=true\nInitScript={etc}/init\n"})
 
     def test_namespace_yaml(self):
         for directories in ("dirs: {work}/private", "dir_confs: [{path: {work}/private}]"):

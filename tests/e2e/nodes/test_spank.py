@@ -179,11 +179,12 @@ class Spank(ClusterTest):
 
 class ContainedCluster(SpankCluster):
     parent = "/var/tmp"  # jobs do not see /tmp
+    more = ""
 
     def up(self):
         os.makedirs(self.dir + "/etc")
         with open(self.dir + "/etc/job_container.conf", "w") as file:
-            file.write(f"AutoBasePath=true\nBasePath={self.folder}/own\n")
+            file.write(f"AutoBasePath=true\nBasePath={self.folder}/own\n{self.more}")
         return super().up()
 
 
@@ -209,6 +210,13 @@ class Contained(ClusterTest):
                 for call in ("user_init", "task_post_fork"):
                     self.assertIn(f"{os.path.basename(name)}.{call}", done.stdout.split())
                 self.assertNotIn(name + ".task_exit", outside)
+
+
+class EntireStep(Contained):
+    extra = Contained.extra.replace(",contain_spank", "")
+
+    class cluster_type(ContainedCluster):
+        more = "EntireStepInNS=true\n"
 
 
 if __name__ == "__main__":

@@ -192,6 +192,7 @@ class Tokens(unittest.TestCase):
     def test_options(self):
         self.addCleanup(self.c.configure, self.c.parameters)
         self.assertEqual(self.c.user_of(self.c.made("RS256", login=OTHER)), OTHER)
+        self.c.run("sacct", token=self.c.made("RS256", login=OTHER))
         guest = self.c.made(uid=54321, gid=54321, id={"name": "guest", "dir": "/", "shell": "/bin/sh", "gids": [54321]})
         self.assert_refused(guest, "no valid user name")
         self.c.configure(self.c.parameters + ",use_jwt_client_ids")

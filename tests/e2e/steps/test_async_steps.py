@@ -104,9 +104,14 @@ class AsyncSteps(unittest.TestCase):
         waiter.communicate(timeout=60)
         self.assertEqual((waiter.returncode, self.site.read("runs")), (0, "0\n1\n"))
 
+    def test_input_of_srun_is_empty(self):
+        job = self.start("-n1")
+        for source in "0", "all":
+            self.wait_record(self.queue(job, "-i" + source, script='[ -z "$(cat)" ]'), "COMPLETED")
+
     def test_what_needs_srun_is_rejected(self):
         job = self.start("-n1")
-        for option, error in (("--mpi=pmi2", "--mpi=none"), ("-i0", "must name files"), ("-n9", "processors")):
+        for option, error in (("--mpi=pmi2", "--mpi=none"), ("-o0", "must name files"), ("-n9", "processors")):
             self.assertIn(error, self.site.refused("srun", "--async", "--jobid", job, option, "true", user=OWNER))
 
     def test_ports_of_jobs(self):

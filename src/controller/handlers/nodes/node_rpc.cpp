@@ -206,6 +206,10 @@ io::Task<Answer> register_node(Controller& c, Call call) {
     command.running_jobs.push_back(step.job_id);
     command.running_steps->push_back({.job = step.job_id, .slot = slot_of(step)});
   }
+  if (c.config->task_plugin_param & kSlurmdSpecOverride) {
+    command.cpu_spec_list = status->cpu_spec_list;
+    command.mem_spec_limit = status->mem_spec_limit;
+  }
   command.config_overrides = c.config->slurmd_params.config_overrides;
   snapshot = c.replica.snapshot();
   if (const model::Node* node = snapshot->node(status->node_name)) {

@@ -5,6 +5,7 @@
 
 #include "base/hostlist.hpp"
 #include "model/node_topology.hpp"
+#include "model/spec_override.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/features.hpp"
@@ -148,6 +149,11 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
     node.free_memory = report.free_memory;
     node.energy = report.energy;
     node.gres_reported = report.gres;
+    if (state.format >= kHasCurrentLimits) {
+      node.reported_cpu_spec = report.cpu_spec_list;
+      node.reported_mem_spec = report.mem_spec_limit;
+      model::override_spec(node);
+    }
     take_reported_features(state, node, report);
     node.boot_time = report.boot_time;
     node.daemon_start_time = report.daemon_start_time;

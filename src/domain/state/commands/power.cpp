@@ -7,6 +7,7 @@
 #include <span>
 
 #include "base/hostlist.hpp"
+#include "model/spec_override.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
@@ -209,6 +210,7 @@ void configure_node(const ClusterState& state, Node& node, const model::NodeConf
     node.config.address = before.address;
     node.config.hostname = before.hostname;
   }
+  model::override_spec(node);
   if (state.format < kSavesPower) return;
   node.flags |= config.initial_state & node_flag::cloud;
   if (!node.has(node_flag::cloud)) return;

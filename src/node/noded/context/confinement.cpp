@@ -64,7 +64,8 @@ void confine(exec::StepLaunch& plan, const wire::Cred& cred, bool oom_kill_step,
   out.path.job = job_cgroup_name(plan, cred.step_id.sluid, cgroup, out.path.version);
   out.path.step = exec::step_file_name(plan.key.step_id);
   out.required = wanted.has_limits();
-  out.per_task = wanted.has_limits() || wanted.accounting;
+  const bool follows_children = plan.wait_for_children != exec::WaitForChildren::no;
+  out.per_task = wanted.has_limits() || wanted.accounting || follows_children;
   if (wanted.memory) {
     const std::uint64_t node_mib = setup.settings.real_memory_mib;
     out.job = memory_limits(cgroup, job_memory_mib(cred, setup.facts.node_name), node_mib);
@@ -85,7 +86,7 @@ void confine(exec::StepLaunch& plan, const wire::Cred& cred, bool oom_kill_step,
   std::erase_if(out.controllers, [&](const std::string& name) {
     return !((name == "cpuset" && !out.job.cpus.empty()) || (name == "devices" && wanted.devices) ||
              (name == "memory" && (wanted.memory || wanted.accounting)) ||
-             (name == "cpuacct" && (wanted.accounting || is_extern)));
+             (name == "cpuacct" && (wanted.accounting || is_extern || follows_children)));
   });
 }
 

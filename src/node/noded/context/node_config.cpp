@@ -18,6 +18,7 @@
 #include "conf/required_features.hpp"
 #include "conf/slurm_conf.hpp"
 #include "conf/support.hpp"
+#include "conf/topology.hpp"
 #include "daemon/folders.hpp"
 #include "daemon/log_dir.hpp"
 #include "exec/fd.hpp"
@@ -29,6 +30,10 @@ namespace flurm::noded {
 namespace {
 
 Result<std::string> read_conf_file(const std::string& path) { return exec::read_file(path, conf::kConfTextMax); }
+
+std::string beside(const std::string& conf_file, const char* name) {
+  return conf_file.substr(0, conf_file.rfind('/') + 1) + name;
+}
 
 Result<conf::GresConf> read_gres_file(const std::string& file, std::vector<conf::Diagnostic>& problems) {
   const auto text = read_conf_file(file);
@@ -55,16 +60,35 @@ std::string host_name() {
 /// A missing cgroup.conf means its defaults.
 Result<void> read_cgroup_conf(const std::string& conf_file, StepSettings& settings,
                               std::vector<conf::Diagnostic>& problems) {
-  const std::string file = conf_file.substr(0, conf_file.rfind('/') + 1) + "cgroup.conf";
+  const std::string file = beside(conf_file, "cgroup.conf");
   const auto text = read_conf_file(file);
   FLURM_TRY(settings.cgroup, conf::parse_cgroup_conf(text.value_or(""), file, read_conf_file, problems));
   return {};
 }
 
+Result<void> read_mpi_conf(const std::string& conf_file, StepSettings& settings,
+                           std::vector<conf::Diagnostic>& problems) {
+  const std::string file = beside(conf_file, "mpi.conf");
+  FLURM_TRY(settings.mpi, conf::parse_mpi_conf(read_conf_file(file).value_or(""), file, read_conf_file, problems));
+  return {};
+}
+
+/// The controller reports the faults of these files.
+void read_topology_address(const std::string& conf_file, const conf::NodeDef& node, NodeSetup& setup) {
+  const std::string file = beside(conf_file, "topology.conf");
+  const auto yaml = read_conf_file(beside(conf_file, "topology.yaml"));
+  auto text = read_conf_file(file);
+  if (text) text = conf::includes_in_place(*text, file, read_conf_file);
+  std::vector<conf::Diagnostic> ignored;
+  if (const auto read = conf::read_topologies(setup.config, yaml ? &*yaml : nullptr, text ? &*text : nullptr, ignored);
+      read && !read->empty())
+    setup.facts.topology = topology_address(*read, node.name, node.topology);
+}
+
 /// A missing oci.conf means that containers are not run here.
 Result<void> read_oci_conf(const std::string& conf_file, StepSettings& settings,
                            std::vector<conf::Diagnostic>& problems) {
-  const std::string file = conf_file.substr(0, conf_file.rfind('/') + 1) + "oci.conf";
+  const std::string file = beside(conf_file, "oci.conf");
   if (access(file.c_str(), F_OK) != 0) return {};
   FLURM_TRY(const std::string text, read_conf_file(file));
   FLURM_TRY(settings.oci, conf::parse_oci_conf(text, file, read_conf_file, problems));
@@ -74,7 +98,7 @@ Result<void> read_oci_conf(const std::string& conf_file, StepSettings& settings,
 Result<void> read_influx_conf(const std::string& conf_file, const conf::Config& config, StepSettings& settings,
                               std::vector<conf::Diagnostic>& problems) {
   if (config.acct_gather_profile_type != "acct_gather_profile/influxdb") return {};
-  const std::string file = conf_file.substr(0, conf_file.rfind('/') + 1) + "acct_gather.conf";
+  const std::string file = beside(conf_file, "acct_gather.conf");
   FLURM_TRY(const std::string text, read_conf_file(file));
   FLURM_TRY(settings.influx, conf::parse_influx_conf(text, file, read_conf_file, problems));
   return {};
@@ -86,13 +110,14 @@ Result<void> read_job_container_conf(const std::string& conf_file, const conf::C
   const bool linux = config.namespace_type == "namespace/linux";
   if (!linux && config.job_container_plugin != "job_container/tmpfs" && config.namespace_type != "namespace/tmpfs")
     return {};
-  const std::string file =
-      conf_file.substr(0, conf_file.rfind('/') + 1) + (linux ? "namespace.yaml" : "job_container.conf");
+  const std::string file = beside(conf_file, linux ? "namespace.yaml" : "job_container.conf");
   FLURM_TRY(const std::string text, read_conf_file(file));
   FLURM_TRY(settings.job_container,
             linux ? conf::parse_namespace_conf(text, node.name, file, problems)
                   : conf::parse_job_container_conf(text, node.name, file, read_conf_file, problems));
   settings.job_container.base_path = conf::expand_node_path(settings.job_container.base_path, node);
+  for (conf::PrivateMount& mount : settings.job_container.mounts)
+    mount.base_path = conf::expand_node_path(mount.base_path, node);
   return {};
 }
 
@@ -124,10 +149,10 @@ std::optional<std::vector<conf::NodeGres>> detect_gpus(const std::string& how, c
 /// A missing gres.conf means that counts of slurm.conf are all there is to say.
 Result<NodeResources> read_gres_conf(const std::string& conf_file, const NodeSetup& setup, const conf::NodeDef& node,
                                      std::vector<conf::Diagnostic>& problems) {
-  const std::string file = conf_file.substr(0, conf_file.rfind('/') + 1) + "gres.conf";
+  const std::string file = beside(conf_file, "gres.conf");
   FLURM_TRY(const conf::GresConf gres, read_gres_file(file, problems));
   const conf::Report report{problems, file, 0};
-  const std::string fake = conf_file.substr(0, conf_file.rfind('/') + 1) + "fake_gpus.conf";
+  const std::string fake = beside(conf_file, "fake_gpus.conf");
   std::optional<std::vector<conf::NodeGres>> found;
   if (const auto text = read_conf_file(fake)) found = conf::parse_fake_gpus(*text, fake, problems);
   // All that it can say but the ids for Flags=env_uuid, gres.conf can: without them the file is for slurmd alone.
@@ -155,10 +180,22 @@ SocketKind socket_kind(const conf::Config& config) {
   return config.slurmd_params.numa_node_as_socket ? SocketKind::numa_node : SocketKind::package;
 }
 
+/// A node whose line needs its efficiency cores keeps them without allow_ecores, as with Slurm 22.05.
+Result<void> measure_node(const conf::NodeDef& node, NodeSetup& setup) {
+  bool efficiency_cores = setup.config.slurmd_params.allow_ecores;
+  FLURM_TRY(setup.measured, detect_hardware(socket_kind(setup.config), efficiency_cores));
+  if (setup.measured->cpus < node.cpus && !std::exchange(efficiency_cores, true)) {
+    FLURM_TRY(setup.measured, detect_hardware(socket_kind(setup.config), efficiency_cores));
+  }
+  setup.hardware = hardware_of(setup.config, node, *setup.measured);
+  FLURM_TRY(setup.cpus, detect_cpus(efficiency_cores));
+  return {};
+}
+
 /// The NodeName line of a node that no file names. What is said of it goes before what is found.
-Result<std::string> dynamic_line(const NodeOptions& options, SocketKind sockets) {
+Result<std::string> dynamic_line(const NodeOptions& options, const conf::Config& config) {
   const std::string name = options.node_name.empty() ? short_host_name() : options.node_name;
-  FLURM_TRY(const Hardware found, detect_hardware(sockets));
+  FLURM_TRY(const Hardware found, detect_hardware(socket_kind(config), config.slurmd_params.allow_ecores));
   std::string line = "NodeName=" + name;
   const auto given = [&](std::string_view key) {
     std::string_view rest = options.dynamic_conf;
@@ -227,7 +264,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   setup.booted = options.booted;
   setup.instance = options.instance;
   if (options.dynamic) {
-    FLURM_TRY(setup.dynamic_line, dynamic_line(options, socket_kind(setup.config)));
+    FLURM_TRY(setup.dynamic_line, dynamic_line(options, setup.config));
     const std::uint32_t hash = setup.config.hash_val;  // of the file as others have it
     problems.clear();
     FLURM_TRY(setup.config, conf::parse_slurm_conf(text + "\n" + setup.dynamic_line + "\n", options.conf_file,
@@ -244,9 +281,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
 
   FLURM_TRY(setup.slurm_user_id, user_id(setup.config.slurm_user_name));
   loaded.authentication = authentication(setup.config, options.conf_file, setup.slurm_user_id);
-  FLURM_TRY(setup.measured, detect_hardware(socket_kind(setup.config)));
-  setup.hardware = hardware_of(setup.config, loaded.node, *setup.measured);
-  FLURM_TRY(setup.cpus, detect_cpus());
+  FLURM_TRY_VOID(measure_node(loaded.node, setup));
   setup.supervisor_program = options.supervisor_program;
   setup.facts.node_name = loaded.node.name;
   setup.facts.host_name = short_host_name();
@@ -267,16 +302,19 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
       !options.log_file.empty() ? options.log_file : conf::expand_node_path(setup.config.slurmd_logfile, loaded.node);
   if (setup.settings.log_file.empty()) setup.settings.log_file = daemon::default_log_file(options.conf_file, "flurmnd");
   setup.settings.own_nice = getpriority(PRIO_PROCESS, 0);
-  setup.settings.plugstack = !setup.config.plugstack.empty()
-                                 ? setup.config.plugstack
-                                 : options.conf_file.substr(0, options.conf_file.rfind('/') + 1) + "plugstack.conf";
+  setup.settings.plugstack =
+      !setup.config.plugstack.empty() ? setup.config.plugstack : beside(options.conf_file, "plugstack.conf");
   setup.settings.plugin_dir = setup.config.plugindir;
   conf::check_companions(options.conf_file, read_conf_file, problems);
   FLURM_TRY_VOID(read_cgroup_conf(options.conf_file, setup.settings, problems));
   conf::check_confinement(setup.config, setup.settings.cgroup, {problems, options.conf_file, 0});
   // RealMemory=1 is the default, and would limit every job to MinRAMSpace.
   setup.settings.real_memory_mib = loaded.node.real_memory > 1 ? loaded.node.real_memory : setup.hardware.memory_mib;
-  setup.settings.mem_spec_limit_mib = loaded.node.mem_spec_limit;
+  // With SlurmdSpecOverride, a limit on this daemon would count as the memory for jobs.
+  if (!(setup.config.task_plugin_param & kSlurmdSpecOverride))
+    setup.settings.mem_spec_limit_mib = loaded.node.mem_spec_limit;
+  read_topology_address(options.conf_file, loaded.node, setup);
+  FLURM_TRY_VOID(read_mpi_conf(options.conf_file, setup.settings, problems));
   FLURM_TRY_VOID(read_oci_conf(options.conf_file, setup.settings, problems));
   FLURM_TRY_VOID(read_influx_conf(options.conf_file, setup.config, setup.settings, problems));
   FLURM_TRY_VOID(read_job_container_conf(options.conf_file, setup.config, loaded.node, setup.settings, problems));
@@ -314,7 +352,7 @@ Result<EmulatedSite> load_emulated(const std::string& conf_file, const std::stri
   for (const std::string& name : wanted.names())
     if (std::ranges::find(site.config.nodes, name, &conf::NodeDef::name) == site.config.nodes.end())
       return fail(Errc::invalid_node_name, "{} does not match any NodeName in {}", name, conf_file);
-  const std::string gres_file = conf_file.substr(0, conf_file.rfind('/') + 1) + "gres.conf";
+  const std::string gres_file = beside(conf_file, "gres.conf");
   FLURM_TRY(const conf::GresConf gres, read_gres_file(gres_file, problems));
   std::map<std::uint16_t, std::string> ports;
   for (const conf::NodeDef& node : site.config.nodes) {

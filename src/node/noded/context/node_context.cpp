@@ -8,6 +8,7 @@
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "noded/context/script_cgroups.hpp"
 #include "noded/context/scripts.hpp"
 
 namespace flurm::noded {
@@ -69,13 +70,12 @@ io::Task<std::uint32_t> NodeContext::ask_until_answered(Outgoing message) {
   }
 }
 
-io::Task<int> NodeContext::run_plugins(std::string kind, std::uint64_t timeout_ms, exec::Environment env) {
+io::Task<int> NodeContext::run_plugins(ScriptCall call) {
+  const std::string kind = call.kind;
   if (!setup.config.runs_prologs || (kind == "prolog" ? !spank.prolog : !spank.epilog)) co_return 0;
-  ScriptCall call{.kind = "spank-" + kind,
-                  .program = spank_program(setup.supervisor_program),
-                  .argv = {"flurmspank", kind, setup.settings.plugstack, setup.settings.plugin_dir},
-                  .env = std::move(env)};
-  call.timeout_ms = timeout_ms;
+  call.kind = "spank-" + kind;
+  call.program = spank_program(setup.supervisor_program);
+  call.argv = {"flurmspank", kind, setup.settings.plugstack, setup.settings.plugin_dir};
   auto running = run_script(loop, children, std::move(call));
   const ScriptResult result = co_await running;
   if (result.wait_status == 0 && !result.output.empty())
@@ -84,7 +84,7 @@ io::Task<int> NodeContext::run_plugins(std::string kind, std::uint64_t timeout_m
 }
 
 io::Task<int> NodeContext::run_job_scripts(std::string kind, std::string pattern, std::uint16_t timeout_s,
-                                           exec::Environment env) {
+                                           exec::Environment env, PrologJob job) {
   const bool serial = setup.config.prolog_flags & conf::kPrologSerial;
   while (serial && scripts_busy_) {
     auto waiting = scripts_free_.changed();
@@ -92,12 +92,12 @@ io::Task<int> NodeContext::run_job_scripts(std::string kind, std::string pattern
   }
   if (serial) scripts_busy_ = true;
   if (timeout_s == kNoVal16) timeout_s = setup.config.prolog_epilog_timeout;
-  const std::uint64_t timeout_ms = timeout_s == kNoVal16 ? 0 : std::uint64_t{timeout_s} * 1000;
-  auto plugins = run_plugins(kind, timeout_ms, env);
+  ScriptCall call{.kind = std::move(kind), .program = {}, .env = std::move(env)};
+  call.timeout_ms = timeout_s == kNoVal16 ? 0 : std::uint64_t{timeout_s} * 1000;
+  call.confine = script_confinement(*this, job, call.kind);
+  auto plugins = run_plugins(call);
   int status = co_await plugins;
   if (!pattern.empty()) {
-    ScriptCall call{.kind = std::move(kind), .program = {}, .env = std::move(env)};
-    call.timeout_ms = timeout_ms;
     auto running = run_scripts(loop, children, std::move(pattern), std::move(call));
     if (const int of_scripts = co_await running; of_scripts != 0) status = of_scripts;
   }

@@ -15,6 +15,7 @@
 #include "noded/context/node_cgroups.hpp"
 #include "noded/context/node_job.hpp"
 #include "noded/context/peers.hpp"
+#include "noded/context/scripts.hpp"
 #include "noded/launch_spec/spank.hpp"
 #include "noded/launch_spec/step_plan.hpp"
 #include "noded/resources/cpu_binding.hpp"
@@ -104,14 +105,15 @@ struct NodeContext {
   /// PrologFlags=Serial.
   /// timeout_s: PrologTimeout or EpilogTimeout; kNoVal16: PrologEpilogTimeout. Returns the status of the last that
   /// failed, or 0.
-  io::Task<int> run_job_scripts(std::string kind, std::string pattern, std::uint16_t timeout_s, exec::Environment env);
+  io::Task<int> run_job_scripts(std::string kind, std::string pattern, std::uint16_t timeout_s, exec::Environment env,
+                                PrologJob job);
 
   /// Who a job runs as: from the credential where it says, else from the name service (on a worker).
   /// Errors: node_uid_not_found, node_set_uid_or_gid (we are not root and not that user).
   io::Task<Result<exec::Identity>> identity_for(wire::Identity claimed);
 
  private:
-  io::Task<int> run_plugins(std::string kind, std::uint64_t timeout_ms, exec::Environment env);
+  io::Task<int> run_plugins(ScriptCall call);
 
   std::string energy_types_;
   bool scripts_busy_ = false;

@@ -5,6 +5,8 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <cstring>
+
 #include <optional>
 
 #include "base/debug_flags.hpp"
@@ -39,11 +41,29 @@ io::Task<bool> exited(io::OneShot<int> exit, std::uint64_t timeout_ms, int* stat
   co_return result.has_value();
 }
 
+/// A shell holds the process until it is confined, and exits with 1 if that fails.
+Result<exec::StartedScript> start_confined(const ScriptCall& call) {
+  if (!call.confine) return exec::start_script({.program = call.program, .argv = call.argv, .env = call.env.entries()});
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0) return fail(Errc::io, "pipe: {}", std::strerror(errno));
+  const exec::Fd gate(ends[0]), opener(ends[1]);
+  exec::SpawnSpec spec{.program = "/bin/sh",
+                       .argv = {"sh", "-c", R"(read -r gate && exec "$0" "$@" </dev/null)", call.program},
+                       .env = call.env.entries(),
+                       .stdin_fd = gate.get()};
+  if (!call.argv.empty()) spec.argv.insert(spec.argv.end(), call.argv.begin() + 1, call.argv.end());
+  FLURM_TRY(exec::StartedScript started, exec::start_script(std::move(spec)));
+  const Result<void> confined = call.confine(started.pid);
+  std::ignore =
+      confined ? exec::write_all(opener.get(), "\n") : exec::write_all(started.output.get(), confined.error().text);
+  return started;
+}
+
 }  // namespace
 
 io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, ScriptCall call) {
   ScriptResult result;
-  auto started = exec::start_script({.program = call.program, .argv = call.argv, .env = call.env.entries()});
+  auto started = start_confined(call);
   if (!started) {
     log(Level::error, "noded.script_failed", {{"kind", call.kind}, {"error", started.error().text}});
     result.wait_status = 127 << 8;

@@ -1,5 +1,6 @@
 // noded/context/scripts.hpp — programs of the administrator that this daemon runs: prolog, epilog, health check, reboot.
 #pragma once
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ struct ScriptCall {
   /// It runs what a user wrote. Its output is kept in memory, so it is killed when it writes far more than is wanted,
   /// and what it leaves running cannot write any more.
   bool of_user = false;
+  /// If set, the program starts only after this has succeeded for its process.
+  std::function<Result<void>(pid_t)> confine{};
 };
 
 /// Runs one program to its end; kills it and its process group when the time is up. A program that cannot be started

@@ -75,7 +75,10 @@ io::Task<Errc> FileReceiver::receive(wire::FileBcast block, std::uint32_t uid, s
   const std::uint32_t job_id = block.cred.step_id.job_id.v, step_id = block.cred.step_id.step_id;
   Key key{.uid = uid, .job_id = job_id, .path = {}};
   if (block.flags & wire::bcast_shared_object) {
-    const std::string directory = libraries(uid, job_id, step_id);
+    const std::string directory =
+        block.exe_fname.empty()
+            ? libraries(uid, job_id, step_id)
+            : library_directory(broadcast_path(block.exe_fname, job_id, step_id, node_.setup.facts.node_name));
     if (directory.empty() || block.fname.find('/') != std::string::npos) co_return Errc::error;
     key.path = directory + "/" + block.fname;
   } else {

@@ -9,6 +9,8 @@
 #include "exec/job_space.hpp"
 #include "io/worker.hpp"
 #include "model/job_state.hpp"
+#include "noded/context/namespace_plan.hpp"
+#include "noded/context/script_cgroups.hpp"
 #include "noded/resources/gres_environment.hpp"
 
 namespace flurm::noded {
@@ -97,8 +99,9 @@ io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
   const bool starting = job && (job->launching || job->prolog == NodeJob::Prolog::running);
   const bool running = job && job->running_steps() > 0;
   const bool leaves_space = exec::has_job_space(node_.setup.settings.job_container.base_path, job_id);
+  const bool leaves_cgroups = node_.setup.config.prolog_flags & conf::kPrologRunInJob;
   const bool epilog_due =
-      (!node_.setup.config.epilog.empty() || node_.spank.epilog || leaves_space) && !done_before;
+      (!node_.setup.config.epilog.empty() || node_.spank.epilog || leaves_space || leaves_cgroups) && !done_before;
   const bool reporting = job && job->reports > 0;
   if (!starting && !running && !reporting && !epilog_due) {
     node_.ended.carried_out(job_id, job ? job->wait_status : kNoVal32, io::now());
@@ -149,8 +152,12 @@ io::Task<void> JobTerminator::carry_out(JobTerminator& self, NodeJobPtr job, wir
   auto ending = self.end_steps(job, reason(type, order.job_state), order, aborting);
   co_await ending;
   const TimeS ordered_at = order.time;
-  auto cleaning = self.epilog(job, std::move(order));
+  auto cleaning = self.epilog(job, order);
   const Errc rc = co_await cleaning;
+  if (self.node_.setup.config.prolog_flags & conf::kPrologRunInJob) {
+    auto removing = remove_script_cgroups(self.node_, epilog_facts(order, job->facts));
+    co_await removing;
+  }
   auto clearing = self.remove_private_directories(job_id);
   co_await clearing;
   // The end of the batch step first: the controller takes the job's exit code from it.
@@ -198,6 +205,14 @@ io::Task<void> JobTerminator::end_steps(NodeJobPtr job, std::uint16_t why, wire:
 io::Task<void> JobTerminator::remove_private_directories(std::uint32_t job_id) {
   std::string base = node_.setup.settings.job_container.base_path;
   if (!exec::has_job_space(base, job_id)) co_return;
+  if (const conf::JobContainerConf& own = node_.setup.settings.job_container; !own.clone_epilog.empty()) {
+    ScriptCall call{.kind = "namespace epilog",
+                    .program = own.clone_epilog,
+                    .env = exec::Environment(namespace_environment(job_id, node_.setup)),
+                    .timeout_ms = std::uint64_t{own.clone_epilog_wait_s} * 1000};
+    auto running = run_script(node_.loop, node_.children, std::move(call));
+    (void)co_await running;
+  }
   auto removing =
       io::on_slow_worker(node_.loop, [base = std::move(base), job_id] { return exec::remove_job_space(base, job_id); });
   if (auto removed = co_await removing; !removed)
@@ -218,7 +233,8 @@ io::Task<Errc> JobTerminator::epilog(NodeJobPtr job, wire::KillJob order) {
   exec::Environment env = epilog_environment(
       facts, {.exit_code = order.exit_code, .derived_exit_code = order.derived_ec}, node_.setup.facts);
   set_script_gres(env, gres_of_prep(node_.setup.gres, order.job_gres_prep, order.nodes, node_.setup.facts.node_name));
-  auto running = node_.run_job_scripts("epilog", config.epilog, config.epilog_timeout, std::move(env));
+  auto running =
+      node_.run_job_scripts("epilog", config.epilog, config.epilog_timeout, std::move(env), std::move(facts));
   const int status = co_await running;
   co_return status == 0 ? Errc::success : Errc::node_epilog_failed;
 }

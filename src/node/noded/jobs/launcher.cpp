@@ -10,6 +10,7 @@
 #include "exec/step_order.hpp"
 #include "io/worker.hpp"
 #include "noded/context/confinement.hpp"
+#include "noded/context/namespace_plan.hpp"
 #include "noded/context/node_config.hpp"
 #include "noded/jobs/container.hpp"
 #include "noded/jobs/user_environment.hpp"
@@ -82,6 +83,10 @@ io::Task<Errc> Launcher::check(wire::Cred credential, std::uint32_t job_id, std:
     log(Level::error, "noded.credential_of_another", {{"job_id", job_id}, {"nodes", credential.job_hostlist}});
     co_return Errc::node_invalid_job_credential;
   }
+  if (!credential.job_selinux_context.empty()) {
+    log(Level::error, "noded.credential_refused", {{"job_id", job_id}, {"error", "--context is not implemented"}});
+    co_return Errc::not_supported;
+  }
   // Slurm's controller leaves the credential of a batch job unsigned: the message itself, whose sender was
   // authenticated as SlurmUser, vouches for it. A signature that is there must be right.
   if (credential.signature.empty()) co_return Errc::success;
@@ -118,7 +123,7 @@ io::Task<Errc> Launcher::launch_batch(wire::BatchJobLaunch order) {
       const std::uint32_t wait_status = node_.ended.wait_status(job_id);
       if (wait_status == kNoVal32) co_return Errc::success;
       NodeJobPtr over = node_.jobs.find_or_make(job_id);
-      over->facts = of_version(prolog_facts(order), order.cred_version);
+      over->facts = prolog_facts(order);
       over->restart_count = order.restart_cnt;
       over->batch_ordered = true;
       over->wait_status = wait_status;
@@ -144,7 +149,7 @@ io::Task<Errc> Launcher::launch_batch(wire::BatchJobLaunch order) {
     co_return noted.error().code;
   }
   ++job->launching;
-  if (job->prolog == NodeJob::Prolog::not_run) job->facts = of_version(prolog_facts(order), order.cred_version);
+  if (job->prolog == NodeJob::Prolog::not_run) job->facts = prolog_facts(order);
   io::spawn(run_batch(*this, std::move(job), std::move(order)));
   co_return Errc::success;
 }
@@ -303,7 +308,9 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
     program = spank_program(program);
   else
     plan.spank.reset();
-  if (plan.spank) plan.spank->in_space = node_.setup.config.slurmd_params.contain_spank;
+  if (plan.spank)
+    plan.spank->in_space =
+        node_.setup.config.slurmd_params.contain_spank || node_.setup.settings.job_container.entire_step;
   plan.virtual_percent = node_.setup.config.vsize_factor;
   plan.kill_patience_s = node_.setup.config.unkillable_timeout;
   plan.kill_wait_s = node_.setup.config.kill_wait;
@@ -312,6 +319,7 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   if (options.slurmstepd_memlock_all) plan.locked_memory = exec::LockedMemory::all;
   plan.limit_adopted = options.ulimit_pam_adopt;
   plan.sluid = job->known_sluid();
+  plan.space = plan_namespace(plan, node_.setup);
   trace_plan(plan);
   // The helpers of PMIx and X11 are started from the disk, where a later release may be than a spare's.
   SpareSupervisors* const spares = has_plugins || plan.pmix || plan.x11 ? nullptr : node_.spares;
@@ -359,8 +367,7 @@ io::Task<Errc> Launcher::launch_prolog(wire::PrologLaunch order, std::uint16_t v
   if (node_.ended.refuses(order.job_id.v, order.cred.job_restart_cnt, order.cred.job_start_time, order.cred.ctime))
     co_return Errc::node_credential_revoked;
   NodeJobPtr job = node_.jobs.find_or_make(order.job_id.v);
-  if (job->prolog == NodeJob::Prolog::not_run && !job->terminating)
-    job->facts = of_version(prolog_facts(order), version);
+  if (job->prolog == NodeJob::Prolog::not_run && !job->terminating) job->facts = prolog_facts(order);
   io::spawn(run_prolog_order(*this, std::move(job), x11_of(order, version, node_.setup.facts, node_.setup.config)));
   co_return Errc::success;
 }
@@ -411,7 +418,7 @@ io::Task<void> Launcher::run_prolog(NodeJobPtr job) {
     auto identifying = node_.identity_for(job->facts.credential->id);
     if (auto user = co_await identifying) job->facts.user_name = user->name;
     auto running = node_.run_job_scripts("prolog", node_.setup.config.prolog, node_.setup.config.prolog_timeout,
-                                         prolog_with_devices(*job));
+                                         prolog_with_devices(*job), job->facts);
     const int status = co_await running;
     job->prolog = status == 0 ? NodeJob::Prolog::done : NodeJob::Prolog::failed;
   }

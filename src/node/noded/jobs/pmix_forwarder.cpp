@@ -35,9 +35,11 @@ io::Task<void> PmixForwarder::deliver(Route route) {
 }
 
 io::Task<bool> PmixForwarder::deliver_one(Route route, exec::StepParcel parcel) {
-  const exec::StepKey& step = route.first->state().key;
-  const wire::ForwardData message{.address = node_.setup.config.slurmd_spooldir + "/" + exec::pmi_socket_name(step),
-                                  .data = codec::pack(parcel, exec::kStepProtocol)};
+  const exec::StepState& state = route.first->state();
+  const exec::StepKey step = state.mpi_key();
+  wire::ForwardData message{.address = node_.setup.config.slurmd_spooldir + "/" + exec::pmi_socket_name(step),
+                            .data = codec::pack(parcel, exec::kStepProtocol)};
+  if (state.mpi_job_id != 0) message.address += fmt::format(".{}", state.uid);
   std::uint64_t pause_ms = kFirstParcelPauseMs;
   for (const auto end = io::Deadline::in_ms(kGiveUpMs); end.left_ms() > 0 && !route.first->over();) {
     auto asking = node_.nodes.ask(parcel.node, Outgoing::of(wire::MsgType::REQUEST_FORWARD_DATA, message));

@@ -41,6 +41,10 @@ std::uint16_t cpus_per_task_on(const wire::LaunchTasks& order, std::uint32_t nod
   return order.cpus_per_task;
 }
 
+bool has_task_cgroups(const exec::StepLaunch& plan) {
+  return plan.cgroup && (plan.cgroup->path.version == exec::CgroupVersion::v2 || !plan.cgroup->controllers.empty());
+}
+
 }  // namespace
 
 /// What slurmd checks before a step: who asks, the credential, and that both are about this step on this node.
@@ -58,6 +62,10 @@ io::Task<Errc> Launcher::check_step(const wire::LaunchTasks& order, std::uint32_
     if (node_.may_command(uid)) co_return Errc::success;
     refuse("--no-allocate requires root or SlurmUser");
     co_return Errc::access_denied;
+  }
+  if (!cred.job_selinux_context.empty()) {
+    refuse("--context is not implemented");
+    co_return Errc::not_supported;
   }
   const auto hosts = HostSet::parse(cred.step_hostlist);
   if (cred.step_id.job_id != order.step_id.job_id || cred.step_id.step_id != order.step_id.step_id ||
@@ -107,8 +115,7 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
   if (!job->steps_seen.insert(step_id).second) co_return fail(Errc::node_step_exists);
   job->restart_count = order.cred.job_restart_cnt;
   job->start_time = order.cred.job_start_time;
-  if (job->prolog == NodeJob::Prolog::not_run && job->facts.uid == 0)
-    job->facts = of_version(prolog_facts(order), version);
+  if (job->prolog == NodeJob::Prolog::not_run && job->facts.uid == 0) job->facts = prolog_facts(order);
 
   StepPlace place{.node_rank = static_cast<std::uint32_t>(rank), .client_host = std::move(client_host)};
   if (!order.resp_port.empty()) place.message_port = order.resp_port[place.node_rank % order.resp_port.size()];
@@ -215,6 +222,8 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
     set_display(*plan, found == job->steps.end() ? nullptr : &found->second->state());
   }
   confine(*plan, order.cred, order.oom_kill_step, setup, node_.cgroups.tree());
+  if (plan->wait_for_children != exec::WaitForChildren::no && !has_task_cgroups(*plan))
+    co_return fail(Errc::node_setup_environment, "--wait-for-children needs cgroups, which this node does not use");
   auto enclosing = in_container(std::move(*plan), order.container);
   plan = co_await enclosing;
   if (!plan) co_return fail(plan.error());

@@ -159,6 +159,9 @@ TEST_F(TaskLaunchTest, what_is_refused) {
   bad.cred.id.uid = uid_ + 1;
   EXPECT_EQ(launch_step(bad, uid_), Errc::node_invalid_job_credential) << "another user's";
   bad = good;
+  bad.gid = good.gid + 1;
+  EXPECT_EQ(launch_step(bad, uid_), Errc::node_invalid_job_credential) << "another group's";
+  bad = good;
   bad.complete_nodelist = "n[2-3]";
   EXPECT_EQ(launch_step(bad, uid_), Errc::invalid_node_name);
   bad = good;
@@ -261,6 +264,33 @@ TEST_F(TaskLaunchTest, ending_the_job_ends_its_steps) {
   hear(MsgType::REQUEST_STEP_COMPLETE, 2);
   hear(MsgType::MESSAGE_EPILOG_COMPLETE);
   EXPECT_TRUE(spool_is_empty(7));
+}
+
+TEST_F(TaskLaunchTest, the_first_step_supplies_the_prologs_variables) {
+  node_->setup.config.prolog = dir_ + "/prolog";
+  write_script("prolog", "echo $SLURM_NODE_ALIASES $SPANK_X >" + dir_ + "/seen");
+  wire::LaunchTasks order = step(0, "true");
+  order.alias_list = "alias";
+  order.spank_job_env = {"SPANK_X=1"};
+  ASSERT_EQ(launch_step(order, uid_), Errc::success);
+  EXPECT_EQ(file("seen"), "alias 1\n");
+  hear(MsgType::REQUEST_STEP_COMPLETE);
+}
+
+TEST_F(TaskLaunchTest, options_without_effect_are_named) {
+  setup_.settings.influx.emplace();
+  setup_.config.job_acct_gather_type = "jobacct_gather/linux";
+  wire::LaunchTasks order = step(0, "true");
+  const auto plan = [&] {
+    return plan_task_step(order, {}, setup_.facts, setup_.settings, setup_.config, {}, test::kVersion).value();
+  };
+  EXPECT_NE(plan().profile_interval_s, 0U);
+  order.profile = conf::kProfileNone;
+  EXPECT_EQ(plan().profile_interval_s, 0U);
+  EXPECT_EQ(plan().opening, "");
+  order.profile = conf::kProfileEnergy;
+  order.mem_bind_type = mem_bind_sort;
+  EXPECT_TRUE(plan().opening.contains("--profile") && plan().opening.contains("--mem-bind=sort"));
 }
 
 }  // namespace

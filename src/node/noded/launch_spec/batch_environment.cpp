@@ -13,6 +13,7 @@
 #include "base/slurm_releases.hpp"
 #include "fmt/format.h"
 #include "model/job_size.hpp"
+#include "wire/tres_text.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -91,8 +92,12 @@ void set_tasks(exec::Environment& env, const wire::BatchJobLaunch& job, bool pac
       job.cpus_per_task == 0 || job.cpus_per_task == kNoVal16 ? std::uint16_t{1} : job.cpus_per_task;
   if (env.get("SLURM_CPUS_PER_TASK")) env.set("SLURM_CPUS_PER_TASK", std::to_string(cpus_per_task));
   // The variables may be those of the job that submitted this one, or predate an update of the job.
-  if (const auto tres = env.get("SLURM_TRES_PER_TASK"))
-    env.set("SLURM_TRES_PER_TASK", model::with_cpus_per_task(*tres, cpus_per_task));
+  if (const auto inherited = env.get("SLURM_TRES_PER_TASK")) {
+    constexpr auto kForm = wire::TresForm::per_task;
+    const std::string as_written = model::with_cpus_per_task(*inherited, cpus_per_task);
+    const bool is_current = job.tres_per_task.empty() || wire::old_tres_words(as_written, kForm) == job.tres_per_task;
+    env.set("SLURM_TRES_PER_TASK", is_current ? as_written : wire::new_tres_words(job.tres_per_task, kForm));
+  }
   if (job.overcommit) env.set("SLURM_OVERCOMMIT", "1");
   const std::uint32_t ntasks = job.ntasks != 0 ? job.ntasks : implied_tasks(env, job);
   if (ntasks != 0) {
@@ -118,8 +123,8 @@ void set_memory_and_account(exec::Environment& env, const wire::BatchJobLaunch& 
 
 void set_task(exec::Environment& env, const wire::BatchJobLaunch& job, const exec::Identity& user,
               const NodeFacts& facts) {
-  env.set("SLURM_TOPOLOGY_ADDR", facts.node_name);
-  env.set("SLURM_TOPOLOGY_ADDR_PATTERN", "node");
+  env.set("SLURM_TOPOLOGY_ADDR", facts.topology.path + facts.node_name);
+  env.set("SLURM_TOPOLOGY_ADDR_PATTERN", facts.topology.pattern + "node");
   env.set("SLURM_CONF", facts.slurm_conf);
   env.unset("SLURM_CONF_SERVER");  // SLURM_CONF names a file that is there
   if (!job.cpus_per_node.empty()) env.set("SLURM_CPUS_ON_NODE", std::to_string(job.cpus_per_node.front()));

@@ -9,6 +9,7 @@
 #include "base/slurm_releases.hpp"
 #include "exec/environment.hpp"
 #include "exec/identity.hpp"
+#include "noded/launch_spec/topology_address.hpp"
 #include "wire/msg/batch_job_launch.hpp"
 
 namespace flurm::noded {
@@ -22,6 +23,7 @@ struct NodeFacts {
   std::uint16_t protocol = 0;          ///< that clients in the job should find the controller speaking
   std::uint32_t select_plugin_id = 0;  ///< of SelectType, part of SLURM_WORKING_CLUSTER
   bool pack_nodes = false;             ///< CR_Pack_Nodes
+  TopologyAddress topology{};
 };
 
 /// Everything the script sees except what only the task knows (SLURM_TASK_PID, TMPDIR) and the limits, which the task

@@ -80,15 +80,6 @@ exec::Environment common(const PrologJob& job, const NodeFacts& facts) {
 
 }  // namespace
 
-void note_version(std::optional<wire::Cred>& credential, std::uint16_t version) {
-  if (credential && version < wire::v26_05) credential->job_exclusive = kNoVal16;
-}
-
-PrologJob of_version(PrologJob job, std::uint16_t version) {
-  note_version(job.credential, version);
-  return job;
-}
-
 exec::Environment prolog_environment(const PrologJob& job, const NodeFacts& facts) {
   exec::Environment env = common(job, facts);
   env.set("SLURM_SCRIPT_CONTEXT", "prolog_slurmd");

@@ -18,10 +18,6 @@ struct PrologJob {
   std::optional<wire::Cred> credential;  ///< verified
 };
 
-/// Credentials before 26.05 do not say whether the job is exclusive, which must not read as "no".
-void note_version(std::optional<wire::Cred>& credential, std::uint16_t version);
-PrologJob of_version(PrologJob job, std::uint16_t version);
-
 /// How the job ended, for the epilog; wait statuses.
 struct EpilogJob {
   std::uint32_t exit_code = 0, derived_exit_code = 0;

@@ -73,8 +73,8 @@ exec::Environment step_environment(const wire::LaunchTasks& order, const exec::I
   const std::uint32_t step_id = order.step_id.step_id;
   const bool interactive = step_id == kInteractiveStep;
   env.set("SLURM_SRUN_COMM_HOST", place.client_host);
-  env.set("SLURM_TOPOLOGY_ADDR", facts.node_name);
-  env.set("SLURM_TOPOLOGY_ADDR_PATTERN", "node");
+  env.set("SLURM_TOPOLOGY_ADDR", facts.topology.path + facts.node_name);
+  env.set("SLURM_TOPOLOGY_ADDR_PATTERN", facts.topology.pattern + "node");
   env.set("SLURM_CONF", facts.slurm_conf);
   env.unset("SLURM_CONF_SERVER");  // SLURM_CONF names a file that is there
   env.set("SLURM_CPUS_ON_NODE", std::to_string(place.cpus));

@@ -12,6 +12,7 @@
 #include "exec/output_pattern.hpp"
 #include "exec/rlimits.hpp"
 #include "fmt/format.h"
+#include "noded/launch_spec/mpi_plan.hpp"
 #include "noded/launch_spec/multi_prog.hpp"
 #include "noded/launch_spec/spank.hpp"
 #include "noded/launch_spec/step_names.hpp"
@@ -20,9 +21,6 @@
 
 namespace flurm::noded {
 namespace {
-
-// slurm 22.05 common/slurm_mpi.h; PMIx has a number for each version of its library that srun was built with.
-constexpr std::uint32_t kMpiPmi2 = 102, kMpiPmixFirst = 104, kMpiPmixLast = 108;
 
 template <class T>
 std::optional<T> number(std::string_view text, int base = 10) {
@@ -79,6 +77,29 @@ void export_oom_kill_step(exec::Environment& env, bool is_on, bool always, const
     env.set(kName, is_on ? "1" : "0");
 }
 
+void add_opening(exec::StepLaunch& plan, const std::string& line) {
+  plan.opening += plan.opening.empty() ? line : "\n" + line;
+}
+
+void warn_of_option(exec::StepLaunch& plan, std::string_view subject) {
+  if (plan.node_rank == 0) add_opening(plan, fmt::format("flurmstepd: warning: {} not implemented", subject));
+}
+
+void warn_of_launch_options(exec::StepLaunch& plan, const wire::LaunchTasks& order) {
+  constexpr std::uint16_t kClosestNic = 0x8;
+  if (order.cpu_freq_max != kNoVal32 || order.cpu_freq_gov != kNoVal32 || !order.tres_freq.empty())
+    warn_of_option(plan, "--cpu-freq and --gpu-freq are");
+  if (order.accel_bind_type & kClosestNic) warn_of_option(plan, "--accel-bind=n is");
+  if (order.mem_bind_type & mem_bind_sort) warn_of_option(plan, "--mem-bind=sort is");
+}
+
+exec::WaitForChildren children_policy(const wire::LaunchTasks& order) {
+  constexpr std::uint32_t kWaitForChildren = 1U << 10;
+  using enum exec::WaitForChildren;
+  if (!(order.flags & kWaitForChildren)) return no;
+  return order.flags & wire::launch_kill_on_bad_exit ? after_success : always;
+}
+
 /// What every kind of step takes from the configuration.
 void plan_common(exec::StepLaunch& plan, std::uint32_t job_id, const NodeFacts& facts, const StepSettings& settings,
                  const conf::Config& config, std::string_view gather_frequency, std::uint32_t profile) {
@@ -95,19 +116,12 @@ void plan_common(exec::StepLaunch& plan, std::uint32_t job_id, const NodeFacts& 
   }
   if (gathers) plan.energy_types = config.acct_gather_energy_type;
   if (settings.influx && gathers) {
+    if (profile != conf::kProfileAll && profile & ~(conf::kProfileNone | conf::kProfileTask))
+      warn_of_option(plan, "--profile for energy, lustre or network is");
     if (profile == 0) profile = settings.influx->profile;
     if (profile != conf::kProfileNone && profile & conf::kProfileTask) plan.profile_interval_s = plan.sample_interval_s;
   }
   plan.log_file = settings.log_file;
-  if (const conf::JobContainerConf& own = settings.job_container; !own.base_path.empty())
-    plan.space = exec::StepSpace{
-        .base = own.base_path,
-        .make_base = own.auto_base_path,
-        .shared = own.shared,
-        .directories = own.directories,
-        .init_script = own.init_script,
-        .init_env = {fmt::format("SLURM_JOB_ID={}", job_id), fmt::format("SLURM_CONF={}", facts.slurm_conf),
-                     fmt::format("SLURMD_NODENAME={}", facts.node_name)}};
 }
 
 /// What the submitting shell sent along in the environment, out of which it is taken.
@@ -141,36 +155,6 @@ std::string opening_line(const wire::LaunchTasks& order, const conf::Config& con
   return fmt::format("slurmstepd: debug levels are stderr='{}', logfile='{}', syslog='{}'", conf::log_level_word(level),
                      conf::log_level_word(std::min<std::size_t>(config.slurmd_debug, kMost)),
                      conf::log_level_word(syslog));
-}
-
-/// Of what srun's plugin mpi/pmix put into the environment only its port is needed; the rest the order says too.
-exec::StepPmix pmix_of(const wire::LaunchTasks& order, const exec::Environment& env) {
-  exec::StepPmix pmix;
-  pmix.text = fmt::format("{}.{}", order.step_id.job_id.v, order.step_id.step_id);
-  pmix.abort_port = number<std::uint16_t>(env.get("SLURM_PMIXP_ABORT_AGENT_PORT").value_or("")).value_or(0);
-  const auto names = expand_hosts(order.complete_nodelist);
-  for (std::size_t i = 0; names && i < std::min(names->size(), order.tasks.size()); ++i)
-    pmix.nodes.push_back({.name = (*names)[i], .tasks = order.tasks[i].global_task_ids});
-  return pmix;
-}
-
-/// What srun's plugin mpi/pmi2 put into the environment for the supervisors, out of which it is taken.
-exec::StepPmi take_pmi(const wire::LaunchTasks& order, const StepPlace& place, exec::Environment& env) {
-  const auto text = [&](const char* name) { return std::string(env.get(name).value_or("")); };
-  exec::StepPmi pmi;
-  pmi.srun_port = number<std::uint16_t>(text("SLURM_PMI2_SRUN_PORT")).value_or(0);
-  pmi.node_id = place.node_rank + (order.het_job_node_offset == kNoVal32 ? 0 : order.het_job_node_offset);
-  pmi.task_count = order.het_job_tid_offsets && order.het_job_offset != kNoVal32
-                       ? static_cast<std::uint32_t>(order.het_job_tid_offsets->size())
-                       : order.ntasks;
-  pmi.job_text = text("SLURM_PMI2_PMI_JOBID");
-  if (pmi.job_text.empty()) pmi.job_text = fmt::format("{}.{}", order.step_id.job_id.v, order.step_id.step_id);
-  pmi.process_mapping = text("SLURM_PMI2_PROC_MAPPING");
-  pmi.reserved_ports = text("SLURM_STEP_RESV_PORTS");
-  for (const char* name :
-       {"SLURM_PMI2_SRUN_PORT", "SLURM_PMI2_PMI_JOBID", "SLURM_PMI2_PROC_MAPPING", "SLURM_PMI2_STEP_NODES"})
-    env.unset(name);
-  return pmi;
 }
 
 std::optional<exec::StepTerminal> terminal_of(const wire::LaunchTasks& order, const exec::Environment& env) {
@@ -300,6 +284,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
               .restart_count = order.cred.job_restart_cnt,
               .het_component = order.step_id.step_het_comp};
   plan.user = std::move(user);
+  plan.node_rank = place.node_rank;
   plan_common(plan, job_id, facts, settings, config, order.acctg_freq, order.profile);
   plan.names = step_names(order.cred, config);
   plan.user_prolog = order.task_prolog;
@@ -308,7 +293,6 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
   plan.append = appends(order.open_mode, config);
   plan.memory_mib = step_memory_mib(order.cred, facts.node_name);
   plan.job_memory_mib = job_memory_mib(order.cred, facts.node_name);
-  plan.node_rank = place.node_rank;
   plan.node_count = static_cast<std::uint32_t>(order.tasks.size());
   plan.node_above = node_above(order.complete_nodelist, place.node_rank);
   plan.line_buffered = order.flags & wire::launch_buffered_io;
@@ -324,24 +308,19 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
       .io_key = wire::io_key_proof(order.cred.signature, version, order.cred.signature.contains('.'))};
 
   exec::Environment env = step_environment(order, plan.user, facts, place, version);
-  if (order.mpi_plugin_id == kMpiPmi2 && order.step_id.step_id != kInteractiveStep)
-    plan.pmi = take_pmi(order, place, env);
-  if (order.mpi_plugin_id >= kMpiPmixFirst && order.mpi_plugin_id <= kMpiPmixLast &&
-      order.step_id.step_id != kInteractiveStep)
-    plan.pmix = pmix_of(order, env);
+  FLURM_TRY_VOID(plan_mpi(plan, order, settings.mpi, env));
   export_oom_kill_step(env, order.oom_kill_step, version >= wire::v24_11, config);
-  plan.opening = opening_line(order, config, version);
-  if (place.node_rank == 0 &&
-      (order.cpu_freq_max != kNoVal32 || order.cpu_freq_gov != kNoVal32 || !order.tres_freq.empty()))
-    plan.opening += fmt::format("{}flurmstepd: warning: --cpu-freq and --gpu-freq are not implemented",
-                                plan.opening.empty() ? "" : "\n");
+  if (const std::string levels = opening_line(order, config, version); !levels.empty()) {
+    add_opening(plan, levels);
+    warn_of_option(plan, "the output of --slurmd-debug is");
+  }
+  warn_of_launch_options(plan, order);
   plan.terminal = terminal_of(order, env);
   plan.spank = spank_of(order, facts, settings);
   take_shell_settings(plan, env, settings, config);
   plan.env = std::move(env).take_entries();
 
-  constexpr std::uint32_t kWaitForChildren = 1U << 10;
-  if (order.flags & kWaitForChildren) return fail(Errc::not_supported, "--wait-for-children is not implemented");
+  plan.wait_for_children = children_policy(order);
   const bool multi_prog = order.flags & wire::launch_multi_prog;
   if (multi_prog && order.argv.size() < 2) return fail(Errc::einval, "no --multi-prog configuration");
   const auto arguments = std::ranges::next(order.argv.begin(), multi_prog ? 2 : 1, order.argv.end());

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "conf/config.hpp"
+#include "conf/mpi_conf.hpp"
 #include "conf/other_conf.hpp"
 #include "exec/step_messages.hpp"
 #include "noded/launch_spec/batch_environment.hpp"
@@ -20,6 +21,7 @@ struct StepSettings {
   std::string spool_directory;
   std::string log_file;  ///< of this daemon
   conf::CgroupConf cgroup;
+  conf::MpiConf mpi;
   std::uint64_t real_memory_mib = 0, mem_spec_limit_mib = 0;  ///< of this node, as configured
   /// job_container.conf; without a base_path jobs have no directories for themselves. %h and %n are expanded.
   conf::JobContainerConf job_container;

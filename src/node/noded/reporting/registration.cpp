@@ -2,6 +2,7 @@
 #include "noded/reporting/registration.hpp"
 
 #include "base/log.hpp"
+#include "noded/context/spec_override.hpp"
 
 namespace flurm::noded {
 
@@ -21,6 +22,7 @@ wire::NodeRegistrationStatus Registration::message(Errc status, std::uint16_t pr
   m.cores = setup.hardware.cores_per_socket;
   m.threads = setup.hardware.threads_per_core;
   m.real_memory = setup.hardware.memory_mib;
+  report_spec_override(setup, m);
   m.tmp_disk = disk_mib(setup.config.tmp_fs);
   m.up_time = setup.booted ? static_cast<std::uint32_t>(io::now() - started_at_) : uptime_s();
   if (booted_at_) m.up_time = static_cast<std::uint32_t>(m.timestamp - booted_at_);

@@ -19,7 +19,7 @@ struct CpuMap {
   std::vector<std::uint32_t> numa_node;      ///< by system number
 };
 /// Errors: io.
-Result<CpuMap> detect_cpus();
+Result<CpuMap> detect_cpus(bool efficiency_cores);
 
 /// The node as Slurm was told it is, which may be more or less than the machine.
 struct NodeShape {

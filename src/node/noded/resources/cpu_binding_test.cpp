@@ -132,5 +132,32 @@ TEST(CpuBinding, report) {
   EXPECT_EQ(bind_report(*binding, "n1", 7, 1), "cpu-bind=MASK - n1, task  7  1 [{}]: mask 0xF0F0 set");
 }
 
+TEST(CpuBinding, by_numa_nodes) {
+  const auto cpus = [](std::uint16_t type, const char* list) {
+    wire::LaunchTasks order = step(2, kAll);
+    order.cpu_bind_type = type;
+    order.cpu_bind = list;
+    const Machine machine;
+    const Binding binding = bind_tasks(order, 0, {.first = 0, .count = 8, .sockets = 2, .cores_per_socket = 4},
+                                       machine.shape, machine.map, {})
+                                .value();
+    return fmt::format("{:04x} {:04x}", binding.cpus.at(0).at(0), binding.cpus.at(1).at(0));
+  };
+  EXPECT_EQ(cpus(cpu_bind_ldrank, ""), "0f0f f0f0");
+  EXPECT_EQ(cpus(cpu_bind_ldmap, "1,0"), "f0f0 0f0f");
+  EXPECT_EQ(cpus(cpu_bind_ldmask, "0x2,0x3"), "f0f0 ffff");
+}
+
+TEST(CpuBinding, tasks_per_core_and_socket) {
+  wire::LaunchTasks order = step(2, kAll);
+  order.cpu_bind_type = cpu_bind_to_threads;
+  order.task_dist = 0x22;
+  EXPECT_EQ(bound(order), "0x0001,0x0100");
+  order.ntasks_per_core = 1;
+  EXPECT_EQ(bound(order), "0x0001,0x0002");
+  order.ntasks_per_socket = 1;
+  EXPECT_EQ(bound(order), "0x0001,0x0010");
+}
+
 }  // namespace
 }  // namespace flurm::noded

@@ -13,6 +13,7 @@
 #include <ctime>
 #include <memory>
 #include <set>
+#include <span>
 
 #include "fmt/format.h"
 #include "noded/resources/cpu_binding.hpp"
@@ -25,13 +26,31 @@ struct DestroyTopology {
 };
 using Topology = std::unique_ptr<hwloc_topology, DestroyTopology>;
 
-Result<Topology> load(const std::string* synthetic) {
+/// Intel's efficiency cores have fewer threads than its other cores, which a NodeName line cannot describe.
+void drop_efficiency_cores(hwloc_topology_t topology) {
+  using CpuSet = std::unique_ptr<hwloc_bitmap_s, decltype(&hwloc_bitmap_free)>;
+  const CpuSet kept(hwloc_bitmap_dup(hwloc_topology_get_topology_cpuset(topology)), hwloc_bitmap_free);
+  const CpuSet of_kind(hwloc_bitmap_alloc(), hwloc_bitmap_free);
+  unsigned size = 0;
+  hwloc_info_s* infos = nullptr;
+  for (unsigned kind = 0; hwloc_cpukinds_get_info(topology, kind, of_kind.get(), nullptr, &size, &infos, 0) == 0;
+       ++kind)
+    for (const hwloc_info_s& info : std::span(infos, size))
+      if (std::string_view(info.name) == "CoreType" && std::string_view(info.value) == "IntelAtom")
+        hwloc_bitmap_andnot(kept.get(), kept.get(), of_kind.get());
+  if (!hwloc_bitmap_iszero(kept.get())) std::ignore = hwloc_topology_restrict(topology, kept.get(), 0);
+}
+
+Result<Topology> load(const std::string* synthetic, bool efficiency_cores = true) {
   hwloc_topology_t raw = nullptr;
   if (hwloc_topology_init(&raw) != 0) return fail(Errc::io, "hwloc: {}", std::strerror(errno));
   Topology topology(raw);
   // This part would have us run on each CPU in turn, behind whatever keeps it busy, for what /sys says, too.
+  // Only a hybrid processor needs it, for the types of its cores.
+  const bool needs_x86 = !efficiency_cores && access("/sys/devices/cpu_atom", F_OK) == 0;
   // EINVAL: on other architectures hwloc has no such component.
-  if (hwloc_topology_set_components(raw, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86") != 0 && errno != EINVAL)
+  if (!needs_x86 && hwloc_topology_set_components(raw, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86") != 0 &&
+      errno != EINVAL)
     return fail(Errc::io, "hwloc: {}", std::strerror(errno));
   // CPUs that our own cgroup keeps from us still belong to the node.
   if (hwloc_topology_set_flags(raw, HWLOC_TOPOLOGY_FLAG_INCLUDE_DISALLOWED) != 0 ||
@@ -42,6 +61,7 @@ Result<Topology> load(const std::string* synthetic) {
       (synthetic && hwloc_topology_set_synthetic(raw, synthetic->c_str()) != 0) || hwloc_topology_load(raw) != 0) {
     return fail(Errc::io, "hwloc: {}", std::strerror(errno));
   }
+  if (!efficiency_cores) drop_efficiency_cores(raw);
   return topology;
 }
 
@@ -70,8 +90,8 @@ Hardware counted(hwloc_topology_t topology, SocketKind sockets) {
 
 }  // namespace
 
-Result<Hardware> detect_hardware(SocketKind sockets) {
-  FLURM_TRY(const Topology topology, load(nullptr));
+Result<Hardware> detect_hardware(SocketKind sockets, bool efficiency_cores) {
+  FLURM_TRY(const Topology topology, load(nullptr, efficiency_cores));
   Hardware hardware = counted(topology.get(), sockets);
   hardware.memory_mib = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) *
                         static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)) / (1024 * 1024);
@@ -83,8 +103,8 @@ Result<Hardware> detect_hardware(SocketKind sockets) {
   return hardware;
 }
 
-Result<CpuMap> detect_cpus() {
-  FLURM_TRY(const Topology topology, load(nullptr));
+Result<CpuMap> detect_cpus(bool efficiency_cores) {
+  FLURM_TRY(const Topology topology, load(nullptr, efficiency_cores));
   CpuMap map;
   const int cpus = hwloc_get_nbobjs_by_type(topology.get(), HWLOC_OBJ_PU);
   for (int i = 0; i < cpus; ++i) {

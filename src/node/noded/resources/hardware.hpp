@@ -19,7 +19,7 @@ enum class SocketKind : std::uint8_t { package, l3_cache, numa_node };
 
 /// Reads the topology with hwloc. A machine whose sockets differ in cores is described by their average, as slurmd
 /// does. Errors: io.
-Result<Hardware> detect_hardware(SocketKind sockets = SocketKind::package);
+Result<Hardware> detect_hardware(SocketKind sockets = SocketKind::package, bool efficiency_cores = true);
 
 /// Counts of a machine described in hwloc's synthetic notation ("package:2 core:4 pu:2"), for tests.
 Result<Hardware> count_hardware(const std::string& synthetic);

@@ -92,5 +92,15 @@ TEST(StepAccounting, nodes_add_up) {
   EXPECT_EQ(sum->tres_usage_in_tot[kDisk], 300u);
 }
 
+TEST(StepAccounting, every_figure_of_another_node_counts) {
+  const auto usage = [](std::uint32_t sum, std::uint64_t most, std::uint64_t least, std::uint64_t at) {
+    return wire::JobAcctInfo{sum,     sum,  sum,  sum,   sum,    sum,  {2},  std::nullopt, {most}, {at}, {at},
+                             {least}, {at}, {at}, {sum}, {most}, {at}, {at}, {least},      {at},   {at}, {sum}};
+  };
+  std::optional total = usage(10, 5, 5, 0);
+  ASSERT_TRUE(add_accounting(total, usage(20, 9, 1, 3)));
+  EXPECT_EQ(total, usage(30, 9, 1, 3));
+}
+
 }  // namespace
 }  // namespace flurm::noded

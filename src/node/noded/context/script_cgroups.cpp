@@ -1,0 +1,54 @@
+// noded/context/script_cgroups.cpp — see script_cgroups.hpp.
+#include "noded/context/script_cgroups.hpp"
+
+#include "conf/confinement.hpp"
+#include "exec/cgroup.hpp"
+#include "noded/context/confinement.hpp"
+#include "noded/resources/gres_environment.hpp"
+
+namespace flurm::noded {
+namespace {
+
+/// With the limits of the extern step. Without a credential only the path is right.
+exec::StepLaunch script_plan(NodeContext& node, const PrologJob& job, std::string_view kind) {
+  const NodeSetup& setup = node.setup;
+  exec::StepLaunch plan;
+  if (!(setup.config.prolog_flags & conf::kPrologRunInJob)) return plan;
+  const wire::Cred cred = job.credential.value_or(wire::Cred{});
+  plan.key = {.job_id = job.job_id, .step_id = kExternStep};
+  plan.user.uid = job.uid;
+  plan.memory_mib = job_memory_mib(cred, setup.facts.node_name);
+  if (conf::confinement_of(setup.config, setup.settings.cgroup).devices)
+    plan.denied_devices = denied_devices(setup.gres, gres_of_job(setup.gres, cred, setup.facts.node_name));
+  confine(plan, cred, false, setup, node.cgroups.tree());
+  if (plan.cgroup) plan.cgroup->path.step = kind;
+  return plan;
+}
+
+}  // namespace
+
+std::function<Result<void>(pid_t)> script_confinement(NodeContext& node, const PrologJob& job, std::string_view kind) {
+  const exec::StepLaunch plan = script_plan(node, job, kind);
+  if (!plan.cgroup || !job.credential) return {};
+  const exec::TrackerOptions options{
+      .cgroup = plan.cgroup, .denied_devices = plan.denied_devices, .moves_caller = false};
+  const bool is_v2 = plan.cgroup->path.version == exec::CgroupVersion::v2;
+  // An epilog that is repeated after a restart of the daemon shares the cgroup of the first.
+  const std::shared_ptr<exec::CgroupTracker> tracker =
+      is_v2 ? exec::make_cgroup_v2_tracker(options) : exec::make_cgroup_v1_tracker(options);
+  return [tracker, created = tracker->create()](pid_t pid) { return created ? tracker->adopt(pid) : created; };
+}
+
+io::Task<void> remove_script_cgroups(NodeContext& node, PrologJob job) {
+  constexpr std::uint64_t kLastPauseMs = 2048;
+  for (const char* kind : std::array{"prolog", "epilog"}) {
+    const std::optional<exec::StepCgroup> cgroup = script_plan(node, job, kind).cgroup;
+    for (std::uint64_t pause_ms = 1; cgroup && !exec::clear_cgroup(cgroup->path) && pause_ms <= kLastPauseMs;
+         pause_ms *= 2) {
+      auto pausing = io::sleep(node.loop, pause_ms);
+      co_await pausing;
+    }
+  }
+}
+
+}  // namespace flurm::noded

@@ -1,0 +1,82 @@
+"""PMI and PMIx in heterogeneous steps, and mpi.conf."""
+
+import subprocess
+import unittest
+
+from harness.configured import Configured
+from harness.slurm_site import main
+
+PROGRAM = r"""
+#include <pmix.h>
+#include <stdio.h>
+static unsigned get(pmix_proc_t of, pmix_rank_t rank, const char *key) {
+  pmix_value_t *value;
+  of.rank = rank;
+  return PMIx_Get(&of, key, NULL, 0, &value) == PMIX_SUCCESS ? value->data.uint32 : 99;
+}
+int main(int argc, char **argv) {
+  pmix_proc_t self;
+  if (PMIx_Init(&self, NULL, 0) != PMIX_SUCCESS) return 1;
+  if (argc > 1) PMIx_Abort(5, "asked to", NULL, 0);
+  if (argc > 1) pause();
+  pmix_value_t own = {.type = PMIX_UINT32, .data.uint32 = get(self, self.rank, PMIX_APPNUM)};
+  if (PMIx_Put(PMIX_GLOBAL, "app", &own) || PMIx_Commit() || PMIx_Fence(NULL, 0, NULL, 0)) return 2;
+  printf("%u:", self.rank);
+  for (unsigned rank = 0; rank < get(self, PMIX_RANK_WILDCARD, PMIX_JOB_SIZE); ++rank)
+    printf("%u", get(self, rank, "app"));
+  puts("");
+  return PMIx_Fence(NULL, 0, NULL, 0) || PMIx_Finalize(NULL, 0);
+}
+"""
+BARRIER = """exec bash -c 'for order in "init pmi_version=1 pmi_subversion=1" barrier_in; do
+echo cmd=$order >&$PMI_FD; read -r answer _ <&$PMI_FD; done; echo $PMI_RANK/$PMI_SIZE/$SLURM_NODEID:$answer'"""
+
+
+class Site(Configured):
+    def up(self):
+        super().up()
+        subprocess.run(f"cc -o {self.work}/ranks -xc - $(pkg-config --cflags --libs pmix)", shell=True, check=True,
+                       input=PROGRAM.encode())
+        return self
+
+    def sorted_words(self, command):
+        return sorted(self.run(*command.split(), timeout=60).split())
+
+
+class Heterogeneous(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.c = cls.enterClassContext(Site(nodes=3, scripts={"barrier": BARRIER}))
+
+    def test_pmix(self):
+        """Each task lists the components of all tasks. The components are not in the order of their nodes."""
+        for allocation in "", "salloc -N3 --exclusive ":
+            said = self.c.sorted_words(allocation + "srun --mpi=pmix -N1 -n2 -wn2 ./ranks : -N2 -n2 -wn1,n3 ./ranks")
+            self.assertEqual(said, [f"{rank}:0011" for rank in range(4)])
+
+    def test_one_component_alone(self):
+        said = self.c.sorted_words("salloc -N1 : -N2 srun --mpi=pmix --het-group=1 ./ranks")
+        self.assertEqual(said, ["0:00", "1:00"])
+
+    def test_an_abort_ends_all_components(self):
+        for allocation in "", "salloc -N2 ":
+            for programs in "./ranks abort : -N1 ./ranks", "./ranks : -N1 ./ranks abort":
+                with self.subTest(allocation + programs):
+                    self.c.refused(*f"{allocation}srun --mpi=pmix -N1 {programs}".split(), timeout=40)
+
+    def test_pmi2(self):
+        barrier = self.c.dir + "/etc/barrier"
+        self.assertEqual(self.c.sorted_words(f"srun --mpi=pmi2 -wn1 {barrier} : -wn2 {barrier}"),
+                         ["0/2/0:cmd=barrier_out", "1/2/1:cmd=barrier_out"])
+
+
+class Settings(unittest.TestCase):
+    def test_mpi_conf(self):
+        with Site(nodes=2, files={"mpi.conf": "PMIxEnv=A=1;B=2\nPMIxCliTmpDirBase={work}\nPMIxTimeout=1\n"}) as c:
+            self.assertRegex(c.run("srun", "--mpi=pmix", "sh", "-c", "echo $A$B $PMIX_SERVER_TMPDIR"), f"^12 {c.work}/")
+            alone = "[ $SLURM_PROCID = 0 ] && exec ./ranks; sleep 1000"
+            self.assertIn("PMIxTimeout=1", c.refused("srun", "--mpi=pmix", "-N2", "sh", "-c", alone))
+
+
+if __name__ == "__main__":
+    main()
