@@ -461,5 +461,23 @@ TEST(Step, is_stored) {
   EXPECT_EQ(step_uses(*loaded, w.id).on(0).cpus, 1u);
 }
 
+TEST(Swait, it_stays_released_when_another_step_starts) {
+  Held w;
+  w.use_newest_format();
+  w.begin();
+  w.run(w.step(1));
+  w.run(w.step(2));
+  ASSERT_EQ(w.run(AwaitSteps{.job = w.id, .host = "login", .port = 9000}).code, Errc::success);
+  const auto released_by = [&] {
+    return w.state.effects.find(w.state.next_effect_id - 1)->as<effect::NotifyClient>().step;
+  };
+  w.end_step(0, 0, 0);
+  EXPECT_EQ(released_by(), kNoVal32);
+  w.end_step(1, 0, 0);
+  w.run(w.step());
+  EXPECT_EQ(released_by(), 1u);
+  EXPECT_EQ(w.told(News::steps_ended), std::vector{9000});
+}
+
 }  // namespace
 }  // namespace flurm::state
