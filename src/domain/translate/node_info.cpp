@@ -65,6 +65,8 @@ wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& no
   info.bcast_address = config.bcast_address;
   info.port = config.port;
   info.node_state = node.state_number();
+  if (node.base == model::NodeBase::allocated && node.jobs.empty())  // its jobs are all completing
+    info.node_state = static_cast<std::uint32_t>(model::NodeBase::idle) | node.flags;
   info.next_state = node.next_state;
   info.version = node.version;
   info.cpus = config.cpus;

@@ -259,6 +259,14 @@ class Control(ClusterTest):
         self.c.wait_text("tstp", "stopped")
         self.c.wait_end(job)
 
+    def test_a_node_with_only_completing_jobs_is_idle(self):
+        job = self.c.submit("-wn1", "--exclusive", "-odeaf", "--wrap", "trap '' TERM; echo ready; until [ -e deaf.go ]; do sleep 0.1; done")
+        self.c.wait_text("deaf", "ready")
+        self.c.run("scancel", job)
+        state = self.c.node("n1")["State"]
+        self.c.run("touch", "deaf.go")
+        self.assertEqual(state, "IDLE+COMPLETING")
+
     def test_update(self):
         job = self.c.submit("--hold", "-t", "10")
         self.c.run("scontrol", "update", f"jobid={job}", "timelimit=20", "name=other", "comment=note", "nice=100", "numnodes=2")
