@@ -101,6 +101,9 @@ void LineReader::read(std::string_view text, const std::string& file, int depth)
     at = end;
     ++number;
     add_hash(result_.hash, line);
+    if (line.find_first_not_of(" \t\r\n", line.find('\r')) != line.npos)
+      Report{out_, file, number}.warning(
+          "", "a carriage return alone does not end a line; save the file with LF line endings");
     cut_comment(line);
     name_false_blanks(line, {out_, file, number});
     const bool more = cut_continuation(line);

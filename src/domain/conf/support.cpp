@@ -107,6 +107,18 @@ void warn_of_setting(const Setting& setting, const Report& report) {
   if (std::ranges::none_of(report.out, is_refusal)) report.warning(key, message + suggestion_for(setting));
 }
 
+/// NodeName="n1 BasePath=/a" names two nodes, and sets no path.
+void warn_of_quoted_keys(std::string_view kind, const Line& line, std::vector<Diagnostic>& out) {
+  for (const Pair& pair : line.pairs) {
+    const std::size_t space = pair.value.find(' '), equals = pair.value.find('=', space);
+    if (equals == std::string::npos) continue;
+    const std::string word = pair.value.substr(space + 1, equals - space - 1);
+    if (find_setting(kind, "", word))
+      Report{out, line.file, line.number}.warning(
+          pair.key, fmt::format("{}= is inside the quotes, so it is part of this value", word));
+  }
+}
+
 /// The items of a list, and the names of their members.
 std::string yaml_options(const Yaml& value) {
   std::string options = value.text;
@@ -148,6 +160,7 @@ std::vector<UsedSetting> settings_in(std::string_view kind, std::span<const Line
 void check_support(std::string_view kind, std::span<const Line> lines, std::vector<Diagnostic>& out) {
   for (const auto& [setting, line] : settings_in(kind, lines))
     if (setting.state > Setting::State::not_needed) warn_of_setting(setting, {out, line->file, line->number});
+  for (const Line& line : lines) warn_of_quoted_keys(kind, line, out);
 }
 
 void check_file_support(std::string_view kind, const std::string& path, const IncludeText& read,

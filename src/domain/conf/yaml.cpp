@@ -92,7 +92,10 @@ class YamlParser {
     std::size_t lines_before = parser_.problem_mark.line;
     if (parser_.error == YAML_READER_ERROR)
       lines_before = static_cast<std::size_t>(std::ranges::count(text_.substr(0, parser_.problem_offset), '\n'));
-    return fail(Errc::einval, "line {}: {}", lines_before + 1, parser_.problem ? parser_.problem : "out of memory");
+    const std::string_view problem = parser_.problem ? parser_.problem : "out of memory";
+    const bool blames_tab = problem.contains("cannot start any token") && text_.contains("\n\t");
+    return fail(Errc::einval, "line {}: {}{}", lines_before + 1, problem,
+                blames_tab ? "; indent with spaces, not tabs" : "");
   }
 
   int line() const { return static_cast<int>(event_.start_mark.line) + 1; }

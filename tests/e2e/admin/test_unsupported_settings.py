@@ -35,6 +35,8 @@ class Warnings(unittest.TestCase):
                 ("flurm.conf", "ConfigFile=/a", "ConfigFile: is not implemented"),
                 ("flurm.conf", "RaftElectionTimeout=100-900", "RaftElectionTimeout: the maximum is always twice"),
                 ("gres.conf", "AutoDetect=rsmi", "AutoDetect: rsmi is not implemented"),
+                ("cgroup.conf", "# limits\rConstrainCores=yes", "a carriage return alone does not end a line"),
+                ("job_container.conf", 'NodeName="a BasePath=/a"', "NodeName: BasePath= is inside the quotes"),
                 ("mpi.conf", "PMIxDebug=1", "PMIxDebug: is not implemented"),
                 ("namespace.yaml", "defaults: {clone_ns_flags: [CLONE_NEWPID]}", "clone_ns_flags: CLONE_NEWPID is not"),
                 *((name + ".conf", "New=1", "New: is ignored") for name in (
