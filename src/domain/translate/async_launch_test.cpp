@@ -1,6 +1,7 @@
 // translate/async_launch_test.cpp — the options of srun --async reach the nodes as those of any other step do.
 #include "translate/async_launch.hpp"
 
+#include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "gtest/gtest.h"
 #include "state/world.hpp"

@@ -1,4 +1,6 @@
 // noded/request_fields_test.cpp — the effect of request fields that Slurm's commands cannot vary one at a time.
+#include <filesystem>
+
 #include "base/debug_flags.hpp"
 #include "noded/configless.hpp"
 #include "noded/launch_spec/step_names.hpp"
@@ -219,11 +221,14 @@ TEST_F(RequestFields, a_debug_flag_is_cleared) {
 }
 
 TEST_F(RequestFields, a_reboot_runs_the_named_action) {
-  node_->setup.config.power_actions = {{.name = "reset", .on_node = true, .argv = {"/bin/mkdir", dir_ + "/reset"}}};
+  node_->setup.config.power_actions = {
+      {.name = "reset", .on_node = true, .argv = {"/bin/ln", "-sr", "/proc/self", dir_ + "/reset"}}};
   wire::Reboot order;
   order.power_action_name = "reset";
   ask(MsgType::REQUEST_REBOOT_NODES, order);
-  until([&] { return access((dir_ + "/reset").c_str(), F_OK) == 0; });
+  // The link dangles once the program has been reaped.
+  until([&] { return std::filesystem::is_symlink(dir_ + "/reset") && !std::filesystem::exists(dir_ + "/reset"); });
+  pass(1);
 }
 
 }  // namespace

@@ -92,9 +92,10 @@ class Controller(unittest.TestCase):
         with Cluster(1, controllers=3) as c:
             port = re.search(r"ControllerPort=(\d+)", pathlib.Path(c.dir, "etc/flurm.conf").read_text())[1]
 
-            def quiet_ms():
-                return min(map(int, re.findall(r"lastrcv:(\d+)", c.run("ss", "-ti", "sport", port))), default=0)
-            wait_for(lambda: quiet_ms() > 500, 60, "a pause between heartbeats")
+            def quiet_connections():
+                ages_ms = re.findall(r"lastrcv:(\d+)", c.run("ss", "-ti", "sport", port))
+                return sum(int(age) > 1500 for age in ages_ms)
+            wait_for(lambda: quiet_connections() >= 3 * 2, 30, "a pause from each controller to each other")
 
     def test_sack(self):
         with Configured() as c:

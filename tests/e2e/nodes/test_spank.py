@@ -148,7 +148,8 @@ class Spank(ClusterTest):
     def test_refusals(self):
         refused = {"init": "Plugin initialization failed", "init_post_opt": "Plugin initialization failed",
                    "user_init": "spank_user failed", "task_init_privileged": "spank_task_init_privileged failed",
-                   "task_init": "Failed to invoke spank plugin stack", "task_post_fork": "spank task 0 post-fork failed"}
+                   "task_init": "Failed to invoke spank plugin stack",
+                   "task_post_fork": "spank task 0 post-fork failed"}
         for call, complaint in refused.items():
             with self.subTest(call):
                 self.c.configure("fail=" + call)

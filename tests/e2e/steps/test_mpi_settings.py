@@ -1,10 +1,12 @@
 """PMI and PMIx in heterogeneous steps, and mpi.conf."""
 
+import pathlib
+import re
 import subprocess
 import unittest
 
 from harness.configured import Configured
-from harness.slurm_site import main
+from harness.slurm_site import main, wait_for
 
 PROGRAM = r"""
 #include <pmix.h>
@@ -17,7 +19,7 @@ static unsigned get(pmix_proc_t of, pmix_rank_t rank, const char *key) {
 int main(int argc, char **argv) {
   pmix_proc_t self;
   if (PMIx_Init(&self, NULL, 0) != PMIX_SUCCESS) return 1;
-  if (argc > 1) PMIx_Abort(5, "asked to", NULL, 0);
+  if (argc > 1 && argv[1][0] == 'a') PMIx_Abort(5, "asked to", NULL, 0);
   if (argc > 1) pause();
   pmix_value_t own = {.type = PMIX_UINT32, .data.uint32 = get(self, self.rank, PMIX_APPNUM)};
   if (PMIx_Put(PMIX_GLOBAL, "app", &own) || PMIx_Commit() || PMIx_Fence(NULL, 0, NULL, 0)) return 2;
@@ -42,6 +44,20 @@ class Site(Configured):
     def sorted_words(self, command):
         return sorted(self.run(*command.split(), timeout=60).split())
 
+    def first_matches(self, allocation, options, pattern, count):
+        """Does not wait for srun: in 22.05, the threads of two components race in pmixp_abort_agent_stop()."""
+        said = pathlib.Path(self.work, "said")
+        with said.open("w") as output:
+            client = self.spawn(*f"{allocation} setpriv --pdeathsig KILL srun --mpi=pmix {options}".split(),
+                                stdout=output, stderr=output)
+        try:
+            wait_for(lambda: len(re.findall(pattern, said.read_text())) >= count, 60, pattern)
+            return sorted(re.findall(pattern, said.read_text()))
+        finally:
+            client.kill()
+            client.wait()
+            self.try_run("scancel", "--me")
+
 
 class Heterogeneous(unittest.TestCase):
     @classmethod
@@ -50,8 +66,8 @@ class Heterogeneous(unittest.TestCase):
 
     def test_pmix(self):
         """Each task lists the components of all tasks. The components are not in the order of their nodes."""
-        for allocation in "", "salloc -N3 --exclusive ":
-            said = self.c.sorted_words(allocation + "srun --mpi=pmix -N1 -n2 -wn2 ./ranks : -N2 -n2 -wn1,n3 ./ranks")
+        for allocation in "", "salloc -N3 --exclusive":
+            said = self.c.first_matches(allocation, "-N1 -n2 -wn2 ./ranks : -N2 -n2 -wn1,n3 ./ranks", r"\d:\d{4}", 4)
             self.assertEqual(said, [f"{rank}:0011" for rank in range(4)])
 
     def test_one_component_alone(self):
@@ -60,9 +76,10 @@ class Heterogeneous(unittest.TestCase):
 
     def test_an_abort_ends_all_components(self):
         for allocation in "", "salloc -N2 ":
-            for programs in "./ranks abort : -N1 ./ranks", "./ranks : -N1 ./ranks abort":
+            for programs in "./ranks abort : -N1 ./ranks wait", "./ranks wait : -N1 ./ranks abort":
                 with self.subTest(allocation + programs):
-                    self.c.refused(*f"{allocation}srun --mpi=pmix -N1 {programs}".split(), timeout=40)
+                    ends = self.c.first_matches(allocation, "-v -N1 " + programs, r"task exit .*status=(\w+)", 2)
+                    self.assertEqual(ends, ["0x0009"] * 2)
 
     def test_pmi2(self):
         barrier = self.c.dir + "/etc/barrier"
