@@ -166,7 +166,8 @@ void TresIds::add(const wire::TresRec& tres) {
 std::map<std::uint32_t, std::uint64_t> TresIds::by_id(const TresAmounts& amounts) const {
   std::map<std::uint32_t, std::uint64_t> out;
   for (const auto& [name, count] : amounts)
-    if (const auto id = ids_.find(name); id != ids_.end() && (count != 0 || name == "mem")) out[id->second] = count;
+    if (const auto id = ids_.find(name); id != ids_.end() && (count != 0 || name == "mem" || name == "cpu"))
+      out[id->second] = count;
   return out;
 }
 

@@ -34,7 +34,15 @@ std::string tasks_per_node(const state::ClusterState& state, const model::Job& j
   std::vector<std::uint32_t> slots;
   for (const std::uint16_t cpus : usable_cpus(job)) slots.push_back(std::max(cpus / cpus_per_task, 1));
   const std::uint32_t tasks = model::task_count(*job.request, slots.size());
-  return run_lengths(tasks == 0 || slots.empty() ? slots : sched::block_task_counts(slots, tasks, packed));
+  if (tasks == 0 || slots.empty()) return run_lengths(slots);
+  const model::JobRequest& r = *job.request;
+  return run_lengths(
+      sched::task_counts({.slots = std::move(slots),
+                          .num_tasks = tasks,
+                          .task_dist = r.client_version >= wire::v26_05 ? r.task_dist : model::task_dist::block,
+                          .plane_size = r.plane_size,
+                          .pack_nodes = packed,
+                          .node_of_task = {}}));
 }
 
 std::string node_aliases(const state::ClusterState& state, const model::Job& job) {

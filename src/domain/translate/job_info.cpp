@@ -1,11 +1,13 @@
 // translate/job_info.cpp — see job_info.hpp.
 #include <algorithm>
+#include <cstring>
 
 #include "acct/preemption.hpp"
 #include "base/hostlist.hpp"
 #include "base/slurm_releases.hpp"
 #include "base/words.hpp"
 #include "model/dependency.hpp"
+#include "model/gres_request.hpp"
 #include "model/job_attributes.hpp"
 #include "model/job_size.hpp"
 #include "model/tres.hpp"
@@ -167,6 +169,16 @@ void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& 
   }
 }
 
+/// Current releases tell a job that a signal ended from one that could not be launched.
+void set_reason(wire::JobInfo& info, const Job& job) {
+  constexpr std::uint32_t kRaisedSignal = 33;  // FAIL_SIGNAL
+  info.state_reason = static_cast<std::uint32_t>(job.reason);
+  const int number = static_cast<int>(job.exit_code & 0x7f);
+  if (job.reason != model::JobReason::launch_failed || number == 0 || !model::has_current_client(*job.request)) return;
+  info.state_reason = kRaisedSignal;
+  info.state_desc = fmt::format("RaisedSignal:{}({})", number, strsignal(number));
+}
+
 void set_place(const state::ClusterState& state, wire::JobInfo& info, const Job& job) {
   const JobRequest& r = *job.request;
   if (job.state.completing()) {
@@ -235,8 +247,13 @@ wire::JobResources shown_resources(const state::ClusterState& state, const Job& 
   out.threads_per_core = r.threads_per_core;
   if (!(state.settings.cr_type & (cr_bit::core | cr_bit::socket))) out.cpus = usable_cpus(job);
   const model::JobSize size = effective_size(state, job);
-  const std::uint32_t least = std::max(size.min_cpus, out.nhosts * size.pn_min_cpus);
-  out.ncpus = r.overcommit && r.num_tasks != kNoVal32 ? std::min(r.num_tasks, least) : std::max(out.ncpus, least);
+  std::uint32_t least = std::max(size.min_cpus, out.nhosts * size.pn_min_cpus);
+  if (const auto requests = model::gres_requests(r, state.settings.gres_types))
+    for (const model::GresRequest& gres : *requests)
+      least = std::max(
+          least, model::count32(gres.per_node * out.nhosts, std::max<std::uint32_t>(gres.cpus_each, gres.tasks_each)));
+  out.ncpus = r.overcommit && r.num_tasks != kNoVal32 ? std::min(r.num_tasks, least)
+                                                      : std::max(least, out.nhosts * r.ntasks_per_node);
   return out;
 }
 
@@ -311,7 +328,7 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.job_state = job.state.number() | (state::shows_stage_out(job) ? model::job_flag::stage_out : 0);
   if (job.buffer) info.burst_buffer_state = model::info_of(job.buffer->step).state;
   info.batch_flag = r.batch ? static_cast<std::uint16_t>(1 + job.launch_failures) : 0;
-  info.state_reason = static_cast<std::uint32_t>(job.reason);
+  set_reason(info, job);
   info.reboot = r.reboot ? 1 : 0;
   info.restart_cnt = static_cast<std::uint16_t>(job.restart_count + (starts_over ? 1 : 0));
   const model::Partition* tried = last_tried_partition(state, job);

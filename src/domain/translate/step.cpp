@@ -10,6 +10,7 @@
 #include "sched/steps/step_place.hpp"
 #include "state/step_ports.hpp"
 #include "translate/cred.hpp"
+#include "translate/effective_size.hpp"
 #include "translate/info.hpp"
 #include "translate/tres.hpp"
 
@@ -353,6 +354,9 @@ Result<state::CreateStep> with_placement(const state::ClusterState& state, const
                                                    command.request));
     FLURM_TRY_VOID(state::find_step_ports(state, job, command.request, command.placement));
   }
+  if (std::string& per_task = command.request.tres_per_task;
+      !per_task.empty() && per_task == job.request->tres_per_task.str() && model::has_current_client(*job.request))
+    per_task = model::with_cpus_per_task(per_task, effective_size(state, job).cpus_per_task);
   command.nodes = step_nodes(state, command.placement);
   command.protocol_version = oldest_version(state, command.placement.shares, client_version);
   return command;

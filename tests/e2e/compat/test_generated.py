@@ -24,12 +24,60 @@ RECORD = os.environ.get("FLURM_RECORD") == "1"
 # Seeds on which FLURM agrees. They guard against regressions; hunt.py finds the remaining differences.
 RECORDED_SEEDS = {"22.05": (24,), "24.11": (14, 15), "26.05": (3, 4, 8, 9)}
 LIVE_SEEDS = {"22.05": (18, 24), "24.11": (13, 35, 36, 38), "26.05": (2, 10, 33, 34)}
+# Jobs that once differed: (seed, index).
+FIXED = {
+    "22.05": {
+        "tasks of a node range with --ntasks-per-node": (1059, 3),
+        "MinCPUsNode with MaxMemPerCPU": (1062, 21),
+        "DefMemPerCPU=0 beside a job with memory": (1065, 1),
+        "a step's tasks with --ntasks-per-gpu": (1072, 2),
+        "NumNodes lowered by an operator": (1099, 5),
+        "the record of a step without CPUs": (1106, 10),
+        "CPUs per GPU on the last node": (1205, 21),
+    },
+    "24.11": {
+        "DefMemPerCPU=0": (1003, 11),
+        "an overcommitted step with --cpus-per-task": (1007, 3),
+        "CR_Pack_Nodes": (1008, 7),
+        "--mem=0 with MaxMemPerCPU": (1049, 1),
+        "one task per core with GPUs": (1049, 18),
+        "the reason of a job that a signal ended": (1051, 19),
+        "CR_Socket with GPUs": (1052, 3),
+        "NumNodes of a pending job": (1053, 3),
+        "the default memory of the second partition": (1056, 0),
+        "an exclusive job's memory with one thread per core": (1057, 3),
+        "srun with more listed nodes than it needs": (1057, 10),
+        "tasks in proportion to --gpus": (1058, 8),
+        "CPUs per GPU with --overcommit": (1077, 16),
+        "a step's cores with enforce-binding": (1077, 22),
+        "a step's TresPerTask with MaxMemPerCPU": (1079, 17),
+        "cores with CR_LLN and GPUs": (1138, 11),
+        "cores of whole tasks with CR_ONE_TASK_PER_CORE": (1145, 10),
+        "a step whose nodes lack the GPUs": (1149, 21),
+        "a step with one thread per core under CR_CPU": (1151, 12),
+        "a step with fewer GPUs than nodes": (1152, 14),
+    },
+    "26.05": {
+        "a step with more CPUs than the job's threads": (1013, 19),
+        "the size of a job that exceeds its partition": (1017, 11),
+        "the partition of a job that fits none": (1019, 11),
+        "a GPU for each further node": (1031, 20),
+        "the socket of --gpus-per-task": (1031, 24),
+        "OverSubscribe of a pending job": (1033, 20),
+        "ReqCPUS with MaxMemPerCPU": (1036, 22),
+        "CPUs of a node range with --cpus-per-gpu": (1089, 5),
+        "cores beside a required node": (1093, 12),
+        "an operator's move into a partition's limit": (1126, 6),
+        "beside a job that could share but does not": (1157, 18),
+    },
+}
 
 
 class Generated(unittest.TestCase):
-    def check(self, seeds, recordings):
+    def check(self, seeds, recordings, only=None):
         for seed in seeds:
             config, cases = generate(seed)
+            cases = [case for index, case in enumerate(cases) if not only or (seed, index) in only]
             if recordings and not RECORD:
                 recorded = Answers(RELEASE, "slurm", config, recordings).known
                 self.assertTrue(all(str(case) in recorded for case in cases), "outdated: run with FLURM_RECORD=1")
@@ -37,9 +85,16 @@ class Generated(unittest.TestCase):
                 with self.subTest(seed=seed):
                     self.assertFalse(found.differences(), str(found))
 
-    def test_seeds(self):
+    @classmethod
+    def setUpClass(cls):
         for path in RECORDINGS.glob(RELEASE + "-*") if RECORD else ():
             path.unlink()
+
+    def test_fixed_cases(self):
+        fixed = set(FIXED[RELEASE].values())
+        self.check(sorted({seed for seed, _ in fixed}), RECORDINGS, fixed)
+
+    def test_seeds(self):
         if os.environ.get("FLURM_LIVE") == "1":
             self.check(LIVE_SEEDS[RELEASE], None)
         else:

@@ -77,7 +77,9 @@ def has(found, pattern):
 
 
 def reason(side):
-    return side.get("pending/Reason", "")
+    """Of a job that stayed pending. Slurm resets it for a moment while it tries several partitions."""
+    shown = side.get("pending/Reason", "")
+    return side.get("ended/Reason", "") if shown == "None" else shown
 
 
 def per_node(text):
@@ -85,10 +87,14 @@ def per_node(text):
     return [int(value) for value, times in re.findall(r"(\d+)(?:\(x(\d+)\))?", text) for _ in range(int(times or 1))]
 
 
+def node_cpus(side):
+    return per_node(side.get("prolog_slurmctld/SLURM_JOB_CPUS_PER_NODE")
+                    or side.get("script/SLURM_JOB_CPUS_PER_NODE") or side["step0.task/SLURM_JOB_CPUS_PER_NODE"])
+
+
 def shortages(found, side):
     """What a job's allocation lacks of its request, as a set of words."""
-    cpus = per_node(side.get("prolog_slurmctld/SLURM_JOB_CPUS_PER_NODE")
-                    or side.get("script/SLURM_JOB_CPUS_PER_NODE") or side["step0.task/SLURM_JOB_CPUS_PER_NODE"])
+    cpus = node_cpus(side)
     tasks = option(found, "ntasks") or len(cpus) * max(option(found, "ntasks-per-node"), 1)
     if option(found, "ntasks-per-gpu"):
         tasks = option(found, "ntasks-per-gpu") * min(gpus(side), number(r"--gpus=(?:\w+:)?", str(found.case)) or 99,
@@ -111,7 +117,10 @@ def only_slurm_lacks(what):
 
 
 def only_slurm_rejects(found):
-    return rejected(found.slurm) and (satisfied(found) or reason(found.flurm).startswith(("Partition", "QOS")))
+    """Slurm finds no nodes, at submission or after a hold. FLURM satisfies the request, or waits for another cause."""
+    waits = reason(found.flurm).startswith(("Partition", "QOS", "MaxMem")) or (reason(found.flurm) == "Resources"
+                                                                               and found.case.neighbour)
+    return (rejected(found.slurm) or reason(found.slurm) == "BadConstraints") and (satisfied(found) or waits)
 
 
 def more_in_slurm(field):
@@ -138,5 +147,19 @@ def never_started(found):
     return reason(found.slurm) and reason(found.flurm)
 
 
+def binds_unevenly(found):
+    """Whether a node has more tasks than --ntasks-per-gpu allows for its GPUs, in Slurm only."""
+    def uneven(side):
+        devices = [sum(map(int, re.findall(r":(\d+)\(", node))) for node in side.get("job/GRES", "").split(" ")]
+        tasks = per_node(side.get("script/SLURM_TASKS_PER_NODE") or side.get("step0.task/SLURM_TASKS_PER_NODE", ""))
+        return devices and tasks and any(tasks[end] > devices[end] * option(found, "ntasks-per-gpu") for end in (0, -1))
+    return uneven(found.slurm) and ran(found.flurm) and not uneven(found.flurm)
+
+
 def surplus_gpus(found):
     return gpus(found.slurm) > gpus(found.flurm) and satisfied(found)
+
+
+def withholds_cores(found):
+    return (ran(found.slurm) and ran(found.flurm) and count(found.slurm, "NumCPUs") == count(found.flurm, "NumCPUs")
+            and sum(node_cpus(found.slurm)) < sum(node_cpus(found.flurm)))

@@ -105,7 +105,13 @@ class Picker {
       cpus = static_cast<std::uint32_t>(std::max<std::int64_t>({room, d_.cpus_per_node, cpus_of_gres(i)}));
       offers_[i].cpus = cpus;
     }
-    return cpus;
+    return d_.is_current() ? cpus : within_devices(i, cpus);
+  }
+  /// Where --cpus-per-gpu sizes the job, CPUs beyond those of this node's devices are left for the next nodes.
+  std::uint32_t within_devices(std::size_t i, std::uint32_t cpus) const {
+    if (d_.gres.size() != 1 || d_.gres.front().per_job * d_.gres.front().cpus_each < choice_.min_cpus) return cpus;
+    return std::min<std::uint64_t>(
+        cpus, std::max<std::uint64_t>(offers_[i].gres.front() * d_.gres.front().cpus_each, d_.cpus_per_node));
   }
   void take(std::size_t i, std::uint32_t cpus) {
     picked_.set(i);
@@ -120,7 +126,7 @@ class Picker {
   }
   std::uint32_t usable(std::size_t i) const { return cpus_for_tasks(d_, offers_[i].cpus); }
   std::uint32_t usable_now(std::size_t i) {
-    if (choice_.revise) choice_.revise(i, {gres_left_, min_nodes_left_});
+    if (choice_.revise) choice_.revise(i, {gres_left_, min_nodes_left_, cpus_offered_max_});
     return usable(i);
   }
   std::uint32_t weight(std::size_t i) const { return choice_.weights ? cluster_.node(index(i)).weight : 0; }
@@ -154,8 +160,11 @@ class Picker {
   bool pick_in_order(const std::vector<std::size_t>& order) {
     for (std::size_t i : order) {
       if (max_nodes_left_ <= 0) break;
-      const std::uint32_t cpus = limit(i, usable_now(i));
+      const std::uint32_t offered = usable_now(i), cpus = limit(i, offered);
       if (cpus == 0) continue;
+      // Before 26.05, the limit on the least loaded node also applies to the later ones when their cores are chosen.
+      const bool limits_others = d_.least_loaded && !d_.spread && d_.release < wire::v26_05 && !choice_.retries;
+      if (limits_others && cpus < offered && cpus_offered_max_ == kNoVal32) cpus_offered_max_ = cpus;
       take(i, cpus);
       if (enough()) return true;
     }
@@ -246,7 +255,7 @@ class Picker {
     };
     for (std::size_t i = nodes_.first(); i < nodes_.size(); i = open ? i + 1 : nodes_.first(i + 1)) {
       const bool required = choice_.required && choice_.required->test(i);
-      cpus_[i] = nodes_.test(i) && !required ? usable(i) : 0;
+      cpus_[i] = nodes_.test(i) && !required ? (total_cpus_ != 0 ? usable_now(i) : usable(i)) : 0;
       if (!nodes_.test(i) || (!required && cpus_[i] == 0)) {
         if (open) close(i - 1);
         continue;
@@ -356,6 +365,7 @@ class Picker {
   std::vector<Offer>& offers_;
   KeptBack* kept_back_;
   Bitmap picked_;
+  std::uint32_t cpus_offered_max_ = kNoVal32;
   std::vector<Run> runs_;
   std::unique_ptr<std::uint32_t[]> cpus_;  // by node, those not yet taken; set within runs only
   std::vector<std::int64_t> gres_left_;    // by wish: what the whole job still lacks

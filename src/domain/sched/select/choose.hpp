@@ -28,7 +28,8 @@ struct Choice {
 /// 26.05 gives a job of one node the first node of the lowest weight that fits, and earlier releases the tightest.
 /// Source: slurm 26.05 select/cons_tres job_test.c _get_one_res().
 inline bool takes_first_fit(const Demand& d) {
-  return d.release >= wire::v26_05 && d.unit != Unit::node && d.wanted_nodes == 1 && (d.max_nodes == 1 || d.tasks == 1);
+  return d.release >= wire::v26_05 && d.unit != Unit::node && d.wanted_nodes == 1 &&
+         (d.max_nodes == 1 || (d.tasks != 0 && d.tasks <= std::max<std::uint32_t>(d.tasks_per_node, 1)));
 }
 
 /// Picks nodes out of `nodes`, which goes out as the ones chosen. offers[i].cpus of a chosen node goes out as the

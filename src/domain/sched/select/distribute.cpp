@@ -286,6 +286,10 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
     deal_tasks(d, tasks_to_deal(d, nodes), hands);
   }
   const bool block = takes_block(d);
+  // The choice of nodes has counted the CPUs of the devices, which the tasks may not cover.
+  const auto brings_cpus = [](const model::GresRequest& wish) { return wish.cpus_each != 0; };
+  if (d.is_current() && (d.overcommit || d.cpus_per_task > 1) && std::ranges::any_of(d.gres, brings_cpus))
+    for (Hand& hand : hands) hand.cpus = hand.usable;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     nodes[i].cpus = hands[i].cpus;
     nodes[i].tasks = hands[i].tasks;

@@ -64,21 +64,29 @@ std::uint32_t take_cores(const Demand& d, const NodeInfo& node, std::uint32_t pe
   return cpus;
 }
 
+void keep_first_cores(const NodeInfo& node, std::uint32_t cores, Cores free) {
+  std::uint32_t core = 0;
+  for (; cores > 0 && core < node.core_count(); ++core)
+    if (has(free, core)) --cores;
+  if (core < node.core_count()) clear(free, core, node.core_count() - core);
+}
+
 /// Current releases offer only the first cores that whole tasks can use. Returns their CPUs.
 /// Source: slurm 24.11 select/cons_tres job_test.c _allocate_sc().
 std::uint32_t keep_cores_of_tasks(const Demand& d, const NodeInfo& node, std::uint32_t tasks, std::uint32_t cpus,
                                   Cores free) {
   const std::uint32_t per_core = cpus_per_core(d, node), per_task = d.cpus_per_task;
-  if (d.tasks_per_core == 1 && per_task > per_core) return cpus - cpus % per_task;
+  if (d.tasks_per_core == 1 && per_task > per_core) {
+    if (cpus - cpus % per_task < d.cpus_per_node) return cpus;
+    keep_first_cores(node, cpus / per_task * ((per_task + per_core - 1) / per_core), free);
+    return cpus - cpus % per_task;
+  }
   const std::uint64_t of_all_tasks = std::uint64_t{least_nodes(d)} * d.tasks_per_node * per_task;
   if (d.tasks_per_node != 0 && !d.whole_node && d.min_cpus <= of_all_tasks)
     tasks = std::min<std::uint32_t>(tasks, d.tasks_per_node);
   const std::uint32_t kept = std::max<std::uint32_t>(std::min(tasks, cpus / per_task) * per_task, d.cpus_per_node);
   if (kept >= cpus) return cpus;
-  std::uint32_t core = 0;
-  for (std::uint32_t found = 0; found < kept && core < node.core_count(); ++core)
-    if (has(free, core)) found += per_core;
-  if (core < node.core_count()) clear(free, core, node.core_count() - core);
+  keep_first_cores(node, (kept + per_core - 1) / per_core, free);
   return kept;
 }
 

@@ -26,6 +26,7 @@ struct Offer {
 struct Progress {
   std::span<const std::int64_t> gres;  // of each count for the whole job
   std::int64_t nodes = 0;              // including the one in question
+  std::uint32_t cpus = kNoVal32;       // that the node may offer
 };
 
 /// Logical CPUs of one core that the job's tasks use.

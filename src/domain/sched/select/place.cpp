@@ -174,7 +174,9 @@ bool Placer::is_unfit(const Attempt& a, NodeIndex node) const {
   for (const model::GresRequest& wish : d.gres)
     if (!has_free(least_of(wish), cluster_.node(node), use)) return true;
   if (d.sharing == Sharing::row) return use.unshared_jobs != 0;
-  return (d.sharing == Sharing::exclusive && occupied) || a.usage.shared_here(node, a.partition);
+  if (d.sharing == Sharing::exclusive && occupied) return true;
+  // In 22.05 any job of a partition that allows sharing keeps it out; later only one that does share.
+  return (!d.is_current() || use.jobs > use.unshared_jobs) && a.usage.shared_here(node, a.partition);
 }
 
 /// As most nodes do. To see it takes a few bytes of each, where all else takes some lines of memory.
@@ -408,6 +410,7 @@ Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near,
   if (rooms.empty()) return {};
   Offer offer = offer_of(d, info, room_on(a, node, free), free);
   if (offer.cpus == 0) return {};
+  if (progress) offer.cpus = std::min(offer.cpus, progress->cpus);
   if (!fit_cores(d, info, rooms, near, free, offer.cpus, progress)) return {};
   for (const model::GresRequest& wish : d.gres) {
     const GresRoom& room = *std::ranges::find(rooms, &wish, &GresRoom::wish);
@@ -467,7 +470,8 @@ bool Placer::attempt_near(const Attempt& a, const Bitmap& nodes, Taken taken, Ne
   Bitmap candidates = nodes;
   gather_offers(a, candidates, taken, near);
   Choice choice{.retries = near == Near::need_not};
-  if (!any_node_has_gres(a.demand) && cluster_.partitions()[a.partition].topology->is_flat_for(a.demand))
+  const bool depends = !any_node_has_gres(a.demand) || (a.demand.least_loaded && !a.demand.gres.empty());
+  if (depends && cluster_.partitions()[a.partition].topology->is_flat_for(a.demand))
     choice.revise = [&](std::size_t node, const Progress& progress) {
       CoreSet free(cluster_.words());
       Offer offer = offer_on(a, static_cast<NodeIndex>(node), taken, near, free, &progress);

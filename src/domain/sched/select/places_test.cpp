@@ -100,6 +100,11 @@ TEST_F(BlockTest, segments_spread_and_consolidated) {
   EXPECT_NE((apart[0] - 1) / 4, (apart[2] - 1) / 4) << "in different blocks";
 }
 
+TEST_F(BlockTest, consolidated_segments_share_a_block) {
+  for (const char* on : {"n1", "n5", "n9", "n13"}) EXPECT_EQ(started(submit(1, 0, 0, on)).size(), 1u);
+  EXPECT_EQ(started(submit(4, 2, model::job_bit::consolidate_segments)), Nodes{}) << "no block has four free nodes";
+}
+
 TEST_F(BlockTest, a_block_for_one_job_alone) {
   auto alone = job().nodes(2);
   alone.request.shared = job_shared::topo;

@@ -14,6 +14,11 @@ constexpr std::uint16_t kByCore = model::cr_bit::socket | model::cr_bit::core;
 
 bool given(std::uint16_t threads) { return threads != kNoVal16 && threads != 0; }
 
+std::vector<Word> common_cores(std::vector<Word> some, const std::vector<Word>& others) {
+  for (std::size_t i = 0; i < some.size(); ++i) some[i] &= i < others.size() ? others[i] : 0;
+  return some;
+}
+
 /// The node's cores in the order in which a step takes them.
 std::vector<std::uint32_t> order_of_cores(const model::NodeConfig& node, const std::vector<Word>& free,
                                           const CoreWish& wish, std::uint32_t cores_per_task) {
@@ -83,6 +88,8 @@ std::vector<std::uint64_t> idle_cores(const model::NodeShare& share, const model
 
 Result<std::vector<std::uint64_t>> take_cores(const model::NodeConfig& node, const model::NodeShare& share,
                                               const model::StepUse& use, const CoreWish& wish) {
+  if (wish.only_near)
+    if (std::vector<Word> near = common_cores(share.cores, wish.near); count(near) != 0) return near;
   // Where the job's cores are not told apart, the step's are not either.
   if (share.cores.empty() || wish.all || wish.tasks == std::uint32_t{node.sockets} * node.cores) return share.cores;
   std::uint32_t wanted = wish.tasks;
@@ -110,9 +117,7 @@ Result<std::vector<std::uint64_t>> take_cores(const model::NodeConfig& node, con
       ++taken;
     }
   };
-  std::vector<Word> near(std::min(wish.near.size(), free.size()));
-  for (std::size_t i = 0; i < near.size(); ++i) near[i] = wish.near[i] & free[i];
-  if (!near.empty()) take(near);
+  if (!wish.near.empty()) take(common_cores(free, wish.near));
   take(free);
   if (taken < wanted && !wish.overcommit)
     return fail(Errc::nodes_busy, "{} of {} cores are free on {}", taken, wanted, node.name);

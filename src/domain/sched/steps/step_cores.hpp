@@ -26,6 +26,7 @@ struct CoreWish {
   std::uint32_t task_dist = 0;
   std::uint32_t cpus_per_core = 1;
   std::vector<std::uint64_t> near = {};  // to the step's devices: taken first
+  bool only_near = false;                // with `all`: --gres-flags=enforce-binding
 };
 
 /// The job's cores that no step holds.

@@ -173,9 +173,7 @@ Result<std::vector<GresShare>> StepGres::take(const model::NodeShare& share, con
     } else if (wish.per_job != 0) {  // the rest on the last node; before it, one is left for each node to come
       const std::uint64_t left = wish.per_job - std::min(wish.per_job, total_[i]);
       const std::uint64_t others = nodes_left - 1;
-      needed = others == 0 ? left
-                           : std::min(count_on(share, wish, false),
-                                      left > others ? left - others : std::min<std::uint64_t>(left, 1));
+      needed = others == 0 ? left : std::min(count_on(share, wish, false), left > others ? left - others : left);
     } else {
       needed = count_on(share, wish, false);
     }
@@ -215,6 +213,9 @@ Result<std::vector<GresShare>> StepGres::take(const model::NodeShare& share, con
     std::uint64_t ever = count_on(share, wish, true);
     if (wish.per_task != 0 && ever < wish.per_task * tasks)
       return fail(Errc::insufficient_gres, "{} {} is not enough for {} tasks", ever, wish.name, tasks);
+    const auto has_steps = [&](const model::NodeShare& each) { return view_->uses.on(each.node).steps != 0; };
+    if (std::ranges::none_of(view_->job.allocation->shares, has_steps))
+      return fail(Errc::invalid_gres, "The step needs {} more {} than its job has on its nodes", needed, wish.name);
     return fail(Errc::nodes_busy, "waiting for {} more {}", needed, wish.name);
   }
   return out;

@@ -94,7 +94,7 @@ std::uint32_t slots_on(const StepView& view, const model::StepRequest& r, const 
   std::uint32_t cpus = share.cpus - (use.cpus != 0 ? busy_cpus(view, share) : 0);
   std::uint32_t each = std::max<std::uint32_t>(per_task, 1);
   if (one_thread_per_core(view, r)) {
-    cpus = std::max<std::uint32_t>(cpus / node.config.threads, 1);
+    if (share.cpus > count(share.cores)) cpus = std::max<std::uint32_t>(cpus / node.config.threads, 1);
   } else if (one_task_per_core(view)) {
     each = std::max<std::uint32_t>(each, used_threads_per_core(view, r, node));
   }
@@ -585,7 +585,9 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
                 .cpus_per_core = cpus_per_core(view, r, node)};
   if (gres.wanted()) {
     FLURM_TRY(mine.gres, gres.take(share, idle_cores(share, view.uses.on(share.node)), count, left));
-    if (!wish.all) wish.near = gres.cores_near(node, mine.gres);
+    wish.only_near = whole && view.job.request->bitflags & model::job_bit::gres_enforce_bind &&
+                     r.cpu_count != view.job.allocation->total_cpus();
+    if (!wish.all || wish.only_near) wish.near = gres.cores_near(node, mine.gres);
   }
   if (gres.brings_cpus() && !overcommit && model::has_current_client(*view.job.request)) {
     wish.tasks = 1;

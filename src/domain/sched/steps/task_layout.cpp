@@ -48,6 +48,10 @@ Counts pack(const Counts& slots, std::uint32_t tasks) {
   return counts;
 }
 
+bool packs(const TaskLayoutRequest& request) {
+  return request.task_dist & dist::pack_nodes || (request.pack_nodes && !(request.task_dist & dist::no_pack_nodes));
+}
+
 Layout in_blocks(const Counts& counts) {
   Layout out(counts.size());
   std::uint32_t next = 0;
@@ -71,8 +75,8 @@ Layout cyclic(const Counts& slots, std::uint32_t tasks) {
   return out;
 }
 
-/// `size` tasks to each node in turn; how many a node gets in all is found by dealing planes into slots.
-Layout planes(const Counts& slots, std::uint32_t tasks, std::uint16_t size) {
+/// One task to each node, then up to `size` to each node in turn.
+Counts deal_in_planes(const Counts& slots, std::uint32_t tasks, std::uint16_t size) {
   Counts counts(slots.size());
   std::uint32_t left = tasks;
   bool sharing = false;
@@ -89,6 +93,11 @@ Layout planes(const Counts& slots, std::uint32_t tasks, std::uint16_t size) {
         }
     if (!space) sharing = true;
   }
+  return counts;
+}
+
+Layout planes(const Counts& slots, std::uint32_t tasks, std::uint16_t size) {
+  const Counts counts = deal_in_planes(slots, tasks, size);
   Layout out(slots.size());
   for (std::uint32_t next = 0; next < tasks;)
     for (std::size_t i = 0; i < slots.size(); ++i)
@@ -98,11 +107,16 @@ Layout planes(const Counts& slots, std::uint32_t tasks, std::uint16_t size) {
 
 }  // namespace
 
-Counts block_task_counts(const Counts& slots, std::uint32_t tasks, bool packed) {
+Counts task_counts(const TaskLayoutRequest& request) {
+  const Counts& slots = request.slots;
+  const std::uint32_t tasks = request.num_tasks;
+  const bool packed = packs(request) && (request.task_dist & dist::node_mask) != dist::cyclic;
+  const bool in_planes = (request.task_dist & dist::base_mask) == dist::plane && request.plane_size != 0;
   const std::uint64_t all = std::accumulate(slots.begin(), slots.end(), std::uint64_t{0});
   const auto nodes = static_cast<std::uint32_t>(slots.size());
   const auto extra = static_cast<std::uint32_t>(tasks > all ? (tasks - all) / nodes : 0);
-  Counts counts = (packed ? pack : deal)(slots, tasks - extra * nodes);
+  Counts counts = in_planes ? deal_in_planes(slots, tasks - extra * nodes, request.plane_size)
+                            : (packed ? pack : deal)(slots, tasks - extra * nodes);
   for (std::uint32_t& count : counts) count += extra;
   return counts;
 }
@@ -133,9 +147,7 @@ Result<Layout> lay_out_tasks(const TaskLayoutRequest& request) {
     if (!sized) return fail(Errc::bad_dist, "plane distribution requires a plane size");
     return planes(slots, request.num_tasks, request.plane_size);
   }
-  const bool packs =
-      request.task_dist & dist::pack_nodes || (request.pack_nodes && !(request.task_dist & dist::no_pack_nodes));
-  return in_blocks(packs ? pack(slots, request.num_tasks) : deal(slots, request.num_tasks));
+  return in_blocks(packs(request) ? pack(slots, request.num_tasks) : deal(slots, request.num_tasks));
 }
 
 }  // namespace flurm::sched

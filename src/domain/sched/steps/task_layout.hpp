@@ -22,8 +22,8 @@ struct TaskLayoutRequest {
 /// Source: slurm 22.05 src/common/slurm_step_layout.c.
 Result<std::vector<std::vector<std::uint32_t>>> lay_out_tasks(const TaskLayoutRequest& request);
 
-/// How many tasks each node gets in a block distribution. `slots` is not empty. The time does not depend on how far
-/// `tasks` exceeds them.
-std::vector<std::uint32_t> block_task_counts(const std::vector<std::uint32_t>& slots, std::uint32_t tasks, bool packed);
+/// How many tasks each node gets; an arbitrary distribution counts as block. The slots are not empty. The time does not
+/// depend on how far the tasks exceed them.
+std::vector<std::uint32_t> task_counts(const TaskLayoutRequest& request);
 
 }  // namespace flurm::sched

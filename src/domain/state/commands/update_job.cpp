@@ -289,6 +289,9 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   if (c.nice && !c.by_operator && *c.nice < kNiceOffset) return Errc::access_denied;
   auto request = std::make_shared<JobRequest>(*job.request);
   change_request(*request, c);
+  // As in Slurm, a job whose minimum an operator has lowered gets no more nodes than it needs.
+  if (state.format >= 15 && c.by_operator && c.min_nodes && request->min_nodes < request->max_nodes && !c.max_nodes)
+    request->bitflags |= model::job_bit::use_min_nodes;
   if (changes_tres(c))
     if (auto settled = model::settle_gres(*request, state.settings); !settled) return settled.error().code;
   const Job before = job;
