@@ -1,4 +1,4 @@
-"""Alternatives and short names in requests for licenses. FLURM_DAEMONS=slurm checks them against Slurm."""
+"""License alternatives and short names, and --tres-per-task. FLURM_DAEMONS=slurm checks them against Slurm."""
 
 import re
 import unittest
@@ -66,6 +66,13 @@ class Requests(unittest.TestCase):
             self.site.run("sbatch", "-W", "-otres", *options, "--wrap", show)
             seen = [self.site.run(client, *options, *show.split()) for client in ("salloc", "srun")]
             self.assertEqual([self.site.read("tres"), *seen], [entry + "\n"] * 3)
+
+    @only_flurm
+    def test_tasks_with_gres_of_their_own_are_not_overcommitted(self):
+        """Slurm rejects this job, although it fits the idle node."""
+        self.site.wait_state(self.site.submit("-wn1", "-c7", "--wrap=sleep 900"), "RUNNING")
+        job = self.site.submit("-wn1", "-N1", "-n2", "-O", "--gpus-per-task=1", "--wrap=true")
+        self.site.wait_reason(job, "Resources")
 
     def test_allow_zero_lic(self):
         self.site.wait_reason(self.submit("a:3"), "Licenses")

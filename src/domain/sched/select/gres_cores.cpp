@@ -166,7 +166,7 @@ class CoreLimit {
   bool trim(const model::GresRequest& wish, std::uint64_t each, std::uint64_t devices) {
     tasks_.at_most(std::uint64_t{total_} * threads_);
     while (tasks_.most >= tasks_.least && cores_of_tasks() > total_) --tasks_.most;
-    if (tasks_.most < tasks_.least) return d_.overcommit && total_ != 0;
+    if (tasks_.most < tasks_.least) return d_.overcommit && wish.per_task == 0 && total_ != 0;
     const auto sockets = static_cast<std::uint64_t>(std::ranges::count(required_, true));
     if (wish.per_node != 0)
       devices = wish.per_node;
