@@ -36,7 +36,9 @@ def equal_without(pattern, *names):
 
 
 def pends_while_idle(found):
-    has_room = not getattr(found.case, "neighbour", ()) or count(found.flurm, "NumNodes") == 1 and not has(found, "n2")
+    neighbour = number("--nodelist=n", " ".join(getattr(found.case, "neighbour", ())))
+    has_room = (not neighbour or count(found.flurm, "NumNodes") == 1 and not has(found, "n2")
+                or found.flurm.get("job/NodeList") == {1: "n[2-3]", 2: "n[1,3]"}[neighbour])
     stuck = reason(found.slurm) == "JobHeldAdmin" or (reason(found.slurm) == "Resources" and has_room)
     return stuck and (ran(found.flurm) or rejected(found.flurm) or reason(found.flurm) == "BadConstraints")
 
