@@ -68,7 +68,8 @@ namespace cr_bit {
 inline constexpr std::uint16_t cpu = 0x1, socket = 0x2, core = 0x4, board = 0x8, memory = 0x10, other_cons_res = 0x20,
                                one_task_per_core = 0x100, pack_nodes = 0x200, other_cons_tres = 0x800,
                                core_default_dist_block = 0x1000, least_loaded = 0x4000;
-}
+inline constexpr std::uint16_t no_dist_topo_block = other_cons_tres;  // 26.05 reuses the bit
+}  // namespace cr_bit
 
 /// PREEMPT_MODE_*
 namespace preempt_mode {

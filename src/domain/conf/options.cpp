@@ -105,6 +105,9 @@ template <>
 constexpr Option<TopologyOptions> kOptions<TopologyOptions>[] = {
     {"NoCtldInAddrAny", &TopologyOptions::no_ctld_in_addr_any},
     {"NoInAddrAny", &TopologyOptions::no_in_addr_any},
+    {"Dragonfly", &TopologyOptions::dragonfly},
+    {"BlockAsNodeRank", &TopologyOptions::block_as_node_rank},
+    {"SwitchAsNodeRank", &TopologyOptions::switch_as_node_rank},
     {"TopoOptional", &TopologyOptions::optional},
 };
 template <>

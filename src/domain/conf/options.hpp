@@ -72,6 +72,7 @@ struct CommunicationOptions {
 };
 struct TopologyOptions {
   bool no_in_addr_any = false, no_ctld_in_addr_any = false, optional = false;
+  bool dragonfly = false, block_as_node_rank = false, switch_as_node_rank = false;
 };
 struct JobAccountingOptions {
   bool no_file_cache = false, no_shared = false, over_memory_kill = false, use_pss = false;

@@ -164,7 +164,7 @@ constexpr Word kSelectParam[] = {
     {"ENFORCE_BINDING_GRES", gres_select::enforce_binding},
     {"ONE_TASK_PER_SHARING_GRES", gres_select::one_task_per_sharing},
     {"CR_ALLOCATE_FULL_SOCKET", 0},
-    {"CR_NO_DIST_TOPO_BLOCK", 0},
+    {"CR_NO_DIST_TOPO_BLOCK", cr_bit::no_dist_topo_block},
     {"other_cons_res", cr_bit::other_cons_res},
     {"other_cons_tres", cr_bit::other_cons_tres},
 };

@@ -14,9 +14,6 @@ constexpr std::int64_t kResponseTimeoutS = 30;
 /// How long a job that was taken over from slurmctld waits to learn whether a sibling has started it.
 constexpr std::int64_t kTakeoverTimeoutS = 120;
 
-/// Held and dependent jobs exist only at their origin.
-bool is_released(const Job& job) { return job.state.pending() && job.priority != 0 && job.dependencies.empty(); }
-
 /// Slurm's messages have no numbers, so only its start time tells a repeated message about an earlier run.
 bool is_of_this_run(const Job& job, TimeS start) { return job.restart_count == 0 || start > job.fed->issued; }
 

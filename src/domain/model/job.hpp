@@ -272,4 +272,7 @@ void fields(codec::Archive& ar, Job& job);
 /// What comes after those two.
 void progress_fields(codec::Archive& ar, Job& job);
 
+/// Pending, and neither held nor waiting for a dependency.
+inline bool is_released(const Job& job) { return job.state.pending() && job.priority != 0 && job.dependencies.empty(); }
+
 }  // namespace flurm::model

@@ -196,6 +196,8 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("reserves_for_subaccounts", s.reserves_for_subaccounts, codec::since(15));
   ar("node_sets", s.node_sets, codec::since(15));
   ar("extra_constraints", s.extra_constraints, codec::since(15));
+  ar("dragonfly", s.dragonfly, codec::since(15));
+  ar("ranks_by_topology", s.ranks_by_topology, codec::since(15));
 }
 
 void fields(codec::Archive& ar, NodeSet& set) {

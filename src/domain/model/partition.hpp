@@ -182,6 +182,8 @@ struct Settings {
   bool pack_serial_at_end = false, spec_cores_first = false, time_min_as_soft_limit = false;  // SchedulerParameters
   std::vector<NodeSet> node_sets;
   bool extra_constraints = false;
+  bool dragonfly = false;          // jobs that no leaf switch can hold are spread over all
+  bool ranks_by_topology = false;  // SwitchAsNodeRank or BlockAsNodeRank
   bool operator==(const Settings&) const = default;
 };
 

@@ -103,6 +103,19 @@ struct Ports : Held {
   std::string ports(std::uint32_t number) { return state.step(id, number)->resv_ports; }
 };
 
+TEST(AsyncSteps, the_queue_and_its_waiters_are_bounded) {
+  Held w;
+  w.use_newest_format();
+  w.begin();
+  QueueStep step = w.waiting(0);
+  step.request.launch = std::string(std::size_t{4} << 20, 'x');
+  for (int i = 0; i < 16; ++i) ASSERT_EQ(w.run(step).code, Errc::success);
+  EXPECT_EQ(w.run(step).code, Errc::nodes_busy);
+  for (std::uint16_t port = 1; port <= 65; ++port)
+    EXPECT_EQ(w.run(AwaitSteps{.job = w.id, .host = "login", .port = port}).code,
+              port <= 64 ? Errc::success : Errc::eagain);
+}
+
 TEST(StepPorts, are_taken_in_turn_and_given_back) {
   Ports w;
   EXPECT_EQ(w.run(w.with_ports(2, 1)).code, Errc::success);

@@ -38,10 +38,6 @@ inline constexpr std::pair<std::string_view, std::uint32_t model::ArrayPart::*> 
     {"SLURM_ARRAY_TASK_MAX=", &model::ArrayPart::task_max},
     {"SLURM_ARRAY_TASK_STEP=", &model::ArrayPart::task_step}};
 
-inline bool is_released(const model::Job& job) {
-  return job.state.pending() && job.priority != 0 && job.dependencies.empty();
-}
-
 inline bool runs_script(const model::Job& job) { return job.request->batch && (!job.het || job.het->offset == 0); }
 
 void pair_job(auto& s, auto& job, auto pair) {

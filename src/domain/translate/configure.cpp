@@ -175,6 +175,8 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.requeue_wait_s = requeue_wait_s(c.authinfo, c.sched_params.requeue_delay);
   s.controller_prolog = !c.prolog_slurmctld.empty();
   s.topology_optional = c.topology_param.optional;
+  s.dragonfly = c.topology_param.dragonfly;
+  s.ranks_by_topology = c.topology_param.block_as_node_rank || c.topology_param.switch_as_node_rank;
   s.switch_wait_max_s = c.sched_params.max_switch_wait;
   s.reboot_timeout_s = c.resume_timeout;
   s.controller_epilog = !c.epilog_slurmctld.empty();

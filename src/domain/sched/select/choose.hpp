@@ -55,5 +55,9 @@ struct SwitchInfo {
 /// Source of the idea: slurm 22.05 select/cons_tres job_test.c _eval_nodes_topo().
 bool choose_by_switch(const Choice& choice, std::uint32_t leaves_max, const std::vector<SwitchInfo>& switches,
                       Bitmap& nodes, std::vector<Offer>& offers);
+/// TopologyParam=Dragonfly: one leaf switch if one suffices. Otherwise, unless `one_leaf`, nodes from all leaves of a
+/// network in turn.
+bool choose_for_dragonfly(const Choice& choice, bool one_leaf, const std::vector<SwitchInfo>& switches, Bitmap& nodes,
+                          std::vector<Offer>& offers);
 
 }  // namespace flurm::sched

@@ -82,7 +82,7 @@ Cluster::Cluster(const View& view)
 void Cluster::add_partitions(const View& view) {
   std::vector<std::pair<std::string, std::shared_ptr<const Topology>>> topologies;
   for (const model::Topology& each : model::topologies_of(view.settings))
-    topologies.emplace_back(each.name, make_topology(each, *this, view.settings.topology_optional));
+    topologies.emplace_back(each.name, make_topology(each, *this, view.settings));
   for (const auto& partition : view.partitions) {
     Bitmap nodes(size());
     for (model::NodeId id : partition->nodes)

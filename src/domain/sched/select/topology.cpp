@@ -21,7 +21,8 @@ class Flat final : public Topology {
 
 class Tree final : public Topology {
  public:
-  Tree(const model::Topology& described, const Cluster& cluster, bool optional) : optional_(optional) {
+  Tree(const model::Topology& described, const Cluster& cluster, const model::Settings& settings)
+      : optional_(settings.topology_optional), dragonfly_(settings.dragonfly) {
     std::vector<NodeGroup> leaves;
     for (const model::Switch& each : described.switches) {
       switches_.push_back({each.level, NodeGroup(set_of(cluster, nodes_in_order(cluster, each.nodes)))});
@@ -40,6 +41,7 @@ class Tree final : public Topology {
   bool choose(const Choice& choice, std::uint32_t leaves_max, Bitmap& nodes,
               std::vector<Offer>& offers) const override {
     if (is_flat_for(*choice.demand)) return choose_nodes(choice, nodes, offers);
+    if (dragonfly_) return choose_for_dragonfly(choice, leaves_max != 0, switches_, nodes, offers);
     return choose_by_switch(choice, leaves_max, switches_, nodes, offers);
   }
 
@@ -48,6 +50,7 @@ class Tree final : public Topology {
   std::uint32_t leaves_ = 0;
   std::vector<std::uint32_t> leaf_of_;
   const bool optional_;  // only jobs that ask for few switches heed them
+  const bool dragonfly_;
 };
 
 /// The number of each node's unit, from 1 on, with its place in it where that counts. 0: it is in none.
@@ -104,12 +107,13 @@ std::vector<std::uint32_t> ranks_by_name(const std::vector<std::string_view>& na
 
 }  // namespace
 
-std::shared_ptr<const Topology> make_topology(const model::Topology& described, const Cluster& cluster, bool optional) {
+std::shared_ptr<const Topology> make_topology(const model::Topology& described, const Cluster& cluster,
+                                              const model::Settings& settings) {
   switch (described.kind) {
     case model::Topology::Kind::flat:
       break;
     case model::Topology::Kind::tree:
-      return std::make_shared<const Tree>(described, cluster, optional);
+      return std::make_shared<const Tree>(described, cluster, settings);
     case model::Topology::Kind::block:
       return make_blocks(described, cluster);
     case model::Topology::Kind::ring:

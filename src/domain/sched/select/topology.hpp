@@ -55,8 +55,9 @@ class Topology {
   virtual bool has_switches() const { return false; }
 };
 
-/// Never null. `optional`: only jobs that ask for few switches heed a tree.
-std::shared_ptr<const Topology> make_topology(const model::Topology& described, const Cluster& cluster, bool optional);
+/// Never null.
+std::shared_ptr<const Topology> make_topology(const model::Topology& described, const Cluster& cluster,
+                                              const model::Settings& settings);
 
 /// A node's unit (block, leaf switch, ring, torus) from this bit on, below it its place there.
 inline constexpr unsigned kRankUnitShift = 16;

@@ -115,6 +115,7 @@ class NodeOrder {
     order_.resize(shares.size());
     std::iota(order_.begin(), order_.end(), std::size_t{0});
     if (shares.size() < 2 || (view.settings.topologies.empty() && view.settings.switches.empty())) return;
+    if (view.settings.cr_type & cr_bit::no_dist_topo_block && !view.settings.ranks_by_topology) return;
     const auto all = model::topologies_of(view.settings);
     const auto own = std::ranges::find(all, view.topology, &model::Topology::name);
     std::vector<std::string_view> names;
@@ -673,7 +674,8 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
   }
   const std::uint32_t base = r.task_dist & dist::base_mask;
   const bool one_by_one = (base & dist::node_mask) != dist::cyclic && base != dist::arbitrary && base != dist::plane;
-  const auto ranked = places_by_rank(order.all(), picked, one_by_one);
+  const auto ranked =
+      places_by_rank(order.all(), picked, one_by_one || (view.settings.ranks_by_topology && base != dist::arbitrary));
   const std::vector<std::uint32_t> slots = layout.slots;
   for (std::size_t i = 0; i < ranked.size(); ++i) layout.slots[i] = slots[ranked[i]];
   FLURM_TRY(auto laid_out, lay_out_tasks(layout));
