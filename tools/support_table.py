@@ -7,7 +7,7 @@ import pathlib
 from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-STATES = {"supported": "supported", "not-needed": "not needed", "untested": "untested", "missing": "not implemented",
+STATES = {"supported": "supported", "not-needed": "not needed", "missing": "not implemented",
           "critical": "**not implemented**"}
 ABOUT_SETTINGS = """# Configuration keys
 
@@ -29,8 +29,7 @@ This page lists the fields of the [request structures](protocol/messages.md) tha
 |---|---|
 | supported | the named test observes its effect, in at least one of the requests and releases that have it |
 | not needed | it needs no effect, for the reason given, which refers to Slurm 26.05 |
-| not implemented | the request is *refused*, the user is *warned*, or the value is *ignored* without a message |
-| untested | no test is known to observe an effect, and there may be none |
+| not implemented | the request is *refused*, or the user is *warned* |
 
 If a request edits a record, such as a partition or a QOS, the observed effect can be the changed record.
 The states are model-labelled, from reading the tests and the sources.

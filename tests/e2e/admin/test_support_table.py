@@ -89,7 +89,7 @@ class Requests(unittest.TestCase):
 
     def test_missing_entries_say_what_happens(self):
         for row in REQUESTS:
-            self.assertTrue(row.state != "missing" or row.detail.startswith(("refused", "warned", "ignored")), row)
+            self.assertTrue(row.state != "missing" or row.detail.startswith(("refused", "warned")), row)
 
     def test_flag_bits_have_rows(self):
         headers = list(pathlib.Path(release_folder(RELEASE) + "/usr/include/slurm").glob("slurm*.h"))

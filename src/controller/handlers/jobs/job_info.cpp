@@ -26,7 +26,7 @@ class Viewer {
   Viewer(const Controller& c, const state::ClusterState& state, const Call& call, std::uint16_t show_flags,
          bool by_id = false)
       : privacy_(c, call.uid),
-        visibility_(c, state, call.uid, by_id ? wire::show_all : show_flags),
+        visibility_(c, state, call.uid, by_id ? std::uint16_t{wire::show_all} : show_flags),
         hides_revoked_(!(show_flags & wire::show_all)) {}
 
   bool sees(const Job& job) const {

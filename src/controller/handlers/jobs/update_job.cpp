@@ -313,7 +313,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
     co_return rc_answer(call, code);
   if (first && !fit_texts(*snapshot, *first, command)) co_return rc_answer(call, Errc::pathname_too_long);
   // Current clients send NumNodes=N as the range N-N, and a job that has started has no maximum to change.
-  if (!waits && command.max_nodes == command.min_nodes) command.max_nodes.reset();
+  if (!waits && call.version >= wire::v23_02 && command.max_nodes == command.min_nodes) command.max_nodes.reset();
   if (waits)
     if (auto normalized = normalize_update(command, waiting_records(*snapshot, *targets)); !normalized)
       co_return error_answer(call, normalized.error());
