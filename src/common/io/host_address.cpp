@@ -14,9 +14,9 @@ std::atomic<int> preferred_family = AF_INET;
 void prefer_ipv6(bool is_preferred) { preferred_family = is_preferred ? AF_INET6 : AF_INET; }
 
 const addrinfo& preferred_address(const addrinfo& list) {
-  for (const addrinfo* each = &list; each; each = each->ai_next)
-    if (each->ai_family == preferred_family) return *each;
-  return list;
+  const addrinfo* chosen = &list;
+  while (chosen && chosen->ai_family != preferred_family) chosen = chosen->ai_next;
+  return *(chosen ? chosen : &list);
 }
 
 Result<std::string> numeric_address(const std::string& host) {

@@ -83,7 +83,8 @@ Result<JobContainerConf> parse_namespace_conf(std::string_view text, std::string
   if (whole->kind != Yaml::Kind::null && whole->kind != Yaml::Kind::dictionary)
     return fail(Errc::einval, "{}: expected a mapping with 'defaults:' or 'node_confs:'", file);
   const auto take_all = [&](const Yaml* options) {
-    for (const auto& [key, value] : options ? options->members : std::vector<Yaml::Member>{}) {
+    if (!options) return;
+    for (const auto& [key, value] : options->members) {
       const Report report{out, file, value.line};
       if (key == "dirs" && options->find("dir_confs")) continue;
       if (auto taken = take(conf, key, value); !taken) report.error(key, taken.error().text);

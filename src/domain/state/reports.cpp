@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "base/sluid.hpp"
-#include "model/job_size.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
@@ -203,10 +202,6 @@ void report_job(ClusterState& state, const Job* before, const std::shared_ptr<co
   }
   const bool started = before && before->state.pending() && (now->state.running() || now->state.suspended());
   const bool goes_on = !over(*now) && !now->state.completing();
-  // Only the start record has the reason for which a job waited. Slurm 22.05 sends it again when the job is cancelled.
-  const bool gave_up = state.format >= 15 && before && waits(*before) && over(*now) &&
-                       now->waited_for != JobReason::none && !model::has_current_client(*now->request);
-  if (gave_up) add_start(state, before, std::make_shared<const Job>(*before));
   if (before && now->resize_time && before->resize_time != now->resize_time)
     add_resized(state, *before, now);
   else if (!before || started || (goes_on && differ(*before, *now)))

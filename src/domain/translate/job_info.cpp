@@ -35,8 +35,9 @@ std::string node_names(const state::ClusterState& state, const std::vector<model
 /// Slurm shows a job that could start in none of its partitions as in the last one that it tried.
 const model::Partition* last_tried_partition(const state::ClusterState& state, const Job& job) {
   const std::size_t comma = job.partition.rfind(',');
-  if (comma == std::string::npos || job.priority == 0 || job.reason == model::JobReason::none)
-    return partition_of(state, job);
+  const bool was_tried = job.priority != 0 && job.dependencies.empty() && job.reason != model::JobReason::none &&
+                         job.reason != model::JobReason::begin_time;
+  if (comma == std::string::npos || !was_tried) return partition_of(state, job);
   return state.partition(std::string_view(job.partition).substr(comma + 1));
 }
 
@@ -159,6 +160,7 @@ void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& 
     }
   }
   info.shared = shown_shared(state, job);
+  if (r.cpus_per_task == 0 && size.cpus_per_task == 1) info.cpus_per_task = 0;  // as an update set it
   const Sharing sharing = sharing_of(state, job);
   info.oversubscribe = sharing.oversubscribe;
   info.exclusive = sharing.exclusive;

@@ -214,6 +214,7 @@ std::optional<std::string> Users::cached_group_name(gid_t gid) const {
 }
 
 bool Users::has_current_groups(uid_t uid) const {
+  if (!cached_groups_of(uid)) return false;
   const std::scoped_lock lock(mutex_);
   const auto it = groups_.find(uid);
   return it != groups_.end() && it->second.until_ms > now_ms();
@@ -226,6 +227,8 @@ std::optional<std::vector<std::string>> Users::cached_groups_of(uid_t uid) const
     const auto it = groups_.find(uid);
     if (it == groups_.end() || !it->second.answer) return std::nullopt;
     groups = *it->second.answer;
+    // A launch looks up only the IDs.
+    if (!std::ranges::all_of(groups, [&](gid_t gid) { return group_names_.contains(gid); })) return std::nullopt;
   }
   std::vector<std::string> names;
   for (const gid_t gid : groups)

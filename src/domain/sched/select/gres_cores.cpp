@@ -55,7 +55,7 @@ class CoreLimit {
         threads_(d.threads != 0 ? std::min<std::uint32_t>(d.threads, node.cpus_per_core) : node.cpus_per_core),
         first_attempt_(near == Near::should),
         only_near_(first_attempt_ || d.enforce_binding) {
-    for (std::uint32_t s = 0; s < node.sockets; ++s) on_socket_[s] = count(free, s * node.cores, node.cores);
+    for (std::size_t s = 0; s < node.sockets; ++s) on_socket_[s] = count(free, s * node.cores, node.cores);
     total_ = std::accumulate(on_socket_.begin(), on_socket_.end(), 0U);
     if (d.tasks != 0 && d.tasks < tasks_.least && d.tasks_per_node == 0 && !first_attempt_) tasks_.least = d.tasks;
     if (d.release >= wire::v26_05 && d.tasks >= tasks_.least) tasks_.at_most(d.tasks);
