@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "acct/limit_reason.hpp"
+#include "base/health.hpp"
 #include "http_api/monitoring.hpp"
 
 namespace flurm::api {
@@ -37,7 +38,11 @@ Report health(const Observed& now) {
   std::vector<std::string> problems;
   if (process.leader.empty()) problems.emplace_back("no leader is elected");
   if (!process.serves) problems.push_back(process.name + " is not serving clients");
-  const bool works = problems.empty();
+  bool works = problems.empty();
+  for (const health::Problem& problem : health::problems()) {
+    problems.push_back(problem.text);
+    works = works && problem.severity != health::Severity::unhealthy;
+  }
   for (const std::string& name : process.unreached) problems.push_back("controller " + name + " is unreachable");
   if (process.lacks_accounting) problems.emplace_back("the accounting daemon is unreachable");
   for (const auto& [id, sibling] : now.state.federation.siblings)
