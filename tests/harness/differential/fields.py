@@ -1,6 +1,7 @@
 """Splits raw outputs into named fields, and masks values that change from run to run. Their presence counts."""
 
 import collections
+import functools
 import json
 import re
 
@@ -56,10 +57,16 @@ PARSERS = {"env": variables, "record": record, "table": table, "text": lines,
 
 
 def masked(text):
-    text = re.sub(r"(?<!\d)77\d{4}(?!\d)", "770000", text)  # job IDs
-    text = re.sub(r"(?!2037|1970)\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d", "TIME", text)
-    text = re.sub(r"\b(1[7-9]|20)\d{8}\b", "1700000000", text)
+    """No pattern begins with an assertion, which would make its search much slower."""
+    text = re.sub(r"77(?<!\d77)\d{4}(?!\d)", "770000", text)  # job IDs
+    text = re.sub(r"[0-9](?<!2(?=037))(?<!1(?=970))\d{3}-\d\d-\d\dT\d\d:\d\d:\d\d", "TIME", text)
+    text = re.sub(r"(1[7-9]|20)(?<!\w..)\d{8}\b", "1700000000", text)
     return re.sub(r"(127\.0\.0\.1|HOST):\d+", r"\1:N", text)
+
+
+@functools.cache
+def is_volatile(name):
+    return VOLATILE.fullmatch(name)
 
 
 def fields(texts):
@@ -77,6 +84,6 @@ def fields(texts):
         for key in set().union(*members.values()):
             name, values = f"{source}/{key}", [members[member].get(key, "-") for member in order]
             out[name] = values[0] if len(set(values)) == 1 else " ".join(values)
-            if out[name] and VOLATILE.fullmatch(name):
+            if out[name] and is_volatile(name):
                 out[name] = "*"
     return out
