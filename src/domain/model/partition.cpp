@@ -198,6 +198,8 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("extra_constraints", s.extra_constraints, codec::since(15));
   ar("dragonfly", s.dragonfly, codec::since(15));
   ar("ranks_by_topology", s.ranks_by_topology, codec::since(15));
+  ar("def_cpu_per_gpu", s.def_cpu_per_gpu, codec::since(15));
+  ar("def_mem_per_gpu", s.def_mem_per_gpu, codec::since(15));
 }
 
 void fields(codec::Archive& ar, NodeSet& set) {

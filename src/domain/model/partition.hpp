@@ -141,6 +141,7 @@ struct Settings {
   std::uint16_t max_tasks_per_node = 512;
   std::string licenses;  // "lica:8,licb:4"
   bool allow_zero_licenses = false, fuzzy_licenses = false;  // allow_zero_lic, RemoteFuzzyMatch
+  std::uint64_t def_cpu_per_gpu = 0, def_mem_per_gpu = 0;
   bool reserves_for_subaccounts = false;                     // the Accounts of a reservation include those below them
   bool select_linear = false;
   std::uint16_t cr_type = 0;  // CR_* bits of SelectTypeParameters

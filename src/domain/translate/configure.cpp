@@ -122,6 +122,8 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.licenses = fmt::format("{}", fmt::join(conf::split_list(c.licenses, ",;"), ","));  // without blanks and gaps
   s.allow_zero_licenses = c.sched_params.allow_zero_lic;
   s.fuzzy_licenses = conf::has_option(c.license_params, "RemoteFuzzyMatch");
+  s.def_cpu_per_gpu = c.def_cpu_per_gpu;
+  s.def_mem_per_gpu = c.def_mem_per_gpu;
   s.reserves_for_subaccounts = (c.accounting_storage_enforce & enforce_flag::assocs) != 0;
   s.select_linear = c.select_type == "select/linear";
   s.cr_type = c.select_type_param;
