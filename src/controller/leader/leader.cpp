@@ -90,7 +90,7 @@ void Leader::node_registered(const std::string& node, TimeS listed_at) { parts_-
 bool Leader::launch_taken(const model::Job& job) const { return parts_->effects.launch_taken(job); }
 void Leader::abort_stray(model::NodeId node, JobId job) { io::spawn(parts_->effects.abort_stray(node, job)); }
 void Leader::tell_all_nodes(wire::MsgType type) { parts_->monitor.tell_all(type); }
-const AccountingLink& Leader::accounting() const { return parts_->accounting; }
+AccountingLink& Leader::accounting() const { return parts_->accounting; }
 FederationManager& Leader::federation() { return parts_->federation; }
 
 }  // namespace flurm::ctld

@@ -41,7 +41,7 @@ class Leader {
   Delivery& delivery() { return delivery_; }
   /// Sends a request without a body to every node: to read its configuration again, to shut down.
   void tell_all_nodes(wire::MsgType type);
-  const AccountingLink& accounting() const;
+  AccountingLink& accounting() const;
   FederationManager& federation();
 
  private:

@@ -13,6 +13,9 @@ struct AdoptedJob {
 };
 void fields(codec::Archive& ar, AdoptedJob& adopted);
 
+/// It only keeps FLURM's jobs out of a reservation that slurmctld manages.
+inline bool is_placeholder(const model::Reservation& reservation) { return reservation.id == 0; }
+
 /// Any part may be empty; they are taken in this order. Jobs, reservations, triggers and scrontabs that the state has
 /// already stay as they are, so taking one twice changes nothing. Nobody is told of what is no news.
 struct Adoption {
@@ -21,9 +24,10 @@ struct Adoption {
   std::optional<model::PowerExceptions> power_exceptions;
   std::vector<model::Partition> partitions;
   std::optional<acct::Books> books;  // for a state that has none
-  /// Where both have counted, the greater stays: ours began as a copy of Slurm's, so a sum would count twice.
+  /// Of Slurm's jobs. That of FLURM's own jobs is added.
   std::map<std::uint32_t, acct::Usage> assoc_usage, qos_usage;
   TimeS usage_counted, usage_reset;
+  bool drops_placeholders = false;
   std::vector<model::Reservation> reservations;
   std::vector<model::Trigger> triggers;
   std::vector<model::Crontab> crontabs;

@@ -237,6 +237,10 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("migration", s.migration, codec::since(kMigrates));
   ar("buffer_pools", s.buffer_pools, codec::since(kHasBurstBuffers));
   ar("federation", s.federation, codec::since(kFederates));
+  ar("backup_time", s.restored.backup_time, codec::since(kReconcilesRestores));
+  ar("reconciling", s.restored.reconciling, codec::since(kReconcilesRestores));
+  ar("own_assoc_usage", UsageTable{s.own_assoc_usage}, codec::since(kSharesWithSlurm));
+  ar("own_qos_usage", UsageTable{s.own_qos_usage}, codec::since(kSharesWithSlurm));
   ar("license_deficits", s.license_deficits, codec::since(kHasCurrentLimits));
 }
 

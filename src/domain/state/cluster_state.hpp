@@ -59,6 +59,12 @@ struct Drain {
   bool operator==(const Drain&) const = default;
 };
 
+/// The last restore from a backup (state/restore.hpp).
+struct Restored {
+  TimeS backup_time;         // 0: never restored
+  bool reconciling = false;  // the jobs have not been compared with accounting yet
+};
+
 struct ClusterState {
   /// In which all of this is stored, entries of the log too (state/format.hpp).
   std::uint16_t format = model::kOldestFormat;
@@ -87,6 +93,7 @@ struct ClusterState {
   Sessions sessions;                 // of the controllers that proposed lately
   Drain drain;
   Migration migration;
+  Restored restored;
   fed::Federation federation;
   std::string license_deficits;  // remote licenses of our share that are in use elsewhere, as a list of licenses
   Totals totals;
@@ -100,6 +107,9 @@ struct ClusterState {
   PersistentMap<acct::Usage> qos_usage;      // by id of the QOS
   TimeS usage_counted;                       // until when running jobs have been counted in, and all of it has faded
   TimeS usage_reset;                         // when it began anew (PriorityUsageResetPeriod)
+
+  /// Beside slurmctld: the part of that usage which FLURM's own jobs caused.
+  PersistentMap<acct::Usage> own_assoc_usage, own_qos_usage;
 
   PersistentMap<Report> reports;       // by Report::number
   std::uint64_t next_report = 1;

@@ -647,7 +647,8 @@ std::string_view command_name(const Command& command) {
                                          "ReleaseJobLock",
                                          "SetRouting",
                                          "StartQueuedStep",
-                                         "AwaitSteps"};
+                                         "AwaitSteps",
+                                         "ReconcileRestore"};
   static_assert(std::size(kNames) == std::variant_size_v<CommandKinds>);
   return kNames[command.index()];
 }

@@ -453,6 +453,12 @@ struct Adopt {
   std::shared_ptr<const Adoption> records;
 };
 void fields(codec::Archive& ar, Adopt& command);
+/// Applies what accounting recorded after the restored backup was made (state/restore.hpp).
+struct LaterHistory;
+struct ReconcileRestore {
+  std::shared_ptr<const LaterHistory> history;
+};
+void fields(codec::Archive& ar, ReconcileRestore& command);
 /// What has become of a job's dependencies on jobs of Slurm. Those that it does not have any more are passed over.
 struct SettleDependencies {
   JobId job;
@@ -546,7 +552,7 @@ using CommandKinds =
                  PutBooks, ForgetReports, ReportAll, UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening,
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
-                 ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps>;
+                 ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore>;
 
 namespace detail {
 

@@ -78,6 +78,10 @@ inline constexpr std::uint16_t kFederates = 15;
 inline constexpr std::uint16_t kHasCurrentLimits = 15;
 /// The first format with srun --async, swait and ports of jobs.
 inline constexpr std::uint16_t kManagesSteps = 15;
+/// From this format on, a restored state is compared with accounting.
+inline constexpr std::uint16_t kReconcilesRestores = 15;
+/// From this format on, a controller beside slurmctld adds up both sides' usage and avoids Slurm's reservations.
+inline constexpr std::uint16_t kSharesWithSlurm = 15;
 /// The first format in which KILL_FAIL_JOB and KILL_NO_SIG_FAIL have an effect.
 inline constexpr std::uint16_t kHonorsKillFlags = 15;
 /// The first format with strigger --draining and --resume.

@@ -2,6 +2,7 @@
 #include "state/reports.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/sluid.hpp"
 #include "state/commands/handlers.hpp"
@@ -41,8 +42,9 @@ bool make_room(ClusterState& state, bool for_step) {
 
 void add(ClusterState& state, Report report) {
   if (!reporting(state)) return;
-  // Nodes and reservations are slurmctld's to tell of while it runs; a flush would end the records of its jobs.
-  if (state.migration.beside_slurm() && (report.node || report.reservation)) return;
+  // A running slurmctld reports its nodes and all reservations; a flush would end the records of its jobs.
+  const bool is_our_node = report.node && !report.node->slurms && state.format >= kSharesWithSlurm;
+  if (state.migration.beside_slurm() && !is_our_node && (report.node || report.reservation)) return;
   if (state.migration.revision != 0 && report.kind == Kind::flush_jobs) return;
   if (report.about_step() && state.settings.enforce & model::enforce_flag::no_steps) return;
   if (!make_room(state, report.about_step())) return;
@@ -167,6 +169,16 @@ bool has_new_instance(const Node& before, const Node& now) {
 }  // namespace
 
 bool reporting(const ClusterState& state) { return state.settings.accounting; }
+
+void quietly(ClusterState& state, const std::function<void()>& change) {
+  const bool accounting = std::exchange(state.settings.accounting, false);
+  auto triggers = std::exchange(state.triggers, {});
+  auto events = std::exchange(state.events, {});
+  change();
+  state.settings.accounting = accounting;
+  state.triggers = std::move(triggers);
+  state.events = std::move(events);
+}
 
 void note_for_report(ClusterState& state, const Job* before, Job& now) {
   // With another size it goes on in another record, but keeps its SLUID.

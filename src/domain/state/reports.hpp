@@ -1,5 +1,7 @@
 // state/reports.hpp — when there is something to report. Internal to the room, as edit.hpp.
 #pragma once
+#include <functional>
+
 #include "state/cluster_state.hpp"
 
 namespace flurm::state {
@@ -8,6 +10,8 @@ namespace flurm::state {
 bool reporting(const ClusterState& state);
 /// From now on it is; of what there is already, or that there is nothing.
 void begin_reporting(ClusterState& state);
+/// Runs `change` without accounting records and trigger events, because it repeats what has already happened.
+void quietly(ClusterState& state, const std::function<void()>& change);
 /// Before a new version of the job is stored: what only accounting wants to know of it.
 void note_for_report(ClusterState& state, const model::Job* before, model::Job& now);
 /// After that: reports what the change means.

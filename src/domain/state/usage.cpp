@@ -52,13 +52,18 @@ void add(PersistentMap<acct::Usage>& usage, std::uint32_t id, double seconds, co
          double billing) {
   const acct::Usage* before = usage.find(id);
   acct::Usage after = before ? *before : acct::Usage{};
-  after.wall += seconds;
-  after.raw += seconds * billing;
-  for (const auto& [each, count] : tres) after.tres[each] += seconds * static_cast<double>(count);
+  const auto grow = [&](double& sum, double rate) {
+    sum += seconds * rate;
+    if (seconds < 0) sum = kept(sum);
+  };
+  grow(after.wall, 1);
+  grow(after.raw, billing);
+  for (const auto& [each, count] : tres) grow(after.tres[each], static_cast<double>(count));
   usage.set(id, std::make_shared<const acct::Usage>(std::move(after)));
 }
 
-void count(ClusterState& state, const Job& job, TimeS from, TimeS to) {
+/// `sign` -1 takes back what was counted for that period.
+void count(ClusterState& state, const Job& job, TimeS from, TimeS to, double sign = 1) {
   // What it used before it changed its size has been counted then.
   const std::int64_t delta_s = to - std::max({from, job.start_time, job.resize_time});
   if (delta_s <= 0 || !job.start_time || !job.allocation || waits_for_power(job)) return;
@@ -72,16 +77,22 @@ void count(ClusterState& state, const Job& job, TimeS from, TimeS to) {
   const double billing = model::billing(held, partition, flags);
   const acct::Qos* own = books.qos.find(job.qos);
   const double factor = own && own->usage_factor >= 0 ? own->usage_factor : 1;
-  const double plain_s = static_cast<double>(delta_s) * factor;
+  const double plain_s = static_cast<double>(delta_s) * factor * sign;
   const double faded_s = plain_s * power(per_second(state.settings.priority), delta_s);
+  const bool counts_own = state.format >= kSharesWithSlurm && state.migration.beside_slurm();
   const auto add_qos = [&](const acct::Qos* qos) {
-    if (qos) add(state.qos_usage, qos->id, qos->flags & acct::qos_flag::no_decay ? plain_s : faded_s, tres, billing);
+    if (!qos) return;
+    const double seconds = qos->flags & acct::qos_flag::no_decay ? plain_s : faded_s;
+    add(state.qos_usage, qos->id, seconds, tres, billing);
+    if (counts_own) add(state.own_qos_usage, qos->id, seconds, tres, billing);
   };
   add_qos(own);
   const acct::Qos* of_partition = books.qos.find(acct::partition_qos(books, partition));
   if (of_partition != own) add_qos(of_partition);
-  for (const acct::Assoc* at = books.assocs().find(job.assoc); at; at = books.assocs().find(at->parent_id))
+  for (const acct::Assoc* at = books.assocs().find(job.assoc); at; at = books.assocs().find(at->parent_id)) {
     add(state.assoc_usage, at->id, faded_s, tres, billing);
+    if (counts_own) add(state.own_assoc_usage, at->id, faded_s, tres, billing);
+  }
 }
 
 using Running = std::vector<std::shared_ptr<const Job>>;
@@ -117,6 +128,16 @@ void count_rest(ClusterState& state, const Job& job, TimeS end) {
   if (counts(state)) count(state, job, state.usage_counted, end);
 }
 
+void count_running_until(ClusterState& state, TimeS until) {
+  if (!counts(state)) return;
+  const TimeS begin = std::min(state.usage_counted, until), end = std::max(state.usage_counted, until);
+  const double sign = until < state.usage_counted ? -1 : 1;
+  state.active.for_each([&](std::uint64_t, const auto& job) {
+    if (job->state.running() || job->state.suspended()) count(state, *job, begin, end, sign);
+    return true;
+  });
+}
+
 bool usage_due(const ClusterState& state, TimeS now) {
   if (!counts(state)) return false;
   const bool something = !state.active.empty() || !state.assoc_usage.empty();
@@ -127,8 +148,8 @@ std::vector<JobId> pass_usage(ClusterState& state, TimeS reset_due) {
   if (!counts(state)) return {};
   if (!state.usage_reset) state.usage_reset = state.now;
   if (reset_due && reset_due > state.usage_reset) {
-    state.assoc_usage = {};
-    state.qos_usage = {};
+    state.assoc_usage = state.own_assoc_usage = {};
+    state.qos_usage = state.own_qos_usage = {};
     state.usage_reset = reset_due;
   }
   // The first time nothing fades, and what runs is counted from its start.
@@ -138,6 +159,8 @@ std::vector<JobId> pass_usage(ClusterState& state, TimeS reset_due) {
   if (factor != 1) {
     fade(state.assoc_usage, factor, *state.books, false);
     fade(state.qos_usage, factor, *state.books, true);
+    fade(state.own_assoc_usage, factor, *state.books, false);
+    fade(state.own_qos_usage, factor, *state.books, true);
   }
   Running running;
   state.active.for_each([&](std::uint64_t, const auto& job) {

@@ -17,6 +17,9 @@ void count_rest(ClusterState& state, const model::Job& job, TimeS end);
 /// Returns the jobs that must end for that: their groups, or they, have no minutes left.
 std::vector<JobId> pass_usage(ClusterState& state, TimeS reset_due);
 
+/// Corrects the usage of running jobs before ClusterState::usage_counted is moved, forwards or back, to `until`.
+void count_running_until(ClusterState& state, TimeS until);
+
 /// A Tick would add to what is used.
 bool usage_due(const ClusterState& state, TimeS now);
 

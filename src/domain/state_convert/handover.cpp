@@ -59,6 +59,7 @@ Result<void> add_cluster(Reading& in) {
   FLURM_TRY(const auto reservations, in.file<slurm::ReservationFile>());
   FLURM_TRY(Adoption books, read_books(in));
   books.last_reservation_id = reservations.last_id;
+  books.drops_placeholders = true;
   add_and_apply(in, command_of(std::move(books)));
   if (in.part != Part::without_jobs) {
     if (state::AddNodes added = read_dynamic_nodes(in, nodes); !added.nodes.empty())

@@ -1,6 +1,5 @@
 // state/commands/adopt.cpp — Slurm's records become ours.
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -9,24 +8,15 @@
 #include "state/adoption.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/reports.hpp"
 #include "state/steps.hpp"
+#include "state/usage.hpp"
 
 namespace flurm::state {
 namespace {
-
-/// Runs `change` without reports and without events for triggers: slurmctld has seen to both.
-void quietly(ClusterState& state, const std::function<void()>& change) {
-  const bool accounting = std::exchange(state.settings.accounting, false);
-  auto triggers = std::exchange(state.triggers, {});
-  auto events = std::exchange(state.events, {});
-  change();
-  state.settings.accounting = accounting;
-  state.triggers = std::move(triggers);
-  state.events = std::move(events);
-}
 
 void adopt_node(ClusterState& state, const model::Node& adopted) {
   const model::Node* known = state.node(adopted.id);
@@ -40,10 +30,18 @@ void adopt_node(ClusterState& state, const model::Node& adopted) {
   recount_node(state, adopted.id);
 }
 
-void adopt_usage(PersistentMap<acct::Usage>& ours, const std::map<std::uint32_t, acct::Usage>& theirs) {
-  for (const auto& [id, usage] : theirs)
-    if (const acct::Usage* known = ours.find(id); !known || known->raw <= usage.raw)
-      ours.set(id, std::make_shared<const acct::Usage>(usage));
+/// Earlier formats do not count `own`, and keep the greater of both sides.
+void adopt_usage(const ClusterState& state, PersistentMap<acct::Usage>& total, const PersistentMap<acct::Usage>& own,
+                 const std::map<std::uint32_t, acct::Usage>& slurms) {
+  for (auto [id, sum] : slurms) {
+    if (const acct::Usage* added = own.find(id)) {
+      sum.raw += added->raw;
+      sum.wall += added->wall;
+      for (const auto& [tres, amount] : added->tres) sum.tres[tres] += amount;
+    }
+    if (const acct::Usage* known = total.find(id); state.format >= kSharesWithSlurm || !known || known->raw <= sum.raw)
+      total.set(id, std::make_shared<const acct::Usage>(std::move(sum)));
+  }
 }
 
 void adopt_reservation(ClusterState& state, model::Reservation reservation) {
@@ -161,6 +159,7 @@ void fields(codec::Archive& ar, Adoption& a) {
   ar("unsent_version", a.unsent_version);
   ar("jobs", a.jobs);
   ar("unlaunched", a.unlaunched);
+  ar("drops_placeholders", a.drops_placeholders, codec::since(kSharesWithSlurm));
 }
 
 void fields(codec::Archive& ar, Adopt& command) {
@@ -186,10 +185,13 @@ Reply apply_to(ClusterState& state, const Adopt& command) {
   if (a.power_exceptions) state.settings.power.exceptions = *a.power_exceptions;
   if (a.books && state.books->assocs().size() == 0)
     apply_to(state, PutBooks{.made_for = state.books_version, .whole = true, .records = *a.books});
-  adopt_usage(state.assoc_usage, a.assoc_usage);
-  adopt_usage(state.qos_usage, a.qos_usage);
+  if (a.usage_counted && state.format >= kSharesWithSlurm) count_running_until(state, a.usage_counted);
+  adopt_usage(state, state.assoc_usage, state.own_assoc_usage, a.assoc_usage);
+  adopt_usage(state, state.qos_usage, state.own_qos_usage, a.qos_usage);
   if (a.usage_counted) state.usage_counted = a.usage_counted;
   if (a.usage_reset) state.usage_reset = a.usage_reset;
+  if (a.drops_placeholders && std::erase_if(state.reservations, [](const auto& r) { return is_placeholder(*r); }) != 0)
+    state.reservations_changed = state.now;
   for (const model::Reservation& each : a.reservations) adopt_reservation(state, each);
   adopt_triggers(state, a.triggers);
   for (const model::Crontab& each : a.crontabs) adopt_crontab(state, each);

@@ -47,24 +47,23 @@ void subtract(acct::Usage& from, const acct::Usage& what) {
 
 /// An association has used nothing so far, nor has anything below it; what it had is not that of those above any more.
 /// Source: slurm 22.05 src/common/assoc_mgr.c assoc_mgr_remove_assoc_usage().
-void forget_usage(ClusterState& state, std::uint32_t id) {
-  const acct::Assoc* assoc = state.books->assocs().find(id);
-  const acct::Usage* used = state.assoc_usage.find(id);
+void forget_usage(const acct::Books& books, PersistentMap<acct::Usage>& usage, std::uint32_t id) {
+  const acct::Assoc* assoc = books.assocs().find(id);
+  const acct::Usage* used = usage.find(id);
   if (!assoc || !used) return;
   const acct::Usage gone = *used;
-  for (const acct::Assoc* at = state.books->assocs().find(assoc->parent_id); at;
-       at = state.books->assocs().find(at->parent_id)) {
-    const acct::Usage* above = state.assoc_usage.find(at->id);
+  for (const acct::Assoc* at = books.assocs().find(assoc->parent_id); at; at = books.assocs().find(at->parent_id)) {
+    const acct::Usage* above = usage.find(at->id);
     if (!above) continue;
     acct::Usage rest = *above;
     subtract(rest, gone);
-    state.assoc_usage.set(at->id, std::make_shared<const acct::Usage>(std::move(rest)));
+    usage.set(at->id, std::make_shared<const acct::Usage>(std::move(rest)));
   }
   for (std::vector open = {assoc}; !open.empty();) {
     const std::uint32_t next = open.back()->id;
     open.pop_back();
-    state.assoc_usage.erase(next);
-    for (const acct::Assoc* each : state.books->children(next)) open.push_back(each);
+    usage.erase(next);
+    for (const acct::Assoc* each : books.children(next)) open.push_back(each);
   }
 }
 
@@ -135,8 +134,10 @@ Reply apply_to(ClusterState& state, const PutBooks& command) {
   const auto before = std::exchange(state.books, std::make_shared<const acct::Books>(std::move(books)));
   update_license_deficits(state, *before);
   ++state.books_version;
-  for (std::uint32_t id : command.assocs_unused) forget_usage(state, id);
-  for (std::uint32_t id : command.qos_unused) state.qos_usage.erase(id);
+  for (std::uint32_t id : command.assocs_unused)
+    for (auto* usage : {&state.assoc_usage, &state.own_assoc_usage}) forget_usage(*state.books, *usage, id);
+  for (std::uint32_t id : command.qos_unused)
+    for (auto* usage : {&state.qos_usage, &state.own_qos_usage}) usage->erase(id);
   drop_usage(state.assoc_usage, [&](std::uint32_t id) { return state.books->assocs().find(id); });
   drop_usage(state.qos_usage, [&](std::uint32_t id) { return state.books->qos.find(id); });
   const auto stays = [&](std::uint64_t, const auto& job) { return !displaced->contains(job->assoc); };

@@ -153,6 +153,7 @@ Reply apply_to(ClusterState& state, const SetMigration& command) {
   if (to.first_job_id != 0 && to.first_job_id != from.first_job_id) state.next_job_id = to.first_job_id;
   mark_slurms_nodes(state);
   if (from.beside_slurm() && !to.beside_slurm()) {
+    state.own_assoc_usage = state.own_qos_usage = {};
     state.dependency_watch.forget();  // what waited for a job of Slurm's has not been tested
     // Only now can a dependency on a number of Slurm's be seen to mean a whole array.
     PersistentMap<model::Job>(state.dependent).for_each([&](std::uint64_t, const auto& job) {

@@ -13,6 +13,7 @@
 #include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/resize.hpp"
+#include "state/restore.hpp"
 #include "state/steps.hpp"
 
 namespace flurm::state {
@@ -56,7 +57,7 @@ std::vector<JobId> lost_jobs(const ClusterState& state, const Node& node, const 
   std::vector<JobId> lost;
   for (JobId id : node.jobs) {
     const Job& job = *state.job(id);
-    if (!job.launched || job.batch_host != node.config.name) continue;
+    if (!job.launched || job.batch_host != node.config.name || awaits_reconciliation(state, job)) continue;
     if (state.now - job.start_time < state.settings.batch_start_timeout_s) continue;
     if (std::find(report.running_jobs.begin(), report.running_jobs.end(), id) == report.running_jobs.end())
       lost.push_back(id);
@@ -76,7 +77,7 @@ void take_node_from_job(ClusterState& state, JobId id, model::NodeId lost) {
 }
 
 void fail_on_node(ClusterState& state, JobId id, const std::string& node_name) {
-  constexpr bool kHold = false;
+  const bool may_have_finished = is_unconfirmed(state, *state.job(id));
   const model::NodeId node = state.node(node_name)->id;
   tell_node_failed(state, id, node);
   if (goes_on_without(*state.job(id), node_name)) return take_node_from_job(state, id, node);
@@ -85,7 +86,7 @@ void fail_on_node(ClusterState& state, JobId id, const std::string& node_name) {
   constexpr auto kEnd = Effect::End::terminate;
   const bool never_ran = waits_for_power(job) && state.settings.power.requeue_on_failure;
   if (job.request->batch && (job.requeue_allowed || never_ran)) {
-    requeue_running(state, id, kEnd, kHold);
+    requeue_running(state, id, kEnd, may_have_finished, std::string(may_have_finished ? kMayHaveRun : ""));
   } else {
     end_running(state, id, JobBase::node_fail, JobReason::down_node, kEnd);
   }
@@ -118,6 +119,8 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
   if (!known) return {.code = Errc::invalid_node_name};
   const model::NodeId id = known->id;
   if (known->has(node_flag::powering_down)) return {};  // the last words of a machine that is about to go
+  if (state.restored.backup_time && report.running_steps)
+    for (const RegisterNode::RunningStep& step : *report.running_steps) note_running_step(state, step.job, step.slot);
   const bool woke = known->asleep();
   const std::vector<JobId> lost = lost_jobs(state, *known, report);
   const bool rebooted =
@@ -125,13 +128,16 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
   const bool same_boot = report.boot_time == known->boot_time;
   // A node tells of ends that it has found before it registers, and may get a new job in between.
   const bool had_jobs = std::ranges::any_of(known->jobs, [&](JobId job) {
+    if (is_unconfirmed(state, *state.job(job))) return false;
     return state.format < kWaitsForNodes || state.job(job)->start_time < report.boot_time;
   });
   // A reboot ended whatever ran before it, also what this node was not the batch host of.
   std::vector<JobId> died;
   if (rebooted && known->features_wanted.empty())
     for (JobId job : known->jobs)
-      if (state.job(job)->start_time < report.boot_time && !waits_for_reboot(*state.job(job))) died.push_back(job);
+      if (state.job(job)->start_time < report.boot_time && !waits_for_reboot(*state.job(job)) &&
+          !awaits_reconciliation(state, *state.job(job)))
+        died.push_back(job);
   edit_node(state, id, [&](Node& node) {
     if (woke) set_powered_up(state, node);
     node.protocol_version = report.protocol_version;

@@ -11,6 +11,7 @@
 #include "state/preempt.hpp"
 #include "state/reboot.hpp"
 #include "state/reservations.hpp"
+#include "state/restore.hpp"
 #include "state/steps.hpp"
 #include "state/triggers.hpp"
 #include "state/turns.hpp"
@@ -89,6 +90,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
   state.dependencies_stale = true;  // "after:ID+minutes"
   std::vector<JobId> timed_out, to_warn, to_mail, preempted;
   state.active.for_each([&](std::uint64_t, const auto& job) {
+    if (awaits_reconciliation(state, *job)) return true;
     if (job->state.running() && job->preempt_time) {
       if (state.now >= job->end_time) preempted.push_back(job->id);
       return true;
