@@ -52,6 +52,7 @@ std::string Hosts::cached(const std::string& peer) const {
   const sim::Machine* machine = sim::World::the().machine(peer.substr(0, peer.rfind(':')));
   return machine ? machine->name : peer;
 }
-void Hosts::clear() {}
+Hosts::Hosts() = default;
+void Hosts::configure(std::uint32_t, std::uint32_t) {}
 
 }  // namespace flurm::auth

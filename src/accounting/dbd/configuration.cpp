@@ -83,7 +83,9 @@ store::Place place_of(const conf::SlurmdbdConf& conf) {
   conf::has_option(conf.storage_parameters, "SSL_CERT", &place.certificate_file);
   conf::has_option(conf.storage_parameters, "SSL_KEY", &place.key_file);
   if (!conf.storage_pass_script.empty())
-    place.fetch_password = [script = conf.storage_pass_script, place] { return password_from(script, place); };
+    place.fetch_password = [script = conf.storage_pass_script](const store::Place& at) {
+      return password_from(script, at);
+    };
   return place;
 }
 

@@ -2,6 +2,7 @@
 //
 // Errors are DatabaseError inside this room; Store turns them into Result.
 #pragma once
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -39,7 +40,10 @@ struct Place {
   std::uint16_t port = 0;                  ///< 0: the usual one
   std::string ca_file, certificate_file, key_file;  ///< TLS is required if `ca_file` is set
   /// Replaces `password`; called for each connection, on any thread. Throws DatabaseError.
-  std::function<std::string()> fetch_password;
+  std::function<std::string(const Place&)> fetch_password;
+  std::string backup_host;  ///< empty: none
+  /// Shared by all copies, so that their new connections go to the same server.
+  std::shared_ptr<std::atomic<bool>> uses_backup = std::make_shared<std::atomic<bool>>(false);
 
   std::uint16_t port_in_use() const { return port ? port : kind == Kind::pgsql ? 5432 : 3306; }
 };

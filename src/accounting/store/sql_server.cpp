@@ -73,7 +73,7 @@ class SociServer final : public SqlServer {
   explicit SociServer(const Place& place) {
     const bool is_mysql = place.kind == Place::Kind::mysql;
     std::string login = fmt::format("user={} password={} host={} port={}", quoted(place.user),
-                                    quoted(place.fetch_password ? place.fetch_password() : place.password),
+                                    quoted(place.fetch_password ? place.fetch_password(place) : place.password),
                                     quoted(place.host), place.port_in_use());
     if (!place.ca_file.empty()) {
       login += (is_mysql ? " sslca=" : " sslmode=verify-ca sslrootcert=") + quoted(place.ca_file);

@@ -58,7 +58,7 @@ class Stream {
   void abandon();
   bool is_open() const;
 
-  /// For connections that are silent for long: the kernel finds out within two minutes that the peer's host is gone.
+  /// For connections that are silent for long: the kernel detects that the peer's host is gone (network_options.hpp).
   void keep_alive();
 
   /// "127.0.0.1:6817", "[::1]:6817" or "unix".

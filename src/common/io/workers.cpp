@@ -8,11 +8,28 @@
 
 namespace flurm::io {
 
-// Nobody is woken while the mutex is held: the woken thread would run into it at once.
 void Workers::queue(Callback work, Callback done) {
   std::unique_lock lock(mutex_);
   jobs_.push_back({std::move(work), std::move(done)});
+  activate_worker(std::move(lock));
+}
+
+void Workers::worker_blocked() {
+  std::unique_lock lock(mutex_);
+  --active_;
+  if (!jobs_.empty()) activate_worker(std::move(lock));
+}
+
+void Workers::worker_resumed() {
+  const std::lock_guard lock(mutex_);
+  ++active_;
+}
+
+// Nobody is woken while the mutex is held: the woken thread would run into it at once.
+void Workers::activate_worker(std::unique_lock<std::mutex> lock) {
+  if (stopping_ || active_ >= limit_) return;
   if (!sleepers_.empty()) {
+    ++active_;
     Sleeper* const last = sleepers_.back();
     sleepers_.pop_back();
     last->called = true;
@@ -20,7 +37,8 @@ void Workers::queue(Callback work, Callback done) {
     last->woken.notify_one();
     return;
   }
-  if (threads_.size() == limit_) return;
+  if (threads_.size() == limit_ + kSpareThreads) return;
+  ++active_;
   // Signals belong to the loop's thread.
   sigset_t all, old;
   sigfillset(&all);
@@ -30,9 +48,11 @@ void Workers::queue(Callback work, Callback done) {
 }
 
 void Workers::serve(Sleeper& self) {
+  Blocked::join(*this);
   std::unique_lock lock(mutex_);
   while (true) {
-    while (!stopping_ && jobs_.empty()) {
+    while (!stopping_ && (jobs_.empty() || active_ > limit_)) {
+      --active_;
       self.called = false;
       sleepers_.push_back(&self);
       self.woken.wait(lock, [&] { return stopping_ || self.called; });

@@ -563,8 +563,8 @@ io::Task<Result<void>> Core::reread(bool checks_books) {
   controller_.files = std::move(loaded->files);
   read_cgroup_conf();
   leader_.configure();
-  users_.clear();
-  hosts_.clear();
+  users_.configure(controller_.config->group_time, controller_.config->msg_timeout * 250U);
+  hosts_.configure(controller_.config->comm_params.getnameinfo_cache_timeout, controller_.config->msg_timeout * 250U);
   flurm::set_debug_flags(controller_.config->debug_flags);
   daemon::reread_keys(*authenticator_);
   daemon::configure_tokens(*authenticator_, controller_.config->authalttypes, controller_.config->authalt_params,

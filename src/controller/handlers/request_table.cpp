@@ -4,10 +4,9 @@
 #include <map>
 
 #include "auth/users.hpp"
-#include "handlers/access/visibility.hpp"
+#include "handlers/access/user_lookup.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/federation/redirect.hpp"
-#include "io/worker.hpp"
 #include "replica/leader_proxy.hpp"
 #include "wire/sluids.hpp"
 
@@ -206,18 +205,8 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
     if (route.write && !current && !waits_for_leader)
       co_return route.of == Of::node ? Answer::none() : rc_answer(call, Errc::controller_unreachable);
   }
-  if (controller.levels_matter(call.uid)) {
-    const bool groups_too = controller.config->mcs_plugin == "mcs/group";
-    auto look_up = io::on_worker(controller.loop, [&users = controller.users, uid = call.uid, groups_too] {
-      const auto user = users.by_uid(uid);
-      return user && (!groups_too || users.group_names_of(*user));
-    });
-    co_await look_up;
-  }
-  if (visibility_needs_groups(controller, call)) {
-    auto refreshing = refresh_groups(controller, call.uid);
-    co_await refreshing;
-  }
+  auto lookup = look_up_sender(controller, call);
+  co_await lookup;
   if (!may_send(controller, call.uid, route.sender)) {
     log(Level::warn, "rpc.not_allowed",
         {{"type", wire::msg_type_name(call.type)}, {"uid", call.uid}, {"peer", call.peer}});

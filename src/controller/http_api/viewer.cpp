@@ -4,6 +4,7 @@
 #include "auth/request_credential.hpp"
 #include "base/words.hpp"
 #include "io/worker.hpp"
+#include "translate/mcs.hpp"
 
 namespace flurm::api {
 namespace {
@@ -27,10 +28,10 @@ io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& requ
   Result<auth::User> user = auth::User{request.is_local ? "localhost" : request.peer, kNoVal32, kNoVal32};
   if (request.headers.contains("authorization") || request.headers.contains("x-slurm-user-token")) {
     auto work =
-        io::on_worker(c.loop, [&c, &request, groups_too = c.config->mcs_plugin == "mcs/group"]() -> Result<auth::User> {
+        io::on_worker(c.loop, [&c, &request, groups = ctld::mcs_rule(*c.config).groups]() -> Result<auth::User> {
           FLURM_TRY(const uid_t uid, sender_of(c.authenticator, request));
           auth::User found = c.users.by_uid(uid).value_or(auth::User{std::to_string(uid), uid, kNoVal32});
-          if (groups_too) std::ignore = c.users.group_names_of(found);  // JobPrivacy reads what is remembered
+          std::ignore = c.users.memberships(uid, groups);  // JobPrivacy reads what is remembered
           return found;
         });
     user = co_await work;

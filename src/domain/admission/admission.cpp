@@ -2,6 +2,7 @@
 #include "admission/admission.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "acct/account_lists.hpp"
 #include "acct/claim.hpp"
@@ -71,8 +72,12 @@ bool allows_groups(const model::Partition& partition, const std::vector<std::str
          shares_name(partition.allow_groups, groups);
 }
 
-bool groups_matter(const state::ClusterState& state) {
-  return !std::ranges::all_of(state.partitions, [](const auto& partition) { return allows_groups(*partition, {}); });
+std::vector<std::string> allowed_groups(const state::ClusterState& state) {
+  std::set<std::string_view> groups;
+  for (const auto& partition : state.partitions)
+    if (!allows_groups(*partition, {}))
+      for (const std::string_view name : split_names(partition->allow_groups)) groups.insert(name);
+  return {groups.begin(), groups.end()};
 }
 
 Errc bars_user(const model::Partition& partition, const Owner& owner, std::uint32_t user_id, bool privileged) {

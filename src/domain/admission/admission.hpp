@@ -14,7 +14,8 @@ namespace flurm::ctld {
 /// The user a job is for, as far as partitions look at it.
 struct Owner {
   std::string name;
-  std::vector<std::string> groups;
+  std::vector<std::string> groups;  // only those that AllowGroups or MCSParameters names
+  bool is_complete = true;          // false: the name or some groups are missing, because the name service is down
 };
 
 using Partitions = std::vector<const model::Partition*>;  // of one snapshot of the state; never empty
@@ -26,8 +27,8 @@ std::string partition_names(const Partitions& partitions);
 Errc bars_user(const model::Partition& partition, const Owner& owner, std::uint32_t user_id, bool privileged);
 /// Whether AllowGroups admits a user with these groups.
 bool allows_groups(const model::Partition& partition, const std::vector<std::string>& groups);
-/// Whether any partition has AllowGroups.
-bool groups_matter(const state::ClusterState& state);
+/// The groups in the AllowGroups of all partitions.
+std::vector<std::string> allowed_groups(const state::ClusterState& state);
 
 /// The partitions that the request names, or that of its reservation, or the default one; an alternate in the place of
 /// one that takes no jobs. Errors: invalid_partition_name with Slurm's words for the user, default_partition_not_set,

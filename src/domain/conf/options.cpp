@@ -17,7 +17,7 @@ template <class S>
 struct Option {
   std::string_view name;
   std::variant<bool S::*, std::string S::*, std::uint32_t S::*, std::optional<std::uint32_t> S::*,
-               std::optional<double> S::*>
+               std::optional<double> S::*, std::int32_t S::*>
       member;
   std::uint32_t low = 0, high = std::numeric_limits<std::uint32_t>::max();
   bool strict = false;  ///< a number as everywhere in the file, or the file is refused
@@ -71,6 +71,13 @@ constexpr Option<ControllerOptions> kOptions<ControllerOptions>[] = {
     {"power_save_min_interval", &ControllerOptions::power_save_min_interval, 0, 65535, true},
     {"preempt_send_user_signal", &ControllerOptions::preempt_send_user_signal},
     {"reboot_from_controller", &ControllerOptions::reboot_from_controller},
+    {"max_dbd_msg_action", &ControllerOptions::max_dbd_msg_action},
+    {"rl_bucket_size", &ControllerOptions::rl_bucket_size, 1},
+    {"rl_enable", &ControllerOptions::rl_enable},
+    {"rl_log_freq", &ControllerOptions::rl_log_freq},
+    {"rl_refill_period", &ControllerOptions::rl_refill_period, 1},
+    {"rl_refill_rate", &ControllerOptions::rl_refill_rate, 1},
+    {"rl_table_size", &ControllerOptions::rl_table_size, 1},
     {"user_resv_delete", &ControllerOptions::user_resv_delete},
 };
 template <>
@@ -92,12 +99,16 @@ constexpr Option<AuthOptions> kOptions<AuthOptions>[] = {
 };
 template <>
 constexpr Option<CommunicationOptions> kOptions<CommunicationOptions>[] = {
+    {"block_null_hash", &CommunicationOptions::block_null_hash},
     {"disable_http", &CommunicationOptions::disable_http},
     {"DisableIPv4", &CommunicationOptions::disable_ipv4},
     {"EnableIPv6", &CommunicationOptions::enable_ipv6},
+    {"getnameinfo_cache_timeout", &CommunicationOptions::getnameinfo_cache_timeout},
+    {"host_unreach_retry_count", &CommunicationOptions::host_unreach_retry_count},
     {"keepaliveinterval", &CommunicationOptions::keepalive_interval, 0, 0x7fffffff, true},
     {"keepaliveprobes", &CommunicationOptions::keepalive_probes, 0, 0x7fffffff, true},
     {"keepalivetime", &CommunicationOptions::keepalive_time, 0, 0x7fffffff, true},
+    {"NoAddrCache", &CommunicationOptions::no_addr_cache},
     {"NoCtldInAddrAny", &CommunicationOptions::no_ctld_in_addr_any},
     {"NoInAddrAny", &CommunicationOptions::no_in_addr_any},
 };
@@ -176,6 +187,13 @@ struct OptionReader {
     begins_with(value, number);
     out.*percent = number;
   }
+  /// A number that -1 switches off.
+  void operator()(std::int32_t S::* member) const {
+    if (std::int32_t number = 0; begins_with(value, number) && number >= -1)
+      out.*member = number;
+    else
+      wrong.push_back({option.name, value, ""});
+  }
   template <class Number>
   void operator()(Number S::* member) const {
     if (option.strict) {
@@ -233,6 +251,8 @@ template class OptionList<DependencyOptions>;
 template class OptionList<CronOptions>;
 template class OptionList<McsOptions>;
 template class OptionList<X11Options>;
+
+bool ControllerOptions::exits_at_max_dbd_msgs() const { return same_word(max_dbd_msg_action, "exit"); }
 
 bool has_option(std::string_view list, std::string_view option, std::string* value) {
   for (std::string_view part : split_list(list)) {

@@ -51,6 +51,12 @@ struct ControllerOptions {
   bool cloud_dns = false, cloud_reg_addrs = false, idle_on_node_suspend = false, reboot_from_controller = false;
   std::uint32_t power_save_interval = 1, power_save_min_interval = 0;  ///< seconds
   bool enable_stepmgr = false;
+  bool rl_enable = false;
+  std::uint32_t rl_bucket_size = 30, rl_refill_rate = 2, rl_refill_period = 1, rl_table_size = 8192;
+  std::int32_t rl_log_freq = 0;  ///< seconds; -1: never
+  std::string max_dbd_msg_action = "discard";
+
+  bool exits_at_max_dbd_msgs() const;
 };
 struct NodeOptions {
   bool contain_spank = false;     ///< SPANK plugins see the job's own directories
@@ -67,7 +73,8 @@ struct AuthOptions {
 };
 struct CommunicationOptions {
   bool disable_ipv4 = false, enable_ipv6 = false, no_in_addr_any = false, no_ctld_in_addr_any = false;
-  bool disable_http = false;
+  bool disable_http = false, block_null_hash = false, no_addr_cache = false;
+  std::uint32_t getnameinfo_cache_timeout = 60, host_unreach_retry_count = 0;
   std::optional<std::uint32_t> keepalive_interval, keepalive_probes, keepalive_time;
 };
 struct TopologyOptions {

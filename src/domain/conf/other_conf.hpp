@@ -170,7 +170,8 @@ struct SlurmdbdConf {
   std::uint32_t max_purge_limit = 20'000;                             ///< records per transaction
   std::string purge_job_scripts, purge_job_environments;              ///< empty: with their jobs
   std::optional<bool> archive_job_scripts, archive_job_environments;  ///< unset: as archive_jobs
-  std::string storage_parameters, storage_pass_script;
+  std::string storage_parameters, storage_pass_script, storage_backup_host;
+  OptionList<CommunicationOptions> comm_params;
   bool operator==(const SlurmdbdConf&) const = default;
 };
 Result<SlurmdbdConf> parse_slurmdbd_conf(std::string_view text, const std::string& file, const IncludeText& include,

@@ -328,6 +328,8 @@ class SlurmConfReader {
     warn_of_wrong("PreemptParameters", c.preempt_params.wrong());
     warn_of_wrong("AuthInfo", c.authinfo.wrong());
     warn_of_wrong("SlurmctldParameters", c.slurmctld_params.wrong());
+    if (!c.slurmctld_params.exits_at_max_dbd_msgs() && !same_word(c.slurmctld_params.max_dbd_msg_action, "discard"))
+      warning("SlurmctldParameters", "max_dbd_msg_action is ignored: it must be 'discard' or 'exit'");
     if (const auto good = check_tres_weights(c.priority_weight_tres); !good && c.priority_type == "priority/multifactor")
       error("PriorityWeightTRES", good.error().text);
     // Warnings only, because the first release ran with these.

@@ -11,6 +11,7 @@
 #include "base/log.hpp"
 #include "conf/lines.hpp"
 #include "conf/power.hpp"
+#include "fmt/format.h"
 #include "state/node_selection.hpp"
 #include "translate/job_defaults.hpp"
 #include "translate/mcs.hpp"
@@ -151,7 +152,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
                  !(c.accounting_storage_enforce & model::enforce_flag::no_jobs);
   s.store_script = c.store_job_script;
   s.store_environment = c.store_job_env;
-  s.reports_max = c.max_dbd_msgs;
+  s.reports_max = max_dbd_msgs(c);
   s.logs_completions = c.job_comp_type == "jobcomp/filetxt" || c.job_comp_type == "jobcomp/script" ||
                        c.job_comp_type == "jobcomp/elasticsearch" || c.job_comp_type == "jobcomp/kafka";
   s.logs_starts = c.job_comp_type == "jobcomp/kafka" && c.job_comp_params.enable_job_start;
@@ -167,9 +168,6 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.spec_cores_first = c.sched_params.spec_cores_first;
   s.time_min_as_soft_limit = c.sched_params.time_min_as_soft_limit;
   set_step_ports(c.mpi_params, s);
-  // Source: slurm 22.05 src/common/slurmdbd_defs.c, controller.c: DEFAULT_MAX_DBD_MSGS.
-  if (s.reports_max == 0)
-    s.reports_max = std::max<std::uint32_t>(10000, c.max_job_cnt * 2 + static_cast<std::uint32_t>(c.nodes.size()) * 4);
   s.prolog_at_start = (c.prolog_flags & conf::kPrologAlloc) != 0;
   s.extern_step = (c.prolog_flags & conf::kPrologContain) != 0;
   s.gres_types = c.gres_plugins;
@@ -329,6 +327,12 @@ void keep_partitions(state::Configure& command, std::uint16_t reconfig_flags, co
   if (!all || std::ranges::none_of(state.partitions, is_default)) return;
   for (model::Partition& partition : command.partitions)  // one that is new to the file is not the default
     if (!state.partition(partition.name)) partition.flags &= ~model::partition_flag::is_default;
+}
+
+// Source: slurm 22.05 src/common/slurmdbd_defs.c, controller.c: DEFAULT_MAX_DBD_MSGS.
+std::uint32_t max_dbd_msgs(const conf::Config& config) {
+  if (config.max_dbd_msgs != 0) return config.max_dbd_msgs;
+  return std::max<std::uint32_t>(10000, config.max_job_cnt * 2 + static_cast<std::uint32_t>(config.nodes.size()) * 4);
 }
 
 }  // namespace flurm::ctld

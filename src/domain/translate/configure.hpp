@@ -8,6 +8,8 @@
 namespace flurm::ctld {
 
 model::NodeConfig node_config(const conf::NodeDef& def);
+/// MaxDBDMsgs, or its default.
+std::uint32_t max_dbd_msgs(const conf::Config& config);
 /// slurm_user: the uid of SlurmUser.
 state::Configure configure_command(const conf::Config& config, std::uint32_t slurm_user,
                                    std::vector<model::Topology> topologies = {});

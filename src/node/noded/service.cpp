@@ -166,7 +166,7 @@ class Service {
     node_.setup = std::move(loaded->setup);
     signer_ = node_.setup.slurm_user_id;
     controller_.reset(node_.setup.config, node_.setup.slurm_user_id);
-    node_.users.clear();
+    node_.users.configure(node_.setup.config.group_time, node_.setup.config.msg_timeout * 250U);
     daemon::reread_keys(*authenticator_);
     node_.measure_energy();
     needs_.level = daemon::level_of(node_.setup.config.slurmd_debug, manner_.verbose);

@@ -149,13 +149,15 @@ TEST(Users, known_and_unknown) {
   ASSERT_TRUE(groups);
   EXPECT_EQ(groups->front(), root->gid);
   EXPECT_EQ(*users.group_name(0), "root");
-  EXPECT_EQ(*users.group_id("root"), 0u);
+  const Memberships found = users.memberships(0, {"root", "no such group", "0", "4000000123"});
+  EXPECT_EQ(found.groups, (std::vector<std::string>{"root", "0"}));
+  EXPECT_TRUE(found.is_complete);
   EXPECT_EQ(*users.cached_group_name(0), "root");
   EXPECT_EQ(users.by_uid(4'000'000'123).error().code, Errc::user_id_missing);
   EXPECT_EQ(users.by_name("no such user").error().code, Errc::user_id_missing);
-  EXPECT_EQ(users.group_id("no such group").error().code, Errc::group_id_missing);
-  users.clear();
-  EXPECT_FALSE(users.cached_by_uid(0));
+  EXPECT_TRUE(users.has_current_user(0, {"root"}));
+  users.configure(600, 1000);
+  EXPECT_FALSE(users.has_current_user(0));
 }
 
 TEST(Users, whom_a_process_is_to_be_has_a_name_or_a_number) {

@@ -5,6 +5,8 @@
 #include <netdb.h>
 #include <sys/socket.h>
 
+#include "base/lookup_cache.hpp"
+
 namespace flurm::auth {
 namespace {
 
@@ -15,7 +17,8 @@ std::string address_of(const std::string& peer) {
   return address;
 }
 
-std::string ask(const std::string& address) {
+/// Returns `last_name` if the name server fails.
+std::string ask(const std::string& address, const std::string& last_name) {
   sockaddr_in v4{};
   sockaddr_in6 v6{};
   v4.sin_family = AF_INET;
@@ -30,34 +33,31 @@ std::string ask(const std::string& address) {
     length = sizeof v6;
   }
   char name[NI_MAXHOST] = "";
-  if (!socket || getnameinfo(socket, length, name, sizeof name, nullptr, 0, NI_NAMEREQD) != 0) return address;
+  const int status = socket ? getnameinfo(socket, length, name, sizeof name, nullptr, 0, NI_NAMEREQD) : EAI_NONAME;
+  if (status != 0) return status == EAI_AGAIN ? last_name : address;
   const std::string found = name;
   return found.substr(0, found.find('.'));
 }
 
 }  // namespace
 
+struct Hosts::Cache {
+  LookupCache<std::string, std::string> names{ExternalService("the name service for hosts (DNS)")};  // by address
+};
+
+Hosts::Hosts() : cache_(std::make_shared<Cache>()) {}
+
+void Hosts::configure(std::uint32_t ttl_s, std::uint32_t timeout_ms) {
+  cache_->names.configure({.ttl = std::chrono::seconds(ttl_s), .timeout = std::chrono::milliseconds(timeout_ms)});
+  cache_->names.expire_all();
+}
+
 std::string Hosts::look_up(const std::string& peer) {
   const std::string address = address_of(peer);
-  {
-    std::lock_guard lock(mutex_);
-    if (const auto known = names_.find(address); known != names_.end()) return known->second;
-  }
-  std::string name = ask(address);
-  std::lock_guard lock(mutex_);
-  if (names_.size() < kNamesMax) names_[address] = name;
-  return name;
+  const auto lookup = [cache = cache_, address] { return ask(address, cache->names.peek(address).value_or(address)); };
+  return cache_->names.get(address, lookup).value_or(address);
 }
 
-std::string Hosts::cached(const std::string& peer) const {
-  std::lock_guard lock(mutex_);
-  const auto known = names_.find(address_of(peer));
-  return known == names_.end() ? std::string() : known->second;
-}
-
-void Hosts::clear() {
-  std::lock_guard lock(mutex_);
-  names_.clear();
-}
+std::string Hosts::cached(const std::string& peer) const { return cache_->names.peek(address_of(peer)).value_or(""); }
 
 }  // namespace flurm::auth

@@ -10,18 +10,23 @@
 #include <charconv>
 #include <chrono>
 #include <cstring>
+#include <mutex>
 #include <set>
+
+#include "base/health.hpp"
+#include "base/lookup_cache.hpp"
 
 namespace flurm::auth {
 namespace {
 
-constexpr std::size_t kCacheMax = 100'000;
-constexpr unsigned kMissingTtlS = 10;
-constexpr std::uint64_t kForever = ~std::uint64_t{0};  // learnt, not asked for
+constexpr std::uint32_t kUserTtlS = 300, kDefaultTimeoutMs = 3'600'000;
+constexpr std::string_view kUserService = "the name service for users and groups";
 
-std::uint64_t now_ms() {
-  using namespace std::chrono;
-  return static_cast<std::uint64_t>(duration_cast<milliseconds>(steady_clock::now().time_since_epoch()).count());
+/// The health report lists a failure until the next lookup that succeeds.
+void report_lookup(int error) {
+  static auto* const failure = new health::Condition;  // a lookup can return while the process exits
+  if (error == 0) return failure->clear();
+  failure->set({fmt::format("{} is failing: {}", kUserService, std::strerror(error))});
 }
 
 /// Several name services report "not there" as one of these; so does one that has not started yet.
@@ -37,6 +42,7 @@ Result<Record*> with_buffer(Record& record, std::vector<char>& buffer, Errc miss
     int error = ask(&record, buffer.data(), buffer.size(), &found);
     if (error == ERANGE) continue;
     if (error == EINTR) continue;
+    if (!may_mean_missing(error)) report_lookup(error);
     if (found == nullptr && (error == 0 || (!sure && may_mean_missing(error))))
       return fail(missing, "unknown {}", what);
     if (error != 0) return fail(Errc::io, "cannot look up {}: {}", what, std::strerror(error));
@@ -75,6 +81,53 @@ std::optional<uid_t> number_of(const std::string& name) {
   return error == std::errc{} && end == name.data() + name.size() ? std::optional(uid) : std::nullopt;
 }
 
+std::vector<gid_t> primary_first(gid_t primary, std::set<gid_t> groups) {
+  groups.erase(primary);
+  std::vector<gid_t> sorted{primary};
+  sorted.insert(sorted.end(), groups.begin(), groups.end());
+  return sorted;
+}
+
+Result<std::vector<gid_t>> ask_groups_of(const User& user) {
+  std::vector<gid_t> groups(1024);  // a second call would query the directory again
+  int count = static_cast<int>(groups.size());
+  while (getgrouplist(user.name.c_str(), user.gid, groups.data(), &count) < 0) {
+    if (count > 65536 || static_cast<std::size_t>(count) <= groups.size())
+      return fail(Errc::io, "cannot look up the groups of {}", user.name);
+    groups.resize(static_cast<std::size_t>(count));
+  }
+  return primary_first(user.gid, {groups.begin(), groups.begin() + count});
+}
+
+Result<std::string> ask_group_name(gid_t gid) {
+  group record{};
+  std::vector<char> buffer;
+  FLURM_TRY(group * found, with_buffer(record, buffer, Errc::group_id_missing, fmt::format("group with gid {}", gid),
+                                       [&](auto... args) { return getgrgid_r(gid, args...); }));
+  return std::string(found->gr_name);
+}
+
+Result<group*> ask_group(const std::string& name, group& record, std::vector<char>& buffer, bool sure) {
+  const health::BlockingCall blocking({fmt::format("{} is not responding", kUserService)});
+  return with_buffer(
+      record, buffer, Errc::group_id_missing, fmt::format("group {}", name),
+      [&](auto... args) { return getgrnam_r(name.c_str(), args...); }, sure);
+}
+
+Result<gid_t> ask_group_id(const std::string& name) {
+  group record{};
+  std::vector<char> buffer;
+  const Result<group*> found = ask_group(name, record, buffer, false);
+  if (found) return record.gr_gid;
+  if (const auto number = number_of(name)) return *number;
+  return fail(found.error());
+}
+
+template <class T>
+std::optional<T> if_found(Result<T> result) {
+  return result ? std::optional(std::move(*result)) : std::nullopt;
+}
+
 }  // namespace
 
 Result<User> find_user(const std::string& name) {
@@ -91,75 +144,57 @@ std::string user_name(uid_t uid) {
 
 User this_user() { return {user_name(geteuid()), geteuid(), getegid()}; }
 
-template <class Key, class T, class Ask>
-Result<T> Users::look_up(std::map<Key, Remembered<T>>& cache, const Key& key, Ask ask) {
-  {
-    std::lock_guard lock(mutex_);
-    auto it = cache.find(key);
-    if (it != cache.end() && it->second.until_ms > now_ms()) return it->second.answer;
+Result<std::vector<uid_t>> find_members(const std::string& group) {
+  struct group record{};
+  std::vector<char> buffer;
+  FLURM_TRY_VOID(ask_group(group, record, buffer, true));
+  std::vector<uid_t> members;
+  for (char** member = record.gr_mem; member && *member; ++member) {
+    const Result<User> user = ask_by_name(*member);
+    if (!user && is_outage(user.error())) return fail(user.error());
+    if (user) members.push_back(user->uid);
   }
-  Result<T> answer = ask();
-  if (!answer && answer.error().code == Errc::io) return answer;  // a failure says nothing to remember
-  std::lock_guard lock(mutex_);
-  if (cache.size() >= kCacheMax) cache.clear();
-  unsigned ttl_s = answer ? ttl_s_ : std::min(ttl_s_, kMissingTtlS);
-  cache.insert_or_assign(key, Remembered<T>{answer, now_ms() + std::uint64_t{ttl_s} * 1000});
-  return answer;
+  static std::mutex walk;  // getpwent() has one place in the list for the whole process
+  const std::lock_guard lock(walk);
+  setpwent();
+  while (const passwd* user = getpwent())
+    if (user->pw_gid == record.gr_gid) members.push_back(user->pw_uid);
+  endpwent();
+  return members;
+}
+
+struct Users::Caches {
+  ExternalService service{std::string(kUserService)};
+  LookupCache<uid_t, User> by_uid{service};
+  LookupCache<std::string, User> by_name{service};
+  LookupCache<uid_t, std::vector<gid_t>> groups{service};
+  LookupCache<gid_t, std::string> group_names{service};
+  LookupCache<std::string, gid_t> group_ids{service};
+  LookupCache<std::string, std::vector<uid_t>> members{service};
+};
+
+Users::Users() : caches_(std::make_unique<Caches>()) { configure(kUserTtlS, kDefaultTimeoutMs); }
+Users::~Users() = default;
+
+void Users::configure(std::uint32_t group_ttl_s, std::uint32_t timeout_ms) {
+  const auto reset = [&](auto& cache, std::uint32_t ttl_s) {
+    cache.configure({.ttl = std::chrono::seconds(ttl_s), .timeout = std::chrono::milliseconds(timeout_ms)});
+    cache.expire_all();
+  };
+  reset(caches_->by_uid, kUserTtlS);
+  reset(caches_->by_name, kUserTtlS);
+  reset(caches_->groups, group_ttl_s);
+  reset(caches_->group_names, group_ttl_s);
+  reset(caches_->group_ids, group_ttl_s);
+  reset(caches_->members, 0);
 }
 
 Result<User> Users::by_uid(uid_t uid) {
-  return look_up(by_uid_, uid, [&] { return ask_by_uid(uid); });
+  return caches_->by_uid.get(uid, [uid] { return ask_by_uid(uid); });
 }
 
 Result<User> Users::by_name(const std::string& name) {
-  return look_up(by_name_, name, [&] { return ask_by_name(name); });
-}
-
-Result<std::vector<gid_t>> Users::groups_of(const User& user) {
-  return look_up(groups_, user.uid, [&]() -> Result<std::vector<gid_t>> {
-    std::vector<gid_t> groups(64);
-    int count = static_cast<int>(groups.size());
-    while (getgrouplist(user.name.c_str(), user.gid, groups.data(), &count) < 0) {
-      if (count > 65536 || static_cast<std::size_t>(count) <= groups.size()) {
-        return fail(Errc::io, "cannot look up the groups of {}", user.name);
-      }
-      groups.resize(static_cast<std::size_t>(count));
-    }
-    groups.resize(static_cast<std::size_t>(count));
-    std::sort(groups.begin(), groups.end());
-    groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
-    std::erase(groups, user.gid);
-    groups.insert(groups.begin(), user.gid);
-    return groups;
-  });
-}
-
-Result<std::string> Users::group_name(gid_t gid) {
-  return look_up(group_names_, gid, [&]() -> Result<std::string> {
-    group record{};
-    std::vector<char> buffer;
-    FLURM_TRY(group * found, with_buffer(record, buffer, Errc::group_id_missing, fmt::format("group with gid {}", gid),
-                                         [&](auto... args) { return getgrgid_r(gid, args...); }));
-    return std::string(found->gr_name);
-  });
-}
-
-Result<std::vector<std::string>> Users::group_names_of(const User& user) {
-  FLURM_TRY(const std::vector<gid_t> groups, groups_of(user));
-  std::vector<std::string> names;
-  for (const gid_t gid : groups)
-    if (auto name = group_name(gid)) names.push_back(std::move(*name));
-  return names;
-}
-
-Result<gid_t> Users::group_id(const std::string& name) {
-  return look_up(group_ids_, name, [&]() -> Result<gid_t> {
-    group record{};
-    std::vector<char> buffer;
-    FLURM_TRY(group * found, with_buffer(record, buffer, Errc::group_id_missing, fmt::format("group {}", name),
-                                         [&](auto... args) { return getgrnam_r(name.c_str(), args...); }));
-    return found->gr_gid;
-  });
+  return caches_->by_name.get(name, [name] { return ask_by_name(name); });
 }
 
 Result<User> Users::by_name_or_number(const std::string& name) {
@@ -168,100 +203,77 @@ Result<User> Users::by_name_or_number(const std::string& name) {
   return user || !uid ? user : by_uid(*uid);
 }
 
-std::vector<uid_t> Users::members_of(const std::string& groups) {
+Result<std::vector<gid_t>> Users::groups_of(const User& user) {
+  return caches_->groups.get(user.uid, [user] { return ask_groups_of(user); });
+}
+
+Result<std::string> Users::group_name(gid_t gid) { return group_names({gid}).front(); }
+
+std::vector<Result<std::string>> Users::group_names(const std::vector<gid_t>& gids) {
+  for (const gid_t gid : gids) caches_->group_names.refresh(gid, [gid] { return ask_group_name(gid); });
+  std::vector<Result<std::string>> names;
+  names.reserve(gids.size());
+  for (const gid_t gid : gids) names.push_back(caches_->group_names.await(gid));
+  return names;
+}
+
+Memberships Users::memberships(uid_t uid, const std::vector<std::string>& groups) {
+  for (const std::string& name : groups) caches_->group_ids.refresh(name, [name] { return ask_group_id(name); });
+  if (const Result<User> user = by_uid(uid); user && !groups.empty()) std::ignore = groups_of(*user);
+  for (const std::string& name : groups) std::ignore = caches_->group_ids.await(name);
+  return cached_memberships(uid, groups);
+}
+
+std::vector<uid_t> Users::members_of(const std::string& groups, bool* timed_out) {
   std::set<uid_t> members;
   for (std::size_t at = 0; at < groups.size();) {
     const std::size_t comma = std::min(groups.find(',', at), groups.size());
     const std::string name = groups.substr(at, comma - at);
     at = comma + 1;
-    group record{};
-    std::vector<char> buffer;
-    const auto found = with_buffer(record, buffer, Errc::group_id_missing, fmt::format("group {}", name),
-                                   [&](auto... args) { return getgrnam_r(name.c_str(), args...); });
-    if (!found) continue;
-    const gid_t gid = (*found)->gr_gid;
-    for (char** member = (*found)->gr_mem; member && *member; ++member)
-      if (const auto user = by_name(*member)) members.insert(user->uid);
-    static std::mutex walk;  // getpwent() has one place in the list for the whole process
-    std::lock_guard lock(walk);
-    setpwent();
-    while (const passwd* user = getpwent())
-      if (user->pw_gid == gid) members.insert(user->pw_uid);
-    endpwent();
+    const auto found = caches_->members.get(name, [name] { return find_members(name); });
+    if (found) members.insert(found->begin(), found->end());
+    if (timed_out && !found && found.error().code == Errc::timed_out) *timed_out = true;
   }
   return {members.begin(), members.end()};
 }
 
 std::optional<User> Users::cached_by_name(const std::string& name) const {
-  std::lock_guard lock(mutex_);
-  auto it = by_name_.find(name);
-  if (it == by_name_.end() || !it->second.answer) return std::nullopt;
-  return *it->second.answer;
+  return if_found(caches_->by_name.peek(name));
 }
 
-std::optional<User> Users::cached_by_uid(uid_t uid) const {
-  std::lock_guard lock(mutex_);
-  auto it = by_uid_.find(uid);
-  if (it == by_uid_.end() || !it->second.answer) return std::nullopt;
-  return *it->second.answer;
-}
+std::optional<User> Users::cached_by_uid(uid_t uid) const { return if_found(caches_->by_uid.peek(uid)); }
 
 std::optional<std::string> Users::cached_group_name(gid_t gid) const {
-  std::lock_guard lock(mutex_);
-  auto it = group_names_.find(gid);
-  if (it == group_names_.end() || !it->second.answer) return std::nullopt;
-  return *it->second.answer;
+  return if_found(caches_->group_names.peek(gid));
 }
 
-bool Users::has_current_groups(uid_t uid) const {
-  if (!cached_groups_of(uid)) return false;
-  const std::scoped_lock lock(mutex_);
-  const auto it = groups_.find(uid);
-  return it != groups_.end() && it->second.until_ms > now_ms();
-}
-
-std::optional<std::vector<std::string>> Users::cached_groups_of(uid_t uid) const {
-  std::vector<gid_t> groups;
-  {
-    std::lock_guard lock(mutex_);
-    const auto it = groups_.find(uid);
-    if (it == groups_.end() || !it->second.answer) return std::nullopt;
-    groups = *it->second.answer;
-    // A launch looks up only the IDs.
-    if (!std::ranges::all_of(groups, [&](gid_t gid) { return group_names_.contains(gid); })) return std::nullopt;
+Memberships Users::cached_memberships(uid_t uid, const std::vector<std::string>& groups) const {
+  if (const Result<User> user = caches_->by_uid.peek(uid); !user) return {{}, !is_outage(user.error())};
+  if (groups.empty()) return {};
+  const auto gids = caches_->groups.peek(uid);
+  if (!gids) return {{}, false};
+  Memberships found;
+  for (const std::string& name : groups) {
+    const Result<gid_t> gid = caches_->group_ids.peek(name);
+    if (gid && std::ranges::count(*gids, *gid) != 0) found.groups.push_back(name);
+    if (!gid && is_outage(gid.error())) found.is_complete = false;
   }
-  std::vector<std::string> names;
-  for (const gid_t gid : groups)
-    if (auto name = cached_group_name(gid)) names.push_back(std::move(*name));
-  return names;
+  return found;
 }
 
-void Users::learn(const User& user, const std::vector<gid_t>& gids, const std::vector<std::string>& group_names) {
-  std::lock_guard lock(mutex_);
-  const auto keep = [](auto& cache, const auto& key, auto value) {
-    if (cache.size() >= kCacheMax) cache.clear();
-    cache.insert_or_assign(key, Remembered<decltype(value)>{std::move(value), kForever});
-  };
-  keep(by_uid_, user.uid, user);
-  keep(by_name_, user.name, user);
-  std::vector<gid_t> all = gids;
-  std::erase(all, user.gid);
-  std::sort(all.begin(), all.end());
-  all.insert(all.begin(), user.gid);
-  keep(groups_, user.uid, std::move(all));
-  for (std::size_t i = 0; i < std::min(gids.size(), group_names.size()); ++i) keep(group_names_, gids[i], group_names[i]);
+bool Users::has_current_user(uid_t uid, const std::vector<std::string>& groups) const {
+  return caches_->by_uid.is_current(uid) && (groups.empty() || caches_->groups.is_current(uid)) &&
+         std::ranges::all_of(groups, [&](const std::string& name) { return caches_->group_ids.is_current(name); });
 }
 
-void Users::clear() {
-  std::lock_guard lock(mutex_);
-  const auto forget = [](auto& cache) {
-    std::erase_if(cache, [](const auto& each) { return each.second.until_ms != kForever; });
-  };
-  forget(by_uid_);
-  forget(by_name_);
-  forget(groups_);
-  forget(group_names_);
-  forget(group_ids_);
+void Users::learn(const User& user, const std::vector<gid_t>& gids, const std::vector<std::string>& names) {
+  caches_->by_uid.pin(user.uid, user);
+  caches_->by_name.pin(user.name, user);
+  caches_->groups.pin(user.uid, primary_first(user.gid, {gids.begin(), gids.end()}));
+  for (std::size_t i = 0; i < std::min(gids.size(), names.size()); ++i) {
+    caches_->group_names.pin(gids[i], names[i]);
+    caches_->group_ids.pin(names[i], gids[i]);
+  }
 }
 
 }  // namespace flurm::auth

@@ -1,13 +1,12 @@
 // auth/users.hpp — users and groups of this machine, remembered for a while.
 //
-// Look-ups go through the name service (files, LDAP, SSSD) and may block for seconds: call from worker threads. The
-// cached_ members never block. All members may be called from any thread at once.
+// Lookups go through the name service (files, LDAP, SSSD) and block: call them from worker threads. The cached_ and
+// has_current_ members never block. base/lookup_cache.hpp describes outages. Everything here is thread-safe.
 #pragma once
 #include <sys/types.h>
 
 #include <cstdint>
-#include <map>
-#include <mutex>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,13 +30,29 @@ Result<User> find_user(const std::string& name);
 std::string user_name(uid_t uid);
 /// Who this process is.
 User this_user();
+/// Those whom the group lists, and those whose primary group it is. Not cached, and without a timeout.
+/// Errors: group_id_missing, io.
+Result<std::vector<uid_t>> find_members(const std::string& group);
+
+/// Whether a lookup failed because of the name service, so that the user or group may exist.
+inline bool is_outage(const Error& error) { return error.code == Errc::io || error.code == Errc::timed_out; }
+
+/// Which of some groups a user belongs to.
+struct Memberships {
+  std::vector<std::string> groups;  ///< spelled as by the caller
+  bool is_complete = true;          ///< false: there may be more, because a lookup has no result
+};
 
 class Users {
  public:
-  /// ttl_s: how long an answer is believed; "no such user" only ten seconds.
-  explicit Users(unsigned ttl_s = 300) : ttl_s_(ttl_s) {}
+  Users();
+  ~Users();
 
-  /// Errors of all look-ups: user_id_missing / group_id_missing (there is none), io (the name service failed).
+  /// Sets how long groups are cached and how long a lookup is waited for, and expires all that is cached.
+  /// The defaults are five minutes and an hour.
+  void configure(std::uint32_t group_ttl_s, std::uint32_t timeout_ms);
+
+  /// Errors of all lookups: user_id_missing / group_id_missing (there is none); io, timed_out (see is_outage()).
   Result<User> by_uid(uid_t uid);
   Result<User> by_name(const std::string& name);
   /// A name, or the number of a user that there is.
@@ -45,45 +60,29 @@ class Users {
   /// All groups of the user, primary first, ascending after it.
   Result<std::vector<gid_t>> groups_of(const User& user);
   Result<std::string> group_name(gid_t gid);
-  /// Names of groups_of(), without those that have none.
-  Result<std::vector<std::string>> group_names_of(const User& user);
-  Result<gid_t> group_id(const std::string& name);
-  /// Users of all groups in a comma list, ascending: those whom the groups name, and those whose primary group it is.
-  /// Groups that there are not have none. Not remembered.
-  std::vector<uid_t> members_of(const std::string& groups);
+  /// Looks them up in parallel.
+  std::vector<Result<std::string>> group_names(const std::vector<gid_t>& gids);
+  /// Compares gids, and looks up no other groups than `groups`, which are names or numbers.
+  Memberships memberships(uid_t uid, const std::vector<std::string>& groups);
+  /// find_members() of all groups in a comma list, ascending. A group that cannot be looked up has none, and sets
+  /// `*timed_out` if that is the cause.
+  std::vector<uid_t> members_of(const std::string& groups, bool* timed_out = nullptr);
 
-  /// What is remembered, even when it is stale; nothing when it was never asked or does not exist.
+  /// What is cached, even if it has expired.
   std::optional<User> cached_by_uid(uid_t uid) const;
   std::optional<User> cached_by_name(const std::string& name) const;
   std::optional<std::string> cached_group_name(gid_t gid) const;
-  /// Their names, of those that were asked for by name.
-  std::optional<std::vector<std::string>> cached_groups_of(uid_t uid) const;
-  /// Whether groups_of() has a result that has not expired.
-  bool has_current_groups(uid_t uid) const;
+  Memberships cached_memberships(uid_t uid, const std::vector<std::string>& groups) const;
+  /// Whether by_uid() and memberships() would start no lookup.
+  bool has_current_user(uid_t uid, const std::vector<std::string>& groups = {}) const;
 
   /// Who a user of another machine is, whom this one's name service need not know: goes before what that says, until
-  /// told otherwise. group_names: as long as gids.
-  void learn(const User& user, const std::vector<gid_t>& gids, const std::vector<std::string>& group_names);
-
-  /// Forgets everything that can be asked for again (reconfigure).
-  void clear();
+  /// told otherwise. names: of the groups, as many as gids.
+  void learn(const User& user, const std::vector<gid_t>& gids, const std::vector<std::string>& names);
 
  private:
-  template <class T>
-  struct Remembered {
-    Result<T> answer;
-    std::uint64_t until_ms;
-  };
-  template <class Key, class T, class Ask>
-  Result<T> look_up(std::map<Key, Remembered<T>>& cache, const Key& key, Ask ask);
-
-  const unsigned ttl_s_;
-  mutable std::mutex mutex_;
-  std::map<uid_t, Remembered<User>> by_uid_;
-  std::map<std::string, Remembered<User>> by_name_;
-  std::map<uid_t, Remembered<std::vector<gid_t>>> groups_;
-  std::map<gid_t, Remembered<std::string>> group_names_;
-  std::map<std::string, Remembered<gid_t>> group_ids_;
+  struct Caches;
+  std::unique_ptr<Caches> caches_;
 };
 
 }  // namespace flurm::auth

@@ -15,8 +15,8 @@ std::optional<std::set<std::string>> labels_of(const Controller& c, std::uint32_
   if (!user) return labels;
   if (plugin == "mcs/user") labels.insert(user->name);
   if (plugin == "mcs/group") {
-    const auto groups = c.users.cached_groups_of(uid);
-    if (groups) labels.insert(groups->begin(), groups->end());
+    const auto groups = c.users.cached_memberships(uid, mcs_rule(*c.config).groups).groups;
+    labels.insert(groups.begin(), groups.end());
   }
   if (plugin == "mcs/account") {
     if (!(c.config->accounting_storage_enforce & enforce_flag::assocs)) return std::nullopt;

@@ -3,7 +3,6 @@
 #include "acct/coordinators.hpp"
 #include "auth/users.hpp"
 #include "handlers/context/controller.hpp"
-#include "translate/mcs.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -33,13 +32,6 @@ bool Controller::coordinates(std::uint32_t uid, const std::string& account) cons
   const auto user = users.cached_by_uid(uid);
   if (!user) return false;
   return acct::coordinates(*state->books, state->settings.cluster_name, user->name, account);
-}
-
-bool Controller::levels_matter(std::uint32_t uid) const {
-  if (is_slurm_user(uid)) return false;
-  const bool by_label = config->private_data & conf::kPrivateJobs && mcs_rule(*config).private_data;
-  if (by_label && config->mcs_plugin == "mcs/group") return !users.cached_groups_of(uid);
-  return (by_label || replica.snapshot()->books->users.size() != 0) && !users.cached_by_uid(uid);
 }
 
 }  // namespace flurm::ctld

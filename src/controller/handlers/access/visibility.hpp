@@ -23,9 +23,4 @@ class Visibility {
   std::set<std::string, std::less<>> hidden_;
 };
 
-/// Whether the user's groups must be looked up before the request is answered.
-bool visibility_needs_groups(const Controller& c, const Call& call);
-/// Starts that lookup, and waits briefly for it.
-io::Task<> refresh_groups(Controller& c, std::uint32_t uid);
-
 }  // namespace flurm::ctld

@@ -60,7 +60,6 @@ struct Controller : ControllerContext {
   io::Gate reservation_changes{loop, 1}, power_exception_changes{loop, 1};  ///< in_turn.hpp
   std::unique_ptr<jobsubmit::Judges> judges;  ///< run job_submit.lua, once there was something to ask
   std::multiset<std::uint32_t> buffer_calls;  ///< for whose requests functions of burst_buffer.lua run
-  std::set<std::uint32_t> group_lookups;      ///< users whose groups refresh_groups() is looking up
   std::set<JobId> allocations_ending;         ///< their clients have said so, and it is not in the log yet
   Replica::Snapshot with_slurms;              ///< our jobs and those of a slurmctld beside us, seconds old; or null
 
@@ -78,8 +77,6 @@ struct Controller : ControllerContext {
   bool is_operator(std::uint32_t uid) const;
   /// The user coordinates the account, or one above it.
   bool coordinates(std::uint32_t uid, const std::string& account) const;
-  /// These, and JobPrivacy, need the user's name, or groups, which are to be looked up first.
-  bool levels_matter(std::uint32_t uid) const;
 };
 
 }  // namespace flurm::ctld

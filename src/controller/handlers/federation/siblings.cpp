@@ -1,6 +1,7 @@
 // handlers/federation/siblings.cpp — requests of other clusters' controllers. Each is committed before it is answered.
 #include "base/debug_flags.hpp"
 #include "codec/unpack.hpp"
+#include "handlers/access/user_lookup.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/submit/submission.hpp"
 #include "io/clock.hpp"
@@ -48,7 +49,7 @@ io::Task<Errc> update_copy(Controller& c, const Call& call, FromSibling received
   update.version = call.version;
   update.uid = received.message.uid;
   update.peer = call.peer;
-  auto looking = owner_of(c, update.uid, false);  // the permission checks need the user's name
+  auto looking = owner_of(c, update.uid);  // the permission checks need the user's name
   co_await looking;
   auto updating = change_jobs(c, std::move(update), std::move(*received.desc), received.message.number);
   const Answer result = co_await updating;

@@ -7,6 +7,7 @@
 #include "conf/lines.hpp"
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/job_targets.hpp"
+#include "handlers/access/user_lookup.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/federation/updates.hpp"
 #include "handlers/submit/site_rules.hpp"
@@ -150,6 +151,7 @@ Result<void> enter_partitions(Controller& c, const Call& call, const state::Clus
     for (std::string_view name : split_names(job.partition))
       if (const model::Partition* its = state.partition(name)) partitions.push_back(its);
   }
+  FLURM_TRY_VOID(check_owner_known(*c.config, owner, request.user_id, partitions));
   FLURM_TRY(const state::ChargedTo charged_to,
             state::find_charged_to(state, request, partition_names(partitions), c.is_operator(call.uid)));
   const auto entered =
@@ -251,7 +253,7 @@ io::Task<Answer> update_job(Controller& c, Call call) {
   if (wish.user_id != kNoVal32 && wish.user_id != as_authenticated && wish.user_id != call.uid) {  // scontrol --uid
     if (!c.is_administrator(call.uid)) co_return rc_answer(call, Errc::user_id_missing);
     call.uid = wish.user_id;
-    auto looking = owner_of(c, call.uid, false);  // the permission checks need the user's name
+    auto looking = owner_of(c, call.uid);  // the permission checks need the user's name
     co_await looking;
   }
   auto changing = change_jobs(c, std::move(call), std::move(wish));
@@ -276,7 +278,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
 
   if (!c.config->job_submit_plugins.empty() && !targets->empty()) {
     const model::Job* job = record_of(*snapshot, targets->front());
-    auto looking = owner_of(c, job->request->user_id, false);
+    auto looking = owner_of(c, job->request->user_id);
     const Owner owner = co_await looking;
     auto consulting = consult_site(c, call.uid, owner, wish, job);
     auto said = co_await consulting;
@@ -318,7 +320,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
     if (auto normalized = normalize_update(command, waiting_records(*snapshot, *targets)); !normalized)
       co_return error_answer(call, normalized.error());
   if (first && (command.partitions || command.account || command.qos || command.reservation)) {
-    auto looking = owner_of(c, first->request->user_id, false);
+    auto looking = owner_of(c, first->request->user_id);
     const Owner owner = co_await looking;
     const model::Job* before = nullptr;  // an array's tasks mostly ask for the same
     for (const model::Job* job : waiting_records(*snapshot, *targets)) {

@@ -5,7 +5,7 @@
 
 #include "admission/job_options.hpp"
 #include "auth/hosts.hpp"
-#include "auth/users.hpp"
+#include "handlers/access/user_lookup.hpp"
 #include "handlers/submit/burst_buffer.hpp"
 #include "handlers/submit/site_rules.hpp"
 #include "io/clock.hpp"
@@ -15,16 +15,6 @@
 
 namespace flurm::ctld {
 namespace {
-
-/// The name service may block, so it is asked on a worker; what was asked lately is remembered.
-Owner look_up_owner(auth::Users& users, std::uint32_t uid) {
-  Owner owner;
-  const auto user = users.by_uid(uid);
-  if (!user) return owner;
-  owner.name = user->name;
-  owner.groups = users.group_names_of(*user).value_or(std::vector<std::string>());
-  return owner;
-}
 
 /// The refusals that Slurm explains to the user besides the code; the texts of the others are for our log.
 bool explained(const Error& error) {
@@ -39,6 +29,7 @@ bool explained(const Error& error) {
     case Errc::accounting_policy:
     case Errc::burst_buffer_permission:
     case Errc::invalid_burst_buffer_request:
+    case Errc::eagain:
     case Errc::einval:
       return true;
     default:
@@ -75,16 +66,18 @@ io::Task<std::string> host_of(Controller& c, std::string peer) {
   co_return co_await lookup;
 }
 
-}  // namespace
-
-io::Task<Owner> owner_of(Controller& c, std::uint32_t uid, bool anew) {
-  const auto known = c.users.cached_by_uid(uid);
-  const bool groups_matter_here = groups_matter(*c.replica.snapshot()) || c.config->mcs_plugin == "mcs/group";
-  if (known && !anew && !groups_matter_here) co_return Owner{.name = known->name, .groups = {}};
-  auto lookup = io::on_worker(c.loop, [&users = c.users, uid] { return look_up_owner(users, uid); });
-  Owner owner = co_await lookup;
-  co_return owner;
+/// An outage of a name service must not look like a denial, or silently drop some of the job's partitions.
+Result<void> check_lookups(const Controller& c, const Sender& from, const Owner& owner, const wire::JobDesc& desc) {
+  const bool knows_host = from.peer.empty() || !c.hosts.cached(from.peer).empty();
+  if (owner.is_complete && knows_host) return {};
+  const auto state = c.replica.snapshot();
+  const Partitions partitions = asked_partitions(*state, desc).value_or(Partitions());
+  if (!knows_host && std::ranges::any_of(partitions, [](const auto* each) { return !each->allow_alloc_nodes.empty(); }))
+    return fail(Errc::eagain, "cannot look up the submitting host: the controller's name service is not responding");
+  return check_owner_known(*c.config, owner, desc.user_id, partitions);
 }
+
+}  // namespace
 
 io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind, bool own_script) {
   if (auto settled = settle_identity(c, from, desc); !settled) co_return Checked{fail(settled.error()), {}};
@@ -95,11 +88,13 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     auto asking = host_of(c, from.peer);
     desc.alloc_node = co_await asking;
   }
-  auto looking = owner_of(c, desc.user_id, kind == Submission::will_run);
+  auto looking = owner_of(c, desc.user_id);
   const Owner owner = co_await looking;
   const bool is_operator = c.is_operator(from.uid);
   if (auto may = within_rights(*c.replica.snapshot(), desc, is_operator, c.is_administrator(from.uid)); !may)
     co_return Checked{fail(may.error()), {}};
+  if (auto known = check_owner_known(*c.config, owner, desc.user_id, {}); !known)
+    co_return Checked{fail(known.error()), {}};
   std::string words;
   const std::uint32_t priority = desc.priority;
   if (!c.config->job_submit_plugins.empty()) {
@@ -108,6 +103,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     if (!said) co_return Checked{fail(Error{said.error().code, ""}), said.error().text};
     words = std::move(*said);
   }
+  if (auto known = check_lookups(c, from, owner, desc); !known) co_return Checked{fail(known.error()), {}};
   auto buffer = buffer_of(c, desc, owner.name, own_script);
   if (!buffer) co_return Checked{fail(buffer.error()), std::move(words)};
   auto snapshot = c.replica.snapshot();

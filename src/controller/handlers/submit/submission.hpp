@@ -19,9 +19,6 @@ struct Sender {
   std::uint16_t version = 0;  ///< of the client's protocol
 };
 
-/// Whom partitions see in a user; of what was looked up lately, unless they look at his groups or `anew`.
-io::Task<Owner> owner_of(Controller& c, std::uint32_t uid, bool anew);
-
 /// A request that may be proposed; `words`: what the site's plugins say of it to the user, whether it is taken or not.
 struct Checked {
   Result<state::SubmitJob> command;
