@@ -63,6 +63,8 @@ class Session {
   void for_each(const std::string& sql, const Row& values, const std::function<void(const Row&)>& visit);
   /// The same for a caller who knows the kind of each column, which spares a copy of each value.
   void read_each(const std::string& sql, const Row& values, const std::function<void(Fields&)>& visit);
+  /// False if the connection is lost, or if other connections have moved to the other host.
+  bool ping();
   Place::Kind kind() const { return kind_; }
   /// The first column of the first row as a number; 0 when there is none.
   std::int64_t number(const std::string& sql, const Row& values = {});
