@@ -36,8 +36,26 @@ std::string percent_decoded(std::string_view text, char plus) {
   return out;
 }
 
+/// Removes the scheme and authority of an absolute-form target, and returns the authority (RFC 9112, 3.2.2).
+std::string_view take_authority(std::string_view& target) {
+  std::string_view rest = target;
+  const std::string_view scheme = take_until(rest, "://"), authority = rest.substr(0, rest.find_first_of("/?"));
+  if (authority.empty() || (!same_word(scheme, "http") && !same_word(scheme, "https"))) return {};
+  target = rest.substr(authority.size());
+  return authority;
+}
+
+/// Trailer fields are discarded. `rest` starts at the line break after the last chunk's size.
+std::expected<bool, Refusal> has_whole_trailer(std::string_view rest) {
+  constexpr std::size_t kTrailerBytesMax = 8192;
+  if (rest.substr(0, kTrailerBytesMax).contains("\r\n\r\n")) return true;
+  if (rest.size() < kTrailerBytesMax) return false;
+  return std::unexpected(Refusal{431, "the trailer is too long"});
+}
+
 void read_target(std::string_view target, Request& request) {
   request.path = percent_decoded(take_until(target, "?"), '+');
+  if (request.path.empty()) request.path = "/";
   while (!target.empty()) {
     std::string_view value = take_until(target, "&");
     const std::string_view name = take_until(value, "=");
@@ -61,8 +79,10 @@ bool read_header(std::string_view line, Request& request) {
 std::expected<Head, Refusal> parse_head(std::string_view text) {
   const auto refuse = [](int status, std::string_view reason) { return std::unexpected(Refusal{status, reason}); };
   std::string_view line = take_until(text, "\r\n");
-  const std::string_view method = take_until(line, " "), target = take_until(line, " ");
-  if ((line != "HTTP/1.0" && line != "HTTP/1.1") || !target.starts_with('/'))
+  const std::string_view method = take_until(line, " ");
+  std::string_view target = take_until(line, " ");
+  const std::string_view authority = take_authority(target);
+  if ((line != "HTTP/1.0" && line != "HTTP/1.1") || (authority.empty() && !target.starts_with('/')))
     return refuse(400, "not an HTTP/1.0 or HTTP/1.1 request");
   Head head;
   Request& request = head.request;
@@ -73,6 +93,10 @@ std::expected<Head, Refusal> parse_head(std::string_view text) {
   read_target(target, request);
   while (!text.empty())
     if (!read_header(take_until(text, "\r\n"), request)) return refuse(400, "malformed header");
+  if (!authority.empty()) request.headers["host"] = authority;
+  const auto expect = request.headers.find("expect");
+  head.expects_continue =
+      line == "HTTP/1.1" && expect != request.headers.end() && same_word(expect->second, "100-continue");
   if (const auto coding = request.headers.find("transfer-encoding"); coding != request.headers.end()) {
     head.has_chunks = std::ranges::equal(coding->second, std::string_view("chunked"), {}, lower_letter);
     if (!head.has_chunks || request.headers.contains("content-length"))
@@ -103,10 +127,13 @@ std::expected<bool, Refusal> take_body(Head& head, std::string& bytes, std::size
     std::size_t size = 0;
     if (end == rest.npos || !read_whole_number(take_until(line, ";"), size, 16)) return out_of_form;
     if (size > body_bytes_max - body.size()) return too_long;
+    if (size == 0) {
+      if (const auto whole = has_whole_trailer(rest.substr(end)); !whole || *whole) return whole;
+      break;
+    }
     const std::string_view chunk = rest.substr(end + 2);
     if (chunk.size() < size + 2) break;
     if (chunk.substr(size, 2) != "\r\n") return out_of_form;
-    if (size == 0) return true;
     body += chunk.substr(0, size);
     rest = chunk.substr(size + 2);
   }

@@ -22,10 +22,11 @@ struct Request {
 inline constexpr std::size_t kHeadBytesMax = std::size_t{64} << 10;
 
 struct Head {
-  Request request;             ///< without body and peer
-  std::size_t body_bytes = 0;  ///< that follow
-  bool has_chunks = false;     ///< the body follows in chunks instead
-  bool wants_body = true;      ///< of the answer; false for HEAD
+  Request request;                ///< without body and peer
+  std::size_t body_bytes = 0;     ///< that follow
+  bool has_chunks = false;        ///< the body follows in chunks instead
+  bool wants_body = true;         ///< of the answer; false for HEAD
+  bool expects_continue = false;  ///< the client waits for a 100 before it sends the body
 };
 
 /// Why a request is not served.

@@ -5,9 +5,12 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
+#include <ctime>
 #include <list>
 
 #include "base/log.hpp"
+#include "io/clock.hpp"
 #include "io/event.hpp"
 #include "io/stream.hpp"
 #include "io/timer.hpp"
@@ -32,10 +35,17 @@ using Stage = Connection::Stage;
 
 Response plain(int status, std::string_view text) { return {status, "text/plain", fmt::format("{}\n", text)}; }
 
+std::string http_date() {
+  const auto now = static_cast<std::time_t>(io::now().v);
+  std::tm utc{};
+  std::array<char, 32> text{};
+  return {text.data(), std::strftime(text.data(), text.size(), "%a, %d %b %Y %T GMT", gmtime_r(&now, &utc))};
+}
+
 std::string head_of(const Response& response) {
   const std::string length = response.more ? "" : fmt::format("Content-Length: {}\r\n", response.body.size());
-  return fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\n{}{}Connection: close\r\n\r\n", response.status,
-                     response.status < 400 ? "OK" : "Error", response.type, length, response.headers);
+  return fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\nContent-Type: {}\r\n{}{}Connection: close\r\n\r\n", response.status,
+                     response.status < 400 ? "OK" : "Error", http_date(), response.type, length, response.headers);
 }
 
 /// A client on this machine comes from loopback, or from the address that it connects to.
@@ -58,6 +68,10 @@ io::Task<std::expected<Head, Refusal>> read_request(io::Stream& stream, const Op
     const std::expected<bool, Refusal> whole = head ? take_body(*head, bytes, options.body_bytes_max) : false;
     if (!whole) co_return std::unexpected(whole.error());
     if (*whole) break;
+    if (head && std::exchange(head->expects_continue, false)) {
+      auto writing = stream.write_all(std::string("HTTP/1.1 100 Continue\r\n\r\n"), deadline);
+      std::ignore = co_await writing;  // the read fails too
+    }
     const std::size_t searched = bytes.size() - std::min(bytes.size(), kEmptyLine.size());
     auto reading = stream.read_append(bytes, deadline);
     const Result<std::size_t> read = co_await reading;
@@ -132,6 +146,11 @@ io::Task<> discard_the_rest(io::Stream& stream) {
 }
 
 }  // namespace
+
+Response allowing(std::string_view method, Response response) {
+  response.headers += fmt::format("Allow: {}\r\n", method == "GET" ? "GET, HEAD" : method);
+  return response;
+}
 
 struct Server::State {
   State(io::Loop& the_loop, Options the_options, Handler the_handler)

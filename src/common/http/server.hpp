@@ -24,6 +24,9 @@ struct Response {
   std::shared_ptr<void> place = {};
 };
 
+/// Adds the Allow header that a 405 needs.
+Response allowing(std::string_view method, Response response);
+
 /// Answers one request; runs on the loop's thread.
 using Handler = std::function<io::Task<Response>(Request)>;
 

@@ -152,13 +152,25 @@ TEST_F(HttpTest, what_is_out_of_form_reaches_no_handler) {
 TEST_F(HttpTest, a_body_may_come_in_chunks) {
   client([this](httplib::Client&) {
     const int fd = say("POST /x HTTP/1.1\r\nTransfer-Encoding: Chunked\r\n\r\n");
-    for (const char byte : std::string("3\r\nin \r\nA;x=y\r\ntwo chunks\r\n0\r\n\r\n")) {
+    for (const char byte : std::string("3\r\nin \r\nA;x=y\r\ntwo chunks\r\n0\r\nTrailer: x\r\n\r\n")) {
       send(fd, &byte, 1, MSG_NOSIGNAL);
       usleep(1000);
     }
     EXPECT_EQ(status_of(fd), 200);
   });
   EXPECT_EQ(seen.body, "in two chunks");
+}
+
+TEST_F(HttpTest, a_client_that_expects_it_is_told_to_continue) {
+  client([this](httplib::Client&) {
+    const int fd = say("POST http://a:1?n=2 HTTP/1.1\r\nHost: b\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n");
+    std::string interim(25, ' ');
+    recv(fd, interim.data(), interim.size(), MSG_WAITALL);
+    EXPECT_EQ(interim, "HTTP/1.1 100 Continue\r\n\r\n");
+    send(fd, "x", 1, MSG_NOSIGNAL);
+    EXPECT_EQ(status_of(fd), 200);
+  });
+  EXPECT_EQ(seen.headers["host"] + seen.path + seen.query["n"] + seen.body, "a:1/2x");
 }
 
 TEST_F(HttpTest, a_taken_port_is_told) {

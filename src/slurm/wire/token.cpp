@@ -63,6 +63,13 @@ class Members {
     value = static_cast<T>(found->get<std::uint64_t>());
   }
   void time(const char* name, TimeS& value, bool needed) {
+    constexpr double kSecondsMax = 1e18;
+    if (const json* found = find(name, false); found && found->is_number_float()) {  // as RFC 7519 allows
+      const auto exact = found->get<double>();
+      if (exact < 0 || exact > kSecondsMax) return refuse(name);
+      value.v = static_cast<std::int64_t>(exact);
+      return;
+    }
     std::int64_t seconds = value.v;
     number(name, seconds, needed);
     value.v = seconds;
