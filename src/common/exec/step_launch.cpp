@@ -66,6 +66,7 @@ void fields(codec::Archive& ar, StepPmix& m) {
   ar("own_node", m.own_node, codec::since(8));
   ar("env", m.env, codec::since(8));
   ar("tmp_directory", m.tmp_directory, codec::since(8));
+  ar("process_mapping", m.process_mapping, codec::since(8));
   ar("fence_timeout_s", m.fence_timeout_s, codec::since(8));
 }
 

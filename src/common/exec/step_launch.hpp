@@ -78,6 +78,7 @@ struct StepPmix {
   std::vector<std::string> env;       ///< of the server
   std::string tmp_directory = "/tmp";
   std::uint32_t fence_timeout_s = 0;  ///< 0: none
+  std::string process_mapping;        ///< srun's, for PMIX_ANL_MAP
 };
 
 /// srun --x11: where the display of the job's user is, and what opens it.

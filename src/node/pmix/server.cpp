@@ -266,6 +266,7 @@ Result<void> Server::describe_step() {
   infos.add(PMIX_JOB_NUM_APPS, std::uint32_t{1});
   FLURM_TRY_VOID(infos.add_map(PMIX_NODE_MAP, PMIx_generate_regex, fmt::format("{}", fmt::join(names, ","))));
   FLURM_TRY_VOID(infos.add_map(PMIX_PROC_MAP, PMIx_generate_ppn, fmt::format("{}", fmt::join(lists, ";"))));
+  if (!step_.process_mapping.empty()) infos.add(PMIX_ANL_MAP, step_.process_mapping);
   infos.add(PMIX_LOCAL_PEERS, lists[node_rank_]);
   if (here > 0) infos.add_rank(PMIX_LOCALLDR, *std::ranges::min_element(local));
   if (const std::string topology = machine_topology(); !topology.empty()) infos.add(PMIX_LOCAL_TOPO, topology);

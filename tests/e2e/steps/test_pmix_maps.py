@@ -14,7 +14,10 @@ int main(void) {
   size_t count = 0;
   if (PMIx_Init(&self, NULL, 0) != PMIX_SUCCESS) return 1;
   if (PMIx_Resolve_peers("n3", self.nspace, &peers, &count) != PMIX_SUCCESS || count == 0) return 2;
-  printf("%zu from %u\n", count, peers[0].rank);
+  pmix_value_t *map = NULL;
+  self.rank = PMIX_RANK_WILDCARD;
+  if (PMIx_Get(&self, PMIX_ANL_MAP, NULL, 0, &map) != PMIX_SUCCESS) return 3;
+  printf("%zu from %u %s\n", count, peers[0].rank, map->data.string);
   return PMIx_Finalize(NULL, 0) != PMIX_SUCCESS;
 }
 """
@@ -74,7 +77,7 @@ class Maps(ClusterTest):
             with self.subTest(tasks=3 * each):
                 said = self.c.run("srun", "--mpi=pmix", "-O", "-N3", f"-n{3 * each}", "sh", "-c",
                                   '[ "$SLURM_PROCID" != 0 ] || exec ./peers', timeout=180)
-                self.assertEqual(said, f"{each} from {2 * each}\n")
+                self.assertEqual(said, f"{each} from {2 * each} (vector,(0,3,{each}))\n")
 
 
 if __name__ == "__main__":

@@ -86,6 +86,7 @@ Result<void> plan_pmix(exec::StepLaunch& plan, const wire::LaunchTasks& order, c
   pmix.abort_port = port_in(env, "SLURM_PMIXP_ABORT_AGENT_PORT");
   pmix.env = mpi.env;
   pmix.tmp_directory = env.get("SLURM_PMIX_TMPDIR").value_or(mpi.tmp_directory);
+  pmix.process_mapping = env.get("SLURM_PMIX_MAPPING_SERV").value_or("");
   pmix.fence_timeout_s = mpi.timeout_s;
   return {};
 }
