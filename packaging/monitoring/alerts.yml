@@ -105,3 +105,11 @@ groups:
           severity: warning
         annotations:
           summary: "Cluster {{ $labels.sibling }} is unreachable: see flurm federation status"
+
+      - alert: FlurmNotHealthy
+        expr: max(flurm_health_problems) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster is not healthy: see flurm health"

@@ -14,6 +14,7 @@
 #include "cli/migrate.hpp"
 #include "cli/observe.hpp"
 #include "cli/recover.hpp"
+#include "cli/support_bundle.hpp"
 #include "cli/upgrade.hpp"
 #include "version/version.hpp"
 
@@ -61,6 +62,29 @@ void local_commands(CLI::App& app, int& status) {
   add("down", "stop all daemons and jobs; the state is kept")->callback([&] { status = report(local_down(options)); });
 }
 
+void skip_entry_command(CLI::App& cluster, int& status) {
+  static std::string local_dir;
+  static Fields arguments;
+  const auto store = [](const char* field) { return [field](const std::string& value) { arguments[field] = value; }; };
+  auto* skip = cluster.add_subcommand("skip-entry", "make all controllers skip the log entry that crashes them");
+  skip->add_option_function<std::string>("INDEX", store("index"), "the entry that 'flurm health' names")
+      ->type_name("")
+      ->required();
+  skip->add_option_function<std::string>("--hold", store("hold"), "also hold this job")->type_name("JOBID");
+  skip->add_option_function<std::string>("--cancel", store("cancel"), "also cancel this job")->type_name("JOBID");
+  skip->add_option("--dir", local_dir, "directory of a local cluster")->type_name("DIR");
+  skip->callback([&] { status = order_and_print(local_dir, "/api/cluster/skip-entry", arguments); });
+}
+
+void support_bundle_command(CLI::App& app, int& status) {
+  static BundleOptions options;
+  auto* bundle =
+      app.add_subcommand("support-bundle", "archive versions, configuration, logs and stack traces for a bug report");
+  bundle->add_option("FILE", options.file, "archive to create (default: flurm-support-TIME.tar.gz)");
+  bundle->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
+  bundle->callback([&] { status = report(write_support_bundle(options)); });
+}
+
 void cluster_commands(CLI::App& app, int& status) {
   auto* cluster = app.add_subcommand("cluster", "show and manage the controllers");
   cluster->require_subcommand(1);
@@ -84,6 +108,12 @@ void cluster_commands(CLI::App& app, int& status) {
   order("remove", "remove a controller", true)->required();
   order("transfer-leadership", "make NAME the leader (default: the most up-to-date follower)", true);
   order("force-election", "elect a new leader", false);
+
+  auto* trace = cluster->add_subcommand("trace", "log all consensus events and messages, regardless of the log level");
+  trace->add_option("STATE", name)->required()->check(CLI::IsMember({"on", "off"}));
+  trace->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
+  trace->callback([&] { status = report(trace_controllers(options, name == "on")); });
+  skip_entry_command(*cluster, status);
 
   static RecoverOptions recovery;
   auto* recover =
@@ -186,7 +216,15 @@ void observing_commands(CLI::App& app, int& status) {
   add(app, "health",
       "print one line for monitoring; exit status 0 (healthy), 1 (degraded), 2 (unhealthy) or 3 (unknown)")
       ->callback([&] { status = check_health(options); });
-  add(app, "nodes", "show the allocated resources of each node")->callback(page("/api/nodes", false));
+  static std::string node;
+  auto* nodes = add(app, "nodes", "show the allocated resources of each node");
+  nodes->add_option("--test", node, "ask this node to register, and report what fails")
+      ->type_name("NODE")
+      ->excludes("--json", "--controller");
+  nodes->callback([&status, list = page("/api/nodes", false)] {
+    if (node.empty()) return list();
+    status = order_and_print(options.local_dir, "/api/nodes/test", {{"name", node}});
+  });
   add(app, "inspect", "show a controller's memory use, queues and timings")->callback(page("/api/inspect", true));
   auto* scheduler = app.add_subcommand("scheduler", "inspect or trigger the scheduler");
   scheduler->require_subcommand(1);
@@ -303,6 +341,7 @@ int run(int argc, char** argv) {
   backup_commands(app, status);
   migrate_commands(app, status);
   history_commands(app, status);
+  support_bundle_command(app, status);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -49,4 +49,18 @@ std::string configured_address(const ClusterOptions& options, const std::string&
 
 int cluster_versions(const ClusterOptions& options) { return print_page(options, "/api/versions") ? 0 : 1; }
 
+Result<void> trace_controllers(const ClusterOptions& options, bool on) {
+  FLURM_TRY(const Site site, find_site(options.local_dir));
+  Result<void> result;
+  for (std::size_t i = 0; i < site.hosts.size(); ++i) {
+    Site one = site;
+    one.hosts = {site.hosts[i]};
+    if (const auto done = order(one, "/api/cluster/trace", {{"on", on ? "true" : "false"}}); done)
+      fmt::print("{}: {}\n", site.names[i], read_fields(*done).value_or(Fields{})["message"]);
+    else
+      result = fail(done.error());
+  }
+  return result;
+}
+
 }  // namespace flurm::cli

@@ -2,6 +2,8 @@
 #pragma once
 #include <string>
 
+#include "base/result.hpp"
+
 namespace flurm::cli {
 
 struct ClusterOptions {
@@ -15,5 +17,8 @@ int cluster_status(const ClusterOptions& options);
 std::string configured_address(const ClusterOptions& options, const std::string& name);
 /// Prints which release each controller runs, and which format of the state is in use. 1: none answers.
 int cluster_versions(const ClusterOptions& options);
+
+/// Turns the logging of all consensus events on or off, on every controller. Errors: one did not respond.
+Result<void> trace_controllers(const ClusterOptions& options, bool on);
 
 }  // namespace flurm::cli

@@ -117,7 +117,8 @@ Result<void> state_at(const HistoryOptions& options) {
   if (!kept)
     return fail(Errc::einval, "{}: the requested state is older than the retained log; see 'flurm log list'", dir);
   if (options.index && moment.index != last)
-    return fail(Errc::einval, "{}: --index is beyond the last log entry, {}", dir, moment.index);
+    return fail(Errc::einval, "{}: --index names a skipped entry, or is beyond the last log entry, {}", dir,
+                moment.index);
   std::printf("%s\n", state::describe(moment.state).c_str());
   return {};
 }
@@ -153,19 +154,19 @@ Result<void> replay_log(const HistoryOptions& options) {
     }
   }
   Result<void> same;
-  const auto compare = [&] {
-    if (next == snapshots.size() || snapshots[next].index != moment.index) return;
+  const auto compare = [&](std::uint64_t next_entry) {
+    if (next == snapshots.size() || snapshots[next].index >= next_entry) return;
     const bool equal = state::state_hash(snapshots[next].state) == state::state_hash(moment.state);
     print(moment, equal ? "snapshot, equal" : "snapshot, DIFFERENT");
     if (!equal && same)
       same = fail(Errc::corrupt, "{}: the snapshot at entry {} does not match the replayed log", dir, moment.index);
     ++next;
   };
-  FLURM_TRY_VOID(go_on(dir, moment, [&](std::uint64_t, const state::Entry&) {
-    compare();
+  FLURM_TRY_VOID(go_on(dir, moment, [&](std::uint64_t index, const state::Entry&) {
+    compare(index);
     return true;
   }));
-  compare();
+  compare(kEnd);
   print(moment, "end of the log");
   return same;
 }

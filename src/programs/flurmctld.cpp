@@ -16,9 +16,8 @@
 namespace {
 
 std::string default_config() {
-  for (const char* name : {"SLURM_CONF", "FLURM_CONFIG_FILE"})
-    if (const char* value = std::getenv(name); value && *value) return value;
-  return "/etc/slurm/slurm.conf";
+  const std::string path = flurm::daemon::slurm_conf_from_environment();
+  return path.empty() ? "/etc/slurm/slurm.conf" : path;
 }
 
 /// Every option of slurmctld 22.05 to 26.05, and ours.

@@ -23,8 +23,7 @@ constexpr const char* kImport =
     "slurmdbd.conf of the source. Stop both daemons first. To resume an interrupted import, run it again.\n";
 
 std::string default_config() {
-  const char* conf = std::getenv("SLURM_CONF");
-  const std::string path = conf ? conf : "";
+  const std::string path = flurm::daemon::slurm_conf_from_environment();
   const std::size_t slash = path.rfind('/');
   return (slash == path.npos ? std::string("/etc/slurm") : path.substr(0, slash)) + "/slurmdbd.conf";
 }
@@ -43,7 +42,7 @@ flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, boo
       {{.letter = 'f',
         .takes = Value::needed,
         .value = "FILE",
-        .help = "read this slurmdbd.conf (default: slurmdbd.conf beside $SLURM_CONF, /etc/slurm/slurmdbd.conf)",
+        .help = "read this slurmdbd.conf (default: beside $SLURM_CONF or $FLURM_CONFIG_FILE, or in /etc/slurm)",
         .act = [&](const std::string& file) { options.config_file = file; }},
        {.letter = 'R',
         .takes = Value::attached,

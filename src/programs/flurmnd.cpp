@@ -23,6 +23,12 @@ std::string environment(const char* name) {
   return value ? value : "";
 }
 
+std::string server_from_environment() {
+  const std::string server = environment("SLURM_CONF_SERVER"), host = environment("FLURM_CONTROLLER_HOST"),
+                    port = environment("FLURM_CONTROLLER_PORT");
+  return !server.empty() || host.empty() ? server : port.empty() ? host : host + ":" + port;
+}
+
 int print_hardware() {
   const auto text = flurm::noded::print_hardware();
   if (!text) {
@@ -80,7 +86,8 @@ flurm::daemon::CommandLine command_line(flurm::noded::ServiceOptions& options, W
   flag('b', "report that the node has just rebooted (for testing)", options.booted);
   flag('c', "clear the saved list of jobs that have finished on this node", options.clean_start);
   flag('C', "print this host's hardware as a NodeName line and exit", wishes.hardware);
-  text('f', "", "FILE", "read this slurm.conf (default: $SLURM_CONF, /etc/slurm/slurm.conf)", options.conf_file);
+  text('f', "", "FILE", "read this slurm.conf (default: $SLURM_CONF, $FLURM_CONFIG_FILE, /etc/slurm/slurm.conf)",
+       options.conf_file);
   flag('G', "print the generic resources of this node and exit", wishes.gres);
   flag('M', "lock the daemon's memory so that it is not swapped out", options.locks_memory);
   text('N', "", "NAME", "run as this node (default: the node that matches the host name)", options.node_name);
@@ -130,15 +137,19 @@ int main(int argc, char** argv) {
   if (wishes.hardware) return print_hardware();
   // As Slurm looks for it: what was said, SLURM_CONF, the built-in path, and only then a server.
   const std::string built_in = "/etc/slurm/slurm.conf";
-  if (options.conf_file.empty() && options.conf_server.empty()) options.conf_file = environment("SLURM_CONF");
+  if (options.conf_file.empty() && options.conf_server.empty())
+    options.conf_file = flurm::daemon::slurm_conf_from_environment();
   if (options.conf_file.empty() && options.conf_server.empty()) {
     if (access(built_in.c_str(), F_OK) != 0) {
-      options.conf_server = environment("SLURM_CONF_SERVER");
+      options.conf_server = server_from_environment();
       const bool serves = !wishes.check && !wishes.gres && wishes.emulated.empty() && wishes.deputy.empty();
       if (options.conf_server.empty() && serves) options.conf_server = flurm::noded::controllers_from_dns();
     }
     if (options.conf_server.empty()) options.conf_file = built_in;
   }
+  if (!environment("FLURM_CONTROLLER_HOST").empty() && !options.conf_file.empty())
+    std::fprintf(stderr, "flurmnd: FLURM_CONTROLLER_HOST is ignored, because %s names the controllers\n",
+                 options.conf_file.c_str());
   std::error_code error;
   if (!options.conf_file.empty()) options.conf_file = std::filesystem::absolute(options.conf_file, error).string();
   options.supervisor_program = std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "flurmstepd";

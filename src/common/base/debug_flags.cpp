@@ -72,6 +72,7 @@ constexpr DebugFlag kFlags[] = {
 };
 
 std::atomic<std::uint64_t> current_flags{0};
+std::atomic<bool> traces_consensus{false};
 
 bool is_in(const DebugFlag& flag, std::uint64_t flags) { return (flags >> flag.bit & 1) != 0; }
 
@@ -102,7 +103,10 @@ void set_debug_flags(std::uint64_t flags) {
   log(Level::info, "log.debug_flags", {{"flags", names}});
 }
 
+void trace_consensus(bool on) { traces_consensus = on; }
+
 bool is_flagged(std::string_view event) {
+  if (traces_consensus.load(std::memory_order_relaxed) && names_event("replog.* cluster.*", event)) return true;
   const std::uint64_t flags = debug_flags();
   return flags != 0 && std::ranges::any_of(kFlags, [&](const DebugFlag& flag) {
            return is_in(flag, flags) && names_event(flag.events, event);

@@ -20,6 +20,8 @@ std::span<const DebugFlag> debug_flag_table();
 /// Of this process. A change is logged, and so is each new flag that logs nothing.
 void set_debug_flags(std::uint64_t flags);
 std::uint64_t debug_flags();
+/// Acts as a flag for the events replog.* and cluster.*, for which Slurm has none.
+void trace_consensus(bool on);
 /// Whether a flag that is set names the event.
 bool is_flagged(std::string_view event);
 

@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "base/crash_context.hpp"
+
 namespace flurm {
 
 std::string_view errc_text(Errc code) {
@@ -30,6 +32,7 @@ std::string_view errc_name(Errc code) {
 
 void check_failed(const char* file, int line, const char* condition, const std::string& detail) {
   std::fprintf(stderr, "%s:%d: broken invariant: %s %s\n", file, line, condition, detail.c_str());
+  crash::context.failed_check = condition;
   std::abort();
 }
 

@@ -89,7 +89,7 @@ void LogMember::go() {
     for (const raft::Entry& entry : ready.committed) apply(entry);
     for (const raft::Read& read : ready.reads) around_.answer(read);
   }
-  if (!taking_ && snapshot_is_due()) take_snapshot();
+  if (!taking_ && snapshot_is_due() && machine_.is_current()) take_snapshot();
 }
 
 bool LogMember::snapshot_is_due() const {

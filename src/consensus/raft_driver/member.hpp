@@ -38,6 +38,8 @@ class Machine {
   virtual Result<void> restore(std::string_view snapshot) = 0;
   /// About how many records a snapshot would have to look at now.
   virtual std::size_t records() const { return 0; }
+  /// False while it holds back entries that it was given; no snapshot is taken then.
+  virtual bool is_current() const { return true; }
 };
 
 /// Whom a member is connected to. Nothing here may call the member back before it returns.

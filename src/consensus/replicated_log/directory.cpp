@@ -79,7 +79,7 @@ Result<Link> end_of_chain(const wal::Folder& folder, const wal::WholeLog& whole)
 Result<Mark> make_log(wal::Folder& folder, const wal::Options& options, const wal::WholeLog& first) {
   FLURM_TRY(const auto names, folder.list());
   for (const std::string& name : names) {
-    bool may_be_there = name == "lock" || name.starts_with(kAside) || name.starts_with("tmp") ||
+    bool may_be_there = name == "lock" || name == kCrashFile || name.starts_with(kAside) || name.starts_with("tmp") ||
                         name.starts_with("metadata") || name == "0000000000000001-0000000000000001";
     if (name == wal::segment_name(1)) {
       FLURM_TRY(const wal::WholeLog begun, wal::read_whole(folder, 0));

@@ -18,6 +18,8 @@ namespace flurm::replog {
 inline const std::string kMarker = "flurm-log";
 /// With a number: folders in which damaged logs were put away.
 inline constexpr std::string_view kAside = "damaged-";
+/// The reports of the controller's crashes.
+inline constexpr std::string_view kCrashFile = "crashes.log";
 inline constexpr std::size_t kSnapshotsKept = 2;
 
 struct Mark {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "replicated_log/directory.hpp"
+#include "replicated_log/entry_gate.hpp"
 #include "replicated_log/storage.hpp"
 
 namespace flurm::replog {
@@ -36,6 +37,7 @@ Result<std::optional<StoredSnapshot>> read_snapshot(const std::string& directory
 Result<void> read_entries(const std::string& directory, const std::optional<Link>& after, const VisitEntry& visit) {
   FLURM_TRY(const wal::WholeLog whole, log_in(directory, 0));
   std::optional<Link> link = after;
+  const std::set<std::uint64_t> skipped = marker_targets(whole.entries);
   for (const raft::Entry& stored : whole.entries) {
     if (stored.kind != raft::EntryKind::data) continue;
     FLURM_TRY(const Link before, link_before(*stored.bytes));
@@ -44,6 +46,7 @@ Result<void> read_entries(const std::string& directory, const std::optional<Link
     link = link.value_or(before);
     const Result<std::string_view> entry = open_entry(*stored.bytes, *link);
     if (!entry) return fail(Errc::corrupt, "{}: {}", directory, entry.error().text);
+    if (skipped.contains(link->index) || marker_target(*entry)) continue;
     FLURM_TRY(const bool go_on, visit(link->index, *entry));
     if (!go_on) break;
   }

@@ -29,7 +29,8 @@ Result<std::optional<StoredSnapshot>> read_snapshot(const std::string& directory
 using VisitEntry = std::function<Result<bool>(std::uint64_t index, std::string_view entry)>;
 
 /// Entries after `after` (the link of a snapshot, or none for all that are kept), each checked to follow the one before
-/// it. Errors: corrupt (names the file; a gap, too), io, and what `visit` returns.
+/// it. Skipped entries and their markers are left out.
+/// Errors: corrupt (names the file; a gap, too), io, and what `visit` returns.
 Result<void> read_entries(const std::string& directory, const std::optional<Link>& after, const VisitEntry& visit);
 
 }  // namespace flurm::replog

@@ -26,6 +26,8 @@ class Machine {
   /// index: 1, 2, 3, ... without gaps, the same on every member. Never called twice for an index after a restore of
   /// an older snapshot.
   virtual void apply(std::uint64_t index, std::string_view entry) = 0;
+  /// In place of apply(), for a skipped entry and for its marker (entry_gate.hpp).
+  virtual void skip(std::uint64_t /*index*/) {}
   /// A view of the state as it is now, with everything applied so far in it.
   virtual SnapshotJob take_snapshot() = 0;
   /// Replaces the state by one that take_snapshot() once gave, after `index` entries.
@@ -44,6 +46,8 @@ struct Position {
   std::uint64_t applied = 0;   ///< last index applied here; all of these are committed
   std::uint64_t snapshot = 0;  ///< last index that the newest snapshot on disk contains
   std::uint64_t stored = 0;    ///< entries here, committed or not, the log's own counted; 1: no more than its founding
+  std::uint64_t committed = 0;  ///< as far as is known here; above `applied` only while halted
+  std::uint64_t halted_at = 0;  ///< see Log::halt_before()
 };
 
 class Log {
@@ -95,6 +99,12 @@ class Log {
   /// Of a leader: `member` waits for what is committed. Otherwise it hears of that with the next entries, or within a
   /// fifth of a heartbeat.
   virtual void tell_committed(std::uint64_t member) = 0;
+
+  /// Before start(): entries from `index` on are not applied until that one is skipped. leads() is false meanwhile.
+  virtual void halt_before(std::uint64_t index) = 0;
+  /// Appends `entries`, and a marker that makes all members skip the entry at which this one is halted. Errors:
+  /// not_leader; einval (not halted); eagain (entries are still being committed).
+  virtual Result<void> skip_halted(std::vector<std::string> entries) = 0;
 
   /// True when this member leads and has applied everything that was in its log when it was elected.
   virtual bool leads() const = 0;

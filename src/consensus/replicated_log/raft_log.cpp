@@ -9,12 +9,15 @@
 #include <optional>
 #include <utility>
 
+#include "base/debug_flags.hpp"
+#include "base/health.hpp"
 #include "base/log.hpp"
 #include "io/event.hpp"
 #include "io/random.hpp"
 #include "io/timer.hpp"
 #include "raft_driver/member.hpp"
 #include "replicated_log/directory.hpp"
+#include "replicated_log/entry_gate.hpp"
 #include "replicated_log/envelope.hpp"
 #include "replicated_log/founding.hpp"
 #include "replicated_log/network.hpp"
@@ -45,6 +48,12 @@ member::Options member_options(const RaftOptions& options, bool joins) {
   out.core.trailing_entries = options.snapshot_trailing;
   out.core.snapshot_piece_bytes = options.snapshot_piece_bytes;
   return out;
+}
+
+raft::Bytes seal(std::string_view entry, Link& link) {
+  auto sealed = std::make_shared<std::string>(sealed_size(entry.size()), '\0');
+  seal_entry(entry, link, sealed->data());
+  return sealed;
 }
 
 class RaftLog final : public Log, private member::Machine, private member::Surroundings {
@@ -79,8 +88,11 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   bool leads() const override { return leads_; }
   std::uint64_t leader() const override { return runs() ? core().leader() : 0; }
   Position position() const override {
-    return {member_ ? core().term() : 0, proposed_.index, applied_.index, snapshot_, member_ ? core().last() : 0};
+    return {member_ ? core().term() : 0, proposed_.index,  applied_.index,   snapshot_,
+            member_ ? core().last() : 0, committed_.index, gate_.halted_at()};
   }
+  void halt_before(std::uint64_t index) override { gate_.halt_before(index); }
+  Result<void> skip_halted(std::vector<std::string> entries) override;
   void on_leadership(OnLeadership fn) override { leadership_ = std::move(fn); }
   void on_leader(OnLeader fn) override { on_leader_ = std::move(fn); }
   void on_fatal(std::move_only_function<void(Error)> fn) override { fatal_ = std::move(fn); }
@@ -96,8 +108,15 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   SnapshotJob take_snapshot() override;
   Result<void> restore(std::string_view sealed) override;
   std::size_t records() const override { return machine_.records(); }
+  bool is_current() const override { return gate_.halted_at() == 0; }
+  void apply_through_gate(std::string_view entry);
+  /// Spares a member that replays a skipped entry the crash.
+  void look_for_markers(const std::vector<raft::Entry>& entries) {
+    for (const std::uint64_t index : marker_targets(entries)) gate_.halt_before(index);
+  }
 
   void send(raft::Message message) override {
+    FLURM_TRACE("replog.sent", {"message", raft::describe(message)});
     if (network_) network_->send(message);
   }
   void work(member::Work work) override { work_.push_back(std::move(work)); }
@@ -153,6 +172,9 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   std::optional<Error> damage_;
 
   Link proposed_;  // end of the chain, entries under way included
+  Link committed_;
+  EntryGate gate_;
+  health::Condition disk_failure_;
   Link applied_;   // what the machine has
   std::uint64_t snapshot_ = 0, snapshot_begun_ = 0;
 
@@ -187,6 +209,7 @@ Result<void> RaftLog::open() {
   if (disk_->opening().cut)
     log(Level::warn, "replog.torn_write",
         {{"directory", options_.directory}, {"effect", "discarded an incomplete write that was never acknowledged"}});
+  look_for_markers(opened.stored.entries);
   auto made = member::LogMember::open(member_options(options_, joining_), std::move(opened), *this, *this);
   if (!made) return fail(made.error().code, "{}: {}", options_.directory, made.error().text);
   member_ = std::move(*made);
@@ -217,7 +240,7 @@ io::Task<Result<void>> RaftLog::start() {
   Result<void> opened = open();
   // One that needs nobody's vote has stood already, and has applied its whole log when it leads.
   const bool is_alone = opened && core().role() == raft::Role::candidate;
-  while (is_alone && opened && !leads_) {
+  while (is_alone && opened && !leads_ && is_current()) {
     auto looking = next_look();
     co_await looking;
     if (stopped_) co_return opened;
@@ -289,6 +312,8 @@ void RaftLog::set_clock() {
 void RaftLog::receive(raft::Message message) {
   if (!runs()) return;
   const raft::MemberId from = message.from;
+  FLURM_TRACE("replog.received", {"message", raft::describe(message)});
+  if (const auto* append = std::get_if<raft::AppendRequest>(&message.body)) look_for_markers(append->entries);
   if (const Result<void> received = member_->receive(std::move(message)); !received) {
     log(Level::error, "replog.message", {{"member", from}, {"error", received.error().text}});
     if (received.error().code == Errc::corrupt) end_with(received.error());
@@ -301,8 +326,10 @@ void RaftLog::take(member::Answer answer) {
   if (const auto* failed = std::get_if<member::Failed>(&answer)) {
     log(Level::error, member_->failure().empty() ? "replog.write" : "replog.reopen",
         {{"error", failed->error.text}, {"retry_ms", kReopenMs}});
+    disk_failure_.set({"cannot write the Raft log: " + failed->error.text, health::Severity::unhealthy});
     if (failed->error.code == Errc::corrupt) end_with(failed->error);
   } else if (std::holds_alternative<member::Opened>(answer)) {
+    disk_failure_.clear();
     log(Level::info, "replog.reopened", {{"directory", options_.directory}});
   } else if (std::holds_alternative<member::Saved>(answer)) {
     snapshot_ = std::max(snapshot_, snapshot_begun_);
@@ -336,7 +363,7 @@ void RaftLog::look() {
   if (is_elected && core().committed() < core().first_of_term() && member_->applied() >= core().first_of_term())
     end_with(
         {Errc::corrupt, fmt::format("entries up to {} were applied, but are no longer in the log", applied_.index)});
-  set_leads(is_elected && runs() && member_->applied() >= core().first_of_term());
+  set_leads(is_elected && runs() && is_current() && member_->applied() >= core().first_of_term());
   if (std::exchange(known_leader_, leader()) != leader()) {
     defer([this] {
       if (on_leader_) on_leader_(known_leader_);
@@ -454,10 +481,8 @@ void RaftLog::submit() {
   std::size_t taken = 0;
   for (std::size_t bytes = 0; taken < queue_.size() && bytes < kBatchBytes; ++taken) {
     for (const std::string& entry : queue_[taken].entries) {
-      auto one = std::make_shared<std::string>(sealed_size(entry.size()), '\0');
-      seal_entry(entry, link, one->data());
-      bytes += one->size();
-      sealed.push_back(std::move(one));
+      sealed.push_back(seal(entry, link));
+      bytes += sealed.back()->size();
     }
     queue_[taken].last = link;
   }
@@ -469,6 +494,21 @@ void RaftLog::submit() {
     writing_.push_back({{}, std::move(queue_.front().done), queue_.front().last});
     queue_.pop_front();
   }
+}
+
+Result<void> RaftLog::skip_halted(std::vector<std::string> entries) {
+  if (!runs() || core().role() != raft::Role::leader) return fail(refusal());
+  if (is_current()) return fail(Errc::einval, "the Raft log is not halted");
+  // This also rules out a second marker for the same entry.
+  if (member_->applied() != core().last()) return fail(Errc::eagain, "entries are still being committed; try again");
+  entries.push_back(skip_marker(gate_.halted_at()));  // last, so that nothing is uncommitted when leads() turns true
+  Link link = committed_;
+  std::vector<raft::Bytes> sealed;
+  sealed.reserve(entries.size());
+  for (const std::string& entry : entries) sealed.push_back(seal(entry, link));
+  FLURM_TRY_VOID(member_->ask([&](raft::Core& core) { return core.propose(std::move(sealed)); }));
+  carry_out();
+  return {};
 }
 
 void RaftLog::tell_committed(std::uint64_t member) {
@@ -483,9 +523,11 @@ void RaftLog::tell_committed(std::uint64_t member) {
 
 void RaftLog::apply(std::string_view sealed) {
   if (damage_) return;
-  Link link = applied_;
+  Link link = committed_;
   const Result<std::string_view> entry = open_entry(sealed, link);
   if (!entry) return end_with(entry.error());
+  committed_ = link;
+  if (!gate_.is_open_for(link.index, *entry)) return apply_through_gate(*entry);
   machine_.apply(link.index, *entry);
   applied_ = link;
   // Where another leader has put other entries, the next look() tells the proposers.
@@ -493,6 +535,18 @@ void RaftLog::apply(std::string_view sealed) {
   Done done = std::move(writing_.front().done);
   writing_.pop_front();
   done(link.index);
+}
+
+void RaftLog::apply_through_gate(std::string_view entry) {
+  if (const Result<void> pushed = gate_.push(committed_, entry); !pushed) return end_with(pushed.error());
+  if (const auto target = marker_target(entry)) log(Level::warn, "replog.skipped", {{"index", *target}});
+  while (const auto next = gate_.pop()) {
+    if (next->bytes)
+      machine_.apply(next->link.index, *next->bytes);
+    else
+      machine_.skip(next->link.index);
+    applied_ = next->link;
+  }
 }
 
 SnapshotJob RaftLog::take_snapshot() {
@@ -514,7 +568,8 @@ Result<void> RaftLog::restore(std::string_view sealed) {
   Link link;
   FLURM_TRY(const std::string_view state, open_snapshot(sealed, link));
   FLURM_TRY_VOID(machine_.restore(link.index, state));
-  applied_ = link;
+  applied_ = committed_ = link;
+  gate_.discard_held();
   snapshot_ = link.index;
   return {};
 }

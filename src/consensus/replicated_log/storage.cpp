@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/health.hpp"
 #include "io/clock.hpp"
 #include "wal/posix_files.hpp"
 
@@ -38,6 +39,7 @@ struct DiskThread::Impl : std::enable_shared_from_this<Impl> {
         if (stopping) return;
         if (in_a_row < kWritesInARow) work.swap(waiting);
       }
+      const health::BlockingCall call({"the disk of the Raft log is not responding", health::Severity::unhealthy});
       std::vector<member::Answer> answers;
       std::uint64_t write_us = 0;
       if (work.empty()) {

@@ -35,6 +35,7 @@ enum class CallKind : std::uint8_t {
   order = 8,       ///< an administrator's order about the members, for the leader
   leave = 9,       ///< the leader is about to remove the called member
   ticket = 10,     ///< of two members: the file that says which may go on alone
+  health = 11,     ///< the problems of the called member
   formats = 16,    ///< which stored forms of the state a member knows
 };
 

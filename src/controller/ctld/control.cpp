@@ -85,7 +85,7 @@ void Control::on(std::string path, Handler handler) { handlers_[std::move(path)]
 io::Task<http::Response> Control::answer(http::Request request) {
   const auto found = handlers_.find(request.path);
   if (found == handlers_.end()) co_return control_failed(404, "no such command: " + request.path);
-  if (request.method != "POST") co_return control_failed(405, "method not allowed; use POST");
+  if (request.method != "POST") co_return http::allowing("POST", control_failed(405, "method not allowed; use POST"));
 
   const std::string credential = std::exchange(request.headers["authorization"], {});
   auto work = io::on_worker(loop_, [&authenticator = authenticator_, &credential, &request] {

@@ -75,6 +75,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
       ready_(loop_) {
   controller_.config_file = setup.config_file;
   controller_.give_up = [this](Error why) { loop_.post([this, why] { end(fail(why)); }); };
+  controller_.power_save_window = flurm_conf_.power_save_window;
   controller_.files = std::move(setup.loaded.files);
   controller_.statistics.since = controller_.boot_time;
   controller_.build_facts = {.boot_time = controller_.boot_time,
@@ -376,6 +377,7 @@ io::Task<Result<void>> Core::become_ready() {
     if (const auto waited = co_await waiting; waited) break;
     ready_ = io::Event(loop_);
     look_ready();
+    if (log_->position().halted_at != 0) continue;
     if (alone()) co_return fail(Errc::not_leader, "no leader after {} s", patience_ms / 1000);
     log(Level::warn, "cluster.waiting",
         {{"for", log_->leader() ? "a configuration" : "a quorum to elect a leader"},

@@ -106,7 +106,8 @@ io::Task<http::Response> answer_migration(Core& core, conf::FlurmConf::HttpRead 
   if (!reads && what != "mode" && what != "roll-back" && what != "sync")
     co_return control_failed(404, "no such endpoint; allowed: status, mode, roll-back, sync");
   if (reads ? request.method != "GET" : request.method != "PUT" && request.method != "POST")
-    co_return control_failed(405, reads ? "method not allowed; use GET" : "method not allowed; use PUT");
+    co_return http::allowing(reads ? "GET" : "PUT", control_failed(405, reads ? "method not allowed; use GET"
+                                                                              : "method not allowed; use PUT"));
   auto identifying = api::identify(c, request);
   const Result<api::Viewer> viewer = co_await identifying;
   if (!viewer) co_return control_failed(401, viewer.error().text);

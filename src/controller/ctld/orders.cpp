@@ -1,7 +1,9 @@
 // ctld/orders.cpp — see orders.hpp.
 #include "ctld/orders.hpp"
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "ctld/node_probe.hpp"
 #include "io/worker.hpp"
 #include "replicated_log/backup.hpp"
 
@@ -56,6 +58,11 @@ io::Task<http::Response> run_cycle(Core& core) {
                                      c.statistics.pass_queue_length, c.statistics.pass_last_us / 1000.0));
 }
 
+io::Task<http::Response> set_trace(bool on) {
+  trace_consensus(on);
+  co_return control_done(on ? "logging all consensus events" : "consensus events follow the log level");
+}
+
 }  // namespace
 
 void add_orders(Control& control, Core& core) {
@@ -68,6 +75,9 @@ void add_orders(Control& control, Core& core) {
   });
   control.on("/api/backup", [&core](std::uint32_t, Arguments) { return back_up(core); });
   control.on("/api/scheduler/run-cycle", [&core](std::uint32_t, Arguments) { return run_cycle(core); });
+  control.on("/api/nodes/test",
+             [&core](std::uint32_t, const Arguments& a) { return probe_node(core.controller(), a.text("name")); });
+  control.on("/api/cluster/trace", [](std::uint32_t, const Arguments& a) { return set_trace(a.flag("on")); });
   control.on("/api/resume", [&core](std::uint32_t, Arguments) { return set_drain(core, {false, ""}); });
 }
 

@@ -15,7 +15,9 @@
 #include "ctld/config_files.hpp"
 #include "ctld/control.hpp"
 #include "ctld/core.hpp"
+#include "ctld/crash_recovery.hpp"
 #include "ctld/federation_routes.hpp"
+#include "ctld/health_monitor.hpp"
 #include "ctld/migration.hpp"
 #include "ctld/orders.hpp"
 #include "daemon/authentication.hpp"
@@ -192,10 +194,12 @@ class Service {
     auto checking = protect_slurm_jobs();
     if (Result<void> allowed = co_await checking; !allowed) co_return allowed;
     add_cluster_orders(control_, core_.cluster_orders());
+    crash_recovery_.emplace(core_, control_, data_dir_);
+    health_monitor_.emplace(core_);
     listen_for_http();
     signals_.emplace(loop_, daemon::Signals::Actions{.end = [this] { stop(); }, .reread = [this] { io::spawn(reconfigure()); }});
     lose_patience_.start(kInheritedMs);
-    if (core_.membership().members.size() > 1) alone_.start(kAloneMs);
+    alone_.start(kAloneMs, kAloneMs);
     auto starting = core_.start();
     Result<void> started = co_await starting;
     alone_.stop();
@@ -207,6 +211,19 @@ class Service {
 
   void tell_ready() {
     daemon::ready(fmt::format("serving cluster {} on port {}", core_.controller().config->cluster_name, core_.port()));
+  }
+
+  void tell_waiting() {
+    if (core_.replicated_log().position().halted_at != 0)
+      daemon::ready("halted after repeated crashes; see 'flurm health'");
+    else if (core_.membership().members.size() > 1)
+      daemon::ready("waiting for a quorum to elect a leader");
+  }
+
+  api::ProcessFacts facts() const {
+    api::ProcessFacts all = core_.facts();
+    all.problems = health_monitor_->problems();
+    return all;
   }
 
   void stop() {
@@ -263,7 +280,7 @@ class Service {
       auto answering = api_.answer(std::move(request), api::Api::Port::api);
       co_return co_await answering;
     }
-    if (request.method != "GET") co_return http::Response{405, "text/plain", "method not allowed; use GET\n"};
+    if (request.method != "GET") co_return http::allowing("GET", {405, "text/plain", "method not allowed; use GET\n"});
     const auto format = request.query.find("format");
     const bool text = format != request.query.end() && format->second == "text";
     if (core_.membership_tracker().is_stranger())
@@ -271,7 +288,9 @@ class Service {
           421, core_.membership_tracker().self().name + " is not a member of the cluster; use another controller");
     if (status_page) {
       auto asking = core_.status();
-      co_return page(co_await asking, text);
+      ClusterStatus status = co_await asking;
+      for (health::Problem& each : health_monitor_->problems()) status.problems.push_back(std::move(each.text));
+      co_return page(status, text);
     }
     auto asking = core_.versions();
     co_return page(co_await asking, text);
@@ -347,12 +366,14 @@ class Service {
   io::Loop loop_;
   Core core_;
   Control control_;
-  api::Api api_{core_.controller(), http_read_, [this] { return core_.facts(); }};
+  std::optional<CrashRecovery> crash_recovery_;
+  std::optional<HealthMonitor> health_monitor_;
+  api::Api api_{core_.controller(), http_read_, [this] { return facts(); }};
   std::unique_ptr<http::Server> http_, monitoring_;
   std::optional<daemon::Signals> signals_;
   // Clients that wait in the queues of sockets that nobody serves should try another controller.
   io::Timer lose_patience_{loop_, [] { io::close_inherited(); }};
-  io::Timer alone_{loop_, [] { daemon::ready("waiting for a quorum to elect a leader"); }};
+  io::Timer alone_{loop_, [this] { tell_waiting(); }};
   Result<void> result_;
   std::int64_t started_us_ = io::now_us();
   std::optional<io::Successor> successor_;

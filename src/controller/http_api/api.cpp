@@ -90,7 +90,7 @@ class Api::Routes {
       co_return refusal(404, "not found: this port serves only monitoring endpoints, such as /metrics and /health");
     if (!route) co_return refusal(404, "no such endpoint; see /api/openapi.json");
     const std::string method = route->kind == Kind::order ? "POST" : "GET";
-    if (request.method != method) co_return refusal(405, "method not allowed; use " + method);
+    if (request.method != method) co_return http::allowing(method, refusal(405, "method not allowed; use " + method));
 
     auto identifying = identify(controller_, request);
     Result<Viewer> viewer = co_await identifying;

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/health.hpp"
 #include "base/histogram.hpp"
 #include "leader/statistics.hpp"
 #include "rpc/stats.hpp"
@@ -29,6 +30,7 @@ struct ProcessFacts {
     std::string_view mode = "standalone";
     std::uint64_t differences = 0, forwarded = 0;
   } migration{};
+  std::vector<health::Problem> problems{};
 };
 
 }  // namespace flurm::api

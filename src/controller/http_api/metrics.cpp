@@ -151,6 +151,7 @@ void add_service(Exposition& out, const Observed& now) {
       .value(process.requests.timed_out, label("cause", "slow"))
       .value(process.requests.evicted, label("cause", "crowded"))
       .value(process.http_refused, label("cause", "http"));
+  out.gauge("health_problems", "Problems that flurm health lists").value(health_problems(now).size());
   out.gauge("connections", "Open Slurm RPC connections").value(process.connections);
   out.gauge("page_viewers", "Open web UI event streams").value(process.viewers);
   out.gauge("effects_waiting", "Launches, signals, mail and other actions that are not yet confirmed")

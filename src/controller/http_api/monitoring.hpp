@@ -22,6 +22,7 @@ Footprint footprint(const ProcessFacts& process);
 enum class MetricsFormat : std::uint8_t { prometheus, open_metrics };
 std::string metrics(const Observed& now, MetricsFormat format);
 
+std::vector<health::Problem> health_problems(const Observed& now);
 Report health(const Observed& now);
 Report status(const Observed& now);
 Report scheduler_status(const Observed& now);

@@ -17,6 +17,13 @@ double mean_ms(std::uint64_t sum_us, std::uint64_t count) {
   return static_cast<double>(sum_us) / 1000 / static_cast<double>(std::max<std::uint64_t>(count, 1));
 }
 
+std::string_view submissions_refused(const State& state) {
+  if (state.drain.on) return "'flurm drain' is in effect";
+  if (state.job_count() >= state.settings.max_job_count) return "MaxJobCount is reached";
+  const auto accepts = [](const auto& partition) { return (partition->state_up & partition_state::submit) != 0; };
+  return std::ranges::any_of(state.partitions, accepts) ? "" : "no partition accepts jobs";
+}
+
 }  // namespace
 
 Footprint footprint(const ProcessFacts& process) {
@@ -32,30 +39,36 @@ Footprint footprint(const ProcessFacts& process) {
   return out;
 }
 
+std::vector<health::Problem> health_problems(const Observed& now) {
+  using enum health::Severity;
+  const auto& [state, census, process, viewer] = now;
+  std::vector<health::Problem> all = process.problems;
+  if (process.leader.empty()) all.push_back({"no leader is elected", unhealthy});
+  if (!process.serves) all.push_back({process.name + " is not serving clients", unhealthy});
+  for (const std::string& name : process.unreached) all.push_back({"controller " + name + " is unreachable"});
+  if (process.lacks_accounting) all.push_back({"the accounting daemon is unreachable"});
+  for (const auto& [id, sibling] : state.federation.siblings)
+    if (!sibling.reachable)
+      all.push_back({fmt::format("sibling cluster {} is unreachable", state.federation.member(id)->name)});
+  // Only degraded, because a load balancer must keep passing the other requests on.
+  if (const std::string_view why = submissions_refused(state); process.serves && !why.empty())
+    all.push_back({fmt::format("no job can be submitted: {}", why)});
+  return all;
+}
+
 Report health(const Observed& now) {
   const ProcessFacts& process = now.process;
   const Census& census = now.census;
-  std::vector<std::string> problems;
-  if (process.leader.empty()) problems.emplace_back("no leader is elected");
-  if (!process.serves) problems.push_back(process.name + " is not serving clients");
-  bool works = problems.empty();
-  for (const health::Problem& problem : health::problems()) {
-    problems.push_back(problem.text);
-    works = works && problem.severity != health::Severity::unhealthy;
-  }
-  for (const std::string& name : process.unreached) problems.push_back("controller " + name + " is unreachable");
-  if (process.lacks_accounting) problems.emplace_back("the accounting daemon is unreachable");
-  for (const auto& [id, sibling] : now.state.federation.siblings)
-    if (!sibling.reachable)
-      problems.push_back(fmt::format("sibling cluster {} is unreachable", now.state.federation.member(id)->name));
+  const std::vector<health::Problem> problems = health_problems(now);
+  const bool works = std::ranges::count(problems, health::Severity::unhealthy, &health::Problem::severity) == 0;
   const std::string_view word = !works ? "unhealthy" : problems.empty() ? "healthy" : "degraded";
   const std::int64_t down = census.nodes_in("down");
 
   Report out{.text = fmt::format("{}: ", word), .status = works ? 200 : 503};
   Json listed = Json::list();
-  for (const std::string& each : problems) {
-    listed.add(each);
-    out.text += each + "; ";
+  for (const health::Problem& each : problems) {
+    listed.add(each.text);
+    out.text += printable(each.text) + "; ";
   }
   out.text += fmt::format("{} of {} nodes up, {} jobs running, {} pending\n", census.all_nodes - down, census.all_nodes,
                           census.running, census.pending);

@@ -8,6 +8,7 @@
 #include "auth/authenticator.hpp"
 #include "auth/hosts.hpp"
 #include "auth/users.hpp"
+#include "base/daily_window.hpp"
 #include "base/log.hpp"
 #include "conf/config.hpp"
 #include "io/loop.hpp"
@@ -29,6 +30,8 @@ struct ControllerContext {
   Statistics statistics;
   std::string config_file{};             ///< path of slurm.conf
   std::function<void(Error)> give_up{};  ///< ends the controller, which cannot begin as it is configured
+  bool scheduler_suspended = false;      ///< because it keeps crashing
+  DailyWindow power_save_window{};
 };
 
 }  // namespace flurm::ctld

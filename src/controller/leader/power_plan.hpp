@@ -16,6 +16,7 @@ struct PowerLook {
   TimeS leading_since;
   std::size_t resume_max = SIZE_MAX, suspend_max = SIZE_MAX;  ///< nodes, by the rates
   bool times = true;                                          ///< false: only what jobs and administrators ask for
+  bool suspends_idle = true;
 };
 
 state::PowerNodes plan_power(const state::ClusterState& state, std::span<const conf::NodeSetDef> node_sets,

@@ -1,6 +1,8 @@
 // leader/power_saver.cpp — see power_saver.hpp.
 #include "leader/power_saver.hpp"
 
+#include <ctime>
+
 #include "base/hostlist.hpp"
 #include "io/clock.hpp"
 
@@ -14,6 +16,13 @@ void log_power(Level level, std::string_view event, const state::ClusterState& s
   names.reserve(nodes.size());
   for (const model::NodeId id : nodes) names.push_back(state.node(id)->config.name);
   log(level, event, {{"nodes", compress_hosts_sorted(names)}});
+}
+
+int minute_of_day() {
+  const auto now = static_cast<std::time_t>(io::now().v);
+  std::tm local{};
+  localtime_r(&now, &local);
+  return local.tm_hour * 60 + local.tm_min;
 }
 
 }  // namespace
@@ -34,7 +43,8 @@ void PowerSaver::beat() {
                        .leading_since = absence_.ended(),
                        .resume_max = resume_rate_.allowed(config.resume_rate, io::monotonic_ms()),
                        .suspend_max = suspend_rate_.allowed(config.suspend_rate, io::monotonic_ms()),
-                       .times = beats_ - looked_at_times_ >= config.slurmctld_params.power_save_interval};
+                       .times = beats_ - looked_at_times_ >= config.slurmctld_params.power_save_interval,
+                       .suspends_idle = context_.power_save_window.contains(minute_of_day())};
   looked_ = beats_;
   if (look.times) looked_at_times_ = beats_;
   state::PowerNodes plan = plan_power(*state, config.node_sets, look);

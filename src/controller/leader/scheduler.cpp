@@ -5,10 +5,12 @@
 
 #include "acct/limit_reason.hpp"
 #include "base/debug_flags.hpp"
+#include "base/health.hpp"
 #include "base/hostlist.hpp"
 #include "base/log_places.hpp"
 #include "fmt/format.h"
 #include "io/clock.hpp"
+#include "io/crash_handler.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "leader/plan_parts.hpp"
@@ -108,7 +110,7 @@ io::Task<> Scheduler::run() {
     wanted_ = false;
     auto snapshot = context_.replica.snapshot();
     const std::size_t queue = snapshot->pending.size();
-    if (queue == 0) continue;
+    if (queue == 0 || context_.scheduler_suspended) continue;
     const bool by_partition = context_.config->sched_params.reduce_completing_frag;
     if (!by_partition && others_complete(*snapshot, context_.config->complete_wait, io::now())) {
       wanted_ = true;
@@ -123,9 +125,13 @@ io::Task<> Scheduler::run() {
     if (!these.closed_partitions.empty())
       log(Level::debug, "sched.completing",
           {{"partitions", fmt::format("{}", fmt::join(these.closed_partitions, ","))}});
-    auto work =
-        io::on_worker(context_.loop, [planner = planner_, view = scheduler_view(*snapshot), limits = std::move(these),
-                                      now = io::now()] { return planner->plan(view, limits, now); });
+    auto work = io::on_worker(context_.loop, [planner = planner_, view = scheduler_view(*snapshot),
+                                              limits = std::move(these), now = io::now()] {
+      const crash::Activity activity({.activity = crash::kScheduler});
+      health::Condition stuck;
+      stuck.set({"a scheduling cycle has been running for over a minute"}, std::chrono::minutes(1));
+      return planner->plan(view, limits, now);
+    });
     sched::Plan plan = co_await work;
     if (stopped_) break;
     const std::uint64_t took_us = io::monotonic_us() - begin_us;

@@ -64,7 +64,9 @@ io::Task<> ask(cluster::Link& link, std::uint64_t member, io::OneShot<Result<std
 
 }  // namespace
 
-bool ClusterStatus::healthy() const { return !leader.empty() && std::ranges::all_of(members, &MemberStatus::reached); }
+bool ClusterStatus::is_complete() const {
+  return !leader.empty() && std::ranges::all_of(members, &MemberStatus::reached);
+}
 
 bool ClusterStatus::has_quorum() const {
   const auto voters = std::ranges::count(members, true, &MemberStatus::votes);
@@ -127,7 +129,8 @@ io::Task<ClusterStatus> cluster_status(io::Loop& loop, cluster::Link& link, cons
 }
 
 std::string to_json(const ClusterStatus& status) {
-  std::string names, rows, accounting = "null";
+  std::string names, rows, problems, accounting = "null";
+  for (const std::string& each : status.problems) problems += (problems.empty() ? "" : ",") + json_text(each);
   if (const auto& known = status.accounting)
     accounting = fmt::format("{{\"waiting\":{},\"connected\":{}}}", known->waiting,
                              !asked_leads(status) ? "null"
@@ -147,9 +150,10 @@ std::string to_json(const ClusterStatus& status) {
   }
   return fmt::format(
       "{{\"leader\":{},\"members\":[{}],\"healthy\":{},\"quorum\":{},\"asked\":{},\"drain\":{},\"accounting\":{},"
-      "\"details\":[{}]}}\n",
+      "\"details\":[{}],\"complete\":{},\"problems\":[{}]}}\n",
       status.leader.empty() ? "null" : json_text(status.leader), names, status.healthy(), status.has_quorum(),
-      json_text(status.asked), status.drain.empty() ? "null" : json_text(status.drain), accounting, rows);
+      json_text(status.asked), status.drain.empty() ? "null" : json_text(status.drain), accounting, rows,
+      status.is_complete(), problems);
 }
 
 std::string to_text(const ClusterStatus& status) {
@@ -174,6 +178,7 @@ std::string to_text(const ClusterStatus& status) {
                        !asked_leads(status) ? ""
                        : known->connected   ? ", connected"
                                             : ", NOT CONNECTED");
+  for (const std::string& each : status.problems) out += "problem: " + each + "\n";
   if (!status.drain.empty()) out += status.drain + "\n";
   return out;
 }

@@ -35,9 +35,11 @@ struct ClusterStatus {
   std::vector<MemberStatus> members;
   std::string drain;                           ///< why no new jobs are taken; empty: they are
   std::optional<AccountingStatus> accounting;  ///< none: there is no daemon in slurm.conf
+  std::vector<std::string> problems{};         ///< that the members report
 
-  /// Somebody leads, and all members are there.
-  bool healthy() const;
+  /// There is a leader, and all members are reachable.
+  bool is_complete() const;
+  bool healthy() const { return is_complete() && problems.empty(); }
   /// Somebody leads, and more than half of those that vote are there: changes are possible.
   bool has_quorum() const;
   /// How many entries a reached member has yet to apply.

@@ -42,7 +42,7 @@ TEST(ClusterStatus, json_has_the_documented_fields) {
             "\"snapshot\":60,\"lag\":0,\"round_trip_us\":90},"
             "{\"name\":\"b\",\"id\":6,\"version\":\"1\",\"votes\":true,\"reached\":true,\"leads\":false,\"term\":3,"
             "\"applied\":68,"
-            "\"snapshot\":0,\"lag\":2,\"round_trip_us\":0}]}\n");
+            "\"snapshot\":0,\"lag\":2,\"round_trip_us\":0}],\"complete\":true,\"problems\":[]}\n");
 }
 
 TEST(ClusterStatus, the_leader_tells_whether_the_accounting_daemon_hears) {

@@ -1,7 +1,9 @@
 // replica/failure_log.hpp — logs node reboots, requeues and NODE_FAIL. Many commands can cause these, and the state
 // machine logs nothing, so they are read from the difference between two states.
 #pragma once
+#include <map>
 #include <memory>
+#include <string>
 
 #include "io/timer.hpp"
 #include "replica/replica.hpp"
@@ -20,9 +22,12 @@ class FailureLog {
 
  private:
   void flush();
+  void note_cause(const state::Command& command);
+  std::string cause_of(const state::ClusterState& before, const model::Job& job) const;
 
   Replica& replica_;
   std::shared_ptr<const state::ClusterState> logged_;  ///< null while disabled
+  std::map<JobId, std::string> causes_;  ///< of possible requeues since then, which the state does not show
   io::Timer timer_;
 };
 

@@ -27,6 +27,8 @@ class MadeUpLog final : public replog::Log {
       : Log(loop), agreed_(agreed), self_(self), machine_(machine) {}
 
   void tell_committed(std::uint64_t) override {}
+  void halt_before(std::uint64_t) override {}
+  Result<void> skip_halted(std::vector<std::string>) override { return {}; }
   void join() override {}
   io::Task<Result<void>> start() override { co_return Result<void>{}; }
   io::Task<void> stop() override { co_return; }

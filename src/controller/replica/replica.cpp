@@ -2,6 +2,7 @@
 #include "replica/replica.hpp"
 
 #include "base/log.hpp"
+#include "io/crash_handler.hpp"
 #include "replica/leader_proxy.hpp"
 #include "replica/trace.hpp"
 
@@ -87,11 +88,14 @@ void Replica::changed() {
 }
 
 void Replica::apply(std::uint64_t index, std::string_view bytes) {
+  const crash::Activity activity({.activity = crash::kApply, .entry = index});
   const Result<state::Entry> entry = state::decode(bytes);
   // A committed entry that does not decode cannot be passed over: members would part ways.
   FLURM_CHECK(entry.has_value(), "entry {}: {}", index, entry ? "" : entry.error().text);
+  crash::context.command = state::command_name(entry->command);
   const auto before = traces_changes() ? snapshot() : nullptr;
   state::Reply reply = state::apply(state_, *entry);
+  if (command_listener_) command_listener_(entry->command);
   if (before) trace_changes(*before, state_);
   if (log_ && log_->leads()) {
     if (replies_.size() >= proposing_ + kRepliesSpare) replies_.erase(replies_.begin());
@@ -101,6 +105,11 @@ void Replica::apply(std::uint64_t index, std::string_view bytes) {
   wake_waiting();
   changed();
   if (applied_listener_) applied_listener_(index);
+}
+
+void Replica::skip(std::uint64_t index) {
+  applied_ = index;
+  wake_waiting();
 }
 
 replog::SnapshotJob Replica::take_snapshot() {

@@ -62,8 +62,11 @@ class Replica final : public replog::Machine {
 
   /// Called after each entry. One listener; it must not propose before it returns.
   void on_applied(std::function<void(std::uint64_t index)> listener) { applied_listener_ = std::move(listener); }
+  /// The same with the entry's command.
+  void on_command(std::function<void(const state::Command&)> listener) { command_listener_ = std::move(listener); }
 
   void apply(std::uint64_t index, std::string_view entry) override;
+  void skip(std::uint64_t index) override;
   replog::SnapshotJob take_snapshot() override;
   Result<void> restore(std::uint64_t index, std::string_view snapshot) override;
   std::size_t records() const override { return state_.jobs.size(); }
@@ -84,6 +87,7 @@ class Replica final : public replog::Machine {
   bool notify_queued_ = false;
   std::function<void()> listener_;
   std::function<void(std::uint64_t)> applied_listener_;
+  std::function<void(const state::Command&)> command_listener_;
   std::size_t proposing_ = 0;                      // callers that wait for a reply
   std::map<std::uint64_t, state::Reply> replies_;  // of entries whose proposers have not been called yet
 };

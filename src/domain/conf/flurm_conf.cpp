@@ -1,6 +1,9 @@
 // conf/flurm_conf.cpp — flurm.conf and its environment variables.
 #include "conf/flurm_conf.hpp"
 
+#include <algorithm>
+#include <array>
+
 #include "conf/records.hpp"
 #include "conf/support.hpp"
 
@@ -62,6 +65,17 @@ Result<void> metrics_port(std::string_view value, FlurmConf& out) {
   return {};
 }
 
+template <int DailyWindow::* limit>
+Result<void> power_save_time(std::string_view value, FlurmConf& out) {
+  const std::string text = fmt::format("{:0>5}", value);
+  const auto is_digit = [&](std::size_t at) { return text[at] >= '0' && text[at] <= '9'; };
+  if (value.size() < 4 || text.size() != 5 || text[2] != ':' ||
+      !std::ranges::all_of(std::array{0U, 1U, 3U, 4U}, is_digit) || text >= "24" || text[3] > '5')
+    return fail(Errc::einval, "'{}' is not allowed; allowed: a time from 00:00 to 23:59", value);
+  out.power_save_window.*limit = std::stoi(text) * 60 + std::stoi(text.substr(3));
+  return {};
+}
+
 struct FlurmKey {
   Key<FlurmConf> key;
   std::string_view variable;  // of the environment; empty: FLURM_ and the key in capitals
@@ -83,6 +97,8 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "ConfigFile", .field = &C::config_file}, {}},
       {{.name = "RaDataDir", .field = &C::ra_data_dir}, "FLURM_RA_DATA_DIR"},
       {{.name = "LogDir", .field = &C::log_dir}, {}},
+      {{.name = "PowerSaveBeginTime", .custom = power_save_time<&DailyWindow::begin>}, {}},
+      {{.name = "PowerSaveEndTime", .custom = power_save_time<&DailyWindow::end>}, {}},
       {{.name = "RaftElectionTimeout", .custom = election_timeout}, {}},
       {{.name = "RaftHeartbeatInterval", .field = &C::raft_heartbeat_interval_ms, .low = 1, .high = 60000}, {}},
       {{.name = "RaftSnapshotInterval", .field = &C::raft_snapshot_interval, .low = 16, .high = 100000000}, {}},
@@ -103,10 +119,9 @@ constexpr Elsewhere kElsewhere[] = {
     {"SlurmctldHost", "slurm.conf: SlurmctldHost"},
     {"SlurmctldPort", "slurm.conf: SlurmctldPort"},
     {"SlurmdPort", "slurm.conf: SlurmdPort"},
-    {"StateDir", "slurm.conf: StateSaveLocation"},
+    {"StateDir", "flurm.conf: RaDataDir"},
     {"SpoolDir", "slurm.conf: SlurmdSpoolDir"},
     {"SchedulerPlugin", "slurm.conf: SchedulerType"},
-    {"ScheduleInterval", "slurm.conf: SchedulerParameters=sched_interval"},
     {"MaxJobCount", "slurm.conf: MaxJobCount"},
     {"DefaultTimeLimit", "slurm.conf: DefaultTime of a PartitionName line"},
     {"MaxTimeLimit", "slurm.conf: MaxTime of a PartitionName line"},
@@ -143,6 +158,8 @@ void apply_flurm_key(const Key<FlurmConf>& key, std::string_view name, std::stri
 void read_line(const Line& line, const Report& report, FlurmConf& conf) {
   const auto& [name, value] = line.pairs[0];
   if (line.pairs.size() > 1) report.error(name, fmt::format("'{}' does not belong on this line", line.pairs[1].key));
+  if (same_word(name, "ScheduleInterval"))
+    return report.error(name, "is not a valid key; the scheduler runs after every change");
   for (const Elsewhere& other : kElsewhere)
     if (same_word(other.key, name))
       return report.error(name, fmt::format("is not a valid key; the equivalent is in {}", other.home));

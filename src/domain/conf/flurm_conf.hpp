@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/daily_window.hpp"
 #include "base/result.hpp"
 #include "conf/diagnostic.hpp"
 #include "conf/lines.hpp"
@@ -40,6 +41,8 @@ struct FlurmConf {
   std::uint16_t shadow_port = 16817;  ///< where we answer Slurm's clients
   std::uint32_t sync_interval_s = 5;  ///< between looks at Slurm
   std::string slurm_address;          ///< host or host:port of slurmctld; empty: as slurm.conf says at first
+
+  DailyWindow power_save_window;  ///< when idle nodes are powered down, in local time
 
   // Raft.
   std::uint32_t raft_election_timeout_min_ms = 150, raft_election_timeout_max_ms = 300;  ///< max: twice min acts

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/crash_context.hpp"
 #include "sched/select/topology.hpp"
 
 namespace flurm::sched {
@@ -88,6 +89,7 @@ void Pass::count_task(const model::Job& job) {
 }
 
 void Pass::consider(const QueueEntry& entry) {
+  const crash::JobScope scope(entry.id.v);
   const QueuedJob& queued = queue_.jobs()[entry.job];
   if (entry.component && job_of(entry).het->offset != 0) return;
   if (queued.begin > now_) return answer(entry.job, JobReason::begin_time);

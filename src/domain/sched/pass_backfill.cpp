@@ -1,6 +1,7 @@
 // sched/pass_backfill.cpp — the second half of a pass: times and places for the jobs that the first half held back.
 #include <algorithm>
 
+#include "base/crash_context.hpp"
 #include "sched/pass.hpp"
 
 namespace flurm::sched {
@@ -84,6 +85,7 @@ void Pass::answer_planned(std::uint32_t job, Forecast forecast) {
 
 /// One job, or the first tasks of an array: those that start now, and a few more.
 void Pass::plan_tasks(const QueueEntry& entry, Backfill& slots) {
+  const crash::JobScope scope(entry.id.v);
   const model::Job& job = job_of(entry);
   const bool many = job.array && job.array->task == kNoVal32;
   model::TaskSet left = many ? tasks_left(entry) : model::TaskSet{};

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/crash_context.hpp"
 #include "base/sluid.hpp"
 #include "state/accounting.hpp"
 #include "state/accrual.hpp"
@@ -104,6 +105,7 @@ void heed_exit_code(const ClusterState& state, Job& job) {
 }  // namespace
 
 void put_job(ClusterState& state, Job job) {
+  const crash::JobScope scope(job.id.v);
   const JobId id = job.id;
   if (!job.sluid && state.format >= kHasSluids)
     job.sluid = state.last_sluid = next_sluid(state.last_sluid, state.settings.cluster_name, state.now);
@@ -172,6 +174,7 @@ void put_job(ClusterState& state, Job job) {
 }
 
 void edit_job(ClusterState& state, JobId id, const std::function<void(Job&)>& change) {
+  const crash::JobScope scope(id.v);
   const Job* job = state.job(id);
   FLURM_CHECK(job, "job {}", id.v);
   Job copy = *job;

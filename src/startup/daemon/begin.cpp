@@ -17,6 +17,7 @@
 #include "daemon/notify.hpp"
 #include "daemon/port.hpp"
 #include "daemon/signals.hpp"
+#include "io/crash_handler.hpp"
 #include "io/detach.hpp"
 #include "io/successor.hpp"
 
@@ -88,6 +89,7 @@ Level level_of(int debug, int verbose) {
 static void open_main_log(const Manner& manner, const Needs& needs) {
   const std::string& file = manner.log_file.empty() ? needs.log_file : manner.log_file;
   Result<void> made = file.empty() ? Result<void>() : make_log_file(file, needs.user);
+  crash::install_handler(made ? file : "");
   const LogCopy copy = manner.to_stderr ? LogCopy::standard_error : LogCopy::none;
   if (made && !file.empty() && log_open(needs.program, file, needs.level, copy)) return;
   if (manner.foreground || has_notify_socket())

@@ -185,4 +185,10 @@ std::vector<Option> options_of(Manner& manner) {
   };
 }
 
+std::string slurm_conf_from_environment() {
+  for (const char* name : {"SLURM_CONF", "FLURM_CONFIG_FILE"})
+    if (const char* value = std::getenv(name); value && *value) return value;
+  return {};
+}
+
 }  // namespace flurm::daemon

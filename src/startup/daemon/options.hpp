@@ -61,4 +61,7 @@ struct Manner {
 /// The rows of the table that set `manner`: -D, -L, -n, -s, -v, --systemd.
 std::vector<Option> options_of(Manner& manner);
 
+/// $SLURM_CONF, or else $FLURM_CONFIG_FILE; empty if neither is set.
+std::string slurm_conf_from_environment();
+
 }  // namespace flurm::daemon

@@ -1,5 +1,6 @@
 """The controller logs node reboots, requeues and NODE_FAIL, once each."""
 
+import os
 import re
 import subprocess
 import time
@@ -7,10 +8,16 @@ import unittest
 
 from harness.cluster import Cluster, kill, main, wait_for
 
+EXTRA = """RequeueExitHold=7
+PreemptType=preempt/partition_prio
+PreemptMode=REQUEUE
+PartitionName=urgent Nodes=ALL PriorityTier=9
+"""
+
 
 class FailureLog(unittest.TestCase):
     def setUp(self):
-        self.c = self.enterContext(Cluster(1))
+        self.c = self.enterContext(Cluster(1, EXTRA))
 
     def running(self, *options):
         job = self.c.submit("--mem=1", *options, "--wrap", "echo started; sleep 600")
@@ -32,9 +39,19 @@ class FailureLog(unittest.TestCase):
             [self.c.bin + "/flurmnd", "-D", "-b", "-f", self.c.conf, "-N", "n1"], stderr=subprocess.DEVNULL))
         self.addCleanup(daemon.terminate)
         *jobs, reboot = self.events(3)
-        self.assertEqual(jobs, [f"job.node_failed job_id={failed} state=NODE_FAIL node=n1",
-                                f"job.requeued job_id={requeued} restarts=1 failed_node=n1"])
-        self.assertRegex(reboot, r"node.rebooted node=n1 boot_time=\d+")
+        cause = 'cause="the node rebooted"'
+        self.assertEqual(jobs, [f"job.node_failed job_id={failed} state=NODE_FAIL node=n1 {cause}",
+                                f"job.requeued job_id={requeued} restarts=1 failed_node=n1 {cause}"])
+        self.assertRegex(reboot, r"node.rebooted node=n1 boot_time=\d+ .*cause=unexpected")
+
+    def test_other_causes(self):
+        self.c.submit(script="exit 7")
+        self.assertIn('cause="its exit code"', self.events(1)[0])
+        self.running("--exclusive")
+        urgent = self.running("-purgent")
+        self.assertIn(f'cause="preempted by job {urgent}"', self.events(2)[1])
+        self.c.run("scontrol", "update", "node=n1", "state=down", "reason=fan")
+        self.assertIn('cause="the node is down: fan"', self.events(3)[2])
 
     def test_restarting_the_daemons_logs_nothing_again(self):
         expected = []
@@ -42,7 +59,7 @@ class FailureLog(unittest.TestCase):
             job = self.running()
             self.c.run("scontrol", "requeuehold", job)
             wait_for(lambda: self.c.state(job) not in ("RUNNING", "COMPLETING"), 30, "the requeue")
-            expected.append(f'job.requeued job_id={job} restarts=1 failed_node=""')
+            expected.append(f'job.requeued job_id={job} restarts=1 failed_node="" cause="requested by uid {os.getuid()}"')
             self.assertEqual(self.events(len(expected)), expected)
             for name in ("flurmctld", "n1"):
                 kill(self.c.pid(name))

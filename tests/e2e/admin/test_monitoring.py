@@ -21,6 +21,7 @@ with_prometheus = unittest.skipUnless(shutil.which("prometheus"), "needs Prometh
 
 # For each alert: series as they are when all is well, and when it has to fire. A value a minute.
 TROUBLES = {
+    "FlurmNotHealthy": {"flurm_health_problems": ("0+0", "1+0")},
     "FlurmNoLeader": {"flurm_consensus_is_leader": ("1+0", "0+0")},
     "FlurmNodeDown": {"flurm_nodes_down": ("0+0", "1+0")},
     "FlurmJobBacklog": {"flurm_jobs_pending": ("10000+0", "10001+0")},

@@ -9,6 +9,7 @@
 
 #include "acct/account_lists.hpp"
 #include "acct/claim.hpp"
+#include "base/crash_context.hpp"
 #include "sched/select/limits.hpp"
 #include "sched/types/fetch_ahead.hpp"
 
@@ -157,6 +158,7 @@ std::uint32_t Queue::free_place() {
 std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const model::Settings& settings,
                          const Reservable& reservations, const model::PriorityScale* scale, const acct::Books* books,
                          std::vector<QueueEntry>& entries) {
+  const crash::JobScope scope(job.id.v);
   const std::uint32_t place = free_place();
   QueuedJob& queued = jobs_[place];
   queued.job = &job;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/crash_context.hpp"
 #include "sched/select/place.hpp"
 #include "sched/types/fetch_ahead.hpp"
 
@@ -148,6 +149,7 @@ void Inventory::rebuild(const View& view) {
 }
 
 void Inventory::add(const model::Job& job, TimeS now) {
+  const crash::JobScope scope(job.id.v);
   count(job, true);
   const bool without_limit = !job.state.completing() && limit_s(job, *cluster_) >= kWithoutLimitS;
   const bool soft = last_.settings.time_min_as_soft_limit && job.request->time_min != 0 && !job.state.completing();

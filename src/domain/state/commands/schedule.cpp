@@ -1,6 +1,7 @@
 // state/commands/schedule.cpp — the planner's decisions take effect, as far as they still fit.
 #include <algorithm>
 
+#include "base/crash_context.hpp"
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "fmt/format.h"
@@ -269,6 +270,7 @@ void set_waiting(ClusterState& state, const Schedule::Wait& wait) {
 
 Reply apply_to(ClusterState& state, const Schedule& command) {
   for (const Schedule::Start& start : command.starts) {
+    const crash::JobScope scope(start.job.v);
     const Job* job = state.job(start.job);
     if (job && job->het) {
       if (job->het->offset == 0) start_together(state, command.starts, *job->het);
