@@ -52,8 +52,19 @@ std::optional<Url> parse_url(std::string_view text) {
 
 /// Other answers of 400 are about the index or the address, and would be given to every document.
 bool is_about_document(int status, const std::string& answer) {
-  return status == 413 || (status == 400 && (answer.contains("mapper_parsing_exception") ||
-                                             answer.contains("document_parsing_exception")));
+  static constexpr std::string_view kCauses[] = {"mapper_parsing_exception",
+                                                 "document_parsing_exception",
+                                                 "max_bytes_length_exceeded_exception",
+                                                 "immense term",
+                                                 "strict_dynamic_mapping_exception",
+                                                 "cannot be changed from type",
+                                                 "Limit of total fields",
+                                                 "json_parse_exception",
+                                                 "x_content_parse_exception",
+                                                 "script_exception",
+                                                 "fail_processor_exception"};
+  const auto is_named = [&](std::string_view cause) { return answer.contains(cause); };
+  return status == 413 || (status == 400 && std::ranges::any_of(kCauses, is_named));
 }
 
 void post_all(const Url& url, std::span<const std::string> documents, Interruption& interruption, Delivered& out) {

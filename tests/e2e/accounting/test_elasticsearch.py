@@ -142,6 +142,15 @@ class Elasticsearch(unittest.TestCase):
             self.assertRegex(log, r"jobcomp.refused job_id=3 .*mapper_parsing_exception.* Name=c ")
             self.assertNotIn("secret", log)
 
+    def test_an_immense_term_blocks_no_other_document(self):
+        refusal = json.dumps({"error": {"type": "illegal_argument_exception",
+                                        "reason": 'Document contains at least one immense term in field="script"'}})
+        with Index() as index, indexing(index.place) as c:
+            index.answer = lambda each: (400, refusal) if each["job_name"] == "long" else (201, "")
+            for name in "long", "short":
+                c.wait_state(c.submit("-J", name), "COMPLETED")
+            self.assertEqual(index.names(1), ["short"])
+
     def test_certificates_are_checked_and_a_wrong_address_is_told(self):
         cluster = indexing("ftp://127.0.0.1/x")
         context, certificate = loopback_tls(cluster.folder)
