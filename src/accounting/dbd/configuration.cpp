@@ -76,6 +76,7 @@ store::Place place_of(const conf::SlurmdbdConf& conf) {
   const bool named = conf.storage_loc != conf::SlurmdbdConf().storage_loc;
   place.name = named ? conf.storage_loc : "slurm_acct_db";  // as slurmdbd calls it
   place.host = conf.storage_host;
+  place.backup_host = conf.storage_backup_host;
   place.user = conf.storage_user.empty() ? conf.slurm_user : conf.storage_user;
   place.password = conf.storage_pass;
   place.port = conf.storage_port;

@@ -86,6 +86,7 @@ Place place_in_use(Place place) {
 
 void create_database(Place place) {
   if (place.kind != Place::Kind::mysql) return;
+  place.backup_host.clear();  // an empty database there would hide the real one
   try {
     Session there(place);
   } catch (const DatabaseError& error) {
@@ -143,6 +144,8 @@ std::int64_t Session::number(const std::string& sql, const Row& values) {
   const std::vector<Row> rows = query(sql, values);
   return rows.empty() || rows[0].empty() ? 0 : whole(rows[0][0]);
 }
+
+bool Session::ping() { return impl_->file || impl_->server->ping(); }
 
 void Session::begin() { execute(kind_ == Place::Kind::sqlite ? "BEGIN IMMEDIATE" : "BEGIN"); }
 void Session::commit() { execute("COMMIT"); }

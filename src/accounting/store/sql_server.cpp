@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "base/log.hpp"
 #include "fmt/format.h"
 #include "store/text.hpp"
 
@@ -70,11 +71,11 @@ std::string quoted(const std::string& value) {
 class SociServer final : public SqlServer {
  public:
   /// SOCI loads each backend from a shared library of its own, on first use.
-  explicit SociServer(const Place& place) {
+  SociServer(const Place& place, bool is_backup) : is_backup_(is_backup), uses_backup_(place.uses_backup) {
     const bool is_mysql = place.kind == Place::Kind::mysql;
-    std::string login = fmt::format("user={} password={} host={} port={}", quoted(place.user),
+    std::string login = fmt::format("user={} password={} host={} port={} connect_timeout={}", quoted(place.user),
                                     quoted(place.fetch_password ? place.fetch_password(place) : place.password),
-                                    quoted(place.host), place.port_in_use());
+                                    quoted(place.host), place.port_in_use(), kServerTimeout.count());
     if (!place.ca_file.empty()) {
       login += (is_mysql ? " sslca=" : " sslmode=verify-ca sslrootcert=") + quoted(place.ca_file);
       if (!place.certificate_file.empty()) login += " sslcert=" + quoted(place.certificate_file);
@@ -86,6 +87,16 @@ class SociServer final : public SqlServer {
     else
       session_.open("postgresql", fmt::format("dbname={} {}", quoted(place.name), login));
     if (is_mysql && !place.ca_file.empty()) require_encryption();
+  }
+
+  bool ping() override {
+    if (is_backup_ != *uses_backup_) return false;
+    try {
+      for_each("SELECT 1", {}, [](const Row&) {});
+      return true;
+    } catch (const DatabaseError&) {
+      return false;
+    }
   }
 
   void execute(const std::string& sql, const Row& values) override {
@@ -159,16 +170,39 @@ class SociServer final : public SqlServer {
     }
   }
 
+  const bool is_backup_;
+  const std::shared_ptr<std::atomic<bool>> uses_backup_;
   soci::session session_;
 };
+
+std::unique_ptr<SqlServer> connect_to_host(Place place, bool is_backup) {
+  if (is_backup) place.host = place.backup_host;
+  try {
+    return std::make_unique<SociServer>(place, is_backup);
+  } catch (const std::exception& error) {
+    throw DatabaseError(error.what());
+  }
+}
 
 }  // namespace
 
 std::unique_ptr<SqlServer> connect_to_server(const Place& place) {
+  const bool uses_backup = *place.uses_backup;
+  std::string first_error;
   try {
-    return std::make_unique<SociServer>(place);
-  } catch (const std::exception& error) {
-    throw DatabaseError(error.what());
+    return connect_to_host(place, uses_backup);
+  } catch (const DatabaseError& error) {
+    first_error = error.what();
+    if (place.backup_host.empty() || first_error.contains("Unknown database")) throw;
+  }
+  const std::string& other = uses_backup ? place.host : place.backup_host;
+  try {
+    auto server = connect_to_host(place, !uses_backup);
+    if (place.uses_backup->exchange(!uses_backup) == uses_backup)
+      log(Level::warn, "store.host_changed", {{"host", other}, {"error", first_error}});
+    return server;
+  } catch (const DatabaseError& error) {
+    throw DatabaseError(fmt::format("{}; {}: {}", first_error, other, error.what()));
   }
 }
 

@@ -3,9 +3,13 @@
 
 #include <sys/stat.h>
 
+#include <future>
+
+#include "base/external_service.hpp"
 #include "base/log.hpp"
 #include "store/columns.hpp"
 #include "store/migrations.hpp"
+#include "store/sql_server.hpp"
 
 namespace flurm::store {
 
@@ -86,6 +90,17 @@ void save_books(Session& session, const acct::Books& before, const acct::Books& 
                     {std::int64_t{after.*each.member}, std::string(each.name)});
 }
 
+/// The idle session if it still works and is connected to the server in use, or else null. A ping that hangs keeps it.
+std::unique_ptr<Session> if_usable(std::unique_ptr<Session> session) {
+  if (!session || session->kind() == Place::Kind::sqlite) return session;
+  static const ExternalService database("the database");
+  std::packaged_task<std::unique_ptr<Session>()> ping(
+      [idle = std::move(session)]() mutable { return idle->ping() ? std::move(idle) : nullptr; });
+  auto result = ping.get_future();
+  database.start(std::move(ping));
+  return result.wait_for(kServerTimeout) == std::future_status::ready ? result.get() : nullptr;
+}
+
 }  // namespace
 
 /// Runs `work` on the connection that writes and turns what the database throws into an error.
@@ -93,6 +108,7 @@ template <class Work>
 auto Store::writing(Work&& work) -> decltype(work(std::declval<Session&>())) {
   std::lock_guard lock(writing_);
   try {
+    writer_ = if_usable(std::move(writer_));
     if (!writer_) writer_ = std::make_unique<Session>(place_);
     return work(*writer_);
   } catch (const ValuesRefused& error) {
@@ -209,6 +225,7 @@ Result<void> Store::read(const std::function<void(Reader&)>& work) {
       idle_readers_.pop_back();
     }
   }
+  session = if_usable(std::move(session));
   for (bool fresh = !session;; fresh = true) {
     try {
       if (fresh) session = std::make_unique<Session>(place_);

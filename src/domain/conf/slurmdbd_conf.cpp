@@ -47,6 +47,7 @@ std::span<const Key<SlurmdbdConf>> slurmdbd_keys() {
       {.name = "AuthInfo", .custom = set_options<&C::auth_info, C>},
       {.name = "AuthType", .field = &C::auth_type, .choices = kSlurmdbdAuth},
       {.name = "CommitDelay", .field = &C::commit_delay},
+      {.name = "CommunicationParameters", .custom = set_options<&C::comm_params, C>},
       {.name = "DbdAddr", .field = &C::dbd_addr},
       {.name = "DbdBackupHost", .field = &C::dbd_backup_host},
       {.name = "DbdHost", .field = &C::dbd_host},
@@ -84,6 +85,7 @@ std::span<const Key<SlurmdbdConf>> slurmdbd_keys() {
       {.name = "PurgeUsageMonths", .custom = set_months<&C::purge_usage>},
       {.name = "SlurmUser", .field = &C::slurm_user},
       {.name = "StepPurge", .custom = set_months<&C::purge_steps>},
+      {.name = "StorageBackupHost", .field = &C::storage_backup_host},
       {.name = "StorageHost", .field = &C::storage_host},
       {.name = "StorageLoc", .field = &C::storage_loc},
       {.name = "StorageParameters", .field = &C::storage_parameters},
@@ -118,6 +120,9 @@ Result<SlurmdbdConf> parse_slurmdbd_conf(std::string_view text, const std::strin
   std::vector<Diagnostic> reported;
   check_support("slurmdbd.conf", read_lines(text, file, include, reported).lines, out);
   read_log_keys(conf, {out, file, 0});
+  for (const WrongOption& each : conf.comm_params.wrong())
+    Report{out, file, 0}.warning("CommunicationParameters",
+                                 fmt::format("{} is ignored: invalid value '{}'", each.name, each.value));
   if (has_option(conf.storage_parameters, "SSL_CERT") && !has_option(conf.storage_parameters, "SSL_CA"))
     Report{out, file, 0}.warning("StorageParameters", "SSL_CERT and SSL_KEY have no effect without SSL_CA");
   if (conf.storage_type != "accounting_storage/sqlite" && !is_built_with(BuildFeature::sql_servers)) {
