@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/blocked.hpp"
 #include "base/log.hpp"
 #include "io/clock.hpp"
 #include "io/random.hpp"
@@ -15,7 +16,13 @@
 namespace flurm::ctld {
 namespace {
 
-constexpr std::uint64_t kTieLookMs = 20, kTieAgainMs = 500, kOfferMs = 5'000;
+constexpr std::uint64_t kTieLookMs = 20, kTieAgainMs = 500, kOfferMs = 5'000, kTieCheckMs = 2'000,
+                        kTieStalledMs = 5'000;
+constexpr const char* kNoFailover = "failover would not work: the tie-breaker file in StateSaveLocation is unavailable";
+constexpr const char* kNeedsBoth =
+    "without a shared StateSaveLocation, jobs are accepted only while both controllers are running";
+constexpr const char* kWaits =
+    "this controller is waiting: the other one continued alone, or StateSaveLocation is unavailable";
 /// Two that reach each other and elect nobody for so long: the disk of one has failed.
 constexpr std::uint64_t kLeaderlessMs = 2'000;
 constexpr const char* kNoteFile = "tie-breaker";
@@ -78,6 +85,7 @@ Result<void> TieBreaker::start() {
   }
   runs_ = true;
   led_at_ms_ = io::monotonic_ms();
+  check_at_ms_ = led_at_ms_ + kTieCheckMs;  // the ticket may turn out to be obsolete
   if (ticket_.pair != 0) io::spawn(step_and_tell(recall_win(), "cluster.no_tie_breaker", ""));
   if (options_.is_one_of_two || ticket_.pair != 0) timer_.start(kTieLookMs, kTieLookMs);
   return {};
@@ -97,32 +105,62 @@ bool TieBreaker::may_note(std::uint64_t pair) const {
 void TieBreaker::look() {
   const std::uint64_t now_ms = io::monotonic_ms();
   if (log_.leader() != 0 || log_.pair() == 0) led_at_ms_ = now_ms;
+  if (log_.pair() == 0) no_failover_.clear();
+  if (busy_ && log_.pair() != 0 && now_ms - busy_since_ms_ > kTieStalledMs) {
+    no_failover_.set({kNoFailover});
+    warn_once("cluster.no_tie_breaker", options_.shared_folder + " is not responding", kNeedsBoth);
+  }
   if (busy_ || log_.pair() == 0 || now_ms < again_at_ms_) return;
   const std::vector<cluster::Peer> peers = link_.peers();
   if (peers.size() != 1) return;
   const cluster::Peer& other = peers.front();
+  if (has_ticket() && log_.leader() != 0 && !is_checking_ && now_ms >= check_at_ms_)
+    io::spawn(check_file(shared_from_this(), other.member.id));
+  const bool needs_replacement = lost_number_ == ticket_.number && log_.leader() != 0;
   if (has_ticket() && has_won_) {
     if (!log_.go_alone(ticket_.pair)) return;
     again_at_ms_ = now_ms + kTieAgainMs;
     log(Level::warn, "cluster.alone",
         {{"without", other.member.name},
          {"effect", "new jobs are stored on one disk only until the other controller returns"}});
-  } else if (has_ticket() && ticket_.is_shared) {
+  } else if (has_ticket() && ticket_.is_shared && !needs_replacement) {
     // Where both start together, each gives the other a moment to be reached.
     const bool is_gone = !other.connected && (!other.version.empty() || now_ms - led_at_ms_ >= kTieAgainMs);
     if (log_.leader() == 0 && (is_gone || now_ms - led_at_ms_ >= kLeaderlessMs))
-      io::spawn(step_and_tell(
-          claim(), "cluster.tie_lost",
-          "this controller is waiting: the other one continued alone, or StateSaveLocation is unavailable"));
+      io::spawn(step_and_tell(claim(), "cluster.tie_lost", kWaits));
   } else if (other.connected && link_.self() < other.member.id && may_note(log_.pair())) {
-    io::spawn(
-        step_and_tell(offer(other.member.id), "cluster.no_tie_breaker",
-                      "without a shared StateSaveLocation, jobs are accepted only while both controllers are running"));
+    io::spawn(step_and_tell(offer(other.member.id), "cluster.no_tie_breaker", kNeedsBoth));
   }
+}
+
+/// Not a step, so that it delays no claim. A ticket that either has won is not lost.
+io::Task<> TieBreaker::check_file(Self self, std::uint64_t other) {
+  is_checking_ = true;
+  const std::uint64_t number = ticket_.number;
+  auto checking = on_disk([folder = options_.shared_folder, name = ticket_file(number), own = won_suffix_, other] {
+    const health::BlockingCall call({kNoFailover});
+    const Result<void> there = has_file(folder, name);
+    const bool is_won = !there && (has_file(folder, name + own) || has_file(folder, fmt::format("{}.{}", name, other)));
+    return is_won ? Result<void>() : there;
+  });
+  const Result<void> there = co_await checking;
+  self->is_checking_ = false;
+  check_at_ms_ = io::monotonic_ms() + kTieCheckMs;
+  if (!runs_ || !has_ticket() || number != ticket_.number) co_return;
+  const bool was_lost = std::exchange(lost_number_, there ? 0 : number) == number;
+  if (there && ticket_.is_shared) no_failover_.clear();
+  if (there || was_lost) co_return;
+  no_failover_.set({kNoFailover});
+  warn_once("cluster.no_tie_breaker", there.error().text, kNeedsBoth);
+}
+
+void TieBreaker::warn_once(const char* event, const std::string& error, const char* effect) {
+  if (std::exchange(told_, error) != error) log(Level::warn, event, {{"error", error}, {"effect", effect}});
 }
 
 io::Task<Result<void>> TieBreaker::step(Self self, io::Task<Result<void>> task) {
   if (std::exchange(busy_, true)) co_return fail(Errc::eagain, "the tie-breaker files are being updated");
+  busy_since_ms_ = io::monotonic_ms();
   const Result<void> done = co_await task;
   self->busy_ = false;
   co_return done;
@@ -134,12 +172,16 @@ io::Task<> TieBreaker::step_and_tell(io::Task<Result<void>> task, const char* ev
   const Result<void> done = co_await stepping;
   if (done || !runs_) co_return;
   again_at_ms_ = io::monotonic_ms() + kTieAgainMs;
-  if (done.error().code != Errc::eagain && std::exchange(told_, done.error().text) != done.error().text)
-    log(Level::warn, event, {{"error", told_}, {"effect", effect}});
+  if (done.error().code == Errc::eagain) co_return;
+  if (!has_ticket() || !ticket_.is_shared) no_failover_.set({kNoFailover});
+  warn_once(event, done.error().text, effect);
 }
 
 io::Task<Result<void>> TieBreaker::on_disk(std::function<Result<void>()> work) {
-  auto working = io::on_slow_worker(loop_, std::move(work));
+  auto working = io::on_worker(loop_, [&work] {
+    const Blocked blocked;
+    return work();
+  });
   const Result<void> done = co_await working;
   if (!runs_) co_return fail(Errc::closed, "this controller is stopping");
   co_return done;
@@ -151,6 +193,7 @@ io::Task<Result<void>> TieBreaker::note(Ticket ticket) {
   if (const Result<void> written = co_await writing; !written) co_return written;
   const Ticket former = std::exchange(ticket_, ticket);
   if (ticket.is_shared) log(Level::info, "cluster.tie_breaker", {{"file", ticket_file(ticket.number)}});
+  if (ticket.is_shared) no_failover_.clear();
   if (former.pair == 0 || former.number == ticket.number) co_return Result<void>{};
   has_won_ = false;
   auto removing = on_disk([folder = options_.shared_folder, name = ticket_file(former.number)]() -> Result<void> {
@@ -161,15 +204,20 @@ io::Task<Result<void>> TieBreaker::note(Ticket ticket) {
   co_return Result<void>{};
 }
 
-/// The ticket is noted before the other hears of it, so that there is never a second one for the same list.
+/// The ticket is noted before the other hears of it, so that this controller can no longer claim an earlier one.
 io::Task<Result<void>> TieBreaker::offer(std::uint64_t other) {
-  if (!has_ticket()) {
-    const Ticket made{log_.pair(), cluster::get<std::uint64_t>(io::random_bytes(8), 0), false};
+  if (!has_ticket() || lost_number_ == ticket_.number) {
+    // Every attempt uses the same name, so that its error is logged once.
+    if (unused_number_ == 0) unused_number_ = cluster::get<std::uint64_t>(io::random_bytes(8), 0);
+    const std::uint64_t number =
+        has_ticket() ? unused_number_ & Ticket::kReplacementMax : unused_number_ | (Ticket::kReplacementMax + 1);
+    const Ticket made{log_.pair(), number, false};
     auto making = on_disk([folder = options_.shared_folder, made] {
       return put_file(folder, ticket_file(made.number),
                       "FLURM tie-breaker: decides which of two controllers may continue alone. Do not remove.\n");
     });
     if (const Result<void> done = co_await making; !done) co_return done;
+    unused_number_ = 0;
     auto noting = note(made);
     if (const Result<void> done = co_await noting; !done) co_return done;
   }
@@ -191,6 +239,7 @@ io::Task<Result<std::string>> TieBreaker::answer_offer(std::string body) {
 
 io::Task<Result<void>> TieBreaker::take(Ticket ticket) {
   if (!may_note(ticket.pair)) co_return fail(Errc::eagain, "the other controller has a different membership");
+  if (has_ticket() && has_won_) co_return fail(Errc::eagain, "the other controller is about to continue alone");
   auto looking =
       on_disk([folder = options_.shared_folder, ticket] { return has_file(folder, ticket_file(ticket.number)); });
   if (const Result<void> there = co_await looking; !there) co_return there;
@@ -219,6 +268,9 @@ io::Task<Result<void>> TieBreaker::recall_win() {
 io::Task<Result<void>> TieBreaker::before_removal() {
   if (busy_) co_return fail(Errc::eagain, "the tie-breaker files are being updated");
   if (!has_ticket() || has_won_) co_return Result<void>{};
+  if (ticket_.is_replacement() && !ticket_.is_shared)  // the other could still win the lost one
+    co_return fail(Errc::io,
+                   "the tie-breaker file was lost: repair StateSaveLocation, or add a third controller first");
   auto claiming = step(shared_from_this(), claim());
   const Result<void> won = co_await claiming;
   if (won) co_return won;

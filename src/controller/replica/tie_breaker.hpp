@@ -5,6 +5,9 @@
 // *ticket* for this list of members, both note its name in their data directories, and whoever renames it first has
 // won. The winner takes the other's vote away; that one gets it back when it has caught up, and then there is a new
 // ticket. No lock is held and no clock is trusted.
+//
+// Both check the file periodically. A lost one is replaced by a ticket with another name, which a controller accepts
+// only if it has not won the lost one.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -12,6 +15,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/health.hpp"
 #include "base/result.hpp"
 #include "io/task.hpp"
 #include "io/timer.hpp"
@@ -44,6 +48,9 @@ class TieBreaker : public std::enable_shared_from_this<TieBreaker> {
     std::uint64_t pair = 0;  // Log::pair()
     std::uint64_t number = 0;
     bool is_shared = false;  // the other sees the same file
+    /// The stored form has no room for a flag, so a replacement has a short number.
+    static constexpr std::uint64_t kReplacementMax = (std::uint64_t{1} << 40) - 1;
+    bool is_replacement() const { return number <= kReplacementMax; }
     std::string packed() const;
     static Result<Ticket> unpacked(std::string_view bytes, std::string_view where);
   };
@@ -52,6 +59,8 @@ class TieBreaker : public std::enable_shared_from_this<TieBreaker> {
   bool has_ticket() const { return ticket_.pair != 0 && ticket_.pair == log_.pair(); }
   bool may_note(std::uint64_t pair) const;
   void look();
+  io::Task<> check_file(Self self, std::uint64_t other);
+  void warn_once(const char* event, const std::string& error, const char* effect);
   /// Runs one step; only one runs at a time. `self` keeps this object until the step has ended.
   io::Task<Result<void>> step(Self self, io::Task<Result<void>> task);
   io::Task<> step_and_tell(io::Task<Result<void>> task, const char* event, const char* effect);
@@ -72,6 +81,11 @@ class TieBreaker : public std::enable_shared_from_this<TieBreaker> {
   Ticket ticket_;
   bool has_won_ = false, busy_ = false, runs_ = false;
   std::uint64_t led_at_ms_ = 0, again_at_ms_ = 0;
+  bool is_checking_ = false;
+  std::uint64_t check_at_ms_ = 0, busy_since_ms_ = 0;
+  std::uint64_t lost_number_ = 0;    // of the ticket whose file was missing at the last check
+  std::uint64_t unused_number_ = 0;  // random, for the next ticket; 0: none is drawn yet
+  health::Condition no_failover_;
   std::string told_;  // the error that stands in the log
 };
 

@@ -15,6 +15,8 @@ import time
 import unittest
 
 from harness.cluster import Cluster, REAL, REAL_CONTROLLER, kill, main, wait_for
+from harness.namespaces import private_mounts
+from harness.outages import hung_file_system, wait_health
 
 NAMES = ("ctl1", "ctl2")
 
@@ -27,6 +29,7 @@ def other(name):
 class TwoControllers(unittest.TestCase):
     def setUp(self):
         self.c = self.enterContext(Cluster(nodes=1, controllers=2, extra="MessageTimeout=3\n"))
+        self.shared = self.c.dir + "/state"
         self.jobs = []
         self.paired()
 
@@ -38,7 +41,7 @@ class TwoControllers(unittest.TestCase):
         return json.loads(self.flurm("status", "--json").stdout or "{}")
 
     def tickets(self):
-        return glob.glob(self.c.dir + "/state/flurm-tie-" + "?" * 16)
+        return glob.glob(self.shared + "/flurm-tie-" + "?" * 16)
 
     def paired(self):
         """Waits until both vote and have noted one ticket; returns who leads."""
@@ -134,11 +137,46 @@ class TwoControllers(unittest.TestCase):
         conf.write_text(re.sub("StateSaveLocation=.*", r"\g<0>/apart", pathlib.Path(self.c.conf).read_text()))
         pid = start(str(conf))
         wait_for(lambda: "cluster.no_tie_breaker" in "".join(map(self.c.log, NAMES)), 60, "the warning")
+        wait_for(lambda: [row["votes"] for row in self.status().get("details", [])] == [True, True], 60, "both votes")
         for stopped, name in ((pid, "ctl2"), (self.c.pid("ctl2"), "ctl1")):
             self.submit(name)
             os.kill(stopped, signal.SIGSTOP)
             self.check_refuses(name)
             os.kill(stopped, signal.SIGCONT)
+
+    def test_a_lost_tie_breaker_is_replaced(self):
+        os.remove(*self.tickets())
+        leader = self.paired()
+        kill(self.c.pid(leader))
+        self.submit(other(leader))
+
+    def test_a_tie_breaker_that_cannot_be_replaced_is_reported(self):
+        state = pathlib.Path(self.shared)
+        mode = state.stat().st_mode
+        self.addCleanup(state.chmod, mode)
+        (ticket,) = self.tickets()
+        if os.geteuid() != 0 or state.owner() == "root":
+            self.skipTest("only root can remove a file that SlurmUser cannot replace")
+        state.chmod(0o555)
+        os.remove(ticket)
+        wait_health(self.c, "failover would not work: the tie-breaker file")
+        self.assertIn("cluster.no_tie_breaker", "".join(map(self.c.log, NAMES)))
+        state.chmod(mode)
+        self.paired()
+        wait_health(self.c, "^healthy")
+
+    def test_a_hung_shared_folder_is_reported(self):
+        self.c.down()
+        private_mounts()
+        self.shared = self.c.work  # the usual one also holds the controllers' logs
+        self.c = self.enterContext(Cluster(nodes=1, controllers=2, extra=f"StateSaveLocation={self.shared}\n"))
+        leader = self.paired()
+        with hung_file_system(self.shared):
+            wait_health(self.c, "failover would not work: the tie-breaker file")
+            self.submit(leader)
+            kill(self.c.pid(leader))
+            wait_for(lambda: self.shared + " is not responding" in self.c.log(other(leader)), 60, "the cause")
+        self.submit(other(leader))
 
     def test_one_that_has_missed_jobs_waits_for_the_other(self):
         start = self.kill_to_start_by_hand("ctl1")
