@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/blocked.hpp"
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "dbd/common/select.hpp"
@@ -187,7 +188,10 @@ io::Task<void> Server::serve(Place at) {
     co_await serving;
   }
   if (at->session) {
-    auto ending = io::on_worker(loop_, [session = at->session.get()] { session->end(); });
+    auto ending = io::on_worker(loop_, [session = at->session.get()] {
+      const Blocked blocked;
+      session->end();
+    });
     co_await ending;
   }
   leave(at);
@@ -204,7 +208,10 @@ io::Task<Result<Session::Answer>> Server::answer_in_turn(Connection& connection,
     co_return answer();
   }
   if (connection.of_controller) {
-    auto working = io::on_worker(loop_, std::move(answer));
+    auto working = io::on_worker(loop_, [&answer] {
+      const Blocked blocked;  // while the database hangs, controllers time out and connect again
+      return answer();
+    });
     co_return co_await working;
   }
   // Connections that wait here are not closed to make room.

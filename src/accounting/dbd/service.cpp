@@ -13,8 +13,10 @@
 #include "conf/words.hpp"
 #include "daemon/authentication.hpp"
 #include "daemon/begin.hpp"
+#include "daemon/communication.hpp"
 #include "daemon/log_dir.hpp"
 #include "daemon/notify.hpp"
+#include "daemon/reloader.hpp"
 #include "daemon/sack_server.hpp"
 #include "daemon/signals.hpp"
 #include "dbd/common/periods.hpp"
@@ -127,48 +129,70 @@ Result<std::unique_ptr<store::Store>> wait_for_store(const store::Place& place) 
 /// Of SIGHUP: all but where the database is, whom the daemon is and on which port, which stay as they were.
 class Rereading {
  public:
-  Rereading(const ServiceOptions& options, daemon::Needs needs, Settings& settings, Rollup& rollup,
-            const auth::Authenticator& authenticator)
-      : options_(options), needs_(std::move(needs)), settings_(settings), rollup_(rollup), authenticator_(authenticator) {}
+  Rereading(io::Loop& loop, const ServiceOptions& options, daemon::Needs needs, Settings& settings, Rollup& rollup,
+            std::shared_ptr<const auth::Authenticator> authenticator)
+      : options_(options),
+        needs_(std::move(needs)),
+        settings_(settings),
+        rollup_(rollup),
+        reloader_(loop, [this, file = options.config_file, authenticator = std::move(authenticator)] {
+          return [this, read = read_files(file, *authenticator)] { apply(read); };
+        }) {}
 
   /// On the loop's thread.
   void run() {
     daemon::notify_reloading();
-    if (auto read = load_settings(options_.config_file); !read) {
-      log(Level::error, "dbd.reconfigure_failed", {{"error", read.error().text}});
-    } else {
-      const daemon::Needs fresh = needs_of(options_, read->conf, {});
-      needs_.log_file = fresh.log_file;
-      needs_.level = fresh.level;
-      needs_.syslog_debug = fresh.syslog_debug;
-      needs_.time_format = fresh.time_format;
-      daemon::open_log(options_.manner, needs_);
-      take_debug_flags(read->conf.debug_flags);
-      rollup_.set_track_wckey(read->conf.track_wckey);
-      rollup_.set_disabled(read->conf.disable_rollups);
-      daemon::configure_tokens(authenticator_, read->conf.auth_alt_types, read->conf.auth_alt_parameters, "");
-      settings_.replace(std::move(*read));
-      daemon::reread_keys(authenticator_);
-      log(Level::info, "dbd.reconfigured");
-    }
+    reloader_.reload();
     tell_ready();
   }
   void tell_ready() const { daemon::ready(fmt::format("serving on port {}", needs_.ports[0].number)); }
 
  private:
+  static Result<Settings::Values> read_files(const std::string& file, const auth::Authenticator& authenticator) {
+    FLURM_TRY(Settings::Values read, load_settings(file));
+    daemon::configure_tokens(authenticator, read.conf.auth_alt_types, read.conf.auth_alt_parameters, "");
+    daemon::reread_keys(authenticator);
+    return read;
+  }
+
+  void apply(const Result<Settings::Values>& read) {
+    if (!read) return log(Level::error, "dbd.reconfigure_failed", {{"error", read.error().text}});
+    const daemon::Needs fresh = needs_of(options_, read->conf, {});
+    needs_.log_file = fresh.log_file;
+    needs_.level = fresh.level;
+    needs_.syslog_debug = fresh.syslog_debug;
+    needs_.time_format = fresh.time_format;
+    daemon::open_log(options_.manner, needs_);
+    take_debug_flags(read->conf.debug_flags);
+    rollup_.set_track_wckey(read->conf.track_wckey);
+    rollup_.set_disabled(read->conf.disable_rollups);
+    daemon::configure_communication(read->conf.comm_params);
+    settings_.replace(*read);
+    log(Level::info, "dbd.reconfigured");
+  }
+
   const ServiceOptions& options_;
   daemon::Needs needs_;
   Settings& settings_;
   Rollup& rollup_;
-  const auth::Authenticator& authenticator_;
+  daemon::Reloader reloader_;
 };
+
+/// A user is not reported as unknown because of an outage.
+bool may_exist(auth::Users& users, const std::string& name) {
+  const Result<auth::User> user = users.by_name(name);
+  return user || auth::is_outage(user.error());
+}
 
 /// From the database to the end of the loop.
 Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Settings& settings, auth::Users& users) {
   const conf::SlurmdbdConf conf = settings.now()->conf;
   FLURM_TRY(const std::unique_ptr<store::Store> store, wait_for_store(place_of(conf)));
-  const auto authenticator = daemon::make_authenticator(
-      {.type = conf.auth_type, .info = conf.auth_info, .conf_file = options.config_file, .slurm_user = needs.user.uid}, &users);
+  daemon::configure_communication(conf.comm_params);
+  users.configure(conf::Config().group_time, daemon::lookup_timeout_ms(conf.message_timeout_s));
+  const std::shared_ptr<const auth::Authenticator> authenticator = daemon::make_authenticator(
+      {.type = conf.auth_type, .info = conf.auth_info, .conf_file = options.config_file, .slurm_user = needs.user.uid},
+      &users);
   FLURM_TRY_VOID(daemon::wait_for("munged", [&] { return authenticator->reach(); }));
   daemon::configure_tokens(*authenticator, conf.auth_alt_types, conf.auth_alt_parameters, "");
   io::Loop loop(Server::kWorkers);
@@ -182,7 +206,7 @@ Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Se
   Statistics statistics(io::now());
   Rollup rollup(*store, *ledger, statistics, conf.track_wckey);
   rollup.set_disabled(conf.disable_rollups);
-  Rereading rereading(options, needs, settings, rollup, *authenticator);
+  Rereading rereading(loop, options, needs, settings, rollup, authenticator);
   std::optional<RollupClock> clock;
   std::unique_ptr<Server> server;
   bool leaving = false;
@@ -202,7 +226,7 @@ Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Se
                 [] { return io::now(); },
                 [&] { loop.post([&] { leave(); }); },
                 [&] { loop.post([&] { rereading.run(); }); },
-                [&users](const std::string& name) { return users.by_name(name).has_value(); }};
+                [&users](const std::string& name) { return may_exist(users, name); }};
   FLURM_TRY(server, Server::listen(loop, *authenticator, users, common, {conf.dbd_addr, conf.dbd_port, needs.user.uid}));
   publisher = server.get();
   auto sack_server = daemon::serve_sack(loop, *authenticator, users, "slurmdbd");

@@ -12,6 +12,7 @@
 #include "io/clock.hpp"
 #include "io/event.hpp"
 #include "io/host_address.hpp"
+#include "io/network_options.hpp"
 #include "io/stream_impl.hpp"
 #include "io/successor.hpp"
 #include "io/timer.hpp"
@@ -205,47 +206,6 @@ struct ConnectRequest {
   }
 };
 
-struct ResolveRequest {
-  uv_getaddrinfo_t request;
-  OneShot<Result<sockaddr_storage>> done;
-};
-
-Task<Result<sockaddr_storage>> resolve(Loop& loop, std::string host, std::uint16_t port, Deadline deadline) {
-  sockaddr_storage numeric{};
-  if (parse_address(host, port, numeric)) co_return numeric;
-  OneShot<Result<sockaddr_storage>> done(loop);
-  auto* resolve = new ResolveRequest{{}, done};
-  resolve->request.data = resolve;
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  std::string service = std::to_string(port);
-  int status = uv_getaddrinfo(
-      loop.raw(), &resolve->request,
-      [](uv_getaddrinfo_t* request, int result, addrinfo* list) {
-        std::unique_ptr<ResolveRequest> self(static_cast<ResolveRequest*>(request->data));
-        if (result == 0 && list) {
-          const addrinfo* chosen = &preferred_address(*list);
-          sockaddr_storage address{};
-          std::memcpy(&address, chosen->ai_addr, chosen->ai_addrlen);
-          self->done.set(address);
-        } else {
-          self->done.set(fail(Errc::communications_connection, "{}", uv_strerror(result)));
-        }
-        uv_freeaddrinfo(list);
-      },
-      host.c_str(), service.c_str(), &hints);
-  if (status != 0) {
-    delete resolve;
-    co_return fail(Errc::communications_connection, "{}: {}", host, uv_strerror(status));
-  }
-  auto waited = done.wait(deadline);
-  Result<Result<sockaddr_storage>> result = co_await waited;
-  if (!result) co_return fail(Errc::timed_out, "cannot resolve host {}: timed out", host);
-  if (!*result)
-    co_return fail(Errc::communications_connection, "cannot resolve host {}: {}", host, result->error().text);
-  co_return **result;
-}
-
 /// Waits for a connection begun by `start(request)`; the stream is closed on every failure.
 template <class Start>
 Task<Result<Stream>> finish_connect(Loop& loop, std::shared_ptr<Stream::Impl> impl, std::string where,
@@ -269,16 +229,27 @@ Task<Result<Stream>> finish_connect(Loop& loop, std::shared_ptr<Stream::Impl> im
 }  // namespace
 
 Task<Result<Stream>> connect_tcp(Loop& loop, std::string host, std::uint16_t port, Deadline deadline) {
-  auto resolving = resolve(loop, host, port, deadline);
-  Result<sockaddr_storage> address = co_await resolving;
-  if (!address) co_return fail(address.error());
-  auto impl = Stream::Impl::make(loop, false);
-  uv_tcp_t* tcp = &impl->handle.tcp;
-  auto start = [tcp, to = *address](uv_connect_t* request) {
-    return uv_tcp_connect(request, tcp, reinterpret_cast<const sockaddr*>(&to), &ConnectRequest::finished);
-  };
-  auto connecting = finish_connect(loop, std::move(impl), fmt::format("{}:{}", host, port), deadline, start);
-  co_return co_await connecting;
+  constexpr std::uint64_t kRetryMs = 500;
+  auto resolving = resolve_host(loop, host, deadline);
+  const Result<std::string> numeric = co_await resolving;
+  if (!numeric) co_return fail(numeric.error());
+  sockaddr_storage address{};
+  if (!parse_address(*numeric, port, address))
+    co_return fail(Errc::communications_connection, "{}: invalid address {}", host, *numeric);
+  for (std::uint32_t retries = 0;; ++retries) {
+    auto impl = Stream::Impl::make(loop, false);
+    auto start = [tcp = &impl->handle.tcp, address](uv_connect_t* request) {
+      return uv_tcp_connect(request, tcp, reinterpret_cast<const sockaddr*>(&address), &ConnectRequest::finished);
+    };
+    auto connecting = finish_connect(loop, std::move(impl), fmt::format("{}:{}", host, port), deadline, start);
+    Result<Stream> stream = co_await connecting;
+    if (stream || !stream.error().text.ends_with(uv_strerror(UV_EHOSTUNREACH)) ||
+        retries >= network_options().host_unreachable_retries || deadline.left_ms() <= kRetryMs)
+      co_return stream;
+    log(Level::verbose, "io.connect_retry", {{"error", stream.error().text}});
+    auto pause = sleep(loop, kRetryMs);
+    co_await pause;
+  }
 }
 
 Task<Result<Stream>> connect_unix(Loop& loop, std::string path, Deadline deadline) {

@@ -9,10 +9,12 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <coroutine>
 #include <cstring>
 
+#include "io/network_options.hpp"
 #include "io/stream_impl.hpp"
 #include "io/timer.hpp"
 
@@ -319,8 +321,11 @@ void Stream::abandon() {
 }
 void Stream::keep_alive() {
   if (!is_open() || impl_->handle.any.type != UV_TCP) return;
-  uv_tcp_keepalive(&impl_->handle.tcp, 1, 60);
-  int interval_s = 10, probes = 6;
+  constexpr std::uint32_t kSecondsMax = 32767, kProbesMax = 127;  // of Linux
+  const NetworkOptions options = network_options();
+  uv_tcp_keepalive(&impl_->handle.tcp, 1, std::clamp(options.keepalive_time_s, 1U, kSecondsMax));
+  const std::uint32_t interval_s = std::clamp(options.keepalive_interval_s, 1U, kSecondsMax);
+  const std::uint32_t probes = std::clamp(options.keepalive_probes, 1U, kProbesMax);
   (void)setsockopt(impl_->fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof interval_s);
   (void)setsockopt(impl_->fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
 }

@@ -1,8 +1,6 @@
 // io/users_host.cpp — see users_host.hpp.
 #include "io/users_host.hpp"
 
-#include <arpa/inet.h>
-
 #include <deque>
 #include <map>
 
@@ -21,8 +19,7 @@ thread_local std::map<std::uint32_t, std::deque<std::pair<std::string, Turn>>> l
 }  // namespace
 
 Task<Result<std::string>> look_up_users_host(Loop& loop, std::string host, std::uint32_t uid, Deadline deadline) {
-  in6_addr bytes{};
-  if (inet_pton(AF_INET, host.c_str(), &bytes) == 1 || inet_pton(AF_INET6, host.c_str(), &bytes) == 1) co_return host;
+  if (is_numeric_address(host)) co_return host;
   if (!lines.try_emplace(uid).second) {
     const Turn turn(loop);
     lines[uid].emplace_back(host, turn);

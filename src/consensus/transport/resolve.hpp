@@ -8,7 +8,7 @@ namespace flurm::cluster {
 
 /// True for what needs no looking up.
 bool is_numeric(const std::string& host);
-/// The first IPv4 address of `host`, else its first IPv6 one. Blocks: for worker threads. Errors: communications_connection.
+/// As io::resolve_host(). Blocks: for worker threads.
 Result<std::string> look_up(const std::string& host);
 
 }  // namespace flurm::cluster

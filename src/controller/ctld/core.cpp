@@ -6,9 +6,11 @@
 #include "base/debug_flags.hpp"
 #include "conf/lines.hpp"
 #include "daemon/authentication.hpp"
+#include "daemon/communication.hpp"
 #include "handlers/admin/web_pages.hpp"
 #include "handlers/request_table.hpp"
 #include "io/clock.hpp"
+#include "io/file_access.hpp"
 #include "io/random.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -85,8 +87,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
                              .slurmd_user_id = setup.node_user,
                              .plugindir = kPluginDir,
                              .mail_prog = "/bin/mail"};
-  daemon::configure_tokens(*authenticator_, controller_.config->authalttypes, controller_.config->authalt_params,
-                           controller_.config->state_save_location);
+  configure_lookups();
   read_cgroup_conf();
   leader_.configure();
 }
@@ -211,6 +212,9 @@ Error Core::with_advice(Error error) const {
 }
 
 io::Task<Result<void>> Core::start() {
+  auto reading_keys = reread_keys();
+  co_await reading_keys;
+  if (stopping_) co_return Result<void>{};
   const std::string& directory = flurm_conf_.ra_data_dir;
   auto waiting = membership_tracker_->wait_to_begin(replog::directory_owner(directory) && !replog::directory_is_joining(directory));
   if (const bool begins = co_await waiting; !begins) co_return Result<void>{};
@@ -227,6 +231,10 @@ io::Task<Result<void>> Core::start() {
   flurm::set_debug_flags(controller_.config->debug_flags);  // not earlier: the replay of the log is no news
 
   auto listening = rpc::Server::listen(loop_, *authenticator_, server_options(), [this](rpc::Request request) {
+    const std::uint32_t uid = request.identity.uid;
+    const bool is_daemon = controller_.is_slurm_user(uid) || uid == controller_.build_facts.slurmd_user_id;
+    if (controller_.config->slurmctld_params.rl_enable && !is_daemon)
+      return answer_within_rate_limit(Call(std::move(request)));
     return router_.answer(Call(std::move(request)));
   });
   if (!listening) co_return std::unexpected(listening.error());
@@ -454,6 +462,7 @@ void Core::follow_migration() {
   if (std::exchange(work_, work) != Work::none) leader_.stop();
   failure_log_.enable(work != Work::none);
   if (work != Work::none) leader_.start();
+  reservation_groups_.enable(work == Work::all);
   primary_programs_.set(work == Work::all, *controller_.config);
 }
 
@@ -518,6 +527,60 @@ rpc::ServerOptions Core::server_options() {
   return options;
 }
 
+/// Clients before 23.02 do not know the code for backing off. They are delayed instead, and their completions are never
+/// rejected, because they would not send them again.
+io::Task<Answer> Core::answer_within_rate_limit(Call call) {
+  using enum wire::MsgType;
+  const bool backs_off = call.version >= wire::v23_02;
+  const std::uint64_t delay_max_ms = backs_off ? 0 : controller_.config->msg_timeout * 1000ULL / 2;
+  const auto verdict =
+      rate_limiter_.take(controller_.config->slurmctld_params, call.uid, io::monotonic_ms(), delay_max_ms);
+  if (verdict.is_table_full) log(Level::warn, "rpc.rate_limit_table_full", {{"uid", call.uid}});
+  if (verdict.should_log)
+    log(Level::info, "rpc.rate_limited",
+        {{"uid", call.uid}, {"type", wire::msg_type_name(call.type)}, {"peer", call.peer}});
+  const bool is_completion = call.type == REQUEST_COMPLETE_JOB_ALLOCATION || call.type == REQUEST_STEP_COMPLETE;
+  if (!verdict.delay_ms && (backs_off || !is_completion))
+    co_return rc_answer(call, backs_off ? Errc::rate_limited : Errc::eagain);
+  if (verdict.delay_ms.value_or(0) != 0) {
+    auto pause = io::sleep(loop_, *verdict.delay_ms);
+    co_await pause;
+  }
+  auto answering = router_.answer(std::move(call));
+  co_return co_await answering;
+}
+
+void Core::configure_lookups() {
+  const conf::Config& config = *controller_.config;
+  users_.configure(config.group_time, daemon::lookup_timeout_ms(config.msg_timeout));
+  hosts_.configure(config.comm_params.getnameinfo_cache_timeout, daemon::lookup_timeout_ms(config.msg_timeout));
+}
+
+io::Task<> Core::reread_keys() {
+  const io::Event done(loop_);
+  io::spawn(read_keys(done));
+  auto waiting = done.wait(io::Deadline::in_ms(daemon::lookup_timeout_ms(controller_.config->msg_timeout)));
+  if (const auto read = co_await waiting; !read)
+    log(Level::error, "auth.keys_stay",
+        {{"error", "timed out reading the keys; they take effect when their file system responds"}});
+}
+
+io::Task<> Core::read_keys(io::Event done) {
+  // A read that was delayed must not have the last word over a later configuration.
+  for (std::shared_ptr<const conf::Config> config; config != controller_.config;) {
+    config = controller_.config;
+    std::string file = config->authalttypes.empty() ? "slurm.key" : "the JWT keys";
+    if (!config->authalttypes.empty()) conf::has_option(config->authalt_params, "jwt_key", &file);
+    auto reading = io::access_file(loop_, file, [&] {
+      daemon::reread_keys(*authenticator_);
+      daemon::configure_tokens(*authenticator_, config->authalttypes, config->authalt_params,
+                               config->state_save_location);
+    });
+    co_await reading;
+  }
+  done.set({});
+}
+
 void Core::read_cgroup_conf() {
   const auto text = controller_.files.find("cgroup.conf");
   cgroup_conf_.reset();
@@ -552,8 +615,9 @@ io::Task<> Core::configure_again() {
 }
 
 io::Task<Result<void>> Core::reread(bool checks_books) {
-  auto work = io::on_worker(loop_, [file = controller_.config_file] { return load_config(file); });
-  Result<LoadedConfig> loaded = co_await work;
+  Result<LoadedConfig> loaded;
+  auto loading = io::access_file(loop_, "slurm.conf", [&] { loaded = load_config(controller_.config_file); });
+  co_await loading;
   if (!loaded) co_return std::unexpected(loaded.error());
   log_diagnostics(loaded->diagnostics);
   if (!loaded->config)
@@ -565,12 +629,10 @@ io::Task<Result<void>> Core::reread(bool checks_books) {
   controller_.files = std::move(loaded->files);
   read_cgroup_conf();
   leader_.configure();
-  users_.configure(controller_.config->group_time, controller_.config->msg_timeout * 250U);
-  hosts_.configure(controller_.config->comm_params.getnameinfo_cache_timeout, controller_.config->msg_timeout * 250U);
+  configure_lookups();
   flurm::set_debug_flags(controller_.config->debug_flags);
-  daemon::reread_keys(*authenticator_);
-  daemon::configure_tokens(*authenticator_, controller_.config->authalttypes, controller_.config->authalt_params,
-                           controller_.config->state_save_location);
+  auto reading_keys = reread_keys();
+  co_await reading_keys;
   controller_.sackd_hosts.tell(client_, controller_.config_files(false), controller_.slurm_user);
   if (on_reread_) on_reread_(*controller_.config);
   co_return Result<void>{};

@@ -16,6 +16,8 @@
 #include "ctld/config_files.hpp"
 #include "ctld/daemon_triggers.hpp"
 #include "ctld/primary_programs.hpp"
+#include "ctld/rate_limiter.hpp"
+#include "ctld/reservation_groups.hpp"
 #include "daemon/sack_server.hpp"
 #include "handlers/context/controller.hpp"
 #include "http_api/facts.hpp"
@@ -133,6 +135,11 @@ class Core final : private ControllerProcess {
   void move_ports();
   void end(Result<void> result);
   rpc::ServerOptions server_options();
+  io::Task<Answer> answer_within_rate_limit(Call call);
+  void configure_lookups();
+  /// Waits briefly. If a key's file system hangs, the previous keys stay until it responds.
+  io::Task<> reread_keys();
+  io::Task<> read_keys(io::Event done);
   void read_cgroup_conf();
   io::Task<Result<void>> propose_configuration(bool at_start);
   /// `checks_books`: where the files are about to become the cluster's, not where they are that already.
@@ -164,6 +171,8 @@ class Core final : private ControllerProcess {
   std::string port_trouble_;
   std::uint64_t ports_revision_ = 0;  // of state::Migration
   PrimaryPrograms primary_programs_{loop_};
+  ReservationGroups reservation_groups_{controller_};
+  RateLimiter rate_limiter_;
   bool leads_ = false;                // and its configuration is in the state
   enum class Work : std::uint8_t { none, beside_slurm, all } work_ = Work::none;  // of leader_
   std::optional<conf::CgroupConf> cgroup_conf_;

@@ -5,6 +5,7 @@
 #include <utility>
 #include "base/log.hpp"
 #include "leader/accounting_link.hpp"
+#include "translate/configure.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -12,7 +13,7 @@ namespace {
 using model::TriggerTarget;
 namespace trigger_event = model::trigger_event;
 
-constexpr std::uint64_t kSampleMs = 1000, kDisconnectedS = 5, kStalledS = 15;
+constexpr std::uint64_t kSampleMs = 1000, kDisconnectedS = 5, kStalledS = 15, kSlowestBatchS = 120;
 
 io::Task<> commit_event(Replica& replica, model::TriggerEvent event) {
   auto proposal = replica.propose(state::NoteEvent{event});
@@ -36,7 +37,24 @@ DaemonTriggers::DaemonTriggers(Controller& controller, const cluster::Link& link
 void DaemonTriggers::sample() {
   if (controller_.replica.migration().frozen()) return;
   sample_controllers();
-  if (log_.leader() == link_.self() && controller_.leader.accounting().configured()) sample_accounting();
+  if (log_.leader() != link_.self() || !controller_.leader.accounting().configured()) return backlog_.clear();
+  sample_accounting();
+  check_backlog();
+}
+
+/// A full queue alone is no reason to exit: after a restart, it needs time to drain.
+void DaemonTriggers::check_backlog() {
+  if (queue_is_full_)
+    backlog_.set({"the queue of accounting records has reached MaxDBDMsgs"});
+  else if (stalled_s_ >= kStalledS && disconnected_s_ == 0)
+    backlog_.set({"the accounting database is not accepting records"});
+  else
+    backlog_.clear();
+  if (queue_is_full_ && (disconnected_s_ >= kStalledS || stalled_s_ >= kSlowestBatchS) &&
+      controller_.config->slurmctld_params.exits_at_max_dbd_msgs())
+    controller_.give_up({Errc::db_connection,
+                         "the queue of accounting records has reached MaxDBDMsgs, and max_dbd_msg_action=exit is set: "
+                         "repair the accounting daemon or its database, then start the controller"});
 }
 
 void DaemonTriggers::sample_controllers() {
@@ -60,7 +78,7 @@ void DaemonTriggers::sample_controllers() {
 void DaemonTriggers::sample_accounting() {
   using namespace trigger_event;
   const auto state = controller_.replica.snapshot();
-  const bool is_full = state->settings.reports_max != 0 && state->reports.size() >= state->settings.reports_max;
+  const bool is_full = state->reports.size() >= max_dbd_msgs(*controller_.config);
   if (!std::exchange(queue_is_full_, is_full) && is_full) report(TriggerTarget::controller, primary_records_full);
   if (!controller_.leader.accounting().connected()) {
     if (++disconnected_s_ == kDisconnectedS) report(TriggerTarget::database_daemon, database_daemon_failed);

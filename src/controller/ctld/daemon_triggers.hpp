@@ -1,7 +1,8 @@
-// ctld/daemon_triggers.hpp — causes the events of strigger about controllers and accounting.
+// ctld/daemon_triggers.hpp — watches controllers and accounting, for strigger and max_dbd_msg_action.
 #pragma once
 #include <cstdint>
 #include <set>
+#include "base/health.hpp"
 #include "handlers/context/controller.hpp"
 #include "io/timer.hpp"
 #include "replicated_log/log.hpp"
@@ -20,6 +21,7 @@ class DaemonTriggers {
   void sample();
   void sample_controllers();
   void sample_accounting();
+  void check_backlog();
   void report(model::TriggerTarget target, std::uint32_t event);
 
   Controller& controller_;
@@ -31,6 +33,7 @@ class DaemonTriggers {
   std::uint64_t oldest_report_ = 0;                   // 0: none waits
   std::uint64_t disconnected_s_ = 0, stalled_s_ = 0;  // of the accounting daemon
   bool queue_is_full_ = false;
+  health::Condition backlog_;
   io::Timer timer_;
 };
 

@@ -38,7 +38,8 @@ io::Task<> PrimaryPrograms::run(std::string program) {
   exec::SpawnSpec spec;
   spec.program = program;
   spec.env = exec::environment_and({});
-  const Result<pid_t> pid = exec::spawn(spec);
+  auto starting = start_child(loop_, spec);
+  const Result<pid_t> pid = co_await starting;
   if (!pid) {
     log(Level::error, "ctld.primary_program_failed", {{"program", program}, {"error", pid.error().text}});
     co_return;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
 #include <iterator>
 #include <optional>
 
@@ -20,8 +21,11 @@
 #include "ctld/health_monitor.hpp"
 #include "ctld/migration.hpp"
 #include "ctld/orders.hpp"
+#include "ctld/probes.hpp"
 #include "daemon/authentication.hpp"
 #include "daemon/begin.hpp"
+#include "daemon/communication.hpp"
+#include "daemon/file_system_probe.hpp"
 #include "daemon/notify.hpp"
 #include "daemon/port.hpp"
 #include "daemon/signals.hpp"
@@ -30,7 +34,6 @@
 #include "http/server.hpp"
 #include "http_api/api.hpp"
 #include "io/clock.hpp"
-#include "io/host_address.hpp"
 #include "io/successor.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -101,6 +104,16 @@ void take_log_settings(daemon::Needs& needs, const conf::Config& config, bool be
   needs.logs_schedule = config.sched_log_level > 0;
 }
 
+/// Mirrors whether StateSaveLocation has a migration's directory, for a start while that file system hangs.
+std::string migration_marker(const std::string& data_dir) { return data_dir + "/migrated"; }
+
+void note_migration(const std::string& data_dir, bool migrates) {
+  if (migrates)
+    std::ofstream(migration_marker(data_dir)).close();
+  else
+    unlink(migration_marker(data_dir).c_str());
+}
+
 /// The process around the controller: signals, files, the port for administrators.
 class Service {
  public:
@@ -116,6 +129,7 @@ class Service {
         core_(loop_, std::move(setup), [this](Result<void> result) { end(std::move(result)); }),
         control_(loop_, core_.authenticator(), core_.controller().slurm_user) {
     core_.on_reread([this](const conf::Config& config) {
+      daemon::configure_communication(config);
       needs_.level = daemon::level_of(config.slurmctld_debug, options_.manner.verbose);
       if (!config.slurmctld_logfile.empty() && !core_.began_migrating()) needs_.log_file = config.slurmctld_logfile;
       take_log_settings(needs_, config, core_.began_migrating());
@@ -197,6 +211,7 @@ class Service {
     crash_recovery_.emplace(core_, control_, data_dir_);
     health_monitor_.emplace(core_);
     listen_for_http();
+    start_probes(core_.controller());
     signals_.emplace(loop_, daemon::Signals::Actions{.end = [this] { stop(); }, .reread = [this] { io::spawn(reconfigure()); }});
     lose_patience_.start(kInheritedMs);
     alone_.start(kAloneMs, kAloneMs);
@@ -204,6 +219,7 @@ class Service {
     Result<void> started = co_await starting;
     alone_.stop();
     io::close_inherited();
+    if (started) note_migration(data_dir_, core_.began_migrating());
     if (started && core_.port() != 0) tell_ready();
     if (rereads_later_) io::spawn(reconfigure());
     co_return started;
@@ -388,7 +404,20 @@ struct Plan {
   Membership membership;
   auth::User slurm_user, node_user;
   bool migrates = false;
+  bool skips_state_save_location = false;  ///< it hangs, and this controller can start without it
 };
+
+/// A controller without a log has to wait: StateSaveLocation may hold that log, or Slurm's jobs.
+bool skips_state_save_location(const ServiceOptions& options, const Plan& plan) {
+  const std::string& path = plan.loaded.config->state_save_location;
+  if (daemon::file_system_responds(path)) return false;
+  const std::string& data_dir = plan.flurm_conf.ra_data_dir;
+  const bool skips = !options.shadow && !options.checks_migration && daemon::file_system_responds(data_dir) &&
+                     replog::directory_owner(data_dir);
+  log(Level::warn, "ctld.state_save_location_hangs",
+      {{"path", path}, {"effect", skips ? "starting without it" : "the start is delayed until it responds"}});
+  return skips;
+}
 
 Result<Plan> read_configuration(const ServiceOptions& options) {
   Plan plan;
@@ -400,12 +429,15 @@ Result<Plan> read_configuration(const ServiceOptions& options) {
     return std::unexpected(topologies.error());
   FLURM_TRY(plan.flurm_conf, load_flurm_conf(options.config_file, plan.loaded, options.restore_file.empty()));
   FLURM_TRY(plan.membership, membership(config, plan.flurm_conf, host_name()));
-  io::prefer_ipv6(config.comm_params.disable_ipv4);
+  daemon::configure_communication(config);
   if (config.comm_params.no_ctld_in_addr_any && plan.membership.rpc_host.empty()) {
     FLURM_TRY(plan.membership.rpc_host, daemon::host_address());
   }
-  plan.migrates = options.shadow || options.checks_migration ||
-                  access(migrate::StateFolder(config.state_save_location).own_folder().c_str(), F_OK) == 0;
+  plan.skips_state_save_location = skips_state_save_location(options, plan);
+  const std::string marker = plan.skips_state_save_location
+                                 ? migration_marker(plan.flurm_conf.ra_data_dir)
+                                 : migrate::StateFolder(config.state_save_location).own_folder();
+  plan.migrates = options.shadow || options.checks_migration || access(marker.c_str(), F_OK) == 0;
   if (const std::uint16_t pinned = plan.flurm_conf.state_format; plan.migrates && pinned != 0 && pinned < state::kMigrates)
     return fail(Errc::einval, "StateFormat={} in flurm.conf; a migration needs {} or later", pinned, state::kMigrates);
   return plan;
@@ -456,7 +488,9 @@ daemon::Needs needs_of(const ServiceOptions& options, const Plan& plan) {
     needs.ports = {{plan.membership.rpc_host, plan.flurm_conf.shadow_port}};
     needs.pid_file = beside(plan.flurm_conf.ra_data_dir, "flurmctld.pid");
     if (!needs.log_file.empty()) needs.log_file = beside(needs.log_file, "flurmctld.log");
-    needs.folders.push_back({migrate::StateFolder(config.state_save_location).own_folder(), "StateSaveLocation", 0700});
+    if (!plan.skips_state_save_location)
+      needs.folders.push_back(
+          {migrate::StateFolder(config.state_save_location).own_folder(), "StateSaveLocation", 0700});
   }
   return needs;
 }

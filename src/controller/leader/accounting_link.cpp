@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/health.hpp"
 #include "base/log.hpp"
 #include "io/timer.hpp"
 #include "wire/msg/dbd_messages.hpp"
@@ -21,6 +22,7 @@ constexpr std::uint64_t kFirstPauseMs = 250, kLastPauseMs = 10'000;
 constexpr std::uint64_t kIdleLookMs = 1000;
 /// A database may take its time; beyond MessageTimeout, as Slurm waits.
 constexpr std::uint64_t kPatienceMs = 35'000;
+constexpr std::chrono::seconds kAccountingOverdue{5};
 
 std::vector<rpc::Address> hosts_of(const conf::Config& config) {
   if (config.accounting_storage_type != "accounting_storage/slurmdbd") return {};
@@ -88,6 +90,7 @@ io::Task<> AccountingLink::keep() {
   const std::uint64_t epoch = leadership_epoch_;
   std::uint64_t pause_ms = kFirstPauseMs;
   std::string told;  // the error that stands in the log: once is enough
+  health::Condition database;
   while (epoch == leadership_epoch_) {
     Result<void> opened = fail(Errc::communications_connection, "no accounting daemon is configured");
     const std::vector<rpc::Address> hosts = hosts_;
@@ -97,6 +100,9 @@ io::Task<> AccountingLink::keep() {
       if (epoch != leadership_epoch_) co_return;
       if (opened) break;
     }
+    database.clear();
+    if (!opened && opened.error().code == Errc::db_connection)
+      database.set({"the accounting daemon cannot reach its database"});
     if (opened) {
       log(Level::info, "accounting.connected",
           {{"to", at_.text()}, {"protocol", wire::release_name(client_->version())}});
@@ -225,6 +231,8 @@ io::Task<Result<void>> AccountingLink::greet() {
 
 io::Task<Result<rpc::Response>> AccountingLink::ask_packed(MsgType type, std::string body) {
   if (!client_) co_return fail(Errc::closed, "no connection to the accounting daemon");
+  health::Condition overdue;
+  overdue.set({"the accounting daemon or its database is not responding"}, kAccountingOverdue);
   auto asking = client_->call(type, std::move(body), timeout_ms_);
   Result<rpc::Response> answer = co_await asking;
   co_return answer;

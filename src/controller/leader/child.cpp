@@ -7,9 +7,17 @@
 #include <csignal>
 
 #include "io/clock.hpp"
+#include "io/file_access.hpp"
 #include "io/reap.hpp"
 
 namespace flurm::ctld {
+
+io::Task<Result<pid_t>> start_child(io::Loop& loop, exec::SpawnSpec spec) {
+  Result<pid_t> pid = 0;
+  auto starting = io::access_file(loop, spec.program, [&] { pid = exec::spawn(spec); });
+  co_await starting;
+  co_return pid;
+}
 
 io::Task<Result<int>> child_ended(Pauses& pauses, pid_t pid, std::uint64_t patience_ms, std::function<bool()> wanted) {
   constexpr std::uint64_t kFirstRestMs = 5, kLongestRestMs = 100;

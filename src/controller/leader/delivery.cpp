@@ -1,7 +1,7 @@
 // leader/delivery.cpp — see delivery.hpp.
 #include "leader/delivery.hpp"
 
-#include <netdb.h>
+#include <arpa/inet.h>
 
 #include "base/log.hpp"
 #include "io/host_address.hpp"
@@ -111,18 +111,12 @@ io::Task<> Delivery::tell_client(rpc::Address client, wire::MsgType type, std::s
 }
 
 wire::Addr resolved(const rpc::Address& at) {
-  addrinfo wish{};
-  wish.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (getaddrinfo(at.host.c_str(), nullptr, &wish, &found) != 0) return {};
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, freeaddrinfo);
-  const addrinfo& chosen = io::preferred_address(*found);
-  if (chosen.ai_family == AF_INET) {
-    const auto& address = reinterpret_cast<const sockaddr_in*>(chosen.ai_addr)->sin_addr;
-    return wire::make_addr(std::string(reinterpret_cast<const char*>(&address), sizeof address), at.port);
-  }
-  const auto& address = reinterpret_cast<const sockaddr_in6*>(chosen.ai_addr)->sin6_addr;
-  return wire::make_addr(std::string(reinterpret_cast<const char*>(&address), sizeof address), at.port);
+  const Result<std::string> numeric = io::resolve_host(at.host);
+  if (!numeric) return {};
+  const bool is_ipv6 = numeric->contains(':');
+  std::string bytes(is_ipv6 ? sizeof(in6_addr) : sizeof(in_addr), '\0');
+  inet_pton(is_ipv6 ? AF_INET6 : AF_INET, numeric->substr(0, numeric->find('%')).c_str(), bytes.data());
+  return wire::make_addr(bytes, at.port);
 }
 
 }  // namespace flurm::ctld

@@ -86,6 +86,7 @@ auto signing(Make* make, ControllerContext& context, const std::shared_ptr<const
   return [make, state, job, version, made_at, &users = context.users, &authenticator = context.authenticator,
           oom_default = (context.config->task_plugin_param & kOomKillStep) != 0,
           options = conf::LaunchOptions(context.config->launch_params)]() -> Result<io::SharedBytes> {
+    FLURM_TRY_VOID(look_up_for_launch(users, *job, options));
     const UserRecord user = user_record(users, *job, options);
     auto order = make(*state, *job, user, made_at, version);
     if constexpr (std::is_same_v<decltype(order), wire::BatchJobLaunch>) {

@@ -8,6 +8,7 @@
 
 #include "auth/users.hpp"
 #include "base/debug_flags.hpp"
+#include "base/health.hpp"
 #include "base/hostlist.hpp"
 #include "base/sharing_words.hpp"
 #include "base/sluid.hpp"
@@ -157,7 +158,8 @@ std::vector<std::string> words_of(std::string_view text) {
 
 io::Task<Result<int>> Effects::run_program(exec::SpawnSpec spec, std::int64_t patience_ms) {
   const std::uint64_t epoch = leadership_epoch_;
-  const Result<pid_t> started = exec::spawn(spec);
+  auto starting = start_child(context_.loop, spec);
+  const Result<pid_t> started = co_await starting;
   if (!started) co_return std::unexpected(started.error());
   FLURM_TRACE("script.started", {"program", spec.program}, {"pid", *started});
   auto waiting = program_ended(*started, patience_ms, epoch);
@@ -249,6 +251,7 @@ io::Task<Result<std::size_t>> Effects::log_first_completions() {
     auto work = io::on_slow_worker(context_.loop, [&users = context_.users, config, state, jobs] {
       std::string lines;
       for (const auto& job : jobs) lines += completion_line(*state, *job, group_name_of(users, *job));
+      const health::BlockingCall call({"the file system of JobCompLoc is not responding"});
       return append_completions(config->job_comp_loc, lines);
     });
     const Result<void> written = co_await work;
@@ -292,6 +295,7 @@ io::Task<Result<std::size_t>> Effects::log_first_completions() {
 io::Task<> Effects::log_completions() {
   const std::uint64_t epoch = leadership_epoch_;
   std::string trouble;  // told once
+  health::Condition failure;
   while (epoch == leadership_epoch_) {
     auto logging = log_first_completions();
     const Result<std::size_t> logged = co_await logging;
@@ -304,6 +308,7 @@ io::Task<> Effects::log_completions() {
     if (logged && !trouble.empty())
       log(Level::info, "jobcomp.works_again", {{"waiting", completions_.size() - *logged}});
     trouble = now;
+    logged ? failure.clear() : failure.set({"job completion records cannot be delivered to JobCompLoc"});
     if (logged) FLURM_TRACE("jobcomp.written", {"records", *logged}, {"to", completion_receiver(*context_.config)});
     std::size_t over = logged.value_or(0);
     if (const std::size_t waiting = completions_.size() - over; waiting > kCompletionsWaitingMax) {
@@ -341,7 +346,8 @@ io::Task<> Effects::run_trigger(Effect effect) {
   Result<pid_t> pid = fail(Errc::error);
   if (geteuid() != 0 || trigger.user_id == 0) {
     for (char** entry = environ; entry && *entry; ++entry) spec.env.emplace_back(*entry);
-    pid = exec::spawn(spec);
+    auto starting = start_child(context_.loop, spec);
+    pid = co_await starting;
   } else {
     // The daemon's environment may hold secrets; a user's program gets what it needs to run Slurm's commands.
     for (const char* name : {"PATH", "SLURM_CONF", "LANG", "TZ"})

@@ -13,10 +13,21 @@ UserRecord user_record(auth::Users& users, const model::Job& job, conf::LaunchOp
   record = {.name = user->name, .gecos = user->gecos, .home = user->home, .shell = user->shell, .gids = {}};
   if (options.disable_send_gids) return record;  // nodes look them up
   if (const auto gids = users.groups_of(*user)) record.gids.assign(gids->begin(), gids->end());
-  if (options.enable_nss_slurm)
-    for (const std::uint32_t gid : record.gids)
-      record.group_names.push_back(users.group_name(gid).value_or(std::to_string(gid)));
+  if (!options.enable_nss_slurm) return record;
+  const auto names = users.group_names(record.gids);
+  for (std::size_t i = 0; i < names.size(); ++i)
+    record.group_names.push_back(names[i].value_or(std::to_string(record.gids[i])));
   return record;
+}
+
+Result<void> look_up_for_launch(auth::Users& users, const model::Job& job, conf::LaunchOptions options) {
+  const auto unless_timed_out = [](const auto& result) -> Result<void> {
+    if (!result && result.error().code == Errc::timed_out) return fail(result.error());
+    return {};
+  };
+  const auto user = users.by_uid(job.request->user_id);
+  if (!user || options.disable_send_gids) return unless_timed_out(user);
+  return unless_timed_out(users.groups_of(*user));
 }
 
 TimeS credential_time(const state::ClusterState& state, unsigned refusals) {

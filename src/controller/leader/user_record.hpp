@@ -13,4 +13,7 @@ UserRecord user_record(auth::Users& users, const model::Job& job, conf::LaunchOp
 /// a node recognizes a late launch. The clock only keeps the credential from expiring.
 TimeS credential_time(const state::ClusterState& state, unsigned refusals = 0);
 
+/// For a launch that can be retried, since the node may depend on the controller's record. Blocks. Errors: timed_out.
+Result<void> look_up_for_launch(auth::Users& users, const model::Job& job, conf::LaunchOptions options);
+
 }  // namespace flurm::ctld

@@ -152,7 +152,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
                  !(c.accounting_storage_enforce & model::enforce_flag::no_jobs);
   s.store_script = c.store_job_script;
   s.store_environment = c.store_job_env;
-  s.reports_max = max_dbd_msgs(c);
+  s.reports_max = c.slurmctld_params.exits_at_max_dbd_msgs() ? 0 : max_dbd_msgs(c);  // 0: nothing is discarded
   s.logs_completions = c.job_comp_type == "jobcomp/filetxt" || c.job_comp_type == "jobcomp/script" ||
                        c.job_comp_type == "jobcomp/elasticsearch" || c.job_comp_type == "jobcomp/kafka";
   s.logs_starts = c.job_comp_type == "jobcomp/kafka" && c.job_comp_params.enable_job_start;

@@ -5,8 +5,8 @@
 
 #include "base/log.hpp"
 #include "daemon/begin.hpp"
+#include "daemon/communication.hpp"
 #include "exec/slurm_socket.hpp"
-#include "io/host_address.hpp"
 #include "noded/jobs/pmix_forwarder.hpp"
 #include "noded/reporting/controller_client.hpp"
 #include "noded/reporting/reporter.hpp"
@@ -125,7 +125,7 @@ class Deputy {
 Result<void> run_deputy(const ServiceOptions& options, std::uint16_t version) {
   log_open("flurmnd", options.manner.log_file, Level::info);
   FLURM_TRY(LoadedNode loaded, load_for_deputy(options.conf_file, options.node_name));
-  io::prefer_ipv6(loaded.setup.config.comm_params.disable_ipv4);
+  daemon::configure_communication(loaded.setup.config);
   log_set_level(daemon::level_of(loaded.setup.config.slurmd_debug, 0));
   // Left alone at the end: coroutines under way refer to it.
   static auto* const deputy = new Deputy(std::move(loaded), version);

@@ -18,13 +18,14 @@
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "daemon/begin.hpp"
+#include "daemon/communication.hpp"
 #include "daemon/notify.hpp"
 #include "daemon/port.hpp"
+#include "daemon/reloader.hpp"
 #include "daemon/sack_server.hpp"
 #include "daemon/signals.hpp"
 #include "exec/program.hpp"
 #include "io/clock.hpp"
-#include "io/host_address.hpp"
 #include "io/successor.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -79,6 +80,7 @@ class Service {
         forwarder_(client_, [this](const std::string& name) { return address_of(name); }),
         service_(node_, "flurm-" FLURM_VERSION, actions()) {
     node_.spares = &spares_;
+    configure_lookups();
     signer_ = node_.setup.slurm_user_id;
   }
 
@@ -149,14 +151,24 @@ class Service {
 
   void reconfigure() {
     daemon::notify_reloading();
-    reread();
+    reloader_.reload();
     tell_ready();
   }
 
-  void reread() {
+  /// On the reloader's thread. This object is never destroyed.
+  std::function<void()> read_files() {
     std::vector<conf::Diagnostic> problems;
-    auto loaded = load_node(options_, problems);
+    auto loaded = std::make_shared<Result<LoadedNode>>(load_node(options_, problems));
     log_problems(problems);
+    if (*loaded) daemon::reread_keys(*authenticator_);
+    return [this, loaded] { apply(std::move(*loaded)); };
+  }
+
+  void configure_lookups() {
+    node_.users.configure(node_.setup.config.group_time, daemon::lookup_timeout_ms(node_.setup.config.msg_timeout));
+  }
+
+  void apply(Result<LoadedNode> loaded) {
     if (!loaded) {
       log(Level::error, "noded.reconfigure_failed", {{"error", loaded.error().text}});
       return;
@@ -166,8 +178,8 @@ class Service {
     node_.setup = std::move(loaded->setup);
     signer_ = node_.setup.slurm_user_id;
     controller_.reset(node_.setup.config, node_.setup.slurm_user_id);
-    node_.users.configure(node_.setup.config.group_time, node_.setup.config.msg_timeout * 250U);
-    daemon::reread_keys(*authenticator_);
+    configure_lookups();
+    daemon::configure_communication(node_.setup.config);
     node_.measure_energy();
     needs_.level = daemon::level_of(node_.setup.config.slurmd_debug, manner_.verbose);
     needs_.log_file = node_.setup.settings.log_file;
@@ -241,6 +253,7 @@ class Service {
   std::unique_ptr<rpc::Server> server_;
   std::unique_ptr<daemon::SackServer> sack_server_;  // users' programs get their credentials there
   SpankHost spank_;
+  daemon::Reloader reloader_{loop_, [this] { return read_files(); }};
   io::Timer memory_timer_{loop_, [this] { node_.limit_own_memory(); }};
   std::optional<io::Successor> successor_;
   bool stopping_ = false, trying_ = false;
@@ -345,7 +358,7 @@ Result<void> run_service(const ServiceOptions& options) {
   if (access(node.supervisor_program.c_str(), X_OK) != 0) {
     return fail(Errc::io, "{}: {}", node.supervisor_program, std::strerror(errno));
   }
-  io::prefer_ipv6(setup.config.comm_params.disable_ipv4);
+  daemon::configure_communication(setup.config);
   FLURM_TRY(const std::string host, setup.config.comm_params.no_in_addr_any ? daemon::host_address() : "");
   daemon::Needs needs{.program = "flurmnd",
                       .user = auth::this_user(),

@@ -5,6 +5,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include "auth/null_hash.hpp"
 #include "auth/sha3.hpp"
 #include "auth/web_tokens.hpp"
 #include "base/debug_flags.hpp"
@@ -71,6 +72,8 @@ Result<void> authenticate(Message& message, const auth::Authenticator& authentic
   bool acceptable = decoded.validity == auth::Validity::good ||
                     (decoded.validity == auth::Validity::replayed && options.accept_replayed);
   if (!acceptable) return fail(Errc::protocol_authentication, "{}", auth::validity_text(decoded.validity));
+  if (decoded.payload.empty() && auth::blocks_null_hash())
+    return fail(Errc::protocol_authentication, "the credential has no hash of the message, and block_null_hash is set");
   if (!auth::sha3_matches(decoded.payload, message.type(), message.body()) &&
       !wire::body_hash_matches(decoded.payload, message.type(), message.body(), message.version())) {
     return fail(Errc::protocol_authentication, "the credential does not match the message");

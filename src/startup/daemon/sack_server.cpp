@@ -15,8 +15,10 @@ constexpr std::uint64_t kPatienceMs = 10'000, kAgainMs = 5'000;
 constexpr std::size_t kClientsMax = 1000;
 
 /// What the daemons of other machines are told of the user, who may be unknown there.
-std::optional<wire::Identity> identity_of(auth::Users& users, const io::PeerCredentials& peer) {
+/// Errors: timed_out. A partial identity would replace the complete one that those daemons have.
+Result<std::optional<wire::Identity>> identity_of(auth::Users& users, const io::PeerCredentials& peer) {
   const auto user = users.by_uid(peer.uid);
+  if (!user && user.error().code == Errc::timed_out) return fail(user.error());
   if (!user) return std::nullopt;
   wire::Identity id{.uid = peer.uid,
                     .gid = peer.gid,
@@ -26,11 +28,14 @@ std::optional<wire::Identity> identity_of(auth::Users& users, const io::PeerCred
                     .pw_shell = user->shell,
                     .gids = {},
                     .gr_names = {}};
-  for (const gid_t gid : users.groups_of(*user).value_or(std::vector<gid_t>{}))
-    if (auto name = users.group_name(gid)) {
-      id.gids.push_back(gid);
-      id.gr_names.push_back(std::move(*name));
-    }
+  FLURM_TRY(const std::vector<gid_t> gids, users.groups_of(*user));
+  const auto names = users.group_names(gids);
+  for (std::size_t i = 0; i < gids.size(); ++i) {
+    if (!names[i] && names[i].error().code == Errc::timed_out) return fail(names[i].error());
+    if (!names[i]) continue;
+    id.gids.push_back(gids[i]);
+    id.gr_names.push_back(*names[i]);
+  }
   return id;
 }
 
@@ -50,9 +55,9 @@ struct SackServer::State {
       return std::string(4, '\0');
     }
     const auto& create = std::get<auth::SackCreate>(request);
+    FLURM_TRY(auto identity, tokens.uses_client_ids() ? identity_of(users, peer) : std::nullopt);
     FLURM_TRY(const std::string token,
-              tokens.encode_for(peer.uid, peer.gid, create.payload, create.restrict_uid,
-                                tokens.uses_client_ids() ? identity_of(users, peer) : std::nullopt));
+              tokens.encode_for(peer.uid, peer.gid, create.payload, create.restrict_uid, std::move(identity)));
     return auth::pack_sack_token(token);
   }
 

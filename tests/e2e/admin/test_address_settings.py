@@ -1,5 +1,6 @@
 """Where daemons listen, and how they find each other. Runs in a network of its own."""
 
+import contextlib
 import ctypes
 import os
 import pathlib
@@ -11,13 +12,15 @@ import threading
 import unittest
 from unittest import mock
 
-from harness import namespaces
+from harness import frames, namespaces
 from harness.cluster import wait_for
-from harness.configured import Configured
+from harness.configured import Configured, WithAccounting
 from harness.federation import Member
 from harness.slurm_site import main
 
 CLONE_NEWUTS = 0x4000000
+PIDFD_GETFD = 438
+REQUEST_PING = 1008
 
 
 def setUpModule():
@@ -50,6 +53,57 @@ def serve_srv_records(server, records):
     answers = [struct.pack("!3HI4H", 0xc00c, 33, 1, 0, 17, priority, 0, port) + b"\x09localhost\0"
                for priority, port in records]
     server.sendto(query[:2] + struct.pack("!5H", 0x8180, 1, len(answers), 0, 0) + question + b"".join(answers), client)
+
+
+def keepalive_of(pid, port):
+    """Time, interval and probes of the process's connections with this port at either end."""
+    found, process = set(), os.pidfd_open(pid)
+    for fd in os.listdir(f"/proc/{pid}/fd"):
+        copy = ctypes.CDLL(None).syscall(PIDFD_GETFD, process, int(fd), 0)
+        if copy < 0:
+            continue
+        with contextlib.suppress(OSError), socket.fromfd(copy, socket.AF_INET6, socket.SOCK_STREAM) as connection:
+            if (port,) in (connection.getpeername()[1:2], connection.getsockname()[1:2]):
+                options = socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT
+                found.add(tuple(connection.getsockopt(socket.IPPROTO_TCP, each) for each in options))
+        os.close(copy)
+    os.close(process)
+    return found
+
+
+class Communication(unittest.TestCase):
+    def test_keepalive(self):
+        with WithAccounting("KeepAliveTime=31", "CommunicationParameters=keepaliveinterval=7,keepaliveprobes=3") as c:
+            c.stop("slurmdbd")
+            with open(c.dir + "/etc/slurmdbd.conf", "a") as file:
+                file.write("CommunicationParameters=keepalivetime=32,keepaliveinterval=8,keepaliveprobes=4\n")
+            c.start("slurmdbd")
+            for daemon, values in ("slurmctld", (31, 7, 3)), ("slurmdbd", (32, 8, 4)):
+                wait_for(lambda: keepalive_of(c.pid(daemon), c.dbd_port) == {values}, 30, f"{values} in {daemon}")
+
+    def test_host_unreach_retry_count(self):
+        subprocess.run(["ip", "route", "add", "unreachable", "192.0.2.7"], check=True)
+        with Configured("CommunicationParameters=host_unreach_retry_count=1000", "MessageTimeout=90",
+                        "SlurmctldDebug=verbose") as c:
+            c.run("scontrol", "update", "node=n1", "nodeaddr=192.0.2.7")
+            job = c.submit()
+            c.wait_log("slurmctld", "io.connect_retry")
+            subprocess.run(["ip", "address", "add", "192.0.2.7/32", "dev", "lo"], check=True)
+            c.wait_state(job, "COMPLETED")
+            self.assertNotIn("job.launch_retry", c.log("slurmctld"))
+
+    def test_block_null_hash(self):
+        def ping_without_hash():
+            credential = c.run("munge", "-n", "-S", frames.setting(c, "socket")).strip()
+            with frames.connect(c.port) as connection:
+                connection.sendall(frames.with_credential(REQUEST_PING, b"", credential))
+                return connection.recv(4096).endswith(bytes(4))
+
+        with Configured() as c:
+            self.assertTrue(ping_without_hash())
+            c.reconfigure("CommunicationParameters=block_null_hash")
+            self.assertFalse(ping_without_hash())
+            c.run("srun", "true")
 
 
 class Addresses(unittest.TestCase):

@@ -217,7 +217,8 @@ io::Task<Answer> assoc_mgr_info(Controller& c, Call call) {
   if (!request) co_return rc_answer(call, Errc::communications_receive);
   const auto state = c.replica.snapshot();
   auto numbers = io::on_worker(c.loop, [&users = c.users, books = state->books] {
-    for (const auto& [name, user] : books->users.rows()) (void)users.by_name(name);
+    for (const auto& [name, user] : books->users.rows())
+      if (const auto found = users.by_name(name); !found && found.error().code == Errc::timed_out) break;
     return true;
   });
   co_await numbers;

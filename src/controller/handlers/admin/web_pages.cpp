@@ -37,8 +37,13 @@ std::function<rpc::WebPage()> web_page(Controller& c, const std::string& path) {
   if (path == "/metrics/partitions") return from_state(partition_metrics);
   if (path == "/metrics/jobs-users-accts")
     return [&users = c.users, state = c.replica.snapshot()] {
+      bool timed_out = false;
       const auto name = [&](std::uint32_t uid) {
-        const auto user = users.by_uid(uid);
+        if (!timed_out) {
+          const auto found = users.by_uid(uid);
+          timed_out = !found && found.error().code == Errc::timed_out;
+        }
+        const auto user = users.cached_by_uid(uid);
         return user ? user->name : std::to_string(uid);
       };
       return rpc::WebPage{200, user_metrics(*state, name)};

@@ -18,12 +18,14 @@ namespace {
 /// The nodes chosen may be taken by the time the state is asked; then others are chosen.
 constexpr int kTries = 5;
 
-People people_of(auth::Users& users) {
-  return {.uid_of = [&users](const std::string& name) -> Result<std::uint32_t> {
-            FLURM_TRY(const auth::User user, users.by_name_or_number(name));
-            return user.uid;
+People people_of(auth::Users& users, bool& timed_out) {
+  return {.uid_of = [&](const std::string& name) -> Result<std::uint32_t> {
+            const Result<auth::User> user = users.by_name_or_number(name);
+            if (user) return user->uid;
+            timed_out |= user.error().code == Errc::timed_out;
+            return fail(user.error());
           },
-          .members_of = [&users](const std::string& groups) { return users.members_of(groups); }};
+          .members_of = [&](const std::string& groups) { return users.members_of(groups, &timed_out); }};
 }
 
 /// A user with his accounts, and with those that these belong to.
@@ -74,9 +76,11 @@ struct Draft {
 
 Draft draft(const state::ClusterState& state, const wire::UpdateReservation& asked, auth::Users& users, bool create) {
   Draft out;
-  const People people = people_of(users);
+  bool timed_out = false;
+  const People people = people_of(users, timed_out);
   out.reservation = create ? new_reservation(state, asked, people, io::now())
                            : changed_reservation(state, asked, people, io::now(), out.skips);
+  if (timed_out) out.reservation = fail(Errc::eagain);
   return out;
 }
 

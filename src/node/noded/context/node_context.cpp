@@ -14,12 +14,16 @@
 namespace flurm::noded {
 namespace {
 
+constexpr std::uint64_t kLookupPollMs = 250;
+
+Errc launch_code(const Error& error) { return error.code == Errc::timed_out ? error.code : Errc::node_uid_not_found; }
+
 Result<exec::Identity> look_up(auth::Users& users, std::uint32_t uid, std::uint32_t gid) {
   auto user = users.by_uid(uid);
-  if (!user) return fail(Errc::node_uid_not_found, "uid {}: {}", uid, user.error().text);
+  if (!user) return fail(launch_code(user.error()), "uid {}: {}", uid, user.error().text);
   user->gid = gid;
   auto groups = users.groups_of(*user);
-  if (!groups) return fail(Errc::node_uid_not_found, "groups of {}: {}", user->name, groups.error().text);
+  if (!groups) return fail(launch_code(groups.error()), "groups of {}: {}", user->name, groups.error().text);
   exec::Identity identity{.uid = uid, .gid = gid, .gids = {}, .name = user->name};
   identity.gids.assign(groups->begin(), groups->end());
   return identity;
@@ -118,8 +122,14 @@ io::Task<Result<exec::Identity>> NodeContext::identity_for(wire::Identity claime
     co_return exec::Identity{.uid = claimed.uid, .gid = claimed.gid, .gids = claimed.gids, .name = claimed.pw_name};
   }
   auth::Users* const from = &users;
-  auto looking = io::on_worker(loop, [from, uid = claimed.uid, gid = claimed.gid] { return look_up(*from, uid, gid); });
-  co_return co_await looking;
+  while (true) {  // a slow name service delays the job, but must not fail it
+    auto looking =
+        io::on_worker(loop, [from, uid = claimed.uid, gid = claimed.gid] { return look_up(*from, uid, gid); });
+    Result<exec::Identity> identity = co_await looking;
+    if (identity || identity.error().code != Errc::timed_out) co_return identity;
+    auto pause = io::sleep(loop, kLookupPollMs);
+    co_await pause;
+  }
 }
 
 }  // namespace flurm::noded

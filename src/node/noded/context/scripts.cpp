@@ -9,6 +9,7 @@
 
 #include <optional>
 
+#include "base/blocked.hpp"
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "conf/lines.hpp"
@@ -16,6 +17,7 @@
 #include "exec/spawn.hpp"
 #include "io/event.hpp"
 #include "io/timer.hpp"
+#include "io/worker.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -43,7 +45,6 @@ io::Task<bool> exited(io::OneShot<int> exit, std::uint64_t timeout_ms, int* stat
 
 /// A shell holds the process until it is confined, and exits with 1 if that fails.
 Result<exec::StartedScript> start_confined(const ScriptCall& call) {
-  if (!call.confine) return exec::start_script({.program = call.program, .argv = call.argv, .env = call.env.entries()});
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return fail(Errc::io, "pipe: {}", std::strerror(errno));
   const exec::Fd gate(ends[0]), opener(ends[1]);
@@ -59,11 +60,23 @@ Result<exec::StartedScript> start_confined(const ScriptCall& call) {
   return started;
 }
 
+/// A script's file system may hang, so the loop's thread does not touch it.
+io::Task<Result<exec::StartedScript>> start_off_loop(io::Loop& loop, const ScriptCall& call) {
+  if (call.confine) co_return start_confined(call);
+  auto starting = io::on_slow_worker(loop, [&call] {
+    const Blocked blocked;
+    return exec::start_script({.program = call.program, .argv = call.argv, .env = call.env.entries()});
+  });
+  Result<exec::StartedScript> started = co_await starting;
+  co_return started;
+}
+
 }  // namespace
 
 io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, ScriptCall call) {
   ScriptResult result;
-  auto started = start_confined(call);
+  auto starting = start_off_loop(loop, call);
+  auto started = co_await starting;
   if (!started) {
     log(Level::error, "noded.script_failed", {{"kind", call.kind}, {"error", started.error().text}});
     result.wait_status = 127 << 8;
@@ -110,8 +123,13 @@ io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, Scri
 
 io::Task<int> run_scripts(io::Loop& loop, io::ChildWatch& children, std::string pattern, ScriptCall call) {
   std::vector<std::string> programs;
-  for (std::string_view one : conf::split_list(pattern, "\n")) {
-    const std::vector<std::string> paths = exec::matching_paths(std::string(one));
+  const std::vector<std::string_view> patterns = conf::split_list(pattern, "\n");
+  for (std::string_view one : patterns) {
+    auto matching = io::on_slow_worker(loop, [one] {
+      const Blocked blocked;
+      return exec::matching_paths(std::string(one));
+    });
+    const std::vector<std::string> paths = co_await matching;
     programs.insert(programs.end(), paths.rbegin(), paths.rend());
   }
   for (const std::string& program : programs) {

@@ -15,6 +15,7 @@
 #include <set>
 #include <span>
 
+#include "base/lookup_cache.hpp"
 #include "fmt/format.h"
 #include "noded/resources/cpu_binding.hpp"
 
@@ -125,10 +126,15 @@ Result<Hardware> count_hardware(const std::string& synthetic) {
 }
 
 std::uint32_t disk_mib(const std::string& path) {
-  struct statvfs about {};
-  if (statvfs(path.c_str(), &about) != 0) return 0;
-  const std::uint64_t mib = static_cast<std::uint64_t>(about.f_blocks) * about.f_frsize / (1024 * 1024);
-  return static_cast<std::uint32_t>(std::min<std::uint64_t>(mib, 0xfffffffd));
+  // If the file system hangs, the last size is used.
+  static LookupCache<std::string, std::uint32_t> sizes(ExternalService("the file system of TmpFS"));
+  const auto measure = [path]() -> std::uint32_t {
+    struct statvfs about{};
+    if (statvfs(path.c_str(), &about) != 0) return 0;
+    const std::uint64_t mib = static_cast<std::uint64_t>(about.f_blocks) * about.f_frsize / (1024 * 1024);
+    return static_cast<std::uint32_t>(std::min<std::uint64_t>(mib, 0xfffffffd));
+  };
+  return sizes.get(path, measure).value_or(0);
 }
 
 std::uint32_t uptime_s() {

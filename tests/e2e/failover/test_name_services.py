@@ -1,0 +1,213 @@
+"""Groups change, and LDAP or DNS hang or fail. Runs with its own network, users and hosts."""
+
+import os
+import pathlib
+import socket
+import subprocess
+import unittest
+
+from harness import bystander, namespaces
+from harness.cluster import wait_for
+from harness.configured import Configured, WithAccounting
+from harness.outages import Directory, wait_health
+from harness.slurm_site import main
+
+USERS = {f"u{n}": 27000 + n for n in range(20)}  # more than any daemon has workers
+PARTITIONS = "PartitionName=open Nodes=ALL Default=YES\nPartitionName=closed Nodes=ALL "
+ALL_LOOKUPS = "getpwuid", "getgrouplist", "getgrgid", "getgrnam", "getnameinfo"
+DIRECTORY = Directory()
+
+
+def replace_file(name, text):
+    pathlib.Path("/etc/new").write_text(text)
+    os.chmod("/etc/new", 0o644)
+    os.replace("/etc/new", "/etc/" + name)
+
+
+def set_members(members):
+    others = pathlib.Path("/etc/group").read_text().partition("hpc-users:")[0]
+    replace_file("group", f"{others}hpc-users:x:28000:{members}\nsecond-name:x:28000:\n")
+
+
+def set_hosts(own_name="localhost"):
+    replace_file("hosts", f"127.0.0.1 {own_name} localhost {socket.gethostname()} host1 host2 host3\n")
+
+
+def setUpModule():
+    namespaces.private_network()
+    namespaces.private_directory("/etc")
+    with open("/etc/passwd", "a") as file:
+        file.writelines(f"{name}:x:{uid}:100::/tmp:/bin/sh\n" for name, uid in USERS.items())
+    replace_file("resolv.conf", "nameserver 127.0.0.1\n")
+    unittest.enterModuleContext(DIRECTORY)
+
+
+def submits(c, user, option):
+    return c.try_run("sbatch", "-H", option, "--wrap=true", user=user).returncode == 0
+
+
+def start_sbatch(c, user, *options):
+    return c.spawn("sbatch", "-H", *options, "--wrap=true", user=user, text=True, stdout=subprocess.PIPE,
+                   stderr=subprocess.STDOUT)
+
+
+class NameServiceTest(unittest.TestCase):
+    def setUp(self):
+        set_members("u0")
+        set_hosts()
+
+    def check_retries(self, client):
+        self.assertIn("name service is not responding", client.stdout.readline())
+
+    def check_accepted(self, client):
+        self.assertIn("Submitted batch job", client.communicate(timeout=90)[0])
+
+
+class Groups(NameServiceTest):
+    def reserved(self, *lines):
+        c = self.enterContext(Configured(*lines))
+        c.run(*"scontrol create res res=r groups=hpc-users nodes=n1 start=now duration=60".split())
+        self.wait_admitted(c, ["u0"])
+        return c
+
+    def wait_admitted(self, c, users, option="--reservation=r"):
+        wait_for(lambda: [each for each in ("u0", "u1") if submits(c, each, option)] == users, 30, f"only {users}")
+
+    def test_only_the_named_groups_are_looked_up_and_compared_by_gid(self):
+        with Configured(PARTITIONS + "AllowGroups=HPC-Users") as c, DIRECTORY.fault("hang", "getgrgid"):
+            for name in "HPC-Users", "second-name", "absent,28000":
+                c.run("scontrol", "update", "partition=closed", "allowgroups=" + name)
+                c.submit("-H", "-pclosed", user="u0")
+                self.assertIn("group not permitted", c.refused("sbatch", "-pclosed", "--wrap=true", user="u1"))
+                self.assertEqual(["closed" in c.run("sinfo", user=each) for each in ("u0", "u1")], [True, False])
+
+    def test_mcs_groups_are_compared_by_gid(self):
+        with Configured("MCSPlugin=mcs/group", "MCSParameters=enforced:second-name") as c:
+            self.assertEqual(c.job(c.submit("-H", user="u0"))["MCS_label"], "second-name")
+
+    def test_group_update_time(self):
+        c = self.reserved("GroupUpdateTime=1", PARTITIONS + "AllowGroups=hpc-users")
+        set_members("u1")
+        self.wait_admitted(c, ["u1"])
+        self.wait_admitted(c, ["u1"], "-pclosed")
+        with DIRECTORY.fault("fail", "getgrnam"):
+            c.wait_log("slurmctld", "reservation.groups_not_updated")
+            c.submit("-H", "-pclosed", "--reservation=r", user="u1")
+            wait_health(c, "the name service for users and groups is failing")
+        set_members("")
+        self.wait_admitted(c, [])
+
+    def test_reconfigure_and_restart_update_reservations(self):
+        c = self.reserved("GroupUpdateTime=0")
+        set_members("u1")
+        c.reconfigure()
+        self.wait_admitted(c, ["u1"])
+        c.stop("slurmctld")
+        set_members("u0")
+        c.start("slurmctld")
+        self.wait_admitted(c, ["u0"])
+
+    def test_group_update_force(self):
+        c = self.reserved("GroupUpdateTime=1", "GroupUpdateForce=0")
+        set_members("u1")
+        self.wait_admitted(c, ["u1"])
+        with DIRECTORY.fault("fail", "getgrnam"):
+            c.run("srun", "--reservation=r", "sleep", "3", user="u1")
+            self.assertNotIn("reservation.groups_not_updated", c.log("slurmctld"))
+
+
+class HungDirectory(NameServiceTest):
+    def test_affected_users_delay_nobody_else(self):
+        with WithAccounting() as c:
+            with DIRECTORY.fault("hang", *USERS.values()), DIRECTORY.fault("hang", *USERS.values(), program="flurmdbd"):
+                clients = [start_sbatch(c, user) for user in USERS]
+                queries = [c.spawn("sacct", user=user, stdout=subprocess.DEVNULL) for user in USERS]
+                for client in clients:
+                    self.check_retries(client)
+                bystander.is_served(c, "sinfo", "sacct")
+                self.assertEqual({each.wait(60) for each in queries}, {0})
+                wait_health(c, "the name service for users and groups is not responding")
+            for client in clients:
+                self.check_accepted(client)
+            self.assertCountEqual(c.run("squeue", "-ho%u", "-tPD").split(), [*USERS, bystander.USER])
+            wait_health(c, "^healthy")
+
+    def test_known_users_work_through_an_outage(self):
+        set_members(bystander.USER)
+        with Configured(PARTITIONS + "AllowGroups=hpc-users") as c:
+            bystander.is_served(c)
+            with DIRECTORY.fault("hang", *ALL_LOOKUPS):
+                c.reconfigure()  # everything expires
+                bystander.is_served(c, "sbatch -pclosed --wait --wrap=true")
+                c.stop("slurmctld")
+
+    def test_a_group_delays_only_its_partitions(self):
+        with Configured(PARTITIONS + "AllowGroups=hpc-users") as c:
+            with DIRECTORY.fault("hang", "hpc-users"):
+                client = start_sbatch(c, "u0", "-popen,closed")
+                self.check_retries(client)
+                bystander.is_served(c)
+                self.assertIn("temporarily unavailable", c.refused(
+                    *"scontrol create res groups=root,hpc-users nodes=n1 start=now duration=60".split()))
+            self.check_accepted(client)
+            self.assertCountEqual(c.run("squeue", "-ho%P", "-uu0").strip().split(","), ["open", "closed"])
+
+    def check_launches_wait(self, program, line):
+        users = list(USERS)[:5]
+        with Configured(line, "DefMemPerCPU=100", cpus=8) as c:
+            with DIRECTORY.fault("hang", *users, program=program):
+                jobs = [c.submit("-o%u", "--wrap=id -Gn", user=user) for user in users]
+                c.wait_state(jobs[-1], "RUNNING")
+                bystander.is_served(c, "srun sleep 3")  # longer than a lookup is waited for
+            for job in jobs:
+                self.assertEqual(c.wait_state(job, "COMPLETED", seconds=60)["Restarts"], "0")
+            self.assertIn("hpc-users", c.read("u0"))
+
+    def test_launches_wait_on_the_controller(self):
+        self.check_launches_wait("flurmctld", "")
+
+    def test_launches_wait_on_the_node(self):
+        self.check_launches_wait("flurmnd", "LaunchParameters=disable_send_gids")
+
+
+class Dns(NameServiceTest):
+    def test_hung_names_delay_only_their_nodes(self):
+        with Configured(nodes=3) as c:
+            c.run("scontrol", "update", "node=n[1-3]", "nodeaddr=host[1-3]")
+            with DIRECTORY.fault("hang", "host1", "host2"):
+                jobs = [c.submit("-w", node) for node in c.names]
+                c.wait_state(jobs.pop(), "COMPLETED")
+                wait_health(c, "the name service for hosts (DNS) is not responding")
+            for job in jobs:
+                c.wait_state(job, "COMPLETED", seconds=60)
+
+    def test_last_address_and_no_addr_cache(self):
+        with Configured() as c:
+            c.run("scontrol", "update", "node=n1", "nodeaddr=host1")
+            c.wait_state(c.submit(), "COMPLETED")
+            for kind in "fail", "hang":
+                with DIRECTORY.fault(kind, "host1"):
+                    c.exchange("n1", "flurmnd")  # so that the controller connects again
+                    c.wait_state(c.submit(), "COMPLETED")
+            c.reconfigure("CommunicationParameters=NoAddrCache")
+            c.run("scontrol", "update", "node=n1", "nodeaddr=host1")
+            with DIRECTORY.fault("fail", "host1"):
+                c.exchange("n1", "flurmnd")
+                job = c.submit()
+                c.wait_log("slurmctld", "cannot resolve host host1")
+            c.wait_state(job, "COMPLETED", seconds=60)
+
+    def test_reverse_lookups(self):
+        lines = PARTITIONS + "AllocNodes=localhost", "CommunicationParameters=getnameinfo_cache_timeout=0"
+        with Configured(*lines) as c:
+            with DIRECTORY.fault("hang", "getnameinfo"):
+                client = start_sbatch(c, "u0", "-pclosed")
+                self.check_retries(client)
+                bystander.is_served(c)
+            self.check_accepted(client)
+            set_hosts("renamed")
+            self.assertFalse(submits(c, "u0", "-pclosed"))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,46 @@
+"""SlurmctldParameters=rl_enable and its options."""
+
+import subprocess
+import unittest
+
+from harness.configured import Configured
+from harness.slurm_site import main
+
+USER, OTHER = "daemon", "bin"
+ONE_REQUEST = "scontrol", "-v", "show", "licenses"
+
+
+def limited(options, **more):
+    return Configured("SlurmctldParameters=rl_enable," + options, **more)
+
+
+def accepted(c, user, requests):
+    return sum(c.try_run(*ONE_REQUEST, user=user).returncode == 0 for _ in range(requests))
+
+
+class RateLimits(unittest.TestCase):
+    def test_clients_back_off(self):
+        with limited("rl_bucket_size=1,rl_refill_period=3600", release="24.11") as c:
+            c.submit("-H", user=USER)
+            client = c.spawn("sbatch", "-v", "-H", "--wrap=true", user=USER, text=True, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT)
+            self.assertTrue(any("RPC rate limited" in line for line in client.stdout))
+            c.submit("-H", user=OTHER)
+            c.reconfigure("SlurmctldParameters=rl_enable")
+            self.assertIn("Submitted batch job 3", client.communicate(timeout=60)[0])
+
+    def test_bucket_table_and_log(self):
+        with limited("rl_bucket_size=3,rl_refill_period=3600,rl_table_size=1,rl_log_freq=3600") as c:
+            self.assertEqual([accepted(c, user, 6) for user in ("root", "slurm", USER, OTHER)], [6, 6, 3, 6])
+            c.wait_log("slurmctld", "rpc.rate_limit_table_full")
+            self.assertEqual(c.log("slurmctld").count("rpc.rate_limited"), 1)
+
+    def test_old_clients_are_delayed(self):
+        with limited("rl_bucket_size=1,rl_refill_rate=1") as c:
+            self.assertEqual(c.run("srun", "echo", "ran", user=USER), "ran\n")
+            c.run("scontrol", stdin="show licenses\n" * 3, user=USER)
+            c.wait_log("slurmctld", "rpc.rate_limited")
+
+
+if __name__ == "__main__":
+    main()
