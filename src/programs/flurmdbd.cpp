@@ -8,6 +8,8 @@
 #include "daemon/begin.hpp"
 #include "daemon/notify.hpp"
 #include "daemon/options.hpp"
+#include "dbd/backup.hpp"
+#include "dbd/export/export.hpp"
 #include "dbd/import.hpp"
 #include "dbd/service.hpp"
 #include "fmt/format.h"
@@ -17,10 +19,15 @@ namespace {
 
 constexpr const char* kUsage =
     "Usage: flurmdbd [OPTIONS]\n"
-    "       flurmdbd import --from-slurmdbd FILE [-f FILE]\n";
-constexpr const char* kImport =
+    "       flurmdbd import --from-slurmdbd FILE [-f FILE]\n"
+    "       flurmdbd export --to-slurmdbd FILE [-f FILE] [--force]\n"
+    "       flurmdbd backup --to FILE [-f FILE]\n";
+constexpr const char* kCommands =
     "\nimport copies the database of slurmdbd into an empty flurmdbd database. --from-slurmdbd names the\n"
-    "slurmdbd.conf of the source. Stop both daemons first. To resume an interrupted import, run it again.\n";
+    "slurmdbd.conf of the source. Stop both daemons first. To resume an interrupted import, run it again.\n"
+    "\nexport sends a running slurmdbd what it lacks. --to-slurmdbd names its slurmdbd.conf. Stop flurmdbd and\n"
+    "the controllers first. --force also undoes changes that were made in slurmdbd.\n"
+    "\nbackup copies an SQLite database, also while flurmdbd is running.\n";
 
 std::string default_config() {
   const std::string path = flurm::daemon::slurm_conf_from_environment();
@@ -35,7 +42,7 @@ flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, boo
                                   .version = fmt::format("slurm {}", flurm::wire::slurm_version()),
                                   .build = std::string(flurm::version_with_commit()),
                                   .usage = kUsage,
-                                  .more = kImport,
+                                  .more = kCommands,
                                   .options = flurm::daemon::options_of(options.manner)};
   line.options.insert(
       line.options.end(),
@@ -54,34 +61,65 @@ flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, boo
   return line;
 }
 
-int import(int argc, char** argv) {
-  flurm::dbd::ImportOptions options{.from = {}, .config_file = default_config()};
-  for (int i = 2; i < argc; i += 2) {
+struct CommandOptions {
+  std::string file, config_file = default_config();
+  bool force = false;
+};
+
+flurm::Result<void> run_import(const CommandOptions& options) {
+  FLURM_TRY(const auto report, flurm::dbd::import_from_slurmdbd({options.file, options.config_file}));
+  for (const auto& [what, count] : report) fmt::print("{:<22} {}\n", what, count);
+  fmt::print(stderr, "Keep slurmdbd's database. Before you return to it, run 'flurmdbd export'.\n");
+  return {};
+}
+
+flurm::Result<void> run_export(const CommandOptions& options) {
+  FLURM_TRY(const auto report, flurm::dbd::export_to_slurmdbd({options.file, options.config_file, options.force}));
+  for (const auto& [what, count] : report.counts) fmt::print("{:<22} {}\n", what, count);
+  for (const std::string& each : report.failures) fmt::print(stderr, "flurmdbd: {}\n", each);
+  if (report.failures.empty()) return {};
+  return flurm::fail(flurm::Errc::error, "{} problem(s); everything else was exported", report.failures.size());
+}
+
+flurm::Result<void> run_backup(const CommandOptions& options) {
+  FLURM_TRY_VOID(flurm::dbd::back_up_database(options.config_file, options.file));
+  fmt::print("{}: accounting database, intact\n", options.file);
+  return {};
+}
+
+struct Subcommand {
+  std::string_view name, file_option;
+  flurm::Result<void> (*run)(const CommandOptions&);
+};
+constexpr Subcommand kSubcommands[] = {
+    {"import", "--from-slurmdbd", run_import}, {"export", "--to-slurmdbd", run_export}, {"backup", "--to", run_backup}};
+
+int run_subcommand(const Subcommand& command, int argc, char** argv) {
+  CommandOptions options;
+  bool is_valid = true;
+  for (int i = 2; i < argc && is_valid; ++i) {
     const std::string_view option = argv[i];
-    if (i + 1 == argc || (option != "--from-slurmdbd" && option != "-f")) {
-      std::fprintf(stderr, "%s%s", kUsage, kImport);
-      return 1;
-    }
-    (option == "-f" ? options.config_file : options.from) = argv[i + 1];
+    if (option == "--force" && command.run == run_export)
+      options.force = true;
+    else if (i + 1 < argc && (option == "-f" || option == command.file_option))
+      (option == "-f" ? options.config_file : options.file) = argv[++i];
+    else
+      is_valid = false;
   }
-  if (options.from.empty()) {
-    std::fprintf(stderr, "%s%s", kUsage, kImport);
+  if (!is_valid || options.file.empty()) {
+    std::fprintf(stderr, "%s%s", kUsage, kCommands);
     return 1;
   }
-  const auto report = flurm::dbd::import_from_slurmdbd(options);
-  if (!report) {
-    std::fprintf(stderr, "flurmdbd: %s\n", report.error().text.c_str());
-    return 1;
-  }
-  for (const auto& [what, count] : *report)
-    std::printf("%-22s %llu\n", what.c_str(), static_cast<unsigned long long>(count));
-  return 0;
+  const flurm::Result<void> done = command.run(options);
+  if (!done) std::fprintf(stderr, "flurmdbd: %s\n", done.error().text.c_str());
+  return done ? 0 : 1;
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc > 1 && std::string_view(argv[1]) == "import") return import(argc, argv);
+  for (const Subcommand& command : kSubcommands)
+    if (argc > 1 && argv[1] == command.name) return run_subcommand(command, argc, argv);
   flurm::daemon::take_notify_socket();
   flurm::dbd::ServiceOptions options;
   options.config_file = default_config();

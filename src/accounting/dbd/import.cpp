@@ -1,14 +1,11 @@
 // dbd/import.cpp — see the header.
 #include "dbd/import.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <filesystem>
 
 #include "base/log.hpp"
-#include "daemon/begin.hpp"
 #include "dbd/configuration.hpp"
+#include "dbd/slurmdbd/both_databases.hpp"
 #include "dbd/slurmdbd/renumbered.hpp"
 #include "dbd/slurmdbd/slurm_tables.hpp"
 #include "fmt/format.h"
@@ -118,15 +115,17 @@ class Import {
   }
   /// The value of `column` up to which a part goes, after `at`; `at`: there is nothing left.
   static std::int64_t part_end(const SlurmTable& table, const std::string& column, std::int64_t at) {
-    const std::string after = fmt::format("WHERE `{}` > ? ", column);
-    const std::int64_t end =
-        table.number(fmt::format("`{}`", column),
-                     fmt::format("{}ORDER BY `{}` LIMIT 1 OFFSET {}", after, column, kAtOnce - 1), {at});
-    return end ? end : std::max(at, table.number(fmt::format("MAX(`{}`)", column), after, {at}));
+    // Unsigned, and therefore as text: a SLUID can have its highest bit set.
+    auto end = static_cast<std::uint64_t>(at);
+    const auto note = [&](const SlurmRow& row) { end = row.number(column); };
+    const std::string after = fmt::format("WHERE `{0}` > {1} ORDER BY `{0}`", column, end);
+    table.each(fmt::format("{} LIMIT 1 OFFSET {}", after, kAtOnce - 1), {}, note);
+    if (static_cast<std::int64_t>(end) == at) table.each(after + " DESC LIMIT 1", {}, note);
+    return static_cast<std::int64_t>(end);
   }
-  static void each_between(const SlurmTable& table, const std::string& column, std::int64_t after, std::int64_t to,
+  static void each_between(const SlurmTable& table, const std::string& column, std::uint64_t after, std::uint64_t to,
                            const std::function<void(const SlurmRow&)>& visit) {
-    table.each(fmt::format("WHERE `{0}` > ? AND `{0}` <= ? ORDER BY `{0}`", column), {after, to}, visit);
+    table.each(fmt::format("WHERE `{0}` > {1} AND `{0}` <= {2} ORDER BY `{0}`", column, after, to), {}, visit);
   }
 
   Result<void> transactions() {
@@ -184,7 +183,7 @@ class Import {
         writer.put(acct::Suspension{job, row.time("time_start"), row.time("time_end")});
         count("suspensions", 1);
       });
-      writer.set_mark("last_job", std::max(writer.mark("last_job"), end + static_cast<std::int64_t>(numbers.jobs)));
+      writer.set_mark("last_job", std::max(writer.mark("last_job"), static_cast<std::int64_t>(all_.last_job)));
       return end;
     });
   }
@@ -278,22 +277,7 @@ Result<ImportReport> import_from_slurmdbd(const ImportOptions& options) {
   FLURM_TRY(const conf::SlurmdbdConf from, load_configuration(options.from));
   FLURM_TRY(const conf::SlurmdbdConf ours, load_configuration(options.config_file));
   const store::Place place = place_of(from);
-  if (place.kind != store::Place::Kind::mysql)
-    return fail(Errc::einval,
-                "{}: cannot import from StorageType={}; the source must be slurmdbd's MySQL or MariaDB database",
-                options.from, from.storage_type);
-  const store::Place target_place = place_of(ours);
-  if (target_place.kind == place.kind && target_place.name == place.name && target_place.host == place.host &&
-      target_place.port == place.port)
-    return fail(Errc::einval,
-                "source and target are the same database ({} on {}); set a different StorageLoc for flurmdbd",
-                place.name, place.host);
-  if (target_place.kind == store::Place::Kind::sqlite && geteuid() == 0) {  // the file has to be the daemon's
-    FLURM_TRY(const auth::User user, auth::find_user(ours.slurm_user));
-    FLURM_TRY_VOID(daemon::make_folder(std::filesystem::path(target_place.path).parent_path(), user));
-    FLURM_TRY_VOID(daemon::become({.program = "flurmdbd", .user = user}));
-  }
-  FLURM_TRY(const std::unique_ptr<store::Store> target, store::Store::open(target_place));
+  FLURM_TRY(const std::unique_ptr<store::Store> target, open_beside_slurmdbd(ours, from));
   try {
     store::Session source(place);
     return Import(source, *target).run();

@@ -103,6 +103,12 @@ void change(std::uint32_t& own, std::uint32_t wish) {
   if (is_wished(wish)) own = wish;
 }
 
+void add_removals(std::string& request, const TresCounts& present) {
+  TresCounts counts = parse_tres(request);
+  for (const auto& [id, count] : present) counts.try_emplace(id, kInfinite64);
+  request = format_tres(counts);
+}
+
 /// Factors that are left alone, and those that are taken away.
 bool is_unset(double factor) {
   return factor == static_cast<double>(kNoVal32) || factor == static_cast<double>(kNoVal64);
@@ -231,6 +237,14 @@ void change(Assoc& assoc, const wire::AssocRec& wish) {
       assoc.delta_qos.push_back(item);
     }
   }
+}
+
+void remove_other_tres(wire::QosRec& request, const Qos& present) {
+  for (const QosTres& each : kQosTres) add_removals(request.*each.theirs, present.*each.ours);
+}
+
+void remove_other_tres(wire::AssocRec& request, const Assoc& present) {
+  for (const AssocTres& each : kAssocTres) add_removals(request.*each.theirs, present.limits.*each.ours);
 }
 
 void change(Qos& qos, wire::QosRec request, std::uint16_t version) {

@@ -45,6 +45,10 @@ std::vector<std::uint32_t> numbers(const std::vector<std::string>& list);
 void change(Qos& qos, wire::QosRec request, std::uint16_t version);
 void change(Assoc& assoc, wire::AssocRec request, std::uint16_t version);
 
+/// Makes a request also remove the TRES limits of `present` that it does not set.
+void remove_other_tres(wire::QosRec& request, const Qos& present);
+void remove_other_tres(wire::AssocRec& request, const Assoc& present);
+
 /// Applies AccountRec::flags. Returns whether they set or clear anything.
 bool change_flags(Account& account, std::uint32_t flags);
 

@@ -5,55 +5,20 @@ import pathlib
 import re
 import signal
 import subprocess
-import unittest
 
 from harness.cluster import wait_for
+from harness.migration import SENT_ON, MigrationCase
 from harness.slurm_site import SlurmSite, main
 
 GUIDE = pathlib.Path(__file__).parents[3] / "docs/migration/guide.md"
-PARTITIONS = "PartitionName=batch Nodes=n1 Default=YES\nPartitionName=debug Nodes=n2\n"
-SENT_ON = "AccountingStoragePass={dir}/munge/socket\n"
 
 
-class Guide(unittest.TestCase):
-    def begin(self, extra="", kind=SlurmSite, **more):
-        self.site = self.enterContext(kind(extra=PARTITIONS + extra, flurm_extra="SyncInterval=1", **more))
-        self.job = self.running()
-        wait_for(lambda: os.path.exists(self.site.state_dir + "/job_state"), 30, "Slurm's state")
-        return self.site
-
-    def queue(self, user=None):
-        return dict(line.split() for line in self.site.run("squeue", "-h", "-tall", "-o%i %t", user=user).splitlines())
-
-    def wait(self, job, state):
-        wait_for(lambda: self.queue().get(str(job)) == state, 90, f"job {job} in state {state}")
-
-    def running(self, *options, **how):
-        job = self.site.submit(*options, "--wrap", self.site.gate("end"), **how)
-        self.wait(job, "R")
-        return job
-
-    def finish(self, *jobs):
-        self.site.open_gate("end")
-        for job in (self.job, *jobs):
-            self.wait(job, "CD")
-
-    def refused(self, words, *command):
-        done = self.site.try_migrate(*command)
-        self.assertNotEqual(done.returncode, 0, done.stdout)
-        self.assertRegex(done.stdout + done.stderr, words)
-
+class Guide(MigrationCase):
     def follow(self, section):
         text = GUIDE.read_text().split(f"## {section}\n")[1].split("\n## ")[0]
         commands = re.findall(r"^flurm migrate [^#\n]*", text, re.M)
         self.assertTrue(commands)
         return "".join(self.site.run("sh", "-c", each, timeout=120) for each in commands)
-
-    def lead_traffic(self, old, new):
-        conf = pathlib.Path(self.site.conf)
-        conf.write_text(conf.read_text().replace(f"SlurmctldPort={old}", f"SlurmctldPort={new}"))
-        for node in self.site.names:
-            self.site.exchange(node, "slurmd")
 
     def test_the_commands_of_the_guide(self):
         site = self.begin(SENT_ON)

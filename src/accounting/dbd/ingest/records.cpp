@@ -133,6 +133,10 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   job.het_job_offset = m.het_job_id ? m.het_job_offset : kNoVal32;
   job.restart_count = m.restart_cnt;
   record_sharing(reporter, m, job);
+  // slurmctld 24.11 and 25.05 send the SLUID as the index. After an export, slurmdbd must know the job by it.
+  if (m.sluid == 0 && known && m.db_index != job.db_index && reports_as(reporter, wire::v24_11) &&
+      !reports_as(reporter, wire::v25_11))
+    job.sluid = m.db_index;
   record_new_sluid(m, old, job);
   job.start = resized ? submit : m.start_time;
   keep_new(job.tres_alloc, m.tres_alloc_str);

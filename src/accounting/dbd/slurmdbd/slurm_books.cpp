@@ -6,6 +6,7 @@
 
 #include "acct_wire/translate.hpp"
 #include "dbd/slurmdbd/slurm_tables.hpp"
+#include "store/numbers.hpp"
 
 namespace flurm::dbd {
 
@@ -225,14 +226,18 @@ void add_resources(acct::Books& books, store::Session& session) {
 }
 
 void add_entities(acct::Books& books, store::Session& session) {
+  // An export can give a new row its ID only if slurmdbd has not used that.
+  const auto last_given = [&](const char* table) {
+    return static_cast<std::uint32_t>(SlurmTable(session, table).last_given());
+  };
   SlurmTable(session, "tres_table").each("WHERE deleted = 0", {}, [&](const SlurmRow& row) {
     books.tres.set(row.small("id"), {row.small("id"), row.text("type"), row.text("name")});
   });
-  books.next_tres_id = std::max(books.tres.last_id() + 1, std::uint32_t{acct::tres_first_dynamic});
+  books.next_tres_id = std::max({books.tres.last_id(), last_given("tres_table"), acct::tres_first_dynamic - 1U}) + 1;
   SlurmTable(session, "qos_table").each("", {}, [&](const SlurmRow& row) {
     books.qos.set(row.small("id"), qos_of(row));
   });
-  books.next_qos_id = books.qos.last_id() + 1;
+  books.next_qos_id = std::max(books.qos.last_id(), last_given("qos_table")) + 1;
   SlurmTable(session, "user_table").each("", {}, [&](const SlurmRow& row) {
     acct::User user;
     user.name = row.text("name");
@@ -277,7 +282,12 @@ SlurmBooks read_books(store::Session& session) {
   });
   // What was purged or removed counts, too: archives may bring it back, or name it.
   const auto last = [](const SlurmTable& of, const char* column) {
-    return static_cast<std::uint64_t>(std::max(of.number(std::string("MAX(") + column + ")"), of.last_given()));
+    // SLUIDs are unique across clusters, and have nothing to do with a counter.
+    constexpr std::int64_t kCountedMax = std::int64_t{1} << store::kTurnBits;
+    const std::int64_t given = of.last_given();
+    return static_cast<std::uint64_t>(
+        std::max(of.number(fmt::format("MAX({})", column), fmt::format("WHERE {} < {}", column, kCountedMax)),
+                 given < kCountedMax ? given : 0));
   };
   std::uint64_t jobs = 0;
   for (acct::Cluster& cluster : clusters) {

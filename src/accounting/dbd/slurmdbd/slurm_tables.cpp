@@ -61,7 +61,8 @@ std::int64_t SlurmTable::number(const std::string& what, const std::string& whic
 
 std::int64_t SlurmTable::last_given() const {
   const std::int64_t next = session_.number(
-      "SELECT COALESCE(MAX(auto_increment), 0) FROM information_schema.tables WHERE table_schema = DATABASE() AND "
+      "SELECT CAST(COALESCE(MAX(auto_increment), 0) AS SIGNED) FROM information_schema.tables WHERE table_schema = "
+      "DATABASE() AND "
       "table_name = ?",
       {name_});
   return std::max<std::int64_t>(next - 1, 0);
