@@ -42,3 +42,7 @@ endfunction()
 flurm_install_daemon(flurmctld flurmlua)
 flurm_install_daemon(flurmnd flurmstepd flurmpmix flurmspank flurmx11)
 flurm_install_daemon(flurmdbd)
+
+install(FILES packaging/systemd/flurm-backup.timer DESTINATION lib/systemd/system COMPONENT flurm)
+install(CODE "set(daemon flurm-backup)\nset(sbin \"${CMAKE_INSTALL_BINDIR}\")
+              include(\"${CMAKE_SOURCE_DIR}/packaging/system_files.cmake\")" COMPONENT flurm)

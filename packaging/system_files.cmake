@@ -1,4 +1,4 @@
-# Included while installing: the unit and the log rotation of `daemon`. `sbin` is the programs' folder below the prefix.
+# Included while installing: the unit of `daemon`, and its log rotation if it has one. `sbin` is its program's directory.
 set(etc ${CMAKE_INSTALL_PREFIX}/etc)
 if(CMAKE_INSTALL_PREFIX MATCHES "^/usr/*$")
   set(etc /etc)
@@ -8,4 +8,6 @@ set(unit ${CMAKE_INSTALL_PREFIX}/lib/systemd/system/${daemon}.service)
 message(STATUS "Installing: $ENV{DESTDIR}${unit}")
 configure_file(${CMAKE_CURRENT_LIST_DIR}/systemd/${daemon}.service.in $ENV{DESTDIR}${unit} @ONLY)
 list(APPEND CMAKE_INSTALL_MANIFEST_FILES ${unit})
-file(INSTALL ${CMAKE_CURRENT_LIST_DIR}/logrotate/${daemon} DESTINATION ${etc}/logrotate.d)
+if(EXISTS ${CMAKE_CURRENT_LIST_DIR}/logrotate/${daemon})
+  file(INSTALL ${CMAKE_CURRENT_LIST_DIR}/logrotate/${daemon} DESTINATION ${etc}/logrotate.d)
+endif()

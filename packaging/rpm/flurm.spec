@@ -101,6 +101,8 @@ systemctl restart flurmdbd.service || :
 %files
 %license LICENSE
 %{_bindir}/flurm
+%{units}/flurm-backup.service
+%{units}/flurm-backup.timer
 %{_datadir}/bash-completion/completions/flurm
 %doc %{_datadir}/doc/flurm
 %{_mandir}/man1/flurm.1*

@@ -2,7 +2,6 @@
 #include "cli/backup.hpp"
 
 #include <fcntl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -15,6 +14,7 @@
 #include "cli/history.hpp"
 #include "cli/local.hpp"
 #include "cli/processes.hpp"
+#include "cli/run_program.hpp"
 #include "exec/fd.hpp"
 #include "replicated_log/backup.hpp"
 #include "state/cluster_state.hpp"
@@ -55,21 +55,13 @@ Result<void> write_durably(const std::string& path, std::string_view bytes) {
 }
 
 /// Runs flurmctld -R as one controller would run; it writes to our standard output and error.
-Result<void> restore_one(const std::string& program, const std::string& slurm_conf, const std::string& backup,
+Result<void> restore_one(const std::string& program, const std::string& slurm_conf, const BackupOptions& options,
                          const Environment& environment) {
-  std::fflush(stdout);
-  const pid_t child = fork();
-  if (child < 0) return fail(Errc::io, "cannot start a process: {}", std::strerror(errno));
-  if (child == 0) {
-    for (const auto& [name, value] : environment) setenv(name.c_str(), value.c_str(), 1);
-    execl(program.c_str(), "flurmctld", "-f", slurm_conf.c_str(), "-R", backup.c_str(), nullptr);
-    std::fprintf(stderr, "flurm: cannot run %s: %s\n", program.c_str(), std::strerror(errno));
-    _exit(127);
-  }
-  int status = 0;
-  while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
+  for (const auto& [name, value] : environment) setenv(name.c_str(), value.c_str(), 1);
+  std::vector<std::string> command{program, "-f", slurm_conf, "-R", options.file, "--next-job-id", options.next_job_id};
+  if (options.dry_run) command.emplace_back("--dry-run");
+  if (options.no_hold) command.emplace_back("--no-hold");
+  if (run_to_end(std::move(command))) return {};
   return fail(Errc::error, "the backup was not restored: see the error above");
 }
 
@@ -95,10 +87,10 @@ Result<void> backup_verify(const BackupOptions& options) {
 Result<void> backup_restore(const BackupOptions& options) {
   FLURM_TRY(const std::string slurm_conf, slurm_conf_path(options.local_dir));
   FLURM_TRY(const std::string program, find_program("flurmctld", "run this command on a controller host"));
-  if (options.local_dir.empty()) return restore_one(program, slurm_conf, options.file, {});
+  if (options.local_dir.empty()) return restore_one(program, slurm_conf, options, {});
   FLURM_TRY(const std::vector<Environment> controllers, stopped_controllers(options.local_dir));
   for (const Environment& environment : controllers) {
-    FLURM_TRY_VOID(restore_one(program, slurm_conf, options.file, environment));
+    FLURM_TRY_VOID(restore_one(program, slurm_conf, options, environment));
   }
   return {};
 }

@@ -9,6 +9,8 @@ namespace flurm::cli {
 struct BackupOptions {
   std::string local_dir;  ///< a local cluster's folder; empty: as slurm_conf_path() says
   std::string file;
+  std::string next_job_id;  ///< of a restore, like the following
+  bool dry_run = false, no_hold = false;
 };
 
 /// Asks the first controller that can be reached for everything that is acknowledged by now, checks what came and puts it

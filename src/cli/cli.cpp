@@ -5,6 +5,7 @@
 
 #include "CLI/CLI.hpp"
 #include "cli/backup.hpp"
+#include "cli/backup_rotation.hpp"
 #include "cli/cluster.hpp"
 #include "cli/config_check.hpp"
 #include "cli/control.hpp"
@@ -15,6 +16,7 @@
 #include "cli/observe.hpp"
 #include "cli/recover.hpp"
 #include "cli/support_bundle.hpp"
+#include "cli/site.hpp"
 #include "cli/upgrade.hpp"
 #include "version/version.hpp"
 
@@ -250,11 +252,25 @@ void backup_commands(CLI::App& app, int& status) {
     added->add_option("FILE", options.file, "backup file")->required();
     if (of_cluster) added->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
     added->callback([&status, command] { status = report(command(options)); });
+    return added;
   };
   add("create", "back up the state of a running cluster", backup_create, true);
   add("verify", "verify a backup and summarize its contents", backup_verify, false);
-  add("restore", "create this controller's data directory from a backup; run it on every controller", backup_restore,
-      true);
+  auto* restore = add("restore", "create this controller's data directory from a backup; run it on every controller",
+                      backup_restore, true);
+  restore->add_flag("--dry-run", options.dry_run, "only print what the restore would do");
+  restore->add_flag("--no-hold", options.no_hold, "do not hold jobs, because none has run since the backup");
+  restore->add_option("--next-job-id", options.next_job_id, "next job ID to issue (default: skip up to a million IDs)")
+      ->type_name("ID");
+  static RotationOptions rotation;
+  auto* rotate =
+      backup->add_subcommand("rotate", "back up the state and an SQLite accounting database; delete old backups");
+  rotate->add_option("DIRECTORY", rotation.directory, "directory of the backups")->required();
+  rotate->add_option("--keep-days", rotation.keep_days, "delete backups older than this (default: 7)")
+      ->type_name("N")
+      ->check(CLI::Range(1, 36500));
+  rotate->add_option("--dir", rotation.local_dir, "directory of a local cluster")->type_name("DIR");
+  rotate->callback([&status] { status = report(backup_rotate(rotation)); });
 }
 
 void migrate_commands(CLI::App& app, int& status) {
@@ -282,8 +298,13 @@ void migrate_commands(CLI::App& app, int& status) {
                  "slurmctld is on another host, and you will move its address here afterwards");
   auto* back = add("roll-back", "return all jobs to Slurm and start slurmctld");
   back->add_option("--release", options.release,
-                   "Slurm release to write state files for (default: the release taken over)")
+                   "Slurm release to write state files for (default: that of the installed slurmctld)")
       ->type_name("24.11");
+  back->add_flag("--force", options.force, "use --release although another release is installed")->needs("--release");
+  back->add_flag("--offline", options.offline, "read this controller's data directory, if flurmctld does not start");
+  back->add_option("--index", options.index, "ignore the log entries after this one")
+      ->type_name("N")
+      ->needs("--offline");
   for (auto* each : {take, back})
     each->add_option("--start", options.start, "command that starts slurmctld (default: slurmctld -R)")
         ->type_name("COMMAND");
@@ -327,12 +348,11 @@ int run(int argc, char** argv) {
   config->require_subcommand(1);
   std::string file;
   auto* check = config->add_subcommand("check", "report errors, warnings and unsupported keys in a configuration file");
-  check
-      ->add_option("FILE", file,
-                   "slurm.conf (also checks the files that it uses), slurmdbd.conf, flurm.conf, gres.conf, "
-                   "cgroup.conf, topology.conf, acct_gather.conf, job_container.conf, namespace.yaml or oci.conf")
-      ->required();
-  check->callback([&] { status = config_check(file); });
+  check->add_option("FILE", file,
+                    "slurm.conf (also checks the files that it uses), slurmdbd.conf, flurm.conf, gres.conf, "
+                    "cgroup.conf, topology.conf, acct_gather.conf, job_container.conf, namespace.yaml or oci.conf "
+                    "(default: $SLURM_CONF, /etc/slurm/slurm.conf)");
+  check->callback([&] { status = config_check(file.empty() ? slurm_conf_path("").value_or("") : file); });
 
   observing_commands(app, status);
   local_commands(app, status);

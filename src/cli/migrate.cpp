@@ -1,8 +1,6 @@
 // cli/migrate.cpp — see migrate.hpp.
 #include "cli/migrate.hpp"
 
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,28 +13,14 @@
 
 #include "cli/control.hpp"
 #include "cli/processes.hpp"
+#include "cli/run_program.hpp"
+#include "cli/slurm_release.hpp"
 #include "fmt/format.h"
 
 namespace flurm::cli {
 namespace {
 
 using namespace std::chrono_literals;
-
-/// In a session of its own: a daemon must outlive an interrupted `flurm`.
-Result<void> run_to_end(std::vector<std::string> words) {
-  std::vector<char*> argv(words.size() + 1);
-  std::ranges::transform(words, argv.begin(), [](std::string& word) { return word.data(); });
-  posix_spawnattr_t manner;
-  posix_spawnattr_init(&manner);
-  posix_spawnattr_setflags(&manner, POSIX_SPAWN_SETSID);
-  pid_t pid = 0;
-  int status = 0;
-  const int error = posix_spawn(&pid, words[0].c_str(), nullptr, &manner, argv.data(), environ);
-  posix_spawnattr_destroy(&manner);
-  if (error != 0) return fail(Errc::io, "{}: {}", words[0], std::strerror(error));
-  if (waitpid(pid, &status, 0) != pid || status != 0) return fail(Errc::io, "'{}' failed", fmt::join(words, " "));
-  return {};
-}
 
 void say(const std::string& line) {
   fmt::print("{}\n", line);
@@ -107,12 +91,14 @@ class Migrator {
 
   Result<void> go(const std::string& verb) {
     const bool back = verb == "roll-back";
+    FLURM_TRY(const MigrationStatus before, insist([&] { return status(); }));
+    const std::string ran_last = before["/phase"] == "awaiting_slurm" ? "" : before["/slurm/release"];
+    FLURM_TRY(const std::string release, back ? release_to_write(options_, ran_last) : "");
     const Fields arguments{{"mode", verb},
                            {"partitions", options_.partitions},
                            {"nodes", options_.nodes},
-                           {"release", options_.release},
+                           {"release", release},
                            {"address_moves", options_.address_moves ? "true" : "false"}};
-    FLURM_TRY(const MigrationStatus before, insist([&] { return status(); }));
     FLURM_TRY(MigrationStatus now, insist([&] { return ask(back ? verb : "mode", arguments); }));
     for (const auto end = Clock::now() + kStepPatience; tell_news(now), now["/phase"] != "none";
          std::this_thread::sleep_for(100ms)) {
@@ -138,6 +124,18 @@ class Migrator {
     return {};
   }
 
+  Result<void> roll_back_offline() {
+    if (has_controller())
+      return fail(Errc::einval, "nothing was changed: a flurmctld is running. Stop all of them, or omit --offline");
+    FLURM_TRY(const std::string release, release_to_write(options_, ""));
+    FLURM_TRY(const std::string program, find_program("flurmctld", "run this command on a controller host"));
+    FLURM_TRY_VOID(run_to_end({program, "-f", config_file_, "--roll-back", release, "--index", options_.index}));
+    FLURM_TRY_VOID(start_slurm());
+    say("check the jobs with squeue\nto undo: move RaDataDir aside on every controller, then run flurm migrate "
+        "take-over");
+    return {};
+  }
+
  private:
   using Clock = std::chrono::steady_clock;
   static constexpr auto kStepPatience = 10min;
@@ -150,6 +148,12 @@ class Migrator {
     return order(site_, "/api/v1/migration/" + what, arguments, std::size_t{64} << 20);
   }
 
+  bool has_controller() const {
+    return std::ranges::any_of(site_.hosts, [&](const std::string& host) {
+      return http_get(host, site_.http_port, "/api/controller").has_value();
+    });
+  }
+
   /// Every order can be given twice, so it is repeated until a controller answers; one is started where none runs.
   Result<MigrationStatus> insist(const std::function<Result<std::string>()>& attempt) {
     for (const auto end = Clock::now() + kControllerPatience;; std::this_thread::sleep_for(100ms)) {
@@ -158,16 +162,14 @@ class Migrator {
       const Errc code = page.error().code;
       if ((code != Errc::communications_connection && code != Errc::timed_out) || Clock::now() > end)
         return fail(page.error());
-      const auto runs_on = [&](const std::string& host) {
-        return http_get(host, site_.http_port, "/api/controller").has_value();
-      };
-      if (std::ranges::any_of(site_.hosts, runs_on)) continue;
+      if (has_controller()) continue;
       FLURM_TRY(const std::string program, find_program("flurmctld", "install the flurmctld package"));
       const Result<void> started = run_to_end({program, "--shadow", "-f", config_file_});
       if (started)
         say("started flurmctld --shadow");
       else if (++failed_starts_ == kStartsMax)
-        return fail(started.error());
+        return fail(Errc::error, "{}; to return to Slurm without it, run 'flurm migrate roll-back --offline'",
+                    started.error().text);
     }
   }
 
@@ -221,6 +223,7 @@ Result<void> migrate(const std::string& verb, const MigrateOptions& options) {
   if (std::ranges::none_of(site.hosts, [](const std::string& host) { return host.starts_with("127."); }))
     site.hosts.insert(site.hosts.begin(), "127.0.0.1");
   Migrator migrator(options, file, std::move(site));
+  if (options.offline) return migrator.roll_back_offline();
   return verb == "status" || verb == "sync" ? migrator.show(verb == "sync") : migrator.go(verb);
 }
 

@@ -654,12 +654,18 @@ io::Task<> Core::tell_to_reread(cluster::Member member) {
     log(Level::warn, "ctld.reconfigure_not_heard", {{"controller", member.name}, {"error", told.error().text}});
 }
 
-io::Task<Result<void>> Core::reconfigure() {
+io::Task<Result<void>> Core::reread_on_all_members() {
   auto reading = reread(true);
   Result<void> read = co_await reading;
   if (!read) co_return read;
   for (const cluster::Member& member : membership_tracker_->members())
     if (member.id != link_->self()) io::spawn(tell_to_reread(member));
+  co_return read;
+}
+
+io::Task<Result<void>> Core::reconfigure() {
+  auto reading = reread_on_all_members();
+  if (Result<void> read = co_await reading; !read) co_return read;
   auto configured = propose_configuration(false);
   Result<void> done = co_await configured;
   controller_.info_cache.clear();

@@ -145,6 +145,7 @@ class Core final : private ControllerProcess {
   /// `checks_books`: where the files are about to become the cluster's, not where they are that already.
   io::Task<Result<void>> reread(bool checks_books);
   io::Task<Result<std::string>> reread_for_another();
+  io::Task<Result<void>> reread_on_all_members();
   io::Task<> tell_to_reread(cluster::Member member);
 
   io::Loop& loop_;
@@ -164,7 +165,7 @@ class Core final : private ControllerProcess {
   Controller controller_;
   Leader leader_;
   const bool migrates_;
-  migrate::Driver migration_{controller_, client_, flurm_conf_};
+  migrate::Driver migration_{controller_, client_, flurm_conf_, [this] { return reread_on_all_members(); }};
   migrate::Router router_{controller_, client_, flurm_conf_.sync_interval_s};
   rpc::WebApi api_;
   io::Timer ports_again_{loop_, [this] { move_ports(); }};

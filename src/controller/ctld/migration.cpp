@@ -139,6 +139,10 @@ io::Task<http::Response> answer_migration(Core& core, conf::FlurmConf::HttpRead 
 
 Result<void> print_migration_check(const Setup& setup) {
   const conf::Config& config = *setup.loaded.config;
+  if (migrate::StateFolder(config.state_save_location).is_fenced()) {
+    fmt::print("FLURM has already taken over this cluster; see 'flurm migrate status'\n");
+    return {};
+  }
   FLURM_TRY(auto topologies, read_topologies(config, setup.loaded.files));
   state::ClusterState configured;
   for (const state::Command& command : std::vector<state::Command>{

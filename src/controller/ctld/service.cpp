@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
@@ -38,6 +39,7 @@
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "migrate/empty_start.hpp"
+#include "migrate/offline.hpp"
 #include "replica/restore.hpp"
 #include "replicated_log/directory.hpp"
 #include "state/format.hpp"
@@ -427,7 +429,8 @@ Result<Plan> read_configuration(const ServiceOptions& options) {
   const conf::Config& config = *plan.loaded.config;
   if (const auto topologies = read_topologies(config, plan.loaded.files); !topologies)
     return std::unexpected(topologies.error());
-  FLURM_TRY(plan.flurm_conf, load_flurm_conf(options.config_file, plan.loaded, options.restore_file.empty()));
+  FLURM_TRY(plan.flurm_conf,
+            load_flurm_conf(options.config_file, plan.loaded, options.restore_file.empty() && !options.roll_back));
   FLURM_TRY(plan.membership, membership(config, plan.flurm_conf, host_name()));
   daemon::configure_communication(config);
   if (config.comm_params.no_ctld_in_addr_any && plan.membership.rpc_host.empty()) {
@@ -495,6 +498,26 @@ daemon::Needs needs_of(const ServiceOptions& options, const Plan& plan) {
   return needs;
 }
 
+/// 0 if the option was not given.
+template <class Number>
+Result<Number> positive_option(std::string_view name, const std::string& text) {
+  Number number = 0;
+  const char* end = text.data() + text.size();
+  if (!text.empty() && (std::from_chars(text.data(), end, number).ptr != end || number == 0))
+    return fail(Errc::einval, "{}: '{}' is not a positive number", name, text);
+  return number;
+}
+
+Result<void> roll_back(const ServiceOptions& options, const Plan& plan) {
+  migrate::OfflineRollback rollback{.data_dir = plan.flurm_conf.ra_data_dir, .release = *options.roll_back};
+  FLURM_TRY(rollback.last_index, positive_option<std::uint64_t>("--index", options.last_index));
+  for (const cluster::Member& member : plan.membership.members) rollback.controllers.push_back(member.name);
+  FLURM_TRY_VOID(daemon::become(needs_of(options, plan)));
+  FLURM_TRY(const std::string done, migrate::roll_back_offline(rollback, *plan.loaded.config));
+  std::printf("%s\n", done.c_str());
+  return {};
+}
+
 /// Made by root where that is who restores: SlurmUser may not write beside his folder.
 Result<void> restore(const ServiceOptions& options, const Plan& plan) {
   const daemon::Needs needs = needs_of(options, plan);
@@ -503,10 +526,13 @@ Result<void> restore(const ServiceOptions& options, const Plan& plan) {
     return fail(Errc::eperm, "SlurmUser={}, but this process runs as user {}: restore as root or as SlurmUser",
                 needs.user.name, geteuid());
   FLURM_TRY(const std::string backup, exec::read_file(options.restore_file, kBackupMax));
-  FLURM_TRY_VOID(daemon::make_folder(std::filesystem::path(directory).parent_path().string(), needs.user));
+  RestoreRequest request{.holds = options.holds, .dry_run = options.dry_run};
+  FLURM_TRY(request.next_job_id, positive_option<std::uint32_t>("--next-job-id", options.next_job_id));
+  if (!request.dry_run)
+    FLURM_TRY_VOID(daemon::make_folder(std::filesystem::path(directory).parent_path().string(), needs.user));
   FLURM_TRY(const std::string restored,
-            restore_backup(backup, plan.loaded.config->cluster_name, plan.flurm_conf, plan.membership));
-  FLURM_TRY_VOID(daemon::give_folder(directory, needs.user));
+            restore_backup(backup, plan.loaded.config->cluster_name, plan.flurm_conf, plan.membership, request));
+  if (!request.dry_run) FLURM_TRY_VOID(daemon::give_folder(directory, needs.user));
   std::printf("%s\n", restored.c_str());
   return {};
 }
@@ -534,6 +560,10 @@ Result<void> run_service(const ServiceOptions& options) {
   FLURM_TRY_VOID(daemon::wait_first(options.manner, "the name service", [&] { return find_users(plan); }));
   plan.flurm_conf.ra_data_dir = data_dir(plan);
   if (!options.restore_file.empty()) return restore(options, plan);
+  if (options.dry_run || !options.holds || !options.next_job_id.empty())
+    return fail(Errc::einval, "--dry-run, --no-hold and --next-job-id need -R FILE");
+  if (options.roll_back) return roll_back(options, plan);
+  if (!options.last_index.empty()) return fail(Errc::einval, "--index needs --roll-back");
   const daemon::Needs needs = needs_of(options, plan);
   Setup setup{.config_file = options.config_file, .loaded = std::move(plan.loaded), .flurm_conf = std::move(plan.flurm_conf),
               .membership = std::move(plan.membership), .slurm_user = plan.slurm_user.uid, .node_user = plan.node_user.uid,
@@ -542,6 +572,9 @@ Result<void> run_service(const ServiceOptions& options) {
     FLURM_TRY_VOID(daemon::become(needs));
     return print_migration_check(setup);
   }
+  if (setup.migrates && !plan.skips_state_save_location)
+    FLURM_TRY_VOID(migrate::check_not_rolled_back(*setup.loaded.config, setup.membership.own().name,
+                                                  setup.flurm_conf.ra_data_dir));
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   if (!needs.log_file.empty()) log_diagnostics(setup.loaded.diagnostics);  // so far only on standard error
   umask(0022);

@@ -1,5 +1,6 @@
 // ctld/service.hpp — the controller as a whole: configuration, log, state, server, scheduler, effects, monitor.
 #pragma once
+#include <optional>
 #include <string>
 
 #include "base/result.hpp"
@@ -12,6 +13,10 @@ struct ServiceOptions {
   daemon::Manner manner;
   bool clear_state = false;  // -c: begin with no jobs and the nodes as configured
   std::string restore_file;  // -R FILE: only make the data directory, from this backup
+  std::string next_job_id;   // of a restore
+  bool holds = true, dry_run = false;
+  std::optional<std::string> roll_back;  // only write the data directory as state files of this Slurm release
+  std::string last_index;                // of the log entries to use for that
   bool shadow = false;            // --shadow
   bool checks_migration = false;  // only print whether the running Slurm can be taken over
 };

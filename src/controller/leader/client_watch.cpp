@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "io/clock.hpp"
+#include "state/restore.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/srun.hpp"
 
@@ -21,6 +22,8 @@ bool has_holder(const model::Job& job) {
 /// Its srun or salloc may have ended while no controller answered, and then nobody gives the allocation back. One that is
 /// just saying so has had the time for it.
 bool may_be_deserted(const state::ClusterState& state, const model::Job& job) {
+  if (state::is_unconfirmed(state, job))
+    return has_holder(job) && !job.request->batch && !state::awaits_reconciliation(state, job);
   constexpr std::int64_t kFromS = 15, kUntilS = 300;
   const state::Migration& migration = state.migration;
   const std::int64_t ours_s = io::now() - migration.since;
@@ -110,7 +113,7 @@ void ClientWatch::look_for_inactive(const state::ClusterState& state) {
 }
 
 void ClientWatch::look_for_gone(const state::ClusterState& state) {
-  if (state.migration.revision == 0) return;
+  if (state.migration.revision == 0 && !state.restored.backup_time) return;
   state.active.for_each([&](std::uint64_t, const auto& job) {
     if (may_be_deserted(state, *job)) io::spawn(ping(*job, leadership_epoch_));
     return true;

@@ -1,6 +1,7 @@
 // leader/leader.cpp — see leader.hpp.
 #include "leader/leader.hpp"
 
+#include "io/await.hpp"
 #include "leader/accounting_link.hpp"
 #include "leader/accounting_reporter.hpp"
 #include "leader/books_loader.hpp"
@@ -11,6 +12,7 @@
 #include "leader/leader_timer.hpp"
 #include "leader/node_monitor.hpp"
 #include "leader/power_saver.hpp"
+#include "leader/restore_reconciler.hpp"
 
 namespace flurm::ctld {
 
@@ -28,7 +30,17 @@ struct Leader::Parts {
         monitor(context, delivery, scheduler),
         power(context, scheduler),
         buffers(context, scheduler),
-        reporter(context, accounting) {}
+        reporter(context, accounting) {
+    accounting.on_connected([this] { return finish_restore(); });
+  }
+
+  io::Task<Result<void>> finish_restore() {
+    if (!context.replica.snapshot()->restored.reconciling) co_return Result<void>();
+    FLURM_AWAIT_VOID(reconcile_restore(context, accounting));
+    monitor.tell_all(wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS);  // only now do missing jobs count as lost
+    scheduler.request();
+    co_return Result<void>();
+  }
 
   ControllerContext& context;
   AccountingLink accounting;

@@ -6,6 +6,7 @@
 #include "exec/spawn.hpp"
 #include "io/worker.hpp"
 #include "leader/mail.hpp"
+#include "state/adoption.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -38,7 +39,7 @@ void ReservationScripts::start(const state::ClusterState& state, TimeS now) {
 
 void ReservationScripts::note(const state::ClusterState& state, TimeS now, bool run) {
   for (const auto& reservation : state.reservations) {
-    if (!reservation->active(now)) continue;
+    if (!reservation->active(now) || state::is_placeholder(*reservation)) continue;
     const bool added = begun_
                            .insert_or_assign(reservation->id, Begun{reservation->name, reservation->end,
                                                                     reservation->has(model::resv_flag::purge_comp)})

@@ -1,21 +1,18 @@
 // migrate/changeover.cpp — the phases in which all jobs change hands.
-#include <fcntl.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
-#include <cstring>
 #include <set>
 
 #include "conf/lines.hpp"
 #include "exec/fd.hpp"
+#include "io/await.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
 #include "leader/accounting_link.hpp"
-#include "migrate/await.hpp"
 #include "migrate/driver.hpp"
-#include "replicated_log/backup.hpp"
+#include "migrate/write_back.hpp"
 #include "state/federation.hpp"
 #include "wire/msg/daemon_control.hpp"
 
@@ -33,9 +30,6 @@ constexpr std::uint64_t kStillMs = 5'000;
 /// Before a roll-back: for requests that all controllers have begun, and at most for what the state still wishes.
 constexpr std::uint64_t kRequestsMs = 200, kEffectsMs = 4'000;
 
-/// The numbers of the jobs that the next slurmctld has to know, a line each.
-std::string expected_file(const StateFolder& folder) { return folder.own_folder() + "/expected-jobs"; }
-
 /// slurmctld ends jobs on their nodes by itself; everything else would be left undone.
 bool has_open_effects(const state::ClusterState& state) {
   return !state.effects.for_each(
@@ -50,44 +44,14 @@ bool has_open_exchanges(const state::ClusterState& state) {
          !state::test_watches(state, state.now).empty();
 }
 
-Result<void> write_files(const StateFolder& folder, const state::ClusterState& state, const conf::Config& config,
-                         std::uint64_t index) {
-  const std::string kept = folder.kept_folder(state.migration);
-  // A leader that was replaced meanwhile may still be at it, and must not write under a slurmctld that runs already.
-  const exec::Fd lock(open((config.state_save_location + "/flurm.lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock || flock(lock.get(), LOCK_EX) != 0)
-    return fail(Errc::io, "{}/flurm.lock: {}", config.state_save_location, std::strerror(errno));
-  const std::string written = kept + "/written";
-  if (access(written.c_str(), F_OK) == 0) return {};
-  FLURM_TRY_VOID(folder.set_fence(true, config.cluster_name));
-  FLURM_TRY_VOID(folder.keep_in(kept));
-  FLURM_TRY(const handover::Files former, StateFolder(kept).read(false));
-  FLURM_TRY(const handover::Files files, handover::write_slurm(state, config, state.migration.slurm_protocol, former));
-  state::ClusterState serving = state;
-  serving.migration = after_failure(state.migration, "");
-  const std::string backup = replog::seal_backup({.cluster = state.settings.cluster_name,
-                                                  .format = state.format,
-                                                  .index = index,
-                                                  .time = state.now,
-                                                  .state = state::save(serving)});
-  FLURM_TRY_VOID(exec::replace_file(kept + "/flurm.backup", backup, 0600));
-  std::string expected;
-  state.jobs.for_each([&](std::uint64_t id, const auto& job) {
-    const bool is_revocable = job->fed && job->state.pending() && model::origin_of(job->id) != state.federation.self;
-    if (!job->state.ended() && !is_revocable) expected += fmt::format("{}\n", id);
-    return true;
-  });
-  FLURM_TRY_VOID(exec::replace_file(expected_file(folder), expected, 0600));
-  FLURM_TRY_VOID(folder.replace(files));
-  return exec::replace_file(written, "", 0600);
-}
-
 }  // namespace
 
 io::Task<Result<handover::Import>> Driver::import(handover::Part part) {
-  auto reading = io::on_slow_worker(c_.loop, [folder = folder(), ours = state(), config = c_.config, part] {
-    return read_import(folder, *ours, *config, part);
-  });
+  auto reading = io::on_slow_worker(
+      c_.loop, [folder = folder(), ours = state(), config = c_.config, part]() -> Result<handover::Import> {
+        if (ours->migration.phase == Phase::stopping_slurm) FLURM_TRY_VOID(undo_downgrade(folder, *config));
+        return read_import(folder, *ours, *config, part);
+      });
   co_return co_await reading;
 }
 
@@ -220,6 +184,7 @@ Driver::Step Driver::write_back() {
     tell(fmt::format("wrote {} job(s) for Slurm {}; the previous files and FLURM's state are saved in {}",
                      ours->jobs.size(), wire::release_name(ours->migration.slurm_protocol),
                      folder().kept_folder(ours->migration)));
+  if (written && ours->settings.accounting) tell(std::string(kExportHint));
   co_return written;
 }
 

@@ -8,9 +8,9 @@
 
 #include "base/hostlist.hpp"
 #include "daemon/port.hpp"
+#include "io/await.hpp"
 #include "io/timer.hpp"
 #include "leader/delivery.hpp"
-#include "migrate/await.hpp"
 #include "migrate/copy.hpp"
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/slurm_conf.hpp"

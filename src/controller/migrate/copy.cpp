@@ -73,16 +73,21 @@ Result<handover::Import> read_import(const StateFolder& folder, const state::Clu
   return handover::read_slurm(files, ours, config, part, {auth::user_name, id_of, members_of});
 }
 
+Result<void> apply_all(state::ClusterState& state, std::vector<state::Command> commands, TimeS now) {
+  for (state::Command& command : commands) {
+    const state::Reply reply = state::apply(state, {now, std::move(command)});
+    if (reply.code != Errc::success) return fail(reply.code, "{}: {}", errc_text(reply.code), reply.text);
+  }
+  return {};
+}
+
 Result<Copy> make_copy(const StateFolder& folder, const state::ClusterState& ours, const conf::Config& config,
                        TimeS now) {
   auto both = std::make_shared<state::ClusterState>(ours);
   both->migration.phase = state::Migration::Phase::adopting;
   FLURM_TRY(handover::Import import, read_import(folder, ours, config, handover::Part::without_scripts));
   import.commands.emplace_back(state::SetMigration{{.revision = ours.migration.revision}});
-  for (state::Command& command : std::exchange(import.commands, {})) {
-    const state::Reply reply = state::apply(*both, {now, std::move(command)});
-    if (reply.code != Errc::success) return fail(reply.code, "{}: {}", errc_text(reply.code), reply.text);
-  }
+  FLURM_TRY_VOID(apply_all(*both, std::exchange(import.commands, {}), now));
   return Copy{std::move(both), std::move(import)};
 }
 

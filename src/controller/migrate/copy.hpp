@@ -17,6 +17,8 @@ struct Copy {
 /// Any thread; blocks.
 Result<handover::Import> read_import(const StateFolder& folder, const state::ClusterState& ours,
                                      const conf::Config& config, handover::Part part);
+/// Applies commands outside the log. Errors: that of the first one that is rejected.
+Result<void> apply_all(state::ClusterState& state, std::vector<state::Command> commands, TimeS now);
 /// Any thread; blocks. Scripts are left out.
 Result<Copy> make_copy(const StateFolder& folder, const state::ClusterState& ours, const conf::Config& config,
                        TimeS now);

@@ -5,9 +5,9 @@
 
 #include "base/hostlist.hpp"
 #include "fmt/format.h"
+#include "io/await.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
-#include "migrate/await.hpp"
 #include "state/format.hpp"
 #include "wire/msg/cluster.hpp"
 
@@ -101,8 +101,8 @@ Driver::Step Driver::round() {
   if (leads_ && !migration.frozen() && (migration.beside_slurm() || migration.going_back)) {
     FLURM_AWAIT_VOID(locate(migration));
     if (migration != ours->migration) {
-      auto moving = move_to(migration);
-      co_return co_await moving;
+      FLURM_AWAIT_VOID(move_to(migration));
+      ++migration.revision;
     }
   }
   if (migration.phase != Phase::none || migration.going_back) {
@@ -113,14 +113,24 @@ Driver::Step Driver::round() {
                                                            : take_over();
     co_return co_await step;
   }
-  if (!ours->migration.beside_slurm()) co_return Result<void>();
-  FLURM_AWAIT(const Lists lists, look(ours));
+  if (!ours->migration.beside_slurm()) {
+    correct_outages({});
+    co_return Result<void>();
+  }
+  Result<void> reloaded;
+  if (leads_ && migration.mode == Mode::shadow) {  // 'scontrol reconfigure' may reach only slurmctld
+    auto reloading = reload_configuration();
+    reloaded = co_await reloading;
+  }
+  FLURM_AWAIT(const Lists lists, look(state()));
   if (!leads_ || state()->migration.revision != migration.revision) co_return Result<void>();
   io::spawn(keep_slurm_registered());
+  correct_outages(lists);
+  FLURM_AWAIT_VOID(avoid_reservations());
   FLURM_AWAIT_VOID(share_partitions(lists));
   FLURM_AWAIT_VOID(share_nodes(lists));
   FLURM_AWAIT_VOID(follow_copy());
-  co_return Result<void>();
+  co_return reloaded;
 }
 
 io::Task<Result<Lists>> Driver::look(Snapshot ours) {
@@ -174,6 +184,7 @@ Driver::Step Driver::check_fit(Order order) {
       co_return fail(
           Errc::einval,
           "a member of a federation cannot share its jobs between two controllers; use 'flurm migrate take-over'");
+    if (const auto unreserved = check_unreserved(order); !unreserved) co_return unreserved;
     co_return clients_can_be_sent_on(*c_.config);
   }
   const Copy copy = *sight_.copy;
@@ -203,11 +214,19 @@ Driver::Step Driver::check_fit(Order order) {
 Driver::Step Driver::carry_out(Order order) {
   if (!leads_) co_return fail(Errc::not_leader, "this controller is not the leader; send the request to the leader");
   const Migration from = state()->migration;
-  if (const auto allowed = after_order(*state(), order, 0); !allowed) co_return fail(allowed.error());
   const bool at_rest = from.phase == Phase::none && !from.going_back;
   const bool steps_back =
       !order.mode || order.mode == Mode::shadow || (order.mode == Mode::active && from.mode == Mode::primary);
-  if (at_rest) done_.clear();
+  if (at_rest || from.phase == Phase::awaiting_slurm) {
+    done_.clear();
+    auto reloading = reload_configuration();
+    const Result<void> reloaded = co_await reloading;
+    // An error in the files must not block the way back, or leave the jobs without a controller.
+    if (!reloaded && at_rest && !steps_back)
+      co_return fail(Errc::einval, "nothing was changed: {}", reloaded.error().text);
+    if (!reloaded) tell("continuing with the previous configuration: " + reloaded.error().text);
+  }
+  if (const auto allowed = after_order(*state(), order, 0); !allowed) co_return fail(allowed.error());
   if (at_rest && from.beside_slurm() && !steps_back) {
     FLURM_AWAIT_VOID(check_fit(order));
   }

@@ -1,7 +1,9 @@
 // migrate/driver.hpp — looks at Slurm, and on the leader makes the world what state::Migration says. See README.md.
 #pragma once
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,8 +29,11 @@ struct Sight {
 /// Loop thread only; lives as long as the loop runs.
 class Driver {
  public:
-  Driver(ctld::Controller& controller, rpc::Client& client, const conf::FlurmConf& conf)
-      : c_(controller), client_(client), conf_(conf), pauses_(controller.loop) {}
+  /// Makes all controllers read slurm.conf again, without changing the state.
+  using Reread = std::function<io::Task<Result<void>>()>;
+
+  Driver(ctld::Controller& controller, rpc::Client& client, conf::FlurmConf conf, Reread reread)
+      : c_(controller), client_(client), conf_(std::move(conf)), reread_(std::move(reread)), pauses_(controller.loop) {}
 
   /// Begins, unless it has. A cluster that never had to do with Slurm goes into mode shadow.
   void start();
@@ -64,6 +69,19 @@ class Driver {
   io::Task<Result<Lists>> look(Snapshot ours);
   Step check_fit(Order order);
 
+  // reload.cpp
+  Step reload_configuration();
+  Step commit_configuration();
+
+  // reserved_nodes.cpp
+  Result<void> check_unreserved(const Order& order) const;
+  std::set<model::NodeId> nodes_reserved_now() const;
+  Step avoid_reservations();
+
+  // outages.cpp
+  void correct_outages(const Lists& lists);
+  io::Task<> close_outages(std::set<std::string> waiting_nodes);
+
   // sharing.cpp
   Step share_partitions(const Lists& lists);
   Step share_nodes(const Lists& lists);
@@ -88,7 +106,8 @@ class Driver {
 
   ctld::Controller& c_;
   rpc::Client& client_;
-  const conf::FlurmConf& conf_;
+  conf::FlurmConf conf_;
+  Reread reread_;
   ctld::Pauses pauses_;
   Sight sight_;
   std::string trouble_;
@@ -97,6 +116,10 @@ class Driver {
   std::uint64_t begun_ = 0, ended_ = 0;       // rounds
   std::uint64_t first_unsent_ = 0;            // of our reports to accounting, when slurmctld last registered there
   std::optional<std::uint64_t> wants_start_;  // in this revision
+  TimeS outages_due_until_, outages_checked_;
+  std::uint64_t outages_revision_ = 0;
+  bool closes_outages_ = false;
+  bool configuration_pending_ = false;  // it was read, but is not in the state
   bool runs_ = false, stopped_ = false, leads_ = false;
   bool hurries_ = false;  // the next round follows at once
 };

@@ -49,20 +49,27 @@ Result<void> give(const state::ClusterState& state, const Order& order, Migratio
 }
 
 Result<void> go_back(const state::ClusterState& state, const Order& order, Migration& to) {
+  bool rewrites = false;  // the files that wait for slurmctld are of another release
   if (!order.release.empty() || to.slurm_protocol == 0) {
-    const auto* found = std::ranges::find(wire::kVersions, order.release, wire::release_name);
-    if (found == wire::kVersions.end())
-      return fail(Errc::einval, "--release must specify the Slurm release of your slurmctld; allowed: {} to {}",
-                  wire::release_name(wire::kOldestVersion), wire::release_name(wire::kNewestVersion));
-    if (!to.beside_slurm()) to.slurm_protocol = *found;
+    FLURM_TRY(const std::uint16_t protocol, protocol_of_release(order.release));
+    rewrites = to.phase == Phase::awaiting_slurm && protocol != to.slurm_protocol;
+    if (!to.beside_slurm() || rewrites) to.slurm_protocol = protocol;
   }
-  const bool has_none = to.mode == Mode::shadow && !to.frozen() && state.jobs.empty() && state.reports.empty();
+  const bool has_none =
+      !rewrites && to.mode == Mode::shadow && !to.frozen() && state.jobs.empty() && state.reports.empty();
   to.going_back = !has_none;
   if (to.beside_slurm() && !to.frozen()) to.phase = has_none ? Phase::awaiting_slurm : Phase::stopping_slurm;
   return {};
 }
 
 }  // namespace
+
+Result<std::uint16_t> protocol_of_release(const std::string& release) {
+  const auto* found = std::ranges::find(wire::kVersions, release, wire::release_name);
+  if (found != wire::kVersions.end()) return *found;
+  return fail(Errc::einval, "--release must specify the Slurm release of your slurmctld; allowed: {} to {}",
+              wire::release_name(wire::kOldestVersion), wire::release_name(wire::kNewestVersion));
+}
 
 Result<Migration> after_order(const state::ClusterState& state, const Order& order, std::uint32_t slurms_next_id) {
   Migration to = state.migration;

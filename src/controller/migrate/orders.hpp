@@ -13,6 +13,9 @@ struct Order {
   bool address_moves = false;                  ///< of a take-over: slurmctld's address will be made to lead to us
 };
 
+/// "24.11". Errors: einval.
+Result<std::uint16_t> protocol_of_release(const std::string& release);
+
 /// Equal to the state's own where there is nothing to do. slurms_next_id: the next number that Slurm gives to a job.
 /// Errors: einval, with what is allowed.
 Result<state::Migration> after_order(const state::ClusterState& state, const Order& order,

@@ -1,8 +1,8 @@
 // migrate/quiesce.cpp — prepares slurmctld for a shutdown that loses nothing.
 #include <algorithm>
 #include <map>
+#include "io/await.hpp"
 #include "io/timer.hpp"
-#include "migrate/await.hpp"
 #include "migrate/driver.hpp"
 #include "state/format.hpp"
 #include "wire/msg/cluster.hpp"

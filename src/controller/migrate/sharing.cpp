@@ -4,7 +4,7 @@
 
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
-#include "migrate/await.hpp"
+#include "io/await.hpp"
 #include "migrate/driver.hpp"
 #include "wire/msg/update_node.hpp"
 
@@ -26,7 +26,7 @@ NodeIds nodes_of(const state::ClusterState& state, const Names& partitions) {
 }
 
 /// Jobs that wait keep the nodes of their partitions on their side, or they would wait for ever.
-NodeIds wanted_nodes(const state::ClusterState& ours, const Lists& lists) {
+NodeIds wanted_nodes(const state::ClusterState& ours, const Lists& lists, const NodeIds& reserved) {
   const Migration& migration = ours.migration;
   Names waiting_there, waiting_here;
   for (const wire::JobInfo& job : lists.jobs.job_array) {
@@ -49,8 +49,9 @@ NodeIds wanted_nodes(const state::ClusterState& ours, const Lists& lists) {
   NodeIds wanted;
   for (const auto& [name, id] : *ours.node_ids) {
     const model::Node& node = *ours.node(id);
-    const bool in_use = !node.jobs.empty() || !node.completing_jobs.empty() ||
-                        (!node.slurms && needed_here.contains(id) && !needed.contains(id));
+    const bool has_jobs = !node.jobs.empty() || !node.completing_jobs.empty();
+    if (!has_jobs && reserved.contains(id)) continue;
+    const bool in_use = has_jobs || (!node.slurms && needed_here.contains(id) && !needed.contains(id));
     if (in_use || (migration.mode != Mode::shadow && is_given(id) && !needed.contains(id)) ||
         (migration.mode == Mode::primary && !useful.contains(id)))
       wanted.insert(id);
@@ -139,7 +140,7 @@ Driver::Step Driver::share_nodes(const Lists& lists) {
   const Snapshot ours = state();
   Migration to = ours->migration;
   if (to.frozen()) co_return Result<void>();
-  const NodeIds wanted = wanted_nodes(*ours, lists);
+  const NodeIds wanted = wanted_nodes(*ours, lists, nodes_reserved_now());
   const auto suspended = with_suspended_jobs(lists);
   std::erase_if(to.held_nodes, [&](model::NodeId id) { return !wanted.contains(id); });
   std::vector<std::string> drain, resume, taken;

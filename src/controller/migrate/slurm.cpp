@@ -5,8 +5,8 @@
 #include <sys/socket.h>
 
 #include "exec/fd.hpp"
+#include "io/await.hpp"
 #include "io/users_host.hpp"
-#include "migrate/await.hpp"
 #include "transport/members.hpp"
 #include "wire/msg/job_requests.hpp"
 

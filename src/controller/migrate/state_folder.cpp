@@ -158,8 +158,10 @@ Result<void> StateFolder::replace(const handover::Files& files) const {
     const std::string content = path == "clustername" ? std::string(kFence) + bytes : bytes;
     FLURM_TRY_VOID(exec::replace_file(root / path, content, path.ends_with("/script") ? 0700 : 0600));
   }
-  return sync_path(path_, syncfs);
+  return sync();
 }
+
+Result<void> StateFolder::sync() const { return sync_path(path_, syncfs); }
 
 std::optional<int> lock_holder(const std::string& pid_file) {
   const exec::Fd fd(open(pid_file.c_str(), O_RDONLY | O_CLOEXEC));

@@ -36,6 +36,8 @@ class StateFolder {
   Result<void> keep_in(const std::string& folder) const;
   /// These take the place of Slurm's files, on disk, with the fence up.
   Result<void> replace(const handover::Files& files) const;
+  /// Flushes its whole file system to disk.
+  Result<void> sync() const;
 
  private:
   std::string path_;

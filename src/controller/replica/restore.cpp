@@ -6,24 +6,54 @@
 #include "replicated_log/backup.hpp"
 #include "replicated_log/founding.hpp"
 #include "state/cluster_state.hpp"
+#include "state/format.hpp"
+#include "state/restore.hpp"
 
 namespace flurm::ctld {
+namespace {
 
-Result<std::string> restore_backup(std::string_view backup, const std::string& cluster_name, const conf::FlurmConf& flurm_conf,
-                                   const Membership& membership) {
+std::string restore_consequences(const state::ClusterState& state, std::size_t held) {
+  std::string text = fmt::format(
+      "Jobs submitted after the backup are lost, and jobs started after it are terminated.\n"
+      "Job IDs continue at {}.\n"
+      "{} job(s) that were running continue if their nodes still have them.\n",
+      state.next_job_id, state.active.size());
+  if (held != 0)
+    text += fmt::format("{} pending job(s) may have run since, and are held until 'scontrol release'.\n", held);
+  if (state.restored.reconciling)
+    text += "Jobs that accounting records as finished get that result, and do not run again.\n";
+  if (!state.restored.backup_time)
+    text += fmt::format(
+        "WARNING: with StateFormat={}, jobs that were running and have finished run again, and their "
+        "accounting records are overwritten. Remove StateFormat from flurm.conf to prevent that.\n",
+        state.format);
+  return text;
+}
+
+}  // namespace
+
+Result<std::string> restore_backup(std::string_view backup, const std::string& cluster_name,
+                                   const conf::FlurmConf& flurm_conf, const Membership& membership,
+                                   const RestoreRequest& request) {
   FLURM_TRY(const replog::Backup opened, replog::open_backup(backup));
-  FLURM_TRY(const state::ClusterState state, state::load(opened.state));
+  FLURM_TRY(state::ClusterState state, state::load(opened.state));
   if (opened.cluster != cluster_name)
     return fail(Errc::einval, "the backup is from cluster '{}', but slurm.conf has ClusterName={}", opened.cluster,
                 cluster_name);
+  const state::RestoreOptions options{request.next_job_id, request.holds,
+                                      flurm_conf.state_format != 0 ? flurm_conf.state_format : state::kFormat};
+  FLURM_TRY(const std::size_t held, state::prepare_restore(state, options));
+  const std::string consequences = restore_consequences(state, held);
+  if (request.dry_run) return consequences + "dry run: nothing was restored";
   replog::RaftOptions raft;
   raft.directory = flurm_conf.ra_data_dir;
   raft.self = membership.own().id;
   raft.members = log_members(membership);
   std::error_code ignored;
   std::filesystem::create_directories(std::filesystem::path(raft.directory).parent_path(), ignored);
-  FLURM_TRY_VOID(replog::found_log(raft, opened.index, opened.state));
-  return fmt::format("{}: restored {} jobs at log entry {}", raft.directory, state.jobs.size(), opened.index);
+  FLURM_TRY_VOID(replog::found_log(raft, opened.index, state::save(state)));
+  return fmt::format("{}{}: restored {} jobs at log entry {}", consequences, raft.directory, state.jobs.size(),
+                     opened.index);
 }
 
 }  // namespace flurm::ctld

@@ -295,7 +295,7 @@ class SlurmConfReader {
     if (c.mcs_plugin == "mcs/group" && c.mcs_plugin_params.empty()) error("MCSPlugin", "mcs/group needs MCSParameters");
     if (!given("MCSPlugin") && !c.mcs_plugin_params.empty()) error("MCSParameters", "needs MCSPlugin");
     if (c.sched_log_level > 0 && c.sched_logfile.empty()) error("SlurmSchedLogLevel", "needs SlurmSchedLogFile");
-    if (c.priority_decay_hl == 0 && c.priority_reset_period == 0)
+    if (c.priority_decay_hl == 0 && !given("PriorityUsageResetPeriod"))
       error("PriorityDecayHalfLife", "0 needs a PriorityUsageResetPeriod, or usage grows without limit");
     if (c.priority_calc_period == 0) error("PriorityCalcPeriod", "must be at least one minute");
     if ((c.prolog_flags & kPrologNoHold) != 0 && (c.prolog_flags & kPrologContain) != 0)

@@ -258,9 +258,10 @@ void report_leftover_steps(ClusterState& state, JobId id) {
 void report_node(ClusterState& state, const Node& before, const std::shared_ptr<const Node>& now) {
   if (!reporting(state)) return;
   const bool out = out_of_use(*now), was_out = out_of_use(before);
+  const bool appears = before.base == model::NodeBase::unknown && !state.migration.beside_slurm();
   if (out && (!was_out || before.reason != now->reason || before.base != now->base)) {
     add(state, {.kind = Kind::node_down, .node = now});
-  } else if (!out && (was_out || before.base == model::NodeBase::unknown) && now->base != model::NodeBase::unknown) {
+  } else if (!out && (was_out || appears) && now->base != model::NodeBase::unknown) {
     add(state, {.kind = Kind::node_up, .node = now});
   }
   if (state.format >= kHasCurrentLimits && has_new_instance(before, *now))

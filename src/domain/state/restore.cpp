@@ -18,7 +18,7 @@ using model::Job;
 using Outcome = RecordedRun::Outcome;
 
 constexpr std::string_view kUnconfirmed = "restored from backup";
-constexpr std::uint32_t kSkippedIdsMax = 1'000'000;
+constexpr std::uint32_t kSkippedIdsMax = 1'000'000, kSkippedStepIds = 1'000;
 
 std::uint32_t without_origin(JobId id) { return id.v & ((1U << model::kLocalJobIdBits) - 1); }
 
@@ -69,7 +69,8 @@ void drop_executed_effects(ClusterState& state) {
 void mark_running_jobs(ClusterState& state) {
   PersistentMap<Job>(state.active).for_each([&](std::uint64_t, const auto& job) {
     if (job->state.completing()) return true;
-    edit_job(state, job->id, [](Job& changed) {
+    edit_job(state, job->id, [&](Job& changed) {
+      if (!state.restored.reconciling) changed.next_step += kSkippedStepIds;  // nodes reject an ID that they have seen
       changed.state_desc = std::string(kUnconfirmed);
       changed.launched = changed.launched || changed.request->batch;
     });

@@ -124,6 +124,10 @@ Result<Files> write_slurm(const state::ClusterState& state, const conf::Config& 
   if (const JobId job = state::job_with_async_work(state); job.v != 0)
     return fail(Errc::not_supported, "job {} has queued steps of srun --async or runs swait; wait for it or cancel it",
                 job.v);
+  for (const auto& each : state.reservations)
+    if (each->has(model::resv_flag::gres) && protocol < wire::v23_11)
+      return fail(Errc::not_supported, "reservation {} has GRES, which Slurm supports only since 23.11; delete it",
+                  each->name);
   std::optional<model::PriorityScale> scale;
   if (state.settings.multifactor) scale = state::priority_scale(state, state.now);
   Writing to{

@@ -144,6 +144,8 @@ std::vector<std::uint64_t> mask_of(const wire::Bits& bits, std::uint32_t first, 
 /// A sum that is absent begins with `more`.
 void add_bits(wire::Bits& sum, const wire::Bits& more);
 void add_counts(wire::GresPerBit& sum, const wire::GresPerBit& more);
+/// Adds the record's devices to `shares`, which are in the order of its arrays.
+Result<void> read_gres(const Reading& in, const wire::GresJobState& record, std::vector<model::NodeShare>& shares);
 /// Errors: nodes, cores or devices are not those of slurm.conf.
 Result<Row> read_resources(const Reading& in, const wire::JobResources& record,
                            const std::vector<wire::GresJobState>& gres);

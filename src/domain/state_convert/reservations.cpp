@@ -3,6 +3,7 @@
 #include <optional>
 #include "base/words.hpp"
 #include "state_convert/records.hpp"
+#include "translate/gres.hpp"
 #include "translate/reservation.hpp"
 
 namespace flurm::handover {
@@ -46,8 +47,32 @@ std::optional<std::uint32_t> id_of_user(const Reading& in, const std::string& na
   return known == in.user_ids.end() ? std::nullopt : std::optional(known->second);
 }
 
+/// Unlike those of a job, the GRES arrays of a reservation have an item for each node of the cluster.
+Result<void> read_reserved_gres(const Reading& in, const slurm::Reservation& record, model::Reservation& r) {
+  if (record.gres_list_alloc.empty()) return {};
+  std::vector<model::NodeShare> all(in.places.size());
+  for (const wire::GresJobState& each : record.gres_list_alloc) FLURM_TRY_VOID(read_gres(in, each, all));
+  for (model::ReservedNode& node : r.nodes)
+    if (in.places[node.node] < all.size()) node.gres = std::exchange(all[in.places[node.node]].gres, {});
+  if (std::ranges::all_of(all, [](const model::NodeShare& share) { return share.gres.empty(); })) return {};
+  return fail(Errc::invalid_gres, "its GRES are not on its nodes, as after a change of the node list; create it again");
+}
+
+model::Job job_holding(model::Allocation allocation) {
+  model::Job job;
+  job.request = std::make_shared<const model::JobRequest>();
+  job.allocation = std::make_shared<const model::Allocation>(std::move(allocation));
+  return job;
+}
+
+std::vector<wire::GresJobState> write_reserved_gres(const Writing& to, const model::Reservation& r) {
+  std::vector<model::NodeShare> all(std::max<std::size_t>(to.state.node_ids->size(), to.config.max_node_cnt));
+  for (const model::ReservedNode& node : r.nodes)
+    if (to.places[node.node] < all.size()) all[to.places[node.node]].gres = node.gres;
+  return ctld::job_gres(job_holding({.shares = std::move(all)}), to.state.settings);
+}
+
 Result<model::Reservation> read_reservation(Reading& in, const slurm::Reservation& record) {
-  if (!record.gres_list_alloc.empty()) return fail(Errc::not_supported, "it reserves generic resources");
   model::Reservation r;
   pair_reservation(record, r, kInward);
   r.account_names = listed(record.accounts, r.accounts_denied);
@@ -69,6 +94,7 @@ Result<model::Reservation> read_reservation(Reading& in, const slurm::Reservatio
     FLURM_TRY(const Row row, read_resources(in, *record.core_resrcs, {}));
     for (const model::NodeShare& share : row.shares) r.nodes.push_back({share.node, share.cores});
   }
+  FLURM_TRY_VOID(read_reserved_gres(in, record, r));
   std::ranges::sort(r.nodes, {}, &model::ReservedNode::node);
   return r;
 }
@@ -81,10 +107,7 @@ wire::JobResources reserved_cores(const Writing& to, const model::Reservation& r
       allocation.shares.push_back({.node = each.node,
                                    .cpus = static_cast<std::uint16_t>(model::device_count(each.cores)),
                                    .cores = each.cores});
-  model::Job job;
-  job.request = std::make_shared<const model::JobRequest>();
-  job.allocation = std::make_shared<const model::Allocation>(allocation);
-  return write_resources(to, in_order_of(Row(to.state, to.places, allocation.shares), job));
+  return write_resources(to, in_order_of(Row(to.state, to.places, allocation.shares), job_holding(allocation)));
 }
 
 }  // namespace
@@ -127,6 +150,7 @@ void write_reservations(Writing& to) {
     record.ctld_flags = (r->accounts_denied ? kAccountsDenied : 0) | (r->users_denied ? kUsersDenied : 0) |
                         (r->whole_nodes ? kWholeNodes : 0) | (r->active(to.state.now) ? kPrologRan : 0) |
                         (r->qos_denied ? kQosDenied : 0) | (r->partitions_denied ? kPartitionsDenied : 0);
+    if (r->has(model::resv_flag::gres)) record.gres_list_alloc = write_reserved_gres(to, *r);
     if (!r->whole_nodes) record.core_resrcs = reserved_cores(to, *r, info.node_list);
   }
   to.put(std::move(file));

@@ -27,22 +27,6 @@ Result<void> check_shapes(const state::ClusterState& state, const wire::JobResou
   return {};
 }
 
-Result<void> read_gres(const Reading& in, const wire::GresJobState& record, Row& row) {
-  const auto kinds = split_names(in.state.settings.gres_types);
-  const auto kind = std::ranges::find(kinds, record.plugin_id, wire::gres_plugin_id);
-  if (kind == kinds.end()) return fail(Errc::invalid_gres, "it has a generic resource that is not in GresTypes");
-  for (std::size_t i = 0; record.gres_cnt_node_alloc && i < row.shares.size(); ++i) {
-    const std::uint64_t count = item_or_zero(*record.gres_cnt_node_alloc, i);
-    const wire::Bits devices = record.gres_bit_alloc ? item_or_zero(*record.gres_bit_alloc, i) : wire::Bits{};
-    if (count == 0) continue;
-    row.shares[i].gres.push_back(
-        {std::string(*kind), record.type_name, count, devices.size(), mask_of(devices, 0, devices.size())});
-    if (devices.count() > 1 && i < record.gres_per_bit_alloc.size() && record.gres_per_bit_alloc[i].counts)
-      row.shares[i].gres.back().per_device = *record.gres_per_bit_alloc[i].counts;
-  }
-  return {};
-}
-
 wire::GresJobState write_wish(const model::GresRequest& wish, const model::JobRequest& r) {
   const std::uint64_t tasks =
       r.num_tasks != kNoVal32 ? r.num_tasks : r.min_nodes * std::max<std::uint32_t>(r.ntasks_per_node, 1);
@@ -109,6 +93,22 @@ void add_counts(wire::GresPerBit& sum, const wire::GresPerBit& more) {
   for (std::size_t i = 0; i < sum.counts->size(); ++i) (*sum.counts)[i] += item_or_zero(*more.counts, i);
 }
 
+Result<void> read_gres(const Reading& in, const wire::GresJobState& record, std::vector<model::NodeShare>& shares) {
+  const auto kinds = split_names(in.state.settings.gres_types);
+  const auto kind = std::ranges::find(kinds, record.plugin_id, wire::gres_plugin_id);
+  if (kind == kinds.end()) return fail(Errc::invalid_gres, "it has a generic resource that is not in GresTypes");
+  for (std::size_t i = 0; record.gres_cnt_node_alloc && i < shares.size(); ++i) {
+    const std::uint64_t count = item_or_zero(*record.gres_cnt_node_alloc, i);
+    const wire::Bits devices = record.gres_bit_alloc ? item_or_zero(*record.gres_bit_alloc, i) : wire::Bits{};
+    if (count == 0) continue;
+    shares[i].gres.push_back(
+        {std::string(*kind), record.type_name, count, devices.size(), mask_of(devices, 0, devices.size())});
+    if (devices.count() > 1 && i < record.gres_per_bit_alloc.size() && record.gres_per_bit_alloc[i].counts)
+      shares[i].gres.back().per_device = *record.gres_per_bit_alloc[i].counts;
+  }
+  return {};
+}
+
 Result<Row> read_resources(const Reading& in, const wire::JobResources& record,
                            const std::vector<wire::GresJobState>& gres) {
   FLURM_TRY(const auto ids, nodes_named(in.state, record.nodes));
@@ -125,7 +125,7 @@ Result<Row> read_resources(const Reading& in, const wire::JobResources& record,
     share.cores = mask_of(record.core_bitmap, place.first_core, place.cores);
   }
   for (const wire::GresJobState& each : gres) {
-    FLURM_TRY_VOID(read_gres(in, each, row));
+    FLURM_TRY_VOID(read_gres(in, each, row.shares));
   }
   return row;
 }

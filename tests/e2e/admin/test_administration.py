@@ -84,6 +84,7 @@ class Backup(unittest.TestCase):
         self.assertIn("not empty", self.c.flurm_refused("backup", "restore", self.file))
         self.c.up()
         self.assertEqual([line for line in self.c.squeue("%i %u %j", "-t", "all") if line in queue], queue)
+        self.c.run("scontrol", "release", waiting)
         self.c.run("touch", "running.go")
         self.assertEqual(self.c.wait_end(waiting)["JobState"], "COMPLETED")
         self.assertEqual(self.c.read("order").split(), ["first", "second"])
@@ -111,7 +112,7 @@ class Backup(unittest.TestCase):
         one.flurm("resume")
         one.run("scontrol", "release", held)
         self.assertEqual(one.wait_end(held)["JobState"], "COMPLETED")
-        self.assertEqual(int(one.submit()), int(held) + 1)
+        self.assertEqual(int(one.submit()), int(held) + 1_000_001)
 
     def test_a_damaged_backup_is_found_and_not_restored(self):
         self.c.submit()

@@ -120,7 +120,7 @@ class Released(unittest.TestCase):
 
             def restore(state, c=c):
                 shutil.copy(c.example + "/accounting.sqlite", state)
-                c.flurm("backup", "restore", c.example + "/backup.flurm")
+                c.flurm("backup", "restore", "--no-hold", c.example + "/backup.flurm")
 
             c.begin_with(restore)
             self.check(c, QUEUE)

@@ -74,6 +74,7 @@ bool belongs(const state::ClusterState& state, JobId id, model::NodeId node) {
 bool may_be_slurms(const state::ClusterState& state, JobId id) {
   constexpr std::int64_t kGraceS = 3600;
   const state::Migration& migration = state.migration;
+  if (state.restored.backup_time >= migration.since) return state::is_slurms(state, id);
   return migration.revision != 0 && !state.job(id) && (migration.beside_slurm() || state.now - migration.since < kGraceS);
 }
 

@@ -1,4 +1,4 @@
-// migrate/await.hpp — FLURM_TRY for coroutines. The task gets a name first: see io/worker.hpp.
+// io/await.hpp — FLURM_TRY for coroutines. The task gets a name first: see io/worker.hpp.
 #pragma once
 #include "base/result.hpp"
 

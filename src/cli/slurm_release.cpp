@@ -1,0 +1,43 @@
+// cli/slurm_release.cpp — see slurm_release.hpp.
+#include "cli/slurm_release.hpp"
+
+#include <filesystem>
+#include "base/slurm_releases.hpp"
+#include "cli/processes.hpp"
+#include "exec/program.hpp"
+
+namespace flurm::cli {
+namespace {
+
+/// Empty if the program is missing, or a link to flurmctld, or of an unknown release.
+std::string release_of_program(const std::string& program) {
+  std::error_code error;
+  if (std::filesystem::canonical(program, error).filename() == "flurmctld" || error) return "";
+  const std::string version = exec::try_program(program, {"-V"}, exec::environment_and({})).value_or("");
+  for (const std::uint16_t each : wire::kVersions)
+    if (version.contains(fmt::format(" {}.", wire::release_name(each)))) return std::string(wire::release_name(each));
+  return "";
+}
+
+}  // namespace
+
+Result<std::string> release_to_write(const MigrateOptions& options, const std::string& recorded) {
+  if (options.force) return options.release;
+  const std::string started = options.start.substr(0, options.start.find(' '));
+  const bool is_named = started.ends_with("/slurmctld");
+  const std::string program = is_named ? started : find_program("slurmctld", "").value_or("");
+  const std::string installed = release_of_program(program);
+  if (installed.empty()) return options.release;
+  if (!options.release.empty() && options.release != installed)
+    return fail(Errc::einval,
+                "nothing was changed: {} is Slurm {}, not {}. If --start runs another slurmctld, add --force", program,
+                installed, options.release);
+  if (options.release.empty() && !options.start.empty() && !is_named && !recorded.empty() && installed != recorded)
+    return fail(Errc::einval,
+                "nothing was changed: the cluster ran Slurm {}, but {} is {}. Specify the release that --start runs "
+                "with --release",
+                recorded, program, installed);
+  return installed;
+}
+
+}  // namespace flurm::cli
