@@ -52,7 +52,7 @@ class Deployment(unittest.TestCase):
             command = c.bin + "/flurm", "nodes", "--test"
             self.assertRegex(c.run(*command, "n1"), "^n1 registered from .*, version flurm-")
             self.assertIn("unknown node", c.refused(*command, "n9"))
-            c.run("sed", "-i", "s/^NodeName=n1 /&TmpDisk=4000000000 /; s/config_overrides//", c.conf)
+            c.run("sed", "-i", "s/^NodeName=n1 /&TmpDisk=4000000000 /; /config_overrides/d", c.conf)
             c.run("scontrol", "reconfigure")
             self.assertIn("does not match its configuration: Low", c.refused(*command, "n1"))
             c.stop("n1")
@@ -79,7 +79,8 @@ class Deployment(unittest.TestCase):
     def test_support_bundle(self):
         with WithAccounting("DebugFlags=NetworkRaw", "JobCompLoc=http://user:hidden1@127.0.0.1/x", "Epilog={etc}/epilog",
                             files={"private.conf": "# hidden2\nStoragePass=\\\nhidden3\n", "jwt_hs256.key": "hidden4"},
-                            scripts={"epilog": "echo hidden5; exit 1"}, flurm_extra=f"Cookie={'hidden6' * 5}\n") as c:
+                            scripts={"epilog": "echo hidden5; exit 1"}) as c:
+            c.run("tee", "-a", c.dir + "/etc/flurm.conf", stdin="Cookie=hidden6\n")
             c.run("tee", "-a", c.dir + "/etc/slurmdbd.conf", stdin="Include private.conf\n")
             c.submit(script="echo hidden7", env={"VARIABLE": "hidden8"})
             c.wait_log("n1", "hidden5")

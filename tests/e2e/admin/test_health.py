@@ -1,7 +1,9 @@
 """The cluster is not healthy while clients cannot submit, or while a failover would not work."""
 
+import os
 import pathlib
 import re
+import subprocess
 import unittest
 
 from harness.cluster import kill, main, wait_for
@@ -11,6 +13,15 @@ from harness.observed import Observed
 class Health(unittest.TestCase):
     def expect(self, pattern, *options):
         wait_for(lambda: re.match(pattern, self.c.tool("health", *options).stdout), 30, pattern)
+
+    def restart(self, name):
+        """It inherits that SIGXFSZ is ignored."""
+        kill(self.c.pid(name))
+        env = os.environ | {"FLURM_NODE_NAME": name, "FLURM_RA_DATA_DIR": f"{self.c.dir}/state/{name}"}
+        daemon = self.enterContext(subprocess.Popen([self.c.bin + "/flurmctld", "-D", "-f", self.c.conf], env=env,
+                                                    stderr=subprocess.DEVNULL, restore_signals=False))
+        self.addCleanup(daemon.kill)
+        return daemon.pid
 
     def test_submissions_are_refused(self):
         c = self.c = self.enterContext(Observed(1, "MaxJobCount=3\n"))
@@ -29,20 +40,21 @@ class Health(unittest.TestCase):
     def test_follower_cannot_write(self):
         c = self.c = self.enterContext(Observed(1, controllers=3))
         follower = "ctl2" if c.page("cluster", "status")["leader"] == "ctl3" else "ctl3"
-        owner = pathlib.Path(f"/proc/{c.pid(follower)}").owner()
-        c.run("prlimit", f"--pid={c.pid(follower)}", "--fsize=0:", user=owner)
+        pid = self.restart(follower)
+        self.expect("healthy", "--controller", follower)
+        owner = pathlib.Path(f"/proc/{pid}").owner()
+        c.run("prlimit", f"--pid={pid}", "--fsize=0:", user=owner)
         c.submit()
         self.expect("unhealthy: cannot write the Raft log", "--controller", follower)
         self.expect(f"degraded: controller {follower}: cannot write the Raft log", "--controller=ctl1")
         self.assertFalse(c.ask("/api/cluster/status")["healthy"])
-        c.run("prlimit", f"--pid={c.pid(follower)}", "--fsize=unlimited:", user=owner)
+        c.run("prlimit", f"--pid={pid}", "--fsize=unlimited:", user=owner)
         self.expect("healthy")
 
     def test_controllers_have_different_configurations(self):
         c = self.c = self.enterContext(Observed(1, controllers=3))
-        c.run("tee", "-a", c.extra, stdin="KillWait=7\n")
-        kill(c.pid("ctl3"))
-        c.up()
+        c.run("tee", "-a", c.conf, stdin="KillWait=7\n")
+        self.restart("ctl3")
         self.expect("degraded: controller ctl3 has a different slurm.conf", "--controller=ctl1")
         c.run("scontrol", "reconfigure")
         self.expect("healthy", "--controller=ctl1")

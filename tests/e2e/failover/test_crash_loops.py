@@ -32,9 +32,9 @@ class Crashing(Administered):
         env = {"FLURM_RA_DATA_DIR": self.data_dir(name), "FLURM_RAFT_SNAPSHOT_INTERVAL": "64"}
         if self.controllers > 1:
             env["FLURM_NODE_NAME"] = name
-        self.daemons[name] = subprocess.Popen(
-            [self.bin + "/../tests/flurmctld-crashing", "-D", "-f", self.conf, "-L", f"{self.dir}/log/{name}.log"],
-            env=os.environ | env, stderr=subprocess.DEVNULL)
+        with open(f"{self.dir}/log/{name}.log", "a") as log:
+            self.daemons[name] = subprocess.Popen([self.bin + "/../tests/flurmctld-crashing", "-D", "-f", self.conf],
+                                                  env=os.environ | env, stderr=log)
 
     def stop(self, name):
         daemon = self.daemons.pop(name)
