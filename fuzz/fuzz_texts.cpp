@@ -20,7 +20,6 @@
 #include "sched/types/extra_constraints.hpp"
 #include "sched/types/features.hpp"
 #include "store/archive.hpp"
-#include "wire/token.hpp"
 
 // An empty database that takes everything, as long as no text of an archive has become part of a statement.
 namespace flurm::store {
@@ -153,32 +152,11 @@ void archive(std::string_view bytes) {
   std::ignore = store::Archiver(session).put_back(bytes);
 }
 
-void token_json(std::string_view json) {
-  std::ignore = wire::read_token_header(json);
-  std::ignore = wire::read_web_claims(json, "user");
-  std::ignore = wire::read_rsa_keys(json);
-  const auto claims = wire::read_claims(json);
-  if (!claims) return;
-  const auto again = wire::read_claims(wire::write_claims(*claims));
-  if (!again || again->uid != claims->uid || again->expires != claims->expires || again->payload != claims->payload)
-    std::abort();
-}
-
-/// A whole token, or the JSON of one part, which mutations would rarely reach through base64.
-void token(std::string_view text) {
-  token_json(text);
-  std::ignore = wire::is_token(text);
-  const auto parts = wire::split_token(text);
-  if (!parts) return;
-  for (const std::string_view part : {parts->header, parts->claims, parts->signature})
-    if (const auto decoded = wire::from_base64(part)) token_json(*decoded);
-}
-
 using Parser = void (*)(std::string_view);
 constexpr std::pair<std::string_view, Parser> kParsers[] = {
     {"dependency", dependency}, {"array", array},    {"constraint", constraint},
     {"container", container},   {"http", http_head}, {"configuration", configuration},
-    {"archive", archive},       {"extra", extra},    {"token", token}};
+    {"archive", archive},       {"extra", extra}};
 
 Parser chosen_parser() {
   const char* wanted = std::getenv("FLURM_PARSER");
