@@ -86,10 +86,9 @@ set_target_properties(feed PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DI
 # A controller with planted bugs, for test_crash_loops.py. The linker redirects the calls between libraries.
 add_executable(flurmctld-crashing ${CMAKE_SOURCE_DIR}/src/programs/flurmctld.cpp harness/programs/planted_crashes.cpp)
 target_link_libraries(flurmctld-crashing PRIVATE flurm_ctld flurm_version)
-set(apply _ZN5flurm5state5applyERNS0_12ClusterStateERKNS0_5EntryE)
-set(licenses _ZN5flurm5model20license_alternativesESt17basic_string_viewIcSt11char_traitsIcEE)
-set_property(SOURCE harness/programs/planted_crashes.cpp PROPERTY COMPILE_DEFINITIONS APPLY="${apply}" LICENSES="${licenses}")
-target_link_options(flurmctld-crashing PRIVATE -Wl,--wrap=${apply} -Wl,--wrap=${licenses})
+flurm_wrap(flurmctld-crashing harness/programs/planted_crashes.cpp APPLY ${flurm_apply_symbol})
+flurm_wrap(flurmctld-crashing harness/programs/planted_crashes.cpp LICENSES
+  _ZN5flurm5model20license_alternativesESt17basic_string_viewIcSt11char_traitsIcEE)
 set_target_properties(flurmctld-crashing PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 
 # Programs that end-to-end tests start.

@@ -13,6 +13,7 @@
 
 #include "base/log.hpp"
 #include "fmt/format.h"
+#include "sim/coverage.hpp"
 #include "sim/scenario.hpp"
 
 namespace {
@@ -95,6 +96,7 @@ int run_many(const Options& options) {
     if (WIFSIGNALED(status)) fmt::print("seed {}: BROKEN: ended by signal {}\n", done->second, WTERMSIG(status));
     running.erase(done);
   }
+  fmt::print("{}\n", flurm::sim::coverage_report());
   fmt::print("{} histories from seed {}: {} broken\n", options.seeds, options.from, failed);
   return failed ? 1 : 0;
 }
@@ -107,5 +109,6 @@ int main(int argc, char** argv) {
     std::fputs(kUsage, stderr);
     return 2;
   }
+  flurm::sim::start_coverage();
   return options.one ? run_one(options.from, options.trace, options.federation) : run_many(options);
 }

@@ -2,39 +2,23 @@
 #include "sim/client.hpp"
 
 #include "fmt/format.h"
-#include "io/timer.hpp"
-#include "sim/node.hpp"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/job_desc.hpp"
 #include "wire/msg/job_info.hpp"
 #include "wire/msg/job_requests.hpp"
 
 namespace flurm::sim {
-namespace {
 
 using wire::MsgType;
-constexpr std::uint16_t kVersion = wire::v22_05;
 
-}  // namespace
+void Promises::accept(std::uint32_t job, const std::string& name) {
+  const auto [it, fresh] = accepted.try_emplace(job, name);
+  if (!fresh) faults.push_back(fmt::format("job id {} was given to {} and to {}", job, it->second, name));
+  accepted_at[job] = World::the().now();
+}
 
 void Client::start() {
-  World& world = World::the();
-  Process& process = world.start_process(machine_);
-  world.as(process, [this] {
-    loop_ = new io::Loop(1);
-    client_ = new rpc::Client(*loop_, munge_);
-    io::spawn(live());
-  });
-}
-
-const std::string& Client::any_controller() {
-  return controllers_[World::the().random().between(0, controllers_.size() - 1)];
-}
-
-io::Task<Result<rpc::Response>> Client::ask(const std::string& host, MsgType type, std::string body) {
-  rpc::CallOptions options;
-  options.timeout_ms = 10'000;
-  return client_->call({host, kControllerPort}, type, std::move(body), kVersion, std::move(options));
+  requester_.start([this] { return live(); });
 }
 
 io::Task<> Client::live() {
@@ -51,27 +35,18 @@ io::Task<> Client::live() {
       auto doing = look();
       co_await doing;
     }
-    auto pause = io::sleep(*loop_, random.between(0, 1000));
+    auto pause = requester_.pause(0, 1000);
     co_await pause;
   }
 }
 
 io::Task<> Client::submit() {
-  wire::JobDesc desc;
-  const std::string name = fmt::format("{}-{}", machine_.name, ++submissions_);
-  desc.name = name;
-  desc.script = "#!/bin/sh\ntrue\n";
-  desc.work_dir = "/tmp";
-  desc.environment = {"PATH=/bin"};
-  desc.argv = {"script"};
-  desc.user_id = desc.group_id = 0;
-  desc.min_cpus = static_cast<std::uint32_t>(World::the().random().between(1, kNodeCpus));
-  desc.min_nodes = desc.max_nodes = 1;
-  desc.requeue = 1;
+  const std::string name = fmt::format("{}-{}", requester_.machine().name, ++submissions_);
+  wire::JobDesc desc = batch_job(name);
   if (Random& random = World::the().random(); !cluster_choices_.empty() && random.chance(0.5))
     desc.clusters = promises_.clusters[name] = cluster_choices_[random.between(0, cluster_choices_.size() - 1)];
   promises_.asked.insert(name);
-  auto asking = ask(any_controller(), MsgType::REQUEST_SUBMIT_BATCH_JOB, codec::pack(desc, kVersion));
+  auto asking = requester_.request(MsgType::REQUEST_SUBMIT_BATCH_JOB, desc);
   const Result<rpc::Response> answer = co_await asking;
   if (!answer) co_return;
   if (!answer->is<wire::SubmitResponse>()) {
@@ -79,9 +54,7 @@ io::Task<> Client::submit() {
     co_return;
   }
   const std::uint32_t id = answer->as<wire::SubmitResponse>().step_id.job_id.v;
-  const auto [it, fresh] = promises_.accepted.try_emplace(id, name);
-  if (!fresh) promises_.faults.push_back(fmt::format("job id {} was given to {} and to {}", id, it->second, name));
-  promises_.accepted_at[id] = World::the().now();
+  promises_.accept(id, name);
   own_.push_back(id);
 }
 
@@ -92,10 +65,9 @@ io::Task<> Client::cancel(std::uint32_t job) {
   kill.sjob_id = std::to_string(job);
   kill.signal = 9;
   kill.flags = 1 << 3;  // KILL_FULL_JOB
-  auto asking = ask(any_controller(), MsgType::REQUEST_KILL_JOB, codec::pack(kill, kVersion));
+  auto asking = requester_.request(MsgType::REQUEST_KILL_JOB, kill);
   const Result<rpc::Response> answer = co_await asking;
-  if (answer && answer->is<wire::ReturnCode>() && answer->as<wire::ReturnCode>().return_code == 0)
-    promises_.cancelled.insert(job);
+  if (succeeded(answer)) promises_.cancelled.insert(job);
 }
 
 /// What was acknowledged to anybody before one asks must be in the answer; unless too few controllers could be reached
@@ -104,7 +76,7 @@ io::Task<> Client::look() {
   const bool calm_before = calm_();
   const Micros asked_at = World::the().now();
   wire::JobInfoRequest request;
-  auto asking = ask(any_controller(), MsgType::REQUEST_JOB_INFO, codec::pack(request, kVersion));
+  auto asking = requester_.request(MsgType::REQUEST_JOB_INFO, request);
   const Result<rpc::Response> answer = co_await asking;
   if (!answer || !answer->is<wire::JobInfoArray>() || !calm_before || !calm_()) co_return;
   ++promises_.reads;

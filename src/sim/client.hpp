@@ -6,11 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "auth/munge.hpp"
-#include "io/loop.hpp"
-#include "io/task.hpp"
-#include "rpc/client.hpp"
-#include "sim/world.hpp"
+#include "sim/requester.hpp"
 
 namespace flurm::sim {
 
@@ -24,12 +20,15 @@ struct Promises {
   std::map<std::string, std::string> clusters;  // --clusters, by job name
   std::vector<std::string> faults;
   std::uint64_t reads = 0, refused = 0;
+  std::map<std::uint32_t, std::string> comments;  // acknowledged updates; a job gets at most one
+
+  void accept(std::uint32_t job, const std::string& name);
 };
 
 class Client {
  public:
   Client(Machine& machine, std::vector<std::string> controllers, Promises& promises, std::function<bool()> calm)
-      : machine_(machine), controllers_(std::move(controllers)), promises_(promises), calm_(std::move(calm)) {}
+      : requester_(machine, std::move(controllers), wire::v22_05), promises_(promises), calm_(std::move(calm)) {}
   void start();
   /// Half of its jobs get one of these as --clusters.
   void choose_clusters(std::vector<std::string> choices) { cluster_choices_ = std::move(choices); }
@@ -41,16 +40,10 @@ class Client {
   io::Task<> submit();
   io::Task<> cancel(std::uint32_t job);
   io::Task<> look();
-  io::Task<Result<rpc::Response>> ask(const std::string& host, wire::MsgType type, std::string body);
-  const std::string& any_controller();
 
-  Machine& machine_;
-  std::vector<std::string> controllers_;
+  Requester requester_;
   Promises& promises_;
   std::function<bool()> calm_;
-  io::Loop* loop_ = nullptr;
-  rpc::Client* client_ = nullptr;
-  auth::Munge munge_;
   std::vector<std::uint32_t> own_;
   std::vector<std::string> cluster_choices_;
   unsigned submissions_ = 0;

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "conf/slurm_conf.hpp"
 #include "ctld/core.hpp"
 #include "fmt/format.h"
 #include "sim/node.hpp"
@@ -46,11 +45,7 @@ void Controller::start() {
     ctld::Setup setup;
     setup.config_file = "/sim/slurm.conf";
     setup.host = machine_.name;
-    const auto no_include = [](const std::string& file) -> Result<std::string> { return fail(Errc::io, "{}", file); };
-    auto config = conf::parse_slurm_conf(slurm_conf_, setup.config_file, no_include, setup.loaded.diagnostics);
-    FLURM_CHECK(config && !conf::has_errors(setup.loaded.diagnostics), "slurm.conf: {}",
-                config ? conf::to_string(setup.loaded.diagnostics.front()) : config.error().text);
-    setup.loaded.config = std::make_shared<const conf::Config>(std::move(*config));
+    setup.loaded = *site::load_config(setup.config_file);
     setup.flurm_conf.controller_name = machine_.name;
     setup.flurm_conf.cookie = "the secret of the simulation";
     setup.flurm_conf.ra_data_dir = "/sim/" + machine_.name;

@@ -21,8 +21,9 @@ std::string slurm_conf(const std::vector<Machine*>& controllers, const std::vect
 class Controller {
  public:
   Controller(Machine& machine, std::string slurm_conf, unsigned snapshot_interval)
-      : machine_(machine), slurm_conf_(std::move(slurm_conf)), snapshot_interval_(snapshot_interval) {
+      : machine_(machine), snapshot_interval_(snapshot_interval) {
     machine.is_controller = true;
+    machine.slurm_conf = std::move(slurm_conf);
   }
 
   void start();
@@ -48,7 +49,6 @@ class Controller {
 
  private:
   Machine& machine_;
-  std::string slurm_conf_;
   unsigned snapshot_interval_;
   Process* process_ = nullptr;
   ctld::Core* core_ = nullptr;

@@ -3,23 +3,11 @@
 
 #include "ctld/core.hpp"
 #include "fmt/format.h"
+#include "sim/state_checks.hpp"
 #include "state/cluster_state.hpp"
 
 namespace flurm::sim {
 namespace {
-
-/// CPUs of every node that jobs have, against what it has.
-std::string over_allocated(const state::ClusterState& state) {
-  std::map<model::NodeId, std::uint32_t> used;
-  state.active.for_each([&](std::uint64_t, const auto& job) {
-    if (job->allocation && !job->state.finished())
-      for (const model::NodeShare& share : job->allocation->shares) used[share.node] += share.cpus;
-    return true;
-  });
-  for (const auto& [id, cpus] : used)
-    if (cpus > kNodeCpus) return fmt::format("node {} has {} CPUs and jobs hold {}", id, kNodeCpus, cpus);
-  return {};
-}
 
 /// Every name was asked for once, so it may be there once; what was accepted must be there, under its id.
 std::string broken_promise(const state::ClusterState& state, const Promises& promises) {
@@ -28,9 +16,13 @@ std::string broken_promise(const state::ClusterState& state, const Promises& pro
     if (!job) return fmt::format("job {} ({}) was acknowledged and is not there", id, name);
     if (job->request->name != name) return fmt::format("job {} was {} and is {}", id, name, job->request->name);
   }
+  for (const auto& [id, comment] : promises.comments)
+    if (const model::Job* job = state.job(JobId{id}); !job || job->request->comment != comment)
+      return fmt::format("an acknowledged update of job {} is lost", id);
   std::map<std::string, std::uint32_t> names;
   std::string twice;
   state.jobs.for_each([&](std::uint64_t id, const auto& job) {
+    if (job->array && job->array->array_job != job->id) return true;
     const auto [it, fresh] = names.try_emplace(job->request->name, static_cast<std::uint32_t>(id));
     if (!fresh) twice = fmt::format("{} was submitted once and is job {} and job {}", it->first, it->second, id);
     return twice.empty();
@@ -47,6 +39,11 @@ const Controller* Judge::leader() const {
     if (!leaders_.empty() && term >= leaders_.rbegin()->first) return controller.get();
   }
   return nullptr;
+}
+
+std::shared_ptr<const state::ClusterState> Judge::state() const {
+  const Controller* from = leader();
+  return from ? from->core().replica().snapshot() : nullptr;
 }
 
 std::string Judge::look_at(const Controller& controller) {
@@ -69,8 +66,7 @@ std::string Judge::look_at(const Controller& controller) {
     if (it->second.first != hash)
       return fmt::format("the states of {} and {} differ after entry {}", it->second.second, name, position.applied);
   }
-  if (std::string broken = over_allocated(*state); !broken.empty()) return broken;
-  return {};
+  return check_resources(*state);
 }
 
 std::string Judge::look() {
@@ -113,7 +109,8 @@ std::string Judge::end() {
     if (!job->state.finished() && !(job->state.pending() && job->reason != model::JobReason::none))
       broken = fmt::format("job {} is neither over nor waiting for a reason", id);
     const auto run = ledger_.runs.find({number, job->restart_count});
-    if (job->state.base == model::JobBase::complete && (run == ledger_.runs.end() || !run->second.over))
+    const bool has_script = job->request->batch && (!job->het || job->het->offset == 0);
+    if (has_script && job->state.base == model::JobBase::complete && (run == ledger_.runs.end() || !run->second.over))
       broken = fmt::format("job {} is complete and never ran to its end", id);
     return broken.empty();
   });

@@ -26,6 +26,8 @@ class Judge {
   std::size_t unfinished();
   /// The controller that leads in the highest term that had a leader, and so has all that was acknowledged; null: none.
   const Controller* leader() const;
+  /// That controller's; null: there is none.
+  std::shared_ptr<const state::ClusterState> state() const;
   /// Terms in which somebody led.
   std::size_t terms() const { return leaders_.size(); }
 

@@ -27,7 +27,6 @@ MemberCluster::MemberCluster(std::uint32_t cluster_id, std::string cluster_name,
     controllers.emplace_back(std::make_unique<Controller>(*machine, conf, snapshot_interval))->start();
   for (Machine* machine : node_machines) {
     nodes.push_back(std::make_unique<Node>(*machine, hosts, ledger));
-    nodes.back()->reports_uptime = true;
     nodes.back()->start();
   }
   // Job lists are not checked, because an origin hides the jobs that run elsewhere.

@@ -17,7 +17,7 @@ namespace flurm::sim {
 namespace {
 
 using wire::MsgType;
-constexpr std::uint16_t kVersion = wire::v24_11;
+constexpr std::uint16_t kVersion = wire::v26_05;
 
 wire::StepId batch_step(std::uint32_t job) {
   wire::StepId step;
@@ -29,6 +29,7 @@ wire::StepId batch_step(std::uint32_t job) {
 }  // namespace
 
 void Node::start() {
+  if (running() || !is_on_) return;
   World& world = World::the();
   process_ = &world.start_process(machine_);
   registering_ = false;
@@ -50,6 +51,22 @@ void Node::start() {
 }
 
 void Node::kill() { World::the().kill(*process_, false); }
+
+void Node::power_off() {
+  if (!std::exchange(is_on_, false)) return;
+  if (process_) World::the().kill(*process_, true);
+  // A launch that was never acknowledged may be repeated after the boot.
+  for (const auto& [id, job] : std::exchange(jobs_, {})) ledger_.runs[{id, job.restart}].begun = 0;
+}
+
+void Node::power_on() {
+  World& world = World::the();
+  world.at(world.now() + world.random().between(500, 2000) * kMilli, nullptr, [this] {
+    if (std::exchange(is_on_, true)) return;
+    boot_time_ = io::now();
+    start();
+  });
+}
 
 std::uint32_t Node::cpus_in_use() const {
   std::uint32_t sum = 0;
@@ -79,7 +96,7 @@ io::Task<> Node::register_here() {
   if (std::exchange(registering_, true)) co_return;
   wire::NodeRegistrationStatus status;
   status.timestamp = status.slurmd_start_time = io::now();
-  if (reports_uptime) status.up_time = static_cast<std::uint32_t>(status.timestamp.v - 1);
+  status.up_time = static_cast<std::uint32_t>(status.timestamp - boot_time_);
   status.node_name = status.hostname = machine_.name;
   status.cpus = kNodeCpus;
   status.boards = 1;
@@ -88,7 +105,7 @@ io::Task<> Node::register_here() {
   status.threads = 1;
   status.real_memory = 4000;
   status.flags = wire::slurmd_reg_flag_resp;
-  status.version = "sim";
+  status.version = "flurm-sim";
   for (const auto& [id, job] : jobs_)
     if (!job.reported) status.step_id.push_back(batch_step(id));
   auto telling = tell(MsgType::MESSAGE_NODE_REGISTRATION_STATUS, codec::pack(status, kVersion));
@@ -113,6 +130,12 @@ io::Task<rpc::Reply> Node::handle(rpc::Request request) {
     case MsgType::REQUEST_NODE_REGISTRATION_STATUS:
       io::spawn(register_here());
       break;
+    case MsgType::REQUEST_REBOOT_NODES:
+      World::the().at(World::the().now() + 10 * kMilli, nullptr, [this] {
+        power_off();
+        power_on();
+      });
+      break;
     default:
       break;
   }
@@ -121,7 +144,7 @@ io::Task<rpc::Reply> Node::handle(rpc::Request request) {
 
 Errc Node::launch(const rpc::Request& request) {
   const auto& order = request.as<wire::BatchJobLaunch>();
-  const std::uint32_t id = order.job_id.v, restart = order.restart_cnt;
+  const std::uint32_t id = order.cred.step_id.job_id.v, restart = order.restart_cnt;
   if (const auto there = jobs_.find(id); there != jobs_.end()) {
     if (there->second.restart != restart) return Errc::duplicate_job_id;
     return Errc::success;
@@ -146,7 +169,7 @@ Errc Node::launch(const rpc::Request& request) {
   job.cpus = order.cpus_per_node.empty() ? 1 : order.cpus_per_node.front();
   job.started_at = order.cred.job_start_time;
   job.ends_at = world.now() + world.random().between(50, 2000) * kMilli;
-  if (cpus_in_use() > kNodeCpus)
+  if (cpus_in_use() > kNodeCpus && !ledger_.may_oversubscribe)
     ledger_.faults.push_back(
         fmt::format("{} has {} CPUs and runs jobs on {}", machine_.name, kNodeCpus, cpus_in_use()));
   io::spawn(watch(id, restart));

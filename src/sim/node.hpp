@@ -29,20 +29,24 @@ struct Ledger {
   };
   std::map<std::pair<std::uint32_t, std::uint32_t>, Run> runs;  // by job and restart count
   std::vector<std::string> faults;                              // invariants that a node saw broken
+  /// Jobs are suspended or nodes are set down. Both free CPUs before the node hears of it.
+  bool may_oversubscribe = false;
 };
 
 class Node {
  public:
-  /// False: it reports an uptime of 0, so that a late registration counts as a reboot and requeues its jobs.
-  bool reports_uptime = false;
-
   /// controllers: names of machines.
   Node(Machine& machine, std::vector<std::string> controllers, Ledger& ledger)
       : machine_(machine), controllers_(std::move(controllers)), ledger_(ledger) {}
 
+  /// Does nothing while it runs or is off.
   void start();
   /// The daemon dies; its jobs go on, as under their supervisors.
   void kill();
+  /// The machine goes off, and its jobs with it.
+  void power_off();
+  /// It boots within two seconds, unless it is on.
+  void power_on();
   bool running() const { return process_ && process_->alive; }
   const std::string& name() const { return machine_.name; }
 
@@ -80,7 +84,8 @@ class Node {
   Daemon* daemon_ = nullptr;
   std::map<std::uint32_t, Job> jobs_;    // on the node's disk: they outlive the daemon
   noded::EndedJobs ended_{"", TimeS{}};  // as flurmnd's own
-  bool registering_ = false;
+  bool registering_ = false, is_on_ = true;
+  TimeS boot_time_{1};
 };
 
 }  // namespace flurm::sim

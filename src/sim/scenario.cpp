@@ -13,6 +13,7 @@
 #include "sim/controller.hpp"
 #include "sim/judge.hpp"
 #include "sim/node.hpp"
+#include "sim/workload.hpp"
 #include "sim/world.hpp"
 
 namespace flurm::sim {
@@ -29,7 +30,8 @@ class Scenario {
     plan_fault(end_of_faults);
     if (!pass(end_of_faults)) return outcome();
     mend();
-    if (!pass(world_.now() + 14 * kSecond)) return outcome();
+    workload_->drain();
+    if (!pass(world_.now() + 17 * kSecond)) return outcome();
     for (auto& client : clients_) client->rest();
     // Whoever waits longest: a launch that a dead node did not answer, an epilog whose report was lost.
     for (const Micros patience = world_.now() + 400 * kSecond; world_.now() < patience && judge_.unfinished() > 0;)
@@ -38,7 +40,8 @@ class Scenario {
     for (int tries = 0; tries < 20; ++tries) {
       broken_.clear();
       if (!pass(world_.now() + kSecond)) return outcome();
-      if (broken_ = judge_.end(); broken_.empty()) break;
+      if (broken_ = workload_->check_end(); broken_.empty()) broken_ = judge_.end();
+      if (broken_.empty()) break;
     }
     return outcome();
   }
@@ -78,9 +81,10 @@ class Scenario {
     if (random.chance(0.25))
       for (auto& controller : controllers_) controller->change_releases();
     for (Machine* machine : nodes) nodes_.push_back(std::make_unique<Node>(*machine, names, ledger_));
-    for (std::size_t i = 0, n = random.between(1, 3); i < n; ++i)
+    for (std::size_t i = 0, n = random.between(1, 2); i < n; ++i)
       clients_.push_back(std::make_unique<Client>(world_.add_machine(fmt::format("user{}", i + 1)), names, promises_,
                                                   [this] { return world_.now() > calm_from_; }));
+    workload_.emplace(names, nodes_, judge_, ledger_, promises_, trace_);
     world_.on_event([this] {
       follow_disks();
       if (broken_.empty()) broken_ = judge_.look();
@@ -109,7 +113,7 @@ class Scenario {
   void disturb(std::uint64_t ms) { calm_from_ = std::max(calm_from_, world_.now() + ms * kMilli + 5 * kSecond); }
   void say(const std::string& what) {
     ++faults_;
-    if (trace_) fmt::print("{:>12} us  {}\n", world_.now(), what);
+    if (trace_) fmt::print(stderr, "{:>12} us  {}\n", world_.now(), what);
   }
 
   bool pass(Micros until) {
@@ -232,6 +236,7 @@ class Scenario {
     const std::uint64_t for_ms = random.between(50, 4000);
     disturb(for_ms);
     if (random.chance(0.2)) change_members();
+    if (const std::string what = workload_->inject_fault(for_ms); !what.empty()) say(what);
     if (faulty_disks_ && random.chance(0.6)) disk_fault(any_controller(), for_ms);
     switch (random.between(0, 9)) {
       case 0:
@@ -339,6 +344,7 @@ class Scenario {
   std::vector<std::unique_ptr<Node>> nodes_;
   std::vector<std::unique_ptr<Client>> clients_;
   Judge judge_{controllers_, ledger_, promises_};
+  std::optional<Workload> workload_;
   std::string broken_;
   Micros calm_from_ = 0;
   std::uint64_t faults_ = 0;

@@ -295,9 +295,10 @@ void Stream::keep_alive() {}
 const std::string& Stream::peer() const { return impl_->peer; }
 std::string Stream::peer_host() const { return impl_->peer.substr(0, impl_->peer.rfind(':')); }
 std::optional<PeerCredentials> Stream::peer_credentials() const { return std::nullopt; }
-/// PersistentClient::peer_left() peeks at the descriptor, so a live connection between clusters needs an idle socket.
+/// PersistentClient::peer_left() peeks at the descriptor, so a live persistent connection needs an idle socket.
 int Stream::fd() const {
-  if (!impl_ || !impl_->links_clusters() || impl_->ended || impl_->was_reset) return -1;
+  if (!impl_ || impl_->ended || impl_->was_reset) return -1;
+  if (!impl_->links_clusters() && !impl_->peer.ends_with(":6819")) return -1;  // the accounting daemon
   static const int idle = [] {
     int ends[2];
     const int result = socketpair(AF_UNIX, SOCK_STREAM, 0, ends);

@@ -15,6 +15,11 @@ namespace flurm::io {
 class Loop;
 }
 
+namespace flurm::state {
+struct ClusterState;
+struct Entry;
+}  // namespace flurm::state
+
 namespace flurm::sim {
 
 /// Microseconds since the world began.
@@ -49,6 +54,7 @@ struct Machine {
   bool is_controller = false;
   Disk disk;
   std::uint32_t federation_id = 0;  ///< of a federated controller's cluster
+  std::string slurm_conf;           ///< of a controller; World::settings follows it
 };
 
 /// A running program. Never freed: what refers to it may outlive it.
@@ -90,6 +96,13 @@ class World {
 
   void freeze(Machine& machine) { machine.frozen = true; }
   void thaw(Machine& machine);
+
+  /// The part of slurm.conf that the administrator edits.
+  std::string settings;
+  /// Stands in for a program that a controller starts. False: it fails.
+  std::function<bool(const std::string& program, const std::string& last_argument)> run_program;
+  /// Called after any controller has applied an entry.
+  std::function<void(const state::ClusterState&, const state::Entry&)> on_applied;
 
   // The network.
   void cut(const Machine& a, const Machine& b) { cuts_.insert(std::minmax(&a, &b)); }

@@ -1,0 +1,98 @@
+// sim/accounting.cpp — see accounting.hpp.
+#include "sim/accounting.hpp"
+
+#include "rpc/frames.hpp"
+#include "state/cluster_state.hpp"
+#include "wire/msg/dbd_jobs.hpp"
+#include "wire/msg/dbd_messages.hpp"
+#include "wire/msg/persist.hpp"
+
+namespace flurm::sim {
+namespace {
+
+using enum wire::MsgType;
+
+rpc::Reply persist_rc(std::uint32_t code, std::uint16_t version) {
+  return rpc::Reply::of(PERSIST_RC, wire::PersistRc{.rc = code}, version);
+}
+
+/// The database has one association, for root.
+rpc::Reply query_response(wire::MsgType type, std::uint16_t version) {
+  const auto list = [version]<class List>(wire::MsgType response, List message, decltype(List::list) records) {
+    message.list = std::move(records);
+    return rpc::Reply::of(response, message, version);
+  };
+  switch (type) {
+    case DBD_GET_TRES:
+      return list(DBD_GOT_TRES, wire::TresList{},
+                  {{.id = 1, .type = "cpu"}, {.id = 2, .type = "mem"}, {.id = 4, .type = "node"}});
+    case DBD_GET_QOS:
+      return list(DBD_GOT_QOS, wire::QosList{}, {{.id = 1, .name = "normal"}});
+    case DBD_GET_USERS:
+      return list(DBD_GOT_USERS, wire::UserList{}, {{.default_acct = "root", .name = "root"}});
+    case DBD_GET_ASSOCS:
+      return list(DBD_GOT_ASSOCS, wire::AssocList{},
+                  {{.acct = "root", .cluster = "sim", .id = 1},
+                   {.acct = "root", .cluster = "sim", .id = 2, .is_def = 1, .parent_id = 1, .user = "root"}});
+    case DBD_GET_WCKEYS:
+      return list(DBD_GOT_WCKEYS, wire::WckeyList{}, {});
+    case DBD_GET_RES:
+      return list(DBD_GOT_RES, wire::ResList{}, {});
+    case DBD_GET_FEDERATIONS:
+      return list(DBD_GOT_FEDERATIONS, wire::FederationList{}, {});
+    default:
+      return persist_rc(0, version);
+  }
+}
+
+}  // namespace
+
+void AccountingDaemon::start() {
+  constexpr std::uint16_t kPort = 6819;
+  if (process_ && process_->alive) return;
+  process_ = &World::the().start_process(machine_);
+  World::the().as(*process_, [this] {
+    Run& run = runs_.emplace_back();
+    run.server = rpc::Server::listen(run.loop, munge_, {.port = kPort}, [this](rpc::Request request) {
+                   return handle(std::move(request));
+                 }).value();
+  });
+}
+
+io::Task<rpc::Reply> AccountingDaemon::handle(rpc::Request request) {
+  if (request.type() == DBD_CLUSTER_TRES && !std::exchange(knows_cluster_, true))
+    co_return persist_rc(wire::DbdClusterTres::first_registration, request.version());
+  if (request.type() != DBD_SEND_MULT_MSG) co_return query_response(request.type(), request.version());
+  wire::PackedMessageList responses;
+  for (const wire::PackedMessage& each : request.as<wire::PackedMessageList>().list) {
+    const rpc::Reply reply = record(rpc::open_bare_frame(each.bytes, request.version()).value());
+    responses.list.push_back({rpc::bare_frame(reply.type, reply.body).substr(sizeof(std::uint32_t))});
+  }
+  co_return rpc::Reply::of(DBD_GOT_MULT_MSG, responses, request.version());
+}
+
+rpc::Reply AccountingDaemon::record(const rpc::Message& message) {
+  const auto key = [](const auto& step) { return std::pair(step.step_id.job_id.v, step.step_id.step_id); };
+  if (message.type() == DBD_STEP_START) started_steps_.insert(key(message.as<wire::DbdStepStart>()));
+  if (message.type() == DBD_STEP_COMPLETE) ended_steps_.insert(key(message.as<wire::DbdStepComplete>()));
+  if (message.type() == DBD_JOB_COMPLETE)
+    ends_.emplace(message.as<wire::DbdJobComplete>().job_id, message.as<wire::DbdJobComplete>().job_state);
+  if (message.type() != DBD_JOB_START) return persist_rc(0, message.version());
+  const std::uint32_t job = message.as<wire::DbdJobStart>().job_id;
+  started_.insert(job);
+  return rpc::Reply::of(DBD_ID_RC, wire::DbdIdRc{.job_id = job, .db_index = job}, message.version());
+}
+
+std::string AccountingDaemon::difference(const state::ClusterState& state) const {
+  for (const auto& [job, step] : started_steps_)
+    if (!ended_steps_.contains({job, step})) return fmt::format("step {}.{} never ended in accounting", job, step);
+  std::string found;
+  state.jobs.for_each([&](std::uint64_t id, const auto& job) {
+    if (!started_.contains(job->id.v) || !ends_.contains({job->id.v, static_cast<std::uint32_t>(job->state.base)}))
+      found = fmt::format("accounting lacks job {} in state {}", id, model::job_state_name(job->state));
+    return found.empty();
+  });
+  return found;
+}
+
+}  // namespace flurm::sim

@@ -1,0 +1,50 @@
+// sim/requester.cpp — see requester.hpp.
+#include "sim/requester.hpp"
+
+#include "io/timer.hpp"
+#include "sim/node.hpp"
+
+namespace flurm::sim {
+
+wire::JobDesc batch_job(const std::string& name) {
+  wire::JobDesc desc;
+  desc.name = name;
+  desc.script = "#!/bin/sh\ntrue\n";
+  desc.work_dir = "/tmp";
+  desc.environment = {"PATH=/bin"};
+  desc.argv = {"script"};
+  desc.user_id = desc.group_id = 0;
+  desc.min_cpus = number_between(1, kNodeCpus);
+  desc.min_nodes = desc.max_nodes = 1;
+  desc.requeue = 1;
+  return desc;
+}
+
+bool succeeded(const Result<rpc::Response>& response) {
+  return response && response->is<wire::ReturnCode>() && response->as<wire::ReturnCode>().return_code == 0;
+}
+
+void Requester::start(const std::function<io::Task<>()>& main) {
+  World& world = World::the();
+  world.as(world.start_process(machine_), [&] {
+    loop_ = std::make_unique<io::Loop>(1);
+    client_ = std::make_unique<rpc::Client>(*loop_, munge_);
+    io::spawn(main());
+  });
+}
+
+Requester::Call Requester::call(wire::MsgType type, std::string body) {
+  const std::string& host = controllers_[World::the().random().between(0, controllers_.size() - 1)];
+  rpc::CallOptions options;
+  options.timeout_ms = 10'000;
+  return client_->call({host, kControllerPort}, type, std::move(body), version_, std::move(options));
+}
+
+io::Task<> Requester::discard(Call call) { std::ignore = co_await call; }
+
+io::Task<> Requester::pause(std::uint64_t ms_min, std::uint64_t ms_max) {
+  auto sleeping = io::sleep(*loop_, World::the().random().between(ms_min, ms_max));
+  co_await sleeping;
+}
+
+}  // namespace flurm::sim

@@ -1,0 +1,83 @@
+// sim/workload.cpp — see workload.hpp.
+#include "sim/workload.hpp"
+
+#include "base/hostlist.hpp"
+#include "sim/state_checks.hpp"
+#include "state/command.hpp"
+
+namespace flurm::sim {
+
+Workload::Workload(const std::vector<std::string>& controllers, const Nodes& nodes, const Judge& judge, Ledger& ledger,
+                   Promises& promises, bool trace)
+    : nodes_(nodes),
+      ledger_(ledger),
+      trace_(trace),
+      requester_(World::the().add_machine("login"), controllers, wire::v26_05),
+      user_(requester_, judge, site_, promises),
+      administrator_(requester_, judge, site_, static_cast<std::uint32_t>(nodes.size())),
+      accounting_(World::the().add_machine(kAccountingHost)) {
+  World& world = World::the();
+  world.settings = site_.text();
+  world.run_program = std::bind_front(&Workload::run_program, this);
+  world.on_applied = std::bind_front(&Workload::check_entry, this);
+  ledger.may_oversubscribe = site_.suspends_or_fails || site_.power_saving;
+  accounting_.start();
+  requester_.start([this] { return run(); });
+}
+
+io::Task<> Workload::run() {
+  for (;;) {
+    auto pause = drains_ ? requester_.pause(500, 1000) : requester_.pause(0, 400);
+    co_await pause;
+    if (drains_)
+      administrator_.unblock();
+    else if (chance(0.15))
+      administrator_.act();
+    else
+      user_.act();
+  }
+}
+
+bool Workload::run_program(const std::string& program, const std::string& argument) {
+  if (program == kControllerProlog) return drains_ || chance(0.9);
+  if (program != kSuspendProgram && program != kResumeProgram) return true;
+  const HostSet names = HostSet::parse(argument).value();
+  for (const auto& node : nodes_) {
+    if (!names.contains(node->name())) continue;
+    if (program == kSuspendProgram)
+      World::the().at(World::the().now(), nullptr, [&node] { node->power_off(); });
+    else if (drains_ || chance(0.95))
+      node->power_on();
+  }
+  return true;
+}
+
+void Workload::check_entry(const state::ClusterState& state, const state::Entry& entry) {
+  if (state.sequence <= checked_.sequence) return;
+  if (trace_)
+    fmt::print(stderr, "{:>12} us  entry {}: {} {}\n", World::the().now(), state.sequence,
+               state::command_name(entry.command), state::describe(entry));
+  if (const std::string violation = check_starts(checked_, state); !violation.empty())
+    ledger_.faults.push_back(violation);
+  checked_ = state;
+}
+
+std::string Workload::inject_fault(std::uint64_t for_ms) {
+  if (site_.accounting && chance(0.2)) {
+    accounting_.kill();
+    World::the().at(World::the().now() + for_ms * kMilli, nullptr, [this] { accounting_.start(); });
+    return "the accounting daemon is killed";
+  }
+  Node& node = *nodes_[World::the().random().between(0, nodes_.size() - 1)];
+  if (!site_.suspends_or_fails || !node.running() || !chance(0.15)) return {};
+  node.power_off();
+  node.power_on();
+  return node.name() + " reboots";
+}
+
+std::string Workload::check_end() const {
+  if (std::string violation = check_drained(checked_); !violation.empty()) return violation;
+  return site_.accounting ? accounting_.difference(checked_) : "";
+}
+
+}  // namespace flurm::sim

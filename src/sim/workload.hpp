@@ -1,0 +1,42 @@
+// sim/workload.hpp — what goes on in a seed's cluster besides plain jobs and faults, and the checks that go with it.
+#pragma once
+#include "sim/accounting.hpp"
+#include "sim/administrator.hpp"
+#include "sim/job_user.hpp"
+#include "state/cluster_state.hpp"
+
+namespace flurm::sim {
+
+class Workload {
+ public:
+  using Nodes = std::vector<std::unique_ptr<Node>>;
+
+  /// Draws the site's settings, so create it before the controllers start.
+  Workload(const std::vector<std::string>& controllers, const Nodes& nodes, const Judge& judge, Ledger& ledger,
+           Promises& promises, bool trace);
+
+  /// May kill the accounting daemon for so long, or reboot a node. Returns a description, or nothing.
+  std::string inject_fault(std::uint64_t for_ms);
+  /// No more new work; the administrator lets all jobs finish.
+  void drain() { drains_ = true; }
+  /// What is wrong, once all jobs should have finished.
+  std::string check_end() const;
+
+ private:
+  io::Task<> run();
+  bool run_program(const std::string& program, const std::string& argument);
+  void check_entry(const state::ClusterState& state, const state::Entry& entry);
+
+  const Nodes& nodes_;
+  Ledger& ledger_;
+  const bool trace_;
+  const SiteSettings site_ = SiteSettings::random();
+  Requester requester_;
+  JobUser user_;
+  Administrator administrator_;
+  AccountingDaemon accounting_;
+  state::ClusterState checked_;  // the newest state of any controller
+  bool drains_ = false;
+};
+
+}  // namespace flurm::sim
