@@ -22,7 +22,8 @@ std::uint32_t assoc_for_partition(const Books& books, const model::Partition& pa
                                   const model::JobRequest& job) {
   const bool allows_all = partition.allow_accounts.empty() || same_word(partition.allow_accounts, "all");
   const std::string& list = allows_all ? partition.deny_accounts : partition.allow_accounts;
-  if (list.empty() || job.client_version < wire::v23_02) return assoc;
+  // 22.05 knows no subaccounts here, but the choice of a client must not lift a denial.
+  if (list.empty() || (!allows_all && job.client_version < wire::v23_02)) return assoc;
   const Assoc* listed = nearest_listed(books, books.assocs().find(assoc), split_names(list));
   return listed != nullptr ? listed->id : assoc;
 }

@@ -8,7 +8,7 @@
 namespace flurm::acct {
 
 /// The association to compare with the partition's AllowAccounts or DenyAccounts: the nearest listed one at or above
-/// `assoc`, or else `assoc`. These lists are not hierarchical for jobs of 22.05's clients.
+/// `assoc`, or else `assoc`. AllowAccounts is not hierarchical for jobs of 22.05's clients.
 std::uint32_t assoc_for_partition(const Books& books, const model::Partition& partition, std::uint32_t assoc,
                                   const model::JobRequest& job);
 

@@ -6,9 +6,12 @@
 
 #include "acct/account_lists.hpp"
 #include "acct/claim.hpp"
+#include "acct/policy.hpp"
 #include "base/hostlist.hpp"
 #include "base/slurm_releases.hpp"
 #include "base/words.hpp"
+#include "model/job_size.hpp"
+#include "model/tres.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -31,9 +34,27 @@ const model::Partition* open_or_alternate(const state::ClusterState& state, cons
 
 /// Whether a job that exceeds this limit of its partition is still rejected if no nodes could run it.
 /// Source: slurm 24.11, 26.05 src/slurmctld/job_mgr.c _select_nodes_base().
-bool checks_nodes_despite(Errc limit, const model::JobRequest& request) {
-  if (request.client_version < wire::v26_05) return request.client_version >= wire::v23_02;
+bool checks_nodes_despite(Errc limit, const model::JobRequest& request, bool several_partitions) {
+  if (request.client_version < wire::v26_05) return several_partitions || request.client_version >= wire::v23_02;
   return limit == Errc::invalid_time_limit || limit == Errc::invalid_task_memory;
+}
+
+/// MaxMemPerCPU adds no CPUs while a job exceeds another limit of its partition, so a trial omits memory that fits.
+model::JobRequest without_added_cpus(model::JobRequest request, const model::Partition& partition,
+                                     const state::ClusterState& state) {
+  const std::uint64_t of_node = model::memory_of_a_node(&partition, state.nodes);
+  const model::JobSize size = model::job_size(request, &partition, state.settings, of_node);
+  const bool grows = size.pn_min_cpus > request.pn_min_cpus || size.min_cpus > request.min_cpus;
+  const std::uint64_t mib = request.pn_min_memory & ~model::kMemoryPerCpu;
+  const std::uint64_t cpus = std::max<std::uint64_t>(
+      request.pn_min_cpus,
+      request.min_cpus / (request.max_nodes != 0 ? request.max_nodes : std::max(partition.total_nodes, 1U)));
+  const bool per_cpu = request.pn_min_memory != mib && state.settings.cr_type & cr_bit::memory;
+  if (grows && model::count32(mib, per_cpu ? cpus : 1) <= of_node) {
+    request.pn_min_memory = 1;
+    request.bitflags |= model::job_bit::memory_set;
+  }
+  return request;
 }
 
 }  // namespace
@@ -127,35 +148,50 @@ Result<void> Admission::enter(const model::JobRequest& request, Partitions& part
   return {};
 }
 
-/// Source: slurm 22.05 src/slurmctld/job_mgr.c _select_nodes_parts().
+std::uint64_t Admission::nodes_allowed(const model::Partition& partition) const {
+  if (!(state_.settings.enforce & model::enforce_flag::limits)) return kInfinite64;
+  acct::Claimant job;
+  job.assoc = charged_to_.assoc;
+  job.qos = charged_to_.qos;
+  job.partition_qos = acct::partition_qos(*state_.books, &partition);
+  return acct::Policy(state::books_with_absolute_limits(state_), {}, {}, false).nodes_at_most(job);
+}
+
+Result<void> Admission::try_placement(const model::JobRequest& request, const model::Partition& partition, TimeS now) {
+  FLURM_TRY_VOID(planner_.can_ever_run(view_, request, partition, now));
+  if (planner_.trial_nodes() <= request.min_nodes) return {};
+  const std::uint64_t allowed = nodes_allowed(partition);
+  if (allowed < request.min_nodes || allowed >= planner_.trial_nodes()) return {};
+  model::JobRequest narrower = request;
+  narrower.max_nodes = static_cast<std::uint32_t>(allowed);
+  return planner_.can_ever_run(view_, narrower, partition, now);
+}
+
+/// Source: slurm 22.05, 26.05 src/slurmctld/job_mgr.c _select_nodes_parts().
 Result<void> Admission::could_start(model::JobRequest& request, Partitions partitions, bool whatever_limits,
                                     TimeS now) {
   const std::uint16_t enforce = state_.settings.enforce_part_limits;
-  const bool several = partitions.size() > 1;
   std::ranges::stable_sort(partitions, std::ranges::greater(), &model::Partition::priority_tier);
-  Result<void> refusal = fail(Errc::requested_part_config_unavailable);
-  const auto try_in = [&](const model::Partition& partition) {
-    Result<void> possible = planner_.can_ever_run(view_, request, partition, now);
-    if (state_.format >= 15) request.trial_nodes = planner_.trial_nodes();
-    return possible;
-  };
+  Result<void> last;  // without EnforcePartLimits, a job may wait for a partition's limits to change
+  if (enforce != enforce_part_limits::none) last = fail(Errc::requested_part_config_unavailable);
   for (const model::Partition* partition : partitions) {
     const Result<void> limits =
         whatever_limits ? Result<void>() : planner_.within_limits(view_, request, *partition, qos_flags_);
-    if (!limits && limits.error().code != Errc::requested_nodes_not_in_partition) {
-      if (!several && enforce == enforce_part_limits::none) {  // it waits for other limits
-        if (!checks_nodes_despite(limits.error().code, request)) return {};
-        Result<void> nodes = try_in(*partition);
-        return !nodes && nodes.error().code == Errc::requested_node_config_unavailable ? nodes : Result<void>();
-      }
-      if (!several || enforce == enforce_part_limits::all) return fail(Errc::requested_part_config_unavailable);
-      if (enforce == enforce_part_limits::any) continue;
+    if (limits || limits.error().code == Errc::requested_nodes_not_in_partition) {
+      last = try_placement(request, *partition, now);
+    } else if (enforce == enforce_part_limits::all) {
+      return fail(Errc::requested_part_config_unavailable);
+    } else if (enforce == enforce_part_limits::none &&
+               checks_nodes_despite(limits.error().code, request, partitions.size() > 1)) {
+      last = try_placement(without_added_cpus(request, *partition, state_), *partition, now);
+      if (!last && last.error().code != Errc::requested_node_config_unavailable) last = {};
+    } else {
+      continue;
     }
-    Result<void> here = try_in(*partition);
-    if (here) return here;
-    refusal = std::move(here);
+    if (state_.format >= 15) request.trial_nodes = planner_.trial_nodes();
+    if (last) break;
   }
-  return refusal;
+  return last;
 }
 
 }  // namespace flurm::ctld

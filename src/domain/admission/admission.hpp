@@ -64,6 +64,10 @@ class Admission {
  private:
   /// Whether the partition takes jobs of this user, group, machine, account and QOS.
   Errc lets_in(const model::Partition& partition, const model::JobRequest& request) const;
+  /// By the job's QOS and association.
+  std::uint64_t nodes_allowed(const model::Partition& partition) const;
+  /// On the idle partition, with no more nodes than are allowed.
+  Result<void> try_placement(const model::JobRequest& request, const model::Partition& partition, TimeS now);
 
   sched::Planner& planner_;
   const state::ClusterState& state_;

@@ -15,11 +15,12 @@
 #include "conf/values.hpp"
 #include "model/bounds.hpp"
 #include "model/dependency.hpp"
+#include "model/job_defaults.hpp"
 #include "model/job_size.hpp"
+#include "model/tres.hpp"
 #include "model/tres_words.hpp"
 #include "state/licenses.hpp"
 #include "state/reservations.hpp"
-#include "translate/job_defaults.hpp"
 #include "translate/job_request.hpp"
 #include "translate/mail_recipients.hpp"
 #include "translate/mcs.hpp"
@@ -92,6 +93,25 @@ void trim(model::JobRequest& request, const wire::JobDesc& desc, const conf::Con
   request.wait4switch = std::min(desc.wait4switch, config.sched_params.max_switch_wait);
 }
 
+/// Controllers of older formats do not apply these defaults when they place a job.
+void store_gpu_defaults(model::JobRequest& request, const model::Partition& partition, const conf::Config& config) {
+  const auto [cpus, mib] =
+      model::gpu_defaults(request, &partition, model::JobDefaults{config.def_cpu_per_gpu, config.def_mem_per_gpu});
+  if (cpus != 0 && request.ntasks_per_tres == 0) request.cpus_per_tres = model::per_gpu_text(cpus);
+  if (mib == 0) return;
+  request.mem_per_tres = model::per_gpu_text(mib);
+  request.pn_min_memory = 0;
+}
+
+/// ReqTRES and the limits at submission count DefMemPerGPU, not the default that it replaces.
+void estimate_gpu_memory(model::JobRequest& request, const model::Partition& partition,
+                         const model::Settings& settings) {
+  const std::uint64_t mib = model::gpu_defaults(request, &partition, settings).mib_per_gpu;
+  if (mib == 0) return;
+  const std::uint64_t gpus = model::gres_count(model::asked_amounts(request, settings.gres_types).gres, "gpu");
+  request.pn_min_memory = model::count32(mib, gpus) / std::max(request.min_nodes, 1U);
+}
+
 /// Each task of an array becomes a record that has these texts, in every list of jobs and in accounting.
 /// Errors: pathname_too_long.
 Result<void> fit_texts(model::JobRequest& request, std::uint32_t tasks, std::size_t nodes) {
@@ -153,13 +173,13 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
       from.version >= wire::v23_11 && (request.user_id == 0 || request.user_id == state.settings.slurm_user);
   if (model::has_current_client(request) && !desc.argv.empty()) request.command = desc.argv.front();
   FLURM_TRY_VOID(normalize_nodes(request, desc));
+  normalize_cpus(request);
   if (!request.node_counts.empty() && state.format < 15)
     return fail(Errc::einval, "--nodes: a list of node counts needs all controllers to be upgraded");
   FLURM_TRY_VOID(check_job_options(desc, request, config, state.settings));
   if (batch && !desc.script) return fail(Errc::job_script_missing);
   trim(request, desc, config);
-  apply_gpu_defaults(request, *partitions.front(), config, desc.cpus_per_task != kNoVal16,
-                     desc.pn_min_memory != kNoVal64);
+  if (state.format < 15) store_gpu_defaults(request, *partitions.front(), config);
   request.user_name = owner.name;
   if (request.mail_user.empty() && !config.mail_domain.empty())
     request.mail_user = default_recipient(config, owner.name);
@@ -183,6 +203,7 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   request.licenses = state::with_license_servers(state, request.licenses);
   FLURM_TRY_VOID(admission.knows_names(request));
   if (!normalized) return fail(normalized.error());
+  estimate_gpu_memory(request, *partitions.front(), state.settings);
   FLURM_TRY_VOID(model::check_tres_per_task(request.tres_per_task));
   FLURM_TRY_VOID(model::check_tres_binding(request.tres_bind));
   FLURM_TRY_VOID(model::check_tres_frequency(request.tres_freq));
@@ -196,9 +217,10 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   FLURM_TRY_VOID(
       state::within_submit_limits(state, request, charged_to, command.partitions, tasks, nullptr, command.time_limit));
   const bool held = desc.priority == 0 && !will_run;
-  if (!held) {
-    FLURM_TRY_VOID(admission.could_start(request, partitions, will_run, now));
-  }
+  const std::uint32_t asked_time = std::exchange(request.time_limit, command.time_limit);  // MaxWall may have set it
+  if (auto possible = admission.could_start(request, partitions, will_run, now); !possible && !held)
+    return fail(possible.error());
+  request.time_limit = asked_time;
 
   request.batch = batch;
   request.extra_selects_nodes = config.sched_params.extra_constraints;  // only now: a node may match later

@@ -5,6 +5,8 @@
 
 #include "base/slurm_releases.hpp"
 #include "base/words.hpp"
+#include "model/gres_request.hpp"
+#include "model/job_defaults.hpp"
 #include "model/step.hpp"
 
 namespace flurm::model {
@@ -39,11 +41,31 @@ void raise_node_cpus(JobSize& size, const JobRequest& r, std::uint16_t cpus) {
   const std::uint32_t all_tasks = task_count(r, minimum_nodes(r));
   const std::uint64_t tasks = per_node ? r.ntasks_per_node : std::max<std::uint64_t>(all_tasks, nodes);
   const std::uint16_t per_task = count16(divided_up(cpus * nodes, tasks), 1);
+  if (r.ntasks_per_tres != 0 && all_tasks != 0)  // min_cpus may be that of an --ntasks that was overridden
+    size.min_cpus = std::min(size.min_cpus, count32(tasks, std::max(per_task, size.cpus_per_task)));
   if (per_task < size.cpus_per_task || (per_task == size.cpus_per_task && r.max_nodes != r.min_nodes)) return;
   size.cpus_per_task = per_task;
   if (current) size.pn_min_cpus = count16(per_task * tasks / nodes, 1);
   // Where all nodes have the same tasks, their minimum implies the total.
   if (!per_node && all_tasks != 0) size.min_cpus = tasks % nodes == 0 ? size.pn_min_cpus : count32(tasks, per_task);
+}
+
+void apply_memory_limit(JobSize& size, const JobRequest& r, std::uint64_t mib_per_cpu, std::uint64_t node_memory_mib) {
+  const bool all_memory = size.pn_min_memory == 0 && r.mem_per_tres.empty();
+  const std::uint64_t factor =
+      divided_up(all_memory ? node_memory_mib : size.pn_min_memory & ~kMemoryPerCpu, mib_per_cpu);
+  if (size.pn_min_memory & kMemoryPerCpu) {
+    if (factor > 1) multiply_cpus(size, r, factor);
+  } else if (factor > size.pn_min_cpus) {
+    raise_node_cpus(size, r, count16(factor, 1));
+  }
+}
+
+std::uint64_t gpus_per_task(const JobRequest& r, const Settings& settings) {
+  std::uint64_t gpus = 0;
+  if (const auto requests = gres_requests(r, settings.gres_types))
+    for (const GresRequest& each : *requests) gpus += each.name == "gpu" ? each.per_task : 0;
+  return gpus;
 }
 
 }  // namespace
@@ -92,9 +114,7 @@ std::uint16_t count16(std::uint64_t a, std::uint64_t b) {
 
 bool memory_follows_partition(const JobRequest& request) {
   if (request.pn_min_memory == kNoVal64) return true;
-  if (request.bitflags & job_bit::memory_set || !request.mem_per_tres.empty() || request.client_version == 0)
-    return false;
-  return request.pn_min_memory == 0 || request.partition.str().contains(',');
+  return !(request.bitflags & job_bit::memory_set) && request.mem_per_tres.empty() && request.client_version != 0;
 }
 
 JobSize job_size(const JobRequest& request, const Partition* partition, const Settings& settings,
@@ -109,15 +129,13 @@ JobSize job_size(const JobRequest& request, const Partition* partition, const Se
         partition && partition->def_mem_per_cpu ? partition->def_mem_per_cpu : settings.def_mem_per_cpu;
   const std::uint64_t limit =
       partition && partition->max_mem_per_cpu ? partition->max_mem_per_cpu : settings.max_mem_per_cpu;
-  if (limit <= kMemoryPerCpu) return size;  // none, or MaxMemPerNode
-  const bool all_memory = size.pn_min_memory == 0 && request.mem_per_tres.empty();
-  const std::uint64_t factor =
-      divided_up(all_memory ? node_memory_mib : size.pn_min_memory & ~kMemoryPerCpu, limit & ~kMemoryPerCpu);
-  if (size.pn_min_memory & kMemoryPerCpu) {
-    if (factor > 1) multiply_cpus(size, request, factor);
-  } else if (factor > size.pn_min_cpus) {
-    raise_node_cpus(size, request, count16(factor, 1));
-  }
+  const JobDefaults defaults = gpu_defaults(request, partition, settings);
+  if (defaults.mib_per_gpu != 0)
+    size.pn_min_memory = 0;
+  else if (limit > kMemoryPerCpu)  // not MaxMemPerNode
+    apply_memory_limit(size, request, limit & ~kMemoryPerCpu, node_memory_mib);
+  if (defaults.cpus_per_gpu != 0 && !request.tres_per_task.empty())
+    size.cpus_per_task = std::max(size.cpus_per_task, count16(defaults.cpus_per_gpu, gpus_per_task(request, settings)));
   return size;
 }
 

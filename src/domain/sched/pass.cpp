@@ -111,11 +111,20 @@ void Pass::consider(const QueueEntry& entry) {
   }
   if (!entry.shape) return answer(entry.job, JobReason::bad_constraints);
   if (entry.component) return start_together(entry);
+  if (queued.job->request->batch || !queued.job->partition.contains(',')) return find_nodes(entry);
+  // srun and salloc can use the nodes that they wait for in one partition to start in the next.
+  Bitmap& awaited = awaited_.try_emplace(entry.job, cluster_.size()).first->second;
+  Bitmap before = available_ |= awaited;
+  find_nodes(entry);
+  available_.and_not(awaited |= before.and_not(available_));
+}
+
+void Pass::find_nodes(const QueueEntry& entry) {
   if (cluster_.partitions()[entry.partition].nodes.count_and(available_) < entry.shape->demand.min_nodes) {
     answer(entry.job, JobReason::resources,
            "Nodes required for job are DOWN, DRAINED or reserved for jobs in higher priority partitions");
     held_back_.add(entry);
-    if (apart)
+    if (entry.reservation != kNoReservation)
       full_[entry.reservation] = true;
     else
       block(entry.partition);

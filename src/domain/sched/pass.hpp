@@ -72,6 +72,7 @@ class Pass {
   /// Whether a job further up waits for resources in each of these, by Queue::only_behind().
   bool are_blocked(std::uint64_t partitions) const;
   void consider(const QueueEntry& entry);
+  void find_nodes(const QueueEntry& entry);
   void start_tasks(const QueueEntry& entry);
   /// `planned_s`: how long nothing planned may be in the way on the nodes that are available; 0: nothing is planned.
   std::optional<Preemption::Way> find_way(const QueueEntry& entry, const Bitmap& available, std::int64_t planned_s);
@@ -152,6 +153,7 @@ class Pass {
   std::optional<Preemption> preemption_;
   std::map<std::uint32_t, std::uint32_t> tasks_started_;  // by array, in this pass
   Bitmap available_;                                      // usable, and not waited for by a job further up
+  std::map<std::uint32_t, Bitmap> awaited_;  // by job: what an allocation of several partitions took out of available_
   using Flags = std::vector<std::uint8_t>;  // read for each waiting job, and bytes are quicker than bits
   Flags blocked_;  // partitions in which a job waits for resources: nothing starts past it
   Flags stopped_;  // partitions in which a limit stops a job, and those behind it with stops_at_limits

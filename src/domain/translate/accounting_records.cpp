@@ -11,6 +11,7 @@
 #include "codec/unpack.hpp"
 #include "fmt/format.h"
 #include "model/job_attributes.hpp"
+#include "translate/allocation.hpp"
 #include "translate/effective_size.hpp"
 #include "translate/launch.hpp"
 #include "translate/reservation.hpp"
@@ -128,7 +129,9 @@ std::string own_step_tres(const Job& job, const model::Step& step, const RecordC
   if (step.slot == kExternStep || !job.allocation) return job_tres(job, c);
   const model::Node* host = c.state.node(job.batch_host);
   const model::NodeShare* share = host ? job.allocation->share_on(host->id) : nullptr;
-  return c.tres.text(allocated_amounts(share ? *share : job.allocation->shares.front(), c.state.settings));
+  model::NodeShare counted = share ? *share : job.allocation->shares.front();
+  if (c.state.settings.cr_type & cr_bit::cpu) counted.cpus = usable_cpus(job, counted);
+  return c.tres.text(allocated_amounts(counted, c.state.settings));
 }
 
 bool laid_out(const model::Step& step) { return step.placement && step.placement->num_tasks != 0; }

@@ -14,15 +14,17 @@
 
 namespace flurm::ctld {
 
-std::vector<std::uint16_t> usable_cpus(const model::Job& job) {
+std::uint16_t usable_cpus(const model::Job& job, const model::NodeShare& share) {
   const std::uint16_t threads = job.request->threads_per_core;
+  int cores = 0;
+  for (const std::uint64_t word : share.cores) cores += std::popcount(word);
+  const bool fewer = threads != 0 && threads != kNoVal16 && cores != 0;
+  return fewer ? static_cast<std::uint16_t>(std::min<int>(share.cpus, cores * threads)) : share.cpus;
+}
+
+std::vector<std::uint16_t> usable_cpus(const model::Job& job) {
   std::vector<std::uint16_t> usable;
-  for (const model::NodeShare& share : job.allocation->shares) {
-    int cores = 0;
-    for (const std::uint64_t word : share.cores) cores += std::popcount(word);
-    const bool fewer = threads != 0 && threads != kNoVal16 && cores != 0;
-    usable.push_back(fewer ? static_cast<std::uint16_t>(std::min<int>(share.cpus, cores * threads)) : share.cpus);
-  }
+  for (const model::NodeShare& share : job.allocation->shares) usable.push_back(usable_cpus(job, share));
   return usable;
 }
 
@@ -111,7 +113,6 @@ wire::HetJobAllocation component_allocations(const state::ClusterState& state, c
 
 Errc waiting_code(const model::Job& job) {
   using model::JobReason;
-  const model::JobRequest& r = *job.request;
   switch (job.reason) {
     case JobReason::held_user:
     case JobReason::held_admin:
@@ -123,14 +124,9 @@ Errc waiting_code(const model::Job& job) {
       return Errc::partition_down;
     case JobReason::part_time_limit:
     case JobReason::memory_limit:
-      return model::has_current_client(r) ? Errc::success : Errc::requested_part_config_unavailable;
     case JobReason::part_node_limit:
-      // 24.11 says nothing if the minimum of a range is within the limit.
-      if (model::has_current_client(r) && r.client_version < wire::v26_05 && r.max_nodes > r.min_nodes)
-        return Errc::success;
-      [[fallthrough]];
     case JobReason::part_config:
-      return Errc::requested_part_config_unavailable;
+      return job.request->trial_nodes != 0 ? Errc::success : Errc::requested_part_config_unavailable;
     default:
       return Errc::success;
   }

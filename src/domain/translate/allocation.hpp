@@ -8,6 +8,7 @@ namespace flurm::ctld {
 /// CPUs of each node that the job's tasks can use: where it asked for fewer threads a core than there are, the others
 /// are its own, and idle.
 std::vector<std::uint16_t> usable_cpus(const model::Job& job);
+std::uint16_t usable_cpus(const model::Job& job, const model::NodeShare& share);
 
 /// The values of SLURM_JOB_CPUS_PER_NODE and SLURM_TASKS_PER_NODE, such as "2(x2),1". The job has an allocation.
 std::string cpus_per_node(const model::Job& job);

@@ -12,8 +12,8 @@
 #include "conf/lines.hpp"
 #include "conf/power.hpp"
 #include "fmt/format.h"
+#include "model/job_defaults.hpp"
 #include "state/node_selection.hpp"
-#include "translate/job_defaults.hpp"
 #include "translate/mcs.hpp"
 
 namespace flurm::ctld {
@@ -260,7 +260,7 @@ model::Partition configured_partition(const conf::PartitionDef& d, const conf::C
   p.max_cpus_per_socket = d.max_cpus_per_socket;
   p.def_mem_per_cpu = d.def_mem_per_cpu;
   p.max_mem_per_cpu = d.max_mem_per_cpu;
-  p.job_defaults = to_text(JobDefaults{.cpus_per_gpu = d.def_cpu_per_gpu, .mib_per_gpu = d.def_mem_per_gpu});
+  p.job_defaults = to_text(model::JobDefaults{.cpus_per_gpu = d.def_cpu_per_gpu, .mib_per_gpu = d.def_mem_per_gpu});
   p.max_share = d.max_share;
   p.over_time_limit = d.over_time_limit;
   p.preempt_mode = d.preempt_mode;

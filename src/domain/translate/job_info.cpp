@@ -9,6 +9,7 @@
 #include "model/dependency.hpp"
 #include "model/gres_request.hpp"
 #include "model/job_attributes.hpp"
+#include "model/job_defaults.hpp"
 #include "model/job_size.hpp"
 #include "model/tres.hpp"
 #include "state/burst_buffers.hpp"
@@ -32,15 +33,6 @@ std::string node_names(const state::ClusterState& state, const std::vector<model
   return compress_hosts_sorted(names);
 }
 
-/// Slurm shows a job that could start in none of its partitions as in the last one that it tried.
-const model::Partition* last_tried_partition(const state::ClusterState& state, const Job& job) {
-  const std::size_t comma = job.partition.rfind(',');
-  const bool was_tried = job.priority != 0 && job.dependencies.empty() && job.reason != model::JobReason::none &&
-                         job.reason != model::JobReason::begin_time;
-  if (comma == std::string::npos || !was_tried) return partition_of(state, job);
-  return state.partition(std::string_view(job.partition).substr(comma + 1));
-}
-
 /// NumNodes of a job without nodes: those of its trial placement, or an estimate from its tasks and the largest node.
 /// Source: slurm 26.05 src/slurmctld/job_mgr.c _pack_node_cnt().
 void set_expected_nodes(const state::ClusterState& state, wire::JobInfo& info, const Job& job, LargestNodes& largest) {
@@ -51,30 +43,44 @@ void set_expected_nodes(const state::ClusterState& state, wire::JobInfo& info, c
   info.max_nodes = r.max_nodes == 0 && r.client_version >= wire::v26_05 ? most_nodes : r.max_nodes;
   if (r.max_nodes == 0 && r.bitflags & model::job_bit::spread_job)
     info.max_nodes = std::min(tasks, static_cast<std::uint32_t>(state.nodes.size()));
-  info.num_nodes = r.trial_nodes;
-  if (r.trial_nodes != 0) return;
+  info.num_nodes = found_nodes(job);
+  if (info.num_nodes != 0) return;
   if (r.ntasks_per_node != 0 && r.ntasks_per_node != kNoVal16) {
     info.num_nodes = std::max(tasks / r.ntasks_per_node, r.min_nodes);
     return;
   }
   const model::Partition* partition = tasks > 1 || info.cpus_per_task > 1 ? partition_of(state, job) : nullptr;
-  const std::uint32_t per_node = std::max((partition ? largest.cpus(state, *partition) : 1) / info.cpus_per_task, 1U);
+  std::uint32_t per_node = std::max((partition ? largest.cpus(state, *partition) : 1) / info.cpus_per_task, 1U);
   if (info.cpus_per_task > 1) {  // 22.05 counts one more node if the tasks do not fill the last
     info.num_nodes = std::max(tasks / per_node, r.min_nodes) + (!current && tasks % per_node != 0 ? 1 : 0);
     return;
   }
-  info.num_nodes = std::max((tasks + per_node - 1) / per_node, r.min_nodes);
   const bool by_cores = r.ntasks_per_core < kNoVal16 || state.settings.cr_type & cr_bit::one_task_per_core;
+  if (const model::Node* node =
+          by_cores && partition && !partition->nodes.empty() ? state.node(partition->nodes.front()) : nullptr)
+    per_node = std::max(model::count32(node->core_count(), r.ntasks_per_core < kNoVal16 ? r.ntasks_per_core : 1), 1U);
+  info.num_nodes = std::max((tasks + per_node - 1) / per_node, r.min_nodes);
   if (current && !by_cores) info.max_nodes = std::max(info.max_nodes, info.num_nodes);
 }
 
+/// Whether the job started with the default from its submission, which the configuration may have replaced since.
+bool has_submitted_default(const Job& job) {
+  const std::uint64_t stored = job.request->pn_min_memory, mib = stored & ~model::kMemoryPerCpu;
+  if (!job.allocation || job.allocation->shares.empty() || mib == 0) return false;
+  const model::NodeShare& share = job.allocation->shares.front();
+  return share.memory_mib == (stored == mib ? mib : mib * share.cpus);
+}
+
 /// Where memory comes with devices, the default that the job would have without them is shown.
-std::uint64_t shown_memory(const state::ClusterState& state, const Job& job, const model::JobSize& size) {
+std::uint64_t shown_memory(const state::ClusterState& state, const Job& job, const model::JobSize& size, bool by_gres) {
   const JobRequest& r = *job.request;
-  if (r.mem_per_tres.empty() || r.bitflags & model::job_bit::memory_set) return size.pn_min_memory;
-  if (job.allocation && !model::has_current_client(r)) return 0;
+  if (r.bitflags & model::job_bit::memory_set) return size.pn_min_memory;
+  if (!by_gres) return has_submitted_default(job) ? r.pn_min_memory : size.pn_min_memory;
+  if ((job.allocation || was_scheduled(job)) && !model::has_current_client(r)) return 0;
   const model::Partition* partition = partition_of(state, job);
-  return partition && partition->def_mem_per_cpu ? partition->def_mem_per_cpu : state.settings.def_mem_per_cpu;
+  const std::uint64_t memory =
+      partition && partition->def_mem_per_cpu ? partition->def_mem_per_cpu : state.settings.def_mem_per_cpu;
+  return memory == model::kMemoryPerCpu && exceeds_partition(job) ? 0 : memory;
 }
 
 wire::MultiCoreData multi_core(const JobRequest& r, const model::Settings& settings) {
@@ -140,7 +146,10 @@ void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& 
   const model::JobSize size = effective_size(state, job);
   info.cpus_per_task = size.cpus_per_task;
   info.pn_min_cpus = size.pn_min_cpus;
-  info.pn_min_memory = shown_memory(state, job, size);
+  const model::JobDefaults defaults = model::gpu_defaults(r, partition_of(state, job), state.settings);
+  if (defaults.cpus_per_gpu != 0) info.cpus_per_tres = model::per_gpu_text(defaults.cpus_per_gpu);
+  if (defaults.mib_per_gpu != 0) info.mem_per_tres = model::per_gpu_text(defaults.mib_per_gpu);
+  info.pn_min_memory = shown_memory(state, job, size, !info.mem_per_tres.empty());
   if (!r.tres_per_task.empty()) info.tres_per_task = model::with_cpus_per_task(r.tres_per_task, size.cpus_per_task);
   if (job.allocation && !job.state.pending()) {
     info.num_cpus = job.allocation->total_cpus();
@@ -234,6 +243,26 @@ std::string gres_detail(const state::ClusterState& state, const Job& job, model:
   return text;
 }
 
+/// The CPUs that the request calls for on the job's nodes, before they are rounded up to cores.
+std::uint32_t needed_cpus(const state::ClusterState& state, const Job& job, const model::Partition* partition) {
+  const JobRequest& r = *job.request;
+  const std::size_t nodes = job.allocation->shares.size();
+  const model::JobSize size = effective_size(state, job);
+  const std::uint64_t per_gpu = model::gpu_defaults(r, partition, state.settings).cpus_per_gpu;
+  std::uint32_t least = size.min_cpus;
+  if (r.overcommit && least == r.min_nodes)
+    for (const std::uint16_t count : {r.threads_per_core, r.cores_per_socket, r.sockets_per_node})
+      if (count > 1 && count < kNoVal16) least = model::count32(least, count);
+  least = std::max(least, model::count32(nodes, size.pn_min_cpus));
+  if (const auto requests = model::gres_requests(r, state.settings.gres_types))
+    for (const model::GresRequest& gres : *requests) {
+      const auto each = std::max<std::uint64_t>({gres.cpus_each, gres.tasks_each, gres.name == "gpu" ? per_gpu : 0});
+      least = std::max(least, model::count32(std::max<std::uint64_t>(gres.per_job, gres.per_node * nodes), each));
+    }
+  if (!r.overcommit || r.num_tasks == kNoVal32) return std::max(least, model::count32(nodes, r.ntasks_per_node));
+  return std::min<std::uint32_t>(r.num_tasks, job.allocation->whole_node ? job.allocation->total_cpus() : least);
+}
+
 /// With the fields that only --json shows.
 wire::JobResources shown_resources(const state::ClusterState& state, const Job& job,
                                    const model::Partition* partition) {
@@ -248,14 +277,7 @@ wire::JobResources shown_resources(const state::ClusterState& state, const Job& 
   if (r.shared == job_shared::user) out.whole_node |= kWholeNodeUser;
   out.threads_per_core = r.threads_per_core;
   if (!(state.settings.cr_type & (cr_bit::core | cr_bit::socket))) out.cpus = usable_cpus(job);
-  const model::JobSize size = effective_size(state, job);
-  std::uint32_t least = std::max(size.min_cpus, out.nhosts * size.pn_min_cpus);
-  if (const auto requests = model::gres_requests(r, state.settings.gres_types))
-    for (const model::GresRequest& gres : *requests)
-      least = std::max(
-          least, model::count32(gres.per_node * out.nhosts, std::max<std::uint32_t>(gres.cpus_each, gres.tasks_each)));
-  out.ncpus = r.overcommit && r.num_tasks != kNoVal32 ? std::min(r.num_tasks, least)
-                                                      : std::max(least, out.nhosts * r.ntasks_per_node);
+  out.ncpus = needed_cpus(state, job, partition);
   return out;
 }
 
@@ -335,6 +357,7 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.restart_cnt = static_cast<std::uint16_t>(job.restart_count + (starts_over ? 1 : 0));
   const model::Partition* tried = last_tried_partition(state, job);
   info.time_limit = tried ? model::time_limit_in(job, *tried) : job.time_limit;
+  if (tried && job.time_limit == kNoVal32 && job.partition.contains(',')) info.time_limit = tried->max_time;
   const model::Partition* partition = partition_of(state, job);
   info.priority = partition ? model::priority_of(scale, job, *partition) : job.priority;
   set_partition_priorities(state, info, job, scale);

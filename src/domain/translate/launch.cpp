@@ -37,10 +37,10 @@ void add_components(std::vector<std::string>& environment, const state::ClusterS
     if (!r.qos.empty()) set("SLURM_JOB_QOS", r.qos);
     if (!job->reservation.empty()) set("SLURM_JOB_RESERVATION", job->reservation);
     const model::JobSize size = effective_size(state, *job);
-    if (r.pn_min_memory & model::kMemoryPerCpu) {
+    if (size.pn_min_memory & model::kMemoryPerCpu) {
       set("SLURM_MEM_PER_CPU", std::to_string(size.pn_min_memory & ~model::kMemoryPerCpu));
-    } else if (r.pn_min_memory != 0) {
-      set("SLURM_MEM_PER_NODE", std::to_string(r.pn_min_memory));
+    } else if (size.pn_min_memory != 0) {
+      set("SLURM_MEM_PER_NODE", std::to_string(size.pn_min_memory));
     }
     set("SLURM_TASKS_PER_NODE", tasks_per_node(state, *job));
   }

@@ -4,10 +4,10 @@
 
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
+#include "model/job_defaults.hpp"
 #include "model/system_cpus.hpp"
 #include "state/power.hpp"
 #include "translate/info.hpp"
-#include "translate/job_defaults.hpp"
 #include "translate/tres.hpp"
 
 namespace flurm::ctld {
@@ -164,7 +164,8 @@ wire::PartitionInfo partition_info(const state::ClusterState& state, const model
   info.allow_qos = partition.allow_qos;
   info.qos_char = partition.qos;
   info.alternate = partition.alternate;
-  if (const auto defaults = parse_job_defaults(partition.job_defaults); defaults && *defaults != JobDefaults{}) {
+  if (const auto defaults = model::parse_job_defaults(partition.job_defaults);
+      defaults && *defaults != model::JobDefaults{}) {
     constexpr std::uint16_t kCpusPerGpu = 1, kMemoryPerGpu = 2;
     info.job_defaults_list.emplace();
     if (defaults->cpus_per_gpu) info.job_defaults_list->push_back({kCpusPerGpu, defaults->cpus_per_gpu});

@@ -7,6 +7,7 @@
 
 #include "base/gres_selection.hpp"
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "base/words.hpp"
 #include "model/gres_request.hpp"
 #include "model/job_size.hpp"
@@ -78,6 +79,14 @@ std::uint32_t cpus_for_gres(const model::JobRequest& r, const model::Settings& s
   return model::count32(cpus, 1);
 }
 
+/// Whether ReqTRES keeps the client's CPU count, as in Slurm. The scheduler still counts the CPUs of all tasks.
+bool keeps_cpu_count(const model::JobRequest& r, bool derives_tasks) {
+  if (r.overcommit) return true;
+  const bool has_gres = !r.tres_per_job.empty() || !r.tres_per_node.empty() || r.tres_per_task.str().contains("gres");
+  if (has_gres && r.client_version >= wire::v26_05) return false;
+  return r.ntasks_per_tres != 0 || (derives_tasks && r.max_nodes > r.min_nodes);
+}
+
 /// --tres-per-task=license/NAME=COUNT.
 Result<void> add_licenses_of_tasks(model::JobRequest& r) {
   constexpr std::string_view kPrefix = "license/";
@@ -114,8 +123,10 @@ UpdatedCounts updated_counts(const model::JobRequest& before, const state::Updat
     out.num_tasks = after.num_tasks = model::count32(after.min_nodes, after.ntasks_per_node);
   if (!out.pn_min_cpus && (before.pn_min_cpus <= node_cpus(before) || after.pn_min_cpus < node_cpus(after)))
     out.pn_min_cpus = node_cpus(after);
+  const bool same_tasks = after.num_tasks == before.num_tasks && !update.cpus_per_task;
   if (!out.min_cpus)
-    out.min_cpus = before.min_cpus <= job_cpus(before) ? job_cpus(after) : std::max(after.min_cpus, job_cpus(after));
+    out.min_cpus = before.min_cpus <= job_cpus(before) && !same_tasks ? job_cpus(after)
+                                                                      : std::max(after.min_cpus, job_cpus(after));
   return out;
 }
 
@@ -144,6 +155,13 @@ Result<void> normalize_nodes(model::JobRequest& request, const wire::JobDesc& de
   return {};
 }
 
+void normalize_cpus(model::JobRequest& request) {
+  const std::uint32_t tasks = model::task_count(request, request.min_nodes);
+  if (request.overcommit || tasks <= request.min_cpus) return;
+  request.min_cpus = model::count32(tasks, task_cpus(request));
+  request.max_cpus = std::max(request.max_cpus, request.min_cpus);
+}
+
 Result<void> normalize_tasks(model::JobRequest& request, const model::Settings& settings) {
   const bool current = model::has_current_client(request);
   if (request.bitflags & kGresOneTaskPerSharing && !settings.shares_span_devices)
@@ -153,10 +171,14 @@ Result<void> normalize_tasks(model::JobRequest& request, const model::Settings& 
   const bool derives_tasks = model::tasks_follow_nodes(request) && (current || request.num_tasks == kNoVal32);
   if (derives_tasks) request.num_tasks = model::task_count(request, request.min_nodes);
   FLURM_TRY_VOID(check_gpus_of_tasks(request, settings));
+  const std::uint32_t asked_cpus = request.min_cpus;
   FLURM_TRY_VOID(derive_from_gres(request, settings));
+  const bool keeps_cpus = keeps_cpu_count(request, derives_tasks);
+  if (keeps_cpus) request.min_cpus = asked_cpus;
+  normalize_cpus(request);
   if (!current && !derives_tasks) return {};
   request.pn_min_cpus = std::max(request.pn_min_cpus, node_cpus(request));
-  if (request.num_tasks != kNoVal32) request.min_cpus = std::max(request.min_cpus, job_cpus(request));
+  if (request.num_tasks != kNoVal32 && !keeps_cpus) request.min_cpus = std::max(request.min_cpus, job_cpus(request));
   if (current) request.min_cpus = std::max(request.min_cpus, cpus_for_gres(request, settings));
   request.max_cpus = std::max(request.max_cpus, request.min_cpus);
   return add_licenses_of_tasks(request);

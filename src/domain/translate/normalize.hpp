@@ -15,6 +15,10 @@ namespace flurm::ctld {
 /// Errors: einval, with a text for the user.
 Result<void> normalize_nodes(model::JobRequest& request, const wire::JobDesc& desc);
 
+/// Counts the CPUs of all tasks if the client has counted fewer CPUs than tasks. Precedes the partition's checks.
+/// Source: slurm 22.05, 26.05 src/slurmctld/job_mgr.c validate_job_create_req().
+void normalize_cpus(model::JobRequest& request);
+
 /// Derives tasks, CPUs, generic resources and licenses from each other, once the partition has fixed the minimum number
 /// of nodes. Errors: as model::settle_gres(); requested_node_config_unavailable, invalid_licenses.
 Result<void> normalize_tasks(model::JobRequest& request, const model::Settings& settings);

@@ -2,7 +2,8 @@
 #include "translate/sharing.hpp"
 
 #include "base/sharing_words.hpp"
-#include "translate/tres.hpp"
+#include "model/job_size.hpp"
+#include "translate/effective_size.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -12,18 +13,28 @@ bool forced(const model::Partition& partition) {
   return partition.max_share & model::kShareForce && (partition.max_share & ~model::kShareForce) > 1;
 }
 
+/// OverSubscribe=EXCLUSIVE replaces the job's option when nodes are found for it; in 22.05, when they are sought.
+bool was_made_exclusive(const model::Job& job, const model::Partition* partition) {
+  if (!partition || partition->max_share != 0) return false;
+  const model::JobRequest& r = *job.request;
+  if (job.allocation || (r.trial_nodes != 0 && r.priority != 0 && (r.batch || exceeds_partition(job)))) return true;
+  return !model::has_current_client(r) && was_scheduled(job);
+}
+
 }  // namespace
 
 /// Source: slurm 26.05 src/common/slurm_protocol_defs.c get_job_oversubscribe_value(),
 /// get_job_exclusive_display_value(); src/slurmctld/node_scheduler.c _resolve_shared_status().
 Sharing sharing_of(const state::ClusterState& state, const model::Job& job) {
-  const model::Partition* partition = partition_of(state, job);
+  const model::Partition* partition = last_tried_partition(state, job);
   const model::JobRequest& r = *job.request;
   const std::uint16_t max_share = partition ? partition->max_share : 1;
   const std::uint32_t flags = partition ? partition->flags : 0;
   const bool topo = r.shared == job_shared::topo || flags & model::partition_flag::exclusive_topo;
-  const bool whole = max_share == 0 || r.shared == job_shared::none || r.core_spec != kNoVal16;
-  if (max_share != 0 && (r.shared == job_shared::ok || (partition && job.allocation && forced(*partition))))
+  const bool imposed = was_made_exclusive(job, partition);
+  const bool whole = imposed || (max_share == 0 && r.shared != job_shared::user) || r.shared == job_shared::none ||
+                     r.core_spec != kNoVal16;
+  if (!imposed && (r.shared == job_shared::ok || (partition && job.allocation && forced(*partition))))
     return {.oversubscribe = job_oversubscribe::yes};
   Sharing out;
   if (!whole && max_share > 1) out.oversubscribe = job_oversubscribe::ok;
@@ -43,8 +54,8 @@ std::string_view Sharing::exclusive_word() const { return flurm::exclusive_word(
 
 /// What the partition has imposed; otherwise the job's request, or the partition's default.
 std::uint16_t shown_shared(const state::ClusterState& state, const model::Job& job) {
-  const model::Partition* partition = partition_of(state, job);
-  if (partition && job.allocation && partition->max_share == 0) return job_shared::none;
+  const model::Partition* partition = last_tried_partition(state, job);
+  if (was_made_exclusive(job, partition)) return job_shared::none;
   if (partition && job.allocation && forced(*partition)) return job_shared::ok;
   if (job.request->shared != kNoVal16) return job.request->shared;
   if (job.request->core_spec != kNoVal16) return job_shared::none;

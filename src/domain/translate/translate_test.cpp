@@ -4,11 +4,11 @@
 #include "base/slurm_releases.hpp"
 #include "conf/slurm_conf.hpp"
 #include "gtest/gtest.h"
+#include "model/job_defaults.hpp"
 #include "state/world.hpp"
 #include "translate/allocation.hpp"
 #include "translate/configure.hpp"
 #include "translate/info.hpp"
-#include "translate/job_defaults.hpp"
 #include "translate/job_request.hpp"
 #include "translate/launch.hpp"
 #include "translate/mcs.hpp"
@@ -203,23 +203,21 @@ TEST(Mcs, labels) {
 }
 
 TEST(JobDefaults, of_a_partition_go_before_those_of_the_cluster) {
-  EXPECT_EQ(to_text(parse_job_defaults("defcpupergpu=4,DefMemPerGPU=100").value()), "DefCpuPerGPU=4,DefMemPerGPU=100");
+  EXPECT_EQ(to_text(model::parse_job_defaults("defcpupergpu=4,DefMemPerGPU=100").value()),
+            "DefCpuPerGPU=4,DefMemPerGPU=100");
   for (const char* bad : {"DefCpuPerGPU", "DefCpuPerGPU=", "DefCpuPerGPU=x", "Other=1"})
-    EXPECT_FALSE(parse_job_defaults(bad)) << bad;
-  conf::Config config;
-  config.def_cpu_per_gpu = 2;
-  config.def_mem_per_gpu = 30;
+    EXPECT_FALSE(model::parse_job_defaults(bad)) << bad;
   model::Partition partition{.name = "p"};
   partition.job_defaults = "DefCpuPerGPU=4";
   model::JobRequest request;
-  apply_gpu_defaults(request, partition, config, false, false);
-  EXPECT_EQ(request.cpus_per_tres, "") << "no gpus";
+  const auto defaults = [&] { return to_text(model::gpu_defaults(request, &partition, model::JobDefaults{2, 30})); };
+  EXPECT_EQ(defaults(), "") << "no gpus";
   request.tres_per_node = "gres:net:1,gres:gpu:tesla:2";
-  apply_gpu_defaults(request, partition, config, true, false);
-  EXPECT_EQ(request.cpus_per_tres, "") << "the job says how many CPUs";
-  EXPECT_EQ(request.mem_per_tres, "gres:gpu:30");
-  apply_gpu_defaults(request, partition, config, false, true);
-  EXPECT_EQ(request.cpus_per_tres, "gres:gpu:4");
+  EXPECT_EQ(defaults(), "DefCpuPerGPU=4,DefMemPerGPU=30");
+  request.cpus_per_task = 1;
+  EXPECT_EQ(defaults(), "DefMemPerGPU=30");
+  request.bitflags |= model::job_bit::memory_set;
+  EXPECT_EQ(defaults(), "");
 }
 
 TEST(JobRequest, texts_have_slurms_limits) {

@@ -208,9 +208,12 @@ class Limits(Case):
             self.assertEqual(site.job(self.running("-ppairs -qfree -N" + nodes))["NumNodes"], nodes)
 
     def test_partitions_include_subaccounts(self):
-        allowed, denied = ("science", "arts") if RELEASE >= "23.02" else ("arts", "science")
-        self.running("-p" + allowed)
-        self.assertIn("Invalid account", self.refusal("-p" + denied))
+        if RELEASE >= "23.02":
+            self.running("-pscience")
+        else:
+            self.assertIn("Invalid account", self.refusal("-pscience"))
+        if RELEASE >= "23.02" or site.programs["slurmctld"] == "flurmctld":
+            self.assertIn("Invalid account", self.refusal("-parts"))
 
     @since("26.05")
     def test_one_partition_that_allows_the_qos_is_enough(self):

@@ -24,7 +24,15 @@ RECORD = os.environ.get("FLURM_RECORD") == "1"
 # Seeds on which FLURM agrees. They guard against regressions; hunt.py finds the remaining differences.
 RECORDED_SEEDS = {"22.05": (24,), "24.11": (14, 15), "26.05": (3, 4, 8, 9)}
 LIVE_SEEDS = {"22.05": (18, 24), "24.11": (13, 35, 36, 38), "26.05": (2, 10, 33, 34)}
-# Jobs that once differed: (seed, index).
+SOCKETS = Config(gres="sockets")
+DEFAULTS = Config((1, 6, 2), "gpus", partition=("DefMemPerCPU=300", "DefCpuPerGPU=2", "DefMemPerGPU=700"))
+
+
+def salloc(options):
+    return Job("salloc", tuple(options.split()))
+
+
+# Jobs that once differed: (seed, index) or (configuration, job).
 FIXED = {
     "22.05": {
         "tasks of a node range with --ntasks-per-node": (1059, 3),
@@ -34,6 +42,13 @@ FIXED = {
         "NumNodes lowered by an operator": (1099, 5),
         "the record of a step without CPUs": (1106, 10),
         "CPUs per GPU on the last node": (1205, 21),
+        "DefMemPerCPU=0 with --mem-per-gpu beyond a partition's limit": (1240, 23),
+        "the priority of a node range with --ntasks-per-node": (1248, 15),
+        "srun --ntasks-per-gpu on two nodes": (1249, 20),
+        "--oversubscribe in an exclusive partition": (1256, 19),
+        "the GPUs of wide tasks": (SOCKETS, salloc("--ntasks-per-node=2 --nodes=2 -c4 --gpus-per-task=1")),
+        "more nodes than --gpus": (SOCKETS, salloc("--ntasks=2 --cpus-per-task=3 --gpus=1")),
+        "--spread-job with --gpus": (SOCKETS, salloc("--ntasks-per-node=2 --spread-job --gpus=2")),
     },
     "24.11": {
         "DefMemPerCPU=0": (1003, 11),
@@ -56,6 +71,13 @@ FIXED = {
         "a step whose nodes lack the GPUs": (1149, 21),
         "a step with one thread per core under CR_CPU": (1151, 12),
         "a step with fewer GPUs than nodes": (1152, 14),
+        "DefMemPerCPU=0 after a move beyond a partition's limit": (1136, 5),
+        "tasks that need more nodes than the QOS allows": (1221, 13),
+        "DefCpuPerGPU beyond a partition's nodes": (1226, 10),
+        "DefCpuPerGPU with --ntasks-per-gpu": (1254, 13),
+        "a second partition that overlaps a busy first": (1265, 12),
+        "the last node's part of --gpus": (SOCKETS, salloc("--nodes=2 --cpus-per-task=2 --gpus=4")),
+        "ReqTRES with --overcommit": (SOCKETS, salloc("--ntasks=6 --ntasks-per-node=3 --overcommit")),
     },
     "26.05": {
         "a step with more CPUs than the job's threads": (1013, 19),
@@ -69,20 +91,41 @@ FIXED = {
         "cores beside a required node": (1093, 12),
         "an operator's move into a partition's limit": (1126, 6),
         "beside a job that could share but does not": (1157, 18),
+        "--oversubscribe in an exclusive partition": (1256, 19),
+        "a node range with --ntasks-per-node and DenyOnLimit": (1261, 24),
+        "--mem-per-gpu of an exclusive job with two GPU types": (1279, 13),
+        "a GPU on each node": (DEFAULTS, salloc("--ntasks=12 --cpus-per-task=3 --gpus=2")),
+        "the CPUs of --gpus with --ntasks-per-node": (
+            DEFAULTS, salloc("--nodes=2 --ntasks=4 --ntasks-per-node=4 --gpus=6 --cpus-per-gpu=2")),
+        "too many CPUs for all partitions": (DEFAULTS, salloc("-N1 -n12 -c4 --partition=small,main")),
+        "the second partition's defaults per GPU": (DEFAULTS, salloc("--nodes=3 --partition=small,main --gres=gpu:2")),
+        "the default memory of a moved job": (DEFAULTS, Job("sbatch", (), update=("Partition=small",))),
+        "the CPUs of a job with NumNodes lowered": (DEFAULTS, Job("sbatch", ("-N3", "-c2"), update=("NumNodes=1",))),
+        "a step with CPUs per GPU and one task per core": (
+            DEFAULTS, Job("srun", ("-N2", "-n2", "--ntasks-per-core=1", "--gpus-per-task=1", "--cpus-per-gpu=1"))),
     },
 }
 
 
+def fixed_cases():
+    """{configuration: jobs}"""
+    out = {}
+    for config, job in FIXED[RELEASE].values():
+        if isinstance(config, int):
+            config, jobs = generate(config)
+            job = jobs[job]
+        out.setdefault(config, []).append(job)
+    return out
+
+
 class Generated(unittest.TestCase):
-    def check(self, seeds, recordings, only=None):
-        for seed in seeds:
-            config, cases = generate(seed)
-            cases = [case for index, case in enumerate(cases) if not only or (seed, index) in only]
+    def check(self, scenarios, recordings):
+        for config, cases in scenarios:
             if recordings and not RECORD:
                 recorded = Answers(RELEASE, "slurm", config, recordings).known
                 self.assertTrue(all(str(case) in recorded for case in cases), "outdated: run with FLURM_RECORD=1")
             for found in compare.run(RELEASE, config, cases, recordings):
-                with self.subTest(seed=seed):
+                with self.subTest(str(found.case)):
                     self.assertFalse(found.differences(), str(found))
 
     @classmethod
@@ -91,14 +134,13 @@ class Generated(unittest.TestCase):
             path.unlink()
 
     def test_fixed_cases(self):
-        fixed = set(FIXED[RELEASE].values())
-        self.check(sorted({seed for seed, _ in fixed}), RECORDINGS, fixed)
+        self.check(fixed_cases().items(), RECORDINGS)
 
     def test_seeds(self):
         if os.environ.get("FLURM_LIVE") == "1":
-            self.check(LIVE_SEEDS[RELEASE], None)
+            self.check(map(generate, LIVE_SEEDS[RELEASE]), None)
         else:
-            self.check(RECORDED_SEEDS[RELEASE], RECORDINGS)
+            self.check(map(generate, RECORDED_SEEDS[RELEASE]), RECORDINGS)
 
 
 class Harness(unittest.TestCase):

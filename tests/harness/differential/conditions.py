@@ -40,7 +40,9 @@ def pends_while_idle(found):
     has_room = (not neighbour or count(found.flurm, "NumNodes") == 1 and not has(found, "n2")
                 or found.flurm.get("job/NodeList") == {1: "n[2-3]", 2: "n[1,3]"}[neighbour])
     stuck = reason(found.slurm) == "JobHeldAdmin" or (reason(found.slurm) == "Resources" and has_room)
-    return stuck and (ran(found.flurm) or rejected(found.flurm) or reason(found.flurm) == "BadConstraints")
+    spreads_too_far = reason(found.slurm) == "PartitionNodeLimit" and has(found, "^(?!--nodes).*--spread-job")
+    return spreads_too_far and ran(found.flurm) or stuck and (
+        ran(found.flurm) or rejected(found.flurm) or reason(found.flurm) == "BadConstraints")
 
 
 def lacks_gpus(found):
@@ -54,8 +56,9 @@ def has_partial_nodes(found):
 
 
 def wastes_cpus(found):
-    needed = max(count(found.slurm, "NumTasks") * count(found.slurm, "CPUs/Task"),
-                 gpus(found.slurm) * count(found.slurm, "CpusPerTres", "gpu:"))
+    tasks = count(found.slurm, "NumNodes" if has(found, "--overcommit") else "NumTasks")
+    per_gpu = 0 if has(found, "--ntasks-per-gpu") else count(found.slurm, "CpusPerTres", "gpu:")
+    needed = max(tasks * count(found.slurm, "CPUs/Task"), gpus(found.slurm) * per_gpu)
     return (ran(found.slurm) and ran(found.flurm) and gpus(found.slurm) == gpus(found.flurm) > 0
             and needed <= count(found.flurm, "NumCPUs") < count(found.slurm, "NumCPUs"))
 
@@ -63,11 +66,6 @@ def wastes_cpus(found):
 def lacks_cpus(found):
     needed = max(count(found.slurm, "ReqTRES", "cpu="), option(found, "ntasks"))
     return ran(found.flurm) and 0 < count(found.slurm, "AllocTRES", "cpu=") < needed <= count(found.flurm, "NumCPUs")
-
-
-def understates_cpus(found):
-    of_tasks = count(found.slurm, "NumTasks") * max(option(found, "cpus-per-task"), 1)
-    return count(found.slurm, "ReqTRES", "cpu=") < of_tasks == count(found.flurm, "ReqTRES", "cpu=")
 
 
 def only_flurm_runs_step(found):
@@ -94,6 +92,13 @@ def node_cpus(side):
                     or side.get("script/SLURM_JOB_CPUS_PER_NODE") or side["step0.task/SLURM_JOB_CPUS_PER_NODE"])
 
 
+def node_gpus(side):
+    """scontrol shows equal neighbours once, as "n[1-2]" or "n[1,3]"."""
+    sizes = [3 if nodes == "n[1-3]" else 2 if "[" in nodes else 1 for nodes in side.get("job/Nodes", "").split()]
+    counts = [sum(map(int, re.findall(r":(\d+)\(", group))) for group in side.get("job/GRES", "").split(" ")]
+    return [each for each, size in zip(counts, sizes) for _ in range(size)]
+
+
 def shortages(found, side):
     """What a job's allocation lacks of its request, as a set of words."""
     cpus = node_cpus(side)
@@ -103,7 +108,10 @@ def shortages(found, side):
                                                       len(cpus) * (count(side, "TresPerNode", ":") or 99))
     per_task = max(option(found, "cpus-per-task"), count(side, "CPUs/Task"))
     shares_cpus = has(found, "--overcommit")
+    is_bound = has(found, "--gpus=") and not has(found, "--ntasks-per-gpu|--overcommit|--exclusive( |$)")
+    per_gpu = count(found.flurm, "CpusPerTres", "gpu:") * (is_bound and "EXCLUSIVE" not in str(found.config))
     checks = {"tasks": not shares_cpus and sum(each // per_task for each in cpus) < tasks or min(cpus) < per_task,
+              "CPUs of GPUs": any(here < per_gpu * devices for here, devices in zip(cpus, node_gpus(side))),
               "mincpus": min(cpus) < max(option(found, "mincpus"), count(found.flurm, "MinCPUsNode")),
               "gpus": gpus(side) < max(option(found, "gpus"), tasks * option(found, "gpus-per-task"))}
     return {name for name, lacks in checks.items() if lacks}
@@ -123,6 +131,10 @@ def only_slurm_rejects(found):
     waits = reason(found.flurm).startswith(("Partition", "QOS", "MaxMem")) or (reason(found.flurm) == "Resources"
                                                                                and found.case.neighbour)
     return (rejected(found.slurm) or reason(found.slurm) == "BadConstraints") and (satisfied(found) or waits)
+
+
+def only_slurm_waits(found):
+    return reason(found.slurm) == "Resources" and satisfied(found)
 
 
 def more_in_slurm(field):
@@ -152,7 +164,7 @@ def never_started(found):
 def binds_unevenly(found):
     """Whether a node has more tasks than --ntasks-per-gpu allows for its GPUs, in Slurm only."""
     def uneven(side):
-        devices = [sum(map(int, re.findall(r":(\d+)\(", node))) for node in side.get("job/GRES", "").split(" ")]
+        devices = node_gpus(side)
         tasks = per_node(side.get("script/SLURM_TASKS_PER_NODE") or side.get("step0.task/SLURM_TASKS_PER_NODE", ""))
         return devices and tasks and any(tasks[end] > devices[end] * option(found, "ntasks-per-gpu") for end in (0, -1))
     return uneven(found.slurm) and ran(found.flurm) and not uneven(found.flurm)
@@ -165,3 +177,33 @@ def surplus_gpus(found):
 def withholds_cores(found):
     return (ran(found.slurm) and ran(found.flurm) and count(found.slurm, "NumCPUs") == count(found.flurm, "NumCPUs")
             and sum(node_cpus(found.slurm)) < sum(node_cpus(found.flurm)))
+
+
+def has_proportional_gpus(found):
+    """Whether a job of several nodes has a whole number of CPUs for each GPU of --gpus."""
+    devices = count(found.flurm, "TresPerJob", ":")
+    cpus = count(found.flurm, "NumTasks") * count(found.flurm, "CPUs/Task")
+    return devices and cpus % devices == 0 and count(found.flurm, "NumNodes") > 1
+
+
+def needs_two_sockets(found):
+    return re.search(r"gpu:[34]\(", found.flurm.get("job/GRES", ""))
+
+
+def more_memory_in_slurm(found):
+    return ran(found.flurm) and count(found.slurm, "Mem") > count(found.flurm, "Mem")
+
+
+def step_gets_less(found):
+    """Whether the tasks of a step see fewer CPUs or GPUs in Slurm, although the step shares or takes all CPUs."""
+    def least(side, name):
+        return min(map(int, re.findall(r"\d+", side.get(name, ""))), default=0)
+
+    steps = [" ".join(step) for step in getattr(found.case, "steps", ())] or [""]
+    return any(least(found.slurm, name) < least(found.flurm, name)
+               for index, step in enumerate(steps) if not re.search("--exact|--exclusive", step)
+               for name in (f"step{index}.task/SLURM_{kind}_ON_NODE" for kind in ("CPUS", "GPUS")))
+
+
+def exports_other_task_count(found):
+    return found.slurm.get("script/SLURM_NTASKS") not in (None, found.slurm.get("job/NumTasks"))

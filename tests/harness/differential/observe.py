@@ -61,6 +61,12 @@ class JobRun:
         prologs, epilogs = (len(list(self.site.seen.glob(f"{kind}*.{job}.hook"))) for kind in ("prolog", "epilog"))
         return not job or epilogs >= max(prologs, 2) or "pending.record" in self.texts
 
+    def cancel_pending(self, job):
+        record = self.site.run("scontrol", "-d", "show", "job", job)
+        if "Reason=None" not in record:  # Slurm resets it for a moment while it tries several partitions
+            self.texts["pending.record"] = record
+            self.site.run("scancel", job)
+
     def wait(self):
         """Until the job has ended. A job that the scheduler has left pending is recorded and cancelled."""
         deadline, previous = time.monotonic() + TIMEOUT, None
@@ -73,8 +79,7 @@ class JobRun:
                 return
             for job, state, reason in rows if rows == previous else ():
                 if state == "PENDING" and reason not in TRANSIENT_REASONS:
-                    self.texts["pending.record"] = self.site.run("scontrol", "-d", "show", "job", job)
-                    self.site.run("scancel", job)
+                    self.cancel_pending(job)
             previous = rows
         self.texts["timeout.text"] = "the job did not end"
         self.client.kill()
@@ -130,7 +135,9 @@ def add_accounting(site, jobs):
         return site.run("sacct", "-aP", *options).splitlines()
 
     def all_ended():
-        ends = dict(line.split("|") for line in sacct("-nXj", ",".join(jobs), "-oJobIDRaw,End"))
+        """Slurm 22.05 can send a short job's end before its start, which has the partition."""
+        rows = (line.split("|") for line in sacct("-nXj", ",".join(jobs), "-oJobIDRaw,End,Partition"))
+        ends = {job: end for job, end, partition in rows if partition}
         return all(ends.get(job, "Unknown") != "Unknown" for job in jobs)
 
     with contextlib.suppress(AssertionError):  # a missing record shows as a difference

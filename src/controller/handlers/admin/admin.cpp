@@ -12,9 +12,9 @@
 #include "conf/slurm_conf.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/nodes/node_changes.hpp"
+#include "model/job_defaults.hpp"
 #include "model/tres.hpp"
 #include "sched/types/extra_constraints.hpp"
-#include "translate/job_defaults.hpp"
 #include "wire/msg/daemon_control.hpp"
 #include "wire/msg/update_node.hpp"
 
@@ -284,7 +284,7 @@ io::Task<Answer> update_partition(Controller& c, Call call) {
       !topology.empty() &&
       std::ranges::count(model::topologies_of(snapshot->settings), topology, &model::Topology::name) == 0)
     co_return rc_answer(call, Errc::requested_topo_config_unavailable);
-  if (auto defaults = parse_job_defaults(command.partition.job_defaults); !defaults)
+  if (auto defaults = model::parse_job_defaults(command.partition.job_defaults); !defaults)
     co_return error_answer(call, defaults.error());
   log(Level::info, "partition.update", {{"partition", name}, {"uid", call.uid}});
   auto proposal = propose(c, std::move(call), std::move(command));

@@ -95,6 +95,9 @@ class Picker {
   /// CPUs to count on here: no more than the job may have, less one core (of this node) for each node still to come.
   std::uint32_t limit(std::size_t i, std::uint32_t cpus) {
     if (d_.whole_node || cpus == 0) return cpus;
+    if (d_.enforce_binding && d_.unit == Unit::socket && d_.is_current() && !d_.gres.empty() &&
+        d_.gres.front().cpus_each == 0)
+      return cpus;
     const std::int64_t nodes = std::max<std::int64_t>(min_nodes_left_ - 1, 0);
     std::int64_t reserve = nodes;
     if (kept_back_) reserve *= cpus_per_core(d_, cluster_.node(index(i)));
@@ -200,7 +203,9 @@ class Picker {
       }
     const bool counts_gres = !enough_gres();
     for (std::size_t k = 0; k < nodes.size(); ++k) {
-      const std::uint32_t here = limit(nodes[k], std::max<std::uint32_t>(cpus[k], d_.cpus_per_node));
+      const std::uint32_t here = limit(
+          nodes[k],
+          std::max<std::uint32_t>({cpus[k], d_.cpus_per_node, static_cast<std::uint32_t>(cpus_of_gres(nodes[k]))}));
       if (counts_gres) offers_[nodes[k]].cpus = here;
       take(nodes[k], here);
     }

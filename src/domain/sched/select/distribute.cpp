@@ -287,11 +287,17 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
   }
   const bool block = takes_block(d);
   // The choice of nodes has counted the CPUs of the devices, which the tasks may not cover.
-  const auto brings_cpus = [](const model::GresRequest& wish) { return wish.cpus_each != 0; };
-  if (d.is_current() && (d.overcommit || d.cpus_per_task > 1) && std::ranges::any_of(d.gres, brings_cpus))
+  const auto brings_cpus = [&](const model::GresRequest& wish) {
+    return wish.cpus_each != 0 &&
+           (d.overcommit || d.cpus_per_task > 1 || (wish.per_task == 0 && wish.per_job * wish.cpus_each >= d.min_cpus));
+  };
+  if (d.is_current() && std::ranges::any_of(d.gres, brings_cpus))
     for (Hand& hand : hands) hand.cpus = hand.usable;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    nodes[i].cpus = hands[i].cpus;
+    const bool has_minimum =
+        d.is_current() && !d.overcommit && (!d.partial_nodes || d.cpus_per_node > d.tasks_per_node * d.cpus_per_task);
+    nodes[i].cpus =
+        std::max(hands[i].cpus, has_minimum ? std::min<std::uint32_t>(d.cpus_per_node, hands[i].usable) : 0);
     nodes[i].tasks = hands[i].tasks;
     NodeCores cores(d, cluster.node(nodes[i].node), nodes[i]);
     if (!(block ? cores.take_block() : cores.take_cyclic())) return false;

@@ -17,7 +17,7 @@ class Picking {
   Picking(const GresNode& node, const GresRoom& room, const Demand& d, std::uint32_t tasks)
       : node_(*node.node), room_(room), cores_on_(node_.sockets), taken_(), tasks_on_(node_.sockets) {
     for (std::uint32_t s = 0; s < node_.sockets; ++s) cores_on_[s] = count(node.cores, s * node_.cores, node_.cores);
-    deal_tasks(tasks, d.cpus_per_task);
+    deal_tasks(d, std::max(tasks, 1U));
     for (std::uint32_t cores : cores_on_) used_.push_back(cores != 0);
     reach_sockets(d.sockets);
     links_.assign(room.pool->links.empty() ? 0 : room.pool->devices, 0);
@@ -37,10 +37,14 @@ class Picking {
       take(s, wanted * cores_on_[s] / std::max(total_cores(), 1U), 0);
   }
 
-  /// One near each socket that the job uses, more there, then any: those best linked to the ones taken come first.
-  void for_node(std::uint64_t wanted) {
+  /// 22.05 begins with one near each socket that the job uses.
+  void one_per_socket(std::uint64_t wanted) {
     for (std::int64_t s = -1; s < node_.sockets && count_ < wanted; ++s)
       if (s < 0 || uses(s)) take(s, 1, 0);
+  }
+
+  /// Near the job's sockets, then any: those best linked to the ones taken come first.
+  void for_node(std::uint64_t wanted) {
     for (int link = best_link(); link >= 0 && count_ < wanted; --link)
       for (std::int64_t s = -1; s < node_.sockets && count_ < wanted; ++s)
         if (s < 0 || uses(s)) take(s, wanted - count_, link);
@@ -83,8 +87,9 @@ class Picking {
     const std::uint64_t most = linked ? room_.pool->devices : wanted;
     for (std::int64_t s = -1; s < node_.sockets && count_ < most; ++s)
       if (s < 0 || uses(s)) take(s, most - count_, 0);
-    for (std::int64_t s = 0; s < node_.sockets && count_ == 0; ++s) take(s, 1, 0);
-    if (count_ > wanted) keep_best_linked(wanted);
+    for (std::int64_t s = 0; s < node_.sockets && count_ == 0; ++s)
+      if (!uses(s)) take(s, 1, 0);
+    if (linked && count_ > wanted) keep_best_linked(wanted);
   }
   void for_job_anywhere(std::uint64_t wanted) {
     for (std::int64_t s = -1; s < node_.sockets && count_ < wanted; ++s) take(s, wanted - count_, 0);
@@ -101,12 +106,16 @@ class Picking {
         used_[s] = free >= room_.wish->per_socket;
   }
 
-  /// Tasks by socket, as the job's cores let them lie.
-  void deal_tasks(std::uint32_t tasks, std::uint32_t cpus_per_task) {
-    std::uint32_t left = std::max(tasks, 1U);
-    const std::uint32_t each = std::max(cpus_per_task, 1u);
+  /// Tasks by socket. Current releases divide the job's cores evenly among them, and 22.05 counts a CPU for each.
+  void deal_tasks(const Demand& d, std::uint32_t left) {
+    const std::uint32_t threads = d.is_current() && d.threads != 0 ? d.threads : node_.cpus_per_core;
+    const std::uint32_t cpus = d.unit == Unit::cpu ? d.cpus_per_task : total_cores() * node_.cpus_per_core / left;
+    const std::uint32_t each = d.is_current() ? std::max(cpus, 1U) : 1;
+    const std::uint32_t per_core = d.tasks_per_core != 0 ? d.tasks_per_core : threads / each;
+    const std::uint32_t task_cores = std::max(each / threads, 1U);
     for (std::uint32_t s = 0; s < node_.sockets; ++s) {
-      const std::uint32_t fit = std::max(cores_on_[s] * node_.cpus_per_core / each, cores_on_[s] != 0 ? 1u : 0u);
+      std::uint32_t fit = per_core != 0 ? cores_on_[s] * per_core : (cores_on_[s] + task_cores - 1) / task_cores;
+      if (d.tasks_per_socket != 0) fit = std::min<std::uint32_t>(fit, d.tasks_per_socket);
       tasks_on_[s] = std::min(left, fit);
       left -= tasks_on_[s];
     }
@@ -344,6 +353,14 @@ class WishPicker {
     return tasks;
   }
 
+  /// What the choice of nodes counted on for the next node. Nodes beyond the job's count keep their whole offer.
+  std::uint64_t counted_on(const GresNode& node) {
+    std::uint64_t here = node.offered[static_cast<std::size_t>(&wish_ - d_.gres.data())];
+    if (counted_ < wish_.per_job) here = std::min(here, wish_.per_job - counted_);
+    counted_ += here;
+    return here;
+  }
+
   bool pick_on(std::size_t i, const GresRoom& room, Picking& picking, std::uint64_t total, std::uint64_t others,
                std::uint64_t& count) {
     GresNode& node = nodes_[i];
@@ -368,6 +385,7 @@ class WishPicker {
     }
     if (wish_.per_node != 0) {
       if (d_.is_current()) picking.in_proportion(wanted);
+      if (!d_.is_current() || !room.pool->links.empty()) picking.one_per_socket(wanted);
       picking.for_node(wanted);
     } else if (wish_.per_socket != 0) {
       picking.for_sockets(wish_.per_socket);
@@ -377,8 +395,9 @@ class WishPicker {
       std::uint64_t most = left;
       const std::uint32_t cpus = cpus_each(d_, wish_);
       if (cpus != 0) most = std::min<std::uint64_t>(most, picking.total_cores() * node.node->cpus_per_core / cpus);
-      if (d_.is_current() && room.pool->told_apart)
-        most = std::min(most, node.offered[static_cast<std::size_t>(&wish_ - d_.gres.data())]);
+      const bool by_device = room.pool->told_apart || std::ranges::any_of(node.node->gres, &GresPool::shared);
+      if (d_.is_current() && by_device) most = std::min(most, counted_on(node));
+      if (d_.is_current()) most = std::max<std::uint64_t>(most, 1);
       if (d_.is_current()) picking.in_proportion(most);
       picking.for_job_near(most);
     }
@@ -389,6 +408,7 @@ class WishPicker {
   const Demand& d_;
   const GresRequest& wish_;
   std::vector<GresNode>& nodes_;
+  std::uint64_t counted_ = 0;
 };
 
 }  // namespace

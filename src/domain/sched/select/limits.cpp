@@ -30,6 +30,9 @@ Errc broken_limit(const model::JobRequest& r, std::uint32_t time_limit, const Pa
   if (given(r.min_nodes) && (r.min_nodes > nodes || r.min_nodes < least || r.min_nodes > most))
     return Errc::invalid_node_count;
   if (given(r.max_nodes) && r.max_nodes != 0 && r.max_nodes > most) return Errc::invalid_node_count;
+  const bool implies_nodes =
+      r.client_version >= wire::v26_05 && r.max_nodes == 0 && r.ntasks_per_node != 0 && given(r.num_tasks);
+  if (implies_nodes && r.num_tasks > std::uint64_t{most} * r.ntasks_per_node) return Errc::invalid_node_count;
   if (given(time_limit) && time_limit > partition.max_time && !(qos_flags & flag::part_time_limit))
     return Errc::invalid_time_limit;
   return Errc::success;
@@ -39,21 +42,20 @@ bool within_memory_limit(const model::JobRequest& r, const PartitionInfo& info, 
                          const model::Settings& settings) {
   const std::uint64_t limit = info.config->max_mem_per_cpu ? info.config->max_mem_per_cpu : settings.max_mem_per_cpu;
   if (r.pn_min_memory == kNoVal64 || limit == 0 || (limit & model::kMemoryPerCpu)) return true;
-  const std::uint64_t asked = model::job_size(r, &*info.config, settings, 0).pn_min_memory;
-  std::uint64_t memory = asked & ~model::kMemoryPerCpu;
-  if (asked & model::kMemoryPerCpu) {
+  const model::JobSize size = model::job_size(r, &*info.config, settings, 0);
+  std::uint64_t memory = size.pn_min_memory & ~model::kMemoryPerCpu;
+  if (size.pn_min_memory & model::kMemoryPerCpu) {
     const Demand d = make_demand(r, *info.config, settings);
     std::uint64_t cpus = std::max<std::uint64_t>(d.tasks_per_node, 1);
     if (d.tasks != 0 && d.asked_max_nodes != 0)
       cpus = std::max<std::uint64_t>(cpus, (d.tasks + d.asked_max_nodes - 1) / d.asked_max_nodes);
-    cpus = std::max<std::uint64_t>(cpus * d.cpus_per_task, d.cpus_per_node);
+    cpus = std::max<std::uint64_t>(cpus * d.cpus_per_task, size.pn_min_cpus);
     if (d.all_gres && info.nodes.any())
       cpus = cluster.node(static_cast<NodeIndex>(info.nodes.first())).cpus;  // exclusive
     memory *= cpus;
-  } else if (memory == 0 && !r.mem_per_tres.empty()) {
-    memory = make_demand(r, *info.config, settings).memory_mib;
   } else if (memory == 0 && info.nodes.any()) {
-    memory = cluster.node(static_cast<NodeIndex>(info.nodes.first())).memory_mib;
+    const Demand d = make_demand(r, *info.config, settings);
+    memory = d.memory_by_gres ? d.memory_mib : cluster.node(static_cast<NodeIndex>(info.nodes.first())).memory_mib;
   }
   return memory <= limit;
 }

@@ -159,6 +159,7 @@ Offer offer_of(const Demand& d, const NodeInfo& node, const Room& room, Cores fr
     return nothing();
 
   std::uint32_t cpus = take_cores(d, node, per_core, sockets, free);
+  if (d.tasks_per_socket != 0 && cpus < d.cpus_per_node) return nothing();
   if (d.is_current() && d.gres.empty()) cpus = keep_cores_of_tasks(d, node, tasks, cpus, free);
   cpus = std::min(cpus, partition_cpus);
   if (cpus < tasks_wanted_here(d) * d.cpus_per_task) return nothing();

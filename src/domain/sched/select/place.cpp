@@ -36,10 +36,13 @@ std::vector<GresRoom> unreserved_gres(const Barred* barred, NodeIndex node, cons
 /// --mem-per-gpu.
 std::uint64_t memory_for(const Demand& demand, const std::vector<model::GresShare>& gres) {
   std::uint64_t memory = 0;
-  for (const model::GresRequest& wish : demand.gres)
-    for (const model::GresShare& share : gres)
-      if (share.name == wish.name && (wish.type.empty() || wish.type == share.type))
-        memory += wish.memory_each_mib * share.used_up();
+  for (const model::GresShare& share : gres) {
+    std::uint64_t each = 0;
+    for (const model::GresRequest& wish : demand.gres)
+      if (share.name == wish.name && (wish.type.empty() || wish.type == share.type || demand.all_gres))
+        each = std::max(each, wish.memory_each_mib);
+    memory += each * share.used_up();
+  }
   return memory;
 }
 

@@ -43,7 +43,7 @@ void append_texts(std::string& to, const std::same_as<SharedText> auto&... texts
 void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
   namespace bit = model::job_bit;
   constexpr std::uint64_t kBits = bit::spread_segments | bit::consolidate_segments | bit::spread_job |
-                                  bit::use_min_nodes | bit::ntasks_set | bit::gres_enforce_bind |
+                                  bit::use_min_nodes | bit::ntasks_set | bit::memory_set | bit::gres_enforce_bind |
                                   kGresOneTaskPerSharing;
   const model::JobRequest& r = request;
   numbers = {in_one_word(static_cast<std::uint32_t>(partition), r.num_tasks),

@@ -269,6 +269,7 @@ class NodeChoice {
       }
       if (usable_[i] == 0) continue;
       FLURM_TRY(available_[i], has_memory(i, overlap ? 0 : use.memory_mib));
+      if (!gres_.enough_on(shares_[i], has_one_node(), true)) ++gres_lacking_;
       if (available_[i] && gres_.wanted()) {
         FLURM_TRY(available_[i], has_gres(i));
       }
@@ -278,9 +279,11 @@ class NodeChoice {
     return {};
   }
 
+  bool has_one_node() const { return r_.max_nodes == 1 || shares_.size() == 1; }
+
   /// Whether the node has enough of generic resources, now and at all.
   Result<bool> has_gres(std::size_t i) {
-    const bool alone = r_.max_nodes == 1 || shares_.size() == 1;
+    const bool alone = has_one_node();
     const std::uint32_t per_task = std::max<std::uint32_t>(per_task_, 1);
     const std::uint32_t ever = std::min(usable_[i], model::count32(gres_.tasks_on(shares_[i], true), per_task));
     const std::uint32_t tasks = gres_.enough_on(shares_[i], alone, false) ? gres_.tasks_on(shares_[i], false) : 0;
@@ -291,7 +294,6 @@ class NodeChoice {
     if (r_.min_nodes == kInfinite32 || r_.min_nodes == shares_.size())  // every node is needed
       return fail(possible ? Errc::nodes_busy : Errc::invalid_gres,
                   "The step requests more generic resources than its job has on {}", node(i).config.name);
-    if (!possible) ++gres_lacking_;
     ++memory_blocked_nodes_;
     return false;
   }
@@ -597,6 +599,11 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
       return fail(Errc::too_many_requested_cpus, "the GPUs require {} CPUs, more than the job has on {}",
                   wish.cpus_per_task, node.config.name);
     mine.cpus_per_task = static_cast<std::uint16_t>(wish.cpus_per_task / std::max(count, 1U));
+    if (const std::uint32_t padded = padded_cpus(view, r, share, count, mine.cpus_per_task);
+        padded > mine.cpus_per_task) {
+      mine.cpus_per_task = static_cast<std::uint16_t>(padded);
+      wish.cpus_per_task = padded * count;
+    }
   }
   const std::uint32_t asked = whole ? share.cpus : wish.tasks * wish.cpus_per_task;
   std::uint32_t cpus = asked;
@@ -645,7 +652,9 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
     return fail(Errc::invalid_task_memory, "the job has too little memory on each of its nodes");
 
   FLURM_TRY(StepGres gres, StepGres::make(view, r));
-  if (const std::uint32_t tasks = gres.implied_tasks(r.min_nodes); tasks > r.num_tasks) {
+  // 22.05 counts the GPUs of one node only.
+  const std::uint32_t gpu_nodes = model::has_current_client(*view.job.request) ? r.min_nodes : 1;
+  if (const std::uint32_t tasks = gres.implied_tasks(gpu_nodes); tasks > r.num_tasks) {
     r.num_tasks = tasks;
     r.cpu_count = model::count32(tasks, out.cpus_per_task);
   }

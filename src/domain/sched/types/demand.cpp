@@ -2,6 +2,7 @@
 #include "sched/types/demand.hpp"
 
 #include "base/gres_selection.hpp"
+#include "model/job_defaults.hpp"
 #include "model/job_size.hpp"
 #include "model/step.hpp"
 
@@ -48,14 +49,21 @@ void set_cpus_and_memory(Demand& demand, const model::JobRequest& request, const
                        std::min<std::uint32_t>(demand.tasks_per_node, demand.tasks != 0 ? demand.tasks : kNoVal32)));
   if (demand.tasks != 0 && (demand.spread || demand.least_loaded || !demand.is_current()))
     demand.max_nodes = std::min(demand.max_nodes, std::max(demand.tasks, demand.min_nodes));
+  if (follow && !demand.overcommit)
+    demand.min_cpus = std::max(demand.min_cpus, model::count32(demand.tasks, size.cpus_per_task));
   if (follow && demand.asked_max_nodes > demand.min_nodes && !request.tres_per_task.str().contains("gres"))
     demand.tasks = 0;
   demand.partial_nodes = model::gets_partial_nodes(request);
 }
 
+void apply_defaults(model::GresRequest& gpus, model::JobDefaults defaults) {
+  if (defaults.cpus_per_gpu != 0 && gpus.tasks_each == 0) gpus.cpus_each = model::count16(defaults.cpus_per_gpu, 1);
+  if (defaults.mib_per_gpu != 0) gpus.memory_each_mib = defaults.mib_per_gpu;
+}
+
 /// CPUs that go with devices: of a node, and of the job.
 void set_gres(Demand& demand, const model::JobRequest& request, const model::Settings& settings,
-              std::uint32_t min_nodes) {
+              model::JobDefaults defaults, std::uint32_t min_nodes) {
   auto wishes = model::gres_requests(request, settings.gres_types);
   demand.gres_unknown = !wishes;
   if (!wishes) return;
@@ -67,13 +75,12 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
   demand.shares_span_devices = settings.shares_span_devices;
   demand.least_loaded_device = settings.cr_type & gres_select::least_loaded;
   demand.one_task_per_device = request.bitflags & kGresOneTaskPerSharing;
-  for (const model::GresRequest& wish : demand.gres) {
+  for (model::GresRequest& wish : demand.gres) {
+    if (wish.name == "gpu") apply_defaults(wish, defaults);
     // A count for the whole job lies on as few nodes as may be (slurm 22.05 select/cons_tres job_test.c _eval_nodes()).
-    if (wish.per_job != 0 && (!demand.spread || demand.is_current())) demand.wanted_nodes = demand.min_nodes;
-    if (wish.per_job != 0 && demand.spreads_evenly())  // each node gets a device
-      demand.max_nodes = std::min<std::uint64_t>(demand.max_nodes, std::max<std::uint64_t>(wish.per_job, min_nodes));
-    // Clients that find the number of tasks from --gpus and --gpus-per-task ask for no CPUs for them.
-    if (wish.per_task != 0 && !demand.overcommit)
+    if (wish.per_job != 0) demand.wanted_nodes = demand.min_nodes;
+    // The request does not count the CPUs of tasks that follow from the GPUs.
+    if ((wish.per_task != 0 || wish.tasks_each != 0) && !demand.overcommit)
       demand.min_cpus = std::max(demand.min_cpus, demand.tasks * demand.cpus_per_task);
     if (wish.memory_each_mib != 0) {  // the least that a node must have; what is taken follows from the devices
       demand.memory_by_gres = true;
@@ -85,9 +92,10 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
       const std::uint32_t tasks = model::count32(wish.tasks_each, std::max<std::uint64_t>(wish.per_node, 1));
       demand.cpus_per_node = std::max(demand.cpus_per_node, model::count16(tasks, demand.cpus_per_task));
     }
+    if (wish.cpus_each != 0 || defaults.cpus_per_gpu != 0)
+      demand.all_threads =
+          settings.cr_type & model::cr_bit::one_task_per_core && (wish.per_task == 0 || demand.tasks_per_node != 0);
     if (wish.cpus_each == 0) continue;
-    demand.all_threads =
-        settings.cr_type & model::cr_bit::one_task_per_core && (wish.per_task == 0 || demand.tasks_per_node != 0);
     const std::uint32_t sockets = std::max<std::uint32_t>(demand.sockets, 1);
     std::uint64_t here = 1, all = wish.per_job;
     if (wish.per_node != 0) {
@@ -196,7 +204,7 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
 
   demand.partition_cpus_per_node_max = partition.max_cpus_per_node;
   if (demand.unit != Unit::node) demand.partition_cpus_per_socket_max = partition.max_cpus_per_socket;
-  set_gres(demand, request, settings, min_nodes);
+  set_gres(demand, request, settings, model::gpu_defaults(request, &partition, settings), min_nodes);
   set_sharing(demand, request, partition);
   demand.from_end =
       settings.pack_serial_at_end && demand.unit != Unit::node && demand.min_cpus == 1 && demand.wanted_nodes == 1;

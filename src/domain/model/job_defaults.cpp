@@ -1,18 +1,18 @@
-// translate/job_defaults.cpp — see job_defaults.hpp.
-#include "translate/job_defaults.hpp"
+// model/job_defaults.cpp — see job_defaults.hpp.
+#include "model/job_defaults.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>
 
-#include "conf/lines.hpp"
+#include "base/words.hpp"
 
-namespace flurm::ctld {
+namespace flurm::model {
 namespace {
 
 /// One of its texts names gpus: "gres:gpu:2,…".
-bool wants_gpus(const model::JobRequest& request) {
+bool wants_gpus(const JobRequest& request) {
   for (const std::string* text : {&request.tres_per_job.str(), &request.tres_per_node.str(),
                                   &request.tres_per_socket.str(), &request.tres_per_task.str()})
     for (std::size_t at = 0; (at = text->find("gpu", at)) != std::string::npos; ++at) {
@@ -34,9 +34,9 @@ Result<JobDefaults> parse_job_defaults(std::string_view text) {
     text.remove_prefix(std::min(comma + 1, text.size()));
     const std::size_t equals = std::min(word.find('='), word.size());
     const std::string_view key = word.substr(0, equals), value = word.substr(std::min(equals + 1, word.size()));
-    std::uint64_t* to = conf::same_word(key, "DefCpuPerGPU")   ? &out.cpus_per_gpu
-                        : conf::same_word(key, "DefMemPerGPU") ? &out.mib_per_gpu
-                                                               : nullptr;
+    std::uint64_t* to = same_word(key, "DefCpuPerGPU")   ? &out.cpus_per_gpu
+                        : same_word(key, "DefMemPerGPU") ? &out.mib_per_gpu
+                                                         : nullptr;
     const char* end = value.data() + value.size();
     const auto read = to ? std::from_chars(value.data(), end, *to) : std::from_chars_result{};
     if (!to || value.empty() || read.ec != std::errc{} || read.ptr != end)
@@ -52,19 +52,21 @@ std::string to_text(const JobDefaults& defaults) {
   return out;
 }
 
-void apply_gpu_defaults(model::JobRequest& request, const model::Partition& partition, const conf::Config& config,
-                        bool cpus_given, bool memory_given) {
-  if (!wants_gpus(request)) return;
-  const JobDefaults own = parse_job_defaults(partition.job_defaults).value_or(JobDefaults{});
-  const std::uint64_t cpus = own.cpus_per_gpu ? own.cpus_per_gpu : config.def_cpu_per_gpu;
-  const std::uint64_t mib = own.mib_per_gpu ? own.mib_per_gpu : config.def_mem_per_gpu;
-  const bool tasks_per_gpu = request.ntasks_per_tres != 0 && request.ntasks_per_tres != kNoVal16;
-  if (cpus && !cpus_given && !tasks_per_gpu && request.cpus_per_tres.empty())
-    request.cpus_per_tres = fmt::format("gres:gpu:{}", cpus);
-  if (mib && !memory_given && request.mem_per_tres.empty()) {
-    request.mem_per_tres = fmt::format("gres:gpu:{}", mib);
-    request.pn_min_memory = 0;  // it comes with the devices
-  }
+JobDefaults gpu_defaults(const JobRequest& request, const Partition* partition, JobDefaults of_cluster) {
+  const bool has_own = partition && !partition->job_defaults.empty();
+  if ((!has_own && of_cluster == JobDefaults{}) || !wants_gpus(request)) return {};
+  JobDefaults out = has_own ? parse_job_defaults(partition->job_defaults).value_or(JobDefaults{}) : JobDefaults{};
+  if (out.cpus_per_gpu == 0) out.cpus_per_gpu = of_cluster.cpus_per_gpu;
+  if (out.mib_per_gpu == 0) out.mib_per_gpu = of_cluster.mib_per_gpu;
+  if (request.cpus_per_task != kNoVal16 || !request.cpus_per_tres.empty()) out.cpus_per_gpu = 0;
+  if (request.bitflags & job_bit::memory_set || !request.mem_per_tres.empty()) out.mib_per_gpu = 0;
+  return out;
 }
 
-}  // namespace flurm::ctld
+JobDefaults gpu_defaults(const JobRequest& request, const Partition* partition, const Settings& settings) {
+  return gpu_defaults(request, partition, JobDefaults{settings.def_cpu_per_gpu, settings.def_mem_per_gpu});
+}
+
+std::string per_gpu_text(std::uint64_t count) { return fmt::format("gres:gpu:{}", count); }
+
+}  // namespace flurm::model
