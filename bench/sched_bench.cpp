@@ -5,6 +5,7 @@
 #include "fmt/format.h"
 #include "sched/steps/step_place.hpp"
 #include "sched/testing/world.hpp"
+#include "sched/types/explain.hpp"
 #include "sched/types/plan.hpp"
 
 namespace {
@@ -134,6 +135,7 @@ void after_one_change(benchmark::State& state) {
   queue(w, static_cast<int>(state.range(1)), 1000);
   Planner planner;
   for (int i = 0; i < 2; ++i) w.apply(planner.plan(w.view, w.limits, w.now));
+  w.limits.report_starts = state.range(2) != 0;  // the leader asks for them once a second
   for (auto _ : state) {
     w.submit(job());
     w.now = w.now + state.range(2);
@@ -198,8 +200,7 @@ void give_owner(PersistentMap<model::Job>& jobs, std::uint64_t id, std::uint32_t
   jobs.set(id, std::move(owned));
 }
 
-/// after_one_change, a second later, with a thousand users in fifty accounts.
-void at_a_site(benchmark::State& state, Site site) {
+World busy_site(Site site) {
   constexpr int kNodes = 5000;
   World w = make_cluster(kNodes);
   fill(w, kNodes);
@@ -210,6 +211,12 @@ void at_a_site(benchmark::State& state, Site site) {
       return true;
     });
   keep_books(w, site);
+  return w;
+}
+
+/// after_one_change, a second later, with a thousand users in fifty accounts.
+void at_a_site(benchmark::State& state, Site site) {
+  World w = busy_site(site);
   Planner planner;
   for (int i = 0; i < 2; ++i) w.apply(planner.plan(w.view, w.limits, w.now));
   std::size_t preempted = 0;
@@ -229,6 +236,24 @@ BENCHMARK_CAPTURE(at_a_site, at_limits, Site::at_limits)->Iterations(5)->Unit(be
 BENCHMARK_CAPTURE(at_a_site, by_partition, Site::by_partition)->Iterations(5)->Unit(benchmark::kMillisecond);
 BENCHMARK_CAPTURE(at_a_site, by_qos, Site::by_qos)->Iterations(5)->Unit(benchmark::kMillisecond);
 BENCHMARK_CAPTURE(at_a_site, preempting, Site::preempting)->Iterations(5)->Unit(benchmark::kMillisecond);
+
+/// `flurm explain` for the last job of at_a_site. `is_first`: the planner has not seen the queue before.
+void explain_last_job(benchmark::State& state, bool is_first) {
+  World w = busy_site(Site::fair_share);
+  for (std::uint32_t user = kFirstUser; user < kFirstUser + kUsers; ++user)
+    w.view.run_history.set(user,
+                           std::make_shared<const model::RunHistory>(model::RunHistory{user, {{60, 600 + user}}}));
+  const JobId id = w.submit(job().nodes(4).per_node(8));
+  give_owner(w.view.pending, id.v, kNormal);
+  Planner planner;
+  for (int i = 0; i < 2; ++i) w.apply(planner.plan(w.view, w.limits, w.now));
+  for (auto _ : state) {
+    if (is_first) planner = Planner();
+    benchmark::DoNotOptimize(explain(planner, w.view, w.limits, id, w.now));
+  }
+}
+BENCHMARK_CAPTURE(explain_last_job, first, true)->Iterations(3)->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(explain_last_job, again, false)->Iterations(3)->Unit(benchmark::kMillisecond);
 
 /// An array takes a full cluster from jobs of a lower tier, so many tasks of it.
 void preempt_array(benchmark::State& state) {

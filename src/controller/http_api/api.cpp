@@ -238,7 +238,8 @@ class Api::Routes {
   static http::Response explain(Routes& self, const Asked& asked) {
     const auto job = find_job(*asked.state, asked.viewer, asked.job);
     if (!job) return refusal(job.error());
-    return asked.answer(explanation(self.planner_, *asked.state, *asked.config, asked.viewer, **job, io::now()));
+    return asked.answer(explanation(self.planner_, *asked.state, *asked.config, self.controller_.backfill_policy,
+                                    asked.viewer, **job, io::now()));
   }
 
   ctld::Controller& controller_;

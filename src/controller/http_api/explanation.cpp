@@ -221,6 +221,7 @@ class Explainer {
 
   Json start(const sched::Explanation& found) {
     const bool is_known = found.forecast && !found.is_guessed;
+    const bool is_firm = is_known && found.ahead == 0 && found.forecast->is_reserved;
     const std::string when =
         is_known ? fmt::format("{} on {}.", moment(found.forecast->start), found.forecast->nodes) : "";
     const auto only_waits = [](const sched::Obstacle& each) {
@@ -228,10 +229,10 @@ class Explainer {
     };
     const char* text =
         found.starts_now ? "Now."
-        : is_known && found.ahead == 0
+        : is_firm
             ? "Firm: earlier if running jobs finish early, later only if a node fails or a higher-priority job arrives."
-        : is_known
-            ? "Likely: assumes that the jobs ahead use their full time limits. Other jobs may still overtake this one."
+        : is_known ? "Estimate: assumes that the jobs ahead use their full time limits. Other jobs may still overtake "
+                     "this one."
         : found.forecast            ? "Unknown: waiting for a job that has no time limit."
         : !state_.settings.backfill ? "Unknown: estimates require SchedulerType=sched/backfill."
         : std::ranges::all_of(found.obstacles, only_waits)
@@ -240,15 +241,18 @@ class Explainer {
     out_.text += "\nExpected start\n";
     if (is_known) say("  " + when);
     say(std::string("  ") + text);
+    if (found.likely_start)
+      say(fmt::format("  Likely start, based on recent run times: {}.", moment(found.likely_start)));
     return Json::object()
         .set("time", is_known           ? found.forecast->start
                      : found.starts_now ? now_
                                         : TimeS{})
+        .set("likely_time", found.likely_start)
         .set("nodes", is_known ? found.forecast->nodes : "")
-        .set("certainty", found.starts_now   ? "now"
-                          : !is_known        ? "unknown"
-                          : found.ahead == 0 ? "firm"
-                                             : "likely")
+        .set("certainty", found.starts_now ? "now"
+                          : !is_known      ? "unknown"
+                          : is_firm        ? "firm"
+                                           : "likely")
         .set("text", text);
   }
 
@@ -317,13 +321,13 @@ class Explainer {
 
 }  // namespace
 
-Report explanation(sched::Planner& planner, const State& state, const conf::Config& config, const Viewer& viewer,
-                   const model::Job& job, TimeS now) {
+Report explanation(sched::Planner& planner, const State& state, const conf::Config& config,
+                   const model::BackfillPolicy& policy, const Viewer& viewer, const model::Job& job, TimeS now) {
   if (job.fed && job.state.has(model::job_flag::revoked) && (job.fed->active || job.fed->deferred || job.state.ended()))
     return Explainer(state, viewer, job, now).elsewhere();
   if (!job.state.pending()) return Explainer(state, viewer, job, now).started();
   sched::Explanation found =
-      sched::explain(planner, ctld::scheduler_view(state), ctld::scheduler_limits(config), job.id, now);
+      sched::explain(planner, ctld::scheduler_view(state), ctld::scheduler_limits(config, policy), job.id, now);
   const auto closed = ctld::completing_partitions(state, config.complete_wait, now);
   const auto is_closed = [&](std::string_view name) { return std::ranges::count(closed, name) != 0; };
   if (config.sched_params.reduce_completing_frag ? std::ranges::all_of(split_names(job.partition), is_closed)

@@ -6,7 +6,7 @@
 namespace flurm::api {
 
 /// Runs passes of `planner`: not for the loop's thread.
-Report explanation(sched::Planner& planner, const State& state, const conf::Config& config, const Viewer& viewer,
-                   const model::Job& job, TimeS now);
+Report explanation(sched::Planner& planner, const State& state, const conf::Config& config,
+                   const model::BackfillPolicy& policy, const Viewer& viewer, const model::Job& job, TimeS now);
 
 }  // namespace flurm::api

@@ -32,6 +32,7 @@ struct ControllerContext {
   std::function<void(Error)> give_up{};  ///< ends the controller, which cannot begin as it is configured
   bool scheduler_suspended = false;      ///< because it keeps crashing
   DailyWindow power_save_window{};
+  model::BackfillPolicy backfill_policy{};
 };
 
 }  // namespace flurm::ctld

@@ -82,7 +82,7 @@ std::uint32_t backfilled_components(const state::ClusterState& state, const stat
 }
 
 void count_backfill(Statistics& statistics, const sched::BackfillCount& count, TimeS now) {
-  if (!count.ran || count.repeated) return;
+  if (!count.ran || count.ended_early) return;
   FLURM_TRACE("sched.backfill", {"queue", count.queue}, {"looked", count.looked}, {"tried", count.tried},
               {"places", count.places});
   ++statistics.backfill_passes;
@@ -138,7 +138,7 @@ io::Task<> Scheduler::run() {
     count_pass(context_.statistics, took_us, queue);
     count_backfill(context_.statistics, plan.backfill, io::now());
     log_plan(*snapshot, plan, took_us);
-    const bool has_searched = plan.backfill.ran && !plan.backfill.repeated;
+    const bool has_searched = plan.backfill.tried != 0;
     if (has_searched) pace_.passed(io::monotonic_ms(), took_us / 1000);
     const bool puts_backfill_off = has_searched && !pace_.is_due(io::monotonic_ms());
     if (puts_backfill_off)
@@ -159,7 +159,7 @@ sched::Limits Scheduler::limits(std::uint64_t now_ms) {
   const bool backfills = pace_.is_due(now_ms);
   const bool tell_starts = backfills && now_ms - starts_told_ms_ >= kStartsEveryMs;
   if (tell_starts) starts_told_ms_ = now_ms;
-  sched::Limits limits = scheduler_limits(*context_.config);
+  sched::Limits limits = scheduler_limits(*context_.config, context_.backfill_policy);
   limits.backfills_now = backfills;
   limits.report_starts = tell_starts;
   limits.waiting_max = kWaitingMax;

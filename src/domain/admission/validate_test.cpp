@@ -46,7 +46,7 @@ class Offline : public testing::Test {
 TEST_F(Offline, a_valid_job_is_placed) {
   desc.min_nodes = 2;
   const JobId id = run(validate().value()).job;
-  const sched::Plan plan = planner.plan(scheduler_view(cluster), scheduler_limits(config), now);
+  const sched::Plan plan = planner.plan(scheduler_view(cluster), scheduler_limits(config, {}), now);
   ASSERT_EQ(plan.starts.size(), 1U);
   EXPECT_EQ(plan.starts[0].job, id);
   EXPECT_EQ(plan.starts[0].shares.size(), 2U);

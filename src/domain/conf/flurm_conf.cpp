@@ -76,6 +76,18 @@ Result<void> power_save_time(std::string_view value, FlurmConf& out) {
   return {};
 }
 
+Result<void> backfill_order(std::string_view value, FlurmConf& out) {
+  out.backfill.shortest_first = same_word(value, "shortest");
+  if (out.backfill.shortest_first || same_word(value, "priority")) return {};
+  return fail(Errc::einval, "'{}' is not allowed; allowed: priority, shortest", value);
+}
+
+template <std::uint32_t model::BackfillPolicy::* seconds>
+Result<void> backfill_time(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(out.backfill.*seconds, parse_time_s(value));
+  return {};
+}
+
 struct FlurmKey {
   Key<FlurmConf> key;
   std::string_view variable;  // of the environment; empty: FLURM_ and the key in capitals
@@ -97,6 +109,9 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "ConfigFile", .field = &C::config_file}, {}},
       {{.name = "RaDataDir", .field = &C::ra_data_dir}, "FLURM_RA_DATA_DIR"},
       {{.name = "LogDir", .field = &C::log_dir}, {}},
+      {{.name = "BackfillOrder", .custom = backfill_order}, {}},
+      {{.name = "BackfillGuardTime", .custom = backfill_time<&model::BackfillPolicy::guard_s>}, {}},
+      {{.name = "BackfillStarvationTime", .custom = backfill_time<&model::BackfillPolicy::starvation_s>}, {}},
       {{.name = "PowerSaveBeginTime", .custom = power_save_time<&DailyWindow::begin>}, {}},
       {{.name = "PowerSaveEndTime", .custom = power_save_time<&DailyWindow::end>}, {}},
       {{.name = "RaftElectionTimeout", .custom = election_timeout}, {}},

@@ -12,6 +12,7 @@
 #include "base/result.hpp"
 #include "conf/diagnostic.hpp"
 #include "conf/lines.hpp"
+#include "model/backfill.hpp"
 
 namespace flurm::conf {
 
@@ -43,6 +44,7 @@ struct FlurmConf {
   std::string slurm_address;          ///< host or host:port of slurmctld; empty: as slurm.conf says at first
 
   DailyWindow power_save_window;  ///< when idle nodes are powered down, in local time
+  model::BackfillPolicy backfill;
 
   // Raft.
   std::uint32_t raft_election_timeout_min_ms = 150, raft_election_timeout_max_ms = 300;  ///< max: twice min acts

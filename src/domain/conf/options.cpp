@@ -30,6 +30,20 @@ template <>
 constexpr Option<SchedulerOptions> kOptions<SchedulerOptions>[] = {
     {"extra_constraints", &SchedulerOptions::extra_constraints},
     {"assoc_limit_stop", &SchedulerOptions::assoc_limit_stop},
+    {"bf_allow_magnetic_slot", &SchedulerOptions::bf_allow_magnetic_slot},
+    {"bf_hetjob_immediate", &SchedulerOptions::bf_hetjob_immediate},
+    {"bf_hetjob_prio", &SchedulerOptions::bf_hetjob_prio},
+    {"bf_interval", &SchedulerOptions::bf_interval},
+    {"bf_job_part_count_reserve", &SchedulerOptions::bf_job_part_count_reserve, 0, 100'000},
+    {"bf_licenses", &SchedulerOptions::bf_licenses},
+    {"bf_max_job_array_resv", &SchedulerOptions::bf_max_job_array_resv, 0, 1000},
+    {"bf_max_job_assoc", &SchedulerOptions::bf_max_job_assoc},
+    {"bf_max_job_part", &SchedulerOptions::bf_max_job_part},
+    {"bf_max_job_test", &SchedulerOptions::bf_max_job_test, 1, 1'000'000},
+    {"bf_max_job_user", &SchedulerOptions::bf_max_job_user},
+    {"bf_max_job_user_part", &SchedulerOptions::bf_max_job_user_part},
+    {"bf_min_age_reserve", &SchedulerOptions::bf_min_age_reserve, 0, 30 * 86400},
+    {"bf_min_prio_reserve", &SchedulerOptions::bf_min_prio_reserve},
     {"delay_boot", &SchedulerOptions::delay_boot},
     {"disable_job_shrink", &SchedulerOptions::disable_job_shrink},
     {"enable_user_top", &SchedulerOptions::enable_user_top},
@@ -251,6 +265,13 @@ template class OptionList<DependencyOptions>;
 template class OptionList<CronOptions>;
 template class OptionList<McsOptions>;
 template class OptionList<X11Options>;
+
+model::HetPriority SchedulerOptions::het_priority() const {
+  using enum model::HetPriority;
+  if (same_word(bf_hetjob_prio, "max")) return max;
+  if (same_word(bf_hetjob_prio, "avg")) return avg;
+  return bf_hetjob_immediate || same_word(bf_hetjob_prio, "min") ? min : first;
+}
 
 bool ControllerOptions::exits_at_max_dbd_msgs() const { return same_word(max_dbd_msg_action, "exit"); }
 

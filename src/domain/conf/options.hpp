@@ -19,10 +19,11 @@
 #include <vector>
 
 #include "base/types.hpp"
+#include "model/backfill.hpp"
 
 namespace flurm::conf {
 
-struct SchedulerOptions {
+struct SchedulerOptions : model::BackfillOptions {
   bool assoc_limit_stop = false, disable_job_shrink = false, enable_user_top = false;
   bool ignore_prefer_validation = false, nohold_on_prolog_fail = false, permit_job_expansion = false;
   bool allow_zero_lic = false;
@@ -38,6 +39,12 @@ struct SchedulerOptions {
   bool preempt_strict_order = false, preempt_youngest_first = false;
   std::optional<std::uint32_t> preempt_reorder_count;
   bool extra_constraints = false;
+  std::uint32_t bf_max_job_test = 500;
+  std::int32_t bf_interval = 0;  ///< only -1, which disables backfill, has an effect
+  bool bf_hetjob_immediate = false;
+  std::string bf_hetjob_prio;
+
+  model::HetPriority het_priority() const;
 };
 struct PreemptOptions {
   bool send_user_signal = false, strict_order = false, youngest_first = false;

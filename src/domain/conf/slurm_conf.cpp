@@ -330,6 +330,12 @@ class SlurmConfReader {
     warn_of_wrong("SlurmctldParameters", c.slurmctld_params.wrong());
     if (!c.slurmctld_params.exits_at_max_dbd_msgs() && !same_word(c.slurmctld_params.max_dbd_msg_action, "discard"))
       warning("SlurmctldParameters", "max_dbd_msg_action is ignored: it must be 'discard' or 'exit'");
+    if (!c.sched_params.bf_hetjob_prio.empty() && c.sched_params.het_priority() == model::HetPriority::first)
+      warning("SchedulerParameters", "bf_hetjob_prio is ignored: it must be 'min', 'avg' or 'max'");
+    if (c.sched_params.bf_max_job_test > model::kBackfillPlansMax)
+      warning("SchedulerParameters",
+              fmt::format("bf_max_job_test is reduced to {}; jobs beyond that are still backfilled",
+                          model::kBackfillPlansMax));
     if (const auto good = check_tres_weights(c.priority_weight_tres); !good && c.priority_type == "priority/multifactor")
       error("PriorityWeightTRES", good.error().text);
     // Warnings only, because the first release ran with these.

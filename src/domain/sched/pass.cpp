@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "acct/limit_reason.hpp"
 #include "base/crash_context.hpp"
 #include "sched/select/topology.hpp"
 
@@ -11,9 +12,10 @@ namespace flurm::sched {
 
 using model::JobReason;
 
-Pass::Pass(const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer, const Limits& limits, TimeS now,
-           AssocLimits assoc_limits, std::optional<Preemption> preemption)
-    : inventory_(inventory),
+Pass::Pass(const View& view, const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer,
+           const Limits& limits, TimeS now, AssocLimits assoc_limits, std::optional<Preemption> preemption)
+    : view_(view),
+      inventory_(inventory),
       queue_(queue),
       cluster_(inventory.cluster()),
       placer_(placer),
@@ -38,11 +40,6 @@ Pass::Pass(const Inventory& inventory, Usage& usage, const Queue& queue, Placer&
 }
 
 Plan Pass::run() {
-  LastBackfill none;
-  return run(none);
-}
-
-Plan Pass::run(LastBackfill& last) {
   find_components();
   const auto test = [&](const QueueEntry& entry) {
     const bool apart = entry.reservation != kNoReservation;
@@ -51,19 +48,19 @@ Plan Pass::run(LastBackfill& last) {
     else if (!answers_[entry.job].started && !answers_[entry.job].makes_way)
       consider(entry);
   };
-  std::vector<const QueueEntry*> order;
-  if (preemption_) order = preemption_->order(queue_);
+  if (preemption_) order_ = preemption_->order(queue_);
+  order_components();
   // To its end: behind any number of jobs that have to wait there may be one that has not.
   const std::span entries(queue_.entries());
   for (std::size_t from = 0; from < entries.size() && plan_.starts.size() < limits_.starts_max; from += Queue::kStretch) {
     const std::size_t count = std::min(Queue::kStretch, entries.size() - from);
-    if (order.empty() && are_blocked(queue_.only_behind(from / Queue::kStretch)))
+    if (order_.empty() && are_blocked(queue_.only_behind(from / Queue::kStretch)))
       held_back_.add(entries.subspan(from, count));
     else
-      for (std::size_t i = from; i < from + count; ++i) test(order.empty() ? entries[i] : *order[i]);
+      for (std::size_t i = from; i < from + count; ++i) test(order_.empty() ? entries[i] : *order_[i]);
   }
-  if (inventory_.settings().backfill && limits_.backfill_jobs_max != 0 && limits_.backfills_now && held_back_.size() != 0)
-    backfill(last);
+  if (has_backfill() && limits_.backfills_now && held_back_.size() != 0) backfill();
+  if (plan_.backfill.ended_early) keep_limit_reasons();
   tell();
   return std::move(plan_);
 }
@@ -124,6 +121,7 @@ void Pass::find_nodes(const QueueEntry& entry) {
     answer(entry.job, JobReason::resources,
            "Nodes required for job are DOWN, DRAINED or reserved for jobs in higher priority partitions");
     held_back_.add(entry);
+    if (blocks_nothing(entry)) return;
     if (entry.reservation != kNoReservation)
       full_[entry.reservation] = true;
     else
@@ -143,32 +141,9 @@ bool Pass::waits_for_reservation(const QueueEntry& entry) {
     return true;
   }
   if (!full_[entry.reservation]) return false;
-  if (asked_for) {
-    answer(entry.job, JobReason::priority);
-    held_back_.add(entry);
-  }
+  if (asked_for) answer(entry.job, JobReason::priority);
+  if (asked_for || limits_.options.bf_allow_magnetic_slot) held_back_.add(entry);
   return true;
-}
-
-std::optional<std::string_view> Pass::choose_licenses(const QueueEntry& entry, const LicensePool& pool) const {
-  if (entry.shape->licenses.empty()) return "";
-  const Claim claim = claim_of(entry, *entry.shape);
-  const TimeS until = now_ + duration_s(job_of(entry).time_limit, &partition_of(entry));
-  const auto reserved = [&](std::string_view name) {
-    return reservations_.empty() ? 0 : reservations_.licenses_kept(claim, name, now_, until);
-  };
-  const auto alternatives = model::license_alternatives(job_of(entry).request->licenses);
-  if (alternatives.empty() && pool.has(entry.shape->licenses, reserved)) return "";
-  for (const std::string_view each : alternatives)
-    if (pool.has(model::licenses_of(each), reserved)) return each;
-  return std::nullopt;
-}
-
-void Pass::take_licenses(const QueueEntry& entry, LicensePool& pool) const {
-  if (const std::string_view choice = choose_licenses(entry, pool).value_or(""); !choice.empty())
-    pool.take(choice);
-  else
-    pool.take(entry.shape->licenses);
 }
 
 bool Pass::waited_for_switches(const QueueEntry& entry) const {
@@ -191,10 +166,16 @@ const Shape& Pass::bootable(const QueueEntry& entry) const {
 std::int64_t Pass::planned_s(const QueueEntry& entry) {
   const model::Job& job = job_of(entry);
   const std::int64_t hard_s = duration_s(job.time_limit, &partition_of(entry));
+  if (limits_.by_predictions) return predicted_s(job, hard_s);
   // Reservations go by the hard limit.
   const bool soft = inventory_.settings().time_min_as_soft_limit && job.request->time_min != 0 &&
                     access_for(entry, *entry.shape).key == 0;
   return soft ? std::min(hard_s, std::int64_t{job.request->time_min} * 60) : hard_s;
+}
+
+std::int64_t Pass::predicted_s(const model::Job& job, std::int64_t limit_s) const {
+  const model::RunHistory* history = view_.run_history.find(job.request->user_id);
+  return history ? std::clamp<std::int64_t>(history->predict_s(job.time_limit).value_or(limit_s), 1, limit_s) : limit_s;
 }
 
 const Shape& Pass::shape_of(const QueueEntry& entry) {
@@ -288,13 +269,13 @@ void Pass::start_tasks(const QueueEntry& entry) {
   if (many && left.empty()) return;
   do {
     if (!array_has_room(job)) return answer(entry.job, JobReason::array_task_limit);
-    if (!has_licenses(entry)) return answer(entry.job, JobReason::licenses);
+    if (!has_licenses(entry)) return wait_for_licenses(entry);
     if (const JobReason limit = assoc_limits_.before(job, entry.partition); limit != JobReason::none)
       return stop(entry, limit);
     Holding holding;
     const Outcome outcome = try_now(entry, holding);
     if (outcome != Outcome::placed) {
-      const bool careful = careful_[entry.partition] && entry.reservation == kNoReservation;
+      const bool careful = is_deferred(entry) && entry.reservation == kNoReservation;
       auto way = outcome == Outcome::busy && !careful ? find_way(entry, available_, 0) : std::nullopt;
       if (!way) {
         const JobReason limit = assoc_limits_.unplaced(job, entry.partition);
@@ -306,7 +287,7 @@ void Pass::start_tasks(const QueueEntry& entry) {
       continue;
     }
     if (const JobReason limit = over_limit(entry, holding); limit != JobReason::none) return stop(entry, limit);
-    if (careful_[entry.partition] && entry.reservation == kNoReservation) {
+    if (is_deferred(entry) && entry.reservation == kNoReservation) {
       answer(entry.job, JobReason::priority);
       return held_back_.add(entry);
     }
@@ -324,11 +305,12 @@ JobReason Pass::over_limit(const QueueEntry& entry, const Holding& holding) {
 void Pass::take_place(const QueueEntry& entry, Holding holding) {
   assoc_limits_.begin(job_of(entry), entry.partition, holding);
   usage_.add(holding);
-  take_licenses(entry, licenses_);
+  const model::Licenses licenses = take_licenses(entry, licenses_);
   count_task(job_of(entry));
   if (preemption_) preemption_->add(holding);
   const std::int64_t boot_s = holding.boot_features ? inventory_.settings().features.boot_time_s : 0;
   started_.emplace_back(std::move(holding), now_ + boot_s + planned_s(entry));
+  if (plans_licenses(entry)) license_plan_.release(licenses, started_.back().second);
 }
 
 void Pass::start(const QueueEntry& entry, std::uint32_t task, Holding holding, std::uint32_t minutes) {
@@ -389,7 +371,8 @@ void Pass::make_way(const QueueEntry& entry, std::uint32_t task, Preemption::Way
 void Pass::hold_back(const QueueEntry& entry, Outcome outcome) {
   const Shape& shape = *entry.shape;
   const bool apart = entry.reservation != kNoReservation;
-  if (apart && job_of(entry).request->reservation.empty()) return;  // it still has its turn outside
+  const bool has_slot = limits_.options.bf_allow_magnetic_slot && outcome == Outcome::busy;
+  if (apart && job_of(entry).request->reservation.empty() && !has_slot) return;  // it still has its turn outside
   switch (outcome) {
     case Outcome::placed:
       return;
@@ -416,14 +399,12 @@ void Pass::hold_back(const QueueEntry& entry, Outcome outcome) {
       held_back_.add(entry);
       break;
   }
-  if (assoc_limits_.too_low_to_reserve(job_of(entry), entry.partition, entry.priority)) return;
+  if (blocks_nothing(entry)) return;
   if (shape.required.size() != 0 && shape.required.count() >= shape.demand.min_nodes) {
     // Jobs further down may not take the nodes it waits for, but need not wait with it; where there is backfill, that
     // sees to it that they do not delay it by taking other nodes that it needs too.
     available_.and_not(shape.required);
-    if (outcome == Outcome::busy && inventory_.settings().backfill && limits_.backfill_jobs_max != 0)
-      for (std::size_t p = 0; p < careful_.size(); ++p)
-        if (cluster_.partitions()[p].nodes.intersects(cluster_.partitions()[entry.partition].nodes)) careful_[p] = true;
+    if (outcome == Outcome::busy && has_backfill()) defer_to_backfill(entry.partition);
   } else if (outcome == Outcome::busy && apart) {
     full_[entry.reservation] = true;
   } else if (outcome == Outcome::busy) {
@@ -434,6 +415,23 @@ void Pass::hold_back(const QueueEntry& entry, Outcome outcome) {
 void Pass::block(std::size_t partition) {
   blocked_[partition] = true;
   available_.and_not(cluster_.partitions()[partition].nodes);
+}
+
+void Pass::defer_to_backfill(std::size_t partition) {
+  for (std::size_t other = 0; other < careful_.size(); ++other)
+    if (!careful_[other])
+      careful_[other] = cluster_.partitions()[other].nodes.intersects(cluster_.partitions()[partition].nodes);
+}
+
+bool Pass::is_deferred(const QueueEntry& entry) const {
+  return careful_[entry.partition] || (plans_licenses(entry) && held_back_.size() != 0);
+}
+
+bool Pass::blocks_nothing(const QueueEntry& entry) const {
+  const model::BackfillOptions& options = limits_.options;
+  if (options.bf_min_age_reserve != 0 && waited_s(entry) < options.bf_min_age_reserve) return true;
+  const std::uint32_t threshold = assoc_limits_.priority_threshold(job_of(entry), entry.partition);
+  return entry.priority < (threshold != 0 ? threshold : options.bf_min_prio_reserve);
 }
 
 /// What Slurm says since 26.05 where there are nodes enough, but not close together.
@@ -490,6 +488,17 @@ void Pass::answer(std::uint32_t job, JobReason reason, std::string text) {
 void Pass::stop(const QueueEntry& entry, JobReason limit) {
   answer(entry.job, limit);
   if (limits_.stops_at_limits && entry.reservation == kNoReservation) stopped_[entry.partition] = true;
+}
+
+void Pass::keep_limit_reasons() {
+  for (const std::uint32_t job : answered_) {
+    const JobReason told = queue_.jobs()[job].told_reason;
+    Answer& answer = answers_[job];
+    const bool lacks_nodes = answer.reason == JobReason::priority || answer.reason == JobReason::resources;
+    if (lacks_nodes && answer.planned == 0 && told != answer.reason && told != JobReason::none &&
+        !acct::limit_reason_name(static_cast<std::uint32_t>(told)).empty())
+      answer.reason = told;
+  }
 }
 
 /// Only what is news, by job.

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sched/backfill/backfill.hpp"
-#include "sched/backfill/last_backfill.hpp"
+#include "sched/backfill/license_plan.hpp"
 #include "sched/preempt/preemption.hpp"
 #include "sched/queue/assoc_limits.hpp"
 #include "sched/queue/held_back.hpp"
@@ -25,18 +25,25 @@ namespace flurm::sched {
 class Pass {
  public:
   /// All must outlive the pass. `usage`: as the inventory's; the pass adds what it starts.
-  Pass(const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer, const Limits& limits, TimeS now,
-       AssocLimits assoc_limits, std::optional<Preemption> preemption);
+  Pass(const View& view, const Inventory& inventory, Usage& usage, const Queue& queue, Placer& placer,
+       const Limits& limits, TimeS now, AssocLimits assoc_limits, std::optional<Preemption> preemption);
   Plan run();
-  /// `last`: of a pass with the same inventory, limits, books and time, or empty. It goes out as this pass's.
-  Plan run(LastBackfill& last);
   /// After run(): when and where a waiting job is planned to run, if it is.
   std::optional<Forecast> forecast(JobId job) const;
   /// In the place of run(): what keeps a queued job waiting after it.
-  Explanation examine(const View& view, JobId job);
+  Explanation examine(JobId job);
 
  private:
   class Examination;
+  class BackfillCycle;
+  /// What backfill may do for a job that cannot start now.
+  struct Allowance {
+    std::uint32_t plans = 0;     // searches for a later start
+    std::int64_t backlog_s = 0;  // added to its expected start for the unplanned jobs ahead of it
+  };
+  struct Spent {
+    std::uint32_t plans = 0, reservations = 0;
+  };
   /// One of a heterogeneous job, in each of its partitions and reservations.
   using Component = std::vector<const QueueEntry*>;
   /// What became of a queued job.
@@ -80,7 +87,11 @@ class Pass {
   void take_place(const QueueEntry& entry, Holding holding);
   void find_components();
   void start_together(const QueueEntry& first);
-  void plan_together(const QueueEntry& first, Backfill& slots);
+  Spent plan_together(const QueueEntry& first, Backfill& slots, Allowance allowance);
+  /// If the components together exceed a limit of accounting, gives that as their reason.
+  bool stop_together(const std::vector<std::pair<const QueueEntry*, Holding>>& places);
+  /// Moves heterogeneous jobs in order_ according to Limits::het_priority.
+  void order_components();
   /// The entries of each component, if all of them could be considered now.
   const std::vector<Component>* components_of(const QueueEntry& first) const;
   model::TaskSet tasks_left(const QueueEntry& entry) const;
@@ -97,12 +108,24 @@ class Pass {
   /// The first of the job's alternatives that `pool` has free; empty if it has no alternatives. None: it has to wait.
   std::optional<std::string_view> choose_licenses(const QueueEntry& entry, const LicensePool& pool) const;
   bool has_licenses(const QueueEntry& entry) const { return choose_licenses(entry, licenses_).has_value(); }
-  void take_licenses(const QueueEntry& entry, LicensePool& pool) const;
+  /// Returns what was taken.
+  model::Licenses take_licenses(const QueueEntry& entry, LicensePool& pool) const;
+  bool plans_licenses(const QueueEntry& entry) const {
+    return limits_.options.bf_licenses && has_backfill() && !entry.shape->licenses.empty();
+  }
+  void wait_for_licenses(const QueueEntry& entry);
+  /// The first of the job's alternatives to be free for that long, and when.
+  std::pair<TimeS, model::Licenses> earliest_licenses(const QueueEntry& entry, TimeS from,
+                                                      std::int64_t duration_s) const;
+  void plan_license_releases();
   bool waited_for_switches(const QueueEntry& entry) const;
   /// Its shape; one without reboots where its user may not cause any, or --delay-boot is not over.
   const Shape& bootable(const QueueEntry& entry) const;
   /// For how many seconds it is planned: its time limit, or with time_min_as_soft_limit its --time-min.
   std::int64_t planned_s(const QueueEntry& entry);
+  /// From its user's recent jobs; at most `limit_s`.
+  std::int64_t predicted_s(const model::Job& job, std::int64_t limit_s) const;
+  std::int64_t waited_s(const QueueEntry& entry) const { return now_ - queue_.jobs()[entry.job].eligible; }
   /// What it asks for, or once it has waited for few switches, the same over any number of them; on as many nodes as
   /// limits of accounting allow.
   const Shape& shape_of(const QueueEntry& entry);
@@ -113,18 +136,31 @@ class Pass {
   void start(const QueueEntry& entry, std::uint32_t task, Holding holding, std::uint32_t minutes = kNoVal32);
   void hold_back(const QueueEntry& entry, Outcome outcome);
   void block(std::size_t partition);
+  /// Jobs that share nodes with the partition start only through backfill from here on.
+  void defer_to_backfill(std::size_t partition);
+  bool is_deferred(const QueueEntry& entry) const;
+  bool has_backfill() const { return inventory_.settings().backfill && limits_.backfill_jobs_max != 0; }
+  /// Its priority is too low, or it is too young, to make other jobs wait.
+  bool blocks_nothing(const QueueEntry& entry) const;
   bool reserves_nothing(const QueueEntry& entry) const;
   bool array_has_room(const model::Job& job) const;
   void count_task(const model::Job& job);
   std::string unavailable_nodes(const Shape& shape) const;
   std::string scattered_nodes(const Shape& shape) const;
 
-  void backfill(LastBackfill& last);
-  bool is_as_before(const LastBackfill& last) const;
-  void repeat(const LastBackfill& last);
-  void stop_in_backfill(const QueueEntry& entry, model::JobReason limit);
+  void backfill();
   void answer_planned(std::uint32_t job, Forecast forecast);
-  void plan_tasks(const QueueEntry& entry, Backfill& slots);
+  Spent plan_tasks(const QueueEntry& entry, Backfill& slots, Allowance allowance);
+  /// The earliest slot that also has the job's licenses. `duration_s` grows if nodes have to reboot.
+  std::optional<Backfill::Slot> best_slot(const QueueEntry& entry, Backfill& slots, std::int64_t& duration_s,
+                                          bool now_only);
+  std::optional<Backfill::Slot> find_slot(const QueueEntry& entry, const Claim& claim, Backfill& slots,
+                                          std::int64_t duration_s, bool now_only, TimeS from);
+  /// Returns whether resources were reserved for a later start.
+  bool take_slot(const QueueEntry& entry, Backfill& slots, const Backfill::Slot& slot, std::int64_t duration_s);
+  bool may_preempt(const QueueEntry& entry) {
+    return preemption_ && ways_left_ > 0 && preemption_->may_help(entry, job_of(entry));
+  }
   /// --time-min: a place that the job can have now, and for how many minutes at most without delaying anybody.
   std::optional<std::pair<Backfill::Slot, std::uint32_t>> shorter(const QueueEntry& entry, Backfill& slots);
   Forecast forecast_of(const QueueEntry& entry, TimeS start, const Holding& holding) const;
@@ -132,6 +168,8 @@ class Pass {
   void answer(std::uint32_t job, model::JobReason reason, std::string text = {});
   /// The same for one that a limit of accounting keeps waiting.
   void stop(const QueueEntry& entry, model::JobReason limit);
+  /// Some limits are found only by backfill. A pass that does not plan all jobs leaves those reasons as they are.
+  void keep_limit_reasons();
   void tell();
 
   const model::Job& job_of(const QueueEntry& entry) const { return *queue_.jobs()[entry.job].job; }
@@ -139,6 +177,7 @@ class Pass {
     return *cluster_.partitions()[entry.partition].config;
   }
 
+  const View& view_;
   const Inventory& inventory_;
   const Queue& queue_;
   const Cluster& cluster_;
@@ -149,6 +188,7 @@ class Pass {
   Reservations reservations_;
   Usage& usage_;
   LicensePool licenses_;
+  LicensePlan license_plan_;
   AssocLimits assoc_limits_;
   std::optional<Preemption> preemption_;
   std::map<std::uint32_t, std::uint32_t> tasks_started_;  // by array, in this pass
@@ -168,12 +208,13 @@ class Pass {
   std::map<std::uint32_t, std::vector<Component>> components_;  // by the first one's job
   HeldBack held_back_;                                          // for want of resources, or behind such a job
 
+  std::vector<const QueueEntry*> order_;  // empty: that of the queue
+
   Answers answers_;
   std::vector<std::uint32_t> answered_;
   std::vector<std::string> texts_;
   std::vector<Forecast> planned_;
-  std::uint32_t searches_ = 0;  // of backfill, for jobs that do not start
-  LastBackfill found_;          // of this pass
+  bool focus_is_excluded_ = false;  // from backfill, by a bf_max_job_* option
   Plan plan_;
 };
 

@@ -1,7 +1,6 @@
-// sched/pass_backfill.cpp — the second half of a pass: times and places for the jobs that the first half held back.
+// sched/pass_backfill.cpp — backfill for one job: it starts now, preempts others, or gets a later slot.
 #include <algorithm>
 
-#include "base/crash_context.hpp"
 #include "sched/pass.hpp"
 
 namespace flurm::sched {
@@ -9,72 +8,7 @@ namespace flurm::sched {
 using model::JobReason;
 
 bool Pass::reserves_nothing(const QueueEntry& entry) const {
-  const model::Job& job = job_of(entry);
-  return assoc_limits_.reserves_nothing(job) || assoc_limits_.too_low_to_reserve(job, entry.partition, entry.priority);
-}
-
-/// Gives each job that is held back the earliest time that delays none before it; that may be now.
-void Pass::backfill(LastBackfill& last) {
-  const auto has_given = [&] { return !started_.empty() || !plan_.preempted.empty(); };
-  if (!has_given() && is_as_before(last)) return repeat(last);
-  plan_.backfill = {.ran = true, .queue = static_cast<std::uint32_t>(held_back_.size())};
-  Profile profile(cluster_, inventory_.timelines());
-  for (const auto& [holding, until] : started_) profile.hold(holding, until);
-  Backfill slots(cluster_, inventory_.usable(), placer_, profile, reservations_, usage_, now_,
-                 inventory_.known_until());
-  stopped_.assign(stopped_.size(), false);  // who is behind such a job is not here
-  bool reads_further = false;               // the other components of a heterogeneous job may stand anywhere
-  const auto has_time = [&] {
-    return searches_ != limits_.backfill_jobs_max && found_.entries.size() != limits_.backfill_depth_max;
-  };
-  for (const QueueEntry& entry : held_back_.entries()) {
-    if (!has_time()) break;
-    found_.entries.push_back({queue_.pending().get(entry.id.v), entry.partition, entry.reservation});
-    if (stopped_[entry.partition] && entry.reservation == kNoReservation) continue;
-    if (answers_[entry.job].started || answers_[entry.job].makes_way || !entry.shape) continue;
-    ++plan_.backfill.looked;
-    if (entry.component) {
-      reads_further = true;
-      plan_together(entry, slots);
-    } else {
-      plan_tasks(entry, slots);
-    }
-  }
-  found_.had_time_left = has_time();
-  found_.count = plan_.backfill;
-  last = has_given() || reads_further ? LastBackfill{} : std::move(found_);
-}
-
-bool Pass::is_as_before(const LastBackfill& last) const {
-  const std::size_t count = last.entries.size();
-  if (count == 0 || held_back_.size() < count || (last.had_time_left && held_back_.size() != count)) return false;
-  const auto same = [&](const auto& was, const QueueEntry& is) {
-    return was.job.get() == queue_.jobs()[is.job].job && was.partition == is.partition &&
-           was.reservation == is.reservation;
-  };
-  return std::ranges::equal(last.entries, held_back_.entries() | std::views::take(count), same);
-}
-
-void Pass::repeat(const LastBackfill& last) {
-  plan_.backfill = last.count;
-  plan_.backfill.queue = static_cast<std::uint32_t>(held_back_.size());
-  plan_.backfill.repeated = true;
-  auto entries = held_back_.entries();
-  auto entry = entries.begin();
-  std::size_t at = 0;
-  for (const LastBackfill::Finding& finding : last.findings) {
-    for (; at < finding.entry; ++at) ++entry;
-    const std::uint32_t job = entry->job;
-    if (const auto* limit = std::get_if<JobReason>(&finding.what))
-      answer(job, *limit);
-    else
-      answer_planned(job, std::get<Forecast>(finding.what));
-  }
-}
-
-void Pass::stop_in_backfill(const QueueEntry& entry, JobReason limit) {
-  found_.findings.push_back({found_.entries.size() - 1, limit});
-  stop(entry, limit);
+  return blocks_nothing(entry) || assoc_limits_.reserves_nothing(job_of(entry));
 }
 
 void Pass::answer_planned(std::uint32_t job, Forecast forecast) {
@@ -83,71 +17,92 @@ void Pass::answer_planned(std::uint32_t job, Forecast forecast) {
   answers_[job].planned = static_cast<std::uint32_t>(planned_.size());
 }
 
-/// One job, or the first tasks of an array: those that start now, and a few more.
-void Pass::plan_tasks(const QueueEntry& entry, Backfill& slots) {
-  const crash::JobScope scope(entry.id.v);
+std::optional<Backfill::Slot> Pass::find_slot(const QueueEntry& entry, const Claim& claim, Backfill& slots,
+                                              std::int64_t duration_s, bool now_only, TimeS from) {
+  const bool has_them = has_licenses(entry);
+  if (!plans_licenses(entry) || now_only)
+    return has_them ? slots.find(claim, duration_s, now_only, from) : std::nullopt;
+  constexpr int kRoundsMax = 100;
+  for (int round = 0; round < kRoundsMax; ++round) {
+    from = earliest_licenses(entry, from, duration_s).first;
+    if (from == kNever || (from == now_ && !has_them)) break;  // in the second case, an advance reservation has them
+    auto slot = slots.find(claim, duration_s, false, from);
+    if (!slot || slot->start == from) return slot;
+    from = slot->start;
+  }
+  return std::nullopt;
+}
+
+std::optional<Backfill::Slot> Pass::best_slot(const QueueEntry& entry, Backfill& slots, std::int64_t& duration_s,
+                                              bool now_only) {
+  const auto find = [&](const Shape& shape, bool at_once) {
+    return find_slot(entry, claim_of(entry, shape), slots, duration_s, at_once, now_);
+  };
+  std::optional<Backfill::Slot> slot;
+  if (entry.shape->preferred) slot = find(*entry.shape->preferred, true);  // only a start at once is worth a preference
+  if (slot)
+    slot->holding.preferred = true;
+  else
+    slot = find(shape_of(entry), now_only);
+  if (!slot || !slot->holding.boot_features) return slot;
+  duration_s += inventory_.settings().features.boot_time_s;
+  return find(shape_of(entry), now_only);
+}
+
+bool Pass::take_slot(const QueueEntry& entry, Backfill& slots, const Backfill::Slot& slot, std::int64_t duration_s) {
+  ++plan_.backfill.places;
+  const bool is_starving = waited_s(entry) >= limits_.policy.starvation_s;
+  if (!slots.take(slot, duration_s, is_starving) || slot.start == now_) return false;
+  if (plans_licenses(entry))
+    license_plan_.reserve(earliest_licenses(entry, slot.start, duration_s).second, slot.start, slot.start + duration_s);
+  return true;
+}
+
+/// One job, or the first tasks of an array: those that start now, and as many more as are allowed.
+Pass::Spent Pass::plan_tasks(const QueueEntry& entry, Backfill& slots, Allowance allowance) {
   const model::Job& job = job_of(entry);
   const bool many = job.array && job.array->task == kNoVal32;
   model::TaskSet left = many ? tasks_left(entry) : model::TaskSet{};
-  if (many && left.empty()) return;
-  const std::int64_t run_s = planned_s(entry);
+  if (many && left.empty()) return {};
+  const auto is_stopped = [&](JobReason limit) {
+    if (limit != JobReason::none) stop(entry, limit);
+    return limit != JobReason::none;
+  };
   Answer& answer = answers_[entry.job];
-  const bool planned_elsewhere = answer.planned != 0;
-  for (int planned = 0; planned < kTasksPlannedMax && searches_ < limits_.backfill_jobs_max;) {
-    if (!array_has_room(job) || !has_licenses(entry)) return;
-    if (const JobReason limit = assoc_limits_.before(job, entry.partition); limit != JobReason::none)
-      return stop_in_backfill(entry, limit);
+  Spent spent;
+  while (array_has_room(job) && !is_stopped(assoc_limits_.before(job, entry.partition))) {
     ++plan_.backfill.tried;
-    std::optional<Backfill::Slot> slot;
-    std::int64_t duration = run_s;
-    if (const Shape* preferred = entry.shape->preferred.get()) {  // only a start at once is worth a preference
-      slot = slots.find(claim_of(entry, *preferred), duration, true);
-      if (slot) slot->holding.preferred = true;
-    }
-    if (!slot) slot = slots.find(claim_of(entry, shape_of(entry)), duration, planned_elsewhere);
-    if (slot && slot->holding.boot_features) {
-      duration += inventory_.settings().features.boot_time_s;
-      slot = slots.find(claim_of(entry, shape_of(entry)), duration, planned_elsewhere);
-    }
+    const std::uint32_t task = many ? left.first() : kNoVal32;
+    std::int64_t duration = planned_s(entry);
+    std::optional<Backfill::Slot> slot = best_slot(entry, slots, duration, allowance.plans == 0);
+    const auto starts = [&] { return slot && slot->start == now_; };
     std::uint32_t minutes = kNoVal32;
-    if (!slot || slot->start != now_)
-      if (auto now_already = shorter(entry, slots)) std::tie(slot, minutes) = std::move(*now_already);
-    const bool starts = slot && slot->start == now_;
-    if (!starts) ++searches_;
-    if (!starts && preemption_ && ways_left_ > 0) {  // not over those for whom the time is kept
-      --ways_left_;
-      std::optional<Preemption::Way> way;
-      if (preemption_->may_help(entry, job)) way = find_way(entry, slots.unplanned(duration), duration);
-      if (way) {
-        if (const JobReason limit = over_limit(entry, way->holding); limit != JobReason::none)
-          return stop_in_backfill(entry, limit);
-        slots.take({now_, way->holding}, duration);
-        make_way(entry, many ? left.first() : kNoVal32, std::move(*way));
-        if (many) left.erase(left.first());
-        if (!left.empty()) continue;
-        answer.started = !answer.makes_way;
-        return;
+    std::optional<Preemption::Way> way;
+    if (!starts() && has_licenses(entry)) {
+      if (auto now_already = shorter(entry, slots)) {
+        std::tie(slot, minutes) = std::move(*now_already);
+      } else if (may_preempt(entry)) {  // not over those for whom the time is kept
+        --ways_left_;
+        way = find_way(entry, slots.unplanned(duration), duration);
       }
     }
-    if (!slot || (!starts && reserves_nothing(entry))) return;
-    if (const JobReason limit = over_limit(entry, slot->holding); limit != JobReason::none)
-      return stop_in_backfill(entry, limit);
-    slots.take(*slot, minutes == kNoVal32 ? duration : std::int64_t{minutes} * 60);
-    ++plan_.backfill.places;
-    if (starts) {
-      start(entry, many ? left.first() : kNoVal32, std::move(slot->holding), minutes);
-    } else {
-      ++planned;
-      if (answer.planned == 0) {
-        answer_planned(entry.job, forecast_of(entry, slot->start, slot->holding));
-        found_.findings.push_back({found_.entries.size() - 1, planned_.back()});
-      }
-    }
-    if (many) left.erase(left.first());
-    if (!left.empty()) continue;
-    answer.started = starts;
-    return;
+    if (way) slot = {now_, way->holding};
+    const bool fails = !slot || is_stopped(over_limit(entry, slot->holding));
+    if ((fails || !starts()) && allowance.plans != 0) ++spent.plans;
+    if (fails) break;
+    if (take_slot(entry, slots, *slot, minutes == kNoVal32 ? duration : std::int64_t{minutes} * 60))
+      ++spent.reservations;
+    if (way)
+      make_way(entry, task, std::move(*way));
+    else if (starts())
+      start(entry, task, std::move(slot->holding), minutes);
+    else if (answer.planned == 0)
+      answer_planned(entry.job, forecast_of(entry, slot->start + allowance.backlog_s, slot->holding));
+    if (many) left.erase(task);
+    if (left.empty()) answer.started = starts() && !answer.makes_way;
+    if (left.empty() || (!starts() && spent.plans == allowance.plans)) break;
   }
+  return spent;
 }
 
 std::optional<std::pair<Backfill::Slot, std::uint32_t>> Pass::shorter(const QueueEntry& entry, Backfill& slots) {

@@ -48,6 +48,10 @@ class Pass::Examination {
       look_at(cluster_.partition_index(name));
     }
     partition_.clear();
+    if (pass_.focus_is_excluded_)
+      add(JobReason::priority,
+          "Backfill does not consider the job: the jobs ahead of it reach a bf_max_job_* limit in "
+          "SchedulerParameters.");
     add_what_the_pass_said();
     return std::move(out_);
   }
@@ -282,8 +286,7 @@ class Pass::Examination {
     for (const QueueEntry& entry : pass_.held_back_.entries()) holds_back[entry.job] = true;
     for (const PartitionInfo& other : cluster_.partitions())
       shares_nodes.push_back(other.nodes.intersects(cluster_.partitions()[own.partition].nodes));
-    std::vector<const QueueEntry*> order;
-    if (pass_.preemption_) order = pass_.preemption_->order(pass_.queue_);
+    const std::vector<const QueueEntry*>& order = pass_.order_;
     std::vector<bool> counted(pass_.answers_.size());
     std::vector<JobId> ahead;
     for (std::size_t i = 0; i < pass_.queue_.entries().size(); ++i) {
@@ -339,13 +342,13 @@ class Pass::Examination {
   Explanation out_;
 };
 
-Explanation Pass::examine(const View& view, JobId job) {
+Explanation Pass::examine(JobId job) {
   const Plan plan = run();
   Explanation out;
   out.starts_now = std::ranges::find(plan.starts, job, &Placement::job) != plan.starts.end();
   for (std::uint32_t place = 0; place < queue_.jobs().size() && !out.starts_now; ++place)
     if (const model::Job* queued = queue_.jobs()[place].job; queued && queued->id == job)
-      return Examination(*this, view, plan, place).run();
+      return Examination(*this, view_, plan, place).run();
   return out;
 }
 

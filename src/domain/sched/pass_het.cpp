@@ -4,6 +4,7 @@
 // place that backfill finds for it: what becomes free first is not given to others while it waits for the rest.
 // Components have nodes of their own, without which srun cannot start a step over several of them.
 #include <algorithm>
+#include <numeric>
 
 #include "sched/pass.hpp"
 #include "sched/select/topology.hpp"
@@ -32,6 +33,58 @@ const std::vector<Pass::Component>* Pass::components_of(const QueueEntry& first)
   return std::ranges::all_of(found->second, ready) ? &found->second : nullptr;
 }
 
+void Pass::order_components() {
+  using model::HetPriority;
+  if (components_.empty() || limits_.het_priority == HetPriority::first) return;
+  const auto combined = [&](const std::vector<Component>& components, std::uint32_t QueueEntry::* field) {
+    std::vector<std::uint32_t> values;
+    for (const Component& component : components)
+      for (const QueueEntry* entry : component) values.push_back(entry->*field);
+    if (limits_.het_priority == HetPriority::min) return std::ranges::min(values);
+    if (limits_.het_priority == HetPriority::max) return std::ranges::max(values);
+    return static_cast<std::uint32_t>(std::accumulate(values.begin(), values.end(), std::uint64_t{0}) / values.size());
+  };
+  std::vector<const QueueEntry*> others;
+  std::vector<std::pair<QueueEntry, const QueueEntry*>> moved;  // each with a copy that has its rank
+  for (std::size_t i = 0; i < queue_.entries().size(); ++i) {
+    const QueueEntry* entry = order_.empty() ? &queue_.entries()[i] : order_[i];
+    const auto* components = entry->component ? components_of(*entry) : nullptr;
+    if (!components) {
+      others.push_back(entry);
+      continue;
+    }
+    QueueEntry& rank = moved.emplace_back(*entry, entry).first;
+    rank.tier = combined(*components, &QueueEntry::tier);
+    rank.priority = combined(*components, &QueueEntry::priority);
+    for (const Component& component : *components)
+      if (rank.reservation == kNoReservation) rank.reservation = component.front()->reservation;
+  }
+  std::ranges::stable_sort(moved, comes_before, [](const auto& each) { return each.first; });
+  order_.clear();
+  auto next = others.begin();
+  for (const auto& [rank, entry] : moved) {
+    while (next != others.end() && comes_before(**next, rank)) order_.push_back(*next++);
+    order_.push_back(entry);
+  }
+  order_.insert(order_.end(), next, others.end());
+}
+
+bool Pass::stop_together(const std::vector<std::pair<const QueueEntry*, Holding>>& places) {
+  AssocLimits assoc_limits = assoc_limits_;
+  for (const auto& [entry, holding] : places) {
+    const model::Job& job = job_of(*entry);
+    JobReason limit = assoc_limits.before(job, entry->partition);
+    if (limit == JobReason::none) limit = assoc_limits.after(job, entry->partition, holding);
+    if (limit != JobReason::none) {
+      for (const auto& each : places) answer(each.first->job, limit);
+      stop(*entry, limit);
+      return true;
+    }
+    assoc_limits.begin(job, entry->partition, holding);
+  }
+  return false;
+}
+
 void Pass::start_together(const QueueEntry& first) {
   const auto* components = components_of(first);
   if (!components) return;  // one is held, or waits for a job or a time
@@ -51,13 +104,16 @@ void Pass::start_together(const QueueEntry& first) {
   for (const Component& component : *components) {
     bool placed = false, never = true;
     for (const QueueEntry* entry : component) {
-      if (!entry->shape || blocked_[entry->partition] || careful_[entry->partition]) {
+      if (!entry->shape || blocked_[entry->partition] || is_deferred(*entry)) {
         never = false;
         continue;
       }
       const TimeS until = now_ + duration_s(job_of(*entry).time_limit, &partition_of(*entry));
       const Claim claim = claim_of(*entry, *entry->shape);
-      if (!choose_licenses(*entry, licenses)) return tell_all(JobReason::licenses);
+      if (!choose_licenses(*entry, licenses)) {
+        if (plans_licenses(*entry)) held_back_.add(first);
+        return tell_all(JobReason::licenses);
+      }
       ReservationAccess access;
       if (!reservations_.empty()) access = reservations_.access(claim, now_, until);
       if (access.closed != ReservationAccess::Closed::no) {
@@ -96,19 +152,10 @@ void Pass::start_together(const QueueEntry& first) {
     if (never) return tell_all(JobReason::bad_constraints);
     tell_all(JobReason::resources);
     held_back_.add(first);
-    return block(first.partition);
+    if (!blocks_nothing(first)) block(first.partition);
+    return;
   }
-  AssocLimits assoc_limits = assoc_limits_;
-  for (const auto& [entry, holding] : places) {
-    const model::Job& job = job_of(*entry);
-    JobReason limit = assoc_limits.before(job, entry->partition);
-    if (limit == JobReason::none) limit = assoc_limits.after(job, entry->partition, holding);
-    if (limit != JobReason::none) {
-      tell_all(limit);
-      return stop(*entry, limit);
-    }
-    assoc_limits.begin(job, entry->partition, holding);
-  }
+  if (stop_together(places)) return;
   if (preemption) preemption_.emplace(std::move(*preemption));
   plan_.preempted.insert(plan_.preempted.end(), preempted.begin(), preempted.end());
   for (auto& [entry, holding] : places) {
@@ -123,42 +170,46 @@ void Pass::start_together(const QueueEntry& first) {
   }
 }
 
-void Pass::plan_together(const QueueEntry& first, Backfill& slots) {
+Pass::Spent Pass::plan_together(const QueueEntry& first, Backfill& slots, Allowance allowance) {
   const auto* components = components_of(first);
-  if (!components) return;
-  std::vector<std::pair<const QueueEntry*, Backfill::Slot>> places;
+  if (!components) return {};
+  std::vector<std::pair<const QueueEntry*, Holding>> places;
+  std::vector<TimeS> starts;
   Bitmap taken(cluster_.size());
-  TimeS together = now_;
+  LicensePool licenses = licenses_;
+  Spent spent;
   for (const Component& component : *components) {
     const QueueEntry* at = nullptr;
     std::optional<Backfill::Slot> best;
     for (const QueueEntry* entry : component) {
-      if (!entry->shape || !has_licenses(*entry)) continue;
-      const std::int64_t duration = planned_s(*entry);
-      ++searches_;
+      if (!entry->shape) continue;
+      if (allowance.plans != 0) ++spent.plans;
       ++plan_.backfill.tried;
       Claim claim = claim_of(*entry, bootable(*entry));
       if (taken.any()) claim.without = &taken;
-      auto slot = slots.find(claim, duration, false);
+      auto slot = find_slot(*entry, claim, slots, planned_s(*entry), allowance.plans == 0, now_);
       if (!slot || (best && best->start <= slot->start)) continue;
       best = std::move(slot);
       at = entry;
     }
-    if (!best) return;
-    slots.take(*best, planned_s(*at));
-    ++plan_.backfill.places;
+    if (!at || (best->start == now_ && !choose_licenses(*at, licenses))) return spent;
+    if (best->start == now_) take_licenses(*at, licenses);
     for (const Share& share : best->holding.shares) taken.set(share.node);
-    together = std::max(together, best->start);
-    places.emplace_back(at, std::move(*best));
+    starts.push_back(best->start);
+    places.emplace_back(at, std::move(best->holding));
   }
-  for (auto& [entry, slot] : places) {
-    if (together == now_) {
-      start(*entry, kNoVal32, std::move(slot.holding));
-      answers_[entry->job].started = true;
-      continue;
-    }
-    answer_planned(entry->job, forecast_of(*entry, together, slot.holding));
+  const TimeS together = std::ranges::max(starts);
+  if (together == now_ && stop_together(places)) return spent;
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    auto& [entry, holding] = places[i];
+    if (take_slot(*entry, slots, {starts[i], holding}, planned_s(*entry))) spent.reservations = 1;
+    answers_[entry->job].started = together == now_;
+    if (together == now_)
+      start(*entry, kNoVal32, std::move(holding));
+    else
+      answer_planned(entry->job, forecast_of(*entry, together + allowance.backlog_s, holding));
   }
+  return together == now_ ? Spent{} : spent;
 }
 
 }  // namespace flurm::sched

@@ -99,17 +99,6 @@ TEST_F(PlanTest, a_pass_that_has_started_enough_leaves_the_rest_to_the_next) {
   EXPECT_EQ(first + w.step().starts.size(), 300u);
 }
 
-TEST_F(PlanTest, backfill_looks_at_the_first_jobs_that_are_held_back) {
-  w.submit(job().nodes(3).exclusive().minutes(60));
-  w.step();
-  for (int i = 0; i < 3; ++i) w.submit(job().nodes(4).exclusive().minutes(60));
-  w.submit(job().minutes(5));
-  w.limits.backfill_depth_max = 3;
-  EXPECT_EQ(w.plan().starts.size(), 0u);
-  w.limits.backfill_depth_max = 4;
-  EXPECT_EQ(w.plan().starts.size(), 1u);
-}
-
 TEST_F(PlanTest, a_closed_partition_is_news_only_when_the_job_may_begin) {
   w.partition("closed", "n[1-4]").state_up = model::partition_state::down;
   JobSpec later = job().in("closed");
@@ -324,8 +313,7 @@ TEST_F(PlanTest, ForecastEstimatesWhatItDoesNotPlan) {
   w.submit(job().nodes(4).exclusive().minutes(30));
   w.step();
   for (int i = 0; i < 20; ++i) w.submit(job().in("other").exclusive().minutes(600).at_priority(2000));
-  JobId last;
-  for (int i = 0; i < 40; ++i) last = w.submit(job().nodes(1).exclusive().minutes(60));
+  for (int i = 0; i < 40; ++i) w.submit(job().nodes(1).exclusive().minutes(60));
   for (int i = 0; i < 20; ++i) w.submit(job().nodes(1).exclusive().minutes(60).at_priority(1));
   model::Job asked;
   asked.id = {4000};
@@ -334,19 +322,15 @@ TEST_F(PlanTest, ForecastEstimatesWhatItDoesNotPlan) {
   asked.time_limit = 10;
   asked.request = std::make_shared<const model::JobRequest>(job().nodes(4).exclusive().request);
   const auto minutes_with = [&](std::uint32_t places) {
-    w.limits.forecast_places_max = places;
+    w.limits.options.bf_max_job_part = places;
     return (sched::forecast(w.view, w.limits, asked, w.now).value().start - w.now) / 60;
   };
   EXPECT_EQ(minutes_with(100), 30 + 600) << "all planned";
   EXPECT_EQ(minutes_with(40), 30 + 600) << "all that count planned";
   EXPECT_EQ(minutes_with(8), 30 + 600);
   EXPECT_EQ(minutes_with(9), 30 + 180 + 31 * 15) << "the ninth has an hour to itself";
-  w.limits.backfill_depth_max = 20;
-  EXPECT_EQ(minutes_with(8), 30 + 600) << "beyond the jobs that backfill looks at";
-  model::Job limited = *w.view.pending.find(last.v);
-  limited.reason = JobReason::licenses;
-  w.view.pending.set(last.v, std::make_shared<const model::Job>(limited));
-  EXPECT_EQ(minutes_with(8), 30 + 600 - 15) << "without the one that waits for something else";
+  w.submit(job().nodes(1).exclusive().licenses("lica:9"));
+  EXPECT_EQ(minutes_with(8), 30 + 600) << "without the one that waits for something else";
 }
 
 TEST_F(PlanTest, LimitsOfAPartitionGiveSlurmsErrors) {

@@ -6,38 +6,12 @@
 
 #include "acct/fair_share.hpp"
 #include "acct/same_books.hpp"
-#include "sched/backfill/short_queue.hpp"
 #include "sched/pass.hpp"
 #include "sched/select/limits.hpp"
 #include "sched/timeline/possible.hpp"
 #include "sched/types/explain.hpp"
 
 namespace flurm::sched {
-
-namespace {
-
-bool is_same(const PersistentMap<acct::Usage>& one, const PersistentMap<acct::Usage>& other) {
-  bool same = true;
-  PersistentMap<acct::Usage>::diff(one, other, [&](std::uint64_t, const auto&, const auto&) { same = false; });
-  return same;
-}
-
-/// What backfill reads beside the queue.
-struct BackfillInput {
-  std::uint64_t inventory = 0;
-  TimeS now;
-  PersistentMap<acct::Usage> assoc_usage, qos_usage;
-  std::uint32_t jobs_max = 0, depth_max = 0;
-  bool stops_at_limits = false;
-
-  bool operator==(const BackfillInput& other) const {
-    return inventory == other.inventory && now == other.now && jobs_max == other.jobs_max &&
-           depth_max == other.depth_max && stops_at_limits == other.stops_at_limits &&
-           is_same(assoc_usage, other.assoc_usage) && is_same(qos_usage, other.qos_usage);
-  }
-};
-
-}  // namespace
 
 struct Planner::Kept {
   Inventory inventory;
@@ -50,16 +24,10 @@ struct Planner::Kept {
   std::uint32_t trial_nodes = 0;
   std::map<std::string, std::uint32_t>
       possible_shapes;  // trial_nodes by shape_key(): to find that out takes a look at every node
-  LastBackfill last_backfill;
-  BackfillInput backfill_input;
 
-  void forget_queue() {
-    queue.clear();
-    last_backfill = {};
-  }
   void update_cluster(const View& view) {
     if (!inventory.update_cluster(view)) return;
-    forget_queue();
+    queue.clear();
     scale.reset();
     running.clear();
     possible_shapes.clear();
@@ -70,15 +38,15 @@ struct Planner::Kept {
     const bool other_books = !acct::same_for_jobs(std::exchange(books, view.books), view.books);
     const TimeS at = model::PriorityScale::at(view.settings.priority, now);
     if (view.settings.multifactor && (!scale || scale_at != at || usage_counted != view.usage_counted || other_books)) {
-      forget_queue();
+      queue.clear();
       scale.emplace(view.settings, view.nodes, view.partitions, now,
                     view.books ? acct::account_factors(*view.books, view.assoc_usage, view.settings.priority)
                                : model::AccountFactors{});
       scale_at = at;
       usage_counted = view.usage_counted;
     }
-    if (inventory.update_reservations(view) || queue.remembers_too_much()) forget_queue();
-    if (other_books) forget_queue();  // QOS may free jobs of limits, and accounts be let in or not
+    if (inventory.update_reservations(view) || queue.remembers_too_much()) queue.clear();
+    if (other_books) queue.clear();  // QOS may free jobs of limits, and accounts be let in or not
     inventory.update_use(view, now);
     queue.update(view.pending, inventory.cluster(), view.settings, inventory.reservations(), scale ? &*scale : nullptr,
                  books.get());
@@ -100,7 +68,15 @@ struct Planner::Kept {
     std::optional<Preemption> preemption;
     if (view.settings.preempt.enabled()) preemption.emplace(view, inventory, scale ? &*scale : nullptr, now);
     AssocLimits assoc_limits(view, inventory.cluster(), running, now);
-    return {inventory, inventory.lend_usage(), queue, *placer, limits, now, std::move(assoc_limits), std::move(preemption)};
+    return {view,
+            inventory,
+            inventory.lend_usage(),
+            queue,
+            *placer,
+            limits,
+            now,
+            std::move(assoc_limits),
+            std::move(preemption)};
   }
 };
 
@@ -111,20 +87,25 @@ Planner& Planner::operator=(Planner&&) noexcept = default;
 
 Plan Planner::plan(const View& view, const Limits& limits, TimeS now) {
   kept_->update(view, now);
-  const BackfillInput input{.inventory = kept_->inventory.version(),
-                            .now = now,
-                            .assoc_usage = view.assoc_usage,
-                            .qos_usage = view.qos_usage,
-                            .jobs_max = limits.backfill_jobs_max,
-                            .depth_max = limits.backfill_depth_max,
-                            .stops_at_limits = limits.stops_at_limits};
-  if (std::exchange(kept_->backfill_input, input) != input) kept_->last_backfill = {};
-  return kept_->pass(view, limits, now).run(kept_->last_backfill);
+  return kept_->pass(view, limits, now).run();
 }
 
 Explanation Planner::examine(const View& view, const Limits& limits, JobId job, TimeS now) {
   kept_->update(view, now);
-  return kept_->pass(view, limits, now).examine(view, job);
+  Limits trial = limits;
+  trial.focus = job;
+  return kept_->pass(view, trial, now).examine(job);
+}
+
+TimeS Planner::likely_start(const View& view, const Limits& limits, JobId job, TimeS now) {
+  kept_->update(view, now);
+  Limits trial = limits;
+  trial.focus = job;
+  trial.by_predictions = true;
+  Pass pass = kept_->pass(view, trial, now);
+  pass.run();
+  const std::optional<Forecast> likely = pass.forecast(job);
+  return likely && likely->start < now + kWithoutLimitS / 4 ? likely->start : TimeS{};  // or a job has no known end
 }
 
 Result<void> Planner::within_limits(const View& view, const model::JobRequest& request,
@@ -167,37 +148,25 @@ Result<Forecast> Planner::forecast(const View& view, const Limits& limits, const
   View with = view;
   with.settings.backfill = true;
   with.pending.set(job.id.v, std::make_shared<const model::Job>(job));
-  Limits patient = limits;
-  patient.backfill_jobs_max = std::max(limits.backfill_jobs_max, limits.backfill_depth_max);
+  Limits trial = limits;
+  trial.focus = job.id;
+  if (trial.backfill_jobs_max == 0) trial.backfill_jobs_max = Limits().backfill_jobs_max;
   kept_->update(with, now);
   const Cluster& cluster = kept_->inventory.cluster();
-  const auto shorter = short_queue(kept_->queue, with.pending, cluster, job.id, limits.forecast_places_max, now);
-  if (shorter) {
-    with.pending = shorter->pending;
-    kept_->update(with, now);
-  }
-  const auto left_out_s = [&](const std::string& partition) {
-    return shorter ? shorter->left_out_s[cluster.partition_index(partition)] : 0;
-  };
-  Pass pass = kept_->pass(with, patient, now);
+  Pass pass = kept_->pass(with, trial, now);
   const Plan plan = pass.run();
   const auto started = std::ranges::find(plan.starts, job.id, &Placement::job);
   if (started == plan.starts.end()) {
     if (auto planned = pass.forecast(job.id)) {
       for (const Preempted& each : plan.preempted)
         if (each.preemptor == job.id) planned->preempted.push_back(each.job);
-      planned->start = planned->start + left_out_s(planned->partition);
       if (!planned->preempted.empty()) planned->start = now;  // as Slurm says, whatever their time of grace
       return *planned;
     }
     return fail(Errc::requested_part_config_unavailable, "cannot estimate a start time for job {}", job.id.v);
   }
   Bitmap nodes(cluster.size());
-  Forecast forecast{.start = now + left_out_s(started->partition),
-                    .nodes = {},
-                    .partition = started->partition,
-                    .cpus = 0,
-                    .preempted = {}};
+  Forecast forecast{.start = now, .nodes = {}, .partition = started->partition, .cpus = 0, .preempted = {}};
   for (const model::NodeShare& share : started->shares) {
     nodes.set(cluster.index_of(share.node));
     forecast.cpus += share.cpus;

@@ -345,46 +345,25 @@ RC_GTEST_PROP(PlanProperty, APlannerWithAMemoryCountsLimitsAndPreemptsTheSame, (
   }
 }
 
-RC_GTEST_PROP(PlanProperty, ABackfillThatIsRepeatedSaysWhatANewOneWould, ()) {
+RC_GTEST_PROP(PlanProperty, ABackfillCycleThatEndsEarlyStartsTheSameJobs, ()) {
   World w = make_small_world();
   w.limits.backfill_jobs_max = *rc::gen::element<std::uint32_t>(2, 5, 500);
-  Planner planner;
+  w.limits.policy.shortest_first = pick(0, 3) == 0;
+  w.limits.options.bf_licenses = pick(0, 3) == 0;
   submit_some(w, 40);
-  bool repeated = false;
+  bool ended_early = false;
   for (int round = 0; round < 12; ++round) {
-    w.limits.report_starts = pick(0, 2) == 0;
-    Plan kept = planner.plan(w.view, w.limits, w.now);
-    const Plan fresh = w.plan();
-    repeated = std::exchange(kept.backfill.repeated, false) || repeated;
-    RC_ASSERT(kept.starts == fresh.starts);
-    RC_ASSERT(kept.waiting == fresh.waiting);
-    RC_ASSERT(kept.backfill == fresh.backfill);
-    if (pick(0, 2) != 0) w.apply(fresh);
+    w.limits.report_starts = false;
+    const Plan brief = w.plan();
+    w.limits.report_starts = true;
+    const Plan full = w.step();
+    RC_ASSERT(brief.starts == full.starts);
+    ended_early = ended_early || brief.backfill.ended_early;
     if (pick(0, 2) == 0) w.submit(make_spec());
+    if (pick(0, 2) == 0) end_some(w);
     if (pick(0, 4) == 0) change_something(w);
-    if (pick(0, 8) == 0) w.now = w.now + pick(1, 8000);
   }
-  RC_CLASSIFY(repeated, "repeated");
-}
-
-TEST(Backfill, IsRepeatedForAJobBehindItsReachAndNotForOneBefore) {
-  World w;
-  w.nodes("n[1-2]", 1, 1, 1);
-  w.partition("debug", "n[1-2]");
-  w.limits.backfill_jobs_max = 3;
-  for (int i = 0; i < 10; ++i) w.submit(job());
-  Planner planner;
-  const auto is_repeated = [&] {
-    const Plan plan = planner.plan(w.view, w.limits, w.now);
-    w.apply(plan);
-    return plan.backfill.repeated;
-  };
-  EXPECT_FALSE(is_repeated());
-  EXPECT_FALSE(is_repeated());
-  w.submit(job());
-  EXPECT_TRUE(is_repeated());
-  w.submit(job().at_priority(2000));
-  EXPECT_FALSE(is_repeated());
+  RC_CLASSIFY(ended_early, "ended early");
 }
 
 /// A pass skips stretches of the queue in which nothing is to be said; a new planner has to find them first.

@@ -242,6 +242,8 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("own_assoc_usage", UsageTable{s.own_assoc_usage}, codec::since(kSharesWithSlurm));
   ar("own_qos_usage", UsageTable{s.own_qos_usage}, codec::since(kSharesWithSlurm));
   ar("license_deficits", s.license_deficits, codec::since(kHasCurrentLimits));
+  const auto user_of = [](const model::RunHistory& one, std::uint64_t) { return std::uint64_t{one.user_id}; };
+  ar("run_history", Table<model::RunHistory>{s.run_history, user_of}, codec::since(kKeepsRunTimes));
 }
 
 std::string ClusterState::licenses() const {

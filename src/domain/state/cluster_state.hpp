@@ -21,6 +21,7 @@
 #include "model/node.hpp"
 #include "model/partition.hpp"
 #include "model/reservation.hpp"
+#include "model/run_history.hpp"
 #include "model/step.hpp"
 #include "model/step_uses.hpp"
 #include "model/trigger.hpp"
@@ -97,6 +98,7 @@ struct ClusterState {
   fed::Federation federation;
   std::string license_deficits;  // remote licenses of our share that are in use elsewhere, as a list of licenses
   Totals totals;
+  PersistentMap<model::RunHistory> run_history;  // by user id
   PersistentMap<model::Crontab> crontabs;  // by user id
   std::vector<model::BufferPool> buffer_pools;
 

@@ -82,6 +82,8 @@ inline constexpr std::uint16_t kManagesSteps = 15;
 inline constexpr std::uint16_t kReconcilesRestores = 15;
 /// From this format on, a controller beside slurmctld adds up both sides' usage and avoids Slurm's reservations.
 inline constexpr std::uint16_t kSharesWithSlurm = 15;
+/// The first format with each user's recent run times.
+inline constexpr std::uint16_t kKeepsRunTimes = 15;
 /// The first format in which KILL_FAIL_JOB and KILL_NO_SIG_FAIL have an effect.
 inline constexpr std::uint16_t kHonorsKillFlags = 15;
 /// The first format with strigger --draining and --resume.

@@ -22,6 +22,19 @@ void count_time(ClusterState& state, const std::string& partition, Histogram Par
   *at = std::move(changed);
 }
 
+/// A run that the cluster interrupted says nothing about the user's next job.
+void record_run_time(ClusterState& state, const model::Job& before, const model::Job& now) {
+  using enum model::JobBase;
+  const model::JobBase end = now.state.base;
+  if (state.format < kKeepsRunTimes || !now.state.ended() || end == node_fail || end == boot_fail || end == preempted)
+    return;
+  const std::uint32_t user = now.request->user_id;
+  const model::RunHistory* known = state.run_history.find(user);
+  auto history = std::make_shared<model::RunHistory>(known ? *known : model::RunHistory{user, {}});
+  history->add({now.time_limit, static_cast<std::uint32_t>(std::max<std::int64_t>(before.run_time(state.now), 0))});
+  state.run_history.set(user, std::move(history));
+}
+
 }  // namespace
 
 void fields(codec::Archive& ar, PartitionTimes& times) {
@@ -52,6 +65,7 @@ void count_in_totals(ClusterState& state, const model::Job* before, const model:
                state.now - std::max(now.submit_time, now.eligible_time));
   } else if (is_on_nodes(*before) && !is_on_nodes(now)) {
     count_time(state, before->partition, &PartitionTimes::ran_s, before->run_time(state.now));
+    record_run_time(state, *before, now);
   }
   const auto end = static_cast<std::size_t>(now.state.base);
   if (now.state.ended() && !before->state.ended() && end < totals.ended.size())

@@ -17,13 +17,20 @@ sched::View scheduler_view(const state::ClusterState& state) {
                    .assoc_usage = state.assoc_usage,
                    .qos_usage = state.qos_usage,
                    .usage_counted = state.usage_counted,
-                   .license_deficits = state.license_deficits};
+                   .license_deficits = state.license_deficits,
+                   .run_history = state.run_history};
   view.settings.licenses = state.licenses();
   return view;
 }
 
-sched::Limits scheduler_limits(const conf::Config& config) {
-  return {.stops_at_limits = config.sched_params.assoc_limit_stop};
+sched::Limits scheduler_limits(const conf::Config& config, const model::BackfillPolicy& policy) {
+  const conf::SchedulerOptions& options = config.sched_params;
+  return {
+      .backfill_jobs_max = options.bf_interval == -1 ? 0 : std::min(options.bf_max_job_test, model::kBackfillPlansMax),
+      .stops_at_limits = options.assoc_limit_stop,
+      .options = options,
+      .het_priority = options.het_priority(),
+      .policy = policy};
 }
 
 namespace {

@@ -10,7 +10,7 @@
 namespace flurm::ctld {
 
 sched::View scheduler_view(const state::ClusterState& state);
-sched::Limits scheduler_limits(const conf::Config& config);
+sched::Limits scheduler_limits(const conf::Config& config, const model::BackfillPolicy& policy);
 /// CompleteWait: some job that ended less than `wait_s` seconds ago is still being cleaned up. Nothing starts then, so
 /// that jobs of many nodes find those of the ones that end together.
 bool others_complete(const state::ClusterState& state, std::uint16_t wait_s, TimeS now);

@@ -41,9 +41,9 @@ io::Task<Answer> foretold(Controller& c, Call call, Replica::Snapshot snapshot, 
   auto request = std::make_shared<model::JobRequest>(*job.request);
   const TimeS begin = std::exchange(request->begin_time, TimeS{});  // the scheduler plans no job before its begin time
   job.request = std::move(request);
-  auto work = io::on_slow_worker(c.loop, [view = scheduler_view(*snapshot), job, now = io::now()] {
-    return sched::forecast(view, sched::Limits{}, job, now);
-  });
+  auto work = io::on_slow_worker(
+      c.loop, [view = scheduler_view(*snapshot), limits = scheduler_limits(*c.config, c.backfill_policy), job,
+               now = io::now()] { return sched::forecast(view, limits, job, now); });
   const Result<sched::Forecast> forecast = co_await work;
   c.forecasts.leave(call.uid);
   if (!forecast) co_return refusal(call, forecast.error());

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "sched/backfill/free_counts.hpp"
 #include "sched/select/topology.hpp"
 #include "sched/timeline/inventory.hpp"
 
@@ -27,11 +28,6 @@ NodeNeed least_need(const Demand& d, const NodeInfo& node) {
 bool is_beside_own(const Demand& d) {
   return d.sharing == Sharing::row || d.partition_cpus_per_node_max != kInfinite32 ||
          d.partition_cpus_per_socket_max != kInfinite32;
-}
-
-/// The job gets no CPU but those of cores that are free, and needs as many as it asks for.
-bool needs_free_cores(const Demand& d) {
-  return d.unit != Unit::node && d.sharing != Sharing::row && d.core_spec == kNoVal16 && !d.overcommit;
 }
 
 /// A bit for each of eight times that is not after `until`: without branches, which the processor could not foresee.
@@ -129,7 +125,35 @@ bool Backfill::place_as_before(const Claim& claim, std::int64_t duration_s, Slot
   // Also those outside fit_: the placer looks at all nodes of a block, and has_room() brings them up to date.
   for (const NodeIndex node : profile_.touched_since(std::exchange(fit_in_, profile_.version())))
     if (!has_room(claim, node, slot.start, duration_s)) fit_.clear(node);
-  return placer_.fits(*claim.shape, claim.request->user_id, window_.usage(), fit_, slot.holding);
+  if (!placer_.fits(*claim.shape, claim.request->user_id, window_.usage(), fit_, slot.holding)) return false;
+  prefer_last_freed(claim, slot);
+  return true;
+}
+
+void Backfill::prefer_last_freed(const Claim& claim, Slot& slot) {
+  const std::size_t needed = slot.holding.shares.size();
+  const Bitmap& required = claim.shape->required;
+  const auto idle_s = [&](NodeIndex node) {
+    return required.size() != 0 && required.test(node) ? -1 : slot.start - profile_.last_change(node, slot.start);
+  };
+  const auto was_idle = [&](const Share& share) { return idle_s(share.node) > 0; };
+  if (slot.start == now_ || !fit_.has_at_least(needed + 1) || std::ranges::none_of(slot.holding.shares, was_idle))
+    return;
+  std::vector<std::pair<std::int64_t, NodeIndex>> nodes;
+  fit_.for_each(
+      [&](std::size_t i) { nodes.emplace_back(idle_s(static_cast<NodeIndex>(i)), static_cast<NodeIndex>(i)); });
+  for (const std::size_t count : {needed, 2 * needed}) {  // nodes differ, so the first ones may not be enough
+    if (count >= nodes.size()) return;
+    std::ranges::nth_element(nodes, nodes.begin() + static_cast<std::ptrdiff_t>(count));
+    Bitmap last(cluster_.size());
+    for (const auto& each : std::span(nodes).first(count)) last.set(each.second);
+    Holding holding;
+    if (placer_.fits(*claim.shape, claim.request->user_id, window_.usage(), last, holding) &&
+        holding.shares.size() == needed) {
+      slot.holding = std::move(holding);
+      return;
+    }
+  }
 }
 
 /// When the node has room and no reservation bars it.
@@ -153,7 +177,8 @@ TimeS Backfill::required_ready_at(const Claim& claim, TimeS from, std::int64_t d
   return from;
 }
 
-std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t duration_s, bool now_only) {
+std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t duration_s, bool now_only,
+                                             TimeS earliest) {
   const Shape& shape = *claim.shape;
   const std::uint32_t user = claim.request->user_id;
   const Demand& d = shape.demand;
@@ -164,16 +189,19 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
   if (shape.required.size() != 0 && !shape.required.subset_of(allowed_)) return std::nullopt;
   const std::uint32_t warning = std::uint32_t{claim.request->warn_flags} << 16 | claim.request->warn_time;
   const SearchKey key{&shape, duration_s, claim.own, reservations_.empty() ? 0 : warning};
-  const bool for_any_user = !d.same_user_only && !usage_.has_owner(), same_for_all = for_any_user && !claim.without;
+  const bool is_restricted = claim.without || earliest > now_;  // so its result says nothing about other jobs
+  const bool for_any_user = !d.same_user_only && !usage_.has_owner(), same_for_all = for_any_user && !is_restricted;
   TimeS from = now_;
   if (const auto before = searched_.find(key); before != searched_.end() && for_any_user) from = before->second;
+  from = std::max(from, earliest);
+  if (now_only && from != now_) return std::nullopt;
   const bool last_was_taken = std::exchange(found_in_, profile_.version()) != profile_.version();
   if (last_was_taken) found_.clear();
   const bool repeats = same_for_all && reservations_.empty() && !now_only;
   if (const auto known = found_.find({key, user}); repeats && known != found_.end() && known->second.start == from) return known->second;
 
   Slot slot{.start = from, .holding = {}};
-  const bool is_as_before = fit_for_ == key && same_for_all && (!now_only || from == now_);
+  const bool is_as_before = fit_for_ == key && same_for_all;
   if (is_as_before && place_as_before(claim, duration_s, slot)) return slot;
   fit_for_.reset();
 
@@ -231,38 +259,41 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
     slot.start = from;
     placer_.bar(access.barred.get());
     const bool placed = place_at(shape, user, fit_, from, duration_s, slot.holding);
+    if (placed) prefer_last_freed(claim, slot);
     placer_.bar(nullptr);
     if (placed) {
-      if (!claim.without) searched_[key] = from;
+      if (!is_restricted) searched_[key] = from;
       if (same_for_all && reservations_.empty() && !is_beside_own(d)) fit_for_ = key;
       fit_in_ = profile_.version();
       if (repeats && from != now_ && !last_was_taken) found_[{key, user}] = slot;
       return slot;
     }
     // A change at a time for the jobs at the head of the queue; in leaps when this has cost enough.
-    if (exact_tries_left_ > 0)
-      --exact_tries_left_;
-    else
-      jump_s = std::max<std::int64_t>(2 * jump_s, 30);
+    if (!now_only && exact_tries_left_-- <= 0) jump_s = std::max<std::int64_t>(2 * jump_s, 30);
     const TimeS change = std::min(profile_.next_change(allowed_, from), reservations_.next_end(from));
     from = std::max(change, from + jump_s);
   }
-  if (!claim.without) searched_[key] = std::max(from, now_ + 1);
+  if (!is_restricted) searched_[key] = std::max(from, now_ + 1);
   return std::nullopt;
 }
 
-void Backfill::take(const Slot& slot, std::int64_t duration_s) {
+bool Backfill::take(const Slot& slot, std::int64_t duration_s, bool keeps_guess) {
   const bool guessed = slot.start >= now_ + kWithoutLimitS ||
                        std::ranges::any_of(slot.holding.shares,
                                            [&](const Share& share) { return slot.start >= known_until_[share.node]; });
-  if (guessed) return;
+  if (guessed && !keeps_guess) return false;
   const TimeS end = slot.start + duration_s;
-  if (slot.start == now_) return profile_.hold(slot.holding, end);
-  if (slot.holding.shares.size() == 1) return profile_.reserve(slot.holding, slot.start, end);
-  Holding whole = slot.holding;
-  whole.whole_node = true;
-  for (Share& share : whole.shares) share.cores = CoreSet(cluster_.cores(share.node));
-  profile_.reserve(whole, slot.start, end);
+  if (slot.start == now_) {
+    profile_.hold(slot.holding, end);
+  } else if (slot.holding.shares.size() == 1) {
+    profile_.reserve(slot.holding, slot.start, end);
+  } else {
+    Holding whole = slot.holding;
+    whole.whole_node = true;
+    for (Share& share : whole.shares) share.cores = CoreSet(cluster_.cores(share.node));
+    profile_.reserve(whole, slot.start, end);
+  }
+  return true;
 }
 
 Bitmap Backfill::unplanned(std::int64_t duration_s) const {

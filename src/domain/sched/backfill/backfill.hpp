@@ -15,8 +15,6 @@ namespace flurm::sched {
 
 /// No job is planned beyond that, in seconds. Those without a limit take a year.
 inline constexpr std::int64_t kFarAhead = 5 * 365 * std::int64_t{24} * 3600;
-/// Of an array's tasks that wait, as Slurm's bf_max_job_array_resv.
-inline constexpr int kTasksPlannedMax = 20;
 
 /// The nodes of a part of the cluster that a search has found to have room first.
 struct ReadyNodes {
@@ -51,11 +49,12 @@ class Backfill {
     Holding holding;
   };
   /// The earliest slot, also years ahead; `now_only`: one that begins now.
-  std::optional<Slot> find(const Claim& claim, std::int64_t duration_s, bool now_only);
+  std::optional<Slot> find(const Claim& claim, std::int64_t duration_s, bool now_only, TimeS earliest = {});
   /// The job has that slot: from now, or later. Of a job on several nodes, these are kept whole: which of them it gets,
-  /// and how its tasks lie on them, may turn out otherwise when their free cores are others by then. A slot that is only
-  /// guessed is not kept: others would wait for jobs that may run for ever.
-  void take(const Slot& slot, std::int64_t duration_s);
+  /// and how its tasks lie on them, may turn out otherwise when their free cores are others by then. A slot that is
+  /// only guessed is not kept: others would wait for jobs that may run for ever. `keeps_guess` overrides that. Returns
+  /// whether the slot is kept.
+  bool take(const Slot& slot, std::int64_t duration_s, bool keeps_guess = false);
   /// Nodes on which no job has a later slot that would be in the way of one that began now.
   Bitmap unplanned(std::int64_t duration_s) const;
 
@@ -76,6 +75,8 @@ class Backfill {
   bool has_room(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s);
   /// At the time of the last search, which had the same key: only nodes that have changed since may be others.
   bool place_as_before(const Claim& claim, std::int64_t duration_s, Slot& slot);
+  /// Moves a later slot to those nodes of fit_ that become free last, which leaves idle nodes to other jobs.
+  void prefer_last_freed(const Claim& claim, Slot& slot);
   bool place_at(const Shape& shape, std::uint32_t user, const Bitmap& nodes, TimeS start, std::int64_t duration_s,
                 Holding& holding);
 

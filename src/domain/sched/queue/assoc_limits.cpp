@@ -119,8 +119,8 @@ bool AssocLimits::reserves_nothing(const model::Job& job) const {
   return books_ && (acct::qos_flags(*books_, job.qos) & acct::qos_flag::no_reserve);
 }
 
-bool AssocLimits::too_low_to_reserve(const model::Job& job, std::size_t partition, std::uint32_t priority) const {
-  return policy_ && priority < policy_->least_priority_that_reserves(acct::claimant(job, partition_qos_[partition]));
+std::uint32_t AssocLimits::priority_threshold(const model::Job& job, std::size_t partition) const {
+  return policy_ ? policy_->least_priority_that_reserves(acct::claimant(job, partition_qos_[partition])) : 0;
 }
 
 void AssocLimits::begin(const model::Job& job, std::size_t partition, const Holding& holding) {

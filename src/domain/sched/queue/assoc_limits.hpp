@@ -39,8 +39,8 @@ class AssocLimits {
   std::uint64_t nodes_at_most(const model::Job& job, std::size_t partition) const;
   /// The job's QOS has no time reserved for it by backfill (NoReserve).
   bool reserves_nothing(const model::Job& job) const;
-  /// So little that neither has backfill, and nobody waits behind it (MinPrioThreshold of QOS and associations).
-  bool too_low_to_reserve(const model::Job& job, std::size_t partition, std::uint32_t priority) const;
+  /// MinPrioThreshold of its QOS or association; 0: none.
+  std::uint32_t priority_threshold(const model::Job& job, std::size_t partition) const;
   /// It starts.
   void begin(const model::Job& job, std::size_t partition, const Holding& holding);
 

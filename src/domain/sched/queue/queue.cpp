@@ -31,12 +31,6 @@ bool waits_for_nobody(const model::Job& job) {
   return job.state.pending() && job.priority != 0 && job.dependencies.empty() && job.staged_in() && !job.awaits_lock();
 }
 
-bool before(const QueueEntry& a, const QueueEntry& b) {
-  const bool a_apart = a.reservation == kNoReservation, b_apart = b.reservation == kNoReservation;
-  return std::tuple(a_apart, b.tier, b.priority, a.id.v, a.partition, a.reservation) <
-         std::tuple(b_apart, a.tier, a.priority, b.id.v, b.partition, b.reservation);
-}
-
 /// A job that is expedited comes before all others.
 std::uint32_t priority_in(const model::PriorityScale* scale, const model::Job& job, const model::Partition& partition) {
   return job.state.has(model::job_flag::expediting) ? kInfinite32 : model::priority_of(scale, job, partition);
@@ -72,6 +66,12 @@ std::span<const ReservationIndex> reservations_of(const model::Job& job, const R
 }
 
 }  // namespace
+
+bool comes_before(const QueueEntry& a, const QueueEntry& b) {
+  const bool a_apart = a.reservation == kNoReservation, b_apart = b.reservation == kNoReservation;
+  return std::tuple(a_apart, b.tier, b.priority, a.id.v, a.partition, a.reservation) <
+         std::tuple(b_apart, a.tier, a.priority, b.id.v, b.partition, b.reservation);
+}
 
 const Shape* Shapes::find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
                           const model::Settings& settings) {
@@ -165,6 +165,12 @@ std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const mo
   queued.id = job.id;
   queued.throttled = job.array && job.array->max_running != 0;
   queued.begin = job.request->begin_time;
+  queued.eligible = std::max(job.eligible_time, job.submit_time);
+  queued.is_plain = !queued.throttled && !job.het && job.request->time_min == 0;
+  queued.user = job.request->user_id;
+  queued.assoc = job.assoc;
+  queued.time_limit = job.time_limit;
+  queued.tasks = job.pending_count();
   queued.claim_kind = books ? claim_kind_of(job) : 0;
   queued.told_reason = job.reason;
   queued.told_text = !job.state_desc.empty();
@@ -268,12 +274,12 @@ void Queue::changed_from(std::size_t entry) { only_behind_.resize(std::min(only_
 
 /// In one sweep; an entry may be asked for that is not there.
 void Queue::remove(std::vector<QueueEntry>& gone) {
-  std::ranges::sort(gone, before);
+  std::ranges::sort(gone, comes_before);
   auto keep = entries_.begin(), from = entries_.begin();
   bool moving = false;
   for (const QueueEntry& entry : gone) {
-    const auto at = std::lower_bound(from, entries_.end(), entry, before);
-    if (at == entries_.end() || before(entry, *at)) continue;
+    const auto at = std::lower_bound(from, entries_.end(), entry, comes_before);
+    if (at == entries_.end() || comes_before(entry, *at)) continue;
     if (!moving) changed_from(static_cast<std::size_t>(at - entries_.begin()));
     keep = moving ? std::move(from, at, keep) : at;
     moving = true;
@@ -284,12 +290,12 @@ void Queue::remove(std::vector<QueueEntry>& gone) {
 
 /// Merges from the end: most jobs that come belong there.
 void Queue::insert(std::vector<QueueEntry>& added) {
-  if (!std::ranges::is_sorted(added, before)) std::ranges::sort(added, before);
+  if (!std::ranges::is_sorted(added, comes_before)) std::ranges::sort(added, comes_before);
   if (entries_.empty()) return entries_.swap(added);
   std::size_t old = entries_.size(), fresh = added.size();
   entries_.resize(old + fresh);
   for (std::size_t to = entries_.size(); fresh > 0;) {
-    const bool take_old = old > 0 && before(added[fresh - 1], entries_[old - 1]);
+    const bool take_old = old > 0 && comes_before(added[fresh - 1], entries_[old - 1]);
     entries_[--to] = take_old ? entries_[--old] : added[--fresh];
   }
   if (!added.empty()) changed_from(old);

@@ -57,7 +57,9 @@ struct QueuedJob {
   // of the job, so that a pass over a long queue need not fetch it from memory
   JobId id;
   bool throttled = false;  // an array with "%N"
-  TimeS begin;
+  bool is_plain = true;    // its shape, owner and time limit alone decide whether it can start
+  std::uint32_t user = 0, assoc = 0, time_limit = 0, tasks = 1;
+  TimeS begin, eligible;
   std::uint32_t claim_kind = 0;  // the same for jobs that AssocLimits::before() cannot tell apart
   model::JobReason limited = model::JobReason::none;  // keeps it out of every partition
   SharedText limited_text;                            // and more about it
@@ -81,6 +83,9 @@ struct QueueEntry {
   bool component = false;        // of a heterogeneous job, considered in the turn of its first one
   const Shape* shape = nullptr;  // null: unreadable request
 };
+
+/// The order of Queue::entries().
+bool comes_before(const QueueEntry& a, const QueueEntry& b);
 
 using Reservable = std::vector<std::shared_ptr<const model::Reservation>>;
 

@@ -48,6 +48,11 @@ LicensePool::LicensePool(const model::Licenses& configured) {
   for (const auto& [name, count] : configured) counts_[name].total = count;
 }
 
+std::int64_t LicensePool::available(std::string_view name) const {
+  const auto found = counts_.find(name);
+  return found == counts_.end() ? 0 : static_cast<std::int64_t>(found->second.total - found->second.used);
+}
+
 void LicensePool::take(const model::Licenses& licenses) {
   for (const auto& [name, count] : licenses) counts_[name].used += count;
 }
@@ -91,6 +96,21 @@ void Inventory::update_use(const View& view, TimeS now) {
   if (!changed || !usage_->counts_partitions()) return;
   usage_->clear_partitions();
   for (const auto& [id, held] : held_) usage_->add_to_partition(held.holding);
+}
+
+std::vector<Timeline> Inventory::predicted_timelines(const std::function<TimeS(const model::Job&)>& predicted_end,
+                                                     TimeS now) const {
+  std::vector<std::vector<HeldShare>> by_node(cluster_->size());
+  for (const auto& [id, held] : held_) {
+    const TimeS until = std::max(expected_end(predicted_end(*last_.active.find(id)), held.until, now), now + 1);
+    for (std::uint32_t share = 0; share < held.holding.shares.size(); ++share)
+      by_node[held.holding.shares[share].node].push_back({&held.holding, share, until});
+  }
+  std::vector<Timeline> lines;
+  lines.reserve(by_node.size());
+  for (NodeIndex node = 0; node < by_node.size(); ++node)
+    lines.push_back(make_timeline(*cluster_, node, by_node[node]));
+  return lines;
 }
 
 Usage& Inventory::lend_usage() {

@@ -1,6 +1,7 @@
 // sched/timeline/inventory.hpp — the cluster and what is held on it, brought from one view to the next by what differs.
 #pragma once
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -26,6 +27,8 @@ class LicensePool {
       return found != counts_.end() && found->second.used + license.second + kept(license.first) <= found->second.total;
     });
   }
+  /// Negative if more are in use than are configured.
+  std::int64_t available(std::string_view name) const;
   void take(const model::Licenses& licenses);
   void take(std::string_view licenses);
   void give_back(std::string_view licenses);
@@ -58,6 +61,9 @@ class Inventory {
   /// The same, for a pass to add() to: without what the pass before has added. Costs what has changed since.
   Usage& lend_usage();
   const std::vector<Timeline>& timelines() const { return timelines_; }
+  /// The timelines if each job ended at `predicted_end`. A job that is overdue takes half of its remaining time.
+  std::vector<Timeline> predicted_timelines(const std::function<TimeS(const model::Job&)>& predicted_end,
+                                            TimeS now) const;
   /// What a job of the view's active ones holds, and until when by its time limit.
   const Holding& holding(JobId job) const { return held_.at(job.v).holding; }
   TimeS held_until(JobId job) const { return held_.at(job.v).until; }

@@ -221,6 +221,10 @@ Profile::Filled Profile::fill(Usage& usage, NodeIndex node, TimeS from, TimeS un
   return filled;
 }
 
+TimeS Profile::last_change(NodeIndex node, TimeS time) const {
+  return line(node).steps[step_at(line(node), time)].from;
+}
+
 TimeS Profile::next_change(const Bitmap& nodes, TimeS after) {
   if (running_changes_.empty()) {
     for (NodeIndex node = 0; node < running_.size(); ++node)

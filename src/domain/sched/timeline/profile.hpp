@@ -103,6 +103,8 @@ class Profile {
   };
   /// All that is held at any moment of that time, put into `usage`.
   Filled fill(Usage& usage, NodeIndex node, TimeS from, TimeS until) const;
+  /// The node's last change at or before `time`; 0 if it has none.
+  TimeS last_change(NodeIndex node, TimeS time) const;
   /// The first change on any of `nodes` after `after`; kNever when there is none.
   TimeS next_change(const Bitmap& nodes, TimeS after);
 

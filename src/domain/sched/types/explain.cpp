@@ -71,14 +71,17 @@ bool is_open_to_all(const model::Partition& partition) {
 
 class RemedySearch {
  public:
-  RemedySearch(Planner& planner, const View& view, const Limits& limits, JobId id, TimeS now)
+  RemedySearch(Planner& planner, const View& view, Limits limits, JobId id, TimeS now)
       : planner_(planner),
         view_(view),
-        limits_(limits),
+        limits_(std::move(limits)),
         job_(*view.pending.find(id.v)),
         now_(now),
         passes_left_(std::clamp<std::size_t>(
-            kJobsLookedAtMax / (view.pending.size() + view.active.size() + kJobsPerNode * view.nodes.size()), 9, 80)) {}
+            kJobsLookedAtMax / (view.pending.size() + view.active.size() + kJobsPerNode * view.nodes.size()), 9, 80)) {
+    limits_.focus = id;
+    limits_.report_starts = false;
+  }
 
   std::vector<Remedy> run() && {
     try_less();
@@ -207,7 +210,7 @@ class RemedySearch {
 
   Planner& planner_;
   View view_;
-  const Limits& limits_;
+  Limits limits_;
   const Job job_;
   TimeS now_;
   std::size_t passes_left_;
@@ -227,6 +230,9 @@ Explanation explain(Planner& planner, const View& view, const Limits& limits, Jo
     if (part && first.size() != had) eligible.pending.set(each.v, made_eligible(*part));
   }
   Explanation out = planner.examine(eligible, limits, id, now);
+  if (out.forecast && first.empty() && !view.run_history.empty())
+    if (const TimeS likely = planner.likely_start(view, limits, id, now); likely < out.forecast->start)
+      out.likely_start = likely;
   if (!out.starts_now) out.remedies = RemedySearch(planner, eligible, limits, id, now).run();
   if (first.empty()) return out;
   out.is_ineligible = true;

@@ -39,6 +39,7 @@ struct Explanation {
   bool is_ineligible = false;
   std::vector<Remedy> remedies;  ///< each is enough by itself
   std::optional<Forecast> forecast;
+  TimeS likely_start;       ///< by predicted run times; 0 unless it is earlier than the forecast
   bool is_guessed = false;  ///< the forecast waits for a job without a time limit
   std::size_t ahead = 0;    ///< jobs that are considered earlier for the same nodes
 };

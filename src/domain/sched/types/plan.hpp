@@ -12,10 +12,12 @@
 #include "acct/usage.hpp"
 #include "base/persistent_map.hpp"
 #include "base/result.hpp"
+#include "model/backfill.hpp"
 #include "model/job.hpp"
 #include "model/node.hpp"
 #include "model/partition.hpp"
 #include "model/reservation.hpp"
+#include "model/run_history.hpp"
 
 namespace flurm::sched {
 
@@ -31,19 +33,26 @@ struct View {
   PersistentMap<acct::Usage> assoc_usage, qos_usage;  // by id
   TimeS usage_counted;                                // priorities follow usage when it is counted, not job by job
   std::string license_deficits;                       // in use outside the cluster
+  PersistentMap<model::RunHistory> run_history;       // by user id
 };
 
 /// Budgets, so that a pass ends; counts, so that a pass can be repeated. Source: SchedulerParameters.
 struct Limits {
-  std::uint32_t starts_max = 100'000;          // about so many end a pass; the next one goes on
-  std::uint32_t backfill_depth_max = 100'000;  // of the jobs held back: shapes are tested once, so most are cheap
+  std::uint32_t starts_max = 100'000;      // about so many end a pass; the next one goes on
   std::uint32_t backfill_jobs_max = 500;   // bf_max_job_test: jobs given a reservation in time; 0: no backfill
-  bool backfills_now = true;  // false: a later pass does it; what has to pass backfill waits for that
-  std::uint32_t forecast_places_max = 2000;  // jobs that a forecast plans; the others before its job are estimated
+  bool backfills_now = true;               // false: a later pass does it; what has to pass backfill waits for that
   std::uint32_t waiting_max = kInfinite32;  // of Plan::waiting; the next pass tells of the others
-  bool report_starts = true;  // tell of expected starts: they shift often, so ask now and then only
+  /// Whether to report expected starts. Without them, backfill ends as soon as no further job can start now.
+  bool report_starts = true;
   bool stops_at_limits = false;  // assoc_limit_stop: nothing starts past a job in its partition that accounting's limits stop
   std::vector<std::string> closed_partitions;  // reduce_completing_frag: their jobs wait as if behind another one
+  model::BackfillOptions options;
+  model::HetPriority het_priority = model::HetPriority::first;
+  model::BackfillPolicy policy;
+  /// For trial passes: backfill ends after this job, and estimates its start even if nothing is reserved for it.
+  JobId focus;
+  /// For trial passes: plan with predicted run times instead of time limits.
+  bool by_predictions = false;
 };
 
 /// Start this job now.
@@ -88,7 +97,7 @@ struct BackfillCount {
   std::uint32_t looked = 0;  // of these, not started by then
   std::uint32_t tried = 0;   // searches for a place and a time
   std::uint32_t places = 0;  // found by these, for now or for later
-  bool repeated = false;     // nothing that it reads has changed since the pass before, whose findings and counts these are
+  bool ended_early = false;  // the remaining jobs could not have changed the result
   bool operator==(const BackfillCount&) const = default;
 };
 
@@ -127,6 +136,7 @@ struct Forecast {
   std::string partition;
   std::uint32_t cpus = 0;
   std::vector<JobId> preempted;  // running jobs that would give way to it, at once
+  bool is_reserved = true;       // false: later jobs may take these nodes
 };
 Result<Forecast> forecast(const View& view, const Limits& limits, const model::Job& job, TimeS now);
 
@@ -151,6 +161,8 @@ class Planner {
   /// How many nodes the last can_ever_run() chose; 0 if it chose none.
   std::uint32_t trial_nodes() const;
   Result<Forecast> forecast(const View& view, const Limits& limits, const model::Job& job, TimeS now);
+  /// When a queued job that cannot start now will start if all jobs run as long as predicted; 0: unknown.
+  TimeS likely_start(const View& view, const Limits& limits, JobId job, TimeS now);
   /// A pass, and all that is in the way of one queued job after it; for explain() of sched/types/explain.hpp.
   Explanation examine(const View& view, const Limits& limits, JobId job, TimeS now);
 
