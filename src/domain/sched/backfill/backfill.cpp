@@ -149,7 +149,7 @@ void Backfill::prefer_last_freed(const Claim& claim, Slot& slot) {
     for (const auto& each : std::span(nodes).first(count)) last.set(each.second);
     Holding holding;
     if (placer_.fits(*claim.shape, claim.request->user_id, window_.usage(), last, holding) &&
-        holding.shares.size() == needed) {
+        holding.shares.size() == needed && holding.boot_features == slot.holding.boot_features) {
       slot.holding = std::move(holding);
       return;
     }
