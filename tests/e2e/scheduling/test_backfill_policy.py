@@ -74,7 +74,8 @@ class BackfillPolicy(unittest.TestCase):
     def test_bf_hetjob_immediate(self):
         """The job is ordered by its component with the lowest priority."""
         with Busy("bf_hetjob_immediate", held=("-c4", "-t600"), nodes=2) as c:
-            c.planned("-c4", "-t60", ":", "-c4", "-t60", "--priority=1")
+            job = c.planned("-c4", "-t60", "-wn1", ":", "-c4", "-t60")
+            c.run("scontrol", "update", f"job={job}+1", "priority=1")
             c.running("-t700")
 
     def test_starvation_time(self):

@@ -35,7 +35,7 @@ TEST(ShapeKey, each_bit_of_a_number_has_its_own_place) {
   for_each_number([&](std::string_view name, const std::set<std::string>& keys, std::size_t bits) {
     if (keys.empty()) return;
     ++numbers;
-    EXPECT_EQ(keys.size(), name == "bitflags" ? 7 : bits) << name;
+    EXPECT_EQ(keys.size(), name == "bitflags" ? 8 : bits) << name;
     for (const std::string& key : keys) EXPECT_TRUE(seen.insert(key).second) << name;
   });
   EXPECT_EQ(numbers, 28);

@@ -77,13 +77,13 @@ RC_GTEST_PROP(TaskLayoutProperty, EveryTaskIsPlacedOnce, ()) {
 }
 
 /// A job that has some cores on each of some nodes, and its running steps.
-struct World {
+struct Allocated {
   PersistentMap<model::Node> nodes;
   model::Settings settings;
   model::Job job;
   std::vector<model::Step> steps;
 
-  explicit World(std::size_t count = 2, std::uint16_t sockets = 1, std::uint16_t cores = 4, std::uint16_t threads = 1) {
+  explicit Allocated(std::size_t count = 2, std::uint16_t sockets = 1, std::uint16_t cores = 4, std::uint16_t threads = 1) {
     settings.cr_type = 0x4 | 0x10;  // cores and memory
     job.id = JobId{1};
     job.request = std::make_shared<model::JobRequest>();
@@ -145,7 +145,7 @@ model::StepRequest whole(std::uint32_t tasks) {
 }
 
 TEST(StepPlace, exact_steps_share_a_node) {
-  World w(1);
+  Allocated w(1);
   for (int i = 0; i < 4; ++i) ASSERT_EQ(w.run(exact(1)), Errc::success);
   std::uint64_t cores = 0;
   for (const model::Step& step : w.steps) {
@@ -157,7 +157,7 @@ TEST(StepPlace, exact_steps_share_a_node) {
 }
 
 TEST(StepPlace, without_exact_a_step_has_its_nodes_for_itself) {
-  World w(2);
+  Allocated w(2);
   ASSERT_EQ(w.run(whole(1)), Errc::success);
   EXPECT_EQ(w.last().shares.size(), 1u);
   EXPECT_EQ(w.last().cpu_count, 4u);
@@ -168,7 +168,7 @@ TEST(StepPlace, without_exact_a_step_has_its_nodes_for_itself) {
 }
 
 TEST(StepPlace, overlap_shares_and_takes_nothing) {
-  World w(1);
+  Allocated w(1);
   ASSERT_EQ(w.run(whole(4)), Errc::success);
   model::StepRequest beside = whole(4);
   beside.flags |= flag::overlap;
@@ -178,7 +178,7 @@ TEST(StepPlace, overlap_shares_and_takes_nothing) {
 }
 
 TEST(StepPlace, what_can_never_be_is_told_at_once) {
-  World w(2);
+  Allocated w(2);
   model::StepRequest many = exact(9);
   many.max_nodes = 2;
   EXPECT_EQ(w.run(many), Errc::too_many_requested_cpus);
@@ -203,7 +203,7 @@ TEST(StepPlace, what_can_never_be_is_told_at_once) {
 }
 
 TEST(StepPlace, memory_is_kept_from_others) {
-  World w(1);
+  Allocated w(1);
   model::StepRequest r = exact(1);
   r.pn_min_memory = 600;
   ASSERT_EQ(w.run(r), Errc::success);
@@ -217,7 +217,7 @@ TEST(StepPlace, memory_is_kept_from_others) {
 }
 
 TEST(StepPlace, relative_named_and_excluded_nodes) {
-  World w(3);
+  Allocated w(3);
   model::StepRequest r = exact(1);
   r.relative = 1;
   EXPECT_EQ(w.place(r)->shares[0].node, 1u);
@@ -233,14 +233,14 @@ TEST(StepPlace, relative_named_and_excluded_nodes) {
 }
 
 TEST(StepPlace, idle_nodes_come_first) {
-  World w(2);
+  Allocated w(2);
   ASSERT_EQ(w.run(exact(1)), Errc::success);
   ASSERT_EQ(w.run(exact(1)), Errc::success);
   EXPECT_EQ(w.last().shares[0].node, 1u);
 }
 
 TEST(StepPlace, overcommit_takes_no_cpus) {
-  World w(2);
+  Allocated w(2);
   model::StepRequest r = exact(20);
   r.flags = flag::overcommit | flag::whole;
   r.min_nodes = r.max_nodes = 2;
@@ -252,37 +252,37 @@ TEST(StepPlace, where_only_a_tasks_cpus_are_said_the_nodes_are_filled) {
   model::StepRequest r = exact(1);
   r.num_tasks = kNoVal32;
   r.cpu_count = 2;
-  World one(1, 1, 2);
+  Allocated one(1, 1, 2);
   ASSERT_EQ(one.run(r), Errc::success);
   EXPECT_EQ(one.last().num_tasks, 1u);
   EXPECT_EQ(one.last().cpus_per_task, 2u);
   EXPECT_EQ(one.last().cpu_count, 2u);
   EXPECT_EQ(one.run(r), Errc::nodes_busy);
   r.cpu_count = 3;
-  EXPECT_EQ(World(1, 1, 2).run(r), Errc::too_many_requested_cpus);
-  World two(2);
+  EXPECT_EQ(Allocated(1, 1, 2).run(r), Errc::too_many_requested_cpus);
+  Allocated two(2);
   r.min_nodes = r.max_nodes = 2;
   ASSERT_EQ(two.run(r), Errc::success);
   EXPECT_EQ(two.last().num_tasks, 2u) << "one of 3 CPUs on each node of 4";
   r.min_nodes = r.max_nodes = 1;
   r.cpu_count = 1;
   r.node_list = "n2";
-  EXPECT_EQ(World(2).place(r)->num_tasks, 4u);
+  EXPECT_EQ(Allocated(2).place(r)->num_tasks, 4u);
 }
 
 TEST(StepPlace, a_tasks_cores_are_of_one_socket) {
-  World w(1, 2, 4);
+  Allocated w(1, 2, 4);
   ASSERT_EQ(w.run(exact(2, 2)), Errc::success);
   EXPECT_EQ(w.last().shares[0].cores[0], 0x33u) << "one task's cores on each socket";
   model::StepRequest packed = exact(1, 3);
   packed.task_dist = dist::block | dist::socket_block;
-  World other(1, 2, 4);
+  Allocated other(1, 2, 4);
   ASSERT_EQ(other.run(packed), Errc::success);
   EXPECT_EQ(other.last().shares[0].cores[0], 0x7u);
 }
 
 TEST(StepPlace, threads_of_a_core_are_taken_together) {
-  World w(1, 1, 4, 2);
+  Allocated w(1, 1, 4, 2);
   ASSERT_EQ(w.run(exact(1, 2)), Errc::success);
   EXPECT_EQ(w.last().shares[0].cores[0], 0x1u);
   ASSERT_EQ(w.run(exact(3, 2)), Errc::success);
@@ -292,7 +292,7 @@ TEST(StepPlace, threads_of_a_core_are_taken_together) {
 /// Whatever comes and goes: a step that was placed fits by the rule that `apply` knows, cores are never shared unless
 /// asked for, and all tasks are there.
 RC_GTEST_PROP(StepPlaceProperty, NothingIsTakenTwice, ()) {
-  World w(*rc::gen::inRange<std::size_t>(1, 4), *rc::gen::elementOf(std::vector<std::uint16_t>{1, 2}),
+  Allocated w(*rc::gen::inRange<std::size_t>(1, 4), *rc::gen::elementOf(std::vector<std::uint16_t>{1, 2}),
           *rc::gen::elementOf(std::vector<std::uint16_t>{2, 4}), *rc::gen::elementOf(std::vector<std::uint16_t>{1, 2}));
   const int rounds = *rc::gen::inRange(1, 25);
   for (int round = 0; round < rounds; ++round) {
