@@ -107,7 +107,9 @@ class Pass {
   bool waits_for_reservation(const QueueEntry& entry);
   /// The first of the job's alternatives that `pool` has free; empty if it has no alternatives. None: it has to wait.
   std::optional<std::string_view> choose_licenses(const QueueEntry& entry, const LicensePool& pool) const;
-  bool has_licenses(const QueueEntry& entry) const { return choose_licenses(entry, licenses_).has_value(); }
+  bool has_licenses(const QueueEntry& entry) const {
+    return entry.shape->licenses.empty() || choose_licenses(entry, licenses_);
+  }
   /// Returns what was taken.
   model::Licenses take_licenses(const QueueEntry& entry, LicensePool& pool) const;
   bool plans_licenses(const QueueEntry& entry) const {

@@ -98,7 +98,7 @@ std::optional<Victim> Victims::as_victim(const QueueEntry& entry, const model::J
 }
 
 const std::vector<Victim>& Victims::of(const QueueEntry& entry, const model::Job& job) {
-  const auto [at, is_new] = known_.try_emplace({entry.partition, entry.reservation, job.qos});
+  const auto [at, is_new] = known_.try_emplace({entry.partition, entry.reservation, entry.qos});
   std::vector<Victim>& victims = at->second;
   if (!is_new || !may_have_some(entry, job)) return victims;
   view_.active.for_each([&](std::uint64_t, const auto& running) {
