@@ -458,6 +458,7 @@ std::string Pass::unavailable_nodes(const Shape& shape) const {
 Forecast Pass::forecast_of(const QueueEntry& entry, TimeS start, const Holding& holding) const {
   Forecast forecast{.start = start, .nodes = {}, .partition = partition_of(entry).name, .cpus = 0, .preempted = {}};
   for (const Share& share : holding.shares) forecast.cpus += share.cpus;
+  if (!limits_.report_starts) return forecast;
   if (holding.shares.size() == 1) {
     forecast.nodes = cluster_.node(holding.shares.front().node).name;
     return forecast;

@@ -93,6 +93,7 @@ Plan Planner::plan(const View& view, const Limits& limits, TimeS now) {
 Explanation Planner::examine(const View& view, const Limits& limits, JobId job, TimeS now) {
   kept_->update(view, now);
   Limits trial = limits;
+  trial.report_starts = true;
   trial.focus = job;
   return kept_->pass(view, trial, now).examine(job);
 }
@@ -100,6 +101,7 @@ Explanation Planner::examine(const View& view, const Limits& limits, JobId job, 
 TimeS Planner::likely_start(const View& view, const Limits& limits, JobId job, TimeS now) {
   kept_->update(view, now);
   Limits trial = limits;
+  trial.report_starts = true;
   trial.focus = job;
   trial.by_predictions = true;
   Pass pass = kept_->pass(view, trial, now);
@@ -149,6 +151,7 @@ Result<Forecast> Planner::forecast(const View& view, const Limits& limits, const
   with.settings.backfill = true;
   with.pending.set(job.id.v, std::make_shared<const model::Job>(job));
   Limits trial = limits;
+  trial.report_starts = true;
   trial.focus = job.id;
   if (trial.backfill_jobs_max == 0) trial.backfill_jobs_max = Limits().backfill_jobs_max;
   kept_->update(with, now);

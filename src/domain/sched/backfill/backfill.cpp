@@ -94,17 +94,17 @@ class FirstReady {
 
 }  // namespace
 
-bool Backfill::place_at(const Shape& shape, std::uint32_t user, const Bitmap& nodes, TimeS start,
-                        std::int64_t duration_s, Holding& holding) {
+bool Backfill::place_at(const Shape& shape, std::uint32_t user, TimeS start, std::int64_t duration_s,
+                        Holding& holding) {
   if (is_beside_own(shape.demand) && start == now_) {
-    Bitmap unplanned = nodes;
-    nodes.for_each([&](std::size_t i) {
+    Bitmap unplanned = fit_;
+    fit_.for_each([&](std::size_t i) {
       if (profile_.reserved(static_cast<NodeIndex>(i), start, start + duration_s)) unplanned.clear(i);
     });
     return placer_.fits(shape, user, usage_, unplanned, holding);
   }
   std::uint64_t cpus = 0;
-  nodes.for_each([&](std::size_t i) {  // this also shows them in the window
+  fit_.for_each([&](std::size_t i) {  // this also shows them in the window
     const auto node = static_cast<NodeIndex>(i);
     cpus += std::uint64_t{window_.free_cores(node)} * cluster_.node(node).cpus_per_core;
   });
@@ -112,7 +112,7 @@ bool Backfill::place_at(const Shape& shape, std::uint32_t user, const Bitmap& no
   const Topology& topology = *cluster_.partitions()[shape.partition].topology;
   if (topology.has_units() && (shape.demand.whole_units || usage_.has_closed_unit() || profile_.closes_unit()))
     for (NodeIndex i = 0; i < cluster_.size(); ++i) window_.show(i);  // who is beside them in their blocks matters too
-  return placer_.fits(shape, user, window_.usage(), nodes, holding);
+  return place_in_window(shape, user, start, holding);
 }
 
 bool Backfill::has_room(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s) {
@@ -125,32 +125,35 @@ bool Backfill::place_as_before(const Claim& claim, std::int64_t duration_s, Slot
   // Also those outside fit_: the placer looks at all nodes of a block, and has_room() brings them up to date.
   for (const NodeIndex node : profile_.touched_since(std::exchange(fit_in_, profile_.version())))
     if (!has_room(claim, node, slot.start, duration_s)) fit_.clear(node);
-  if (!placer_.fits(*claim.shape, claim.request->user_id, window_.usage(), fit_, slot.holding)) return false;
-  prefer_last_freed(claim, slot);
+  return place_in_window(*claim.shape, claim.request->user_id, slot.start, slot.holding);
+}
+
+bool Backfill::place_in_window(const Shape& shape, std::uint32_t user, TimeS start, Holding& holding) {
+  if (!placer_.fits(shape, user, window_.usage(), fit_, holding)) return false;
+  const auto was_idle = [&](const Share& share) { return profile_.last_change(share.node, start) != start; };
+  if (start != now_ && std::ranges::any_of(holding.shares, was_idle)) move_to_last_freed(shape, user, start, holding);
   return true;
 }
 
-void Backfill::prefer_last_freed(const Claim& claim, Slot& slot) {
-  const std::size_t needed = slot.holding.shares.size();
-  const Bitmap& required = claim.shape->required;
-  const auto idle_s = [&](NodeIndex node) {
-    return required.size() != 0 && required.test(node) ? -1 : slot.start - profile_.last_change(node, slot.start);
-  };
-  const auto was_idle = [&](const Share& share) { return idle_s(share.node) > 0; };
-  if (slot.start == now_ || !fit_.has_at_least(needed + 1) || std::ranges::none_of(slot.holding.shares, was_idle))
-    return;
-  std::vector<std::pair<std::int64_t, NodeIndex>> nodes;
-  fit_.for_each(
-      [&](std::size_t i) { nodes.emplace_back(idle_s(static_cast<NodeIndex>(i)), static_cast<NodeIndex>(i)); });
+void Backfill::move_to_last_freed(const Shape& shape, std::uint32_t user, TimeS start, Holding& holding) {
+  const std::size_t needed = holding.shares.size();
+  if (!fit_.has_at_least(needed + 1)) return;
+  std::vector<std::pair<std::int64_t, NodeIndex>> nodes;  // with the time for which they have been free
+  nodes.reserve(fit_.count());
+  fit_.for_each([&](std::size_t i) {
+    const auto node = static_cast<NodeIndex>(i);
+    const bool is_required = shape.required.size() != 0 && shape.required.test(i);
+    nodes.emplace_back(is_required ? -1 : start - profile_.last_change(node, start), node);
+  });
   for (const std::size_t count : {needed, 2 * needed}) {  // nodes differ, so the first ones may not be enough
-    if (count >= nodes.size()) return;
+    if (count >= nodes.size()) break;
     std::ranges::nth_element(nodes, nodes.begin() + static_cast<std::ptrdiff_t>(count));
     Bitmap last(cluster_.size());
     for (const auto& each : std::span(nodes).first(count)) last.set(each.second);
-    Holding holding;
-    if (placer_.fits(*claim.shape, claim.request->user_id, window_.usage(), last, holding) &&
-        holding.shares.size() == needed && holding.boot_features == slot.holding.boot_features) {
-      slot.holding = std::move(holding);
+    Holding found;
+    if (placer_.fits(shape, user, window_.usage(), last, found) && found.shares.size() == needed &&
+        !found.boot_features) {
+      holding = std::move(found);
       return;
     }
   }
@@ -233,7 +236,7 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
     fit_.clear_all();
     window_.move(from, from + duration_s);
     FirstReady first(d, parts, first_ready_);
-    const auto latest = [&] { return may_share ? kNever : std::max(from, first.enough_at() - 1); };
+    const auto latest = [&] { return may_share ? kNever : now_only ? from : std::max(from, first.enough_at() - 1); };
     for_each_until(allowed_, not_before, latest, [&](std::size_t i) {
       if (claim.own != kNoReservation && !access.nodes.test(i)) return;
       const auto node = static_cast<NodeIndex>(i);
@@ -253,13 +256,13 @@ std::optional<Backfill::Slot> Backfill::find(const Claim& claim, std::int64_t du
       if (ready < first.enough_at()) first.add(node, ready, cluster_.node(node).cpus);
     });
     if (const TimeS least = first.enough_at(); least > from) {
+      if (now_only) break;  // nodes that become free later were not looked at
       from = least;
       continue;
     }
     slot.start = from;
     placer_.bar(access.barred.get());
-    const bool placed = place_at(shape, user, fit_, from, duration_s, slot.holding);
-    if (placed) prefer_last_freed(claim, slot);
+    const bool placed = place_at(shape, user, from, duration_s, slot.holding);
     placer_.bar(nullptr);
     if (placed) {
       if (!is_restricted) searched_[key] = from;
@@ -285,7 +288,7 @@ bool Backfill::take(const Slot& slot, std::int64_t duration_s, bool keeps_guess)
   const TimeS end = slot.start + duration_s;
   if (slot.start == now_) {
     profile_.hold(slot.holding, end);
-  } else if (slot.holding.shares.size() == 1) {
+  } else if (slot.holding.shares.size() == 1 || slot.holding.whole_node) {
     profile_.reserve(slot.holding, slot.start, end);
   } else {
     Holding whole = slot.holding;

@@ -75,10 +75,11 @@ class Backfill {
   bool has_room(const Claim& claim, NodeIndex node, TimeS from, std::int64_t duration_s);
   /// At the time of the last search, which had the same key: only nodes that have changed since may be others.
   bool place_as_before(const Claim& claim, std::int64_t duration_s, Slot& slot);
-  /// Moves a later slot to those nodes of fit_ that become free last, which leaves idle nodes to other jobs.
-  void prefer_last_freed(const Claim& claim, Slot& slot);
-  bool place_at(const Shape& shape, std::uint32_t user, const Bitmap& nodes, TimeS start, std::int64_t duration_s,
-                Holding& holding);
+  /// Places the job on nodes of fit_, which the window shows. A later slot gets those that become free last, which
+  /// leaves idle nodes to other jobs.
+  bool place_in_window(const Shape& shape, std::uint32_t user, TimeS start, Holding& holding);
+  void move_to_last_freed(const Shape& shape, std::uint32_t user, TimeS start, Holding& holding);
+  bool place_at(const Shape& shape, std::uint32_t user, TimeS start, std::int64_t duration_s, Holding& holding);
 
   const Cluster& cluster_;
   const Bitmap& usable_;

@@ -25,6 +25,7 @@ void unite(std::vector<model::GresShare>& held, const std::vector<model::GresSha
 
 std::size_t step_at(const Timeline& line, TimeS time) {
   if (line.steps.size() == 1 || line.steps[1].from > time) return 0;  // mostly the present is asked for
+  if (line.steps.back().from <= time) return line.steps.size() - 1;
   const auto after = std::ranges::upper_bound(line.steps, time, {}, &Timeline::Step::from);
   return after == line.steps.begin() ? 0 : static_cast<std::size_t>(after - line.steps.begin()) - 1;
 }
