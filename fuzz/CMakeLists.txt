@@ -26,14 +26,14 @@ if(FLURM_FUZZ)
   # One program for all parsers of texts, of as few files as it takes: each is compiled a second time for it.
   set(parsers domain/sched/types/features common/http/request node/noded/jobs/container_config
               accounting/dbd/slurmdbd/slurm_archive accounting/store/archive accounting/store/columns
-              accounting/store/select_list domain/acct/tres domain/sched/types/extra_constraints)
+              accounting/store/select_list domain/sched/types/extra_constraints)
   list(TRANSFORM parsers REPLACE ".+" "${CMAKE_SOURCE_DIR}/src/\\0.cpp")
   add_executable(fuzz_texts fuzz_texts.cpp ${parsers})
-  target_link_libraries(fuzz_texts PRIVATE flurm_conf)
+  target_link_libraries(fuzz_texts PRIVATE flurm_conf flurm_workload)
   # Optimizing these takes longer than ./test runs them, and pays only in long runs.
   set(FLURM_FUZZ_LEVEL -O0 CACHE STRING "How the parsers of texts are optimized")
   target_compile_options(fuzz_texts PRIVATE -fsanitize=fuzzer ${FLURM_FUZZ_LEVEL})
-  foreach(library flurm_model flurm_conf)
+  foreach(library flurm_model flurm_conf flurm_acct flurm_workload)
     target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link ${FLURM_FUZZ_LEVEL})
   endforeach()
   target_link_options(fuzz_texts PRIVATE -fsanitize=fuzzer)

@@ -20,6 +20,9 @@
 #include "sched/types/extra_constraints.hpp"
 #include "sched/types/features.hpp"
 #include "store/archive.hpp"
+#include "workload/accounts.hpp"
+#include "workload/jobs.hpp"
+#include "workload/reservations.hpp"
 
 // An empty database that takes everything, as long as no text of an archive has become part of a statement.
 namespace flurm::store {
@@ -152,11 +155,31 @@ void archive(std::string_view bytes) {
   std::ignore = store::Archiver(session).put_back(bytes);
 }
 
+void jobs(std::string_view text) { std::ignore = workload::read_jobs(text, {}, kUtcZone); }
+
+void accounts(std::string_view text) {
+  workload::Accounts reader{conf::Config()};
+  workload::Notes notes;
+  if (reader.read(text)) std::ignore = std::move(reader).finish({{.request = {.user = "ada"}}}, notes);
+}
+
+void reservations(std::string_view text) {
+  workload::Notes notes;
+  std::ignore = workload::read_reservations(text, kUtcZone, notes);
+}
+
 using Parser = void (*)(std::string_view);
-constexpr std::pair<std::string_view, Parser> kParsers[] = {
-    {"dependency", dependency}, {"array", array},    {"constraint", constraint},
-    {"container", container},   {"http", http_head}, {"configuration", configuration},
-    {"archive", archive},       {"extra", extra}};
+constexpr std::pair<std::string_view, Parser> kParsers[] = {{"dependency", dependency},
+                                                            {"array", array},
+                                                            {"constraint", constraint},
+                                                            {"container", container},
+                                                            {"http", http_head},
+                                                            {"configuration", configuration},
+                                                            {"archive", archive},
+                                                            {"extra", extra},
+                                                            {"jobs", jobs},
+                                                            {"accounts", accounts},
+                                                            {"reservations", reservations}};
 
 Parser chosen_parser() {
   const char* wanted = std::getenv("FLURM_PARSER");

@@ -58,6 +58,7 @@ endif()
 # The comparison with Slurm runs; what it measures in these seconds means nothing.
 set(bench ${CMAKE_SOURCE_DIR}/bench)
 flurm_test(NAME bench_smoke KIND bench-smoke COMMAND ${bench}/vs-slurm --smoke)
+flurm_test(NAME bench_smoke_traces KIND bench-smoke COMMAND ${bench}/traces ${CMAKE_SOURCE_DIR}/fuzz/samples/jobs/swf 2 --forecasts 1)
 
 # Debian's slurmctld over our nodes. It starts jobs as their users, so only root can run it.
 execute_process(COMMAND id -u OUTPUT_VARIABLE uid OUTPUT_STRIP_TRAILING_WHITESPACE)

@@ -22,8 +22,6 @@
 namespace flurm::cli {
 namespace {
 
-constexpr std::size_t kBackupMax = std::size_t{8} << 30;
-
 /// What a backup holds, in lines for people. Errors: corrupt.
 Result<std::string> described(std::string_view bytes) {
   FLURM_TRY(const replog::Backup backup, replog::open_backup(bytes));

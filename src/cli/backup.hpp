@@ -6,6 +6,8 @@
 
 namespace flurm::cli {
 
+inline constexpr std::size_t kBackupMax = std::size_t{8} << 30;
+
 struct BackupOptions {
   std::string local_dir;  ///< a local cluster's folder; empty: as slurm_conf_path() says
   std::string file;

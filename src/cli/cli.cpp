@@ -8,6 +8,7 @@
 #include "cli/backup_rotation.hpp"
 #include "cli/cluster.hpp"
 #include "cli/config_check.hpp"
+#include "cli/config_plan.hpp"
 #include "cli/control.hpp"
 #include "cli/history.hpp"
 #include "cli/layout.hpp"
@@ -15,8 +16,9 @@
 #include "cli/migrate.hpp"
 #include "cli/observe.hpp"
 #include "cli/recover.hpp"
-#include "cli/support_bundle.hpp"
+#include "cli/simulate/command.hpp"
 #include "cli/site.hpp"
+#include "cli/support_bundle.hpp"
 #include "cli/upgrade.hpp"
 #include "version/version.hpp"
 
@@ -336,6 +338,49 @@ void history_commands(CLI::App& app, int& status) {
   replay->callback([&] { status = report(replay_log(options)); });
 }
 
+void simulate_command(CLI::App& app, int& status) {
+  static SimulateOptions options;
+  auto* command = app.add_subcommand("simulate", "replay jobs in virtual time, and compare two configurations");
+  const auto option = [&](const char* name, const char* type, auto& value, const char* description) {
+    return command->add_option(name, value, description)->type_name(type);
+  };
+  auto* jobs = option("--jobs", "FILE", options.jobs, "output of 'sacct -P', or an SWF trace; may be compressed");
+  auto* accounting = command->add_flag("--accounting", options.accounting,
+                                       "get jobs, accounts and reservations from flurmdbd or slurmdbd");
+  auto* queue = command->add_flag("--queue", options.queue, "simulate the running cluster's current jobs");
+  option("--config", "FILE", options.config, "slurm.conf of the baseline (default: that of this cluster)");
+  option("--accounts", "FILE", options.accounts, "output of 'sacctmgr dump' or 'sacctmgr -P show qos'");
+  option("--reservations", "FILE", options.reservations, "output of 'scontrol show reservation'");
+  option("--since", "TIME", options.since, "measure only the jobs submitted from this time on, such as 2026-01-31");
+  option("--until", "TIME", options.until, "skip the jobs submitted from this time on");
+  option("--compare", "FILE", options.compare, "proposed slurm.conf");
+  option("--set", "KEY=VALUE", options.settings, "proposed setting, such as BackfillOrder=shortest");
+  option("--compare-accounts", "FILE", options.compare_accounts, "proposed changes to accounts or QOS");
+  option("--report", "FILE", options.report, "write an HTML report with charts");
+  option("--schedule", "FILE", options.schedule, "write each job's start, end and nodes as CSV");
+  option("--forecasts", "N", options.forecasts, "check the forecasts of 'flurm explain' for every Nth pending job")
+      ->check(CLI::Range(1, 1'000'000));
+  command->add_flag("--json", options.json, "print JSON");
+  option("--dir", "DIR", options.local_dir, "directory of a local cluster");
+  accounting->excludes(jobs)->needs("--since");
+  queue->excludes("--jobs", "--accounting", "--config", "--accounts", "--reservations", "--since", "--until",
+                  "--compare-accounts", "--forecasts");
+  command->callback([&] { status = report(simulate(options)); });
+}
+
+void config_plan_command(CLI::App& config, int& status) {
+  static PlanOptions options;
+  auto* plan =
+      config.add_subcommand("plan", "show what 'scontrol reconfigure' would do; exit status 3 if it affects jobs");
+  plan->add_option("FILE", options.file, "new slurm.conf (default: the installed file)");
+  plan->add_option("--dir", options.local_dir, "directory of a local cluster")->type_name("DIR");
+  plan->add_flag("--json", options.json, "print JSON");
+  plan->callback([&] {
+    const Result<bool> affects_jobs = config_plan(options);
+    status = !affects_jobs ? report(fail(affects_jobs.error())) : *affects_jobs ? 3 : 0;
+  });
+}
+
 }  // namespace
 
 int run(int argc, char** argv) {
@@ -344,7 +389,7 @@ int run(int argc, char** argv) {
   app.require_subcommand(1);
   int status = 0;
 
-  auto* config = app.add_subcommand("config", "check configuration files");
+  auto* config = app.add_subcommand("config", "check configuration files, and preview their effect");
   config->require_subcommand(1);
   std::string file;
   auto* check = config->add_subcommand("check", "report errors, warnings and unsupported keys in a configuration file");
@@ -354,6 +399,8 @@ int run(int argc, char** argv) {
                     "(default: $SLURM_CONF, /etc/slurm/slurm.conf)");
   check->callback([&] { status = config_check(file.empty() ? slurm_conf_path("").value_or("") : file); });
 
+  config_plan_command(*config, status);
+  simulate_command(app, status);
   observing_commands(app, status);
   local_commands(app, status);
   cluster_commands(app, status);

@@ -18,6 +18,7 @@
 #include "leader/books_loader.hpp"
 #include "replicated_log/directory.hpp"
 #include "translate/configure.hpp"
+#include "translate/partition_qos.hpp"
 #include "transport/bytes.hpp"
 
 namespace flurm::ctld {

@@ -3,6 +3,7 @@
 
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "conf/other_conf.hpp"
 #include "ctld/node_probe.hpp"
 #include "io/worker.hpp"
 #include "replicated_log/backup.hpp"
@@ -40,6 +41,18 @@ io::Task<http::Response> back_up(Core& core) {
   co_return http::Response{200, "application/octet-stream", std::move(file)};
 }
 
+/// The file on disk may have been edited since it was read.
+io::Task<http::Response> loaded_slurm_conf(const Controller& c) {
+  const std::string directory = c.config_file.substr(0, c.config_file.rfind('/') + 1);
+  const auto loaded = [&](const std::string& path) -> Result<std::string> {
+    const auto found = c.files.find(path.starts_with(directory) ? path.substr(directory.size()) : path);
+    if (found == c.files.end()) return fail(Errc::io);
+    return found->second;
+  };
+  std::string text = conf::includes_in_place(loaded("slurm.conf").value_or(""), c.config_file, loaded);
+  co_return http::Response{200, "text/plain", std::move(text)};
+}
+
 io::Task<http::Response> run_cycle(Core& core) {
   constexpr std::uint64_t kLookMs = 10, kPatienceMs = 30'000;
   Controller& c = core.controller();
@@ -74,6 +87,8 @@ void add_orders(Control& control, Core& core) {
     co_return co_await setting;
   });
   control.on("/api/backup", [&core](std::uint32_t, Arguments) { return back_up(core); });
+  control.on("/api/slurm-conf",
+             [&core](std::uint32_t, const Arguments&) { return loaded_slurm_conf(core.controller()); });
   control.on("/api/scheduler/run-cycle", [&core](std::uint32_t, Arguments) { return run_cycle(core); });
   control.on("/api/nodes/test",
              [&core](std::uint32_t, const Arguments& a) { return probe_node(core.controller(), a.text("name")); });

@@ -6,7 +6,8 @@
 
 namespace flurm::ctld {
 
-/// POST /api/drain {"reason"}, /api/resume, /api/backup (answered with the file). `core` must outlive `control`.
+/// POST /api/drain {"reason"}, /api/resume, /api/backup and /api/slurm-conf (answered with the file).
+/// `core` must outlive `control`.
 void add_orders(Control& control, Core& core);
 
 /// POST /api/cluster/add {"name", "address"}, remove {"name"}, transfer-leadership {"name"}, force-election. `orders`

@@ -5,6 +5,7 @@
 #include "acct_wire/received.hpp"
 #include "codec/pack.hpp"
 #include "io/worker.hpp"
+#include "translate/partition_qos.hpp"
 #include "wire/msg/dbd_jobs.hpp"
 #include "wire/msg/dbd_messages.hpp"
 
@@ -155,17 +156,6 @@ io::Task<Result<void>> BooksLoader::load() {
     co_return Result<void>();
   }
   co_return fail(Errc::timed_out, "association data kept changing while it was being loaded");
-}
-
-Result<void> check_partition_qos(const conf::Config& config, const acct::Books& books) {
-  if (!(config.accounting_storage_enforce & model::enforce_flag::qos)) return {};
-  for (const conf::PartitionDef& partition : config.partitions) {
-    const acct::Qos* qos = books.find_qos(partition.qos);
-    if (!partition.qos.empty() && (!qos || qos->deleted))
-      return fail(Errc::invalid_qos, "partition {0} has QOS={1}, which does not exist; run 'sacctmgr add qos {1}'",
-                  partition.name, partition.qos);
-  }
-  return {};
 }
 
 io::Task<Result<Errc>> take_accounting_news(ControllerContext& c, const wire::AccountingUpdate& update) {

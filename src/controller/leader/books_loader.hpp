@@ -30,10 +30,6 @@ class BooksLoader {
   Pauses pauses_{context_.loop};
 };
 
-/// With AccountingStorageEnforce=qos every partition's QOS has to be in the books. Errors: invalid_qos.
-/// Source: slurm 22.05 src/slurmctld/read_config.c _build_single_partitionline_info().
-Result<void> check_partition_qos(const conf::Config& config, const acct::Books& books);
-
 /// Has the state take what the daemon says has changed. The update must outlive the task, and the next one waits until
 /// it has ended, or might overtake it. Errors: as Replica::propose().
 io::Task<Result<Errc>> take_accounting_news(ControllerContext& c, const wire::AccountingUpdate& update);

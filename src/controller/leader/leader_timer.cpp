@@ -2,7 +2,6 @@
 #include "leader/leader_timer.hpp"
 
 #include <algorithm>
-#include <ctime>
 
 #include "acct/claim.hpp"
 #include "io/clock.hpp"
@@ -17,34 +16,9 @@
 #include "state/triggers.hpp"
 #include "state/turns.hpp"
 #include "state/usage.hpp"
+#include "translate/calendar.hpp"
 
 namespace flurm::ctld {
-namespace {
-
-std::int64_t over_run_s(const conf::Config& config) {
-  return config.resv_over_run == kInfinite16 ? model::kReservedForEverS : std::int64_t{config.resv_over_run} * 60;
-}
-
-/// When PriorityUsageResetPeriod ended last, by the clock of the place; 0: it has no end.
-/// Source: slurm 22.05 priority_multifactor.c _next_reset().
-TimeS usage_reset_due(const ControllerContext& c) {
-  enum Period : std::uint8_t { none, at_start, daily, weekly, monthly, quarterly, yearly };
-  const auto period = static_cast<Period>(c.config->priority_reset_period);
-  if (period == none) return {};
-  if (period == at_start) return c.boot_time;
-  const std::time_t now = static_cast<std::time_t>(io::now().v);
-  std::tm local{};
-  if (!localtime_r(&now, &local)) return {};
-  local.tm_hour = local.tm_min = local.tm_sec = 0;
-  local.tm_isdst = -1;
-  if (period == weekly) local.tm_mday -= local.tm_wday;
-  if (period >= monthly) local.tm_mday = 1;
-  if (period == quarterly) local.tm_mon -= local.tm_mon % 3;
-  if (period == yearly) local.tm_mon = 0;
-  return TimeS{std::mktime(&local)};
-}
-
-}  // namespace
 
 bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_over_run_s) {
   if (state::reservations_due(state, now, resv_over_run_s) || state::triggers_due(state, now) ||
@@ -122,14 +96,14 @@ void LeaderTimer::look_for_unknown_qos(const state::ClusterState& state) {
 
 io::Task<> LeaderTimer::tick_if_due() {
   ticking_ = true;
-  const std::int64_t over_run = over_run_s(*context_.config);
+  const std::int64_t over_run = reservation_over_run_s(*context_.config);
   // With limits on accruing, or reservations that end when nobody uses them, the answer takes the whole queue.
   auto looking = io::on_worker(context_.loop, [state = context_.replica.snapshot(), now = io::now(), over_run] {
     return tick_due(*state, now, over_run);
   });
   const bool is_due = co_await looking;
   if (is_due && started_) {
-    state::Tick tick{over_run, usage_reset_due(context_)};
+    state::Tick tick{over_run, last_usage_reset(*context_.config, context_.boot_time, io::now(), kLocalZone)};
     absence_.beat(io::now());  // it may have stood still while it looked
     if (context_.replica.snapshot()->format >= state::kWaitsForNodes)
       tick.unheard_until = absence_.unheard_until(io::now());

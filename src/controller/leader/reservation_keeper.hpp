@@ -6,10 +6,6 @@
 
 namespace flurm::ctld {
 
-/// The next occurrence of a reservation that recurs, in local time, which may have days of 23 or 25 hours. False for
-/// one that does not. Source: slurm 22.05 reservation.c _advance_resv_time().
-bool move_to_next_occurrence(model::Reservation& reservation, TimeS now);
-
 /// Loop thread only.
 class ReservationKeeper {
  public:

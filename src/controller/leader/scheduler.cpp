@@ -13,7 +13,7 @@
 #include "io/crash_handler.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
-#include "leader/plan_parts.hpp"
+#include "translate/plan_parts.hpp"
 
 namespace flurm::ctld {
 namespace {

@@ -102,6 +102,10 @@ const std::string* LoadedConfig::file(const std::string& name) const {
 
 Result<LoadedConfig> load_config(const std::string& path) {
   FLURM_TRY(std::string text, read_text(path));
+  return load_config_text(std::move(text), path);
+}
+
+LoadedConfig load_config_text(std::string text, const std::string& path) {
   LoadedConfig loaded;
   const std::string folder = path.substr(0, path.rfind('/') + 1);
   const auto include = [&](const std::string& file) -> Result<std::string> {

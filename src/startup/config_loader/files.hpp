@@ -27,6 +27,8 @@ struct LoadedConfig {
 /// Reads slurm.conf and the files beside it. Errors: io when slurm.conf itself cannot be read. What is wrong inside it
 /// stands in `diagnostics`.
 Result<LoadedConfig> load_config(const std::string& path);
+/// The same, as if the file at `path` contained `text`.
+LoadedConfig load_config_text(std::string text, const std::string& path);
 
 /// Reads the flurm.conf at `path`, which need not be there, with the FLURM_ variables of the environment and the
 /// controllers' secret. Errors, which are in `out` too: einval.

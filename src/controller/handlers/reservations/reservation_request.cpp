@@ -10,11 +10,11 @@
 #include "handlers/nodes/node_changes.hpp"
 #include "handlers/reservations/reservation_lists.hpp"
 #include "handlers/reservations/reservation_tres.hpp"
-#include "leader/reservation_keeper.hpp"
 #include "leader/scheduler.hpp"
 #include "sched/timeline/reserve.hpp"
 #include "state/licenses.hpp"
 #include "state/reservations.hpp"
+#include "translate/calendar.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -446,7 +446,7 @@ Result<Reservation> changed_reservation(const state::ClusterState& state, Update
   skips = asked.flags != kNoVal64 && (asked.flags & flag::skip);
   if (!skips) return r;
   if (state::in_use(state, *old)) return fail(Errc::reservation_busy, "reservation {} is in use", r.name);
-  if (!move_to_next_occurrence(r, now)) return fail(Errc::reservation_no_skip);
+  if (!move_to_next_occurrence(r, now, kLocalZone)) return fail(Errc::reservation_no_skip);
   return r;
 }
 

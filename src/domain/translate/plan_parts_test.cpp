@@ -1,5 +1,5 @@
-// leader/plan_parts_test.cpp — how a plan is cut into entries of the log.
-#include "leader/plan_parts.hpp"
+// translate/plan_parts_test.cpp — how a plan is cut into entries of the log.
+#include "translate/plan_parts.hpp"
 
 #include <string>
 

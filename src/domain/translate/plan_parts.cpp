@@ -1,5 +1,5 @@
-// leader/plan_parts.cpp — see plan_parts.hpp.
-#include "leader/plan_parts.hpp"
+// translate/plan_parts.cpp — see plan_parts.hpp.
+#include "translate/plan_parts.hpp"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-// leader/plan_parts.hpp — a plan as entries of the log.
+// translate/plan_parts.hpp — a plan as entries of the log.
 //
 // The loop answers nobody while it applies an entry, and an entry has a largest size. So a plan that starts a whole
 // cluster goes in parts, one after the other, and other commands come between them.

@@ -1,0 +1,77 @@
+// cli/simulate/command.cpp — see command.hpp.
+#include "cli/simulate/command.hpp"
+
+#include <unistd.h>
+#include <chrono>
+#include <cstdio>
+#include <cstring>
+#include <fstream>
+
+#include "cli/simulate/report.hpp"
+#include "simulator/replay.hpp"
+
+namespace flurm::cli {
+namespace {
+
+/// Draws on standard error, if that is a terminal.
+class ProgressBar {
+ public:
+  ProgressBar(std::string_view label, std::size_t total) : label_(label), total_(total) {}
+  ~ProgressBar() {
+    if (is_terminal_) std::fputs("\r\033[K", stderr);
+  }
+
+  void show(std::size_t done) {
+    constexpr std::size_t kWidth = 30;
+    if (!is_terminal_ || Clock::now() < next_) return;
+    next_ = Clock::now() + std::chrono::milliseconds(100);
+    fmt::print(stderr, "\r{} [{:<{}}] {} of {} jobs", label_, std::string(kWidth * done / total_, '#'), kWidth, done,
+               total_);
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  std::string_view label_;
+  std::size_t total_;
+  bool is_terminal_ = isatty(STDERR_FILENO) != 0;
+  Clock::time_point next_;
+};
+
+void run_variant(const Variant& variant, std::size_t forecast_interval, SimulationReport& report) {
+  const Experiment& experiment = report.experiment;
+  ProgressBar bar(variant.name, experiment.workload.jobs.size());
+  simulator::ForecastSampler sampler(variant.scenario, forecast_interval);
+  simulator::Observer observer{.on_progress = [&](std::size_t done) { bar.show(done); }};
+  if (forecast_interval != 0) observer.on_waiting = std::bind_front(&simulator::ForecastSampler::observe, &sampler);
+  report.outcomes.push_back(
+      simulator::replay(variant.state, variant.scenario, experiment.workload.jobs, experiment.present, observer));
+  if (forecast_interval != 0) report.forecasts.push_back(sampler.accuracy(report.outcomes.back()));
+}
+
+Result<void> write_output(const std::string& path, std::string_view text, std::ios::openmode mode = std::ios::trunc) {
+  if (std::ofstream file(path, mode); !(file << text).flush())
+    return fail(Errc::io, "cannot write {}: {}", path, std::strerror(errno));
+  return {};
+}
+
+}  // namespace
+
+Result<void> simulate(const SimulateOptions& options) {
+  SimulationReport report;
+  FLURM_TRY(report.experiment, prepare_experiment(options));
+  for (const std::string& path : {options.report, options.schedule}) {
+    if (path.empty()) continue;
+    FLURM_TRY_VOID(write_output(path, "", std::ios::app));  // fail before a long simulation
+  }
+  for (const Variant& variant : report.experiment.variants) run_variant(variant, options.forecasts, report);
+  report.statistics = simulator::summarize(report.experiment.workload.jobs, report.outcomes);
+  constexpr std::size_t kRowsInTerminal = 12;
+  FLURM_TRY_VOID(print_output(options.json ? report_json(report) : as_text(report_sections(report, kRowsInTerminal))));
+  if (!options.report.empty()) {
+    FLURM_TRY_VOID(write_output(options.report, report_html(report)));
+  }
+  return options.schedule.empty() ? Result<void>() : write_output(options.schedule, schedule_csv(report));
+}
+
+}  // namespace flurm::cli

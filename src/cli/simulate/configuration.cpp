@@ -1,0 +1,93 @@
+// cli/simulate/configuration.cpp — see configuration.hpp.
+#include "cli/simulate/configuration.hpp"
+
+#include <unistd.h>
+#include <algorithm>
+#include <filesystem>
+
+#include "cli/backup.hpp"
+#include "cli/control.hpp"
+#include "conf/support.hpp"
+#include "conf/topology.hpp"
+#include "config_loader/files.hpp"
+#include "io/clock.hpp"
+#include "replicated_log/backup.hpp"
+
+namespace flurm::cli {
+namespace {
+
+using Diagnostics = std::vector<conf::Diagnostic>;
+
+std::optional<std::string> companion_text(const ScenarioFiles& files, const char* name, Diagnostics& out) {
+  for (const std::string& slurm_conf : {files.path, files.fallback}) {
+    const std::string path = std::filesystem::path(slurm_conf).replace_filename(name);
+    if (slurm_conf.empty() || access(path.c_str(), F_OK) != 0) continue;
+    if (const auto text = read_conf(path)) return conf::includes_in_place(*text, path, read_conf);
+    conf::Report{out, path, 0}.warning("", "cannot be read, so its settings are ignored");
+  }
+  return std::nullopt;
+}
+
+/// In a file, an unknown or unimplemented setting is a warning. Here it would make the comparison meaningless.
+Result<void> check_setting(const std::string& setting, bool is_flurms) {
+  Diagnostics problems;
+  const conf::Lines read = conf::read_lines(setting, "--set", read_conf, problems);
+  if (is_flurms)
+    std::ignore = conf::parse_flurm_conf(setting, "--set", read_conf, {}, problems);
+  else
+    conf::check_support("slurm.conf", read.lines, problems);
+  if (!problems.empty()) return fail(Errc::einval, "--set {}: {}", setting, problems.front().message);
+  return {};
+}
+
+Result<void> load_companions(const ScenarioFiles& files, const std::string& policy_lines, simulator::Scenario& scenario,
+                             Diagnostics& out) {
+  const auto yaml = companion_text(files, "topology.yaml", out), tree = companion_text(files, "topology.conf", out);
+  FLURM_TRY(scenario.topologies,
+            conf::read_topologies(*scenario.config, yaml ? &*yaml : nullptr, tree ? &*tree : nullptr, out));
+  FLURM_TRY(scenario.gres,
+            conf::parse_gres_conf(companion_text(files, "gres.conf", out).value_or(""), "gres.conf", read_conf, out));
+  const std::string text = companion_text(files, "flurm.conf", out).value_or("") + policy_lines;
+  FLURM_TRY(const conf::FlurmConf flurm_conf, conf::parse_flurm_conf(text, "flurm.conf", read_conf, {}, out));
+  scenario.policy = flurm_conf.backfill;
+  return {};
+}
+
+}  // namespace
+
+Result<simulator::Scenario> load_scenario(const ScenarioFiles& files, workload::Notes& warnings) {
+  std::string text = files.text, policy_lines;
+  for (const std::string& setting : files.settings) {
+    const bool is_flurms = conf::lower(setting).starts_with("backfill");
+    FLURM_TRY_VOID(check_setting(setting, is_flurms));
+    (is_flurms ? policy_lines : text) += "\n" + setting;
+  }
+  site::LoadedConfig loaded = site::load_config_text(std::move(text), files.path);
+  simulator::Scenario scenario{.config = loaded.config, .zone = kLocalZone};
+  if (loaded.config) {
+    FLURM_TRY_VOID(load_companions(files, policy_lines, scenario, loaded.diagnostics));
+  }
+  std::string errors;
+  for (const conf::Diagnostic& each : loaded.diagnostics) {
+    if (each.severity == conf::Severity::error)
+      errors += "\n" + conf::to_string(each);
+    else if (files.settings.empty() || !each.message.contains("set more than once"))
+      warnings.push_back(conf::to_string(each));
+  }
+  if (!loaded.config)
+    return fail(Errc::einval, "{}{} has errors:{}", files.path, files.settings.empty() ? "" : " with --set", errors);
+  return scenario;
+}
+
+Result<LiveCluster> fetch_live_cluster(const std::string& local_dir) {
+  FLURM_TRY(const Site site, find_site(local_dir));
+  FLURM_TRY(const std::string bytes, order(site, "/api/backup", {}, kBackupMax));
+  FLURM_TRY(const replog::Backup backup, replog::open_backup(bytes));
+  LiveCluster live;
+  FLURM_TRY(live.state, state::load(backup.state));
+  FLURM_TRY(live.slurm_conf, order(site, "/api/slurm-conf", {}, conf::kConfTextMax));
+  live.state.now = std::max(live.state.now, io::now());
+  return live;
+}
+
+}  // namespace flurm::cli

@@ -1,0 +1,100 @@
+// cli/simulate/input.cpp — see input.hpp.
+#include "cli/simulate/input.hpp"
+
+#include <fcntl.h>
+#include <iconv.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include "cli/processes.hpp"
+#include "exec/environment.hpp"
+#include "exec/fd.hpp"
+#include "exec/program.hpp"
+#include "exec/spawn.hpp"
+
+namespace flurm::cli {
+namespace {
+
+constexpr std::size_t kInputMaxGiB = 4;
+
+std::unexpected<Error> system_failure() { return fail(Errc::io, "{}", std::strerror(errno)); }
+
+Result<std::string> read_to_end(const exec::Fd& file) {
+  if (!file) return system_failure();
+  std::string text;
+  for (std::array<char, 65536> buffer{};;) {
+    const ssize_t count = read(file.get(), buffer.data(), buffer.size());
+    if (count == 0) return text;
+    if (count < 0) return system_failure();
+    if (text.size() + buffer.size() > kInputMaxGiB << 30)
+      return fail(Errc::io, "more than {} GiB; use a shorter period", kInputMaxGiB);
+    text.append(buffer.data(), static_cast<std::size_t>(count));
+  }
+}
+
+Result<std::string> program_output(exec::SpawnSpec spec) {
+  FLURM_TRY(spec.program, find_program(spec.argv.front(), "install it, or add it to PATH"));
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure();
+  exec::Fd from(ends[0]), to(ends[1]);
+  spec.stdout_fd = to.get();
+  spec.stderr_fd = STDERR_FILENO;
+  FLURM_TRY(const pid_t pid, exec::spawn(spec));
+  to.reset();
+  Result<std::string> output = read_to_end(from);
+  from.reset();
+  if (int status = 0; (waitpid(pid, &status, 0) != pid || status != 0) && output)
+    return fail(Errc::io, "{} failed", spec.argv.front());
+  return output;
+}
+
+Result<std::string> decompressed(std::string bytes) {
+  constexpr std::pair<std::string_view, const char*> kFormats[] = {
+      {"\x1f\x8b", "gzip"}, {"BZh", "bzip2"}, {"\3757zXZ", "xz"}, {"\x28\xb5\x2f\xfd", "zstd"}};
+  if (bytes.starts_with("PK\3\4"))
+    return fail(Errc::io, "this is a ZIP archive or a workbook; extract it, or save it as CSV");
+  for (const auto& [magic, program] : kFormats) {
+    if (!bytes.starts_with(magic)) continue;
+    const exec::Fd input(memfd_create("input", MFD_CLOEXEC));
+    if (!input || !exec::write_all(input.get(), bytes) || lseek(input.get(), 0, SEEK_SET) != 0) return system_failure();
+    return program_output({.argv = {program, "-dc"}, .env = exec::environment_and({}), .stdin_fd = input.get()});
+  }
+  return bytes;
+}
+
+Result<std::string> from_utf16(std::string bytes) {
+  if (!bytes.starts_with("\xff\xfe") && !bytes.starts_with("\xfe\xff")) return bytes;
+  iconv_t converter = iconv_open("UTF-8", "UTF-16");
+  if (reinterpret_cast<std::intptr_t>(converter) == -1) return system_failure();
+  std::string text(bytes.size() / 2 * 3, '\0');
+  char *in = bytes.data(), *out = text.data();
+  std::size_t in_left = bytes.size(), out_left = text.size();
+  iconv(converter, &in, &in_left, &out, &out_left);
+  iconv_close(converter);
+  if (in_left != 0) return fail(Errc::io, "malformed UTF-16");
+  text.resize(text.size() - out_left);
+  return text;
+}
+
+}  // namespace
+
+Result<std::string> read_input(const std::string& path) {
+  auto text = read_to_end(exec::Fd(path == "-" ? dup(STDIN_FILENO) : open(path.c_str(), O_RDONLY | O_CLOEXEC)));
+  if (text) text = decompressed(std::move(*text));
+  if (text) text = from_utf16(std::move(*text));
+  if (!text) return fail(Errc::io, "cannot read {}: {}", path, text.error().text);
+  return text;
+}
+
+Result<std::string> client_output(const std::string& slurm_conf, const std::vector<std::string>& argv) {
+  exec::Environment environment(exec::environment_and({}));
+  environment.set("SLURM_CONF", slurm_conf);
+  environment.set("SLURM_TIME_FORMAT", "%s");
+  return program_output({.argv = argv, .env = environment.entries()});
+}
+
+}  // namespace flurm::cli

@@ -1,0 +1,16 @@
+// cli/simulate/input.hpp — reads files, pipes and the output of programs.
+#pragma once
+#include <string>
+#include <vector>
+
+#include "base/result.hpp"
+
+namespace flurm::cli {
+
+/// "-" is standard input. Decompresses gzip, bzip2, xz and zstd, and converts UTF-16. Errors: io.
+Result<std::string> read_input(const std::string& path);
+
+/// Runs one of Slurm's clients for the cluster of `slurm_conf`. Errors: io.
+Result<std::string> client_output(const std::string& slurm_conf, const std::vector<std::string>& argv);
+
+}  // namespace flurm::cli

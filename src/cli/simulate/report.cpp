@@ -1,0 +1,187 @@
+// cli/simulate/report.cpp — see report.hpp.
+#include "cli/simulate/report.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <functional>
+
+#include "cli/history.hpp"
+
+namespace flurm::cli {
+namespace {
+
+using simulator::Group;
+using simulator::Waits;
+
+std::string duration_text(double seconds) {
+  if (std::abs(seconds) < 100) return fmt::format("{:.0f} s", seconds);
+  return std::abs(seconds) < 4 * 3600 ? fmt::format("{:.1f} min", seconds / 60)
+                                      : fmt::format("{:.1f} h", seconds / 3600);
+}
+
+std::string percent_text(double share) { return fmt::format("{:.1f}%", 100 * share); }
+std::string decimal_text(double value) { return fmt::format("{:.1f}", value); }
+std::string integer_text(double value) { return fmt::format("{:.0f}", value); }
+
+std::string change_text(double before, double after) {
+  if (before == 0 || std::abs(after / before - 1) < 0.005) return "";
+  return fmt::format("{:+.0f}%", 100 * (after / before - 1));
+}
+
+using Format = std::string (*)(double);
+
+/// One cell for both scenarios.
+template <class Range, class Projection = std::identity>
+std::string transition(const Range& values, Format format, Projection project = {}) {
+  const std::string before = format(static_cast<double>(std::invoke(project, values.front())));
+  const std::string after = format(static_cast<double>(std::invoke(project, values.back())));
+  return before == after ? before : before + " -> " + after;
+}
+
+/// One column per scenario, and one for the change.
+template <class Range, class Projection = std::identity>
+void add_figure(Section& section, const char* name, const Range& values, Format format, Projection project = {}) {
+  const auto number = [&](const auto& each) { return static_cast<double>(std::invoke(project, each)); };
+  auto& row = section.rows.emplace_back(1, name);
+  for (const auto& each : values) row.push_back(format(number(each)));
+  if (values.size() > 1) row.push_back(change_text(number(values.front()), number(values.back())));
+}
+
+void add_waits(Section& section, const std::vector<Waits>& waits) {
+  add_figure(section, "mean wait", waits, duration_text, &Waits::mean_s);
+  add_figure(section, "median wait", waits, duration_text, &Waits::median_s);
+  add_figure(section, "95th percentile", waits, duration_text, &Waits::p95_s);
+  add_figure(section, "longest wait", waits, duration_text, &Waits::max_s);
+  add_figure(section, "mean slowdown", waits, decimal_text, &Waits::slowdown);
+}
+
+Section inputs_section(const SimulationReport& report) {
+  const simulator::Statistics& statistics = report.statistics;
+  Section out{.title = "Input"};
+  out.remarks = {fmt::format("jobs: {} from {}", report.experiment.workload.jobs.size(), report.experiment.source),
+                 fmt::format("period: {} to {} {}", time_text(statistics.begin), time_text(statistics.end),
+                             kLocalZone.split(statistics.end).tm_zone)};
+  for (std::size_t i = 0; i < report.outcomes.size(); ++i) {
+    const Variant& variant = report.experiment.variants[i];
+    out.remarks.push_back(fmt::format("{}: {} ({} CPUs, {} GPUs)", variant.name, variant.description,
+                                      report.outcomes[i].cpus, report.outcomes[i].gpus));
+  }
+  return out;
+}
+
+Section summary_section(const simulator::Statistics& statistics) {
+  const Group& all = statistics.all;
+  const auto& totals = statistics.totals;
+  Section out{.title = "Summary", .rows = {{"", "baseline", "proposed", "change"}}};
+  if (totals.size() == 1) out.rows.front().resize(2);
+  if (all.jobs != 0) add_waits(out, all.waits);
+  add_figure(out, "CPU utilization", all.utilization, percent_text);
+  if (totals.front().gpu_utilization || totals.back().gpu_utilization)
+    add_figure(out, "GPU utilization", totals, percent_text,
+               [](const auto& each) { return each.gpu_utilization.value_or(0); });
+  if (totals.front().preempted + totals.back().preempted != 0)
+    add_figure(out, "jobs preempted", totals, integer_text, &simulator::ScenarioTotals::preempted);
+  add_figure(out, "jobs not run", all.not_run, integer_text);
+  if (totals.size() > 1)
+    out.remarks.push_back(fmt::format("Of the {} jobs that run in both scenarios, {} wait less and {} wait longer.",
+                                      all.jobs, all.earlier, all.later));
+  if (all.not_run.front() + all.not_run.back() != 0)
+    out.remarks.emplace_back(
+        "Warning: jobs that do not run leave their resources to others, which shortens the waits.");
+  return out;
+}
+
+Section incomplete_section(const SimulationReport& report) {
+  Section out{.title = "Jobs that do not complete",
+              .rows = {{"scenario", "outcome", "reason", "jobs", "first"}},
+              .text_columns = 3};
+  for (std::size_t i = 0; i < report.outcomes.size(); ++i) {
+    const auto add = [&](const char* outcome, const workload::Tallies& tallies) {
+      for (const auto& [reason, tally] : tallies)
+        out.rows.push_back(
+            {report.experiment.variants[i].name, outcome, reason, std::to_string(tally.count), tally.first});
+    };
+    add("rejected", report.statistics.totals[i].rejected);
+    add("never started", report.statistics.totals[i].never_started);
+    add("cut short", report.statistics.totals[i].cut_short);
+  }
+  return out;
+}
+
+Section groups_section(std::string title, std::string_view by, const std::vector<Group>& groups, std::size_t rows_max) {
+  Section out{.title = std::move(title),
+              .rows = {{std::string(by), "jobs", "mean wait", "longest wait", "slowdown", "utilization", "not run"}}};
+  for (const Group& group : std::span(groups).first(std::min(groups.size(), rows_max))) {
+    const auto waits = [&](Format format, double Waits::* figure) {
+      return group.jobs == 0 ? "-" : transition(group.waits, format, figure);
+    };
+    out.rows.push_back({group.name.empty() ? "(none)" : group.name, std::to_string(group.jobs),
+                        waits(duration_text, &Waits::mean_s), waits(duration_text, &Waits::max_s),
+                        waits(decimal_text, &Waits::slowdown), transition(group.utilization, percent_text),
+                        transition(group.not_run, integer_text)});
+  }
+  if (groups.size() > rows_max)
+    out.remarks.push_back(fmt::format("{} more; --json lists all.", groups.size() - rows_max));
+  return out;
+}
+
+/// Ranks by the jobs that no longer run, then by total waiting time. `sign` is 1 for losses and -1 for gains.
+std::vector<Group> most_affected(std::vector<Group> groups, double sign) {
+  const auto rank = [sign](const Group& group) {
+    return std::pair(sign * (static_cast<double>(group.not_run.back()) - static_cast<double>(group.not_run.front())),
+                     sign * group.total_change_s());
+  };
+  std::erase_if(groups, [&](const Group& group) { return rank(group) < std::pair(0.0, 60.0); });
+  std::ranges::stable_sort(groups, std::greater(), rank);
+  return groups;
+}
+
+Section fidelity_section(const simulator::Fidelity& fidelity) {
+  if (fidelity.jobs == 0) return {};
+  Section out{.title = "Baseline against the recorded waits", .rows = {{"", "recorded", "baseline", "difference"}}};
+  add_waits(out, {fidelity.recorded, fidelity.simulated});
+  out.remarks.push_back(fmt::format("A job's simulated wait is off by {} on average, and by {} at the median.",
+                                    duration_text(fidelity.mean_error_s), duration_text(fidelity.median_error_s)));
+  return out;
+}
+
+Section forecasts_section(const SimulationReport& report) {
+  Section out{
+      .title = "Forecasts at submission",
+      .rows = {{"scenario", "forecast", "jobs", "without", "median forecast/wait", "mean error", "started later"}},
+      .text_columns = 2};
+  for (std::size_t i = 0; i < report.forecasts.size(); ++i)
+    for (const simulator::ForecastAccuracy& each : report.forecasts[i])
+      out.rows.push_back(
+          {report.experiment.variants[i].name, &each == &report.forecasts[i].front() ? "by time limits" : "likely",
+           std::to_string(each.jobs), std::to_string(each.without_forecast), decimal_text(each.median_ratio),
+           duration_text(each.mean_error_s), percent_text(each.late_share)});
+  return out;
+}
+
+Section skipped_section(const workload::Tallies& skipped) {
+  Section out{.title = "Skipped rows", .rows = {{"rows", "reason", "first"}}, .text_columns = 3};
+  for (const auto& [reason, tally] : skipped) out.rows.push_back({std::to_string(tally.count), reason, tally.first});
+  return out;
+}
+
+}  // namespace
+
+std::vector<Section> report_sections(const SimulationReport& report, std::size_t rows_max) {
+  std::vector<Section> out = {inputs_section(report), summary_section(report.statistics), incomplete_section(report)};
+  for (const auto& [by, groups] : report.statistics.breakdowns) {
+    if (by == "user") {
+      out.push_back(groups_section("Users who gain most", by, most_affected(groups, -1), rows_max / 2));
+      out.push_back(groups_section("Users who lose most", by, most_affected(groups, 1), rows_max / 2));
+    } else if (groups.size() > 1) {
+      out.push_back(groups_section(fmt::format("By {}", by == "qos" ? "QOS" : by), by, groups, rows_max));
+    }
+  }
+  out.push_back(fidelity_section(report.statistics.fidelity));
+  out.push_back(forecasts_section(report));
+  out.push_back(skipped_section(report.experiment.workload.skipped));
+  out.push_back({.title = "Assumptions", .remarks = report.experiment.workload.notes});
+  return out;
+}
+
+}  // namespace flurm::cli

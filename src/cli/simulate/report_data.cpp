@@ -1,0 +1,107 @@
+// cli/simulate/report_data.cpp — the results as JSON and CSV; see report.hpp.
+#include <nlohmann/json.hpp>
+
+#include "cli/simulate/report.hpp"
+
+namespace flurm::cli {
+namespace {
+
+using nlohmann::json;
+
+json json_of(const simulator::Waits& waits) {
+  return {{"mean_wait_s", waits.mean_s}, {"median_wait_s", waits.median_s}, {"p95_wait_s", waits.p95_s},
+          {"p99_wait_s", waits.p99_s},   {"max_wait_s", waits.max_s},       {"slowdown", waits.slowdown}};
+}
+
+json json_of(const workload::Tallies& tallies) {
+  json out = json::array();
+  for (const auto& [reason, tally] : tallies)
+    out.push_back({{"reason", reason}, {"count", tally.count}, {"first", tally.first}});
+  return out;
+}
+
+json json_of(const simulator::ForecastAccuracy& accuracy) {
+  return {{"jobs", accuracy.jobs},
+          {"without_forecast", accuracy.without_forecast},
+          {"median_ratio", accuracy.median_ratio},
+          {"mean_error_s", accuracy.mean_error_s},
+          {"late_share", accuracy.late_share}};
+}
+
+json json_of(const simulator::Group& group, const std::vector<Variant>& variants) {
+  json out = {{"name", group.name}, {"jobs", group.jobs}, {"earlier", group.earlier}, {"later", group.later}};
+  for (std::size_t i = 0; i < variants.size(); ++i) {
+    json& figures = out[variants[i].name] = json_of(group.waits[i]);
+    figures["utilization"] = group.utilization[i];
+    figures["not_run"] = group.not_run[i];
+  }
+  return out;
+}
+
+json variant_json(const SimulationReport& report, std::size_t i) {
+  const simulator::ScenarioTotals& totals = report.statistics.totals[i];
+  json out = {{"description", report.experiment.variants[i].description},
+              {"cpus", report.outcomes[i].cpus},
+              {"gpus", report.outcomes[i].gpus},
+              {"preempted", totals.preempted},
+              {"rejected", json_of(totals.rejected)},
+              {"never_started", json_of(totals.never_started)},
+              {"cut_short", json_of(totals.cut_short)}};
+  if (totals.gpu_utilization) out["gpu_utilization"] = *totals.gpu_utilization;
+  if (!report.forecasts.empty())
+    out["forecasts"] = {{"by_time_limits", json_of(report.forecasts[i][0])},
+                        {"likely", json_of(report.forecasts[i][1])}};
+  return out;
+}
+
+/// A leading apostrophe keeps a spreadsheet from evaluating the field as a formula.
+std::string csv_field(const std::string& text) {
+  std::string out = text.find_first_of("=+-@") == 0 ? "'" : "";
+  for (const char c : text) out.append(c == '"' ? 2 : 1, c);
+  return out.find_first_of(",\"\r\n") == out.npos ? out : '"' + out + '"';
+}
+
+}  // namespace
+
+std::string report_json(const SimulationReport& report) {
+  const simulator::Statistics& statistics = report.statistics;
+  const Experiment& experiment = report.experiment;
+  json out = json_of(statistics.all, experiment.variants);
+  out.erase("name");
+  out.update({{"jobs_read", experiment.workload.jobs.size()},
+              {"begin", statistics.begin.v},
+              {"end", statistics.end.v},
+              {"skipped", json_of(experiment.workload.skipped)},
+              {"assumptions", experiment.workload.notes}});
+  for (std::size_t i = 0; i < experiment.variants.size(); ++i)
+    out[experiment.variants[i].name].update(variant_json(report, i));
+  for (const auto& [by, groups] : statistics.breakdowns)
+    for (const simulator::Group& group : groups)
+      out[fmt::format("by_{}", by)].push_back(json_of(group, experiment.variants));
+  if (const simulator::Fidelity& fidelity = statistics.fidelity; fidelity.jobs != 0)
+    out["accuracy"] = {{"jobs", fidelity.jobs},
+                       {"recorded", json_of(fidelity.recorded)},
+                       {"baseline", json_of(fidelity.simulated)},
+                       {"mean_error_s", fidelity.mean_error_s},
+                       {"median_error_s", fidelity.median_error_s}};
+  return out.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
+}
+
+std::string schedule_csv(const SimulationReport& report) {
+  constexpr std::array kFates = {"never_started", "rejected", "completed", "cut_short"};
+  std::string out = "scenario,job,user,partition,eligible,start,end,wait_s,nodes,preemptions,outcome,reason\n";
+  for (std::size_t variant = 0; variant < report.outcomes.size(); ++variant)
+    for (std::size_t i = 0; i < report.experiment.workload.jobs.size(); ++i) {
+      const workload::Job& job = report.experiment.workload.jobs[i];
+      const simulator::JobOutcome& result = report.outcomes[variant].jobs[i];
+      const std::string times =
+          result.has_run() ? fmt::format("{},{},{}", result.start.v, result.end.v, result.wait_s) : ",,";
+      out += fmt::format("{},{},{},{},{},{},{},{},{},{}\n", report.experiment.variants[variant].name, csv_field(job.id),
+                         csv_field(job.request.user), csv_field(result.partition), job.eligible.v, times,
+                         csv_field(result.nodes), result.preemptions, kFates[static_cast<std::size_t>(result.fate)],
+                         csv_field(result.reason));
+    }
+  return out;
+}
+
+}  // namespace flurm::cli

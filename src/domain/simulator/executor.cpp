@@ -1,0 +1,141 @@
+// simulator/executor.cpp — see executor.hpp.
+#include "simulator/executor.hpp"
+
+#include <algorithm>
+
+#include "acct/limit_reason.hpp"
+#include "model/tres.hpp"
+#include "simulator/scenario.hpp"
+
+namespace flurm::simulator {
+
+Executor::Executor(state::ClusterState& state, std::span<const workload::Job> jobs)
+    : state_(state), jobs_(jobs), last_progress_(state.now) {
+  outcome_.jobs.resize(jobs.size());
+  state.nodes.for_each([&](std::uint64_t, const auto& node) {
+    if (!node->usable() && node->jobs.empty()) return true;
+    const model::Amounts amounts = model::configured_amounts(*node, state.settings.gres_types);
+    outcome_.cpus += amounts.cpus;
+    outcome_.gpus += model::gres_count(amounts.gres, "gpu");
+    return true;
+  });
+}
+
+void Executor::track(std::size_t index, JobKey key) {
+  tracked_[key] = {.index = index, .pending_since = jobs_[index].eligible};
+  last_progress_ = std::max(last_progress_, jobs_[index].eligible);
+}
+
+void Executor::reject(std::size_t index, const Error& error) {
+  JobOutcome& outcome = outcome_.jobs[index];
+  outcome.fate = Fate::rejected;
+  outcome.reason = error.code == Errc::accounting_policy ? error.text : errc_text(error.code);
+  if (error.code == Errc::error_on_desc_to_record_copy) outcome.reason = "MaxJobCount";
+  ++finished_;
+}
+
+bool Executor::follow() {
+  for (bool has_changed = false;; has_changed = true) {
+    std::vector<std::shared_ptr<const model::Job>> changed;
+    PersistentMap<model::Job>::diff(seen_, state_.active, [&](std::uint64_t id, const auto&, const auto&) {
+      if (auto job = state_.jobs.get(id)) changed.push_back(std::move(job));
+    });
+    seen_ = state_.active;
+    if (changed.empty()) return has_changed;
+    for (const auto& job : changed) {
+      job_changed(*job);
+      for (const model::NodeId node : job->completing_nodes)
+        std::ignore = execute(state_, state::NodeCleaned{.job = job->id, .node = node});
+    }
+    acknowledge_effects();
+  }
+}
+
+void Executor::job_changed(const model::Job& job) {
+  const auto found = tracked_.find(key_of(job));
+  if (found == tracked_.end()) return;
+  Tracked& tracked = found->second;
+  JobOutcome& outcome = outcome_.jobs[tracked.index];
+  const bool has_nodes = job.state.running() || job.state.suspended();
+  if (has_nodes && tracked.pending_since) {
+    outcome.start = job.start_time;
+    outcome.wait_s += std::max<std::int64_t>(job.start_time - std::exchange(tracked.pending_since, {}), 0);
+    outcome.partition = job.partition;
+    outcome.nodes = job.allocation->nodes;
+  }
+  if (job.state.running() && !tracked.running_since) tracked.running_since = state_.now;
+  if (!job.state.running() && tracked.running_since) {
+    const model::Amounts held = job.allocation ? model::held_amounts(job) : model::Amounts();
+    outcome_.occupancy.push_back({tracked.index, std::exchange(tracked.running_since, {}), state_.now, held.cpus,
+                                  model::gres_count(held.gres, "gpu")});
+    if (job.state.suspended()) ++outcome.preemptions;
+  }
+  set_timer(job, tracked);
+  if (!has_nodes && !tracked.pending_since) record_end(job, tracked);
+  if (job.state.ended()) tracked_.erase(found);
+}
+
+/// Past its time limit, a job is tested every minute, which is the unit of OverTimeLimit.
+void Executor::set_timer(const model::Job& job, Tracked& tracked) {
+  timers_.erase({std::exchange(tracked.timer, {}), job.id});
+  if (!job.state.running()) return;
+  const TimeS now = state_.now;
+  const TimeS done = now + std::max<std::int64_t>(jobs_[tracked.index].run_s - job.run_time(now), 0);
+  tracked.timer = std::min(done, job.end_time > now ? job.end_time : now + 60);
+  timers_.emplace(tracked.timer, job.id);
+}
+
+void Executor::record_end(const model::Job& job, Tracked& tracked) {
+  JobOutcome& outcome = outcome_.jobs[tracked.index];
+  const bool is_complete = job.state.base == model::JobBase::complete;
+  if (job.preempt_time && !is_complete) ++outcome.preemptions;
+  if (!job.state.ended()) {
+    tracked.pending_since = state_.now;
+    return;
+  }
+  outcome.end = state_.now;
+  outcome.run_s = job.run_time(state_.now);
+  outcome.fate = is_complete ? Fate::completed : Fate::cut_short;
+  if (!is_complete) outcome.reason = model::job_state_name({job.state.base, 0});
+  last_progress_ = std::max(last_progress_, state_.now);
+  ++finished_;
+}
+
+void Executor::acknowledge_effects() {
+  state::EffectsDone done;
+  PersistentMap(state_.effects).for_each([&](std::uint64_t id, const state::EffectPtr& effect) {
+    const bool is_epilog = effect->is<state::effect::ControllerEpilog>();
+    if (is_epilog || effect->is<state::effect::ControllerProlog>())
+      std::ignore = execute(state_, state::ControllerScriptEnded{effect->job, effect->restart_count, id, is_epilog});
+    else
+      done.effects.push_back(id);
+    return true;
+  });
+  if (!done.effects.empty()) std::ignore = execute(state_, std::move(done));
+}
+
+bool Executor::complete_due_jobs() {
+  bool has_overdue = false;
+  while (next_event() <= state_.now) {
+    const model::Job& job = *state_.job(timers_.extract(timers_.begin()).value().second);
+    Tracked& tracked = tracked_.at(key_of(job));
+    if (job.run_time(state_.now) >= jobs_[tracked.index].run_s) {
+      std::ignore = execute(state_, state::EndBatch{.job = job.id});
+      follow();
+    } else {
+      has_overdue = true;
+      set_timer(job, tracked);
+    }
+  }
+  return has_overdue;
+}
+
+Outcome Executor::take_outcome() && {
+  for (const auto& [key, tracked] : tracked_) {
+    const model::Job* job = key.second == kNoVal32 ? state_.job(key.first) : state_.array_task(key.first, key.second);
+    outcome_.jobs[tracked.index].reason = job ? acct::reason_name(job->reason) : "deadline or failed dependency";
+  }
+  return std::move(outcome_);
+}
+
+}  // namespace flurm::simulator

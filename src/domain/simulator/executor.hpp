@@ -1,0 +1,53 @@
+// simulator/executor.hpp — stands in for the node daemons: runs started jobs for their recorded time.
+#pragma once
+#include <set>
+
+#include "simulator/outcome.hpp"
+#include "simulator/submitter.hpp"
+
+namespace flurm::simulator {
+
+inline constexpr TimeS kNever{INT64_MAX};
+
+class Executor {
+ public:
+  /// The arguments must outlive it.
+  Executor(state::ClusterState& state, std::span<const workload::Job> jobs);
+
+  /// The job with this index is now in the state, or was rejected.
+  void track(std::size_t index, JobKey key);
+  void reject(std::size_t index, const Error& error);
+
+  /// Call it after each command that can start, suspend or end jobs. Returns whether one did.
+  bool follow();
+  /// Completes the jobs whose run time is over. Returns whether others have reached their time limit or grace time.
+  bool complete_due_jobs();
+
+  TimeS next_event() const { return timers_.empty() ? kNever : timers_.begin()->first; }
+  std::size_t finished() const { return finished_; }
+  /// When a job was last submitted, ended, or will become eligible.
+  TimeS last_progress() const { return last_progress_; }
+  Outcome take_outcome() &&;
+
+ private:
+  struct Tracked {
+    std::size_t index = 0;
+    TimeS pending_since, running_since, timer;  // 0: does not apply
+  };
+
+  void job_changed(const model::Job& job);
+  void set_timer(const model::Job& job, Tracked& tracked);
+  void record_end(const model::Job& job, Tracked& tracked);
+  void acknowledge_effects();
+
+  state::ClusterState& state_;
+  std::span<const workload::Job> jobs_;
+  PersistentMap<model::Job> seen_;
+  std::map<JobKey, Tracked> tracked_;
+  std::set<std::pair<TimeS, JobId>> timers_;
+  Outcome outcome_;
+  std::size_t finished_ = 0;
+  TimeS last_progress_;
+};
+
+}  // namespace flurm::simulator

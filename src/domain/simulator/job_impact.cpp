@@ -1,0 +1,128 @@
+// simulator/job_impact.cpp — see job_impact.hpp.
+#include "simulator/job_impact.hpp"
+
+#include <algorithm>
+
+#include "acct/account_lists.hpp"
+#include "acct/claim.hpp"
+#include "acct/limit_reason.hpp"
+#include "acct/policy.hpp"
+#include "base/words.hpp"
+#include "simulator/live_queue.hpp"
+#include "state/accounting.hpp"
+#include "translate/scheduler_view.hpp"
+
+namespace flurm::simulator {
+namespace {
+
+/// Finds what would keep a job from starting on the idle cluster.
+class Feasibility {
+ public:
+  explicit Feasibility(const state::ClusterState& state)
+      : state_(state),
+        view_(ctld::scheduler_view(state)),
+        policy_(state::books_with_absolute_limits(state), {}, {}, false) {}
+
+  /// Empty if there is no obstacle in one of its partitions.
+  std::string obstacle(const model::Job& job) {
+    if (job.reason == model::JobReason::reservation_deleted) return "its reservation is deleted";
+    if (job.reason == model::JobReason::dependency_never_satisfied) return "a job that it depends on fails";
+    if (job.assoc == 0 && state_.settings.enforce & enforce_flag::assocs) return "it has no association";
+    std::string text;
+    const std::string names = job.partition + "," + job.other_partitions.str();
+    for (const std::string_view name : split_names(names)) {
+      const model::Partition* partition = state_.partition(name);
+      const std::string here = partition ? obstacle_in(*partition, job) : "does not exist";
+      if (here.empty()) return "";
+      text += fmt::format("{}partition {}: {}", text.empty() ? "" : "; ", name, here);
+    }
+    return text;
+  }
+
+ private:
+  std::string obstacle_in(const model::Partition& partition, const model::Job& job) {
+    if (!(partition.state_up & partition_state::sched)) return "is DOWN or INACTIVE";
+    const acct::Books& books = *state_.books;
+    model::JobRequest request = *job.request;
+    request.time_limit = job.time_limit;
+    if (auto denied = acct::why_not_admitted(books, partition,
+                                             acct::assoc_for_partition(books, partition, job.assoc, request), job.qos);
+        !denied.empty())
+      return denied;
+    Result<void> possible = planner_.within_limits(view_, request, partition, acct::qos_flags(books, job.qos));
+    if (possible) possible = planner_.can_ever_run(view_, request, partition);
+    return possible ? exceeded_limit(partition, job) : std::string(errc_text(possible.error().code));
+  }
+
+  std::string exceeded_limit(const model::Partition& partition, const model::Job& job) const {
+    const model::Settings& settings = state_.settings;
+    if (!(settings.enforce & enforce_flag::limits)) return "";
+    acct::Claimant claim = acct::claimant(job, acct::partition_qos(*state_.books, &partition));
+    claim.tres = acct::count_tres(*state_.books, model::asked_amounts(job, settings.gres_types), &partition,
+                                  settings.priority.flags);
+    const std::uint32_t reason = policy_.before(claim);
+    return acct::limit_reason_name(reason != 0 ? reason : policy_.after(claim));
+  }
+
+  const state::ClusterState& state_;
+  sched::View view_;
+  acct::Policy policy_;
+  sched::Planner planner_;
+};
+
+bool loses_resources(const model::NodeConfig& before, const model::NodeConfig& after, const model::NodeShare& share) {
+  return after.cpus < before.cpus || after.real_memory < before.real_memory ||
+         (!share.gres.empty() && after.gres != before.gres);
+}
+
+std::string effect_on_running(const model::Job& job, const state::ClusterState& before,
+                              const state::ClusterState& after) {
+  const model::Job& next = *after.job(job.id);
+  if (!acct::counts_as_running(next))
+    return next.state.ended() ? "is terminated: a node is removed" : "is requeued: a node is removed";
+  if (next.allocation->nodes != job.allocation->nodes) return "continues only on " + next.allocation->nodes;
+  if (next.state.suspended() != job.state.suspended()) return next.state.suspended() ? "is suspended" : "is resumed";
+  const model::Partition *old = before.partition(job.partition), *partition = after.partition(job.partition);
+  if (!old) return "";
+  if (!partition) return fmt::format("continues, but partition {} is removed", job.partition);
+  const auto over_time = [](const model::Partition& of, const model::Settings& settings) {
+    return of.over_time_limit == kNoVal16 ? settings.over_time_limit : of.over_time_limit;
+  };
+  if (job.end_time <= after.now && over_time(*partition, after.settings) < over_time(*old, before.settings))
+    return "is past its time limit, and OverTimeLimit is reduced";
+  for (const model::NodeShare& share : job.allocation->shares) {
+    const model::NodeConfig& node = after.node(share.node)->config;
+    if (std::ranges::binary_search(old->nodes, share.node) && !std::ranges::binary_search(partition->nodes, share.node))
+      return fmt::format("continues, but {} leaves partition {}", node.name, job.partition);
+    if (loses_resources(before.node(share.node)->config, node, share))
+      return fmt::format("continues, but the CPUs, memory or GRES of {} change", node.name);
+  }
+  return job.time_limit > partition->max_time && job.time_limit <= old->max_time
+             ? "keeps its time limit, which exceeds the new MaxTime"
+             : "";
+}
+
+}  // namespace
+
+JobImpact job_impact(const state::ClusterState& before, const state::ClusterState& after) {
+  JobImpact impact;
+  Feasibility old(before), next(after);
+  before.jobs.for_each([&](std::uint64_t, const auto& job) {
+    const auto add = [&](std::vector<AffectedJob>& list, const std::string& effect) {
+      if (!effect.empty()) list.push_back({shown_id(*job), job->request->user_name.str(), effect});
+    };
+    const model::Job* changed = after.job(job->id);
+    if (!changed || job->state.ended() || job->runs_elsewhere()) return true;
+    if (acct::counts_as_running(*job)) add(impact.running, effect_on_running(*job, before, after));
+    if (job->state.pending() && changed->state.ended())
+      add(impact.blocked, "is cancelled: a job that it depends on fails");
+    if (changed->state.base != model::JobBase::pending) return true;
+    const std::string was = old.obstacle(*job), is = next.obstacle(*changed);
+    if (was.empty()) add(impact.blocked, is);
+    if (is.empty()) add(impact.unblocked, was);
+    return true;
+  });
+  return impact;
+}
+
+}  // namespace flurm::simulator

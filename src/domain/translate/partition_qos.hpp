@@ -1,0 +1,13 @@
+// translate/partition_qos.hpp — checks the QOS of partitions against accounting.
+#pragma once
+#include "acct/books.hpp"
+#include "base/result.hpp"
+#include "conf/config.hpp"
+
+namespace flurm::ctld {
+
+/// With AccountingStorageEnforce=qos every partition's QOS has to be in the books. Errors: invalid_qos.
+/// Source: slurm 22.05 src/slurmctld/read_config.c _build_single_partitionline_info().
+Result<void> check_partition_qos(const conf::Config& config, const acct::Books& books);
+
+}  // namespace flurm::ctld

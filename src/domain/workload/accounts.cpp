@@ -1,0 +1,201 @@
+// workload/accounts.cpp — see accounts.hpp.
+#include "workload/accounts.hpp"
+
+#include <fmt/ranges.h>
+#include <algorithm>
+
+#include "acct/edit.hpp"
+#include "workload/limits.hpp"
+
+namespace flurm::workload {
+namespace {
+
+std::string take_value(Record& record, const std::string& key) {
+  auto entry = record.extract(key);
+  return entry ? std::move(entry.mapped()) : "";
+}
+
+/// Splits at colons, and removes quotes. A dump does not quote "gres/gpu:a100=2", nor escape the quote in "Bob's lab".
+Row split_dump_fields(std::string_view text) {
+  Row fields(1);
+  char quote = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    std::string& field = fields.back();
+    const std::string_view rest = text.substr(at + 1);
+    if (quote == 0 && (c == '\'' || c == '"')) {
+      quote = c;
+    } else if (c == quote && (rest.empty() || rest.starts_with(':'))) {
+      quote = 0;
+    } else if (c == ':' && quote == 0 && field.find("gres/", field.rfind('=') + 1) == field.npos &&
+               rest.find_first_of("0123456789") != 0) {
+      fields.emplace_back();
+    } else {
+      field += c;
+    }
+  }
+  return fields;
+}
+
+template <class Entity>
+Result<void> set_fields(acct::Books& books, Entity& entity, const Record& record) {
+  constexpr std::size_t kNamesMax = 10'000;
+  for (const auto& [key, value] : record) {
+    if (const auto done = set_field(books, entity, key, value); !done)
+      return fail(Errc::einval, "{}: {}", key, done.error().text);
+    if (books.qos.size() + books.tres.size() > kNamesMax)
+      return fail(Errc::einval, "more than {} QOS and TRES", kNamesMax);
+  }
+  return {};
+}
+
+}  // namespace
+
+Accounts::Accounts(const conf::Config& config) : cluster_(config.cluster_name), books_(acct::founding_books({})) {
+  acct::Cluster cluster;
+  cluster.name = cluster_;
+  acct::add_cluster(books_, cluster, {}, {});
+  for (const std::string_view name : conf::split_list(config.accounting_storage_tres)) tres_id(books_, name);
+  for (const conf::PartitionDef& partition : config.partitions)
+    if (!partition.qos.empty()) qos_id(books_, partition.qos);
+}
+
+Result<void> Accounts::read(std::string_view text) {
+  constexpr std::string_view kAssocColumns[] = {"account", "user"};
+  constexpr std::string_view kQosColumns[] = {"name",    "priority",  "flags",     "preempt",
+                                              "maxwall", "maxjobspu", "maxtrespu", "grptres"};
+  if (auto table = Table::open(text, kAssocColumns)) {
+    if (std::ranges::count(table->columns(), "parentname") == 0)
+      return fail(Errc::einval,
+                  "the ParentName column is missing. Use 'sacctmgr dump', or:\n  sacctmgr -P show assoc format={}",
+                  kAssocFormat);
+    return table->for_each_record([&](Record record) { return put_assoc(std::move(record)); });
+  }
+  if (auto table = Table::open(text, kQosColumns))
+    return table->for_each_record([&](Record record) { return put_qos(std::move(record)); });
+  return read_dump(text);
+}
+
+Result<void> Accounts::read_dump(std::string_view text) {
+  LineReader lines(text);
+  std::string parent = "root";
+  while (const auto raw = lines.next()) {
+    const std::string_view line = trimmed(*raw);
+    if (line.empty() || line.starts_with('#')) continue;
+    if (const auto done = put_dump_line(line, parent); !done)
+      return fail(Errc::einval, "line {}: {}", lines.number(), done.error().text);
+  }
+  return {};
+}
+
+Result<void> Accounts::put_dump_line(std::string_view line, std::string& parent) {
+  constexpr std::size_t kLineMax = 64 << 10;
+  if (line.size() > kLineMax) return fail(Errc::einval, "longer than {} bytes", kLineMax);
+  const std::size_t dash = line.find('-');
+  const std::string kind = dash == line.npos ? "" : folded(trimmed(line.substr(0, dash)));
+  const Row fields = split_dump_fields(trimmed(line.substr(dash + 1)));
+  Record record;
+  for (const std::string_view field : std::span(fields).subspan(1)) {
+    const std::size_t equals = field.find('=');
+    if (const auto value = trimmed(field.substr(equals + 1)); !value.empty())
+      record[folded(field.substr(0, equals))] = value;
+  }
+  const std::string name(trimmed(fields[0]));
+  if (kind == "parent") {
+    parent = name;
+    return {};
+  }
+  if (kind == "qos")
+    record["name"] = name;
+  else if (kind == "cluster")
+    record["account"] = "root";
+  else if (kind == "account")
+    record.insert({{"account", name}, {"parentname", parent}});
+  else if (kind == "user")
+    record.insert({{"account", parent}, {"user", name}});
+  else
+    return fail(Errc::einval, "expected a line of 'sacctmgr dump', or the header of 'sacctmgr -P show qos'");
+  return kind == "qos" ? put_qos(std::move(record)) : put_assoc(std::move(record));
+}
+
+Result<void> Accounts::put_assoc(Record record) {
+  if (const std::string cluster = take_value(record, "cluster"); !cluster.empty() && !same_word(cluster, cluster_))
+    return {};
+  acct::Assoc assoc;
+  assoc.cluster = cluster_;
+  assoc.account = conf::lower(take_value(record, "account"));
+  assoc.user = conf::lower(take_value(record, "user"));
+  assoc.partition = take_value(record, "partition");
+  const std::string parent = conf::lower(take_value(record, "parentname"));
+  FLURM_TRY_VOID(set_fields(books_, assoc, record));
+  const acct::Assoc* old = books_.find_assoc(cluster_, assoc.account, assoc.user, assoc.partition);
+  if (!old) {
+    FLURM_TRY_VOID(acct::add_assoc(books_, assoc, assoc.user.empty() ? parent : assoc.account, 0, {}));
+    return {};
+  }
+  acct::number_as(books_, assoc, old);
+  assoc.parent_id = old->parent_id;
+  if (assoc.parent_id == 0 && assoc.qos.empty()) assoc.qos = old->qos;
+  books_.set_assoc(std::move(assoc));
+  return {};
+}
+
+Result<void> Accounts::put_qos(Record record) {
+  acct::Qos qos;
+  qos.name = conf::lower(take_value(record, "name"));
+  if (qos.name.empty()) return fail(Errc::einval, "the QOS has no name");
+  qos.id = qos_id(books_, qos.name);
+  FLURM_TRY_VOID(set_fields(books_, qos, record));
+  if (acct::preemption_loop(books_, qos.id, qos.preempt))
+    return fail(Errc::einval, "QOS {} would preempt itself", qos.name);
+  defined_qos_.insert(qos.id);
+  books_.qos.set(qos.id, qos);
+  return {};
+}
+
+const acct::Assoc& Accounts::assoc_of(const Request& request) {
+  const std::string user = conf::lower(request.user);
+  acct::ensure_default(books_, cluster_, user, {});
+  const acct::Assoc* usual = books_.default_assoc(cluster_, user);
+  acct::Assoc assoc;
+  assoc.cluster = cluster_;
+  assoc.account = request.account.empty() ? (usual ? usual->account : "root") : request.account;
+  if (const acct::Assoc* known = books_.user_assoc(cluster_, assoc.account, user)) return *known;
+  std::ignore = acct::add_assoc(books_, assoc, "root", 0, {});
+  assoc.user = user;
+  assoc.is_default = usual == nullptr;
+  return **acct::add_assoc(books_, assoc, assoc.account, 0, {});
+}
+
+acct::Books Accounts::finish(const std::vector<Job>& jobs, Notes& notes) && {
+  const std::uint32_t first_added = books_.next_assoc_id;
+  std::map<std::uint32_t, std::set<std::uint32_t>> added;  // with the QOS that their jobs use
+  for (const Job& job : jobs) {
+    const std::uint32_t qos = qos_id(books_, job.request.qos.empty() ? "normal" : job.request.qos);
+    const acct::Assoc& assoc = assoc_of(job.request);
+    if (assoc.id >= first_added || assoc.user == "root") added[assoc.id].insert(qos);
+  }
+  acct::Books result = books_;
+  for (const auto& [id, own] : books_.assocs().rows()) {
+    acct::Assoc assoc = books_.effective(*own);
+    if (const auto used = added.find(id); used != added.end()) {
+      used->second.insert(assoc.qos.begin(), assoc.qos.end());
+      assoc.qos.assign(used->second.begin(), used->second.end());
+    }
+    result.set_assoc(std::move(assoc));
+  }
+  if (books_.next_assoc_id != first_added)
+    notes.push_back(
+        fmt::format("Associations that --accounts does not define ({}) have one share and no limits of their own.",
+                    books_.next_assoc_id - first_added));
+  std::vector<std::string_view> undefined;
+  for (const auto& [id, qos] : books_.qos.rows())
+    if (!defined_qos_.contains(id)) undefined.emplace_back(qos->name);
+  if (!undefined.empty())
+    notes.push_back(fmt::format(
+        "QOS that --accounts does not define have no priority or limits: {}. Add the output of 'sacctmgr -P show qos'.",
+        fmt::join(undefined, ", ")));
+  return result;
+}
+
+}  // namespace flurm::workload
