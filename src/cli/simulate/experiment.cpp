@@ -87,6 +87,7 @@ Result<void> load_history(const SimulateOptions& options, const std::string& slu
   out.source = jobs.name;
   FLURM_TRY(out.workload, jobs.named(workload::read_jobs(jobs.text, selection, kLocalZone)));
   workload::Notes& notes = out.workload.notes;
+  if (options.accounting) notes.emplace_back("If slurmdbd.conf sets PrivateData, only operators get all users' jobs.");
   std::vector<workload::Reservation> reservations;
   for (const Input& input : records.reservations) {
     FLURM_TRY(const auto more, input.named(workload::read_reservations(input.text, kLocalZone, notes)));

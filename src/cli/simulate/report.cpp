@@ -110,7 +110,8 @@ Section incomplete_section(const SimulationReport& report) {
 
 Section groups_section(std::string title, std::string_view by, const std::vector<Group>& groups, std::size_t rows_max) {
   Section out{.title = std::move(title),
-              .rows = {{std::string(by), "jobs", "mean wait", "longest wait", "slowdown", "utilization", "not run"}}};
+              .rows = {{std::string(by), "jobs", "mean wait", "longest wait", "slowdown",
+                        by == "partition" ? "CPU utilization" : "share of CPUs", "not run"}}};
   for (const Group& group : std::span(groups).first(std::min(groups.size(), rows_max))) {
     const auto waits = [&](Format format, double Waits::* figure) {
       return group.jobs == 0 ? "-" : transition(group.waits, format, figure);

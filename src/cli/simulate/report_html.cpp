@@ -60,12 +60,13 @@ std::vector<Chart> charts_of(const SimulationReport& report) {
   Chart waits{.title = "Jobs by wait",
               .labels = {"< 1 min", "1-10 min", "10-60 min", "1-6 h", "6-24 h", "> 24 h"},
               .has_bars = true};
-  Chart sizes{.title = "Mean wait by job size (minutes)", .has_bars = true};
+  Chart sizes{.title = "Mean wait (minutes) by job size", .has_bars = true};
   const auto& groups = std::ranges::find(statistics.breakdowns, "size", &simulator::Breakdown::by)->groups;
   constexpr std::size_t kFullLabelsMax = 5;
   for (const simulator::Group& group : groups) {
     const std::string range = group.name.substr(0, group.name.find(' '));
-    sizes.labels.push_back(groups.size() <= kFullLabelsMax ? group.name : "≤" + range.substr(range.find('-') + 1));
+    sizes.labels.push_back(
+        groups.size() <= kFullLabelsMax || sizes.labels.empty() ? group.name : "≤" + range.substr(range.find('-') + 1));
   }
   for (std::size_t i = 0; i < report.outcomes.size(); ++i) {
     for (Chart* chart : {&utilization, &pending, &waits, &sizes})

@@ -17,6 +17,9 @@ Executor::Executor(state::ClusterState& state, std::span<const workload::Job> jo
     const model::Amounts amounts = model::configured_amounts(*node, state.settings.gres_types);
     outcome_.cpus += amounts.cpus;
     outcome_.gpus += model::gres_count(amounts.gres, "gpu");
+    for (const auto& partition : state.partitions)
+      if (std::ranges::binary_search(partition->nodes, node->id))
+        outcome_.partition_cpus[partition->name] += amounts.cpus;
     return true;
   });
 }

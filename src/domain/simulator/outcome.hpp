@@ -1,5 +1,6 @@
 // simulator/outcome.hpp — what happened to each job in a simulation.
 #pragma once
+#include <map>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,7 @@ struct Outcome {
   std::vector<JobOutcome> jobs;  ///< in the order of the input
   std::vector<Occupancy> occupancy;
   std::uint64_t cpus = 0, gpus = 0;  ///< of the available nodes
+  std::map<std::string, std::uint64_t> partition_cpus;
 };
 
 }  // namespace flurm::simulator

@@ -77,6 +77,7 @@ class Summarizer {
                       breakdown("qos", [&](std::size_t i) { return jobs_[i].request.qos; }),
                       breakdown("size", [&](std::size_t i) { return size_class(jobs_[i].request); }),
                       breakdown("user", [&](std::size_t i) { return jobs_[i].request.user; })};
+    for (Group& each : out.breakdowns.front().groups) scale_to_partition(each);
     for (const Outcome& outcome : outcomes_) out.totals.push_back(totals(outcome));
     return out;
   }
@@ -141,6 +142,13 @@ class Summarizer {
       out.groups.push_back(group(std::string(workload::trimmed(name)), indexes));
     if (by != "size") std::ranges::stable_sort(out.groups, std::greater(), &Group::jobs);
     return out;
+  }
+
+  void scale_to_partition(Group& partition) const {
+    for (std::size_t s = 0; s < outcomes_.size(); ++s) {
+      const auto own = outcomes_[s].partition_cpus.find(partition.name);
+      if (own != outcomes_[s].partition_cpus.end()) partition.utilization[s] *= share(outcomes_[s].cpus, own->second);
+    }
   }
 
   ScenarioTotals totals(const Outcome& outcome) const {

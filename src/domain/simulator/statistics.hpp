@@ -28,7 +28,7 @@ struct Group {
   std::size_t jobs = 0;
   std::size_t earlier = 0, later = 0;  ///< wait at least a minute less, or more, in the last scenario than in the first
   std::vector<Waits> waits;            ///< by scenario, like the following
-  std::vector<double> utilization;     ///< share of the whole cluster's CPU time
+  std::vector<double> utilization;     ///< share of the cluster's CPU time; of a partition, of its own
   std::vector<std::size_t> not_run;    ///< rejected or never started
 
   double total_change_s() const { return (waits.back().mean_s - waits.front().mean_s) * static_cast<double>(jobs); }

@@ -78,7 +78,7 @@ Result<void> Accounts::read(std::string_view text) {
 
 Result<void> Accounts::read_dump(std::string_view text) {
   LineReader lines(text);
-  std::string parent = "root";
+  std::string parent;
   while (const auto raw = lines.next()) {
     const std::string_view line = trimmed(*raw);
     if (line.empty() || line.starts_with('#')) continue;
@@ -112,7 +112,7 @@ Result<void> Accounts::put_dump_line(std::string_view line, std::string& parent)
   else if (kind == "account")
     record.insert({{"account", name}, {"parentname", parent}});
   else if (kind == "user")
-    record.insert({{"account", parent}, {"user", name}});
+    record.insert({{"account", parent.empty() ? "root" : parent}, {"user", name}});
   else
     return fail(Errc::einval, "expected a line of 'sacctmgr dump', or the header of 'sacctmgr -P show qos'");
   return kind == "qos" ? put_qos(std::move(record)) : put_assoc(std::move(record));
@@ -130,14 +130,17 @@ Result<void> Accounts::put_assoc(Record record) {
   FLURM_TRY_VOID(set_fields(books_, assoc, record));
   const acct::Assoc* old = books_.find_assoc(cluster_, assoc.account, assoc.user, assoc.partition);
   if (!old) {
-    FLURM_TRY_VOID(acct::add_assoc(books_, assoc, assoc.user.empty() ? parent : assoc.account, 0, {}));
+    const std::string& above = assoc.user.empty() ? parent : assoc.account;
+    FLURM_TRY_VOID(acct::add_assoc(books_, assoc, above.empty() ? "root" : above, 0, {}));
     return {};
   }
   acct::number_as(books_, assoc, old);
   assoc.parent_id = old->parent_id;
   if (assoc.parent_id == 0 && assoc.qos.empty()) assoc.qos = old->qos;
-  books_.set_assoc(std::move(assoc));
-  return {};
+  books_.set_assoc(assoc);
+  const acct::Assoc* above = books_.assocs().find(assoc.parent_id);
+  if (!assoc.user.empty() || parent.empty() || !above || above->account == parent) return {};
+  return acct::move_account(books_, assoc.id, parent, {});
 }
 
 Result<void> Accounts::put_qos(Record record) {

@@ -75,6 +75,7 @@ TEST(Sacct, CountsSkippedRows) {
 }
 
 TEST(Sacct, ExplainsWhatItCannotRead) {
+  EXPECT_FALSE(parse_named_tres("cpus=4,node=1"));
   EXPECT_TRUE(error_of("JobID|User|Elapsed|NCPUS\n").starts_with("missing columns: Submit, Timelimit. Export"));
   EXPECT_TRUE(error_of("JobID    User    Submit\n-----    ----    ------\n").contains("sacct -a"));
   for (const std::string date : {"01/02/2026", "2026-02-30", "46055", "2026-02-02 8:00 PM"})
@@ -115,6 +116,16 @@ TEST(Accounts, InheritLimitsAndAddWhatIsMissing) {
   EXPECT_EQ(books.user_assoc("", "a-b", "ben")->limits.max_jobs, 3U);
   EXPECT_EQ(books.find_qos("high")->grace_time, 60U);
   EXPECT_EQ(notes.size(), 2U);
+}
+
+TEST(Accounts, ALaterFileCanMoveAnAccount) {
+  Accounts accounts{conf::Config()};
+  for (const char* text : {"Account - a\nAccount - b", "Parent - a\nAccount - b", "Account - b:Fairshare=5"})
+    ASSERT_TRUE(accounts.read(text));
+  Notes notes;
+  const acct::Books books = std::move(accounts).finish({}, notes);
+  EXPECT_EQ(books.account_assoc("", "b")->parent_id, books.account_assoc("", "a")->id);
+  EXPECT_EQ(books.account_assoc("", "b")->shares, 5U);
 }
 
 TEST(Reservations, JobsGetTheOccurrenceThatTheyRanIn) {

@@ -24,6 +24,12 @@ struct Cells {
   }
 };
 
+/// This also rules out wrong alignments of a row whose text contains the delimiter.
+Result<void> check_numeric(const Cells& cells, std::string_view column) {
+  if (!cells.has(column) || cells({column}).find_first_of("0123456789") == 0) return {};
+  return fail(Errc::einval, "column {} is not a number", column);
+}
+
 /// Returns `known` unless that is 0.
 Result<std::uint32_t> count_or(std::uint64_t known, std::string_view text) {
   if (known == 0 && !text.empty()) {
@@ -91,6 +97,7 @@ Result<Request> read_request(const Cells& cells) {
   request.partition = cells({"partition"});
   request.reservation = cells({"reservation"});
   request.constraints = cells({"constraints"});
+  FLURM_TRY_VOID(check_numeric(cells, "uid"));
   if (request.user.empty()) return fail(Errc::einval, "User is empty");
   FLURM_TRY(request.time_limit, time_limit_of(cells));
   FLURM_TRY_VOID(read_resources(cells, request));
@@ -132,6 +139,7 @@ Result<void> read_times(const Cells& cells, TimeZone zone, SacctRow& out) {
 
 Result<SacctRow> parse_sacct_row(const Row& columns, const Row& row, TimeZone zone) {
   const Cells cells{columns, row};
+  FLURM_TRY_VOID(check_numeric(cells, "jobidraw"));
   SacctRow out;
   out.job.id = cells({"jobid", "jobidraw"});
   out.cluster = conf::lower(cells({"cluster"}));

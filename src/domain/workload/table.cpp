@@ -10,10 +10,10 @@ namespace {
 
 constexpr std::size_t kTitleLinesMax = 20, kFieldsMax = 1000, kContinuationLinesMax = 100;
 
-bool is_free_text(std::string_view column) {
-  constexpr std::array kNames = {"jobname", "constraints", "submitline", "workdir",
-                                 "extra",   "nodelist",    "licenses",   "descr"};
-  return column.ends_with("comment") || std::ranges::find(kNames, column) != kNames.end();
+bool is_free_text(std::string_view column, std::string_view delimiter) {
+  constexpr std::array kNames = {"jobname", "constraints", "submitline", "workdir", "extra", "licenses", "descr"};
+  return column.ends_with("comment") || (column == "nodelist" && delimiter == ",") ||
+         std::ranges::find(kNames, column) != kNames.end();
 }
 
 /// What follows the first name, since sacct --delimiter takes any string.
@@ -72,13 +72,14 @@ Row Table::split(std::string_view line) const {
 }
 
 std::optional<Row> Table::next() {
+  const auto is_text = [&](std::string_view column) { return is_free_text(column, delimiter_); };
   while (const auto line = lines_.next()) {
     Row row = split(*line);
     if (row == header_ || std::ranges::all_of(row, &std::string::empty)) continue;
     if (delimiter_ == ",") join_tres_lists(row);
-    if (row.size() < columns_.size() && is_free_text(columns_[row.size() - 1])) join_continuation(row);
+    if (row.size() < columns_.size() && is_text(columns_[row.size() - 1])) join_continuation(row);
     while (row.size() > columns_.size() && row.back().empty() &&
-           std::ranges::none_of(columns_.begin(), columns_.end() - 1, is_free_text))
+           std::ranges::none_of(columns_.begin(), columns_.end() - 1, is_text))
       row.pop_back();
     return row;
   }
@@ -118,11 +119,26 @@ void Table::join_fields(Row& row, std::size_t first, std::size_t extra) const {
   row.erase(begin, end);
 }
 
+/// The surplus may lie in two columns, because SubmitLine repeats the job's name and constraints.
 std::vector<Row> Table::alignments(Row row) const {
+  constexpr std::size_t kTextColumnsMax = 12, kSplitsMax = 4;
   std::vector<Row> rows;
-  for (std::size_t column = 0; column < columns_.size() && row.size() > columns_.size(); ++column)
-    if (is_free_text(columns_[column])) join_fields(rows.emplace_back(row), column, row.size() - columns_.size());
-  if (row.size() == columns_.size()) rows.push_back(std::move(row));
+  if (row.size() <= columns_.size()) {
+    if (row.size() == columns_.size()) rows.push_back(std::move(row));
+    return rows;
+  }
+  const std::size_t surplus = row.size() - columns_.size();
+  std::vector<std::size_t> earlier;
+  for (std::size_t column = 0; column < columns_.size() && earlier.size() < kTextColumnsMax; ++column) {
+    if (!is_free_text(columns_[column], delimiter_)) continue;
+    join_fields(rows.emplace_back(row), column, surplus);
+    for (const std::size_t other : earlier)
+      for (std::size_t part = 1; part < surplus && part <= kSplitsMax; ++part) {
+        join_fields(rows.emplace_back(row), other, part);
+        join_fields(rows.back(), column, surplus - part);
+      }
+    earlier.push_back(column);
+  }
   return rows;
 }
 

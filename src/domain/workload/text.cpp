@@ -7,6 +7,7 @@
 #include <cmath>
 
 #include "conf/lines.hpp"
+#include "model/tres.hpp"
 
 namespace flurm::workload {
 namespace {
@@ -50,6 +51,11 @@ TimeS iso_time(std::string_view text, TimeZone zone) {
   return text.empty() ? kUtcZone.join(*parts) - sign * (hours * 60 + minutes) * 60 : TimeS{};
 }
 
+bool is_tres_name(std::string_view name) {
+  const auto is_it = [&](std::string_view plain) { return same_word(name, plain); };
+  return name.contains('/') || std::ranges::any_of(model::kPlainTres, is_it);
+}
+
 }  // namespace
 
 std::string_view trimmed(std::string_view text) {
@@ -77,7 +83,7 @@ std::optional<std::string_view> LineReader::next() {
 
 Result<std::uint64_t> parse_amount(std::string_view text, bool in_mib) {
   double value = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), value, std::chars_format::fixed);
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
   const std::size_t unit = text.end() - end == 1 ? std::string_view("kmgtp").find(lower_letter(*end)) : text.npos;
   if (unit != text.npos) value = std::floor(std::ldexp(value, 10 * (static_cast<int>(unit) + (in_mib ? -1 : 1))));
   if (error != std::errc{} || (end != text.end() && unit == text.npos) || value != std::floor(value) || value < 0 ||
@@ -90,7 +96,8 @@ Result<NamedTres> parse_named_tres(std::string_view text) {
   NamedTres amounts;
   for (const std::string_view entry : conf::split_list(text)) {
     const std::size_t equals = entry.find('=');
-    if (equals == entry.npos) return fail(Errc::einval, "'{}' is not of the form TRES=COUNT", entry.substr(0, 60));
+    if (equals == entry.npos || !is_tres_name(entry.substr(0, equals)))
+      return fail(Errc::einval, "'{}' is not of the form TRES=COUNT", entry.substr(0, 60));
     std::string name(entry.substr(0, equals));
     const std::size_t slash = name.find('/');
     name.replace(0, slash, conf::lower(name.substr(0, slash)));

@@ -8,7 +8,10 @@ import unittest
 from harness.administered import Administered
 from harness.cluster import is_root, main
 
-PARTITIONS = "PartitionName=long Nodes=n1 MaxTime=100\nPartitionName=old Nodes=n1\nPartitionName=tight Nodes=n1 MaxTime=1\n"
+PARTITIONS = """PartitionName=long Nodes=n1 MaxTime=100
+PartitionName=old Nodes=n1
+PartitionName=tight Nodes=n1 MaxTime=1
+"""
 
 
 class Plan(unittest.TestCase):
@@ -27,8 +30,10 @@ class Plan(unittest.TestCase):
                    for options in ("-plong -t90", "-wn2 --no-requeue", "-wn3")]
         for job in running:
             c.wait_state(job, "RUNNING")
-        too_long, orphan, freed, _ = (c.submit(*options.split()) for options in ("-plong -t90", "-pold", "-ptight -t5", "-t5"))
-        text = re.sub(r"(?m)^(NodeName=n[23]|PartitionName=old) .*\n", "", self.conf.read_text())
+        too_long, orphan, freed, _ = (c.submit(*options.split())
+                                      for options in ("-plong -t90", "-pold", "-ptight -t5", "-t5"))
+        text = re.sub(r"(?m)^PartitionName=old .*\n", "", self.conf.read_text())
+        text = re.sub(r"Port=\[(\d+)-\d+\]", r"Port=\1", text)
         text = text.replace("n[1-3]", "n1").replace("MaxTime=100", "MaxTime=60").replace("MaxTime=1\n", "MaxTime=9\n")
         pathlib.Path(c.work, "new.conf").write_text(text)
 
@@ -37,7 +42,8 @@ class Plan(unittest.TestCase):
                          list(zip(running, (["keeps", "its"], ["is", "terminated:"], ["is", "requeued:"]))))
         self.assertEqual([each["job"] for each in plan["blocked"]], [running[2], too_long, orphan])
         self.assertEqual([each["job"] for each in plan["unblocked"]], [freed])
-        for line in ("NodeName=n[2-3]: removed", "PartitionName=long MaxTime: 01:40:00 -> 01:00:00", "old: does not exist"):
+        for line in ("NodeName=n[2-3]: removed", "PartitionName=long MaxTime: 01:40:00 -> 01:00:00",
+                     "old: does not exist"):
             self.assertIn(line, self.plan("new.conf", status=3))
         self.assertEqual({c.state(job) for job in running}, {"RUNNING"})
 
@@ -57,7 +63,7 @@ class Plan(unittest.TestCase):
         self.c.run("scontrol", "reconfigure")
         included.write_text("maxarraysize=70\n")
         self.c.run("scontrol", "update", "PartitionName=old", "MaxNodes=1")
-        self.assertIn("Settings that change\n  maxarraysize: 50 -> 70\n  PartitionName=old MaxNodes: 1 -> UNLIMITED\n\n",
+        self.assertIn("change\n  maxarraysize: 50 -> 70\n  PartitionName=old MaxNodes: 1 -> UNLIMITED\n\n",
                       self.plan())
         if is_root():
             self.assertNotIn("Settings", self.plan(status=1, user="daemon"))

@@ -79,6 +79,12 @@ class Scheduling(Case):
         self.assertEqual(self.starts(jobs, "--set=SchedulerType=sched/builtin"), [0, 100, 2, 0, 100, 200])
         self.assertEqual((self.result["baseline"]["mean_wait_s"], self.result["later"]), (33, 1))
 
+    def test_utilization(self):
+        self.starts([job(tres="cpu=2,gres/gpu=2,node=1", Partition="half")], conf="PartitionName=half Nodes=n1")
+        cluster, partition = self.result["baseline"], self.result["by_partition"][0]["baseline"]
+        self.assertEqual((cluster["utilization"], cluster["gpu_utilization"]), (0.25, 0.5))
+        self.assertEqual(partition["utilization"], 0.5)
+
     def test_shortest_first(self):
         jobs = [job(run=3000, tres=NODE), job(1), job(2, 100, 30, NODE), job(2, 100, 5, NODE)]
         self.assertEqual(self.starts(jobs, "--set=BackfillOrder=shortest"), [0, 3000, 2, 102, 0, 3000, 102, 2])
@@ -127,7 +133,8 @@ class Scheduling(Case):
                 self.assertEqual((int(self.rows[0]["end"]) - BEGIN, self.rows[0]["preemptions"]), (end, "1"))
 
     def test_gang_scheduling(self):
-        self.starts([job(run=50, Partition="g")] * 2, conf="PreemptMode=GANG\nPartitionName=g Nodes=ALL OverSubscribe=FORCE:2")
+        self.starts([job(run=50, Partition="g")] * 2,
+                    conf="PreemptMode=GANG\nPartitionName=g Nodes=ALL OverSubscribe=FORCE:2")
         self.assertEqual(sorted(int(row["end"]) - BEGIN for row in self.rows), [80, 100])
 
     def test_fair_share_without_accounts(self):
@@ -148,7 +155,8 @@ class Scheduling(Case):
         self.assertEqual(starts, [0, 15 * 3600])
 
     def test_recurring_reservation(self):
-        self.file("r", "ReservationName=r StartTime=2026-02-01T08:30:00 EndTime=2026-02-01T09:00:00\n Nodes=n1 Flags=DAILY")
+        self.file("r", "ReservationName=r StartTime=2026-02-01T08:30:00 EndTime=2026-02-01T09:00:00\n"
+                       " Nodes=n1 Flags=DAILY")
         jobs = [job(), job(limit=5, tres=NODE, Reservation="r"), job(86400)]
         self.assertEqual(self.starts(jobs, "--reservations=r"), [3600, 1800, 90000])
 
@@ -193,7 +201,8 @@ class Files(Case):
 
     def test_mistakes(self):
         self.starts([job()])
-        for option, words in (("--set=PriorityWieghtAge=1", "PriorityWieghtAge"), ("--set=BackfillOrdr=x", "BackfillOrdr"),
+        for option, words in (("--set=PriorityWieghtAge=1", "PriorityWieghtAge"),
+                              ("--set=BackfillOrdr=x", "BackfillOrdr"),
                               ("--set=KillWait=soon", "soon"), ("--since=2030-01-01", "no jobs"),
                               ("--until=yesterday", "--until"), ("--report=missing/x", "cannot write"),
                               ("--accounts=jobs", "AccountingStorageType"), ("--compare=missing", "cannot read")):

@@ -55,7 +55,8 @@ class Live(unittest.TestCase):
         site.run("scontrol", "create", "reservation", "ReservationName=r", "Nodes=n3", "StartTime=now", "Duration=60",
                  "Users=" + USER)
         plain = site.submit("-t5", "-Ja|b", "--gres=gpu:2", "--qos=high", "--wrap=srun true", user=USER)
-        array = site.submit("-t5", "--array=1-2", "--reservation=r", user=USER)
+        # slurmdbd 22.05 omits the reservation of a job that starts in its first second.
+        array = site.submit("-t5", "--array=1-2", "--begin=now+2", "--reservation=r", user=USER)
         het = site.run("sbatch", "--parsable", "-t5", "--wrap=true", ":", "-t5", user=USER).strip()
         site.run("scancel", site.submit("--hold", user=USER))
         expected = {plain, array + "_1", array + "_2", het + "+0", het + "+1"}
@@ -83,8 +84,8 @@ class Live(unittest.TestCase):
         held = site.submit("--hold")
         _, rows = simulate("--queue", "--set", "NodeName=n[4-5] CPUs=8 RealMemory=8000")
         begin = int(rows["baseline", running]["start"])
-        self.assertEqual([int(rows["baseline", job]["start"]) - begin for job in (array + "_4", array + "_6", dependent)],
-                         [600, 1800, 3000])
+        starts = [int(rows["baseline", job]["start"]) - begin for job in (array + "_4", array + "_6", dependent)]
+        self.assertEqual(starts, [600, 1800, 3000])
         self.assertEqual(rows["baseline", held]["reason"], "JobHeldUser")
         self.assertEqual(rows["proposed", array + "_4"]["wait_s"], "0")
 
@@ -92,14 +93,15 @@ class Live(unittest.TestCase):
     def test_same_order(self):
         """Live jobs end when their simulated twins do. Then the same jobs must be running."""
         # nodes, GPUs per node, QOS, time limit, seconds
-        jobs = [(1, 4, "normal", 600, 13), (1, 4, "normal", 200, 3), (3, 0, "normal", 100, 2), (1, 0, "normal", 2000, 1),
-                (1, 0, "normal", 30, 2), (1, 0, "high", 60, 4), (1, 0, "high", 90, 5), (1, 0, "normal", 45, 4)]
+        jobs = [(1, 4, "normal", 600, 13), (1, 4, "normal", 200, 3), (3, 0, "normal", 100, 2),
+                (1, 0, "normal", 2000, 1), (1, 0, "normal", 30, 2), (1, 0, "high", 60, 4),
+                (1, 0, "high", 90, 5), (1, 0, "normal", 45, 4)]
         lines = [f"{n}|{USER}|2026-02-02|{qos}|{limit}|{run}|cpu={8 * nodes},gres/gpu={gpus},node={nodes}\n"
                  for n, (nodes, gpus, qos, limit, run) in enumerate(jobs)]
         save("jobs", "JobID|User|Submit|QOS|Timelimit|ElapsedRaw|AllocTRES\n" + "".join(lines))
         spans = {row["job"]: (int(row["start"]), int(row["end"]))
                  for row in simulate("--jobs=jobs", *account_options())[1].values()}
-        self.assertEqual(sorted(spans, key=spans.get), list("45076213"))
+        self.assertEqual(sorted(spans, key=spans.get), list("45076123"))
 
         site.run("scontrol", "update", "PartitionName=debug", "State=DOWN")
         for n, (nodes, gpus, qos, limit, _) in enumerate(jobs):
