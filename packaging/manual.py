@@ -81,7 +81,8 @@ def commands(program: Path, *command: str) -> Iterator[str]:
                 yield from commands(program, *command, item[1].split(", ")[-1])  # of several names, one
         return
     yield f".SS {roff(usage[0].replace('[OPTIONS] ', '').replace(' [OPTIONS]', ''))}\n{roff(about)}"
-    types = re.compile(r"(?: TEXT| REQUIRED| Excludes: \S+|:INT in \[.*?\]|:FILE)+ *")  # as CLI11 writes them
+    # As CLI11 writes them.
+    types = re.compile(r"(?: TEXT| REQUIRED| (?:Excludes|Needs):(?: --\S+)+|:INT in \[.*?\]|:FILE)+ *")
     own = (types.sub("  ", line).rstrip() for line in rest if line[:1] == " " and "-h,--help" not in line)
     yield from described([line for line in own if line not in usage[0].replace("[", "  ").replace("]", "")])
 
