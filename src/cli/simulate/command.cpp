@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 
 #include "cli/simulate/report.hpp"
@@ -55,15 +56,28 @@ Result<void> write_output(const std::string& path, std::string_view text, std::i
   return {};
 }
 
+/// Fails before a long simulation, and never overwrites an input.
+Result<void> check_outputs(const SimulateOptions& options, const std::string& slurm_conf) {
+  std::vector<std::string> in_use{options.jobs, options.reservations, options.compare, slurm_conf};
+  for (const auto* paths : {&options.accounts, &options.compare_accounts})
+    in_use.insert(in_use.end(), paths->begin(), paths->end());
+  for (const std::string& path : {options.report, options.schedule}) {
+    if (path.empty()) continue;
+    for (const std::string& other : in_use)
+      if (std::error_code missing; std::filesystem::equivalent(path, other, missing))
+        return fail(Errc::einval, "cannot write {}: another option uses that file", path);
+    FLURM_TRY_VOID(write_output(path, "", std::ios::app));
+    in_use.push_back(path);
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> simulate(const SimulateOptions& options) {
   SimulationReport report;
   FLURM_TRY(report.experiment, prepare_experiment(options));
-  for (const std::string& path : {options.report, options.schedule}) {
-    if (path.empty()) continue;
-    FLURM_TRY_VOID(write_output(path, "", std::ios::app));  // fail before a long simulation
-  }
+  FLURM_TRY_VOID(check_outputs(options, report.experiment.variants.front().description));
   for (const Variant& variant : report.experiment.variants) run_variant(variant, options.forecasts, report);
   report.statistics = simulator::summarize(report.experiment.workload.jobs, report.outcomes);
   constexpr std::size_t kRowsInTerminal = 12;

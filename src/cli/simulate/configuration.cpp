@@ -40,6 +40,18 @@ Result<void> check_setting(const std::string& setting, bool is_flurms) {
   return {};
 }
 
+/// A Slurm site could otherwise conclude that they make no difference in Slurm either.
+void note_unused_options(const std::string& text, const std::string& path, workload::Notes& notes) {
+  Diagnostics reported_later;
+  const conf::Lines read = conf::read_lines(text, path, read_conf, reported_later);
+  std::vector<std::string> names;
+  for (const conf::UsedSetting& used : conf::settings_in("slurm.conf", read.lines))
+    if (used.setting.within == "SchedulerParameters" && used.setting.state == conf::Setting::State::not_needed)
+      names.push_back(used.setting.name);
+  if (!names.empty())
+    notes.push_back(fmt::format("These options tune Slurm's scheduler, but not FLURM's: {}.", fmt::join(names, ", ")));
+}
+
 Result<void> load_companions(const ScenarioFiles& files, const std::string& policy_lines, simulator::Scenario& scenario,
                              Diagnostics& out) {
   const auto yaml = companion_text(files, "topology.yaml", out), tree = companion_text(files, "topology.conf", out);
@@ -62,6 +74,7 @@ Result<simulator::Scenario> load_scenario(const ScenarioFiles& files, workload::
     FLURM_TRY_VOID(check_setting(setting, is_flurms));
     (is_flurms ? policy_lines : text) += "\n" + setting;
   }
+  note_unused_options(text, files.path, warnings);
   site::LoadedConfig loaded = site::load_config_text(std::move(text), files.path);
   simulator::Scenario scenario{.config = loaded.config, .zone = kLocalZone};
   if (loaded.config) {

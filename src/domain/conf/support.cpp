@@ -82,6 +82,7 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
 }
 
 std::string suggestion_for(const Setting& unknown) {
+  if (unknown.file == "slurm.conf" && find_setting("flurm.conf", "", unknown.name)) return "; it belongs in flurm.conf";
   std::string best;
   std::size_t least = 3;
   for (const Setting& row : all_settings()) {

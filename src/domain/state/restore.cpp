@@ -42,6 +42,8 @@ void hold_restored(Job& job) {
   job.priority = 0;
   job.reason = model::JobReason::held_user;
   job.state_desc = std::string(kMayHaveRun);
+  job.sched_nodes.clear();
+  if (job.state.pending()) job.start_time = {};
 }
 
 std::size_t hold_pending_jobs(ClusterState& state) {
@@ -164,6 +166,9 @@ Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& o
   const std::uint32_t first = state.settings.first_job_id, last = state.settings.max_job_id;
   if (options.next_job_id != 0 && (options.next_job_id < first || options.next_job_id > last))
     return fail(Errc::einval, "--next-job-id must be between FirstJobId={} and MaxJobId={}", first, last);
+  if (options.next_job_id != 0 && options.next_job_id < state.next_job_id &&
+      state.next_job_id - options.next_job_id < id_range(state) / 2)  // much lower: IDs have wrapped around
+    return fail(Errc::einval, "--next-job-id would reuse job IDs: the backup continues at {}", state.next_job_id);
   if (options.next_job_id != 0)
     state.next_job_id = options.next_job_id;
   else if (!state.migration.beside_slurm() || state.migration.first_job_id != 0)

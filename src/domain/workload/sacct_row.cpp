@@ -108,7 +108,8 @@ Result<Request> read_request(const Cells& cells) {
 Result<std::uint32_t> run_time_of(const Cells& cells, TimeS start, TimeS end) {
   if (const std::string_view raw = cells({"elapsedraw"}); !raw.empty()) return count_or(0, raw);
   if (const std::string_view text = cells({"elapsed"}); text.contains(':')) return conf::parse_time_s(text);
-  if (!start || end < start) return fail(Errc::einval, "the run time is unknown or negative");
+  if (!start || end < start)
+    return fail(Errc::einval, "the run time is unknown or negative (Elapsed needs the form [D-]HH:MM:SS)");
   return count_or(static_cast<std::uint64_t>(end - start), "");
 }
 

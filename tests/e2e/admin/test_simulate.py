@@ -204,10 +204,15 @@ class Files(Case):
         for option, words in (("--set=PriorityWieghtAge=1", "PriorityWieghtAge"),
                               ("--set=BackfillOrdr=x", "BackfillOrdr"),
                               ("--set=KillWait=soon", "soon"), ("--since=2030-01-01", "no jobs"),
+                              ("--schedule=./jobs", "uses that file"), ("--report=slurm.conf", "uses that file"),
                               ("--until=yesterday", "--until"), ("--report=missing/x", "cannot write"),
                               ("--accounts=jobs", "AccountingStorageType"), ("--compare=missing", "cannot read")):
             self.assertIn(words, self.flurm("--jobs=jobs", option, status=1))
         self.assertIn("sacct -a", self.flurm("--jobs=slurm.conf", status=1))
+
+    def test_options_without_effect_are_named(self):
+        self.starts([job()], "--set=SchedulerParameters=bf_window=10")
+        self.assert_assumes("bf_window")
 
     def test_names_stay_text(self):
         self.starts([job(Account="<b>\x1b[2J", User="=1,2"), job()], "--report=out.html")

@@ -25,6 +25,8 @@ class Warnings(unittest.TestCase):
         for name, text, warning in (
                 ("slurm.conf", "KilWait=1",
                  "KilWait: is ignored (unknown to this release of FLURM); did you mean KillWait"),
+                ("slurm.conf", "BackfillOrder=shortest",
+                 "BackfillOrder: is ignored (unknown to this release of FLURM); it belongs in flurm.conf"),
                 ("slurm.conf", "NewRecord=a Size=1", "NewRecord: is ignored"),
                 ("slurm.conf", "PartitionName=p Colour=red", "Colour: is ignored"),
                 ("slurm.conf", "DefRuntimePlugin=runtime/oci", "DefRuntimePlugin: is not implemented"),
