@@ -301,12 +301,16 @@ TEST(Handover, AccountsGetTheUsageOfTheirUsers) {
   EXPECT_EQ(*after.state.assoc_usage.find(1), (acct::Usage{3, 4, {{1, 0.5}}}));
 }
 
-TEST(Handover, BesideSlurmOnlyJobsAreReported) {
+TEST(Handover, BesideSlurmOnlyOurJobsAndNodesAreReported) {
   Site site;
   site.state.migration.mode = state::Migration::Mode::active;
-  site.run(state::NodesSeen{.down = {0}});
+  auto slurms = std::make_shared<model::Node>(*site.state.node(0));
+  slurms->slurms = true;
+  site.state.nodes.set(0, std::move(slurms));
+  site.run(state::NodesSeen{.down = {0, 1}});
   site.submit();
-  ASSERT_EQ(site.state.reports.size(), 1U);
+  ASSERT_EQ(site.state.reports.size(), 2U);
+  EXPECT_EQ(site.state.reports.find(site.state.next_report - 2)->node->id, 1U);
   EXPECT_EQ(site.state.reports.find(site.state.next_report - 1)->kind, Report::Kind::job_start);
 }
 

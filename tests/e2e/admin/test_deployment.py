@@ -77,7 +77,8 @@ class Deployment(unittest.TestCase):
             self.assertEqual(c.ask("http://localhost/api/openapi.json")["servers"], [{"url": ".."}])
 
     def test_support_bundle(self):
-        with WithAccounting("DebugFlags=NetworkRaw", "JobCompLoc=http://user:hidden1@127.0.0.1/x", "Epilog={etc}/epilog",
+        with WithAccounting("DebugFlags=NetworkRaw", "JobCompLoc=http://user:hidden1@127.0.0.1/x",
+                            "Epilog={etc}/epilog",
                             files={"private.conf": "# hidden2\nStoragePass=\\\nhidden3\n", "jwt_hs256.key": "hidden4"},
                             scripts={"epilog": "echo hidden5; exit 1"}) as c:
             c.run("tee", "-a", c.dir + "/etc/flurm.conf", stdin="Cookie=hidden6\n")
@@ -90,7 +91,8 @@ class Deployment(unittest.TestCase):
                 self.assertEqual(os.stat(path).st_mode & 0o077, 0)
                 with tarfile.open(path) as bundle:
                     text = "".join(bundle.extractfile(each).read().decode() for each in bundle if each.isfile())
-                for part in expected, "StoragePass=(redacted)", "job.submitted", "noded.started", "SubmitJob", "rpc.raw":
+                for part in (expected, "StoragePass=(redacted)", "job.submitted", "noded.started", "SubmitJob",
+                             "rpc.raw"):
                     self.assertTrue(part in text, part)
                 self.assertEqual([line for line in text.splitlines() if "hidden" in line], [])
                 self.assertEqual(text.count("body="), text.count("body=(redacted)"))

@@ -59,7 +59,8 @@ class FailureLog(unittest.TestCase):
             job = self.running()
             self.c.run("scontrol", "requeuehold", job)
             wait_for(lambda: self.c.state(job) not in ("RUNNING", "COMPLETING"), 30, "the requeue")
-            expected.append(f'job.requeued job_id={job} restarts=1 failed_node="" cause="requested by uid {os.getuid()}"')
+            expected.append(
+                f'job.requeued job_id={job} restarts=1 failed_node="" cause="requested by uid {os.getuid()}"')
             self.assertEqual(self.events(len(expected)), expected)
             for name in ("flurmctld", "n1"):
                 kill(self.c.pid(name))

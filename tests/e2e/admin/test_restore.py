@@ -132,7 +132,8 @@ class Restore(unittest.TestCase):
         directory.mkdir()
 
         def aged(name, days):
-            path = directory / time.strftime(name.replace("*", "%Y%m%dT%H%M%SZ"), time.gmtime(time.time() - days * 86400))
+            path = directory / time.strftime(name.replace("*", "%Y%m%dT%H%M%SZ"),
+                                             time.gmtime(time.time() - days * 86400))
             path.touch()
             return path
 

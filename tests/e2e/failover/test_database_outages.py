@@ -55,7 +55,8 @@ class Database(unittest.TestCase):
             wait_health(c, "^healthy")
 
     def test_max_dbd_msg_action(self):
-        with WithAccounting("SlurmctldParameters=max_dbd_msg_action=exit", "MaxDBDMsgs=10000", "MaxJobCount=20000") as c:
+        with WithAccounting("SlurmctldParameters=max_dbd_msg_action=exit", "MaxDBDMsgs=10000",
+                            "MaxJobCount=20000") as c:
             c.wait_log("slurmctld", "accounting.connected")
             c.stop("slurmdbd")
             job = c.submit("--wait", "--wrap=srun -J kept true")

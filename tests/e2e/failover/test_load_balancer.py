@@ -29,7 +29,8 @@ class LoadBalancer(unittest.TestCase):
         proxy = self.enterContext(subprocess.Popen([HAPROXY, "-q", "-db", "-n", "100", "-f", config]))
         self.addCleanup(proxy.kill)
         conf = pathlib.Path(c.work, "slurm.conf")
-        conf.write_text("SlurmctldHost=slurm(127.0.0.10)\n" + re.sub(r"SlurmctldHost=.*\n", "", pathlib.Path(c.conf).read_text()))
+        conf.write_text(
+            "SlurmctldHost=slurm(127.0.0.10)\n" + re.sub(r"SlurmctldHost=.*\n", "", pathlib.Path(c.conf).read_text()))
         env = {"SLURM_CONF": str(conf)}
 
         blocker = c.submit("--exclusive", "--wrap", "sleep 600", env=env)

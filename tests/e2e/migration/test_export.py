@@ -57,9 +57,11 @@ add federation stars clusters=other
 """
 
 JOB_FIELDS = ("jobid,jobidraw,jobname,user,account,associd,qos,partition,state,exitcode,submit,eligible,start,end,"
-              "nodelist,reqtres,alloctres,comment,reservationid,timelimit,workdir,submitline,totalcpu,maxrss,tresusageinave")
+              "nodelist,reqtres,alloctres,comment,reservationid,timelimit,workdir,submitline,totalcpu,maxrss,"
+              "tresusageinave")
+ASSOC_LIMITS = "share,grpjobs,grptres,grptresmins,maxjobs,qos,defaultqos"
 QUERIES = f"""
-sacctmgr -nP list assoc format=cluster,id,account,user,partition,parentname,share,grpjobs,grptres,grptresmins,maxjobs,qos,defaultqos
+sacctmgr -nP list assoc format=cluster,id,account,user,partition,parentname,{ASSOC_LIMITS}
 sacctmgr -nP list account withcoord
 sacctmgr -nP list user
 sacctmgr -nP list qos
@@ -95,7 +97,8 @@ class Export(MigrationCase):
         site = self.site
         site.stop("slurmdbd")
         self.theirs = pathlib.Path(site.dir, "etc/slurmdbd.conf").read_text()
-        ours = self.theirs.partition("StorageType")[0] + "StorageType=accounting_storage/sqlite\nStorageLoc={dir}/flurm/db\n"
+        ours = self.theirs.partition("StorageType")[0]
+        ours += "StorageType=accounting_storage/sqlite\nStorageLoc={dir}/flurm/db\n"
         for name, text in (("slurmdbd.conf.old", self.theirs), ("slurmdbd.conf", ours), ("flurmdbd.conf", ours)):
             site.write(name, text, secret=True)
         site.run("flurmdbd", "import", "--from-slurmdbd", site.dir + "/etc/slurmdbd.conf.old")
@@ -110,8 +113,8 @@ class Export(MigrationCase):
     def export(self, *options, refused=False):
         etc = self.site.dir + "/etc/"
         run = self.site.refused if refused else self.site.run
-        return run("flurmdbd", "export", "--to-slurmdbd", etc + "slurmdbd.conf.old", "-f", etc + "flurmdbd.conf", *options,
-                   timeout=300)
+        return run("flurmdbd", "export", "--to-slurmdbd", etc + "slurmdbd.conf.old", "-f", etc + "flurmdbd.conf",
+                   *options, timeout=300)
 
     def work(self):
         """Finished jobs of many kinds, a node event and a reservation."""
@@ -120,7 +123,8 @@ class Export(MigrationCase):
         paused = site.submit("-pdebug", "--reservation=course", "-t5", "--wrap", site.gate("paused"), user="games")
         self.recorded(paused, "RUNNING")
         site.run("scontrol", "suspend", paused)
-        self.failed = site.submit("-n2", "-Jit's", "--comment=a comment", "--wrap", "srun sh -c 'exit 3'", user="daemon")
+        self.failed = site.submit("-n2", "-Jit's", "--comment=a comment", "--wrap", "srun sh -c 'exit 3'",
+                                  user="daemon")
         self.recorded(self.failed, "FAILED")
         self.recorded(site.submit("--array=1-3", "--wrap=true", user="mail"), "COMPLETED")
         site.run("scontrol", "resume", paused)
@@ -204,7 +208,8 @@ class Export(MigrationCase):
         site = self.begin(accounting=True)
         assoc = past.accounts(site)["physics", "games"]
         start = (int(time.time()) // past.HOUR - 6) * past.HOUR
-        job = f"job id=1 account=physics assoc={assoc} uid=5 gid=5 submit={start} start={start} cpus=2 tres=1=2 nodes=n1"
+        job = (f"job id=1 account=physics assoc={assoc} uid=5 gid=5 submit={start} start={start} "
+               "cpus=2 tres=1=2 nodes=n1")
         past.feed(site, f"tres time={start} tres=1=8 nodes=n1\n{job}\n")
         self.use_flurmdbd()
         past.feed(site, f"{job} end={start + 5000} state=3\n")

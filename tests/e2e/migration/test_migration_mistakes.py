@@ -1,5 +1,6 @@
 """A migration survives an administrator's mistakes, and a staged one keeps accounting and reservations right."""
 
+import http.client
 import pathlib
 import shutil
 import unittest
@@ -58,7 +59,11 @@ class Mistakes(MigrationCase):
         self.refused(f"is Slurm {site.release}, not {wrong}", "roll-back", "--release", wrong)
         self.wait(later, "R")
         self.refused("NO CONTROLLER", "roll-back", "--release", wrong, "--force", "--start", "false")
-        self.assertIn("unhealthy", site.try_run("flurm", "health").stdout)
+        self.assertRegex(site.try_run("flurm", "health").stdout, "^unhealthy: .*slurmctld has not started")
+        probe = http.client.HTTPConnection("127.0.0.1", site.http_port)
+        self.addCleanup(probe.close)
+        probe.request("GET", "/health")
+        self.assertEqual(probe.getresponse().status, 503)
         self.assertRegex(site.migrate("roll-back"), f"(?s)for Slurm {site.release}.*0 missing")
         self.finish(later)
 
@@ -170,7 +175,8 @@ class Staged(MigrationCase):
         site.migrate("primary")
         self.finish(slurms, site.submit("-pdebug", "-n4", "--wrap", "sleep 2", user="games"))
         site.migrate("standalone")
-        wait_for(lambda: site.run("sacct", "-nPX", "-ugames", "-ostate").split() == ["COMPLETED"] * 3, 60, "three records")
+        wait_for(lambda: site.run("sacct", "-nPX", "-ugames", "-ostate").split() == ["COMPLETED"] * 3, 60,
+                 "three records")
         with self.subTest("usage"):
             used = sum(map(int, site.run("sacct", "-nPX", "-ugames", "-ocputimeraw").split()))
             self.assertEqual(int(site.run("sshare", "-nPU", "-ugames", "-orawusage")), used)

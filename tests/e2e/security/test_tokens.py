@@ -178,7 +178,8 @@ class Tokens(unittest.TestCase):
 
         for token, reason in (
                 (made(sun=USER, exp=1), "token expired"), (made(sun=USER, exp=None), "is missing or invalid"),
-                (made(sun=USER, nbf=2**40 + 0.5), "is not valid for another"), (made("none", sun=USER), "HS256 or RS256"),
+                (made(sun=USER, nbf=2**40 + 0.5), "is not valid for another"),
+                (made("none", sun=USER), "HS256 or RS256"),
                 (forged("HS256"), "not signed with this cluster's key"), (forged("RS256"), "not signed with the key"),
                 (made(sun=USER, secret=self.c.jwks.read_bytes()), "not signed with this cluster's key"),
                 (made("RS256", kid="theirs", sun=USER), "matches no key"), (made(sun="root\0x"), "no valid user name"),

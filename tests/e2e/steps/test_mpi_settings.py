@@ -91,6 +91,9 @@ class Settings(unittest.TestCase):
     def test_mpi_conf(self):
         with Site(nodes=2, files={"mpi.conf": "PMIxEnv=A=1;B=2\nPMIxCliTmpDirBase={work}\nPMIxTimeout=1\n"}) as c:
             self.assertRegex(c.run("srun", "--mpi=pmix", "sh", "-c", "echo $A$B $PMIX_SERVER_TMPDIR"), f"^12 {c.work}/")
+            c.run("mkdir", "own")
+            self.assertRegex(c.run("srun", "--mpi=pmix", "printenv", "PMIX_SERVER_TMPDIR",
+                                   env={"SLURM_PMIX_TMPDIR": c.work + "/own"}), f"^{c.work}/own/")
             alone = "[ $SLURM_PROCID = 0 ] && exec ./ranks; sleep 1000"
             self.assertIn("PMIxTimeout=1", c.refused("srun", "--mpi=pmix", "-N2", "sh", "-c", alone))
 
