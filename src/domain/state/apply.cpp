@@ -78,7 +78,10 @@ Reply apply(ClusterState& state, const Entry& entry) {
   if (id.number <= session.answered) return {.code = Errc::timed_out, .text = "given up by its proposer", .job = {}, .results = {}};
   tidy(state, session, id);
   Reply reply = apply_command(state, entry.command);
-  session.replies.set(id.number, std::make_shared<const Reply>(reply));
+  // After a roll_back(), `session` can refer to another session. Earlier formats must still agree with their releases.
+  constexpr std::uint16_t kKeepsRepliesApart = 15;
+  Session& owner = state.format >= kKeepsRepliesApart ? state.sessions[id.session] : session;
+  owner.replies.set(id.number, std::make_shared<const Reply>(reply));
   return reply;
 }
 

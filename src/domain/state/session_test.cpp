@@ -31,6 +31,17 @@ TEST(Session, it_is_remembered_across_a_snapshot) {
   EXPECT_EQ(apply(*loaded, {.now = w.now, .command = w.job(), .id = {.session = 7, .number = 1}}), first);
 }
 
+TEST(Session, the_reply_of_a_command_that_rolls_back_stays_in_its_session) {
+  World w;
+  w.use_newest_format();
+  for (const std::uint64_t session : {7, 8, 9}) submit_as(w, {.session = session, .number = 1});
+  SubmitJob refused = w.job();
+  refused.partitions = "nowhere";
+  apply(w.state, {.now = w.now, .command = SubmitHetJob{{refused}}, .id = {.session = 8, .number = 2}});
+  EXPECT_EQ(submit_as(w, {.session = 8, .number = 2}).code, Errc::invalid_partition_name);
+  for (const std::uint64_t session : {7, 9}) EXPECT_NE(submit_as(w, {.session = session, .number = 2}).job.v, 0U);
+}
+
 TEST(Session, order_does_not_matter) {
   World w;
   const Reply third = submit_as(w, {.session = 7, .number = 3});
