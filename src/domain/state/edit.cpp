@@ -10,6 +10,7 @@
 #include "state/burst_buffers.hpp"
 #include "state/cron.hpp"
 #include "state/format.hpp"
+#include "state/het_components.hpp"
 #include "state/licenses.hpp"
 #include "state/mail.hpp"
 #include "state/power.hpp"
@@ -374,10 +375,10 @@ std::vector<JobId> components_of(const ClusterState& state, JobId id) {
   return out;
 }
 
-void launch(ClusterState& state, JobId id) {
+namespace {
+
+void launch_script(ClusterState& state, JobId id) {
   const Job* job = state.job(id);
-  if (state.settings.prolog_at_start)
-    add_effect(state, {.job = id, .restart_count = job->restart_count, .action = effect::LaunchPrologs{}});
   const auto components = components_of(state, id);
   const Job* first = state.job(components.front());
   const auto ready = [&](JobId each) {
@@ -395,6 +396,24 @@ void launch(ClusterState& state, JobId id) {
   });
   if (!found)
     add_effect(state, {.job = first->id, .restart_count = first->restart_count, .action = effect::LaunchBatch{}});
+}
+
+/// Its nodes, PrologSlurmctld or slurm_bb_pre_run may have become ready while it was suspended.
+void launch_resumed(ClusterState& state, JobId id) {
+  constexpr std::uint16_t kLaunchesResumedJobs = 15;
+  begin_if_powered(state, id);
+  if (state.format >= kLaunchesResumedJobs || state.job(id)->buffer) launch_when_ready(state, id);
+  if (state.format >= kLaunchesResumedJobs && state.job(id)->het &&
+      !state.job(components_of(state, id).front())->launched)
+    launch_script(state, id);
+}
+
+}  // namespace
+
+void launch(ClusterState& state, JobId id) {
+  if (state.settings.prolog_at_start)
+    add_effect(state, {.job = id, .restart_count = state.job(id)->restart_count, .action = effect::LaunchPrologs{}});
+  launch_script(state, id);
 }
 
 void begin_cleaning(ClusterState& state, JobId id, Effect::End end) {
@@ -494,9 +513,10 @@ void end_one(ClusterState& state, JobId id, JobBase base, model::JobReason reaso
 void end_running(ClusterState& state, JobId id, JobBase base, model::JobReason reason, Effect::End end,
                  std::uint32_t extra_flags) {
   const std::uint32_t status = state.job(id)->exit_code, who = state.job(id)->cancelled_by;
+  const bool ends_all = base == JobBase::node_fail || has_configuring_component(state, id);
   end_one(state, id, base, reason, end, extra_flags);
   const Job& job = *state.job(id);
-  if (!job.het || (job.het->offset != 0 && base != JobBase::node_fail)) return;
+  if (!job.het || (job.het->offset != 0 && !ends_all)) return;
   for (JobId each : components_of(state, id)) {
     const Job& other = *state.job(each);
     if (!other.state.running() && !other.state.suspended()) continue;
@@ -577,6 +597,7 @@ void requeue_one(ClusterState& state, JobId id, Effect::End end, bool hold, std:
 }  // namespace
 
 void requeue_running(ClusterState& state, JobId id, Effect::End end, bool hold, std::string desc) {
+  requeue_ended_components(state, id);
   for (JobId each : components_of(state, id))
     if (const Job& job = *state.job(each); job.state.running() || job.state.suspended())
       requeue_one(state, each, end, hold, desc);
@@ -599,8 +620,7 @@ void suspend_or_resume(ClusterState& state, JobId id, bool resume) {
   });
   add_effect(state, {.job = id, .restart_count = run, .action = effect::SuspendJob{.resume = resume}});
   tell_holder(state, *state.job(id), {.news = Effect::News::suspended, .op = static_cast<std::uint16_t>(resume)});
-  if (resume) begin_if_powered(state, id);
-  if (resume && state.job(id)->buffer) launch_when_ready(state, id);  // slurm_bb_pre_run may have returned meanwhile
+  if (resume) launch_resumed(state, id);
 }
 
 namespace {

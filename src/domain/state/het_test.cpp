@@ -1,6 +1,7 @@
 // state/het_test.cpp — heterogeneous jobs: submitted as one, started together, ended together.
 #include <gtest/gtest.h>
 
+#include "state/edit.hpp"
 #include "state/world.hpp"
 
 namespace flurm::state::test {
@@ -63,6 +64,51 @@ TEST(HetJob, starts_together_or_not_at_all) {
   w.start_both(0, 2);
   EXPECT_EQ(w.both(), "RUNNING RUNNING");
   EXPECT_EQ(w.launches(), 2) << "of the other job, and of the first component";
+}
+
+TEST(HetJob, an_invalid_dependency_at_submission_ends_all) {
+  Het w;
+  w.use_newest_format();
+  w.state.settings.kill_invalid_dependency = true;
+  w.cancel({{.job = w.leader}});
+  SubmitJob dependent = w.job();
+  dependent.dependencies = *model::parse_dependencies("afterok:1");
+  const JobId leader = w.run(SubmitHetJob{{dependent, w.job()}}).job;
+  for (const JobId each : w.at(leader).het->components) EXPECT_EQ(w.shown(each), "CANCELLED");
+}
+
+TEST(HetJob, is_not_requeued_in_part) {
+  Het w;
+  w.use_newest_format();
+  edit_job(w.state, w.second, [](model::Job& job) { job.requeue_allowed = false; });
+  w.cancel({{.job = w.leader}});
+  EXPECT_EQ(w.run(RequeueJobs{.targets = {{.job = w.leader}}}).code, Errc::disabled);
+  EXPECT_EQ(w.both(), "CANCELLED CANCELLED");
+}
+
+TEST(HetJob, a_node_failure_also_requeues_a_cancelled_component) {
+  Het w;
+  w.use_newest_format();
+  w.start_both();
+  w.cancel({{.job = w.second}});
+  w.clean(w.second, 1);
+  w.run(NodesSeen{.down = {0}});
+  EXPECT_EQ(w.both(), "PENDING PENDING");
+}
+
+TEST(HetJob, stays_whole_while_configuring_and_is_launched_after_a_suspension) {
+  Het w;
+  w.use_newest_format();
+  w.state.settings.controller_prolog = true;
+  const std::uint64_t prolog = w.state.next_effect_id;
+  w.start_both();
+  w.run(ControllerScriptEnded{.job = w.second, .effect = prolog + 1});
+  EXPECT_EQ(w.cancel({{.job = w.second}}).code, Errc::not_whole_het_job);
+  w.run(SuspendJobs{.targets = {{.job = w.leader}}});
+  w.run(ControllerScriptEnded{.job = w.leader, .effect = prolog});
+  w.run(SuspendJobs{.targets = {{.job = w.leader}}, .resume = true});
+  EXPECT_EQ(w.both(), "RUNNING RUNNING");
+  EXPECT_EQ(w.launches(), 1);
 }
 
 TEST(HetJob, the_end_of_the_script_ends_all) {

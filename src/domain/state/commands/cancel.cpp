@@ -5,7 +5,9 @@
 #include "state/edit.hpp"
 #include "state/federation.hpp"
 #include "state/format.hpp"
+#include "state/het_components.hpp"
 #include "state/mail.hpp"
+#include "state/requeue_ended.hpp"
 #include "state/steps.hpp"
 
 namespace flurm::state {
@@ -65,7 +67,8 @@ Errc cancel(ClusterState& state, JobId id, const CancelJobs& command) {
   const Job& job = *state.job(id);
   if (!job.het) return cancel_one(state, id, command);
   if (job.het->offset != 0)
-    return job.state.base == JobBase::pending ? Errc::not_whole_het_job : cancel_one(state, id, command);
+    return job.state.base == JobBase::pending || has_configuring_component(state, id) ? Errc::not_whole_het_job
+                                                                                      : cancel_one(state, id, command);
   Errc code = Errc::already_done;
   for (JobId each : components_of(state, id)) {
     if (state.job(each)->state.ended()) continue;  // with the first one, perhaps
@@ -108,22 +111,7 @@ Errc requeue_one(ClusterState& state, JobId id, const RequeueJobs& command) {
   } else if (job.state.running() || job.state.suspended()) {
     requeue_running(state, id, Effect::End::terminate, false);
   } else {
-    mail_requeue(state, job);
-    // What has this flag is not reported as having ended once more.
-    if (command.keeps_end && job.state.finished())
-      edit_job(state, id, [](Job& changed) { changed.state.flags |= job_flag::requeue; });
-    edit_job(state, id, [&](Job& changed) {
-      changed.cancelled_by = kNoVal32;
-      if (changed.state.completing()) {  // starts over when its nodes have cleaned up
-        changed.state = {JobBase::pending, job_flag::completing | job_flag::requeue};
-        return;
-      }
-      if (changed.priority != 0) {
-        changed.reason = JobReason::none;
-        changed.state_desc.clear();
-      }
-      start_over(state, changed);
-    });
+    requeue_ended(state, id, command.keeps_end);
   }
   return command.hold || command.special_exit ? hold_requeued(state, id, command) : Errc::success;
 }
@@ -134,10 +122,13 @@ Errc requeue(ClusterState& state, JobId id, const RequeueJobs& command) {
     return Errc::success;
   if (!job.het) return requeue_one(state, id, command);
   if (job.het->offset != 0) return Errc::not_het_job_leader;
+  if (!command.forced && has_component_without_requeue(state, id)) return Errc::disabled;
   Errc code = Errc::success;
   for (JobId each : components_of(state, id)) {
     const Job& component = *state.job(each);
-    const bool with_another = each != id && component.state.has(job_flag::requeue);
+    const bool has_started_over =
+        state.format >= kKeepsComponentsTogether && code == Errc::success && component.state.pending();
+    const bool with_another = each != id && (component.state.has(job_flag::requeue) || has_started_over);
     if (with_another && !command.hold && !command.special_exit) continue;
     const Errc one = with_another ? hold_requeued(state, each, command) : requeue_one(state, each, command);
     if (one != Errc::success) code = one;

@@ -9,6 +9,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/federation.hpp"
+#include "state/het_components.hpp"
 #include "state/reservations.hpp"
 
 namespace flurm::state {
@@ -150,6 +151,7 @@ Reply apply_to(ClusterState& state, const SubmitHetJob& command) {
     edit_job(state, id, [&](Job& job) { job.het = part; });
     ++part.offset;
   }
+  end_if_incomplete(state, part.leader());
   return {.job = part.leader()};
 }
 
