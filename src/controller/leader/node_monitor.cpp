@@ -21,6 +21,13 @@ bool watchable(const Node& node) {
          !node.has(model::node_flag::powered_down | model::node_flag::external);
 }
 
+/// With clock skew, a registration cannot tell whether a job began before a reboot. The leader only plans a second
+/// look if it handles that registration itself.
+bool may_have_lost_jobs(const Node& node, TimeS now, std::int64_t ping_interval_s) {
+  constexpr std::int64_t kClockSkewMaxS = 300;
+  return !node.jobs.empty() && now - node.boot_time < kClockSkewMaxS + 2 * ping_interval_s;
+}
+
 bool health_check_wanted(const Node& node, std::uint16_t states) {
   if (node.base == NodeBase::down || node.base == NodeBase::unknown) return false;
   if ((states & conf::kHealthAny) == conf::kHealthAny) return true;
@@ -130,6 +137,8 @@ void NodeMonitor::beat() {
         (rebooted || health_check_due(*context_.config, *node, state->next_node_id, before - started_, now - started_)))
       io::spawn(check_health(id));
     if (energy_due && !watch.silent && !node->has(model::node_flag::no_respond)) io::spawn(ask_energy(id));
+    // After SlurmdTimeout was lowered, a node can be overdue without having been asked.
+    if (watch.asked <= watch.last_heard) watch.last_heard = std::max(watch.last_heard, now - ping_interval_s());
     const std::int64_t timeout_s = context_.config->slurmd_timeout;
     if (timeout_s && node->base != NodeBase::down && now - watch.last_heard > timeout_s) {
       dead.down.push_back(id);
@@ -143,6 +152,7 @@ void NodeMonitor::beat() {
     if (now - std::max(watch.asked, watch.last_heard) >= every_s) {
       watch.asked = now;
       io::spawn(ping(id));
+      if (!watch.silent && may_have_lost_jobs(*node, now, every_s)) watch.look_again = now;
     }
     return true;
   });

@@ -3,15 +3,27 @@
 import os
 import pathlib
 import re
+import time
 import unittest
 from unittest import mock
 
 from harness.cluster import wait_for
 from harness.configured import Configured
+from harness.outages import frozen
 from harness.slurm_site import main
 
 NOTE = "echo $SLURMD_NODENAME >>ran"
 GATE = "flock -s {work}/script.gate true"
+
+
+class SlurmdTimeout(unittest.TestCase):
+    def test_lowering_it_keeps_responsive_nodes_up(self):
+        with Configured() as c:
+            c.run("srun", "sleep", "16")  # longer than the new timeout, without a ping
+            with frozen(c.pid("n1")):
+                c.reconfigure("SlurmdTimeout=15")
+                time.sleep(2)  # the node is slow to register again
+            self.assertNotIn("node.down", c.log("slurmctld"))
 
 
 class HealthChecks(unittest.TestCase):
