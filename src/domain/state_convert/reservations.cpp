@@ -52,6 +52,10 @@ Result<void> read_reserved_gres(const Reading& in, const slurm::Reservation& rec
   if (record.gres_list_alloc.empty()) return {};
   std::vector<model::NodeShare> all(in.places.size());
   for (const wire::GresJobState& each : record.gres_list_alloc) FLURM_TRY_VOID(read_gres(in, each, all));
+  for (const model::NodeShare& share : all)
+    if (std::ranges::count(share.gres, 0U, &model::GresShare::device_count) != 0)
+      return fail(Errc::not_supported,
+                  "it reserves a number of GRES but no devices; delete it, and create it again after the takeover");
   for (model::ReservedNode& node : r.nodes)
     if (in.places[node.node] < all.size()) node.gres = std::exchange(all[in.places[node.node]].gres, {});
   if (std::ranges::all_of(all, [](const model::NodeShare& share) { return share.gres.empty(); })) return {};

@@ -7,7 +7,7 @@ import unittest
 
 from harness.cluster import wait_for
 from harness.migration import SENT_ON, MigrationCase
-from harness.slurm_site import RELEASE, main
+from harness.slurm_site import RELEASE, SlurmSite, main
 
 
 class Mistakes(MigrationCase):
@@ -113,25 +113,47 @@ class Mistakes(MigrationCase):
         site.run("flock", "-w30", "alive", "true")
         self.finish()
 
-    @unittest.skipIf(RELEASE == "22.05", "that release cannot reserve GRES")
-    def test_reserved_gpus_are_migrated(self):
-        site = self.begin(gpus=3, accounting=True)
 
-        def reserve(name):
-            site.run("scontrol", "create", "reservation=" + name, "nodes=n2", "tres=gres/gpu=1", "corecnt=1",
-                     "users=root", "start=now", "duration=60")
+class WithGpuCores(SlurmSite):
+    """Slurm reserves particular devices if they have Cores=."""
 
-        def gpu(*options):
-            return site.run("srun", "-pdebug", "-t1", "--gres=gpu:1", *options, "printenv", "SLURM_STEP_GPUS")
+    def write(self, name, text, secret=False):
+        super().write(name, text.replace("\n", " Cores=0-3\n") if name == "gres.conf" else text, secret)
 
-        reserve("old")
+
+@unittest.skipIf(RELEASE == "22.05", "that release cannot reserve GRES")
+class ReservedGpus(MigrationCase):
+    def reserve(self, name):
+        self.site.run("scontrol", "create", "reservation=" + name, "nodes=n2", "tres=gres/gpu=1", "corecnt=1",
+                      "users=root", "start=now", "duration=60")
+
+    def gpu(self, *options):
+        return self.site.run("srun", "-pdebug", "-t1", "--gres=gpu:1", *options, "printenv", "SLURM_STEP_GPUS")
+
+    def test_devices_are_migrated(self):
+        site, gpu = self.begin(kind=WithGpuCores, gpus=3, accounting=True), self.gpu
+        self.reserve("old")
         old = gpu("--reservation=old")
         site.migrate("take-over")
-        reserve("new")
+        self.reserve("new")
         devices = [gpu("--reservation=old"), gpu("--reservation=new"), gpu()]
         self.assertEqual((devices[0], len(set(devices))), (old, 3))
         site.migrate("roll-back")
         self.assertEqual([gpu("--reservation=old"), gpu("--reservation=new"), gpu()], devices)
+
+    def test_a_count_prevents_a_takeover(self):
+        site = self.begin(gpus=3, accounting=True)
+        self.reserve("counted")
+        saved = pathlib.Path(site.state_dir, "resv_state")
+        wait_for(lambda: saved.exists() and b"counted" in saved.read_bytes(), 30, "the saved reservation")
+        self.refused("reservation counted: .*no devices", "take-over")
+        site.run("scontrol", "delete", "reservation=counted")
+        wait_for(lambda: b"counted" not in saved.read_bytes(), 30, "the saved deletion")
+        site.migrate("take-over")
+        self.reserve("new")
+        device = self.gpu("--reservation=new")
+        site.migrate("roll-back")
+        self.assertEqual(self.gpu("--reservation=new"), device)
 
 
 class Staged(MigrationCase):
