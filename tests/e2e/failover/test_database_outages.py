@@ -67,7 +67,7 @@ class Database(unittest.TestCase):
             wait_for(lambda: not c.pid("slurmctld"), 30, "the controller's exit")
             c.start("slurmdbd")
             c.start("slurmctld")
-            wait_recorded(c, c.submit())
+            wait_recorded(c, c.submit("-t1"))  # ends before the reservation
             self.assertIn("kept", c.run("sacct", "-j", job))
 
 
