@@ -38,6 +38,8 @@ void unblock_job(Requester& requester, const model::Job& job) {
 std::string Administrator::any_node() const { return fmt::format("n{}", number_between(1, nodes_)); }
 
 void Administrator::act() {
+  accept_jobs();
+  if (chance(0.1)) return change_triggers();
   (this->*one_of({&Administrator::change_node, &Administrator::change_partition, &Administrator::change_reservation,
                   &Administrator::change_settings}))();
 }
@@ -48,11 +50,11 @@ void Administrator::set_node_state(const std::string& name, std::uint32_t state)
 
 void Administrator::change_node() {
   const std::string node = any_node();
-  if (chance(0.15))
+  if (const auto state = judge_.state(); state && state->node(kDynamicNode) && chance(0.5))
+    requester_.send(REQUEST_DELETE_NODE, wire::UpdateNode{.node_names = kDynamicNode});
+  else if (chance(0.2))
     requester_.send(REQUEST_CREATE_NODE,
                     wire::UpdateNode{.extra = fmt::format("NodeName={} State=FUTURE", kDynamicNode)});
-  else if (chance(0.15))
-    requester_.send(REQUEST_DELETE_NODE, wire::UpdateNode{.node_names = kDynamicNode});
   else if (site_.suspends_or_fails && chance(0.2))
     requester_.send(REQUEST_REBOOT_NODES, wire::Reboot{.flags = one_of<std::uint16_t>({0, 1}), .node_list = node});
   else if (site_.suspends_or_fails && chance(0.3))
@@ -85,21 +87,29 @@ void Administrator::change_reservation() {
   requester_.send(REQUEST_CREATE_RESERVATION, request);
 }
 
-void Administrator::change_settings() {
+void Administrator::change_triggers() {
+  using namespace model::trigger_event;
   constexpr std::uint16_t kNoOffset = 0x8000;
+  const bool of_nodes = chance(0.5);
+  const wire::TriggerInfo trigger{
+      .res_type = static_cast<std::uint16_t>(of_nodes ? model::TriggerTarget::node : model::TriggerTarget::controller),
+      .trig_type = of_nodes ? drained : one_of({primary_failed, backup_failed, backup_leads}),
+      .offset = kNoOffset,
+      .user_id = 0,
+      .program = "/bin/true"};  // never started, but it must exist
+  requester_.send(chance(0.7) ? REQUEST_TRIGGER_SET : REQUEST_TRIGGER_CLEAR, wire::TriggerInfoMsg{{trigger}});
+}
+
+void Administrator::accept_jobs() {
+  if (const auto state = judge_.state(); state && state->drain.on) judge_.leader()->order_drain(false);
+}
+
+void Administrator::change_settings() {
   if (chance(0.5)) {
     World::the().settings = site_.text();
     io::spawn(Requester::discard(requester_.call(REQUEST_RECONFIGURE)));
-  } else if (chance(0.5)) {
-    const bool of_nodes = chance(0.5);
-    const wire::TriggerInfo trigger{
-        .res_type =
-            static_cast<std::uint16_t>(of_nodes ? model::TriggerTarget::node : model::TriggerTarget::controller),
-        .trig_type = of_nodes ? model::trigger_event::drained : model::trigger_event::backup_failed,
-        .offset = kNoOffset,
-        .user_id = 0,
-        .program = "/sim/trigger"};
-    requester_.send(one_of({REQUEST_TRIGGER_SET, REQUEST_TRIGGER_CLEAR}), wire::TriggerInfoMsg{{trigger}});
+  } else if (const Controller* leader = judge_.leader(); leader && chance(0.3)) {
+    leader->order_drain(true);
   } else if (site_.power_saving) {
     requester_.send(REQUEST_SET_SUSPEND_EXC_NODES, wire::SuspendExcUpdate{.update_str = any_node()});
   } else {
@@ -110,6 +120,7 @@ void Administrator::change_settings() {
 void Administrator::unblock() {
   const auto state = judge_.state();
   if (!state) return;
+  accept_jobs();
   state->nodes.for_each([&](std::uint64_t, const auto& node) {
     if (node->config.name != kDynamicNode && (node->base == NodeBase::down || node->has(node_flag::drain)))
       set_node_state(node->config.name, node_flag::resume);

@@ -23,6 +23,8 @@ class Administrator {
   void change_node();
   void change_partition();
   void change_reservation();
+  void change_triggers();
+  void accept_jobs();
   void change_settings();
 
   Requester& requester_;

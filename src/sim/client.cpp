@@ -56,6 +56,9 @@ io::Task<> Client::submit() {
   const std::uint32_t id = answer->as<wire::SubmitResponse>().step_id.job_id.v;
   promises_.accept(id, name);
   own_.push_back(id);
+  if (!calm_()) co_return;
+  auto reading = look();  // a follower is most likely to be behind now
+  co_await reading;
 }
 
 io::Task<> Client::cancel(std::uint32_t job) {
@@ -83,7 +86,7 @@ io::Task<> Client::look() {
   std::set<std::uint32_t> seen;
   for (const wire::JobInfo& job : answer->as<wire::JobInfoArray>().job_array) seen.insert(job.step_id.job_id.v);
   for (const auto& [id, at] : promises_.accepted_at)
-    if (at < asked_at && !seen.contains(id))
+    if (at <= asked_at && !seen.contains(id))
       promises_.faults.push_back(
           fmt::format("job {}, acknowledged at {} us, was not seen by a reader at {} us", id, at, asked_at));
 }

@@ -16,8 +16,9 @@ io::Task<> start_core(ctld::Core& core, std::function<void(Error)> failed) {
   if (!started) failed(started.error());
 }
 
-/// Whether it worked shows in the log's members.
-io::Task<> give(io::Task<Result<std::string>> order) {
+/// Whether it worked shows in the log's members, or in the state.
+template <class Response>
+io::Task<> give(io::Task<Response> order) {
   (void)co_await order;
 }
 
@@ -26,7 +27,7 @@ io::Task<> give(io::Task<Result<std::string>> order) {
 std::string slurm_conf(const std::vector<Machine*>& controllers, const std::vector<Machine*>& nodes,
                        const std::string& cluster) {
   std::string out = "ClusterName=" + cluster +
-                    "\nSlurmUser=root\nAuthType=auth/munge\nSlurmdTimeout=300\nMessageTimeout=10\n"
+                    "\nSlurmUser=root\nAuthType=auth/munge\nMessageTimeout=10\n"
                     "ReturnToService=2\nMinJobAge=100000\nSelectType=select/cons_tres\nSelectTypeParameters=CR_CPU\n";
   for (const Machine* machine : controllers)
     out += fmt::format("SlurmctldHost={}({})\n", machine->name, machine->address);
@@ -50,6 +51,7 @@ void Controller::start() {
     setup.flurm_conf.cookie = "the secret of the simulation";
     setup.flurm_conf.ra_data_dir = "/sim/" + machine_.name;
     setup.flurm_conf.raft_snapshot_interval = snapshot_interval_;
+    setup.flurm_conf.backfill.shortest_first = World::the().backfills_shortest_first;
     setup.shares_files = false;
     setup.log.segment_bytes = 32 << 10;
     setup.log.snapshot_trailing = snapshot_interval_ / 4;
@@ -85,6 +87,11 @@ void Controller::order_add(const std::string& what) {
 void Controller::order_remove(Controller& other) {
   other.may_be_removed_ = true;
   World::the().as(*process_, [this, &other] { io::spawn(give(core_->cluster_orders().remove(other.machine().name))); });
+}
+
+void Controller::order_drain(bool on) const {
+  World::the().at(World::the().now(), process_,
+                  [this, on] { io::spawn(give(core_->replica().propose(state::SetDrain{.on = on}))); });
 }
 
 bool is_member(const Controller& asked, const Controller& other) {

@@ -38,6 +38,8 @@ class Controller {
   /// Orders of an administrator, given here.
   void order_add(const std::string& what);
   void order_remove(Controller& other);
+  /// `flurm drain` or `flurm resume`.
+  void order_drain(bool on) const;
   /// Somebody was told to remove it.
   bool may_be_removed() const { return may_be_removed_; }
   bool was_started() const { return process_ != nullptr; }

@@ -32,16 +32,23 @@ std::string target_text(const model::Job& job) {
   return fmt::format("{}{}", job.array->array_job.v, one_of({"", "_1", "_0-1"}));
 }
 
+/// Released formats keep their bugs in heterogeneous jobs, early suspensions and commands that roll back.
+bool has_corrected_format(const Judge& judge) {
+  constexpr std::uint16_t kCorrectedFormat = 15;
+  const auto state = judge.state();
+  return state && state->format >= kCorrectedFormat;
+}
+
 wire::CronEntry every_minute() {
   const auto all = [](std::uint32_t size) {
     wire::Bits bits(size);
-    for (std::uint32_t i = 0; i + 1 < size; ++i) bits.set(i);
+    for (std::uint32_t i = 0; i < size; ++i) bits.set(i);
     return bits;
   };
   return {.minute = all(61),
           .hour = all(25),
-          .day_of_month = all(33),
-          .month = all(14),
+          .day_of_month = all(32),
+          .month = all(13),
           .day_of_week = all(8),
           .cronspec = "* * * * *"};
 }
@@ -65,7 +72,7 @@ void JobUser::act() {
   const auto job = pick(running);
   if (!job) return;
   if (running && chance(0.6)) return io::spawn(run_step(job));
-  chance(0.5) ? change(*job) : update(*job);
+  chance(0.5) || !has_corrected_format(judge_) ? change(*job) : update(*job);
 }
 
 wire::JobDesc JobUser::new_job() {
@@ -90,7 +97,7 @@ void JobUser::submit() {
   if (const auto other = pick(false); other && chance(0.3))
     desc.dependency =
         fmt::format("{}:{}", one_of({"afterok", "afterany", "afternotok", "after", "aftercorr"}), other->id.v);
-  if (chance(0.15)) {
+  if (chance(0.15) && has_corrected_format(judge_)) {
     wire::JobDescList components{{desc, new_job()}};
     for (wire::JobDesc& each : components.jobs) each.min_cpus = each.min_nodes = each.max_nodes = 1;
     send(REQUEST_SUBMIT_BATCH_HET_JOB, components);
@@ -99,7 +106,7 @@ void JobUser::submit() {
     desc.resp_host = desc.alloc_node = requester_.machine().address;
     desc.alloc_resp_port = desc.other_port = kUnusedPort;  // like an salloc that has died
     send(REQUEST_RESOURCE_ALLOCATION, desc);
-  } else if (chance(0.05)) {
+  } else if (chance(0.08) && has_corrected_format(judge_)) {
     desc.crontab_entry = every_minute();
     send(REQUEST_UPDATE_CRONTAB, wire::CrontabUpdateRequest{.crontab = "* * * * * true\n", .jobs = {{desc}}});
   } else {
@@ -130,7 +137,7 @@ void JobUser::change(const model::Job& job) {
   else if (chance(0.4))
     requester_.send(REQUEST_JOB_REQUEUE,
                     wire::JobRequeue{none, target, chance(0.2) ? model::job_flag::requeue_hold : 0});
-  else if (site_.suspends_or_fails && !job.state.pending())
+  else if (site_.suspends_or_fails && !job.state.pending() && has_corrected_format(judge_))
     requester_.send(REQUEST_SUSPEND, wire::Suspend{none, job.state.suspended(), target});
   else
     requester_.send(REQUEST_TOP_JOB, wire::TopJob{.job_id_str = std::to_string(job.id.v)});

@@ -61,7 +61,7 @@ std::string Judge::look_at(const Controller& controller) {
   if (!changed || position.applied == 0) return {};
   const auto state = controller.core().replica().snapshot();
   if (position.applied % 5 == 0) {
-    const std::uint64_t hash = state::state_hash(*state);
+    const std::uint64_t hash = std::hash<std::string>{}(state::save(*state));  // faster than state_hash()
     const auto [it, fresh] = hashes_.try_emplace(position.applied, hash, name);
     if (it->second.first != hash)
       return fmt::format("the states of {} and {} differ after entry {}", it->second.second, name, position.applied);

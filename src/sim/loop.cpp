@@ -95,8 +95,8 @@ bool Timer::running() const { return impl_->running; }
 
 namespace {
 
-/// When all this happens, for the wall clocks: 2026-01-01.
-constexpr std::int64_t kEpochUs = 1'767'225'600'000'000;
+/// When all this happens, for the wall clocks: 2026-01-01 00:00:50, so that cron jobs are due among the faults.
+constexpr std::int64_t kEpochUs = 1'767'225'650'000'000;
 
 }  // namespace
 

@@ -130,6 +130,8 @@ io::Task<rpc::Reply> Node::handle(rpc::Request request) {
     case MsgType::REQUEST_NODE_REGISTRATION_STATUS:
       io::spawn(register_here());
       break;
+    case MsgType::REQUEST_PING:
+      co_return rpc::Reply::of(MsgType::RESPONSE_PING_SLURMD, wire::PingSlurmdResponse{}, request.version());
     case MsgType::REQUEST_REBOOT_NODES:
       World::the().at(World::the().now() + 10 * kMilli, nullptr, [this] {
         power_off();

@@ -18,8 +18,10 @@ std::string SiteSettings::text() const {
       "MaxTime=60\n",
       preempt_mode, kLicense, kLicenseCount, kUrgentPartition);
   lines +=
-      "SchedulerParameters=requeue_delay=2\nDependencyParameters=kill_invalid_depend\nScronParameters=enable\n"
+      "DependencyParameters=kill_invalid_depend\nScronParameters=enable\n"
       "MaxNodeCount=10\nInactiveLimit=6\nRebootProgram=/sim/reboot\nResumeTimeout=8\nSuspendTimeout=2\n";
+  lines += fmt::format("SchedulerParameters=requeue_delay=2{}\n", one_of({"", ",bf_licenses"}));
+  if (suspends_or_fails && chance(0.4)) lines += "SlurmdTimeout=3\n";
   if (accounting)
     lines +=
         fmt::format("AccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageHost={}\n", kAccountingHost);

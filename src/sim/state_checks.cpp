@@ -27,6 +27,16 @@ bool holds_cpus(const Job& job, model::NodeId node) {
   return !job.suspend_time && (job.state.running() || std::ranges::count(job.completing_nodes, node) != 0);
 }
 
+bool is_taken(const state::ClusterState& state, const Job& job, const model::NodeShare& share) {
+  const auto holds = [&](JobId id) {
+    const Job& other = *state.job(id);
+    const model::NodeShare* held = other.allocation->share_on(share.node);
+    return id != job.id && held && holds_cpus(other, share.node) && (held->cores.at(0) & share.cores.at(0)) != 0;
+  };
+  const model::Node& node = *state.node(share.node);
+  return std::ranges::any_of(node.jobs, holds) || std::ranges::any_of(node.completing_jobs, holds);
+}
+
 std::string check_steps(const state::ClusterState& state) {
   std::map<std::pair<JobId, model::NodeId>, std::uint32_t> cpus;
   return first_violation(state.steps, [&](const model::Step& step) -> std::string {
@@ -60,6 +70,7 @@ std::string_view why_not_allowed(const state::ClusterState& before, const state:
   for (const model::NodeShare& share : job.allocation->shares) {
     if (const model::Node& node = *before.node(share.node); node.base == NodeBase::down || node.has(node_flag::drain))
       return "on a node that is down or drained";
+    if (holds_cpus(job, share.node) && is_taken(after, job, share)) return "on the cores of another job";
     for (const auto& reservation : before.reservations)
       if (reservation->active(after.now) && reservation->find(share.node) && job.reservation != reservation->name)
         return "in a reservation of others";
@@ -75,8 +86,9 @@ std::string check_resources(const state::ClusterState& state) {
   unsigned licenses = 0;
   const std::string found = first_violation(state.active, [&](const Job& job) -> std::string {
     if (!job.allocation) return {};
+    // A job forgets its suspension when its nodes have powered up, so then only check_starts() can tell.
     for (const model::NodeShare& share : job.allocation->shares)
-      if (holds_cpus(job, share.node) && (cpus[share.node] += share.cpus) > kNodeCpus)
+      if (!state.settings.power.enabled && holds_cpus(job, share.node) && (cpus[share.node] += share.cpus) > kNodeCpus)
         return fmt::format("job {} oversubscribes node {}", job.id.v, share.node);
     if (!job.state.running()) return {};
     if (!job.licenses().empty() && ++licenses > kLicenseCount)

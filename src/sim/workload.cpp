@@ -18,6 +18,7 @@ Workload::Workload(const std::vector<std::string>& controllers, const Nodes& nod
       accounting_(World::the().add_machine(kAccountingHost)) {
   World& world = World::the();
   world.settings = site_.text();
+  world.backfills_shortest_first = chance(0.3);
   world.run_program = std::bind_front(&Workload::run_program, this);
   world.on_applied = std::bind_front(&Workload::check_entry, this);
   ledger.may_oversubscribe = site_.suspends_or_fails || site_.power_saving;

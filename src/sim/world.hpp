@@ -99,6 +99,7 @@ class World {
 
   /// The part of slurm.conf that the administrator edits.
   std::string settings;
+  bool backfills_shortest_first = false;  ///< BackfillOrder in flurm.conf
   /// Stands in for a program that a controller starts. False: it fails.
   std::function<bool(const std::string& program, const std::string& last_argument)> run_program;
   /// Called after any controller has applied an entry.

@@ -32,6 +32,8 @@ BUGS = {
               "  }(c.replica, std::move(*checked)));\n"
               "  Result<state::Reply> reply = state::Reply{};\n"
               "  reply->job = JobId{snapshot->next_job_id};\n"),
+    "stale": ("a read does not wait for the read barrier", "src/controller/replica/leader_proxy.cpp",
+              "  if (out_of_touch_) co_return false;\n", "  if (!out_of_touch_) co_return true;\n"),
     "grant": ("a federation lock is granted before it is committed", "src/controller/handlers/federation/siblings.cpp",
               "    bytes_ += frame.body.size();\n",
               "    if (const auto job = c_.replica.snapshot()->jobs.get(message.job.v);\n"
