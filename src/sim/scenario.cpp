@@ -19,6 +19,8 @@
 namespace flurm::sim {
 namespace {
 
+constexpr Micros kFastNetwork = 400;
+
 class Scenario {
  public:
   Scenario(std::uint64_t seed, bool trace) : world_(seed), trace_(trace), faulty_disks_(seed % 2 == 0) {}
@@ -33,6 +35,8 @@ class Scenario {
     workload_->drain();
     if (!pass(world_.now() + 17 * kSecond)) return outcome();
     for (auto& client : clients_) client->rest();
+    // A slow network causes elections, and each restarts timeouts such as InactiveLimit.
+    world_.latency_max = kFastNetwork;
     // Whoever waits longest: a launch that a dead node did not answer, an epilog whose report was lost.
     for (const Micros patience = world_.now() + 400 * kSecond; world_.now() < patience && judge_.unfinished() > 0;)
       if (!pass(world_.now() + kSecond)) return outcome();
@@ -69,7 +73,7 @@ class Scenario {
     const std::string conf = slurm_conf(controllers, nodes);
     const auto snapshots = static_cast<unsigned>(random.between(20, 200));
     world_.link_breaks = random.chance(0.4) ? 0.005 : 0;
-    world_.latency_max = random.chance(0.2) ? 20'000 : 400;
+    world_.latency_max = random.chance(0.2) ? 20'000 : kFastNetwork;
     for (Machine* machine : controllers)
       controllers_.push_back(std::make_unique<Controller>(*machine, conf, snapshots));
     founders_ = controllers_.size();
