@@ -127,6 +127,9 @@ UpdatedCounts updated_counts(const model::JobRequest& before, const state::Updat
   if (!out.min_cpus)
     out.min_cpus = before.min_cpus <= job_cpus(before) && !same_tasks ? job_cpus(after)
                                                                       : std::max(after.min_cpus, job_cpus(after));
+  // An operator's CPU count overrides CPU limits. NumNodes alone must not, and raises the count by itself.
+  const bool only_nodes = !update.min_cpus && !update.num_tasks && !update.cpus_per_task && !update.ntasks_per_node;
+  if (only_nodes && out.min_cpus >= before.min_cpus) out.min_cpus.reset();
   return out;
 }
 

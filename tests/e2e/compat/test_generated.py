@@ -46,6 +46,9 @@ FIXED = {
         "the priority of a node range with --ntasks-per-node": (1248, 15),
         "srun --ntasks-per-gpu on two nodes": (1249, 20),
         "--oversubscribe in an exclusive partition": (1256, 19),
+        "MaxMemPerCPU with fewer tasks than --ntasks-per-node": (2011, 20),
+        "the recorded priority of a released job": (2016, 6),
+        "--ntasks-per-gpu with a node range": (2018, 13),
         "the GPUs of wide tasks": (SOCKETS, salloc("--ntasks-per-node=2 --nodes=2 -c4 --gpus-per-task=1")),
         "more nodes than --gpus": (SOCKETS, salloc("--ntasks=2 --cpus-per-task=3 --gpus=1")),
         "--spread-job with --gpus": (SOCKETS, salloc("--ntasks-per-node=2 --spread-job --gpus=2")),
@@ -76,7 +79,12 @@ FIXED = {
         "DefCpuPerGPU beyond a partition's nodes": (1226, 10),
         "DefCpuPerGPU with --ntasks-per-gpu": (1254, 13),
         "a second partition that overlaps a busy first": (1265, 12),
+        "an exclusive job whose tasks need more GPUs than a node has": (2101, 9),
+        "CPU limits after an operator's NumNodes": (2116, 4),
         "the last node's part of --gpus": (SOCKETS, salloc("--nodes=2 --cpus-per-task=2 --gpus=4")),
+        "a GPU with affinity on each node": (SOCKETS, salloc("--ntasks=12 --gpus=1")),
+        "a second step that is larger than its job": (
+            SOCKETS, Job("salloc", ("-N1", "-n2", "--gres=gpu:1"), (("-n1", "--exact", "--mem=50"), ("-n2", "-c2")))),
         "ReqTRES with --overcommit": (SOCKETS, salloc("--ntasks=6 --ntasks-per-node=3 --overcommit")),
     },
     "26.05": {
@@ -94,12 +102,16 @@ FIXED = {
         "--oversubscribe in an exclusive partition": (1256, 19),
         "a node range with --ntasks-per-node and DenyOnLimit": (1261, 24),
         "--mem-per-gpu of an exclusive job with two GPU types": (1279, 13),
-        "a GPU on each node": (DEFAULTS, salloc("--ntasks=12 --cpus-per-task=3 --gpus=2")),
+        "more tasks than --ntasks-per-gpu allows for a step's GPUs": (2044, 8),
+        "more nodes than --gpus": (DEFAULTS, salloc("--ntasks=12 --cpus-per-task=3 --gpus=2")),
+        "a step with more tasks than the CPUs of all GPUs": (
+            DEFAULTS, Job("sbatch", ("-N1", "--gpus=2", "--cpus-per-gpu=1"), (("-n4",),))),
         "the CPUs of --gpus with --ntasks-per-node": (
             DEFAULTS, salloc("--nodes=2 --ntasks=4 --ntasks-per-node=4 --gpus=6 --cpus-per-gpu=2")),
         "too many CPUs for all partitions": (DEFAULTS, salloc("-N1 -n12 -c4 --partition=small,main")),
         "the second partition's defaults per GPU": (DEFAULTS, salloc("--nodes=3 --partition=small,main --gres=gpu:2")),
-        "the default memory of a moved job": (DEFAULTS, Job("sbatch", (), update=("Partition=small",))),
+        "the default memory of a moved job": (
+            dataclasses.replace(DEFAULTS, accounting=True), Job("sbatch", (), update=("Partition=small",))),
         "the CPUs of a job with NumNodes lowered": (DEFAULTS, Job("sbatch", ("-N3", "-c2"), update=("NumNodes=1",))),
         "a step with CPUs per GPU and one task per core": (
             DEFAULTS, Job("srun", ("-N2", "-n2", "--ntasks-per-core=1", "--gpus-per-task=1", "--cpus-per-gpu=1"))),
@@ -119,14 +131,14 @@ def fixed_cases():
 
 
 class Generated(unittest.TestCase):
-    def check(self, scenarios, recordings):
-        for config, cases in scenarios:
-            if recordings and not RECORD:
-                recorded = Answers(RELEASE, "slurm", config, recordings).known
-                self.assertTrue(all(str(case) in recorded for case in cases), "outdated: run with FLURM_RECORD=1")
-            for found in compare.run(RELEASE, config, cases, recordings):
-                with self.subTest(str(found.case)):
-                    self.assertFalse(found.differences(), str(found))
+    def check(self, config, cases, recordings, seed=None):
+        """tests/mutation/plant.py reads the seed from the names of failed cases."""
+        if recordings and not RECORD:
+            recorded = Answers(RELEASE, "slurm", config, recordings).known
+            self.assertTrue(all(str(case) in recorded for case in cases), "outdated: run with FLURM_RECORD=1")
+        for found in compare.run(RELEASE, config, cases, recordings):
+            with self.subTest(seed=seed):
+                self.assertFalse(found.differences(), str(found))
 
     @classmethod
     def setUpClass(cls):
@@ -134,13 +146,13 @@ class Generated(unittest.TestCase):
             path.unlink()
 
     def test_fixed_cases(self):
-        self.check(fixed_cases().items(), RECORDINGS)
+        for config, jobs in fixed_cases().items():
+            self.check(config, jobs, RECORDINGS)
 
     def test_seeds(self):
-        if os.environ.get("FLURM_LIVE") == "1":
-            self.check(map(generate, LIVE_SEEDS[RELEASE]), None)
-        else:
-            self.check(map(generate, RECORDED_SEEDS[RELEASE]), RECORDINGS)
+        live = os.environ.get("FLURM_LIVE") == "1"
+        for seed in (LIVE_SEEDS if live else RECORDED_SEEDS)[RELEASE]:
+            self.check(*generate(seed), None if live else RECORDINGS, seed)
 
 
 class Harness(unittest.TestCase):

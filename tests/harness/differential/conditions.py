@@ -1,5 +1,6 @@
 """When an entry of intended.py applies. `found` is a Comparison, and `side` the fields of Slurm or FLURM."""
 
+import itertools
 import re
 
 
@@ -39,7 +40,8 @@ def pends_while_idle(found):
     neighbour = number("--nodelist=n", " ".join(getattr(found.case, "neighbour", ())))
     has_room = (not neighbour or count(found.flurm, "NumNodes") == 1 and not has(found, "n2")
                 or found.flurm.get("job/NodeList") == {1: "n[2-3]", 2: "n[1,3]"}[neighbour])
-    stuck = reason(found.slurm) == "JobHeldAdmin" or (reason(found.slurm) == "Resources" and has_room)
+    lacks_nodes = reason(found.slurm).startswith(("Resources", "Nodes_required"))
+    stuck = reason(found.slurm) == "JobHeldAdmin" or (lacks_nodes and has_room)
     spreads_too_far = reason(found.slurm) == "PartitionNodeLimit" and has(found, "^(?!--nodes).*--spread-job")
     return spreads_too_far and ran(found.flurm) or stuck and (
         ran(found.flurm) or rejected(found.flurm) or reason(found.flurm) == "BadConstraints")
@@ -68,8 +70,10 @@ def lacks_cpus(found):
     return ran(found.flurm) and 0 < count(found.slurm, "AllocTRES", "cpu=") < needed <= count(found.flurm, "NumCPUs")
 
 
-def only_flurm_runs_step(found):
-    return "Unable to create step" in found.slurm.get("step0/text", "") and "step0.task/" in found.flurm
+def only_flurm_runs_step(error):
+    """`error`: a part of Slurm's message."""
+    return lambda found: any(error in found.slurm.get(f"step{n}/text", "") and f"step{n}.task/" in found.flurm
+                             for n in (0, 1))
 
 
 def has(found, pattern):
@@ -118,7 +122,8 @@ def shortages(found, side):
 
 
 def satisfied(found):
-    return ran(found.flurm) and not shortages(found, found.flurm)
+    limit = found.flurm.get("job/Partition") == "main" and number("MaxCPUsPerNode=", str(found.config))
+    return ran(found.flurm) and not shortages(found, found.flurm) and not 0 < limit < max(node_cpus(found.flurm))
 
 
 def only_slurm_lacks(what):
@@ -171,7 +176,8 @@ def binds_unevenly(found):
 
 
 def surplus_gpus(found):
-    return gpus(found.slurm) > gpus(found.flurm) and satisfied(found)
+    return (gpus(found.slurm) > gpus(found.flurm) > 0
+            and shortages(found, found.flurm) <= shortages(found, found.slurm) & {"mincpus"})
 
 
 def withholds_cores(found):
@@ -207,3 +213,47 @@ def step_gets_less(found):
 
 def exports_other_task_count(found):
     return found.slurm.get("script/SLURM_NTASKS") not in (None, found.slurm.get("job/NumTasks"))
+
+
+def second_step_fits(found):
+    step = " ".join(found.case.steps[-1]) if found.case.steps else ""
+    return number("--ntasks=", step) * number("--cpus-per-task=", step) <= count(found.flurm, "NumCPUs")
+
+
+def step_has_replaced_default(found):
+    exported = any(f"step0.task/SLURM_MEM_PER_{unit}" in found.slurm.keys() - found.flurm.keys()
+                   for unit in ("CPU", "NODE"))
+    return exported and equal_without(r"mem=[\w.]+", "step0/TRES", "sacct.0/AllocTRES")(found)
+
+
+def only_flurm_joins_neighbour(found):
+    node = f"n{number('--nodelist=n', ' '.join(found.case.neighbour))}"
+    return node in found.flurm.get("epilog_slurmd/", "") and node not in found.slurm.get("epilog_slurmd/", "")
+
+
+def step_has_distant_gpus(found):
+    """Whether Slurm gives a step the GPUs of the first socket, on a node where the job has only cores of the second."""
+    _, cores, threads = found.config.shape
+    firsts = [number("^", each) for each in found.slurm.get("job/CPU_IDs", "").split()]
+    lists = [[side.get(f"step{n}.task/SLURM_STEP_GPUS", "") for side in (found.slurm, found.flurm)] for n in (0, 1)]
+    return (count(found.slurm, "NumNodes") > 1 and max(firsts, default=0) >= cores * threads
+            and any("0" in theirs and "2" in ours for theirs, ours in lists)
+            and equal_without("", "step0.task/SLURM_GPUS_ON_NODE", "step1.task/SLURM_GPUS_ON_NODE")(found))
+
+
+def only_slurms_prolog_is_wrong(found):
+    """Epilog is told the right GPUs on both sides."""
+    def by_node(side, hook):
+        return set(zip(side.get(hook, "").split(), itertools.cycle(side.get(hook + "SLURM_JOB_GPUS", "").split())))
+
+    right = by_node(found.slurm, "epilog_slurmd/")
+    return set() < by_node(found.flurm, "prolog_slurmd/") <= right and by_node(found.slurm, "prolog_slurmd/") - right
+
+
+def only_slurm_waits_for_limit(found):
+    too_wide = reason(found.slurm) == "PartitionNodeLimit" and count(found.slurm, "NumNodes") > 3
+    return rejected(found.flurm) and (too_wide or reason(found.slurm).startswith(("QOSMax", "PartitionTime", "MaxMem")))
+
+
+def understates_cpus(found):
+    return count(found.slurm, "ReqTRES", "cpu=") < count(found.slurm, "NumTasks") * count(found.slurm, "CPUs/Task")

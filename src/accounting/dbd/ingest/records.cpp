@@ -143,10 +143,10 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   keep_new(job.tres_req, m.tres_req_str);
   // Since 24.11 slurmctld has a number of its own from the beginning, and a flag for what it has told before.
   const bool first_word = !old || (old->db_index != m.db_index && !(known && m.db_flags & kStartReceived));
+  if (first_word || (job.priority == 0 && m.start_time)) job.priority = m.priority;  // 0: it was submitted with a hold
   if (first_word) {
     job.uid = m.uid;
     job.gid = m.gid;
-    job.priority = m.priority;
     job.req_cpus = m.req_cpus;
     keep_new(job.env_hash, m.env_hash);
     keep_new(job.script_hash, m.script_hash);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "model/job_size.hpp"
 #include "model/step.hpp"
 #include "sched/select/offer.hpp"
 
@@ -18,6 +19,9 @@ std::uint32_t cpus_to_deal(const Demand& d, const std::vector<Chosen>& nodes) {
   const auto count = static_cast<std::uint32_t>(nodes.size());
   std::uint32_t cpus = count * std::max<std::uint32_t>(d.tasks_per_node, 1);
   cpus = std::max({cpus, d.min_cpus, count * d.cpus_per_node});
+  for (const model::GresRequest& wish : d.gres)
+    if (wish.name == "gpu")
+      cpus = std::max(cpus, model::count32(count, model::count32(wish.per_node, wish.tasks_each)));
   if (d.overcommit && d.tasks != 0) {
     std::uint32_t usable = 0;
     for (const Chosen& chosen : nodes) usable += chosen.cpus;

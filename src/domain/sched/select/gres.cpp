@@ -160,8 +160,10 @@ bool limit(const Demand& d, const NodeInfo& node, const NodeUse& use, ConstCores
     at_most(most);
     room.total = std::min(room.total, most);
   }
+  const std::uint64_t of_tasks =
+      wish.per_task * std::min<std::uint64_t>(d.tasks_per_node, d.tasks / std::max(least_nodes(d), 1U));
   const std::uint64_t least =
-      d.all_gres && !room.pool->shared ? std::max<std::uint64_t>(wish.per_node, 1) : least_here(d, wish);
+      d.all_gres && !room.pool->shared ? std::max<std::uint64_t>({wish.per_node, of_tasks, 1}) : least_here(d, wish);
   return room.total >= least && (room.most == 0 || room.most >= least);
 }
 

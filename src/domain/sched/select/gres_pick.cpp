@@ -397,7 +397,7 @@ class WishPicker {
       if (cpus != 0) most = std::min<std::uint64_t>(most, picking.total_cores() * node.node->cpus_per_core / cpus);
       const bool by_device = room.pool->told_apart || std::ranges::any_of(node.node->gres, &GresPool::shared);
       if (d_.is_current() && by_device) most = std::min(most, counted_on(node));
-      if (d_.is_current()) most = std::max<std::uint64_t>(most, 1);
+      if (d_.is_current() && (by_device || left != 0)) most = std::max<std::uint64_t>(most, 1);
       if (d_.is_current()) picking.in_proportion(most);
       picking.for_job_near(most);
     }

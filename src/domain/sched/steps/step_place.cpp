@@ -279,6 +279,7 @@ class NodeChoice {
     return {};
   }
 
+  bool needs_all_nodes() const { return r_.min_nodes == kInfinite32 || r_.min_nodes == shares_.size(); }
   bool has_one_node() const { return r_.max_nodes == 1 || shares_.size() == 1; }
 
   /// Whether the node has enough of generic resources, now and at all.
@@ -291,7 +292,9 @@ class NodeChoice {
     memory_blocked_cpus_ += ever - usable_[i];
     if (usable_[i] / per_task > 0) return true;
     const bool possible = gres_.enough_on(shares_[i], alone, true);
-    if (r_.min_nodes == kInfinite32 || r_.min_nodes == shares_.size())  // every node is needed
+    if (possible && needs_all_nodes() && ever < per_task && r_.cpu_count > view_.job.allocation->total_cpus())
+      return fail(Errc::invalid_gres, "The step requests more CPUs with its generic resources than its job has");
+    if (needs_all_nodes())
       return fail(possible ? Errc::nodes_busy : Errc::invalid_gres,
                   "The step requests more generic resources than its job has on {}", node(i).config.name);
     ++memory_blocked_nodes_;
@@ -314,7 +317,7 @@ class NodeChoice {
     memory_blocked_cpus_ += static_cast<std::uint32_t>(cpus_ever - std::min(cpus_ever, cpus_now));
     const std::uint32_t per_task = std::max<std::uint32_t>(per_task_, 1);
     if (cpus_now / per_task > 0) return true;
-    if (r_.min_nodes == kInfinite32 || r_.min_nodes == shares_.size())  // every node is needed
+    if (needs_all_nodes())
       return fail(cpus_ever / per_task == 0 ? Errc::invalid_task_memory : Errc::nodes_busy, "not enough memory on {}",
                   node(i).config.name);
     ++memory_blocked_nodes_;
@@ -568,6 +571,22 @@ std::uint32_t padded_cpus(const StepView& view, const model::StepRequest& r, con
   return tasks * padded <= share.cpus ? padded : per_task;
 }
 
+/// --cpus-per-gpu: makes `wish` one block of the GPUs' `cpus`, with at least one per task. Returns the CPUs per task.
+Result<std::uint16_t> size_by_gpus(const StepView& view, const model::StepRequest& r, const NodeShare& share,
+                                   std::uint64_t cpus, CoreWish& wish) {
+  const std::uint32_t tasks = std::max<std::uint32_t>(wish.tasks, 1);
+  // In a step that has the whole job, tasks can share CPUs.
+  const std::uint32_t least = wish.all ? std::min<std::uint32_t>(tasks, share.cpus) : tasks;
+  const std::uint32_t total = std::max(model::count32(cpus, 1), least);
+  if (total > share.cpus)
+    return fail(Errc::too_many_requested_cpus, "the GPUs require {} CPUs, more than the job has on {}", total,
+                view.nodes.find(share.node)->config.name);
+  const std::uint32_t per_task = std::max(total / tasks, 1U), padded = padded_cpus(view, r, share, tasks, per_task);
+  wish.tasks = 1;
+  wish.cpus_per_task = padded > per_task ? padded * tasks : total;
+  return static_cast<std::uint16_t>(padded);
+}
+
 /// Adds to `out` what the step takes on one node. `nodes_left` includes this one.
 Result<void> add_share(const StepView& view, const model::StepRequest& r, const NodeShare& share,
                        std::vector<std::uint32_t> tasks, std::size_t nodes_left, StepGres& gres,
@@ -593,17 +612,7 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
     if (!wish.all || wish.only_near) wish.near = gres.cores_near(node, mine.gres);
   }
   if (gres.brings_cpus() && !overcommit && model::has_current_client(*view.job.request)) {
-    wish.tasks = 1;
-    wish.cpus_per_task = std::max(model::count32(gres.cpus_for(mine.gres), 1), count);
-    if (wish.cpus_per_task > share.cpus)
-      return fail(Errc::too_many_requested_cpus, "the GPUs require {} CPUs, more than the job has on {}",
-                  wish.cpus_per_task, node.config.name);
-    mine.cpus_per_task = static_cast<std::uint16_t>(wish.cpus_per_task / std::max(count, 1U));
-    if (const std::uint32_t padded = padded_cpus(view, r, share, count, mine.cpus_per_task);
-        padded > mine.cpus_per_task) {
-      mine.cpus_per_task = static_cast<std::uint16_t>(padded);
-      wish.cpus_per_task = padded * count;
-    }
+    FLURM_TRY(mine.cpus_per_task, size_by_gpus(view, r, share, gres.cpus_for(mine.gres), wish));
   }
   const std::uint32_t asked = whole ? share.cpus : wish.tasks * wish.cpus_per_task;
   std::uint32_t cpus = asked;

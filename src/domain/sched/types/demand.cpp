@@ -42,11 +42,12 @@ void set_cpus_and_memory(Demand& demand, const model::JobRequest& request, const
   demand.memory_per_cpu = size.pn_min_memory >= model::kMemoryPerCpu;
   if (demand.tasks_per_node == 0) return;
   const bool follow = model::tasks_follow_nodes(request);
+  std::uint32_t node_tasks =
+      std::min<std::uint32_t>(demand.tasks_per_node, demand.tasks != 0 ? demand.tasks : kNoVal32);
+  const bool fills_nodes = demand.tasks == 0 || demand.tasks / demand.tasks_per_node >= demand.min_nodes;
+  if (!fills_nodes && size.cpus_per_task > std::max<std::uint16_t>(of_one_task, 1)) node_tasks = 1;
   if (!demand.overcommit && demand.tasks != 1)
-    demand.cpus_per_node = std::max(
-        demand.cpus_per_node,
-        model::count16(size.cpus_per_task,
-                       std::min<std::uint32_t>(demand.tasks_per_node, demand.tasks != 0 ? demand.tasks : kNoVal32)));
+    demand.cpus_per_node = std::max(demand.cpus_per_node, model::count16(size.cpus_per_task, node_tasks));
   if (demand.tasks != 0 && (demand.spread || demand.least_loaded || !demand.is_current()))
     demand.max_nodes = std::min(demand.max_nodes, std::max(demand.tasks, demand.min_nodes));
   if (follow && !demand.overcommit)
