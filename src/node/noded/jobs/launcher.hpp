@@ -65,7 +65,8 @@ class Launcher {
   /// `is_launcher`: srun --external-launcher has the job's devices, though slurmctld lists none for the step.
   std::vector<GresHeld> tell_devices(exec::StepLaunch& plan, const wire::Cred& cred, bool is_launcher = false) const;
   Result<void> bind_memory_of(exec::StepLaunch& plan, const wire::LaunchTasks& order) const;
-  void bind_devices(exec::StepLaunch& plan, const wire::LaunchTasks& order, const std::vector<GresHeld>& held) const;
+  void bind_devices(exec::StepLaunch& plan, const wire::LaunchTasks& order, const std::vector<GresHeld>& held,
+                    std::uint16_t version) const;
   void deny_devices(exec::StepLaunch& plan, std::span<const GresHeld> held) const;
   bool sees_own_devices() const;
   exec::Environment prolog_with_devices(const NodeJob& job) const;

@@ -212,7 +212,7 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
   }
   // Before 26.05 a node's only task keeps all GPUs of the step.
   const bool binds_one = version >= wire::v26_05 && !is_launcher && order.step_id.step_id != kInteractiveStep;
-  if (plan->tasks.size() > 1 || binds_one) bind_devices(*plan, order, held);
+  if (plan->tasks.size() > 1 || binds_one) bind_devices(*plan, order, held, version);
   if (shows_display(order.cred.job_x11, order.cred.job_hostlist, setup.facts.node_name)) {
     while (job->extern_awaited) {  // it has the display
       auto waiting = job->changed.changed();
@@ -257,11 +257,12 @@ Result<void> Launcher::bind_memory_of(exec::StepLaunch& plan, const wire::Launch
 }
 
 /// --gpu-bind.
-void Launcher::bind_devices(exec::StepLaunch& plan, const wire::LaunchTasks& order,
-                            const std::vector<GresHeld>& held) const {
+void Launcher::bind_devices(exec::StepLaunch& plan, const wire::LaunchTasks& order, const std::vector<GresHeld>& held,
+                            std::uint16_t version) const {
   const NodeSetup& setup = node_.setup;
   GpuBinding binding = parse_gpu_binding(order.accel_bind_type, order.tres_bind);
   binding.tasks_share = order.flags & kLaunchAllowTaskSharing;
+  binding.cycles_surplus = binding.how == GpuBinding::How::single && version >= wire::v23_02;
   for (std::size_t i = 0; i < plan.tasks.size(); ++i) {
     std::vector<bool> near;
     for (const GresHeld& each : held)

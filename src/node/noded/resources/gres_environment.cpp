@@ -296,7 +296,6 @@ GpuBinding parse_gpu_binding(std::uint16_t accel_bind_type, std::string_view tre
   if (!tres_bind.contains("gpu:") && tres_bind.contains("shard:")) out.kind = "shard";
   const std::size_t at = tres_bind.find(fmt::format("{}:", out.kind));
   if (at == tres_bind.npos) return out;
-  const bool is_current = tres_bind.substr(0, at).ends_with("gres/");
   tres_bind.remove_prefix(at + out.kind.size() + 1);
   const auto starts = [&](std::string_view word) {
     if (tres_bind.size() < word.size() || !conf::same_word(tres_bind.substr(0, word.size()), word)) return false;
@@ -306,7 +305,6 @@ GpuBinding parse_gpu_binding(std::uint16_t accel_bind_type, std::string_view tre
   if (starts("verbose,")) out.verbose = true;
   if (starts("single:")) {
     out.how = How::single;
-    out.cycles_surplus = is_current;
     out.number = std::max(number_at(tres_bind), 1u);
   } else if (starts("closest")) {
     out.how = How::closest;

@@ -55,8 +55,8 @@ struct GpuBinding {
   bool verbose = false;
   std::string_view kind = "gpu";
   bool tasks_share = false;  ///< --gres-flags=allow-task-sharing: the task can open all devices of the step
-  bool cycles_surplus =
-      false;  ///< single, since 23.11: once all devices have their tasks, further tasks take them in turn
+  /// For `single`, after 22.05: once all devices have their tasks, further tasks take them in turn.
+  bool cycles_surplus = false;
 };
 GpuBinding parse_gpu_binding(std::uint16_t accel_bind_type, std::string_view tres_bind);
 
