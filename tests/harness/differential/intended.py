@@ -191,7 +191,7 @@ INTENDED = (
              case=":2 .*CR_CPU.*--ntasks-per-core=1"),
     Intended("is silent when a step has fewer GPUs than the job's `--gpus-per-task` or `--gpu-bind=single` implies",
              "reports errors, and binds the tasks as FLURM does", r"(step\d|client|files)/text",
-             when=c.equal_without(r"[^|]*error: (Bind request gres/gpu:per_task|Not enough gres to bind|"
+             when=c.equal_without(r"[^|]*error: (Bind request (gres/)?gpu:per_task|Not enough g(res|pus) to bind|"
                                   r"_get_single_usable_gres)[^|]*|[ |]",
                                   "step0/text", "step1/text", "client/text", "files/text")),
     Intended("gives an external launcher the GPU variables", "26.05 removes them with `--gpus-per-task`", "",
