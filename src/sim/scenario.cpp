@@ -82,13 +82,14 @@ class Scenario {
       with.push_back(machine);
       controllers_.push_back(std::make_unique<Controller>(*machine, slurm_conf(with, nodes), snapshots));
     }
-    if (random.chance(0.25))
+    const bool changes_releases = random.chance(0.25);
+    if (changes_releases)
       for (auto& controller : controllers_) controller->change_releases();
     for (Machine* machine : nodes) nodes_.push_back(std::make_unique<Node>(*machine, names, ledger_));
     for (std::size_t i = 0, n = random.between(1, 2); i < n; ++i)
       clients_.push_back(std::make_unique<Client>(world_.add_machine(fmt::format("user{}", i + 1)), names, promises_,
                                                   [this] { return world_.now() > calm_from_; }));
-    workload_.emplace(names, nodes_, judge_, ledger_, promises_, trace_);
+    workload_.emplace(names, nodes_, judge_, ledger_, promises_, SiteSettings::random(changes_releases), trace_);
     world_.on_event([this] {
       follow_disks();
       if (broken_.empty()) broken_ = judge_.look();
@@ -322,6 +323,7 @@ class Scenario {
       if (each.running()) continue;
       if (leader ? is_member(*leader, each) : i < founders_) {
         say(each.machine().name + " starts");
+        if (each.may_be_removed()) disturb(0);  // it has no quorum, and answers from its own state until it exits
         each.start();
       }
     }

@@ -8,10 +8,11 @@
 namespace flurm::sim {
 
 Workload::Workload(const std::vector<std::string>& controllers, const Nodes& nodes, const Judge& judge, Ledger& ledger,
-                   Promises& promises, bool trace)
+                   Promises& promises, SiteSettings site, bool trace)
     : nodes_(nodes),
       ledger_(ledger),
       trace_(trace),
+      site_(std::move(site)),
       requester_(World::the().add_machine("login"), controllers, wire::v26_05),
       user_(requester_, judge, site_, promises),
       administrator_(requester_, judge, site_, static_cast<std::uint32_t>(nodes.size())),

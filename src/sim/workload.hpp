@@ -13,7 +13,7 @@ class Workload {
 
   /// Draws the site's settings, so create it before the controllers start.
   Workload(const std::vector<std::string>& controllers, const Nodes& nodes, const Judge& judge, Ledger& ledger,
-           Promises& promises, bool trace);
+           Promises& promises, SiteSettings site, bool trace);
 
   /// May kill the accounting daemon for so long, or reboot a node. Returns a description, or nothing.
   std::string inject_fault(std::uint64_t for_ms);
@@ -30,7 +30,7 @@ class Workload {
   const Nodes& nodes_;
   Ledger& ledger_;
   const bool trace_;
-  const SiteSettings site_ = SiteSettings::random();
+  const SiteSettings site_;
   Requester requester_;
   JobUser user_;
   Administrator administrator_;
