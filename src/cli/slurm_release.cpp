@@ -26,7 +26,7 @@ Result<std::string> release_to_write(const MigrateOptions& options, const std::s
   const std::string started = options.start.substr(0, options.start.find(' '));
   const bool is_named = started.ends_with("/slurmctld");
   const std::string program = is_named ? started : find_program("slurmctld", "").value_or("");
-  const std::string installed = release_of_program(program);
+  std::string installed = release_of_program(program);
   if (installed.empty()) return options.release;
   if (!options.release.empty() && options.release != installed)
     return fail(Errc::einval,

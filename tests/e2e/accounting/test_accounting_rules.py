@@ -110,7 +110,7 @@ class Told(AsSlurmdbd):
             self.accounts(c)
             c.run("scontrol", "update", "partition=some", "state=down")
             first = self.sbatch(c, "-p", "some", user="daemon")
-            second = self.sbatch(c, "-p", "some", user="games")
+            second = self.sbatch(c, "-p", "some", user="mail")
             text = ""
 
             def told(title, words):

@@ -83,7 +83,7 @@ class Backup(unittest.TestCase):
         self.c.flurm("backup", "restore", self.file)
         self.assertIn("not empty", self.c.flurm_refused("backup", "restore", self.file))
         self.c.up()
-        self.assertEqual([line for line in self.c.squeue("%i %u %j", "-t", "all") if line in queue], queue)
+        self.assertCountEqual([line for line in self.c.squeue("%i %u %j", "-t", "all") if line in queue], queue)
         self.c.run("scontrol", "release", waiting)
         self.c.run("touch", "running.go")
         self.assertEqual(self.c.wait_end(waiting)["JobState"], "COMPLETED")

@@ -185,6 +185,8 @@ class Handover(unittest.TestCase):
             self.make_completing()
             self.cross(verb)
             self.c.start("slurmdbd")
+        # While slurmctld 22.05 delivers its backlog, its own record of a pending job can arrive after the job's end.
+        wait_for(lambda: self.c.sacct("-Xj", self.jobs["completing"][-1], form="JobID"), PATIENCE, "the backlog")
         self.let_all_end()
         self.check_accounting()
         self.assertEqual(re.findall(r".*(?:underflow|Orphan|Purged|fatal|error: gres).*", self.c.log("slurmctld")), [])
