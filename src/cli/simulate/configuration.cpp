@@ -10,6 +10,7 @@
 #include "conf/support.hpp"
 #include "conf/topology.hpp"
 #include "config_loader/files.hpp"
+#include "fmt/format.h"
 #include "io/clock.hpp"
 #include "replicated_log/backup.hpp"
 
