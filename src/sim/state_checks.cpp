@@ -43,10 +43,11 @@ std::string check_steps(const state::ClusterState& state) {
     const Job* job = state.active.find(step.job.v);
     if (!job) return fmt::format("job {} has a step but no nodes", step.job.v);
     if (!step.counts_cpus()) return {};
-    for (const model::StepShare& share : step.placement->shares)
-      if (const model::NodeShare* own = job->allocation->share_on(share.node);
-          own && (cpus[{step.job, share.node}] += share.cpus) > own->cpus)
-        return fmt::format("the steps of job {} exceed its CPUs", step.job.v);
+    for (const model::StepShare& share : step.placement->shares) {
+      const model::NodeShare* own = job->allocation->share_on(share.node);
+      const auto used = cpus[{step.job, share.node}] += share.cpus;
+      if (own && used > own->cpus) return fmt::format("the steps of job {} exceed its CPUs", step.job.v);
+    }
     return {};
   });
 }
@@ -87,9 +88,11 @@ std::string check_resources(const state::ClusterState& state) {
   const std::string found = first_violation(state.active, [&](const Job& job) -> std::string {
     if (!job.allocation) return {};
     // A job forgets its suspension when its nodes have powered up, so then only check_starts() can tell.
-    for (const model::NodeShare& share : job.allocation->shares)
-      if (!state.settings.power.enabled && holds_cpus(job, share.node) && (cpus[share.node] += share.cpus) > kNodeCpus)
-        return fmt::format("job {} oversubscribes node {}", job.id.v, share.node);
+    for (const model::NodeShare& share : job.allocation->shares) {
+      if (state.settings.power.enabled || !holds_cpus(job, share.node)) continue;
+      cpus[share.node] += share.cpus;
+      if (cpus[share.node] > kNodeCpus) return fmt::format("job {} oversubscribes node {}", job.id.v, share.node);
+    }
     if (!job.state.running()) return {};
     if (!job.licenses().empty() && ++licenses > kLicenseCount)
       return fmt::format("job {} exceeds the licenses", job.id.v);

@@ -37,8 +37,7 @@ TEST(Sacct, ReadsOneJobInManyForms) {
         "February\nJobID,User,Submit,Elapsed,Timelimit,AllocTRES\n1,ada,2026-02-02 08:00,0:01:30,1440,\"cpu=4,node=2\"",
         "JobID^^User^^Submit^^Elapsed^^Timelimit^^ReqTRES\r1^^ada^^2026-02-02T09:00:00+01:00^^1:30^^1-0^^cpu=4,node=2",
         "JobID|JobName|User|Submit|Elapsed|Timelimit|ReqTRES\n1|\"a\nc|ada|1770019200|1:30|1-0|cpu=4,node=2",
-        "JobID|JobName|User|Submit|Elapsed|Timelimit|ReqTRES|Constraints\n1|a|b|ada|1770019200|1:30|1-0|cpu=4,node="
-        "2|"}) {
+        "JobID|JobName|User|Submit|Elapsed|Timelimit|NCPUS|NNodes|Constraints\n1|a|b|ada|1770019200|1:30|1-0|4|2|"}) {
     ASSERT_EQ(error_of(text), "") << text;
     EXPECT_TRUE(jobs_in(text).jobs == std::vector{expected}) << text;
   }
