@@ -12,6 +12,16 @@
 #include "sched/types/explain.hpp"
 
 namespace flurm::sched {
+namespace {
+
+/// For a trial pass that finds the start of one job.
+Limits focused_on(JobId job, Limits limits) {
+  limits.report_starts = true;
+  limits.focus = job;
+  return limits;
+}
+
+}  // namespace
 
 struct Planner::Kept {
   Inventory inventory;
@@ -92,17 +102,13 @@ Plan Planner::plan(const View& view, const Limits& limits, TimeS now) {
 
 Explanation Planner::examine(const View& view, const Limits& limits, JobId job, TimeS now) {
   kept_->update(view, now);
-  Limits trial = limits;
-  trial.report_starts = true;
-  trial.focus = job;
+  const Limits trial = focused_on(job, limits);
   return kept_->pass(view, trial, now).examine(job);
 }
 
 TimeS Planner::likely_start(const View& view, const Limits& limits, JobId job, TimeS now) {
   kept_->update(view, now);
-  Limits trial = limits;
-  trial.report_starts = true;
-  trial.focus = job;
+  Limits trial = focused_on(job, limits);
   trial.by_predictions = true;
   Pass pass = kept_->pass(view, trial, now);
   pass.run();
@@ -150,9 +156,7 @@ Result<Forecast> Planner::forecast(const View& view, const Limits& limits, const
   View with = view;
   with.settings.backfill = true;
   with.pending.set(job.id.v, std::make_shared<const model::Job>(job));
-  Limits trial = limits;
-  trial.report_starts = true;
-  trial.focus = job.id;
+  Limits trial = focused_on(job.id, limits);
   if (trial.backfill_jobs_max == 0) trial.backfill_jobs_max = Limits().backfill_jobs_max;
   kept_->update(with, now);
   const Cluster& cluster = kept_->inventory.cluster();

@@ -75,7 +75,6 @@ bool Inventory::update_cluster(const View& view) {
 bool Inventory::update_reservations(const View& view) {
   if (view.reservations == last_.reservations) return false;
   last_.reservations = view.reservations;
-  ++version_;
   return true;
 }
 
@@ -89,7 +88,6 @@ void Inventory::update_use(const View& view, TimeS now) {
   });
   for_each_fetched(coming, [&](const model::Job& job) { add(job, now); });
   last_.active = view.active;
-  if (changed) ++version_;
   if (no_end_before_ <= now) touch_outdated(now);
   touched_.for_each([&](std::size_t node) { recount(static_cast<NodeIndex>(node), now); });
   touched_.clear_all();
@@ -133,23 +131,19 @@ bool Inventory::same_cluster(const View& view) {
       return;
     }
     same_weights = same_weights && wake_cost(*before) == wake_cost(*after);
-    if (const NodeIndex node = cluster_->index_of(after->id); node != kNoNode && after->usable() != usable_.test(node)) {
-      ++version_;
+    if (const NodeIndex node = cluster_->index_of(after->id);
+        node != kNoNode && after->usable() != usable_.test(node)) {
       if (after->usable())
         usable_.set(node);
       else
         usable_.clear(node);
     }
   });
-  if (same && !same_weights) {
-    ++version_;
-    cluster_->weigh(view);
-  }
+  if (same && !same_weights) cluster_->weigh(view);
   return same;
 }
 
 void Inventory::rebuild(const View& view) {
-  ++version_;
   last_.active = {};
   held_.clear();
   running_tasks_.clear();

@@ -48,8 +48,6 @@ class Inventory {
   /// Takes over what the view's active jobs hold.
   void update_use(const View& view, TimeS now);
 
-  /// Grows whenever one of the updates has changed something.
-  std::uint64_t version() const { return version_; }
   const Cluster& cluster() const { return *cluster_; }
   const model::Settings& settings() const { return last_.settings; }
   const std::vector<std::shared_ptr<const model::Reservation>>& reservations() const { return last_.reservations; }
@@ -106,7 +104,6 @@ class Inventory {
   void recount(NodeIndex node, TimeS now);
 
   View last_;
-  std::uint64_t version_ = 0;
   std::unique_ptr<Cluster> cluster_;
   Bitmap usable_;
   std::unique_ptr<Usage> usage_, lent_;
