@@ -1,6 +1,7 @@
 # Optional features. One that is enabled needs its library: a build never loses a feature because a package was missing.
 option(FLURM_WITH_KAFKA "JobCompType=jobcomp/kafka (librdkafka)" ON)
 option(FLURM_WITH_LUA "job_submit.lua and burst_buffer.lua (Lua 5.3 or 5.4)" ON)
+option(FLURM_WITH_IPMI "AcctGatherEnergyType=acct_gather_energy/ipmi (FreeIPMI)" ON)
 option(FLURM_WITH_PMIX "srun --mpi=pmix (OpenPMIx)" ON)
 option(FLURM_WITH_PAM "UsePAM (Linux-PAM)" ON)
 option(FLURM_WITH_SQL_SERVERS "Accounting in MariaDB, MySQL or PostgreSQL (SOCI)" ON)

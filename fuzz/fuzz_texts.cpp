@@ -7,6 +7,7 @@
 
 #include "conf/detected_gpus.hpp"
 #include "conf/flurm_conf.hpp"
+#include "conf/ipmi_conf.hpp"
 #include "conf/mpi_conf.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/plugin_files.hpp"
@@ -128,6 +129,7 @@ void configuration(std::string_view bytes) {
     std::ignore = conf::parse_oci_conf(text, "file", include, said);
   } else if (name == "#acct_gather.conf") {
     std::ignore = conf::parse_influx_conf(text, "file", include, said);
+    std::ignore = conf::parse_ipmi_conf(text, "file", include, said);
   } else if (name == "#helpers.conf") {
     std::ignore = conf::parse_helpers_conf(text, "file", include, said);
   } else if (name == "#burst_buffer.conf") {

@@ -11,6 +11,7 @@
 
 #include "cli/site.hpp"
 #include "conf/confinement.hpp"
+#include "conf/ipmi_conf.hpp"
 #include "conf/mpi_conf.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/plugin_files.hpp"
@@ -40,6 +41,8 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     if (const auto read = conf::read_topologies(*config, yaml, loaded->file("topology.conf"), out); !read)
       conf::Report{out, folder + (yaml ? "topology.yaml" : "topology.conf"), 0}.error("", read.error().text);
     conf::check_node_features(*config, {out, file, 0});
+    if (const std::string path = folder + "acct_gather.conf"; config->acct_gather_energy_type.contains("ipmi"))
+      (void)conf::parse_ipmi_conf(read_conf(path).value_or(""), path, read_conf, out);
     if (flurm_conf) site::check_controllers(*config, *flurm_conf, {out, file, 0});
     if (config->acct_gather_profile_type == "acct_gather_profile/influxdb")
       check_file(folder + std::string(kGather), kGather, out);

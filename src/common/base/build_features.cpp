@@ -14,6 +14,8 @@ struct FeatureInfo {
 
 FeatureInfo feature_info(BuildFeature feature) {
   switch (feature) {
+    case BuildFeature::ipmi:
+      return {FLURM_WITH_IPMI != 0, "FreeIPMI", "IPMI"};
     case BuildFeature::kafka:
       return {FLURM_WITH_KAFKA != 0, "Kafka", "KAFKA"};
     case BuildFeature::lua:

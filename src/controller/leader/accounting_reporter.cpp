@@ -9,6 +9,7 @@
 #include "io/worker.hpp"
 #include "rpc/frames.hpp"
 #include "state/priority.hpp"
+#include "translate/gpu_tres.hpp"
 #include "wire/msg/dbd_messages.hpp"
 
 namespace flurm::ctld {
@@ -132,7 +133,8 @@ io::Task<Result<void>> AccountingReporter::learn_tres() {
       co_return fail(Errc::unexpected_msg, "unexpected response from the accounting daemon: expected a TRES list");
     for (const wire::TresRec& each : answer->as<wire::TresList>().list) tres_.add(each);
     wire::TresList missing;
-    for (std::string_view name : conf::split_list(context_.config->accounting_storage_tres)) {
+    const std::string names = with_gpu_tres(context_.config->accounting_storage_tres);
+    for (std::string_view name : conf::split_list(names)) {
       if (tres_.knows(name)) continue;
       wire::TresRec tres;
       const std::size_t slash = std::min(name.find('/'), name.size());

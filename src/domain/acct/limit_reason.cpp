@@ -147,6 +147,7 @@ std::string reason_name(model::JobReason reason) {
       {deadline, "DeadLine"},
       {fed_job_lock, "FedJobLock"},
       {mpi_ports_busy, "MpiPortsBusy"},
+      {imex_channels, "NvidiaImexChannels"},
       {out_of_memory, "OutOfMemory"},
       {dependency, "Dependency"},
       {part_node_limit, "PartitionNodeLimit"},

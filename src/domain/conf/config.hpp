@@ -208,7 +208,7 @@ struct Config {
   std::uint16_t fs_dampening_factor = 1;
   std::uint32_t first_job_id = 1, max_job_id = 0x03ff0000;
   std::uint16_t get_env_timeout = 2;
-  std::string gpu_freq_def = "high,memory=high", gres_plugins;
+  std::string gpu_freq_def, gres_plugins;
   std::uint16_t group_force = 1, group_time = 600;
   std::uint16_t health_check_interval = 0, health_check_node_state = kHealthAny;
   std::string health_check_program;
@@ -288,7 +288,8 @@ struct Config {
   std::string suspend_exc_nodes, suspend_exc_parts, suspend_program;
   std::uint16_t suspend_rate = 60, suspend_timeout = 30;
   std::uint32_t suspend_time = kInfinite32;
-  std::string switch_param, switch_type = "switch/none";
+  OptionList<SwitchOptions> switch_param;
+  std::string switch_type = "switch/none";
   std::string task_epilog, task_plugin = "task/none", task_prolog;
   std::uint32_t task_plugin_param = 0;
   std::uint16_t tcp_timeout = 2;

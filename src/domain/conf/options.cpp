@@ -141,6 +141,7 @@ constexpr Option<JobAccountingOptions> kOptions<JobAccountingOptions>[] = {
     {"NoShared", &JobAccountingOptions::no_shared},
     {"OverMemoryKill", &JobAccountingOptions::over_memory_kill},
     {"UsePss", &JobAccountingOptions::use_pss},
+    {"DisableGPUAcct", &JobAccountingOptions::disable_gpu_acct},
 };
 template <>
 constexpr Option<LaunchOptions> kOptions<LaunchOptions>[] = {
@@ -149,6 +150,8 @@ constexpr Option<LaunchOptions> kOptions<LaunchOptions>[] = {
     {"slurmstepd_memlock", &LaunchOptions::slurmstepd_memlock},
     {"slurmstepd_memlock_all", &LaunchOptions::slurmstepd_memlock_all},
     {"ulimit_pam_adopt", &LaunchOptions::ulimit_pam_adopt},
+    {"batch_step_set_cpu_freq", &LaunchOptions::batch_step_set_cpu_freq},
+    {"interactive_step_set_cpu_freq", &LaunchOptions::interactive_step_set_cpu_freq},
 };
 template <>
 constexpr Option<CompletionOptions> kOptions<CompletionOptions>[] = {
@@ -175,6 +178,11 @@ constexpr Option<McsOptions> kOptions<McsOptions>[] = {
     {"noselect", &McsOptions::no_select},
     {"privatedata", &McsOptions::private_data},
     {"select", &McsOptions::select},
+};
+template <>
+constexpr Option<SwitchOptions> kOptions<SwitchOptions>[] = {
+    {"imex_channel_count", &SwitchOptions::imex_channel_count, 1, (1U << 20) - 1},  // a channel is a minor number
+    {"imex_dev_major", &SwitchOptions::imex_dev_major, 1, 4095},
 };
 template <>
 constexpr Option<X11Options> kOptions<X11Options>[] = {
@@ -264,6 +272,7 @@ template class OptionList<CompletionOptions>;
 template class OptionList<DependencyOptions>;
 template class OptionList<CronOptions>;
 template class OptionList<McsOptions>;
+template class OptionList<SwitchOptions>;
 template class OptionList<X11Options>;
 
 model::HetPriority SchedulerOptions::het_priority() const {

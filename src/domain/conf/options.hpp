@@ -90,10 +90,12 @@ struct TopologyOptions {
 };
 struct JobAccountingOptions {
   bool no_file_cache = false, no_shared = false, over_memory_kill = false, use_pss = false;
+  bool disable_gpu_acct = false;
 };
 struct LaunchOptions {
   bool disable_send_gids = false, enable_nss_slurm = false;
   bool slurmstepd_memlock = false, slurmstepd_memlock_all = false, ulimit_pam_adopt = false;
+  bool batch_step_set_cpu_freq = false, interactive_step_set_cpu_freq = false;
 };
 struct CompletionOptions {
   bool enable_job_start = false, requeue_on_msg_timeout = false, send_comment = false, send_script = false;
@@ -109,6 +111,10 @@ struct CronOptions {
 struct McsOptions {
   static constexpr char kEnd = ':';  ///< behind it stand the names of groups
   bool enforced = false, no_select = false, private_data = false, select = false;
+};
+struct SwitchOptions {
+  std::uint32_t imex_channel_count = 2048;
+  std::optional<std::uint32_t> imex_dev_major;  ///< unset: from /proc/devices
 };
 struct X11Options {
   bool home_xauthority = false;

@@ -22,6 +22,8 @@ void check_controller_features(const Config& config, const Report& report) {
 }
 
 void check_node_features(const Config& config, const Report& report) {
+  if (config.acct_gather_energy_type.contains("ipmi"))
+    require_feature(BuildFeature::ipmi, "AcctGatherEnergyType", report);
   if (config.use_pam) require_feature(BuildFeature::pam, "UsePAM", report);
   if (config.mpi_default.contains("pmix")) require_feature(BuildFeature::pmix, "MpiDefault", report);
 }

@@ -21,6 +21,7 @@ Result<void> accounting_store_flags(std::string_view value, Config& out);
 Result<void> bcast_exclude(std::string_view value, Config& out);
 Result<void> cpu_freq_def(std::string_view value, Config& out);
 Result<void> cpu_freq_governors(std::string_view value, Config& out);
+Result<void> gpu_freq_def(std::string_view value, Config& out);
 Result<void> health_check_node_state(std::string_view value, Config& out);
 Result<void> infiniband_type(std::string_view value, Config& out);
 Result<void> crypto_type(std::string_view value, Config& out);

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <string>
 
+#include "conf/frequencies.hpp"
 #include "conf/slurm_keys.hpp"
 #include "conf/words.hpp"
 #include "model/licenses.hpp"
@@ -39,8 +40,6 @@ Result<std::uint32_t> parse_cpu_bind(std::string_view value) {
   return flags;
 }
 
-constexpr Word kGovernors[] = {{"Conservative", 0x88000000}, {"OnDemand", 0x84000000},  {"Performance", 0x82000000},
-                               {"PowerSave", 0x81000000},    {"SchedUtil", 0x80400000}, {"UserSpace", 0x80800000}};
 
 Result<void> check_rlimits(std::string_view value) {
   for (std::string_view part : split_list(value, ", \t")) {
@@ -158,6 +157,12 @@ Result<void> bcast_exclude(std::string_view value, Config& out) {
 Result<void> cpu_freq_def(std::string_view value, Config& out) {
   FLURM_TRY(const std::uint64_t governor, parse_word(value, std::span(kGovernors).first(5)));
   out.cpu_freq_def = static_cast<std::uint32_t>(governor);
+  return {};
+}
+
+Result<void> gpu_freq_def(std::string_view value, Config& out) {
+  FLURM_TRY_VOID(parse_gpu_frequency(value));
+  out.gpu_freq_def = value;
   return {};
 }
 

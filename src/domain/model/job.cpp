@@ -133,6 +133,7 @@ void fields(codec::Archive& ar, Allocation& a) {
   ar("whole_node", a.whole_node);
   ar("resv_ports", a.resv_ports, codec::since(15));
   ar("license_choice", a.license_choice, codec::since(15));
+  ar("imex_channel", a.imex_channel, codec::since(15));
 }
 
 void fields(codec::Archive& ar, JobState& s) {

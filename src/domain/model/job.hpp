@@ -127,6 +127,7 @@ struct Allocation {
   std::vector<NodeShare> shares;
   std::string nodes;                     // the same as a hostlist
   bool whole_node = false;
+  std::uint32_t imex_channel = 0;  // 0: none
   std::string resv_ports;  // --resv-ports
   std::string license_choice;  // of a request with alternatives ("a|b:2"), the one that the job holds
   std::uint32_t total_cpus() const;

@@ -65,7 +65,7 @@ enum class JobReason : std::uint32_t {
   reservation,
   node_not_avail,
   held_user,
-  front_end,
+  imex_channels,  // before 25.11, Slurm had FrontEndDown here
   defer,
   down_partition,
   down_node,

@@ -43,6 +43,7 @@ void fields(codec::Archive& ar, NodeConfig& c) {
   ar("initial_state", c.initial_state);
   ar("suspend_time", c.suspend_time, codec::since(11));
   ar("topology", c.topology, codec::since(15));
+  ar("restricted_cores_per_gpu", c.restricted_cores_per_gpu, codec::since(15));
 }
 
 void fields(codec::Archive& ar, NodeEnergy& e) {

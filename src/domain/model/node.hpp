@@ -21,6 +21,7 @@ struct NodeConfig {
   std::uint32_t tmp_disk = 0;     // MiB
   std::uint32_t weight = 1;
   std::uint16_t core_spec_count = 0;
+  std::uint16_t restricted_cores_per_gpu = 0;
   std::string cpu_spec_list;
   std::uint64_t mem_spec_limit = 0;
   std::uint32_t cpu_bind = 0;

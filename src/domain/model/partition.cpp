@@ -197,6 +197,7 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("node_sets", s.node_sets, codec::since(15));
   ar("extra_constraints", s.extra_constraints, codec::since(15));
   ar("dragonfly", s.dragonfly, codec::since(15));
+  ar("imex_channels", s.imex_channels, codec::since(15));
   ar("ranks_by_topology", s.ranks_by_topology, codec::since(15));
   ar("def_cpu_per_gpu", s.def_cpu_per_gpu, codec::since(15));
   ar("def_mem_per_gpu", s.def_mem_per_gpu, codec::since(15));

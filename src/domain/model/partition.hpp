@@ -158,6 +158,7 @@ struct Settings {
   bool extern_step = false;                 // PrologFlags=Contain: and have a step for what comes from outside
   std::string gres_types;                   // GresTypes: the kinds of generic resources
   std::string counted_gres;                 // of AccountingStorageTRES: "gpu,gpu:tesla"
+  std::uint32_t imex_channels = 0;          // of switch/nvidia_imex; 0: jobs need none
   std::uint32_t requeue_wait_s = 0;         // how long a job waits that starts over; 0: only one that failed does
   bool controller_prolog = false;           // PrologSlurmctld: a program that the leader runs before a job's launch
   bool controller_epilog = false;           // EpilogSlurmctld, at its end

@@ -110,6 +110,7 @@ Values values_of(const model::NodeConfig& n) {
       {"Weight", count_text(n.weight)},
       {"CoreSpecCount", count_text(n.core_spec_count)},
       {"MemSpecLimit", count_text(n.mem_spec_limit)},
+      {"RestrictedCoresPerGPU", count_text(n.restricted_cores_per_gpu)},
       {"CpuBind", count_text(n.cpu_bind)},
       {"SuspendTime", count_text(n.suspend_time)},
   };

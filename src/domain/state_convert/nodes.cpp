@@ -25,6 +25,7 @@ void pair_hardware(auto& s, auto& config, auto pair) {
   pair(s.core_spec_cnt, config.core_spec_count);
   pair(s.cpu_spec_list, config.cpu_spec_list);
   pair(s.mem_spec_limit, config.mem_spec_limit);
+  pair(s.res_cores_per_gpu, config.restricted_cores_per_gpu);
 }
 
 void pair_node(auto& s, auto& node, auto pair) {

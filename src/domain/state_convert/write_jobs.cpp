@@ -185,6 +185,8 @@ bool left_to_accounting(const state::ClusterState& state, const model::Job& job)
 Result<void> check_release(const Writing& to, const model::Job& job) {
   if (!job.staged_out())
     return fail(Errc::not_supported, "job {}: it has a burst buffer, which Slurm cannot take over", job.id.v);
+  if (job.allocation && job.allocation->imex_channel != 0 && !job.state.finished())
+    return fail(Errc::not_supported, "job {}: it has an IMEX channel, which Slurm cannot take over", job.id.v);
   if (job.state.pending() && !job.request->node_counts.empty())
     return fail(Errc::not_supported, "job {}: it has a list of node counts; set NumNodes with scontrol", job.id.v);
   if (job.state.pending() && job.request->any_of_nodes && to.protocol < wire::v24_11)

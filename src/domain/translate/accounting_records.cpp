@@ -13,6 +13,7 @@
 #include "model/job_attributes.hpp"
 #include "translate/allocation.hpp"
 #include "translate/effective_size.hpp"
+#include "translate/gpu_tres.hpp"
 #include "translate/launch.hpp"
 #include "translate/reservation.hpp"
 #include "translate/sharing.hpp"
@@ -154,6 +155,14 @@ std::uint32_t scheduler_flag(model::StartedBy by) {
       break;
   }
   return 4;
+}
+
+model::StepUsage with_database_ids(model::StepUsage usage, const TresIds& ids) {
+  for (model::TresUsage& used : usage.tres)
+    for (const GpuTres& tres : kGpuTres)
+      if (used.id == tres.id_on_nodes) used.id = ids.id_of(tres.name);
+  std::erase_if(usage.tres, [](const model::TresUsage& used) { return used.id == 0; });
+  return usage;
 }
 
 }  // namespace
@@ -330,7 +339,7 @@ wire::DbdStepComplete step_end_record(const Report& report, const RecordContext&
   m.db_index = record_number(job, c);
   m.end_time = report.time;
   m.exit_code = step.exit_code;
-  if (step.usage) m.jobacct = accounting_info(*step.usage);
+  if (step.usage) m.jobacct = accounting_info(with_database_ids(*step.usage, c.tres));
   m.job_submit_time = job.recorded_since();
   m.req_uid = killer(step.killed_by);
   // The job may have ended before this step, with whose energy its record is whole.

@@ -22,6 +22,8 @@ class TresIds {
   TresIds();
   void add(const wire::TresRec& tres);
   bool knows(std::string_view name) const { return ids_.contains(name); }
+  /// 0 if it has none.
+  std::uint32_t id_of(std::string_view name) const { return knows(name) ? ids_.find(name)->second : 0; }
   /// "1=4,2=1000,4=1"; what is 0 or has no number is left out.
   std::string text(const TresAmounts& amounts) const;
   /// The same of all that have a number.

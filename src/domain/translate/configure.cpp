@@ -172,6 +172,7 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
   s.extern_step = (c.prolog_flags & conf::kPrologContain) != 0;
   s.gres_types = c.gres_plugins;
   s.counted_gres = counted_gres(c.accounting_storage_tres);
+  if (c.switch_type == "switch/nvidia_imex") s.imex_channels = c.switch_param.imex_channel_count;
   s.requeue_wait_s = requeue_wait_s(c.authinfo, c.sched_params.requeue_delay);
   s.controller_prolog = !c.prolog_slurmctld.empty();
   s.topology_optional = c.topology_param.optional;
@@ -214,6 +215,7 @@ model::NodeConfig node_config(const conf::NodeDef& d) {
   n.core_spec_count = d.core_spec_count;
   n.cpu_spec_list = d.cpu_spec_list;
   n.mem_spec_limit = d.mem_spec_limit;
+  n.restricted_cores_per_gpu = d.restricted_cores_per_gpu;
   n.cpu_bind = d.cpu_bind;
   n.features = d.features;
   n.gres = d.gres;

@@ -184,6 +184,7 @@ void set_size(const state::ClusterState& state, wire::JobInfo& info, const Job& 
 void set_reason(wire::JobInfo& info, const Job& job) {
   constexpr std::uint32_t kRaisedSignal = 33;  // FAIL_SIGNAL
   info.state_reason = static_cast<std::uint32_t>(job.reason);
+  if (job.reason == model::JobReason::imex_channels) info.state_desc = "NvidiaImexChannels";  // for clients before 25.11
   const int number = static_cast<int>(job.exit_code & 0x7f);
   if (job.reason != model::JobReason::launch_failed || number == 0 || !model::has_current_client(*job.request)) return;
   info.state_reason = kRaisedSignal;

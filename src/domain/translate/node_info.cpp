@@ -5,6 +5,7 @@
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
 #include "model/job_defaults.hpp"
+#include "model/restricted_cores.hpp"
 #include "model/system_cpus.hpp"
 #include "state/power.hpp"
 #include "translate/info.hpp"
@@ -38,6 +39,12 @@ void set_gres(const state::ClusterState& state, const model::Node& node, std::ui
   const auto pools = model::gres_pools(state.settings.gres_types, config.gres, node.gres_reported, node.core_count());
   if (node.protocol_version != 0 || config.gres.empty())
     info.gres = model::gres_text(pools, config.sockets, config.cores);
+  if (const auto groups = model::restricted_cores(config, pools, state.settings.spec_cores_first);
+      groups && !groups->empty()) {
+    Bitmap all = groups->front();
+    for (const Bitmap& cores : *groups) all |= cores;
+    info.gpu_spec = all.list();
+  }
   const std::vector<model::GresUse> use = gres_use(state, node, pools);
   for (std::size_t i = 0; i < pools.size(); ++i)
     info.gres_used += (i == 0 ? "" : ",") + model::gres_used_text(pools[i], use[i], client_version);
@@ -108,7 +115,7 @@ wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& no
   info.arch = node.arch;
   info.features = config.features;
   info.features_act = node.features_active;
-  info.res_cores_per_gpu = 0;
+  info.res_cores_per_gpu = config.restricted_cores_per_gpu;
   info.os = node.os;
   info.comment = node.comment;
   info.extra = node.extra;

@@ -7,7 +7,6 @@
 #include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
-#include "wire/plugin_data.hpp"
 #include "wire/token.hpp"
 
 namespace flurm::wire {
@@ -16,6 +15,32 @@ using codec::Archive, codec::count, codec::counted, codec::Kind, codec::secret, 
     codec::until;
 
 namespace {
+
+/// Source: slurm 26.05 plugins/switch/nvidia_imex/switch_nvidia_imex.c.
+struct ImexData {
+  std::vector<ImexChannel> channels;
+};
+
+void fields(Archive& ar, ImexData& m) {
+  constexpr std::uint32_t kImexPlugin = 105;
+  std::uint32_t plugin = kImexPlugin;
+  ar("plugin_id", plugin);
+  if (plugin != kImexPlugin) return ar.reject("another switch plugin");
+  if (ar.version() >= v25_11) return ar("channels", codec::absent_if_empty(m.channels));
+  std::uint32_t id = m.channels.empty() ? kNoVal32 : m.channels.front().id;
+  ar("channel", id);
+  if (ar.fills() && id != kNoVal32) m.channels = {{.id = id}};
+}
+
+void switch_data(Archive& ar, std::vector<ImexChannel>& channels) {
+  if (ar.kind() == Kind::fuzz || ar.kind() == Kind::dump) return;
+  std::string data = channels.empty() ? "" : codec::pack(ImexData{channels}, ar.version());
+  ar("switch_data", codec::bytes(data));
+  if (!ar.fills() || data.empty()) return;
+  auto imex = codec::unpack<ImexData>(data, ar.version());
+  if (!imex) return ar.reject("switch plugin data is not supported");
+  channels = std::move(imex->channels);
+}
 
 /// A count of width W, then two arrays of that length when it is not 0.
 template <class W, class A, class B>
@@ -75,7 +100,7 @@ void body(Archive& ar, Cred& m) {
   counted_pair<std::uint32_t>(ar, "step_mem_alloc_size", "step_mem_alloc", m.step_mem_alloc, "step_mem_alloc_rep_count",
                               m.step_mem_alloc_rep_count);
   ar("job_selinux_context", m.job_selinux_context);
-  if (ar.version() >= v24_11) switch_stepinfo(ar);
+  if (ar.version() >= v24_11) switch_data(ar, m.imex_channels);
 }
 
 void body(Archive& ar, SbcastCred& m) {
@@ -171,6 +196,11 @@ void signed_fields(Archive& ar, C& m, std::string_view context) {
 }
 
 }  // namespace
+
+void fields(Archive& ar, ImexChannel& m) {
+  ar("id", m.id);
+  ar("nodes", m.nodes);
+}
 
 void fields(Archive& ar, Identity& m) {
   ar("uid", m.uid);

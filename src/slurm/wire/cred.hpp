@@ -22,6 +22,14 @@ struct Identity {
 };
 void fields(codec::Archive& ar, Identity& m);
 
+/// What switch/nvidia_imex gives to a job.
+struct ImexChannel {
+  std::uint32_t id = 0;
+  std::string nodes;  ///< a hostlist; empty: all of the job
+  bool operator==(const ImexChannel&) const = default;
+};
+void fields(codec::Archive& ar, ImexChannel& m);
+
 /// Cores are numbered over all nodes of the job: cores_per_socket, sockets_per_node and sock_core_rep_count describe
 /// them run-length coded, cpu_array the CPUs, the *_mem_alloc arrays MiB per node.
 struct Cred {
@@ -56,6 +64,7 @@ struct Cred {
   std::vector<std::uint64_t> step_mem_alloc;
   std::vector<std::uint32_t> step_mem_alloc_rep_count;
   std::string job_selinux_context;
+  std::vector<ImexChannel> imex_channels;  ///< from 24.11 on; before 25.11 at most one
 
   /// Exactly the bytes that `signature` covers. Unpacking keeps them and packing repeats them, so that a credential
   /// passes through us unchanged; empty in a credential not signed yet, which is packed from its fields.

@@ -17,8 +17,7 @@ std::uint32_t select_plugin_or_default(std::uint32_t reported);
 /// Protocol 22.05 only: the plugin's number, and no data behind it. Other numbers are read and forgotten.
 void select_jobinfo(codec::Archive& ar);
 
-/// Of a step: a number until 23.02, then nothing, and from 24.11 a length of 0 (only inside credentials).
-/// Unpacking refuses data of a real switch plugin.
+/// Of a step: a number until 23.02, then nothing. From 24.11 on, the data is in the credential.
 void switch_stepinfo(codec::Archive& ar);
 
 }  // namespace flurm::wire

@@ -10,6 +10,7 @@
 #include "state/licenses.hpp"
 #include "translate/build_info.hpp"
 #include "translate/federation.hpp"
+#include "translate/gpu_tres.hpp"
 #include "translate/reservation.hpp"
 #include "translate/topology.hpp"
 #include "wire/msg/cluster.hpp"
@@ -113,6 +114,8 @@ Answer build_info_reply(Controller& c, const Call& call) {
   facts.version = wire::slurm_version(call.version);
   facts.next_job_id = state->next_job_id;
   wire::SlurmConf info = build_info(*c.config, facts);
+  if (call.version < wire::v23_02 && info.gpu_freq_def.empty()) info.gpu_freq_def = "high,memory=high";  // as 22.05 shows
+  if (call.version >= wire::v23_02) info.accounting_storage_tres = with_gpu_tres(info.accounting_storage_tres);
   if (const model::PowerRule& power = state->settings.power; power.enabled) {  // scontrol may have changed them
     info.suspend_exc_nodes = power.exceptions.nodes;
     info.suspend_exc_parts = power.exceptions.partitions;

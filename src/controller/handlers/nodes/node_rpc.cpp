@@ -12,6 +12,7 @@
 #include "io/clock.hpp"
 #include "leader/defer_batch.hpp"
 #include "state/edit.hpp"
+#include "translate/gpu_tres.hpp"
 #include "translate/info.hpp"
 #include "translate/step.hpp"
 #include "translate/usage.hpp"
@@ -23,8 +24,8 @@
 namespace flurm::ctld {
 namespace {
 
-/// The TRES that every cluster counts; positions matter to the nodes (slurm 22.05 src/common/assoc_mgr.h TRES_ARRAY_*).
-std::vector<wire::TresRec> counted_tres() {
+/// The TRES that steps measure; positions matter to the nodes (slurm 22.05 src/common/assoc_mgr.h TRES_ARRAY_*).
+std::vector<wire::TresRec> counted_tres(const conf::Config& config) {
   struct Tres {
     const char *type, *name;
   };
@@ -37,6 +38,13 @@ std::vector<wire::TresRec> counted_tres() {
     record.type = tres.type;
     record.name = tres.name;
     out.push_back(std::move(record));
+  }
+  for (const GpuTres& tres : kGpuTres) {
+    if (!conf::has_option(with_gpu_tres(config.accounting_storage_tres), tres.name)) continue;
+    wire::TresRec& record = out.emplace_back();
+    record.id = tres.id_on_nodes;
+    record.type = "gres";
+    record.name = tres.name.substr(tres.name.find('/') + 1);
   }
   return out;
 }
@@ -143,9 +151,9 @@ std::optional<state::UpdateNodes> cloud_address(const conf::Config& config, cons
   return out;
 }
 
-Answer registration_response(const Call& call, const std::string& name) {
+Answer registration_response(const conf::Config& config, const Call& call, const std::string& name) {
   return answer(call, wire::MsgType::RESPONSE_NODE_REGISTRATION,
-                wire::NodeRegistrationResponse{.tres_list = counted_tres(), .node_name = name});
+                wire::NodeRegistrationResponse{.tres_list = counted_tres(config), .node_name = name});
 }
 
 void compare_configuration(const conf::Config& config, const wire::NodeRegistrationStatus& status) {
@@ -166,7 +174,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
     const Result<std::string> name = co_await assigning;
     log(name ? Level::info : Level::warn, "node.future_assigned",
         {{"host", status->hostname}, {"node", name.value_or("")}});
-    co_return name ? registration_response(call, *name) : error_answer(call, name.error());
+    co_return name ? registration_response(*c.config, call, *name) : error_answer(call, name.error());
   }
   if (!snapshot->node(status->node_name) && status->dynamic_type == wire::NodeRegistrationStatus::comes_by_itself) {
     auto adding = add_registering_node(c, *status, call.peer);
@@ -256,7 +264,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
     }
   c.leader.schedule_soon();
   if (!(status->flags & wire::slurmd_reg_flag_resp)) co_return rc_answer(call, Errc::success);
-  co_return registration_response(call, status->dynamic_type != 0 ? status->node_name : "");
+  co_return registration_response(*c.config, call, status->dynamic_type != 0 ? status->node_name : "");
 }
 
 io::Task<Answer> batch_complete(Controller& c, Call call) {

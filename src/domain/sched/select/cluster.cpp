@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "base/hostlist.hpp"
+#include "model/restricted_cores.hpp"
 #include "model/system_cpus.hpp"
 #include "sched/select/topology.hpp"
 #include "sched/types/fetch_ahead.hpp"
@@ -150,7 +151,7 @@ void Cluster::find_twins(const std::vector<const model::Node*>& nodes) {
     NodeInfo& node = nodes_[i];
     const bool same = node.kind == before.kind && node.threads == before.threads && node.cpus == before.cpus &&
                       node.memory_mib == before.memory_mib && std::ranges::equal(cores(i), cores(i - 1)) &&
-                      nodes[i]->config.gres == nodes[i - 1]->config.gres &&
+                      nodes[i]->config.gres == nodes[i - 1]->config.gres && node.gpu_cores == before.gpu_cores &&
                       nodes[i]->gres_reported == nodes[i - 1]->gres_reported;
     node.twin = same ? before.twin : i;
   }
@@ -162,6 +163,9 @@ void Cluster::keep_system_cores(NodeIndex index, const model::NodeConfig& config
   const Bitmap kept = model::system_cpus(config, spec_cores_first_);
   kept.for_each([&](std::size_t cpu) { clear(cores, cpu / info.cpus_per_core); });
   info.cpus = static_cast<std::uint16_t>(info.cpus - std::min<std::size_t>(kept.count(), info.cpus));
+  info.cores_per_gpu = config.restricted_cores_per_gpu;
+  if (auto restricted = model::restricted_cores(config, info.gres, spec_cores_first_))
+    info.gpu_cores = std::move(*restricted);
 }
 
 void Cluster::add_features(const View& view) {

@@ -36,6 +36,8 @@ struct NodeInfo {
   bool usable = false;
   bool may_boot = true;  // for other features
   std::vector<model::GresPool> gres;
+  std::uint16_t cores_per_gpu = 0;  // RestrictedCoresPerGPU
+  std::vector<Bitmap> gpu_cores;    // those cores, for each group of the gpu pool
   std::uint32_t kind = 0;  // nodes of one kind have the same sockets, cores, and CPUs per core
   NodeIndex twin = 0;      // the first of the nodes in a row that offer the same when they are idle
 

@@ -6,6 +6,7 @@
 
 #include "sched/select/choose.hpp"
 #include "sched/select/distribute.hpp"
+#include "sched/select/gpu_cores.hpp"
 #include "sched/select/topology.hpp"
 
 namespace flurm::sched {
@@ -407,6 +408,22 @@ Offer Placer::offer_on(const Attempt& a, NodeIndex node, Taken taken, Near near,
   if (d.partition_cpus_per_socket_max != kInfinite32)
     limit_sockets(d.partition_cpus_per_socket_max, info, a.usage.busy_by(a.partition, node), free);
   if (d.whole_node && count(free) != all) return {};
+  if (!restricts_cores(d, info)) return offer_from(a, node, near, free, progress);
+  // Fewer GPUs allow fewer cores, on which fewer tasks may fit, which need fewer GPUs.
+  const CoreSet unlimited{ConstCores(free)};
+  for (std::uint64_t gpus = d.gres.empty() ? 0 : info.core_count();;) {
+    limit_gpu_cores(d, info, a.usage.at(node), gpus, free);
+    Offer offer = offer_from(a, node, near, free, progress);
+    const std::uint64_t offered = gpus_of_offer(d, info, offer);
+    if (offer.cpus == 0 || offered >= gpus) return offer;
+    gpus = offered;
+    std::ranges::copy(unlimited, free.begin());
+  }
+}
+
+Offer Placer::offer_from(const Attempt& a, NodeIndex node, Near near, Cores free, const Progress* progress) {
+  const Demand& d = a.demand;
+  const NodeInfo& info = cluster_.node(node);
   if (d.gres.empty()) return offer_of(d, info, room_on(a, node, free), free);
 
   std::vector<GresRoom> rooms = unreserved_gres(barred_, node, d, info, a.usage.at(node), near, free);
@@ -582,6 +599,12 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
     Chosen& c = chosen[i];
     const NodeInfo& info = cluster_.node(c.node);
     if (adds_cores) reach(c, (*gres)[i]);
+    if (restricts_cores(d, info) && !a.nodes_only && !d.enforce_binding) {
+      CoreSet free(words);
+      own_cores(d, c.node, free);
+      free_cores(a, c.node, taken, free);
+      exchange_gpu_cores(info, (*gres)[i], free, c.cores);
+    }
     std::uint32_t counted = c.cpus;  // those left to the system are the job's too, as far as counting goes
     if (d.core_spec != kNoVal16) {
       own_cores(d, c.node, c.cores);

@@ -114,6 +114,7 @@ class Placer {
   /// Takes out of `free`, the job's own cores, those that are out of bounds.
   void free_cores(const Attempt& attempt, NodeIndex node, Taken taken, Cores free) const;
   Room room_on(const Attempt& attempt, NodeIndex node, ConstCores free) const;
+  Offer offer_from(const Attempt& attempt, NodeIndex node, Near near, Cores free, const Progress* progress);
   bool has_listed_tasks(const Attempt& attempt) const;
   bool give(const Attempt& attempt, const Bitmap& chosen, Taken taken, Near near, Holding& holding);
   /// The devices of each chosen node; none when they cannot be had.

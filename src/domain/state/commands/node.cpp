@@ -5,6 +5,7 @@
 
 #include "base/hostlist.hpp"
 #include "model/node_topology.hpp"
+#include "model/restricted_cores.hpp"
 #include "model/spec_override.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
@@ -38,6 +39,11 @@ std::string shortfall(const ClusterState& state, const Node& node, const Registe
   if (!report.invalid_reason.empty()) return report.invalid_reason;
   if (auto lacking = model::gres_shortfall(state.settings.gres_types, node.config.gres, report.gres); !lacking.empty())
     return lacking;
+  if (node.config.restricted_cores_per_gpu != 0) {
+    const auto pools = model::gres_pools(state.settings.gres_types, node.config.gres, report.gres, node.core_count());
+    if (const auto cores = model::restricted_cores(node.config, pools, state.settings.spec_cores_first); !cores)
+      return cores.error().text;
+  }
   if (report.config_overrides) return {};
   const auto& config = node.config;
   if (std::uint32_t{report.sockets} * report.cores * report.threads <

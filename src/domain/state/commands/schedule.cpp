@@ -12,6 +12,7 @@
 #include "state/federation.hpp"
 #include "state/format.hpp"
 #include "state/gang.hpp"
+#include "state/imex_channels.hpp"
 #include "state/mail.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
@@ -168,9 +169,10 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
   if (found->array && found->array->task == kNoVal32 && start.task == kNoVal32) return {};
   if (!requests_license_choice(*found, start.license_choice)) return {};
   const auto ports = find_job_ports(state, found->request->resv_port_cnt, start.shares);
-  if (!ports) {
-    if (found->reason != JobReason::mpi_ports_busy)
-      edit_job(state, found->id, [](Job& job) { job.reason = JobReason::mpi_ports_busy; });
+  const auto channel = find_imex_channel(state);
+  if (!ports || !channel) {
+    const JobReason reason = ports ? JobReason::imex_channels : JobReason::mpi_ports_busy;
+    if (found->reason != reason) edit_job(state, found->id, [&](Job& job) { job.reason = reason; });
     return {};
   }
   if (found->fed && !Federating(state)->acquire(found->id)) return {};
@@ -182,6 +184,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
   allocation->whole_node = start.whole_node;
   allocation->license_choice = start.license_choice;
   allocation->resv_ports = ports->text;
+  allocation->imex_channel = *channel;
   state.last_step_port = ports->last_given;
   std::vector<std::string> names;
   for (const model::NodeShare& share : start.shares) names.push_back(state.node(share.node)->config.name);
