@@ -3,8 +3,9 @@
 
 A COMMAND that ends in .py is run with this interpreter, and can import the package `harness`.
 
-The test fails if it leaves processes behind; they are killed. As root, it also gets a mount namespace in which /etc is
-read-only. With --reports, it fails if any of its processes wrote a sanitizer report (sanitizer_options.cpp).
+The test fails if it leaves processes behind; they are killed. As root, it also gets a mount namespace in which /etc and
+the CPU frequencies are read-only. With --reports, it fails if any of its processes wrote a sanitizer report
+(sanitizer_options.cpp).
 """
 
 import contextlib
@@ -24,8 +25,9 @@ LIBC = ctypes.CDLL(None)
 def isolate_mounts(reports):
     if LIBC.unshare(CLONE_NEWNS) or subprocess.run(["mount", "--make-rslave", "/"], capture_output=True).returncode:
         return  # not root, or in a chroot
-    subprocess.run(["mount", "--rbind", "/etc", "/etc"], check=True)
-    subprocess.run(["mount", "-o", "remount,bind,ro", "/etc"], check=True)
+    for path in filter(os.path.isdir, ("/etc", "/sys/devices/system/cpu/cpufreq")):
+        subprocess.run(["mount", "--rbind", path, path], check=True)
+        subprocess.run(["mount", "-o", "remount,bind,ro", path], check=True)
     if reports:
         subprocess.run(["mount", "--mkdir", "-t", "tmpfs", "tmpfs", reports], check=True)
         (reports / "collect").touch()

@@ -1,4 +1,5 @@
 # tools/make-rpms builds this. It uses only rpm's own macros, so Debian's rpm can build it too.
+%bcond_without ipmi
 %bcond_without kafka
 %bcond_without lua
 %bcond_without pmix
@@ -17,6 +18,7 @@ Source0:        flurm-%{version}.tar.gz
 BuildRequires:  cmake >= 3.25, ninja-build, pkgconf-pkg-config, python3, gcc-c++, glibc-static, libstdc++-static
 BuildRequires:  cli11-devel, cpp-httplib-devel, fmt-devel, hwloc-devel, json-devel, libuv-devel, libyaml-devel, lz4-devel, munge-devel
 BuildRequires:  openssl-devel, spdlog-devel, sqlite-devel, systemd-devel
+%{?with_ipmi:BuildRequires: freeipmi-devel}
 %{?with_kafka:BuildRequires: librdkafka-devel}
 %{?with_lua:BuildRequires: lua-devel}
 %{?with_pmix:BuildRequires: pmix-devel}
@@ -61,6 +63,7 @@ FLURM's replacement for slurmdbd.
 %set_build_flags
 cmake -B build/package -G Ninja -DCMAKE_BUILD_TYPE=None -DBUILD_TESTING=OFF \
   -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_SBINDIR=%{_sbindir} \
+  -DFLURM_WITH_IPMI=%{with ipmi} \
   -DFLURM_WITH_KAFKA=%{with kafka} -DFLURM_WITH_LUA=%{with lua} -DFLURM_WITH_PMIX=%{with pmix} \
   -DFLURM_WITH_PAM=%{with pam} -DFLURM_WITH_SQL_SERVERS=%{with sql_servers}
 ninja -C build/package %{?_smp_mflags} programs
@@ -118,6 +121,7 @@ systemctl restart flurmdbd.service || :
 %files -n flurmnd
 %license LICENSE
 %{_sbindir}/flurmnd
+%{_sbindir}/flurmdev
 %{_sbindir}/flurmstepd
 %{_sbindir}/flurmspank
 %{_sbindir}/flurmx11

@@ -37,7 +37,8 @@ if(FLURM_WITH_LUA)
 endif()
 
 flurm_program(NAME flurmnd DEPS noded version)
-add_dependencies(flurmnd flurmstepd)
+flurm_program(NAME flurmdev DEPS devices)
+add_dependencies(flurmnd flurmstepd flurmdev)
 
 flurm_program(NAME flurmdbd DEPS dbd version)
 

@@ -9,6 +9,7 @@
 #include <optional>
 #include <system_error>
 
+#include "exec/device_readings.hpp"
 #include "exec/fd.hpp"
 #include "fmt/format.h"
 
@@ -18,6 +19,8 @@ namespace {
 constexpr std::uint64_t kJouleUj = 1'000'000;
 /// Two readings closer together say little about power.
 constexpr std::uint64_t kPowerMs = 1000;
+
+std::uint32_t mean_power(std::uint64_t uj, std::uint64_t ms) { return static_cast<std::uint32_t>(uj / ms / 1000); }
 
 /// The number that the file begins with.
 std::optional<std::uint64_t> number_in(const std::string& file) {
@@ -37,7 +40,8 @@ bool counts(const std::string& zone, std::string_view name) {
 
 }  // namespace
 
-EnergyMeter::EnergyMeter(std::string_view types, std::uint64_t now_ms, const std::string& sysfs)
+EnergyMeter::EnergyMeter(std::string_view types, std::uint64_t now_ms, const std::string& sysfs,
+                         const EnergyDevices& devices)
     : began_ms_(now_ms), power_since_ms_(now_ms) {
   while (!types.empty()) {
     const std::size_t comma = std::min(types.find(','), types.size());
@@ -45,6 +49,13 @@ EnergyMeter::EnergyMeter(std::string_view types, std::uint64_t now_ms, const std
     types.remove_prefix(std::min(comma + 1, types.size()));
     type.remove_prefix(type.rfind('/') + 1);  // acct_gather_energy/
     if (type.empty() || type == "none") continue;
+    if (type == "gpu" || type == "ipmi") {
+      const bool is_gpu = type == "gpu";
+      if (is_gpu && devices.gpus && devices.gpus->empty()) continue;
+      monitors_.push_back({.file = devices.readings_directory + (is_gpu ? kGpuReadings : kIpmiReadings),
+                           .only = is_gpu ? devices.gpus : std::nullopt});
+      continue;
+    }
     const std::size_t before = counters_.size();
     if (type == "rapl") {
       add_rapl(sysfs);
@@ -57,12 +68,12 @@ EnergyMeter::EnergyMeter(std::string_view types, std::uint64_t now_ms, const std
     if (counters_.size() == before)
       trouble_ += fmt::format("{}the counters of {} cannot be read", trouble_.empty() ? "" : "; ", type);
   }
-  if (counters_.empty() && !trouble_.empty()) {
+  if (!measures() && !trouble_.empty()) {
     use_.joules = kNoVal64;
     use_.watts = kNoVal32;
   }
   for (const Counter& counter : counters_) use_.base_joules += counter.last_uj / kJouleUj;
-  if (!power_file_.empty()) read(now_ms);
+  if (!power_file_.empty() || !monitors_.empty()) read(now_ms);
 }
 
 bool EnergyMeter::add(Counter counter) {
@@ -88,8 +99,7 @@ void EnergyMeter::add_pm_counters(const std::string& sysfs) {
   if (add({.file = folder + "/energy", .unit_uj = kJouleUj})) power_file_ = folder + "/power";
 }
 
-const EnergyUse& EnergyMeter::read(std::uint64_t now_ms) {
-  if (counters_.empty()) return use_;
+void EnergyMeter::read_counters(std::uint64_t now_ms) {
   for (Counter& counter : counters_) {
     const auto value = number_in(counter.file);
     if (!value) continue;
@@ -99,16 +109,46 @@ const EnergyUse& EnergyMeter::read(std::uint64_t now_ms) {
     if (began_again) used_uj_ += counter.range_uj - std::min(counter.range_uj, counter.last_uj);
     counter.last_uj = now_uj;
   }
-  use_.joules = used_uj_ / kJouleUj;
-  const auto power = [](std::uint64_t uj, std::uint64_t ms) { return static_cast<std::uint32_t>(uj / ms / 1000); };
-  if (now_ms > began_ms_) use_.mean_watts = power(used_uj_, now_ms - began_ms_);
   if (!power_file_.empty()) {
-    use_.watts = static_cast<std::uint32_t>(number_in(power_file_).value_or(0));
+    counters_watts_ = static_cast<std::uint32_t>(number_in(power_file_).value_or(0));
   } else if (now_ms >= power_since_ms_ + kPowerMs) {
-    use_.watts = power(used_uj_ - power_since_uj_, now_ms - power_since_ms_);
+    counters_watts_ = mean_power(used_uj_ - power_since_uj_, now_ms - power_since_ms_);
     power_since_ms_ = now_ms;
     power_since_uj_ = used_uj_;
   }
+}
+
+std::optional<std::uint64_t> EnergyMeter::read_monitor(Monitor& monitor, std::uint64_t now_ms) {
+  const DeviceReadings readings = load_readings(monitor.file);
+  if (!readings.is_current(now_ms)) return std::nullopt;
+  const std::uint64_t ahead_ms = readings.extrapolates ? now_ms - std::min(now_ms, readings.taken_ms) : 0;
+  std::optional<std::uint64_t> power_mw;
+  for (const DeviceReading& device : readings.devices) {
+    if (!device.has_energy || (monitor.only && std::ranges::count(*monitor.only, device.name) == 0)) continue;
+    const std::uint64_t now_mj = device.energy_mj + device.power_mw * ahead_ms / 1000;
+    const std::uint64_t first_mj = monitor.first_mj.emplace(device.name, now_mj).first->second;
+    std::uint64_t& used_mj = monitor.used_mj[device.name];
+    used_mj = std::max(used_mj, now_mj - std::min(now_mj, first_mj));
+    power_mw = power_mw.value_or(0) + device.power_mw;
+  }
+  return power_mw;
+}
+
+const EnergyUse& EnergyMeter::read(std::uint64_t now_ms) {
+  if (!measures()) return use_;
+  read_counters(now_ms);
+  std::uint64_t uj = used_uj_, power_mw = std::uint64_t{counters_watts_} * 1000;
+  bool knows_energy = !counters_.empty(), knows_power = knows_energy;
+  for (Monitor& monitor : monitors_) {
+    const auto mw = read_monitor(monitor, now_ms);
+    power_mw += mw.value_or(0);
+    for (const auto& [device, mj] : monitor.used_mj) uj += mj * 1000;
+    knows_power |= mw.has_value();
+    knows_energy |= !monitor.used_mj.empty();
+  }
+  use_.joules = knows_energy ? uj / kJouleUj : kNoVal64;
+  use_.watts = knows_power ? static_cast<std::uint32_t>(power_mw / 1000) : kNoVal32;
+  if (now_ms > began_ms_) use_.mean_watts = mean_power(uj, now_ms - began_ms_);
   return use_;
 }
 

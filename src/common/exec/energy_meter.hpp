@@ -1,7 +1,9 @@
-// exec/energy_meter.hpp — the energy that this machine uses, by the kernel's counters. They know the machine alone:
-// what a step uses is what its node used meanwhile, as with Slurm.
+// exec/energy_meter.hpp — the energy that this machine uses, from the kernel's counters and the readings of flurmdev.
+// Except for GPUs they cover the whole node: as with Slurm, a step is charged what its node used meanwhile.
 #pragma once
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,13 +20,20 @@ struct EnergyUse {
   bool operator==(const EnergyUse&) const = default;
 };
 
+/// For the types gpu and ipmi.
+struct EnergyDevices {
+  std::string readings_directory;
+  std::optional<std::vector<std::string>> gpus;  ///< device files; unset: all
+};
+
 class EnergyMeter {
  public:
   /// Begins to count. types: AcctGatherEnergyType; several are added up, and of none nothing is used. now_ms: of a
   /// clock that only goes forward. sysfs: where /sys is.
-  EnergyMeter(std::string_view types, std::uint64_t now_ms, const std::string& sysfs = "/sys");
+  EnergyMeter(std::string_view types, std::uint64_t now_ms, const std::string& sysfs = "/sys",
+              const EnergyDevices& devices = {});
 
-  bool measures() const { return !counters_.empty(); }
+  bool measures() const { return !counters_.empty() || !monitors_.empty(); }
   /// Why something of the types is not measured; empty: all is.
   const std::string& trouble() const { return trouble_; }
 
@@ -42,11 +51,21 @@ class EnergyMeter {
     std::uint64_t range_uj = 0;  ///< where it begins again at zero; 0: only with the machine
     std::uint64_t last_uj = 0;
   };
+  struct Monitor {
+    std::string file;
+    std::optional<std::vector<std::string>> only;
+    std::map<std::string, std::uint64_t> first_mj, used_mj;  ///< by device
+  };
+  void read_counters(std::uint64_t now_ms);
+  /// Returns the power in mW, if it is known.
+  static std::optional<std::uint64_t> read_monitor(Monitor& monitor, std::uint64_t now_ms);
   void add_rapl(const std::string& sysfs);
   void add_pm_counters(const std::string& sysfs);
   bool add(Counter counter);
 
   std::vector<Counter> counters_;
+  std::vector<Monitor> monitors_;
+  std::uint32_t counters_watts_ = 0;
   std::string power_file_;  ///< says itself how much it is now
   std::string trouble_;
   std::uint64_t used_uj_ = 0, began_ms_;

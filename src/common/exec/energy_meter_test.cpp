@@ -90,8 +90,8 @@ TEST_F(EnergyMeterTest, what_cannot_be_measured_is_said) {
   EXPECT_EQ(blind.read(1000).joules, kNoVal64);
   EXPECT_EQ(blind.use().watts, kNoVal32);
   zone("intel-rapl:0", "package-0", 0);
-  EnergyMeter half("acct_gather_energy/rapl,acct_gather_energy/ipmi", 0, sys_);
-  EXPECT_EQ(half.trouble(), "ipmi is not implemented");
+  EnergyMeter half("acct_gather_energy/rapl,acct_gather_energy/xcc", 0, sys_);
+  EXPECT_EQ(half.trouble(), "xcc is not implemented");
   EXPECT_EQ(half.read(1000).joules, 0u);
 }
 

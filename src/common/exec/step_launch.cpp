@@ -233,6 +233,9 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("node_fault", m.node_fault, codec::since(8));
   ar("signal_children", m.signal_children, codec::since(8));
   ar("memory_measure", m.memory_measure, codec::since(8));
+  ar("devices", m.devices, codec::since(8));
+  ar("readings_directory", m.readings_directory, codec::since(8));
+  ar("imex_channel", codec::present_u8(m.imex_channel), codec::since(8));
   ar("labels", m.labels, codec::since(8));
   ar("kill_on_bad_exit", m.kill_on_bad_exit, codec::since(8));
   ar("wait_for_children", m.wait_for_children, codec::since(8));

@@ -10,6 +10,7 @@
 #include "base/types.hpp"
 #include "exec/identity.hpp"
 #include "exec/process_tracker.hpp"
+#include "exec/step_devices.hpp"
 #include "exec/step_key.hpp"
 #include "exec/step_protocol.hpp"
 
@@ -213,6 +214,9 @@ struct StepLaunch {  // NOLINT(clang-analyzer-optin.performance.Padding): there 
   std::string node_fault;                       ///< why the step's limits cannot be applied; the launch fails then
   bool signal_children = true;                  ///< else signals that can be caught go to the tasks alone
   MemoryMeasure memory_measure = MemoryMeasure::rss;
+  StepDevices devices;
+  std::string readings_directory;            ///< see exec/device_readings.hpp
+  std::optional<DeviceNumber> imex_channel;  ///< the only one that the tasks see
   WaitForChildren wait_for_children = WaitForChildren::no;
   std::uint32_t mpi_job_id = 0;  ///< for StepState
 };

@@ -20,6 +20,10 @@ void fields(codec::Archive& ar, StepUsage& m) {
   ar("power_w", m.power_w);
   ar("power_max_w", m.power_max_w);
   ar("power_mean_w", m.power_mean_w);
+  ar("gpu_memory", m.gpu_memory.current, codec::since(8));
+  ar("gpu_memory_peak", m.gpu_memory.peak, codec::since(8));
+  ar("gpu_utilization", m.gpu_utilization.current, codec::since(8));
+  ar("gpu_utilization_peak", m.gpu_utilization.peak, codec::since(8));
 }
 
 void fields(codec::Archive& ar, TaskState& m) {
@@ -66,6 +70,7 @@ void fields(codec::Archive& ar, StepState& m) {
   ar("node_above", m.node_above);
   ar("profile_interval_s", m.profile_interval_s);
   ar("sluid", m.sluid, codec::since(7));
+  ar("devices", m.devices, codec::since(8));
   ar("cgroup", codec::present_u8(m.cgroup), codec::since(8));
   ar("mpi_job_id", m.mpi_job_id, codec::since(8));
 }

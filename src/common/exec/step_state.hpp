@@ -16,6 +16,12 @@ namespace flurm::exec {
 
 enum class StepStage : std::uint8_t { starting, running, ending, ended };
 
+/// kInfinite64: not measured.
+struct Gauge {
+  std::uint64_t current = kInfinite64, peak = kInfinite64;
+  bool operator==(const Gauge&) const = default;
+};
+
 struct StepUsage {
   std::uint64_t user_us = 0, system_us = 0;  ///< of ended and living processes
   std::uint64_t rss_max_bytes = 0, virtual_max_bytes = 0;
@@ -27,6 +33,7 @@ struct StepUsage {
   std::uint64_t virtual_total_bytes = 0;  ///< at the last sample
   std::uint64_t major_faults = 0, read_bytes = 0, written_bytes = 0;
   std::uint32_t cpu_frequency = 0;  ///< mean over the time it ran, in the units of exec::cpu_frequency()
+  Gauge gpu_memory, gpu_utilization;  ///< bytes, and percent of one GPU
   bool operator==(const StepUsage&) const = default;
 };
 
@@ -71,6 +78,7 @@ struct StepState {
   std::string node_above;                ///< as in StepLaunch
   std::uint32_t profile_interval_s = 0;  ///< between samples that the daemon takes of the tasks; 0: none
   std::uint64_t sluid = 0;               ///< the job's, from 25.11 on; else 0
+  StepDevices devices;
   std::optional<CgroupPath> cgroup;
   std::uint32_t mpi_job_id = 0;  ///< the heterogeneous job to which its PMI messages are addressed; 0: its own job
 

@@ -42,8 +42,6 @@ Result<void> check_job_options(const wire::JobDesc& desc, const model::JobReques
 
 std::string ignored_options_warning(const wire::JobDesc& desc) {
   std::vector<std::string_view> ignored;
-  if (desc.cpu_freq_max != kNoVal32 || desc.cpu_freq_gov != kNoVal32) ignored.emplace_back("--cpu-freq");
-  if (desc.tres_freq && !desc.tres_freq->empty()) ignored.emplace_back("--gpu-freq");
   if (desc.mem_update_delay != kNoVal16 && desc.mem_update_delay != 0) ignored.emplace_back("--mem-update");
   if (desc.power_flags != 0) ignored.emplace_back("--power");
   if (desc.network && !desc.network->empty()) ignored.emplace_back("--network");

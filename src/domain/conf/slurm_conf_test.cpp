@@ -305,8 +305,8 @@ TEST(SlurmConf, energy_that_is_not_measured_is_said) {
   const auto said = [](const std::string& type) { return with("AcctGatherEnergyType=" + type + "\n").problems(); };
   for (const char* measured : {"acct_gather_energy/none", "acct_gather_energy/rapl", "acct_gather_energy/pm_counters"})
     EXPECT_EQ(said(measured), "") << measured;
-  EXPECT_EQ(said("acct_gather_energy/rapl,acct_gather_energy/ipmi"),
-            "slurm.conf:5: warning: AcctGatherEnergyType: ipmi is not implemented: only rapl and pm_counters are\n");
+  EXPECT_EQ(said("acct_gather_energy/rapl,acct_gather_energy/xcc"),
+            "slurm.conf:5: warning: AcctGatherEnergyType: xcc is not implemented: its energy is not counted\n");
 }
 
 TEST(SlurmConf, old_names_of_the_controller) {

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 
 #include "base/log.hpp"
+#include "conf/slurm_conf.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/communication.hpp"
 #include "exec/slurm_socket.hpp"
@@ -35,6 +36,8 @@ class Deputy {
   }
 
   Result<void> run() {
+    const conf::NodeDef self{.name = node_.setup.facts.node_name, .hostname = short_host_name()};
+    node_.tres = ClusterTres(conf::expand_node_path(node_.setup.config.slurmd_spooldir, self));
     FLURM_TRY(io::Stream supervisor, io::adopt_socket(loop_, fcntl(0, F_DUPFD_CLOEXEC, 3)));
     io::spawn(serve(std::move(supervisor)));
     loop_.run();
@@ -84,8 +87,8 @@ class Deputy {
     auto asking = link_->ask(exec::StepFrame::query);
     const auto reply = co_await asking;
     const exec::StepState& state = reply && reply->state ? *reply->state : link_->state();
-    PackedUsage used{step_accounting(state)};
-    used.jobacct->tres_list = accounted_tres();
+    PackedUsage used{step_accounting(state, node_.tres.list())};
+    used.jobacct->tres_list = node_.tres.list();
     co_return exec::counted_text(codec::pack(used, version)) + exec::values(static_cast<int>(state.tasks.size()));
   }
 

@@ -73,6 +73,7 @@ NodeService::NodeService(NodeContext& node, std::string version, NodeActions act
 io::Task<void> NodeService::start() {
   auto finding = launcher_.find_running();
   co_await finding;
+  node_.devices.start();
   const conf::Config& config = node_.setup.config;
   const std::uint16_t when = config.health_check_node_state;
   if (!config.health_check_program.empty() && (config.health_check_interval != 0 || when & conf::kHealthStartOnly) &&
@@ -524,8 +525,8 @@ io::Task<Reply> NodeService::step_stat(Request request) {
   const auto adopted = adopted_step(node_.jobs, JobId{state->key.job_id}, state->key.step_id);
   if (!adopted) {
     answer.num_tasks = static_cast<std::uint32_t>(state->tasks.size());
-    answer.jobacct = step_accounting(*state);
-    answer.jobacct->tres_list = accounted_tres();
+    answer.jobacct = step_accounting(*state, node_.tres.list());
+    answer.jobacct->tres_list = node_.tres.list();
   } else if (node_.setup.config.job_acct_gather_type != "jobacct_gather/none") {
     auto asking = adopted->usage();
     auto used = co_await asking;

@@ -38,6 +38,7 @@
 #include "noded/predecessor.hpp"
 #include "noded/reporting/controller_client.hpp"
 #include "noded/reporting/rpc_peers.hpp"
+#include "noded/resources/gpu_detection.hpp"
 #include "rpc/forward.hpp"
 #include "rpc/server.hpp"
 
@@ -80,6 +81,7 @@ class Service {
         forwarder_(client_, [this](const std::string& name) { return address_of(name); }),
         service_(node_, "flurm-" FLURM_VERSION, actions()) {
     node_.spares = &spares_;
+    controller_.on_tres = [this](const std::vector<wire::TresRec>& list) { node_.tres.set(list); };
     configure_lookups();
     signer_ = node_.setup.slurm_user_id;
   }
@@ -181,6 +183,7 @@ class Service {
     configure_lookups();
     daemon::configure_communication(node_.setup.config);
     node_.measure_energy();
+    node_.devices.update();
     needs_.level = daemon::level_of(node_.setup.config.slurmd_debug, manner_.verbose);
     needs_.log_file = node_.setup.settings.log_file;
     needs_.syslog_debug = node_.setup.config.slurmd_syslog_debug;
@@ -313,7 +316,12 @@ NodeOptions node_options(const ServiceOptions& options) {
 
 Result<std::string> print_hardware() {
   FLURM_TRY(const Hardware hardware, detect_hardware());
-  return describe(short_host_name(), hardware, uptime_s());
+  std::string text = describe(short_host_name(), hardware, uptime_s());
+  std::vector<conf::Diagnostic> ignored;
+  const DetectedGpus detected = detect_gpus("full", exec::DeviceRequest().timeout_s, {ignored, ""});
+  if (const std::string gres = gres_of_gpus(detected); !gres.empty())
+    text.insert(text.find('\n'), fmt::format(" Gres={0}\nFound {0} with Autodetect={1}", gres, detected.driver));
+  return text;
 }
 
 Result<std::string> check_service(const ServiceOptions& options) {

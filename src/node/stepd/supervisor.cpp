@@ -22,6 +22,7 @@
 #include "exec/process_table.hpp"
 #include "fmt/format.h"
 #include "stepd/announcement.hpp"
+#include "stepd/imex_channel.hpp"
 #include "stepd/process_title.hpp"
 
 namespace flurm::stepd {
@@ -104,7 +105,7 @@ Supervisor::Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* pl
       plugins_(launch_.spank ? plugins : nullptr),
       io_(launch_.line_buffered),
       started_at_(wall_clock()),
-      energy_(launch_.energy_types, monotonic_ms()) {
+      energy_(launch_.energy_types, monotonic_ms(), "/sys", {launch_.readings_directory, launch_.devices.gpus}) {
   connections_.emplace_back(std::move(daemon), launch_.protocol);
   if (files && files->directory() == launch_.directory && is_one_of_many()) spare_files_ = std::move(files);
   files.reset();  // now, for a parameter may live as long as the step
@@ -183,6 +184,7 @@ Result<void> Supervisor::start() {
   if (launch_.space && geteuid() == 0) {
     FLURM_TRY(space_, exec::open_job_space(*launch_.space, launch_.key.job_id, launch_.user));
   }
+  if (launch_.imex_channel) FLURM_TRY_VOID(mount_imex_channel(*launch_.imex_channel, space_.get()));
   FLURM_TRY_VOID(begin_plugins());
   if (launch_.x11) show_display();
   FLURM_TRY_VOID(start_tasks());
@@ -336,6 +338,7 @@ exec::StepState Supervisor::state() const {
   state.node_above = launch_.node_above;
   state.profile_interval_s = launch_.profile_interval_s;
   state.sluid = launch_.sluid;
+  if (launch_.devices.sequence != 0) state.devices = launch_.devices;
   state.mpi_job_id = launch_.mpi_job_id;
   if (launch_.cgroup) state.cgroup = launch_.cgroup->path;
   state.clients = clients_;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -111,6 +112,7 @@ class Supervisor {
   // What is used (supervisor_usage.cpp)
   exec::StepUsage usage_now();
   void measure_tasks();
+  void measure_gpus(const std::map<pid_t, pid_t>& ancestors);
   static void measure_zombie(Task& task);
   void measure_ended(Task& task, const rusage& used) const;
   void read_counters(exec::TaskIndex task, exec::StepUsage& usage);

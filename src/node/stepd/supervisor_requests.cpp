@@ -252,6 +252,7 @@ Errc Supervisor::suspend() {
   suspended_ = true;
   deliver(SIGTSTP);
   stop_at_ms_ = monotonic_ms() + kStopDelayMs;
+  if (launch_.devices.sets_clocks()) tell_daemons();
   return Errc::success;
 }
 
@@ -261,6 +262,7 @@ Errc Supervisor::resume() {
   stop_at_ms_ = 0;
   tracker_->thaw();
   deliver(SIGCONT);
+  if (launch_.devices.sets_clocks()) tell_daemons();
   return Errc::success;
 }
 
@@ -324,7 +326,8 @@ bool Supervisor::is_one_of_many() const { return launch_.key.step_id > 0 && laun
 bool Supervisor::may_stay() const {
   // A task begins as a copy of us, which counts for its MaxRSS.
   constexpr std::size_t kHeapMax = 512 << 10;
-  const bool is_changed = plugins_ || launch_.locked_memory != exec::LockedMemory::none || launch_.space;
+  const bool is_changed =
+      plugins_ || launch_.locked_memory != exec::LockedMemory::none || launch_.space || launch_.imex_channel;
   const bool had_company = met_others_ || slurmd_version_ != 0 || adopted_ || launch_.pmix || launch_.x11;
   const bool may_hang = !files_are_done_ || !labelled_files_.empty();  // those are closed without a wait
   return !is_changed && !had_company && !may_hang && everyone_gone_ && !left_processes_ && launch_rc_ == 0 &&

@@ -6,6 +6,7 @@
 
 #include "exec/process_table.hpp"
 #include "fmt/format.h"
+#include "stepd/gpu_usage.hpp"
 #include "stepd/supervisor.hpp"
 
 namespace flurm::stepd {
@@ -83,12 +84,14 @@ void Supervisor::measure_tasks() {
   std::map<pid_t, exec::ProcessInfo> processes;
   for (const exec::ProcessInfo& info : exec::descendants(getpid())) processes[info.pid] = info;
   std::map<pid_t, exec::StepUsage> used;
+  std::map<pid_t, pid_t> ancestors;
   const std::uint64_t tick_us = 1'000'000 / exec::ticks_per_second();
   for (const auto& [pid, info] : processes) {
     pid_t top = pid;
     for (auto above = processes.find(info.parent); above != processes.end();
          above = processes.find(above->second.parent))
       top = above->first;
+    ancestors[pid] = top;
     exec::StepUsage& usage = used[top];
     usage.user_us += info.user_ticks * tick_us;
     usage.system_us += info.system_ticks * tick_us;
@@ -114,6 +117,20 @@ void Supervisor::measure_tasks() {
     read_counters(static_cast<std::size_t>(&task - tasks_.data()), usage);
     note_frequency(task, processes[task.pid].cpu);
   }
+  if (launch_.devices.samples_gpus && tracker_) measure_gpus(ancestors);
+}
+
+/// ancestors: of each descendant, the one that is our child. Daemons and adopted logins count for the first task.
+void Supervisor::measure_gpus(const std::map<pid_t, pid_t>& ancestors) {
+  std::map<pid_t, std::size_t> task_of;
+  for (const pid_t pid : tracker_->pids()) task_of[pid] = 0;
+  std::vector<exec::StepUsage*> usages;
+  for (Task& task : tasks_) {
+    if (task.pid > 0) task_of[task.pid] = usages.size();
+    usages.push_back(&task.state.usage);
+  }
+  for (const auto& [pid, ancestor] : ancestors) task_of[pid] = task_of[ancestor];
+  sample_gpus(launch_, task_of, usages, monotonic_ms());
 }
 
 /// A task that has ended, while the kernel still has it: the last chance to see what it read and wrote.

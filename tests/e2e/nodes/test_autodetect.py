@@ -1,20 +1,17 @@
 """AutoDetect=nvml: the GPUs that NVIDIA's library tells of, laid over gres.conf and slurm.conf. The library is a fake; that Slurm's
 slurmd makes the same of the same GPUs is seen with its own fake, fake_gpus.conf, which it reads beside slurm.conf."""
 
-import contextlib
 import os
 import re
-import shlex
 import shutil
 import subprocess
 import tempfile
 import unittest
 
-from harness import PROGRAMS
 from harness.cluster import REAL, REAL_CONTROLLER, REAL_NODES, Cluster, ClusterTest, is_root, main, need_slurms_nodes
+from harness.devices import Driver, covered
 
 FLURMND = os.path.join(os.environ.get("FLURM_BIN", ""), "flurmnd")
-NUMBERS = range(240, 244)
 CAPABILITIES = (21, 22, 30, 31)
 
 # What slurmd is told: type, CPUs, cores, links, file, unique id, flags.
@@ -62,25 +59,6 @@ UNDETECTED = (
 )
 
 
-def build_library(folder):
-    source = PROGRAMS + "/fake_nvml.c"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", folder + "/libnvidia-ml.so.1", source], check=True)
-
-
-@contextlib.contextmanager
-def devices():
-    made = []
-    try:
-        for number in NUMBERS:
-            path = f"/dev/nvidia{number}"
-            os.mknod(path, 0o20666, os.makedev(1, 3))
-            made.append(path)
-        yield
-    finally:
-        for path in made:
-            os.unlink(path)
-
-
 def lines(text):
     """Those about resources, in the order of the devices' files: kinds come in either order."""
     return sorted(re.sub(r"^\S+: (?=Gres)", "", line).strip() for line in text.splitlines() if re.match(r"(slurmd-n1: )?Gres Name", line))
@@ -95,7 +73,6 @@ class Printed(unittest.TestCase):
     def setUp(self):
         self.folder = tempfile.mkdtemp(prefix="flurm-")
         self.addCleanup(shutil.rmtree, self.folder)
-        build_library(self.folder)
 
     def write(self, gres, gres_conf):
         for name, text in (("slurm.conf", CONF.format(folder=self.folder, gres=gres)), ("gres.conf", gres_conf),
@@ -105,13 +82,13 @@ class Printed(unittest.TestCase):
 
     def ours(self, **env):
         done = subprocess.run([FLURMND, "-G", "-N", "n1", "-f", self.folder + "/slurm.conf"], capture_output=True, text=True,
-                              env={**os.environ, "LD_LIBRARY_PATH": self.folder, **env})
+                              env={**os.environ, **env})
         self.assertEqual(done.returncode, 0, done.stderr)
         return done
 
     def test_the_same_as_slurmd(self):
         need_slurms_nodes()
-        with devices():
+        with Driver("nvml"):
             for gres, gres_conf in CASES:
                 with self.subTest(gres=gres, gres_conf=gres_conf):
                     self.write(gres, gres_conf)
@@ -120,14 +97,14 @@ class Printed(unittest.TestCase):
                     self.assertEqual(lines(theirs.stdout + theirs.stderr), lines(self.ours().stdout), "Slurm's first")
 
     def test_nobody_looks_unasked(self):
-        with devices():
+        with Driver("nvml"):
             for gres, gres_conf, expected in UNDETECTED:
                 with self.subTest(gres=gres, gres_conf=gres_conf):
                     self.write(gres, gres_conf)
                     self.assertEqual(lines(self.ours().stdout), [line for line in expected.splitlines() + ["Gres Name=net Type=(null) Count=0 ID=7628142 (null)"]])
 
     def test_without_a_driver_files_are_all(self):
-        with devices():
+        with Driver("nvml"):
             self.write("gpu:1", NVML + "Name=gpu File=/dev/nvidia240\n")
             told = self.ours(FAKE_NVML="none")
             self.assertIn("File=/dev/nvidia240", told.stdout)
@@ -137,23 +114,9 @@ class Printed(unittest.TestCase):
         """Its instances are devices. The driver tells their files in /proc, over which a private one is laid."""
         minors = "".join(f"gpu243/gi{i + 7}/access {gi}\ngpu243/gi{i + 7}/ci0/access {ci}\n"
                          for i, (gi, ci) in enumerate((CAPABILITIES[:2], CAPABILITIES[2:])))
-        with open(self.folder + "/minors", "w") as file:
-            file.write(minors)
-        with devices():
+        with Driver("nvml"), covered("/proc/driver", {"nvidia-caps/mig-minors": minors}):
             self.write("gpu:v100:2,gpu:tesla_t4:1,gpu:t4_1g.5gb:2", NVML)
-            script = (f"mount -t tmpfs none /proc/driver && mkdir /proc/driver/nvidia-caps && "
-                      f"cp {self.folder}/minors /proc/driver/nvidia-caps/mig-minors && mount -t tmpfs none /dev/shm && "
-                      f"mkdir /dev/shm/caps && mkdir -p /dev/nvidia-caps && mount --bind /dev/shm/caps /dev/nvidia-caps && "
-                      + "".join(f"mknod /dev/nvidia-caps/nvidia-cap{each} c 1 3 && " for each in CAPABILITIES)
-                      + f"exec {shlex.quote(FLURMND)} -G -N n1 -f {self.folder}/slurm.conf")
-            had = os.path.isdir("/dev/nvidia-caps")
-            try:
-                done = subprocess.run(["unshare", "-m", "sh", "-c", script], capture_output=True, text=True,
-                                      env={**os.environ, "LD_LIBRARY_PATH": self.folder, "FAKE_NVML_DIVIDED": "1"})
-            finally:
-                if not had:
-                    os.rmdir("/dev/nvidia-caps")
-        self.assertEqual(done.returncode, 0, done.stderr)
+            done = self.ours(FAKE_NVML_DIVIDED="1")
         parts = [line for line in lines(done.stdout) if "1g.5gb" in line]
         self.assertEqual(parts, [
             "Gres Name=gpu Type=t4_1g.5gb Count=1 Index=22 ID=7696487 "
@@ -163,18 +126,13 @@ class Printed(unittest.TestCase):
 
 
 class FoundCluster(Cluster):
-    """Its nodes see the fake library."""
+    """Its nodes detect their GPUs."""
 
     def up(self):
-        build_library(self.folder)
         os.makedirs(self.dir + "/etc")
         with open(self.dir + "/etc/gres.conf", "w") as file:
             file.write(NVML)
         return super().up()
-
-    def local(self, *words):
-        return subprocess.run([self.bin + "/flurm", "local", *words, "--dir", self.dir], capture_output=True, text=True, timeout=240,
-                              env={**os.environ, "LD_LIBRARY_PATH": self.folder})
 
 
 @unittest.skipIf(REAL or REAL_NODES or REAL_CONTROLLER or not is_root(), "ours, with device files")
@@ -187,7 +145,7 @@ class Jobs(ClusterTest):
 
     @classmethod
     def setUpClass(cls):
-        cls.enterClassContext(devices())
+        cls.enterClassContext(Driver("nvml"))
         super().setUpClass()
 
     def test_devices(self):

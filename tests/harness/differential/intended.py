@@ -100,7 +100,7 @@ INTENDED = (
     Intended("updates the script's variables with `TasksPerNode`", "keeps the old task count there", "",
              name="variables after an update"),
     Intended("shows the GPU count that follows from `--ntasks-per-gpu` alone", "omits it", "", name="derived GPUs"),
-    Intended("warns that `--cpu-freq` is not implemented", "sets the frequency", "", name="CPU frequency"),
+    Intended("warns if it cannot apply `--cpu-freq`", "ignores the option", "", name="CPU frequency"),
     Intended("starts an allocation at submission if any of its partitions allows that",
              "leaves it to the scheduler if it exceeds a limit of the first",
              rf"{RECORD}/AccrueTime|json/accrue_time|sacct.job/Flags", case="(srun|salloc) .*--partition=small,main"),

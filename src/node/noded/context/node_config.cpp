@@ -7,9 +7,7 @@
 #include <algorithm>
 #include <charconv>
 #include <map>
-#include <numeric>
 
-#include "base/bitmap.hpp"
 #include "base/hostlist.hpp"
 #include "base/slurm_releases.hpp"
 #include "conf/confinement.hpp"
@@ -23,7 +21,8 @@
 #include "daemon/log_dir.hpp"
 #include "exec/fd.hpp"
 #include "noded/resources/cpu_binding.hpp"
-#include "noded/resources/nvml.hpp"
+#include "noded/resources/device_helper.hpp"
+#include "noded/resources/gpu_detection.hpp"
 #include "wire/plugin_data.hpp"
 
 namespace flurm::noded {
@@ -121,47 +120,63 @@ Result<void> read_job_container_conf(const std::string& conf_file, const conf::C
   return {};
 }
 
-/// Cores as Slurm counts them. A node that is said to be another machine than this one has no map: numbers are kept.
-CoresOf cores_by_cpu(const Hardware& hardware, const CpuMap& cpus) {
-  std::vector<std::uint32_t> system_number = cpus.system_number;
-  if (system_number.size() != hardware.cpus) {
-    system_number.resize(hardware.cpus);
-    std::iota(system_number.begin(), system_number.end(), 0);
-  }
-  return [system_number, threads = std::max<std::size_t>(hardware.threads_per_core, 1)](const std::vector<bool>& near) {
-    Bitmap cores((system_number.size() + threads - 1) / threads);
-    for (std::size_t i = 0; i < system_number.size(); ++i)
-      if (system_number[i] < near.size() && near[system_number[i]]) cores.set(i / threads);
-    return cores.list();
-  };
+DetectedGpus find_gpus(const std::string& conf_file, const std::string& how, const conf::Config& config,
+                       std::vector<conf::Diagnostic>& problems) {
+  const std::string fake = beside(conf_file, "fake_gpus.conf"), file = beside(conf_file, "gres.conf");
+  auto gpus = conf::parse_fake_gpus(read_conf_file(fake).value_or(""), fake, problems);
+  // All that it can say but the ids for Flags=env_uuid, gres.conf can: without them the file is for slurmd alone.
+  const auto has_id = [](const conf::NodeGres& gpu) { return !gpu.unique_id.empty(); };
+  if (std::ranges::any_of(gpus, has_id)) return {.gpus = std::move(gpus)};
+  return detect_gpus(how, driver_timeout_s(config.msg_timeout), {problems, file, 0});
 }
 
-/// The GPUs that AutoDetect finds; nothing where it is not asked to look, or cannot.
-std::optional<std::vector<conf::NodeGres>> detect_gpus(const std::string& how, const CoresOf& cores_of,
-                                                       const conf::Report& report) {
-  if (how != "nvml") return std::nullopt;
-  auto gpus = find_nvidia_gpus(cores_of);
-  if (gpus) return std::move(*gpus);
-  report.warning("AutoDetect", gpus.error().text + "; using only the devices listed in File");
-  return std::nullopt;
+/// A dynamic node whose GPUs are configured neither in its line nor in gres.conf adds those that it detects.
+/// Source: slurm 26.05 src/interfaces/gres.c gres_get_dynamic_gpu_str().
+std::optional<DetectedGpus> add_dynamic_gpus(const NodeOptions& options, NodeSetup& setup,
+                                             std::vector<conf::Diagnostic>& problems) {
+  constexpr std::string_view kKey = " gres=";
+  std::string& line = setup.dynamic_line;
+  const std::string name = options.node_name.empty() ? short_host_name() : options.node_name;
+  const std::size_t key = conf::lower(line).find(kKey);
+  std::size_t value = key == line.npos ? line.size() : key + kKey.size();
+  if (line[value] == '"') ++value;
+  const auto given = conf::parse_node_gres(line.substr(value, line.find_first_of(" \"", value) - value));
+  std::vector<conf::Diagnostic> reported_later;
+  const auto gres = read_gres_file(beside(options.conf_file, "gres.conf"), reported_later);
+  const auto is_our_gpu = [&](const conf::GresDef& def) {
+    return def.name == "gpu" && (def.nodes.empty() || std::ranges::count(def.nodes, name) != 0);
+  };
+  if (!gres || !conf::has_option(setup.config.gres_plugins, "gpu") || std::ranges::any_of(gres->gres, is_our_gpu) ||
+      std::ranges::count(given, "gpu", &conf::GresCount::name) != 0)
+    return std::nullopt;
+  const std::string how = conf::autodetect_of(*gres, name);
+  if (how == "off") return std::nullopt;
+  DetectedGpus detected = find_gpus(options.conf_file, how.empty() ? "full" : how, setup.config, problems);
+  if (const std::string gpus = gres_of_gpus(detected); !gpus.empty())
+    line.insert(value, key == line.npos ? " Gres=" + gpus : gpus + ",");
+  return detected;
 }
 
 /// A missing gres.conf means that counts of slurm.conf are all there is to say.
 Result<NodeResources> read_gres_conf(const std::string& conf_file, const NodeSetup& setup, const conf::NodeDef& node,
-                                     std::vector<conf::Diagnostic>& problems) {
+                                     std::optional<DetectedGpus> detected, std::vector<conf::Diagnostic>& problems) {
   const std::string file = beside(conf_file, "gres.conf");
   FLURM_TRY(const conf::GresConf gres, read_gres_file(file, problems));
-  const conf::Report report{problems, file, 0};
-  const std::string fake = beside(conf_file, "fake_gpus.conf");
-  std::optional<std::vector<conf::NodeGres>> found;
-  if (const auto text = read_conf_file(fake)) found = conf::parse_fake_gpus(*text, fake, problems);
-  // All that it can say but the ids for Flags=env_uuid, gres.conf can: without them the file is for slurmd alone.
-  const auto has_id = [](const conf::NodeGres& gpu) { return !gpu.unique_id.empty(); };
-  if (!found || std::ranges::none_of(*found, has_id))
-    found = detect_gpus(conf::autodetect_of(gres, node.name), cores_by_cpu(setup.hardware, setup.cpus), report);
+  if (!detected) detected = find_gpus(conf_file, conf::autodetect_of(gres, node.name), setup.config, problems);
+  map_to_cores(*detected, setup.hardware, setup.cpus.system_number);
   const std::string& kinds = setup.config.gres_plugins;
-  return look_at_devices(conf::node_gres(gres, kinds, node.name, node.gres, file, problems, found ? &*found : nullptr),
-                         kinds, file, problems);
+  auto records =
+      conf::node_gres(gres, kinds, node.name, node.gres, file, problems, detected->gpus ? &*detected->gpus : nullptr);
+  FLURM_TRY(NodeResources resources, look_at_devices(std::move(records), kinds, file, problems));
+  resources.gpu_driver = detected->driver;
+  return resources;
+}
+
+Result<void> read_ipmi_conf(const std::string& conf_file, NodeSetup& setup, std::vector<conf::Diagnostic>& problems) {
+  if (!setup.config.acct_gather_energy_type.contains("ipmi")) return {};
+  const std::string file = beside(conf_file, "acct_gather.conf");
+  FLURM_TRY(setup.ipmi, conf::parse_ipmi_conf(read_conf_file(file).value_or(""), file, read_conf_file, problems));
+  return {};
 }
 
 Hardware hardware_of(const conf::Config& config, const conf::NodeDef& node, Hardware hardware) {
@@ -263,10 +278,12 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   if (const auto error = conf::first_error(problems, earlier_problems); !error.empty()) return fail(Errc::einval, "{}", error);
   setup.booted = options.booted;
   setup.instance = options.instance;
+  std::optional<DetectedGpus> detected;
   if (options.dynamic) {
     FLURM_TRY(setup.dynamic_line, dynamic_line(options, setup.config));
     const std::uint32_t hash = setup.config.hash_val;  // of the file as others have it
     problems.clear();
+    detected = add_dynamic_gpus(options, setup, problems);
     FLURM_TRY(setup.config, conf::parse_slurm_conf(text + "\n" + setup.dynamic_line + "\n", options.conf_file,
                                                    read_conf_file, problems));
     setup.config.hash_val = hash;
@@ -318,7 +335,8 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   FLURM_TRY_VOID(read_oci_conf(options.conf_file, setup.settings, problems));
   FLURM_TRY_VOID(read_influx_conf(options.conf_file, setup.config, setup.settings, problems));
   FLURM_TRY_VOID(read_job_container_conf(options.conf_file, setup.config, loaded.node, setup.settings, problems));
-  FLURM_TRY(setup.gres, read_gres_conf(options.conf_file, setup, loaded.node, problems));
+  FLURM_TRY(setup.gres, read_gres_conf(options.conf_file, setup, loaded.node, std::move(detected), problems));
+  FLURM_TRY_VOID(read_ipmi_conf(options.conf_file, setup, problems));
   return loaded;
 }
 

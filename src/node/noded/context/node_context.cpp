@@ -41,16 +41,17 @@ void NodeContext::limit_own_memory() {
 void NodeContext::measure_energy() {
   if (energy_types_ == setup.config.acct_gather_energy_type) return;
   energy_types_ = setup.config.acct_gather_energy_type;
-  energy = exec::EnergyMeter(energy_types_, io::monotonic_ms());
-  if (!energy.trouble().empty())
-    log(Level::warn, "noded.energy_not_measured", {{"type", energy_types_}, {"problem", energy.trouble()}});
+  energy = exec::EnergyMeter(energy_types_, io::monotonic_ms(), "/sys", {setup.settings.spool_directory});
+  const bool lacks_gpus = energy_types_.contains("gpu") && !setup.gres.can_read_gpus();
+  if (const std::string problem = lacks_gpus ? "gpu needs AutoDetect=nvml or rsmi" : energy.trouble(); !problem.empty())
+    log(Level::warn, "noded.energy_not_measured", {{"type", energy_types_}, {"problem", problem}});
 }
 
 wire::AcctGatherEnergy NodeContext::energy_now() {
   const exec::EnergyUse& use = energy.read(io::monotonic_ms());
   wire::AcctGatherEnergy report;
   report.current_watts = use.watts;
-  if (!energy.measures()) return report;
+  if (!energy.measures() || use.joules == kNoVal64) return report;
   FLURM_TRACE("noded.energy", {"watts", use.watts}, {"joules", use.joules});
   report.base_consumed_energy = use.base_joules;
   report.consumed_energy = use.joules;

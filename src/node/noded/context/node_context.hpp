@@ -7,12 +7,15 @@
 
 #include "auth/users.hpp"
 #include "conf/config.hpp"
+#include "conf/ipmi_conf.hpp"
 #include "exec/energy_meter.hpp"
 #include "exec/identity.hpp"
 #include "io/process.hpp"
+#include "noded/context/cluster_tres.hpp"
 #include "noded/context/cred_state.hpp"
 #include "noded/context/ended_jobs.hpp"
 #include "noded/context/node_cgroups.hpp"
+#include "noded/context/node_devices.hpp"
 #include "noded/context/node_job.hpp"
 #include "noded/context/peers.hpp"
 #include "noded/context/scripts.hpp"
@@ -52,6 +55,7 @@ struct NodeSetup {
   std::optional<Hardware> measured = {};  ///< as found; none of an emulated node
   CpuMap cpus;                     ///< of this machine
   NodeResources gres;
+  std::optional<conf::IpmiConf> ipmi;
   std::string dynamic_line;  ///< NodeName line of a node that no file names, with which it registers
   NodeInstance instance;
   bool booted = false;       ///< the machine is to be taken for booted when this daemon started
@@ -86,6 +90,8 @@ struct NodeContext {
   CredState cred_state;
   SpankScripts spank;
   NodeCgroups cgroups{setup, children};
+  NodeDevices devices{loop, children, setup};
+  ClusterTres tres{setup.settings.spool_directory};
   exec::EnergyMeter energy{"", 0};
 
   bool may_command(std::uint32_t uid) const { return uid == 0 || uid == setup.slurm_user_id; }

@@ -10,6 +10,7 @@
 #include "exec/step_order.hpp"
 #include "io/worker.hpp"
 #include "noded/context/confinement.hpp"
+#include "noded/context/device_plan.hpp"
 #include "noded/context/namespace_plan.hpp"
 #include "noded/context/node_config.hpp"
 #include "noded/jobs/container.hpp"
@@ -231,7 +232,8 @@ io::Task<Errc> Launcher::start_step(NodeJobPtr job, wire::BatchJobLaunch order) 
 
   exec::StepLaunch plan =
       plan_batch_step(order, std::move(*user), node_.setup.facts, node_.setup.settings, node_.setup.config);
-  tell_devices(plan, order.cred);
+  plan_devices(plan, order.cred, tell_devices(plan, order.cred),
+               {order.cpu_freq_min, order.cpu_freq_max, order.cpu_freq_gov, order.tres_freq}, node_.setup);
   bind_script(plan, order.cred, node_.setup);
   confine(plan, order.cred, order.oom_kill_step, node_.setup, node_.cgroups.tree());
   auto enclosing = in_container(std::move(plan), order.container);
@@ -321,6 +323,9 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   plan.sluid = job->known_sluid();
   plan.space = plan_namespace(plan, node_.setup);
   trace_plan(plan);
+  auto preparing = node_.devices.prepare(plan);
+  co_await preparing;
+  const std::uint64_t device_sequence = plan.devices.sequence;
   // The helpers of PMIx and X11 are started from the disk, where a later release may be than a spare's.
   SpareSupervisors* const spares = has_plugins || plan.pmix || plan.x11 ? nullptr : node_.spares;
   auto launching = StepLink::launch(
@@ -329,6 +334,7 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
       [this, job, step_id] { step_over(job, step_id); });
   auto link = co_await launching;
   if (link) add_step(job, step_id, *link);
+  if (!link) node_.devices.release(device_sequence);
   co_return link;
 }
 
@@ -336,7 +342,10 @@ void Launcher::add_step(const NodeJobPtr& job, std::uint32_t step_id, StepLink::
   if (link->state().sluid != 0) job->sluid = link->state().sluid;
   const std::weak_ptr<StepLink> changed = link;  // which owns what it calls
   link->on_change([this, job, changed] {
-    if (StepLink::Ptr alive = changed.lock()) reporter_.step_changed(job, alive);
+    const StepLink::Ptr alive = changed.lock();
+    if (!alive) return;
+    node_.devices.follow(*alive);
+    reporter_.step_changed(job, alive);
   });
   link->on_parcel([this, changed](exec::StepParcel parcel) {
     if (const StepLink::Ptr alive = changed.lock()) pmix_forwarder_.carry(alive, std::move(parcel));
@@ -350,7 +359,9 @@ void Launcher::add_step(const NodeJobPtr& job, std::uint32_t step_id, StepLink::
 
 void Launcher::step_over(const NodeJobPtr& job, std::uint32_t step_id) {
   const auto it = job->steps.find(step_id);
-  if (it == job->steps.end() || !it->second->take_end()) return;
+  if (it == job->steps.end()) return;
+  node_.devices.follow(*it->second);
+  if (!it->second->take_end()) return;
   const exec::StepState& state = it->second->state();
   if (node_.setup.settings.oci)
     io::spawn(remove_container(node_.loop, node_.children, node_.setup.settings.spool_directory, state.key, state.uid,

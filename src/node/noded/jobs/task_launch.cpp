@@ -8,6 +8,7 @@
 #include "base/slurm_releases.hpp"
 #include "conf/lines.hpp"
 #include "noded/context/confinement.hpp"
+#include "noded/context/device_plan.hpp"
 #include "noded/jobs/launcher.hpp"
 #include "noded/launch_spec/launch_bounds.hpp"
 #include "noded/launch_spec/x11.hpp"
@@ -195,6 +196,8 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
     co_return fail(plan.error());
   }
   const std::vector<GresHeld> held = tell_devices(*plan, order.cred, is_launcher);
+  plan_devices(*plan, order.cred, held, {order.cpu_freq_min, order.cpu_freq_max, order.cpu_freq_gov, order.tres_freq},
+               setup);
   for (std::size_t i = 0; binding && i < plan->tasks.size(); ++i) {
     plan->tasks[i].cpus = binding->cpus[i];
     plan->tasks[i].cpu_bind_report =
@@ -294,7 +297,9 @@ io::Task<Errc> Launcher::start_extern_step(NodeJobPtr job, std::optional<exec::S
   job->restart_count = job->facts.credential->job_restart_cnt;
   const wire::Cred& credential = *job->facts.credential;
   exec::StepLaunch plan = plan_extern_step(credential, std::move(*user), setup.facts, setup.settings, setup.config);
-  deny_devices(plan, gres_of_job(setup.gres, credential, setup.facts.node_name));
+  const std::vector<GresHeld> held = gres_of_job(setup.gres, credential, setup.facts.node_name);
+  deny_devices(plan, held);
+  plan_devices(plan, credential, held, {}, setup);
   confine(plan, credential, false, setup, node_.cgroups.tree());
   plan.x11 = std::move(x11);
   auto supervising = supervise(job, std::move(plan));

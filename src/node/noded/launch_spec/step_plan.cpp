@@ -77,18 +77,12 @@ void export_oom_kill_step(exec::Environment& env, bool is_on, bool always, const
     env.set(kName, is_on ? "1" : "0");
 }
 
-void add_opening(exec::StepLaunch& plan, const std::string& line) {
-  plan.opening += plan.opening.empty() ? line : "\n" + line;
-}
-
 void warn_of_option(exec::StepLaunch& plan, std::string_view subject) {
   if (plan.node_rank == 0) add_opening(plan, fmt::format("flurmstepd: warning: {} not implemented", subject));
 }
 
 void warn_of_launch_options(exec::StepLaunch& plan, const wire::LaunchTasks& order) {
   constexpr std::uint16_t kClosestNic = 0x8;
-  if (order.cpu_freq_max != kNoVal32 || order.cpu_freq_gov != kNoVal32 || !order.tres_freq.empty())
-    warn_of_option(plan, "--cpu-freq and --gpu-freq are");
   if (order.accel_bind_type & kClosestNic) warn_of_option(plan, "--accel-bind=n is");
   if (order.mem_bind_type & mem_bind_sort) warn_of_option(plan, "--mem-bind=sort is");
 }
@@ -182,6 +176,10 @@ std::uint64_t value_of_host(std::string_view hosts, std::string_view host, const
 }
 
 }  // namespace
+
+void add_opening(exec::StepLaunch& plan, const std::string& line) {
+  plan.opening += plan.opening.empty() ? line : "\n" + line;
+}
 
 std::uint64_t job_memory_mib(const wire::Cred& cred, std::string_view node_name) {
   return value_of_host(cred.job_hostlist, node_name, cred.job_mem_alloc, cred.job_mem_alloc_rep_count);

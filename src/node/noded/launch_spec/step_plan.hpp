@@ -45,6 +45,9 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
 exec::StepLaunch plan_extern_step(const wire::Cred& cred, exec::Identity user, const NodeFacts& facts,
                                   const StepSettings& settings, const conf::Config& config);
 
+/// Adds a line for the first task's standard error.
+void add_opening(exec::StepLaunch& plan, const std::string& line);
+
 /// MiB that the credential gives the job on `node_name`; 0 where it says nothing.
 std::uint64_t job_memory_mib(const wire::Cred& cred, std::string_view node_name);
 /// MiB that it gives the step there; the job's where it says nothing about the step.

@@ -9,6 +9,7 @@
 #include "noded/reporting/rpc_peers.hpp"
 #include "wire/msg/job_info.hpp"
 #include "wire/msg/job_requests.hpp"
+#include "wire/msg/node_registration.hpp"
 #include "wire/msg/return_code.hpp"
 
 namespace flurm::noded {
@@ -91,6 +92,8 @@ io::Task<Result<std::uint32_t>> ControllerClient::ask(Outgoing message) {
   if (!answer) co_return std::unexpected(answer.error());
   if (answer->is<wire::ReturnCode>()) co_return answer->as<wire::ReturnCode>().return_code;
   if (answer->is<wire::ReturnCode2>()) co_return answer->as<wire::ReturnCode2>().return_code;
+  if (on_tres && answer->is<wire::NodeRegistrationResponse>())
+    if (const auto& tres = answer->as<wire::NodeRegistrationResponse>().tres_list) on_tres(*tres);
   co_return 0u;
 }
 

@@ -7,6 +7,7 @@
 #include "conf/config.hpp"
 #include "noded/context/peers.hpp"
 #include "rpc/courier.hpp"
+#include "wire/msg/jobacct.hpp"
 
 namespace flurm::noded {
 
@@ -29,6 +30,9 @@ class ControllerClient final : public Controllers {
   io::Task<Result<rpc::Response>> call(Outgoing message);
 
   std::uint16_t version() const { return versions_[version_at_]; }
+
+  /// Called with the TRES of each registration response.
+  std::function<void(const std::vector<wire::TresRec>&)> on_tres;
 
  private:
   rpc::CallOptions options() const;

@@ -33,7 +33,8 @@ wire::StepId batch_step(std::uint32_t job_id) {
 
 }  // namespace
 
-wire::CompleteBatchScript batch_completion(const exec::StepState& state, const std::string& node_name) {
+wire::CompleteBatchScript batch_completion(const exec::StepState& state, const std::string& node_name,
+                                           const std::vector<wire::TresRec>& tres) {
   wire::CompleteBatchScript report;
   report.step_id = batch_step(state.key.job_id);
   report.user_id = state.uid;
@@ -41,14 +42,14 @@ wire::CompleteBatchScript batch_completion(const exec::StepState& state, const s
   if (state.end) {
     report.job_rc = state.end->wait_status;
     report.slurm_rc = static_cast<std::uint32_t>(state.end->slurm_rc);
-    report.jobacct = step_accounting(state);
+    report.jobacct = step_accounting(state, tres);
   } else {
     report.job_rc = SIGKILL;  // the supervisor was killed, and its processes with it
   }
   return report;
 }
 
-wire::StepComplete step_completion(const exec::StepState& state) {
+wire::StepComplete step_completion(const exec::StepState& state, const std::vector<wire::TresRec>& tres) {
   wire::StepComplete report;
   report.step_id = wire_step(state.key);
   report.range_first = report.range_last = state.node_rank;
@@ -56,7 +57,7 @@ wire::StepComplete step_completion(const exec::StepState& state) {
   if (state.end && state.end->slurm_rc != 0 && report.step_rc == 0) {
     report.step_rc = static_cast<std::uint32_t>(state.end->slurm_rc);
   }
-  report.jobacct = step_accounting(state);
+  report.jobacct = step_accounting(state, tres);
   return report;
 }
 
@@ -150,8 +151,9 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
          {"slurm_rc", state.end ? state.end->slurm_rc : 0}});
     auto asking =
         batch ? self.ask_while_wanted(job, Outgoing::of(wire::MsgType::REQUEST_COMPLETE_BATCH_SCRIPT,
-                                                        batch_completion(state, self.node_.setup.facts.node_name)))
-              : self.report_step(job, step_completion(state));
+                                                        batch_completion(state, self.node_.setup.facts.node_name,
+                                                                         self.node_.tres.list())))
+              : self.report_step(job, step_completion(state, self.node_.tres.list()));
     const std::uint32_t code = (co_await asking).value_or(0);
     if (code != 0 && code != static_cast<std::uint32_t>(Errc::already_done) &&
         code != static_cast<std::uint32_t>(Errc::invalid_job_id)) {

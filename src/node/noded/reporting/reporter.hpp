@@ -69,8 +69,9 @@ class Reporter {
 };
 
 /// The report of a batch step's end.
-wire::CompleteBatchScript batch_completion(const exec::StepState& state, const std::string& node_name);
+wire::CompleteBatchScript batch_completion(const exec::StepState& state, const std::string& node_name,
+                                           const std::vector<wire::TresRec>& tres);
 /// The same of any other step: this node's part of it.
-wire::StepComplete step_completion(const exec::StepState& state);
+wire::StepComplete step_completion(const exec::StepState& state, const std::vector<wire::TresRec>& tres);
 
 }  // namespace flurm::noded

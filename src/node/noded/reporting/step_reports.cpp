@@ -13,7 +13,7 @@ namespace {
 
 // A step whose nodes begin and end one after the other is one message to the controller as long as they do not pause.
 constexpr std::uint64_t kPauseMs = 2000, kGatherMs = 10'000;
-constexpr std::size_t kNodesMax = 100'000;  // of a step
+constexpr std::size_t kStepNodesMax = 100'000;  // of a step
 // The step may not have begun above, where the launch came through others; then the answer is an error. A slurmstepd
 // tries five times, once a second (REVERSE_TREE_PARENT_RETRY).
 constexpr std::uint64_t kFirstPauseMs = 50, kLastPauseMs = 1600;
@@ -63,7 +63,7 @@ io::Task<Result<std::uint32_t>> StepReports::deliver(wire::StepComplete report) 
   const Key step{report.step_id.job_id.v, {report.step_id.step_id, report.step_id.step_het_comp}};
   if (const NodeJobPtr job = node_.jobs.find(step.job_id)) {
     auto& ended = job->ended_ranks[step.step];
-    for (std::uint32_t rank = report.range_first; rank <= report.range_last && ended.size() < kNodesMax; ++rank)
+    for (std::uint32_t rank = report.range_first; rank <= report.range_last && ended.size() < kStepNodesMax; ++rank)
       ended.insert(rank);
   }
   const auto known = groups_.find(step);

@@ -35,6 +35,9 @@ struct NodeResources {
   std::vector<conf::NodeGres> records;
   std::vector<GresKind> kinds;  ///< in the order of GresTypes
   const GresKind* find(std::uint32_t plugin_id) const;
+
+  std::string gpu_driver;  ///< the value of AutoDetect that is in use
+  bool can_read_gpus() const { return gpu_driver == "nvml" || gpu_driver == "rsmi"; }
 };
 
 /// Looks at the device files. Errors: io (one does not exist). What is there but is no device cannot be given out; it

@@ -30,18 +30,18 @@ constexpr Side kOut{&Info::tres_usage_out_max, &Info::tres_usage_out_max_nodeid,
 
 }  // namespace
 
-wire::JobAcctInfo step_accounting(const exec::StepState& state) {
+wire::JobAcctInfo step_accounting(const exec::StepState& state, const std::vector<wire::TresRec>& cluster_tres) {
   const exec::StepUsage& usage = state.end ? state.end->usage : state.usage;
   wire::JobAcctInfo acct;
   acct.user_cpu_sec = usage.user_us / 1'000'000;
   acct.user_cpu_usec = static_cast<std::uint32_t>(usage.user_us % 1'000'000);
   acct.sys_cpu_sec = usage.system_us / 1'000'000;
   acct.sys_cpu_usec = static_cast<std::uint32_t>(usage.system_us % 1'000'000);
-  acct.tres_ids.assign(std::begin(kTresIds), std::end(kTresIds));
+  for (const wire::TresRec& tres : cluster_tres) acct.tres_ids.push_back(tres.id);
   for (const Side& side : {kIn, kOut}) {
     for (Numbers Info::*numbers :
          {side.max, side.max_node, side.max_task, side.min, side.min_node, side.min_task, side.total})
-      (acct.*numbers).assign(kTresCount, kInfinite64);
+      (acct.*numbers).assign(cluster_tres.size(), kInfinite64);
   }
 
   const bool by_task = state.tasks.size() > 1 && std::ranges::all_of(state.tasks, [](const exec::TaskState& task) {
@@ -84,6 +84,20 @@ wire::JobAcctInfo step_accounting(const exec::StepState& state) {
   set_sum(kIn, kTresDisk, [](const exec::TaskState& task) { return task.usage.read_bytes; });
   set_sum(kOut, kTresDisk, [](const exec::TaskState& task) { return task.usage.written_bytes; });
   set_sum(kIn, kTresPages, [](const exec::TaskState& task) { return task.usage.major_faults; });
+  // As in Slurm, the total of a running step is its current use, and that of an ended one the sum of the tasks' peaks.
+  const auto set_gauge = [&](std::size_t tres, exec::Gauge exec::StepUsage::*gauge) {
+    if (state.tasks.empty() || (state.tasks.front().usage.*gauge).peak == kInfinite64) return;
+    set_sum(kIn, tres, [&](const exec::TaskState& task) { return (task.usage.*gauge).peak; });
+    if (state.end) return;
+    std::uint64_t sum = 0;
+    for (const exec::TaskState& task : state.tasks) sum += (task.usage.*gauge).current;
+    acct.tres_usage_in_tot[tres] = (state.tasks.front().usage.*gauge).current == kInfinite64 ? kInfinite64 : sum;
+  };
+  for (std::size_t i = kTresCount; i < cluster_tres.size(); ++i) {
+    if (cluster_tres[i].type != "gres") continue;
+    if (cluster_tres[i].name == "gpumem") set_gauge(i, &exec::StepUsage::gpu_memory);
+    if (cluster_tres[i].name == "gpuutil") set_gauge(i, &exec::StepUsage::gpu_utilization);
+  }
   // Counters know the node alone. What comes in is energy, what goes out power: now, and in the end the mean.
   acct.consumed_energy = usage.energy_j;
   if (usage.energy_j != kNoVal64) set_whole(kIn, kTresEnergy, usage.energy_j);

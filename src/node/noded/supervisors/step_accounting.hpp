@@ -7,12 +7,14 @@
 
 namespace flurm::noded {
 
+/// The static TRES, which every cluster has.
+std::vector<wire::TresRec> accounted_tres();
 /// Of one that runs: as last sampled. Extremes name the task; where the tasks' own shares are not known, the first one.
-wire::JobAcctInfo step_accounting(const exec::StepState& state);
+/// cluster_tres: begins with the static ones.
+wire::JobAcctInfo step_accounting(const exec::StepState& state,
+                                  const std::vector<wire::TresRec>& cluster_tres = accounted_tres());
 /// Adds what other nodes of the step used. False, and nothing added: the two count different things.
 bool add_accounting(std::optional<wire::JobAcctInfo>& sum, const std::optional<wire::JobAcctInfo>& more);
-/// The TRES that the numbers are about, for readers who do not know the cluster's (sstat).
-std::vector<wire::TresRec> accounted_tres();
 
 /// Usage alone, as it goes over the socket of a slurmstepd.
 struct PackedUsage {

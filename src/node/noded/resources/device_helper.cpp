@@ -1,0 +1,70 @@
+// noded/resources/device_helper.cpp — see device_helper.hpp.
+#include "noded/resources/device_helper.hpp"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <thread>
+
+#include "codec/pack.hpp"
+#include "exec/program.hpp"
+#include "io/clock.hpp"
+
+namespace flurm::noded {
+
+Result<exec::StartedScript> start_device_helper(const exec::DeviceRequest& request) {
+  const exec::Fd input(memfd_create("request", MFD_CLOEXEC));
+  exec::Fd ours, theirs;
+  if (request.task != exec::DeviceTask::monitor) {
+    ours = exec::Fd(memfd_create("response", MFD_CLOEXEC));
+  } else if (int ends[2]; pipe2(ends, O_CLOEXEC) == 0) {
+    ours = exec::Fd(ends[0]);
+    theirs = exec::Fd(ends[1]);
+  }
+  if (!ours || !exec::write_all(input.get(), codec::pack(request, request.protocol)))
+    return fail(Errc::io, "cannot start flurmdev: {}", std::strerror(errno));
+  const std::string own = exec::own_program();
+  FLURM_TRY(const pid_t pid, exec::spawn({.program = own.substr(0, own.rfind('/')) + "/flurmdev",
+                                          .argv = {"flurmdev", request.driver},
+                                          .env = exec::environment_and({}),
+                                          .stdin_fd = input.get(),
+                                          .stdout_fd = theirs ? theirs.get() : ours.get()}));
+  return exec::StartedScript{pid, std::move(ours)};
+}
+
+std::string device_helper_failure(int wait_status) {
+  if (!WIFSIGNALED(wait_status)) return fmt::format("flurmdev exited with status {}", WEXITSTATUS(wait_status));
+  if (WTERMSIG(wait_status) == SIGALRM) return "the driver is not responding";
+  return fmt::format("flurmdev was terminated by signal {}", WTERMSIG(wait_status));
+}
+
+Result<exec::DeviceResponse> device_response(const exec::Fd& output, int wait_status) {
+  auto response =
+      codec::unpack<exec::DeviceResponse>(exec::script_output(output, exec::kStepFrameMax), exec::kStepProtocol);
+  if (!response) return fail(Errc::io, "{}", device_helper_failure(wait_status));
+  if (!response->error.empty()) return fail(Errc::io, "{}", response->error);
+  return response;
+}
+
+Result<exec::DeviceResponse> run_device_helper(const exec::DeviceRequest& request) {
+  FLURM_TRY(const exec::StartedScript helper, start_device_helper(request));
+  const auto deadline = io::Deadline::in_ms(std::uint64_t{request.timeout_s} * 1000);
+  int status = 0;
+  while (waitpid(helper.pid, &status, WNOHANG) == 0) {
+    if (deadline.left_ms() == 0) {
+      kill(helper.pid, SIGKILL);
+      std::thread([pid = helper.pid] { waitpid(pid, nullptr, 0); }).detach();
+      status = SIGALRM;
+      break;
+    }
+    usleep(5000);
+  }
+  return device_response(helper.output, status);
+}
+
+}  // namespace flurm::noded

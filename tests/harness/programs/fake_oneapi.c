@@ -1,0 +1,44 @@
+/* A libze_loader.so.1 for tests: two GPUs and a device of another type. Memory clocks cannot be controlled.
+ * Structures are arrays of 32-bit words here, with the offsets that ze_api.h and zes_api.h give on 64-bit Linux. */
+#include <stdint.h>
+#include <stdlib.h>
+
+#include "fake_device.h"
+
+enum { UNINITIALIZED = 0x78000001, INVALID_ARGUMENT = 0x78000004 };
+
+static int handles(uint32_t* count, long* out, long first, uint32_t all) {
+  for (uint32_t i = 0; out && i < *count; ++i) out[i] = first + i;
+  return *count = all, 0;
+}
+
+int zeInit(uint32_t flags) { return 0; }
+int zeDriverGet(uint32_t* count, long* out) { return handles(count, out, 1, 1); }
+int zeDeviceGet(long driver, uint32_t* count, long* out) { return handles(count, out, 0, 3); }
+int zeDeviceGetProperties(long device, uint32_t* out) {
+  if (out[0] != 3) return INVALID_ARGUMENT;
+  out[4] = device < 2 ? 1 : 3;
+  strncpy((char*)&out[28], "Intel(R) Data Center GPU Max 1550", 256);
+  return 0;
+}
+int zesDevicePciGetProperties(long device, uint32_t* out) {
+  if (!getenv("ZES_ENABLE_SYSMAN")) return UNINITIALIZED;
+  out[5] = 0x1a + device;
+  return out[0] == 2 ? 0 : INVALID_ARGUMENT;
+}
+int zesDeviceEnumFrequencyDomains(long device, uint32_t* count, long* out) {
+  return handles(count, out, 2 * device, 2);
+}
+int zesFrequencyGetProperties(long domain, uint32_t* out) {
+  out[4] = domain % 2;
+  *(uint8_t*)&out[7] = domain % 2 == 0;
+  return out[0] == 9 ? 0 : INVALID_ARGUMENT;
+}
+int zesFrequencyGetAvailableClocks(long domain, uint32_t* count, double* mhz) {
+  for (uint32_t i = 0; mhz && i < *count; ++i) mhz[i] = 200 + 50 * i;
+  return *count = 29, 0;
+}
+int zesFrequencySetRange(long domain, const double* range) {
+  if (domain % 2 || range[0] != range[1]) return INVALID_ARGUMENT;
+  return put("graphics", domain / 2, range[0] == -1 ? 0 : range[0]);
+}
