@@ -17,7 +17,7 @@ void ClockSetter::apply(exec::DeviceRequest request) {
 
 void ClockSetter::start() {
   if (pid_ != 0) return;
-  retry_.stop();
+  if (retry_) retry_->stop();
   if (request_.claims.empty() && access(request_.file.c_str(), F_OK) != 0) return;
   auto helper = start_device_helper(request_);
   if (!helper) return finish(request_.claims, version_, fail(helper.error()));
@@ -36,7 +36,8 @@ void ClockSetter::finish(std::vector<exec::ClockClaim> claims, std::uint64_t ver
   if (!response || !response->warnings.empty()) {
     log(Level::warn, "noded.clocks_not_set",
         {{"driver", request_.driver}, {"problem", response ? response->warnings.front() : response.error().text}});
-    retry_.start(kRetryMs);
+    if (!retry_) retry_.emplace(loop_, [this] { start(); });
+    retry_->start(kRetryMs);
   }
   finished_claims_ = std::move(claims);
   finished_version_ = version;

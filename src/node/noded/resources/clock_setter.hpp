@@ -1,5 +1,7 @@
 // noded/resources/clock_setter.hpp — has flurmdev apply the steps' claims on the clocks of CPUs, or of GPUs.
 #pragma once
+#include <optional>
+
 #include "exec/device_requests.hpp"
 #include "io/event.hpp"
 #include "io/process.hpp"
@@ -10,9 +12,10 @@ namespace flurm::noded {
 /// Loop thread only. One process runs at a time, and covers all changes since the last. Failures are retried.
 class ClockSetter {
  public:
-  ClockSetter(io::Loop& loop, io::ChildWatch& children)
-      : loop_(loop), children_(children), retry_(loop, [this] { start(); }) {}
-  ~ClockSetter() { children_.forget(pid_); }
+  ClockSetter(io::Loop& loop, io::ChildWatch& children) : loop_(loop), children_(children) {}
+  ~ClockSetter() {
+    if (pid_ != 0) children_.forget(pid_);
+  }
 
   void apply(exec::DeviceRequest request);
   /// Waits for the last request, which has this claim. Returns a line for the claim's user, or nothing.
@@ -24,7 +27,7 @@ class ClockSetter {
 
   io::Loop& loop_;
   io::ChildWatch& children_;
-  io::Timer retry_;
+  std::optional<io::Timer> retry_;
   exec::DeviceRequest request_;
   std::uint64_t version_ = 0, finished_version_ = 0;
   pid_t pid_ = 0;

@@ -13,9 +13,9 @@ void DeviceMonitor::run(std::optional<exec::DeviceRequest> request) {
   if (request == request_) return;
   request_ = std::move(request);
   pipe_.reset();
-  if (!request_) return timer_.stop();
+  if (!request_) return timer_.reset();
   first_due_ms_ = io::monotonic_ms() + std::uint64_t{request_->timeout_s} * 1000;
-  timer_.start(kCheckMs, kCheckMs);
+  timer_.emplace(loop_, [this] { check(); }).start(kCheckMs, kCheckMs);
   start();
 }
 

@@ -12,8 +12,10 @@ namespace flurm::noded {
 /// Loop thread only. The next process starts when the last has exited, so those that hang in the kernel do not pile up.
 class DeviceMonitor {
  public:
-  DeviceMonitor(io::Loop& loop, io::ChildWatch& children) : children_(children), timer_(loop, [this] { check(); }) {}
-  ~DeviceMonitor() { children_.forget(pid_); }
+  DeviceMonitor(io::Loop& loop, io::ChildWatch& children) : loop_(loop), children_(children) {}
+  ~DeviceMonitor() {
+    if (pid_ != 0) children_.forget(pid_);
+  }
 
   /// Unset: stops it.
   void run(std::optional<exec::DeviceRequest> request);
@@ -23,8 +25,9 @@ class DeviceMonitor {
   void check();
   void report(const std::string& problem);
 
+  io::Loop& loop_;
   io::ChildWatch& children_;
-  io::Timer timer_;
+  std::optional<io::Timer> timer_;
   std::optional<exec::DeviceRequest> request_;
   pid_t pid_ = 0;
   exec::Fd pipe_;
