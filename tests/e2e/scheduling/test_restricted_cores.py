@@ -7,7 +7,7 @@ import re
 import unittest
 
 from harness.cluster import wait_for
-from harness.devices import GpuSite
+from harness.devices import GpuSite, private_dev
 from harness.side_by_side import only_flurm
 from harness.slurm_site import main
 
@@ -24,6 +24,11 @@ class Site(GpuSite):
         job = self.submit(*options.split(), script="sleep 600")
         self.wait_state(job, "RUNNING", seconds=60)
         return " ".join(re.findall(r"CPU_IDs=(\S+)", self.run("scontrol", "-d", "show", "job", job)))
+
+
+class DenseSite(GpuSite):
+    def hardware(self):
+        return super().hardware() + " RestrictedCoresPerGPU=1"
 
 
 class RestrictedCores(unittest.TestCase):
@@ -48,6 +53,13 @@ class RestrictedCores(unittest.TestCase):
             site.wait_reason(pending, "Resources", 60)
             site.run("scancel", pending)
             self.assertEqual([site.cores("-wn1 -c3 --gres=gpu:1") for _ in range(2)], ["0-2", "4-6"])
+
+    def test_gpus_belong_to_the_cores(self):
+        private_dev()
+        gres = "Name=gpu File=/dev/nvidia[0-1] Cores=0-3\nName=gpu File=/dev/nvidia[240-241] Cores=4-7"
+        with DenseSite(gres) as site:
+            shown = site.run("salloc", "-n3", "-c2", "--gpus-per-task=1", "scontrol", "-d", "show", "job")
+            self.assertIn("GRES=gpu:3(IDX:0,2-3)", shown)
 
     @only_flurm
     def test_too_few_cores(self):

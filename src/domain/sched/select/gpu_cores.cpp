@@ -33,6 +33,21 @@ std::uint32_t unallocated_gpus(const model::GresGroup& group, const NodeUse& use
   return unused;
 }
 
+/// The groups whose cores the job may use. If it needs several but not all of their GPUs, Slurm leaves out cores of the
+/// first.
+std::vector<std::size_t> group_order(const Demand& demand, const std::vector<model::GresGroup>& groups,
+                                     const NodeUse& use, std::uint64_t gpus) {
+  const bool takes_whole_gpus = std::ranges::count(demand.gres, "gpu", &model::GresRequest::name) != 0;
+  std::vector<std::size_t> order;
+  std::uint64_t found = 0;
+  for (std::size_t i = 0; i < groups.size() && gpus != 0; ++i) {
+    if (!requests_group(demand, groups[i])) continue;
+    order.insert(takes_whole_gpus && found < gpus ? order.begin() : order.end(), i);
+    found += unallocated_gpus(groups[i], use);
+  }
+  return order;
+}
+
 }  // namespace
 
 std::uint64_t gpus_of_offer(const Demand& demand, const NodeInfo& node, const Offer& offer) {
@@ -54,9 +69,9 @@ void limit_gpu_cores(const Demand& demand, const NodeInfo& node, const NodeUse& 
   const auto& groups = std::ranges::find(node.gres, "gpu", &model::GresPool::name)->groups;
   Bitmap denied = all_gpu_cores(node);
   std::uint64_t left = cores_allowed(node, gpus);
+  const std::vector<std::size_t> order = group_order(demand, groups, use, gpus);
   for (const bool only_unused : {true, false})
-    for (std::size_t i = 0; i < groups.size() && left > 0; ++i) {
-      if (!requests_group(demand, groups[i])) continue;
+    for (const std::size_t i : order) {
       std::uint64_t here = only_unused ? std::min(left, cores_allowed(node, unallocated_gpus(groups[i], use))) : left;
       node.gpu_cores[i].for_each([&](std::size_t core) {
         if (here == 0 || !has(free, core) || !denied.test(core)) return;

@@ -37,6 +37,15 @@ class Picking {
       take(s, wanted * cores_on_[s] / std::max(total_cores(), 1U), 0);
   }
 
+  /// RestrictedCoresPerGPU: the GPUs that the job's restricted cores were kept for, but no more than `wanted`.
+  void for_restricted_cores(ConstCores cores, std::uint64_t wanted) {
+    std::vector<std::uint64_t> restricted(node_.sockets);
+    for (const Bitmap& of_group : node_.gpu_cores)
+      of_group.for_each([&](std::size_t core) { restricted[core / node_.cores] += has(cores, core); });
+    for (std::uint32_t s = 0; s < node_.sockets; ++s)
+      take(s, std::min((restricted[s] + node_.cores_per_gpu - 1) / node_.cores_per_gpu, wanted - count_), 0);
+  }
+
   /// 22.05 begins with one near each socket that the job uses.
   void one_per_socket(std::uint64_t wanted) {
     for (std::int64_t s = -1; s < node_.sockets && count_ < wanted; ++s)
@@ -383,7 +392,11 @@ class WishPicker {
       count = wanted;
       return SharePicker(d_, node, room, picking).pick(wanted);
     }
-    if (wish_.per_node != 0) {
+    const bool restricts = wish_.name == "gpu" && !node.node->gpu_cores.empty();
+    if (restricts && !counted_for_job() && wish_.per_socket == 0) {
+      picking.for_restricted_cores(node.cores, wanted);
+      picking.for_node(wanted);
+    } else if (wish_.per_node != 0) {
       if (d_.is_current()) picking.in_proportion(wanted);
       if (!d_.is_current() || !room.pool->links.empty()) picking.one_per_socket(wanted);
       picking.for_node(wanted);
@@ -398,7 +411,10 @@ class WishPicker {
       const bool by_device = room.pool->told_apart || std::ranges::any_of(node.node->gres, &GresPool::shared);
       if (d_.is_current() && by_device) most = std::min(most, counted_on(node));
       if (d_.is_current() && (by_device || left != 0)) most = std::max<std::uint64_t>(most, 1);
-      if (d_.is_current()) picking.in_proportion(most);
+      if (restricts)
+        picking.for_restricted_cores(node.cores, most);
+      else if (d_.is_current())
+        picking.in_proportion(most);
       picking.for_job_near(most);
     }
     count = picking.taken();
