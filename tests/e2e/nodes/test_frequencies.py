@@ -135,10 +135,11 @@ class CpuClocks(unittest.TestCase):
                       self.site.try_run("srun", "--cpu-freq=ondemand", "true").stderr)
 
     def test_cpu_defaults(self):
-        self.start("CpuFreqDef=Performance\n"
+        self.start("CpuFreqDef=Performance\nDebugFlags=CpuFrequency\n"
                    "LaunchParameters=batch_step_set_cpu_freq,interactive_step_set_cpu_freq,use_interactive_step\n"
                    'InteractiveStepOptions="--interactive sh show"')
         self.assertEqual(self.seen()[0], "performance")
+        wait_for(lambda: "governor=performance" in self.site.log("n1"), 60, "the log event")
         pathlib.Path(self.site.work, "show").write_text(SHOW)
         self.assertEqual(self.site.run("salloc", "--cpu-freq=ondemand").split()[0], "ondemand")
         self.site.run("sbatch", "--cpu-freq=low", "-oout", "--wrap", SHOW)

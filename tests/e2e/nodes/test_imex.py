@@ -10,7 +10,7 @@ from harness.side_by_side import only_flurm, site_of_variant
 from harness.slurm_site import main
 
 CHANNELS = "/dev/nvidia-caps-imex-channels"
-SETTINGS = "SwitchType=switch/nvidia_imex\nSwitchParameters=imex_channel_count=2,imex_dev_major=60\n"
+SETTINGS = "SwitchType=switch/nvidia_imex\nSwitchParameters=imex_channel_count=2,imex_dev_major=60\nDebugFlags=Switch\n"
 SHOW = f"cd {CHANNELS} && stat -c '%n %Hr:%Lr %a' *"
 
 
@@ -47,6 +47,7 @@ class Imex(unittest.TestCase):
         self.addCleanup(os.unlink, CHANNELS + "/channel0")
         with site:
             self.assertEqual(site.run("srun", "sh", "-c", SHOW + "; ls -A /var/tmp"), "channel1 60:1 666\n")
+            wait_for(lambda: " channel=1" in site.log("n1"), 60, "the log event")
 
 
 if __name__ == "__main__":

@@ -67,6 +67,10 @@ void trace_plan(const exec::StepLaunch& plan) {
   if (plan.space)
     for (const std::string& directory : plan.space->directories)
       FLURM_TRACE("noded.namespace", job, step, {"directory", directory}, {"below", plan.space->base});
+  if (const exec::ClockClaim& clocks = plan.devices.cpu_clocks; !clocks.devices.empty())
+    FLURM_TRACE("noded.cpu_frequency", job, step, {"cpus", compress_hosts(clocks.devices)},
+                {"governor", clocks.setting.governor});
+  if (plan.imex_channel) FLURM_TRACE("noded.imex_channel", job, step, {"channel", plan.imex_channel->minor});
   if (!is_flagged("noded.cpu_bind")) return;
   for (const exec::TaskLaunch& task : plan.tasks) {
     std::string mask;
