@@ -40,7 +40,7 @@ function(flurm_install_daemon name)
 endfunction()
 
 flurm_install_daemon(flurmctld flurmlua)
-flurm_install_daemon(flurmnd flurmdev flurmstepd flurmpmix flurmspank flurmx11)
+flurm_install_daemon(flurmnd flurmdev flurmstepd flurmpmix flurmspank flurmx11 flurmcred)
 flurm_install_daemon(flurmdbd)
 
 install(FILES packaging/systemd/flurm-backup.timer DESTINATION lib/systemd/system COMPONENT flurm)

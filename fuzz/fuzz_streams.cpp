@@ -9,6 +9,7 @@
 #include "noded/jobs/lz4.hpp"
 #include "noded/launch_spec/multi_prog.hpp"
 #include "stepd/io_frames.hpp"
+#include "stepd/pmi_spawn.hpp"
 #include "stepd/pmi_text.hpp"
 
 using namespace flurm;
@@ -40,7 +41,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     stepd::PmiReader commands;
     commands.set_version(version);
     read_all(commands, bytes, part);
+    stepd::PmiReader whole;
+    whole.set_version(version);
+    whole.add(bytes);
+    stepd::SpawnRequest spawn;
+    while (const auto command = whole.next().value_or(std::nullopt)) (void)spawn.add(*command, version, "n1");
   }
+  (void)stepd::unpack_spawn_response(bytes);
   const auto unpacked = noded::lz4_unpack(bytes, part * 16);
   if (unpacked && unpacked->size() != part * 16) std::abort();
   (void)noded::multi_prog_command(bytes, data[0]);

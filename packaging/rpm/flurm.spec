@@ -125,6 +125,7 @@ systemctl restart flurmdbd.service || :
 %{_sbindir}/flurmstepd
 %{_sbindir}/flurmspank
 %{_sbindir}/flurmx11
+%{_sbindir}/flurmcred
 %{?with_pmix:%{_sbindir}/flurmpmix}
 %{units}/flurmnd.service
 %{_mandir}/man8/flurmnd.8*

@@ -9,6 +9,7 @@
 #include <tuple>
 #include <vector>
 
+#include "cli/plugstack_check.hpp"
 #include "cli/site.hpp"
 #include "conf/confinement.hpp"
 #include "conf/ipmi_conf.hpp"
@@ -43,6 +44,7 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     conf::check_node_features(*config, {out, file, 0});
     if (const std::string path = folder + "acct_gather.conf"; config->acct_gather_energy_type.contains("ipmi"))
       (void)conf::parse_ipmi_conf(read_conf(path).value_or(""), path, read_conf, out);
+    check_plugstack(config->plugstack.empty() ? folder + "plugstack.conf" : config->plugstack, config->plugindir, out);
     if (flurm_conf) site::check_controllers(*config, *flurm_conf, {out, file, 0});
     if (config->acct_gather_profile_type == "acct_gather_profile/influxdb")
       check_file(folder + std::string(kGather), kGather, out);
@@ -70,6 +72,9 @@ bool check_file(const std::string& file, std::string_view name, std::vector<Diag
   } else if (name == "namespace.yaml") {
     if (auto read = conf::parse_namespace_conf(*text, "", file, out); !read && !conf::has_errors(out))
       conf::Report{out, file, 0}.error("", read.error().text);
+  } else if (name == "plugstack.conf") {
+    const auto loaded = site::load_config(file.substr(0, file.size() - name.size()) + "slurm.conf");
+    check_plugstack(file, loaded && loaded->config ? loaded->config->plugindir : "", out);
   } else if (name == "oci.conf") {
     (void)conf::parse_oci_conf(*text, file, read_conf, out);
   } else if (name == "mpi.conf") {

@@ -48,6 +48,16 @@ int around_job(spank::Phase phase, const char* plugstack, const char* plugin_dir
   return (*stack)->call(phase, &job) ? 0 : 1;
 }
 
+/// For `flurm config check`, which reads the last line.
+int check(const char* path) {
+  const auto undefined = spank::check_plugin(path);
+  if (!undefined)
+    std::printf("\nunusable %s\n", undefined.error().text.c_str());
+  else
+    std::printf("\nloaded %s\n", undefined->c_str());
+  return 0;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -57,6 +67,7 @@ int main(int argc, char** argv) {
     return stepd::run_supervisor(argv, &plugins);
   }
   const std::string_view place = argv[1];
+  if (argc == 3 && place == "check") return check(argv[2]);
   if (argc == 4 && place == "slurmd") return beside_daemon(argv[2], argv[3]);
   if (argc == 4 && place == "prolog") return around_job(spank::Phase::job_prolog, argv[2], argv[3]);
   if (argc == 4 && place == "epilog") return around_job(spank::Phase::job_epilog, argv[2], argv[3]);

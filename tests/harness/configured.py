@@ -1,10 +1,11 @@
 """FLURM's daemons with given settings and files, for the tests that src/domain/conf/support.tsv names. Needs root."""
 
+import os
 import pathlib
 
 from harness.cluster import wait_for
-from harness.side_by_side import SideBySide
-from harness.slurm_site import overridden
+from harness.side_by_side import DAEMONS, SideBySide
+from harness.slurm_site import RELEASE, overridden
 
 
 class Configured(SideBySide):
@@ -37,6 +38,14 @@ class Configured(SideBySide):
 
     def wait_log(self, daemon, text):
         wait_for(lambda: text in self.log(daemon), 60, f"{text!r} in the log of {daemon}")
+
+
+class ConfiguredVariant(Configured):
+    """With the release and daemons that FLURM_SLURM and FLURM_DAEMONS name."""
+
+    def __init__(self, *lines, **options):
+        controller, node = DAEMONS[os.environ.get("FLURM_DAEMONS", "flurm")]
+        super().__init__(*lines, release=RELEASE, controller=controller, node=node, **options)
 
 
 class WithAccounting(Configured):

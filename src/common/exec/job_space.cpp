@@ -20,6 +20,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "exec/process_namespaces.hpp"
 #include "exec/space_mounts.hpp"
 #include "exec/spawn.hpp"
 #include "fmt/format.h"
@@ -41,6 +42,17 @@ std::string place_of(const std::string& base, std::uint32_t job_id) { return fmt
 bool holds_namespace(int fd) {
   struct statfs about {};
   return fstatfs(fd, &about) == 0 && about.f_type == NSFS_MAGIC;
+}
+
+Fd open_namespace(const std::string& path) {
+  Fd fd(open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
+  return fd && holds_namespace(fd.get()) ? std::move(fd) : Fd{};
+}
+
+/// A base path may be writable by all.
+bool is_roots_directory(const std::string& path) {
+  struct stat about{};
+  return lstat(path.c_str(), &about) == 0 && S_ISDIR(about.st_mode) && about.st_uid == 0;
 }
 
 SpaceMount mount_of(const StepSpace& space, std::size_t index) {
@@ -98,6 +110,8 @@ const char* mount_all(const StepSpace& space, const std::string& private_dir, in
   // What is mounted inside stays inside; with `shared`, what is mounted outside comes in.
   if (mount(nullptr, "/", nullptr, MS_REC | (space.shared ? MS_SLAVE : MS_PRIVATE), nullptr) != 0)
     return "setting the mount propagation of /";
+  if (space.pid_namespace && mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) != 0)
+    return "/proc";
   for (std::size_t i = 0; i < space.directories.size(); ++i)
     if (!mount_private(source_of(space, i, private_dir), space.directories[i], mount_of(space, i).options))
       return space.directories[i].c_str();
@@ -143,7 +157,9 @@ Result<bool> made_namespace(const StepSpace& space, const std::string& private_d
 
 /// A namespace may only be kept in an older one, and Linux goes by their numbers, of which (6.18) each processor has a
 /// store of its own. Where this daemon lives in a namespace made lately, as in a container, another processor's may do.
-Result<void> make_namespace(const StepSpace& space, const std::string& private_dir, const std::string& holder) {
+Result<void> make_namespace(const StepSpace& space, const std::string& private_dir, const std::string& holder,
+                            const Fd& pid_namespace) {
+  FLURM_TRY(const auto inside, ChildrenInNamespace::begin(pid_namespace.get()));
   const int cpus = static_cast<int>(sysconf(_SC_NPROCESSORS_ONLN));
   for (int cpu = -1; cpu < cpus; ++cpu) {
     auto made = made_namespace(space, private_dir, holder, cpu);
@@ -153,10 +169,9 @@ Result<void> make_namespace(const StepSpace& space, const std::string& private_d
   return fail(Errc::node_setup_environment, "{}: {}", holder, std::strerror(EINVAL));
 }
 
-/// The directory must be root's, because its base path may be writable by all.
 Result<void> make_backing(const std::string& directory, const std::string& link) {
   FLURM_TRY_VOID(make_directory(directory, 0700));
-  if (struct stat about{}; lstat(directory.c_str(), &about) != 0 || !S_ISDIR(about.st_mode) || about.st_uid != 0)
+  if (!is_roots_directory(directory))
     return fail(Errc::node_setup_environment, "{} is not a directory that root owns", directory);
   if (symlink(directory.c_str(), link.c_str()) != 0) return std::unexpected(trouble(link));
   return {};
@@ -181,12 +196,19 @@ std::vector<std::filesystem::path> directories_to_remove(const std::string& plac
   std::vector<std::filesystem::path> found;
   std::error_code error;
   // Only root may have made the links.
-  if (struct stat about{}; lstat(place.c_str(), &about) == 0 && S_ISDIR(about.st_mode) && about.st_uid == 0)
+  if (is_roots_directory(place))
     for (std::filesystem::directory_iterator entry(place, error), end; !error && entry != end; entry.increment(error))
       if (entry->path().filename().string().starts_with(kBackingLink))
         found.push_back(std::filesystem::read_symlink(entry->path(), error));
   found.emplace_back(place);
   return found;
+}
+
+Result<void> write_id_maps(const StepSpace& space, pid_t pid) {
+  if (space.user_script.empty()) return write_identity_maps(pid);
+  SpawnSpec script{.program = space.user_script, .env = space.init_env};
+  script.env.push_back(fmt::format("SLURM_NS_PID={}", pid));
+  return run_space_script(script, kInitScriptS);
 }
 
 Result<void> make_space(const StepSpace& space, const std::string& place, std::uint32_t job_id, const Identity& owner) {
@@ -201,17 +223,17 @@ Result<void> make_space(const StepSpace& space, const std::string& place, std::u
   script.env.push_back("SLURM_JOB_MOUNTPOINT_SRC=" + private_dir);
   FLURM_TRY_VOID(run_space_script(script, kInitScriptS));
   FLURM_TRY_VOID(make_sources(space, private_dir, job_id, owner));
-  FLURM_TRY_VOID(make_namespace(space, private_dir, holder));
   FLURM_TRY_VOID(make_directory(place + "/ns", 0700));
+  if (space.user_namespace)
+    FLURM_TRY_VOID(make_user_namespace(place + "/ns", [&](pid_t pid) { return write_id_maps(space, pid); }));
+  if (space.pid_namespace) FLURM_TRY_VOID(make_pid_namespace(place + "/ns", job_id));
+  FLURM_TRY_VOID(make_namespace(space, private_dir, holder, open_namespace(place + "/ns/pid")));
   if (symlink("../.ns", (place + "/ns/mnt").c_str()) != 0) return std::unexpected(trouble(place));
   script.program = space.clone_script;
   return run_space_script(script, space.clone_script_wait_s);
 }
 
-Fd open_holder(const std::string& place) {
-  Fd fd(open((place + "/.ns").c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
-  return fd && holds_namespace(fd.get()) ? std::move(fd) : Fd{};
-}
+Fd open_holder(const std::string& place) { return open_namespace(place + "/.ns"); }
 
 /// This thread alone. Threads share the root and the working directory, which one that goes elsewhere must not.
 bool enter_mounts(int space) { return unshare(CLONE_FS) == 0 && setns(space, CLONE_NEWNS) == 0; }
@@ -248,6 +270,11 @@ Fd find_job_space(const std::string& base, std::uint32_t job_id) {
   return base.empty() ? Fd{} : open_holder(place_of(base, job_id));
 }
 
+ProcessNamespaces find_process_namespaces(const std::string& base, std::uint32_t job_id) {
+  const std::string directory = job_space_path(base, job_id, true);
+  return {open_namespace(directory + "/pid"), open_namespace(directory + "/user"), namespace_init(directory)};
+}
+
 InJobSpace::InJobSpace(int space) {
   if (space < 0) return;
   directory_ = Fd(open(".", O_PATH | O_DIRECTORY | O_CLOEXEC));
@@ -279,6 +306,7 @@ bool has_job_space(const std::string& base, std::uint32_t job_id) {
 Result<void> remove_job_space(const std::string& base, std::uint32_t job_id) {
   const std::string place = place_of(base, job_id);
   if (!has_job_space(base, job_id)) return {};
+  if (is_roots_directory(place)) remove_process_namespaces(place + "/ns");
   while (umount2((place + "/.ns").c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
   }
   while (umount2(place.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {

@@ -25,6 +25,13 @@ std::string job_space_path(const std::string& base, std::uint32_t job_id, bool a
 /// The job's namespace, if it has one.
 Fd find_job_space(const std::string& base, std::uint32_t job_id);
 
+/// Those that the job has beside its mount namespace.
+struct ProcessNamespaces {
+  Fd pid, user;
+  pid_t init = 0;  ///< of `pid`
+};
+ProcessNamespaces find_process_namespaces(const std::string& base, std::uint32_t job_id);
+
 /// While it lives, this thread sees the job's directories. Nothing happens where `space` is none.
 class InJobSpace {
  public:

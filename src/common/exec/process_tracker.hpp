@@ -39,6 +39,8 @@ class ProcessTracker {
 
   /// A child of the supervisor's that serves it and is not of the step, nor what it starts; 0: none.
   void leave_out(pid_t pid) { left_out_ = pid; }
+  /// The step's orphans become children of this process, the init of a PID namespace, and not of the supervisor.
+  void set_namespace_init(pid_t pid) { namespace_init_ = pid; }
   /// Called in the forked child while it is still privileged, before it becomes the user. Errors: as write_cgroup().
   virtual Result<void> join(TaskIndex task) = 0;
   /// Each task must call join() itself, so none can be started by another.
@@ -67,7 +69,7 @@ class ProcessTracker {
   virtual void remove() {}
 
  protected:
-  pid_t left_out_ = 0;
+  pid_t left_out_ = 0, namespace_init_ = 0;
 };
 
 struct TrackerOptions {

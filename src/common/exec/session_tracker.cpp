@@ -16,6 +16,9 @@ std::vector<ProcessInfo> SessionTracker::processes() {
   std::erase_if(found, [&](const ProcessInfo& info) {
     return left_out_ != 0 && (info.pid == left_out_ || info.parent == left_out_);
   });
+  if (namespace_init_ != 0)
+    std::ranges::copy_if(descendants(namespace_init_), std::back_inserter(found),
+                         [own = getsid(0)](const ProcessInfo& orphan) { return orphan.session == own; });
   for (const Adopted& adopted : adopted_) {
     const auto info = process_info(adopted.pid);
     if (!info || info->start_ticks != adopted.start_ticks || info->state == 'Z') continue;

@@ -20,6 +20,7 @@ struct X11Ready {
 struct PmixSetup {
   StepPmix step;
   std::uint32_t node_rank = 0;
+  std::string directory;  ///< the user's, for the server's own files
 };
 /// Its answer, when tasks may be started.
 struct PmixTask {

@@ -51,6 +51,10 @@ void fields(codec::Archive& ar, StepPmi& m) {
   ar("job_text", m.job_text);
   ar("process_mapping", m.process_mapping);
   ar("reserved_ports", m.reserved_ports);
+  ar("spawner", m.spawner, codec::since(8));
+  ar("initial_pairs", m.initial_pairs, codec::since(8));
+  ar("munge_socket", m.munge_socket, codec::since(8));
+  ar("sack_socket", m.sack_socket, codec::since(8));
 }
 
 void fields(codec::Archive& ar, StepNode& m) {
@@ -68,6 +72,7 @@ void fields(codec::Archive& ar, StepPmix& m) {
   ar("tmp_directory", m.tmp_directory, codec::since(8));
   ar("process_mapping", m.process_mapping, codec::since(8));
   ar("fence_timeout_s", m.fence_timeout_s, codec::since(8));
+  ar("tmp_is_default", m.tmp_is_default, codec::since(8));
 }
 
 void fields(codec::Archive& ar, StepX11& m) {
@@ -105,6 +110,9 @@ void fields(codec::Archive& ar, StepSpace& m) {
   ar("mounts", m.mounts, codec::since(8));
   ar("clone_script", m.clone_script, codec::since(8));
   ar("clone_script_wait_s", m.clone_script_wait_s, codec::since(8));
+  ar("pid_namespace", m.pid_namespace, codec::since(8));
+  ar("user_namespace", m.user_namespace, codec::since(8));
+  ar("user_script", m.user_script, codec::since(8));
 }
 
 void fields(codec::Archive& ar, StepSpank& m) {

@@ -61,6 +61,9 @@ struct StepPmi {
   std::uint32_t node_id = 0, task_count = 0;
   std::string job_text;  ///< "7.0"
   std::string process_mapping, reserved_ports;
+  std::string spawner;                     ///< `job_text` of the step that spawned this one, or empty
+  std::vector<std::string> initial_pairs;  ///< from the spawner: keys and values in turn
+  std::string munge_socket, sack_socket;   ///< as in StepX11
 };
 
 /// A node of the step and the tasks it runs.
@@ -80,6 +83,7 @@ struct StepPmix {
   std::string tmp_directory = "/tmp";
   std::uint32_t fence_timeout_s = 0;  ///< 0: none
   std::string process_mapping;        ///< srun's, for PMIX_ANL_MAP
+  bool tmp_is_default = false;        ///< it is TmpFS, which users need not be able to write
 };
 
 /// srun --x11: where the display of the job's user is, and what opens it.
@@ -118,6 +122,8 @@ struct StepSpace {
   std::vector<SpaceMount> mounts;  ///< empty, or one for each directory
   std::string clone_script;        ///< runs once the namespace exists
   std::uint32_t clone_script_wait_s = 10;
+  bool pid_namespace = false, user_namespace = false;
+  std::string user_script;  ///< writes the ID maps; empty: each ID maps to itself
 };
 
 /// The site's SPANK plugins, if any, and what they may ask about the step and StepLaunch does not say otherwise.

@@ -27,6 +27,7 @@
 
 #include "base/sanitizers.hpp"
 #include "exec/pass_fd.hpp"
+#include "exec/process_namespaces.hpp"
 #include "exec/task_prolog.hpp"
 #include "fmt/format.h"
 
@@ -104,7 +105,7 @@ class Child {
     if (spec_.umask) umask(static_cast<mode_t>(*spec_.umask));
     if (spec_.mount_namespace >= 0) enter_mount_namespace();
     if (spec_.hooks) prepare_as_root();
-    if (auto done = become(spec_.user); !done) give_up(done.error());
+    if (auto done = become_in_namespace(spec_.user, spec_.user_namespace); !done) give_up(done.error());
     if (spec_.mount_namespace < 0) open_streams();
     enter_work_dir();
     env_.set("SLURM_TASK_PID", std::to_string(getpid()));
@@ -156,7 +157,7 @@ class Child {
     if (!spec_.group) {
       setsid();
       if (spec_.terminal) (void)ioctl(spec_.stdin_fd, TIOCSCTTY, 0);
-    } else if (setpgid(0, *spec_.group) != 0) {
+    } else if (!spec_.in_pid_namespace && setpgid(0, *spec_.group) != 0) {  // there, start_task() alone does it
       setpgid(0, 0);  // who made the group is gone already
     }
   }
@@ -281,17 +282,26 @@ class Child {
     return name;
   }
 
+  /// With all its arguments.
+  const std::vector<std::string>& command_of_hooks() {
+    command_ = spec_.argv;
+    for (std::string& argument : std::exchange(of_all_.arguments, {})) command_.push_back(std::move(argument));
+    command_ = spec_.hooks->task_command(std::move(command_));
+    return command_;
+  }
+
   [[noreturn]] void execute() {
-    if (spec_.argv.empty()) {
+    const std::vector<std::string>& argv = spec_.hooks ? command_of_hooks() : spec_.argv;
+    if (argv.empty()) {
       complain("No executable program specified for this task");
       _exit(2);
     }
-    if (program_.empty()) program_ = find_program(spec_.argv.front());
+    if (program_.empty()) program_ = find_program(argv.front());
     words_ = {program_.data()};
-    for (std::size_t i = 1; i < spec_.argv.size(); ++i) words_.push_back(const_cast<char*>(spec_.argv[i].c_str()));
+    for (std::size_t i = 1; i < argv.size(); ++i) words_.push_back(const_cast<char*>(argv[i].c_str()));
     for (std::string& argument : of_all_.arguments) words_.push_back(argument.data());
     words_.push_back(nullptr);
-    close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);  // whatever was not opened by us
+    if (!spec_.hooks) close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);  // whatever was not opened by us
     if (spec_.kept_fd >= 0) fcntl(spec_.kept_fd, F_SETFD, 0);
     if (!of_all_.rlimits) of_all_.rlimits = take_rlimits(env_, spec_.rlimit_mask);
     variables_ = env_.pointers();
@@ -300,7 +310,7 @@ class Child {
     // A traced process stops when it has exec'd. Who watches it lets go of it so that it stays so.
     if (spec_.for_debugger) ptrace(PTRACE_TRACEME, 0, nullptr, nullptr);
     prctl(PR_SET_PDEATHSIG, spec_.dies_with != 0 ? SIGKILL : 0);
-    if (spec_.dies_with != 0 && getppid() != spec_.dies_with) _exit(1);
+    if (spec_.dies_with != 0 && !spec_.in_pid_namespace && getppid() != spec_.dies_with) _exit(1);
     execve(program_.c_str(), words_.data(), variables_.data());
     const int error = errno;
     explain_failed_exec(program_, error);
@@ -330,6 +340,7 @@ class Child {
   std::string program_;          ///< empty: not looked for yet
   /// For exec. Not its locals, which a sibling would leave behind in the memory that it has borrowed.
   std::vector<char*> words_, variables_;
+  std::vector<std::string> command_;
 };
 
 }  // namespace
@@ -350,7 +361,7 @@ void write_error_line(int fd, const std::string& text) {
 std::span<const TaskSpec> siblings_of_first(std::span<const TaskSpec> tasks) {
   const auto is_plain = [](const TaskSpec& task) {
     return task.stdin_fd >= 0 && task.stdout_fd >= 0 && task.stderr_fd >= 0 && !task.terminal && !task.hooks &&
-           task.admin_prolog.empty() && task.user_prolog.empty() && !task.for_debugger &&
+           task.admin_prolog.empty() && task.user_prolog.empty() && !task.for_debugger && !task.in_pid_namespace &&
            !task.argv.empty();
   };
   tasks = tasks.first(std::min(tasks.size(), 1 + kSiblingsMax));
@@ -448,12 +459,12 @@ Result<Fd> open_as_user(const Identity& user, const std::string& path, bool appe
 }
 
 Result<pid_t> start_as_user(const Identity& user, const std::string& program, Environment env,
-                            const std::string& work_dir, ProcessTracker& tracker, int stderr_fd) {
+                            const std::string& work_dir, ProcessTracker& tracker, int stderr_fd, int user_namespace) {
   const pid_t pid = fork();
   if (pid < 0) return fail(Errc::node_fork_failed, "fork: {}", std::strerror(errno));
   if (pid > 0) return pid;
   setsid();
-  if (!tracker.join(std::nullopt) || !become(user)) _exit(127);
+  if (!tracker.join(std::nullopt) || !become_in_namespace(user, user_namespace)) _exit(127);
   const int null = open("/dev/null", O_RDWR);
   dup2(null, 0);
   dup2(stderr_fd >= 0 ? stderr_fd : null, 1);

@@ -20,6 +20,7 @@
 namespace flurm::exec {
 
 /// What others do in a task's own process between fork and exec. False: the task ends there, with status 1.
+/// The program inherits the descriptors that they leave open.
 class TaskHooks {
  public:
   virtual ~TaskHooks() = default;
@@ -27,6 +28,8 @@ class TaskHooks {
   virtual bool task_as_root(std::size_t local_id, Environment& env) = 0;
   /// As the user, before the prologs.
   virtual bool task_as_user(std::size_t local_id, Environment& env) = 0;
+  /// The program and arguments to run in place of `planned`.
+  virtual std::vector<std::string> task_command(std::vector<std::string> planned) const = 0;
 };
 
 using Signals = std::bitset<NSIG>;  ///< by their numbers
@@ -69,6 +72,9 @@ struct TaskSpec {
   std::uint64_t virtual_bytes = 0;        ///< RLIMIT_AS; 0: as it is
   std::string admin_prolog, user_prolog;  ///< TaskProlog and --task-prolog, run as the user before the program
   int mount_namespace = -1;  ///< entered when the streams are open; needs root. -1: none
+  int user_namespace = -1;   ///< entered after task_as_root(); needs root. -1: none
+  /// It is forked into another PID namespace, where the caller's process IDs mean nothing. Needs a gate.
+  bool in_pid_namespace = false;
   TaskHooks* hooks = nullptr;
   std::size_t local_id = 0;  ///< for the hooks, and in its reports
   /// A pipe: the task goes on when nobody has its end for writing any more. -1: at once.
@@ -111,7 +117,8 @@ std::optional<TaskReport> read_report(int report_fd);
 /// Starts a program as the user in a session of its own, its output going to `stderr_fd` (-1: nowhere): TaskEpilog.
 /// Errors: node_fork_failed.
 Result<pid_t> start_as_user(const Identity& user, const std::string& program, Environment env,
-                            const std::string& work_dir, ProcessTracker& tracker, int stderr_fd);
+                            const std::string& work_dir, ProcessTracker& tracker, int stderr_fd,
+                            int user_namespace = -1);
 
 /// Opens a file for writing with the user's rights, in a child of its own. A file that blocks (a FIFO without a reader)
 /// is given up after `patience_ms`. Errors: node_io_error, node_fork_failed.

@@ -7,6 +7,7 @@
 #include "conf/lines.hpp"
 #include "daemon/authentication.hpp"
 #include "daemon/communication.hpp"
+#include "exec/plugstack.hpp"
 #include "handlers/admin/web_pages.hpp"
 #include "handlers/request_table.hpp"
 #include "io/clock.hpp"
@@ -24,8 +25,6 @@
 namespace flurm::ctld {
 namespace {
 
-/// Where Debian's clients look for their plugins.
-constexpr const char* kPluginDir = "/usr/lib/x86_64-linux-gnu/slurm-wlm";
 /// How long one that is to be removed, and serves nobody any more, waits until it is.
 constexpr std::uint64_t kRemovalMs = 10'000;
 
@@ -87,7 +86,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
                              .host = setup.host,
                              .slurm_user_id = setup.slurm_user,
                              .slurmd_user_id = setup.node_user,
-                             .plugindir = kPluginDir,
+                             .plugindir = exec::default_plugin_dir(),
                              .mail_prog = "/bin/mail"};
   configure_lookups();
   read_cgroup_conf();

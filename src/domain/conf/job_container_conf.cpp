@@ -55,7 +55,7 @@ Result<JobContainerConf> parse_job_container_conf(std::string_view text, std::st
     if (same_word(line.pairs.front().key, "NodeName")) {
       const auto nodes = HostSet::parse(line.pairs.front().value);
       if (!nodes) report.error("NodeName", nodes.error().text);
-      if (!nodes || !nodes->contains(node_name)) continue;
+      if (!nodes || (!node_name.empty() && !nodes->contains(node_name))) continue;
       from = 1;
     }
     for (std::size_t i = from; i < line.pairs.size(); ++i)

@@ -9,8 +9,8 @@ namespace flurm::conf {
 
 struct MpiConf {
   std::vector<std::string> env;  ///< NAME=VALUE, for the tasks and the PMIx server
-  std::string tmp_directory = "/tmp";
-  std::uint32_t timeout_s = 0;  ///< of a fence; 0: none
+  std::string tmp_directory;     ///< empty: TmpFS
+  std::uint32_t timeout_s = 0;   ///< of a fence; 0: none
 };
 
 /// Errors: einval, with the first of the diagnostics.

@@ -40,12 +40,26 @@ Result<void> take_mount(JobContainerConf& conf, const Yaml& entry) {
   return base ? take_path(mount.base_path, *base) : Result<void>{};
 }
 
+/// A list, or a string with commas. Unknown flags get their warning from the support table.
+void take_clone_flags(JobContainerConf& conf, const Yaml& value) {
+  std::string flags = value.text;
+  for (const Yaml& each : value.items) flags += "," + each.text;
+  conf.pid_namespace = conf.user_namespace = false;
+  for (const std::string_view flag : split_list(flags, ", ")) {
+    conf.pid_namespace |= same_word(flag, "CLONE_NEWPID");
+    conf.user_namespace |= same_word(flag, "CLONE_NEWUSER");
+  }
+}
+
 Result<void> take(JobContainerConf& conf, const std::string& key, const Yaml& value) {
   if (key == "base_path") return take_path(conf.base_path, value);
   if (key == "init_script") return take_path(conf.init_script, value);
   if (key == "clone_ns_script") return take_path(conf.clone_script, value);
   if (key == "clone_ns_epilog") return take_path(conf.clone_epilog, value);
-  if (key == "auto_base_path") {
+  if (key == "user_ns_script") return take_path(conf.user_script, value);
+  if (key == "clone_ns_flags") {
+    take_clone_flags(conf, value);
+  } else if (key == "auto_base_path") {
     FLURM_TRY(conf.auto_base_path, namespace_flag(value));
   } else if (key == "shared") {
     FLURM_TRY(conf.shared, namespace_flag(value));
@@ -86,14 +100,20 @@ Result<JobContainerConf> parse_namespace_conf(std::string_view text, std::string
     if (!options) return;
     for (const auto& [key, value] : options->members) {
       const Report report{out, file, value.line};
-      if (key == "dirs" && options->find("dir_confs")) continue;
+      if (key == "dirs" && (options->find("dir_confs") || !conf.mounts.empty())) continue;
       if (auto taken = take(conf, key, value); !taken) report.error(key, taken.error().text);
     }
   };
   take_all(whole->find("defaults"));
-  if (const Yaml* nodes = whole->find("node_confs"))
-    for (const Yaml& each : nodes->items)
-      if (names(each.find("nodes"), node_name)) take_all(each.find("options"));
+  if (const Yaml* nodes = whole->find("node_confs")) {
+    for (const Yaml& each : nodes->items) {
+      if (!node_name.empty() && !names(each.find("nodes"), node_name)) continue;
+      take_all(each.find("options"));
+      if (!node_name.empty()) break;  // the first entry of a node counts (slurm 26.05 read_nsconf.c)
+    }
+  }
+  // As in Slurm, unless plugins would then see a /proc without the step daemon.
+  conf.entire_step = !conf.pid_namespace;
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   return conf;
 }

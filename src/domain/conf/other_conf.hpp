@@ -76,9 +76,11 @@ struct JobContainerConf {
   std::string clone_script, clone_epilog;
   std::uint32_t clone_script_wait_s = 10, clone_epilog_wait_s = 10;
   bool entire_step = false;
+  bool pid_namespace = false, user_namespace = false;
+  std::string user_script;
   bool operator==(const JobContainerConf&) const = default;
 };
-/// As the node reads it: lines with NodeName hold for those nodes.
+/// As the node reads it: lines with NodeName hold for those nodes. An empty name checks the lines of all nodes.
 Result<JobContainerConf> parse_job_container_conf(std::string_view text, std::string_view node_name,
                                                   const std::string& file, const IncludeText& include,
                                                   std::vector<Diagnostic>& out);

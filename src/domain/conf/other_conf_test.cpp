@@ -203,6 +203,10 @@ TEST(NamespaceConf, options_of_a_node_go_before_those_of_all) {
   const auto own = parse_namespace_conf(text, "n4", "f", out);
   ASSERT_TRUE(own) << own.error().text;
   EXPECT_TRUE(own->shared);
+  EXPECT_TRUE(own->pid_namespace && !own->user_namespace);
+  EXPECT_TRUE(
+      parse_namespace_conf("defaults: {clone_ns_flags: 'CLONE_NEWNS, CLONE_NEWUSER'}", "n1", "f", out)->user_namespace);
+  EXPECT_FALSE(parse_namespace_conf("node_confs: [{nodes: n1, options: {dirs: tmp}}]", "", "f", out)) << "of all nodes";
   EXPECT_EQ(own->directories, (std::vector<std::string>{"/scratch", "/tmp"}));
   EXPECT_EQ(parse_namespace_conf(text, "n6", "f", out)->base_path, "");
   for (const char* bad : {"defaults:\n  dirs: tmp\n", "defaults\n", "defaults:\n    shared: true\n  base_path: /x\n"})

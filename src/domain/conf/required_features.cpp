@@ -12,6 +12,20 @@ void require_feature(BuildFeature feature, std::string_view key, const Report& r
   if (!is_built_with(feature)) report.error(key, missing_feature_message(feature));
 }
 
+void check_mpi_default(std::string_view type, const Report& report) {
+  const bool is_pmix = type == "pmix" || (type.size() == 7 && type >= "pmix_v2" && type <= "pmix_v6");
+  if (is_pmix)
+    require_feature(BuildFeature::pmix, "MpiDefault", report);
+  else if (type == "cray_shasta")
+    report.warning("MpiDefault", "cray_shasta is not implemented; tasks get no process manager");
+  else if (!type.empty() && type != "none" && type != "pmi2")
+    report.warning(
+        "MpiDefault",
+        fmt::format(
+            "'{}' is not an MPI plugin, so srun fails without --mpi; allowed: none, pmi2, pmix, pmix_v2 to pmix_v6",
+            type));
+}
+
 }  // namespace
 
 void check_controller_features(const Config& config, const Report& report) {
@@ -25,7 +39,7 @@ void check_node_features(const Config& config, const Report& report) {
   if (config.acct_gather_energy_type.contains("ipmi"))
     require_feature(BuildFeature::ipmi, "AcctGatherEnergyType", report);
   if (config.use_pam) require_feature(BuildFeature::pam, "UsePAM", report);
-  if (config.mpi_default.contains("pmix")) require_feature(BuildFeature::pmix, "MpiDefault", report);
+  check_mpi_default(config.mpi_default, report);
 }
 
 }  // namespace flurm::conf

@@ -5,6 +5,7 @@
 #include <pmix.h>
 #include <pmix_server.h>
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -122,8 +123,9 @@ std::string machine_topology() {
   char* xml = nullptr;
   int size = 0;
   // Without "x86" we need not run on each CPU in turn, behind other ranks (noded/resources/hardware.cpp).
-  if (hwloc_topology_set_components(topology, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86") == 0 &&
-      hwloc_topology_set_flags(topology, HWLOC_TOPOLOGY_FLAG_INCLUDE_DISALLOWED) == 0 &&
+  // Other architectures have no such component.
+  (void)hwloc_topology_set_components(topology, HWLOC_TOPOLOGY_COMPONENTS_FLAG_BLACKLIST, "x86");
+  if (hwloc_topology_set_flags(topology, HWLOC_TOPOLOGY_FLAG_INCLUDE_DISALLOWED) == 0 &&
       hwloc_topology_set_io_types_filter(topology, HWLOC_TYPE_FILTER_KEEP_IMPORTANT) == 0 &&
       hwloc_topology_load(topology) == 0 && hwloc_topology_export_xmlbuffer(topology, &xml, &size, 0) == 0) {
     text = xml;
@@ -224,9 +226,9 @@ Result<void> Server::start(const exec::PmixSetup& setup) {
   fences_ =
       std::make_unique<Fences>(node_rank_, [this](std::uint32_t node, Letter letter) { send_letter(node, letter); });
 
-  std::string directory = step_.tmp_directory + "/flurm-pmix.XXXXXX";
-  if (!mkdtemp(directory.data())) return fail(Errc::io, "{}: {}", directory, std::strerror(errno));
-  directory_ = directory;
+  // The job's private directories may hide the spool.
+  const bool has_spool = access(setup.directory.c_str(), W_OK) == 0;
+  FLURM_TRY_VOID(make_task_directory(has_spool ? setup.directory : "/tmp"));
   pmix_server_module_t module{};
   module.client_connected = Callbacks::connected;
   module.client_finalized = Callbacks::finalized;
@@ -236,9 +238,19 @@ Result<void> Server::start(const exec::PmixSetup& setup) {
   Infos infos;
   infos.add(PMIX_USERID, geteuid());
   infos.add(PMIX_GRPID, getegid());
-  infos.add(PMIX_SERVER_TMPDIR, directory_);
+  infos.add(PMIX_SERVER_TMPDIR, has_spool ? setup.directory : directory_);
   FLURM_TRY_VOID(check(PMIx_server_init(&module, infos.data(), infos.size()), "server"));
   return describe_step();
+}
+
+/// With Slurm's name, which enroot mounts, unless another user or another node on this host has taken it.
+Result<void> Server::make_task_directory(const std::string& fallback) {
+  if (step_.tmp_is_default && access(step_.tmp_directory.c_str(), W_OK) != 0) step_.tmp_directory = fallback;
+  std::string directory = fmt::format("{}/spmix_appdir_{}_{}", step_.tmp_directory, geteuid(), step_.text);
+  if (mkdir(directory.c_str(), 0700) != 0 && (errno != EEXIST || !mkdtemp(directory.append(".XXXXXX").data())))
+    return fail(Errc::io, "{}: {}", directory, std::strerror(errno));
+  directory_ = directory;
+  return {};
 }
 
 /// What every task may ask about itself and the others.
@@ -257,7 +269,7 @@ Result<void> Server::describe_step() {
   infos.add(PMIX_JOBID, step_.text);
   infos.add(PMIX_NODEID, node_rank_);
   infos.add_flag(PMIX_SPAWNED, false);
-  infos.add(PMIX_TMPDIR, directory_);
+  infos.add(PMIX_TMPDIR, step_.tmp_directory);
   infos.add(PMIX_NSDIR, directory_);
   infos.add_flag(PMIX_TDIR_RMCLEAN, true);
   for (const char* size : {PMIX_UNIV_SIZE, PMIX_JOB_SIZE, PMIX_MAX_PROCS}) infos.add(size, tasks);

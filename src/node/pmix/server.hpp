@@ -34,6 +34,7 @@ class Server {
   using Found = std::move_only_function<void(std::int32_t status, std::string data)>;
 
   Result<void> start(const exec::PmixSetup& setup);
+  Result<void> make_task_directory(const std::string& fallback);
   Result<void> describe_step();
   Result<void> expect_tasks(exec::PmixReady& ready);
   void wait_and_time_fences();
@@ -52,7 +53,7 @@ class Server {
   exec::StepPmix step_;
   std::uint32_t node_rank_ = 0;
   std::string space_;                   ///< PMIx's namespace
-  std::string directory_;               ///< of ours, while we run
+  std::string directory_;               ///< for the tasks' temporary files, while we run
   std::vector<std::uint32_t> node_of_;  ///< by global task id
 
   std::mutex mutex_, writing_;

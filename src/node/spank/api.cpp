@@ -152,6 +152,14 @@ int spank_job_control_unsetenv(Handle* handle, const char*) {
   return code != kSuccess ? code : kBadArg;
 }
 
+int spank_prepend_task_argv(Handle* handle, int count, const char** words) {
+  if (!is_valid(handle) || !words || count < 0) return kBadArg;
+  if (handle->phase != Phase::task_init_privileged && handle->phase != Phase::task_init) return kNotTask;
+  std::vector<std::string>& wrapper = handle->job->wrapper;
+  wrapper.insert(wrapper.begin(), words, std::find(words, words + count, nullptr));
+  return kSuccess;
+}
+
 #define FLURM_SPANK_LOG(name, tone)    \
   void name(const char* format, ...) { \
     va_list values;                    \

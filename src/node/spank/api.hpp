@@ -17,6 +17,7 @@ int spank_unsetenv(flurm::spank::Handle* handle, const char* name);
 int spank_job_control_setenv(flurm::spank::Handle* handle, const char* name, const char* value, int overwrite);
 int spank_job_control_getenv(flurm::spank::Handle* handle, const char* name, char* buffer, int size);
 int spank_job_control_unsetenv(flurm::spank::Handle* handle, const char* name);
+int spank_prepend_task_argv(flurm::spank::Handle* handle, int count, const char** words);
 void slurm_info(const char* format, ...) __attribute__((format(printf, 1, 2)));
 void slurm_error(const char* format, ...) __attribute__((format(printf, 1, 2)));
 void slurm_verbose(const char* format, ...) __attribute__((format(printf, 1, 2)));

@@ -24,7 +24,7 @@ Code availability(const Handle& handle, Item item) {
   }
 }
 
-/// Pointers into a list of texts, with a null behind them. One list of each kind is given out at a time.
+/// Pointers into a list of texts, with a null behind them. One list is given out at a time.
 struct Pointers {
   std::vector<char*> list;
   char** take(const std::vector<std::string>& texts) {
@@ -77,7 +77,7 @@ Code task_name(const Handle& handle, Item item, va_list values) {
 }
 
 Code step_item(Handle& handle, Item item, va_list values) {
-  static Pointers arguments, environment;
+  static Pointers environment;
   Job& job = *handle.job;
   const auto u32 = [&](std::uint32_t value) { *va_arg(values, std::uint32_t*) = value; };
   const auto u64 = [&](std::uint64_t value) { *va_arg(values, std::uint64_t*) = value; };
@@ -125,7 +125,7 @@ Code step_item(Handle& handle, Item item, va_list values) {
       break;
     case Item::job_argv:
       *va_arg(values, int*) = static_cast<int>(job.facts.argv.size());
-      *va_arg(values, char***) = arguments.take(job.facts.argv);
+      *va_arg(values, char***) = job.argv.data();
       break;
     case Item::job_env:
       *va_arg(values, char***) = job.env ? environment.take(job.env->entries()) : nullptr;

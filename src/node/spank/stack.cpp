@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::string_view kVariablePrefix = "_SLURM_SPANK_OPTION_", kScriptPrefix = "SPANK_";
 constexpr std::size_t kOptionNameMax = 75;  // slurm/spank.h SPANK_OPTION_MAXLEN
-constexpr std::uint32_t kOldestRelease = 22u << 16 | 5u << 8;
+constexpr std::uint32_t kOldestRelease = 22u << 16 | 5u << 8, kRelease2405 = 24u << 16 | 5u << 8,
+                        kRelease2505 = 25u << 16 | 5u << 8;
 Stack* g_current = nullptr;
 
 std::string last_error() {
@@ -41,7 +42,40 @@ std::array<std::string, 4> version_texts(std::uint32_t number) {
           std::to_string(micro)};
 }
 
+/// Sets the name and version of a plugin that has its path.
+Result<void*> open_library(Plugin& plugin) {
+  // Lazily: a plugin may call what only the client has, as long as it calls that only there.
+  void* const library = dlopen(plugin.path.c_str(), RTLD_LAZY);
+  if (!library) return fail(exec::kPluginFailed, "{}: {}", plugin.path, last_error());
+  plugin.name = symbol<const char>(library, "plugin_name");
+  const auto* const type = symbol<const char>(library, "plugin_type");
+  const auto* const version = symbol<const std::uint32_t>(library, "plugin_version");
+  if (!plugin.name || !type || !version || std::string_view(type) != "spank")
+    return fail(exec::kPluginFailed, "{}: not a SPANK plugin", plugin.path);
+  plugin.release = *version;
+  plugin.version = version_texts(*version);
+  if (plugin.release < kOldestRelease)
+    return fail(exec::kPluginFailed, "{}: built for Slurm {}, which is too old; rebuild the plugin", plugin.path,
+                plugin.version[0]);
+  return library;
+}
+
+/// Before 25.05, Slurm only logs a positive code, and plugins of that time may rely on it. One that answers
+/// ESPANK_ERROR for a task means to stop it.
+bool is_fatal(const Plugin& plugin, Phase phase, int rc) {
+  const bool in_task = phase == Phase::task_init_privileged || phase == Phase::task_init;
+  return rc < 0 || plugin.release >= kRelease2505 || (in_task && rc == kError);
+}
+
 }  // namespace
+
+Result<std::string> check_plugin(const std::string& path) {
+  open_slurms_library();
+  std::string undefined = dlopen(path.c_str(), RTLD_NOW) ? "" : last_error();
+  Plugin plugin{.path = path};
+  FLURM_TRY_VOID(open_library(plugin));
+  return undefined;
+}
 
 std::string option_variable(std::string_view plugin, std::string_view option) {
   std::string name(kVariablePrefix);
@@ -84,24 +118,13 @@ Result<std::unique_ptr<Plugin>> Stack::open(const exec::PlugstackEntry& entry, c
   if (plugin->path.empty()) return fail(exec::kPluginFailed, "{}: not found in PluginDir {}", entry.plugin, plugin_dir);
   for (const auto& known : plugins_)
     if (known->path == plugin->path) return fail(exec::kPluginFailed, "{}: listed twice", plugin->path);
-  // Lazily: a plugin may call what only the client has, as long as it calls that only there.
-  void* const library = dlopen(plugin->path.c_str(), RTLD_LAZY);
-  if (!library) return fail(exec::kPluginFailed, "{}: {}", plugin->path, last_error());
-  plugin->name = symbol<const char>(library, "plugin_name");
-  const auto* const type = symbol<const char>(library, "plugin_type");
-  const auto* const version = symbol<const std::uint32_t>(library, "plugin_version");
-  if (!plugin->name || !type || !version || std::string_view(type) != "spank")
-    return fail(exec::kPluginFailed, "{}: not a SPANK plugin", plugin->path);
-  if (*version < kOldestRelease)
-    return fail(exec::kPluginFailed, "{}: built for Slurm {}, which is too old; rebuild the plugin", plugin->path,
-                version_texts(*version)[0]);
+  FLURM_TRY(void* const library, open_library(*plugin));
   if (auto* const start = symbol<int()>(library, "init"); start && start() != 0)
     return fail(exec::kPluginFailed, "{}: its init() failed", plugin->path);
   for (std::size_t i = 0; i < kFunctionNames.size(); ++i)
     plugin->functions[i] = symbol<std::remove_pointer_t<Function>>(library, kFunctionNames[i]);
   plugin->table = symbol<COption>(library, "spank_options");
   plugin->init_failure_mode = symbol<const int>(library, "slurm_spank_init_failure_mode");
-  plugin->version = version_texts(*version);
   plugin->required = entry.required;
   plugin->arguments = entry.arguments;
   for (std::string& argument : plugin->arguments) plugin->argument_pointers.push_back(argument.data());
@@ -142,7 +165,7 @@ bool Stack::call(Phase phase, Job* job, int task) {
       if (fault == Errc::spank_job_failed || fault == Errc::spank_node_failed) init_failure_ = fault;
       return false;
     }
-    return rc > 0;  // as Slurm, which takes only a negative answer for the end
+    return !is_fatal(*plugin, phase, rc);
   }
   return true;
 }
@@ -185,7 +208,8 @@ void Stack::take_options(const std::vector<exec::SpankOption>& sent, exec::Envir
   for (Option& option : options_) {
     const std::string variable = option_variable(option.plugin->name, option.name);
     if (const auto value = env.get(variable)) {
-      give(option, std::string(*value));
+      // Before 24.05, the callback of an option of srun ran twice.
+      if (!option.given || option.plugin->release < kRelease2405) give(option, std::string(*value));
       env.unset(variable);
     }
   }

@@ -55,6 +55,8 @@ struct Job {
   std::vector<gid_t> gids;
   std::uint32_t job_id = 0, step_id = 0, node_count = 0, node_rank = 0, restart_count = 0;
   exec::StepSpank facts;
+  std::vector<char*> argv;           ///< into facts.argv, and a null; plugins change the pointers and the strings
+  std::vector<std::string> wrapper;  ///< in a task: what plugins have put before its command
   std::vector<Task> tasks;
   exec::Environment* env = nullptr;  ///< that the plugins see and change
 };
@@ -73,6 +75,7 @@ struct Option {
 struct Plugin {
   std::string path;
   const char* name = "";
+  std::uint32_t release = 0;           ///< `version` as a number
   std::array<std::string, 4> version;  ///< of Slurm that it was compiled for: whole, major, minor, micro
   bool required = false;
   std::vector<std::string> arguments;
@@ -141,6 +144,10 @@ struct Handle {
 
   static constexpr std::uint32_t kMagic = 0x5a4e4b31;
 };
+
+/// Loads a plugin without calling it. Returns the loader's message about a function that nothing defines, or an empty
+/// string. Errors: exec::kPluginFailed.
+Result<std::string> check_plugin(const std::string& path);
 
 /// "_SLURM_SPANK_OPTION_plugin_name", what carries an option in an environment.
 std::string option_variable(std::string_view plugin, std::string_view option);

@@ -3,9 +3,14 @@
 
 #include <fcntl.h>
 #include <grp.h>
+#include <linux/close_range.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cstdlib>
+
 #include "exec/fd.hpp"
+#include "exec/spawn.hpp"
 
 namespace flurm::spank {
 namespace {
@@ -39,6 +44,17 @@ class ForAWhileAs {
   std::vector<gid_t> groups_;
 };
 
+/// Tasks inherit the descriptors that plugins leave open, but not those of PAM modules.
+Result<PamSession> open_session(const exec::StepLaunch& launch) {
+  std::vector<int> inherited;
+  for (const std::string& path : exec::matching_paths("/proc/self/fd/*"))
+    if (const int fd = std::atoi(&path[path.rfind('/') + 1]); fcntl(fd, F_GETFD) == 0) inherited.push_back(fd);
+  auto session = PamSession::open(launch.user.name, launch.pam_host);
+  close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
+  for (const int fd : inherited) fcntl(fd, F_SETFD, 0);
+  return session;
+}
+
 }  // namespace
 
 Result<void> Step::begin(exec::StepLaunch& launch, Say say) {
@@ -54,6 +70,9 @@ Result<void> Step::begin(exec::StepLaunch& launch, Say say) {
   job_.node_count = launch.key.step_id == kBatchStep ? 0 : launch.node_count;  // as slurmstepd
   job_.node_rank = launch.node_rank;
   job_.facts = *launch.spank;
+  original_argv_ = job_.facts.argv;
+  for (std::string& word : job_.facts.argv) job_.argv.push_back(word.data());
+  job_.argv.push_back(nullptr);
   for (const exec::TaskLaunch& task : launch.tasks)
     job_.tasks.push_back({.local_id = static_cast<std::uint32_t>(job_.tasks.size()), .global_id = task.global_id});
   env_ = exec::Environment(launch.env);
@@ -65,7 +84,7 @@ Result<void> Step::begin(exec::StepLaunch& launch, Say say) {
   if (!stack_->call(Phase::init_post_opt, &job_)) return fail(exec::kPluginFailed, "a SPANK plugin rejected the step");
   launch.env = env_.entries();
   if (launch.pam_host.empty()) return {};
-  auto session = PamSession::open(launch.user.name, launch.pam_host);
+  auto session = open_session(launch);
   if (session)
     session_.emplace(std::move(*session));
   else
@@ -117,6 +136,13 @@ bool Step::task_as_user(std::size_t local_id, exec::Environment& env) {
     if (tone == Tone::plain) (void)exec::write_all(2, text + "\n");
   };
   return call_with(env, Phase::task_init, static_cast<int>(local_id));
+}
+
+std::vector<std::string> Step::task_command(std::vector<std::string> planned) const {
+  // With --multi-prog or --container, a task's command is not the step's.
+  if (planned == original_argv_) planned.assign(job_.argv.begin(), std::ranges::find(job_.argv, nullptr));
+  planned.insert(planned.begin(), job_.wrapper.begin(), job_.wrapper.end());
+  return planned;
 }
 
 void Step::say_what_is_unsaid() {

@@ -22,6 +22,7 @@ class Step final : public stepd::StepPlugins {
   // In the task's process.
   bool task_as_root(std::size_t local_id, exec::Environment& env) override;
   bool task_as_user(std::size_t local_id, exec::Environment& env) override;
+  std::vector<std::string> task_command(std::vector<std::string> planned) const override;
 
  private:
   bool call_with(exec::Environment& env, Phase phase, int task);
@@ -31,6 +32,7 @@ class Step final : public stepd::StepPlugins {
   std::unique_ptr<Stack> stack_;
   std::optional<PamSession> session_;
   Job job_;
+  std::vector<std::string> original_argv_;
   exec::Environment env_;  ///< of the step
   exec::Identity user_;
   std::string work_dir_;

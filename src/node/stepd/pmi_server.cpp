@@ -14,7 +14,8 @@
 namespace flurm::stepd {
 namespace {
 
-constexpr std::uint16_t kTreeFence = 0, kTreeFenceAnswer = 1;  // slurm 22.05 plugins/mpi/pmi2/tree.h
+constexpr std::uint16_t kTreeFence = 0, kTreeFenceAnswer = 1,
+                        kTreeSpawnResult = 3;  // slurm 22.05 plugins/mpi/pmi2/tree.h
 constexpr int kConnectMs = 5'000;
 constexpr std::size_t kBytesMax = 256u << 20, kEntryBytes = 100;  // an entry of a map costs that beside its texts
 constexpr std::uint16_t kAnyVersion = 0;  // strings are packed alike in all of Slurm's protocols
@@ -44,8 +45,14 @@ bool take_u32(std::string_view& data, std::uint32_t& out) {
 
 }  // namespace
 
-PmiServer::PmiServer(exec::StepPmi step, std::string host, std::string node_name)
-    : step_(std::move(step)), host_(std::move(host)), node_name_(std::move(node_name)) {
+PmiServer::PmiServer(exec::StepPmi step, std::string host, std::string node_name,
+                     SrunCalls::StartCredential start_credential)
+    : step_(std::move(step)),
+      host_(std::move(host)),
+      node_name_(std::move(node_name)),
+      calls_(host_, step_.srun_port, std::move(start_credential)) {
+  for (std::size_t i = 0; i + 1 < step_.initial_pairs.size(); i += 2)
+    pairs_[step_.initial_pairs[i]] = step_.initial_pairs[i + 1];
   pairs_["PMI_process_mapping"] = step_.process_mapping;
 }
 
@@ -62,12 +69,14 @@ Result<exec::Fd> PmiServer::add_task(std::uint32_t rank) {
 
 void PmiServer::add_waits(std::vector<pollfd>& waits) {
   first_wait_ = waits.size();
+  waits.push_back(calls_.wait());
   for (const Task& task : tasks_) waits.push_back({task.fd.get(), POLLIN, 0});
   waits.push_back({to_srun_.get(), POLLOUT, 0});
 }
 
 void PmiServer::handle(const std::vector<pollfd>& waits) {
   std::size_t at = first_wait_;
+  if (waits[at++].revents != 0) calls_.handle();
   for (Task& task : tasks_) {
     if (waits[at++].revents != 0) read(task);
   }
@@ -106,6 +115,11 @@ void PmiServer::answer(Task& task, PmiWords words) {
 
 void PmiServer::act(Task& task, const PmiCommand& command) {
   if (command.name == "init") return begin(task, command);
+  const std::string& name = command.name;
+  if (name == "spawn") return spawn(task, command);
+  if (name == "publish_name" || name == "name-publish") return request_name(task, NameRequest::publish, command);
+  if (name == "unpublish_name" || name == "name-unpublish") return request_name(task, NameRequest::unpublish, command);
+  if (name == "lookup_name" || name == "name-lookup") return request_name(task, NameRequest::lookup, command);
   task.reader.version() == 1 ? act_1(task, command) : act_2(task, command);
 }
 
@@ -129,7 +143,7 @@ void PmiServer::act_1(Task& task, const PmiCommand& command) {
   } else if (name == "get_my_kvsname") {
     answer(task, {{"cmd", "my_kvsname"}, {"rc", "0"}, {"kvsname", step_.job_text}});
   } else if (name == "put") {
-    put(command);
+    put(command.value("key"), command.value("value"));
     answer(task, {{"cmd", "put_result"}, {"rc", "0"}});
   } else if (name == "get") {
     const auto pair = pairs_.find(command.value("key"));
@@ -145,13 +159,6 @@ void PmiServer::act_1(Task& task, const PmiCommand& command) {
     task.fd.reset();
   } else if (name == "abort") {
     wants_step_killed_ = true;
-  } else if (name == "publish_name" || name == "unpublish_name" || name == "lookup_name") {
-    answer(task, {{"cmd", name == "lookup_name"    ? "lookup_result"
-                          : name == "publish_name" ? "publish_result"
-                                                   : "unpublish_result"},
-                  {"info", "fail"}});
-  } else if (name == "spawn") {
-    answer(task, {{"cmd", "spawn_result"}, {"rc", "-1"}});
   }
 }
 
@@ -166,19 +173,21 @@ void PmiServer::act_2(Task& task, const PmiCommand& command) {
   };
   const std::string key(command.value("key"));
   if (name == "fullinit") {
-    answer(task, {{"cmd", "fullinit-response"},
-                  {"rc", "0"},
-                  {"pmi-version", "2"},
-                  {"pmi-subversion", "0"},
-                  {"rank", std::to_string(task.rank)},
-                  {"size", std::to_string(step_.task_count)},
-                  {"appnum", "-1"},
-                  {"debugged", "FALSE"},
-                  {"pmiverbose", "FALSE"}});
+    PmiWords words{{"cmd", "fullinit-response"},
+                   {"rc", "0"},
+                   {"pmi-version", "2"},
+                   {"pmi-subversion", "0"},
+                   {"rank", std::to_string(task.rank)},
+                   {"size", std::to_string(step_.task_count)},
+                   {"appnum", "-1"},
+                   {"debugged", "FALSE"},
+                   {"pmiverbose", "FALSE"}};
+    if (!step_.spawner.empty()) words.emplace_back("spawner-jobid", step_.spawner);
+    answer(task, std::move(words));
   } else if (name == "job-getid") {
     answer(task, {{"cmd", "job-getid-response"}, {"rc", "0"}, {"jobid", step_.job_text}});
   } else if (name == "kvs-put") {
-    put(command);
+    put(key, command.value("value"));
     answer(task, {{"cmd", "kvs-put-response"}, {"rc", "0"}});
   } else if (name == "kvs-get") {
     const auto pair = pairs_.find(key);
@@ -211,10 +220,10 @@ void PmiServer::act_2(Task& task, const PmiCommand& command) {
     task.fd.reset();
   } else if (name == "abort") {
     if (command.value("isworld") == "TRUE") wants_step_killed_ = true;
-  } else if (name == "spawn") {
-    answer(task, {{"cmd", "spawn-response"}, {"rc", "-1"}, {"errmsg", "spawning is not supported"}});
-  } else if (name == "name-publish" || name == "name-unpublish" || name == "name-lookup") {
-    answer(task, {{"cmd", name + "-response"}, {"rc", "1"}});
+  } else if (name == "ring") {
+    enter_ring(task, command);
+  } else {
+    answer(task, {{"cmd", name + "-response"}, {"rc", "1"}, {"errmsg", "not implemented"}});
   }
 }
 
@@ -227,10 +236,27 @@ std::string PmiServer::job_attribute(std::string_view key) const {
 
 // --- fences -------------------------------------------------------------------------------------------------------
 
-void PmiServer::put(const PmiCommand& command) {
-  const std::string pair = packed(std::string(command.value("key"))) + packed(std::string(command.value("value")));
+void PmiServer::put(std::string_view key, std::string_view value) {
+  const std::string pair = packed(std::string(key)) + packed(std::string(value));
   bytes_ += pair.size();
   if (bytes_ <= kBytesMax) put_here_ += pair;
+}
+
+/// PMIX_Ring is a fence, before which each task puts a value for either neighbour.
+void PmiServer::enter_ring(Task& task, const PmiCommand& command) {
+  const std::uint32_t size = std::max(step_.task_count, 1u);
+  put(fmt::format("flurm-left-of-{}", (task.rank + 1) % size), command.value("ring-right"));
+  put(fmt::format("flurm-right-of-{}", (task.rank + size - 1) % size), command.value("ring-left"));
+  task.in_ring = true;
+  enter_fence(task);
+}
+
+void PmiServer::leave_ring(Task& task, int rc) {
+  answer(task, {{"cmd", "ring-response"},
+                {"rc", std::to_string(rc)},
+                {"ring-count", std::to_string(task.rank)},
+                {"ring-left", pairs_[fmt::format("flurm-left-of-{}", task.rank)]},
+                {"ring-right", pairs_[fmt::format("flurm-right-of-{}", task.rank)]}});
 }
 
 void PmiServer::enter_fence(Task& task) {
@@ -263,6 +289,10 @@ void PmiServer::write_fence() {
 void PmiServer::leave_fence(int rc) {
   for (Task& task : tasks_) {
     if (!std::exchange(task.in_fence, false)) continue;
+    if (std::exchange(task.in_ring, false)) {
+      leave_ring(task, rc);
+      continue;
+    }
     answer(task,
            {{"cmd", task.reader.version() == 1 ? "barrier_out" : "kvs-fence-response"}, {"rc", std::to_string(rc)}});
   }
@@ -273,6 +303,7 @@ Result<void> PmiServer::take(std::string_view data) {
   const auto command =
       static_cast<std::uint16_t>(static_cast<unsigned char>(data[0]) << 8 | static_cast<unsigned char>(data[1]));
   data.remove_prefix(2);
+  if (command == kTreeSpawnResult) return take_spawn_result(data);
   std::uint32_t fence = 0;
   if (command != kTreeFenceAnswer || !take_u32(data, fence))
     return fail(Errc::corrupt, "unexpected or truncated PMI message of type {}", command);

@@ -8,7 +8,7 @@
 namespace flurm::stepd {
 namespace {
 
-/// A key has 64 bytes at most, a value 1024; spawn commands, which are refused, may be long.
+/// A key has 64 bytes at most, a value 1024; spawn commands may be long.
 constexpr std::size_t kCommandMax = 64 * 1024, kLengthDigits = 6;
 
 void add_word(PmiCommand& command, std::string_view word) {
@@ -18,14 +18,15 @@ void add_word(PmiCommand& command, std::string_view word) {
   if (key == "cmd" || key == "mcmd") {
     command.name = value;
   } else {
-    command.values[std::string(key)] = value;
+    if (key == "subcmd") command.programs.emplace_back();
+    (command.programs.empty() ? command : command.programs.back()).values[std::string(key)] = value;
   }
 }
 
-PmiCommand parse_line(std::string_view line) {
+PmiCommand parse_line(std::string_view line, char separator) {
   PmiCommand command;
   while (!line.empty()) {
-    const auto blank = line.find(' ');
+    const auto blank = line.find(separator);
     add_word(command, line.substr(0, blank));
     line = blank == std::string_view::npos ? std::string_view{} : line.substr(blank + 1);
   }
@@ -68,13 +69,15 @@ std::string pmi_message(int version, PmiWords words) {
 
 Result<std::optional<PmiCommand>> PmiReader::next() {
   if (version_ == 1) {
-    const auto newline = buffer_.find('\n');
+    const bool is_multiline = buffer_.starts_with("mcmd=");
+    const std::string_view terminator = is_multiline ? "\nendcmd\n" : "\n";
+    const auto newline = buffer_.find(terminator);
     if (newline == std::string::npos) {
       if (buffer_.size() > kCommandMax) return fail(Errc::corrupt, "PMI command exceeds {} bytes", kCommandMax);
       return std::nullopt;
     }
-    PmiCommand command = parse_line(std::string_view(buffer_).substr(0, newline));
-    buffer_.erase(0, newline + 1);
+    PmiCommand command = parse_line(std::string_view(buffer_).substr(0, newline), is_multiline ? '\n' : ' ');
+    buffer_.erase(0, newline + terminator.size());
     return command;
   }
   if (buffer_.size() < kLengthDigits) return std::nullopt;

@@ -2,6 +2,7 @@
 // manager say them over a socket (MPICH src/pmi; slurm 22.05 plugins/mpi/pmi2).
 //
 //   1.1   cmd=put kvsname=7.0 key=a value=b\n
+//         mcmd=spawn\nnprocs=2\n…endcmd\n         a word on each line
 //   2.0   000024cmd=kvs-put;key=a;value=b;         a length of six digits; ";;" stands for ";"
 //
 // Every connection begins with a line of version 1 that names the version of the rest.
@@ -19,6 +20,7 @@ namespace flurm::stepd {
 struct PmiCommand {
   std::string name;
   std::map<std::string, std::string, std::less<>> values;
+  std::vector<PmiCommand> programs;  ///< of a version 2 spawn: the words from each "subcmd" on
   /// "" where it was not said.
   std::string_view value(std::string_view key) const {
     const auto it = values.find(key);

@@ -10,6 +10,7 @@
 
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
+#include "exec/pmix_directory.hpp"
 
 namespace flurm::stepd {
 namespace {
@@ -23,9 +24,11 @@ constexpr std::size_t kOutgoingMax = 16u << 20;
 }  // namespace
 
 Result<PmixHelper> PmixHelper::start(const exec::StepLaunch& launch, const OomShield& shield, int mount_namespace) {
+  const std::string directory = exec::pmix_directory(launch.directory, launch.key, launch.mpi_job_id);
+  FLURM_TRY_VOID(exec::make_pmix_directory(directory, launch.user));
   FLURM_TRY(Helper started, start_helper(kPmixProgram, launch.user, shield, mount_namespace));
   PmixHelper helper(std::move(started));
-  const exec::PmixSetup setup{.step = *launch.pmix, .node_rank = launch.node_rank};
+  const exec::PmixSetup setup{.step = *launch.pmix, .node_rank = launch.node_rank, .directory = directory};
   const std::string bytes = exec::step_frame(StepFrame::pmix_setup, codec::pack(setup, exec::kStepProtocol));
   if (auto ready = helper.set_up(bytes, launch.tasks.size()); !ready) {
     kill(helper.pid(), SIGKILL);

@@ -22,13 +22,14 @@ constexpr std::size_t kCallersMax = 64;
 bool send_unsent(StepApi::Caller& caller) {
   while (!caller.unsent.empty()) {
     // A descriptor is lost if the peer takes any byte of its message with a plain read.
-    const bool holds_back = caller.passed_fd >= 0 && caller.unsent.size() > 1;
-    const std::string_view bytes(caller.unsent.data(), caller.unsent.size() - holds_back);
-    const ssize_t sent = exec::send_with_fd(caller.fd.get(), bytes, holds_back ? -1 : caller.passed_fd);
+    const auto next = caller.passed_fds.rbegin();
+    const std::size_t plain = caller.unsent.size() - (caller.passed_fds.empty() ? 0 : next->first + 1);
+    const std::string_view bytes(caller.unsent.data(), std::max<std::size_t>(plain, 1));
+    const ssize_t sent = exec::send_with_fd(caller.fd.get(), bytes, plain > 0 ? -1 : next->second);
     if (sent < 0) return errno == EAGAIN || errno == EINTR;
     caller.unsent.erase(0, static_cast<std::size_t>(sent));
+    caller.passed_fds.erase(caller.unsent.size());
   }
-  caller.passed_fd = -1;
   return true;
 }
 

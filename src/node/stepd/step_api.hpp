@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -26,7 +27,8 @@ class StepApi {
     std::uint16_t version = 0;  ///< that it was told to speak; 0: not yet
     bool put_off = false;       ///< its answer comes through answer()
     std::string received, unsent;
-    int passed_fd = -1;  ///< not owned; sent with the last byte of `unsent`
+    std::map<std::size_t, int>
+        passed_fds;  ///< not owned; each goes with the byte that has so many after it in `unsent`
   };
   /// Takes one request from `received`, if it is whole, and appends to `unsent`. False: the conversation is over.
   using Serve = std::function<bool(Caller&)>;

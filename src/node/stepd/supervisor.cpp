@@ -19,6 +19,8 @@
 #include <ctime>
 
 #include "exec/job_space.hpp"
+#include "exec/pmix_directory.hpp"
+#include "exec/process_namespaces.hpp"
 #include "exec/process_table.hpp"
 #include "fmt/format.h"
 #include "stepd/announcement.hpp"
@@ -58,6 +60,7 @@ std::uint64_t monotonic_ms() {
 }
 
 int run_supervisor(char** argv, StepPlugins* plugins) {
+  if (getpid() == 1 && std::string_view(argv[0]).ends_with(exec::kInitTitleEnd)) return exec::run_namespace_init();
   Supervisor::Spare spare{.daemon = exec::Fd(fcntl(0, F_DUPFD_CLOEXEC, 3)), .files = nullptr};
   exec::Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
   if (!spare.daemon || !null || dup2(null.get(), 0) < 0 || !die_with_daemon(spare.daemon.get())) return 1;
@@ -180,10 +183,12 @@ void Supervisor::lock_memory() const {
 Result<void> Supervisor::start() {
   if (!launch_.script.empty()) FLURM_TRY_VOID(directory_->write_script(launch_));
   FLURM_TRY_VOID(begin());
+  leave_daemon_cgroups();
+  // The init process of a PID namespace outlives this step, so it must not start in the step's cgroup.
+  if (launch_.space && launch_.space->pid_namespace) FLURM_TRY_VOID(open_namespaces());
   FLURM_TRY_VOID(confine());
-  if (launch_.space && geteuid() == 0) {
-    FLURM_TRY(space_, exec::open_job_space(*launch_.space, launch_.key.job_id, launch_.user));
-  }
+  FLURM_TRY_VOID(open_namespaces());
+  tracker_->set_namespace_init(namespaces_.init);
   if (launch_.imex_channel) FLURM_TRY_VOID(mount_imex_channel(*launch_.imex_channel, space_.get()));
   FLURM_TRY_VOID(begin_plugins());
   if (launch_.x11) show_display();
@@ -299,6 +304,8 @@ void Supervisor::finish(std::int32_t slurm_rc) {
   end_->usage.rss_total_bytes = 0;
   end_->wait_status = over_memory_ ? std::uint32_t{exec::kSignalOutOfMemory} : step_status();
   if (tracker_) tracker_->remove();
+  if (launch_.pmix)
+    exec::remove_pmix_directory(exec::pmix_directory(launch_.directory, launch_.key, launch_.mpi_job_id));
   close_files();
   x11_.reset();
   io_.close();
@@ -413,9 +420,9 @@ void Supervisor::publish(exec::StepFrame as) {
 
 int Supervisor::poll_timeout_ms() const {
   std::uint64_t next = ~std::uint64_t{0};
-  for (const std::uint64_t at : {kill_at_ms_, stop_at_ms_, sample_at_ms_, epilog_kill_at_ms_, exits_told_at_ms_,
-                                 wound_up_ ? drained_by_ms_ : 0, look_again_at_ms_, energy_at_ms_, give_up_at_ms_,
-                                 deputy_at_ms_, oom_check_at_ms_}) {
+  for (const std::uint64_t at :
+       {kill_at_ms_, stop_at_ms_, sample_at_ms_, epilog_kill_at_ms_, exits_told_at_ms_, wound_up_ ? drained_by_ms_ : 0,
+        look_again_at_ms_, energy_at_ms_, give_up_at_ms_, deputy_at_ms_, oom_check_at_ms_, orphan_check_at_ms_}) {
     if (at != 0) next = std::min(next, at);
   }
   if (next == ~std::uint64_t{0}) return -1;
@@ -436,6 +443,7 @@ void Supervisor::handle_timers() {
     if (suspended_) tracker_->freeze();
   }
   if (oom_check_at_ms_ != 0 && oom_check_at_ms_ <= now) check_oom_kill_step();
+  if (orphan_check_at_ms_ != 0 && orphan_check_at_ms_ <= now) end_childless_tasks();
   if (exits_told_at_ms_ != 0 && exits_told_at_ms_ <= now) tell_daemons();
   if (sample_at_ms_ != 0 && sample_at_ms_ <= now) {
     sample_at_ms_ = now + launch_.sample_interval_s * 1000;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "exec/energy_meter.hpp"
+#include "exec/job_space.hpp"
 #include "exec/process_tracker.hpp"
 #include "exec/slurm_socket.hpp"
 #include "exec/step_messages.hpp"
@@ -105,7 +106,9 @@ class Supervisor {
   int poll_timeout_ms() const;
   void handle_timers();
 
-  // cgroups (supervisor_confinement.cpp)
+  // cgroups and namespaces (supervisor_confinement.cpp)
+  void leave_daemon_cgroups();
+  Result<void> open_namespaces();
   Result<void> confine();
   void check_oom_kill_step();
 
@@ -127,6 +130,7 @@ class Supervisor {
   void tell_plugins_of_end(std::size_t task);
   Result<void> start_tasks();
   void show_display();
+  Result<exec::Fd> start_credential_helper();
   Result<void> fork_tasks(std::vector<exec::TaskSpec> specs);
   Result<void> fork_each(std::vector<exec::TaskSpec>& specs, exec::OfAllTasks& of_all);
   Result<void> connect_streams(std::size_t at, exec::TaskSpec& spec, std::vector<exec::Fd>& theirs);
@@ -192,6 +196,8 @@ class Supervisor {
   exec::StepLaunch launch_;
   StepPlugins* plugins_;
   exec::Fd space_;  ///< mount namespace of the job
+  exec::ProcessNamespaces namespaces_;
+  std::uint64_t orphan_check_at_ms_ = 0;
   int plugins_space() const { return launch_.spank && launch_.spank->in_space ? space_.get() : -1; }
   bool plugins_begun_ = false;
   std::vector<std::string> early_lines_;  ///< for the user, when nothing takes them yet

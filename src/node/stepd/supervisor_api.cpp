@@ -24,6 +24,19 @@ constexpr std::size_t kSlurmRequestMax = 1U << 20;
 
 std::string outcome_of(Errc rc) { return exec::outcome(static_cast<std::int32_t>(rc)); }
 
+/// pam_slurm_adopt joins them in this order. From inside the user namespace it could not join the others.
+std::string pass_namespaces(const exec::Fd& mounts, const exec::ProcessNamespaces& others, StepApi::Caller& caller) {
+  std::vector<std::pair<int, int>> all{
+      {CLONE_NEWNS, mounts.get()}, {CLONE_NEWPID, others.pid.get()}, {CLONE_NEWUSER, others.user.get()}};
+  std::erase_if(all, [](const auto& each) { return each.second < 0; });
+  std::string response = exec::values(static_cast<int>(all.size()));
+  for (std::size_t left = all.size(); const auto& [type, fd] : all) {
+    response += exec::values(type) + '\0';
+    caller.passed_fds[--left * (sizeof type + 1)] = fd;
+  }
+  return response;
+}
+
 }  // namespace
 
 /// In the spool, above the job's directory, where Slurm's programs look.
@@ -142,8 +155,9 @@ std::optional<std::string> Supervisor::answer(SlurmRequest question, exec::Value
     case SlurmRequest::name_space:
     case SlurmRequest::name_spaces:
       if (!space_ || !caller.may_command) return exec::values(0);  // the machine's
-      caller.passed_fd = space_.get();
-      return (question == SlurmRequest::name_space ? exec::values(space_.get()) : exec::values(1, CLONE_NEWNS)) + '\0';
+      if (question == SlurmRequest::name_spaces) return pass_namespaces(space_, namespaces_, caller);
+      caller.passed_fds[0] = space_.get();
+      return exec::values(space_.get()) + '\0';
     default:
       return caller.may_command ? obey(question, in, caller) : std::nullopt;
   }

@@ -30,13 +30,24 @@ exec::StepCgroup cgroup_of_old_launch(const exec::StepLaunch& launch) {
 
 }  // namespace
 
-Result<void> Supervisor::confine() {
+void Supervisor::leave_daemon_cgroups() {
   // Moving between cgroups takes milliseconds, which a spare process has already spent.
   static std::vector<std::string> entered;
   if (std::exchange(entered, launch_.supervisor_cgroups) != launch_.supervisor_cgroups) {
     for (const std::string& directory : launch_.supervisor_cgroups)
       if (const auto moved = exec::move_to_cgroup(directory, 0); !moved) log_line(moved.error().text);
   }
+}
+
+Result<void> Supervisor::open_namespaces() {
+  if (!launch_.space || geteuid() != 0 || space_) return {};
+  FLURM_TRY(space_, exec::open_job_space(*launch_.space, launch_.key.job_id, launch_.user));
+  namespaces_ = exec::find_process_namespaces(launch_.space->base, launch_.key.job_id);
+  if (namespaces_.pid) adopted_ = true;  // like adopted processes, its orphans are not our children
+  return {};
+}
+
+Result<void> Supervisor::confine() {
   if (!launch_.node_fault.empty()) return fail(Errc::node_setup_environment, "{}", launch_.node_fault);
   if (launch_.old_cgroup.is_used) launch_.cgroup = cgroup_of_old_launch(launch_);
 

@@ -11,6 +11,8 @@
 #include <cstring>
 
 #include "exec/job_space.hpp"
+#include "exec/process_namespaces.hpp"
+#include "exec/program.hpp"
 #include "fmt/format.h"
 #include "stepd/supervisor.hpp"
 
@@ -26,6 +28,7 @@ constexpr int kClientConnectMs = 10'000, kWindowConnectMs = 2'000, kAbortConnect
 constexpr std::uint64_t kOpenFileMs = 10'000, kOpenFilesMs = 20'000;
 /// Ends of tasks that come close together are told together.
 constexpr std::uint64_t kExitsPauseMs = 100;
+constexpr std::uint64_t kOrphanCheckMs = 250;
 
 struct Pipe {
   exec::Fd read, write;
@@ -66,7 +69,10 @@ bool Supervisor::ready_for_tasks() {
 
 /// Without it the job goes on, as in Slurm; its tasks find out by themselves.
 void Supervisor::show_display() {
-  auto helper = X11Helper::start(launch_, oom_shield_, space_.get());
+  auto helper = [&]() -> Result<X11Helper> {
+    FLURM_TRY(const auto children, exec::ChildrenInNamespace::begin(namespaces_.pid.get()));
+    return X11Helper::start(launch_, oom_shield_, space_.get());
+  }();
   launch_.x11.reset();  // the key is not kept
   if (!helper) return log_line("X11: " + helper.error().text);
   x11_.emplace(std::move(*helper));
@@ -74,16 +80,31 @@ void Supervisor::show_display() {
   log_line(fmt::format("X11: display {}, {}", x11_->display(), x11_->xauthority()));
 }
 
+/// It is a process of the step, so its user gains nothing by stopping it.
+Result<exec::Fd> Supervisor::start_credential_helper() {
+  FLURM_TRY(Pipe output, make_pipe(launch_.user.uid));
+  do_not_block(output.read);
+  const std::string own = exec::own_program();
+  const exec::Environment env({"MUNGE_SOCKET=" + launch_.pmi->munge_socket, "SACK_SOCKET=" + launch_.pmi->sack_socket});
+  FLURM_TRY_VOID(oom_shield_.without([&] {
+    return exec::start_as_user(launch_.user, own.substr(0, own.rfind('/') + 1) + "flurmcred", env, "/", *tracker_,
+                               output.write.get());
+  }));
+  return std::move(output.read);
+}
+
 Result<void> Supervisor::start_tasks() {
   // Everything is connected before the first task runs: what it writes must find its way.
   std::vector<exec::TaskSpec> specs(tasks_.size());
   std::vector<exec::Fd> theirs;  // the tasks' ends, which only they keep
   if (launch_.pmix) {
+    FLURM_TRY(const auto children, exec::ChildrenInNamespace::begin(namespaces_.pid.get()));
     FLURM_TRY(PmixHelper helper, PmixHelper::start(launch_, oom_shield_, space_.get()));
     pmix_.emplace(std::move(helper));
     tracker_->leave_out(pmix_->pid());
   }
-  if (launch_.pmi && launch_.client) pmi_.emplace(*launch_.pmi, launch_.client->host, launch_.node_name);
+  if (launch_.pmi && launch_.client)
+    pmi_.emplace(*launch_.pmi, launch_.client->host, launch_.node_name, [this] { return start_credential_helper(); });
   for (std::size_t i = 0; i < tasks_.size(); ++i) {
     const exec::TaskLaunch& plan = launch_.tasks[i];
     exec::TaskSpec& spec = specs[i];
@@ -108,9 +129,11 @@ Result<void> Supervisor::start_tasks() {
     spec.makes_tmpdir = i == 0;
     spec.local_id = i;
     spec.mount_namespace = space_.get();
+    spec.user_namespace = namespaces_.user.get();
+    spec.in_pid_namespace = static_cast<bool>(namespaces_.pid);
     FLURM_TRY_VOID(connect_streams(i, spec, theirs));
     if (pmi_) {
-      FLURM_TRY(exec::Fd socket, pmi_->add_task(plan.global_id));
+      FLURM_TRY(exec::Fd socket, pmi_->add_task(plan.global_id + launch_.label_offset));
       spec.kept_fd = socket.get();
       spec.env.set("PMI_FD", std::to_string(socket.get()));
       theirs.push_back(std::move(socket));
@@ -129,7 +152,7 @@ Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
   open_api();
   const bool has_plugins = plugins_ && !is_extern();
   Pipe gate;
-  if (has_plugins) {
+  if (has_plugins || namespaces_.pid) {
     FLURM_TRY(gate, make_pipe(0));
   }
   // Only plugins change them, and a process that has had those takes no further step.
@@ -158,6 +181,7 @@ Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
 }
 
 Result<void> Supervisor::fork_each(std::vector<exec::TaskSpec>& specs, exec::OfAllTasks& of_all) {
+  FLURM_TRY(const auto children, exec::ChildrenInNamespace::begin(namespaces_.pid.get()));
   for (std::size_t i = 0; i < tasks_.size(); ++i) {
     // The tasks are one process group, which is the first one's; so the step has one, as a shell's job has.
     // In a session of its own the group would be orphaned, and the kernel would discard SIGTSTP.
@@ -307,6 +331,7 @@ bool Supervisor::handle_report(Task& task) {
   auto report = exec::read_report(task.report.get());
   if (!report) return false;
   if (report->stderr_fd) task.stderr_file.emplace(std::move(report->stderr_fd));
+  if (namespaces_.pid) report->pid = task.pid;  // it knows only its ID inside, and starts no siblings
   if (report->opened && report->pid == task.pid) streams_are_open(task);
   if (report->opened && report->pid != task.pid) meet_sibling(task, *report);
   if (report->error) {
@@ -382,11 +407,14 @@ void Supervisor::parent_exited(Task& task, int wait_status) {
   task.parent_status = wait_status;
 }
 
-/// A task's last process is an orphan, so this process reaps it and needs no polling.
+/// A task's last process is an orphan, so this process reaps it and needs no polling, except in a PID namespace.
 void Supervisor::end_childless_tasks() {
   for (std::size_t i = 0; i < tasks_.size(); ++i)
-    if (tasks_[i].parent_status && (everyone_gone_ || !tracker_->has_processes(i)))
+    if (tasks_[i].parent_status && ((everyone_gone_ && !namespaces_.pid) || !tracker_->has_processes(i)))
       task_ended(tasks_[i], *std::exchange(tasks_[i].parent_status, std::nullopt));
+  const bool polls =
+      namespaces_.pid && std::ranges::any_of(tasks_, [](const Task& task) { return task.parent_status.has_value(); });
+  orphan_check_at_ms_ = polls ? monotonic_ms() + kOrphanCheckMs : 0;
 }
 
 void Supervisor::task_ended(Task& task, int wait_status) {
@@ -429,10 +457,11 @@ void Supervisor::next_epilog() {
       env.merge(launch_.tasks[at].env);
       env.set("SLURM_SCRIPT_CONTEXT", "epilog_task");
       auto pid = oom_shield_.without([&]() -> Result<pid_t> {
+        FLURM_TRY(const auto children, exec::ChildrenInNamespace::begin(namespaces_.pid.get()));
         const exec::InJobSpace inside(space_.get());
         if (inside.failed()) return fail(Errc::io, "cannot enter the job's mount namespace to run {}", program);
         return exec::start_as_user(launch_.user, program, std::move(env), launch_.work_dir, *tracker_,
-                                   tasks_[at].stderr_file ? tasks_[at].stderr_file->fd() : -1);
+                                   tasks_[at].stderr_file ? tasks_[at].stderr_file->fd() : -1, namespaces_.user.get());
       });
       if (!pid) {
         log_line(pid.error().text);

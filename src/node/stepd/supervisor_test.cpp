@@ -39,6 +39,7 @@ class RefusesWhenForked : public StepPlugins {
   void end() override {}
   bool task_as_root(std::size_t, exec::Environment&) override { return true; }
   bool task_as_user(std::size_t, exec::Environment&) override { return true; }
+  std::vector<std::string> task_command(std::vector<std::string> planned) const override { return planned; }
 
  private:
   std::string output_;

@@ -40,7 +40,10 @@ class Warnings(unittest.TestCase):
                 ("cgroup.conf", "# limits\rConstrainCores=yes", "a carriage return alone does not end a line"),
                 ("job_container.conf", 'NodeName="a BasePath=/a"', "NodeName: BasePath= is inside the quotes"),
                 ("mpi.conf", "PMIxDebug=1", "PMIxDebug: is not implemented"),
-                ("namespace.yaml", "defaults: {clone_ns_flags: [CLONE_NEWPID]}", "clone_ns_flags: CLONE_NEWPID is not"),
+                ("namespace.yaml", "defaults: {clone_ns_flags: [CLONE_NEWNET]}", "clone_ns_flags: CLONE_NEWNET is ign"),
+                ("slurm.conf", "MpiDefault=pmxi", "MpiDefault: 'pmxi' is not an MPI plugin"),
+                ("slurm.conf", "MpiDefault=pmix4", "MpiDefault: 'pmix4' is not an MPI plugin"),
+                ("slurm.conf", "MpiDefault=cray_shasta", "MpiDefault: cray_shasta is not implemented"),
                 *((name + ".conf", "New=1", "New: is ignored") for name in (
                     "slurmdbd", "cgroup", "gres", "topology", "helpers", "burst_buffer", "job_container"))):
             for output in self.check(name, text):

@@ -18,7 +18,8 @@ def output(*command, **options):
 
 class Programs(unittest.TestCase):
     def test_hardening(self):
-        for name in ("flurm", *DAEMONS, "flurmdev", "flurmstepd", "flurmspank", "flurmpmix", "flurmx11", "flurmlua"):
+        for name in ("flurm", *DAEMONS, "flurmdev", "flurmstepd", "flurmspank", "flurmpmix", "flurmx11",
+                     "flurmcred", "flurmlua"):
             with self.subTest(name):
                 self.assertEqual(hardening.missing(f"{BIN}/{name}"), [])
 

@@ -23,9 +23,9 @@ class Namespaces(unittest.TestCase):
 
     def check_scripts(self, plugin, text, namespace):
         """Both outlast the default timeout."""
-        inside = f"sleep 11; nsenter --mount={namespace} "
-        c = self.site(plugin, text, before=inside + "touch {work}/private/$SLURM_JOB_USER",
-                      after=inside + "ls {work}/private >left", task="touch private/epilog")
+        inside = "sleep 11; nsenter --mount="
+        c = self.site(plugin, text, before=inside + "$SLURM_NS touch {work}/private/$SLURM_JOB_USER",
+                      after=inside + namespace + " ls {work}/private >left", task="touch private/epilog")
         job = c.submit(script=f"srun -l -oprivate/out.%t --task-epilog={c.dir}/etc/task true")
         c.wait_state(job, "COMPLETED", seconds=90)
         self.assertEqual((c.words("left"), os.listdir(c.work + "/private")), (["epilog", "out.0", "root"], []))

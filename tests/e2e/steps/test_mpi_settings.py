@@ -1,5 +1,6 @@
 """PMI and PMIx in heterogeneous steps, and mpi.conf."""
 
+import os
 import pathlib
 import re
 import subprocess
@@ -20,6 +21,13 @@ int main(int argc, char **argv) {
   pmix_proc_t self;
   if (PMIx_Init(&self, NULL, 0) != PMIX_SUCCESS) return 1;
   if (argc > 1 && argv[1][0] == 'a') PMIx_Abort(5, "asked to", NULL, 0);
+  if (argc > 1 && argv[1][0] == 'k') {
+    const char *keys[] = {PMIX_ANL_MAP, PMIX_TMPDIR, PMIX_NSDIR};
+    pmix_value_t *value;
+    self.rank = PMIX_RANK_WILDCARD;
+    for (int i = 0; i < 3; ++i) puts(PMIx_Get(&self, keys[i], NULL, 0, &value) ? "none" : value->data.string);
+    return PMIx_Finalize(NULL, 0);
+  }
   if (argc > 1) pause();
   pmix_value_t own = {.type = PMIX_UINT32, .data.uint32 = get(self, self.rank, PMIX_APPNUM)};
   if (PMIx_Put(PMIX_GLOBAL, "app", &own) || PMIx_Commit() || PMIx_Fence(NULL, 0, NULL, 0)) return 2;
@@ -90,12 +98,32 @@ class Heterogeneous(unittest.TestCase):
 class Settings(unittest.TestCase):
     def test_mpi_conf(self):
         with Site(nodes=2, files={"mpi.conf": "PMIxEnv=A=1;B=2\nPMIxCliTmpDirBase={work}\nPMIxTimeout=1\n"}) as c:
-            self.assertRegex(c.run("srun", "--mpi=pmix", "sh", "-c", "echo $A$B $PMIX_SERVER_TMPDIR"), f"^12 {c.work}/")
+            self.assertEqual(c.run("srun", "--mpi=pmix", "sh", "-c", "echo $A$B spmix*"), "12 spmix_appdir_0_1.0\n")
             c.run("mkdir", "own")
-            self.assertRegex(c.run("srun", "--mpi=pmix", "printenv", "PMIX_SERVER_TMPDIR",
-                                   env={"SLURM_PMIX_TMPDIR": c.work + "/own"}), f"^{c.work}/own/")
+            own = c.work + "/own"
+            self.assertEqual(c.run("srun", "--mpi=pmix", "./ranks", "keys", env={"SLURM_PMIX_TMPDIR": own}).split(),
+                             ["(vector,(0,1,1))", own, own + "/spmix_appdir_0_2.0"])
             alone = "[ $SLURM_PROCID = 0 ] && exec ./ranks; sleep 1000"
             self.assertIn("PMIxTimeout=1", c.refused("srun", "--mpi=pmix", "-N2", "sh", "-c", alone))
+
+    def test_directories_that_enroot_mounts(self):
+        with Site("TmpFS={work}/%n") as c:
+            def left():
+                return [*pathlib.Path(c.dir, "spool/n1").glob("pmix.*"), *pathlib.Path(c.work).glob("n1/*")]
+
+            def owners():
+                script = "./ranks; stat -c %U,%a,%n $PMIX_SERVER_TMPDIR n1/*; touch $PMIX_SERVER_TMPDIR/own"
+                return c.run("srun", "--mpi=pmix", "sh", "-c", script, user="daemon").split()
+
+            self.assertEqual(owners(), ["0:0", f"daemon,700,{c.dir}/spool/n1/pmix.1.0"], "without a TmpFS")
+            c.run("mkdir", "-m1777", "n1")
+            self.assertEqual(owners()[2:], ["daemon,700,n1/spmix_appdir_1_2.0"])
+            c.run("mkdir", "n1/spmix_appdir_1_3.0", user="nobody")
+            self.assertRegex(owners()[3], r"daemon,700,n1/spmix_appdir_1_3\.0\.")
+            c.run("rmdir", "n1/spmix_appdir_1_3.0")
+            wait_for(lambda: not left(), 60, "their removal")
+            c.try_run("srun", "--mpi=pmix", "sh", "-c", "kill -9 $PPID")
+            wait_for(lambda: not os.path.exists(c.dir + "/spool/n1/pmix.4.0"), 60, "the cleanup after a crash")
 
 
 if __name__ == "__main__":

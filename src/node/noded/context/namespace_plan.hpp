@@ -5,10 +5,11 @@
 
 namespace flurm::noded {
 
-/// What all scripts of these files get.
+/// What the epilog of these files gets.
 std::vector<std::string> namespace_environment(std::uint32_t job_id, const NodeSetup& setup);
 
 /// For a plan that has its user and SLUID. None if jobs have no private directories on this node.
-std::optional<exec::StepSpace> plan_namespace(const exec::StepLaunch& plan, const NodeSetup& setup);
+std::optional<exec::StepSpace> plan_namespace(const exec::StepLaunch& plan, const PrologJob& job,
+                                              const NodeSetup& setup);
 
 }  // namespace flurm::noded

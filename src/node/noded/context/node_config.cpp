@@ -20,6 +20,7 @@
 #include "daemon/folders.hpp"
 #include "daemon/log_dir.hpp"
 #include "exec/fd.hpp"
+#include "exec/plugstack.hpp"
 #include "noded/resources/cpu_binding.hpp"
 #include "noded/resources/device_helper.hpp"
 #include "noded/resources/gpu_detection.hpp"
@@ -321,7 +322,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
   setup.settings.own_nice = getpriority(PRIO_PROCESS, 0);
   setup.settings.plugstack =
       !setup.config.plugstack.empty() ? setup.config.plugstack : beside(options.conf_file, "plugstack.conf");
-  setup.settings.plugin_dir = setup.config.plugindir;
+  setup.settings.plugin_dir = setup.config.plugindir.empty() ? exec::default_plugin_dir() : setup.config.plugindir;
   conf::check_companions(options.conf_file, read_conf_file, problems);
   FLURM_TRY_VOID(read_cgroup_conf(options.conf_file, setup.settings, problems));
   conf::check_confinement(setup.config, setup.settings.cgroup, {problems, options.conf_file, 0});

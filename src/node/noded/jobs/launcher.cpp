@@ -325,7 +325,7 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   if (options.slurmstepd_memlock_all) plan.locked_memory = exec::LockedMemory::all;
   plan.limit_adopted = options.ulimit_pam_adopt;
   plan.sluid = job->known_sluid();
-  plan.space = plan_namespace(plan, node_.setup);
+  plan.space = plan_namespace(plan, job->facts, node_.setup);
   trace_plan(plan);
   auto preparing = node_.devices.prepare(plan);
   co_await preparing;

@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include "base/hostlist.hpp"
+#include "daemon/sack_server.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -16,18 +18,34 @@ std::uint32_t mpi_job_of(const exec::StepLaunch& plan) {
 }
 
 /// 0 if the variable has none.
-std::uint16_t port_in(const exec::Environment& env, std::string_view name) {
+std::uint16_t u16_in(const exec::Environment& env, std::string_view name) {
   const std::string_view text = env.get(name).value_or("");
-  std::uint16_t port = 0;
-  std::from_chars(text.data(), text.data() + text.size(), port);
-  return port;
+  std::uint16_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+std::vector<std::string> pairs_of_spawner(const exec::Environment& env) {
+  std::map<std::string_view, std::string_view> variables;
+  for (const std::string_view entry : env.entries())
+    if (entry.starts_with("SLURM_PMI2_PP"))
+      variables[entry.substr(0, entry.find('='))] = entry.substr(entry.find('=') + 1);
+  std::vector<std::string> pairs;
+  for (unsigned i = 0, count = u16_in(env, "SLURM_PMI2_PREPUT_COUNT"); i < count; ++i) {
+    const auto key = variables.find(fmt::format("SLURM_PMI2_PPKEY{}", i));
+    const auto value = variables.find(fmt::format("SLURM_PMI2_PPVAL{}", i));
+    if (key == variables.end() || value == variables.end()) break;
+    pairs.emplace_back(key->second);
+    pairs.emplace_back(value->second);
+  }
+  return pairs;
 }
 
 /// What srun's plugin mpi/pmi2 put into the environment for the supervisors, out of which it is taken.
 exec::StepPmi take_pmi(const wire::LaunchTasks& order, const exec::StepLaunch& plan, exec::Environment& env) {
   const auto text = [&](const char* name) { return std::string(env.get(name).value_or("")); };
   exec::StepPmi pmi;
-  pmi.srun_port = port_in(env, "SLURM_PMI2_SRUN_PORT");
+  pmi.srun_port = u16_in(env, "SLURM_PMI2_SRUN_PORT");
   pmi.node_id = plan.node_rank + (order.het_job_node_offset == kNoVal32 ? 0 : order.het_job_node_offset);
   pmi.task_count = order.het_job_tid_offsets && order.het_job_offset != kNoVal32
                        ? static_cast<std::uint32_t>(order.het_job_tid_offsets->size())
@@ -36,8 +54,13 @@ exec::StepPmi take_pmi(const wire::LaunchTasks& order, const exec::StepLaunch& p
   if (pmi.job_text.empty()) pmi.job_text = fmt::format("{}.{}", mpi_job_of(plan), order.step_id.step_id);
   pmi.process_mapping = text("SLURM_PMI2_PROC_MAPPING");
   pmi.reserved_ports = text("SLURM_STEP_RESV_PORTS");
-  for (const char* name :
-       {"SLURM_PMI2_SRUN_PORT", "SLURM_PMI2_PMI_JOBID", "SLURM_PMI2_PROC_MAPPING", "SLURM_PMI2_STEP_NODES"})
+  if (env.get("SLURM_PMI2_SPAWN_SEQ")) {
+    pmi.spawner = text("SLURM_PMI2_SPAWNER_JOBID");
+    pmi.initial_pairs = pairs_of_spawner(env);
+    env.set("PMI_SPAWNED", "1");
+  }
+  for (const char* name : {"SLURM_PMI2_SRUN_PORT", "SLURM_PMI2_PMI_JOBID", "SLURM_PMI2_PROC_MAPPING",
+                           "SLURM_PMI2_STEP_NODES", "SLURM_PMI2_SPAWN_SEQ", "SLURM_PMI2_SPAWNER_JOBID"})
     env.unset(name);
   return pmi;
 }
@@ -68,7 +91,7 @@ Result<std::vector<exec::StepNode>> nodes_of_all_components(const wire::LaunchTa
 }
 
 Result<void> plan_pmix(exec::StepLaunch& plan, const wire::LaunchTasks& order, const conf::MpiConf& mpi,
-                       exec::Environment& env) {
+                       const std::string& tmp_fs, exec::Environment& env) {
   exec::StepPmix& pmix = plan.pmix.emplace();
   if (order.het_job_tids && order.het_job_tid_offsets && order.het_job_tids->size() > order.tasks.size()) {
     FLURM_TRY(pmix.nodes, nodes_of_all_components(order));
@@ -83,9 +106,11 @@ Result<void> plan_pmix(exec::StepLaunch& plan, const wire::LaunchTasks& order, c
   env.set_default("OMPI_MCA_orte_precondition_transports",
                   fmt::format("{0:08x}{1:08x}-{0:08x}{1:08x}", mpi_job_of(plan), plan.key.step_id));
   pmix.text = fmt::format("{}.{}", mpi_job_of(plan), plan.key.step_id);
-  pmix.abort_port = port_in(env, "SLURM_PMIXP_ABORT_AGENT_PORT");
+  pmix.abort_port = u16_in(env, "SLURM_PMIXP_ABORT_AGENT_PORT");
   pmix.env = mpi.env;
   pmix.tmp_directory = env.get("SLURM_PMIX_TMPDIR").value_or(mpi.tmp_directory);
+  pmix.tmp_is_default = pmix.tmp_directory.empty();
+  if (pmix.tmp_is_default) pmix.tmp_directory = tmp_fs;
   pmix.process_mapping = env.get("SLURM_PMIX_MAPPING_SERV").value_or("");
   pmix.fence_timeout_s = mpi.timeout_s;
   return {};
@@ -94,12 +119,17 @@ Result<void> plan_pmix(exec::StepLaunch& plan, const wire::LaunchTasks& order, c
 }  // namespace
 
 Result<void> plan_mpi(exec::StepLaunch& plan, const wire::LaunchTasks& order, const conf::MpiConf& mpi,
-                      exec::Environment& env) {
+                      const conf::Config& config, const NodeFacts& facts, exec::Environment& env) {
   const bool is_pmix = order.mpi_plugin_id >= kMpiPmixFirst && order.mpi_plugin_id <= kMpiPmixLast;
   if (plan.key.step_id == kInteractiveStep || (!is_pmix && order.mpi_plugin_id != kMpiPmi2)) return {};
   if (order.het_job_id != kNoVal32) plan.mpi_job_id = order.het_job_id;
-  if (is_pmix) return plan_pmix(plan, order, mpi, env);
+  if (is_pmix)
+    return plan_pmix(plan, order, mpi,
+                     conf::expand_node_path(config.tmp_fs, {.name = facts.node_name, .hostname = facts.host_name}),
+                     env);
   plan.pmi = take_pmi(order, plan, env);
+  plan.pmi->munge_socket = config.authinfo.socket;
+  if (config.authtype == "auth/slurm") plan.pmi->sack_socket = daemon::sack_socket("slurm");
   return {};
 }
 

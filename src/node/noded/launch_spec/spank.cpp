@@ -113,7 +113,7 @@ Result<SpankScripts> SpankHost::start(const std::string& program, const StepSett
   if (!log) log = exec::Fd(fcntl(2, F_DUPFD_CLOEXEC, 3));
   FLURM_TRY(pid_, exec::spawn({.program = program,
                                .argv = {"flurmspank", "slurmd", settings.plugstack, settings.plugin_dir},
-                               .env = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin"},
+                               .env = exec::plugin_environment(),
                                .stdin_fd = theirs.get(),
                                .stdout_fd = says.get(),
                                .stderr_fd = log.get()}));

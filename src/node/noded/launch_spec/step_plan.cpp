@@ -306,7 +306,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
       .io_key = wire::io_key_proof(order.cred.signature, version, order.cred.signature.contains('.'))};
 
   exec::Environment env = step_environment(order, plan.user, facts, place, version);
-  FLURM_TRY_VOID(plan_mpi(plan, order, settings.mpi, env));
+  FLURM_TRY_VOID(plan_mpi(plan, order, settings.mpi, config, facts, env));
   export_oom_kill_step(env, order.oom_kill_step, version >= wire::v24_11, config);
   if (const std::string levels = opening_line(order, config, version); !levels.empty()) {
     add_opening(plan, levels);

@@ -6,7 +6,9 @@
 
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "exec/pmix_directory.hpp"
 #include "io/timer.hpp"
+#include "io/worker.hpp"
 #include "model/job_state.hpp"
 #include "noded/context/scripts.hpp"
 #include "noded/supervisors/orphaned_steps.hpp"
@@ -29,6 +31,15 @@ wire::StepId batch_step(std::uint32_t job_id) {
   step.job_id = JobId{job_id};
   step.step_id = kBatchStep;
   return step;
+}
+
+io::Task<void> remove_pmix_files(io::Loop& loop, std::string directory) {
+  if (access(directory.c_str(), F_OK) != 0) co_return;
+  auto removing = io::on_slow_worker(loop, [directory]() -> Result<void> {
+    exec::remove_pmix_directory(directory);
+    return {};
+  });
+  (void)co_await removing;
 }
 
 }  // namespace
@@ -170,6 +181,10 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
     auto releasing = link->ask(exec::StepFrame::release);
     (void)co_await releasing;
     link->close();
+  }
+  if (!state.end && !directory.empty()) {  // its step daemon has crashed
+    auto removing = remove_pmix_files(self.node_.loop, exec::pmix_directory(directory, state.key, state.mpi_job_id));
+    co_await removing;
   }
   if (!directory.empty()) remove_step_files(directory, state.key.step_id);
   const auto it = job->steps.find(state.key.step_id);

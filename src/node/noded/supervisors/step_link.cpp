@@ -13,6 +13,7 @@
 
 #include "base/log.hpp"
 #include "codec/unpack.hpp"
+#include "exec/plugstack.hpp"
 #include "exec/spawn.hpp"
 #include "fmt/format.h"
 
@@ -27,9 +28,9 @@ constexpr std::uint64_t kFoundGreetingMs = 2'000;
 /// A supervisor that takes nothing still has its step. Beyond this, requests to it fail at once.
 constexpr std::size_t kUnsentBytesMax = std::size_t{64} << 20;
 
-/// A supervisor needs nothing of our environment but the time zone, and for plugins the configuration and the PATH
-/// in which they find their programs.
-std::vector<std::string> supervisor_environment() {
+/// Only plugins need all of our environment.
+std::vector<std::string> supervisor_environment(const exec::StepLaunch& launch) {
+  if (launch.spank) return exec::plugin_environment();
   std::vector<std::string> env;
   if (!std::getenv("PATH")) env.emplace_back("PATH=/usr/bin:/bin");
   for (const char* name : {"PATH", "TZ", "SLURM_CONF"})
@@ -75,7 +76,7 @@ std::string control_socket(const exec::Fd& directory, std::uint32_t step_id) {
 }
 
 /// Returns our end of its standard input.
-Result<exec::Fd> start_supervisor(const std::string& program, const exec::StepKey& key,
+Result<exec::Fd> start_supervisor(const std::string& program, const exec::StepLaunch& launch,
                                   const std::function<void(pid_t)>& started) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
@@ -83,8 +84,8 @@ Result<exec::Fd> start_supervisor(const std::string& program, const exec::StepKe
   exec::Fd ours(ends[0]), theirs(ends[1]);
   exec::Fd log(fcntl(2, F_DUPFD_CLOEXEC, 3));  // what it says before it can read its orders
   FLURM_TRY(const pid_t pid, exec::spawn({.program = program,
-                                          .argv = {exec::supervisor_title(key)},
-                                          .env = supervisor_environment(),
+                                          .argv = {exec::supervisor_title(launch.key)},
+                                          .env = supervisor_environment(launch),
                                           .stdin_fd = theirs.get(),
                                           .stderr_fd = log.get()}));
   started(pid);
@@ -100,7 +101,7 @@ io::Task<Result<StepLink::Ptr>> StepLink::launch(io::Loop& loop, std::string pro
   log(Level::debug, "noded.supervisor",
       {{"job_id", orders.key.job_id}, {"step_id", orders.key.step_id}, {"process", ours ? "spare" : "new"}});
   if (!ours) {
-    auto socket = start_supervisor(program, orders.key, started);
+    auto socket = start_supervisor(program, orders, started);
     if (!socket) co_return std::unexpected(socket.error());
     ours = std::move(*socket);
   }
