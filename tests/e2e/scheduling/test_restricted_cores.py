@@ -56,7 +56,7 @@ class RestrictedCores(unittest.TestCase):
 
     def test_gpus_belong_to_the_cores(self):
         private_dev()
-        gres = "Name=gpu File=/dev/nvidia[0-1] Cores=0-3\nName=gpu File=/dev/nvidia[240-241] Cores=4-7"
+        gres = "\n".join(f"Name=gpu File=/dev/nvidia24{n} Cores={'0-3' if n < 2 else '4-7'}" for n in range(4))
         with DenseSite(gres) as site:
             shown = site.run("salloc", "-n3", "-c2", "--gpus-per-task=1", "scontrol", "-d", "show", "job")
             self.assertIn("GRES=gpu:3(IDX:0,2-3)", shown)

@@ -34,15 +34,19 @@ std::uint32_t unallocated_gpus(const model::GresGroup& group, const NodeUse& use
 }
 
 /// The groups whose cores the job may use. If it needs several but not all of their GPUs, Slurm leaves out cores of the
-/// first.
+/// first socket.
 std::vector<std::size_t> group_order(const Demand& demand, const std::vector<model::GresGroup>& groups,
                                      const NodeUse& use, std::uint64_t gpus) {
   const bool takes_whole_gpus = std::ranges::count(demand.gres, "gpu", &model::GresRequest::name) != 0;
   std::vector<std::size_t> order;
   std::uint64_t found = 0;
+  auto last = order.end();
   for (std::size_t i = 0; i < groups.size() && gpus != 0; ++i) {
     if (!requests_group(demand, groups[i])) continue;
-    order.insert(takes_whole_gpus && found < gpus ? order.begin() : order.end(), i);
+    if (!order.empty() && groups[*last].cores == groups[i].cores)
+      last = order.insert(last + 1, i);
+    else
+      last = order.insert(takes_whole_gpus && found < gpus ? order.begin() : order.end(), i);
     found += unallocated_gpus(groups[i], use);
   }
   return order;
