@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 
 #include "devices/tasks.hpp"
 
@@ -52,7 +53,7 @@ void monitor(const exec::DeviceRequest& request, int daemon) {
       last.error = readings.error().text;
       driver.reset();
     }
-    (void)exec::store_readings(request.file, last);  // the daemon notices when they expire
+    std::ignore = exec::store_readings(request.file, last);  // the daemon notices when they expire
     alarm(0);
   } while (poll(&closed, 1, static_cast<int>(request.interval_s * 1000)) <= 0);
   alarm(request.timeout_s);

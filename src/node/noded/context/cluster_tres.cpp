@@ -2,6 +2,7 @@
 #include "noded/context/cluster_tres.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
@@ -27,7 +28,8 @@ void ClusterTres::set(const std::vector<wire::TresRec>& list) {
     return;
   list_ = list;
   if (!file_.empty())
-    (void)exec::replace_file(file_, codec::pack(wire::NodeRegistrationResponse{.tres_list = list}, wire::v26_05), 0600);
+    std::ignore =
+        exec::replace_file(file_, codec::pack(wire::NodeRegistrationResponse{.tres_list = list}, wire::v26_05), 0600);
 }
 
 }  // namespace flurm::noded
