@@ -232,7 +232,8 @@ void change(Assoc& assoc, const wire::AssocRec& wish) {
     if (!assoc.qos.empty()) {
       std::erase(assoc.qos, ids[0]);
       if (item[0] == '+') assoc.qos.push_back(ids[0]);
-    } else {
+    }
+    if (assoc.qos.empty()) {  // also after the last was removed, which must not be inherited again
       std::erase_if(assoc.delta_qos, [&](const std::string& each) { return each.substr(1) == item.substr(1); });
       assoc.delta_qos.push_back(item);
     }
