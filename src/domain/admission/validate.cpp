@@ -216,13 +216,14 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   // Its burst buffer is not read yet; apply() looks at that.
   FLURM_TRY_VOID(
       state::within_submit_limits(state, request, charged_to, command.partitions, tasks, nullptr, command.time_limit));
+  request.batch = batch;
   const bool held = desc.priority == 0 && !will_run;
   const std::uint32_t asked_time = std::exchange(request.time_limit, command.time_limit);  // MaxWall may have set it
-  if (auto possible = admission.could_start(request, partitions, will_run, now); !possible && !held)
+  if (auto possible = admission.could_start(request, partitions, will_run, now);
+      !possible && (!held || possible.error().code == Errc::requested_part_config_unavailable))
     return fail(possible.error());
   request.time_limit = asked_time;
 
-  request.batch = batch;
   request.extra_selects_nodes = config.sched_params.extra_constraints;  // only now: a node may match later
   FLURM_TRY(command.dependencies, model::parse_dependencies(request.dependency));
   FLURM_TRY_VOID(permits_expansion(config, command.dependencies));

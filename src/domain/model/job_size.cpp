@@ -43,6 +43,7 @@ void raise_node_cpus(JobSize& size, const JobRequest& r, std::uint16_t cpus) {
   const std::uint16_t per_task = count16(divided_up(cpus * nodes, tasks), 1);
   if (r.ntasks_per_tres != 0 && all_tasks != 0)  // min_cpus may be that of an --ntasks that was overridden
     size.min_cpus = std::min(size.min_cpus, count32(tasks, std::max(per_task, size.cpus_per_task)));
+  if (current && !per_node && !r.overcommit && r.max_nodes == 1) size.pn_min_cpus = count16(per_task, tasks);
   if (per_task < size.cpus_per_task || (per_task == size.cpus_per_task && r.max_nodes != r.min_nodes)) return;
   size.cpus_per_task = per_task;
   if (current) size.pn_min_cpus = count16(per_task * tasks / nodes, 1);

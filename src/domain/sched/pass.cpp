@@ -278,7 +278,7 @@ void Pass::start_tasks(const QueueEntry& entry) {
       const bool careful = is_deferred(entry) && entry.reservation == kNoReservation;
       auto way = outcome == Outcome::busy && !careful ? find_way(entry, available_, 0) : std::nullopt;
       if (!way) {
-        const JobReason limit = assoc_limits_.unplaced(job, entry.partition);
+        const JobReason limit = limit_without_nodes(entry, outcome);
         return limit == JobReason::none ? hold_back(entry, outcome) : stop(entry, limit);
       }
       if (const JobReason limit = over_limit(entry, way->holding); limit != JobReason::none) return stop(entry, limit);
@@ -299,6 +299,18 @@ void Pass::start_tasks(const QueueEntry& entry) {
 
 JobReason Pass::over_limit(const QueueEntry& entry, const Holding& holding) {
   return assoc_limits_.after(job_of(entry), entry.partition, holding);
+}
+
+/// A job that waits for nodes is checked with its request, and with what idle nodes would allocate to it.
+JobReason Pass::limit_without_nodes(const QueueEntry& entry, Outcome outcome) {
+  const JobReason limit = assoc_limits_.unplaced(job_of(entry), entry.partition);
+  const bool has_limits = view_.settings.enforce & model::enforce_flag::limits;
+  if (limit != JobReason::none || outcome != Outcome::busy || !has_limits || entry.reservation != kNoReservation)
+    return limit;
+  const Shape& shape = shape_of(entry);
+  const auto [at, added] = when_idle_.try_emplace(&shape);
+  if (added) at->second = placer_.place_when_idle(shape, shape.nodes & inventory_.usable());
+  return at->second ? over_limit(entry, *at->second) : JobReason::none;
 }
 
 /// Nobody else gets that place any more.
@@ -449,7 +461,7 @@ std::string Pass::scattered_nodes(const Shape& shape) const {
 
 std::string Pass::unavailable_nodes(const Shape& shape) const {
   Bitmap nodes = cluster_.partitions()[shape.partition].nodes;
-  nodes.and_not(available_);
+  nodes.and_not(shape.demand.is_current() ? inventory_.usable() : available_);
   if (shape.required.size() != 0) nodes &= shape.required;
   if (nodes.none()) return "ReqNodeNotAvail, May be reserved for other job";
   return "ReqNodeNotAvail, UnavailableNodes:" + cluster_.hostlist(nodes);

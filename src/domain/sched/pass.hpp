@@ -104,6 +104,7 @@ class Pass {
                    const Bitmap& available, Holding& holding);
   /// A limit of accounting keeps it waiting with these resources: the reason.
   model::JobReason over_limit(const QueueEntry& entry, const Holding& holding);
+  model::JobReason limit_without_nodes(const QueueEntry& entry, Outcome outcome);
   bool waits_for_reservation(const QueueEntry& entry);
   /// The first of the job's alternatives that `pool` has free; empty if it has no alternatives. None: it has to wait.
   std::optional<std::string_view> choose_licenses(const QueueEntry& entry, const LicensePool& pool) const;
@@ -202,6 +203,7 @@ class Pass {
   Flags careful_;  // what starts there, starts by backfill only
   Flags full_;     // reservations in which a job waits: nothing starts past it
   std::map<std::pair<const Shape*, std::uint32_t>, Shape> narrowed_;  // to so many nodes
+  std::map<const Shape*, std::optional<Holding>> when_idle_;
   std::map<std::pair<const Shape*, std::uint32_t>, Outcome> failed_;  // with the key of what reservations leave
   using WayKey = std::tuple<const Shape*, std::uint32_t, std::uint32_t, std::uint32_t, std::int64_t>;
   std::set<WayKey> no_way_;                                     // for a shape with that key, user, QOS, time

@@ -51,6 +51,8 @@ wire::Cred job_cred(const state::ClusterState& state, const Job& job, const User
   const Sharing sharing = sharing_of(state, job);
   cred.job_exclusive = sharing.exclusive;
   cred.job_oversubscribe = r.client_version >= wire::v26_05 ? sharing.oversubscribe : shown_shared(state, job);
+  // Beside job_exclusive, that value would mean job_oversubscribe::ok.
+  if (r.client_version < wire::v26_05 && cred.job_oversubscribe == job_shared::user) cred.job_exclusive = kNoVal16;
   cred.job_restart_cnt = static_cast<std::uint16_t>(job.restart_count);
   cred.job_start_time = job.start_time;
   cred.job_end_time = job.end_time;

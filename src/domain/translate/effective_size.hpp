@@ -11,6 +11,9 @@ model::JobSize effective_size(const state::ClusterState& state, const model::Job
 /// Slurm shows a job that could start in none of its partitions as in the last one that it tried.
 const model::Partition* last_tried_partition(const state::ClusterState& state, const model::Job& job);
 
+/// Of a pending job's partitions, the one at which the trial at its submission ended. May be null.
+const model::Partition* partition_at_submission(const state::ClusterState& state, const model::Job& job);
+
 /// Whether the job waits, or last waited, because it exceeds the size or time that its partition allows.
 bool exceeds_partition(const model::Job& job);
 

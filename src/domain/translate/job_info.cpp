@@ -76,7 +76,8 @@ std::uint64_t shown_memory(const state::ClusterState& state, const Job& job, con
   const JobRequest& r = *job.request;
   if (r.bitflags & model::job_bit::memory_set) return size.pn_min_memory;
   if (!by_gres) return has_submitted_default(job) ? r.pn_min_memory : size.pn_min_memory;
-  if ((job.allocation || was_scheduled(job)) && !model::has_current_client(r)) return 0;
+  const bool found_nodes = was_scheduled(job) && job.reason != model::JobReason::bad_constraints;
+  if ((job.allocation || found_nodes) && !model::has_current_client(r)) return 0;
   const model::Partition* partition = partition_of(state, job);
   const std::uint64_t memory =
       partition && partition->def_mem_per_cpu ? partition->def_mem_per_cpu : state.settings.def_mem_per_cpu;
@@ -257,7 +258,8 @@ std::uint32_t needed_cpus(const state::ClusterState& state, const Job& job, cons
   least = std::max(least, model::count32(nodes, size.pn_min_cpus));
   if (const auto requests = model::gres_requests(r, state.settings.gres_types))
     for (const model::GresRequest& gres : *requests) {
-      const auto each = std::max<std::uint64_t>({gres.cpus_each, gres.tasks_each, gres.name == "gpu" ? per_gpu : 0});
+      const std::uint64_t tasks = r.overcommit ? 0 : gres.tasks_each;
+      const auto each = std::max<std::uint64_t>({gres.cpus_each, tasks, gres.name == "gpu" ? per_gpu : 0});
       least = std::max(least, model::count32(std::max<std::uint64_t>(gres.per_job, gres.per_node * nodes), each));
     }
   if (!r.overcommit || r.num_tasks == kNoVal32) return std::max(least, model::count32(nodes, r.ntasks_per_node));
@@ -280,6 +282,17 @@ wire::JobResources shown_resources(const state::ClusterState& state, const Job& 
   if (!(state.settings.cr_type & (cr_bit::core | cr_bit::socket))) out.cpus = usable_cpus(job);
   out.ncpus = needed_cpus(state, job, partition);
   return out;
+}
+
+/// 22.05 lists first the partition in which it accepted a batch job.
+std::string pending_partitions(const state::ClusterState& state, const Job& job) {
+  const JobRequest& r = *job.request;
+  const std::size_t comma = job.partition.rfind(',');
+  if (comma == std::string::npos || model::has_current_client(r) || !r.batch || r.trial_nodes == 0)
+    return job.partition;
+  const model::Partition* accepted = partition_at_submission(state, job);
+  if (!accepted || accepted == partition_of(state, job)) return job.partition;
+  return accepted->name + "," + job.partition.substr(0, comma);
 }
 
 /// For a job that names several partitions, highest tier first.
@@ -372,7 +385,7 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
     info.fed_siblings_viable = job.fed->viable;
     info.fed_siblings_viable_str = state.federation.names(job.fed->viable);
   }
-  info.partition = tried && !job.state.pending() ? tried->name : job.partition;
+  info.partition = tried && !job.state.pending() ? tried->name : pending_partitions(state, job);
   info.exit_code = job.exit_code;
   info.derived_ec = job.derived_exit_code;
   info.requeue = job.requeue_allowed;

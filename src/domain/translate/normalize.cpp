@@ -80,11 +80,11 @@ std::uint32_t cpus_for_gres(const model::JobRequest& r, const model::Settings& s
 }
 
 /// Whether ReqTRES keeps the client's CPU count, as in Slurm. The scheduler still counts the CPUs of all tasks.
-bool keeps_cpu_count(const model::JobRequest& r, bool derives_tasks) {
+bool keeps_cpu_count(const model::JobRequest& r, bool derives_tasks_of_range) {
   if (r.overcommit) return true;
   const bool has_gres = !r.tres_per_job.empty() || !r.tres_per_node.empty() || r.tres_per_task.str().contains("gres");
   if (has_gres && r.client_version >= wire::v26_05) return false;
-  return r.ntasks_per_tres != 0 || (derives_tasks && r.max_nodes > r.min_nodes);
+  return r.ntasks_per_tres != 0 || derives_tasks_of_range;
 }
 
 /// --tres-per-task=license/NAME=COUNT.
@@ -149,10 +149,14 @@ Result<void> normalize_nodes(model::JobRequest& request, const wire::JobDesc& de
       if (request.max_nodes == 0) request.max_nodes = sizes->last();
     }
   }
-  if (!model::has_current_client(request) || request.req_nodes.empty()) return {};
+  if (request.req_nodes.empty()) return {};
   const auto named = expand_hosts(request.req_nodes.str());
   if (!named) return {};  // rejected together with unknown names
   const auto count = static_cast<std::uint32_t>(std::set<std::string>(named->begin(), named->end()).size());
+  if (!model::has_current_client(request)) {
+    request.min_cpus = std::max(request.min_cpus, count);
+    return {};
+  }
   if (desc.min_nodes == kNoVal32) request.min_nodes = count;
   request.any_of_nodes = count > request.min_nodes;  // in 22.05 the job gets them all
   return {};
@@ -175,8 +179,10 @@ Result<void> normalize_tasks(model::JobRequest& request, const model::Settings& 
   if (derives_tasks) request.num_tasks = model::task_count(request, request.min_nodes);
   FLURM_TRY_VOID(check_gpus_of_tasks(request, settings));
   const std::uint32_t asked_cpus = request.min_cpus;
+  // The client may have narrowed a range to --gpus.
+  const bool has_range = request.max_nodes > request.min_nodes || !request.tres_per_job.empty();
   FLURM_TRY_VOID(derive_from_gres(request, settings));
-  const bool keeps_cpus = keeps_cpu_count(request, derives_tasks);
+  const bool keeps_cpus = keeps_cpu_count(request, derives_tasks && has_range);
   if (keeps_cpus) request.min_cpus = asked_cpus;
   normalize_cpus(request);
   if (!current && !derives_tasks) return {};

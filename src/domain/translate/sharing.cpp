@@ -1,6 +1,7 @@
 // translate/sharing.cpp — see sharing.hpp.
 #include "translate/sharing.hpp"
 
+#include "acct/limit_reason.hpp"
 #include "base/sharing_words.hpp"
 #include "model/job_size.hpp"
 #include "translate/effective_size.hpp"
@@ -13,12 +14,19 @@ bool forced(const model::Partition& partition) {
   return partition.max_share & model::kShareForce && (partition.max_share & ~model::kShareForce) > 1;
 }
 
+/// 22.05 keeps the partition's OverSubscribe from a search for nodes that did not start the job.
+bool keeps_trial(const model::Job& job) {
+  return !model::has_current_client(*job.request) && was_scheduled(job) &&
+         static_cast<std::uint32_t>(job.reason) != acct::reason_qos_max_wall;
+}
+
 /// OverSubscribe=EXCLUSIVE replaces the job's option when nodes are found for it; in 22.05, when they are sought.
 bool was_made_exclusive(const model::Job& job, const model::Partition* partition) {
   if (!partition || partition->max_share != 0) return false;
   const model::JobRequest& r = *job.request;
-  if (job.allocation || (r.trial_nodes != 0 && r.priority != 0 && (r.batch || exceeds_partition(job)))) return true;
-  return !model::has_current_client(r) && was_scheduled(job);
+  const bool was_tried = r.trial_nodes != 0 && (was_scheduled(job) || !job.partition.contains(','));
+  if (job.allocation || (was_tried && r.priority != 0 && (r.batch || exceeds_partition(job)))) return true;
+  return keeps_trial(job);
 }
 
 }  // namespace
@@ -56,7 +64,7 @@ std::string_view Sharing::exclusive_word() const { return flurm::exclusive_word(
 std::uint16_t shown_shared(const state::ClusterState& state, const model::Job& job) {
   const model::Partition* partition = last_tried_partition(state, job);
   if (was_made_exclusive(job, partition)) return job_shared::none;
-  if (partition && job.allocation && forced(*partition)) return job_shared::ok;
+  if (partition && (job.allocation || keeps_trial(job)) && forced(*partition)) return job_shared::ok;
   if (job.request->shared != kNoVal16) return job.request->shared;
   if (job.request->core_spec != kNoVal16) return job_shared::none;
   if (!partition) return kNoVal16;

@@ -5,6 +5,7 @@
 
 #include "conf/lines.hpp"
 #include "fmt/core.h"
+#include "model/job_size.hpp"
 #include "model/licenses.hpp"
 #include "model/tres.hpp"
 
@@ -83,7 +84,16 @@ const model::Partition* partition_of(const state::ClusterState& state, const mod
 TresAmounts requested_amounts(const state::ClusterState& state, const model::Job& job) {
   const model::Partition* partition = partition_of(state, job);
   const std::uint64_t of_a_node = model::memory_of_a_node(partition, state.nodes);
-  return billed_amounts(state, model::asked_amounts(job, state.settings.gres_types, of_a_node), partition);
+  model::Amounts asked = model::asked_amounts(job, state.settings.gres_types, of_a_node);
+  // An update of the node count recounts the CPUs, with those that MaxMemPerCPU has added.
+  if (job.limits_overridden & model::limit_override::nodes && !job.resize_time) {
+    model::JobRequest request = *job.request;
+    request.tres_per_task = "";  // without those of DefCpuPerGPU
+    const model::JobSize size = model::job_size(request, partition, state.settings, of_a_node);
+    if (size.min_cpus > request.min_cpus || size.pn_min_cpus > request.pn_min_cpus)
+      asked.cpus = std::max<std::uint64_t>({asked.cpus, size.min_cpus, size.pn_min_cpus * asked.nodes});
+  }
+  return billed_amounts(state, asked, partition);
 }
 
 TresAmounts allocated_amounts(const state::ClusterState& state, const model::Job& job) {

@@ -16,7 +16,7 @@ struct Run {
   std::size_t required = kNone;  // the first required node among them
   std::int64_t cpus = 0;
   std::uint32_t nodes = 0;
-  std::uint32_t weight = 0;
+  std::uint64_t weight = 0;
 };
 
 /// What nodes offered before a part of it was kept back for the nodes still to come.
@@ -47,6 +47,7 @@ class Picker {
     if ((d_.spread || (d_.least_loaded && d_.unit != Unit::node)) && d_.tasks != 0)
       max_nodes_left_ = std::min<std::int64_t>(max_nodes_left_, d_.tasks);
     if (d_.spreads_evenly() && !d_.whole_node) return finish(pick_evenly());
+    if (d_.spreads_evenly() && d_.asked_max_nodes != 0 && !enough_gres()) nodes_left_ = max_nodes_left_;
     if (choice_.required && choice_.required->any()) {
       const std::optional<bool> settled = pick_required();
       if (settled) return finish(*settled);
@@ -147,7 +148,7 @@ class Picker {
     });
     if (lacking) return false;
     if (enough()) return true;
-    if (max_nodes_left_ <= 0) return false;
+    if (max_nodes_left_ <= 0) return cpus_left_ <= 0 && min_nodes_left_ <= 0 && enough_gres();
     return std::nullopt;
   }
 
@@ -265,7 +266,8 @@ class Picker {
         if (open) close(i - 1);
         continue;
       }
-      const std::uint32_t weight = this->weight(i);
+      // Among nodes of equal weight, those with more usable GPUs come first.
+      const std::uint64_t weight = std::uint64_t{this->weight(i)} << 8 | (0xffU - offers_[i].near_gpus);
       if (weighed && weight != run.weight && !d_.contiguous) close(i - 1);
       if (!open || run.nodes == 0) run.first = i;
       open = true;
@@ -422,6 +424,8 @@ bool choose_nodes(const Choice& asked, Bitmap& nodes, std::vector<Offer>& offers
   if (choose(choice, nodes, offers, &kept_back)) return true;
   // A node with wide cores may have kept back more than a node with narrow ones can give: Slurm leaves it at that.
   if (kept_back.empty() || !choice.retries) return false;
+  // Whole sockets for the additional CPUs could exceed MaxCPUsPerNode.
+  if (d.unit == Unit::socket && d.partition_cpus_per_node_max != kInfinite32) return false;
   for (std::size_t i = kept_back.size(); i-- > 0;) offers[kept_back[i].first].cpus = kept_back[i].second;
   nodes = all;
   return choose(choice, nodes, offers, nullptr);

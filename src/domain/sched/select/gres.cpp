@@ -119,8 +119,9 @@ void keep_to_sockets(const Demand& d, const NodeInfo& node, Cores free, GresRoom
   }
 }
 
-/// Before 26.05, enforce-binding confines a job with one CPU per node to one socket.
-bool binds_to_one_socket(const Demand& d) {
+/// Before 26.05, enforce-binding confines a job with a GRES total and one CPU per node to one socket.
+bool binds_to_one_socket(const Demand& d, const GresRequest& wish) {
+  if (wish.per_job == 0 || wish.per_socket != 0) return false;
   return d.enforce_binding && !d.whole_node && d.release < wire::v26_05 && d.min_cpus < 2 * d.min_nodes;
 }
 
@@ -214,7 +215,7 @@ std::vector<GresRoom> gres_rooms(const Demand& d, const NodeInfo& node, const No
     else
       count_types(use, std::max({wish.per_node, wish.per_socket, wish.per_task, std::uint64_t{1}}), room);
     keep_to_sockets(d, node, free, room);
-    if (near == Near::should && binds_to_one_socket(d)) keep_richest_socket(node, free, room);
+    if (near == Near::should && binds_to_one_socket(d, wish)) keep_richest_socket(node, free, room);
     if (room.total < least_of(wish).count) return {};
     if (!limit(d, node, use, free, room)) return {};
     rooms.push_back(std::move(room));

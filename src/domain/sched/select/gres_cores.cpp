@@ -66,7 +66,7 @@ class CoreLimit {
     const model::GresRequest& wish = *room.wish;
     if (tasks_.most < tasks_.least) return false;
     if (wish.per_node && wish.per_task && wish.per_node / wish.per_task < tasks_.least) return false;
-    has_cpus_each_ = has_cpus_each_ || wish.cpus_each != 0;
+    has_cpus_each_ = has_cpus_each_ || (wish.cpus_each != 0 && (wish.per_task == 0 || d_.unit != Unit::socket));
     std::uint64_t each = cpus_each(d_, wish);
     if (each == 0 && first_attempt_ && d_.is_current() && !room.pool->shared) each = even_cpus_each(d_, wish);
     const std::uint64_t most = devices_at_most(room, progress);
@@ -93,7 +93,9 @@ class CoreLimit {
     const std::uint32_t per_core = cpus_per_core(d_, node_);
     const std::uint64_t cores =
         d_.tasks_per_core == 1 ? tasks_.most * cores_for(d_.cpus_per_task) : cores_for(tasks_.most * d_.cpus_per_task);
-    return std::max<std::uint64_t>(cores, (d_.cpus_per_node + per_core - 1) / per_core);
+    // 22.05 allocates only the CPUs of whole tasks.
+    const std::uint32_t least = d_.cpus_per_node - (d_.is_current() ? 0 : d_.cpus_per_node % d_.cpus_per_task);
+    return std::max<std::uint64_t>(cores, (least + per_core - 1) / per_core);
   }
 
   /// Of a count for the whole job, current releases leave one device for each further node. 0: no limit.

@@ -49,7 +49,8 @@ bool within_memory_limit(const model::JobRequest& r, const PartitionInfo& info, 
     std::uint64_t cpus = std::max<std::uint64_t>(d.tasks_per_node, 1);
     if (d.tasks != 0 && d.asked_max_nodes != 0)
       cpus = std::max<std::uint64_t>(cpus, (d.tasks + d.asked_max_nodes - 1) / d.asked_max_nodes);
-    cpus = std::max<std::uint64_t>(cpus * d.cpus_per_task, size.pn_min_cpus);
+    const std::uint16_t per_task = r.cpus_per_task == kNoVal16 ? 1 : d.cpus_per_task;  // without DefCpuPerGPU
+    cpus = std::max<std::uint64_t>(cpus * per_task, size.pn_min_cpus);
     if (d.all_gres && info.nodes.any())
       cpus = cluster.node(static_cast<NodeIndex>(info.nodes.first())).cpus;  // exclusive
     memory *= cpus;

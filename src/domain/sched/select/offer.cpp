@@ -161,7 +161,10 @@ Offer offer_of(const Demand& d, const NodeInfo& node, const Room& room, Cores fr
   std::uint32_t cpus = take_cores(d, node, per_core, sockets, free);
   if (d.tasks_per_socket != 0 && cpus < d.cpus_per_node) return nothing();
   if (d.is_current() && d.gres.empty()) cpus = keep_cores_of_tasks(d, node, tasks, cpus, free);
-  cpus = std::min(cpus, partition_cpus);
+  if (cpus > partition_cpus) {
+    const std::uint32_t of_whole_tasks = partition_cpus - partition_cpus % d.cpus_per_task;
+    cpus = of_whole_tasks >= d.cpus_per_node ? of_whole_tasks : partition_cpus;
+  }
   if (cpus < tasks_wanted_here(d) * d.cpus_per_task) return nothing();
   if (d.counts_memory) {
     std::uint32_t unit_cpus = d.unit == Unit::cpu ? 1 : node.cpus_per_core;

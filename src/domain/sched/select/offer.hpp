@@ -20,6 +20,7 @@ struct Offer {
   std::uint32_t cpus = 0;      // 0: nothing
   std::uint32_t max_cpus = 0;  // free ones, whatever the job can use of them: how loaded the node is
   std::vector<std::uint64_t> gres;  // for each of the demand's wishes; empty when there are none
+  std::uint8_t near_gpus = 0;       // that it can contribute to the job's GPU total, on sockets with a free core
 };
 
 /// What a job still lacks while its nodes are chosen.

@@ -34,6 +34,19 @@ std::vector<GresRoom> unreserved_gres(const Barred* barred, NodeIndex node, cons
   return gres_rooms(demand, info, more, near, free);
 }
 
+/// See Offer::near_gpus.
+std::uint8_t near_gpus(const std::vector<GresRoom>& rooms, const NodeInfo& node, ConstCores free) {
+  std::uint64_t sum = 0;
+  for (const GresRoom& room : rooms) {
+    if (room.wish->name != "gpu" || room.wish->per_job <= 1) continue;
+    std::uint64_t near = room.total;
+    for (std::uint32_t s = 0; s < room.by_socket.size(); ++s)
+      if (count(free, s * node.cores, node.cores) == 0) near -= std::min(near, room.by_socket[s]);
+    sum += room.most != 0 ? std::min(near, room.most) : near;
+  }
+  return static_cast<std::uint8_t>(std::min<std::uint64_t>(sum, 0xff));
+}
+
 /// --mem-per-gpu.
 std::uint64_t memory_for(const Demand& demand, const std::vector<model::GresShare>& gres) {
   std::uint64_t memory = 0;
@@ -89,6 +102,12 @@ Outcome Placer::place(const Shape& shape, std::uint32_t user, const Usage& usage
 std::uint32_t Placer::nodes_when_idle(const Shape& shape, const Bitmap& nodes) {
   Holding trial;
   return place_in(shape, kNoVal32, empty_, nodes, true, trial) ? static_cast<std::uint32_t>(trial.shares.size()) : 0;
+}
+
+std::optional<Holding> Placer::place_when_idle(const Shape& shape, const Bitmap& nodes) {
+  Holding trial;
+  if (!place_in(shape, kNoVal32, empty_, nodes, false, trial)) return std::nullopt;
+  return trial;
 }
 
 bool Placer::fits(const Shape& shape, std::uint32_t user, const Usage& usage, const Bitmap& nodes, Holding& holding) {
@@ -430,6 +449,7 @@ Offer Placer::offer_from(const Attempt& a, NodeIndex node, Near near, Cores free
   if (rooms.empty()) return {};
   Offer offer = offer_of(d, info, room_on(a, node, free), free);
   if (offer.cpus == 0) return {};
+  if (!d.all_gres) offer.near_gpus = near_gpus(rooms, info, free);
   if (progress) offer.cpus = std::min(offer.cpus, progress->cpus);
   if (!fit_cores(d, info, rooms, near, free, offer.cpus, progress)) return {};
   for (const model::GresRequest& wish : d.gres) {

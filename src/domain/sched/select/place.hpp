@@ -65,6 +65,8 @@ class Placer {
   bool possible(const Shape& shape, const Bitmap& nodes) { return nodes_when_idle(shape, nodes) != 0; }
   /// How many of them it would get; 0 if it does not fit.
   std::uint32_t nodes_when_idle(const Shape& shape, const Bitmap& nodes);
+  /// What the job would be allocated if `nodes` were idle.
+  std::optional<Holding> place_when_idle(const Shape& shape, const Bitmap& nodes);
 
  private:
   /// One attempt: a demand, nodes to take from, nodes that must be among them.

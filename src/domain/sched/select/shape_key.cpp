@@ -54,7 +54,8 @@ void ShapeKey::assign(const model::JobRequest& request, std::size_t partition) {
              in_one_word(r.core_spec, r.plane_size, r.pn_min_tmp_disk),
              in_one_word(r.task_dist, r.req_switch),
              in_one_word(r.ntasks_per_tres, r.segment_size, r.shared, r.client_version),
-             in_one_word(r.contiguous, r.reboot, r.overcommit, r.any_of_nodes, model::memory_follows_partition(r)),
+             in_one_word(r.contiguous, r.reboot, r.overcommit, r.any_of_nodes, model::memory_follows_partition(r),
+                         r.batch && r.ntasks_per_tres != 0),
              r.pn_min_memory,
              r.bitflags & kBits};
   static const SharedText kNone;

@@ -174,6 +174,12 @@ Result<std::vector<GresShare>> StepGres::take(const model::NodeShare& share, con
       const std::uint64_t left = wish.per_job - std::min(wish.per_job, total_[i]);
       const std::uint64_t others = nodes_left - 1;
       needed = others == 0 ? left : std::min(count_on(share, wish, false), left > others ? left - others : left);
+      // An overlapping step leaves as many as it can to its last node.
+      const std::vector<model::NodeShare>& all = view_->job.allocation->shares;
+      if (overlap_ && others != 0 && all[all.size() - nodes_left].node == share.node) {
+        const std::uint64_t later = model::count32(count_on(all.back(), wish, false), 1) + others - 1;
+        needed = std::min(needed, left > later ? left - later : 1);
+      }
     } else {
       needed = count_on(share, wish, false);
     }

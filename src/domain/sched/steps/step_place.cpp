@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "base/hostlist.hpp"
+#include "base/slurm_releases.hpp"
 #include "model/job_size.hpp"
 #include "sched/select/topology.hpp"
 #include "sched/steps/step_cores.hpp"
@@ -578,7 +579,7 @@ Result<std::uint16_t> size_by_gpus(const StepView& view, const model::StepReques
   // In a step that has the whole job, tasks can share CPUs.
   const std::uint32_t least = wish.all ? std::min<std::uint32_t>(tasks, share.cpus) : tasks;
   const std::uint32_t total = std::max(model::count32(cpus, 1), least);
-  if (total > share.cpus)
+  if (total > share.cpus && !wish.overcommit)
     return fail(Errc::too_many_requested_cpus, "the GPUs require {} CPUs, more than the job has on {}", total,
                 view.nodes.find(share.node)->config.name);
   const std::uint32_t per_task = std::max(total / tasks, 1U), padded = padded_cpus(view, r, share, tasks, per_task);
@@ -594,6 +595,10 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
   const model::Node& node = *view.nodes.find(share.node);
   const bool whole = r.flags & step_flag::whole, overcommit = r.flags & step_flag::overcommit;
   const auto count = static_cast<std::uint32_t>(tasks.size()), left = static_cast<std::uint32_t>(nodes_left);
+  const bool by_cores = view.settings.cr_type & (cr_bit::core | cr_bit::socket) && !share.cores.empty();
+  if (!whole && !overcommit && by_cores && view.tasks_per_core == 1 && cpus_per_core(view, r, node) > 1 &&
+      count > sched::count(share.cores))
+    return fail(Errc::too_many_requested_cpus, "the job has fewer than {} cores on {}", count, node.config.name);
   model::StepShare& mine = out.shares.emplace_back();
   mine.node = share.node;
   mine.tasks = std::move(tasks);
@@ -611,7 +616,7 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
                      r.cpu_count != view.job.allocation->total_cpus();
     if (!wish.all || wish.only_near) wish.near = gres.cores_near(node, mine.gres);
   }
-  if (gres.brings_cpus() && !overcommit && model::has_current_client(*view.job.request)) {
+  if (gres.brings_cpus() && model::has_current_client(*view.job.request)) {
     FLURM_TRY(mine.cpus_per_task, size_by_gpus(view, r, share, gres.cpus_for(mine.gres), wish));
   }
   const std::uint32_t asked = whole ? share.cpus : wish.tasks * wish.cpus_per_task;
@@ -622,6 +627,13 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
   mine.cpus = static_cast<std::uint16_t>(std::min<std::uint32_t>(cpus, 0xffff));
   out.cpu_count += mine.cpus;
   mine.memory_mib = memory_of(view, r, share, asked, node);
+  // Since 26.05 the tasks of --overcommit share cores only with each other.
+  if (overcommit && !wish.all && !wish.shares && !share.cores.empty() &&
+      view.job.request->client_version >= wire::v26_05) {
+    const std::uint32_t idle = sched::count(idle_cores(share, view.uses.on(share.node)));
+    if (idle == 0) return fail(Errc::nodes_busy, "no core is free on {}", node.config.name);
+    if (wish.cpus_per_task == 0) wish.tasks = std::min(wish.tasks, idle);
+  }
   FLURM_TRY(mine.cores, take_cores(node.config, share, view.uses.on(share.node), wish));
   if (const std::uint64_t memory = gres.memory_for(mine.gres);
       memory != 0 && r.pn_min_memory == 0 && view.settings.cr_type & cr_bit::memory) {

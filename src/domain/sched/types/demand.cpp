@@ -83,6 +83,7 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
     // The request does not count the CPUs of tasks that follow from the GPUs.
     if ((wish.per_task != 0 || wish.tasks_each != 0) && !demand.overcommit)
       demand.min_cpus = std::max(demand.min_cpus, demand.tasks * demand.cpus_per_task);
+    if (request.bitflags & model::job_bit::memory_set) wish.memory_each_mib = 0;  // replaced by an update
     if (wish.memory_each_mib != 0) {  // the least that a node must have; what is taken follows from the devices
       demand.memory_by_gres = true;
       demand.memory_per_cpu = false;
@@ -115,6 +116,16 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
     demand.cpus_per_node = static_cast<std::uint16_t>(std::max<std::uint32_t>(demand.cpus_per_node, cpus(here)));
     demand.min_cpus = std::max(demand.min_cpus, cpus(all));
   }
+}
+
+/// --ntasks-per-gpu overrides --ntasks, whose CPUs remain in the request. They must not keep the job from running.
+void drop_cpus_without_tasks(Demand& demand) {
+  if (!demand.tasks_by_gres || demand.whole_node || demand.tasks == 0 || demand.gres.size() != 1) return;
+  const model::GresRequest& gpus = demand.gres.front();
+  const std::uint32_t node_tasks = gpus.per_node != 0 ? model::count32(gpus.per_node, gpus.tasks_each) : demand.tasks;
+  const std::uint32_t most_tasks = model::count32(std::min(demand.max_nodes, demand.tasks), node_tasks);
+  if (gpus.cpus_each == 0 && demand.min_cpus > model::count32(most_tasks, demand.cpus_per_task))
+    demand.min_cpus = model::count32(demand.tasks, demand.cpus_per_task);
 }
 
 void set_sharing(Demand& demand, const model::JobRequest& request, const model::Partition& partition) {
@@ -207,6 +218,7 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
   if (demand.unit != Unit::node) demand.partition_cpus_per_socket_max = partition.max_cpus_per_socket;
   set_gres(demand, request, settings, model::gpu_defaults(request, &partition, settings), min_nodes);
   set_sharing(demand, request, partition);
+  if (request.batch) drop_cpus_without_tasks(demand);  // the steps of srun and salloc keep --ntasks
   demand.from_end =
       settings.pack_serial_at_end && demand.unit != Unit::node && demand.min_cpus == 1 && demand.wanted_nodes == 1;
   demand.label = label_number(request, settings.mcs_select);

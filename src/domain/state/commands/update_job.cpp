@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "model/gres_request.hpp"
+#include "model/job_size.hpp"
 #include "model/priority.hpp"
 #include "state/accounting.hpp"
 #include "state/commands/handlers.hpp"
@@ -76,6 +78,8 @@ void change_request(JobRequest& r, const UpdateJobs& c) {
   });
   if (c.dependency_text) r.dependency = *c.dependency_text;
   if (c.min_nodes) r.node_counts = "";
+  if ((c.min_nodes || c.req_nodes) && model::has_current_client(r) && !model::lists_nodes_of_tasks(r))
+    r.any_of_nodes = count_hosts(r.req_nodes.str()).value_or(0) > r.min_nodes;
   follow_counts(r, c);
 }
 
@@ -289,8 +293,10 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   if (c.nice && !c.by_operator && *c.nice < kNiceOffset) return Errc::access_denied;
   auto request = std::make_shared<JobRequest>(*job.request);
   change_request(*request, c);
+  if (state.format < 15) request->any_of_nodes = job.request->any_of_nodes;
   // As in Slurm, a job whose minimum an operator has lowered gets no more nodes than it needs.
-  if (state.format >= 15 && c.by_operator && c.min_nodes && request->min_nodes < request->max_nodes && !c.max_nodes)
+  if (state.format >= 15 && c.by_operator && request->min_nodes != job.request->min_nodes &&
+      request->min_nodes < request->max_nodes && !c.max_nodes)
     request->bitflags |= model::job_bit::use_min_nodes;
   if (changes_tres(c))
     if (auto settled = model::settle_gres(*request, state.settings); !settled) return settled.error().code;

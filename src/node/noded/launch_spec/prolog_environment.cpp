@@ -28,7 +28,7 @@ void set_newer_variables(exec::Environment& env, const wire::Cred& credential) {
   const bool has_exclusive = credential.job_exclusive != kNoVal16;
   if (has_exclusive) env.set("SLURM_JOB_EXCLUSIVE", exclusive_word(credential.job_exclusive));
   // For clients before 26.05 the value also tells for whom the nodes are exclusive.
-  const bool combined = !has_exclusive || credential.job_oversubscribe == credential.job_exclusive;
+  const bool combined = !has_exclusive || credential.job_oversubscribe > job_oversubscribe::ok;
   env.set("SLURM_JOB_OVERSUBSCRIBE", (combined ? shared_word : oversubscribe_word)(credential.job_oversubscribe));
 }
 
