@@ -15,8 +15,9 @@ import unittest
 from harness import ROOT
 from harness.differential import compare, intended
 from harness.differential.answers import Answers
+from harness.differential.fields import fields
 from harness.differential.generator import generate
-from harness.differential.scenario import Config, Job
+from harness.differential.scenario import Changes, Config, Job
 from harness.slurm_site import RELEASE, main
 
 RECORDINGS = pathlib.Path(__file__).with_name("generated")
@@ -26,10 +27,17 @@ RECORDED_SEEDS = {"22.05": (24,), "24.11": (14, 15), "26.05": (3, 4, 8, 9)}
 LIVE_SEEDS = {"22.05": (18, 24), "24.11": (13, 35, 36, 38), "26.05": (2, 10, 33, 34)}
 SOCKETS = Config(gres="sockets")
 DEFAULTS = Config((1, 6, 2), "gpus", partition=("DefMemPerCPU=300", "DefCpuPerGPU=2", "DefMemPerGPU=700"))
+LIMITS = Config((2, 2, 2), "gpus", ("EnforcePartLimits=ALL",), ("MaxCPUsPerNode=6",), True,
+                ("MaxTRESPerUser=cpu=12", "MaxWall=45"))
+BUSY_N2 = ("--mem=1000", "--nodelist=n2", "--ntasks=1", "--nodes=1")
 
 
 def salloc(options):
     return Job("salloc", tuple(options.split()))
+
+
+def sbatch(options, step=None, **rest):
+    return Job("sbatch", tuple(options.split()), () if step is None else (tuple(step.split()),), **rest)
 
 
 # Jobs that once differed: (seed, index) or (configuration, job).
@@ -52,6 +60,12 @@ FIXED = {
         "the GPUs of wide tasks": (SOCKETS, salloc("--ntasks-per-node=2 --nodes=2 -c4 --gpus-per-task=1")),
         "more nodes than --gpus": (SOCKETS, salloc("--ntasks=2 --cpus-per-task=3 --gpus=1")),
         "--spread-job with --gpus": (SOCKETS, salloc("--ntasks-per-node=2 --spread-job --gpus=2")),
+        "ReqCPUS beyond MaxNodes and MaxMemPerCPU": (2136, 0),
+        "FORCE and an exclusive job that waits": (2141, 22),
+        "NumNodes beyond the QOS's limit": (2226, 0),
+        "CR_Socket beyond MaxCPUsPerNode": (2281, 13),
+        "the socket of a GPU per node": (SOCKETS, sbatch("--gres=gpu:1 --gres-flags=enforce-binding")),
+        "the CPUs of a node range with --nodelist": (SOCKETS, sbatch("-N2-3 --nodelist=n[2-3]")),
     },
     "24.11": {
         "DefMemPerCPU=0": (1003, 11),
@@ -86,8 +100,41 @@ FIXED = {
         "a second step that is larger than its job": (
             SOCKETS, Job("salloc", ("-N1", "-n2", "--gres=gpu:1"), (("-n1", "--exact", "--mem=50"), ("-n2", "-c2")))),
         "ReqTRES with --overcommit": (SOCKETS, salloc("--ntasks=6 --ntasks-per-node=3 --overcommit")),
+        "the recorded reason of a cancelled array": (1191, 17),
+        "ReqTRES with MaxMemPerCPU after NumNodes": (2106, 12),
+        "an update of memory with --mem-per-gpu": (
+            SOCKETS, sbatch("--gres=gpu:1 --mem-per-gpu=1G", update=("MinMemoryNode=600",))),
+        "NumNodes below the listed nodes": (SOCKETS, sbatch("--nodelist=n[2-3]", update=("NumNodes=1",))),
+        "a node range that --gpus narrows": (SOCKETS, sbatch("-N2-3 --ntasks-per-node=1 -c4 --gpus=2")),
+        "listed nodes with --ntasks-per-gpu": (
+            SOCKETS, sbatch("-N2-3 --nodelist=n[2-3] --partition=small --gres=gpu:1 --ntasks-per-gpu=1")),
+        "more --ntasks than --ntasks-per-gpu allows": (
+            LIMITS, sbatch("--nodes=1 --ntasks=2 --gres=gpu:1 --ntasks-per-gpu=1 --gres-flags=enforce-binding")),
+        "a held job beyond a partition's limit": (LIMITS, sbatch("--partition=small,main", update=("Nice=5",))),
+        "a limit of an exclusive job with busy nodes": (
+            LIMITS, sbatch("-N2 --exclusive --partition=small --time=10", neighbour=BUSY_N2)),
+        "whole tasks within MaxCPUsPerNode": (
+            LIMITS, sbatch("-N2-3 -n3 -c4 --mem=1G", neighbour=("--nodelist=n2", "--mem=16000", "--nodes=1"))),
+        "a step with more tasks than --ntasks-per-core": (LIMITS, sbatch("-N2 --ntasks-per-core=1", "-n2 -N1 --exact")),
+        "an overcommitted step with --cpus-per-gpu": (
+            LIMITS, Job("srun", ("--overcommit", "--gres=gpu:1", "--cpus-per-gpu=2"))),
+        "the removal of an account's last QOS": (LIMITS, Changes(
+            "sacctmgr -i add account last QOS=normal", ("sacctmgr -i modify account last set QOS-=normal",),
+            "sacctmgr -P show account last withassoc", "sacctmgr -i delete account last")),
     },
     "26.05": {
+        "Prolog of --exclusive=user with OverSubscribe=YES": (2058, 9),
+        "--spread-job of an exclusive job with --gpus": (2366, 11),
+        "srun with more --ntasks than --ntasks-per-gpu allows": (2377, 10),
+        "the recorded partition of a job that fits none": (2191, 17),
+        "nodes with more usable GPUs": (
+            Config(gres="gpus", partition=("DefCpuPerGPU=2",)),
+            sbatch("-N2 -n4 --ntasks-per-node=2 --gpus-per-task=1", neighbour=BUSY_N2)),
+        "CPUs per GPU of tasks under CR_Socket": (
+            Config((2, 4, 2), "gpus", ("SelectTypeParameters=CR_Socket_Memory",)),
+            sbatch("-n5 --gpus-per-task=2 --cpus-per-gpu=2")),
+        "a second overcommitted step on one core": (
+            DEFAULTS, Job("sbatch", ("-n1", "--overcommit"), (("-n1", "--exact", "--mem=50"),) * 2)),
         "a step with more CPUs than the job's threads": (1013, 19),
         "the size of a job that exceeds its partition": (1017, 11),
         "the partition of a job that fits none": (1019, 11),
@@ -168,6 +215,10 @@ class Harness(unittest.TestCase):
         small = Job("sbatch", ("--ntasks=2",), (("--exact",),))
         large = dataclasses.replace(small, options=("--mem=1", "--ntasks=2"), steps=((), ("--exact", "--nodes=1")))
         self.assertEqual(compare.minimal(large, lambda case: re.search("--ntasks=2.*--exact", str(case))), small)
+
+    def test_outputs_of_one_source_are_merged(self):
+        self.assertEqual(fields({"step0.record": "CPUs=2", "step0.text": "exit 0"}),
+                         {"step0/": "present", "step0/CPUs": "2", "step0/text": "exit 0"})
 
     def test_only_listed_differences_are_allowed(self):
         slurm = {"job/": "present", "job/CPU_IDs": "0", "script/": "present", "script/SLURM_JOB_QOS": "a"}

@@ -2,6 +2,7 @@
 
 import itertools
 import re
+import statistics
 
 
 def number(pattern, text):
@@ -25,6 +26,14 @@ def rejected(side):
     return "Requested node configuration is not available" in side.get("client/text", "")
 
 
+def finds_no_nodes(side):
+    return rejected(side) or reason(side) == "BadConstraints"
+
+
+def is_exclusive(found):
+    return has(found, "--exclusive( |$)") or "EXCLUSIVE" in str(found.config)
+
+
 def gpus(side):
     return sum(map(int, re.findall(r"gpu:(?:\w+:)?(\d+)", side.get("job/JOB_GRES", ""))))
 
@@ -43,12 +52,14 @@ def pends_while_idle(found):
     lacks_nodes = reason(found.slurm).startswith(("Resources", "Nodes_required"))
     stuck = reason(found.slurm) == "JobHeldAdmin" or (lacks_nodes and has_room)
     spreads_too_far = reason(found.slurm) == "PartitionNodeLimit" and has(found, "^(?!--nodes).*--spread-job")
-    return spreads_too_far and ran(found.flurm) or stuck and (
-        ran(found.flurm) or rejected(found.flurm) or reason(found.flurm) == "BadConstraints")
+    limits_shards = has(found, "shard") and is_exclusive(found) and reason(found.flurm).startswith("QOSMax")
+    return (spreads_too_far or stuck) and (ran(found.flurm) or finds_no_nodes(found.flurm) or limits_shards)
 
 
 def lacks_gpus(found):
     too_wide = 0 < option(found, "ntasks") < count(found.slurm, "NumNodes")
+    if "prolog_slurmctld/" in found.slurm and option(found, "gpus") > 4 * count(found.slurm, "NumNodes"):
+        return rejected(found.flurm) or gpus(found.flurm) == option(found, "gpus")
     return (ran(found.slurm) and option(found, "gpus") and (too_wide or gpus(found.slurm) < option(found, "gpus"))
             and (rejected(found.flurm) or gpus(found.flurm) == option(found, "gpus")))
 
@@ -71,9 +82,14 @@ def lacks_cpus(found):
 
 
 def only_flurm_runs_step(error):
-    """`error`: a part of Slurm's message."""
-    return lambda found: any(error in found.slurm.get(f"step{n}/text", "") and f"step{n}.task/" in found.flurm
-                             for n in (0, 1))
+    """`error`: a pattern for Slurm's message."""
+    return lambda found: any(re.search(error, found.slurm.get(f"step{n}/text", ""))
+                             and f"step{n}.task/" in found.flurm for n in (0, 1))
+
+
+def only_flurm_runs_srun(error):
+    """The same for the step of an srun that makes its own allocation."""
+    return all_of(slurm_says("client/text", error), satisfied)
 
 
 def has(found, pattern):
@@ -114,9 +130,12 @@ def shortages(found, side):
     shares_cpus = has(found, "--overcommit")
     is_bound = has(found, "--gpus=") and not has(found, "--ntasks-per-gpu|--overcommit|--exclusive( |$)")
     per_gpu = count(found.flurm, "CpusPerTres", "gpu:") * (is_bound and "EXCLUSIVE" not in str(found.config))
+    least = count(side, "MinCPUsNode") if rejected(found.flurm) else count(found.flurm, "MinCPUsNode")
+    if has_partial_nodes(found) and least == per_task * option(found, "ntasks-per-node") and not ran(found.slurm):
+        least = 0
     checks = {"tasks": not shares_cpus and sum(each // per_task for each in cpus) < tasks or min(cpus) < per_task,
               "CPUs of GPUs": any(here < per_gpu * devices for here, devices in zip(cpus, node_gpus(side))),
-              "mincpus": min(cpus) < max(option(found, "mincpus"), count(found.flurm, "MinCPUsNode")),
+              "mincpus": min(cpus) < max(option(found, "mincpus"), least),
               "gpus": gpus(side) < max(option(found, "gpus"), tasks * option(found, "gpus-per-task"))}
     return {name for name, lacks in checks.items() if lacks}
 
@@ -127,15 +146,22 @@ def satisfied(found):
 
 
 def only_slurm_lacks(what):
-    return lambda found: (ran(found.slurm) and ran(found.flurm)
-                          and what in shortages(found, found.slurm) - shortages(found, found.flurm))
+    """In FLURM the job gets it, or cannot get it within a CPU limit."""
+    def applies(found):
+        if not ran(found.slurm) or what not in shortages(found, found.slurm):
+            return False
+        if ran(found.flurm):
+            return what not in shortages(found, found.flurm)
+        return (reason(found.flurm).startswith("QOSMaxCpu")
+                or finds_no_nodes(found.flurm) and "MaxCPUsPerNode" in str(found.config))
+    return applies
 
 
 def only_slurm_rejects(found):
     """Slurm finds no nodes, at submission or after a hold. FLURM satisfies the request, or waits for another cause."""
     waits = reason(found.flurm).startswith(("Partition", "QOS", "MaxMem")) or (reason(found.flurm) == "Resources"
                                                                                and found.case.neighbour)
-    return (rejected(found.slurm) or reason(found.slurm) == "BadConstraints") and (satisfied(found) or waits)
+    return finds_no_nodes(found.slurm) and (satisfied(found) or waits)
 
 
 def only_slurm_waits(found):
@@ -192,8 +218,41 @@ def has_proportional_gpus(found):
     return devices and cpus % devices == 0 and count(found.flurm, "NumNodes") > 1
 
 
+def outgrows_socket_of_gpus(found):
+    """Whether the tasks of --ntasks-per-node need both sockets, and the node's part of --gpus only one."""
+    if found.config.gres != "sockets" or not 0 < option(found, "gpus") <= count(found.flurm, "NumNodes") + 1:
+        return False
+    _, cores, threads = found.config.shape
+    threads = 1 if has(found, "nomultithread|compute_bound|threads-per-core") else threads
+    return option(found, "ntasks-per-node") * count(found.flurm, "CPUs/Task") > cores * threads
+
+
+def counts_overcommitted_tasks(found):
+    cpus = count(found.slurm, "NumTasks") * option(found, "cpus-per-task")
+    return count(found.slurm, "ReqTRES", "cpu=") == cpus > count(found.flurm, "ReqTRES", "cpu=") > 0
+
+
+def drops_tasks(found):
+    def has_room(side):
+        return count(side, "NumNodes") * option(found, "ntasks-per-node") >= option(found, "ntasks")
+
+    return ("prolog_slurmctld/" in found.slurm and not has_room(found.slurm)
+            and (has_room(found.flurm) or finds_no_nodes(found.flurm)))
+
+
+def has_node_without_task(found):
+    return 0 < count(found.slurm, "NumTasks") < count(found.flurm, "NumTasks") == count(found.flurm, "NumNodes")
+
+
+def has_unrequested_gpus(found):
+    return (0 < option(found, "gpus") < count(found.slurm, "NumNodes") - 1 and not is_exclusive(found)
+            and gpus(found.slurm) == 4 * count(found.slurm, "NumNodes") > gpus(found.flurm))
+
+
 def needs_two_sockets(found):
-    return re.search(r"gpu:[34]\(", found.flurm.get("job/GRES", ""))
+    if ran(found.flurm):
+        return re.search(r"gpu:[34]\(", found.flurm.get("job/GRES", ""))
+    return count(found.flurm, "TresPerNode", ":") > 2 or option(found, "gpus") > 2 * count(found.flurm, "NumNodes")
 
 
 def more_memory_in_slurm(found):
@@ -202,12 +261,13 @@ def more_memory_in_slurm(found):
 
 def step_gets_less(found):
     """Whether the tasks of a step see fewer CPUs or GPUs in Slurm, although the step shares or takes all CPUs."""
-    def least(side, name):
-        return min(map(int, re.findall(r"\d+", side.get(name, ""))), default=0)
+    def is_less(name):
+        theirs, ours = ([*map(int, re.findall(r"\d+", side.get(name, "")))] or [0]
+                        for side in (found.slurm, found.flurm))
+        return min(theirs) < min(ours) or min(theirs) == min(ours) and statistics.mean(theirs) < statistics.mean(ours)
 
     steps = [" ".join(step) for step in getattr(found.case, "steps", ())] or [""]
-    return any(least(found.slurm, name) < least(found.flurm, name)
-               for index, step in enumerate(steps) if not re.search("--exact|--exclusive", step)
+    return any(is_less(name) for index, step in enumerate(steps) if not re.search("--exact|--exclusive", step)
                for name in (f"step{index}.task/SLURM_{kind}_ON_NODE" for kind in ("CPUS", "GPUS")))
 
 
@@ -244,7 +304,7 @@ def step_has_distant_gpus(found):
 def only_slurms_prolog_is_wrong(found):
     """Epilog is told the right GPUs on both sides."""
     def by_node(side, hook):
-        return set(zip(side.get(hook, "").split(), itertools.cycle(side.get(hook + "SLURM_JOB_GPUS", "").split())))
+        return set(zip(side.get(hook, "").split(), itertools.cycle(side.get(hook + "SLURM_JOB_GPUS", "-").split())))
 
     right = by_node(found.slurm, "epilog_slurmd/")
     return set() < by_node(found.flurm, "prolog_slurmd/") <= right and by_node(found.slurm, "prolog_slurmd/") - right
@@ -252,7 +312,9 @@ def only_slurms_prolog_is_wrong(found):
 
 def only_slurm_waits_for_limit(found):
     too_wide = reason(found.slurm) == "PartitionNodeLimit" and count(found.slurm, "NumNodes") > 3
-    return rejected(found.flurm) and (too_wide or reason(found.slurm).startswith(("QOSMax", "PartitionTime", "MaxMem")))
+    too_long = reason(found.slurm) and "MaxWall" in str(found.config) and has(found, "--time=2:00")
+    return rejected(found.flurm) and (too_wide or too_long
+                                      or reason(found.slurm).startswith(("QOSMax", "PartitionTime", "MaxMem")))
 
 
 def understates_cpus(found):

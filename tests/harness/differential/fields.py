@@ -76,7 +76,7 @@ def fields(texts):
         if name != "id":
             source, _, kind = name.rpartition(".")
             source, _, member = source.partition("@")
-            groups[source][member] = PARSERS[kind](masked(text))
+            groups[source].setdefault(member, {}).update(PARSERS[kind](masked(text)))
     out = {}
     for source, members in groups.items():
         order = sorted(members, key=lambda member: (len(member), member))
