@@ -39,8 +39,8 @@ function(flurm_install_daemon name)
                 include(\"${CMAKE_SOURCE_DIR}/packaging/system_files.cmake\")" COMPONENT ${name})
 endfunction()
 
-flurm_install_daemon(flurmctld flurmlua)
-flurm_install_daemon(flurmnd flurmdev flurmstepd flurmpmix flurmspank flurmx11 flurmcred)
+flurm_install_daemon(flurmctld flurmlua flurmlua51)
+flurm_install_daemon(flurmnd flurmdev flurmstepd flurmpmix flurmspank flurmx11 flurmcred flurmhdf5)
 flurm_install_daemon(flurmdbd)
 
 install(FILES packaging/systemd/flurm-backup.timer DESTINATION lib/systemd/system COMPONENT flurm)

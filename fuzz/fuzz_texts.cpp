@@ -11,6 +11,7 @@
 #include "conf/mpi_conf.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/plugin_files.hpp"
+#include "conf/profile_conf.hpp"
 #include "conf/slurm_conf.hpp"
 #include "conf/topology.hpp"
 #include "dbd/slurmdbd/slurm_archive.hpp"
@@ -130,6 +131,10 @@ void configuration(std::string_view bytes) {
   } else if (name == "#acct_gather.conf") {
     std::ignore = conf::parse_influx_conf(text, "file", include, said);
     std::ignore = conf::parse_ipmi_conf(text, "file", include, said);
+    conf::Config profiled;
+    profiled.acct_gather_profile_type = "hdf5";
+    profiled.acct_gather_interconnect_type = "ofed,sysfs";
+    std::ignore = conf::parse_profile_conf(profiled, text, "file", include, said);
   } else if (name == "#helpers.conf") {
     std::ignore = conf::parse_helpers_conf(text, "file", include, said);
   } else if (name == "#burst_buffer.conf") {

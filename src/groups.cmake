@@ -9,6 +9,6 @@ flurm_group(startup USES common slurm domain consensus LIBRARIES daemon config_l
 # These four do not use each other, so that each daemon can replace its Slurm counterpart alone.
 flurm_group(controller USES common slurm domain consensus startup
             LIBRARIES jobsubmit lua jobcomp replica leader handlers migrate http_api ctld)
-flurm_group(node USES common slurm domain startup LIBRARIES stepd spank pmix x11 devices noded)
+flurm_group(node USES common slurm domain startup LIBRARIES stepd spank pmix x11 devices hdf5_profile noded)
 flurm_group(accounting USES common slurm domain startup LIBRARIES store dbd)
 flurm_group(cli USES common slurm domain consensus startup)

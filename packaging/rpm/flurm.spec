@@ -1,7 +1,9 @@
 # tools/make-rpms builds this. It uses only rpm's own macros, so Debian's rpm can build it too.
 %bcond_without ipmi
+%bcond_without hdf5
 %bcond_without kafka
 %bcond_without lua
+%bcond_with lua51
 %bcond_without pmix
 %bcond_without pam
 %bcond_without sql_servers
@@ -19,6 +21,8 @@ BuildRequires:  cmake >= 3.25, ninja-build, pkgconf-pkg-config, python3, gcc-c++
 BuildRequires:  cli11-devel, cpp-httplib-devel, fmt-devel, hwloc-devel, json-devel, libuv-devel, libyaml-devel, lz4-devel, munge-devel
 BuildRequires:  openssl-devel, spdlog-devel, sqlite-devel, systemd-devel
 %{?with_ipmi:BuildRequires: freeipmi-devel}
+%{?with_hdf5:BuildRequires: hdf5-devel}
+%{?with_lua51:BuildRequires: compat-lua-devel}
 %{?with_kafka:BuildRequires: librdkafka-devel}
 %{?with_lua:BuildRequires: lua-devel}
 %{?with_pmix:BuildRequires: pmix-devel}
@@ -64,6 +68,7 @@ FLURM's replacement for slurmdbd.
 cmake -B build/package -G Ninja -DCMAKE_BUILD_TYPE=None -DBUILD_TESTING=OFF \
   -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_SBINDIR=%{_sbindir} \
   -DFLURM_WITH_IPMI=%{with ipmi} \
+  -DFLURM_WITH_HDF5=%{with hdf5} -DFLURM_WITH_LUA51=%{with lua51} \
   -DFLURM_WITH_KAFKA=%{with kafka} -DFLURM_WITH_LUA=%{with lua} -DFLURM_WITH_PMIX=%{with pmix} \
   -DFLURM_WITH_PAM=%{with pam} -DFLURM_WITH_SQL_SERVERS=%{with sql_servers}
 ninja -C build/package %{?_smp_mflags} programs
@@ -113,7 +118,7 @@ systemctl restart flurmdbd.service || :
 
 %files -n flurmctld
 %{_sbindir}/flurmctld
-%{?with_lua:%{_sbindir}/flurmlua}
+%{?with_lua:%{_sbindir}/flurmlua*}
 %{units}/flurmctld.service
 %{_datadir}/flurm
 %{_mandir}/man8/flurmctld.8*
@@ -126,6 +131,7 @@ systemctl restart flurmdbd.service || :
 %{_sbindir}/flurmspank
 %{_sbindir}/flurmx11
 %{_sbindir}/flurmcred
+%{?with_hdf5:%{_sbindir}/flurmhdf5}
 %{?with_pmix:%{_sbindir}/flurmpmix}
 %{units}/flurmnd.service
 %{_mandir}/man8/flurmnd.8*

@@ -9,6 +9,7 @@
 #include <tuple>
 #include <vector>
 
+#include "cli/lua_check.hpp"
 #include "cli/plugstack_check.hpp"
 #include "cli/site.hpp"
 #include "conf/confinement.hpp"
@@ -16,6 +17,7 @@
 #include "conf/mpi_conf.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/plugin_files.hpp"
+#include "conf/profile_conf.hpp"
 #include "conf/required_features.hpp"
 #include "conf/support.hpp"
 #include "conf/topology.hpp"
@@ -46,6 +48,9 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
       (void)conf::parse_ipmi_conf(read_conf(path).value_or(""), path, read_conf, out);
     check_plugstack(config->plugstack.empty() ? folder + "plugstack.conf" : config->plugstack, config->plugindir, out);
     if (flurm_conf) site::check_controllers(*config, *flurm_conf, {out, file, 0});
+    if (flurm_conf) check_lua_version(*config, flurm_conf->lua, {out, file, 0});
+    const std::string gather_file = folder + std::string(kGather);
+    std::ignore = conf::parse_profile_conf(*config, read_conf(gather_file).value_or(""), gather_file, read_conf, out);
     if (config->acct_gather_profile_type == "acct_gather_profile/influxdb")
       check_file(folder + std::string(kGather), kGather, out);
     const std::string cgroup_file = folder + "cgroup.conf";

@@ -13,7 +13,10 @@
 #include <sstream>
 
 #include "base/sanitizers.hpp"
+#include "config_loader/files.hpp"
+#include "lua/api.hpp"
 #include "lua/buffer_function.hpp"
+#include "lua/dialect.hpp"
 #include "lua/script.hpp"
 
 namespace {
@@ -23,9 +26,11 @@ using namespace flurm;
 /// A script that takes more is in a loop.
 constexpr rlim_t kMemoryMax = rlim_t{4} << 30;
 
+int controller_socket = -1;
+
 bool read_all(char* to, std::size_t left) {
   while (left != 0) {
-    const ssize_t got = read(0, to, left);
+    const ssize_t got = read(controller_socket, to, left);
     if (got <= 0) return false;
     to += got;
     left -= static_cast<std::size_t>(got);
@@ -35,7 +40,7 @@ bool read_all(char* to, std::size_t left) {
 
 bool write_all(std::string_view bytes) {
   while (!bytes.empty()) {
-    const ssize_t sent = send(0, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    const ssize_t sent = send(controller_socket, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent <= 0) return false;
     bytes.remove_prefix(static_cast<std::size_t>(sent));
   }
@@ -61,6 +66,22 @@ std::optional<std::string> ask_controller(const jobsubmit::Ask& wish) {
   return told ? std::move(told->text) : std::nullopt;
 }
 
+std::string variable_value(const char* name) {
+  const char* value = std::getenv(name);
+  return value ? value : "";
+}
+
+lua::Dialect dialect_of_environment() {
+  const std::string form = variable_value(jobsubmit::kGresFormVariable);
+  return {.floats = variable_value(jobsubmit::kLuaVersionVariable) != "compatible",
+          .slash = form == "auto" ? std::nullopt : std::optional(form == "slash"),
+          .site_has_slash = [] {
+            static const unsigned release = site::clients_release(variable_value("SLURM_CONF"));
+            return release >= 2311;
+          }};
+}
+
+#if LUA_VERSION_NUM > 501
 const char* call_folder = nullptr;
 
 /// The controller has died. The next leader calls the function again, so this call ends with all that it started.
@@ -84,17 +105,24 @@ int call_once(const std::string& script, const std::string& cluster_name, const 
   std::ofstream out(std::string(folder) + "/" + jobsubmit::kAnswerFile, std::ios::binary);
   return out << codec::pack(answer, wire::kNewestVersion) << std::flush ? 0 : 1;
 }
+#endif
 
 }  // namespace
 
 int main(int argc, char** argv) {
+#if LUA_VERSION_NUM > 501
   if (argc == 4) return call_once(argv[1], argv[2], argv[3]);  // no limit of memory, which data movers would inherit
+#endif
   if (argc != 3) {
     std::fputs("flurmlua is an internal helper that is started by flurmctld\n", stderr);
     return 1;
   }
   const rlimit memory{kMemoryMax, kMemoryMax};
   if (!kHasShadowMemory) setrlimit(RLIMIT_AS, &memory);
+  // Programs that the script starts must not read the controller's requests.
+  controller_socket = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3);
+  if (controller_socket < 0 || !std::freopen("/dev/null", "r", stdin)) return 1;
+  lua::dialect() = dialect_of_environment();
   lua::Script script(argv[1], argv[2], ask_controller);
   while (const auto body = receive(jobsubmit::Kind::question)) {
     auto question = codec::unpack<jobsubmit::Question>(*body, wire::kNewestVersion);

@@ -16,10 +16,14 @@ FeatureInfo feature_info(BuildFeature feature) {
   switch (feature) {
     case BuildFeature::ipmi:
       return {FLURM_WITH_IPMI != 0, "FreeIPMI", "IPMI"};
+    case BuildFeature::hdf5:
+      return {FLURM_WITH_HDF5 != 0, "HDF5", "HDF5"};
     case BuildFeature::kafka:
       return {FLURM_WITH_KAFKA != 0, "Kafka", "KAFKA"};
     case BuildFeature::lua:
       return {FLURM_WITH_LUA != 0, "Lua", "LUA"};
+    case BuildFeature::lua51:
+      return {FLURM_WITH_LUA != 0 && FLURM_WITH_LUA51 != 0, "Lua 5.1", "LUA51"};
     case BuildFeature::pmix:
       return {FLURM_WITH_PMIX != 0, "PMIx", "PMIX"};
     case BuildFeature::pam:

@@ -5,7 +5,7 @@
 
 namespace flurm {
 
-enum class BuildFeature : std::uint8_t { ipmi, kafka, lua, pmix, pam, sql_servers };
+enum class BuildFeature : std::uint8_t { hdf5, ipmi, kafka, lua, lua51, pmix, pam, sql_servers };
 
 bool is_built_with(BuildFeature feature);
 

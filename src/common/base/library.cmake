@@ -8,4 +8,4 @@ flurm_library(NAME base EXTERNAL PkgConfig::FMT PkgConfig::SPDLOG Threads::Threa
   TEST_EXTERNAL rapidcheck_gtest)
 # The supervisor is linked without the log, which needs spdlog.
 flurm_compile_alone(log.cpp debug_flags.cpp)
-flurm_feature_source(build_features.cpp IPMI KAFKA LUA PMIX PAM SQL_SERVERS)
+flurm_feature_source(build_features.cpp HDF5 IPMI KAFKA LUA LUA51 PMIX PAM SQL_SERVERS)

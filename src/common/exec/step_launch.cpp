@@ -226,6 +226,7 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("x11", codec::present_u8(m.x11));
   ar("node_above", m.node_above);
   ar("profile_interval_s", m.profile_interval_s);
+  ar("profile", codec::present_u8(m.profile), codec::since(8));
   ar("energy_types", m.energy_types);
   ar("pam_host", m.pam_host);
   ar("virtual_percent", m.virtual_percent);

@@ -12,6 +12,7 @@
 #include "exec/process_tracker.hpp"
 #include "exec/step_devices.hpp"
 #include "exec/step_key.hpp"
+#include "exec/step_profile.hpp"
 #include "exec/step_protocol.hpp"
 
 namespace flurm::exec {
@@ -203,6 +204,7 @@ struct StepLaunch {  // NOLINT(clang-analyzer-optin.performance.Padding): there 
   bool for_debugger = false;  ///< tasks stand still at the first instruction of their programs
   std::optional<StepPmix> pmix;
   std::uint32_t profile_interval_s = 0;  ///< for StepState
+  std::optional<StepProfile> profile;    ///< the same
   std::string opening;                   ///< a line for the first task's standard error, before all else; or empty
   std::optional<StepSpace> space;
   std::optional<StepX11> x11;                ///< of the extern step

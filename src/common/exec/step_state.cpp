@@ -69,6 +69,7 @@ void fields(codec::Archive& ar, StepState& m) {
   ar("xauthority", m.xauthority);
   ar("node_above", m.node_above);
   ar("profile_interval_s", m.profile_interval_s);
+  ar("profile", codec::present_u8(m.profile), codec::since(8));
   ar("sluid", m.sluid, codec::since(7));
   ar("devices", m.devices, codec::since(8));
   ar("cgroup", codec::present_u8(m.cgroup), codec::since(8));

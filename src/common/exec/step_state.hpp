@@ -79,6 +79,7 @@ struct StepState {
   std::uint32_t profile_interval_s = 0;  ///< between samples that the daemon takes of the tasks; 0: none
   std::uint64_t sluid = 0;               ///< the job's, from 25.11 on; else 0
   StepDevices devices;
+  std::optional<StepProfile> profile;
   std::optional<CgroupPath> cgroup;
   std::uint32_t mpi_job_id = 0;  ///< the heterogeneous job to which its PMI messages are addressed; 0: its own job
 

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
 #include <deque>
 #include <optional>
@@ -42,12 +43,13 @@ class Process {
     posix_spawnattr_setsigmask(&attributes, &none);
     posix_spawnattr_setsigdefault(&attributes, &all);
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    std::string program = options.program, script = options.script, cluster = options.cluster_name,
-                path = "PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin";
+    std::string program = options.program, script = options.script, cluster = options.cluster_name;
     char* argv[] = {program.data(), script.data(), cluster.data(), nullptr};
-    char* environment[] = {path.data(), nullptr};
+    std::vector<std::string> variables = options.environment;
+    std::vector<char*> environment(variables.size() + 1);
+    std::ranges::transform(variables, environment.begin(), [](std::string& each) { return each.data(); });
     pid_t pid = 0;
-    const int error = posix_spawn(&pid, program.c_str(), &files, &attributes, argv, environment);
+    const int error = posix_spawn(&pid, program.c_str(), &files, &attributes, argv, environment.data());
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attributes);
     ::close(ends[1]);

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "io/loop.hpp"
 #include "io/task.hpp"
@@ -15,9 +16,10 @@ namespace flurm::jobsubmit {
 class Judges {
  public:
   struct Options {
-    std::string program;             ///< flurmlua
-    std::string script;              ///< path of job_submit.lua
-    std::string cluster_name;        ///< slurm.CLUSTER_NAME
+    std::string program;       ///< flurmlua
+    std::string script;        ///< path of job_submit.lua
+    std::string cluster_name;  ///< slurm.CLUSTER_NAME
+    std::vector<std::string> environment;
     std::uint64_t answer_ms = 8000;  ///< for one question, waiting for its turn included; clients wait 10 s
     std::size_t processes_max = 4;
   };

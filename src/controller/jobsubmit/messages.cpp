@@ -3,6 +3,34 @@
 
 namespace flurm::jobsubmit {
 
+void fields(codec::Archive& ar, JobDetails& m) {
+  ar("total_cpus", m.total_cpus);
+  ar("total_nodes", m.total_nodes);
+  ar("pending_tasks", m.pending_tasks);
+  ar("direct_set_priority", m.direct_set_priority);
+  ar("requested_tres", m.requested_tres);
+  ar("allocated_tres", m.allocated_tres);
+  ar("dependency", m.dependency);
+  ar("origin_cluster", m.origin_cluster);
+  ar("argv", m.argv);
+  ar("spank_environment", m.spank_environment);
+}
+
+void fields(codec::Archive& ar, JobRecords& m) {
+  ar("jobs", m.jobs);
+  ar("details", m.details);
+}
+
+JobRecords unpack_job_records(std::string_view bytes) {
+  JobRecords records;
+  if (auto current = codec::unpack<JobRecords>(bytes, wire::kNewestVersion))
+    records = std::move(*current);
+  else if (auto jobs = codec::unpack<wire::JobInfoArray>(bytes, wire::kNewestVersion))
+    records.jobs = std::move(*jobs);
+  records.details.resize(records.jobs.job_array.size());
+  return records;
+}
+
 void fields(codec::Archive& ar, Question& m) {
   ar("submit_uid", m.submit_uid);
   ar("user_name", m.user_name);

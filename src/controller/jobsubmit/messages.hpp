@@ -14,9 +14,34 @@
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
 #include "wire/msg/job_desc.hpp"
+#include "wire/msg/job_info.hpp"
 #include "wire/msg/partition_info.hpp"
 
 namespace flurm::jobsubmit {
+
+/// What scripts see of a job beyond RESPONSE_JOB_INFO.
+struct JobDetails {
+  std::uint32_t total_cpus = 0, total_nodes = 0;
+  std::uint32_t pending_tasks = kNoVal32;  ///< unset, except in an array's own record
+  bool direct_set_priority = false;
+  std::string requested_tres, allocated_tres;  ///< by TRES ID
+  std::string dependency;                      ///< as submitted
+  std::string origin_cluster;
+  std::vector<std::string> argv, spank_environment;
+};
+void fields(codec::Archive& ar, JobDetails& m);
+
+struct JobRecords {
+  wire::JobInfoArray jobs;
+  std::vector<JobDetails> details;  ///< one for each job
+};
+void fields(codec::Archive& ar, JobRecords& m);
+/// Also reads what a controller of 0.2.0 sends, which starts this flurmlua during an upgrade. Empty if it is invalid.
+JobRecords unpack_job_records(std::string_view bytes);
+
+/// The variables in which flurmlua gets conf::LuaOptions.
+inline constexpr const char *kLuaVersionVariable = "FLURM_JOB_SUBMIT_LUA_VERSION",
+                            *kGresFormVariable = "FLURM_JOB_SUBMIT_GRES_FORM";
 
 /// A job is submitted; or, with `record`, changed.
 struct Question {
@@ -24,7 +49,7 @@ struct Question {
   std::string user_name;         ///< of the job's user
   std::uint32_t het_offset = kNoVal32;
   wire::JobDesc job;
-  std::string record;                           ///< RESPONSE_JOB_INFO with the job as it is; empty: it is new
+  std::string record;                           ///< JobRecords with the job as it is; empty: it is new
   std::vector<wire::PartitionInfo> partitions;  ///< those that the user may use
 };
 void fields(codec::Archive& ar, Question& m);
@@ -36,8 +61,9 @@ enum class Fact : std::uint8_t {
   assoc_qos,    ///< names with commas
   assoc_comment,
   qos_priority,  ///< of the QOS `name`
-  jobs,          ///< RESPONSE_JOB_INFO of all jobs; of the job `name` if it is given
+  jobs,          ///< JobRecords of all jobs; of the job `name` if it is given
   reservations,  ///< RESPONSE_RESERVATION_INFO
+  job_script,    ///< of the job `name`
 };
 struct Ask {
   Fact fact = Fact::default_account;

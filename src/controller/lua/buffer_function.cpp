@@ -10,14 +10,10 @@
 #include "lua/library.hpp"
 #include "lua/values.hpp"
 
-extern "C" {
-#include <lualib.h>
-}
-
 namespace flurm::lua {
 namespace {
 
-/// Other than job_submit.lua, this script gets whole numbers as such: "12", not "12.0".
+/// This script always gets whole numbers as such: "12", not "12.0".
 template <class N>
   requires std::integral<N>
 void push_member(lua_State* state, N value) {
@@ -29,13 +25,7 @@ void push_member(lua_State* state, JobId value) { push_member(state, value.v); }
 void push_member(lua_State* state, const std::string& text) { push_value(state, text); }
 void push_member(lua_State* state, const std::optional<std::string>& text) { push_value(state, text); }
 void push_member(lua_State* state, const std::vector<std::string>& list) {
-  if (list.empty()) return lua_pushnil(state);
-  lua_newtable(state);
-  lua_Integer place = 0;
-  for (const std::string& each : list) {
-    lua_pushstring(state, each.c_str());
-    lua_rawseti(state, -2, ++place);
-  }
+  list.empty() ? lua_pushnil(state) : push_list(state, list, 1);
 }
 
 void push_job_info(lua_State* state, const wire::JobInfo& job) {

@@ -1,7 +1,6 @@
 // lua/case.hpp — the job that a script is asked about, while it is.
 #pragma once
 #include <functional>
-#include <list>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,15 +18,16 @@ struct Case {
   jobsubmit::Verdict verdict;  ///< its log and message grow while the script runs
   /// Asks the controller; none: there is no such thing, or it does not answer any more.
   std::function<std::optional<std::string>(jobsubmit::Ask)> ask;
-  std::string kept;               ///< what a function gives back must outlive its own variables
-  std::list<wire::JobInfo> jobs;  ///< that the script looked at
-  std::list<std::vector<wire::ReserveInfo>> reservations;  ///< the same
+  std::string kept;  ///< what a function gives back must outlive its own variables
 };
 
-/// The job's description, which the script may change.
-void push_job(lua_State* state, Case& of);
-/// Jobs, partitions and reservations that there are, by name or number. They must live as long as the script runs.
-void push_record(lua_State* state, wire::JobInfo& job);
+/// Null between calls.
+Case* current_case(lua_State* state);
+
+/// The description of the current case's job, which the script may change.
+void push_job(lua_State* state);
+/// These move their records into Lua. The latter two push a table by name.
+void push_record(lua_State* state, jobsubmit::JobRecords& records, std::size_t index);
 void push_partitions(lua_State* state, std::vector<wire::PartitionInfo>& partitions);
 void push_reservations(lua_State* state, std::vector<wire::ReserveInfo>& reservations);
 

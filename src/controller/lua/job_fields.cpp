@@ -15,14 +15,22 @@ using wire::JobDesc;
 
 constexpr std::uint64_t kCronJob = 1u << 22;
 
-/// A list of texts, numbered from 0.
-void push_texts(lua_State* state, const std::vector<std::string>& texts) {
-  if (texts.empty()) return lua_pushnil(state);
-  lua_newtable(state);
-  for (std::size_t i = 0; i < texts.size(); ++i) {
-    lua_pushlstring(state, texts[i].data(), texts[i].size());
-    lua_rawseti(state, -2, static_cast<lua_Integer>(i));
-  }
+Case& case_of_call(lua_State* state) {
+  if (!current_case(state)) luaL_error(state, "job_desc is only valid during a call");
+  return *current_case(state);
+}
+
+template <auto Member, wire::TresForm kForm = wire::TresForm::counts>
+constexpr Field<JobDesc> tres_field(std::string_view name) {
+  return {name,
+          [](lua_State* state, const JobDesc& job) {
+            const auto& text = job.*Member;
+            text && !text->empty() ? push_tres(state, *text, kForm) : push_value(state, text);
+          },
+          [](lua_State* state, JobDesc& job) {
+            take_value(state, job.*Member);
+            if (auto& text = job.*Member) text = wire::old_tres_words(*text, kForm);
+          }};
 }
 
 /// One number is of cores or of threads, of a node or of each CPU: a bit says which, and there are two names.
@@ -68,15 +76,9 @@ void take_gres(lua_State* state, JobDesc& job) {
     if (!each.starts_with("gres:") && !each.starts_with("gres/")) named += "gres:";
     named += each;
   }
-  job.tres_per_node = std::move(named);
+  job.tres_per_node = wire::old_tres_words(named, wire::TresForm::counts);
 }
 
-/// What is kept is greater by kNiceOffset.
-void push_site_factor(lua_State* state, const JobDesc& job) {
-  lua_pushnumber(state, job.site_factor == kNoVal32
-                            ? lua_Number{kNoVal32}
-                            : static_cast<lua_Number>(job.site_factor) - lua_Number{kNiceOffset});
-}
 void take_site_factor(lua_State* state, JobDesc& job) {
   const lua_Number factor = luaL_checknumber(state, kNewValue);
   job.site_factor =
@@ -89,7 +91,7 @@ constexpr Field<JobDesc> kFields[] = {
     field<&JobDesc::admin_comment>("admin_comment"),
     shown<&JobDesc::alloc_node>("alloc_node"),
     {"argc", [](lua_State* state, const JobDesc& job) { push_value(state, job.argv.size()); }},
-    {"argv", [](lua_State* state, const JobDesc& job) { push_texts(state, job.argv); }},
+    {"argv", [](lua_State* state, const JobDesc& job) { push_value(state, job.argv); }},
     field<&JobDesc::array_inx>("array_inx"),
     field<&JobDesc::batch_features>("batch_features"),
     field<&JobDesc::begin_time>("begin_time"),
@@ -106,7 +108,7 @@ constexpr Field<JobDesc> kFields[] = {
     field<&JobDesc::cpu_freq_max>("cpu_freq_max"),
     field<&JobDesc::cpu_freq_gov>("cpu_freq_gov"),
     field<&JobDesc::cpus_per_task>("cpus_per_task"),
-    field<&JobDesc::cpus_per_tres>("cpus_per_tres"),
+    tres_field<&JobDesc::cpus_per_tres>("cpus_per_tres"),
     {"cron_job", [](lua_State* state, const JobDesc& job) { lua_pushboolean(state, (job.bitflags & kCronJob) != 0); }},
     field<&JobDesc::delay_boot>("delay_boot"),
     field<&JobDesc::dependency>("dependency"),
@@ -114,7 +116,7 @@ constexpr Field<JobDesc> kFields[] = {
     field<&JobDesc::exc_nodes>("exc_nodes"),
     field<&JobDesc::extra>("extra"),
     field<&JobDesc::features>("features"),
-    {"gres", MemberField<&JobDesc::tres_per_node>::push, take_gres},
+    {"gres", tres_field<&JobDesc::tres_per_node>("").push, take_gres},
     shown<&JobDesc::group_id>("group_id"),
     field<&JobDesc::immediate>("immediate"),
     field<&JobDesc::licenses>("licenses"),
@@ -123,7 +125,7 @@ constexpr Field<JobDesc> kFields[] = {
     field<&JobDesc::max_cpus>("max_cpus"),
     field<&JobDesc::max_nodes>("max_nodes"),
     field<&JobDesc::mcs_label>("mcs_label"),
-    field<&JobDesc::mem_per_tres>("mem_per_tres"),
+    tres_field<&JobDesc::mem_per_tres>("mem_per_tres"),
     field<&JobDesc::min_cpus>("min_cpus"),
     {"min_mem_per_cpu", push_memory_per_cpu, take_memory_per_cpu},
     {"min_mem_per_node", push_memory_per_node, MemberField<&JobDesc::pn_min_memory>::take},
@@ -155,10 +157,11 @@ constexpr Field<JobDesc> kFields[] = {
     field<&JobDesc::script>("script"),
     field<&JobDesc::segment_size>("segment_size"),
     field<&JobDesc::shared>("shared"),
-    {"site_factor", push_site_factor, take_site_factor},
+    {"site_factor", [](lua_State* state, const JobDesc& job) { push_site_factor(state, job.site_factor); },
+     take_site_factor},
     shown<&JobDesc::sockets_per_board>("sockets_per_board"),
     field<&JobDesc::sockets_per_node>("sockets_per_node"),
-    {"spank_job_env", [](lua_State* state, const JobDesc& job) { push_texts(state, job.spank_job_env); }},
+    {"spank_job_env", [](lua_State* state, const JobDesc& job) { push_value(state, job.spank_job_env); }},
     {"spank_job_env_size", [](lua_State* state, const JobDesc& job) { push_value(state, job.spank_job_env.size()); }},
     field<&JobDesc::std_err>("std_err"),
     field<&JobDesc::std_in>("std_in"),
@@ -167,12 +170,12 @@ constexpr Field<JobDesc> kFields[] = {
     field<&JobDesc::threads_per_core>("threads_per_core"),
     field<&JobDesc::time_limit>("time_limit"),
     field<&JobDesc::time_min>("time_min"),
-    field<&JobDesc::tres_bind>("tres_bind"),
+    tres_field<&JobDesc::tres_bind, wire::TresForm::binding>("tres_bind"),
     field<&JobDesc::tres_freq>("tres_freq"),
-    field<&JobDesc::tres_per_job>("tres_per_job"),
-    field<&JobDesc::tres_per_node>("tres_per_node"),
-    field<&JobDesc::tres_per_socket>("tres_per_socket"),
-    field<&JobDesc::tres_per_task>("tres_per_task"),
+    tres_field<&JobDesc::tres_per_job>("tres_per_job"),
+    tres_field<&JobDesc::tres_per_node>("tres_per_node"),
+    tres_field<&JobDesc::tres_per_socket>("tres_per_socket"),
+    tres_field<&JobDesc::tres_per_task, wire::TresForm::per_task>("tres_per_task"),
     shown<&JobDesc::user_id>("user_id"),
     field<&JobDesc::wait4switch>("wait4switch"),
     field<&JobDesc::wckey>("wckey"),
@@ -188,7 +191,7 @@ std::string* variable(JobDesc& job, std::string_view name) {
 
 int read_variable(lua_State* state) {
   const char* name = luaL_checkstring(state, 2);
-  const std::string* found = variable(object_of<Case>(state).question.job, name);
+  const std::string* found = variable(case_of_call(state).question.job, name);
   if (found)
     lua_pushstring(state, found->c_str() + found->find('=') + 1);
   else
@@ -199,7 +202,7 @@ int read_variable(lua_State* state) {
 /// Only batch jobs bring their environment.
 int set_variable(lua_State* state) {
   const std::string_view name = luaL_checkstring(state, 2), value = luaL_checkstring(state, kNewValue);
-  JobDesc& job = object_of<Case>(state).question.job;
+  JobDesc& job = case_of_call(state).question.job;
   if (job.environment.empty()) return 0;
   std::string line(name);
   line.append("=").append(value);
@@ -227,11 +230,12 @@ bool push_looked_up(lua_State* state, Case& of, std::string_view name) {
 
 int read_field(lua_State* state) {
   const std::string_view name = luaL_checkstring(state, 2);
-  Case& of = object_of<Case>(state);
+  Case& of = case_of_call(state);
   if (const auto* found = find_field<JobDesc>(kFields, name)) {
     found->push(state, of.question.job);
   } else if (name == "environment") {
-    push_object(state, &of, read_variable, set_variable);
+    lua_pushnil(state);
+    wrap_in_proxy(state, read_variable, set_variable);
   } else if (name == "user_name") {
     push_value(state, of.question.user_name);
   } else if (name == "het_job_offset" || name == "pack_job_offset") {
@@ -244,10 +248,13 @@ int read_field(lua_State* state) {
 
 int set_field(lua_State* state) {
   const std::string_view name = luaL_checkstring(state, 2);
-  Case& of = object_of<Case>(state);
+  Case& of = case_of_call(state);
   const auto* found = find_field<JobDesc>(kFields, name);
   if (found && found->take)
     found->take(state, of.question.job);
+  else if (name == "selinux_context")
+    of.verdict.log.push_back(
+        {jobsubmit::LogLine::kError, "job_desc.selinux_context is not implemented, and has no effect"});
   else
     of.verdict.log.push_back(
         {jobsubmit::LogLine::kError, "cannot set unknown or read-only job_desc field: " + std::string(name)});
@@ -256,6 +263,9 @@ int set_field(lua_State* state) {
 
 }  // namespace
 
-void push_job(lua_State* state, Case& of) { push_object(state, &of, read_field, set_field); }
+void push_job(lua_State* state) {
+  lua_pushnil(state);
+  wrap_in_proxy(state, read_field, set_field);
+}
 
 }  // namespace flurm::lua

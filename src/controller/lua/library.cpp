@@ -3,12 +3,12 @@
 #include "lua/library.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/result.hpp"
 #include "base/slurm_numbers.hpp"
 #include "conf/values.hpp"
 #include "lua/case.hpp"
+#include "lua/serialization.hpp"
 #include "lua/values.hpp"
 
 namespace flurm::lua {
@@ -20,10 +20,10 @@ using jobsubmit::LogLine;
 /// What a script says beyond these is left out.
 constexpr std::size_t kLogLinesMax = 1000, kMessageMax = 64 << 10;
 
-Case*& current(lua_State* state) { return *static_cast<Case**>(lua_getextraspace(state)); }
+constexpr const char* kCaseKey = "flurm.case";  // in Lua's registry
 
 void note(lua_State* state, std::uint8_t level, const char* text) {
-  Case* now = current(state);
+  Case* now = current_case(state);
   if (now && text && now->verdict.log.size() < kLogLinesMax) now->verdict.log.push_back({level, text});
 }
 
@@ -39,7 +39,7 @@ int log_error(lua_State* state) {
 
 /// Lines for the user who submits.
 int user_message(lua_State* state) {
-  Case* now = current(state);
+  Case* now = current_case(state);
   const char* text = lua_tostring(state, 1);
   if (!now || !text || now->verdict.message.size() > kMessageMax) return 0;
   std::string& message = now->verdict.message;
@@ -58,45 +58,40 @@ int time_in_minutes(lua_State* state) {
 
 int qos_priority(lua_State* state) {
   const char* name = luaL_checkstring(state, 1);
-  Case* now = current(state);
+  Case* now = current_case(state);
   if (!now) return 0;
   now->kept = now->ask({Fact::qos_priority, 0, "", "", name}).value_or("");
   if (now->kept.empty()) return 0;
-  lua_pushnumber(state, std::strtod(now->kept.c_str(), nullptr));
+  push_whole(state, std::strtod(now->kept.c_str(), nullptr));
   return 1;
 }
 
-/// Those that were asked for stay with the case. `name`: of one; empty: all.
-std::size_t fetch_jobs(Case& now, const char* name) {
-  const auto told = now.ask({Fact::jobs, 0, "", "", name});
-  auto list = told ? codec::unpack<wire::JobInfoArray>(*told, wire::kNewestVersion) : fail(Errc::invalid_job_id);
-  if (!list) return 0;
-  for (wire::JobInfo& each : list->job_array) now.jobs.push_back(std::move(each));
-  return list->job_array.size();
+/// `name`: of one job; empty: all.
+jobsubmit::JobRecords fetch_jobs(lua_State* state, const char* name) {
+  Case* now = current_case(state);
+  return jobsubmit::unpack_job_records(now ? now->ask({Fact::jobs, 0, "", "", name}).value_or("") : "");
 }
 
 /// slurm.jobs["12"]
 int one_job(lua_State* state) {
   const char* name = luaL_checkstring(state, 2);
-  Case* now = current(state);
-  if (now && fetch_jobs(*now, name) != 0)
-    push_record(state, now->jobs.back());
-  else
-    lua_pushnil(state);
+  if (*name == '\0') return 0;
+  jobsubmit::JobRecords records = fetch_jobs(state, name);
+  if (records.details.empty()) return 0;
+  push_record(state, records, 0);
   return 1;
 }
 
 /// pairs(slurm.jobs)
 int all_jobs(lua_State* state) {
+  lua_gc(state, LUA_GCCOLLECT, 0);  // the collector does not see the memory that earlier records point to
   lua_getglobal(state, "next");
   lua_newtable(state);
-  Case* now = current(state);
-  std::size_t left = now ? fetch_jobs(*now, "") : 0;
-  for (auto at = now ? now->jobs.rbegin() : std::list<wire::JobInfo>::reverse_iterator(); left != 0; ++at, --left) {
-    push_record(state, *at);
-    char name[16] = {};
-    std::to_chars(name, name + sizeof name - 1, at->step_id.job_id.v);
-    lua_setfield(state, -2, name);
+  jobsubmit::JobRecords records = fetch_jobs(state, "");
+  for (std::size_t index = 0; index < records.details.size(); ++index) {
+    push_value(state, std::to_string(records.jobs.job_array[index].step_id.job_id.v));
+    push_record(state, records, index);
+    lua_rawset(state, -3);
   }
   lua_pushnil(state);
   return 3;
@@ -106,16 +101,14 @@ int all_jobs(lua_State* state) {
 /// or newer Slurm may have: an error that we do not know is an error all the same.
 int missing_member(lua_State* state) {
   const std::string_view name = luaL_checkstring(state, 2);
-  Case* now = current(state);
+  Case* now = current_case(state);
   if (name == "reservations" && now) {
     const auto told = now->ask({Fact::reservations, 0, "", "", ""});
-    now->reservations.emplace_back();
-    if (told)
-      if (auto list = codec::unpack<wire::ReserveInfoArray>(*told, wire::kNewestVersion))
-        now->reservations.back() = std::move(list->reservation_array);
-    push_reservations(state, now->reservations.back());
+    auto list = codec::unpack<wire::ReserveInfoArray>(told.value_or(""), wire::kNewestVersion)
+                    .value_or(wire::ReserveInfoArray{});
+    push_reservations(state, list.reservation_array);
   } else if (name.starts_with("ESLURM_")) {
-    lua_pushnumber(state, -1);
+    push_whole(state, -1);
   } else {
     lua_pushnil(state);
   }
@@ -127,7 +120,10 @@ constexpr luaL_Reg kFunctions[] = {{"log", log_at_level},
                                    {"user_msg", user_message},
                                    {"time_str2mins", time_in_minutes},
                                    {"get_qos_priority", qos_priority},
-                                   {nullptr, nullptr}};
+                                   {"to_json", serialize},
+                                   {"to_yaml", serialize},
+                                   {"from_json", deserialize},
+                                   {"from_yaml", deserialize}};
 
 /// The functions that format, as scripts call them.
 constexpr const char* kFormatting = R"(
@@ -210,20 +206,34 @@ void set_errors(lua_State* state) {
     char* to = name + 7;
     for (const char* from = each.name; *from && to != name + sizeof name - 1; ++from, ++to)
       *to = *from >= 'a' && *from <= 'z' ? static_cast<char>(*from - 'a' + 'A') : *from;
-    lua_pushnumber(state, each.number);
+    push_whole(state, each.number);
     lua_setfield(state, -2, name);
   }
 }
 
 }  // namespace
 
-void set_case(lua_State* state, Case* now) { current(state) = now; }
+void set_case(lua_State* state, Case* now) {
+  lua_pushlightuserdata(state, now);
+  lua_setfield(state, LUA_REGISTRYINDEX, kCaseKey);
+}
+
+Case* current_case(lua_State* state) {
+  lua_getfield(state, LUA_REGISTRYINDEX, kCaseKey);
+  auto* now = static_cast<Case*>(lua_touserdata(state, -1));
+  lua_pop(state, 1);
+  return now;
+}
 
 void open_library(lua_State* state, const std::string& cluster_name) {
+  open_dialect(state);
   lua_newtable(state);
-  luaL_setfuncs(state, kFunctions, 0);
+  for (const luaL_Reg& each : kFunctions) {
+    lua_pushcfunction(state, each.func);
+    lua_setfield(state, -2, each.name);
+  }
   for (const Constant& each : kConstants) {
-    lua_pushnumber(state, each.value);
+    push_whole(state, each.value);
     lua_setfield(state, -2, each.name);
   }
   set_errors(state);

@@ -1,6 +1,8 @@
 // lua/record_fields.cpp — jobs, partitions and reservations under the names of Slurm's plugin.
 // Source: slurm 26.05 src/lua/slurm_lua.c slurm_lua_job_record_field(), src/plugins/job_submit/lua/job_submit_lua.c
 // _part_rec_field(), _resv_field().
+#include <ctime>
+
 #include "base/sluid.hpp"
 #include "base/slurm_numbers.hpp"
 #include "lua/case.hpp"
@@ -9,6 +11,7 @@
 namespace flurm::lua {
 namespace {
 
+using jobsubmit::JobDetails;
 using wire::JobInfo;
 using wire::PartitionInfo;
 using wire::ReserveInfo;
@@ -30,7 +33,46 @@ void push_memory(lua_State* state, const typename MemberField<Member>::Owner& of
   push_if(state, amount != kNoVal64 && ((amount & kMemoryPerCpu) != 0) == kPerCpu, amount & ~kMemoryPerCpu);
 }
 
+template <auto Member, wire::TresForm kForm = wire::TresForm::counts>
+constexpr Field<JobInfo> shown_tres(std::string_view name) {
+  return {name, [](lua_State* state, const JobInfo& job) { push_tres(state, job.*Member, kForm); }};
+}
+
+void push_sluid(lua_State* state, const JobInfo& job) { push_value(state, sluid_text(job.step_id.sluid)); }
+
+/// Scripts are large and seldom read, so they are fetched on demand.
+void push_script(lua_State* state, const JobInfo& job) {
+  Case* now = current_case(state);
+  if (!now) return lua_pushnil(state);
+  now->kept = now->ask({jobsubmit::Fact::job_script, 0, "", "", std::to_string(job.step_id.job_id.v)}).value_or("");
+  push_value(state, now->kept);
+}
+
+constexpr Field<JobDetails> kDetailFields[] = {
+    {"argv", [](lua_State* state, const JobDetails& job) { push_list(state, job.argv, 1); }},
+    {"array_task_cnt",
+     [](lua_State* state, const JobDetails& job) { push_if(state, job.pending_tasks != kNoVal32, job.pending_tasks); }},
+    shown<&JobDetails::direct_set_priority>("direct_set_prio"),
+    shown<&JobDetails::dependency>("orig_dependency"),
+    shown<&JobDetails::origin_cluster>("origin_cluster"),
+    shown<&JobDetails::spank_environment>("spank_job_env"),
+    {"spank_job_env_size",
+     [](lua_State* state, const JobDetails& job) { push_value(state, job.spank_environment.size()); }},
+    shown<&JobDetails::total_cpus>("total_cpus"),
+    shown<&JobDetails::total_nodes>("total_nodes"),
+    shown<&JobDetails::allocated_tres>("tres_alloc_str"),
+    shown<&JobDetails::requested_tres>("tres_req_str"),
+};
+
 constexpr Field<JobInfo> kJobFields[] = {
+    // FLURM keeps no result of its last attempt at --switches, and counts the wait from the eligible time.
+    {"best_switch",
+     [](lua_State* state, const JobInfo& job) { push_value(state, job.req_switch == 0 || !job.nodes.empty()); }},
+    {"wait4switch_start",
+     [](lua_State* state, const JobInfo& job) {
+       push_value(state, job.req_switch != 0 ? job.eligible_time : TimeS{});
+     }},
+    {"script", push_script},
     shown<&JobInfo::account>("account"),
     shown<&JobInfo::admin_comment>("admin_comment"),
     shown<&JobInfo::alloc_node>("alloc_node"),
@@ -45,7 +87,7 @@ constexpr Field<JobInfo> kJobFields[] = {
      [](lua_State* state, const JobInfo& job) {
        push_if(state, job.core_spec != kNoVal16 && !(job.core_spec & kCoreSpecThread), job.core_spec);
      }},
-    shown<&JobInfo::cpus_per_tres>("cpus_per_tres"),
+    shown_tres<&JobInfo::cpus_per_tres>("cpus_per_tres"),
     shown<&JobInfo::dependency>("curr_dependency"),
     shown<&JobInfo::delay_boot>("delay_boot"),
     shown<&JobInfo::derived_ec>("derived_ec"),
@@ -53,7 +95,7 @@ constexpr Field<JobInfo> kJobFields[] = {
     shown<&JobInfo::exit_code>("exit_code"),
     shown<&JobInfo::extra>("extra"),
     shown<&JobInfo::features>("features"),
-    shown<&JobInfo::tres_per_node>("gres"),
+    shown_tres<&JobInfo::tres_per_node>("gres"),
     shown<&JobInfo::tres_req_str>("gres_req"),
     shown<&JobInfo::gres_total>("gres_used"),
     shown<&JobInfo::group_id>("group_id"),
@@ -66,7 +108,7 @@ constexpr Field<JobInfo> kJobFields[] = {
     shown<&JobInfo::max_cpus>("max_cpus"),
     shown<&JobInfo::max_nodes>("max_nodes"),
     shown<&JobInfo::mcs_label>("mcs_label"),
-    shown<&JobInfo::mem_per_tres>("mem_per_tres"),
+    shown_tres<&JobInfo::mem_per_tres>("mem_per_tres"),
     shown<&JobInfo::num_cpus>("min_cpus"),
     {"min_mem_per_cpu", push_memory<&JobInfo::pn_min_memory, true>},
     {"min_mem_per_node", push_memory<&JobInfo::pn_min_memory, false>},
@@ -74,8 +116,6 @@ constexpr Field<JobInfo> kJobFields[] = {
     shown<&JobInfo::name>("name"),
     shown<&JobInfo::nice>("nice"),
     shown<&JobInfo::nodes>("nodes"),
-    shown<&JobInfo::dependency>("orig_dependency"),
-    shown<&JobInfo::fed_origin_str>("origin_cluster"),
     {"pack_job_id", [](lua_State* state, const JobInfo& job) { push_value(state, job.het_job_id.v); }},
     shown<&JobInfo::het_job_id_set>("pack_job_id_set"),
     shown<&JobInfo::het_job_offset>("pack_job_offset"),
@@ -91,18 +131,9 @@ constexpr Field<JobInfo> kJobFields[] = {
     shown<&JobInfo::resv_name>("resv_name"),
     shown<&JobInfo::segment_size>("segment_size"),
     shown<&JobInfo::selinux_context>("selinux_context"),
-    {"site_factor",
-     [](lua_State* state, const JobInfo& job) {
-       lua_pushnumber(state, job.site_factor == kNoVal32
-                                 ? lua_Number{kNoVal32}
-                                 : static_cast<lua_Number>(job.site_factor) - lua_Number{kNiceOffset});
-     }},
-    {"sluid",
-     [](lua_State* state, const JobInfo& job) {
-       char text[32] = {};
-       sluid_text(job.step_id.sluid).copy(text, sizeof text - 1);
-       lua_pushstring(state, text);
-     }},
+    {"site_factor", [](lua_State* state, const JobInfo& job) { push_site_factor(state, job.site_factor); }},
+    {"sluid", push_sluid},
+    {"original_sluid", push_sluid},
     shown<&JobInfo::start_time>("start_time"),
     shown<&JobInfo::std_err>("std_err"),
     shown<&JobInfo::std_in>("std_in"),
@@ -115,18 +146,14 @@ constexpr Field<JobInfo> kJobFields[] = {
      }},
     shown<&JobInfo::time_limit>("time_limit"),
     shown<&JobInfo::time_min>("time_min"),
-    shown<&JobInfo::num_cpus>("total_cpus"),
-    shown<&JobInfo::num_nodes>("total_nodes"),
-    shown<&JobInfo::tres_alloc_str>("tres_alloc_str"),
-    shown<&JobInfo::tres_bind>("tres_bind"),
+    shown_tres<&JobInfo::tres_bind, wire::TresForm::binding>("tres_bind"),
     shown<&JobInfo::tres_alloc_str>("tres_fmt_alloc_str"),
     shown<&JobInfo::tres_req_str>("tres_fmt_req_str"),
     shown<&JobInfo::tres_freq>("tres_freq"),
-    shown<&JobInfo::tres_per_job>("tres_per_job"),
-    shown<&JobInfo::tres_per_node>("tres_per_node"),
-    shown<&JobInfo::tres_per_socket>("tres_per_socket"),
-    shown<&JobInfo::tres_per_task>("tres_per_task"),
-    shown<&JobInfo::tres_req_str>("tres_req_str"),
+    shown_tres<&JobInfo::tres_per_job>("tres_per_job"),
+    shown_tres<&JobInfo::tres_per_node>("tres_per_node"),
+    shown_tres<&JobInfo::tres_per_socket>("tres_per_socket"),
+    shown_tres<&JobInfo::tres_per_task, wire::TresForm::per_task>("tres_per_task"),
     shown<&JobInfo::user_id>("user_id"),
     shown<&JobInfo::user_name>("user_name"),
     shown<&JobInfo::wait4switch>("wait4switch"),
@@ -177,6 +204,8 @@ constexpr Field<ReserveInfo> kReservationFields[] = {
     shown<&ReserveInfo::end_time>("end_time"),
     shown<&ReserveInfo::features>("features"),
     shown<&ReserveInfo::flags>("flags"),
+    {"flags_set_node",
+     [](lua_State* state, const ReserveInfo& of) { lua_pushboolean(state, of.start_time.v <= std::time(nullptr)); }},
     {"full_nodes", [](lua_State* state, const ReserveInfo& of) { lua_pushboolean(state, of.core_spec.empty()); }},
     shown<&ReserveInfo::licenses>("licenses"),
     shown<&ReserveInfo::node_cnt>("node_cnt"),
@@ -201,14 +230,32 @@ template <class T, const auto& kFields>
 void push_by_name(lua_State* state, std::vector<T>& records) {
   lua_newtable(state);
   for (T& each : records) {
-    push_object(state, &each, read_field<T, kFields>);
-    lua_setfield(state, -2, each.name.c_str());
+    lua_pushstring(state, each.name.c_str());
+    push_object(state, std::move(each), read_field<T, kFields>);
+    lua_rawset(state, -3);
   }
+}
+
+using JobRecord = std::pair<JobInfo, JobDetails>;
+
+int read_job_field(lua_State* state) {
+  const char* name = luaL_checkstring(state, 2);
+  const auto& [info, details] = object_of<JobRecord>(state);
+  if (const auto* of_info = find_field<JobInfo>(kJobFields, name))
+    of_info->push(state, info);
+  else if (const auto* of_details = find_field<JobDetails>(kDetailFields, name))
+    of_details->push(state, details);
+  else
+    lua_pushnil(state);
+  return 1;
 }
 
 }  // namespace
 
-void push_record(lua_State* state, JobInfo& job) { push_object(state, &job, read_field<JobInfo, kJobFields>); }
+void push_record(lua_State* state, jobsubmit::JobRecords& records, std::size_t index) {
+  push_object(state, JobRecord(std::move(records.jobs.job_array[index]), std::move(records.details[index])),
+              read_job_field);
+}
 void push_partitions(lua_State* state, std::vector<PartitionInfo>& partitions) {
   push_by_name<PartitionInfo, kPartitionFields>(state, partitions);
 }

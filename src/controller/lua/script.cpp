@@ -3,14 +3,11 @@
 
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "lua/case.hpp"
 #include "lua/library.hpp"
 #include "lua/values.hpp"
-
-extern "C" {
-#include <lualib.h>
-}
 
 namespace flurm::lua {
 namespace {
@@ -32,24 +29,25 @@ int open_all(lua_State* state) {
 }
 
 bool has_function(lua_State* state, const char* name) {
-  const bool has = lua_getglobal(state, name) == LUA_TFUNCTION;
+  lua_getglobal(state, name);
+  const bool has = lua_isfunction(state, -1);
   lua_pop(state, 1);
   return has;
 }
 
 struct Call {
   Case* of;
-  wire::JobInfo* record;  ///< null: the job is new
+  jobsubmit::JobRecords* record;  ///< null: the job is new
 };
 
 /// Calls the script's function in protected mode, and leaves what it returns.
 int call(lua_State* state) {
   const Call& what = *static_cast<const Call*>(lua_touserdata(state, 1));
   lua_getglobal(state, what.record ? kModify : kSubmit);
-  push_job(state, *what.of);
-  if (what.record) push_record(state, *what.record);
+  push_job(state);
+  if (what.record) push_record(state, *what.record, 0);
   push_partitions(state, what.of->question.partitions);
-  lua_pushnumber(state, what.of->question.submit_uid);
+  push_value(state, what.of->question.submit_uid);
   lua_call(state, what.record ? 4 : 3, 1);
   return 1;
 }
@@ -86,6 +84,7 @@ std::optional<std::string> Script::refresh() {
   if (!loaded) return loaded.error().text;
   state_ = std::move(*loaded);
   seen_ = now;
+  gres_form_is_unclear_ = settle_gres_form(state_.get());
   return std::nullopt;
 }
 
@@ -97,23 +96,23 @@ jobsubmit::Verdict Script::judge(jobsubmit::Question question) {
   if (wrong)
     now.verdict.log.push_back(
         {jobsubmit::LogLine::kError, *wrong + (state_ ? "; the previous version of the script remains in use" : "")});
+  if (std::exchange(gres_form_is_unclear_, false))
+    now.verdict.log.push_back({jobsubmit::LogLine::kError,
+                               "job_submit.lua contains both 'gres:' and 'gres/', and is given 'gres:gpu:2'; set "
+                               "JobSubmitGresForm in flurm.conf to the form that its rules expect"});
   const auto refuse = [&](std::string message) {
     now.verdict.code = static_cast<std::uint32_t>(-1);
     now.verdict.message = std::move(message);
   };
-  std::optional<wire::JobInfo> record;
-  if (!now.question.record.empty()) {
-    auto list = codec::unpack<wire::JobInfoArray>(now.question.record, wire::kNewestVersion);
-    if (list && !list->job_array.empty()) record = std::move(list->job_array.front());
-  }
+  jobsubmit::JobRecords record = jobsubmit::unpack_job_records(now.question.record);
   if (!state_) {
     refuse("job_submit.lua failed to load; ask an administrator to check the controller's log");
-  } else if (!now.question.record.empty() && !record) {
+  } else if (!now.question.record.empty() && record.details.empty()) {
     refuse("the job no longer exists");
   } else {
     lua_State* raw = state_.get();
     set_case(raw, &now);
-    Call what{&now, record ? &*record : nullptr};
+    Call what{&now, record.details.empty() ? nullptr : &record};
     lua_pushcfunction(raw, call);
     lua_pushlightuserdata(raw, &what);
     if (lua_pcall(raw, 1, 1, 0) != LUA_OK) {

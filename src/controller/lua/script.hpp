@@ -40,6 +40,7 @@ class Script {
   Ask ask_;
   State state_;
   struct stat seen_{};
+  bool gres_form_is_unclear_ = false;  // and the log does not say so yet
 };
 
 }  // namespace flurm::lua

@@ -4,27 +4,33 @@
 #include <concepts>
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
-extern "C" {
-#include <lauxlib.h>
-#include <lua.h>
-}
-
+#include "base/slurm_numbers.hpp"
 #include "base/types.hpp"
+#include "lua/api.hpp"
+#include "lua/dialect.hpp"
 
 namespace flurm::lua {
 
-/// Lua has all of Slurm's numbers as floating point, as its plugin gives them.
+/// `value` is a whole number. As an integer it is printed without ".0", as in Lua 5.1.
+inline void push_whole(lua_State* state, lua_Number value) {
+  if (dialect().floats || std::abs(value) > 0x1p53)
+    lua_pushnumber(state, value);
+  else
+    lua_pushinteger(state, static_cast<lua_Integer>(value));
+}
 template <class N>
   requires std::integral<N>
 void push_value(lua_State* state, N value) {
-  lua_pushnumber(state, static_cast<lua_Number>(value));
+  push_whole(state, static_cast<lua_Number>(value));
 }
-inline void push_value(lua_State* state, TimeS value) { lua_pushnumber(state, static_cast<lua_Number>(value.v)); }
+inline void push_value(lua_State* state, TimeS value) { push_value(state, value.v); }
 inline void push_value(lua_State* state, const std::string& text) {
   if (text.empty())
     lua_pushnil(state);
@@ -36,6 +42,22 @@ inline void push_value(lua_State* state, const std::optional<std::string>& text)
     lua_pushlstring(state, text->data(), text->size());
   else
     lua_pushnil(state);
+}
+
+inline void push_list(lua_State* state, const std::vector<std::string>& texts, int first_index) {
+  lua_newtable(state);
+  for (const std::string& text : texts) {
+    lua_pushlstring(state, text.data(), text.size());
+    lua_rawseti(state, -2, first_index++);
+  }
+}
+/// Numbered from 0; nil if it is empty.
+inline void push_value(lua_State* state, const std::vector<std::string>& texts) {
+  texts.empty() ? lua_pushnil(state) : push_list(state, texts, 0);
+}
+/// The stored value is greater by kNiceOffset.
+inline void push_site_factor(lua_State* state, std::uint32_t stored) {
+  push_value(state, std::int64_t{stored} - (stored == kNoVal32 ? 0 : kNiceOffset));
 }
 
 /// Numbers that N cannot hold become the nearest that it can.
@@ -55,6 +77,7 @@ template <class N>
   requires std::integral<N>
 void take_value(lua_State* state, N& to) {
   to = to_number<N>(luaL_checknumber(state, kNewValue));
+  if constexpr (std::same_as<N, std::uint64_t>) to = std::min(to, kNoVal64);  // as a float, NO_VAL64 is rounded up
 }
 inline void take_value(lua_State* state, TimeS& to) {
   to.v = to_number<std::int64_t>(luaL_checknumber(state, kNewValue));
@@ -105,20 +128,36 @@ const Field<T>* find_field(std::span<const Field<T>> fields, std::string_view na
   return nullptr;
 }
 
-/// Pushes an empty table that looks its fields up with `index(object, name)` and sets them with `new_index`, if given.
-/// Both find the object with object_of().
-inline void push_object(lua_State* state, void* object, lua_CFunction index, lua_CFunction new_index = nullptr) {
+/// Replaces the value on top by an empty table whose fields are read by `index` and set by `new_index`, if given.
+/// That value becomes the upvalue of `index`.
+inline void wrap_in_proxy(lua_State* state, lua_CFunction index, lua_CFunction new_index = nullptr) {
   lua_newtable(state);
   lua_newtable(state);
-  lua_pushlightuserdata(state, object);
+  lua_pushvalue(state, -3);
   lua_pushcclosure(state, index, 1);
   lua_setfield(state, -2, "__index");
   if (new_index) {
-    lua_pushlightuserdata(state, object);
-    lua_pushcclosure(state, new_index, 1);
+    lua_pushcfunction(state, new_index);
     lua_setfield(state, -2, "__newindex");
   }
   lua_setmetatable(state, -2);
+  lua_replace(state, -2);
+}
+
+/// Lua owns the object, since a script may keep it after its call. `index` finds it with object_of().
+template <class T>
+void push_object(lua_State* state, T object, lua_CFunction index) {
+  new (lua_newuserdata(state, sizeof(T))) T(std::move(object));
+  if (luaL_newmetatable(state, typeid(T).name())) {
+    const lua_CFunction destroy = [](lua_State* of) {
+      std::destroy_at(static_cast<T*>(lua_touserdata(of, 1)));
+      return 0;
+    };
+    lua_pushcfunction(state, destroy);
+    lua_setfield(state, -2, "__gc");
+  }
+  lua_setmetatable(state, -2);
+  wrap_in_proxy(state, index);
 }
 template <class T>
 T& object_of(lua_State* state) {

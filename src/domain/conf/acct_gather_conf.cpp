@@ -1,8 +1,9 @@
-// conf/acct_gather_conf.cpp — acct_gather.conf(5): what of it this cluster has, samples to InfluxDB.
+// conf/acct_gather_conf.cpp — acct_gather.conf(5): the keys for profiles.
 #include <algorithm>
 #include <charconv>
 
 #include "conf/other_conf.hpp"
+#include "conf/profile_conf.hpp"
 #include "conf/values.hpp"
 
 namespace flurm::conf {
@@ -62,7 +63,42 @@ Result<void> take(InfluxConf& conf, const Pair& pair) {
   return {};  // other keys are for plugins that are not in use
 }
 
+Result<void> take(ProfileConf& conf, const Config& config, const Pair& pair) {
+  if (writes_hdf5(config) && same_word(pair.key, "ProfileHDF5Dir")) {
+    if (!pair.value.starts_with('/')) return fail(Errc::einval, "must be an absolute path");
+    conf.hdf5_directory = pair.value;
+  } else if (writes_hdf5(config) && same_word(pair.key, "ProfileHDF5Default")) {
+    conf.hdf5_default = parse_profile(pair.value);
+    if (conf.hdf5_default == 0) return fail(Errc::einval, "'{}' is not a valid profile type", pair.value);
+  } else if (conf.ofed_port != 0 &&
+             (same_word(pair.key, "InfinibandOFEDPort") || same_word(pair.key, "InterconnectOFEDPort"))) {
+    FLURM_TRY(const auto port, parse_number(pair.value, 1, 255));
+    conf.ofed_port = static_cast<std::uint32_t>(port);
+  } else if (config.acct_gather_interconnect_type.contains("sysfs") && same_word(pair.key, "SysfsInterfaces")) {
+    const auto names = split_list(pair.value);
+    conf.interfaces = {names.begin(), names.end()};
+  }
+  return {};
+}
+
 }  // namespace
+
+Result<ProfileConf> parse_profile_conf(const Config& config, std::string_view text, const std::string& file,
+                                       const IncludeText& include, std::vector<Diagnostic>& out) {
+  const std::size_t before = out.size();
+  ProfileConf conf;
+  if (config.acct_gather_profile_type.ends_with("none")) return conf;
+  conf.lustre = config.acct_gather_filesystem_type.ends_with("lustre");
+  if (config.acct_gather_interconnect_type.contains("ofed")) conf.ofed_port = 1;
+  for (const Line& line : read_lines(text, file, include, out).lines)
+    for (const Pair& pair : line.pairs)
+      if (auto taken = take(conf, config, pair); !taken)
+        Report{out, line.file, line.number}.error(pair.key, taken.error().text);
+  if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
+  if (writes_hdf5(config) && conf.hdf5_directory.empty())
+    Report{out, file}.warning("ProfileHDF5Dir", "is not set, so acct_gather_profile/hdf5 writes no profiles");
+  return conf;
+}
 
 Result<InfluxConf> parse_influx_conf(std::string_view text, const std::string& file, const IncludeText& include,
                                      std::vector<Diagnostic>& out) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/build_features.hpp"
 #include "conf/records.hpp"
 #include "conf/support.hpp"
 
@@ -88,6 +89,24 @@ Result<void> backfill_time(std::string_view value, FlurmConf& out) {
   return {};
 }
 
+Result<std::string> one_word_of(std::string_view allowed, std::string_view value) {
+  for (const std::string_view word : split_list(allowed, ", "))
+    if (same_word(word, value)) return std::string(word);
+  return fail(Errc::einval, "'{}' is not allowed; allowed: {}", value, allowed);
+}
+
+Result<void> lua_version(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(out.lua.version, one_word_of("compatible, 5.1, 5.3, 5.4", value));
+  if (value == "5.1" && !is_built_with(BuildFeature::lua51))
+    return fail(Errc::einval, "{}", missing_feature_message(BuildFeature::lua51));
+  return {};
+}
+
+Result<void> gres_form(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(out.lua.gres_form, one_word_of("auto, slash, colon", value));
+  return {};
+}
+
 struct FlurmKey {
   Key<FlurmConf> key;
   std::string_view variable;  // of the environment; empty: FLURM_ and the key in capitals
@@ -112,6 +131,8 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "BackfillOrder", .custom = backfill_order}, {}},
       {{.name = "BackfillGuardTime", .custom = backfill_time<&model::BackfillPolicy::guard_s>}, {}},
       {{.name = "BackfillStarvationTime", .custom = backfill_time<&model::BackfillPolicy::starvation_s>}, {}},
+      {{.name = "JobSubmitLuaVersion", .custom = lua_version}, {}},
+      {{.name = "JobSubmitGresForm", .custom = gres_form}, {}},
       {{.name = "PowerSaveBeginTime", .custom = power_save_time<&DailyWindow::begin>}, {}},
       {{.name = "PowerSaveEndTime", .custom = power_save_time<&DailyWindow::end>}, {}},
       {{.name = "RaftElectionTimeout", .custom = election_timeout}, {}},

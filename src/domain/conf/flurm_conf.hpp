@@ -12,6 +12,7 @@
 #include "base/result.hpp"
 #include "conf/diagnostic.hpp"
 #include "conf/lines.hpp"
+#include "conf/lua_options.hpp"
 #include "model/backfill.hpp"
 
 namespace flurm::conf {
@@ -45,6 +46,7 @@ struct FlurmConf {
 
   DailyWindow power_save_window;  ///< when idle nodes are powered down, in local time
   model::BackfillPolicy backfill;
+  LuaOptions lua;
 
   // Raft.
   std::uint32_t raft_election_timeout_min_ms = 150, raft_election_timeout_max_ms = 300;  ///< max: twice min acts

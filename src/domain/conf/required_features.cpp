@@ -4,6 +4,7 @@
 #include "base/build_features.hpp"
 #include "conf/lines.hpp"
 #include "conf/plugin_files.hpp"
+#include "conf/profile_conf.hpp"
 
 namespace flurm::conf {
 namespace {
@@ -38,6 +39,10 @@ void check_controller_features(const Config& config, const Report& report) {
 void check_node_features(const Config& config, const Report& report) {
   if (config.acct_gather_energy_type.contains("ipmi"))
     require_feature(BuildFeature::ipmi, "AcctGatherEnergyType", report);
+  if (writes_hdf5(config)) require_feature(BuildFeature::hdf5, "AcctGatherProfileType", report);
+  for (const std::string_view tres : split_list(config.accounting_storage_tres))
+    if (same_word(tres, "fs/lustre") || lower(tres).starts_with("ic/"))
+      report.warning("AccountingStorageTRES", fmt::format("{} is recorded only in profiles, not in accounting", tres));
   if (config.use_pam) require_feature(BuildFeature::pam, "UsePAM", report);
   check_mpi_default(config.mpi_default, report);
 }

@@ -344,6 +344,7 @@ exec::StepState Supervisor::state() const {
   state.node_count = launch_.node_count;
   state.node_above = launch_.node_above;
   state.profile_interval_s = launch_.profile_interval_s;
+  state.profile = launch_.profile;
   state.sluid = launch_.sluid;
   if (launch_.devices.sequence != 0) state.devices = launch_.devices;
   state.mpi_job_id = launch_.mpi_job_id;

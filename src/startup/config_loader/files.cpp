@@ -49,13 +49,6 @@ unsigned ask_sinfo(const std::string& slurm_conf) {
   return 0;
 }
 
-/// The first answer is kept, so that defaults do not change under a running controller while clients are replaced.
-unsigned clients_release(const std::string& slurm_conf) {
-  static std::atomic<unsigned> release = 0;
-  if (release == 0) release = ask_sinfo(slurm_conf);
-  return release;
-}
-
 /// Files that nodes and clients read beside slurm.conf, when they are there.
 void load_companions(const std::string& folder, bool configless, LoadedConfig& loaded) {
   for (const char* name : {"topology.yaml", "namespace.yaml", "plugstack.conf"})
@@ -94,6 +87,12 @@ Result<void> find_secret(const std::string& path, const std::string& text, conf:
 }
 
 }  // namespace
+
+unsigned clients_release(const std::string& slurm_conf) {
+  static std::atomic<unsigned> release = 0;
+  if (release == 0) release = ask_sinfo(slurm_conf);
+  return release;
+}
 
 const std::string* LoadedConfig::file(const std::string& name) const {
   const auto found = files.find(name);

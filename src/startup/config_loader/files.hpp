@@ -24,6 +24,10 @@ struct LoadedConfig {
   const std::string* file(const std::string& name) const;
 };
 
+/// The release of the installed sinfo, such as 2411; 0 if there is none. The first answer is kept, so that defaults do
+/// not change under a running controller while clients are replaced.
+unsigned clients_release(const std::string& slurm_conf);
+
 /// Reads slurm.conf and the files beside it. Errors: io when slurm.conf itself cannot be read. What is wrong inside it
 /// stands in `diagnostics`.
 Result<LoadedConfig> load_config(const std::string& path);

@@ -76,7 +76,7 @@ class Profile(ClusterTest):
         for task in "01":
             names = [match[1] for match in found if match[2] == task]
             self.assertEqual(set(names), {"CPUFrequency", "CPUTime", "CPUUtilization", "RSS", "VMSize", "Pages", "ReadMB",
-                                          "WriteMB"})
+                                          "WriteMB", "GPUMemMB", "GPUUtilization"})
             self.assertGreaterEqual(names.count("RSS"), 2)
         self.assertTrue(any(match[1] == "RSS" and "value=0 " not in match[0] for match in found))
         with open("/proc/cpuinfo") as file:

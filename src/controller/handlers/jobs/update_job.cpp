@@ -12,6 +12,7 @@
 #include "handlers/federation/updates.hpp"
 #include "handlers/submit/site_rules.hpp"
 #include "handlers/submit/submission.hpp"
+#include "io/worker.hpp"
 #include "io/clock.hpp"
 #include "leader/mail.hpp"
 #include "leader/scheduler.hpp"
@@ -280,6 +281,8 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
     const model::Job* job = record_of(*snapshot, targets->front());
     auto looking = owner_of(c, job->request->user_id);
     const Owner owner = co_await looking;
+    auto resolving = io::on_worker(c.loop, [&hosts = c.hosts, peer = call.peer] { return hosts.look_up(peer); });
+    wish.alloc_node = co_await resolving;
     auto consulting = consult_site(c, call.uid, owner, wish, job);
     auto said = co_await consulting;
     if (!said) {  // clients have no place for the words here

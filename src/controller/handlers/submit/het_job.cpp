@@ -78,7 +78,8 @@ io::Task<Result<state::SubmitHetJob>> checked(Controller& c, const Call& call, s
       desc.script = components[0].script;
       if (desc.environment.empty() && lends_environment) desc.environment = components[0].environment;
     }
-    auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, std::move(desc), kind, i == 0);
+    auto checking = check_submission(c, {call.uid, call.gid, call.peer, call.version}, std::move(desc), kind,
+                                     static_cast<std::uint32_t>(i));
     auto [component, said] = co_await checking;
     add_words(words, i, said);
     if (!component) co_return std::unexpected(of_component(component.error(), i));

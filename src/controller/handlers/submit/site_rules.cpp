@@ -9,7 +9,11 @@
 #include "base/log.hpp"
 #include "base/words.hpp"
 #include "conf/lines.hpp"
+#include "exec/environment.hpp"
+#include "exec/program.hpp"
+#include "handlers/submit/script_records.hpp"
 #include "io/clock.hpp"
+#include "io/worker.hpp"
 #include "leader/buffer_script.hpp"
 #include "state/accounting.hpp"
 #include "translate/info.hpp"
@@ -25,19 +29,23 @@ using jobsubmit::Ask;
 using jobsubmit::Fact;
 using jobsubmit::Told;
 
+const model::Job* job_numbered(const state::ClusterState& state, std::string_view name) {
+  std::uint32_t id = 0;
+  std::from_chars(name.data(), name.data() + name.size(), id);
+  return state.job(JobId{id});
+}
+
 std::string packed_jobs(const state::ClusterState& state, std::string_view name) {
-  wire::JobInfoArray jobs;
+  std::vector<const model::Job*> jobs;
   if (name.empty()) {
     state.jobs.for_each([&](std::uint64_t, const auto& job) {
-      jobs.job_array.push_back(job_info(state, *job, wire::show_all));
+      jobs.push_back(job.get());
       return true;
     });
-  } else {
-    std::uint32_t id = 0;
-    std::from_chars(name.data(), name.data() + name.size(), id);
-    if (const model::Job* job = state.job(JobId{id})) jobs.job_array.push_back(job_info(state, *job, wire::show_all));
+  } else if (const model::Job* job = job_numbered(state, name)) {
+    jobs.push_back(job);
   }
-  return codec::pack(jobs, wire::kNewestVersion);
+  return script_records(state, jobs);
 }
 
 std::string packed_reservations(const state::ClusterState& state, TimeS now) {
@@ -76,6 +84,10 @@ Told tell(const state::ClusterState& state, const std::string& user_name, TimeS 
   switch (wish.fact) {
     case Fact::jobs:
       return {packed_jobs(state, wish.name)};
+    case Fact::job_script: {
+      const model::Job* job = job_numbered(state, wish.name);
+      return {job && job->payload ? std::optional(job->payload->script.str()) : std::nullopt};
+    }
     case Fact::reservations:
       return {packed_reservations(state, now)};
     case Fact::qos_priority: {
@@ -96,26 +108,37 @@ void repeat(const std::vector<jobsubmit::LogLine>& lines, std::uint32_t uid) {
   }
 }
 
+jobsubmit::Judges::Options worker_options(const Controller& c) {
+  exec::Environment environment(exec::environment_and({}));
+  const std::string_view path = environment.get("PATH").value_or("");
+  environment.set("PATH",
+                  fmt::format("{}{}/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", path, path.empty() ? "" : ":"));
+  environment.set("SLURM_CONF", c.config_file);
+  environment.set(jobsubmit::kLuaVersionVariable, c.lua.version.empty() ? "compatible" : c.lua.version);
+  environment.set(jobsubmit::kGresFormVariable, c.lua.gres_form);
+  return {.program = flurmlua_program() + (c.lua.version == "5.1" ? "51" : ""),
+          .script = std::filesystem::path(c.config_file).parent_path() / "job_submit.lua",
+          .cluster_name = c.config->cluster_name,
+          .environment = environment.entries(),
+          .answer_ms = std::uint64_t{c.config->msg_timeout} * 1000 * 4 / 5};
+}
+
 io::Task<Result<std::string>> ask_script(Controller& c, std::uint32_t uid, const Owner& owner, wire::JobDesc& desc,
-                                         const model::Job* changed) {
-  if (!c.judges) {
-    const std::uint64_t patience_ms = std::uint64_t{c.config->msg_timeout} * 1000;
-    c.judges = std::make_unique<jobsubmit::Judges>(
-        c.loop,
-        jobsubmit::Judges::Options{.program = flurmlua_program(),
-                                   .script = std::filesystem::path(c.config_file).parent_path() / "job_submit.lua",
-                                   .cluster_name = c.config->cluster_name,
-                                   .answer_ms = patience_ms * 4 / 5});
-  }
+                                         const model::Job* changed, std::uint32_t het_offset) {
+  if (!c.judges) c.judges = std::make_unique<jobsubmit::Judges>(c.loop, worker_options(c));
   const auto state = c.replica.snapshot();
+  const bool borrows_script = het_offset != kNoVal32 && het_offset != 0;
   jobsubmit::Question question;
   question.submit_uid = uid;
   question.user_name = owner.name;
+  question.het_offset = het_offset;
   question.job = desc;
+  if (borrows_script) question.job.script.reset();
   if (changed) {
-    wire::JobInfoArray record;
-    record.job_array.push_back(job_info(*state, *changed, wire::show_all));
-    question.record = codec::pack(record, wire::kNewestVersion);
+    auto describing = io::on_worker(c.loop, [&] { return script_records(*state, {changed}); });
+    question.record = co_await describing;
+    question.het_offset = 0;  // as in Slurm
+    question.job.user_id = changed->request->user_id;
   }
   const std::uint32_t job_uid = changed ? changed->request->user_id : desc.user_id;
   const auto partitions = c.partition_records->of(*state);
@@ -132,6 +155,8 @@ io::Task<Result<std::string>> ask_script(Controller& c, std::uint32_t uid, const
   }
   repeat(verdict->log, uid);
   if (verdict->code != 0) co_return fail(static_cast<Errc>(verdict->code), "{}", verdict->message);
+  verdict->job.user_id = desc.user_id;
+  if (borrows_script) verdict->job.script = std::move(desc.script);
   desc = std::move(verdict->job);
   co_return std::move(verdict->message);
 }
@@ -155,7 +180,7 @@ void name_all_partitions(const state::ClusterState& state, wire::JobDesc& desc) 
 }  // namespace
 
 io::Task<Result<std::string>> consult_site(Controller& c, std::uint32_t uid, const Owner& owner, wire::JobDesc& desc,
-                                           const model::Job* changed) {
+                                           const model::Job* changed, std::uint32_t het_offset) {
   std::string words;
   const auto config = c.config;
   for (std::string_view name : split_names(config->job_submit_plugins)) {
@@ -165,7 +190,7 @@ io::Task<Result<std::string>> consult_site(Controller& c, std::uint32_t uid, con
     } else if (name == "all_partitions" && !changed) {
       name_all_partitions(*c.replica.snapshot(), desc);
     } else if (name == "lua") {
-      auto asking = ask_script(c, uid, owner, desc, changed);
+      auto asking = ask_script(c, uid, owner, desc, changed, het_offset);
       auto said = co_await asking;
       if (!said) co_return fail(said.error());
       if (!words.empty() && !said->empty()) words += '\n';

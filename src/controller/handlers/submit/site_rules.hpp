@@ -16,6 +16,6 @@ namespace flurm::ctld {
 /// what a plugin refuses with, and its words; error where the script cannot be asked. `desc` and what `changed` is part
 /// of must live until then.
 io::Task<Result<std::string>> consult_site(Controller& c, std::uint32_t uid, const Owner& owner, wire::JobDesc& desc,
-                                           const model::Job* changed = nullptr);
+                                           const model::Job* changed, std::uint32_t het_offset = kNoVal32);
 
 }  // namespace flurm::ctld

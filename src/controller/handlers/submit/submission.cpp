@@ -79,7 +79,9 @@ Result<void> check_lookups(const Controller& c, const Sender& from, const Owner&
 
 }  // namespace
 
-io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind, bool own_script) {
+io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind,
+                                   std::uint32_t het_offset) {
+  const bool own_script = het_offset == kNoVal32 || het_offset == 0;
   if (auto settled = settle_identity(c, from, desc); !settled) co_return Checked{fail(settled.error()), {}};
   // The controller calls back the address that asked; a user does not choose names for it to look up.
   if (!c.is_slurm_user(from.uid)) desc.resp_host.reset();
@@ -98,7 +100,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   std::string words;
   const std::uint32_t priority = desc.priority;
   if (!c.config->job_submit_plugins.empty()) {
-    auto consulting = consult_site(c, from.uid, owner, desc);
+    auto consulting = consult_site(c, from.uid, owner, desc, nullptr, het_offset);
     auto said = co_await consulting;
     if (!said) co_return Checked{fail(Error{said.error().code, ""}), said.error().text};
     words = std::move(*said);

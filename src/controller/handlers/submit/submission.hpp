@@ -24,9 +24,9 @@ struct Checked {
   Result<state::SubmitJob> command;
   std::string words;
 };
-/// Errors: what Slurm refuses, with its codes. `own_script` false: the script is that of another component.
+/// Errors: what Slurm refuses, with its codes. Components after the first have its script.
 io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc desc, Submission kind,
-                                   bool own_script = true);
+                                   std::uint32_t het_offset = kNoVal32);
 
 /// In a federation, lets the job run on other clusters.
 void offer_to_siblings(const Controller& c, state::SubmitJob& command, const wire::JobDesc& desc);

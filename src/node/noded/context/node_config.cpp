@@ -97,8 +97,10 @@ Result<void> read_oci_conf(const std::string& conf_file, StepSettings& settings,
 
 Result<void> read_influx_conf(const std::string& conf_file, const conf::Config& config, StepSettings& settings,
                               std::vector<conf::Diagnostic>& problems) {
-  if (config.acct_gather_profile_type != "acct_gather_profile/influxdb") return {};
   const std::string file = beside(conf_file, "acct_gather.conf");
+  FLURM_TRY(settings.profile,
+            conf::parse_profile_conf(config, read_conf_file(file).value_or(""), file, read_conf_file, problems));
+  if (config.acct_gather_profile_type != "acct_gather_profile/influxdb") return {};
   FLURM_TRY(const std::string text, read_conf_file(file));
   FLURM_TRY(settings.influx, conf::parse_influx_conf(text, file, read_conf_file, problems));
   return {};

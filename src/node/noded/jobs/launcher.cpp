@@ -349,13 +349,17 @@ void Launcher::add_step(const NodeJobPtr& job, std::uint32_t step_id, StepLink::
     const StepLink::Ptr alive = changed.lock();
     if (!alive) return;
     node_.devices.follow(*alive);
+    if (profiler_.delays_end(*alive)) return job->changed.notify();
     reporter_.step_changed(job, alive);
   });
   link->on_parcel([this, changed](exec::StepParcel parcel) {
     if (const StepLink::Ptr alive = changed.lock()) pmix_forwarder_.carry(alive, std::move(parcel));
   });
   reporter_.step_changed(job, link);
-  profiler_.follow(job, link);
+  profiler_.follow(job, link, [this, job, link, step_id] {
+    reporter_.step_changed(job, link);
+    step_over(job, step_id);
+  });
   job->steps[step_id] = std::move(link);
   job->changed.notify();
   step_over(job, step_id);  // it may be over already
@@ -365,7 +369,7 @@ void Launcher::step_over(const NodeJobPtr& job, std::uint32_t step_id) {
   const auto it = job->steps.find(step_id);
   if (it == job->steps.end()) return;
   node_.devices.follow(*it->second);
-  if (!it->second->take_end()) return;
+  if (profiler_.delays_end(*it->second) || !it->second->take_end()) return;
   const exec::StepState& state = it->second->state();
   if (node_.setup.settings.oci)
     io::spawn(remove_container(node_.loop, node_.children, node_.setup.settings.spool_directory, state.key, state.uid,

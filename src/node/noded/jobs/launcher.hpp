@@ -10,7 +10,7 @@
 #include "noded/jobs/file_receiver.hpp"
 #include "noded/jobs/job_terminator.hpp"
 #include "noded/jobs/pmix_forwarder.hpp"
-#include "noded/reporting/profile.hpp"
+#include "noded/profile/profiler.hpp"
 #include "noded/reporting/reporter.hpp"
 #include "noded/resources/gres_environment.hpp"
 #include "wire/msg/batch_job_launch.hpp"
@@ -29,7 +29,7 @@ class Launcher {
         terminator_(terminator),
         files_(files),
         pmix_forwarder_(node),
-        profiler_(node.loop, node.setup.facts.node_name, node.setup.settings.influx) {}
+        profiler_(node) {}
 
   /// Answers the order; what takes time goes on afterwards and reports failure by itself. The launch of one run of a
   /// job happens once, however often it is ordered. A run that is still here gives way to a later one, which begins

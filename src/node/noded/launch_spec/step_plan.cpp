@@ -15,6 +15,7 @@
 #include "noded/launch_spec/mpi_plan.hpp"
 #include "noded/launch_spec/multi_prog.hpp"
 #include "noded/launch_spec/spank.hpp"
+#include "noded/launch_spec/profile_plan.hpp"
 #include "noded/launch_spec/step_names.hpp"
 #include "noded/launch_spec/step_tree.hpp"
 #include "wire/k12.hpp"
@@ -109,12 +110,8 @@ void plan_common(exec::StepLaunch& plan, std::uint32_t job_id, const NodeFacts& 
     plan.sample_interval_s = sample_interval_s(gather_frequency, config.job_acct_gather_freq);
   }
   if (gathers) plan.energy_types = config.acct_gather_energy_type;
-  if (settings.influx && gathers) {
-    if (profile != conf::kProfileAll && profile & ~(conf::kProfileNone | conf::kProfileTask))
-      warn_of_option(plan, "--profile for energy, lustre or network is");
-    if (profile == 0) profile = settings.influx->profile;
-    if (profile != conf::kProfileNone && profile & conf::kProfileTask) plan.profile_interval_s = plan.sample_interval_s;
-  }
+  for (const std::string& warning : plan_profile(plan, settings, config, gather_frequency, profile))
+    if (plan.node_rank == 0) add_opening(plan, "flurmstepd: warning: " + warning);
   plan.log_file = settings.log_file;
 }
 
@@ -252,6 +249,7 @@ exec::StepLaunch plan_batch_step(const wire::BatchJobLaunch& job, exec::Identity
   plan.key = {.job_id = job.job_id.v, .step_id = kBatchStep, .restart_count = job.restart_cnt};
   plan.user = std::move(user);
   plan_common(plan, job.job_id.v, facts, settings, config, job.acctg_freq, job.profile);
+  if (plan.profile && job.cpus_per_task != kNoVal16) plan.profile->cpus_per_task = job.cpus_per_task;
   plan.names = step_names(job.cred, config);
   plan.script = job.script;
   exec::TaskLaunch& task = plan.tasks.emplace_back();
@@ -284,6 +282,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
   plan.user = std::move(user);
   plan.node_rank = place.node_rank;
   plan_common(plan, job_id, facts, settings, config, order.acctg_freq, order.profile);
+  if (plan.profile) plan.profile->cpus_per_task = order.cpus_per_task;
   plan.names = step_names(order.cred, config);
   plan.user_prolog = order.task_prolog;
   plan.user_epilog = order.task_epilog;

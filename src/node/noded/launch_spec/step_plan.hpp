@@ -7,6 +7,7 @@
 #include "conf/config.hpp"
 #include "conf/mpi_conf.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/profile_conf.hpp"
 #include "exec/step_messages.hpp"
 #include "noded/launch_spec/batch_environment.hpp"
 #include "noded/launch_spec/step_environment.hpp"
@@ -27,6 +28,7 @@ struct StepSettings {
   conf::JobContainerConf job_container;
   std::optional<conf::OciConf> oci;        ///< without it, steps that ask for a container run without one, as in Slurm
   std::optional<conf::InfluxConf> influx;  ///< where samples of tasks go
+  conf::ProfileConf profile;
   std::string plugstack, plugin_dir;       ///< of SPANK plugins: path of plugstack.conf; directories, ':' between
   int own_nice = 0;                        ///< of this daemon, for PropagatePrioProcess=2
 };

@@ -1,0 +1,133 @@
+"""job_submit.lua runs as under the Slurm that it was written for: its Lua version, GRES spelling and surroundings."""
+
+import os
+import re
+import subprocess
+import unittest
+
+from harness.cluster import main
+from harness.side_by_side import SideBySide
+from harness.slurm_site import RELEASE
+
+CONF = "JobSubmitPlugins=lua\nPartitionName=private Nodes=ALL AllowGroups=daemon"
+SHOW = "say(job.tres_per_node)"
+
+
+class Site(SideBySide):
+    def __init__(self, flurm_extra=""):
+        super().__init__(RELEASE, nodes=1, extra=CONF, flurm_extra=flurm_extra)
+        self.script("")
+
+    def script(self, submit, modify="", top=""):
+        self.write("job_submit.lua", f"""function say(value) slurm.log_user("%s", tostring(value)) end {top}
+            function slurm_job_submit(job, parts, uid) {submit}\n end
+            function slurm_job_modify(job, record, parts, uid) {modify} end""")
+
+    def messages(self, *options, user=None):
+        done = self.try_run("sbatch", "-H", "--wrap=true", *options, user=user)
+        return re.sub(r"(?m)^sbatch: (error: )?", "", done.stderr).splitlines()
+
+    def says(self, submit, *options, top=""):
+        self.script(submit, top=top)
+        return self.messages(*options)
+
+
+class Defaults(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        os.environ["SITE"] = "set"
+        cls.c = cls.enterClassContext(Site())
+
+    def test_gres_follow_the_sites_release(self):
+        self.assertEqual(self.c.says(SHOW + " -- gres:gpu", "--gres=gpu:2"), ["gres/gpu:2"])
+        for option in ("--gpus-per-task=2", "--tres-per-task=gres/gpu:2"):
+            self.assertEqual(self.c.says("say(job.tres_per_task)", "-n1", option), ["gres/gpu=2"])
+
+    def test_an_old_client_does_not_evade_a_rule(self):
+        self.c.script('if job.tres_per_node:match("^gres/gpu") then say("no GPUs") return slurm.ERROR end')
+        self.assertEqual(self.c.messages("--gres=gpu:2")[0], "no GPUs")
+        old = subprocess.run(["sbatch", "--gres=gpu:2", "--wrap=true"], capture_output=True, text=True,
+                             env={**os.environ, "SLURM_CONF": self.c.conf})
+        self.assertIn("no GPUs", old.stderr)
+
+    def test_an_update_does_not_evade_a_rule(self):
+        self.c.script("", modify='if job.tres_per_node:match("^gres/gpu") then return slurm.ERROR end')
+        job = self.c.submit("-H")
+        for change in ("gres=gpu:2", "TresPerNode=gres:gpu:2", "TresPerNode=gpu:2", "TresPerNode=GRES/gpu:2"):
+            self.c.try_run("scontrol", "update", f"job={job}", change)
+            self.assertNotIn("TresPerNode", self.c.job(job), change)
+
+    def test_a_script_for_colons_gets_them(self):
+        rule = 'say(job.gres:match("^gres:gpu:(%d+)"))'
+        self.assertEqual(self.c.says(rule, "--gres=gpu:2"), ["2"])
+        self.c.write("rules.lua", f"function check(job) {rule} end")
+        self.assertEqual(self.c.says('dofile("{dir}/etc/rules.lua") check(job)', "--gres=gpu:3"), ["3"])
+        self.assertEqual(self.c.says('say(job.tres_per_task:match("gpu:(%d+)"))', "-n1", "--gpus-per-task=2"), ["2"])
+
+    def test_both_spellings_are_reported(self):
+        self.assertEqual(self.c.says(SHOW, "--gres=gpu:2", top='a, b = "gres:gpu", "gres/gpu"'), ["gres:gpu:2"])
+        self.assertIn("JobSubmitGresForm", self.c.log("slurmctld"))
+
+    def test_either_form_can_be_assigned(self):
+        for value in ("gres/gpu=2", "gres:gpu:2"):
+            self.c.script(f'job.tres_per_task = "{value}"')
+            self.assertEqual(self.c.job(self.c.submit("-H", "-n1"))["TresPerTask"], "gres/gpu=2")
+
+    def test_idioms_of_lua_5_1(self):
+        said = self.c.says('''say("uid" .. uid .. "-" .. job.time_limit)
+            slurm.log_user("%d%% %s %u", job.time_limit / 60, 0.5, uid)
+            say(loadstring("return table.getn({unpack({1, 2})})")()) say(job.time_limit // 60 | 2)''', "-t90")
+        self.assertEqual(said, ["uid0-90", "1% 0.5 0", "2", "3"])
+
+    def test_components_of_a_heterogeneous_job(self):
+        said = self.c.says("say(job.het_job_offset .. type(job.script))", "-n1", ":", "-n1")
+        self.assertEqual(re.findall(r"\d+[a-z]+", " ".join(said)), ["0string", "1nil"])
+
+    def test_environment_and_standard_input(self):
+        self.assertEqual(self.c.says('os.execute("cat") say(os.getenv("SITE")) say(os.getenv("SLURM_CONF"))'),
+                         ["set", self.c.conf])
+
+    def test_records_can_be_kept(self):
+        self.c.script("")
+        job = self.c.submit("-H", "-Jkept")
+        self.c.script(f"""kept = kept or {{parts, slurm.jobs["{job}"]}} collectgarbage()
+                          say(kept[1].private.name) say(kept[2].name)""")
+        for user in ("daemon", "bin", "bin"):
+            self.assertEqual(self.c.messages(user=user), ["private", "kept"])
+
+    def test_an_update_has_the_owner_and_the_stored_values(self):
+        self.c.script("", modify="""job.comment = table.concat({job.user_id, type(job.alloc_node), record.time_limit,
+            record.total_cpus, record.array_task_cnt, record.script:sub(1, 2), record.tres_req_str:sub(1, 3)}, ",")""")
+        job = self.c.submit("-H", "-a1-3", user="daemon")
+        self.c.run("scontrol", "update", f"job={job}", "comment=x")
+        self.assertEqual(self.c.job(job)["Comment"], "1,string,4294967294,0,3,#!,1=1")
+
+    def test_memory_can_be_unset(self):
+        self.assertEqual(self.c.says("job.pn_min_memory = slurm.NO_VAL64 say(job.min_mem_per_cpu)", "--mem=5"), ["nil"])
+
+    def test_json_and_yaml(self):
+        said = self.c.says("""say(slurm.to_json(slurm.from_yaml("a: [1, 2.5, '3', true]")))
+            local loop = {} loop[1] = loop say(pcall(slurm.to_json, loop)) say(pcall(slurm.from_json, "[1"))""")
+        self.assertEqual(said, ['{"a":[1,2.5,"3",true]}', "false", "false"])
+
+    def test_config_check_names_slurms_lua(self):
+        self.assertIn("JobSubmitLuaVersion", self.c.run("flurm", "config", "check", self.c.conf))
+
+
+class Versions(unittest.TestCase):
+    def test_lua_5_1(self):
+        with Site("JobSubmitLuaVersion=5.1") as c:
+            job = c.submit("-H")
+            said = c.says(r'''say(os.execute("true") .. "\." .. job.time_limit / 60)
+                say(job.gres:match("gres:(.*)"))
+                for id in pairs(slurm.jobs) do say(id) end''', "-t120", "--gres=gpu:1")
+            self.assertEqual(said, ["0.2", "gpu:1", str(job)])
+            self.assertNotIn("JobSubmitLuaVersion", c.run("flurm", "config", "check", c.conf))
+
+    def test_the_form_can_be_configured(self):
+        with Site("JobSubmitGresForm=colon\nJobSubmitLuaVersion=5.4") as c:
+            self.assertEqual(c.says(SHOW + " say(uid)", "--gres=gpu:2"), ["gres:gpu:2", "0.0"])
+
+
+if __name__ == "__main__":
+    main()
