@@ -76,6 +76,7 @@ if(uid STREQUAL "0" AND EXISTS /usr/sbin/mariadbd AND EXISTS /usr/sbin/slurmctld
   flurm_test(NAME bench_smoke_accounting KIND bench-smoke COMMAND ${bench}/accounting --smoke --only mysql)
   flurm_test(NAME bench_smoke_associations KIND bench-smoke COMMAND ${bench}/associations --users 10 --only ours)
   flurm_test(NAME bench_smoke_federation KIND bench-smoke COMMAND ${bench}/federation --smoke)
+  flurm_test(NAME bench_smoke_recovery KIND bench-smoke COMMAND ${bench}/recovery --runs 1 --only-flurm)
   flurm_test(NAME bench_smoke_many_steps KIND bench-smoke COMMAND ${bench}/many-steps --nodes 4 --only ours)
 endif()
 

@@ -30,6 +30,7 @@ struct NodeJob {
   int launching = 0;                     ///< launches on their way to a supervisor
   bool suspension_wanted = false;        ///< by the last order to suspend or resume
   bool terminating = false;              ///< its end was ordered
+  bool restarts = false;                 ///< because it was requeued or lost a node
   bool aborted = false;                  ///< and nobody wants to hear of it
   bool epilog_done = false;              ///< it was over and cleaned up, but the controller ordered it again
   bool end_is_untold = false;            ///< of its batch step, which was found in the spool without a supervisor

@@ -114,6 +114,8 @@ io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
     job->facts.uid = order.job_uid;
   }
   job->terminating = true;
+  const std::uint16_t why = reason(type, order.job_state);
+  job->restarts = why == exec::kSignalRequeued || why == exec::kSignalNodeFail;
   job->aborted = aborting;
   job->changed.notify();
   io::spawn(carry_out(*this, std::move(job), type, std::move(order)));

@@ -118,11 +118,12 @@ io::Task<void> Reporter::clean_up_after(exec::StepState state) {
 /// Its user can stop a client. That keeps no job from its end: the telling goes on without it.
 io::Task<void> Reporter::wait_for_clients(NodeJobPtr job, io::Event told) {
   constexpr std::uint64_t kPatienceMs = 3000;
+  constexpr std::uint64_t kBeforeRestartMs = 200;  // its srun may have been on the node that failed
   while (!told.is_set() && !job->terminating) {
     auto changing = job->changed.changed(io::Deadline::in_ms(kPatienceMs));
     (void)co_await changing;
   }
-  auto waiting = told.wait(io::Deadline::in_ms(kPatienceMs));
+  auto waiting = told.wait(io::Deadline::in_ms(job->restarts ? kBeforeRestartMs : kPatienceMs));
   (void)co_await waiting;
 }
 
