@@ -1,4 +1,5 @@
 # Optional features. One that is enabled needs its library: a build never loses a feature because a package was missing.
+option(FLURM_WITH_CHARTS "Charts in the web UI (dygraphs)" ON)
 option(FLURM_WITH_HDF5 "AcctGatherProfileType=acct_gather_profile/hdf5 (libhdf5)" ON)
 option(FLURM_WITH_KAFKA "JobCompType=jobcomp/kafka (librdkafka)" ON)
 option(FLURM_WITH_LUA "job_submit.lua and burst_buffer.lua (Lua 5.3 or 5.4)" ON)

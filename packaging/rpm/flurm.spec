@@ -68,6 +68,7 @@ FLURM's replacement for slurmdbd.
 cmake -B build/package -G Ninja -DCMAKE_BUILD_TYPE=None -DBUILD_TESTING=OFF \
   -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_SBINDIR=%{_sbindir} \
   -DFLURM_WITH_IPMI=%{with ipmi} \
+  %{?dygraphs:-DFLURM_DYGRAPHS=%{dygraphs}} %{!?dygraphs:-DFLURM_WITH_CHARTS=OFF} \
   -DFLURM_WITH_HDF5=%{with hdf5} -DFLURM_WITH_LUA51=%{with lua51} \
   -DFLURM_WITH_KAFKA=%{with kafka} -DFLURM_WITH_LUA=%{with lua} -DFLURM_WITH_PMIX=%{with pmix} \
   -DFLURM_WITH_PAM=%{with pam} -DFLURM_WITH_SQL_SERVERS=%{with sql_servers}

@@ -20,6 +20,7 @@
 #include "cli/site.hpp"
 #include "cli/support_bundle.hpp"
 #include "cli/upgrade.hpp"
+#include "cli/web.hpp"
 #include "version/version.hpp"
 
 namespace flurm::cli {
@@ -213,9 +214,15 @@ void observing_commands(CLI::App& app, int& status) {
   const auto page = [&](const char* path, bool leader_first) {
     return [&status, path, leader_first] { status = report(print_report(options, path, leader_first)); };
   };
-  auto* explain = add(app, "explain", "explain why a job is pending, or how it used its resources");
+  auto* explain = add(app, "explain", "explain why a job is pending or failed, and how it used its resources");
   explain->add_option("JOB", job, "job ID, such as 12, 12_3 or 12+1")->required();
   explain->callback([&] { status = report(explain_job(options, job)); });
+  static WebCommand web;
+  auto* link = app.add_subcommand("web", "print a link that signs you in to the web UI");
+  link->add_option("--dir", web.local_dir, "directory of a local cluster")->type_name("DIR");
+  link->add_option("--valid", web.valid_s, "lifetime of the link; at most 300, the default")->type_name("SECONDS");
+  link->add_flag("--sign-out", web.signs_out, "end all your sessions instead");
+  link->callback([&] { status = report(run_web_command(web)); });
   add(app, "status", "show a summary of the cluster")->callback(page("/api/status", true));
   add(app, "health",
       "print one line for monitoring; exit status 0 (healthy), 1 (degraded), 2 (unhealthy) or 3 (unknown)")

@@ -18,7 +18,7 @@ std::optional<std::string> print_page(const ClusterOptions& options, const std::
     return {};
   }
   for (const std::string& host : site->hosts) {
-    const auto body = http_get(host, site->http_port, options.json ? path : path + "?format=text");
+    const auto body = http_get(*site, host, options.json ? path : path + "?format=text");
     if (!body) {
       std::fprintf(stderr, "flurm: %s\n", body.error().text.c_str());
       continue;

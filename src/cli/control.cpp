@@ -21,12 +21,17 @@ constexpr std::chrono::seconds kQueryTimeout{3}, kCommandTimeout{70};
 constexpr std::string_view kApiDisabled =
     "this command needs the HTTP API, which is disabled (HttpPort=0 in flurm.conf)";
 
-Result<http_client::Response> send_to(const std::string& host, std::uint16_t port, http_client::Request request,
+Result<http_client::Response> send_to(const Site& site, const std::string& host, http_client::Request request,
                                       std::chrono::seconds timeout, std::size_t body_max) {
-  http_client::Client client({.origin = http_client::origin_of(host, port),
+  const conf::WebOptions& web = site.web;
+  const std::string& name = web.server_name.empty() ? host : web.server_name;
+  http_client::Client client({.origin = http_client::origin_of(name, site.http_port, web.uses_tls()),
                               .connect_timeout = kQueryTimeout,
                               .io_timeout = timeout,
-                              .response_bytes_max = body_max});
+                              .response_bytes_max = body_max,
+                              .ca_file = web.ca_file,
+                              .server_name = web.server_name,
+                              .server_address = host});
   return client.send(std::move(request));
 }
 
@@ -43,9 +48,9 @@ Result<std::string> credential_for(const Site& site, const auth::RequestText& re
 
 }  // namespace
 
-Result<std::string> http_get(const std::string& host, std::uint16_t port, const std::string& path) {
-  FLURM_TRY(auto answer, send_to(host, port, {.target = path}, kQueryTimeout, kPageMax));
-  if (answer.status != 200) return fail(Errc::io, "{}:{}: {}", host, port, error_of(answer));
+Result<std::string> http_get(const Site& site, const std::string& host, const std::string& path) {
+  FLURM_TRY(auto answer, send_to(site, host, {.target = path}, kQueryTimeout, kPageMax));
+  if (answer.status != 200) return fail(Errc::io, "{}:{}: {}", host, site.http_port, error_of(answer));
   return std::move(answer.body);
 }
 
@@ -60,7 +65,7 @@ Result<std::string> order(const Site& site, const std::string& path, const Field
                                        .authorization = credential,
                                        .content_type = "application/json",
                                        .body = body};
-    auto answer = send_to(host, site.http_port, request, kCommandTimeout, body_max);
+    auto answer = send_to(site, host, request, kCommandTimeout, body_max);
     if (!answer && answer.error().code == Errc::communications_connection) {
       unreached += (unreached.empty() ? "" : "; ") + answer.error().text;
       continue;
@@ -87,8 +92,8 @@ Result<std::string> read_page(const Site& site, const std::string& path, const s
       FLURM_TRY(request.authorization,
                 token && *token ? std::string("Bearer ") + token : credential_for(site, {"GET", path, ""}));
     }
-    auto answer = send_to(host, site.http_port, request, as_user ? kCommandTimeout : kQueryTimeout, 64 * kPageMax);
-    if (answer && (answer->status == 200 || answer->status == 503)) return std::move(answer->body);
+    auto answer = send_to(site, host, request, as_user ? kCommandTimeout : kQueryTimeout, 64 * kPageMax);
+    if (answer && (answer->status == 200 || (answer->status == 503 && path == "/health"))) return std::move(answer->body);
     if (answer && answer->status != kMisdirected) return fail(Errc::error, "{}", error_of(*answer));
     unreached += (unreached.empty() ? "" : "; ") + (answer ? error_of(*answer) : answer.error().text);
   }

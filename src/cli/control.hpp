@@ -13,7 +13,7 @@ namespace flurm::cli {
 using Fields = std::map<std::string, std::string>;
 
 /// One page of one controller. Errors: communications_connection (it was not reached), io.
-Result<std::string> http_get(const std::string& host, std::uint16_t port, const std::string& path);
+Result<std::string> http_get(const Site& site, const std::string& host, const std::string& path);
 
 /// Orders something of the first controller that can be reached; `site.hosts` tells which and in which order. It is the
 /// user's own request, signed by munged for each controller anew. The answer's body is at most `body_max` bytes.

@@ -149,9 +149,8 @@ class Migrator {
   }
 
   bool has_controller() const {
-    return std::ranges::any_of(site_.hosts, [&](const std::string& host) {
-      return http_get(host, site_.http_port, "/api/controller").has_value();
-    });
+    return std::ranges::any_of(
+        site_.hosts, [&](const std::string& host) { return http_get(site_, host, "/api/controller").has_value(); });
   }
 
   /// Every order can be given twice, so it is repeated until a controller answers; one is started where none runs.

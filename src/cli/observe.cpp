@@ -20,7 +20,7 @@ Result<Site> whom_to_ask(const ObserveOptions& options, bool leader_first) {
   }
   if (!leader_first || site.hosts.size() < 2) return site;
   const auto leader = std::ranges::find_if(site.hosts, [&](const std::string& host) {
-    return http_get(host, site.http_port, "/health").value_or("").contains(R"("consensus":"leader")");
+    return http_get(site, host, "/health").value_or("").contains(R"("consensus":"leader")");
   });
   if (leader != site.hosts.end()) std::iter_swap(site.hosts.begin(), leader);
   return site;

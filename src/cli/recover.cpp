@@ -23,7 +23,7 @@ bool is_among(const std::string& name, const std::vector<std::string>& names) {
 /// Some controller says that one leads, and a majority is there.
 bool others_go_on(const Site& site) {
   return std::ranges::any_of(site.hosts, [&](const std::string& host) {
-    const auto page = http_get(host, site.http_port, "/api/cluster/status");
+    const auto page = http_get(site, host, "/api/cluster/status");
     auto fields = page ? read_fields(*page) : fail(page.error());
     return fields && (*fields)["quorum"] == "true";
   });

@@ -56,6 +56,7 @@ Result<Site> find_site(const std::string& local_dir) {
   FLURM_TRY(const conf::FlurmConf flurm_conf, load_flurm_conf(local_dir));
   Site site;
   site.http_port = flurm_conf.http_port;
+  site.web = flurm_conf.web;
   site.munge_socket = config.authinfo.socket;
   if (config.authtype == "auth/slurm") {
     site.sack_sockets = auth::sack_sockets(config.cluster_name);

@@ -29,6 +29,7 @@ struct Site {
   std::vector<std::string> hosts;  ///< as clients reach them, in the order of the SlurmctldHost lines
   std::vector<std::string> names;  ///< of the same
   std::uint16_t http_port = 0;
+  conf::WebOptions web;
   std::string munge_socket;  ///< empty: the system's
   std::vector<std::string> sack_sockets;  ///< of AuthType=auth/slurm; empty: MUNGE makes the credentials
 };

@@ -24,7 +24,7 @@ using Clock = std::chrono::steady_clock;
 constexpr std::chrono::seconds kBack{60}, kNodePatience{20};
 
 Result<Fields> ask(const Site& site, const std::string& path) {
-  FLURM_TRY(const std::string page, http_get(site.hosts[0], site.http_port, path));
+  FLURM_TRY(const std::string page, http_get(site, site.hosts[0], path));
   return read_fields(page);
 }
 

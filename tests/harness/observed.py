@@ -7,6 +7,7 @@ import re
 import shutil
 import unittest
 
+from harness.accounted import Accounted
 from harness.administered import Administered
 from harness.cluster import REAL, REAL_CONTROLLER, wait_for
 from harness.frames import setting
@@ -14,6 +15,7 @@ from harness.frames import setting
 ROOT = os.path.join(os.path.dirname(os.path.realpath(__file__)), "../..")
 TYPES = {"string": (str,), "integer": (int,), "number": (int, float), "boolean": (bool,), "null": (type(None),),
          "array": (list,), "object": (dict,)}
+SAME_SITE = {"X-Flurm-Request": "1"}
 ours_only = unittest.skipIf(REAL or REAL_CONTROLLER, "slurmctld has no such port")
 
 
@@ -67,9 +69,9 @@ class Observed(Administered):
     def token(self, user=None):
         return {"Authorization": "Bearer " + self.run("scontrol", "token", user=user).strip().split("=", 1)[1]}
 
-    def open(self, path, headers=None, method="GET", controller=1, port=None):
+    def open(self, path, headers=None, method="GET", controller=1, port=None, body=None):
         connection = http.client.HTTPConnection(f"127.0.0.{controller}", port or self.port, timeout=60)
-        connection.request(method, path, headers={"Connection": "close", **(headers or {})})
+        connection.request(method, path, body and json.dumps(body), {"Connection": "close", **(headers or {})})
         return connection.getresponse()
 
     def ask(self, path, headers=None, method="GET", status=200, **where):
@@ -78,7 +80,8 @@ class Observed(Administered):
         assert answer.status == status, f"{path}: {answer.status} {body}"
         if not answer.headers["Content-Type"].startswith("application/json"):
             return body
-        route = re.sub(r"(?<=/api/jobs/)[^/]+", "{job}", path.split("?")[0])
+        route = re.sub(r"((?<=/api/jobs/)|(?<=/api/history/))[^/]+", "{job}", path.split("?")[0])
+        route = re.sub(r"(?<=/api/nodes/)[^/]+", "{node}", route)
         if responses := OPENAPI["paths"].get(route, {}).get(method.lower(), {}).get("responses"):
             described = resolved(responses.get(str(status), responses["default"]))
             check(json.loads(body), described["content"]["application/json"]["schema"], route)
@@ -91,6 +94,21 @@ class Observed(Administered):
     def tool(self, *words, **options):
         """`flurm` as a user runs it, who has only SLURM_CONF."""
         return self.try_run(self.bin + "/flurm", *words, **options)
+
+    def link(self, *options, user=None):
+        done = self.tool("web", *options, user=user)
+        assert done.returncode == 0, done.stderr
+        return re.search(r"link=(\S+)", done.stdout)[1]
+
+    def session(self, user=None, link=None, **where):
+        """The headers of a browser that has signed in."""
+        with self.open("/api/sign-in", SAME_SITE, "POST", body={"link": link or self.link(user=user)}, **where) as done:
+            assert done.status == 200, done.read()
+            return {"Cookie": "other=1; " + done.headers["Set-Cookie"].split(";")[0], **SAME_SITE}
+
+
+class ObservedWithAccounting(Observed, Accounted):
+    pass
 
 
 def events(stream):

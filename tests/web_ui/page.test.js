@@ -1,30 +1,7 @@
-// The live page in Chromium. tests/e2e/admin/test_live_page.py makes the cluster and names it in the environment.
+// The live views, on an open cluster without accounting.
 import assert from 'node:assert/strict';
-import {execFileSync} from 'node:child_process';
 import {writeFileSync} from 'node:fs';
-import {after, test} from 'node:test';
-import {chromium} from 'playwright-core';
-
-const {PAGE_URL, CHROMIUM} = process.env;
-const run = (program, ...words) => execFileSync(program, words, {encoding: 'utf8'}).trim();
-const submit = (...words) => run('sbatch', '--parsable', '-o', '/dev/null', ...words);
-const browser = await chromium.launch({executablePath: CHROMIUM, args: ['--disable-gpu', '--disable-quic']});
-after(() => browser.close());
-
-// No test may meet an error of a script, or a request to anybody else.
-const withPage = (name, options, story) => test(name, async () => {
-  const page = await browser.newPage(options), problems = [];
-  page.on('pageerror', error => problems.push(error.stack));
-  page.on('console', message => message.text().includes('Content Security') && problems.push(message.text()));
-  page.on('request', request => request.url().startsWith(PAGE_URL) || problems.push(request.url()));
-  await page.goto(PAGE_URL);
-  try {
-    await story(page, text => page.getByText(text).first().waitFor());
-  } finally {
-    await page.close();
-    assert.deepEqual(problems, []);
-  }
-});
+import {run, submit, withPage} from './browser.js';
 
 withPage('a job appears, is explained, starts and ends without a reload', {}, async (page, see) => {
   await see('0 of 0 jobs');
@@ -84,7 +61,8 @@ withPage('the keyboard finds one of many jobs', {}, async (page, see) => {
 
 withPage('all views fit a telephone, dark and light', {viewport: {width: 360, height: 700}, colorScheme: 'dark'}, async (page, see) => {
   run('scontrol', 'update', 'node=n2', 'state=drain', 'reason=<b>fan</b>');
-  for (const [name, text] of [['Nodes', '<b>fan</b>'], ['Plan', 'No running or planned jobs'], ['Accounts', '(none)'], ['Controllers', 'leader'],
+  for (const [name, text] of [['Nodes', '<b>fan</b>'], ['Plan', 'drained: <b>fan</b>'], ['History', 'need an accounting daemon'],
+    ['Trends', '8 in all'], ['Limits', 'QOS need accounting'], ['Accounts', '(none)'], ['Controllers', 'leader'],
     ['Queue', 'Nodes / reason']]) {
     await page.getByRole('link', {name}).click();
     await see(text);

@@ -12,6 +12,7 @@ static void fields(codec::Archive& ar, DeviceReading& m) {
   ar("has_energy", m.has_energy);
   ar("has_memory", m.has_memory);
   ar("has_utilization", m.has_utilization);
+  ar("is_busy", m.is_busy);
   ar("energy_mj", m.energy_mj);
   ar("counter_mj", m.counter_mj);
   ar("power_mw", m.power_mw);

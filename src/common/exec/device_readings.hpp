@@ -17,6 +17,7 @@ struct DeviceReading {
   std::string name;  ///< of a GPU, its device file
   bool has_energy = false;
   bool has_memory = false, has_utilization = false;  ///< whether `processes` accounts for this device
+  bool is_busy = false;                              ///< with has_utilization: some process computes on it
   std::uint64_t energy_mj = 0;                       ///< never decreases
   std::uint64_t counter_mj = 0;                      ///< the device's own counter; 0: it has none
   std::uint64_t power_mw = 0;

@@ -32,7 +32,7 @@ struct StepUsage {
   // Kept for tasks alone.
   std::uint64_t virtual_total_bytes = 0;  ///< at the last sample
   std::uint64_t major_faults = 0, read_bytes = 0, written_bytes = 0;
-  std::uint32_t cpu_frequency = 0;  ///< mean over the time it ran, in the units of exec::cpu_frequency()
+  std::uint32_t cpu_frequency = 0;    ///< mean over the time it ran, in the units of exec::cpu_frequency()
   Gauge gpu_memory, gpu_utilization;  ///< bytes, and percent of one GPU
   bool operator==(const StepUsage&) const = default;
 };

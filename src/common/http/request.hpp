@@ -16,6 +16,7 @@ struct Request {
   std::string body;
   std::string peer;       ///< address of the client
   bool is_local = false;  ///< the client is on this machine
+  bool is_encrypted = false;
 };
 
 /// Of the request line and all headers together.

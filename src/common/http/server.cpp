@@ -2,6 +2,7 @@
 #include "http/server.hpp"
 
 #include <netdb.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 #include <list>
 
 #include "base/log.hpp"
+#include "http/channel.hpp"
 #include "io/clock.hpp"
 #include "io/event.hpp"
 #include "io/stream.hpp"
@@ -25,8 +27,9 @@ constexpr std::string_view kEmptyLine = "\r\n\r\n";
 constexpr std::string_view kNotBegun = "the server is shutting down; the request was not processed";
 
 struct Connection {
-  Connection(io::Loop& loop, io::Stream the_stream) : stream(std::move(the_stream)), answer(loop) {}
-  io::Stream stream;
+  Connection(io::Loop& loop, io::Stream socket, TlsContext tls) : channel(loop, std::move(socket), std::move(tls)), answer(loop) {}
+  Channel channel;
+  io::Stream& stream = channel.socket;
   io::OneShot<Response> answer;
   enum class Stage : std::uint8_t { reading, handling, writing, answered } stage = Stage::reading;
   bool has_place = false;
@@ -60,7 +63,7 @@ bool is_local(const io::Stream& stream) {
          getnameinfo(address, size, host, sizeof host, nullptr, 0, NI_NUMERICHOST) == 0 && peer == host;
 }
 
-io::Task<std::expected<Head, Refusal>> read_request(io::Stream& stream, const Options& options) {
+io::Task<std::expected<Head, Refusal>> read_request(Channel& stream, const Options& options) {
   const io::Deadline deadline = io::Deadline::in_ms(options.request_ms);
   std::string bytes;
   std::optional<Head> head;
@@ -88,13 +91,14 @@ io::Task<std::expected<Head, Refusal>> read_request(io::Stream& stream, const Op
     head = std::move(*parsed);
     bytes.erase(0, end + kEmptyLine.size());
   }
-  head->request.peer = stream.peer_host();
-  head->request.is_local = is_local(stream);
+  head->request.peer = stream.socket.peer_host();
+  head->request.is_local = is_local(stream.socket);
+  head->request.is_encrypted = stream.is_encrypted();
   co_return std::move(*head);
 }
 
 /// False: the client has gone, or takes too long.
-io::Task<bool> write_text(io::Loop& loop, io::Stream& stream, std::string piece, std::string_view rest) {
+io::Task<bool> write_text(io::Loop& loop, Channel& stream, std::string piece, std::string_view rest) {
   while (!piece.empty() || !rest.empty()) {
     piece += rest.substr(0, kPieceBytes);
     rest.remove_prefix(std::min(rest.size(), kPieceBytes));
@@ -109,29 +113,26 @@ io::Task<bool> write_text(io::Loop& loop, io::Stream& stream, std::string piece,
 }
 
 bool has_gone(const io::Stream& stream) {
-  char byte = 0;
-  return !stream.is_open() || recv(stream.fd(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
+  if (!stream.is_open()) return true;
+  pollfd hangup{.fd = stream.fd(), .events = POLLRDHUP};  // also behind an unread TLS alert
+  return poll(&hangup, 1, 0) > 0;
 }
 
-io::Task<> write_response(io::Loop& loop, io::Stream& stream, const Response& response, bool with_body) {
+io::Task<> write_response(io::Loop& loop, Channel& stream, const Response& response, bool with_body) {
   auto first = write_text(loop, stream, head_of(response), with_body ? response.body : std::string_view());
   bool goes_on = co_await first;
-  while (goes_on && with_body && response.more && !has_gone(stream)) {
+  while (goes_on && with_body && response.more && !has_gone(stream.socket)) {
     auto making = response.more();
     const std::shared_ptr<const std::string> piece = co_await making;
     if (!piece) break;
     auto writing = write_text(loop, stream, {}, *piece);
     goes_on = co_await writing;
   }
+  if (goes_on && stream.is_encrypted()) stream.finish();
 }
 
 /// For a last short answer, when the stream has failed or the loop ends.
-void answer_at_once(const io::Stream& stream, const Response& response) {
-  if (!stream.is_open()) return;
-  const std::string text = head_of(response) + response.body;
-  (void)send(stream.fd(), text.data(), text.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-  shutdown(stream.fd(), SHUT_WR);
-}
+void answer_at_once(Channel& channel, const Response& response) { channel.finish(head_of(response) + response.body); }
 
 /// Closing with bytes unread resets the connection, and the client might not see why it was refused.
 io::Task<> discard_the_rest(io::Stream& stream) {
@@ -164,9 +165,11 @@ struct Server::State {
   }
 
   static io::Task<> serve(std::shared_ptr<State> self, io::Stream stream) {
-    const auto at = self->connections.emplace(self->connections.end(), self->loop, std::move(stream));
+    const auto& certificate = self->options.certificate;
+    const auto at = self->connections.emplace(self->connections.end(), self->loop, std::move(stream),
+                                              certificate ? certificate->context() : nullptr);
     self->make_room();
-    auto reading = read_request(at->stream, self->options);
+    auto reading = read_request(at->channel, self->options);
     std::expected<Head, Refusal> head = co_await reading;
     if (at->stream.is_open() && head) {
       at->stage = Stage::handling;
@@ -176,14 +179,14 @@ struct Server::State {
       if (!response) response = plain(504, "timed out processing the request");
       at->stage = Stage::writing;
       at->has_place = response->place != nullptr;
-      auto writing = write_response(self->loop, at->stream, *response, head->wants_body);
+      auto writing = write_response(self->loop, at->channel, *response, head->wants_body);
       co_await writing;
     } else if (at->stream.is_open() && !head) {
       const Refusal refusal = head.error();
       // Monitors that only look whether the port is open end here, too.
       log(refusal.status == 400 ? Level::verbose : Level::warn, "http.refuse",
           {{"peer", at->stream.peer()}, {"reason", refusal.reason}});
-      answer_at_once(at->stream, plain(refusal.status, refusal.reason));
+      answer_at_once(at->channel, plain(refusal.status, refusal.reason));
       at->stage = Stage::answered;
       if (refusal.status != 408) {
         auto discarding = discard_the_rest(at->stream);
@@ -216,12 +219,11 @@ Result<std::unique_ptr<Server>> Server::listen(io::Loop& loop, Options options, 
   // A socket is taken over from the program before only at exactly its address, and release 0.1 listened at this one.
   if (options.host.empty()) options.host = "0.0.0.0";
   auto state = std::make_shared<State>(loop, std::move(options), std::move(handler));
-  auto accept = [weak = std::weak_ptr(state)](io::Stream stream) {
+  auto accept = [&loop, weak = std::weak_ptr(state)](io::Stream stream) {
     const auto self = weak.lock();
-    if (self && self->listener)
-      io::spawn(State::serve(self, std::move(stream)));
-    else
-      answer_at_once(stream, plain(421, kNotBegun));
+    if (self && self->listener) return io::spawn(State::serve(self, std::move(stream)));
+    Channel channel(loop, std::move(stream), nullptr);
+    answer_at_once(channel, plain(421, kNotBegun));
   };
   FLURM_TRY(state->listener, io::Listener::tcp(loop, state->options.host, state->options.port, std::move(accept)));
   return std::unique_ptr<Server>(new Server(std::move(state)));
@@ -232,7 +234,7 @@ Server::Server(std::shared_ptr<State> state) : state_(std::move(state)) {}
 Server::~Server() {
   state_->listener.reset();
   for (Connection& each : state_->connections) {
-    if (each.stage == Stage::reading) answer_at_once(each.stream, plain(421, kNotBegun));
+    if (each.stage == Stage::reading) answer_at_once(each.channel, plain(421, kNotBegun));
     if (each.stage == Stage::handling) {
       // The connection sends this, or the handler's answer if that came first, later in this turn of the loop.
       each.answer.set(plain(504, "the server shut down while processing the request; the outcome is unknown"));

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/result.hpp"
+#include "http/certificate.hpp"
 #include "http/request.hpp"
 #include "io/loop.hpp"
 #include "io/task.hpp"
@@ -37,6 +38,7 @@ struct Options {
   std::uint64_t request_ms = 10'000;  ///< for a request to arrive whole; after that its client gets a 408
   std::size_t body_bytes_max = std::size_t{1} << 20;
   std::uint64_t answer_ms = 10'000;  ///< a handler that takes longer costs its client a 504
+  std::shared_ptr<const Certificate> certificate = {};  ///< with one, the port serves HTTPS as well
 };
 
 /// One request a connection. No thread waits for a client, so a slow one delays nobody. Loop thread only.

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <httplib.h>
+#include <netdb.h>
 #include <sys/socket.h>
 
 #include <csignal>
@@ -36,6 +37,10 @@ Result<Response> failure(httplib::Error error, const Options& options) {
       return fail(Errc::communications_connection, "timed out connecting to {}", options.origin);
     case httplib::Error::SSLServerVerification:
       return fail(Errc::communications_connection, "cannot verify the certificate of {}", options.origin);
+    case httplib::Error::SSLConnection:
+      return fail(Errc::communications_connection, "the TLS handshake with {} failed", options.origin);
+    case httplib::Error::SSLLoadingCerts:
+      return fail(Errc::communications_connection, "cannot load the certificate authorities in {}", options.ca_file);
     case httplib::Error::Canceled:
       return fail(Errc::io, "the response of {} exceeds {} bytes", options.origin, options.response_bytes_max);
     case httplib::Error::Read:
@@ -44,6 +49,20 @@ Result<Response> failure(httplib::Error error, const Options& options) {
     default:
       return fail(Errc::io, "request to {} failed: {}", options.origin, httplib::to_string(error));
   }
+}
+
+/// IPv4 if the host has both. An unknown host is returned as it is, and connecting to it fails.
+std::string numeric_address(const std::string& host) {
+  for (const int family : {AF_INET, AF_INET6}) {
+    const addrinfo hints{.ai_family = family};
+    addrinfo* found = nullptr;
+    if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) continue;
+    std::array<char, NI_MAXHOST> text{};
+    getnameinfo(found->ai_addr, found->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
+    freeaddrinfo(found);
+    return text.data();
+  }
+  return host;
 }
 
 }  // namespace
@@ -75,6 +94,9 @@ void Client::configure() {
   } else {
     client_ = std::make_unique<httplib::Client>(origin);
   }
+  if (!options_.ca_file.empty()) client_->set_ca_cert_path(options_.ca_file);
+  if (!options_.server_name.empty())
+    client_->set_hostname_addr_map({{options_.server_name, numeric_address(options_.server_address)}});
   client_->set_keep_alive(options_.keep_alive);
   client_->set_tcp_nodelay(true);
   client_->set_url_encode(false);

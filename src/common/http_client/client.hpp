@@ -39,6 +39,8 @@ struct Options {
   std::size_t response_bytes_max = std::size_t{1} << 20;
   bool keep_alive = false;
   Interruption* interruption = nullptr;
+  std::string ca_file;                      ///< in place of the system's authorities
+  std::string server_name, server_address;  ///< the origin's host, and a host to connect to in its place
 };
 
 struct Request {

@@ -1,4 +1,4 @@
-// io/run_task.hpp — for tests: a loop that turns for as long as one task takes.
+// io/run_task.hpp — for tests and blocking callers: a loop that turns for as long as one task takes.
 #pragma once
 #include <utility>
 

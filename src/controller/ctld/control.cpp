@@ -1,4 +1,4 @@
-// ctld/control.cpp — see control.hpp. JSON is read and written here only.
+// ctld/control.cpp — see control.hpp.
 #include "ctld/control.hpp"
 
 #include <nlohmann/json.hpp>
@@ -38,35 +38,6 @@ int status_of(Errc code) {
 }
 
 }  // namespace
-
-Result<Arguments> Arguments::parse(std::string_view text) {
-  std::map<std::string, std::string> values;
-  if (text.empty()) return Arguments();
-  const json object = json::parse(text, nullptr, false);
-  if (!object.is_object()) return fail(Errc::einval, "the request is not a JSON object");
-  for (const auto& [name, value] : object.items()) {
-    if (value.is_string())
-      values[name] = value.get<std::string>();
-    else if (value.is_primitive() && !value.is_null())
-      values[name] = value.dump();
-    else
-      return fail(Errc::einval, "'{}' must be a string, number or boolean", name);
-  }
-  return Arguments(std::move(values));
-}
-
-std::string Arguments::text(const std::string& name) const {
-  const auto found = values_.find(name);
-  return found == values_.end() ? "" : found->second;
-}
-
-Result<std::uint64_t> Arguments::number(const std::string& name, std::uint64_t max) const {
-  const std::string digits = text(name);
-  const bool whole = !digits.empty() && digits.size() < 20 && digits.find_first_not_of("0123456789") == digits.npos;
-  const std::uint64_t value = whole ? std::stoull(digits) : 0;
-  if (!whole || value > max) return fail(Errc::einval, "'{}' must be an integer from 0 to {}", name, max);
-  return value;
-}
 
 http::Response control_done(const std::string& message, const std::map<std::string, std::string>& more) {
   json answer = more;

@@ -78,6 +78,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
   controller_.config_file = setup.config_file;
   controller_.give_up = [this](Error why) { loop_.post([this, why] { end(fail(why)); }); };
   controller_.power_save_window = flurm_conf_.power_save_window;
+  controller_.web = flurm_conf_.web;
   controller_.lua = flurm_conf_.lua;
   controller_.backfill_policy = flurm_conf_.backfill;
   controller_.files = std::move(setup.loaded.files);

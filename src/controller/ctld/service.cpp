@@ -213,6 +213,7 @@ class Service {
     crash_recovery_.emplace(core_, control_, data_dir_);
     health_monitor_.emplace(core_);
     listen_for_http();
+    if (http_) api_.record_trends();
     start_probes(core_.controller());
     signals_.emplace(loop_, daemon::Signals::Actions{.end = [this] { stop(); }, .reread = [this] { io::spawn(reconfigure()); }});
     lose_patience_.start(kInheritedMs);
@@ -252,9 +253,13 @@ class Service {
 
   /// How the cluster stands is told also while it has no leader. Without the port all else works.
   void listen_for_http() {
-    const auto listen = [this](std::uint16_t port, http::Handler handler) -> std::unique_ptr<http::Server> {
+    const conf::WebOptions& web = core_.controller().web;
+    const auto certificate =
+        web.cert_file.empty() ? nullptr : std::make_shared<const http::Certificate>(loop_, web.cert_file, web.key_file);
+    const auto listen = [&](std::uint16_t port, http::Handler handler) -> std::unique_ptr<http::Server> {
       if (port == 0) return nullptr;
-      auto listening = http::Server::listen(loop_, {.host = http_address_, .port = port, .answer_ms = kOrderMs}, std::move(handler));
+      auto listening = http::Server::listen(
+          loop_, {.host = http_address_, .port = port, .answer_ms = kOrderMs, .certificate = certificate}, std::move(handler));
       if (listening) return std::move(*listening);
       log(Level::warn, "http.off", {{"port", port}, {"error", listening.error().text}});
       return nullptr;
@@ -284,6 +289,8 @@ class Service {
   }
 
   io::Task<http::Response> answer_http(http::Request request) {
+    if (core_.controller().web.requires_tls && !request.is_encrypted)
+      co_return control_failed(403, "this controller requires HTTPS; for the flurm command, set HttpTls=require in flurm.conf");
     if (request.path.starts_with(kMigrationPaths)) {
       auto answering = answer_migration(core_, http_read_, std::move(request));
       co_return co_await answering;

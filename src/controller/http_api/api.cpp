@@ -5,9 +5,15 @@
 #include "http_api/explanation.hpp"
 #include "http_api/federation_status.hpp"
 #include "http_api/feed.hpp"
-#include "http_api/job_orders.hpp"
+#include "http_api/history.hpp"
+#include "http_api/limits.hpp"
 #include "http_api/monitoring.hpp"
 #include "http_api/page_files.hpp"
+#include "http_api/past_job.hpp"
+#include "http_api/priorities.hpp"
+#include "http_api/sign_in.hpp"
+#include "http_api/slurm_requests.hpp"
+#include "http_api/trends.hpp"
 #include "io/clock.hpp"
 #include "replica/leader_proxy.hpp"
 
@@ -16,24 +22,24 @@ namespace {
 
 using HttpRead = conf::FlurmConf::HttpRead;
 
-constexpr std::string_view kJobsPath = "/api/jobs/";
+constexpr std::size_t kBodyMax = 16 << 10;
 constexpr const char* kEveryAnswer =
     "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
     "Content-Security-Policy: default-src 'self'; base-uri 'none'; frame-ancestors 'none'\r\n";
 
-http::Response refusal(int status, std::string_view text) {
-  return {status, "application/json", Json::object().set("error", text).text() + "\n",
-          status == 401 ? "WWW-Authenticate: Bearer\r\n" : ""};
-}
+http::Response not_ready() { return refusal(421, "this controller is not ready; try another controller"); }
 
-http::Response refusal(const Error& error) {
-  const Errc code = error.code;
-  const int status = code == Errc::einval                                           ? 400
-                     : code == Errc::access_denied || code == Errc::user_id_missing ? 403
-                     : code == Errc::invalid_job_id                                 ? 404
-                     : code == Errc::controller_unreachable                         ? 503
-                                                                                    : 409;
-  return refusal(status, error.text.empty() ? errc_text(code) : error.text);
+/// Replaces a job's label or a node's name in the path by its placeholder, and returns it.
+std::string take_subject(std::string& path) {
+  using Pattern = std::pair<std::string_view, std::string_view>;
+  for (const auto& [prefix, placeholder] :
+       {Pattern{"/api/jobs/", "{job}"}, {"/api/history/", "{job}"}, {"/api/nodes/", "{node}"}}) {
+    if (!path.starts_with(prefix)) continue;
+    std::string subject = path.substr(prefix.size(), path.find('/', prefix.size()) - prefix.size());
+    path.replace(prefix.size(), subject.size(), placeholder);
+    return subject;
+  }
+  return "";
 }
 
 std::optional<http::Response> file_at(const std::string& path) {
@@ -53,25 +59,6 @@ std::optional<http::Response> file_at(const std::string& path) {
 
 }  // namespace
 
-// Not in the unnamed namespace: g++ 14.2 then crashes on the function pointer in Route.
-/// A request that was let in. Workers read it while its coroutine waits.
-struct Asked {
-  http::Request request;
-  Viewer viewer;
-  std::string job;  // of /api/jobs/{job}
-  ctld::Replica::Snapshot state;
-  std::shared_ptr<const conf::Config> config;
-  ProcessFacts process;
-
-  http::Response answer(const Result<Report>& report) const {
-    if (!report) return refusal(report.error());
-    const auto format = request.query.find("format");
-    if (format != request.query.end() && format->second == "text" && !report->text.empty())
-      return {report->status, "text/plain; charset=utf-8", report->text};
-    return {report->status, "application/json", report->json.text() + "\n"};
-  }
-};
-
 class Api::Routes {
  public:
   Routes(ctld::Controller& controller, HttpRead without_token, std::function<ProcessFacts()> facts)
@@ -80,30 +67,32 @@ class Api::Routes {
   io::Task<http::Response> answer(http::Request request, Port port) {
     if (auto file = port == Port::api && request.method == "GET" ? file_at(request.path) : std::nullopt)
       co_return std::move(*file);
-    std::string path = request.path, job;
-    if (path.starts_with(kJobsPath)) {
-      job = path.substr(kJobsPath.size(), path.find('/', kJobsPath.size()) - kJobsPath.size());
-      path.replace(kJobsPath.size(), job.size(), "{job}");
-    }
+    std::string path = request.path, subject = take_subject(path);
     const Route* route = find(path);
-    if (port == Port::monitoring && (!route || route->who != Who::anybody))
+    if (port == Port::monitoring && (!route || route->who != Who::anybody || route->kind != Kind::monitoring))
       co_return refusal(404, "not found: this port serves only monitoring endpoints, such as /metrics and /health");
     if (!route) co_return refusal(404, "no such endpoint; see /api/openapi.json");
     const std::string method = route->kind == Kind::order ? "POST" : "GET";
     if (request.method != method) co_return http::allowing(method, refusal(405, "method not allowed; use " + method));
+    if (request.body.size() > kBodyMax) co_return refusal(413, fmt::format("the body exceeds {} bytes", kBodyMax));
 
     auto identifying = identify(controller_, request);
     Result<Viewer> viewer = co_await identifying;
+    if (route->kind != Kind::monitoring && request.headers.contains("cookie") && !facts_().serves)
+      co_return not_ready();  // its session may not be loaded yet
     if (!viewer) co_return refuse(request, 401, viewer.error().text);
     if (!viewer->is_known() && !admits_stranger(route->who, request))
       co_return refuse(request, 401,
-                       "authentication required: run 'scontrol token' and send 'Authorization: Bearer TOKEN'");
+                       "authentication required: run 'flurm web' for a link, or send the result of 'scontrol token' as "
+                       "'Authorization: Bearer TOKEN'");
+    if (const auto same_site = check_same_site(request); !viewer->is_known() && !same_site)
+      co_return refuse(request, 403, same_site.error().text);
     if (route->who == Who::operators && !viewer->is_operator)
       co_return refuse(request, 403, "access denied: only operators and administrators can use this endpoint");
     auto place = places_[static_cast<std::size_t>(route->kind)].take(*viewer);
     if (!place) co_return refuse(request, 429, place.error().text);
 
-    Asked asked{std::move(request), std::move(*viewer), std::move(job), nullptr, controller_.config, facts_()};
+    Asked asked{std::move(request), std::move(*viewer), std::move(subject), nullptr, controller_.config, facts_()};
     asked.process.viewers = places_[static_cast<std::size_t>(Kind::events)].taken();
     asked.process.http_refused = refused_;
     auto serving = serve(*route, asked);
@@ -114,21 +103,29 @@ class Api::Routes {
 
   static bool knows(std::string_view path) { return find(path); }
 
+  void record_trends() { trend_timer_.start(0); }
+
   void stop() {
+    accounting_.is_stopping = true;
+    trend_timer_.stop();
     for (Worker& each : workers_) each.stop();
+    for (Worker& each : accounting_workers_) each.stop();
+    if (trends_) trends_->save();
     feed_.stop();
   }
 
  private:
   /// readers: users, and those whom HttpRead lets in without a token.
   enum class Who : std::uint8_t { anybody, readers, users, operators };
-  /// Each has its places; the first three have a worker.
-  enum class Kind : std::uint8_t { monitoring, list, explanation, events, order };
+  /// Each has its places; the first four have workers.
+  enum class Kind : std::uint8_t { monitoring, list, explanation, accounting, events, order, query };
+  using Make = http::Response (*)(Routes&, const Asked&);
   struct Route {
     std::string_view path;
     Who who;
     Kind kind;
-    http::Response (*make)(Routes&, const Asked&) = nullptr;  // on the kind's worker
+    Make make = nullptr;                                                            // on the kind's worker
+    io::Task<http::Response> (*handle)(ctld::Controller&, const Asked&) = nullptr;  // or on the loop
   };
 
   static const Route* find(std::string_view path) {
@@ -145,10 +142,27 @@ class Api::Routes {
         {"/api/v1/federation/clusters", readers, Kind::list, clusters},
         {"/api/jobs", readers, Kind::list, jobs},
         {"/api/jobs/{job}", readers, Kind::list, one_job},
-        {"/api/jobs/{job}/explain", readers, Kind::explanation, explain},
-        {"/api/jobs/{job}/cancel", users, Kind::order},
-        {"/api/jobs/{job}/hold", users, Kind::order},
-        {"/api/jobs/{job}/release", users, Kind::order},
+        {"/api/jobs/{job}/explain", readers, Kind::explanation},
+        {"/api/jobs/{job}/usage", users, Kind::query, nullptr, job_usage},
+        {"/api/jobs/{job}/output", users, Kind::query, nullptr, job_output},
+        {"/api/jobs/{job}/cancel", users, Kind::order, nullptr, change_job},
+        {"/api/jobs/{job}/hold", users, Kind::order, nullptr, change_job},
+        {"/api/jobs/{job}/release", users, Kind::order, nullptr, change_job},
+        {"/api/priorities", readers, Kind::list, priorities},
+        {"/api/history", readers, Kind::accounting, history},
+        {"/api/history/{job}", readers, Kind::accounting, past_job},
+        {"/api/nodes/{node}", readers, Kind::list, nodes},
+        {"/api/nodes/{node}/drain", users, Kind::order, nullptr, change_node},
+        {"/api/nodes/{node}/resume", users, Kind::order, nullptr, change_node},
+        {"/api/reservations", readers, Kind::query, nullptr, reservation_list},
+        {"/api/qos", readers, Kind::list, qos},
+        {"/api/licenses", readers, Kind::list, licenses},
+        {"/api/limits", users, Kind::list, limits},
+        {"/api/trends", readers, Kind::monitoring, trend_points},
+        {"/api/sign-in/links", users, Kind::order, nullptr, create_link},
+        {"/api/sign-in", anybody, Kind::order, nullptr, sign_in},
+        {"/api/sign-out", users, Kind::order, nullptr, sign_out},
+        {"/api/sign-out/all", users, Kind::order, nullptr, sign_out},
         {"/api/events", readers, Kind::events},
     };
     const Route* found = std::ranges::find(kRoutes, path, &Route::path);
@@ -169,27 +183,65 @@ class Api::Routes {
   }
 
   io::Task<http::Response> serve(const Route& route, Asked& asked) {
-    if (route.kind != Kind::monitoring && !asked.process.serves)
-      co_return refusal(421, "this controller is not ready; try another controller");
+    if (route.kind != Kind::monitoring && !asked.process.serves) co_return not_ready();
     if (route.kind == Kind::events) co_return feed_.open(std::move(asked.viewer), std::move(asked.request));
-    if (route.kind == Kind::order) {
-      const std::string order(route.path.substr(route.path.rfind('/') + 1));
-      auto ordering = order_jobs(controller_, asked.viewer, asked.request.peer, order, asked.job);
-      const Errc code = co_await ordering;
-      const Error outcome{code, ""};
-      if (outcome.code != Errc::success) co_return refusal(outcome);
-      const Report done{Json::object().set("message", "done"), ""};
-      co_return asked.answer(done);
-    }
     if (route.kind != Kind::monitoring) {
       auto looking = controller_.leader_proxy().in_touch();  // what another controller has acknowledged is seen
       co_await looking;
     }
     asked.state = controller_.whole_cluster();
+    if (route.make == scrape && asked.process.serves) asked.process.idle_gpus = idle_gpus_.by_partition();
+    auto making = route.handle                      ? route.handle(controller_, asked)
+                  : route.kind == Kind::explanation ? explain(asked)
+                                                    : on_worker(route.kind, route.make, asked);
+    co_return co_await making;
+  }
+
+  Worker& worker_for(Kind kind) {
+    return kind == Kind::accounting ? *std::ranges::min_element(accounting_workers_, {}, &Worker::load)
+                                    : workers_[static_cast<std::size_t>(kind)];
+  }
+
+  io::Task<http::Response> on_worker(Kind kind, Make make, const Asked& asked) {
     http::Response response;
-    auto making = workers_[static_cast<std::size_t>(route.kind)].run([&] { response = route.make(*this, asked); });
+    auto making = worker_for(kind).run([&] { response = make(*this, asked); });
     co_await making;
     co_return response;
+  }
+
+  /// From the scheduler, the job's nodes or accounting.
+  io::Task<http::Response> explain(const Asked& asked) {
+    const auto job = find_job(*asked.state, asked.viewer, asked.subject);
+    if (job && has_live_usage(**job) && asked.viewer.manages(**job)) {
+      auto asking = live_usage(controller_, *asked.state, **job);
+      const LiveUsage usage = co_await asking;
+      co_return asked.answer(run_explanation(*asked.state, asked.viewer, **job, &usage, io::now()));
+    }
+    if (!job && !asked.state->settings.accounting) co_return refusal(job.error());
+    auto making =
+        job ? on_worker(Kind::explanation, explain_queued, asked) : on_worker(Kind::accounting, explain_past, asked);
+    http::Response response = co_await making;
+    // In a federation, the first error names the cluster to ask.
+    if (!job && response.status == 404 && !asked.state->federation.members.empty()) co_return refusal(job.error());
+    co_return response;
+  }
+
+  io::Task<> sample_trends() {
+    const ProcessFacts process = facts_();
+    if (process.serves) {
+      auto sampling = worker_for(Kind::monitoring).run([&, state = controller_.whole_cluster()] {
+        trends(process).add(current_sample(*state));
+      });
+      co_await sampling;
+    }
+    trend_timer_.start(process.serves ? Trends::kIntervalS * 1000 : 1000);
+  }
+  Trends& trends(const ProcessFacts& process) {
+    return trends_ ? *trends_ : trends_.emplace(process.data_dir + "/trends");
+  }
+  TrendSample current_sample(const State& state) {
+    census_.update(state);
+    return trend_sample(state, census_, io::now());
   }
 
   Observed observe(const Asked& asked) {
@@ -217,7 +269,8 @@ class Api::Routes {
   static http::Response nodes(Routes&, const Asked& asked) {
     if (!asked.viewer.sees(conf::kPrivateNodes))
       return refusal(403, "access denied: only operators can view nodes (PrivateData=nodes)");
-    return asked.answer(node_list(*asked.state));
+    return asked.answer(asked.subject.empty() ? node_list(*asked.state)
+                                              : node_details(*asked.state, asked.viewer, asked.subject));
   }
   static http::Response accounts(Routes&, const Asked& asked) {
     return asked.answer(account_list(*asked.state, asked.viewer));
@@ -232,11 +285,50 @@ class Api::Routes {
     return asked.answer(job_list(*asked.state, asked.viewer, asked.request.query));
   }
   static http::Response one_job(Routes&, const Asked& asked) {
-    const auto job = find_job(*asked.state, asked.viewer, asked.job);
+    const auto job = find_job(*asked.state, asked.viewer, asked.subject);
     return job ? asked.answer(Report{job_details(*asked.state, **job), ""}) : refusal(job.error());
   }
-  static http::Response explain(Routes& self, const Asked& asked) {
-    const auto job = find_job(*asked.state, asked.viewer, asked.job);
+  static http::Response priorities(Routes&, const Asked& asked) {
+    return asked.answer(Priorities(*asked.state, io::now()).totals(asked.viewer));
+  }
+  static http::Response qos(Routes&, const Asked& asked) { return asked.answer(qos_list(*asked.state, asked.viewer)); }
+  static http::Response licenses(Routes&, const Asked& asked) { return asked.answer(license_list(*asked.state)); }
+  static http::Response limits(Routes& self, const Asked& asked) {
+    return asked.answer(user_limits(self.controller_.users, asked));
+  }
+  static http::Response trend_points(Routes& self, const Asked& asked) {
+    if (!asked.process.serves) return not_ready();
+    const auto hours = asked.number("hours", 24, 1, Trends::kHoursMax);
+    if (!hours) return refusal(hours.error());
+    return asked.answer(
+        self.trends(asked.process).points(static_cast<std::int64_t>(*hours), self.current_sample(*asked.state)));
+  }
+  static http::Response history(Routes& self, const Asked& asked) {
+    AccountingReader reader(self.accounting_, asked);
+    return asked.answer(job_history(reader, self.controller_.users, asked));
+  }
+  static http::Response past_job(Routes& self, const Asked& asked) {
+    AccountingReader reader(self.accounting_, asked);
+    const auto record = find_record(reader, asked.subject);
+    if (!record) return refusal(record.error());
+    const model::Job job = job_of_record(*asked.state, self.controller_.users, *record);
+    return asked.answer(Json::object()
+                            .set("job", job_json(*asked.state, job))
+                            .set("work_dir", record->work_dir)
+                            .set("step_count", record->steps.size())
+                            .set("steps", recorded_steps(*record)));
+  }
+  static http::Response explain_past(Routes& self, const Asked& asked) {
+    AccountingReader reader(self.accounting_, asked);
+    const auto record = find_record(reader, asked.subject);
+    if (!record) return refusal(record.error());
+    const model::Job job = job_of_record(*asked.state, self.controller_.users, *record);
+    if (!job.state.ended())
+      return refusal(404, "the job is no longer in the queue, and accounting has no record of its end");
+    return asked.answer(run_explanation(*asked.state, asked.viewer, job, nullptr, io::now()));
+  }
+  static http::Response explain_queued(Routes& self, const Asked& asked) {
+    const auto job = find_job(*asked.state, asked.viewer, asked.subject);
     if (!job) return refusal(job.error());
     return asked.answer(explanation(self.planner_, *asked.state, *asked.config, self.controller_.backfill_policy,
                                     asked.viewer, **job, io::now()));
@@ -246,10 +338,17 @@ class Api::Routes {
   HttpRead without_token_;
   std::function<ProcessFacts()> facts_;
   std::uint64_t refused_ = 0;
-  Places places_[5] = {{32, 128}, {8, 64}, {2, 32}, {16, 512}, {8, 64}};  // by Kind
-  Census census_;                                                         // the monitoring worker's
-  sched::Planner planner_;                                                // the explaining worker's
+  Places places_[7] = {{32, 128}, {8, 64}, {2, 32}, {3, 32}, {16, 512}, {8, 64}, {8, 64}};  // by Kind
+  Census census_;                                                                           // the monitoring worker's
+  std::optional<Trends> trends_;                                                            // the same
+  sched::Planner planner_;                                                                  // the explaining worker's
   Feed feed_{controller_};
+  IdleGpus idle_gpus_{controller_};
+  AccountingAccess accounting_{controller_.authenticator};
+  io::Timer trend_timer_{controller_.loop, [this] { io::spawn(sample_trends()); }};
+  // One more than a user's places for history and explanations.
+  Worker accounting_workers_[6] = {{controller_.loop, 10}, {controller_.loop, 10}, {controller_.loop, 10},
+                                   {controller_.loop, 10}, {controller_.loop, 10}, {controller_.loop, 10}};
   Worker workers_[3] = {{controller_.loop, 0}, {controller_.loop, 10}, {controller_.loop, 10}};  // by Kind
 };
 
@@ -259,6 +358,8 @@ Api::Api(ctld::Controller& controller, HttpRead without_token, std::function<Pro
 Api::~Api() = default;
 
 bool Api::knows(std::string_view path) { return Routes::knows(path); }
+
+void Api::record_trends() { routes_->record_trends(); }
 
 void Api::stop() { routes_->stop(); }
 

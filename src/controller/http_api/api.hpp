@@ -24,6 +24,8 @@ class Api {
   /// The port for monitoring has /metrics and /health alone.
   enum class Port : std::uint8_t { api, monitoring };
   io::Task<http::Response> answer(http::Request request, Port port);
+  /// Starts sampling for /api/trends.
+  void record_trends();
   /// Ends its threads.
   void stop();
 

@@ -1,6 +1,7 @@
 // http_api/facts.hpp — what one controller's process knows beside the state, at one moment.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,7 @@ struct ProcessFacts {
     std::uint64_t differences = 0, forwarded = 0;
   } migration{};
   std::vector<health::Problem> problems{};
+  std::map<std::string, std::int64_t> idle_gpus{};  ///< by partition
 };
 
 }  // namespace flurm::api

@@ -62,6 +62,8 @@ struct Feed::Stream {
                               .set("now", io::now())
                               .set("user", viewer.is_known() ? std::optional(viewer.name) : std::nullopt)
                               .set("operator", viewer.is_operator)
+                              .set("administrator", controller.is_administrator(viewer.uid))
+                              .set("proxied", viewer.proof == Proof::proxy)
                               .set("sees_nodes", viewer.sees(conf::kPrivateNodes))
                               .set("columns", job_columns()));
   }
@@ -96,7 +98,7 @@ io::Task<Feed::Piece> Feed::next(std::shared_ptr<Stream> stream) {
     stream->checked_ms = now_ms;
     auto identifying = identify(controller_, stream->request);
     Result<Viewer> again = co_await identifying;
-    if (!again) co_return nullptr;
+    if (!again || again->uid != viewer.uid) co_return nullptr;
     const bool is_same =
         again->hidden == viewer.hidden && again->is_operator == viewer.is_operator && again->jobs == viewer.jobs;
     viewer = std::move(*again);

@@ -1,7 +1,13 @@
 # What a controller tells over HTTP. The files of page/ become part of the program.
-flurm_library(NAME http_api SELDOM DEPS base model conf acct federation state sched io auth rpc http replica leader handlers)
+flurm_library(NAME http_api SELDOM TOGETHER 8
+  DEPS base model conf acct federation state sched io exec auth rpc http transport replica leader handlers)
 
 file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/page/*)
+if(FLURM_WITH_CHARTS)
+  find_file(FLURM_DYGRAPHS dygraph.min.js PATHS /usr/share/javascript/dygraphs NO_CMAKE_FIND_ROOT_PATH)
+  flurm_feature_needs(CHARTS dygraphs FLURM_DYGRAPHS)
+  list(APPEND page_files ${FLURM_DYGRAPHS})
+endif()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page_files})
 set(page_rows "")
 foreach(path IN LISTS page_files)

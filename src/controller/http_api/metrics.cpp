@@ -83,6 +83,8 @@ void add_jobs(Exposition& out, const Observed& now) {
   out.gauge("partition_jobs", "Jobs that have not finished, by partition and state");
   for (const auto& [key, count] : now.census.jobs)
     out.value(count, label("partition", key.first) + "," + label("state", conf::lower(key.second)));
+  out.gauge("partition_idle_allocated_gpus", "GPUs that are allocated to a job that does not use them");
+  for (const auto& [partition, count] : now.process.idle_gpus) out.value(count, label("partition", partition));
   out.histogram("job_wait_seconds", "Time from job eligibility to job start");
   for (const auto& each : totals.times) out.buckets(each->waited_s, 1, label("partition", each->partition));
   out.histogram("job_run_seconds", "Job run time");

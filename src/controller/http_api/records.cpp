@@ -9,23 +9,12 @@
 #include "base/utf8.hpp"
 #include "base/words.hpp"
 #include "model/tres.hpp"
+#include "translate/reservation.hpp"
 
 namespace flurm::api {
 namespace {
 
 using model::Job;
-
-std::optional<std::uint32_t> whole_number(std::string_view text) {
-  std::uint32_t value = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
-  return error == std::errc() && end == text.end() ? std::optional(value) : std::nullopt;
-}
-
-std::int64_t gpus_of(const model::NodeShare& share) {
-  std::uint64_t count = 0;
-  for (const model::GresShare& each : share.gres) count += each.name == "gpu" ? each.used_up() : 0;
-  return static_cast<std::int64_t>(count);
-}
 
 /// The one description of a job's fields: `field(name, value)` for each.
 template <class Field>
@@ -100,6 +89,29 @@ struct JobFilter {
 
 }  // namespace
 
+std::optional<std::uint32_t> whole_number(std::string_view text) {
+  std::uint32_t value = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
+  return error == std::errc() && end == text.end() ? std::optional(value) : std::nullopt;
+}
+
+std::int64_t gpus_of(const model::NodeShare& share) {
+  std::uint64_t count = 0;
+  for (const model::GresShare& each : share.gres) count += each.name == "gpu" ? each.used_up() : 0;
+  return static_cast<std::int64_t>(count);
+}
+
+std::uint64_t most_node_memory_mib(const model::Allocation& allocation) {
+  std::uint64_t most = 0;
+  for (const model::NodeShare& share : allocation.shares) most = std::max(most, share.memory_mib);
+  return most;
+}
+
+std::string exit_code_text(std::uint32_t status) {
+  if (status >= kNoVal32) return "0:0";
+  return (status & 0x7f) != 0 ? fmt::format("0:{}", status & 0x7f) : fmt::format("{}:0", status >> 8 & 0xff);
+}
+
 std::string printable(std::string_view text) {
   std::string out = as_utf8(text);
   for (std::size_t i = 0; i < out.size(); ++i) {
@@ -117,22 +129,27 @@ std::string job_label(const Job& job) {
   return fmt::format("{}_[{}]", job.array->array_job.v, job.array->pending.text());
 }
 
-Result<const Job*> find_job(const State& state, const Viewer& viewer, std::string_view label) {
+Result<JobLabel> parse_label(std::string_view label) {
   const std::size_t mark = label.find_first_of("_+");
   const bool has_part = mark != label.npos && !label.substr(mark).starts_with("_[");
   const auto id = whole_number(label.substr(0, mark)), part = whole_number(has_part ? label.substr(mark + 1) : "0");
   if (!id || !part)
     return fail(Errc::einval,
                 "invalid job ID '{}'; allowed: 12, 12_3 (array task) or 12+1 (heterogeneous job component)", label);
-  const Job* job = state.job({*id});
-  if (has_part && label[mark] == '_')
-    job = state.array_task({*id}, *part);
-  else if (has_part)
+  JobLabel named{.id = *id};
+  if (has_part) (label[mark] == '_' ? named.task : named.component) = part;
+  return named;
+}
+
+Result<const Job*> find_job(const State& state, const Viewer& viewer, std::string_view label) {
+  FLURM_TRY(const JobLabel named, parse_label(label));
+  const Job* job = named.task ? state.array_task({named.id}, *named.task) : state.job({named.id});
+  if (const auto& part = named.component)
     job = job && job->het && *part < job->het->components.size()
               ? state.component(*job->het, job->het->components[*part])
               : nullptr;
   if (job && viewer.jobs.shows(*job)) return job;
-  if (const fed::Member* origin = state.federation.member(model::origin_of({*id}));
+  if (const fed::Member* origin = state.federation.member(model::origin_of({named.id}));
       origin && origin->id != state.federation.self)
     return fail(Errc::invalid_job_id, "job {} not found on this cluster; ask its origin, {}", label, origin->name);
   return fail(Errc::invalid_job_id, "job {} not found; use sacct for finished jobs, which are purged after MinJobAge",
@@ -235,6 +252,33 @@ Json node_json(const State& state, const model::Node& node) {
       .set("gpus_used", used.gpus);
 }
 
+Result<Report> node_details(const State& state, const Viewer& viewer, std::string_view name) {
+  const model::Node* node = state.node(name);
+  if (!node) return fail(Errc::invalid_node_name, "node {} not found", name);
+  Json partitions = Json::list(), jobs = Json::list();
+  for (const auto& each : state.partitions) {
+    const bool is_shown =
+        viewer.is_operator || (viewer.sees(conf::kPrivatePartitions) && !(each->flags & model::partition_flag::hidden));
+    if (is_shown && std::ranges::count(each->nodes, node->id) != 0) partitions.add(each->name);
+  }
+  for (const JobId id : node->jobs)
+    if (const Job* job = state.job(id); job && viewer.jobs.shows(*job)) jobs.add(job_json(state, *job));
+  return Report{
+      Json::object()
+          .set("node", node_json(state, *node))
+          .set("partitions", partitions)
+          .set("gres", node->config.gres)
+          .set("os", node->os)
+          .set("version", node->version)
+          .set("comment", node->comment)
+          .set("boot_time", node->boot_time)
+          .set("reason_time", node->reason_time)
+          .set("cpu_load", node->cpu_load < kNoVal32 ? std::optional(node->cpu_load / 100.0) : std::nullopt)
+          .set("free_memory_mib", node->free_memory < kNoVal64 ? std::optional(node->free_memory) : std::nullopt)
+          .set("jobs", jobs),
+      ""};
+}
+
 Result<Report> job_list(const State& state, const Viewer& viewer, const std::map<std::string, std::string>& query) {
   JobFilter filter;
   for (const auto& [key, value] : query) FLURM_TRY_VOID(filter.read(key, value));
@@ -252,12 +296,15 @@ Result<Report> job_list(const State& state, const Viewer& viewer, const std::map
 Report node_list(const State& state) {
   constexpr const char* kLine = "{:<16} {:<12} {:>9} {:>17} {:>7} {:>5}  {}\n";
   Report out{Json::list(), fmt::format(kLine, "NODE", "STATE", "CPUS", "MEMORY(MiB)", "GPUS", "JOBS", "REASON")};
-  state.nodes.for_each([&](std::uint64_t, const auto& node) {
+  const std::vector<std::uint32_t> reserved = ctld::reserved_flags(state, io::now());
+  state.nodes.for_each([&](std::uint64_t id, const auto& node) {
     if (node->removed) return true;
     const Load all = capacity_of(state, *node), used = load_of(state, *node);
     const auto part = [&](std::int64_t Load::* what) { return fmt::format("{}/{}", used.*what, all.*what); };
-    out.json.add(node_json(state, *node));
-    out.text += fmt::format(kLine, node->config.name, node_state(*node), part(&Load::cpus), part(&Load::memory_mib),
+    const bool is_reserved = id < reserved.size() && reserved[id] != 0;
+    const std::string_view shown = is_reserved && node_state(*node) == "idle" ? "reserved" : node_state(*node);
+    out.json.add(node_json(state, *node).set("reserved", is_reserved));
+    out.text += fmt::format(kLine, node->config.name, shown, part(&Load::cpus), part(&Load::memory_mib),
                             part(&Load::gpus), node->jobs.size(), printable(node->reason));
     return true;
   });

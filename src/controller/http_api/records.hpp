@@ -15,6 +15,21 @@ struct Load {
   std::int64_t cpus = 0, memory_mib = 0, gpus = 0;
 };
 
+std::optional<std::uint32_t> whole_number(std::string_view text);
+std::int64_t gpus_of(const model::NodeShare& share);
+std::uint64_t most_node_memory_mib(const model::Allocation& allocation);
+/// "CODE:SIGNAL", as in sacct.
+std::string exit_code_text(std::uint32_t wait_status);
+inline bool has_live_usage(const model::Job& job) {
+  return job.allocation && (job.state.running() || job.state.suspended());
+}
+
+struct JobLabel {
+  std::uint32_t id = 0;
+  std::optional<std::uint32_t> task, component;
+};
+/// Errors: einval.
+Result<JobLabel> parse_label(std::string_view label);
 /// As squeue names it: "12", "12_3", "12_[4-9]", "12+1".
 std::string job_label(const model::Job& job);
 /// By its number or such a name. Errors: einval; invalid_job_id, also for one that the viewer may not see.
@@ -40,6 +55,8 @@ Json node_json(const State& state, const model::Node& node);
 /// Newest first. `query`: state, user, account, partition, limit. Errors: einval.
 Result<Report> job_list(const State& state, const Viewer& viewer, const std::map<std::string, std::string>& query);
 Report node_list(const State& state);
+/// Errors: invalid_node_name.
+Result<Report> node_details(const State& state, const Viewer& viewer, std::string_view name);
 /// What accounts have used, as fair share counts it.
 Report account_list(const State& state, const Viewer& viewer);
 

@@ -3,37 +3,81 @@
 
 #include "auth/request_credential.hpp"
 #include "base/words.hpp"
+#include "http_api/sign_in.hpp"
 #include "io/worker.hpp"
 #include "translate/mcs.hpp"
+#include "transport/proof.hpp"
 
 namespace flurm::api {
 namespace {
+
+bool has_scheme(const http::Request& request, std::string_view scheme) {
+  const std::string_view value = header_of(request, "authorization");
+  return same_word(value.substr(0, value.find(' ')), scheme);
+}
+
+/// Other schemes, such as Basic, are meant for a proxy.
+Proof proof_in_headers(const conf::WebOptions& web, const http::Request& request) {
+  if (!web.trusted_proxies.empty() && !header_of(request, web.proxy_user_header).empty()) return Proof::proxy;
+  if (has_scheme(request, "Munge") || has_scheme(request, "Slurm")) return Proof::signature;
+  return has_scheme(request, "Bearer") || request.headers.contains("x-slurm-user-token") ? Proof::token : Proof::none;
+}
+
+/// The address alone would trust every user of the proxy's host.
+Result<uid_t> proxied_user(const ctld::Controller& c, const http::Request& request) {
+  const std::string peer = request.peer.starts_with("::ffff:") ? request.peer.substr(7) : request.peer;
+  if (std::ranges::count(c.web.trusted_proxies, peer) == 0 ||
+      !cluster::same_bytes(cluster::digest(header_of(request, "x-flurm-proxy-secret")),
+                           cluster::digest(c.web.proxy_secret)))
+    return fail(Errc::access_denied, "{} is not in HttpTrustedProxies, or did not send the secret", peer);
+  const std::string name(header_of(request, c.web.proxy_user_header).substr(0, 256));
+  const auto user = c.users.by_name(name);
+  if (!user) return fail(Errc::access_denied, "the proxy names an unknown user, '{}'", name);
+  if (c.is_slurm_user(user->uid)) return fail(Errc::access_denied, "root and SlurmUser cannot sign in through a proxy");
+  return user->uid;
+}
+
+Result<uid_t> sender_of(const ctld::Controller& c, const http::Request& request, Proof proof) {
+  const std::string_view value = header_of(request, "authorization");
+  if (proof == Proof::proxy) return proxied_user(c, request);
+  if (proof == Proof::signature)
+    return auth::request_signer(c.authenticator, value, {request.method, request.path, request.body});
+  return c.authenticator.token_user(has_scheme(request, "Bearer") ? value.substr(value.find(' ') + 1)
+                                                                  : header_of(request, "x-slurm-user-token"));
+}
+
+}  // namespace
 
 std::string_view header_of(const http::Request& request, const std::string& name) {
   const auto found = request.headers.find(name);
   return found == request.headers.end() ? std::string_view() : found->second;
 }
 
-Result<uid_t> sender_of(const auth::Authenticator& authenticator, const http::Request& request) {
-  constexpr std::string_view kBearer = "Bearer ";
-  const std::string_view said = header_of(request, "authorization");
-  if (said.empty()) return authenticator.token_user(header_of(request, "x-slurm-user-token"));
-  if (same_word(said.substr(0, kBearer.size()), kBearer)) return authenticator.token_user(said.substr(kBearer.size()));
-  return auth::request_signer(authenticator, said, {request.method, request.path, request.body});
+Result<void> check_same_site(const http::Request& request) {
+  if (request.method == "GET" || request.headers.contains("x-flurm-request")) return {};
+  return fail(Errc::access_denied, "a browser's request needs the header X-Flurm-Request");
 }
-
-}  // namespace
 
 io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& request) {
   Result<auth::User> user = auth::User{request.is_local ? "localhost" : request.peer, kNoVal32, kNoVal32};
-  if (request.headers.contains("authorization") || request.headers.contains("x-slurm-user-token")) {
-    auto work =
-        io::on_worker(c.loop, [&c, &request, groups = ctld::mcs_rule(*c.config).groups]() -> Result<auth::User> {
-          FLURM_TRY(const uid_t uid, sender_of(c.authenticator, request));
-          auth::User found = c.users.by_uid(uid).value_or(auth::User{std::to_string(uid), uid, kNoVal32});
-          std::ignore = c.users.memberships(uid, groups);  // JobPrivacy reads what is remembered
-          return found;
-        });
+  Proof proof = proof_in_headers(c.web, request);
+  std::optional<std::uint32_t> session;
+  if (proof == Proof::none) {
+    auto finding = session_user(c, request);
+    session = co_await finding;
+    if (session) proof = Proof::session;
+  }
+  if (const auto same_site = check_same_site(request); proof >= Proof::session && !same_site)
+    co_return fail(same_site.error());
+  if (proof != Proof::none) {
+    auto work = io::on_worker(c.loop, [&, groups = ctld::mcs_rule(*c.config).groups]() -> Result<auth::User> {
+      FLURM_TRY(const uid_t uid, session ? Result<uid_t>(*session) : sender_of(c, request, proof));
+      const Result<auth::User> found = c.users.by_uid(uid);
+      if (session && !found && found.error().code == Errc::user_id_missing)
+        return fail(found.error());                    // deleted since
+      std::ignore = c.users.memberships(uid, groups);  // JobPrivacy reads what is remembered
+      return found.value_or(auth::User{std::to_string(uid), uid, kNoVal32});
+    });
     user = co_await work;
   }
   if (!user) co_return fail(user.error());
@@ -43,7 +87,8 @@ io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& requ
                 user->name,
                 is_operator,
                 is_operator ? 0U : c.config->private_data,
-                ctld::JobPrivacy(c, user->uid)};
+                ctld::JobPrivacy(c, user->uid),
+                proof};
   co_return viewer;
 }
 

@@ -9,6 +9,9 @@
 
 namespace flurm::api {
 
+/// How the viewer was authenticated. A browser adds the last two by itself, also to a request of another site.
+enum class Proof : std::uint8_t { none, token, signature, session, proxy };
+
 /// A value: any thread may read it.
 struct Viewer {
   std::uint32_t uid;  ///< kNoVal32: came without a credential
@@ -17,12 +20,18 @@ struct Viewer {
   bool is_operator;
   std::uint32_t hidden;  ///< conf::kPrivate… that apply to this viewer
   ctld::JobPrivacy jobs;
+  Proof proof;
 
   bool is_known() const { return uid != kNoVal32; }
+  bool manages(const model::Job& job) const { return is_operator || job.request->user_id == uid; }
   bool sees(std::uint32_t what) const { return (hidden & what) == 0; }
 };
 
-/// By a token (`Authorization: Bearer`, `X-SLURM-USER-TOKEN`), by the credential of the `flurm` tool, or nobody.
+std::string_view header_of(const http::Request& request, const std::string& name);
+/// Another site's page cannot make a browser send a custom header. Errors: access_denied.
+Result<void> check_same_site(const http::Request& request);
+
+/// By a trusted proxy, a token, the credential of the `flurm` tool or a session cookie; or nobody.
 /// `request` must outlive the task. Errors: why the credential is refused.
 io::Task<Result<Viewer>> identify(ctld::Controller& controller, const http::Request& request);
 

@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <coroutine>
 #include <csignal>
@@ -34,6 +35,9 @@ class Worker {
   /// `auto job = worker.run([&] { … }); co_await job;` on the loop's thread. Callers bound the number of jobs.
   Job run(io::Callback work) { return {*this, std::move(work)}; }
 
+  /// Jobs that are queued or running.
+  std::size_t load() const { return load_; }
+
   /// Waits for the job under way; the others never run.
   void stop() {
     stopped_ = true;
@@ -42,6 +46,7 @@ class Worker {
 
  private:
   void take(Job* job) {
+    ++load_;
     {
       const std::lock_guard lock(mutex_);
       jobs_.push_back(job);
@@ -66,6 +71,7 @@ class Worker {
       jobs_.pop_front();
       lock.unlock();
       job->work();
+      --load_;
       loop_.post([caller = job->caller] { caller.resume(); });
     }
   }
@@ -73,6 +79,7 @@ class Worker {
   io::Loop& loop_;
   const int niceness_;
   bool stopped_ = false;
+  std::atomic<std::size_t> load_ = 0;
   std::mutex mutex_;
   std::condition_variable_any woken_;
   std::deque<Job*> jobs_;

@@ -24,7 +24,9 @@ constexpr std::uint64_t kIdleLookMs = 1000;
 constexpr std::uint64_t kPatienceMs = 35'000;
 constexpr std::chrono::seconds kAccountingOverdue{5};
 
-std::vector<rpc::Address> hosts_of(const conf::Config& config) {
+}  // namespace
+
+std::vector<rpc::Address> accounting_hosts(const conf::Config& config) {
   if (config.accounting_storage_type != "accounting_storage/slurmdbd") return {};
   const std::uint16_t port = config.accounting_storage_port ? config.accounting_storage_port : kUsualPort;
   std::vector<rpc::Address> hosts;
@@ -33,14 +35,11 @@ std::vector<rpc::Address> hosts_of(const conf::Config& config) {
   return hosts;
 }
 
-/// The socket of the munged that the daemon shares with us: AccountingStoragePass, else that of everything else.
-std::string munge_socket(const conf::Config& config) {
+std::string accounting_munge_socket(const conf::Config& config) {
   std::string socket;
   if (conf::has_option(config.accounting_storage_pass, "socket", &socket)) return socket;
   return config.accounting_storage_pass.empty() ? config.authinfo.socket : config.accounting_storage_pass;
 }
-
-}  // namespace
 
 Result<wire::PersistRc> accounting_rc(const rpc::Response& response) {
   if (!response.is<wire::PersistRc>())
@@ -50,8 +49,8 @@ Result<wire::PersistRc> accounting_rc(const rpc::Response& response) {
 }
 
 void AccountingLink::configure(const conf::Config& config) {
-  const std::vector<rpc::Address> hosts = hosts_of(config);
-  const std::string socket = munge_socket(config);
+  const std::vector<rpc::Address> hosts = accounting_hosts(config);
+  const std::string socket = accounting_munge_socket(config);
   const bool moved = hosts != hosts_ || socket != socket_;
   hosts_ = hosts;
   cluster_name_ = config.cluster_name;

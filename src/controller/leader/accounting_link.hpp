@@ -88,6 +88,11 @@ class AccountingLink {
   Pauses pauses_{loop_};
 };
 
+/// In the order of preference; empty without an accounting daemon.
+std::vector<rpc::Address> accounting_hosts(const conf::Config& config);
+/// The socket of the munged that the daemon shares with us: AccountingStoragePass, else that of everything else.
+std::string accounting_munge_socket(const conf::Config& config);
+
 /// What the daemon answered when it has nothing to tell but success: its return code. Errors: unexpected_msg.
 Result<wire::PersistRc> accounting_rc(const rpc::Response& response);
 

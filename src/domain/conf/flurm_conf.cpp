@@ -53,9 +53,14 @@ Result<void> http_read(std::string_view value, FlurmConf& out) {
   return fail(Errc::einval, "'{}' is not allowed; allowed: token, local, anybody", value);
 }
 
-Result<void> http_address(std::string_view value, FlurmConf& out) {
+Result<void> check_numeric_address(std::string_view value) {
   if (value.find_first_not_of(value.contains(':') ? "0123456789abcdefABCDEF:." : "0123456789.") != value.npos)
     return fail(Errc::einval, "'{}' is not allowed; allowed: a numeric address such as 127.0.0.1", value);
+  return {};
+}
+
+Result<void> http_address(std::string_view value, FlurmConf& out) {
+  FLURM_TRY_VOID(check_numeric_address(value));
   out.http_address = value;
   return {};
 }
@@ -107,6 +112,48 @@ Result<void> gres_form(std::string_view value, FlurmConf& out) {
   return {};
 }
 
+template <std::string WebOptions::* path>
+Result<void> web_file(std::string_view value, FlurmConf& out) {
+  if (!value.empty() && !value.starts_with('/')) return fail(Errc::einval, "'{}' is not an absolute path", value);
+  out.web.*path = value;
+  return {};
+}
+
+template <std::string WebOptions::* name>
+Result<void> web_name(std::string_view value, FlurmConf& out) {
+  out.web.*name = lower(value);
+  if ((out.web.*name).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string::npos) return {};
+  return fail(Errc::einval, "'{}' is not allowed; allowed: letters, digits, '-', '_' and '.'", value);
+}
+
+Result<void> http_tls(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(const std::string word, one_word_of("prefer, require", value));
+  out.web.requires_tls = word == "require";
+  return {};
+}
+
+Result<void> http_url(std::string_view value, FlurmConf& out) {
+  if (!value.starts_with("http://") && !value.starts_with("https://"))
+    return fail(Errc::einval, "'{}' does not start with http:// or https://", value);
+  out.web.url = std::string(value) + (value.ends_with('/') ? "" : "/");
+  return {};
+}
+
+Result<void> session_time(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(out.web.session_s, parse_time_s(value));
+  if (out.web.session_s != 0 && out.web.session_s <= 365 * 24 * 3600) return {};
+  return fail(Errc::einval, "'{}' is not allowed; allowed: 0:01 to 365-0", value);
+}
+
+Result<void> trusted_proxies(std::string_view value, FlurmConf& out) {
+  out.web.trusted_proxies.clear();
+  for (const std::string_view address : split_list(value)) {
+    FLURM_TRY_VOID(check_numeric_address(address));
+    out.web.trusted_proxies.push_back(lower(address));
+  }
+  return {};
+}
+
 struct FlurmKey {
   Key<FlurmConf> key;
   std::string_view variable;  // of the environment; empty: FLURM_ and the key in capitals
@@ -124,6 +171,16 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "HttpPort", .field = &C::http_port, .low = 0, .high = 65535}, {}},
       {{.name = "HttpAddress", .custom = http_address}, {}},
       {{.name = "HttpRead", .custom = http_read}, {}},
+      {{.name = "HttpCertFile", .custom = web_file<&WebOptions::cert_file>}, {}},
+      {{.name = "HttpKeyFile", .custom = web_file<&WebOptions::key_file>}, {}},
+      {{.name = "HttpCaFile", .custom = web_file<&WebOptions::ca_file>}, {}},
+      {{.name = "HttpServerName", .custom = web_name<&WebOptions::server_name>}, {}},
+      {{.name = "HttpTls", .custom = http_tls}, {}},
+      {{.name = "HttpUrl", .custom = http_url}, {}},
+      {{.name = "HttpSessionTime", .custom = session_time}, {}},
+      {{.name = "HttpTrustedProxies", .custom = trusted_proxies}, {}},
+      {{.name = "HttpProxyUserHeader", .custom = web_name<&WebOptions::proxy_user_header>}, {}},
+      {{.name = "HttpProxySecretFile", .custom = web_file<&WebOptions::proxy_secret_file>}, {}},
       {{.name = "MetricsPort", .custom = metrics_port}, {}},
       {{.name = "ConfigFile", .field = &C::config_file}, {}},
       {{.name = "RaDataDir", .field = &C::ra_data_dir}, "FLURM_RA_DATA_DIR"},

@@ -13,6 +13,7 @@
 #include "conf/diagnostic.hpp"
 #include "conf/lines.hpp"
 #include "conf/lua_options.hpp"
+#include "conf/web_options.hpp"
 #include "model/backfill.hpp"
 
 namespace flurm::conf {
@@ -30,6 +31,7 @@ struct FlurmConf {
   std::string http_address;        ///< numeric, for both ports; empty: where Slurm's port is
   /// Who reads jobs and nodes without a token: nobody, clients on the controller's machine, or all.
   enum class HttpRead : std::uint8_t { token, local, anybody } http_read = HttpRead::local;
+  WebOptions web;
   std::optional<std::uint16_t> metrics_port;  ///< /metrics and /health alone; 0: none
   /// A site that moved or closed the API's port gets no second one unasked.
   std::uint16_t metrics_port_in_use() const { return metrics_port.value_or(http_port == FlurmConf().http_port ? 9090 : 0); }

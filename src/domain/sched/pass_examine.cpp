@@ -258,6 +258,19 @@ class Pass::Examination {
                  });
   }
 
+  /// Without free nodes, backfill may still have met a limit with the resources that the job would get later.
+  std::vector<acct::Breach> breaches(const QueueEntry& entry, const Holding* holding) {
+    std::vector<acct::Breach> found = pass_.assoc_limits_.breaches(job_, entry.partition, holding);
+    const auto said = static_cast<std::uint32_t>(pass_.answers_[place_].reason);
+    if (holding || !entry.shape || std::ranges::count(found, said, &acct::Breach::reason) != 0) return found;
+    const Shape& shape = pass_.shape_of(entry);
+    Holding later;
+    if (pass_.placer_.place(shape, job_.request->user_id, Usage(cluster_), shape.nodes, later) == Outcome::placed)
+      for (acct::Breach& each : pass_.assoc_limits_.breaches(job_, entry.partition, &later))
+        if (each.reason == said) found.push_back(std::move(each));
+    return found;
+  }
+
   void check_limits(const QueueEntry& entry, const Holding* holding) {
     const JobReason first = pass_.assoc_limits_.before(job_, entry.partition);
     if (first == JobReason::invalid_account)
@@ -265,7 +278,7 @@ class Pass::Examination {
     if (first == JobReason::invalid_qos) add(first, "The job's association no longer has access to its QOS.");
     if (first == JobReason::qos_usage_threshold)
       add(first, "The association's fair share is below the UsageThreshold of the job's QOS.");
-    for (const acct::Breach& breach : pass_.assoc_limits_.breaches(job_, entry.partition, holding)) {
+    for (const acct::Breach& breach : breaches(entry, holding)) {
       Obstacle& limit = add(static_cast<JobReason>(breach.reason), breach.text + ".",
                             fmt::format("Requested: {}{}.", breach.wanted,
                                         breach.used ? fmt::format("; already used: {}", breach.used) : ""),

@@ -244,6 +244,8 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("license_deficits", s.license_deficits, codec::since(kHasCurrentLimits));
   const auto user_of = [](const model::RunHistory& one, std::uint64_t) { return std::uint64_t{one.user_id}; };
   ar("run_history", Table<model::RunHistory>{s.run_history, user_of}, codec::since(kKeepsRunTimes));
+  const auto signed_in = [](const UserSignIns& one, std::uint64_t) { return std::uint64_t{one.user_id}; };
+  ar("sign_ins", Table<UserSignIns>{s.sign_ins, signed_in}, codec::since(kHasSignIns));
 }
 
 std::string ClusterState::licenses() const {

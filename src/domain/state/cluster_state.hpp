@@ -31,6 +31,7 @@
 #include "state/migration.hpp"
 #include "state/report.hpp"
 #include "state/session.hpp"
+#include "state/sign_ins.hpp"
 #include "state/totals.hpp"
 #include "state/turn_watch.hpp"
 
@@ -99,6 +100,7 @@ struct ClusterState {
   std::string license_deficits;  // remote licenses of our share that are in use elsewhere, as a list of licenses
   Totals totals;
   PersistentMap<model::RunHistory> run_history;  // by user id
+  PersistentMap<UserSignIns> sign_ins;           // by user id
   PersistentMap<model::Crontab> crontabs;  // by user id
   std::vector<model::BufferPool> buffer_pools;
 

@@ -648,7 +648,8 @@ std::string_view command_name(const Command& command) {
                                          "SetRouting",
                                          "StartQueuedStep",
                                          "AwaitSteps",
-                                         "ReconcileRestore"};
+                                         "ReconcileRestore",
+                                         "ChangeSignIns"};
   static_assert(std::size(kNames) == std::variant_size_v<CommandKinds>);
   return kNames[command.index()];
 }

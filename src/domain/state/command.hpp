@@ -22,6 +22,7 @@
 #include "model/trigger.hpp"
 #include "state/migration.hpp"
 #include "state/session.hpp"
+#include "state/sign_ins.hpp"
 
 namespace flurm::state {
 
@@ -552,7 +553,7 @@ using CommandKinds =
                  PutBooks, ForgetReports, ReportAll, UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening,
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
-                 ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore>;
+                 ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns>;
 
 namespace detail {
 

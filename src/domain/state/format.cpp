@@ -82,6 +82,7 @@ std::span<const Feature> features() {
     features.push_back({15, "--oom-kill-step"});
     features.push_back({kFederates, "federation"});
     features.push_back({kManagesSteps, "srun --async"});
+    features.push_back({kHasSignIns, "sign-in links"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();

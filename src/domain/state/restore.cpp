@@ -174,6 +174,7 @@ Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& o
   else if (!state.migration.beside_slurm() || state.migration.first_job_id != 0)
     skip_job_ids(state, 0);
   apply_to(state, UseFormat{std::min(options.format, kReconcilesRestores)});
+  state.sign_ins = {};  // some may have ended since the backup
   const bool reconciles = state.format >= kReconcilesRestores;
   if (reconciles) state.restored = {.backup_time = state.now, .reconciling = state.settings.accounting};
   if (!options.holds) return 0;

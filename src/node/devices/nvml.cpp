@@ -66,7 +66,10 @@ class Nvml final : public Driver {
       if (library_.succeeds("nvmlDeviceGetTotalEnergyConsumption", gpu.handle, &energy_mj))
         device.counter_mj = energy_mj;
       device.has_memory = read_memory(gpu, out.processes);
+      const auto earlier = std::ssize(out.processes);
       device.has_utilization = !has_mig(gpu) && read_utilization(gpu, out.processes);
+      device.is_busy =
+          std::ranges::any_of(out.processes.begin() + earlier, out.processes.end(), &exec::GpuProcess::utilization);
       out.devices.push_back(std::move(device));
     }
     return out;

@@ -60,6 +60,8 @@ class Rsmi final : public Driver {
       device.has_energy = library_.succeeds("rsmi_dev_power_get", i, &power_uw, &kind) ||
                           library_.succeeds("rsmi_dev_power_ave_get", i, std::uint32_t{0}, &power_uw);
       device.power_mw = power_uw / 1000;
+      std::uint32_t percent = 0;
+      device.is_busy = !library_.succeeds("rsmi_dev_busy_percent_get", i, &percent) || percent != 0;
       out.devices.push_back(device);
     }
     return out;

@@ -8,6 +8,7 @@
 
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
+#include "codec/unpack.hpp"
 #include "base/slurm_releases.hpp"
 #include "daemon/begin.hpp"
 #include "io/successor.hpp"
@@ -71,6 +72,7 @@ NodeService::NodeService(NodeContext& node, std::string version, NodeActions act
 }
 
 io::Task<void> NodeService::start() {
+  usage_.configure();
   auto finding = launcher_.find_running();
   co_await finding;
   node_.devices.start();
@@ -144,6 +146,11 @@ std::vector<rpc::RequestFacts> NodeService::requests() {
 
 io::Task<Reply> NodeService::handle(Request request) {
   const std::uint16_t version = request.version();
+  usage_.configure();  // a job arrives by a request, and so does a new configuration
+  if (request.type() == wire::kJobUsage || request.type() == wire::kJobOutput) {
+    auto monitoring = monitor_job(std::move(request));
+    co_return co_await monitoring;
+  }
   const auto route = routes().find(request.type());
   if (route == routes().end()) {
     log(Level::info, "noded.unknown_request", {{"type", rpc::type_text(request.type())}, {"peer", request.peer}});
@@ -536,6 +543,20 @@ io::Task<Reply> NodeService::step_stat(Request request) {
   answer.step_pids.node_name = node_.setup.facts.node_name;
   answer.step_pids.pid = state->pids;
   co_return with_credential(Reply::of(MsgType::RESPONSE_JOB_STEP_STAT, answer, request.version()));
+}
+
+io::Task<Reply> NodeService::monitor_job(Request request) {
+  const std::uint16_t version = request.version();
+  if (!node_.may_command(request.identity.uid)) co_return Reply::rc(Errc::user_id_missing, version);
+  if (request.type() == wire::kJobUsage) {
+    const auto asked = codec::unpack<wire::JobUsageRequest>(request.body(), version);
+    co_return asked ? with_credential(Reply::of(request.type(), usage_.report(*asked), version)) : Reply::rc(Errc::einval, version);
+  }
+  auto asked = codec::unpack<wire::JobOutputRequest>(request.body(), version);
+  if (!asked) co_return Reply::rc(Errc::einval, version);
+  auto reading = output_.read(std::move(*asked));
+  const wire::JobOutputResponse output = co_await reading;
+  co_return with_credential(Reply::of(request.type(), output, version));
 }
 
 io::Task<Reply> NodeService::step_pids(Request request) {

@@ -9,6 +9,8 @@
 #include "noded/jobs/file_receiver.hpp"
 #include "noded/jobs/job_terminator.hpp"
 #include "noded/jobs/launcher.hpp"
+#include "noded/monitor/output_reader.hpp"
+#include "noded/monitor/usage_monitor.hpp"
 #include "noded/reporting/registration.hpp"
 #include "noded/reporting/reporter.hpp"
 #include "rpc/message.hpp"
@@ -75,6 +77,7 @@ class NodeService {
   io::Task<rpc::Reply> step_pids(rpc::Request request);
   io::Task<rpc::Reply> job_of_process(rpc::Request request);
   io::Task<rpc::Reply> job_of_connection(rpc::Request request);
+  io::Task<rpc::Reply> monitor_job(rpc::Request request);
 
   static io::Task<void> run_health_check(NodeService& self, std::optional<bool> healthy);
   static io::Task<void> run_reboot(NodeService& self, std::string action, std::string features);
@@ -91,6 +94,8 @@ class NodeService {
   FileReceiver files_;
   Launcher launcher_;
   Registration registration_;
+  UsageMonitor usage_{node_};
+  OutputReader output_{node_};
   Condition started_changed_;
   bool started_ = false, checking_health_ = false;
   TimeS controller_heard_at_;

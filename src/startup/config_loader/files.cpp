@@ -86,6 +86,20 @@ Result<void> find_secret(const std::string& path, const std::string& text, conf:
   return {};
 }
 
+/// Checks that the keys fit together on a controller, and reads the proxy's secret.
+Result<void> complete_web_options(conf::WebOptions& web) {
+  constexpr std::size_t kSecretMin = 16;
+  if (web.cert_file.empty() && (web.uses_tls() || !web.key_file.empty()))
+    return fail(Errc::einval, "on a controller, HttpTls=require, HttpKeyFile and HttpCaFile need HttpCertFile");
+  if (web.key_file.empty()) web.key_file = web.cert_file;
+  if (web.trusted_proxies.empty() != web.proxy_secret_file.empty())
+    return fail(Errc::einval, "HttpTrustedProxies and HttpProxySecretFile must be set together");
+  if (web.trusted_proxies.empty()) return {};
+  FLURM_TRY(web.proxy_secret, cluster::read_secret(web.proxy_secret_file));
+  if (web.proxy_secret.size() >= kSecretMin) return {};
+  return fail(Errc::einval, "the secret in {} is shorter than {} characters", web.proxy_secret_file, kSecretMin);
+}
+
 }  // namespace
 
 unsigned clients_release(const std::string& slurm_conf) {
@@ -141,6 +155,7 @@ Result<conf::FlurmConf> load_flurm_conf(const std::string& path, std::vector<con
   };
   FLURM_TRY(conf::FlurmConf conf, conf::parse_flurm_conf(text, path, no_include, environment, out));
   if (const Result<void> found = find_secret(path, text, conf); !found) return refuse(found.error().text);
+  if (const Result<void> web = complete_web_options(conf.web); !web) return refuse(web.error().text);
   return conf;
 }
 

@@ -6,12 +6,15 @@ import unittest
 from unittest import mock
 
 from harness import runner
-from harness.accounted import Accounted
 from harness.cluster import wait_for
-from harness.observed import OPENAPI, Observed, events, ours_only, promised
+from harness.observed import OPENAPI, Observed, ObservedWithAccounting, events, ours_only, promised
 
 as_root = unittest.skipUnless(os.geteuid() == 0, "needs other users")
 SLEEP = ("--wrap", "sleep 600")
+# For a held job and an idle node, without accounting or a request body.
+REFUSED_HERE = {"/api/jobs/{job}/usage": 409, "/api/jobs/{job}/output": 409, "/api/history": 409,
+                "/api/history/{job}": 409, "/api/nodes/{node}/drain": 400, "/api/nodes/{node}/resume": 409,
+                "/api/sign-in/links": 403, "/api/sign-in": 403}
 
 
 def reasons(told):
@@ -56,7 +59,8 @@ class OpenCluster(unittest.TestCase):
                 for method in methods:  # changes need a MUNGE credential
                     c.ask(path, c.token(), method.upper(), status=401 if method == "post" else 200)
             elif path not in ("/api/events", "/api/v1/migration/mode", "/api/v1/migration/roll-back"):
-                c.ask(path.replace("{job}", c.submit("-H")), c.token(), next(iter(methods)).upper())
+                c.ask(path.format(job=c.submit("-H"), node="n1"), c.token(), next(iter(methods)).upper(),
+                      REFUSED_HERE.get(path, 200))
 
     def test_lists_agree_with_squeue(self):
         c = self.c
@@ -102,6 +106,29 @@ class OpenCluster(unittest.TestCase):
             ["JobHeldUser", "Dependency", "BeginTime", "PartitionDown", "PartitionTimeLimit", "Resources", "Licenses"])
         self.assertEqual(told["obstacles"][-1]["jobs"][0]["job"]["label"], holder)
         self.assertEqual(told["start"]["certainty"], "unknown")
+        self.assertRegex(told["obstacles"][-1]["jobs"][0]["text"], "^holds solver")
+
+    def test_the_deciding_cause_comes_first(self):
+        c = self.c
+        self.start("-n8", "-t60", "-Lsolver")
+        for options, cause in ((["-Lsolver"], "Licenses"), (["-pshort,debug"], "Resources"),
+                               (["-pshort", "--begin=now+1hour"], "PartitionDown")):
+            job = c.submit("-t5", *options)
+            told = c.ask(f"/api/jobs/{job}/explain")
+            self.assertEqual(reasons(told)[told["cause"]], cause)
+            self.assertRegex(c.flurm("explain", job), rf"\A.*\n\nCause\n  {cause}")
+            c.run("scancel", job)
+
+    def test_the_array_task_that_failed_is_named(self):
+        c = self.c
+        array = c.submit("-H", "--array=1-3", script="test $SLURM_ARRAY_TASK_ID != 1")
+        jobs = c.submit(f"-dafterok:{array}"), c.submit("--array=1-3", f"-daftercorr:{array}") + "_1"
+        c.run("scontrol", "release", array)
+        for job in jobs:
+            wait_for(lambda: "NeverSatisfied" in c.flurm("explain", job), 30, "the failure")
+            named = c.ask(f"/api/jobs/{job}/explain")["obstacles"][0]["jobs"]
+            self.assertEqual([(each["job"]["label"], each["text"]) for each in named],
+                             [(array + "_1", "ended as FAILED with exit code 1:0")])
 
     def test_a_remedy_starts_the_job(self):
         c = self.c
@@ -187,6 +214,8 @@ class ClosedCluster(unittest.TestCase):
             self.assertEqual((obstacle["jobs"], obstacle["other_jobs"], obstacle["detail"]), ([], 1, ""))
             self.assertIn("1 other job(s)", c.tool("explain", own, user="nobody").stdout)
             self.assertNotIn("debug", c.ask("/metrics"))
+            c.ask("/api/nodes/n1", user, status=403)
+            self.assertEqual(c.ask("/api/priorities", c.token("daemon"))["ids"], [])
             with c.open("/api/events", c.token()), c.open("/api/events", user) as stream:
                 seen = events(stream)
                 self.assertEqual(next(seen)[1]["user"], "nobody")
@@ -199,11 +228,8 @@ class ClosedCluster(unittest.TestCase):
 
     @as_root
     def test_limits_and_priorities_of_accounting(self):
-        class Both(Observed, Accounted):
-            pass
-
         rule = "PriorityType=priority/multifactor\nPriorityWeightJobSize=800\nPriorityWeightPartition=100\n"
-        with Both(2, rule, enforce="associations,limits,qos", ours=True) as c:
+        with ObservedWithAccounting(2, rule, enforce="associations,limits,qos", ours=True) as c:
             c.sacctmgr("add", "account", "lab", "GrpTRES=cpu=3")
             c.sacctmgr("modify", "qos", "normal", "set", "MaxJobsPerUser=1")
             c.sacctmgr("add", "user", "root", "account=lab")
@@ -220,6 +246,13 @@ class ClosedCluster(unittest.TestCase):
             self.assertEqual((told["priority"]["total"], told["priority"]["parts"]),
                              (total, {"job_size": size, "partition": partition}))
             self.assertCountEqual([each["name"] for each in c.ask("/api/accounts")], ["root", "lab"])
+            self.assertRegex(c.flurm("explain", job),
+                             rf"total +job_size +partition\n +{job} +root +{total} +{size} +{partition}\n")
+            self.assertEqual(c.ask("/api/priorities"), {"ids": [int(job)], "priorities": [total]})
+            self.assertEqual([list(each.values()) for each in c.ask("/api/limits", c.token())["limits"]],
+                             [["account lab", "GrpTRES", "cpu", 3, 2], ["QOS normal", "MaxJobsPerUser", "jobs", 1, 1]])
+            c.ask("/api/limits?user=root", c.token("nobody"), status=403)
+            self.assertEqual([(each["name"], len(each["limits"])) for each in c.ask("/api/qos")], [("normal", 1)])
 
 
 if __name__ == "__main__":

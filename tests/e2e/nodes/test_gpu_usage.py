@@ -108,6 +108,20 @@ class Sampling(unittest.TestCase):
             self.assertEqual(site.usage(job + ".0", "TRESUsageOutTot")["energy"], "750")
             wait_for(lambda: int(site.usage(job + ".0")["energy"]) >= 750, 60, "energy from power")
 
+    def test_idle_gpus_are_reported(self):
+        for driver, count in (("nvml", 4), ("rsmi", 2)):
+            with self.subTest(driver), Driver(driver) as gpus, GpuSite(
+                    "AutoDetect=" + driver, gpus=count, nodes=2, extra=MEASURED + "JobAcctGatherFrequency=1") as site:
+                job, (pid,) = site.start_step("-wn1", "--gres=gpu:2")
+                gpus.use(0, pid, 30, 800)
+                site.run("salloc", "--no-shell", "-wn2", "--gres=gpu:2")
+                wait_for(lambda: "1 of 2 allocated GPU(s) have been idle" in site.run("flurm", "explain", job), 60)
+                self.assertRegex(site.run("flurm", "explain", job), "GPUs +0.3 of 2")
+                scrape = ("curl", "-s", "--noproxy", "*", f"http://127.0.0.1:{site.http_port}/metrics")
+                wait_for(lambda: 'idle_allocated_gpus{partition="debug"} 3' in site.run(*scrape), 60, "the metric")
+                gpus.set("hang", 0, 1)
+                wait_for(lambda: "idle" not in site.run("flurm", "explain", job), 60, "no claim without a measurement")
+
     def test_disabled(self):
         with Driver("nvml"), GpuSite(extra=MEASURED + "JobAcctGatherParams=DisableGPUAcct") as site:
             job, _ = site.start_step("--gres=gpu:1")

@@ -27,6 +27,12 @@ int rsmi_dev_name_get(uint32_t gpu, char* name, size_t size) { return snprintf(n
 int rsmi_topo_get_numa_node_number(uint32_t gpu, uint32_t* node) { return *node = gpu, 0; }
 int rsmi_dev_power_get(uint32_t gpu, uint64_t* uw, int* kind) { return *uw = get("watts", gpu) * 1000000, 0; }
 
+int rsmi_dev_busy_percent_get(uint32_t gpu, uint32_t* percent) {
+  struct use uses[PROCESSES_MAX];
+  hang_on_request();
+  return *percent = uses_of(gpu, uses) ? 100 : 0, 0;
+}
+
 int rsmi_compute_process_info_get(struct process* out, uint32_t* count) {
   struct use uses[PROCESSES_MAX];
   *count = uses_of(0, uses);

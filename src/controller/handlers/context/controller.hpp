@@ -7,6 +7,7 @@
 #include <string>
 
 #include "conf/lua_options.hpp"
+#include "conf/web_options.hpp"
 #include "handlers/context/call.hpp"
 #include "handlers/context/info_cache.hpp"
 #include "handlers/context/next_job_guess.hpp"
@@ -60,6 +61,7 @@ struct Controller : ControllerContext {
   io::Gate accounting_news{loop, 1};                         ///< they are taken in the order of their coming
   io::Gate reservation_changes{loop, 1}, power_exception_changes{loop, 1};  ///< in_turn.hpp
   conf::LuaOptions lua;
+  conf::WebOptions web;
   std::unique_ptr<jobsubmit::Judges> judges;  ///< run job_submit.lua, once there was something to ask
   std::multiset<std::uint32_t> buffer_calls;  ///< for whose requests functions of burst_buffer.lua run
   std::set<JobId> allocations_ending;         ///< their clients have said so, and it is not in the log yet

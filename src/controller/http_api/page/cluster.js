@@ -11,21 +11,22 @@ export const isRemote = job => job.state === 'REVOKED' && !job.end_time;
 
 async function request(path, more) {
   const token = sessionStorage.getItem('token');
-  const answer = await fetch(path, {headers: token ? {Authorization: `Bearer ${token}`} : {}, ...more});
+  const answer = await fetch(path, {headers: {'X-Flurm-Request': '1', ...token && {'X-SLURM-USER-TOKEN': token}}, ...more});
   if (answer.ok) return answer;
   const said = await answer.json().catch(() => ({error: `HTTP status ${answer.status}`}));
   throw Object.assign(new Error(said.error), {status: answer.status});
 }
-export const ask = async (path, method = 'GET') => (await request(path, {method})).json();
+export const ask = async (path, method = 'GET', body) => (await request(path, {method, body: JSON.stringify(body)})).json();
 
 // For what is no event. The function that is returned asks again when the answer is old, or was for another `key`.
+// `path` may be a function that gives it.
 export function polled(path, seconds, changed) {
   let answer = {}, asking = false, due = 0, lastKey;
   return key => {
     if (!asking && (Date.now() >= due || key !== lastKey)) {
       [asking, lastKey] = [true, key];
-      ask(path).then(value => answer = {value}, error => answer = {error: error.message}).then(() => {
-        [asking, due] = [false, Date.now() + (answer.error ? 2 : seconds) * 1000];
+      ask(path.call?.() ?? path).then(value => answer = {value}, ({message, status}) => answer = {error: message, status}).then(() => {
+        [asking, due] = [false, Date.now() + (answer.error && answer.status !== 404 ? 3 : seconds) * 1000];
         changed();
       });
     }
@@ -71,12 +72,12 @@ async function readEvents(changed) {
       handlers[name]?.(JSON.parse(event.slice(head.length)));
     }
     cluster.version++;
-    if (cluster.ready) changed();
+    if (events.length) changed();
   }
   return new Error('the controller closed the connection');
 }
 
-// Connects again and again; returns the error when a token is needed.
+// Connects again and again; returns the error when the user has to sign in.
 export async function follow(changed, lost) {
   for (;;) {
     const error = await readEvents(changed).catch(caught => caught);

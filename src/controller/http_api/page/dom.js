@@ -31,6 +31,10 @@ export function fill(parent, ...children) {
 export const section = (title, ...children) => el('section', {}, el('h2', {}, title), ...children);
 export const note = text => el('p', {class: 'faint'}, text);
 export const jobLink = job => el('a', {href: `#job?id=${job.id}`}, job.label);
+export const jobState = job => el('span', {class: job.state}, job.state.toLowerCase().replaceAll('_', ' '));
+export const list = items => el('ul', {}, items.filter(Boolean).map(item => el('li', {}, item)));
+export const definitions = all => el('section', {}, el('dl', {}, Object.entries(all).filter(([, value]) => value)
+  .map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value)))));
 export const table = (heads, rows) => el('table', {},
   el('thead', {}, el('tr', {}, heads.map(head => el('th', {}, head)))),
   el('tbody', {}, rows.map(row => el('tr', {}, row.map(cell => el('td', {}, cell))))));
@@ -50,8 +54,9 @@ export function field(made, parameters, name, changed) {
 export const searchBox = label => el('input', {type: 'search', 'aria-label': 'Search', placeholder: `${label}  ( / )`});
 export const options = pairs => pairs.map(([value, text]) => el('option', {value}, text));
 
+export const sum = (items, key) => items.reduce((all, each) => all + each[key], 0);
 export const count = new Intl.NumberFormat('en').format;
-export const memory = mib => mib < 10240 ? `${mib} MiB` : `${count(Math.round(mib / 1024))} GiB`;
+export const memory = mib => mib < 10240 ? `${Math.round(mib)} MiB` : `${count(Math.round(mib / 1024))} GiB`;
 const dayAndTime = new Intl.DateTimeFormat([], {month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', hourCycle: 'h23'});
 export const moment = seconds => seconds && Math.abs(seconds) < 8e12 ? dayAndTime.format(seconds * 1000) : '';
 export function span(seconds) {

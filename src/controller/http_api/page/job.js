@@ -1,38 +1,24 @@
 // One job: what it is, why it waits or what it used, its steps and nodes over time, and what its user may do with it.
 import {ask, cluster, isOnNodes, isRemote, isWaiting, now, polled} from './cluster.js';
-import {el, fill, hosts, jobLink, memory, meter, moment, note, section, span, table} from './dom.js';
-import {copies} from './federation.js';
+import {count, definitions, el, fill, hosts, jobState, memory, moment, note, section, span, table} from './dom.js';
+import {explained} from './explanation.js';
+import {outputTail, usageCharts} from './live.js';
 import {chart, endOf} from './plan.js';
 
 const LANES_MAX = 64;
-const list = items => el('ul', {}, items.filter(Boolean).map(item => el('li', {}, item)));
 
-function facts(job) {
-  const all = {
-    State: el('span', {class: job.state, id: 'state'}, job.state.toLowerCase()), User: job.user, Account: job.account, QOS: job.qos,
-    Partition: job.partition, Nodes: job.node_count, CPUs: job.cpus, Memory: job.memory_mib && memory(job.memory_mib), GPUs: job.gpus,
-    'Time limit': job.time_limit_minutes ? span(60 * job.time_limit_minutes) : 'none', Submitted: moment(job.submit_time),
-  };
-  return el('section', {}, el('dl', {}, Object.entries(all).filter(([, value]) => value)
-    .map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value)))));
-}
+const facts = (job, record) => definitions({
+  State: el('span', {id: 'state'}, jobState(job)), User: job.user, Account: job.account, QOS: job.qos,
+  Partition: job.partition, Nodes: job.node_count, CPUs: job.cpus, Memory: job.memory_mib && memory(job.memory_mib), GPUs: job.gpus,
+  'Time limit': job.time_limit_minutes ? span(60 * job.time_limit_minutes) : 'none', Submitted: moment(job.submit_time),
+  Started: record && moment(job.start_time), Ended: record && moment(job.end_time), Directory: record?.work_dir,
+});
 
-const obstacle = each => el('div', {},
-  el('b', {}, each.reason, each.partition && ` in ${each.partition}`), ` ${each.text} ${each.detail}`, each.until && ` Until ${moment(each.until)}.`,
-  list([...each.jobs.map(({job, text}) => [jobLink(job), ` of user ${job.user} ${text}`]), each.other_jobs && `${each.other_jobs} other job(s)`]));
-
-const explained = ({summary, obstacles, remedies, eligible, start, priority, used, advice, federation}) => [
-  el('p', {}, summary),
-  federation && copies(federation),
-  start && section('Expected start', start.nodes && el('p', {}, el('b', {}, moment(start.time)), ` on ${start.nodes}`), note(start.text),
-    start.likely_time && el('p', {}, 'Likely start, based on recent run times: ', el('b', {}, moment(start.likely_time)))),
-  remedies?.length > 0 && section(`${eligible ? 'Any' : 'If it were eligible, any'} one of these changes would start the job now`,
-    list(remedies.map(each => el('code', {}, each)))),
-  obstacles?.length > 0 && section('Reasons', obstacles.map(obstacle)),
-  priority && section('Priority', priority.text),
-  used && section('Resource usage', table(['Resource', 'Usage', ''], used.map(each => [each.what, each.text, meter(each.used, each.asked, 'cpus', each.text)]))),
-  advice?.length > 0 && section('Recommendations', list(advice)),
-];
+const recordedSteps = ({steps, step_count}) => section('Steps',
+  table(['Step', 'Name', 'State', 'Exit code', 'Run time', 'CPU time', 'Peak memory', 'Nodes'], steps.map(step => [
+    step.id, step.name, jobState(step), step.exit_code, step.end_time && span(step.end_time - step.start_time), span(step.cpu_seconds),
+    memory(step.memory_mib), step.nodes])),
+  step_count > steps.length && note(`Showing the first ${count(steps.length)} of ${count(step_count)} steps.`));
 
 function overTime(job, steps, allocation) {
   const started = job.start_time ?? now(), end = isOnNodes(job) ? now() : job.start_time && isFinite(endOf(job)) ? endOf(job) : started;
@@ -50,10 +36,10 @@ export function job(main, parameters) {
   const failure = el('p', {class: 'bad', role: 'alert'});
   const explanation = polled(`api/jobs/${id}/explain`, 15, update), details = polled(`api/jobs/${id}`, 3, update);
   const steps = new Map();  // the controller forgets a step at its end
-  main.append(head, failure, body);
+  const recorded = polled(`api/history/${id}`, 60, update), usage = usageCharts(id, update), output = outputTail(id, update), foot = el('div', {});
+  main.append(head, failure, body, usage.element, output.element, foot);
 
-  const button = (title, order) => el('button', {onclick() {
-    const {label} = cluster.jobs.get(id);
+  const button = (title, order, {label}) => el('button', {value: label, onclick() {
     if (order === 'cancel' && !confirm(`Cancel job ${label}?`)) return;
     failure.textContent = '';
     ask(`api/jobs/${encodeURIComponent(label)}/${order}`, 'POST').catch(error => failure.textContent = error.message);
@@ -66,18 +52,23 @@ export function job(main, parameters) {
   }
 
   function update() {
-    const shown = cluster.jobs.get(id), {user, operator} = cluster.about;
+    const {user, operator} = cluster.about, queued = cluster.jobs.get(id) ?? (cluster.ready ? null : details().value);
+    const isActive = queued && (isWaiting(queued) || isOnNodes(queued) || isRemote(queued));
+    const record = !isActive && (queued || cluster.ready || details().error) ? recorded() : {}, shown = queued ?? record.value?.job;
+    output.update(queued && user === queued.user && !isWaiting(queued) && queued.nodes);
     if (!shown) {
-      fill(head);
-      return fill(body, note(`Job ${id} was not found. Use sacct for finished jobs that have been purged.`));
+      [head, foot].forEach(part => fill(part));
+      return fill(body, note(record.error ? `Job ${id} is not in the queue: ${record.error}.` : 'Loading…'));
     }
-    const may = operator || user === shown.user, told = explanation(shown.state + shown.reason + isRemote(shown)), more = details(shown.state).value;
+    const may = isActive && (operator || user === shown.user), told = explanation(shown.state + shown.reason + isRemote(shown));
+    const more = queued && details(shown.state).value, hasCharts = may && ['RUNNING', 'SUSPENDED'].includes(shown.state);
     if (more) noteSteps(more.steps);
     fill(head, el('h1', {}, `${shown.label} ${shown.name}`),
-      may && isWaiting(shown) && (shown.held ? button('Release', 'release') : button('Hold', 'hold')),
-      may && (isWaiting(shown) || isOnNodes(shown) || isRemote(shown)) && button('Cancel', 'cancel'));
-    fill(body, facts(shown), told.value ? explained(told.value) : note(told.error ?? 'Loading…'),
-      shown.state !== 'REVOKED' && overTime(shown, [...steps.values()], more?.allocation ?? []));
+      may && isWaiting(shown) && (shown.held ? button('Release', 'release', shown) : button('Hold', 'hold', shown)), may && button('Cancel', 'cancel', shown));
+    fill(body, facts(shown, record.value), told.value ? explained(told.value, hasCharts) : note(told.error ?? 'Loading…'));
+    usage.update(shown, hasCharts);
+    fill(foot, record.value?.steps.length ? recordedSteps(record.value)
+      : queued && shown.state !== 'REVOKED' && overTime(shown, [...steps.values()], more?.allocation ?? []));
   }
   return update;
 }

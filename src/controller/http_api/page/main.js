@@ -1,20 +1,30 @@
 // The frame of the page. A view is a function that fills <main> and returns what brings it up to date.
-import {cluster, follow} from './cluster.js';
+import {destroyCharts} from './charts.js';
+import {ask, cluster, follow} from './cluster.js';
+import {history as pastJobs} from './history.js';
 import {job} from './job.js';
-import {accounts, controllers, nodes} from './overviews.js';
+import {limits} from './limits.js';
+import {node, nodes} from './nodes.js';
+import {accounts, controllers} from './overviews.js';
 import {plan} from './plan.js';
 import {queue} from './queue.js';
+import {trends} from './trends.js';
 
-const views = new Map(Object.entries({queue, job, nodes, plan, accounts, controllers}));
+const views = new Map(Object.entries({queue, history: pastJobs, job, nodes, node, plan, trends, limits, accounts, controllers}));
 const one = selector => document.querySelector(selector);
-let update = null, updated = 0;
+const linkInAddress = () => location.hash.match(/^#sign-in\?link=(.*)/)?.[1];
+let update = null, updated = 0, wasReady = false;
 
 function draw() {
-  if (!cluster.ready || document.hidden) return;
+  if (!cluster.about.cluster || document.hidden) return;
+  // A long queue is shown while it loads. After a reconnection, the old picture stays until the new one is complete.
+  if (update && !cluster.ready && (wasReady || Date.now() - updated < 300)) return;
+  wasReady ||= cluster.ready;
   if (!update) {
     const [wanted, query] = location.hash.slice(1).split('?'), name = views.has(wanted) ? wanted : 'queue';
     for (const link of one('nav').children) link.ariaCurrent = link.hash === `#${name}` ? 'page' : null;
     document.title = `${name} · ${cluster.about.cluster} · FLURM`;
+    destroyCharts();
     one('main').replaceChildren();
     update = views.get(name)(one('main'), new URLSearchParams(query));
   }
@@ -22,9 +32,10 @@ function draw() {
   updated = Date.now();
 }
 window.onhashchange = () => {
+  if (linkInAddress()) return location.reload();
   update = null;
   draw();
-  if (document.activeElement === document.body) one('main').focus();
+  one('main').focus();
 };
 setInterval(() => Date.now() - updated > 1100 && draw(), 300);  // clocks run on when nothing changes
 
@@ -47,19 +58,38 @@ function useToken(token) {
   sessionStorage.setItem('token', token);
   location.reload();
 }
-one('#user').onclick = () => cluster.about.user ? useToken('') : one('dialog').showModal();
+function offerSignIn(reason = '') {
+  if (one('dialog').open) return;
+  one('#refusal').textContent = reason;
+  one('dialog').showModal();
+}
+const signOut = () => sessionStorage.getItem('token') ? useToken('')
+  : ask('api/sign-out', 'POST').then(() => location.reload(), error => alert(`You are still signed in: ${error.message}`));
+one('#user').onclick = () => cluster.about.user ? signOut() : offerSignIn();
 one('dialog').onclose = ({target}) => target.returnValue && useToken(one('#token').value.trim().replace('SLURM_JWT=', ''));
 
 function showConnection(textContent, className, title) {
   if (one('#connection').textContent !== textContent) Object.assign(one('#connection'), {textContent, className, title});
 }
+
+// The secret is in the fragment, so that neither a proxy's log nor a link preview sees it.
+const link = linkInAddress();
+if (link) {
+  history.replaceState(null, '', '#queue');
+  sessionStorage.removeItem('token');
+  await ask('api/sign-in', 'POST', {link}).catch(error => offerSignIn(error.message));
+}
+
 follow(() => {
-  showConnection('live', 'good', '');
+  const {user, proxied} = cluster.about;
+  showConnection(cluster.ready ? 'live' : 'loading', 'good', '');
   one('#cluster').textContent = cluster.about.cluster;
-  one('#user').textContent = cluster.about.user ? `Sign out ${cluster.about.user}` : 'Sign in';
+  Object.assign(one('#user'), {textContent: proxied ? user : user ? `Sign out ${user}` : 'Sign in', disabled: proxied});
   draw();
 }, error => showConnection('not connected', 'bad', error.message)).then(refusal => {
-  one('#refusal').textContent = sessionStorage.getItem('token') ? refusal.message : '';
+  Object.assign(cluster, {about: {}, ready: false});
+  one('main').replaceChildren();
+  one('#user').textContent = 'Sign in';
   sessionStorage.removeItem('token');
-  one('dialog').showModal();
+  offerSignIn(refusal.message.startsWith('authentication required') ? '' : refusal.message);
 });

@@ -1,36 +1,10 @@
-// Nodes, accounts and controllers, each at a glance.
+// Accounts and controllers, each at a glance.
 import {cluster, isOnNodes, isWaiting, polled} from './cluster.js';
-import {count, el, field, fill, memory, meter, note, searchBox, section, table} from './dom.js';
+import {count, el, fill, meter, note, section, sum, table} from './dom.js';
 import {members} from './federation.js';
 
-const RESOURCES = [['cpus', 'CPUs', count], ['memory_mib', 'memory', memory], ['gpus', 'GPUs', count]];
 const ACCOUNTS_MAX = 500;
 const jobsWith = word => `#queue?${new URLSearchParams({q: word})}`;
-const sum = (items, key) => items.reduce((all, each) => all + each[key], 0);
-
-const tileOf = node => el('a', {class: 'node', href: jobsWith(`node:${node.name}`)},
-  el('b', {}, node.name), el('span', {class: node.state}, node.state.replace('_', ' ')),
-  RESOURCES.filter(([key]) => node[key]).map(([key, name, shown]) =>
-    meter(node[`${key}_used`], node[key], key, `${shown(node[`${key}_used`])} of ${shown(node[key])} ${name}`)),
-  el('div', {class: 'faint'}, node.reason || `${node.cpus_used} of ${node.cpus} CPUs`));
-
-export function nodes(main, parameters) {
-  const search = field(searchBox('Name, state or feature'), parameters, 'q', update);
-  const totals = el('div', {class: 'tools'}), picture = el('div', {class: 'nodes'});
-  let drawn = [];
-  main.append(el('div', {class: 'tools'}, search, totals), picture);
-
-  function update() {
-    if (!cluster.about.sees_nodes) return fill(totals, note('Only operators can view nodes (PrivateData=nodes).'));
-    const word = search.value.toLowerCase();
-    const found = [...cluster.nodes.values()].filter(node => `${node.name} ${node.state} ${node.features}`.toLowerCase().includes(word));
-    fill(totals, RESOURCES.filter(([key]) => sum(found, key)).map(([key, name, shown]) =>
-      el('span', {class: key}, `■ ${shown(sum(found, `${key}_used`))} of ${shown(sum(found, key))} ${name}`)));
-    fill(picture, found.map((node, i) => drawn[i] === node ? picture.children[i] : tileOf(node)));
-    drawn = found;
-  }
-  return update;
-}
 
 export function accounts(main) {
   const past = polled('api/accounts', 60, update), body = main.appendChild(el('div', {}));

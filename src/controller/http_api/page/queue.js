@@ -1,20 +1,23 @@
 // The queue. Only the rows in sight exist as elements, however many jobs there are.
-import {cluster, isOnNodes, isRemote, isWaiting, now} from './cluster.js';
-import {count, el, field, fill, hosts, jobLink, options, searchBox, span} from './dom.js';
+import {cluster, isOnNodes, isRemote, isWaiting, now, polled} from './cluster.js';
+import {count, el, field, fill, hosts, jobLink, jobState, options, searchBox, span} from './dom.js';
 
-const ROW_PX = 32, SPARE_ROWS = 10;
+const ROW_PX = 32, SPARE_ROWS = 10, SHORT_QUEUE = 2000;
 const hasEnded = job => !isOnNodes(job) && !isWaiting(job) && !isRemote(job);
 const since = job => isWaiting(job) || isRemote(job) ? job.submit_time : job.start_time;
 const seconds = job => (hasEnded(job) ? job.end_time : now()) - since(job);
+let priorities = new Map();  // they change with time, so they are not among the events
+const priorityOf = job => isWaiting(job) ? priorities.get(job.id) : undefined;
 const COLUMNS = [
   {title: 'Job', value: job => job.id, shown: jobLink},
   {title: 'Name', value: job => job.name},
   {title: 'User', value: job => job.user, class: 'wide'},
   {title: 'Account', value: job => job.account, class: 'wide'},
   {title: 'Partition', value: job => job.partition, class: 'wide'},
-  {title: 'State', value: job => isOnNodes(job) ? 0 : hasEnded(job) ? 2 : 1,
-    shown: job => el('span', {class: job.state}, job.state.toLowerCase())},
-  {title: 'CPUs', value: job => job.cpus, class: 'wide'},
+  {title: 'State', value: job => isOnNodes(job) ? 0 : hasEnded(job) ? 2 : 1, shown: jobState},
+  {title: 'CPUs', value: job => job.cpus, class: 'wide number'},
+  {title: 'GPUs', value: job => job.gpus, shown: job => job.gpus || '', class: 'wide number'},
+  {title: 'Priority', value: job => -(priorityOf(job) ?? -1), shown: priorityOf, class: 'wide'},
   {title: 'Time', value: job => -since(job), shown: job => span(seconds(job)), class: 'wide'},
   {title: 'Nodes / reason', value: job => isWaiting(job) ? job.reason : job.nodes},
 ];
@@ -28,7 +31,8 @@ function testOf(word) {
 }
 
 export function queue(main, parameters) {
-  let rows = [], version, order = COLUMNS[5], direction = 1;
+  let rows = [], version, order = COLUMNS[5], direction = 1, ranked;
+  const ranking = polled('api/priorities', 30, update);
   const refilter = () => {
     version = null;
     scroller.scrollTop = 0;
@@ -45,7 +49,11 @@ export function queue(main, parameters) {
   const found = el('span', {class: 'faint', id: 'found'}), body = el('tbody', {onkeydown: moveFocus});
   const whole = el('div', {}, el('table', {}, el('thead', {}, el('tr', {}, heads)), body));
   const scroller = el('div', {class: 'scroller', onscroll: drawRows}, whole);
-  main.append(el('div', {class: 'tools'}, search, state, partition, found), scroller);
+  const own = cluster.about.user && el('button', {onclick() {
+    search.value = `user:${cluster.about.user}`;
+    search.oninput();
+  }}, 'My jobs');
+  main.append(el('div', {class: 'tools'}, search, own, state, partition, found), scroller);
   search.onkeydown = event => {
     if (event.key !== 'ArrowDown') return;
     event.preventDefault();
@@ -85,6 +93,11 @@ export function queue(main, parameters) {
   }
 
   function update() {
+    const {value} = cluster.ready ? ranking(cluster.jobs.size < SHORT_QUEUE && cluster.version) : {};
+    if (value && value !== ranked) {
+      priorities = new Map(value.ids.map((id, i) => [id, value.priorities[i]]));
+      [ranked, version] = [value, null];
+    }
     if (version !== cluster.version) filter();
     version = cluster.version;
     drawRows();

@@ -8,6 +8,7 @@
 
 #include "noded/context/condition.hpp"
 #include "noded/launch_spec/prolog_environment.hpp"
+#include "noded/monitor/usage_history.hpp"
 #include "noded/supervisors/step_link.hpp"
 #include "wire/sluids.hpp"
 
@@ -41,6 +42,7 @@ struct NodeJob {
   using StepName = std::pair<std::uint32_t, std::uint32_t>;  ///< number, component
   std::map<StepName, std::set<std::uint32_t>> ended_ranks;   ///< StepReports': nodes whose end is known here
   Condition changed;                   ///< notified whenever anything above changes
+  UsageHistory usage;
 
   std::uint32_t id() const { return facts.job_id; }
   /// For a step that has no supervisor yet, or any more: the credential's where there is one.

@@ -17,6 +17,7 @@
 #include "noded/jobs/user_environment.hpp"
 #include "noded/launch_spec/spank.hpp"
 #include "noded/launch_spec/x11.hpp"
+#include "noded/monitor/usage_monitor.hpp"
 #include "noded/resources/gres_environment.hpp"
 #include "noded/supervisors/orphaned_steps.hpp"
 
@@ -374,6 +375,7 @@ void Launcher::step_over(const NodeJobPtr& job, std::uint32_t step_id) {
   if (node_.setup.settings.oci)
     io::spawn(remove_container(node_.loop, node_.children, node_.setup.settings.spool_directory, state.key, state.uid,
                                state.gid));
+  note_ended_step(*job, state);
   reporter_.step_over(job, it->second);
 }
 

@@ -1,0 +1,47 @@
+// http_api/accounting_reader.hpp — a connection to flurmdbd or slurmdbd for one request of the API.
+//
+// It blocks and has a loop of its own, so that a long response neither occupies the controller's loop nor delays the
+// leader's records. The daemon takes it for SlurmUser's, so PrivateData is applied here.
+#pragma once
+#include <atomic>
+
+#include "auth/munge.hpp"
+#include "http_api/asked.hpp"
+#include "rpc/client.hpp"
+#include "wire/msg/dbd_messages.hpp"
+
+namespace flurm::api {
+
+/// Shared by all readers.
+struct AccountingAccess {
+  const auth::Authenticator& authenticator;
+  std::atomic<std::size_t> version = 0;  ///< in wire::kVersions: the one that worked last
+  std::atomic<bool> is_stopping = false;
+};
+
+class AccountingReader {
+ public:
+  AccountingReader(AccountingAccess& access, const Asked& asked) : access_(access), asked_(asked) {}
+
+  /// Of this cluster, with their whole times. Errors: not_supported (no daemon is configured), db_connection.
+  Result<std::vector<wire::JobRec>> jobs(wire::JobCond condition);
+  /// By the PrivateData of both slurm.conf and slurmdbd.conf. Valid after jobs().
+  bool shows(const wire::JobRec& job) const;
+
+ private:
+  Result<void> connect();
+  Result<void> connect_to(const rpc::Address& host);
+  /// Returns the daemon's release, as an index of wire::kVersions.
+  Result<std::size_t> read_configuration();
+  template <class T>
+  T wait(io::Task<T> task);
+
+  AccountingAccess& access_;
+  const Asked& asked_;
+  std::optional<auth::Munge> munge_;
+  io::Loop loop_{1};
+  std::unique_ptr<rpc::PersistentClient> client_;
+  std::optional<acct::Coordinated> only_accounts_;  ///< none: the daemon shows this viewer all jobs
+};
+
+}  // namespace flurm::api

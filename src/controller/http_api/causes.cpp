@@ -1,0 +1,138 @@
+// http_api/causes.cpp — see causes.hpp.
+#include "http_api/causes.hpp"
+
+#include <csignal>
+#include <cstring>
+#include <set>
+
+#include "exec/step_requests.hpp"
+
+namespace flurm::api {
+namespace {
+
+int persistence(const sched::Obstacle& obstacle) {
+  using enum model::JobReason;
+  switch (obstacle.reason) {
+    case cleaning:
+      return 0;
+    case resources:
+      return 1;
+    case priority:  // resources that become free go to the jobs ahead
+      return 2;
+    case dependency:
+    case begin_time:
+      return 5;
+    case dependency_never_satisfied:
+      return 7;
+    default:  // ends with other jobs, at a known time, or only if somebody acts
+      return obstacle.job_count != 0 ? 3 : obstacle.until ? 4 : 6;
+  }
+}
+
+std::vector<const model::Job*> jobs_named_by(const State& state, const model::Job& job,
+                                             const model::Dependency& dependency) {
+  const bool corresponds = dependency.type == model::Dependency::Type::after_correspond && job.array;
+  if (corresponds && job.array->task == kNoVal32) return state.tasks_among(dependency.job, job.array->pending);
+  const std::uint32_t task = corresponds ? job.array->task : dependency.task;
+  if (task >= kNoVal32) return state.with_array(dependency.job);
+  const model::Job* one = state.array_task(dependency.job, task);
+  return {one ? one : state.job(dependency.job)};
+}
+
+Failure exit_failure(const model::Job& job) {
+  constexpr std::uint32_t kCannotOpenStreams = 53;  // the low bits of ESLURMD_IO_ERROR
+  const model::JobRequest& request = *job.request;
+  const std::uint32_t signal = job.exit_code & 0x7f, code = job.exit_code >> 8 & 0xff;
+  if (signal == kCannotOpenStreams) {
+    std::string names;
+    for (const std::string& path : std::set{request.std_out.str(), request.std_err.str(), request.std_in.str()})
+      if (!path.empty() && path != "/dev/null") names += path + ", ";
+    return {"output_file",
+            fmt::format("The node could not open the job's output or input file ({}working directory {}). "
+                        "Check that the directory exists there, is writable and is within its quota.",
+                        names, request.work_dir)};
+  }
+  if (signal != 0)
+    return {"signal",
+            fmt::format("The job was killed by signal {} ({}).", signal, strsignal(static_cast<int>(signal)))};
+  const std::string meaning =
+      code == 127   ? ", which a shell uses for a command that it cannot find"
+      : code == 126 ? ", which a shell uses for a file that it cannot execute"
+      : code > 128 && code < 160
+          ? fmt::format(", which a shell uses for signal {} ({})", code - 128, strsignal(static_cast<int>(code - 128)))
+          : "";
+  return {"exit_code", fmt::format("The job exited with code {}{}. Its output may say why.", code, meaning)};
+}
+
+/// With OverMemoryKill, or if only a step was killed, the state is not OUT_OF_MEMORY.
+bool ran_out_of_memory(const model::Job& job) {
+  if (job.state.base == model::JobBase::oom) return true;
+  if (!job.allocation || (job.state.base != model::JobBase::failed && job.state.base != model::JobBase::cancelled))
+    return false;
+  if (job.cancelled_by == job.request->user_id && job.cancelled_by != 0) return false;
+  const std::uint64_t allowed = most_node_memory_mib(*job.allocation) << 20;
+  const bool was_killed = job.state.base == model::JobBase::cancelled || (job.exit_code & 0x7f) == SIGKILL ||
+                          job.exit_code >> 8 == 128 + SIGKILL;
+  return job.derived_exit_code == exec::kSignalOutOfMemory ||
+         (was_killed && allowed != 0 && job.used.node_memory_bytes > allowed);
+}
+
+}  // namespace
+
+std::size_t deciding_obstacle(const std::vector<sched::Obstacle>& obstacles) {
+  const auto rank = [&](std::size_t index) { return persistence(obstacles[index]); };
+  std::map<std::string_view, std::size_t> worst;  // by partition
+  for (std::size_t i = 0; i < obstacles.size(); ++i)
+    if (std::size_t& known = worst.try_emplace(obstacles[i].partition, i).first->second; rank(i) > rank(known))
+      known = i;
+  const auto everywhere = worst.extract("");
+  const auto best = std::ranges::min_element(worst, {}, [&](const auto& each) { return rank(each.second); });
+  if (best == worst.end()) return everywhere ? everywhere.mapped() : 0;
+  return everywhere && rank(everywhere.mapped()) >= rank(best->second) ? everywhere.mapped() : best->second;
+}
+
+void name_awaited_jobs(const State& state, const model::Job& job, sched::Obstacle& obstacle) {
+  using model::Dependency;
+  obstacle.jobs.clear();
+  obstacle.job_count = 0;
+  for (const Dependency& each : job.dependencies) {
+    const bool has_failed = each.state == Dependency::State::failed;
+    if (has_failed != (obstacle.reason == model::JobReason::dependency_never_satisfied)) continue;
+    for (const model::Job* other : jobs_named_by(state, job, each)) {
+      if (!other) continue;
+      const bool is_unwanted =
+          (other->state.base == model::JobBase::complete) == (each.type == Dependency::Type::after_not_ok);
+      const bool is_cause = has_failed ? other->state.ended() && is_unwanted : !other->state.finished();
+      if (is_cause && ++obstacle.job_count <= sched::Obstacle::kJobsMax) obstacle.jobs.push_back(other->id);
+    }
+  }
+}
+
+std::optional<Failure> failure_of(const model::Job& job) {
+  using enum model::JobBase;
+  if (ran_out_of_memory(job)) return Failure{"memory", "The job used more memory than it was allocated."};
+  const std::string node = job.failed_node.empty() ? "One of the job's nodes" : "Node " + job.failed_node.str();
+  switch (job.state.base) {
+    case timeout:
+      return Failure{"time_limit", "The job reached its time limit."};
+    case node_fail:
+      return Failure{"node", node + " failed. With --requeue, a batch job restarts on other nodes."};
+    case boot_fail:
+      return Failure{"node", node + " did not boot. Submit the job again."};
+    case preempted:
+      return Failure{"preempted", "The job was preempted by another job."};
+    case deadline:
+      return Failure{"deadline", "The job could not finish before its deadline."};
+    case cancelled:
+      return Failure{"cancelled", job.cancelled_by == job.request->user_id ? "The job was cancelled by its owner."
+                                  : job.cancelled_by < kNoVal32
+                                      ? fmt::format("The job was cancelled by the user with UID {}.", job.cancelled_by)
+                                      : "The job was cancelled."};
+    case failed:
+      return job.allocation ? exit_failure(job) : Failure{"not_started", "The job could not be started."};
+    default:
+      return std::nullopt;
+  }
+}
+
+}  // namespace flurm::api

@@ -1,0 +1,13 @@
+// http_api/history.hpp — pages of past jobs, by their end, newest first.
+//
+// Slurm's protocol cannot limit a response to a number of jobs. So the search walks back through time in periods that
+// grow while they hold few jobs, and stops when the page is full or its time is up.
+#pragma once
+#include "http_api/accounting_reader.hpp"
+
+namespace flurm::api {
+
+/// Blocks. Errors: einval, and the reader's.
+Result<Report> job_history(AccountingReader& reader, auth::Users& users, const Asked& asked);
+
+}  // namespace flurm::api

@@ -1,0 +1,78 @@
+// Past jobs from accounting, a page at a time.
+import {ask, cluster} from './cluster.js';
+import {count, el, field, fill, jobLink, jobState, moment, options, searchBox, span, table} from './dom.js';
+
+const PAGE = 50, TYPING_MS = 300;
+const STATES = [['', 'All states'], ['completed', 'completed'], ['failed,timeout,out_of_memory,node_fail,boot_fail,deadline', 'any failure'],
+  ['timeout', 'timeout'], ['out_of_memory', 'out of memory'], ['cancelled', 'cancelled']];
+const PERIODS = [[1, 'Last day'], [7, 'Last week'], ['', 'Last 30 days'], [365, 'Last year']];
+const HEADS = ['Job', 'Name', 'User', 'Account', 'Partition', 'State', 'Exit code', 'CPUs', 'GPUs', 'Run time', 'Ended'];
+
+function progress(tasks) {
+  const parts = Object.entries(tasks), all = parts.reduce((sum, [, number]) => sum + number, 0);
+  return [parts.map(([state, number]) => `${count(number)} ${state.toLowerCase()}`).join(', '),
+    el('span', {class: 'meter'}, parts.map(([state, number]) => el('i', {class: state, style: {width: `${100 * number / all}%`}})))];
+}
+
+const row = ({job, exit_code, array}) => [
+  array ? el('a', {href: `#history?q=${array.id}`}, `${array.id}_*`) : jobLink(job), job.name, job.user, job.account, job.partition,
+  array ? progress(array.tasks) : jobState(job), !array && job.end_time && exit_code, job.cpus, job.gpus || '',
+  !array && job.start_time && job.end_time && span(job.end_time - job.start_time), moment(job.end_time)];
+
+function filtersOf(text) {
+  const filters = {}, words = [];
+  for (const word of text.split(' ').filter(Boolean)) {
+    const [, key, value] = word.match(/^(user|account|partition|name):(.*)/) ?? [];
+    if (key) filters[key] = value;
+    else if (/^\d+([_+].*)?$/.test(word)) filters.job = parseInt(word);
+    else words.push(word);
+  }
+  return {name: words.join(' '), ...filters};
+}
+
+export function history(main, parameters) {
+  if (!parameters.has('q') && cluster.about.user && !cluster.about.operator) parameters.set('q', `user:${cluster.about.user} `);
+  let wanted, loading = false, timer;
+  const search = field(searchBox('Name, job ID, user:, account:, partition:'), parameters, 'q', () => {
+    clearTimeout(timer);
+    timer = setTimeout(restart, TYPING_MS);
+  });
+  const state = field(el('select', {'aria-label': 'State'}, options(STATES)), parameters, 'state', restart);
+  const days = field(el('select', {'aria-label': 'Period'}, options(PERIODS)), parameters, 'days', restart);
+  const found = el('span', {role: 'status'}), body = el('section', {class: 'history'}), more = el('button', {onclick() {
+    Object.assign(wanted, {size: wanted.rows.length + PAGE, error: null});
+    load();
+  }});
+  main.append(el('div', {class: 'tools'}, search, state, days, found), body, el('div', {}, more));
+
+  function restart() {
+    const since = Math.floor(Date.now() / 1000) - 86400 * (days.value || 30);
+    wanted = {query: {...filtersOf(search.value), state: state.value, since}, rows: [], cursor: '', size: PAGE};
+    load();
+  }
+
+  // One request at a time. A response may have few jobs, or be for an earlier search.
+  async function load() {
+    if (loading) return;
+    loading = true;
+    while (body.isConnected && wanted.cursor !== null && wanted.rows.length < wanted.size && !wanted.error) {
+      draw();
+      const asked = wanted, query = new URLSearchParams({...asked.query, cursor: asked.cursor, limit: asked.size - asked.rows.length});
+      await ask(`api/history?${query}`).then(({jobs, cursor}) => Object.assign(asked, {rows: [...asked.rows, ...jobs], cursor}),
+        error => asked.error = error.message);
+    }
+    loading = false;
+    draw();
+  }
+
+  function draw() {
+    const {rows, cursor, error} = wanted;
+    found.className = error ? 'bad' : 'faint';
+    found.textContent = error ?? (loading ? 'Searching…' : `${cursor === null ? '' : 'The latest '}${count(rows.length)} found`);
+    Object.assign(more, {hidden: cursor === null, textContent: error ? 'Retry' : 'Show older jobs'});
+    fill(body, rows.length > 0 && table(HEADS, rows.map(row)));
+  }
+
+  restart();
+  return () => {};
+}

@@ -1,0 +1,116 @@
+// http_api/sign_in.cpp — see sign_in.hpp.
+#include "http_api/sign_in.hpp"
+
+#include "conf/lines.hpp"
+#include "http_api/arguments.hpp"
+#include "io/await.hpp"
+#include "io/random.hpp"
+#include "replica/leader_proxy.hpp"
+#include "transport/proof.hpp"
+
+namespace flurm::api {
+namespace {
+
+using SignInAction = state::ChangeSignIns::Action;
+constexpr std::uint32_t kLinkLifetimeS = 300;
+constexpr std::string_view kInvalidLink = "this link has expired or was already used; run 'flurm web' for a new one";
+
+std::string hexadecimal(std::string_view bytes) {
+  std::string text;
+  for (const char byte : bytes) text += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+  return text;
+}
+
+/// "UID.RANDOM", of a link or a session.
+struct Secret {
+  std::string text;
+
+  static Secret make(std::uint32_t uid) { return {fmt::format("{}.{}", uid, hexadecimal(io::random_bytes(16)))}; }
+  std::uint32_t uid() const { return whole_number(text.substr(0, text.find('.'))).value_or(kNoVal32); }
+  std::string digest() const { return hexadecimal(cluster::digest(text)); }
+  bool is_among(const State& state, std::vector<state::SignIn> state::UserSignIns::* kind) const {
+    const state::UserSignIns* own = state.sign_ins.find(uid());
+    return own != nullptr && state::is_valid(own->*kind, digest(), io::now());
+  }
+};
+
+/// Tunnels to several clusters share the cookies of localhost.
+std::string cookie_prefix(const ctld::Controller& c) {
+  return "flurm-" + hexadecimal(cluster::digest(c.config->cluster_name)).substr(0, 8) + "=";
+}
+
+Secret cookie_of(const ctld::Controller& c, const http::Request& request) {
+  for (const std::string_view each : conf::split_list(header_of(request, "cookie"), ";, "))
+    if (each.starts_with("flurm-") && each.starts_with(cookie_prefix(c)))
+      return {std::string(each.substr(each.find('=') + 1))};
+  return {};
+}
+
+/// Without Path, a browser sends it to the API's directory, wherever a proxy has put that.
+http::Response with_cookie(const ctld::Controller& c, const http::Request& request, const Secret& session) {
+  const bool is_secure = request.is_encrypted || header_of(request, "origin").starts_with("https:");
+  http::Response response = done();
+  response.headers = fmt::format("Set-Cookie: {}{}; Max-Age={}; HttpOnly; SameSite=Strict{}\r\n", cookie_prefix(c),
+                                 session.text, session.text.empty() ? 0 : c.web.session_s, is_secure ? "; Secure" : "");
+  return response;
+}
+
+io::Task<Result<void>> commit_sign_ins(ctld::Controller& c, state::ChangeSignIns command) {
+  FLURM_AWAIT(const state::Reply reply, c.replica.propose(std::move(command)));
+  if (reply.code == Errc::success) co_return Result<void>();
+  co_return fail(reply.code, "{}", reply.code == Errc::access_denied ? kInvalidLink : reply.text);
+}
+
+Result<std::uint64_t> link_lifetime(const std::string& body) {
+  FLURM_TRY(const Arguments arguments, Arguments::parse(body));
+  return arguments.has("valid_seconds") ? arguments.number("valid_seconds", kLinkLifetimeS) : kLinkLifetimeS;
+}
+
+}  // namespace
+
+io::Task<std::optional<std::uint32_t>> session_user(ctld::Controller& c, const http::Request& request) {
+  const Secret session = cookie_of(c, request);
+  if (session.text.empty()) co_return std::nullopt;
+  auto catching_up = c.leader_proxy().in_touch();  // it may have begun or ended on another controller
+  co_await catching_up;
+  if (!session.is_among(*c.replica.snapshot(), &state::UserSignIns::sessions)) co_return std::nullopt;
+  co_return session.uid();
+}
+
+io::Task<http::Response> create_link(ctld::Controller& c, const Asked& asked) {
+  // Otherwise a stolen token or cookie could be renewed forever.
+  if (asked.viewer.proof != Proof::signature) co_return refusal(403, "only 'flurm web' can create a link");
+  const auto lifetime_s = link_lifetime(asked.request.body);
+  if (!lifetime_s) co_return refusal(lifetime_s.error());
+  const Secret link = Secret::make(asked.viewer.uid);
+  auto adding = commit_sign_ins(
+      c, {SignInAction::add_link, link.uid(), link.digest(), "", static_cast<std::uint32_t>(*lifetime_s)});
+  if (const Result<void> added = co_await adding; !added) co_return refusal(added.error());
+  co_return asked.answer(Json::object()
+                             .set("link", link.text)
+                             .set("user", asked.viewer.name)
+                             .set("controller", asked.process.name)
+                             .set("url", c.web.url));
+}
+
+io::Task<http::Response> sign_in(ctld::Controller& c, const Asked& asked) {
+  const auto arguments = Arguments::parse(asked.request.body);
+  if (!arguments) co_return refusal(arguments.error());
+  const Secret link{arguments->text("link")}, session = Secret::make(link.uid());
+  // Checked here too, so that a stranger cannot write to the log.
+  if (!link.is_among(*c.replica.snapshot(), &state::UserSignIns::links)) co_return refusal(403, kInvalidLink);
+  auto using_link =
+      commit_sign_ins(c, {SignInAction::use_link, link.uid(), link.digest(), session.digest(), c.web.session_s});
+  if (const Result<void> used = co_await using_link; !used) co_return refusal(used.error());
+  log(Level::info, "api.signed_in", {{"uid", link.uid()}, {"peer", asked.request.peer}});
+  co_return with_cookie(c, asked.request, session);
+}
+
+io::Task<http::Response> sign_out(ctld::Controller& c, const Asked& asked) {
+  const SignInAction action = asked.request.path.ends_with("/all") ? SignInAction::end_all : SignInAction::end_session;
+  auto ending = commit_sign_ins(c, {action, asked.viewer.uid, "", cookie_of(c, asked.request).digest()});
+  const Result<void> ended = co_await ending;
+  co_return ended ? with_cookie(c, asked.request, {}) : refusal(ended.error());
+}
+
+}  // namespace flurm::api

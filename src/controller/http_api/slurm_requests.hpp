@@ -1,0 +1,13 @@
+// http_api/slurm_requests.hpp — routes that become a request of Slurm's protocol in the viewer's name, so that
+// permissions are checked in one place.
+#pragma once
+#include "http_api/asked.hpp"
+
+namespace flurm::api {
+
+/// The last part of the path is the action: cancel, hold or release; drain or resume.
+io::Task<http::Response> change_job(ctld::Controller& controller, const Asked& asked);
+io::Task<http::Response> change_node(ctld::Controller& controller, const Asked& asked);
+io::Task<http::Response> reservation_list(ctld::Controller& controller, const Asked& asked);
+
+}  // namespace flurm::api

@@ -1,0 +1,102 @@
+// http_api/usage_review.cpp — see usage_review.hpp.
+#include "http_api/usage_review.hpp"
+
+#include "http_api/causes.hpp"
+
+namespace flurm::api {
+namespace {
+
+struct Review {
+  Report& out;
+  Json uses = Json::list(), advice = Json::list();
+
+  void use(const char* what, const char* unit, std::uint64_t used, std::uint64_t asked, std::string text) {
+    if (uses.empty()) out.text += "\nResource usage\n";
+    if (asked != 0) text += fmt::format(" ({} %)", used * 100 / asked);
+    uses.add(
+        Json::object().set("what", what).set("unit", unit).set("used", used).set("asked", asked).set("text", text));
+    out.text += fmt::format("  {:<7} {}\n", what, text);
+  }
+  void advise(bool applies, const std::string& text) {
+    if (!applies) return;
+    if (advice.empty()) out.text += "\nRecommendations\n";
+    advice.add(text);
+    out.text += "  " + text + "\n";
+  }
+  void finish() { out.json.set("used", uses).set("advice", advice); }
+};
+
+std::string memory_use_text(std::uint64_t used_mib, std::uint64_t allocated_mib) {
+  return allocated_mib != 0 ? fmt::format("{} of {} MiB", used_mib, allocated_mib) : fmt::format("{} MiB", used_mib);
+}
+
+}  // namespace
+
+std::string span_text(std::int64_t s) {
+  if (s < 60) return fmt::format("{} s", std::max<std::int64_t>(s, 0));
+  if (s < 3600) return fmt::format("{} min", s / 60);
+  return s < 86400 ? fmt::format("{} h {} min", s / 3600, s / 60 % 60)
+                   : fmt::format("{} d {} h", s / 86400, s / 3600 % 24);
+}
+
+void review_ended_run(Report& out, const model::Job& job, std::optional<std::uint32_t> limit) {
+  constexpr std::uint64_t kMeaningfulS = 60, kLeastMib = 100;
+  const auto ran_s = static_cast<std::uint64_t>(std::max<std::int64_t>(job.run_time(job.end_time), 1));
+  const std::uint64_t cpus = job.allocation->total_cpus(),
+                      cpu_ms = (job.used.script_cpu_us + job.used.steps_cpu_us) / 1000;
+  const std::uint64_t used_mib = (job.used.node_memory_bytes + (1 << 20) - 1) >> 20,
+                      node_mib = most_node_memory_mib(*job.allocation), limit_s = std::uint64_t{limit.value_or(0)} * 60;
+  Review review{out};
+  review.use("time", "s", ran_s, limit_s,
+             span_text(static_cast<std::int64_t>(ran_s)) +
+                 (limit ? " of " + span_text(static_cast<std::int64_t>(limit_s)) : ""));
+  if (cpu_ms != 0)
+    review.use(
+        "CPUs", "ms", cpu_ms, cpus * ran_s * 1000,
+        fmt::format("{:.1f} of {} on average", static_cast<double>(cpu_ms) / 1000 / static_cast<double>(ran_s), cpus));
+  if (used_mib != 0)
+    review.use("memory", "MiB", used_mib, node_mib, memory_use_text(used_mib, node_mib) + " at peak on one node");
+  if (cpu_ms == 0 && used_mib == 0) out.text += "  CPU and memory usage were not measured (see JobAcctGatherType).\n";
+
+  const std::optional<Failure> failure = failure_of(job);
+  const bool is_telling = !failure && ran_s >= kMeaningfulS;
+  const std::uint64_t minutes = ran_s * 5 / 4 / 60 + 2, mib = std::max(used_mib * 5 / 4, kLeastMib),
+                      busy = cpu_ms * 5 / 4 / ran_s / 1000 + 1;
+  review.advise(
+      job.state.base == model::JobBase::timeout && limit,
+      fmt::format("--time={} or more: the job reached its time limit.", std::max<std::uint64_t>(limit_s / 30, 1)));
+  review.advise(failure && failure->kind == "memory" && node_mib != 0,
+                fmt::format("--mem={}M or more: the job ran out of memory.", std::max(node_mib * 2, used_mib * 5 / 4)));
+  review.advise(!failure && (!limit || minutes * 2 <= *limit),
+                fmt::format("--time={}: a shorter time limit makes the job easier to backfill.", minutes));
+  review.advise(is_telling && used_mib != 0 && mib * 2 <= node_mib,
+                fmt::format("--mem={}M, unless memory usage peaked between samples.", mib));
+  review.advise(is_telling && cpu_ms != 0 && busy * 2 <= cpus,
+                fmt::format("Request {} CPU(s), or make the program use all {}.", busy, cpus));
+  review.finish();
+}
+
+void review_live_usage(Report& out, const model::Job& job, const LiveUsage& usage) {
+  const std::size_t nodes = job.allocation->shares.size();
+  const std::string where = usage.nodes < nodes ? fmt::format(" on {} of the job's {} nodes", usage.nodes, nodes) : "";
+  Review review{out};
+  const auto use_units = [&](const char* what, double used, std::int64_t allocated) {
+    review.use(what, "%", static_cast<std::uint64_t>(std::llround(100 * used)),
+               static_cast<std::uint64_t>(100 * allocated), fmt::format("{:.1f} of {}{}", used, allocated, where));
+  };
+  if (!usage.samples.empty()) {
+    const wire::UsageSample& last = usage.samples.back();
+    const auto allocated_mib = static_cast<std::uint64_t>(usage.allocated.memory_mib);
+    use_units("CPUs", last.cpus, usage.allocated.cpus);
+    review.use("memory", "MiB", last.memory_bytes >> 20, allocated_mib,
+               memory_use_text(last.memory_bytes >> 20, allocated_mib) + where);
+    if (last.has_gpus && usage.allocated.gpus != 0) use_units("GPUs", last.gpus, usage.allocated.gpus);
+  }
+  review.advise(usage.idle_gpus != 0,
+                fmt::format("{} of {} allocated GPU(s){} have been idle for at least {}. Request fewer, or check that "
+                            "the program finds them.",
+                            usage.idle_gpus, usage.allocated.gpus, where, span_text(usage.idle_period_s)));
+  review.finish();
+}
+
+}  // namespace flurm::api

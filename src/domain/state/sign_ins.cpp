@@ -1,0 +1,54 @@
+// state/sign_ins.cpp — see sign_ins.hpp.
+#include "state/sign_ins.hpp"
+
+#include <algorithm>
+
+#include "codec/archive.hpp"
+#include "state/commands/handlers.hpp"
+
+namespace flurm::state {
+
+bool is_valid(const std::vector<SignIn>& sign_ins, const std::string& digest, TimeS now) {
+  return std::ranges::any_of(sign_ins, [&](const SignIn& each) { return each.digest == digest && now < each.expires; });
+}
+
+Reply apply_to(ClusterState& state, const ChangeSignIns& command) {
+  using enum ChangeSignIns::Action;
+  const UserSignIns* before = state.sign_ins.find(command.user_id);
+  UserSignIns after = before && command.action != end_all ? *before : UserSignIns{.user_id = command.user_id};
+  if (command.action == use_link && !is_valid(after.links, command.link, state.now))
+    return {.code = Errc::access_denied};
+  const auto change = [&](std::vector<SignIn>& list, const std::string& digest, bool adds) {
+    std::erase_if(list, [&](const SignIn& each) { return each.digest == digest || each.expires <= state.now; });
+    if (adds) list.push_back({digest, state.now + std::int64_t{command.lifetime_s}});
+    if (list.size() > UserSignIns::kMax) list.erase(list.begin());
+  };
+  change(after.links, command.link, command.action == add_link);
+  change(after.sessions, command.session, command.action == use_link);
+  if (after.links.empty() && after.sessions.empty())
+    state.sign_ins.erase(command.user_id);
+  else
+    state.sign_ins.set(command.user_id, std::make_shared<const UserSignIns>(std::move(after)));
+  return {};
+}
+
+void fields(codec::Archive& ar, SignIn& m) {
+  ar("digest", m.digest);
+  ar("expires", m.expires);
+}
+
+void fields(codec::Archive& ar, UserSignIns& m) {
+  ar("user_id", m.user_id);
+  ar("links", m.links);
+  ar("sessions", m.sessions);
+}
+
+void fields(codec::Archive& ar, ChangeSignIns& m) {
+  ar("action", m.action);
+  ar("user_id", m.user_id);
+  ar("link", m.link);
+  ar("session", m.session);
+  ar("lifetime_s", m.lifetime_s);
+}
+
+}  // namespace flurm::state

@@ -1,0 +1,44 @@
+// state/sign_ins.hpp — the web UI's sign-in links and sessions. They are replicated, so that a link works once in the
+// whole cluster and a session works on every controller. Only digests of their secrets are stored.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/types.hpp"
+
+namespace flurm::codec {
+class Archive;
+}
+
+namespace flurm::state {
+
+inline constexpr std::uint16_t kHasSignIns = 15;
+
+struct SignIn {
+  std::string digest;
+  TimeS expires;
+};
+
+struct UserSignIns {
+  static constexpr std::size_t kMax = 16;  ///< of each kind; the oldest gives way
+  std::uint32_t user_id = 0;
+  std::vector<SignIn> links, sessions;
+};
+
+bool is_valid(const std::vector<SignIn>& sign_ins, const std::string& digest, TimeS now);
+
+/// A command. Errors: access_denied, for a link that is unknown, used or expired.
+struct ChangeSignIns {
+  enum class Action : std::uint8_t { add_link, use_link, end_session, end_all };
+  Action action = Action::add_link;
+  std::uint32_t user_id = 0;
+  std::string link, session;  ///< digests
+  std::uint32_t lifetime_s = 0;
+};
+
+void fields(codec::Archive& ar, SignIn& m);
+void fields(codec::Archive& ar, UserSignIns& m);
+void fields(codec::Archive& ar, ChangeSignIns& m);
+
+}  // namespace flurm::state

@@ -1,0 +1,18 @@
+// noded/monitor/output_reader.hpp — the end of a batch job's output file, read with its user's permissions.
+#pragma once
+#include "noded/context/node_context.hpp"
+
+namespace flurm::noded {
+
+/// Each read has its own thread, so a hung file system delays only the reads of the users who are on it.
+class OutputReader {
+ public:
+  explicit OutputReader(NodeContext& node) : node_(node) {}
+  io::Task<wire::JobOutputResponse> read(wire::JobOutputRequest request);
+
+ private:
+  NodeContext& node_;
+  std::multimap<std::uint32_t, std::weak_ptr<void>> reads_;  ///< by UID; one that has ended is expired
+};
+
+}  // namespace flurm::noded

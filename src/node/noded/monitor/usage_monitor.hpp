@@ -1,0 +1,27 @@
+// noded/monitor/usage_monitor.hpp — adds to each job's UsageHistory at JobAcctGatherFrequency.
+#pragma once
+#include "io/timer.hpp"
+#include "noded/context/node_context.hpp"
+
+namespace flurm::noded {
+
+/// Counts a step that may have begun and ended between two samples.
+void note_ended_step(NodeJob& job, const exec::StepState& state);
+
+class UsageMonitor {
+ public:
+  explicit UsageMonitor(NodeContext& node);
+  /// Follows the current configuration; cheap if that has not changed.
+  void configure();
+  wire::JobUsageResponse report(const wire::JobUsageRequest& request) const;
+
+ private:
+  void sample_jobs();
+
+  NodeContext& node_;
+  io::Timer timer_;
+  std::uint32_t interval_s_ = 0;
+  TimeS sampling_since_;
+};
+
+}  // namespace flurm::noded

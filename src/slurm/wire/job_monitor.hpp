@@ -1,0 +1,63 @@
+// wire/job_monitor.hpp — FLURM's own requests from a controller to flurmnd: what jobs use, and the end of their output.
+// They are never sent to slurmd. A flurmnd of 0.2.0 answers with an error code. A new layout needs a new number.
+#pragma once
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/types.hpp"
+#include "wire/header.hpp"
+
+namespace flurm::wire {
+
+/// A response has the number of its request.
+inline constexpr MsgType kJobUsage{0xf100}, kJobOutput{0xf101};
+
+struct JobUsageRequest {
+  std::uint32_t job_id = 0;  ///< 0: all jobs, without samples
+};
+
+/// Of one job on one node: means since the previous sample, and peaks of memory.
+struct UsageSample {
+  TimeS time;
+  double cpus = 0;
+  std::uint64_t memory_bytes = 0;
+  bool has_gpus = false;  ///< their use was measured
+  double gpus = 0;
+  std::uint64_t gpu_memory_bytes = 0;
+};
+
+struct JobUsage {
+  std::uint32_t job_id = 0;
+  std::uint32_t busy_gpus = 0;  ///< that were used during the idle period; kInfinite32: unknown
+  std::vector<UsageSample> samples;
+};
+
+struct JobUsageResponse {
+  std::uint32_t interval_s = 0;     ///< 0: the node takes no samples
+  std::uint32_t idle_period_s = 0;  ///< 0: it has not sampled for that long yet
+  std::vector<JobUsage> jobs;       ///< without those that have had no step on the node
+};
+
+/// The pattern of a batch job's output file, and what it can refer to.
+struct JobOutputRequest {
+  std::uint32_t uid = 0, gid = 0, job_id = 0, array_job_id = 0, array_task_id = kNoVal32, restart_count = 0;
+  std::uint64_t sluid = 0;
+  std::string pattern, job_name, work_dir;
+};
+
+struct JobOutputResponse {
+  static constexpr std::uint64_t kTailBytes = 64 << 10;
+  std::string path, error;
+  std::uint64_t size = 0;
+  std::string tail;
+};
+
+void fields(codec::Archive& ar, JobUsageRequest& m);
+void fields(codec::Archive& ar, UsageSample& m);
+void fields(codec::Archive& ar, JobUsage& m);
+void fields(codec::Archive& ar, JobUsageResponse& m);
+void fields(codec::Archive& ar, JobOutputRequest& m);
+void fields(codec::Archive& ar, JobOutputResponse& m);
+
+}  // namespace flurm::wire

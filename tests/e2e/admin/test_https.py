@@ -1,0 +1,79 @@
+"""HTTPS on the controller's port, for browsers and the flurm command."""
+
+import http.client
+import json
+import os
+import re
+import socket
+import ssl
+import subprocess
+import unittest
+
+from harness.cluster import wait_for
+from harness.observed import SAME_SITE, events
+from harness.side_by_side import SideBySide
+from harness.slurm_site import main
+
+CONF = """HttpCertFile={dir}/etc/chain.pem
+HttpKeyFile={dir}/etc/key.pem
+HttpCaFile={work}/first.pem
+HttpServerName=cluster.invalid
+"""
+
+
+class Site(SideBySide):
+    def __init__(self, more=""):
+        super().__init__("22.05", nodes=1, gpus=0, flurm_extra=CONF + more)
+        self.issue("first")
+
+    def issue(self, name):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", "/CN=" + name, "-addext", "subjectAltName=DNS:cluster.invalid,IP:127.0.0.1",
+                        "-keyout", name + ".key", "-out", name + ".pem"],
+                       cwd=self.work, check=True, capture_output=True)
+        self.write("chain.pem", self.read(name + ".pem"))
+        self.write("key.pem", self.read(name + ".key"), secret=True)
+
+    def request(self, path, trusted="first", body=None):
+        connection = http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=60)
+        if trusted:
+            context = ssl.create_default_context(cafile=f"{self.work}/{trusted}.pem")
+            connection = http.client.HTTPSConnection("127.0.0.1", self.http_port, timeout=60, context=context)
+        connection.request("POST" if body else "GET", path, body and json.dumps(body), SAME_SITE)
+        return connection.getresponse()
+
+    def status_of(self, *arguments):
+        with self.request(*arguments) as response:
+            response.read()
+            return response.status
+
+
+class Https(unittest.TestCase):
+    def test_both_protocols_and_a_renewal(self):
+        with Site() as c:
+            self.assertEqual([c.status_of("/api/openapi.json", each) for each in ("first", None)], [200, 200])
+            c.write("chain.pem", "truncated")
+            wait_for(lambda: "certificate cannot be loaded" in c.try_run("flurm", "health").stdout, what="the report")
+            with c.request("/api/events") as stream:
+                c.issue("second")
+                wait_for(lambda: "cannot verify" in c.try_run("flurm", "status").stderr, what="the new certificate")
+                self.assertEqual(c.status_of("/health", "second"), 200)
+                job = c.submit("-H")
+                self.assertEqual(next(data for name, data in events(stream) if name == "jobs")["changed"][0][1], job)
+
+    def test_required(self):
+        with Site("HttpTls=require") as c:
+            self.assertEqual(c.status_of("/api/jobs", None), 403)
+            for start in (b"\x16", b"\x16\x03\x01\x00\x05hello"):  # clients that stall or send nonsense
+                self.enterContext(socket.create_connection(("127.0.0.1", c.http_port))).sendall(start)
+            c.run("flurm", "backup", "saved")
+            self.assertGreater(os.path.getsize(c.work + "/saved"), 0)
+            self.assertIn("verif", c.refused("flurm", "status", env={"FLURM_HTTP_SERVER_NAME": "other.invalid"}))
+            wait_for(lambda: "off until" not in c.run("flurm", "versions"), what="the newest format")
+            link = re.search(r"https://cluster.invalid:\d+/#sign-in\?link=(\S+)", c.run("flurm", "web"))[1]
+            with c.request("/api/sign-in", body={"link": link}) as response:
+                self.assertRegex(response.headers["Set-Cookie"], "; HttpOnly; SameSite=Strict; Secure$")
+
+
+if __name__ == "__main__":
+    main()

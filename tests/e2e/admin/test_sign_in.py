@@ -1,0 +1,104 @@
+"""Links of `flurm web`, session cookies, and users whom a trusted proxy names."""
+
+import os
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+from harness import runner
+from harness.cluster import is_root, wait_for
+from harness.observed import SAME_SITE, Observed, ours_only
+
+SECRET = "0123456789abcdef"
+
+
+def status(c, headers, path="/api/limits", **more):
+    with c.open(path, headers, **more) as response:
+        return response.status
+
+
+@ours_only
+@unittest.skipUnless(is_root(), "needs other users")
+class Sessions(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.c = cls.enterClassContext(Observed(1, controllers=3))
+
+    def use(self, link, controller=1):
+        return status(self.c, SAME_SITE, "/api/sign-in", method="POST", body={"link": link}, controller=controller)
+
+    def test_a_link_works_once_in_the_whole_cluster(self):
+        with ThreadPoolExecutor(3) as pool:
+            self.assertCountEqual(pool.map(self.use, [self.c.link()] * 3, (1, 2, 3)), [200, 403, 403])
+
+    def test_invalid_links(self):
+        session = self.c.session("daemon")["Cookie"].split("=")[-1]
+        for link in ("", "x", self.c.link("--valid=0"), "0" + self.c.link(user="daemon")[1:], session):
+            self.assertEqual(self.use(link), 403, link)
+        self.assertIn("300", self.c.tool("web", "--valid=301").stderr)
+
+    def test_a_session_begins_and_ends_on_every_controller(self):
+        c = self.c
+        first, second, other = c.session("daemon"), c.session("daemon"), c.session("bin")
+        self.assertEqual([c.ask("/api/limits", first, controller=each)["user"] for each in (2, 3)], ["daemon"] * 2)
+        c.ask("/api/sign-out", first, "POST")
+        self.assertEqual([status(c, each, controller=2) for each in (first, second, other)], [401, 200, 200])
+        c.tool("web", "--sign-out", user="daemon")
+        self.assertEqual([status(c, each, controller=3) for each in (first, second, other)], [401, 401, 200])
+
+    def test_a_session_survives_a_restart(self):
+        session = self.c.session("daemon")
+        self.c.down()
+        self.assertEqual(status(self.c.up(), session), 200)
+
+    def test_the_number_of_sessions_is_bounded(self):
+        sessions = [self.c.session("sys") for _ in range(17)]
+        self.assertEqual([status(self.c, each) for each in sessions[:2]], [401, 200])
+
+    def test_another_site_cannot_use_the_cookie(self):
+        c = self.c
+        session, job = c.session("daemon"), c.submit("-H", user="daemon")
+        c.ask(f"/api/jobs/{job}/cancel", {"Cookie": session["Cookie"]}, "POST", 401)
+        c.ask("/api/sign-in", {}, "POST", 403, body={"link": c.link()})
+        c.ask("/api/sign-in/links", session, "POST", 403)
+        c.ask(f"/api/jobs/{job}/cancel", session, "POST")
+
+    def test_a_proxy_is_not_trusted_by_default(self):
+        basic = {"Authorization": "Basic YTpi"}
+        self.assertEqual(status(self.c, {"X-Forwarded-User": "daemon", **basic}), 401)
+        self.c.ask("/metrics", basic)
+        self.c.ask("/api/limits", {"X-SLURM-USER-TOKEN": self.c.token()["Authorization"].split()[1], **basic})
+
+    def test_the_tunnel_has_every_controller(self):
+        self.assertRegex(self.c.tool("web", user="bin").stdout, rf"ssh -N( -L \d+:127.0.0.\d:{self.c.port}){{3}} bin@")
+
+
+@ours_only
+class Configured(unittest.TestCase):
+    def cluster(self, proxies):
+        secret = self.enterContext(tempfile.NamedTemporaryFile("w", buffering=1))
+        secret.write(SECRET + "\n")
+        self.enterContext(mock.patch.dict(
+            os.environ, FLURM_HTTP_TRUSTED_PROXIES=proxies, FLURM_HTTP_PROXY_SECRET_FILE=secret.name,
+            FLURM_HTTP_PROXY_USER_HEADER="Remote-User", FLURM_HTTP_SESSION_TIME="0:01",
+            FLURM_HTTP_URL="https://portal.example/flurm"))
+        return self.enterContext(Observed(1))
+
+    def test_a_trusted_proxy(self):
+        c, proxied = self.cluster("127.0.0.1"), {"Remote-User": "daemon", "X-Flurm-Proxy-Secret": SECRET}
+        self.assertEqual(c.ask("/api/limits", proxied)["user"], "daemon")
+        for change in ({"X-Flurm-Proxy-Secret": ""}, {"Remote-User": "root"}, {"Remote-User": "nosuch"}):
+            self.assertEqual(status(c, proxied | change), 401, change)
+        self.assertIn("X-Flurm-Request", c.ask("/api/jobs/1/cancel", proxied, "POST", 401)["error"])
+
+    def test_another_address_and_short_sessions(self):
+        c = self.cluster("127.0.0.7")
+        self.assertEqual(status(c, {"Remote-User": "daemon", "X-Flurm-Proxy-Secret": SECRET}), 401)
+        self.assertIn("https://portal.example/flurm/#sign-in", c.tool("web").stdout)
+        session = c.session()
+        wait_for(lambda: status(c, session) == 401, what="the end of the session")
+
+
+if __name__ == "__main__":
+    runner.main()
