@@ -1,6 +1,8 @@
 // http_api/accounting_reader.cpp — see accounting_reader.hpp.
 #include "http_api/accounting_reader.hpp"
 
+#include <algorithm>
+
 #include "conf/lines.hpp"
 #include "io/run_task.hpp"
 #include "io/timer.hpp"
@@ -33,13 +35,14 @@ T AccountingReader::wait(io::Task<T> task) {
 Result<std::size_t> AccountingReader::read_configuration() {
   FLURM_TRY(const rpc::Response response,
             wait(client_->call(wire::MsgType::DBD_GET_CONFIG, wire::ConfigName{"slurmdbd.conf"}, kQueryTimeoutMs)));
-  if (!response.is<wire::ConfigList>()) return fail(Errc::unexpected_msg, "it does not report its configuration");
-  std::size_t newest = wire::kVersions.size() - 1;
+  // From protocol 26.05 on, the response omits PrivateData, which must then be assumed. Prefer the protocol before it.
+  auto newest = static_cast<std::size_t>(std::ranges::find(wire::kVersions, wire::v26_05) - wire::kVersions.begin() - 1);
+  const auto settings = response.is<wire::ConfigList>() ? response.as<wire::ConfigList>() : wire::ConfigList();
   bool hides_jobs = true;
-  for (const wire::ConfigKeyPair& each : response.as<wire::ConfigList>().list) {
+  for (const wire::ConfigKeyPair& each : settings.list) {
     if (each.name == "PrivateData")
       hides_jobs = conf::lower(each.value).contains("job") || conf::lower(each.value).contains("all");
-    for (std::size_t i = 0; each.name == "SLURMDBD_VERSION" && i < wire::kVersions.size(); ++i)
+    for (std::size_t i = 0; each.name == "SLURMDBD_VERSION" && i < newest; ++i)
       if (each.value.starts_with(wire::release_name(wire::kVersions[i]))) newest = i;
   }
   if (const Viewer& viewer = asked_.viewer; hides_jobs && !viewer.is_operator)

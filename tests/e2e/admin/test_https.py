@@ -66,7 +66,7 @@ class Https(unittest.TestCase):
             self.assertEqual(c.status_of("/api/jobs", None), 403)
             for start in (b"\x16", b"\x16\x03\x01\x00\x05hello"):  # clients that stall or send nonsense
                 self.enterContext(socket.create_connection(("127.0.0.1", c.http_port))).sendall(start)
-            c.run("flurm", "backup", "saved")
+            c.run("flurm", "backup", "create", "saved")
             self.assertGreater(os.path.getsize(c.work + "/saved"), 0)
             self.assertIn("verif", c.refused("flurm", "status", env={"FLURM_HTTP_SERVER_NAME": "other.invalid"}))
             wait_for(lambda: "off until" not in c.run("flurm", "versions"), what="the newest format")

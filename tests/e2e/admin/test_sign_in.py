@@ -1,6 +1,7 @@
 """Links of `flurm web`, session cookies, and users whom a trusted proxy names."""
 
 import os
+import shutil
 import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -79,6 +80,7 @@ class Configured(unittest.TestCase):
     def cluster(self, proxies):
         secret = self.enterContext(tempfile.NamedTemporaryFile("w", buffering=1))
         secret.write(SECRET + "\n")
+        shutil.chown(secret.name, "slurm")
         self.enterContext(mock.patch.dict(
             os.environ, FLURM_HTTP_TRUSTED_PROXIES=proxies, FLURM_HTTP_PROXY_SECRET_FILE=secret.name,
             FLURM_HTTP_PROXY_USER_HEADER="Remote-User", FLURM_HTTP_SESSION_TIME="0:01",
