@@ -12,6 +12,7 @@ namespace {
 
 int persistence(const sched::Obstacle& obstacle) {
   using enum model::JobReason;
+  if (obstacle.is_avoidable) return 0;
   switch (obstacle.reason) {
     case cleaning:
       return 0;

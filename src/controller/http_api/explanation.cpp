@@ -11,6 +11,7 @@
 #include "leader/scheduler.hpp"
 #include "model/dependency.hpp"
 #include "sched/types/explain.hpp"
+#include "state/imex_channels.hpp"
 
 namespace flurm::api {
 namespace {
@@ -233,6 +234,8 @@ class Explainer {
         is_slurms && (is_known || found.starts_now)
             ? "Estimate: during the migration, Slurm may compute other priorities and another start for its jobs."
         : found.starts_now ? "Now."
+        : job_.reason == model::JobReason::dependency_never_satisfied
+            ? "Never. Cancel the job, or change its Dependency with scontrol update."
         : is_firm
             ? "Firm: earlier if running jobs finish early, later only if a node fails or a higher-priority job arrives."
         : is_known ? "Estimate: assumes that the jobs ahead use their full time limits. Other jobs may still overtake "
@@ -291,6 +294,15 @@ Report explanation(sched::Planner& planner, const State& state, const conf::Conf
     found.remedies.clear();
     found.obstacles.push_back({.reason = model::JobReason::cleaning,
                                .text = "Scheduling is paused while other jobs are completing (CompleteWait)."});
+  }
+  // The scheduler does not know these resources; they are assigned when a start is applied.
+  const bool lacks_ports = found.starts_now && job.reason == model::JobReason::mpi_ports_busy;
+  if (lacks_ports || !find_imex_channel(state)) {
+    found.starts_now = false;
+    found.remedies.clear();
+    found.obstacles.push_back(
+        {.reason = lacks_ports ? model::JobReason::mpi_ports_busy : model::JobReason::imex_channels,
+         .text = lacks_ports ? "Not enough ports of MpiParams are free." : "All IMEX channels are in use."});
   }
   return Explainer(state, viewer, job, now).waiting(found);
 }

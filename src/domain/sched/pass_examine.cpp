@@ -207,6 +207,8 @@ class Pass::Examination {
 
   void name_reservations(const QueueEntry& entry, const Bitmap& wanted) {
     const TimeS now = pass_.now_, end = now + duration_s(job_.time_limit, &pass_.partition_of(entry));
+    std::vector<std::size_t> of_others;  // in out_.obstacles
+    Bitmap unreserved = wanted & pass_.inventory_.usable();
     for (ReservationIndex i = 0; i < view_.reservations.size(); ++i) {
       const model::Reservation& reservation = pass_.reservations_.config(i);
       const model::Reservation::Period period = reservation.period(now);
@@ -221,8 +223,12 @@ class Pass::Examination {
                                : "Suitable nodes are reserved.",
             fmt::format("Reservation {} includes {}.", reservation.name, cluster_.hostlist(taken)), About::reservations)
             .until = period.end;
+        of_others.push_back(out_.obstacles.size() - 1);
+        unreserved.and_not(taken);
       }
     }
+    if (of_others.empty() || !fits_when_empty(pass_.shape_of(entry), unreserved)) return;
+    for (const std::size_t index : of_others) out_.obstacles[index].is_avoidable = true;
   }
 
   void name_holders(const Bitmap& nodes, const Shape& shape) {

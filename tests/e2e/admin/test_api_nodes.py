@@ -23,6 +23,17 @@ class Nodes(unittest.TestCase):
         self.c.run("scancel", "-udaemon")
         wait_for(lambda: not self.c.squeue("%i"), 30, "an empty queue")
 
+    def test_a_reservation_is_the_cause_only_if_the_job_needs_its_nodes(self):
+        c = self.c
+        c.run("scontrol", "create", "reservation=other", "nodes=n2", "users=bin", "start=now", "duration=600")
+        self.addCleanup(c.run, "scontrol", "delete", "reservation=other")
+        c.submit("--exclusive", "-t10", "-obusy", script="echo started; sleep 600", user="daemon")
+        c.wait_text("busy", "started")
+        for nodes, cause in (("-N1", "Resources"), ("-N2", "Reservation")):
+            job = c.submit(nodes, "-t10", script="true", user="daemon")
+            report = c.ask(f"/api/jobs/{job}/explain", self.root)
+            self.assertEqual(report["obstacles"][report["cause"]]["reason"], cause)
+
     def test_usage_is_summed_over_nodes(self):
         c = self.c
         job = c.submit("-N2", "--mem=500", "-owork", script=f'srun /usr/bin/python3 -uc "{WORK}"', user="daemon")

@@ -28,7 +28,10 @@ class Imex(unittest.TestCase):
                 site.wait_text(f"job{channel}", f"channel{channel} 60:{channel} 666\n" * 3, 60)
             site.stop("slurmctld")
             site.start("slurmctld")
-            site.wait_reason(submit("third"), "NvidiaImexChannels", 60)
+            third = submit("third")
+            site.wait_reason(third, "NvidiaImexChannels", 60)
+            if os.environ.get("FLURM_DAEMONS") not in ("slurm", "slurmctld"):
+                self.assertIn("All IMEX channels are in use", site.run("flurm", "explain", third))
             site.open_gate("job2")
             site.wait_text("third", "channel2 60:2 666\n" * 3, 60)
             self.assertEqual(site.run("ls", CHANNELS), "")

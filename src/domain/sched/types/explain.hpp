@@ -25,6 +25,7 @@ struct Obstacle {
   TimeS until = {};              ///< when it goes away by itself; 0: not known
   std::vector<JobId> jobs = {};  ///< the first of those that it waits for, that are ahead, or that hold what it needs
   std::size_t job_count = 0;     ///< all of those
+  bool is_avoidable = false;     ///< the job can start on other nodes while this lasts
 };
 
 struct Remedy {
