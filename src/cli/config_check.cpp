@@ -1,6 +1,7 @@
 // cli/config_check.cpp — see config_check.hpp.
 #include "cli/config_check.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -22,6 +23,7 @@
 #include "conf/support.hpp"
 #include "conf/topology.hpp"
 #include "config_loader/files.hpp"
+#include "http/certificate.hpp"
 
 namespace flurm::cli {
 namespace {
@@ -31,6 +33,17 @@ using conf::Diagnostic;
 constexpr std::string_view kGather = "acct_gather.conf";
 
 bool check_file(const std::string& file, std::string_view name, std::vector<Diagnostic>& out);
+
+/// Warnings, because login nodes share flurm.conf but not the key.
+void check_certificate(const conf::WebOptions& web, std::string_view slurm_user, const conf::Report& report) {
+  if (web.cert_file.empty()) return;
+  if (const auto loaded = http::load_certificate(web.cert_file, web.key_file); !loaded)
+    return report.warning("HttpCertFile", "a controller on this host cannot serve HTTPS: " + loaded.error().text);
+  struct stat key{};
+  if (slurm_user != "root" && stat(web.key_file.c_str(), &key) == 0 && key.st_uid == 0 &&
+      (key.st_mode & (S_IRGRP | S_IROTH)) == 0)
+    report.warning("HttpKeyFile", fmt::format("only root can read {}, but SlurmUser is {}", web.key_file, slurm_user));
+}
 
 /// As the controller reads it, and then the files that only nodes read.
 void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
@@ -49,6 +62,7 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     check_plugstack(config->plugstack.empty() ? folder + "plugstack.conf" : config->plugstack, config->plugindir, out);
     if (flurm_conf) site::check_controllers(*config, *flurm_conf, {out, file, 0});
     if (flurm_conf) check_lua_version(*config, flurm_conf->lua, {out, file, 0});
+    if (flurm_conf) check_certificate(flurm_conf->web, config->slurm_user_name, {out, folder + "flurm.conf", 0});
     const std::string gather_file = folder + std::string(kGather);
     std::ignore = conf::parse_profile_conf(*config, read_conf(gather_file).value_or(""), gather_file, read_conf, out);
     if (config->acct_gather_profile_type == "acct_gather_profile/influxdb")
@@ -91,7 +105,7 @@ bool check_file(const std::string& file, std::string_view name, std::vector<Diag
   } else if (name == "topology.yaml") {  // it refers to the nodes of slurm.conf
     check_slurm_conf(file.substr(0, file.size() - name.size()) + "slurm.conf", out);
   } else if (name == "flurm.conf") {
-    (void)site::load_flurm_conf(file, out);
+    if (const auto read = site::load_flurm_conf(file, out)) check_certificate(read->web, "root", {out, file, 0});
   } else if (name.ends_with("slurmdbd.conf")) {
     (void)conf::parse_slurmdbd_conf(*text, file, read_conf, out);
   } else if (name == "helpers.conf") {

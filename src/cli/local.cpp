@@ -137,7 +137,10 @@ Result<void> write_conf(const Layout& layout, const Settings& settings, bool run
                 layout.dir);
   if (auto done = exec::replace_file(layout.slurm_conf(), text, 0644); !done) return done;
   if (!good) return fail(Errc::einval, "{} cannot be used: see the errors above", layout.slurm_conf());
-  if (auto done = exec::replace_file(layout.flurm_conf(), local_flurm_conf(layout, settings), 0644); !done) return done;
+  const std::string flurm_text = local_flurm_conf(layout, settings) +
+                                 "# `flurm local up` overwrites this file. Put your own lines in flurm.extra.\n" +
+                                 exec::read_file(layout.dir + "/etc/flurm.extra", conf::kConfTextMax).value_or("");
+  FLURM_TRY_VOID(exec::replace_file(layout.flurm_conf(), flurm_text, 0644));
   if (!settings.dbd) return {};
   const std::string dbd_extra = exec::read_file(layout.dir + "/etc/slurmdbd.extra", conf::kConfTextMax).value_or("");
   if (auto done = exec::replace_file(layout.slurmdbd_conf(), local_slurmdbd_conf(layout, settings, dbd_extra), 0600); !done)

@@ -52,7 +52,9 @@ class Https(unittest.TestCase):
     def test_both_protocols_and_a_renewal(self):
         with Site() as c:
             self.assertEqual([c.status_of("/api/openapi.json", each) for each in ("first", None)], [200, 200])
+            self.assertNotIn("HTTPS", c.run("flurm", "config", "check", c.conf))
             c.write("chain.pem", "truncated")
+            self.assertIn("cannot serve HTTPS", c.run("flurm", "config", "check", c.conf))
             wait_for(lambda: "certificate cannot be loaded" in c.try_run("flurm", "health").stdout, what="the report")
             with c.request("/api/events") as stream:
                 c.issue("second")

@@ -87,6 +87,13 @@ class Configured(unittest.TestCase):
             FLURM_HTTP_URL="https://portal.example/flurm"))
         return self.enterContext(Observed(1))
 
+    def test_keys_of_a_local_cluster_survive_a_restart(self):
+        c = self.enterContext(Observed(1))
+        with open(c.dir + "/etc/flurm.extra", "w") as file:
+            file.write("HttpUrl=https://kept.example/\n")
+        c.run(c.bin + "/flurm", "local", "down", "--dir", c.dir)
+        self.assertIn("https://kept.example/#sign-in", c.up().tool("web").stdout)
+
     def test_a_trusted_proxy(self):
         c, proxied = self.cluster("127.0.0.1"), {"Remote-User": "daemon", "X-Flurm-Proxy-Secret": SECRET}
         self.assertEqual(c.ask("/api/limits", proxied)["user"], "daemon")
