@@ -33,12 +33,13 @@ export function timeChart(title, series, shown) {
     plot.ariaLabel = `${title} since ${moment(points[0].time)}: at most ${shown(Math.max(...rows.map(row => row[1])))}`;
     plot.hidden = !await load();
     if (plot.hidden || !plot.isConnected) return;
+    Dygraph.PLUGINS = [Dygraph.Plugins.Axes, Dygraph.Plugins.Grid];  // its legend needs inline styles, which our policy forbids
     const options = {
       labels: ['time', ...series.map(each => each.name)], colors: series.map(each => color(each.color)), strokeWidth: 2, pointSize: 2,
       series: Object.fromEntries(series.map(each => [each.name, each.dashed ? {strokePattern: [5, 4], strokeWidth: 1} : {fillGraph: true}])),
-      valueRange: [0, 1.1 * Math.max(1, ...rows.flatMap(row => row.slice(1)))], legend: 'never', showLabelsOnHighlight: false, interactionModel: {},
+      valueRange: [0, 1.1 * Math.max(1, ...rows.flatMap(row => row.slice(1)))], interactionModel: {},
       gridLineColor: color('line'), gridLineWidth: 1, axisLineColor: color('line'), axisLabelFontSize: 11, connectSeparatedPoints: true,
-      axes: {x: {drawGrid: false, pixelsPerLabel: 80}, y: {axisLabelFormatter: value => shown(value), axisLabelWidth: 58}},
+      axes: {x: {drawGrid: false, pixelsPerLabel: 80}, y: {axisLabelFormatter: value => shown(value), axisLabelWidth: 68}},
       highlightCallback: (event, time, hovered, row) => describe(rows[row]), unhighlightCallback: () => describe(),
     };
     if (graph) graph.updateOptions({...options, file: rows});

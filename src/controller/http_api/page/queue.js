@@ -14,7 +14,7 @@ const COLUMNS = [
   {title: 'User', value: job => job.user, class: 'wide'},
   {title: 'Account', value: job => job.account, class: 'wide'},
   {title: 'Partition', value: job => job.partition, class: 'wide'},
-  {title: 'State', value: job => isOnNodes(job) ? 0 : hasEnded(job) ? 2 : 1, shown: jobState},
+  {title: 'State', value: job => isOnNodes(job) ? 0 : hasEnded(job) ? 2 : 1, shown: jobState, class: 'state'},
   {title: 'CPUs', value: job => job.cpus, class: 'wide number'},
   {title: 'GPUs', value: job => job.gpus, shown: job => job.gpus || '', class: 'wide number'},
   {title: 'Priority', value: job => -(priorityOf(job) ?? -1), shown: priorityOf, class: 'wide'},
