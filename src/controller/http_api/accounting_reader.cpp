@@ -36,7 +36,8 @@ Result<std::size_t> AccountingReader::read_configuration() {
   FLURM_TRY(const rpc::Response response,
             wait(client_->call(wire::MsgType::DBD_GET_CONFIG, wire::ConfigName{"slurmdbd.conf"}, kQueryTimeoutMs)));
   // From protocol 26.05 on, the response omits PrivateData, which must then be assumed. Prefer the protocol before it.
-  auto newest = static_cast<std::size_t>(std::ranges::find(wire::kVersions, wire::v26_05) - wire::kVersions.begin() - 1);
+  auto newest =
+      static_cast<std::size_t>(std::ranges::find(wire::kVersions, wire::v26_05) - wire::kVersions.begin() - 1);
   const auto settings = response.is<wire::ConfigList>() ? response.as<wire::ConfigList>() : wire::ConfigList();
   bool hides_jobs = true;
   for (const wire::ConfigKeyPair& each : settings.list) {
