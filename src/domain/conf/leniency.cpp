@@ -41,8 +41,8 @@ constexpr Reset kResets[] = {
 };
 
 /// A bad value of these keys counts as if the key were not there.
-constexpr std::string_view kIgnoredIfBad[] = {"CpuBind", "CpuFreqDef", "CpuFreqGovernors", "GpuFreqDef", "KeepAliveTime",
-                                              "SchedulerAuth"};
+constexpr std::string_view kIgnoredIfBad[] = {"CpuBind",    "CpuFreqDef",    "CpuFreqGovernors",
+                                              "GpuFreqDef", "KeepAliveTime", "SchedulerAuth"};
 /// A bad word in these lists is left out. PrivateData is not among them: a typo there would publish what is private.
 constexpr std::string_view kWordsIgnoredIfBad[] = {"AccountingStoreFlags", "DebugFlags", "HealthCheckNodeState",
                                                    "LogTimeFormat", "PriorityFlags"};

@@ -137,10 +137,8 @@ constexpr Option<TopologyOptions> kOptions<TopologyOptions>[] = {
 };
 template <>
 constexpr Option<JobAccountingOptions> kOptions<JobAccountingOptions>[] = {
-    {"no_file_cache", &JobAccountingOptions::no_file_cache},
-    {"NoShared", &JobAccountingOptions::no_shared},
-    {"OverMemoryKill", &JobAccountingOptions::over_memory_kill},
-    {"UsePss", &JobAccountingOptions::use_pss},
+    {"no_file_cache", &JobAccountingOptions::no_file_cache},     {"NoShared", &JobAccountingOptions::no_shared},
+    {"OverMemoryKill", &JobAccountingOptions::over_memory_kill}, {"UsePss", &JobAccountingOptions::use_pss},
     {"DisableGPUAcct", &JobAccountingOptions::disable_gpu_acct},
 };
 template <>
