@@ -77,7 +77,7 @@ void note_ended_step(NodeJob& job, const exec::StepState& state) {
   job.usage.gpus_unknown_at = io::now();
 }
 
-UsageMonitor::UsageMonitor(NodeContext& node) : node_(node), timer_(node.loop, [this] { sample_jobs(); }) {}
+UsageMonitor::UsageMonitor(NodeContext& node) : node_(node) {}
 
 void UsageMonitor::configure() {
   const conf::Config& config = node_.setup.config;
@@ -86,7 +86,8 @@ void UsageMonitor::configure() {
   if (std::exchange(interval_s_, wanted_s) == wanted_s) return;
   sampling_since_ = io::now();
   const std::uint64_t interval_ms = std::uint64_t{wanted_s} * 1000;
-  wanted_s == 0 ? timer_.stop() : timer_.start(interval_ms, interval_ms);
+  if (wanted_s == 0) return timer_.reset();
+  timer_.emplace(node_.loop, [this] { sample_jobs(); }).start(interval_ms, interval_ms);
 }
 
 void UsageMonitor::sample_jobs() {

@@ -1,5 +1,7 @@
 // noded/monitor/usage_monitor.hpp — adds to each job's UsageHistory at JobAcctGatherFrequency.
 #pragma once
+#include <optional>
+
 #include "io/timer.hpp"
 #include "noded/context/node_context.hpp"
 
@@ -19,7 +21,7 @@ class UsageMonitor {
   void sample_jobs();
 
   NodeContext& node_;
-  io::Timer timer_;
+  std::optional<io::Timer> timer_;
   std::uint32_t interval_s_ = 0;
   TimeS sampling_since_;
 };
