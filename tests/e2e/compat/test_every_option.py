@@ -287,7 +287,7 @@ class EveryOption(Compared):
         for line in lines:
             with self.subTest(options=line):
                 said, jobs = self.submit(line.split() + more)
-                if ignored := re.match("--([cg]pu-freq|power|network|wait-all-nodes=N)", line.replace("=0", "=N")):
+                if ignored := re.match("--(power|network|wait-all-nodes=N)", line.replace("=0", "=N")):
                     said[1] = (said[1][0], f"{said[1][1]}sbatch: warning: not implemented, and ignored: {ignored[0]}\n")
                 self.assertEqual(said[0], said[1], "what sbatch says")
                 if jobs[0]:
