@@ -110,7 +110,7 @@ class Records(Case):
 
     @since("25.11")
     def test_increments_of_tres_limits(self):
-        for kind, listed in ("qos", "qos amended"), ("account", "assoc account=amended"):
+        for kind, listed in ("qos", "qos amended"), ("account", "assoc cluster=site account=amended"):
             sacctmgr(f"add {kind} amended MaxTRES=cpu=10,node=2")
             for change, expected in (("cpu-=3", "cpu=7,node=2"), ("cpu+=5,node-=1", "cpu=12,node=1"),
                                      ("cpu-=50,node=-1", "cpu=0"), ("node+=4", "cpu=0,node=4")):
@@ -225,7 +225,7 @@ class Limits(Case):
 
 class Licenses(Case):
     def wait_shown(self, name, text):
-        wait_for(lambda: text in site.run("scontrol", "-o", "show", "licenses", name), 30, text)
+        wait_for(lambda: text in site.try_run("scontrol", "-o", "show", "licenses", name).stdout, 30, text)
 
     @since("23.02")
     def test_last_consumed(self):

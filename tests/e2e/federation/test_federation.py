@@ -5,6 +5,7 @@ FLURM_MEMBERS says which run FLURM and which Slurm, and FLURM_DBD the same of th
 
 import functools
 import os
+import time
 import unittest
 
 from harness.cluster import wait_for
@@ -171,6 +172,8 @@ class Federation(unittest.TestCase):
 
     def test_requeue(self):
         job = self.running_at_b()
+        if self.b.kind == "slurm":  # it gives copies that arrive in the same second one accounting record
+            time.sleep(1)
         self.c.run("scontrol", "requeue", job, user=USER)
         self.b.wait_record(job, JobState="RUNNING", Restarts="1")
         wait_for(lambda: {"REQUEUED", "RUNNING"} <= {*self.b.run("sacct", "-DnXj", job, "-ostate").split()}, 60,
