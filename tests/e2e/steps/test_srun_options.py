@@ -189,7 +189,7 @@ class VirtualMemory(StepTest):
     def test_many_processes_are_killed(self):
         """Each has little memory of its own, and all together little that is real."""
         one = "/usr/bin/python3 -c 'import mmap, time; kept = mmap.mmap(-1, 30 << 20); time.sleep(60)'"
-        done = self.c.try_run("srun", "--mem=100", "sh", "-c", f"for i in $(seq 6); do {one} & done; wait")
+        done = self.c.try_run("srun", "--mem=100", "sh", "-c", f"for i in $(seq 6); do {one} & done; sleep 60")
         self.assertNotEqual(done.returncode, 0)
         self.assertRegex(done.stderr, r"exceeded virtual memory limit \(\d+ > 157286400\), being killed")
 
