@@ -25,6 +25,22 @@ std::uint32_t small(const Value& value) { return static_cast<std::uint32_t>(whol
 std::uint64_t large(const Value& value) { return static_cast<std::uint64_t>(whole(value)); }
 Value of(acct::Period period) { return static_cast<std::int64_t>(period); }
 
+void add_unused_reservations(Session& session, const std::string& cluster, const acct::HourUsage& hour) {
+  for (const acct::HourUsage::Unused& each : hour.unused) {
+    const std::int64_t id = each.reservation;
+    session.execute(
+        "INSERT INTO usage_of_reservations (cluster, time_start, id, began, unused_wall) VALUES (?, ?, ?, ?, ?)",
+        {cluster, hour.start.v, id, each.start.v, each.wall});
+    // Summed up anew, for this hour may have been counted before.
+    const std::vector<Row> sum =
+        session.query("SELECT SUM(unused_wall) FROM usage_of_reservations WHERE cluster = ? AND id = ? AND began = ?",
+                      {cluster, id, each.start.v});
+    const double wall = sum.empty() ? 0 : real(sum[0][0]);
+    session.execute("UPDATE reservations SET unused_wall = ? WHERE cluster = ? AND id = ? AND time_start = ?",
+                    {std::max(0.0, wall), cluster, id, each.start.v});
+  }
+}
+
 }  // namespace
 
 void UsageReader::for_jobs(const std::string& cluster, TimeS from, TimeS to,
@@ -198,35 +214,26 @@ void UsageWriter::add(const std::string& cluster, acct::Period period, const std
   rows.flush();
 }
 
-void UsageWriter::put(const std::string& cluster, const acct::HourUsage& hour) {
-  const Value period = of(acct::Period::hour);
-  session_.execute("DELETE FROM usage_of_ids WHERE cluster = ? AND kind IN (0, 1) AND period = ? AND time_start = ?",
-                   {cluster, period, hour.start.v});
-  session_.execute("DELETE FROM usage_of_clusters WHERE cluster = ? AND period = ? AND time_start = ?",
-                   {cluster, period, hour.start.v});
-  for (const UsageOf kind : {UsageOf::associations, UsageOf::wckeys}) {
-    std::vector<IdUsage> list;
-    for (const auto& [key, alloc] : kind == UsageOf::wckeys ? hour.wckeys : hour.assocs)
-      list.push_back({key.first, key.second, hour.start, alloc});
-    add(cluster, kind, acct::Period::hour, list);
-  }
+void UsageWriter::put(const std::string& cluster, const std::vector<acct::HourUsage>& hours) {
+  const Value period = of(acct::Period::hour), first = hours.front().start.v, last = hours.back().start.v;
+  session_.execute(
+      "DELETE FROM usage_of_ids WHERE cluster = ? AND kind IN (0, 1) AND period = ? AND time_start BETWEEN ? AND ?",
+      {cluster, period, first, last});
+  session_.execute("DELETE FROM usage_of_clusters WHERE cluster = ? AND period = ? AND time_start BETWEEN ? AND ?",
+                   {cluster, period, first, last});
+  session_.execute("DELETE FROM usage_of_reservations WHERE cluster = ? AND time_start BETWEEN ? AND ?",
+                   {cluster, first, last});
+  std::vector<IdUsage> assocs, wckeys;
   std::vector<ClusterUsage> clusters;
-  for (const auto& [tres, use] : hour.cluster) clusters.push_back({tres, hour.start, use});
-  add(cluster, acct::Period::hour, clusters);
-  session_.execute("DELETE FROM usage_of_reservations WHERE cluster = ? AND time_start = ?", {cluster, hour.start.v});
-  for (const acct::HourUsage::Unused& each : hour.unused) {
-    const std::int64_t id = each.reservation;
-    session_.execute(
-        "INSERT INTO usage_of_reservations (cluster, time_start, id, began, unused_wall) VALUES (?, ?, ?, ?, ?)",
-        {cluster, hour.start.v, id, each.start.v, each.wall});
-    // Summed up anew, for this hour may have been counted before.
-    const std::vector<Row> sum =
-        session_.query("SELECT SUM(unused_wall) FROM usage_of_reservations WHERE cluster = ? AND id = ? AND began = ?",
-                       {cluster, id, each.start.v});
-    const double wall = sum.empty() ? 0 : real(sum[0][0]);
-    session_.execute("UPDATE reservations SET unused_wall = ? WHERE cluster = ? AND id = ? AND time_start = ?",
-                     {std::max(0.0, wall), cluster, id, each.start.v});
+  for (const acct::HourUsage& hour : hours) {
+    for (const auto& [key, alloc] : hour.assocs) assocs.push_back({key.first, key.second, hour.start, alloc});
+    for (const auto& [key, alloc] : hour.wckeys) wckeys.push_back({key.first, key.second, hour.start, alloc});
+    for (const auto& [tres, use] : hour.cluster) clusters.push_back({tres, hour.start, use});
+    add_unused_reservations(session_, cluster, hour);
   }
+  add(cluster, UsageOf::associations, acct::Period::hour, assocs);
+  add(cluster, UsageOf::wckeys, acct::Period::hour, wckeys);
+  add(cluster, acct::Period::hour, clusters);
 }
 
 void UsageWriter::put(const std::string& cluster, UsageOf kind, acct::Period period, const std::vector<IdUsage>& list) {

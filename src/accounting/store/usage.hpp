@@ -67,8 +67,8 @@ class UsageWriter {
   /// Usage that is not there yet.
   void add(const std::string& cluster, UsageOf kind, acct::Period period, const std::vector<IdUsage>& list);
   void add(const std::string& cluster, acct::Period period, const std::vector<ClusterUsage>& list);
-  /// In place of what was there.
-  void put(const std::string& cluster, const acct::HourUsage& hour);
+  /// In place of what was there. The hours are consecutive, and there is at least one.
+  void put(const std::string& cluster, const std::vector<acct::HourUsage>& hours);
   /// The same, one by one.
   void put(const std::string& cluster, UsageOf kind, acct::Period period, const std::vector<IdUsage>& list);
   void put(const std::string& cluster, acct::Period period, const std::vector<ClusterUsage>& list);

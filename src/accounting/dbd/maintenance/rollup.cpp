@@ -109,9 +109,12 @@ Result<void> Rollup::roll_hours(const std::string& cluster, TimeS from, TimeS to
       });
     });
     FLURM_TRY_VOID(computed);
+    std::vector<acct::HourUsage> finished;
+    finished.reserve(hours.size());
+    for (acct::Hour& hour : hours) finished.push_back(std::move(hour).finish());
     FLURM_TRY_VOID(store_.write([&](store::Writer& writer) -> Result<void> {
       store::UsageWriter usage = writer.usage_writer();
-      for (acct::Hour& hour : hours) usage.put(cluster, std::move(hour).finish());
+      usage.put(cluster, finished);
       usage.busy(cluster, TimeS{io::now().v + kBusyS});
       return {};
     }));
