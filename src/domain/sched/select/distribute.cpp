@@ -235,14 +235,9 @@ class NodeCores {
   }
 
   void finish() {
-    if (d_.unit == Unit::socket) fill_sockets();
+    if (d_.unit == Unit::socket) fill_sockets(node_, taken_);
     chosen_.cores = taken_;
     if (d_.unit != Unit::cpu) chosen_.cpus = count(chosen_.cores) * node_.cpus_per_core;
-  }
-  void fill_sockets() {
-    for (std::uint32_t s = 0; s < node_.sockets; ++s)
-      if (count(taken_, s * node_.cores, node_.cores) != 0)
-        for (std::uint32_t core = s * node_.cores; core < (s + 1u) * node_.cores; ++core) set(taken_, core);
   }
 
   const Demand& d_;
@@ -307,6 +302,13 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
     if (!(block ? cores.take_block() : cores.take_cyclic())) return false;
   }
   return true;
+}
+
+std::uint32_t fill_sockets(const NodeInfo& node, Cores cores) {
+  for (std::uint32_t first = 0; first < node.core_count(); first += node.cores)
+    if (count(cores, first, node.cores) != 0)
+      for (std::uint32_t core = first; core < first + node.cores; ++core) set(cores, core);
+  return count(cores);
 }
 
 std::uint32_t cpus_for_memory(const Demand& d, const NodeInfo& node, std::uint32_t cpus) {

@@ -23,4 +23,7 @@ bool distribute(const Demand& demand, const Cluster& cluster, std::vector<Chosen
 /// The CPUs of `chosen` that memory per CPU is counted for: only the threads that the job uses.
 std::uint32_t cpus_for_memory(const Demand& demand, const NodeInfo& node, std::uint32_t cpus);
 
+/// CR_Socket: adds the other cores of each socket that `cores` has a part of. Returns the number of all cores.
+std::uint32_t fill_sockets(const NodeInfo& node, Cores cores);
+
 }  // namespace flurm::sched

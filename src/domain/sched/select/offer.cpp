@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include "sched/select/distribute.hpp"
+
 namespace flurm::sched {
 namespace {
 
@@ -14,7 +16,8 @@ std::uint32_t limit_by_memory(const Demand& d, const NodeInfo& node, const Room&
                               std::uint32_t cpus) {
   const std::uint64_t per_cpu = d.memory_mib;
   if (!d.memory_per_cpu) return per_cpu > room.memory_mib ? 0 : cpus;
-  if (d.whole_node && per_cpu * cpus > room.memory_mib) return 0;
+  const std::uint32_t charged = d.core_spec == kNoVal16 ? cpus_for_memory(d, node, node.cpus) : cpus;
+  if (d.whole_node && per_cpu * std::max(cpus, charged) > room.memory_mib) return 0;
   if (d.unit != Unit::cpu && d.tasks_per_core == 1 && d.cpus_per_task == 1) {
     // each CPU counted here stands for a core, all of whose CPUs will be charged
     while (cpus > 0 && per_cpu * cpus * node.cpus_per_core > room.memory_mib) --cpus;
@@ -154,7 +157,8 @@ Offer offer_of(const Demand& d, const NodeInfo& node, const Room& room, Cores fr
   }
   offer.max_cpus = all_free_cores * node.cpus_per_core;
   const std::uint32_t partition_cpus = partition_room(d, room, offer.max_cpus);
-  if (partition_cpus == 0 || free_cores == 0 || sockets_usable < std::max<std::uint32_t>(d.sockets, 1) ||
+  if (partition_cpus < std::max<std::uint32_t>(d.cpus_per_node, 1)) return nothing();
+  if (free_cores == 0 || sockets_usable < std::max<std::uint32_t>(d.sockets, 1) ||
       free_cores * per_core < d.cpus_per_node || (tasks < d.tasks_per_node && !d.overcommit))
     return nothing();
 

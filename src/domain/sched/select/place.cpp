@@ -602,15 +602,15 @@ bool Placer::give(const Attempt& a, const Bitmap& nodes, Taken taken, Near near,
              .whole_units = d.whole_units,
              .user = a.user,
              .label = d.label};
-  const bool adds_cores =
-      d.enforce_binding && !d.gres.empty() && !d.whole_node && d.unit != Unit::socket && !a.nodes_only;
+  const bool adds_cores = d.enforce_binding && !d.gres.empty() && !d.whole_node && !a.nodes_only;
   const auto reach = [&](Chosen& c, const std::vector<model::GresShare>& devices) {
     const NodeInfo& info = cluster_.node(c.node);
     c.cpus +=
         add_cores_near(info, devices, ConstCores(free_).subspan(c.node * words, words), c.cores) * info.cpus_per_core;
+    if (d.unit == Unit::socket) c.cpus = fill_sockets(info, c.cores) * info.cpus_per_core;
   };
   // Current releases take a core on each socket that was offered, and then choose the devices.
-  if (adds_cores && d.is_current())
+  if (adds_cores && d.is_current() && d.unit != Unit::socket)
     for (Chosen& c : chosen) reach(c, all_gres(d, cluster_.node(c.node), {}));
   auto gres = devices_of(a, chosen, taken, near);
   if (!gres) return false;

@@ -602,10 +602,12 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
   model::StepShare& mine = out.shares.emplace_back();
   mine.node = share.node;
   mine.tasks = std::move(tasks);
+  const std::uint32_t used = used_threads_per_core(view, r, node);
+  const bool idles_threads = model::has_current_client(*view.job.request) && used < job_threads_per_core(view.job, node);
   CoreWish wish{.tasks = count,
                 .cpus_per_task = padded_cpus(view, r, share, count, out.cpus_per_task),
                 .tasks_share_cores = model::has_current_client(*view.job.request),
-                .all = whole || (!overcommit && r.cpu_count == view.job.allocation->total_cpus()),
+                .all = whole || (!overcommit && !idles_threads && r.cpu_count == view.job.allocation->total_cpus()),
                 .overcommit = overcommit,
                 .shares = (r.flags & step_flag::overlap) != 0,
                 .task_dist = r.task_dist,
@@ -621,12 +623,14 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
   }
   const std::uint32_t asked = whole ? share.cpus : wish.tasks * wish.cpus_per_task;
   std::uint32_t cpus = asked;
-  const std::uint32_t used = used_threads_per_core(view, r, node);
   if (!whole && used < node.config.threads && pays_for_idle_threads(view, share))
     cpus = (cpus + used - 1) / used * node.config.threads;
   mine.cpus = static_cast<std::uint16_t>(std::min<std::uint32_t>(cpus, 0xffff));
   out.cpu_count += mine.cpus;
   mine.memory_mib = memory_of(view, r, share, asked, node);
+  // The tasks of --overcommit share the memory of the CPUs that they share.
+  if (overcommit && r.pn_min_memory & model::kMemoryPerCpu)
+    mine.memory_mib = std::min(mine.memory_mib, share.memory_mib);
   // Since 26.05 the tasks of --overcommit share cores only with each other.
   if (overcommit && !wish.all && !wish.shares && !share.cores.empty() &&
       view.job.request->client_version >= wire::v26_05) {
@@ -673,6 +677,8 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
     return fail(Errc::invalid_task_memory, "the job has too little memory on each of its nodes");
 
   FLURM_TRY(StepGres gres, StepGres::make(view, r));
+  // srun leaves the CPUs to --cpus-per-gpu even if the step has no GPUs.
+  if (out.cpus_per_task == 0 && !r.cpus_per_tres.empty() && !gres.wanted()) out.cpus_per_task = 1;
   // 22.05 counts the GPUs of one node only.
   const std::uint32_t gpu_nodes = model::has_current_client(*view.job.request) ? r.min_nodes : 1;
   if (const std::uint32_t tasks = gres.implied_tasks(gpu_nodes); tasks > r.num_tasks) {

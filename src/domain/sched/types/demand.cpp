@@ -48,7 +48,8 @@ void set_cpus_and_memory(Demand& demand, const model::JobRequest& request, const
   if (!fills_nodes && size.cpus_per_task > std::max<std::uint16_t>(of_one_task, 1)) node_tasks = 1;
   if (!demand.overcommit && demand.tasks != 1)
     demand.cpus_per_node = std::max(demand.cpus_per_node, model::count16(size.cpus_per_task, node_tasks));
-  if (demand.tasks != 0 && (demand.spread || demand.least_loaded || !demand.is_current()))
+  const bool tasks_limit_nodes = !demand.is_current() || (demand.release >= wire::v26_05 && demand.asked_max_nodes == 0);
+  if (demand.tasks != 0 && (demand.spread || demand.least_loaded || tasks_limit_nodes))
     demand.max_nodes = std::min(demand.max_nodes, std::max(demand.tasks, demand.min_nodes));
   if (follow && !demand.overcommit)
     demand.min_cpus = std::max(demand.min_cpus, model::count32(demand.tasks, size.cpus_per_task));
@@ -122,8 +123,9 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
 void drop_cpus_without_tasks(Demand& demand) {
   if (!demand.tasks_by_gres || demand.whole_node || demand.tasks == 0 || demand.gres.size() != 1) return;
   const model::GresRequest& gpus = demand.gres.front();
-  const std::uint32_t node_tasks = gpus.per_node != 0 ? model::count32(gpus.per_node, gpus.tasks_each) : demand.tasks;
-  const std::uint32_t most_tasks = model::count32(std::min(demand.max_nodes, demand.tasks), node_tasks);
+  const std::uint32_t node_tasks = model::count32(gpus.per_node, gpus.tasks_each);
+  const std::uint32_t most_tasks =
+      node_tasks != 0 ? model::count32(std::min(demand.max_nodes, demand.tasks), node_tasks) : demand.tasks;
   if (gpus.cpus_each == 0 && demand.min_cpus > model::count32(most_tasks, demand.cpus_per_task))
     demand.min_cpus = model::count32(demand.tasks, demand.cpus_per_task);
 }
