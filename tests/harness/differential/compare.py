@@ -2,6 +2,7 @@
 
 import typing
 
+from harness.differential.allocation import Allocation
 from harness.differential.answers import CACHE, Answers
 from harness.differential.fields import fields
 from harness.differential.intended import INTENDED
@@ -29,14 +30,21 @@ class Comparison(typing.NamedTuple):
         """Slurm's result is wrong in a way that leaves nothing to compare."""
         return any(entry.fields == ".*" and entry.applies(self) for entry in INTENDED)
 
+    def broken_rules(self, side):
+        return Allocation(self.config, self.case, side).broken_rules() if "job/Nodes" in side else set()
+
     def differences(self):
+        """No entry of the table excuses a rule that only FLURM's allocation breaks."""
         if self.is_void():
             return []
         entries = [entry for entry in INTENDED if entry.applies(self)]
-        return [name for name in self.all_differences() if not any(entry.allows(self, name) for entry in entries)]
+        broken = self.broken_rules(self.flurm) - self.broken_rules(self.slurm)
+        return [*("rule/" + rule for rule in sorted(broken)),
+                *(name for name in self.all_differences() if not any(entry.allows(self, name) for entry in entries))]
 
     def __str__(self):
         return f"{self.release} {self.config}\n  {self.case}" + "".join(
+            f"\n    {name}: broken by FLURM" if name.startswith("rule/") else
             f"\n    {name}: Slurm {self.slurm.get(name)!r}, FLURM {self.flurm.get(name)!r}"
             for name in self.differences())
 

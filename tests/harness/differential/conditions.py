@@ -4,6 +4,8 @@ import itertools
 import re
 import statistics
 
+from harness.differential.allocation import nodes_of, per_node
+
 
 def number(pattern, text):
     match = re.search(pattern + r"(\d+)", text or "")
@@ -53,12 +55,14 @@ def pends_while_idle(found):
     stuck = reason(found.slurm) == "JobHeldAdmin" or (lacks_nodes and has_room)
     spreads_too_far = reason(found.slurm) == "PartitionNodeLimit" and has(found, "^(?!--nodes).*--spread-job")
     limits_shards = has(found, "shard") and is_exclusive(found) and reason(found.flurm).startswith("QOSMax")
-    return (spreads_too_far or stuck) and (ran(found.flurm) or finds_no_nodes(found.flurm) or limits_shards)
+    return ((spreads_too_far or stuck) and (ran(found.flurm) or finds_no_nodes(found.flurm))
+            or (stuck or lacks_nodes) and limits_shards)
 
 
 def lacks_gpus(found):
     too_wide = 0 < option(found, "ntasks") < count(found.slurm, "NumNodes")
-    if "prolog_slurmctld/" in found.slurm and option(found, "gpus") > 4 * count(found.slurm, "NumNodes"):
+    is_placed = "prolog_slurmctld/" in found.slurm or found.slurm.get("pending/NumNodes") == "1-1"
+    if is_placed and option(found, "gpus") > 4 * count(found.slurm, "NumNodes"):
         return rejected(found.flurm) or gpus(found.flurm) == option(found, "gpus")
     return (ran(found.slurm) and option(found, "gpus") and (too_wide or gpus(found.slurm) < option(found, "gpus"))
             and (rejected(found.flurm) or gpus(found.flurm) == option(found, "gpus")))
@@ -74,11 +78,6 @@ def wastes_cpus(found):
     needed = max(tasks * count(found.slurm, "CPUs/Task"), gpus(found.slurm) * per_gpu)
     return (ran(found.slurm) and ran(found.flurm) and gpus(found.slurm) == gpus(found.flurm) > 0
             and needed <= count(found.flurm, "NumCPUs") < count(found.slurm, "NumCPUs"))
-
-
-def lacks_cpus(found):
-    needed = max(count(found.slurm, "ReqTRES", "cpu="), option(found, "ntasks"))
-    return ran(found.flurm) and 0 < count(found.slurm, "AllocTRES", "cpu=") < needed <= count(found.flurm, "NumCPUs")
 
 
 def only_flurm_runs_step(error):
@@ -102,25 +101,12 @@ def reason(side):
     return side.get("ended/Reason", "") if shown == "None" else shown
 
 
-def per_node(text):
-    """The numbers of "2(x2),1"."""
-    return [int(value) for value, times in re.findall(r"(\d+)(?:\(x(\d+)\))?", text) for _ in range(int(times or 1))]
-
-
 def node_cpus(side):
-    return per_node(side.get("prolog_slurmctld/SLURM_JOB_CPUS_PER_NODE")
-                    or side.get("script/SLURM_JOB_CPUS_PER_NODE") or side["step0.task/SLURM_JOB_CPUS_PER_NODE"])
-
-
-def node_gpus(side):
-    """scontrol shows equal neighbours once, as "n[1-2]" or "n[1,3]"."""
-    sizes = [3 if nodes == "n[1-3]" else 2 if "[" in nodes else 1 for nodes in side.get("job/Nodes", "").split()]
-    counts = [sum(map(int, re.findall(r":(\d+)\(", group))) for group in side.get("job/GRES", "").split(" ")]
-    return [each for each, size in zip(counts, sizes) for _ in range(size)]
+    return [node.cpus for node in nodes_of(side)]
 
 
 def shortages(found, side):
-    """What a job's allocation lacks of its request, as a set of words."""
+    """What an allocation lacks of the CPUs in the job's record, which has those that MaxMemPerCPU adds."""
     cpus = node_cpus(side)
     tasks = option(found, "ntasks") or len(cpus) * max(option(found, "ntasks-per-node"), 1)
     if option(found, "ntasks-per-gpu"):
@@ -128,21 +114,20 @@ def shortages(found, side):
                                                       len(cpus) * (count(side, "TresPerNode", ":") or 99))
     per_task = max(option(found, "cpus-per-task"), count(side, "CPUs/Task"))
     shares_cpus = has(found, "--overcommit")
-    is_bound = has(found, "--gpus=") and not has(found, "--ntasks-per-gpu|--overcommit|--exclusive( |$)")
-    per_gpu = count(found.flurm, "CpusPerTres", "gpu:") * (is_bound and "EXCLUSIVE" not in str(found.config))
     least = count(side, "MinCPUsNode") if rejected(found.flurm) else count(found.flurm, "MinCPUsNode")
     if has_partial_nodes(found) and least == per_task * option(found, "ntasks-per-node") and not ran(found.slurm):
         least = 0
     checks = {"tasks": not shares_cpus and sum(each // per_task for each in cpus) < tasks or min(cpus) < per_task,
-              "CPUs of GPUs": any(here < per_gpu * devices for here, devices in zip(cpus, node_gpus(side))),
-              "mincpus": min(cpus) < max(option(found, "mincpus"), least),
-              "gpus": gpus(side) < max(option(found, "gpus"), tasks * option(found, "gpus-per-task"))}
+              "mincpus": min(cpus) < max(option(found, "mincpus"), least)}
     return {name for name, lacks in checks.items() if lacks}
 
 
 def satisfied(found):
-    limit = found.flurm.get("job/Partition") == "main" and number("MaxCPUsPerNode=", str(found.config))
-    return ran(found.flurm) and not shortages(found, found.flurm) and not 0 < limit < max(node_cpus(found.flurm))
+    return ran(found.flurm) and not shortages(found, found.flurm) and not found.broken_rules(found.flurm)
+
+
+def only_slurm_breaks_a_rule(found):
+    return ran(found.flurm) and found.broken_rules(found.flurm) < found.broken_rules(found.slurm)
 
 
 def only_slurm_lacks(what):
@@ -195,36 +180,15 @@ def never_started(found):
 def binds_unevenly(found):
     """Whether a node has more tasks than --ntasks-per-gpu allows for its GPUs, in Slurm only."""
     def uneven(side):
-        devices = node_gpus(side)
+        devices = [len(node.gpus) for node in nodes_of(side)] if ran(side) else []
         tasks = per_node(side.get("script/SLURM_TASKS_PER_NODE") or side.get("step0.task/SLURM_TASKS_PER_NODE", ""))
         return devices and tasks and any(tasks[end] > devices[end] * option(found, "ntasks-per-gpu") for end in (0, -1))
     return uneven(found.slurm) and ran(found.flurm) and not uneven(found.flurm)
 
 
-def surplus_gpus(found):
-    return (gpus(found.slurm) > gpus(found.flurm) > 0
-            and shortages(found, found.flurm) <= shortages(found, found.slurm) & {"mincpus"})
-
-
 def withholds_cores(found):
     return (ran(found.slurm) and ran(found.flurm) and count(found.slurm, "NumCPUs") == count(found.flurm, "NumCPUs")
             and sum(node_cpus(found.slurm)) < sum(node_cpus(found.flurm)))
-
-
-def has_proportional_gpus(found):
-    """Whether a job of several nodes has a whole number of CPUs for each GPU of --gpus."""
-    devices = count(found.flurm, "TresPerJob", ":")
-    cpus = count(found.flurm, "NumTasks") * count(found.flurm, "CPUs/Task")
-    return devices and cpus % devices == 0 and count(found.flurm, "NumNodes") > 1
-
-
-def outgrows_socket_of_gpus(found):
-    """Whether the tasks of --ntasks-per-node need both sockets, and the node's part of --gpus only one."""
-    if found.config.gres != "sockets" or not 0 < option(found, "gpus") <= count(found.flurm, "NumNodes") + 1:
-        return False
-    _, cores, threads = found.config.shape
-    threads = 1 if has(found, "nomultithread|compute_bound|threads-per-core") else threads
-    return option(found, "ntasks-per-node") * count(found.flurm, "CPUs/Task") > cores * threads
 
 
 def counts_overcommitted_tasks(found):
@@ -240,6 +204,10 @@ def drops_tasks(found):
             and (has_room(found.flurm) or finds_no_nodes(found.flurm)))
 
 
+def has_overridden_tasks(found):
+    return option(found, "ntasks") > count(found.slurm, "NumTasks") == count(found.flurm, "NumTasks")
+
+
 def has_node_without_task(found):
     return 0 < count(found.slurm, "NumTasks") < count(found.flurm, "NumTasks") == count(found.flurm, "NumNodes")
 
@@ -247,12 +215,6 @@ def has_node_without_task(found):
 def has_unrequested_gpus(found):
     return (0 < option(found, "gpus") < count(found.slurm, "NumNodes") - 1 and not is_exclusive(found)
             and gpus(found.slurm) == 4 * count(found.slurm, "NumNodes") > gpus(found.flurm))
-
-
-def needs_two_sockets(found):
-    if ran(found.flurm):
-        return re.search(r"gpu:[34]\(", found.flurm.get("job/GRES", ""))
-    return count(found.flurm, "TresPerNode", ":") > 2 or option(found, "gpus") > 2 * count(found.flurm, "NumNodes")
 
 
 def more_memory_in_slurm(found):
@@ -284,6 +246,19 @@ def step_has_replaced_default(found):
     exported = any(f"step0.task/SLURM_MEM_PER_{unit}" in found.slurm.keys() - found.flurm.keys()
                    for unit in ("CPU", "NODE"))
     return exported and equal_without(r"mem=[\w.]+", "step0/TRES", "sacct.0/AllocTRES")(found)
+
+
+def step_exceeds_job_cpus(found):
+    return number("^", found.slurm.get("step0/CPUs")) > count(found.slurm, "NumCPUs")
+
+
+def step_exceeds_job_memory(found):
+    def memory(side):
+        sizes = re.findall(r"mem=([\d.]+)([MG])", side.get("step0/TRES", "") + side.get("step1/TRES", ""))
+        return sum(float(size) * (1024 if unit == "G" else 1) for size, unit in sizes)
+
+    return (ran(found.slurm) and equal_without(r"mem=[\w.]+", "step0/TRES", "step1/TRES")(found)
+            and memory(found.slurm) > max(memory(found.flurm), min(node.memory for node in nodes_of(found.slurm))))
 
 
 def only_flurm_joins_neighbour(found):
