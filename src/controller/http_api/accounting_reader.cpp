@@ -7,12 +7,15 @@
 #include "io/run_task.hpp"
 #include "io/timer.hpp"
 #include "leader/accounting_link.hpp"
+#include "rpc/accounting.hpp"
 
 namespace flurm::api {
 namespace {
 
 constexpr std::uint64_t kConnectTimeoutMs = 3000, kQueryTimeoutMs = 20'000, kStopCheckMs = 100;
 constexpr std::uint32_t kResponseBytesMax = 128U << 20;
+/// From protocol 26.05 on, the daemon's settings omit PrivateData, which must then be assumed.
+constexpr std::uint16_t kReaderVersion = *(std::ranges::find(wire::kVersions, wire::v26_05) - 1);
 
 template <class T>
 io::Task<> store_result(io::Task<T>& task, T& result) {
@@ -32,46 +35,20 @@ T AccountingReader::wait(io::Task<T> task) {
   return access_.is_stopping ? fail(Errc::closed) : std::move(result);
 }
 
-Result<std::size_t> AccountingReader::read_configuration() {
-  FLURM_TRY(const rpc::Response response,
-            wait(client_->call(wire::MsgType::DBD_GET_CONFIG, wire::ConfigName{"slurmdbd.conf"}, kQueryTimeoutMs)));
-  // From protocol 26.05 on, the response omits PrivateData, which must then be assumed. Prefer the protocol before it.
-  auto newest =
-      static_cast<std::size_t>(std::ranges::find(wire::kVersions, wire::v26_05) - wire::kVersions.begin() - 1);
-  const auto settings = response.is<wire::ConfigList>() ? response.as<wire::ConfigList>() : wire::ConfigList();
-  bool hides_jobs = true;
-  for (const wire::ConfigKeyPair& each : settings.list) {
-    if (each.name == "PrivateData")
-      hides_jobs = conf::lower(each.value).contains("job") || conf::lower(each.value).contains("all");
-    for (std::size_t i = 0; each.name == "SLURMDBD_VERSION" && i < newest; ++i)
-      if (each.value.starts_with(wire::release_name(wire::kVersions[i]))) newest = i;
-  }
-  if (const Viewer& viewer = asked_.viewer; hides_jobs && !viewer.is_operator)
-    only_accounts_ = viewer.is_known() ? acct::coordinated(*asked_.state->books, viewer.name) : acct::Coordinated();
-  return newest;
-}
-
 Result<void> AccountingReader::connect_to(const rpc::Address& host) {
-  std::size_t version = access_.version;
-  for (std::size_t attempt = 0; attempt <= wire::kVersions.size(); ++attempt) {
-    wire::PersistInit greeting;
-    greeting.version = wire::kVersions[version];
-    greeting.cluster_name = asked_.config->cluster_name;
-    greeting.persist_type = wire::persist_dbd;
-    auto opened =
-        wait(rpc::PersistentClient::open(loop_, munge_ ? *munge_ : access_.authenticator, host, greeting,
-                                         {.timeout_ms = kConnectTimeoutMs, .frame_bytes_max = kResponseBytesMax}));
-    if (!opened) {
-      if (opened.error().code != Errc::unexpected_msg) return fail(opened.error());
-      version = (version + 1) % wire::kVersions.size();
-      continue;
-    }
-    client_ = std::move(*opened);
-    FLURM_TRY(const std::size_t newest, read_configuration());
-    access_.version = version;
-    if (newest <= std::exchange(version, newest)) return {};
-  }
-  return fail(Errc::unexpected_msg, "{} refuses the connection", host.text());
+  const rpc::AccountingOptions options{
+      .greeting = {.version = access_.version, .cluster_name = asked_.config->cluster_name},
+      .connection = {.timeout_ms = kConnectTimeoutMs, .frame_bytes_max = kResponseBytesMax},
+      .query_timeout_ms = kQueryTimeoutMs,
+      .preferred_version = kReaderVersion,
+      .is_cancelled = [this] { return access_.is_stopping.load(); }};
+  FLURM_TRY(const rpc::AccountingSettings settings,
+            wait(rpc::connect_to_accounting(loop_, munge_ ? *munge_ : access_.authenticator, host, options, client_)));
+  access_.version = std::min(client_->version(), kReaderVersion);
+  const std::string hidden = settings.contains("PrivateData") ? conf::lower(settings.at("PrivateData")) : "all";
+  if (const Viewer& viewer = asked_.viewer; (hidden.contains("job") || hidden.contains("all")) && !viewer.is_operator)
+    only_accounts_ = viewer.is_known() ? acct::coordinated(*asked_.state->books, viewer.name) : acct::Coordinated();
+  return {};
 }
 
 Result<void> AccountingReader::connect() {

@@ -15,7 +15,7 @@ namespace flurm::api {
 /// Shared by all readers.
 struct AccountingAccess {
   const auth::Authenticator& authenticator;
-  std::atomic<std::size_t> version = 0;  ///< in wire::kVersions: the one that worked last
+  std::atomic<std::uint16_t> version = wire::kOldestVersion;  ///< to try first
   std::atomic<bool> is_stopping = false;
 };
 
@@ -31,8 +31,6 @@ class AccountingReader {
  private:
   Result<void> connect();
   Result<void> connect_to(const rpc::Address& host);
-  /// Returns the daemon's release, as an index of wire::kVersions.
-  Result<std::size_t> read_configuration();
   template <class T>
   T wait(io::Task<T> task);
 

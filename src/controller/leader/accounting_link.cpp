@@ -6,6 +6,7 @@
 #include "base/health.hpp"
 #include "base/log.hpp"
 #include "io/timer.hpp"
+#include "rpc/accounting.hpp"
 #include "wire/msg/dbd_messages.hpp"
 #include "wire/plugin_data.hpp"
 
@@ -127,55 +128,21 @@ io::Task<> AccountingLink::keep() {
   }
 }
 
-/// The newest protocol that the daemon and we speak. It says its release; in what it was greeted it goes on, and the
-/// cluster is registered with that, so that clients of later releases could not speak to us (-M).
-io::Task<Result<std::uint16_t>> AccountingLink::newest_version(rpc::PersistentClient& client) {
-  const std::uint16_t spoken = client.version();
-  if (spoken == wire::kNewestVersion) co_return spoken;
-  auto asking = client.call(MsgType::DBD_GET_CONFIG, codec::pack(wire::ConfigName{"slurmdbd.conf"}, spoken), timeout_ms_);
-  const Result<rpc::Response> answer = co_await asking;
-  if (!answer) co_return fail(answer.error());
-  if (!answer->is<wire::ConfigList>()) co_return spoken;
-  const auto& told = answer->as<wire::ConfigList>().list;
-  const auto version = std::ranges::find(told, "SLURMDBD_VERSION", &wire::ConfigKeyPair::name);
-  if (version == told.end()) co_return spoken;
-  for (const std::uint16_t known : wire::kVersions)
-    if (version->value.starts_with(wire::release_name(known))) co_return std::max(known, spoken);
-  co_return wire::kNewestVersion;  // a later release, or FLURM's first, which said only its own number
-}
-
+/// The cluster is registered with the connection's protocol, which clients with -M then use: it must be the newest.
 io::Task<Result<void>> AccountingLink::open(rpc::Address to) {
   const std::uint64_t epoch = leadership_epoch_;
-  wire::PersistInit greeting;
-  greeting.version = wire::kVersions[version_];
-  greeting.cluster_name = cluster_name_;
-  greeting.persist_type = wire::persist_dbd;
-  greeting.port = guest_ ? 0 : own_port_;
-  rpc::CallOptions options;
-  options.timeout_ms = timeout_ms_ - kPatienceMs;
-  options.frame_bytes_max = 1u << 30;
-  auto opening = rpc::PersistentClient::open(loop_, *authenticator_, to, std::move(greeting), std::move(options));
-  auto client = co_await opening;
+  rpc::AccountingOptions options{.greeting = {.version = version_, .cluster_name = cluster_name_},
+                                 .connection = {.timeout_ms = timeout_ms_ - kPatienceMs, .frame_bytes_max = 1U << 30},
+                                 .query_timeout_ms = timeout_ms_,
+                                 .is_cancelled = [this, epoch] { return epoch != leadership_epoch_; }};
+  options.greeting.port = guest_ ? 0 : own_port_;
+  std::unique_ptr<rpc::PersistentClient> client;
+  auto connecting = rpc::connect_to_accounting(loop_, *authenticator_, to, std::move(options), client);
+  const auto connected = co_await connecting;
   if (epoch != leadership_epoch_) co_return fail(Errc::closed);
-  if (!client) {
-    // A daemon of a later release may have forgotten the oldest protocols.
-    if (client.error().code != Errc::unexpected_msg) co_return fail(client.error());
-    version_ = (version_ + 1) % wire::kVersions.size();
-    if (version_ == 0) co_return fail(client.error());
-    auto again = open(std::move(to));
-    co_return co_await again;
-  }
-  auto asking = newest_version(**client);
-  const Result<std::uint16_t> newest = co_await asking;
-  if (epoch != leadership_epoch_) co_return fail(Errc::closed);
-  if (!newest) co_return fail(newest.error());
-  if (*newest != (*client)->version()) {
-    version_ = static_cast<std::size_t>(std::ranges::find(wire::kVersions, *newest) - wire::kVersions.begin());
-    client->reset();
-    auto again = open(std::move(to));
-    co_return co_await again;
-  }
-  client_ = std::move(*client);
+  if (!connected) co_return fail(connected.error());
+  version_ = client->version();
+  client_ = std::move(client);
   at_ = std::move(to);
   auto greeted = greet();
   Result<void> done = co_await greeted;

@@ -63,7 +63,6 @@ class AccountingLink {
  private:
   io::Task<> keep();
   io::Task<Result<void>> open(rpc::Address to);
-  io::Task<Result<std::uint16_t>> newest_version(rpc::PersistentClient& client);
   io::Task<Result<void>> greet();
   io::Task<Result<void>> register_controller();
   io::Task<Result<void>> look_up_cluster();
@@ -80,7 +79,7 @@ class AccountingLink {
   std::uint16_t own_port_ = 0;
   std::uint32_t select_plugin_ = 0;
   std::uint64_t timeout_ms_ = 0;
-  std::size_t version_ = 0;  // of wire::kVersions, to try next
+  std::uint16_t version_ = wire::kOldestVersion;  // to try first
   std::unique_ptr<rpc::PersistentClient> client_;
   rpc::Address at_;
   bool connected_ = false, guest_ = false, wants_numbers_ = false;

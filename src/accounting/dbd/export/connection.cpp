@@ -1,9 +1,9 @@
 // dbd/export/connection.cpp — see connection.hpp.
 #include "dbd/export/connection.hpp"
 
-#include <algorithm>
 #include <optional>
 #include "base/slurm_releases.hpp"
+#include "rpc/accounting.hpp"
 #include "wire/msg/dbd_messages.hpp"
 
 namespace flurm::dbd {
@@ -26,37 +26,32 @@ T run_blocking(io::Loop& loop, io::Task<T> task) {
   return std::move(*result);
 }
 
+rpc::Address daemon_address(const conf::SlurmdbdConf& conf) {
+  return {conf.dbd_addr.empty() ? conf.dbd_host : conf.dbd_addr, conf.dbd_port};
+}
+
 }  // namespace
 
 Result<void> SlurmdbdConnection::open() {
-  Result<void> opened;
-  for (const std::uint16_t oldest : wire::kVersions) {
-    version_ = oldest;
-    opened = use_cluster("flurm-export");
-    if (opened || opened.error().code != Errc::unexpected_msg) break;
-  }
+  const rpc::AccountingOptions options{.greeting = {.version = wire::kOldestVersion, .cluster_name = "flurm-export"},
+                                       .query_timeout_ms = kExportRequestMs};
+  auto opened =
+      run_blocking(loop_, rpc::connect_to_accounting(loop_, authenticator_, daemon_address(conf_), options, client_));
   if (!opened)
     return fail(opened.error().code, "cannot connect to slurmdbd, which must be running: {}", opened.error().text);
-  FLURM_TRY(const rpc::Response response, send(wire::MsgType::DBD_GET_CONFIG, wire::ConfigName{"slurmdbd.conf"}));
-  if (!response.is<wire::ConfigList>()) return fail(Errc::unexpected_msg, "slurmdbd did not return its configuration");
-  const auto value_of = [&](std::string_view key) {
-    const auto& pairs = response.as<wire::ConfigList>().list;
-    const auto found = std::ranges::find(pairs, key, &wire::ConfigKeyPair::name);
-    return found == pairs.end() ? std::string() : found->value;
-  };
-  if (value_of("StorageLoc") != conf_.storage_loc || value_of("StorageType") != conf_.storage_type ||
-      value_of("StorageHost") != conf_.storage_host)
+  rpc::AccountingSettings& settings = *opened;
+  if (settings.empty()) return fail(Errc::unexpected_msg, "slurmdbd did not return its configuration");
+  if (settings["StorageLoc"] != conf_.storage_loc || settings["StorageType"] != conf_.storage_type ||
+      settings["StorageHost"] != conf_.storage_host)
     return fail(Errc::einval, "the daemon on port {} uses the database {}, not {}: stop flurmdbd, and start slurmdbd",
-                conf_.dbd_port, value_of("StorageLoc"), conf_.storage_loc);
-  version_ = wire::kNewestVersion;
-  for (const std::uint16_t known : wire::kVersions)
-    if (value_of("SLURMDBD_VERSION").starts_with(wire::release_name(known))) version_ = known;
-  return use_cluster("flurm-export");
+                conf_.dbd_port, settings["StorageLoc"], conf_.storage_loc);
+  version_ = client_->version();
+  return {};
 }
 
 Result<void> SlurmdbdConnection::use_cluster(const std::string& cluster) {
   client_.reset();
-  const rpc::Address address{conf_.dbd_addr.empty() ? conf_.dbd_host : conf_.dbd_addr, conf_.dbd_port};
+  const rpc::Address address = daemon_address(conf_);
   const wire::PersistInit greeting{.version = version_, .cluster_name = cluster, .persist_type = wire::persist_dbd};
   FLURM_TRY(client_, run_blocking(loop_, rpc::PersistentClient::open(loop_, authenticator_, address, greeting, {})));
   return {};
