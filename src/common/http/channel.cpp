@@ -45,6 +45,12 @@ io::Task<Result<void>> Channel::shake_hands(std::string received, io::Deadline d
   SSL_set_bio(ssl_.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
   BIO_write(SSL_get_rbio(ssl_.get()), received.data(), static_cast<int>(received.size()));
   while (true) {
+    auto turn = handshakes_->enter();
+    co_await turn;
+    if (!socket.is_open()) {  // evicted while it waited
+      handshakes_->leave();
+      co_return fail(Errc::closed);
+    }
     auto signing = io::on_worker(loop_, [ssl = ssl_] {  // with RSA, it takes milliseconds
       ERR_clear_error();
       const int error = SSL_get_error(ssl.get(), SSL_accept(ssl.get()));
@@ -52,6 +58,7 @@ io::Task<Result<void>> Channel::shake_hands(std::string received, io::Deadline d
       return error;
     });
     const int error = co_await signing;
+    handshakes_->leave();
     if (std::string reply = encrypt({}); !reply.empty()) {
       FLURM_AWAIT_VOID(socket.write_all(std::move(reply), deadline));
     }

@@ -1,6 +1,7 @@
 // http/channel.hpp — a client's connection. It is encrypted if the client begins with a TLS handshake.
 #pragma once
 #include "http/certificate.hpp"
+#include "io/gate.hpp"
 #include "io/stream.hpp"
 
 struct ssl_st;
@@ -10,9 +11,10 @@ namespace flurm::http {
 /// Reads and writes are as those of io::Stream, but only one of either may be in progress.
 class Channel {
  public:
-  /// Without a context, a TLS client is disconnected.
-  Channel(io::Loop& loop, io::Stream stream, TlsContext context)
-      : socket(std::move(stream)), loop_(loop), context_(std::move(context)) {}
+  /// Without a context, a TLS client is disconnected. With one, `handshakes` must outlive the channel: it limits
+  /// the workers that unauthenticated clients take from Slurm's requests.
+  Channel(io::Loop& loop, io::Stream stream, TlsContext context = nullptr, io::Gate* handshakes = nullptr)
+      : socket(std::move(stream)), loop_(loop), context_(std::move(context)), handshakes_(handshakes) {}
 
   io::Task<Result<std::size_t>> read_append(std::string& out, io::Deadline deadline);
   io::Task<Result<void>> write_all(std::string text, io::Deadline deadline);
@@ -30,6 +32,7 @@ class Channel {
 
   io::Loop& loop_;
   TlsContext context_;
+  io::Gate* handshakes_;
   std::shared_ptr<ssl_st> ssl_;  ///< a worker may use it until is_established_
   bool has_begun_ = false, is_established_ = false;
 };

@@ -12,6 +12,7 @@
 
 #include "base/log.hpp"
 #include "http/channel.hpp"
+#include "http/status.hpp"
 #include "io/clock.hpp"
 #include "io/event.hpp"
 #include "io/stream.hpp"
@@ -27,7 +28,8 @@ constexpr std::string_view kEmptyLine = "\r\n\r\n";
 constexpr std::string_view kNotBegun = "the server is shutting down; the request was not processed";
 
 struct Connection {
-  Connection(io::Loop& loop, io::Stream socket, TlsContext tls) : channel(loop, std::move(socket), std::move(tls)), answer(loop) {}
+  Connection(io::Loop& loop, io::Stream socket, TlsContext tls, io::Gate& handshakes)
+      : channel(loop, std::move(socket), std::move(tls), &handshakes), answer(loop) {}
   Channel channel;
   io::Stream& stream = channel.socket;
   io::OneShot<Response> answer;
@@ -48,7 +50,7 @@ std::string http_date() {
 std::string head_of(const Response& response) {
   const std::string length = response.more ? "" : fmt::format("Content-Length: {}\r\n", response.body.size());
   return fmt::format("HTTP/1.1 {} {}\r\nDate: {}\r\nContent-Type: {}\r\n{}{}Connection: close\r\n\r\n", response.status,
-                     response.status < 400 ? "OK" : "Error", http_date(), response.type, length, response.headers);
+                     reason_phrase(response.status), http_date(), response.type, length, response.headers);
 }
 
 /// A client on this machine comes from loopback, or from the address that it connects to.
@@ -167,7 +169,7 @@ struct Server::State {
   static io::Task<> serve(std::shared_ptr<State> self, io::Stream stream) {
     const auto& certificate = self->options.certificate;
     const auto at = self->connections.emplace(self->connections.end(), self->loop, std::move(stream),
-                                              certificate ? certificate->context() : nullptr);
+                                              certificate ? certificate->context() : nullptr, self->handshakes);
     self->make_room();
     auto reading = read_request(at->channel, self->options);
     std::expected<Head, Refusal> head = co_await reading;
@@ -211,6 +213,7 @@ struct Server::State {
   io::Loop& loop;
   Options options;
   Handler handler;
+  io::Gate handshakes{loop, 1};
   std::unique_ptr<io::Listener> listener;
   std::list<Connection> connections;  // oldest first
 };
@@ -222,7 +225,7 @@ Result<std::unique_ptr<Server>> Server::listen(io::Loop& loop, Options options, 
   auto accept = [&loop, weak = std::weak_ptr(state)](io::Stream stream) {
     const auto self = weak.lock();
     if (self && self->listener) return io::spawn(State::serve(self, std::move(stream)));
-    Channel channel(loop, std::move(stream), nullptr);
+    Channel channel(loop, std::move(stream));
     answer_at_once(channel, plain(421, kNotBegun));
   };
   FLURM_TRY(state->listener, io::Listener::tcp(loop, state->options.host, state->options.port, std::move(accept)));

@@ -5,27 +5,13 @@
 #include <cstddef>
 
 #include "fmt/format.h"
+#include "http/status.hpp"
 
 namespace flurm::rpc {
 namespace {
 
 constexpr std::size_t kRequestMax = 8192;
 constexpr std::string_view kMethods[] = {"GET ", "HEAD"};
-
-std::string_view reason(int status) {
-  switch (status) {
-    case 200:
-      return "OK";
-    case 204:
-      return "No Content";
-    case 403:
-      return "Forbidden";
-    case 404:
-      return "Not Found";
-    default:
-      return "Refused";
-  }
-}
 
 }  // namespace
 
@@ -48,7 +34,7 @@ io::Task<Result<http::Request>> read_web_request(io::Stream& stream, std::string
 
 std::string web_answer(const WebPage& page) {
   return fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{}",
-                     page.status, reason(page.status), page.type, page.text.size(), page.text);
+                     page.status, http::reason_phrase(page.status), page.type, page.text.size(), page.text);
 }
 
 }  // namespace flurm::rpc
