@@ -40,10 +40,28 @@ std::optional<T> first(std::vector<T> list) {
   return std::move(list.front());
 }
 
+/// A LIKE pattern for at least the lower-case texts that contain `part`. It has the longest run of characters that all
+/// databases treat alike; '_' also matches itself.
+std::string pattern_containing(std::string_view part) {
+  constexpr std::size_t kPartMax = 255;
+  std::string longest, run;
+  for (const char c : part.substr(0, kPartMax)) {
+    if (c < ' ' || c > '~' || c == '%' || c == '\\')
+      run.clear();
+    else
+      run += lower_letter(c);
+    if (run.size() > longest.size()) longest = run;
+  }
+  return "%" + longest + "%";
+}
+
 /// Long lists are left out, and texts beyond ASCII, in which each database has its own idea of case.
 void add_hints(Where& where, Place::Kind kind, const JobFilter::Hints& hints) {
   const auto numbers = [&](const char* column, const std::vector<std::uint32_t>& list) {
     if (list.size() <= kIdsMax) where.in(column, list);
+  };
+  const auto lowered = [&](const std::string& column) {
+    return "LOWER(" + column + (kind == Place::Kind::pgsql ? " COLLATE \"C\")" : ")");
   };
   const auto words = [&](const std::string& column, std::vector<std::string> list) {
     if (list.size() > kIdsMax) return;
@@ -51,8 +69,9 @@ void add_hints(Where& where, Place::Kind kind, const JobFilter::Hints& hints) {
       if (std::ranges::any_of(word, [](unsigned char c) { return c < ' ' || c > '~'; })) return;
       std::ranges::transform(word, word.begin(), lower_letter);
     }
-    where.in("LOWER(" + column + (kind == Place::Kind::pgsql ? " COLLATE \"C\")" : ")"), list);
+    where.in(lowered(column), list);
   };
+  if (!hints.name_part.empty()) where.add(lowered("name") + " LIKE ?", {pattern_containing(hints.name_part)});
   words("name", hints.names);
   words("part", hints.partitions);
   numbers("state", hints.states);
@@ -83,7 +102,7 @@ void ask_for_jobs(const Session& session, const JobFilter& filter, Ask&& ask) {
   if (filter.job_ids.empty() && filter.sluids.empty()) {
     std::vector<Condition> spans;
     if (!filter.unfinished_only) spans = ended_since(filter.period_start, filter.period_end);
-    spans.push_back({kUnfinished, {}});
+    if (filter.unfinished_only || !filter.hints.ended_only) spans.push_back({kUnfinished, {}});
     // These are ranges of one index, which MariaDB sees by itself; and it takes long to prepare each part of a union.
     if (kind == Place::Kind::mysql) spans = {any_of(std::move(spans))};
     for (Condition& each : spans) find(each.sql, std::move(each.values));

@@ -46,6 +46,8 @@ struct JobFilter {
   struct Hints {
     std::vector<std::string> names, partitions;  ///< in any case
     std::vector<std::uint32_t> states, qos_ids, gids, resv_ids, array_tasks;
+    std::string name_part;  ///< in any case
+    bool ended_only = false;
   } hints;
 };
 

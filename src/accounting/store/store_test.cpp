@@ -192,6 +192,35 @@ TEST_F(Database, jobs_are_found_by_number_and_time) {
   EXPECT_EQ(find(filter)[0].job_id, 2u);
 }
 
+TEST_F(Database, jobs_are_filtered_by_a_part_of_the_name) {
+  load(*store_);
+  ASSERT_TRUE(store_->write([](Writer& writer) -> Result<void> {
+    for (const char* name : {"other", "Run_7", "50%done", "a\\b", "Zwölf's"}) {
+      acct::Job job;
+      job.cluster = "c";
+      job.name = name;
+      writer.add(job);
+    }
+    return {};
+  }));
+  for (const auto& [part, name] : {std::pair{"rUN_", "Run_7"}, {"0%d", "50%done"}, {"a\\", "a\\b"}, {"ölf'", "Zwölf's"}}) {
+    JobFilter filter;
+    filter.hints.name_part = part;
+    ASSERT_EQ(find(filter).size(), 1U) << part;
+    EXPECT_EQ(find(filter)[0].name, name);
+  }
+}
+
+TEST_F(Database, unfinished_jobs_can_be_skipped) {
+  load(*store_);
+  add(1, {100}, {200});
+  add(2, {150}, {});
+  JobFilter filter;
+  filter.hints.ended_only = true;
+  ASSERT_EQ(find(filter).size(), 1U);
+  EXPECT_EQ(find(filter)[0].job_id, 1U);
+}
+
 TEST_F(Database, a_task_is_read_without_the_rest_of_its_array) {
   load(*store_);
   ASSERT_TRUE(store_->write([&](Writer& writer) -> Result<void> {

@@ -12,6 +12,7 @@
 #include "dbd/common/wanted.hpp"
 #include "dbd/ingest/records.hpp"
 #include "dbd/query/answers.hpp"
+#include "rpc/accounting.hpp"
 #include "wire/header.hpp"
 
 namespace flurm::dbd {
@@ -416,6 +417,12 @@ std::vector<std::uint32_t> named_tasks(const JobFilter& job_filter) {
   return tasks;
 }
 
+std::string hinted_name_part(const wire::JobCond& cond) {
+  for (const std::string& each : cond.format_list)
+    if (each.starts_with(rpc::kJobNameHint)) return each.substr(rpc::kJobNameHint.size());
+  return "";
+}
+
 /// What all jobs have that pass the filter.
 store::JobFilter::Hints hints_of(const JobFilter& job_filter) {
   const wire::JobCond& cond = job_filter.cond;
@@ -428,7 +435,9 @@ store::JobFilter::Hints hints_of(const JobFilter& job_filter) {
           .qos_ids = numbers(cond.qos_list),
           .gids = numbers(cond.groupid_list),
           .resv_ids = numbers(cond.resvid_list),
-          .array_tasks = named_tasks(job_filter)};
+          .array_tasks = named_tasks(job_filter),
+          .name_part = hinted_name_part(cond),
+          .ended_only = by_state && !job_filter.states.empty() && (cond.usage_start || cond.usage_end)};
 }
 
 /// Leaves those that are asked for, and that the actor may see.
