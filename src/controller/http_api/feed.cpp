@@ -10,6 +10,8 @@ namespace {
 constexpr std::uint64_t kEventMs = 1000, kPublishMs = 500, kSignOfLifeMs = 10'000, kRightsMs = 60'000;
 /// A browser reads an event in one go, and should stay usable meanwhile.
 constexpr std::size_t kRowsPerEvent = 5000;
+/// These fill a screen, and are sent before the rest of a long queue is encoded.
+constexpr std::size_t kFirstJobs = 100;
 
 std::string event(std::string_view name, const Json& data) {
   return fmt::format("event: {}\ndata: {}\n\n", name, data.text());
@@ -46,6 +48,16 @@ std::string differences(const State& from, const State& to, const Viewer& viewer
   return out;
 }
 
+ctld::Replica::Snapshot with_first_jobs(const State& state) {
+  auto part = std::make_shared<State>(state);
+  part->jobs = {};
+  state.jobs.for_each([&](std::uint64_t id, const auto& job) {
+    part->jobs.set(id, job);
+    return part->jobs.size() < kFirstJobs;
+  });
+  return part;
+}
+
 }  // namespace
 
 struct Feed::Stream {
@@ -53,10 +65,12 @@ struct Feed::Stream {
   http::Request request;
   std::uint64_t checked_ms = io::monotonic_us() / 1000, sent_ms = checked_ms;
   ctld::Replica::Snapshot seen = {};  // null: nothing yet
+  bool is_partial = false;            // `seen` has only the first jobs
 
   /// The client forgets what it has, and gets everything.
   std::string begin_anew(const ctld::Controller& controller) {
     seen.reset();
+    is_partial = false;
     return event("begin", Json::object()
                               .set("cluster", controller.config->cluster_name)
                               .set("now", io::now())
@@ -87,8 +101,26 @@ ctld::Replica::Snapshot Feed::published() {
   return state;
 }
 
+Feed::Piece Feed::advance(Stream& stream, ctld::Replica::Snapshot state) {
+  if (std::exchange(made_for_, state->sequence) != state->sequence) made_.clear();
+  const Viewer& viewer = stream.viewer;
+  const State* from = stream.seen.get();
+  const bool is_partial = from == nullptr && state->jobs.size() > kFirstJobs;
+  if (is_partial) state = with_first_jobs(*state);
+  Piece& made = made_[{from ? from->sequence : kInfinite64, stream.is_partial,
+                       viewer.jobs.shows_all() ? "" : std::to_string(viewer.uid), viewer.sees(conf::kPrivateNodes)}];
+  if (!made) {
+    std::string events = from ? differences(*from, *state, viewer) : differences({}, *state, viewer);
+    if (from ? stream.is_partial : !is_partial) events += event("ready", Json::object());
+    made = std::make_shared<const std::string>(std::move(events));
+  }
+  stream.seen = std::move(state);  // here, since the old state may be the last to hold many jobs
+  stream.is_partial = is_partial;
+  return made;
+}
+
 io::Task<Feed::Piece> Feed::next(std::shared_ptr<Stream> stream) {
-  if (stream->seen) {
+  if (stream->seen && !stream->is_partial) {
     auto pause = io::sleep(controller_.loop, kEventMs);
     co_await pause;
   }
@@ -107,19 +139,7 @@ io::Task<Feed::Piece> Feed::next(std::shared_ptr<Stream> stream) {
   const ctld::Replica::Snapshot state = published();
   Piece piece = std::make_shared<const std::string>();
   if (state != stream->seen) {
-    auto making = worker_.run([&] {
-      if (std::exchange(made_for_, state->sequence) != state->sequence) made_.clear();
-      const State* from = stream->seen.get();
-      Piece& made =
-          made_[{from ? from->sequence : kInfinite64, viewer.jobs.shows_all() ? "" : std::to_string(viewer.uid),
-                 viewer.sees(conf::kPrivateNodes)}];
-      if (!made)
-        made = std::make_shared<const std::string>(from ? differences(*from, *state, viewer)
-                                                        : differences({}, *state, viewer) +
-                                                              event("ready", Json::object()));
-      piece = made;
-      stream->seen = state;  // here, since the old state may be the last to hold many jobs
-    });
+    auto making = worker_.run([&] { piece = advance(*stream, state); });
     co_await making;
   }
   if (piece->empty() && now_ms - stream->sent_ms >= kSignOfLifeMs) piece = std::make_shared<const std::string>(":\n\n");

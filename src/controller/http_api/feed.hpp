@@ -21,14 +21,17 @@ class Feed {
   using Piece = std::shared_ptr<const std::string>;
   struct Stream;
   io::Task<Piece> next(std::shared_ptr<Stream> stream);
+  /// On the worker.
+  Piece advance(Stream& stream, ctld::Replica::Snapshot state);
   ctld::Replica::Snapshot published();
 
   ctld::Controller& controller_;
   std::weak_ptr<const State> published_;
   std::uint64_t published_ms_ = 0;
-  // The worker's: events that lead to one state, by where they lead from, for whom, and whether with nodes.
+  // The worker's: events that lead to one state, by where they lead from, whether that was only its first jobs, for
+  // whom, and whether with nodes.
   std::uint64_t made_for_ = 0;
-  std::map<std::tuple<std::uint64_t, std::string, bool>, Piece> made_;
+  std::map<std::tuple<std::uint64_t, bool, std::string, bool>, Piece> made_;
   Worker worker_;
 };
 

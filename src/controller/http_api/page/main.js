@@ -13,12 +13,13 @@ import {trends} from './trends.js';
 const views = new Map(Object.entries({queue, history: pastJobs, job, nodes, node, plan, trends, limits, accounts, controllers}));
 const one = selector => document.querySelector(selector);
 const linkInAddress = () => location.hash.match(/^#sign-in\?link=(.*)/)?.[1];
-let update = null, updated = 0, wasReady = false;
+let update = null, updated = 0, wasReady = false, hadJobs = false;
 
 function draw() {
   if (!cluster.about.cluster || document.hidden) return;
   // A long queue is shown while it loads. After a reconnection, the old picture stays until the new one is complete.
-  if (update && !cluster.ready && (wasReady || Date.now() - updated < 300)) return;
+  if (update && !cluster.ready && (wasReady || (hadJobs && Date.now() - updated < 300))) return;
+  hadJobs = cluster.jobs.size > 0;
   wasReady ||= cluster.ready;
   if (!update) {
     const [wanted, query] = location.hash.slice(1).split('?'), name = views.has(wanted) ? wanted : 'queue';
