@@ -59,7 +59,8 @@ Result<void> check_same_site(const http::Request& request) {
 }
 
 io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& request) {
-  Result<auth::User> user = auth::User{request.is_local ? "localhost" : request.peer, kNoVal32, kNoVal32};
+  const auth::User anonymous{request.is_local ? "localhost" : request.peer, kNoVal32, kNoVal32};
+  Result<auth::User> user = anonymous;
   Proof proof = proof_in_headers(c.web, request);
   std::optional<std::uint32_t> session;
   if (proof == Proof::none) {
@@ -73,14 +74,15 @@ io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& requ
     auto work = io::on_worker(c.loop, [&, groups = ctld::mcs_rule(*c.config).groups]() -> Result<auth::User> {
       FLURM_TRY(const uid_t uid, session ? Result<uid_t>(*session) : sender_of(c, request, proof));
       const Result<auth::User> found = c.users.by_uid(uid);
-      if (session && !found && found.error().code == Errc::user_id_missing)
-        return fail(found.error());                    // deleted since
+      // The session of a deleted user has ended. An error would keep its browser from signing in again.
+      if (session && !found && found.error().code == Errc::user_id_missing) return auth::User(anonymous);
       std::ignore = c.users.memberships(uid, groups);  // JobPrivacy reads what is remembered
       return found.value_or(auth::User{std::to_string(uid), uid, kNoVal32});
     });
     user = co_await work;
   }
   if (!user) co_return fail(user.error());
+  if (user->uid == anonymous.uid) proof = Proof::none;
   const bool is_operator = c.is_operator(user->uid);
   Viewer viewer{user->uid,
                 user->gid,

@@ -53,6 +53,13 @@ class Sessions(unittest.TestCase):
         self.c.down()
         self.assertEqual(status(self.c.up(), session), 200)
 
+    def test_the_cookie_of_a_deleted_user_does_not_prevent_a_sign_in(self):
+        c = self.c
+        printed = c.run("setpriv", "--reuid=54321", "--regid=54321", "--clear-groups", c.bin + "/flurm", "web")
+        stale = c.session(link=printed.split("link=")[-1].strip())
+        self.assertEqual(status(c, stale), 401)
+        c.ask("/api/sign-in", stale, "POST", body={"link": c.link(user="daemon")})
+
     def test_the_number_of_sessions_is_bounded(self):
         sessions = [self.c.session("sys") for _ in range(17)]
         self.assertEqual([status(self.c, each) for each in sessions[:2]], [401, 200])
