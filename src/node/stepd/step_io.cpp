@@ -330,6 +330,17 @@ bool StepIo::drained(bool& asks_again) const {
   return !asks_again;
 }
 
+void StepIo::drop_unreachable_clients() {
+  // A live host rate-limits its responses to window probes, and so may skip one.
+  constexpr unsigned kRetransmissionsMax = 1, kProbesMax = 2;
+  std::erase_if(clients_, [](const Client& client) {
+    tcp_info about{};
+    socklen_t size = sizeof about;
+    return getsockopt(client.fd.get(), IPPROTO_TCP, TCP_INFO, &about, &size) == 0 &&
+           (about.tcpi_retransmits > kRetransmissionsMax || about.tcpi_probes > kProbesMax);
+  });
+}
+
 void StepIo::close() {
   for (Client& client : clients_) {
     char unread[4096];

@@ -47,6 +47,8 @@ class StepIo {
   bool drained(bool& asks_again) const;
   /// A labelled file has not taken everything yet.
   bool files_behind() const;
+  /// Disconnects the clients whose hosts have stopped responding to TCP. One that merely reads slowly stays.
+  void drop_unreachable_clients();
   void close();
 
  private:

@@ -280,10 +280,11 @@ void Supervisor::clean_up() {
   const std::uint64_t now = monotonic_ms();
   // A file server may come back: output is given up only for whoever wants the step gone.
   if (!end_ordered_ && io_.files_behind()) drained_by_ms_ = now + kDrainMs;
+  if (job_restarts_) io_.drop_unreachable_clients();
   const bool others_wait = pmix_ && !pmix_->waiting().empty();  // for what this node has to say
   if ((io_.drained(asks_again) && !others_wait) || drained_by_ms_ <= now) return finish(launch_rc_);
   drain_pause_ms_ = std::min(drain_pause_ms_ * 2, kDrainPauseMaxMs);
-  look_again_at_ms_ = asks_again ? now + drain_pause_ms_ : 0;
+  look_again_at_ms_ = asks_again || job_restarts_ ? now + drain_pause_ms_ : 0;
 }
 
 void Supervisor::finish(std::int32_t slurm_rc) {

@@ -231,6 +231,7 @@ class Supervisor {
   bool suspended_ = false, announced_ = false, aborted_ = false, over_memory_ = false, released_ = false,
        adopted_ = false;
   bool end_ordered_ = false;
+  bool job_restarts_ = false;  ///< it was requeued or lost a node, which may be that of srun
   bool shutting_down_ = false;  ///< systemd is stopping our unit
   bool stays_ = false;          ///< the daemon was told so, and may rely on it
   bool met_others_ = false;     ///< than the daemon that the launch came from

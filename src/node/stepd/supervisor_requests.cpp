@@ -212,6 +212,7 @@ Errc Supervisor::terminate(const exec::StepTerminate& request) {
   if (stage_ == StepStage::ended) return Errc::node_job_not_running;
   announce(request.why != 0 ? request.why : static_cast<std::uint16_t>(SIGTERM), request.details);
   if (request.why == exec::kSignalAbort) aborted_ = true;
+  if (request.why == exec::kSignalRequeued || request.why == exec::kSignalNodeFail) job_restarts_ = true;
   begin_termination(request.grace_s);
   return Errc::success;
 }

@@ -1,6 +1,8 @@
 // stepd/supervisor_test.cpp — whole lives of steps, each supervised by a process of its own as in production.
 #include "stepd/supervisor.hpp"
 
+#include <linux/filter.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/ptrace.h>
@@ -232,6 +234,49 @@ TEST_F(SupervisorTest, time_limit_gives_the_grace_and_then_kills) {
   EXPECT_NE(output().find(" DUE TO TIME LIMIT ***\n"), std::string::npos) << output();
   EXPECT_NE(output().find("got term\n"), std::string::npos);
   release();
+}
+
+/// A step that writes to an srun, and is requeued with a grace period that no test can wait for.
+class RequeueTest : public SupervisorTest {
+ protected:
+  void start_with_srun(std::size_t bytes) {
+    const Fd listener(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t size = sizeof address;
+    ASSERT_EQ(bind(listener.get(), reinterpret_cast<sockaddr*>(&address), size), 0);
+    ASSERT_EQ(listen(listener.get(), 1), 0);
+    ASSERT_EQ(getsockname(listener.get(), reinterpret_cast<sockaddr*>(&address), &size), 0);
+    launch_.client = {.host = "127.0.0.1", .io_port = ntohs(address.sin_port), .version = 0x2600, .io_key = "key"};
+    launch_.tasks[0].out = {.kind = exec::StreamKind::clients};
+    start(fmt::format("head -c {} /dev/zero; echo ready >&2; sleep 600", bytes));
+    ASSERT_NO_FATAL_FAILURE(wait_for_output("ready"));
+    srun_ = Fd(accept(listener.get(), nullptr, nullptr));
+  }
+  void requeue() { send(StepFrame::terminate, exec::StepTerminate{.why = exec::kSignalRequeued, .grace_s = 600}); }
+
+  Fd srun_;
+};
+
+TEST_F(RequeueTest, does_not_wait_for_a_dead_host) {
+  start_with_srun(1);
+  sock_filter drop_all = BPF_STMT(BPF_RET | BPF_K, 0);
+  const sock_fprog filter{1, &drop_all};
+  ASSERT_EQ(setsockopt(srun_.get(), SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter), 0);
+  requeue();
+  EXPECT_EQ(expect_end().wait_status, std::uint32_t{SIGTERM});
+}
+
+TEST_F(RequeueTest, waits_for_a_slow_reader) {
+  constexpr std::size_t kBytes = 900'000;
+  start_with_srun(kBytes);
+  requeue();
+  sleep(2);
+  send_empty(StepFrame::query);
+  EXPECT_EQ(reply(), 0);
+  EXPECT_FALSE(expect<exec::StepReply>(StepFrame::reply).value().state.value().end);
+  std::string received(2 * kBytes, '\0');
+  EXPECT_GT(recv(srun_.get(), received.data(), received.size(), MSG_WAITALL), ssize_t{kBytes});
+  EXPECT_EQ(expect_end().wait_status, std::uint32_t{SIGTERM});
 }
 
 TEST_F(SupervisorTest, cancel_is_announced_once) {
