@@ -43,7 +43,7 @@ constexpr DebugFlag kFlags[] = {
     {"GLOB_SILENCE", 23, "", "only suppresses a message in Slurm's commands"},
     {"Gres", 6, "trace.gres gres.*", "the GRES allocated to a job on each node, and detected GPUs"},
     {"Hetjob", 49, "trace.component job.het_submitted", "the states of heterogeneous job components"},
-    {"Interconnect", 22, "", "network traffic is not measured"},
+    {"Interconnect", 22, "noded.network_counters", "the network counters that are read for a profile"},
     {"JobAccountGather", 54, "noded.usage", "a step's final resource usage on a node"},
     {"JobComp, Elasticsearch", 46, "jobcomp.*", "records sent to JobCompLoc"},
     {"License", 20, "trace.licenses", "the states of jobs that need licenses"},

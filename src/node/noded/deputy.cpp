@@ -87,8 +87,7 @@ class Deputy {
     auto asking = link_->ask(exec::StepFrame::query);
     const auto reply = co_await asking;
     const exec::StepState& state = reply && reply->state ? *reply->state : link_->state();
-    PackedUsage used{step_accounting(state, node_.tres.list())};
-    used.jobacct->tres_list = node_.tres.list();
+    const PackedUsage used{accounting_for_sstat(state, node_.tres.list())};
     co_return exec::counted_text(codec::pack(used, version)) + exec::values(static_cast<int>(state.tasks.size()));
   }
 

@@ -88,6 +88,11 @@ io::Task<void> NodeService::start() {
   registration_.register_node();
 }
 
+void NodeService::reconfigured() {
+  usage_.configure();
+  registration_.register_node();
+}
+
 io::Task<void> NodeService::until_started() {
   while (!started_) {
     auto waiting = started_changed_.changed();
@@ -146,7 +151,6 @@ std::vector<rpc::RequestFacts> NodeService::requests() {
 
 io::Task<Reply> NodeService::handle(Request request) {
   const std::uint16_t version = request.version();
-  usage_.configure();  // a job arrives by a request, and so does a new configuration
   if (request.type() == wire::kJobUsage || request.type() == wire::kJobOutput) {
     auto monitoring = monitor_job(std::move(request));
     co_return co_await monitoring;
@@ -532,8 +536,7 @@ io::Task<Reply> NodeService::step_stat(Request request) {
   const auto adopted = adopted_step(node_.jobs, JobId{state->key.job_id}, state->key.step_id);
   if (!adopted) {
     answer.num_tasks = static_cast<std::uint32_t>(state->tasks.size());
-    answer.jobacct = step_accounting(*state, node_.tres.list());
-    answer.jobacct->tres_list = node_.tres.list();
+    answer.jobacct = accounting_for_sstat(*state, node_.tres.list());
   } else if (node_.setup.config.job_acct_gather_type != "jobacct_gather/none") {
     auto asking = adopted->usage();
     auto used = co_await asking;

@@ -34,7 +34,8 @@ class NodeService {
   /// Finds running steps, then registers. Requests may come before it is done; those about jobs wait.
   io::Task<void> start();
   io::Task<rpc::Reply> handle(rpc::Request request);
-  Registration& registration() { return registration_; }
+  /// Call after the node's configuration was replaced.
+  void reconfigured();
   /// What the daemon answers, for docs/reference/protocol/flurmnd.md.
   static std::vector<rpc::RequestFacts> requests();
 

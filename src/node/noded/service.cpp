@@ -194,7 +194,7 @@ class Service {
     node_.cgroups.configure();
     if (memory_timer_.running()) node_.limit_own_memory();
     log(Level::info, "noded.reconfigured");
-    service_.registration().register_node();
+    service_.reconfigured();
   }
 
   void stop() {

@@ -25,6 +25,7 @@ Result<void> mount_imex_channel(const exec::DeviceNumber& channel, int job_names
   if (inside.failed() || stat(kDirectory, &of_job) != 0) return failed();
   const bool is_mounted = of_job.st_dev != of_host.st_dev;  // by an earlier step
   if (!is_mounted && mount("tmpfs", kDirectory, "tmpfs", MS_NOSUID | MS_NOEXEC, "mode=0755") != 0) return failed();
+  if (channel.minor == 0) return {};
   if (mknod(file.c_str(), S_IFCHR, makedev(channel.major, channel.minor)) != 0 && errno != EEXIST) return failed();
   if (chmod(file.c_str(), 0666) != 0) return failed();
   return {};

@@ -76,10 +76,13 @@ class Detection(unittest.TestCase):
     def test_mig_profiles_of_an_h200(self):
         minors = "".join(f"gpu0/gi{i}/access {i}0\ngpu0/gi{i}/ci0/access {i}1\n" for i in (1, 2, 3))
         profiles = ["1g.18gb", "2g.35gb", "3g.71gb"]
-        with Driver("h200"), covered("/proc/driver", {"nvidia-caps/mig-minors": minors}):
+        with Driver("h200") as gpus, covered("/proc/driver", {"nvidia-caps/mig-minors": minors}):
             found = self.detected("AutoDetect=nvml", gres=",".join(f"gpu:{name}:1" for name in profiles))
             self.assertEqual([gpu[0] for gpu in found], profiles)
             self.assertEqual([gpu[0] for gpu in self.detected("")], ["nvidia_h200_" + name for name in profiles])
+            gpus.set("unnamed", 2, 1)  # as with an older driver
+            gpus.set("divided", 2, 1)
+            self.assertIn("nvidia_h200_1c.2g.33gb", [gpu[0] for gpu in self.detected("")])
 
     def test_hung_driver(self):
         with Driver("nvml") as gpus:

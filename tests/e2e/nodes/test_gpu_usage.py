@@ -122,6 +122,13 @@ class Sampling(unittest.TestCase):
                 gpus.set("hang", 0, 1)
                 wait_for(lambda: "idle" not in site.run("flurm", "explain", job), 60, "no claim without a measurement")
 
+    def test_sampling_follows_a_reconfiguration(self):
+        with Driver("nvml"), GpuSite(extra=MEASURED + "JobAcctGatherFrequency=3600") as site:
+            job, _ = site.start_step("--gres=gpu:1")
+            site.run("sed", "-i", "s/Frequency=3600/Frequency=1/", site.conf)
+            site.run("scontrol", "reconfigure")
+            wait_for(lambda: "have been idle" in site.run("flurm", "explain", job), 60, "ten samples")
+
     def test_disabled(self):
         with Driver("nvml"), GpuSite(extra=MEASURED + "JobAcctGatherParams=DisableGPUAcct") as site:
             job, _ = site.start_step("--gres=gpu:1")

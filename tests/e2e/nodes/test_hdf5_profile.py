@@ -13,6 +13,7 @@ from harness.slurm_site import main
 
 CONF = """JobAcctGatherType=jobacct_gather/linux
 JobAcctGatherFrequency=task=1,network=1,filesystem=1
+DebugFlags=Interconnect
 AcctGatherProfileType=acct_gather_profile/hdf5
 AcctGatherEnergyType=acct_gather_energy/rapl
 AcctGatherFilesystemType=acct_gather_filesystem/lustre
@@ -93,6 +94,7 @@ class Hdf5(unittest.TestCase):
                          [10, 20, 30, 40])
         self.assertEqual(totals(self.c.extract(job, "Network"), "InMB", "PacketsIn", "OutMB", "PacketsOut"),
                          [40, 50, 60, 70])
+        self.assertRegex(self.c.log("n1") + self.c.log("n2"), f"noded.network_counters .*hsn0.* bytes_out={660 << 20}")
         self.assertGreater(totals(self.c.extract(job, "Energy"), "Power")[0], 0)
 
     def test_a_restarted_daemon_appends(self):

@@ -6,7 +6,7 @@ import unittest
 
 from harness.cluster import wait_for
 from harness.devices import private_dev
-from harness.side_by_side import only_flurm, site_of_variant
+from harness.side_by_side import SideBySide, only_flurm, site_of_variant
 from harness.slurm_site import main
 
 CHANNELS = "/dev/nvidia-caps-imex-channels"
@@ -38,6 +38,18 @@ class Imex(unittest.TestCase):
             site.run("scancel", "-u", "root")  # these steps have left the site's mount namespace
             wait_for(lambda: not site.squeue("%i"), 60, "an empty queue")
 
+    def add_channel_of_host(self):
+        os.makedirs(CHANNELS, exist_ok=True)
+        pathlib.Path(CHANNELS, "channel0").touch()
+        self.addCleanup(os.unlink, CHANNELS + "/channel0")
+
+    def test_a_step_without_a_channel_sees_none(self):
+        self.add_channel_of_host()
+        with SideBySide("22.05", nodes=1, extra=SETTINGS) as site:  # its credentials have no channel
+            site.write("client.conf", pathlib.Path(site.conf).read_text().replace("nvidia_imex", "none"))
+            self.assertEqual(site.run("srun", "ls", CHANNELS, env={"SLURM_CONF": site.dir + "/etc/client.conf"}), "")
+            self.assertEqual(site.run("ls", CHANNELS), "channel0\n")
+
     @only_flurm
     def test_in_a_job_namespace(self):
         site = site_of_variant(nodes=1, extra=SETTINGS + "JobContainerType=job_container/tmpfs\nPrologFlags=Contain")
@@ -45,9 +57,7 @@ class Imex(unittest.TestCase):
             site.__exit__()
             self.skipTest("slurmd would use cgroups")
         site.write("job_container.conf", "AutoBasePath=true\nBasePath={dir}/private Dirs=/var/tmp\n")
-        os.makedirs(CHANNELS, exist_ok=True)
-        pathlib.Path(CHANNELS, "channel0").touch()
-        self.addCleanup(os.unlink, CHANNELS + "/channel0")
+        self.add_channel_of_host()
         with site:
             self.assertEqual(site.run("srun", "sh", "-c", SHOW + "; ls -A /var/tmp"), "channel1 60:1 666\n")
             wait_for(lambda: " channel=1" in site.log("n1"), 60, "the log event")

@@ -114,6 +114,7 @@ void plan_imex_channel(exec::StepLaunch& plan, const wire::Cred& cred, const Nod
       plan.imex_channel = {.major = *major, .minor = channel.id};
       return;
     }
+  plan.imex_channel = {.major = *major, .minor = 0};  // none, and none of the host's
   if (!plan.devices.gpus.empty()) add_opening(plan, "flurmstepd: warning: the step's credential has no IMEX channel");
 }
 

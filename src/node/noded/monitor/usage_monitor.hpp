@@ -13,7 +13,7 @@ void note_ended_step(NodeJob& job, const exec::StepState& state);
 class UsageMonitor {
  public:
   explicit UsageMonitor(NodeContext& node);
-  /// Follows the current configuration; cheap if that has not changed.
+  /// At startup and after a reconfiguration.
   void configure();
   wire::JobUsageResponse report(const wire::JobUsageRequest& request) const;
 

@@ -1,6 +1,7 @@
 // noded/profile/profiler.cpp — see profiler.hpp.
 #include "noded/profile/profiler.hpp"
 
+#include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "io/event.hpp"
 #include "noded/profile/hdf5.hpp"
@@ -34,6 +35,12 @@ class Cadence {
   io::Deadline next_ = io::Deadline::in_ms(0);
 };
 
+void log_network_counters(const TrafficCounters& counters) {
+  for (const auto& [device, traffic] : counters)
+    FLURM_TRACE("noded.network_counters", {"device", device}, {"bytes_in", traffic.bytes_in},
+                {"bytes_out", traffic.bytes_out});
+}
+
 /// A series that is computed from the kernel's counters. It ends if there are none, or if reading them hangs.
 struct CounterSeries {
   Cadence cadence;
@@ -48,6 +55,7 @@ struct CounterSeries {
     auto waiting = done.wait(io::Deadline::in_ms(kCounterTimeoutMs));
     if (const auto in_time = co_await waiting; in_time && !counters->empty()) {
       samples.push_back(sample(last, *counters, io::now()));
+      if (sample == network_sample) log_network_counters(*counters);
       last = std::move(*counters);
       co_return;
     }

@@ -13,6 +13,8 @@ std::vector<wire::TresRec> accounted_tres();
 /// cluster_tres: begins with the static ones.
 wire::JobAcctInfo step_accounting(const exec::StepState& state,
                                   const std::vector<wire::TresRec>& cluster_tres = accounted_tres());
+/// The same, with the names of the TRES that sstat is to show.
+wire::JobAcctInfo accounting_for_sstat(const exec::StepState& state, const std::vector<wire::TresRec>& cluster_tres);
 /// Adds what other nodes of the step used. False, and nothing added: the two count different things.
 bool add_accounting(std::optional<wire::JobAcctInfo>& sum, const std::optional<wire::JobAcctInfo>& more);
 
