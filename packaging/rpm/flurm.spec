@@ -36,6 +36,8 @@ This package contains the flurm command, the manual and example configuration fi
 %package -n flurmctld
 Summary:        Workload manager for Slurm's clients: controller
 Requires:       flurm, munge, procps-ng
+%{?dygraphs:License: GPL-3.0-or-later AND MIT}
+%{?dygraphs:Provides: bundled(js-dygraphs)}
 
 %description -n flurmctld
 FLURM's replacement for slurmctld. It reads the same slurm.conf.

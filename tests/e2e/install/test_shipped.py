@@ -19,7 +19,7 @@ def output(*command, **options):
 class Programs(unittest.TestCase):
     def test_hardening(self):
         for name in ("flurm", *DAEMONS, "flurmdev", "flurmstepd", "flurmspank", "flurmpmix", "flurmx11",
-                     "flurmcred", "flurmlua"):
+                     "flurmcred", "flurmlua", "flurmlua51", "flurmhdf5"):
             with self.subTest(name):
                 self.assertEqual(hardening.missing(f"{BIN}/{name}"), [])
 

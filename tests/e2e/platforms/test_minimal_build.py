@@ -27,7 +27,8 @@ class Minimal(ClusterTest):
             self.assertRegex(done.stdout + done.stderr, f"{key}: FLURM was built without .* -DFLURM_WITH_{option}=ON")
 
     def test_libraries_are_not_linked(self):
-        self.assertNotRegex(self.c.try_run("ldd", *glob.glob(BIN + "/*")).stdout, r"lib(rdkafka|lua|pmix|pam|soci)")
+        self.assertNotRegex(self.c.try_run("ldd", *glob.glob(BIN + "/*")).stdout,
+                            r"lib(rdkafka|lua|pmix|pam|soci|hdf5|freeipmi|ipmimonitoring)")
 
     def test_settings_of_slurm_conf(self):
         conf = self.c.read(self.c.conf)
@@ -36,6 +37,9 @@ class Minimal(ClusterTest):
                                            ("flurmctld", "JobSubmitPlugins", "require_timelimit,lua", "LUA"),
                                            ("flurmctld", "BurstBufferType", "burst_buffer/lua", "LUA"),
                                            ("flurmnd -N n1", "MpiDefault", "pmix_v4", "PMIX"),
+                                           ("flurmnd -N n1", "AcctGatherEnergyType", "acct_gather_energy/ipmi", "IPMI"),
+                                           ("flurmnd -N n1", "AcctGatherProfileType", "acct_gather_profile/hdf5",
+                                            "HDF5"),
                                            ("flurmnd -N n1", "UsePAM", "1", "PAM")):
             with self.subTest(key):
                 self.assert_refused(daemon, "slurm.conf", f"{conf}{key}={value}\n", key, option)
