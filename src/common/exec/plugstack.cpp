@@ -29,6 +29,8 @@ Result<void> read_into(std::vector<PlugstackEntry>& entries, const std::string& 
     if (const std::size_t at = line.find('\r'); at != std::string::npos && at + 1 < line.size())
       problems.push_back(fmt::format("{}:{}: a carriage return alone does not end a line", path, number));
     line.resize(std::min(line.find('#'), line.size()));
+    if (line.contains("\xc2\xa0"))
+      problems.push_back(fmt::format("{}:{}: a no-break space (U+00A0) does not separate words", path, number));
     std::istringstream words(line);
     std::string kind, what;
     if (!(words >> kind)) continue;

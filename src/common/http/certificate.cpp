@@ -19,7 +19,10 @@ Result<TlsContext> unusable(const std::string& file) {
   const unsigned long code = ERR_get_error();
   ERR_clear_error();
   const char* reason = ERR_SYSTEM_ERROR(code) ? std::strerror(ERR_GET_REASON(code)) : ERR_reason_error_string(code);
-  return fail(Errc::einval, "cannot use {}: {}", file, reason ? reason : "invalid PEM file");
+  const int library = ERR_GET_LIB(code);
+  const bool is_undecodable = !ERR_SYSTEM_ERROR(code) && library != ERR_LIB_X509 && library != ERR_LIB_SSL;
+  return fail(Errc::einval, "cannot use {}: {}{}", file, reason ? reason : "invalid PEM file",
+              is_undecodable ? "; expected PEM text without a passphrase, with LF or CRLF line endings" : "");
 }
 
 /// The change time also follows a chmod.

@@ -20,6 +20,15 @@ std::uint32_t parse_profile(std::string_view text) {
          (has("lustre") ? kProfileLustre : 0) | (has("network") ? kProfileNetwork : 0);
 }
 
+Result<void> take_profile(std::uint32_t& profile, const Pair& pair, const Report& report) {
+  constexpr std::string_view kAllowed = "allowed: All, None, Energy, Task, Lustre, Network";
+  profile = parse_profile(pair.value);
+  if (profile == 0) return fail(Errc::einval, "'{}' is not a valid profile type; {}", pair.value, kAllowed);
+  for (const std::string_view word : split_list(pair.value))
+    if (parse_profile(word) == 0) report.warning(pair.key, fmt::format("{} is ignored; {}", word, kAllowed));
+  return {};
+}
+
 /// "http://db:8086/prefix", "db:8086", "db".
 Result<void> take_url(InfluxConf& conf, std::string_view url) {
   conf.tls = url.starts_with("https://");
@@ -50,12 +59,9 @@ Result<void> set_name(std::string& name, const std::string& text) {
   return {};
 }
 
-Result<void> take(InfluxConf& conf, const Pair& pair) {
+Result<void> take(InfluxConf& conf, const Pair& pair, const Report& report) {
   if (same_word(pair.key, "ProfileInfluxDBHost")) return take_url(conf, pair.value);
-  if (same_word(pair.key, "ProfileInfluxDBDefault")) {
-    conf.profile = parse_profile(pair.value);
-    if (conf.profile == 0) return fail(Errc::einval, "'{}' is not a valid profile type", pair.value);
-  }
+  if (same_word(pair.key, "ProfileInfluxDBDefault")) return take_profile(conf.profile, pair, report);
   if (same_word(pair.key, "ProfileInfluxDBDatabase")) return set_name(conf.database, pair.value);
   if (same_word(pair.key, "ProfileInfluxDBRTPolicy")) return set_name(conf.retention_policy, pair.value);
   if (same_word(pair.key, "ProfileInfluxDBUser")) conf.user = pair.value;
@@ -63,13 +69,12 @@ Result<void> take(InfluxConf& conf, const Pair& pair) {
   return {};  // other keys are for plugins that are not in use
 }
 
-Result<void> take(ProfileConf& conf, const Config& config, const Pair& pair) {
+Result<void> take(ProfileConf& conf, const Config& config, const Pair& pair, const Report& report) {
   if (writes_hdf5(config) && same_word(pair.key, "ProfileHDF5Dir")) {
     if (!pair.value.starts_with('/')) return fail(Errc::einval, "must be an absolute path");
     conf.hdf5_directory = pair.value;
   } else if (writes_hdf5(config) && same_word(pair.key, "ProfileHDF5Default")) {
-    conf.hdf5_default = parse_profile(pair.value);
-    if (conf.hdf5_default == 0) return fail(Errc::einval, "'{}' is not a valid profile type", pair.value);
+    return take_profile(conf.hdf5_default, pair, report);
   } else if (conf.ofed_port != 0 &&
              (same_word(pair.key, "InfinibandOFEDPort") || same_word(pair.key, "InterconnectOFEDPort"))) {
     FLURM_TRY(const auto port, parse_number(pair.value, 1, 255));
@@ -90,10 +95,11 @@ Result<ProfileConf> parse_profile_conf(const Config& config, std::string_view te
   if (config.acct_gather_profile_type.ends_with("none")) return conf;
   conf.lustre = config.acct_gather_filesystem_type.ends_with("lustre");
   if (config.acct_gather_interconnect_type.contains("ofed")) conf.ofed_port = 1;
-  for (const Line& line : read_lines(text, file, include, out).lines)
+  for (const Line& line : read_lines(text, file, include, out).lines) {
+    const Report report{out, line.file, line.number};
     for (const Pair& pair : line.pairs)
-      if (auto taken = take(conf, config, pair); !taken)
-        Report{out, line.file, line.number}.error(pair.key, taken.error().text);
+      if (auto taken = take(conf, config, pair, report); !taken) report.error(pair.key, taken.error().text);
+  }
   if (auto error = first_error(out, before); !error.empty()) return fail(Errc::einval, "{}", error);
   if (writes_hdf5(config) && conf.hdf5_directory.empty())
     Report{out, file}.warning("ProfileHDF5Dir", "is not set, so acct_gather_profile/hdf5 writes no profiles");
@@ -107,7 +113,7 @@ Result<InfluxConf> parse_influx_conf(std::string_view text, const std::string& f
   for (const Line& line : read_lines(text, file, include, out).lines) {
     const Report report{out, line.file, line.number};
     for (const Pair& pair : line.pairs)
-      if (auto taken = take(conf, pair); !taken) report.error(pair.key, taken.error().text);
+      if (auto taken = take(conf, pair, report); !taken) report.error(pair.key, taken.error().text);
   }
   const auto need = [&](const std::string& value, std::string_view key) {
     if (value.empty()) Report{out, file}.error(key, "is required by acct_gather_profile/influxdb");

@@ -1,4 +1,6 @@
 // conf/job_container_conf.cpp — job_container.conf(5), as one node reads it.
+#include <algorithm>
+
 #include "base/hostlist.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/table.hpp"
@@ -9,8 +11,9 @@ namespace {
 
 Result<void> take(JobContainerConf& conf, const Pair& pair) {
   if (same_word(pair.key, "BasePath")) {
-    if (!pair.value.starts_with('/') && pair.value != "none") return fail(Errc::einval, "must begin with '/'");
-    conf.base_path = pair.value == "none" ? std::string{} : pair.value;
+    if (!pair.value.starts_with('/') && !same_word(pair.value, "none"))
+      return fail(Errc::einval, "must begin with '/'");
+    conf.base_path = same_word(pair.value, "none") ? std::string{} : pair.value;
     return {};
   }
   for (const auto& [key, path] : {std::pair{"InitScript", &conf.init_script},
@@ -49,7 +52,12 @@ Result<JobContainerConf> parse_job_container_conf(std::string_view text, std::st
                                                   std::vector<Diagnostic>& out) {
   const std::size_t before = out.size();
   JobContainerConf conf;
-  for (const Line& line : read_lines(text, file, include, out).lines) {
+  std::vector<Line> lines = read_lines(text, file, include, out).lines;
+  // A key on a line of its own is only a default, wherever it stands (slurm 26.05 read_jcconf.c).
+  std::ranges::stable_partition(lines, [](const Line& line) {
+    return !same_word(line.pairs.front().key, "NodeName") && !same_word(line.pairs.front().key, "BasePath");
+  });
+  for (const Line& line : lines) {
     const Report report{out, line.file, line.number};
     std::size_t from = 0;
     if (same_word(line.pairs.front().key, "NodeName")) {

@@ -3,6 +3,7 @@
 
 #include "base/hostlist.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/support_table.hpp"
 #include "conf/values.hpp"
 #include "conf/yaml.hpp"
 
@@ -51,6 +52,8 @@ void take_clone_flags(JobContainerConf& conf, const Yaml& value) {
   }
 }
 
+bool has_entries(const Yaml& value) { return value.kind != Yaml::Kind::null && value.kind != Yaml::Kind::dictionary; }
+
 Result<void> take(JobContainerConf& conf, const std::string& key, const Yaml& value) {
   if (key == "base_path") return take_path(conf.base_path, value);
   if (key == "init_script") return take_path(conf.init_script, value);
@@ -67,7 +70,7 @@ Result<void> take(JobContainerConf& conf, const std::string& key, const Yaml& va
     FLURM_TRY(const std::uint64_t seconds, parse_number(value.text, 0, kNoVal32));
     (key == "clone_ns_script_wait" ? conf.clone_script_wait_s : conf.clone_epilog_wait_s) =
         static_cast<std::uint32_t>(seconds);
-  } else if (key == "dirs" || key == "dir_confs") {
+  } else if ((key == "dirs" || key == "dir_confs") && has_entries(value)) {
     conf.directories.clear();
     conf.mounts.clear();
     for (const std::string_view directory : split_list(value.text)) FLURM_TRY_VOID(take_directory(conf, directory));
@@ -86,6 +89,45 @@ bool names(const Yaml* nodes, std::string_view node_name) {
   });
 }
 
+/// The key that `key` belongs under; "" for the top level. What is valid under options is also valid under defaults.
+std::string_view parent_of(std::string_view key) {
+  if (key == "defaults" || key == "node_confs") return "";
+  return key == "nodes" || key == "options" ? "node_confs" : "options";
+}
+
+void check_node_entry(const Yaml& entry, const Report& report) {
+  const Yaml* nodes = entry.find("nodes");
+  if (!nodes || (nodes->text.empty() && nodes->items.empty()))
+    return report.warning("node_confs", "an entry without 'nodes:' is ignored");
+  for (const Yaml& each : nodes->items.empty() ? std::vector{*nodes} : nodes->items)
+    if (const auto set = HostSet::parse(each.text); !set)
+      report.at(report.file, nodes->line).warning("nodes", "is ignored: " + set.error().text);
+}
+
+/// A wrong indentation or a missing '-' is still valid YAML. Unknown keys get their warning from the support table.
+void check_layout(const Yaml& mapping, std::string_view parent, const Report& of_file) {
+  for (const auto& [key, value] : mapping.members) {
+    const Report report = of_file.at(of_file.file, value.line);
+    if (value.kind == Yaml::Kind::null || key == "disable_bpf_token" || !find_setting("namespace.yaml", "", key))
+      continue;
+    const bool takes_options = key == "defaults" || key == "options";
+    if (parent_of(key) != parent) {
+      report.warning(key, "is ignored at this level; check its indentation");
+    } else if (takes_options != (value.kind == Yaml::Kind::dictionary) ||
+               (key == "node_confs" && value.kind != Yaml::Kind::list)) {
+      report.warning(
+          key, fmt::format("is ignored: it cannot be a {}; check for a missing or extra '-'", kind_name(value.kind)));
+    } else if (takes_options) {
+      check_layout(value, "options", report);
+    } else if (key == "node_confs") {
+      for (const Yaml& entry : value.items) {
+        check_node_entry(entry, report);
+        check_layout(entry, key, report);
+      }
+    }
+  }
+}
+
 }  // namespace
 
 Result<JobContainerConf> parse_namespace_conf(std::string_view text, std::string_view node_name,
@@ -96,11 +138,12 @@ Result<JobContainerConf> parse_namespace_conf(std::string_view text, std::string
   if (!whole) return fail(Errc::einval, "{}: {}", file, whole.error().text);
   if (whole->kind != Yaml::Kind::null && whole->kind != Yaml::Kind::dictionary)
     return fail(Errc::einval, "{}: expected a mapping with 'defaults:' or 'node_confs:'", file);
+  check_layout(*whole, "", {out, file, 0});
   const auto take_all = [&](const Yaml* options) {
     if (!options) return;
     for (const auto& [key, value] : options->members) {
       const Report report{out, file, value.line};
-      if (key == "dirs" && (options->find("dir_confs") || !conf.mounts.empty())) continue;
+      if (key == "dirs" && !conf.mounts.empty()) continue;  // dir_confs takes precedence
       if (auto taken = take(conf, key, value); !taken) report.error(key, taken.error().text);
     }
   };

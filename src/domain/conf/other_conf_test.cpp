@@ -133,6 +133,13 @@ TEST(JobContainerConf, holds_for_the_nodes_it_names) {
     EXPECT_FALSE(parse_job_container_conf(wrong, "n1", "f", no_include, out)) << wrong;
 }
 
+TEST(JobContainerConf, a_later_default_does_not_override_a_node) {
+  const char* text = "NodeName=n1 BasePath=/a Dirs=/own\nNodeName=n2 BasePath=None\nDirs=/all\n";
+  std::vector<Diagnostic> out;
+  for (const auto& [node, directory] : {std::pair{"n1", "/own"}, {"n2", "/all"}})
+    EXPECT_EQ(parse_job_container_conf(text, node, "f", no_include, out).value().directories.at(0), directory);
+}
+
 TEST(OciConf, needs_a_way_to_run_containers) {
   std::vector<Diagnostic> out;
   const auto conf = parse_oci_conf("RunTimeRun=\"runc run %n -b %b\"\nCreateEnvFile=yes\n", "f", no_include, out);
@@ -185,6 +192,12 @@ TEST(InfluxConf, says_where_samples_go) {
         "ProfileInfluxDBHost=db:http" + rest, "ProfileInfluxDBHost=db\nProfileInfluxDBPass=x" + rest,
         "ProfileInfluxDBHost=db\nProfileInfluxDBDefault=some" + rest})
     EXPECT_FALSE(parse_influx_conf(wrong, "f", no_include, out)) << wrong;
+}
+
+TEST(NamespaceConf, a_key_without_entries_keeps_the_private_directories) {
+  std::vector<Diagnostic> out;
+  for (const char* text : {"defaults:\n  dirs:", "defaults:\n  dir_confs:", "defaults: {dir_confs: {path: /a}}"})
+    EXPECT_EQ(parse_namespace_conf(text, "n1", "f", out).value().directories, JobContainerConf().directories) << text;
 }
 
 TEST(NamespaceConf, options_of_a_node_go_before_those_of_all) {

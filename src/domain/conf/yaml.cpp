@@ -94,8 +94,9 @@ class YamlParser {
       lines_before = static_cast<std::size_t>(std::ranges::count(text_.substr(0, parser_.problem_offset), '\n'));
     const std::string_view problem = parser_.problem ? parser_.problem : "out of memory";
     const bool blames_tab = problem.contains("cannot start any token") && text_.contains("\n\t");
-    return fail(Errc::einval, "line {}: {}{}", lines_before + 1, problem,
-                blames_tab ? "; indent with spaces, not tabs" : "");
+    return fail(Errc::einval, "line {}: {}{}{}", lines_before + 1, problem,
+                blames_tab ? "; indent with spaces, not tabs" : "",
+                text_.contains("\xc2\xa0") ? "; the file contains a no-break space (U+00A0)" : "");
   }
 
   int line() const { return static_cast<int>(event_.start_mark.line) + 1; }
