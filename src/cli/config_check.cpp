@@ -45,6 +45,33 @@ void check_certificate(const conf::WebOptions& web, std::string_view slurm_user,
     report.warning("HttpKeyFile", fmt::format("only root can read {}, but SlurmUser is {}", web.key_file, slurm_user));
 }
 
+/// The keys of the plugins that `config` names. Their parsers find the same syntax errors, which are reported once.
+void check_gather_conf(const conf::Config& config, const Result<std::string>& read, const std::string& file,
+                       std::vector<Diagnostic>& out) {
+  const bool uses_influx = config.acct_gather_profile_type.ends_with("influxdb");
+  if (uses_influx && !read) return conf::Report{out, file, 0}.error("", read.error().text);
+  const std::string text = read.value_or("");
+  std::vector<Diagnostic> found;
+  std::ignore = conf::parse_profile_conf(config, text, file, read_conf, found);
+  if (uses_influx) std::ignore = conf::parse_influx_conf(text, file, read_conf, found);
+  if (config.acct_gather_energy_type.contains("ipmi"))
+    std::ignore = conf::parse_ipmi_conf(text, file, read_conf, found);
+  for (Diagnostic& each : found)
+    if (std::ranges::find(out, each) == out.end()) out.push_back(std::move(each));
+}
+
+/// For an acct_gather.conf that is checked alone: the plugins that it has keys for.
+conf::Config gather_plugins_of(const std::string& text, const std::string& file) {
+  conf::Config config;
+  config.acct_gather_energy_type = "ipmi";  // these three require no key
+  config.acct_gather_interconnect_type = "ofed,sysfs";
+  std::vector<Diagnostic> reported_later;
+  for (const conf::Line& line : conf::read_lines(text, file, read_conf, reported_later).lines)
+    for (const std::string plugin : {"hdf5", "influxdb"})
+      if (conf::lower(line.pairs.front().key).starts_with("profile" + plugin)) config.acct_gather_profile_type = plugin;
+  return config;
+}
+
 /// As the controller reads it, and then the files that only nodes read.
 void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
   const std::string folder = file.substr(0, file.rfind('/') + 1);
@@ -57,16 +84,15 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     if (const auto read = conf::read_topologies(*config, yaml, loaded->file("topology.conf"), out); !read)
       conf::Report{out, folder + (yaml ? "topology.yaml" : "topology.conf"), 0}.error("", read.error().text);
     conf::check_node_features(*config, {out, file, 0});
-    if (const std::string path = folder + "acct_gather.conf"; config->acct_gather_energy_type.contains("ipmi"))
-      (void)conf::parse_ipmi_conf(read_conf(path).value_or(""), path, read_conf, out);
     check_plugstack(config->plugstack.empty() ? folder + "plugstack.conf" : config->plugstack, config->plugindir, out);
     if (flurm_conf) site::check_controllers(*config, *flurm_conf, {out, file, 0});
     if (flurm_conf) check_lua_version(*config, flurm_conf->lua, {out, file, 0});
     if (flurm_conf) check_certificate(flurm_conf->web, config->slurm_user_name, {out, folder + "flurm.conf", 0});
+    if (flurm_conf && config->job_submit_plugins.contains("lua"))
+      check_lua_syntax(flurm_conf->lua, {out, folder + "job_submit.lua", 0});
+    if (conf::has_burst_buffers(*config)) check_lua_syntax({}, {out, folder + "burst_buffer.lua", 0});
     const std::string gather_file = folder + std::string(kGather);
-    std::ignore = conf::parse_profile_conf(*config, read_conf(gather_file).value_or(""), gather_file, read_conf, out);
-    if (config->acct_gather_profile_type == "acct_gather_profile/influxdb")
-      check_file(folder + std::string(kGather), kGather, out);
+    check_gather_conf(*config, read_conf(gather_file), gather_file, out);
     const std::string cgroup_file = folder + "cgroup.conf";
     std::vector<Diagnostic> reported_below;
     if (const auto cgroup = conf::parse_cgroup_conf(read_conf(cgroup_file).value_or(""), cgroup_file, read_conf, reported_below))
@@ -99,7 +125,10 @@ bool check_file(const std::string& file, std::string_view name, std::vector<Diag
   } else if (name == "mpi.conf") {
     (void)conf::parse_mpi_conf(*text, file, read_conf, out);
   } else if (name == kGather) {
-    (void)conf::parse_influx_conf(*text, file, read_conf, out);
+    check_gather_conf(gather_plugins_of(*text, file), text, file, out);
+  } else if (name.ends_with(".lua")) {
+    if (const auto own = site::load_flurm_conf(file.substr(0, file.size() - name.size()) + "flurm.conf", out))
+      check_lua_syntax(own->lua, {out, file, 0});
   } else if (name == "topology.conf") {
     (void)conf::parse_topology_conf(*text, file, read_conf, out);
   } else if (name == "topology.yaml") {  // it refers to the nodes of slurm.conf

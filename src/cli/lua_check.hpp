@@ -1,4 +1,4 @@
-// cli/lua_check.hpp — whether job_submit.lua may have been written for another Lua than the one that runs it.
+// cli/lua_check.hpp — checks the site's Lua scripts without running them.
 #pragma once
 #include "conf/config.hpp"
 #include "conf/diagnostic.hpp"
@@ -6,7 +6,11 @@
 
 namespace flurm::cli {
 
-/// Looks at the plugin of the installed Slurm.
+/// Compiles the file of `report` with the interpreter that the controller would use. A missing script or interpreter is
+/// only a warning, because only controllers need them.
+void check_lua_syntax(const conf::LuaOptions& options, const conf::Report& report);
+
+/// Warns if the installed Slurm runs job_submit.lua with another version of Lua.
 void check_lua_version(const conf::Config& config, const conf::LuaOptions& options, const conf::Report& report);
 
 }  // namespace flurm::cli

@@ -7,24 +7,17 @@
 #include <cstring>
 #include <set>
 
+#include "cli/helper_program.hpp"
 #include "exec/plugstack.hpp"
 #include "exec/program.hpp"
 
 namespace flurm::cli {
 namespace {
 
-/// Empty if it is not installed.
-std::string plugin_loader() {
-  const std::string own = exec::own_program();
-  for (const char* relative : {"/flurmspank", "/../sbin/flurmspank"})
-    if (std::string path = own.substr(0, own.rfind('/')) + relative; access(path.c_str(), X_OK) == 0) return path;
-  return {};
-}
-
 /// As spank::check_plugin(), in a process of its own.
 Result<std::string> try_plugin(const std::string& path) {
   if (access(path.c_str(), R_OK) != 0) return fail(exec::kPluginFailed, "{}", std::strerror(errno));
-  const std::string loader = plugin_loader();
+  const std::string loader = helper_program("flurmspank");
   if (loader.empty()) return "";
   FLURM_TRY(const std::string line, exec::try_program(loader, {"check", path}, exec::plugin_environment()));
   std::string detail = line.substr(line.find(' ') + 1);

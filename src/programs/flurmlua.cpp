@@ -1,18 +1,20 @@
 // programs/flurmlua.cpp — runs job_submit.lua for flurmctld, which asks on standard input (jobsubmit/messages.hpp):
 // flurmlua SCRIPT CLUSTER_NAME. With a FOLDER behind these it calls one function of burst_buffer.lua
-// (jobsubmit/buffer_call.hpp).
+// (jobsubmit/buffer_call.hpp). `flurmlua --check SCRIPT` prints "ok" or a syntax error, for flurm config check.
 #include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <fstream>
 #include <sstream>
 
 #include "base/sanitizers.hpp"
+#include "base/utf8.hpp"
 #include "config_loader/files.hpp"
 #include "lua/api.hpp"
 #include "lua/buffer_function.hpp"
@@ -81,6 +83,14 @@ lua::Dialect dialect_of_environment() {
           }};
 }
 
+int print_syntax_check(const std::string& script) {
+  constexpr std::size_t kLineMax = 300;  // Lua quotes a token of any length
+  const Result<void> checked = lua::check_syntax(script);
+  std::string line = checked ? "ok" : as_utf8(checked.error().text.substr(0, kLineMax));
+  std::ranges::replace(line, '\n', ' ');
+  return std::puts(line.c_str()) < 0 ? 1 : 0;
+}
+
 #if LUA_VERSION_NUM > 501
 const char* call_folder = nullptr;
 
@@ -119,6 +129,7 @@ int main(int argc, char** argv) {
   }
   const rlimit memory{kMemoryMax, kMemoryMax};
   if (!kHasShadowMemory) setrlimit(RLIMIT_AS, &memory);
+  if (std::string_view(argv[1]) == "--check") return print_syntax_check(argv[2]);
   // Programs that the script starts must not read the controller's requests.
   controller_socket = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3);
   if (controller_socket < 0 || !std::freopen("/dev/null", "r", stdin)) return 1;

@@ -37,8 +37,8 @@ rpc::Request request_for(const std::string& order, const std::string& jobs) {
 }
 
 Errc code_of(const ctld::Answer& answer) {
-  if (answer.type == wire::MsgType::RESPONSE_SLURM_RC) {
-    const auto code = codec::unpack<std::uint32_t>(answer.body, kOrderVersion);
+  if (answer.type == wire::MsgType::RESPONSE_SLURM_RC || answer.type == wire::MsgType::RESPONSE_SLURM_RC_MSG) {
+    const auto code = codec::unpack<std::uint32_t>(answer.body.substr(0, sizeof(std::uint32_t)), kOrderVersion);
     return code ? static_cast<Errc>(*code) : Errc::error;
   }
   const auto parts = codec::unpack<wire::JobArrayResponse>(answer.body, kOrderVersion);

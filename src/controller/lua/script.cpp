@@ -3,6 +3,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <fstream>
 #include <utility>
 
 #include "lua/case.hpp"
@@ -20,6 +21,15 @@ std::string take_error(lua_State* state) {
   std::string error = text ? text : "the error value is not a string";
   lua_pop(state, 1);
   return error;
+}
+
+/// Pushes the file as a function.
+Result<void> compile(lua_State* state, const std::string& path) {
+  if (luaL_loadfile(state, path.c_str()) == LUA_OK) return {};
+  const int first = std::ifstream(path).get();
+  const bool blames_mark = first == 0xff || first == 0xfe || (first == 0xef && LUA_VERSION_NUM == 501);
+  return fail(Errc::einval, "{}{}", take_error(state),
+              blames_mark ? "; save the file as UTF-8 without a byte-order mark" : "");
 }
 
 int open_all(lua_State* state) {
@@ -54,6 +64,12 @@ int call(lua_State* state) {
 
 }  // namespace
 
+Result<void> check_syntax(const std::string& path) {
+  const std::unique_ptr<lua_State, decltype(&lua_close)> state(luaL_newstate(), lua_close);
+  if (!state) return fail(Errc::io, "cannot start Lua: out of memory");
+  return compile(state.get(), path);
+}
+
 void Script::Close::operator()(lua_State* state) const { lua_close(state); }
 
 Result<Script::State> Script::load() const {
@@ -64,7 +80,7 @@ Result<Script::State> Script::load() const {
   lua_pushcfunction(raw, open_all);
   lua_pushlightuserdata(raw, const_cast<std::string*>(&cluster_name_));
   if (lua_pcall(raw, 1, 0, 0) != LUA_OK) return fail(Errc::einval, "{}", take_error(raw));
-  if (luaL_loadfile(raw, path_.c_str()) != LUA_OK) return fail(Errc::einval, "{}", take_error(raw));
+  FLURM_TRY_VOID(compile(raw, path_));
   if (lua_pcall(raw, 0, 1, 0) != LUA_OK) return fail(Errc::einval, "{}", take_error(raw));
   const double returned = lua_tonumber(raw, -1);
   lua_pop(raw, 1);
@@ -118,7 +134,7 @@ jobsubmit::Verdict Script::judge(jobsubmit::Question question) {
     if (lua_pcall(raw, 1, 1, 0) != LUA_OK) {
       const std::string error = take_error(raw);
       now.verdict.log.push_back({jobsubmit::LogLine::kError, error});
-      refuse(error);
+      refuse("the site's job_submit.lua failed; report this to an administrator: " + error);
     } else {
       // What is no number lets the job pass, as with Slurm.
       now.verdict.code = static_cast<std::uint32_t>(to_number<std::int32_t>(lua_tonumber(raw, -1)));

@@ -13,6 +13,9 @@ struct lua_State;
 
 namespace flurm::lua {
 
+/// Compiles a file without running it. Errors: io; einval, with Lua's message.
+Result<void> check_syntax(const std::string& path);
+
 class Script {
  public:
   /// Asks the controller while the script runs.

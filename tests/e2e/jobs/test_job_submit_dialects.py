@@ -1,11 +1,14 @@
 """job_submit.lua runs as under the Slurm that it was written for: its Lua version, GRES spelling and surroundings."""
 
 import os
+import pathlib
 import re
 import subprocess
 import unittest
 
 from harness.cluster import main
+from harness.guest import SOURCE
+from harness.observed import Observed
 from harness.side_by_side import SideBySide
 from harness.slurm_site import RELEASE
 
@@ -110,8 +113,40 @@ class Defaults(unittest.TestCase):
             local loop = {} loop[1] = loop say(pcall(slurm.to_json, loop)) say(pcall(slurm.from_json, "[1"))""")
         self.assertEqual(said, ['{"a":[1,2.5,"3",true]}', "false", "false"])
 
+    def test_the_user_learns_that_the_script_failed(self):
+        self.c.script("")
+        job = self.c.submit("-H")
+        self.c.script("error('broken')", modify="error('broken')")
+        for command in ("sbatch --wrap=true", "sbatch --test-only --wrap=true", "sbatch --wrap=true -n1 : -n1",
+                        "srun true", "salloc -n1 : -n1 true", f"scontrol update job={job} comment=x"):
+            with self.subTest(command):
+                self.assertRegex(self.c.refused(*command.split()),
+                                 r"(?s)job_submit.lua failed.*lua:\d: broken.*Unspecified error")
+
+    def test_the_example_of_the_manual(self):
+        page = pathlib.Path(SOURCE, "docs/admin/job-submit.md").read_text()
+        self.c.write("job_submit.lua", re.search(r"(?s)```lua\n(.*?)```", page)[1])
+        for option in ("--gres=gpu:1", "--gpus=1", "--gpus-per-task=1"):
+            self.assertEqual(self.c.messages("-n1", option)[0], "GPU jobs need --time")
+        self.assertEqual(self.c.messages("--gpus=1", "-t5"), [])
+        self.assertEqual(self.c.job(self.c.submit("-H"))["TimeLimit"], "01:00:00")
+
     def test_config_check_names_slurms_lua(self):
         self.assertIn("JobSubmitLuaVersion", self.c.run("flurm", "config", "check", self.c.conf))
+
+
+class Updates(unittest.TestCase):
+    def test_a_message_reaches_scontrol_and_keeps_the_http_status(self):
+        with Observed(1, "JobSubmitPlugins=lua\n") as c:
+            pathlib.Path(c.conf).with_name("job_submit.lua").write_text("""function slurm_job_submit() end
+                function slurm_job_modify(job)
+                  slurm.log_user("noted") return job.priority == 0 and 0 or slurm.ESLURM_ACCESS_DENIED
+                end""")
+            job = c.submit("-H")
+            for verb, status, http_status in (("hold", 0, 200), ("release", 1, 403)):
+                done = c.try_run("scontrol", verb, job)
+                self.assertEqual((done.returncode, "noted" in done.stderr), (status, True))
+                c.ask(f"/api/jobs/{job}/{verb}", c.token(), "POST", http_status)
 
 
 class Versions(unittest.TestCase):

@@ -52,7 +52,8 @@ io::Task<Errc> update_copy(Controller& c, const Call& call, FromSibling received
   auto looking = owner_of(c, update.uid);  // the permission checks need the user's name
   co_await looking;
   auto updating = change_jobs(c, std::move(update), std::move(*received.desc), received.message.number);
-  const Answer result = co_await updating;
+  Answer result = co_await updating;
+  if (result.type == wire::MsgType::RESPONSE_SLURM_RC_MSG) result.body.resize(sizeof(std::uint32_t));  // only the code
   co_return codec::unpack<Errc>(result.body, call.version).value_or(Errc::error);
 }
 

@@ -239,6 +239,13 @@ void keep_operators_holds(const state::ClusterState& state, state::UpdateJobs& c
     command.targets = std::move(records);
 }
 
+/// Clients print the message of job_submit.lua, also if the code is that of success.
+Answer script_answer(const Call& call, Errc code, const std::string& message) {
+  if (message.empty()) return rc_answer(call, code);
+  return answer(call, wire::MsgType::RESPONSE_SLURM_RC_MSG,
+                wire::ReturnCode2{static_cast<std::uint32_t>(code), message});
+}
+
 }  // namespace
 
 bool knows_hosts(const state::ClusterState& state, const std::string& named) {
@@ -277,6 +284,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
     }
   }
 
+  std::string script_message;
   if (!c.config->job_submit_plugins.empty() && !targets->empty()) {
     const model::Job* job = record_of(*snapshot, targets->front());
     auto looking = owner_of(c, job->request->user_id);
@@ -285,10 +293,11 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
     wish.alloc_node = co_await resolving;
     auto consulting = consult_site(c, call.uid, owner, wish, job);
     auto said = co_await consulting;
-    if (!said) {  // clients have no place for the words here
+    if (!said) {
       log(Level::info, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", said.error().text}});
-      co_return rc_answer(call, public_code(said.error().code));
+      co_return script_answer(call, public_code(said.error().code), said.error().text);
     }
+    script_message = std::move(*said);
   }
 
   if (named.find('+') == named.npos) add_components(*snapshot, *targets);
@@ -378,6 +387,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   const bool lower = desc->priority != kNoVal32 && desc->priority != 0 && desc->priority != kInfinite32;
   if (lower && reply->code == Errc::success && !c.is_operator(call.uid))
     co_return rc_answer(call, Errc::prio_reset_fail);
+  if (reply->code == Errc::success) co_return script_answer(call, Errc::success, script_message);
   co_return target_answer(c, call, named, *reply);
 }
 

@@ -1,0 +1,98 @@
+"""flurm config check on the files beside slurm.conf: Lua scripts, acct_gather.conf and the HTTPS key."""
+
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from harness import built_programs
+from harness.cluster import is_root, main
+
+USUAL = "ClusterName=c\nSlurmctldHost=localhost\nNodeName=a\nSelectType=select/cons_tres\n"
+CLEAN = "0 errors, 0 warnings"
+
+
+class ConfigCheck(unittest.TestCase):
+    def setUp(self):
+        self.etc = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def write(self, name, text, encoding="utf-8"):
+        (self.etc / name).write_text(text + "\n", encoding=encoding)
+
+    def expect(self, status, pattern, *also):
+        for name in ("slurm.conf", *also):
+            done = subprocess.run([built_programs() + "/flurm", "config", "check", self.etc / name],
+                                  capture_output=True, text=True)
+            self.assertRegex(done.stdout, pattern)
+            self.assertEqual(done.returncode, status, done.stdout)
+
+    def test_job_submit(self):
+        self.write("slurm.conf", USUAL + "JobSubmitPlugins=lua")
+        self.expect(0, "job_submit.lua: warning: cannot be read")
+        for version, script, encoding, error in (
+                ("5.4", f"io.open('{self.etc}/ran', 'w')\r\nx = 4 // 2\r", "utf-8-sig", ""),
+                ("5.4", "x = 1\nif x != 1 then end", "utf-8", "job_submit.lua:2: 'then' expected"),
+                ("5.4", "x [[a]] = [[b\nok]]", "utf-8", "job_submit.lua:1:"),
+                ("5.4", "x = 1", "utf-16", "save the file as UTF-8"),
+                ("5.1", "x = 1\r", "utf-8", ""),
+                ("5.1", "x = 4 // 2", "utf-8", "job_submit.lua:1: unexpected symbol"),
+                ("5.1", "x = 1", "utf-8-sig", "without a byte-order mark")):
+            with self.subTest(script, version=version):
+                self.write("flurm.conf", "JobSubmitLuaVersion=" + version)
+                self.write("job_submit.lua", script, encoding)
+                self.expect(1 if error else 0, error or CLEAN, "job_submit.lua")
+        self.assertFalse((self.etc / "ran").exists())
+
+    def test_burst_buffer(self):
+        self.write("slurm.conf", USUAL + "BurstBufferType=burst_buffer/lua")
+        self.write("flurm.conf", "JobSubmitLuaVersion=5.1")
+        self.write("burst_buffer.lua", "x = 4 // 2\nend")
+        self.expect(1, "does not compile: .*burst_buffer.lua:2:", "burst_buffer.lua")
+
+    def test_acct_gather(self):
+        self.write("slurm.conf", USUAL + "AcctGatherProfileType=acct_gather_profile/hdf5\n"
+                                         "AcctGatherEnergyType=acct_gather_energy/ipmi")
+        for line, status, pattern in (("", 0, CLEAN), ("malformed", 1, "1 error, 0 warnings"),
+                                      ("EnergyIPMIFrequency=often", 1, "conf:2: error: EnergyIPMIFrequency"),
+                                      ("ProfileHDF5Default=Task,Filesystem", 0, "Filesystem is ignored; .* Lustre")):
+            with self.subTest(line):
+                self.write("acct_gather.conf", "ProfileHDF5Dir=/profiles\n" + line)
+                self.expect(status, pattern, "acct_gather.conf")
+        self.write("slurm.conf", USUAL + "AcctGatherProfileType=acct_gather_profile/influxdb")
+        self.write("acct_gather.conf", "ProfileInfluxDBDatabase=profiles")
+        self.expect(1, "ProfileInfluxDBHost: is required", "acct_gather.conf")
+
+    def test_invisible_characters(self):
+        self.write("slurm.conf", USUAL)
+        self.write("plugstack.conf", "optional a.so x=1\xa0y=2")
+        self.expect(0, "plugstack.conf:1: a no-break space", "plugstack.conf")
+        self.write("namespace.yaml", "defaults:\n  shared:\xa0true\n  base_path: /a")
+        self.expect(1, "the file contains a no-break space", "namespace.yaml")
+
+    def issue_certificate(self, *options):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-subj", "/CN=c", "-keyout", "key.pem",
+                        "-out", "chain.pem", *options], cwd=self.etc, check=True, capture_output=True)
+        self.write("flurm.conf", f"HttpCertFile={self.etc}/chain.pem\nHttpKeyFile={self.etc}/key.pem")
+        self.write("slurm.conf", USUAL)
+
+    def test_forms_of_pem_files(self):
+        self.issue_certificate("-nodes")
+        for name in ("chain.pem", "key.pem"):
+            self.write(name, (self.etc / name).read_text().replace("\n", "\r\n"), "utf-8-sig")
+        self.expect(0, CLEAN)
+        for options in (("-passout", "pass:secret"), ("-nodes", "-outform", "DER")):
+            self.issue_certificate(*options)
+            self.expect(0, "cannot serve HTTPS: .*expected PEM text without a passphrase")
+
+    @unittest.skipUnless(is_root(), "needs root")
+    def test_a_key_that_only_root_can_read(self):
+        self.issue_certificate("-nodes")
+        self.expect(0, CLEAN)
+        self.write("slurm.conf", USUAL + "SlurmUser=daemon")
+        self.expect(0, "HttpKeyFile: only root can read .*key.pem, but SlurmUser is daemon")
+        subprocess.run(["chown", "daemon", self.etc / "key.pem"], check=True)
+        self.expect(0, CLEAN)
+
+
+if __name__ == "__main__":
+    main()
