@@ -77,6 +77,18 @@ withPage('markup in a name and in output stays text, also in the history', {}, a
   await see('0 found');
 });
 
+withPage('a long search pauses, says how far it came, and can be continued', {}, async (page, see) => {
+  await signIn(page, 'bin', 'queue');
+  await page.route(/api\/history\?.*cursor=&/, async route => {
+    await page.evaluate(() => Date.now = (real => () => real() + 60000)(Date.now));
+    await route.fulfill({json: {jobs: [], cursor: '1', searched_to: 1700000000}});
+  });
+  await page.getByRole('link', {name: 'History'}).click();
+  await see(/Found 0 since .*Nov.*Older jobs have not been searched/);
+  await page.getByRole('button', {name: 'Continue searching'}).click();
+  await see(/^0 found/);
+});
+
 withPage("output that links to another user's file is not shown", {}, async (page, see) => {
   runAs('bin', 'sh', '-c', 'umask 077; echo confidential >private');
   const job = submitAs('daemon', '-olinked', '--wrap', 'ln -sf private linked; sleep 600');

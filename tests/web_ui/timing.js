@@ -13,6 +13,7 @@ const timeUntil = (selector, text, hash) => page.evaluate(async ([selector, text
   });
   do {
     await new Promise(requestAnimationFrame);
+    [...document.querySelectorAll('main button')].find(each => each.textContent === 'Continue searching')?.click();
     if (performance.now() - start > 30_000) return 'more than 30000';
   } while (!document.querySelector(selector)?.textContent.includes(text));
   return Math.round(performance.now() - start);

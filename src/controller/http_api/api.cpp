@@ -2,6 +2,7 @@
 // room.
 #include "http_api/api.hpp"
 
+#include "http_api/causes.hpp"
 #include "http_api/explanation.hpp"
 #include "http_api/federation_status.hpp"
 #include "http_api/feed.hpp"
@@ -15,6 +16,7 @@
 #include "http_api/slurm_requests.hpp"
 #include "http_api/trends.hpp"
 #include "io/clock.hpp"
+#include "io/worker.hpp"
 #include "replica/leader_proxy.hpp"
 
 namespace flurm::api {
@@ -215,7 +217,16 @@ class Api::Routes {
     if (job && has_live_usage(**job) && asked.viewer.manages(**job)) {
       auto asking = live_usage(controller_, *asked.state, **job);
       const LiveUsage usage = co_await asking;
-      co_return asked.answer(run_explanation(*asked.state, asked.viewer, **job, &usage, io::now()));
+      co_return asked.answer(run_explanation(*asked.state, asked.viewer, **job, {.usage = &usage}, io::now()));
+    }
+    if (job && is_cancelled_by_other(**job)) {
+      // The name service may hang, and the worker for explanations serves all users.
+      auto naming = io::on_worker(controller_.loop, [&users = controller_.users, uid = (*job)->cancelled_by] {
+        return UserNames(users).of(uid);
+      });
+      RunDetails details;
+      details.canceller = co_await naming;
+      co_return asked.answer(run_explanation(*asked.state, asked.viewer, **job, details, io::now()));
     }
     if (!job && !asked.state->settings.accounting) co_return refusal(job.error());
     auto making =
@@ -308,24 +319,19 @@ class Api::Routes {
     return asked.answer(job_history(reader, self.controller_.users, asked));
   }
   static http::Response past_job(Routes& self, const Asked& asked) {
-    AccountingReader reader(self.accounting_, asked);
-    const auto record = find_record(reader, asked.subject);
-    if (!record) return refusal(record.error());
-    const model::Job job = job_of_record(*asked.state, self.controller_.users, *record);
-    return asked.answer(Json::object()
-                            .set("job", job_json(*asked.state, job))
-                            .set("work_dir", record->work_dir)
-                            .set("step_count", record->steps.size())
-                            .set("steps", recorded_steps(*record)));
+    UserNames names(self.controller_.users);
+    const auto past = find_past_job(self.accounting_, names, asked);
+    return past ? asked.answer(past_job_json(*asked.state, *past)) : refusal(past.error());
   }
   static http::Response explain_past(Routes& self, const Asked& asked) {
-    AccountingReader reader(self.accounting_, asked);
-    const auto record = find_record(reader, asked.subject);
-    if (!record) return refusal(record.error());
-    const model::Job job = job_of_record(*asked.state, self.controller_.users, *record);
+    UserNames names(self.controller_.users);
+    const auto past = find_past_job(self.accounting_, names, asked);
+    if (!past) return refusal(past.error());
+    const model::Job& job = past->job;
     if (!job.state.ended())
       return refusal(404, "the job is no longer in the queue, and accounting has no record of its end");
-    return asked.answer(run_explanation(*asked.state, asked.viewer, job, nullptr, io::now()));
+    const RunDetails details{.canceller = is_cancelled_by_other(job) ? names.of(job.cancelled_by) : ""};
+    return asked.answer(run_explanation(*asked.state, asked.viewer, job, details, io::now()));
   }
   static http::Response explain_queued(Routes& self, const Asked& asked) {
     const auto job = find_job(*asked.state, asked.viewer, asked.subject);

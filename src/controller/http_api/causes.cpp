@@ -109,7 +109,12 @@ void name_awaited_jobs(const State& state, const model::Job& job, sched::Obstacl
   }
 }
 
-std::optional<Failure> failure_of(const model::Job& job) {
+bool is_cancelled_by_other(const model::Job& job) {
+  return job.state.base == model::JobBase::cancelled && job.cancelled_by < kNoVal32 &&
+         job.cancelled_by != job.request->user_id;
+}
+
+std::optional<Failure> failure_of(const model::Job& job, std::string_view canceller) {
   using enum model::JobBase;
   if (ran_out_of_memory(job)) return Failure{"memory", "The job used more memory than it was allocated."};
   const std::string node = job.failed_node.empty() ? "One of the job's nodes" : "Node " + job.failed_node.str();
@@ -126,9 +131,8 @@ std::optional<Failure> failure_of(const model::Job& job) {
       return Failure{"deadline", "The job could not finish before its deadline."};
     case cancelled:
       return Failure{"cancelled", job.cancelled_by == job.request->user_id ? "The job was cancelled by its owner."
-                                  : job.cancelled_by < kNoVal32
-                                      ? fmt::format("The job was cancelled by the user with UID {}.", job.cancelled_by)
-                                      : "The job was cancelled."};
+                                  : !canceller.empty() ? fmt::format("The job was cancelled by user {}.", canceller)
+                                                       : "The job was cancelled."};
     case failed:
       return job.allocation ? exit_failure(job) : Failure{"not_started", "The job could not be started."};
     default:

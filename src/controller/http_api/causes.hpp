@@ -15,7 +15,9 @@ struct Failure {
   std::string_view kind;
   std::string text;
 };
-/// Of a job that has ended; none if it succeeded.
-std::optional<Failure> failure_of(const model::Job& job);
+/// By a known user who is not its owner.
+bool is_cancelled_by_other(const model::Job& job);
+/// Of a job that has ended; none if it succeeded. `canceller` is the name of that other user.
+std::optional<Failure> failure_of(const model::Job& job, std::string_view canceller = {});
 
 }  // namespace flurm::api

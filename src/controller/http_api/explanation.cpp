@@ -58,7 +58,7 @@ class Explainer {
     return std::move(out_);
   }
 
-  Report started(const LiveUsage* usage) && {
+  Report started(const RunDetails& details) && {
     const auto limit = time_limit_of(state_, job_);
     const std::string ran = span_text(job_.run_time(now_)), nodes = job_.allocation ? job_.allocation->nodes : "";
     if (job_.state.ended())
@@ -77,13 +77,13 @@ class Explainer {
     else
       begin(fmt::format("has been running for {} on {} {}.", ran, nodes,
                         limit ? "and reaches its time limit at " + moment(job_.end_time) : "without a time limit"));
-    if (const std::optional<Failure> failure = failure_of(job_)) {
+    if (const std::optional<Failure> failure = failure_of(job_, details.canceller)) {
       out_.json.set("failure", Json::object().set("kind", failure->kind).set("text", failure->text));
       out_.text += "\nCause\n";
       say("  " + failure->text);
     }
     if (job_.state.ended() && job_.allocation) review_ended_run(out_, job_, limit);
-    if (usage) review_live_usage(out_, job_, *usage);
+    if (details.usage) review_live_usage(out_, job_, *details.usage);
     return std::move(out_);
   }
 
@@ -270,18 +270,22 @@ class Explainer {
   Report out_;
 };
 
+bool is_elsewhere(const model::Job& job) {
+  return job.fed && job.state.has(model::job_flag::revoked) &&
+         (job.fed->active || job.fed->deferred || job.state.ended());
+}
+
 }  // namespace
 
-Report run_explanation(const State& state, const Viewer& viewer, const model::Job& job, const LiveUsage* usage,
+Report run_explanation(const State& state, const Viewer& viewer, const model::Job& job, const RunDetails& details,
                        TimeS now) {
-  return Explainer(state, viewer, job, now).started(usage);
+  Explainer explainer(state, viewer, job, now);
+  return is_elsewhere(job) ? std::move(explainer).elsewhere() : std::move(explainer).started(details);
 }
 
 Report explanation(sched::Planner& planner, const State& state, const conf::Config& config,
                    const model::BackfillPolicy& policy, const Viewer& viewer, const model::Job& job, TimeS now) {
-  if (job.fed && job.state.has(model::job_flag::revoked) && (job.fed->active || job.fed->deferred || job.state.ended()))
-    return Explainer(state, viewer, job, now).elsewhere();
-  if (!job.state.pending()) return run_explanation(state, viewer, job, nullptr, now);
+  if (is_elsewhere(job) || !job.state.pending()) return run_explanation(state, viewer, job, {}, now);
   sched::Explanation found =
       sched::explain(planner, ctld::scheduler_view(state), ctld::scheduler_limits(config, policy), job.id, now);
   for (sched::Obstacle& each : found.obstacles)  // another component's dependencies have another text

@@ -7,16 +7,18 @@
 #include "base/words.hpp"
 #include "conf/lines.hpp"
 #include "http_api/past_job.hpp"
+#include "rpc/accounting.hpp"
 
 namespace flurm::api {
 namespace {
 
 constexpr std::int64_t kDayS = 86'400, kFirstPeriodS = 60;
 constexpr std::uint64_t kPageMs = 500;
-constexpr std::size_t kFewRecords = 1000;
+constexpr std::size_t kFewRecords = 1000, kParameterBytesMax = 255;
 
 /// Orders jobs by their end, then by ID. It is the cursor of the API.
 std::uint64_t position_of(TimeS end, std::uint32_t job_id) { return static_cast<std::uint64_t>(end.v) << 32 | job_id; }
+TimeS time_at(std::uint64_t position) { return {static_cast<std::int64_t>(position >> 32)}; }
 std::uint64_t record_position(const wire::JobRec& record) { return position_of(record.end, record.jobid); }
 
 struct HistoryQuery {
@@ -55,23 +57,28 @@ Result<std::vector<std::string>> plain_name(const std::string& name) {
   const auto is_plain = [](unsigned char c) {
     return c >= ' ' && !std::string_view("'\"`\\;").contains(static_cast<char>(c));
   };
-  if (name.size() > 255 || !std::ranges::all_of(name, is_plain))
-    return fail(Errc::einval,
-                "invalid account or partition; allowed: 255 bytes without quotes, backslashes or semicolons");
+  if (!std::ranges::all_of(name, is_plain))
+    return fail(Errc::einval, "invalid account or partition; allowed: names without quotes, backslashes or semicolons");
   return name.empty() ? std::vector<std::string>() : std::vector{name};
 }
 
 Result<HistoryQuery> history_query(auth::Users& users, const Asked& asked) {
   constexpr std::string_view kAllowed = "user, account, partition, state, name, job, since, until, limit, cursor";
-  for (const auto& [key, value] : asked.request.query)
+  for (const auto& [key, value] : asked.request.query) {
     if (std::ranges::count(conf::split_list(kAllowed, ", "), key) == 0)
       return fail(Errc::einval, "unknown parameter '{}'; allowed: {}", key, kAllowed);
+    if (value.size() > kParameterBytesMax || value.contains('\0'))
+      return fail(Errc::einval, "invalid {}; allowed: at most {} bytes, without NUL", key, kParameterBytesMax);
+  }
   HistoryQuery query{.name = conf::lower(asked.parameter("name"))};
   if (const std::string name = asked.parameter("user"); !name.empty()) {
     const auto user = users.by_name_or_number(name);
-    if (!user && !whole_number(name)) return fail(Errc::einval, "unknown user '{}'", name);
+    if (!user && !whole_number(name))
+      return auth::is_outage(user.error()) ? fail(Errc::communications_connection, "{}", user.error().text)
+                                           : fail(Errc::einval, "unknown user '{}'", name);
     query.condition.userid_list = {std::to_string(user ? user->uid : *whole_number(name))};
   }
+  if (!query.name.empty()) query.condition.format_list = {std::string(rpc::kJobNameHint) + query.name};
   FLURM_TRY(query.condition.acct_list, plain_name(conf::lower(asked.parameter("account"))));
   FLURM_TRY(query.condition.partition_list, plain_name(asked.parameter("partition")));
   FLURM_TRY(query.condition.state_list, final_states(asked.parameter("state")));
@@ -90,12 +97,13 @@ Result<HistoryQuery> history_query(auth::Users& users, const Asked& asked) {
 class HistoryPage {
  public:
   HistoryPage(AccountingReader& reader, auth::Users& users, const State& state, HistoryQuery query)
-      : reader_(reader), users_(users), state_(state), query_(std::move(query)), cursor_(query_.cursor) {}
+      : reader_(reader), names_(users), state_(state), query_(std::move(query)), cursor_(query_.cursor) {}
 
   Result<Report> read() {
     FLURM_TRY(const bool is_last, query_.job != 0 ? read_job() : read_periods());
     return Report{Json::object()
                       .set("jobs", rows_)
+                      .set("searched_to", is_last ? TimeS{} : time_at(cursor_))
                       .set("cursor", is_last ? std::nullopt : std::optional(std::to_string(cursor_))),
                   ""};
   }
@@ -112,9 +120,12 @@ class HistoryPage {
     for (std::int64_t period_s = kFirstPeriodS; cursor_ > position_of(query_.since, 0);) {
       if (must_stop()) return false;
       wire::JobCond condition = query_.condition;
-      condition.usage_end = {static_cast<std::int64_t>((cursor_ - 1) >> 32) + 1};
+      condition.usage_end = time_at(cursor_ - 1) + 1;
       condition.usage_start = std::max(query_.since, condition.usage_end - period_s);
-      FLURM_TRY(auto records, reader_.jobs(condition));
+      auto response = reader_.jobs(condition);
+      // After a quiet time, a long period can hold too many jobs. The next page starts there with a short one.
+      if (!response && period_s > kFirstPeriodS) return false;
+      FLURM_TRY(auto records, std::move(response));
       if (records.size() < kFewRecords) period_s = std::min(4 * period_s, longest_s);
       std::erase_if(records, [&](const wire::JobRec& each) { return each.end < condition.usage_start; });
       FLURM_TRY(const bool added_all, add(records));
@@ -148,7 +159,7 @@ class HistoryPage {
     for (const wire::JobRec& task : tasks) {
       if (task.array_job_id != last.array_job_id || !reader_.shows(task)) continue;
       if (record_position(task) >= query_.cursor && is_wanted(task)) return {};  // on an earlier page
-      const model::Job job = job_of_record(state_, users_, task);
+      const model::Job job = job_of_record(state_, names_, task);
       counts[model::job_state_name(job.state)] += job.pending_count();
     }
     Json states = Json::object();
@@ -160,7 +171,7 @@ class HistoryPage {
   void add_row(const wire::JobRec& record, const std::optional<Json>& array) {
     ++count_;
     rows_.add(Json::object()
-                  .set("job", job_json(state_, job_of_record(state_, users_, record)))
+                  .set("job", job_json(state_, job_of_record(state_, names_, record)))
                   .set("exit_code", exit_code_text(record.exitcode))
                   .set("array", array));
   }
@@ -169,7 +180,7 @@ class HistoryPage {
   bool must_stop() const { return count_ == query_.limit || (deadline_.left_ms() == 0 && cursor_ != query_.cursor); }
 
   AccountingReader& reader_;
-  auth::Users& users_;
+  UserNames names_;
   const State& state_;
   const HistoryQuery query_;
   const io::Deadline deadline_ = io::Deadline::in_ms(kPageMs);

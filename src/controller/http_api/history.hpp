@@ -1,7 +1,8 @@
 // http_api/history.hpp — pages of past jobs, by their end, newest first.
 //
 // Slurm's protocol cannot limit a response to a number of jobs. So the search walks back through time in periods that
-// grow while they hold few jobs, and stops when the page is full or its time is up.
+// grow while they hold few jobs, and stops when the page is full or its time is up. flurmdbd filters by name in its
+// database; slurmdbd cannot, and returns every job of a period.
 #pragma once
 #include "http_api/accounting_reader.hpp"
 

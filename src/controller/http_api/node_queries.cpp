@@ -82,6 +82,8 @@ std::vector<wire::UsageSample> summed(const std::vector<std::vector<wire::UsageS
 
 Json usage_json(const LiveUsage& usage) {
   const bool has_gpus = std::ranges::any_of(usage.samples, &wire::UsageSample::has_gpus);
+  const bool has_gpu_memory =
+      has_gpus || std::ranges::any_of(usage.samples, [](const auto& each) { return each.gpu_memory_bytes != 0; });
   Json samples = Json::list();
   for (const wire::UsageSample& each : usage.samples)
     samples.add(Json::object()
@@ -89,7 +91,7 @@ Json usage_json(const LiveUsage& usage) {
                     .set("cpus", std::round(each.cpus * 100) / 100)
                     .set("memory_mib", each.memory_bytes >> 20)
                     .set("gpus", has_gpus ? std::optional(each.gpus) : std::nullopt)
-                    .set("gpu_memory_mib", each.gpu_memory_bytes >> 20));
+                    .set("gpu_memory_mib", has_gpu_memory ? std::optional(each.gpu_memory_bytes >> 20) : std::nullopt));
   return Json::object()
       .set("nodes", usage.nodes)
       .set("cpus", usage.allocated.cpus)
@@ -120,6 +122,14 @@ Result<wire::JobOutputRequest> output_request(const model::Job& job, const Asked
       .pattern = stream == "stderr" && !request.std_err.empty() ? request.std_err.str() : request.std_out.str(),
       .job_name = request.name.str(),
       .work_dir = request.work_dir.str()};
+}
+
+/// A tail can begin inside a UTF-8 character.
+std::string_view tail_text(const wire::JobOutputResponse& output) {
+  std::string_view text = output.tail;
+  if (output.size <= text.size()) return text;
+  for (int i = 0; i < 3 && !text.empty() && (text.front() & 0xc0) == 0x80; ++i) text.remove_prefix(1);
+  return text;
 }
 
 }  // namespace
@@ -176,7 +186,7 @@ io::Task<http::Response> job_output(ctld::Controller& c, const Asked& asked) {
                              .set("path", output->path)
                              .set("size", output->size)
                              .set("truncated", output->size > output->tail.size())
-                             .set("text", output->tail));
+                             .set("text", tail_text(*output)));
 }
 
 const std::map<std::string, std::int64_t>& IdleGpus::by_partition() {

@@ -45,14 +45,12 @@ model::Allocation recorded_allocation(const wire::JobRec& record, std::uint32_t 
   return allocation;
 }
 
-model::JobRequest recorded_request(const State& state, auth::Users& users, const wire::JobRec& record,
+model::JobRequest recorded_request(const State& state, UserNames& names, const wire::JobRec& record,
                                    std::uint32_t gpu_tres) {
   acct::TresCounts asked = acct::parse_tres(record.tres_req_str);
   model::JobRequest request;
   request.user_id = record.uid;
-  request.user_name = record.user.empty()
-                          ? users.by_uid(record.uid).value_or(auth::User{std::to_string(record.uid)}).name
-                          : record.user;
+  request.user_name = record.user.empty() ? names.of(record.uid) : record.user;
   request.name = record.jobname;
   request.account = record.account;
   if (const acct::Qos* qos = state.books->qos.find(record.qosid)) request.qos = qos->name;
@@ -86,14 +84,31 @@ std::string recorded_step_name(std::uint32_t id) {
                                            : std::to_string(id);
 }
 
+Json recorded_steps(const wire::JobRec& record) {
+  constexpr std::size_t kStepsMax = 1000;
+  Json steps = Json::list();
+  for (const wire::StepRec& step : std::span(record.steps).first(std::min(record.steps.size(), kStepsMax)))
+    steps.add(Json::object()
+                  .set("id", recorded_step_name(step.step_id.step_id))
+                  .set("name", step.stepname)
+                  .set("state", model::job_state_name(recorded_state(step.state)))
+                  .set("exit_code", step.end ? exit_code_text(step.exitcode) : "")
+                  .set("nodes", step.nodes)
+                  .set("start_time", step.start)
+                  .set("end_time", step.end)
+                  .set("cpu_seconds", step_cpu_us(step) / 1'000'000)
+                  .set("memory_mib", step_node_memory(step) >> 20));
+  return steps;
+}
+
 }  // namespace
 
-model::Job job_of_record(const State& state, auth::Users& users, const wire::JobRec& record) {
+model::Job job_of_record(const State& state, UserNames& names, const wire::JobRec& record) {
   const acct::Tres* gpu = state.books->find_tres("gres", "gpu");
   const std::uint32_t gpu_tres = gpu ? gpu->id : 0;
   model::Job job;
   job.id = JobId{record.jobid};
-  job.request = std::make_shared<const model::JobRequest>(recorded_request(state, users, record, gpu_tres));
+  job.request = std::make_shared<const model::JobRequest>(recorded_request(state, names, record, gpu_tres));
   if (record.array_job_id != 0) {
     model::ArrayPart part{.array_job = JobId{record.array_job_id}, .task = record.array_task_id};
     if (part.task == kNoVal32) part.pending = tasks_of_mask(record.array_task_str);
@@ -128,11 +143,13 @@ wire::JobCond records_of(std::uint32_t job_id, std::uint32_t flags) {
   return condition;
 }
 
-Result<wire::JobRec> find_record(AccountingReader& reader, std::string_view label) {
+Result<PastJob> find_past_job(AccountingAccess& access, UserNames& names, const Asked& asked) {
+  const std::string& label = asked.subject;
   FLURM_TRY(const JobLabel named, parse_label(label));
   wire::JobCond condition = records_of(named.id, 0);
   condition.step_list.front().array_task_id = named.task.value_or(kNoVal32);
   condition.step_list.front().het_job_offset = named.component.value_or(kNoVal32);
+  AccountingReader reader(access, asked);
   FLURM_TRY(std::vector<wire::JobRec> records, reader.jobs(std::move(condition)));
   std::erase_if(records, [&](const wire::JobRec& each) {
     return !reader.shows(each) || (named.task        ? each.array_task_id != *named.task
@@ -140,24 +157,19 @@ Result<wire::JobRec> find_record(AccountingReader& reader, std::string_view labe
                                                      : each.jobid != named.id);
   });
   if (records.empty()) return fail(Errc::invalid_job_id, "job {} not found in the queue or in accounting", label);
-  return std::move(*std::ranges::max_element(records, {}, &wire::JobRec::submit));
+  wire::JobRec& last = *std::ranges::max_element(records, {}, &wire::JobRec::submit);
+  model::Job job = job_of_record(*asked.state, names, last);
+  return PastJob{std::move(last), std::move(job)};
 }
 
-Json recorded_steps(const wire::JobRec& record) {
-  constexpr std::size_t kStepsMax = 1000;
-  Json steps = Json::list();
-  for (const wire::StepRec& step : std::span(record.steps).first(std::min(record.steps.size(), kStepsMax)))
-    steps.add(Json::object()
-                  .set("id", recorded_step_name(step.step_id.step_id))
-                  .set("name", step.stepname)
-                  .set("state", model::job_state_name(recorded_state(step.state)))
-                  .set("exit_code", step.end ? exit_code_text(step.exitcode) : "")
-                  .set("nodes", step.nodes)
-                  .set("start_time", step.start)
-                  .set("end_time", step.end)
-                  .set("cpu_seconds", step_cpu_us(step) / 1'000'000)
-                  .set("memory_mib", step_node_memory(step) >> 20));
-  return steps;
+Json past_job_json(const State& state, const PastJob& past) {
+  const auto& [record, job] = past;
+  return Json::object()
+      .set("job", job_json(state, job))
+      .set("exit_code", job.state.ended() ? std::optional(exit_code_text(job.exit_code)) : std::nullopt)
+      .set("work_dir", record.work_dir)
+      .set("step_count", record.steps.size())
+      .set("steps", recorded_steps(record));
 }
 
 }  // namespace flurm::api

@@ -41,7 +41,8 @@ std::string span_text(std::int64_t s) {
 
 void review_ended_run(Report& out, const model::Job& job, std::optional<std::uint32_t> limit) {
   constexpr std::uint64_t kMeaningfulS = 60, kLeastMib = 100;
-  const auto ran_s = static_cast<std::uint64_t>(std::max<std::int64_t>(job.run_time(job.end_time), 1));
+  const auto ran_s = static_cast<std::uint64_t>(std::max<std::int64_t>(job.run_time(job.end_time), 0));
+  const std::uint64_t divisor_s = std::max<std::uint64_t>(ran_s, 1);
   const std::uint64_t cpus = job.allocation->total_cpus(),
                       cpu_ms = (job.used.script_cpu_us + job.used.steps_cpu_us) / 1000;
   const std::uint64_t used_mib = (job.used.node_memory_bytes + (1 << 20) - 1) >> 20,
@@ -51,9 +52,9 @@ void review_ended_run(Report& out, const model::Job& job, std::optional<std::uin
              span_text(static_cast<std::int64_t>(ran_s)) +
                  (limit ? " of " + span_text(static_cast<std::int64_t>(limit_s)) : ""));
   if (cpu_ms != 0)
-    review.use(
-        "CPUs", "ms", cpu_ms, cpus * ran_s * 1000,
-        fmt::format("{:.1f} of {} on average", static_cast<double>(cpu_ms) / 1000 / static_cast<double>(ran_s), cpus));
+    review.use("CPUs", "ms", cpu_ms, cpus * divisor_s * 1000,
+               fmt::format("{:.1f} of {} on average",
+                           static_cast<double>(cpu_ms) / 1000 / static_cast<double>(divisor_s), cpus));
   if (used_mib != 0)
     review.use("memory", "MiB", used_mib, node_mib, memory_use_text(used_mib, node_mib) + " at peak on one node");
   if (cpu_ms == 0 && used_mib == 0) out.text += "  CPU and memory usage were not measured (see JobAcctGatherType).\n";
@@ -61,7 +62,7 @@ void review_ended_run(Report& out, const model::Job& job, std::optional<std::uin
   const std::optional<Failure> failure = failure_of(job);
   const bool is_telling = !failure && ran_s >= kMeaningfulS;
   const std::uint64_t minutes = ran_s * 5 / 4 / 60 + 2, mib = std::max(used_mib * 5 / 4, kLeastMib),
-                      busy = cpu_ms * 5 / 4 / ran_s / 1000 + 1;
+                      busy = cpu_ms * 5 / 4 / divisor_s / 1000 + 1;
   review.advise(
       job.state.base == model::JobBase::timeout && limit,
       fmt::format("--time={} or more: the job reached its time limit.", std::max<std::uint64_t>(limit_s / 30, 1)));

@@ -1,6 +1,7 @@
 """The HTTP API, and the commands of `flurm` that print it: what they say, and to whom."""
 
 import contextlib
+import itertools
 import os
 import unittest
 from unittest import mock
@@ -8,6 +9,7 @@ from unittest import mock
 from harness import runner
 from harness.cluster import wait_for
 from harness.observed import OPENAPI, Observed, ObservedWithAccounting, events, ours_only, promised
+from harness.outages import Directory
 
 as_root = unittest.skipUnless(os.geteuid() == 0, "needs other users")
 SLEEP = ("--wrap", "sleep 600")
@@ -91,6 +93,13 @@ class OpenCluster(unittest.TestCase):
         self.assertIn("sacct", self.c.flurm_refused("explain", "999999"))
         self.c.ask("/api/jobs/1/cancel", status=405)
 
+    def test_the_status_line_has_the_standard_phrase(self):
+        for path, phrase in (("jobs/x", "Bad Request"), ("inspect", "Unauthorized"), ("x", "Not Found")):
+            with self.c.open("/api/" + path) as response:
+                self.assertEqual(response.reason, phrase)
+        with self.c.open("/api/sign-in", method="POST") as response:
+            self.assertEqual(response.reason, "Forbidden")
+
     def test_a_name_stays_text(self):
         job = self.c.submit("-H", "-J", os.fsdecode(b'caf\xe9 "\x1b[2J\x9b'))
         self.assertEqual(self.c.ask(f"/api/jobs/{job}")["name"], 'café "\x1b[2J\x9b')
@@ -129,6 +138,28 @@ class OpenCluster(unittest.TestCase):
             named = c.ask(f"/api/jobs/{job}/explain")["obstacles"][0]["jobs"]
             self.assertEqual([(each["job"]["label"], each["text"]) for each in named],
                              [(array + "_1", "ended as FAILED with exit code 1:0")])
+
+    def test_a_job_that_will_never_start(self):
+        c = self.c
+        first = c.submit("-H")
+        job = c.submit(f"-dafterok:{first}")
+        self.assertIn("Expected start\n  Unknown", c.flurm("explain", job))
+        c.run("scancel", first)
+        c.wait_reason(job, "DependencyNeverSatisfied")
+        self.assertIn("Expected start\n  Never. Cancel the job", c.flurm("explain", job))
+        self.assertIsNone(c.ask(f"/api/jobs/{job}/explain")["start"]["time"])
+
+    @as_root
+    def test_who_cancelled_a_job(self):
+        for user, text in (("daemon", "cancelled by its owner."), (None, "cancelled by user root.")):
+            job = self.c.submit("-H", user="daemon")
+            self.c.run("scancel", job, user=user)
+            self.assertIn(text, self.c.flurm("explain", job))
+
+    def test_a_short_job_has_one_run_time(self):
+        for job in [self.c.submit("-t1", script="true") for _ in range(3)]:
+            self.c.wait_end(job)
+            self.assertRegex(self.c.flurm("explain", job), r"(?s)after (\d+ s) on .*\n  time +\1 of 1 min")
 
     def test_a_remedy_starts_the_job(self):
         c = self.c
@@ -196,6 +227,18 @@ class OpenCluster(unittest.TestCase):
 
 
 @ours_only
+class LongQueue(unittest.TestCase):
+    def test_the_first_jobs_of_a_long_queue_are_sent_ahead(self):
+        c = self.enterContext(Observed(1))
+        expected = [int(c.submit("-H")) for _ in range(103)]
+        for _ in range(2):  # the second viewer shares the first one's events
+            with c.open("/api/events") as stream:
+                snapshot = itertools.takewhile(lambda each: each[0] != "ready", events(stream))
+                parts = [[row[0] for row in data["changed"]] for name, data in snapshot if name == "jobs"]
+            self.assertEqual(parts, [expected[:100], expected[100:]])
+
+
+@ours_only
 class ClosedCluster(unittest.TestCase):
     @as_root
     def test_private_data(self):
@@ -253,6 +296,31 @@ class ClosedCluster(unittest.TestCase):
                              [["account lab", "GrpTRES", "cpu", 3, 2], ["QOS normal", "MaxJobsPerUser", "jobs", 1, 1]])
             c.ask("/api/limits?user=root", c.token("nobody"), status=403)
             self.assertEqual([(each["name"], len(each["limits"])) for each in c.ask("/api/qos")], [("normal", 1)])
+
+    @as_root
+    def test_a_limit_that_only_backfill_meets(self):
+        """The job asks for one CPU, but would be allocated the whole node once that is free."""
+        with ObservedWithAccounting(1, enforce="associations,limits", ours=True) as c:
+            c.sacctmgr("add", "account", "lab", "GrpTRES=cpu=3")
+            c.sacctmgr("add", "user", "root", "account=lab")
+            wait_for(lambda: c.try_run("sbatch", "-Alab", "-t10", *SLEEP).returncode == 0, 30, "the association")
+            wait_for(lambda: c.squeue("%i", "-tR"), 30, "the start")
+            job = c.submit("-Alab", "-t10", "--exclusive")
+            told = c.ask(f"/api/jobs/{job}/explain")
+            self.assertEqual(reasons(told), ["Resources", "AssocGrpCpuLimit"])
+            self.assertEqual([told["obstacles"][told["cause"]][key] for key in ("text", "detail")],
+                             ["Account lab has GrpTRES=cpu=3.", "Requested: 4; already used: 1."])
+
+    @as_root
+    def test_who_cancelled_a_job_while_the_name_service_hangs(self):
+        with Directory() as directory, ObservedWithAccounting(1, "MessageTimeout=4\n", ours=True) as c:
+            c.sacctmgr("add", "user", "bin", "account=root", "adminlevel=operator")
+            job = c.submit("-H", user="daemon")
+            wait_for(lambda: c.try_run("scancel", job, user="bin") and c.state(job) == "CANCELLED", 30, "the operator")
+            with directory.fault("hang", "2"):
+                c.flurm("upgrade")  # empties the cache of names
+                self.assertIn("cancelled by user 2.", c.flurm("explain", job))
+            wait_for(lambda: "cancelled by user bin." in c.flurm("explain", job), 30, "the name")
 
 
 if __name__ == "__main__":

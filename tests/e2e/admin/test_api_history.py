@@ -66,12 +66,23 @@ class History(unittest.TestCase):
         for query, names in (("name=PUT_", ["output_file"]), ("user=bin", ["node"]), ("partition=other", []),
                              ("state=timeout,node_fail&partition=debug", ["node", "time_limit"]), ("until=1000", [])):
             self.assertEqual(self.names(query), names, query)
-        for query in ("state=running", "limit=0", "cursor=x", "color=red", "user=nosuch", "account=o'brien"):
+        for query in ("state=running", "limit=0", "cursor=x", "color=red", "user=nosuch", "account=o'brien",
+                      "name=a%00", "name=" + "x" * 256):
             self.c.ask("/api/history?" + query, self.root, status=400)
+
+    def test_a_name_is_not_a_pattern(self):
+        for name in ("%25", "s_gnal", "signal%5C", "signal'", "signal%C3%A9", "%FF"):
+            self.assertEqual(self.names("name=" + name), [], name)
+
+    def test_a_page_says_how_far_the_search_came(self):
+        page = self.c.ask("/api/history?limit=1", self.root)
+        first, second = (row["job"]["end_time"] for row in self.rows()[:2])
+        self.assertTrue(second <= page["searched_to"] <= first, page)
 
     def test_a_job_with_its_steps(self):
         past = self.c.ask("/api/history/" + self.jobs["exit_code"], self.root)
         self.assertEqual([past["job"][key] for key in ("user", "cpus", "memory_mib")], ["daemon", 2, 300])
+        self.assertEqual(past["exit_code"], "127:0")
         self.assertCountEqual([(step["name"], step["exit_code"]) for step in past["steps"]],
                               [("batch", "127:0"), ("solver", "0:0")])
 
@@ -80,6 +91,7 @@ class History(unittest.TestCase):
         self.assertNotIn("failure", reports.pop("array"))
         self.assertEqual([each["failure"]["kind"] for each in reports.values()], list(reports))
         self.assertRegex(reports["memory"]["advice"][0], r"^--mem=\d+M or more")
+        self.assertEqual(reports["cancelled"]["failure"]["text"], "The job was cancelled by user root.")
 
     def test_private_data_of_the_accounting_daemon(self):
         other = self.c.token("bin")

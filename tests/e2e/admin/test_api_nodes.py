@@ -45,6 +45,7 @@ class Nodes(unittest.TestCase):
         self.assertTrue(200 <= usage["samples"][-1]["memory_mib"] < 300, usage)
         self.assertGreater(sum(each["cpus"] for each in usage["samples"]), 0.5)
         self.assertLess(usage["samples"][-1]["cpus"], 0.1)
+        self.assertEqual({(each["gpus"], each["gpu_memory_mib"]) for each in usage["samples"]}, {(None, None)})
         c.ask(path, self.other, status=403)
         self.assertRegex(c.tool("explain", job, user="daemon").stdout, r"memory +2\d\d of 1000 MiB")
         self.assertNotIn("MiB", c.tool("explain", job, user="bin").stdout)
@@ -62,6 +63,11 @@ class Nodes(unittest.TestCase):
         self.assertEqual(c.ask(path + "?stream=stderr", self.owner)["text"], "café\n")
         for viewer, status in ((self.other, 403), (self.root, 403), ({}, 401)):
             c.ask(path, viewer, status=status)
+
+    def test_output_begins_with_a_whole_character(self):
+        job = self.c.submit(script=r"printf '\342\202\254%.0s' $(seq 30000)", user="daemon")
+        self.c.wait_end(job)
+        self.assertEqual(set(self.c.ask(f"/api/jobs/{job}/output", self.owner)["text"]), {"€"})
 
     def test_output_is_read_with_the_owners_permissions(self):
         c = self.c

@@ -1,5 +1,6 @@
 """srun --async, swait and the ports of jobs, with clients of 26.05."""
 
+import os
 import subprocess
 import unittest
 
@@ -125,6 +126,9 @@ class AsyncSteps(unittest.TestCase):
         self.assertIn("more ports", self.site.refused("sbatch", "--resv-ports=21", "--wrap=true"))
         second = self.site.submit("-wn1", "--resv-ports=6", "--wrap=true")
         self.site.wait_reason(second, "MpiPortsBusy")
+        if os.environ.get("FLURM_DAEMONS") not in ("slurm", "slurmctld"):
+            self.assertIn("Cause\n  MpiPortsBusy: Not enough ports of MpiParams are free.\n\nExpected start\n  Unknown",
+                          self.site.run("flurm", "explain", second))
         self.site.run("scancel", first)
         self.site.wait_state(second, "COMPLETED")
 

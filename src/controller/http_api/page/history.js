@@ -1,8 +1,8 @@
 // Past jobs from accounting, a page at a time.
-import {ask, cluster} from './cluster.js';
+import {ask, cluster, now} from './cluster.js';
 import {count, el, field, fill, jobLink, jobState, moment, options, searchBox, span, table} from './dom.js';
 
-const PAGE = 50, TYPING_MS = 300;
+const PAGE = 50, TYPING_MS = 300, SEARCH_MS = 10000;
 const STATES = [['', 'All states'], ['completed', 'completed'], ['failed,timeout,out_of_memory,node_fail,boot_fail,deadline', 'any failure'],
   ['timeout', 'timeout'], ['out_of_memory', 'out of memory'], ['cancelled', 'cancelled']];
 const PERIODS = [[1, 'Last day'], [7, 'Last week'], ['', 'Last 30 days'], [365, 'Last year']];
@@ -40,14 +40,15 @@ export function history(main, parameters) {
   const state = field(el('select', {'aria-label': 'State'}, options(STATES)), parameters, 'state', restart);
   const days = field(el('select', {'aria-label': 'Period'}, options(PERIODS)), parameters, 'days', restart);
   const found = el('span', {role: 'status'}), body = el('section', {class: 'history'}), more = el('button', {onclick() {
-    Object.assign(wanted, {size: wanted.rows.length + PAGE, error: null});
+    Object.assign(wanted, {size: wanted.rows.length + PAGE, error: null, deadline: Date.now() + SEARCH_MS});
     load();
   }});
   main.append(el('div', {class: 'tools'}, search, state, days, found), body, el('div', {}, more));
 
   function restart() {
-    const since = Math.floor(Date.now() / 1000) - 86400 * (days.value || 30);
-    wanted = {query: {...filtersOf(search.value), state: state.value, since}, rows: [], cursor: '', size: PAGE};
+    // With a fixed end, an array does not move to an earlier page when another of its tasks ends.
+    const until = Math.ceil(now()) + 1, since = until - 86400 * (days.value || 30);
+    wanted = {query: {...filtersOf(search.value), state: state.value, since, until}, rows: [], cursor: '', size: PAGE, deadline: Date.now() + SEARCH_MS};
     load();
   }
 
@@ -58,18 +59,21 @@ export function history(main, parameters) {
     while (body.isConnected && wanted.cursor !== null && wanted.rows.length < wanted.size && !wanted.error) {
       draw();
       const asked = wanted, query = new URLSearchParams({...asked.query, cursor: asked.cursor, limit: asked.size - asked.rows.length});
-      await ask(`api/history?${query}`).then(({jobs, cursor}) => Object.assign(asked, {rows: [...asked.rows, ...jobs], cursor}),
+      await ask(`api/history?${query}`).then(({jobs, ...position}) => Object.assign(asked, {rows: [...asked.rows, ...jobs]}, position),
         error => asked.error = error.message);
+      if (asked === wanted && Date.now() > asked.deadline) break;
     }
     loading = false;
     draw();
   }
 
   function draw() {
-    const {rows, cursor, error} = wanted;
+    const {rows, cursor, error, size, searched_to} = wanted, isPaused = !loading && cursor !== null && rows.length < size;
+    const soFar = searched_to ? `${count(rows.length)} since ${moment(searched_to)}` : '';
     found.className = error ? 'bad' : 'faint';
-    found.textContent = error ?? (loading ? 'Searching…' : `${cursor === null ? '' : 'The latest '}${count(rows.length)} found`);
-    Object.assign(more, {hidden: cursor === null, textContent: error ? 'Retry' : 'Show older jobs'});
+    found.textContent = error ?? (loading ? `Searching… ${soFar}` : isPaused ? `Found ${soFar}. Older jobs have not been searched.`
+      : `${cursor === null ? '' : 'The latest '}${count(rows.length)} found`);
+    Object.assign(more, {hidden: cursor === null, textContent: error ? 'Retry' : isPaused ? 'Continue searching' : 'Show older jobs'});
     fill(body, rows.length > 0 && table(HEADS, rows.map(row)));
   }
 

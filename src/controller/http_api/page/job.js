@@ -11,7 +11,7 @@ const facts = (job, record) => definitions({
   State: el('span', {id: 'state'}, jobState(job)), User: job.user, Account: job.account, QOS: job.qos,
   Partition: job.partition, Nodes: job.node_count, CPUs: job.cpus, Memory: job.memory_mib && memory(job.memory_mib), GPUs: job.gpus,
   'Time limit': job.time_limit_minutes ? span(60 * job.time_limit_minutes) : 'none', Submitted: moment(job.submit_time),
-  Started: record && moment(job.start_time), Ended: record && moment(job.end_time), Directory: record?.work_dir,
+  Started: record && moment(job.start_time), Ended: record && moment(job.end_time), 'Exit code': record?.exit_code, Directory: record?.work_dir,
 });
 
 const recordedSteps = ({steps, step_count}) => section('Steps',
