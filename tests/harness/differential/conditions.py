@@ -252,10 +252,20 @@ def step_exceeds_job_cpus(found):
     return number("^", found.slurm.get("step0/CPUs")) > count(found.slurm, "NumCPUs")
 
 
+def step_has_no_task_count(found):
+    return not any(word.startswith("--ntasks=") for word in found.case.steps[-1])
+
+
+def has_task_for_each_core(found):
+    tasks = per_node(found.slurm.get("step0.task/SLURM_STEP_TASKS_PER_NODE", ""))
+    return found.config.shape and found.config.shape[0] * found.config.shape[1] in tasks
+
+
 def step_exceeds_job_memory(found):
     def memory(side):
-        sizes = re.findall(r"mem=([\d.]+)([MG])", side.get("step0/TRES", "") + side.get("step1/TRES", ""))
-        return sum(float(size) * (1024 if unit == "G" else 1) for size, unit in sizes)
+        """The most that a step has on an average node."""
+        sizes = re.findall(r"mem=([\d.]+)([MG]),node=(\d)", side.get("step0/TRES", "") + side.get("step1/TRES", ""))
+        return max([0, *(float(size) * (1024 if unit == "G" else 1) / int(nodes) for size, unit, nodes in sizes)])
 
     return (ran(found.slurm) and equal_without(r"mem=[\w.]+", "step0/TRES", "step1/TRES")(found)
             and memory(found.slurm) > max(memory(found.flurm), min(node.memory for node in nodes_of(found.slurm))))

@@ -416,7 +416,9 @@ bool choose_nodes(const Choice& asked, Bitmap& nodes, std::vector<Offer>& offers
     nodes.clear(i);
   });
   if (lacking) return false;
-  if (d.tasks != 0 && d.tasks_per_node == 0 && choice.max_nodes > d.tasks)
+  // Before 26.05, the tasks that follow from GPUs per node are those of the minimum node count.
+  const bool tasks_grow = d.tasks_by_gres && d.release < wire::v26_05 && d.gres.front().per_node != 0;
+  if (d.tasks != 0 && d.tasks_per_node == 0 && !(tasks_grow && choice.retries) && choice.max_nodes > d.tasks)
     choice.max_nodes = std::max(d.tasks, choice.min_nodes);
 
   const Bitmap all = nodes;

@@ -248,6 +248,16 @@ class NodeCores {
   std::vector<std::uint32_t> next_;  // by socket: the core to look at next
 };
 
+/// The CPUs that each node gets even if its tasks need fewer.
+std::uint32_t minimum_cpus(const Demand& d) {
+  if (!d.is_current() || d.overcommit) return 0;
+  if (!d.partial_nodes || d.cpus_per_node > d.tasks_per_node * d.cpus_per_task) return d.cpus_per_node;
+  std::uint32_t cpus = 0;
+  for (const model::GresRequest& wish : d.gres)
+    cpus = std::max(cpus, model::count32(std::max<std::uint64_t>(wish.per_node, 1), wish.cpus_each));
+  return cpus;
+}
+
 bool takes_block(const Demand& d) {
   if (d.unit == Unit::cpu) return true;
   const std::uint32_t sockets = d.task_dist & dist::socket_mask;
@@ -293,10 +303,7 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
   if (d.is_current() && std::ranges::any_of(d.gres, brings_cpus))
     for (Hand& hand : hands) hand.cpus = hand.usable;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    const bool has_minimum =
-        d.is_current() && !d.overcommit && (!d.partial_nodes || d.cpus_per_node > d.tasks_per_node * d.cpus_per_task);
-    nodes[i].cpus =
-        std::max(hands[i].cpus, has_minimum ? std::min<std::uint32_t>(d.cpus_per_node, hands[i].usable) : 0);
+    nodes[i].cpus = std::max(hands[i].cpus, std::min(minimum_cpus(d), hands[i].usable));
     nodes[i].tasks = hands[i].tasks;
     NodeCores cores(d, cluster.node(nodes[i].node), nodes[i]);
     if (!(block ? cores.take_block() : cores.take_cyclic())) return false;

@@ -29,7 +29,8 @@ TaskRange requested_tasks(const Demand& d, const NodeInfo& node) {
   if (d.tasks == 0) return {};
   if (const std::uint32_t per_gpu = d.gres.front().tasks_each) return tasks_for_gpus(d, node, per_gpu);
   if (d.max_nodes == 1 || d.tasks == 1) return {d.tasks, d.tasks};
-  if (d.tasks == d.min_nodes && d.tasks == d.asked_max_nodes) return {1, 1};
+  const bool has_implicit_maximum = d.asked_max_nodes == 0 && d.release >= wire::v26_05;  // the task count
+  if (d.tasks == d.min_nodes && (d.tasks == d.asked_max_nodes || has_implicit_maximum)) return {1, 1};
   return {};
 }
 

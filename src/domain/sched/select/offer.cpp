@@ -167,7 +167,8 @@ Offer offer_of(const Demand& d, const NodeInfo& node, const Room& room, Cores fr
   if (d.is_current() && d.gres.empty()) cpus = keep_cores_of_tasks(d, node, tasks, cpus, free);
   if (cpus > partition_cpus) {
     const std::uint32_t of_whole_tasks = partition_cpus - partition_cpus % d.cpus_per_task;
-    cpus = of_whole_tasks >= d.cpus_per_node ? of_whole_tasks : partition_cpus;
+    const bool holds_job = d.wanted_nodes == 1 && d.min_cpus <= of_whole_tasks;
+    cpus = of_whole_tasks >= d.cpus_per_node && !holds_job ? of_whole_tasks : partition_cpus;
   }
   if (cpus < tasks_wanted_here(d) * d.cpus_per_task) return nothing();
   if (d.counts_memory) {

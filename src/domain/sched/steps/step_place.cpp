@@ -627,10 +627,8 @@ Result<void> add_share(const StepView& view, const model::StepRequest& r, const 
     cpus = (cpus + used - 1) / used * node.config.threads;
   mine.cpus = static_cast<std::uint16_t>(std::min<std::uint32_t>(cpus, 0xffff));
   out.cpu_count += mine.cpus;
-  mine.memory_mib = memory_of(view, r, share, asked, node);
-  // The tasks of --overcommit share the memory of the CPUs that they share.
-  if (overcommit && r.pn_min_memory & model::kMemoryPerCpu)
-    mine.memory_mib = std::min(mine.memory_mib, share.memory_mib);
+  // With --overcommit, or without --exact, a step can have more CPUs than its job has memory for.
+  mine.memory_mib = std::min(memory_of(view, r, share, asked, node), share.memory_mib);
   // Since 26.05 the tasks of --overcommit share cores only with each other.
   if (overcommit && !wish.all && !wish.shares && !share.cores.empty() &&
       view.job.request->client_version >= wire::v26_05) {
@@ -715,6 +713,8 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
   const std::vector<std::uint32_t> slots = layout.slots;
   for (std::size_t i = 0; i < ranked.size(); ++i) layout.slots[i] = slots[ranked[i]];
   FLURM_TRY(auto laid_out, lay_out_tasks(layout));
+  if (model::has_current_client(*view.job.request) && out.num_tasks < chosen.size())
+    return fail(Errc::bad_task_count, "{} tasks cannot use the CPUs of {} nodes", out.num_tasks, chosen.size());
   std::vector<std::vector<std::uint32_t>> tasks(laid_out.size());
   for (std::size_t i = 0; i < ranked.size(); ++i) tasks[ranked[i]] = std::move(laid_out[i]);
 
@@ -722,9 +722,11 @@ Result<model::StepPlacement> place_step(const StepView& view, model::StepRequest
     FLURM_TRY_VOID(add_share(view, r, chosen[i], std::move(tasks[i]), chosen.size() - i, gres, out));
   }
   // The rule by which the state will take it: what it would refuse is not proposed.
-  if (!model::fits(allocation, view.uses, r, out, (view.settings.cr_type & cr_bit::memory) != 0))
+  if (model::fits(allocation, view.uses, r, out, (view.settings.cr_type & cr_bit::memory) != 0)) return out;
+  const auto has_steps = [&](const NodeShare& share) { return view.uses.on(share.node).steps != 0; };
+  if (std::ranges::any_of(allocation.shares, has_steps))
     return fail(Errc::nodes_busy, "the required cores or memory are in use");
-  return out;
+  return fail(Errc::too_many_requested_cpus, "the step needs more CPUs or memory on a node than its job has there");
 }
 
 model::StepPlacement interactive_placement(const model::Job& job) {

@@ -90,8 +90,8 @@ void set_gres(Demand& demand, const model::JobRequest& request, const model::Set
       demand.memory_per_cpu = false;
       demand.memory_mib = wish.memory_each_mib * std::max<std::uint64_t>({wish.per_node, wish.per_task, 1});
     }
-    if (wish.tasks_each != 0 && wish.name == "gpu" && !demand.overcommit && model::has_current_client(request)) {
-      demand.tasks_by_gres = true;
+    if (wish.tasks_each != 0 && wish.name == "gpu" && !demand.overcommit && (demand.is_current() || demand.whole_node)) {
+      demand.tasks_by_gres = demand.is_current();
       const std::uint32_t tasks = model::count32(wish.tasks_each, std::max<std::uint64_t>(wish.per_node, 1));
       demand.cpus_per_node = std::max(demand.cpus_per_node, model::count16(tasks, demand.cpus_per_task));
     }
@@ -124,8 +124,8 @@ void drop_cpus_without_tasks(Demand& demand) {
   if (!demand.tasks_by_gres || demand.whole_node || demand.tasks == 0 || demand.gres.size() != 1) return;
   const model::GresRequest& gpus = demand.gres.front();
   const std::uint32_t node_tasks = model::count32(gpus.per_node, gpus.tasks_each);
-  const std::uint32_t most_tasks =
-      node_tasks != 0 ? model::count32(std::min(demand.max_nodes, demand.tasks), node_tasks) : demand.tasks;
+  const std::uint32_t nodes = std::min(demand.max_nodes, demand.release < wire::v26_05 ? kNodesMax : demand.tasks);
+  const std::uint32_t most_tasks = node_tasks != 0 ? model::count32(nodes, node_tasks) : demand.tasks;
   if (gpus.cpus_each == 0 && demand.min_cpus > model::count32(most_tasks, demand.cpus_per_task))
     demand.min_cpus = model::count32(demand.tasks, demand.cpus_per_task);
 }
@@ -218,8 +218,8 @@ Demand make_demand(const model::JobRequest& request, const model::Partition& par
 
   demand.partition_cpus_per_node_max = partition.max_cpus_per_node;
   if (demand.unit != Unit::node) demand.partition_cpus_per_socket_max = partition.max_cpus_per_socket;
-  set_gres(demand, request, settings, model::gpu_defaults(request, &partition, settings), min_nodes);
   set_sharing(demand, request, partition);
+  set_gres(demand, request, settings, model::gpu_defaults(request, &partition, settings), min_nodes);
   if (request.batch) drop_cpus_without_tasks(demand);  // the steps of srun and salloc keep --ntasks
   demand.from_end =
       settings.pack_serial_at_end && demand.unit != Unit::node && demand.min_cpus == 1 && demand.wanted_nodes == 1;
