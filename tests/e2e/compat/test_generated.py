@@ -66,6 +66,11 @@ FIXED = {
         "CR_Socket beyond MaxCPUsPerNode": (2281, 13),
         "the socket of a GPU per node": (SOCKETS, sbatch("--gres=gpu:1 --gres-flags=enforce-binding")),
         "the CPUs of a node range with --nodelist": (SOCKETS, sbatch("-N2-3 --nodelist=n[2-3]")),
+        "a step with more memory per CPU than its job": (3070, 17),
+        "an exclusive node that is too small for --ntasks-per-gpu": (3102, 10),
+        "CPUs for memory beyond MaxCPUsPerNode": (
+            Config((1, 8, 1), "", ("SelectTypeParameters=CR_CPU", "MaxMemPerCPU=2000"), ("MaxCPUsPerNode=6",)),
+            salloc("--nodes=1-2 --ntasks=2 --cpus-per-task=2 --mem=0 --exclusive=user")),
     },
     "24.11": {
         "DefMemPerCPU=0": (1003, 11),
@@ -121,6 +126,9 @@ FIXED = {
         "the removal of an account's last QOS": (LIMITS, Changes(
             "sacctmgr -i add account last QOS=normal", ("sacctmgr -i modify account last set QOS-=normal",),
             "sacctmgr -P show account last withassoc", "sacctmgr -i delete account last")),
+        "CPUs per GPU with fewer tasks than --ntasks-per-node": (2426, 0),
+        "a step's task that needs the CPUs of two nodes": (SOCKETS, Job("salloc", ("-N1-2",), (("-n1", "-c2"),))),
+        "nodes for --ntasks with --ntasks-per-gpu": (2459, 4),
     },
     "26.05": {
         "Prolog of --exclusive=user with OverSubscribe=YES": (2058, 9),
@@ -162,6 +170,19 @@ FIXED = {
         "the CPUs of a job with NumNodes lowered": (DEFAULTS, Job("sbatch", ("-N3", "-c2"), update=("NumNodes=1",))),
         "a step with CPUs per GPU and one task per core": (
             DEFAULTS, Job("srun", ("-N2", "-n2", "--ntasks-per-core=1", "--gpus-per-task=1", "--cpus-per-gpu=1"))),
+        "CPUs of an --ntasks that --gpus overrides": (2190, 24),
+        "--gpus on more nodes than tasks": (2351, 12),
+        "a step with one thread per core and too few cores": (3005, 4),
+        "the memory of an overcommitted step": (3006, 6),
+        "--gres=none with --cpus-per-gpu": (3016, 16),
+        "the tightest node under MaxCPUsPerNode": (3142, 6),
+        "a task for each listed node": (3148, 20),
+        "enforce-binding under CR_Socket": (
+            Config((2, 2, 2), "sockets", ("SelectTypeParameters=CR_Socket_Memory",), ("MaxCPUsPerNode=6",)),
+            salloc("--nodes=1 --mem=1G --distribution=plane=2 --gres=gpu:4 --gres-flags=enforce-binding")),
+        "memory for the idle threads of an exclusive job": (
+            Config((2, 4, 2), "sockets", ("SelectTypeParameters=CR_Core_Memory,CR_ONE_TASK_PER_CORE",)),
+            salloc("--nodes=1 --mem-per-cpu=1G --exclusive --gres=gpu:1 --gres-flags=enforce-binding")),
     },
 }
 
@@ -225,6 +246,19 @@ class Harness(unittest.TestCase):
         flurm = slurm | {"job/CPU_IDs": "1", "script/SLURM_JOB_QOS": "b", "script/SLURM_NODE_ALIASES": "(null)"}
         self.assertEqual(compare.Comparison("24.11", Config(), Job("sbatch", ()), slurm, flurm).differences(),
                          ["job/CPU_IDs", "script/SLURM_JOB_QOS"])
+
+    def test_the_table_excuses_only_valid_allocations(self):
+        rejected = {"client/": "present", "client/text": "Requested node configuration is not available"}
+        valid = {"job/": "present", "job/Nodes": "n1", "job/CPU_IDs": "0,4", "job/Mem": "200", "job/Partition": "main",
+                 "job/GRES": "gpu:2(IDX:0,2)", "job/CPUs/Task": "1", "script/SLURM_JOB_CPUS_PER_NODE": "2"}
+        job = salloc("--ntasks=2 --gpus=2 --mem-per-cpu=100 --exclude=n2 --gres-flags=enforce-binding")
+        self.assertEqual(compare.Comparison("24.11", SOCKETS, job, rejected, valid).differences(), [])
+        for rule, wrong in (("cores near GPUs", {"job/CPU_IDs": "0-1"}), ("memory", {"job/Mem": "100"}),
+                            ("GRES", {"job/GRES": "gpu:1(IDX:0)"}), ("allowed nodes", {"job/Nodes": "n2"}),
+                            ("only requested GPUs", {"job/GRES": "gpu:3(IDX:0-2)"}),
+                            ("room for tasks", {"script/SLURM_JOB_CPUS_PER_NODE": "1"})):
+            self.assertIn("rule/" + rule,
+                          compare.Comparison("24.11", SOCKETS, job, rejected, valid | wrong).differences())
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ import itertools
 import re
 import statistics
 
-from harness.differential.allocation import nodes_of, per_node
+from harness.differential.allocation import NODE_MEMORY, nodes_of, per_node
 
 
 def number(pattern, text):
@@ -78,6 +78,11 @@ def wastes_cpus(found):
     needed = max(tasks * count(found.slurm, "CPUs/Task"), gpus(found.slurm) * per_gpu)
     return (ran(found.slurm) and ran(found.flurm) and gpus(found.slurm) == gpus(found.flurm) > 0
             and needed <= count(found.flurm, "NumCPUs") < count(found.slurm, "NumCPUs"))
+
+
+def lacks_cpus(found):
+    needed = max(count(found.slurm, "ReqTRES", "cpu="), option(found, "ntasks"))
+    return ran(found.flurm) and 0 < count(found.slurm, "AllocTRES", "cpu=") < needed <= count(found.flurm, "NumCPUs")
 
 
 def only_flurm_runs_step(error):
@@ -186,6 +191,10 @@ def binds_unevenly(found):
     return uneven(found.slurm) and ran(found.flurm) and not uneven(found.flurm)
 
 
+def surplus_gpus(found):
+    return gpus(found.slurm) > gpus(found.flurm) > 0 and not found.broken_rules(found.flurm)
+
+
 def withholds_cores(found):
     return (ran(found.slurm) and ran(found.flurm) and count(found.slurm, "NumCPUs") == count(found.flurm, "NumCPUs")
             and sum(node_cpus(found.slurm)) < sum(node_cpus(found.flurm)))
@@ -252,6 +261,12 @@ def step_exceeds_job_cpus(found):
     return number("^", found.slurm.get("step0/CPUs")) > count(found.slurm, "NumCPUs")
 
 
+def gpus_need_too_much_memory(found):
+    cpus = gpus(found.slurm) * count(found.slurm, "CpusPerTres", "gpu:")
+    return (finds_no_nodes(found.flurm) and "CPUs of GPUs" in found.broken_rules(found.slurm)
+            and cpus * option(found, "mem-per-cpu") * 1024 > NODE_MEMORY)
+
+
 def step_has_no_task_count(found):
     return not any(word.startswith("--ntasks=") for word in found.case.steps[-1])
 
@@ -267,7 +282,7 @@ def step_exceeds_job_memory(found):
         sizes = re.findall(r"mem=([\d.]+)([MG]),node=(\d)", side.get("step0/TRES", "") + side.get("step1/TRES", ""))
         return max([0, *(float(size) * (1024 if unit == "G" else 1) / int(nodes) for size, unit, nodes in sizes)])
 
-    return (ran(found.slurm) and equal_without(r"mem=[\w.]+", "step0/TRES", "step1/TRES")(found)
+    return (memory(found.slurm) and equal_without(r"mem=[\w.]+", "step0/TRES", "step1/TRES")(found)
             and memory(found.slurm) > max(memory(found.flurm), min(node.memory for node in nodes_of(found.slurm))))
 
 
