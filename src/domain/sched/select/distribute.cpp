@@ -302,8 +302,9 @@ bool distribute(const Demand& d, const Cluster& cluster, std::vector<Chosen>& no
   };
   if (d.is_current() && std::ranges::any_of(d.gres, brings_cpus))
     for (Hand& hand : hands) hand.cpus = hand.usable;
+  const std::uint32_t minimum = minimum_cpus(d);
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    nodes[i].cpus = std::max(hands[i].cpus, std::min(minimum_cpus(d), hands[i].usable));
+    nodes[i].cpus = std::max(hands[i].cpus, std::min(minimum, hands[i].usable));
     nodes[i].tasks = hands[i].tasks;
     NodeCores cores(d, cluster.node(nodes[i].node), nodes[i]);
     if (!(block ? cores.take_block() : cores.take_cyclic())) return false;

@@ -16,8 +16,10 @@ std::uint32_t limit_by_memory(const Demand& d, const NodeInfo& node, const Room&
                               std::uint32_t cpus) {
   const std::uint64_t per_cpu = d.memory_mib;
   if (!d.memory_per_cpu) return per_cpu > room.memory_mib ? 0 : cpus;
-  const std::uint32_t charged = d.core_spec == kNoVal16 ? cpus_for_memory(d, node, node.cpus) : cpus;
-  if (d.whole_node && per_cpu * std::max(cpus, charged) > room.memory_mib) return 0;
+  if (d.whole_node) {
+    const std::uint32_t charged = d.core_spec == kNoVal16 ? cpus_for_memory(d, node, node.cpus) : cpus;
+    if (per_cpu * std::max(cpus, charged) > room.memory_mib) return 0;
+  }
   if (d.unit != Unit::cpu && d.tasks_per_core == 1 && d.cpus_per_task == 1) {
     // each CPU counted here stands for a core, all of whose CPUs will be charged
     while (cpus > 0 && per_cpu * cpus * node.cpus_per_core > room.memory_mib) --cpus;
