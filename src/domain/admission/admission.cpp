@@ -57,6 +57,17 @@ model::JobRequest without_added_cpus(model::JobRequest request, const model::Par
   return request;
 }
 
+/// A job has one association, whose permissions and limits must not extend to another partition.
+Result<void> check_one_association(const state::ClusterState& state, const model::JobRequest& request,
+                                   const Partitions& partitions) {
+  constexpr Errc kPartitionAssociations{2130};  // ESLURM_PARTITION_ASSOC
+  const auto association_in = [&](const model::Partition* partition) {
+    return state::assoc_for(*state.books, state.settings.cluster_name, request, partition->name);
+  };
+  if (std::ranges::adjacent_find(partitions, std::not_equal_to(), association_in) == partitions.end()) return {};
+  return fail(kPartitionAssociations, "the user's association differs between the requested partitions");
+}
+
 }  // namespace
 
 std::string partition_names(const Partitions& partitions) {
@@ -125,6 +136,7 @@ Errc Admission::lets_in(const model::Partition& partition, const model::JobReque
 
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c _valid_job_part(), _validate_min_mem_partition().
 Result<void> Admission::enter(const model::JobRequest& request, Partitions& partitions) {
+  if (partitions.size() > 1) FLURM_TRY_VOID(check_one_association(state_, request, partitions));
   const std::uint16_t enforce = state_.settings.enforce_part_limits;
   Result<void> refusal;
   Partitions allowed;

@@ -7,6 +7,7 @@
 #include "base/words.hpp"
 #include "dbd/common/select.hpp"
 #include "dbd/common/translate.hpp"
+#include "dbd/modify/assoc_checks.hpp"
 #include "dbd/modify/changes.hpp"
 #include "fmt/format.h"
 
@@ -110,6 +111,7 @@ Outcome add_assocs(const Change& change, const wire::AssocList& message) {
     change.as(wire::MsgType::DBD_ADD_ASSOCS)
         .note(fmt::format("id_assoc={}", (*added)->number()), told(**added, parent, each), each.cluster);
     if (each.user.empty()) continue;
+    if (Outcome checked = check_default_qos(change, {id}); !checked.changed()) return checked;
     touched.emplace(each.cluster, each.user);
     // A coordinator chooses the default only for users that have none.
     if (each.is_def == 1 && (is_op || !books.default_assoc(each.cluster, each.user)))
@@ -186,6 +188,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
   if (info.empty()) return Outcome::unaffected();
 
   std::vector<std::string> names;
+  std::set<std::uint32_t> with_other_qos;
   Touched touched;
   for (const acct::Books::Placed& placed : selected) {
     const acct::Assoc* old = books.assocs().find(placed.assoc->id);
@@ -196,6 +199,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
       const std::string& governing = old->user.empty() && above ? above->account : old->account;
       if (!coordinates.contains(governing) || !has_all_qos(change, old->cluster, governing, wish.qos_list))
         return Outcome::no_right();
+      if (!wish.parent_acct.empty() && !coordinates.contains(wish.parent_acct)) return Outcome::no_right();
     }
     const std::string name = describe(books, *old, false);
     if (old->user.empty() && !wish.parent_acct.empty()) {
@@ -204,8 +208,12 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
       if (!moved) continue;
     }
     names.push_back(name);
-    acct::Assoc changed = *books.assocs().find(placed.assoc->id);
+    const acct::Assoc& before = *books.assocs().find(placed.assoc->id);
+    acct::Assoc changed = before;
     dbd::change(changed, wish, change.actor.version);
+    if (!is_op)
+      if (Outcome checked = check_raised_limits(change, before, changed.limits); !checked.changed()) return checked;
+    if (wish.qos_list || wish.def_qos_id != kNoVal32) with_other_qos.insert(changed.id);
     changed.modified = change.now;
     const std::uint32_t id = changed.id;
     const bool user = !changed.user.empty();
@@ -215,6 +223,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
     if (!user) name_heirs(books, *books.assocs().find(id), wish, names);
   }
   if (names.empty()) return Outcome::nothing();
+  if (Outcome checked = check_default_qos(change, std::move(with_other_qos)); !checked.changed()) return checked;
   touched.note(change, info);
   return Outcome::list(std::move(names));
 }

@@ -35,6 +35,12 @@ Outcome ended(bool added, std::string text) {
                : Outcome::refused(Errc::no_change_in_data, std::move(text));
 }
 
+bool has_default_wckey(const acct::Books& books, const std::string& cluster, const std::string& user) {
+  return std::ranges::any_of(books.wckeys.of_user(user), [&](const acct::Wckey* each) {
+    return each->is_default && !each->deleted && each->cluster == cluster;
+  });
+}
+
 const char* level_name(std::uint16_t level) {
   constexpr const char* kNames[] = {"Not Set", "None", "Operator", "Administrator"};
   return kNames[std::min<std::size_t>(level, std::size(kNames) - 1)];
@@ -141,7 +147,8 @@ Outcome add_users_cond(const Change& change, const wire::AddUsersCond& message) 
           rec.acct = account;
           rec.user = user;
           rec.partition = partition;
-          rec.is_def = account == wish.default_acct ? 1 : 0;
+          const bool takes_first = wish.default_acct.empty() && !books.users.find_live(user);
+          rec.is_def = account == (takes_first ? cond.acct_list.front() : wish.default_acct) ? 1 : 0;
           say_added(places, rec);
           assocs.list.push_back(std::move(rec));
         }
@@ -154,7 +161,8 @@ Outcome add_users_cond(const Change& change, const wire::AddUsersCond& message) 
         rec.cluster = cluster;
         rec.user = user;
         rec.name = key;
-        rec.is_def = key == wish.default_wckey ? 1 : 0;
+        const bool takes_first = wish.default_wckey.empty() && !has_default_wckey(books, cluster, user);
+        rec.is_def = key == (takes_first ? cond.wckey_list.front() : wish.default_wckey) ? 1 : 0;
         keys += fmt::format("{}  C = {:<10.10} W = {:<10.10} U = {:<9.9}\n", keys.empty() ? " Wckey(s)\n" : "", cluster,
                             key, user);
       }
