@@ -72,6 +72,14 @@ conf::Config gather_plugins_of(const std::string& text, const std::string& file)
   return config;
 }
 
+void check_gres_names(const conf::Config& config, const std::string& file, std::vector<Diagnostic>& out) {
+  std::vector<Diagnostic> reported_later;
+  for (const conf::Line& line : conf::read_lines(read_conf(file).value_or(""), file, read_conf, reported_later).lines)
+    for (const auto& [key, value] : line.pairs)
+      if (conf::same_word(key, "Name") && !conf::has_option(config.gres_plugins, value))
+        conf::Report{out, line.file, line.number}.warning(key, fmt::format("{} is ignored: it is not in GresTypes", value));
+}
+
 /// As the controller reads it, and then the files that only nodes read.
 void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
   const std::string folder = file.substr(0, file.rfind('/') + 1);
@@ -93,6 +101,7 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     if (conf::has_burst_buffers(*config)) check_lua_syntax({}, {out, folder + "burst_buffer.lua", 0});
     const std::string gather_file = folder + std::string(kGather);
     check_gather_conf(*config, read_conf(gather_file), gather_file, out);
+    check_gres_names(*config, folder + "gres.conf", out);
     const std::string cgroup_file = folder + "cgroup.conf";
     std::vector<Diagnostic> reported_below;
     if (const auto cgroup = conf::parse_cgroup_conf(read_conf(cgroup_file).value_or(""), cgroup_file, read_conf, reported_below))
@@ -100,7 +109,8 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
   }
   for (const char* other : {"gres.conf", "cgroup.conf", "job_container.conf", "namespace.yaml", "oci.conf", "mpi.conf"})
     if (access((folder + other).c_str(), F_OK) == 0) check_file(folder + other, other, out);
-  conf::check_file_support("slurmdbd.conf", folder + "slurmdbd.conf", read_conf, out);
+  // Only SlurmUser and root can read it.
+  if (access((folder + "slurmdbd.conf").c_str(), R_OK) == 0) check_file(folder + "slurmdbd.conf", "slurmdbd.conf", out);
 }
 
 /// Reads `file` with the reader for its kind, told by its name; slurm.conf is what has no other name. True for that.

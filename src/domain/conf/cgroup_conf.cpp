@@ -35,7 +35,7 @@ std::span<const Key<CgroupConf>> cgroup_keys() {
       {.name = "MaxRAMPercent", .field = &C::max_ram_percent_of_node},
       {.name = "MaxSwapPercent", .field = &C::max_swap_percent_of_node},
       {.name = "MinRAMSpace", .field = &C::min_ram_mib},
-      {.name = "MemorySwappiness", .field = &C::memory_swappiness, .high = 100},
+      {.name = "MemorySwappiness", .field = &C::memory_swappiness},
       {.name = "IgnoreSystemd", .field = &C::ignore_systemd},
       {.name = "IgnoreSystemdOnFailure", .field = &C::ignore_systemd_on_failure},
       {.name = "EnableControllers", .field = &C::enable_controllers},
@@ -52,7 +52,12 @@ std::span<const Key<CgroupConf>> cgroup_keys() {
 
 Result<CgroupConf> parse_cgroup_conf(std::string_view text, const std::string& file, const IncludeText& include,
                                      std::vector<Diagnostic>& out) {
-  return parse_key_file(cgroup_keys(), text, file, include, out);
+  FLURM_TRY(CgroupConf conf, parse_key_file(cgroup_keys(), text, file, include, out));
+  if (conf.memory_swappiness > 100 && conf.memory_swappiness != kNoVal64) {
+    Report{out, file, 0}.warning("MemorySwappiness", "is out of range; using 100");
+    conf.memory_swappiness = 100;
+  }
+  return conf;
 }
 
 }  // namespace flurm::conf

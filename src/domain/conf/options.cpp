@@ -204,7 +204,7 @@ struct OptionReader {
   void operator()(std::string S::* text) const { out.*text = value; }
   void operator()(std::optional<double> S::* percent) const {
     double number = 100;
-    begins_with(value, number);
+    if (!begins_with(value, number)) wrong.push_back({option.name, value, ""});
     out.*percent = number;
   }
   /// A number that -1 switches off.
@@ -236,6 +236,8 @@ std::vector<WrongOption> read(std::string_view list, S& out) {
   std::vector<WrongOption> wrong;
   if constexpr (requires { S::kEnd; }) list = list.substr(0, list.find(S::kEnd));
   out = S();
+  if constexpr (std::is_same_v<S, AuthOptions>)
+    if (list.starts_with('/') && !list.contains('=')) out.socket = list;
   std::string value;
   for (const Option<S>& option : kOptions<S>)
     if (has_option(list, option.name, &value)) std::visit(OptionReader<S>{option, value, out, wrong}, option.member);

@@ -19,6 +19,11 @@ TEST(Options, a_text_sets_members_and_is_kept) {
   EXPECT_EQ(options.max_switch_wait, 300U);
 }
 
+TEST(Options, a_path_alone_is_the_socket_of_munge) {
+  EXPECT_EQ(OptionList<AuthOptions>("/run/other/socket").socket, "/run/other/socket");
+  EXPECT_EQ(OptionList<AuthOptions>("use_client_ids").socket, "");
+}
+
 TEST(Options, a_number_that_is_none_leaves_the_default) {
   const OptionList<AuthOptions> auth("cred_expire=4,socket=/run/munge");
   EXPECT_EQ(auth.cred_expire, 120U);

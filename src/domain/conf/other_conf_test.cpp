@@ -58,7 +58,9 @@ TEST(CgroupConf, lines) {
   EXPECT_EQ(conf->allowed_ram_percent, 98.5);
   EXPECT_EQ(conf->memory_swappiness, 0U);
   EXPECT_NE(refusal(parse_cgroup_conf, "AllowedRAMSpace=-1").find("0 or more"), std::string::npos);
-  EXPECT_NE(refusal(parse_cgroup_conf, "MemorySwappiness=101").find("0 to 100"), std::string::npos);
+  std::vector<Diagnostic> warnings;
+  EXPECT_EQ(parse_cgroup_conf("MemorySwappiness=200", "cgroup.conf", {}, warnings)->memory_swappiness, 100U);
+  EXPECT_EQ(warnings.size(), 1U);
   EXPECT_NE(refusal(parse_cgroup_conf, "CgroupPlugin=v3").find("allowed: autodetect"), std::string::npos);
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "conf/ignored_values.hpp"
 #include "conf/leniency.hpp"
 #include "conf/plugin_files.hpp"
 #include "conf/power.hpp"
@@ -40,6 +41,7 @@ class SlurmConfReader {
     derive();
     check();
     check_power();
+    for (IgnoredValue& each : ignored_values(config_)) warning(each.key, std::move(each.message));
     read_plugins(include);
     return std::move(config_);
   }
@@ -192,6 +194,24 @@ class SlurmConfReader {
     c.keepalive_time = c.comm_params.keepalive_time.value_or(c.keepalive_time);
     warn_of_wrong("CommunicationParameters", c.comm_params.wrong());
     follow_prep_plugins();
+    complete_plugin_names();
+  }
+
+  /// JobContainerType is the former name of NamespaceType. Each takes a plugin with either prefix, or with none.
+  void complete_plugin_names() {
+    Config& c = config_;
+    const auto complete = [](std::string& plugin, const char* prefix) {
+      if (!plugin.empty()) plugin = prefix + lower(plugin.substr(plugin.find('/') + 1));
+    };
+    complete(c.metrics_type, "metrics/");
+    if ((c.prolog_flags & kPrologContain) == 0) {
+      if (given("JobContainerType") && !has_option("none,job_container/none,job_container/tmpfs", c.job_container_plugin))
+        warning("JobContainerType", "has no effect without PrologFlags=Contain");
+      return;
+    }
+    complete(c.namespace_type, "namespace/");
+    complete(c.job_container_plugin, "job_container/");
+    if (c.namespace_type.empty() && c.job_container_plugin == "job_container/linux") c.namespace_type = "namespace/linux";
   }
 
   /// It is prep/script that runs prologs and epilogs. Source: slurm 22.05 src/common/prep.c, src/plugins/prep/script.
@@ -304,7 +324,7 @@ class SlurmConfReader {
       error("PrologFlags", "X11 cannot be combined with ProctrackType=proctrack/linuxproc");
     if (c.job_container_plugin == "job_container/tmpfs" && (c.prolog_flags & kPrologContain) == 0)
       error("JobContainerType", "job_container/tmpfs needs PrologFlags=Contain");
-    if (!c.namespace_type.empty() && c.namespace_type != "namespace/none" && (c.prolog_flags & kPrologContain) == 0)
+    if (!c.namespace_type.empty() && !c.namespace_type.ends_with("none") && (c.prolog_flags & kPrologContain) == 0)
       error("NamespaceType", c.namespace_type + " needs PrologFlags=Contain");
     if (c.max_node_cnt > 0 && c.select_type != "select/cons_tres")
       error("MaxNodeCount", "needs SelectType=select/cons_tres");
@@ -326,6 +346,7 @@ class SlurmConfReader {
       warning("JobCompParams", "enable_job_start has no effect without JobCompType=jobcomp/kafka");
     warn_of_wrong("SchedulerParameters", c.sched_params.wrong());
     warn_of_wrong("PreemptParameters", c.preempt_params.wrong());
+    warn_of_wrong("SwitchParameters", c.switch_param.wrong());
     warn_of_wrong("AuthInfo", c.authinfo.wrong());
     warn_of_wrong("SlurmctldParameters", c.slurmctld_params.wrong());
     if (!c.slurmctld_params.exits_at_max_dbd_msgs() && !same_word(c.slurmctld_params.max_dbd_msg_action, "discard"))

@@ -57,6 +57,17 @@ TEST(SlurmConf, smallest_file_gives_slurms_defaults) {
   EXPECT_EQ(p.config->partitions[0].node_index, (std::vector<std::uint32_t>{0, 1, 2, 3}));
 }
 
+TEST(SlurmConf, namespace_plugins_have_several_names) {
+  for (const std::string prefix : {"", "namespace/", "job_container/"}) {
+    const auto read = [&](const char* key, const char* plugin) {
+      return with(fmt::format("PrologFlags=Contain\n{}={}{}", key, prefix, plugin)).config.value_or(Config());
+    };
+    EXPECT_EQ(read("JobContainerType", "tmpfs").job_container_plugin, "job_container/tmpfs");
+    EXPECT_EQ(read("JobContainerType", "linux").namespace_type, "namespace/linux");
+    EXPECT_EQ(read("NamespaceType", "tmpfs").namespace_type, "namespace/tmpfs");
+  }
+}
+
 TEST(SlurmConf, hash_is_slurmds) {
   // The number is slurm_conf.hash_val of Debian's libslurmfull 22.05.8 for these two files.
   auto p = parse(

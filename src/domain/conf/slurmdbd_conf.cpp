@@ -2,8 +2,10 @@
 #include "base/build_features.hpp"
 #include "conf/key_file.hpp"
 #include "conf/other_conf.hpp"
+#include "conf/purge_age.hpp"
 #include "conf/slurm_keys.hpp"
 #include "conf/support.hpp"
+#include "conf/words.hpp"
 
 namespace flurm::conf {
 namespace {
@@ -15,6 +17,13 @@ constexpr Word kStorage[] = {
 template <auto member>
 Result<void> set_optional(std::string_view value, SlurmdbdConf& out) {
   FLURM_TRY(out.*member, parse_bool(value));
+  return {};
+}
+
+template <auto member>
+Result<void> set_purge_age(std::string_view value, SlurmdbdConf& out) {
+  if (!value.empty()) FLURM_TRY_VOID(parse_purge_age(value));
+  out.*member = value;
   return {};
 }
 
@@ -68,20 +77,20 @@ std::span<const Key<SlurmdbdConf>> slurmdbd_keys() {
       {.name = "Parameters", .field = &C::parameters},
       {.name = "PidFile", .field = &C::pid_file},
       {.name = "PrivateData", .field = &C::private_data},
-      {.name = "PurgeEventAfter", .field = &C::purge_events},
+      {.name = "PurgeEventAfter", .custom = set_purge_age<&C::purge_events>},
       {.name = "PurgeEventMonths", .custom = set_months<&C::purge_events>},
-      {.name = "PurgeJobAfter", .field = &C::purge_jobs},
-      {.name = "PurgeJobEnvAfter", .field = &C::purge_job_environments},
+      {.name = "PurgeJobAfter", .custom = set_purge_age<&C::purge_jobs>},
+      {.name = "PurgeJobEnvAfter", .custom = set_purge_age<&C::purge_job_environments>},
       {.name = "PurgeJobMonths", .custom = set_months<&C::purge_jobs>},
-      {.name = "PurgeJobScriptAfter", .field = &C::purge_job_scripts},
-      {.name = "PurgeResvAfter", .field = &C::purge_resvs},
-      {.name = "PurgeStepAfter", .field = &C::purge_steps},
+      {.name = "PurgeJobScriptAfter", .custom = set_purge_age<&C::purge_job_scripts>},
+      {.name = "PurgeResvAfter", .custom = set_purge_age<&C::purge_resvs>},
+      {.name = "PurgeStepAfter", .custom = set_purge_age<&C::purge_steps>},
       {.name = "PurgeStepMonths", .custom = set_months<&C::purge_steps>},
-      {.name = "PurgeSuspendAfter", .field = &C::purge_suspend},
+      {.name = "PurgeSuspendAfter", .custom = set_purge_age<&C::purge_suspend>},
       {.name = "PurgeSuspendMonths", .custom = set_months<&C::purge_suspend>},
-      {.name = "PurgeTXNAfter", .field = &C::purge_txn},
+      {.name = "PurgeTXNAfter", .custom = set_purge_age<&C::purge_txn>},
       {.name = "PurgeTXNMonths", .custom = set_months<&C::purge_txn>},
-      {.name = "PurgeUsageAfter", .field = &C::purge_usage},
+      {.name = "PurgeUsageAfter", .custom = set_purge_age<&C::purge_usage>},
       {.name = "PurgeUsageMonths", .custom = set_months<&C::purge_usage>},
       {.name = "SlurmUser", .field = &C::slurm_user},
       {.name = "StepPurge", .custom = set_months<&C::purge_steps>},
@@ -120,6 +129,8 @@ Result<SlurmdbdConf> parse_slurmdbd_conf(std::string_view text, const std::strin
   std::vector<Diagnostic> reported;
   check_support("slurmdbd.conf", read_lines(text, file, include, reported).lines, out);
   read_log_keys(conf, {out, file, 0});
+  if (const auto known = parse_flags(conf.private_data, kPrivateDataWords); !known && !conf.private_data.empty())
+    Report{out, file, 0}.warning("PrivateData", "data may stay public: " + known.error().text);
   for (const WrongOption& each : conf.comm_params.wrong())
     Report{out, file, 0}.warning("CommunicationParameters",
                                  fmt::format("{} is ignored: invalid value '{}'", each.name, each.value));

@@ -47,6 +47,7 @@ class SettingCollector {
         !has_options(kind_, key->name))
       return;
     std::string_view options = pair.value;
+    if (key->name == "AuthInfo" && options.starts_with('/') && !options.contains('=')) options = "socket";
     if (key->name == "MCSParameters") options = options.substr(0, options.find(':'));  // group names follow
     for (const std::string_view option : split_list(options))
       add(key->name, without_plugin_type(option.substr(0, option.find('='))));

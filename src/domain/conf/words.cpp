@@ -133,7 +133,7 @@ constexpr Word kPriorityFlag[] = {
 constexpr Word kPriorityReset[] = {{"NONE", 0},    {"NOW", 1},       {"DAILY", 2}, {"WEEKLY", 3},
                                    {"MONTHLY", 4}, {"QUARTERLY", 5}, {"YEARLY", 6}};
 constexpr Word kReconfig[] = {{"KeepPartInfo", kKeepPartInfo}, {"KeepPartState", kKeepPartState},
-                              {"KeepPowerSaveSettings", kKeepPowerSaveSettings}};
+                              {"KeepPowerSaveSettings", kKeepPowerSaveSettings}, {"KeepNodeStateFuture", 0}};
 constexpr Word kEnforce[] = {{"ALL", enforce_part_limits::all},  {"ANY", enforce_part_limits::any},
                              {"NO", enforce_part_limits::none},  {"YES", enforce_part_limits::any},
                              {"TRUE", enforce_part_limits::any}, {"FALSE", enforce_part_limits::none},

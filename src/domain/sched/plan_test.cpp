@@ -371,6 +371,8 @@ TEST_F(PlanTest, PreferredFeaturesComeFirst) {
   w.view.settings.ignore_prefer_validation = true;
   EXPECT_TRUE(can_ever_run(w.view, wish.request, debug));
   wish.request.prefer = "none";
+  EXPECT_TRUE(can_ever_run(w.view, wish.request, debug));
+  w.view.settings.ignore_prefer_validation = false;
   EXPECT_EQ(can_ever_run(w.view, wish.request, debug).error().code, Errc::invalid_prefer);
 }
 

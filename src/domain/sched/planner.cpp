@@ -67,7 +67,7 @@ struct Planner::Kept {
     if (!settings.features.lets_boot(request)) key += '!';
     if (const auto known = possible_shapes.find(key); known != possible_shapes.end()) {
       trial_nodes = known->second;
-      return sched::knows_names(request, inventory.cluster());
+      return sched::knows_names(request, inventory.cluster(), settings);
     }
     FLURM_TRY(trial_nodes, possible(request, partition, inventory.cluster(), settings, *placer, nullptr));
     if (possible_shapes.size() == kShapesMax) possible_shapes.clear();
@@ -127,7 +127,7 @@ Result<void> Planner::within_limits(const View& view, const model::JobRequest& r
 
 Result<void> Planner::knows_names(const View& view, const model::JobRequest& request) {
   kept_->update_cluster(view);
-  return sched::knows_names(request, kept_->inventory.cluster());
+  return sched::knows_names(request, kept_->inventory.cluster(), view.settings);
 }
 
 Result<void> Planner::can_ever_run(const View& view, const model::JobRequest& request,

@@ -19,7 +19,7 @@ McsRule mcs_rule(const conf::Config& config) {
   const std::string& text = config.mcs_plugin_params.text();
   const std::size_t colon = std::min(text.find(':'), text.size());
   rule.private_data = options.private_data;
-  if (config.mcs_plugin == "mcs/none" || config.mcs_plugin == "mcs/label") {
+  if (config.mcs_plugin == "mcs/none") {
     rule.select = model::McsSelect::never;
     return rule;
   }

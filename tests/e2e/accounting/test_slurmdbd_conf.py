@@ -42,6 +42,12 @@ class Conf(AsSlurmdbd):
             text += "== qos\n" + c.run("sacctmgr", "-P", "list", "assoc", "format=cluster,account,user,qos")
             self.compare("private", text)
 
+    def test_other_spellings_of_private_data(self):
+        for value in "all", "job,User":
+            with self.subTest(value), Accounted(1, dbd=f"PrivateData={value}\n") as c:
+                c.sacctmgr("add", "user", "daemon,games", "account=root")
+                self.assertEqual(c.sacctmgr("-nP", "list", "user", "format=user", user="daemon").split(), ["daemon"])
+
     @unittest.skipIf(ORACLE, "ours")
     def test_scripts_are_their_owners(self):
         with Accounted(1, extra="AccountingStoreFlags=job_script\n") as c:

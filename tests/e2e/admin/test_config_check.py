@@ -1,4 +1,4 @@
-"""flurm config check on the files beside slurm.conf: Lua scripts, acct_gather.conf and the HTTPS key."""
+"""flurm config check on values without effect, and on the files beside slurm.conf."""
 
 import pathlib
 import subprocess
@@ -25,6 +25,32 @@ class ConfigCheck(unittest.TestCase):
                                   capture_output=True, text=True)
             self.assertRegex(done.stdout, pattern)
             self.assertEqual(done.returncode, status, done.stdout)
+
+    def test_values_without_effect(self):
+        for line in ("AuthAltTypes=auth/jtw", "JobContainerType=tmpfs", "MetricsType=metrics/opn", "RequeueExit=1-x",
+                     "NamespaceType=namespace/tmpf\nPrologFlags=Contain", "JobAcctGatherFrequency=tsk=30",
+                     "PriorityWeightTRES=Mem=2\nPriorityType=priority/basic", "AccountingStorageTRES=gres/gpuu",
+                     "AccountingStorageTRES=foo", "SlurmctldParameters=node_reg_mem_percent=abc",
+                     "SwitchParameters=imex_channel_count=x", "ReconfigFlags=KeepNodeStateFuture",
+                     "AccountingStorageType=accounting_storage/ctld_relay"):
+            with self.subTest(line):
+                self.write("slurm.conf", USUAL + line)
+                self.expect(0, "slurm.conf:5: warning: " + line.split("=")[0])
+        self.write("slurm.conf", USUAL + "PartitionName=a Alternate=b")
+        self.expect(0, "Alternate: 'b' has no effect")
+        self.write("slurm.conf", USUAL + "GresTypes=gpu\nAccountingStorageTRES=gres/gpu:a,gres/gpumem,license/x\n"
+                                         "JobAcctGatherFrequency=30,energy=0\nAuthInfo=/run/munge/other")
+        self.expect(0, CLEAN)
+        self.write("gres.conf", "Name=gpuu Count=2")
+        self.expect(0, "gpuu is ignored")
+
+    def test_slurmdbd_conf(self):
+        self.write("slurm.conf", USUAL)
+        for line, status in (("PurgeJobAfter=1year", 1), ("ArchiveJobs=ye", 1), ("PrivateData=jbos", 0),
+                             ("AuthInfo=sockt=/x", 0), ("AuthAltTypes=auth/jtw", 0)):
+            with self.subTest(line):
+                self.write("slurmdbd.conf", line)
+                self.expect(status, "slurmdbd.conf:.* " + line.split("=")[0], "slurmdbd.conf")
 
     def test_job_submit(self):
         self.write("slurm.conf", USUAL + "JobSubmitPlugins=lua")

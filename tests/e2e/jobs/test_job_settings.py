@@ -152,6 +152,16 @@ class Placement(unittest.TestCase):
             for user in "daemon", "nobody":
                 c.running("--exclusive=mcs", user=user)
 
+    def test_no_requeue_overrides_exit_codes(self):
+        with Configured("RequeueExit=3", "RequeueExitHold=4", "JobRequeue=0", release="24.11") as c:
+            for code in 3, 4:
+                self.assertEqual(c.wait_state(c.submit(script=f"exit {code}"), "FAILED")["Restarts"], "0")
+            c.wait_state(c.submit("--requeue", script="exit 4"), "SPECIAL_EXIT")
+
+    def test_unknown_preferred_feature(self):
+        with Configured("SchedulerParameters=ignore_prefer_validation") as c:
+            self.assertEqual(c.running("--prefer=unknown")["NodeList"], "n1")
+
     def test_link_speed(self):
         with Configured("TopologyPlugin=topology/tree",
                         files={"topology.conf": "SwitchName=s Nodes=n1 LinkSpeed=7"}) as c:

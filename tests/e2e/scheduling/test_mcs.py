@@ -43,6 +43,19 @@ class ByUser(ClusterTest):
         self.c.wait_state(others[1], "RUNNING")
 
 
+class ByLabel(ClusterTest):
+    nodes = 1
+    extra = SOON + "MCSPlugin=mcs/label\nMCSParameters=enforced,select\n"
+
+    def test_a_node_runs_jobs_of_one_label(self):
+        first, second, other = (self.c.submit("-n1", "--mcs-label", label, "--wrap", "sleep 300") for label in "AAB")
+        self.c.wait_state(second, "RUNNING")
+        self.c.wait_reason(other, "Resources")
+        self.assertEqual(self.c.node("n1")["MCS_label"], "A")
+        self.c.run("scancel", first, second)
+        self.c.wait_state(other, "RUNNING")
+
+
 class ByGroup(ClusterTest):
     nodes = 1
     extra = SOON + "MCSPlugin=mcs/group\nMCSParameters=enforced,noselect:nogroup|root\n"

@@ -7,20 +7,15 @@
 namespace flurm::dbd {
 
 PrivateData PrivateData::of(std::string_view text) {
-  PrivateData hidden;
-  const struct {
-    std::string_view word;
-    bool PrivateData::*member;
-  } kWords[] = {{"accounts", &PrivateData::accounts}, {"events", &PrivateData::events},
-                {"jobs", &PrivateData::jobs},         {"reservations", &PrivateData::reservations},
-                {"usage", &PrivateData::usage},       {"users", &PrivateData::users}};
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(','), text.size());
-    for (const auto& each : kWords)
-      if (conf::same_word(text.substr(0, end), each.word)) hidden.*each.member = true;
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return hidden;
+  const std::string words = conf::lower(text);
+  // As in slurmdbd, a part of a word is enough.
+  const auto hides = [&](std::string_view word) { return words.contains(word) || words.contains("all"); };
+  return {.accounts = hides("account"),
+          .events = hides("event"),
+          .jobs = hides("job"),
+          .reservations = hides("reservation"),
+          .usage = hides("usage"),
+          .users = hides("user")};
 }
 
 std::set<std::uint32_t> own_branches(const acct::Books& books, const Actor& actor) {

@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <ctime>
 #include <filesystem>
@@ -17,7 +16,7 @@
 #include <utility>
 
 #include "base/log.hpp"
-#include "conf/lines.hpp"
+#include "conf/purge_age.hpp"
 #include "dbd/common/periods.hpp"
 #include "dbd/slurmdbd/slurm_sql.hpp"
 #include "fmt/format.h"
@@ -26,10 +25,11 @@ namespace flurm::dbd {
 
 namespace {
 
+using conf::purge_age::kDays, conf::purge_age::kHours, conf::purge_age::kMonths, conf::purge_age::kUnits;
 using store::OldRecords;
 
-/// slurm 22.05 slurm/slurmdb.h SLURMDB_PURGE_*
-constexpr std::uint32_t kUnits = 0xffff, kHours = 0x10000, kDays = 0x20000, kMonths = 0x40000, kArchive = 0x80000;
+/// slurm 22.05 slurm/slurmdb.h SLURMDB_PURGE_ARCHIVE
+constexpr std::uint32_t kArchive = 0x80000;
 /// What is read back must fit into memory.
 constexpr std::uintmax_t kArchiveMax = std::uintmax_t{1} << 31;
 /// To find out whether jobs that stay have a script too, all jobs are read; so that is done for many at once.
@@ -53,20 +53,6 @@ constexpr Kind kKinds[] = {
 };
 
 std::size_t index(OldRecords kind) { return static_cast<std::size_t>(kind); }
-
-/// "3days"; a number alone means months, and units may be shortened.
-Result<std::uint32_t> parse_age(const std::string& text) {
-  std::uint32_t count = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-  const std::string unit(end, text.data() + text.size());
-  const auto means = [&](std::string_view word) { return conf::same_word(unit, word.substr(0, unit.size())); };
-  if (error == std::errc() && count <= kUnits) {
-    if (means("months")) return count | kMonths;
-    if (means("hours")) return count | kHours;
-    if (means("days")) return count | kDays;
-  }
-  return fail(Errc::einval, "invalid purge age '{}': expected a number of hours, days or months", text);
-}
 
 /// Records whose time is not after this one go.
 Result<TimeS> limit(std::uint32_t age, TimeS now) {
@@ -214,7 +200,7 @@ Result<PurgeRules> PurgeRules::of(const conf::SlurmdbdConf& conf) {
     std::uint32_t& age = rules.ages[index(kind)];
     age = kNoVal32;
     if (after.empty()) return {};
-    FLURM_TRY(age, parse_age(after));
+    FLURM_TRY(age, conf::parse_purge_age(after));
     if (archive) age |= kArchive;
     return {};
   };

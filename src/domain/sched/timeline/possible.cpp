@@ -9,7 +9,7 @@
 namespace flurm::sched {
 namespace {
 
-Result<void> check_names(const model::JobRequest& r, const Cluster& cluster) {
+Result<void> check_names(const model::JobRequest& r, const Cluster& cluster, const model::Settings& settings) {
   if (!r.req_nodes.empty()) {
     FLURM_TRY(Bitmap required, cluster.nodes_of(r.req_nodes));
     const bool contiguous = r.contiguous != kNoVal16 && r.contiguous != 0;
@@ -31,7 +31,8 @@ Result<void> check_names(const model::JobRequest& r, const Cluster& cluster) {
     const auto constraint = Constraint::parse(r.prefer);
     if (!constraint) return fail(Errc::invalid_prefer, "{}", constraint.error().text);
     for (const std::string& name : constraint->names())
-      if (!cluster.has_feature(name)) return fail(Errc::invalid_prefer, "no node has feature {}", name);
+      if (!cluster.has_feature(name) && !settings.ignore_prefer_validation)
+        return fail(Errc::invalid_prefer, "no node has feature {}", name);
   }
   return {};
 }
@@ -71,9 +72,9 @@ std::string_view words(Lack lack) {
 
 }  // namespace
 
-Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster) {
+Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster, const model::Settings& settings) {
   if (request.min_nodes == 0) return fail(Errc::invalid_node_count, "the node count is 0");
-  FLURM_TRY_VOID(check_names(request, cluster));
+  FLURM_TRY_VOID(check_names(request, cluster, settings));
   FLURM_TRY_VOID(check_batch_features(request));
   if (request.licenses.empty()) return {};
   return model::check_license_request(request.licenses, cluster.licenses(), cluster.allows_zero_licenses());
@@ -81,7 +82,7 @@ Result<void> knows_names(const model::JobRequest& request, const Cluster& cluste
 
 Result<std::uint32_t> possible(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
                                const model::Settings& settings, Placer& placer, const Bitmap* within) {
-  FLURM_TRY_VOID(knows_names(request, cluster));
+  FLURM_TRY_VOID(knows_names(request, cluster, settings));
   FLURM_TRY(const Shape made, make_shape(request, partition, cluster, settings));
   const Shape& anywhere = made.preferred && !settings.ignore_prefer_validation ? *made.preferred : made;
   std::optional<Shape> inside;

@@ -7,7 +7,7 @@
 namespace flurm::sched {
 
 /// knows_names() with the cluster prepared.
-Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster);
+Result<void> knows_names(const model::JobRequest& request, const Cluster& cluster, const model::Settings& settings);
 
 /// can_ever_run() with the cluster prepared. `within`: only on these nodes; null: on all.
 /// Returns the number of nodes that it chose.
