@@ -23,6 +23,10 @@ std::set<std::uint32_t> own_branches(const acct::Books& books, const Actor& acto
   std::set<std::uint32_t> seen;
   for (const auto& [id, each] : books.assocs().rows()) {
     if (!own.contains(*each)) continue;
+    if (actor.version >= wire::v23_11) {
+      seen.insert(id);
+      continue;
+    }
     for (const acct::Assoc* at = each.get(); at && seen.insert(at->id).second;) at = books.assocs().find(at->parent_id);
   }
   return seen;

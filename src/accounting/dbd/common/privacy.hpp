@@ -17,7 +17,7 @@ struct PrivateData {
   static PrivateData of(std::string_view text);
 };
 
-/// His acct::OwnAssocs and all above them: what of the tree he may see.
+/// The associations that the user may see: acct::OwnAssocs and, with clients before 23.11, their ancestors.
 std::set<std::uint32_t> own_branches(const acct::Books& books, const Actor& actor);
 /// May he see what `user` used, or (user empty or another) the account?
 bool may_see_usage(const acct::Books& books, const Actor& actor, const PrivateData& hidden, const std::string& user,

@@ -24,14 +24,23 @@ namespace {
 struct AssocFilter {
   const acct::Books& books;
   const wire::AssocCond& cond;
+  std::uint16_t version;
   Wanted accounts{cond.acct_list}, users{cond.user_list}, ids{cond.id_list}, parents{cond.parent_acct_list};
 
   bool matches(const acct::Assoc& assoc) const;
+  bool matches_account(const acct::Assoc& assoc) const;
 };
+
+bool AssocFilter::matches_account(const acct::Assoc& assoc) const {
+  if (!cond.with_sub_accts || version < wire::v23_11) return accounts(assoc.account);
+  for (const acct::Assoc* at = &assoc; at; at = books.assocs().find(at->parent_id))
+    if (accounts(at->account)) return true;
+  return false;
+}
 
 bool AssocFilter::matches(const acct::Assoc& assoc) const {
   if (cond.only_defs && !assoc.is_default) return false;
-  if (!accounts(assoc.account) || !wanted(cond.partition_list, assoc.partition)) return false;
+  if (!matches_account(assoc) || !wanted(cond.partition_list, assoc.partition)) return false;
   if (!ids(assoc.number()) || !wanted(cond.def_qos_id_list, assoc.limits.def_qos_id)) return false;
   if (cond.user_list) {
     if (cond.user_list->empty() ? assoc.user.empty() : !users(assoc.user)) return false;
@@ -41,6 +50,8 @@ bool AssocFilter::matches(const acct::Assoc& assoc) const {
     const acct::Assoc* above = assoc.user.empty() ? books.assocs().find(assoc.parent_id) : nullptr;
     if (!parents(above ? above->account : std::string())) return false;
   }
+  if (!cond.qos_list.empty() && version >= wire::v23_11)
+    return std::ranges::any_of(books.effective_qos(assoc), [&](std::uint32_t id) { return wanted(cond.qos_list, id); });
   if (!cond.qos_list.empty() && std::ranges::none_of(cond.qos_list, [&](const std::string& item) {
         const auto id = numbers({item});
         return (!id.empty() && std::ranges::find(assoc.qos, id[0]) != assoc.qos.end()) ||
@@ -52,10 +63,11 @@ bool AssocFilter::matches(const acct::Assoc& assoc) const {
 
 }  // namespace
 
-std::vector<acct::Books::Placed> select_assocs(const acct::Books& books, const wire::AssocCond& cond) {
+std::vector<acct::Books::Placed> select_assocs(const acct::Books& books, const wire::AssocCond& cond,
+                                               std::uint16_t version, bool with_below) {
   std::vector<acct::Books::Placed> result;
-  const AssocFilter filter{books, cond};
-  const bool with_below = cond.with_sub_accts || !cond.qos_list.empty();
+  const AssocFilter filter{books, cond, version};
+  if (version < wire::v23_11) with_below |= cond.with_sub_accts || !cond.qos_list.empty();
   for (const auto& [name, cluster] : books.clusters.rows()) {
     if (!wanted(cond.cluster_list, name) || (cluster->deleted && cond.cluster_list.empty())) continue;
     std::vector<std::uint32_t> open_until;  // right ends of those that were found and bring what is below them

@@ -26,7 +26,9 @@ struct WckeyFilter {
 };
 
 /// In the order of the clusters' names, each cluster's as its tree is written.
-std::vector<acct::Books::Placed> select_assocs(const acct::Books& books, const wire::AssocCond& cond);
+/// `version`: the client's. `with_below` adds the descendants of each match.
+std::vector<acct::Books::Placed> select_assocs(const acct::Books& books, const wire::AssocCond& cond,
+                                               std::uint16_t version, bool with_below = false);
 
 /// For the numbers of `named` and of the cluster's associations below them, deleted ones too: to which of `named` their
 /// usage belongs.

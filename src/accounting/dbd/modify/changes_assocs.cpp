@@ -179,7 +179,7 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
   }
   if (!is_op && !own_default && coordinates.empty()) return Outcome::no_right();
   if (wish.comment && wish.comment->size() > acct::Assoc::kCommentMax) return too_long_a_comment();
-  const auto selected = select_assocs(books, message.cond);
+  const auto selected = select_assocs(books, message.cond, change.actor.version);
   for (const acct::Books::Placed& placed : selected)
     if (contradicts_account(books, placed.assoc->account, wish.flags)) return flag_of_accounts();
   std::string info = in_words(wish);
@@ -204,6 +204,10 @@ Outcome modify_assocs(const Change& change, const wire::ModifyAssocs& message) {
     const std::string name = describe(books, *old, false);
     if (old->user.empty() && !wish.parent_acct.empty()) {
       if (same_word(old->account, wish.parent_acct)) continue;
+      const acct::Assoc* parent = books.account_assoc(old->cluster, wish.parent_acct);
+      if (change.actor.version >= wire::v25_05 && parent && books.below(*parent, old->id))
+        return Outcome::refused(Errc::invalid_parent_account,
+                                fmt::format("{} is a child of {}; move it first", parent->account, old->account));
       auto moved = acct::move_account(books, old->id, wish.parent_acct, change.now);
       if (!moved) continue;
     }
@@ -236,9 +240,7 @@ Outcome remove_assocs(const Change& change, const wire::AssocCond& cond) {
   std::vector<std::string> names;
   std::set<std::uint32_t> ids;
   Touched touched;
-  wire::AssocCond with_below = cond;
-  with_below.with_sub_accts = true;
-  for (const acct::Books::Placed& placed : select_assocs(books, with_below)) {
+  for (const acct::Books::Placed& placed : select_assocs(books, cond, change.actor.version, /*with_below=*/true)) {
     const acct::Assoc& assoc = *placed.assoc;
     const acct::Assoc* above = books.assocs().find(assoc.parent_id);
     const std::string& governing = assoc.user.empty() && above ? above->account : assoc.account;

@@ -266,7 +266,8 @@ std::vector<std::string> select_users(const acct::Books& books, const wire::User
     defaults.cluster_list = where.cluster_list;
     defaults.acct_list = cond.def_acct_list;
     defaults.only_defs = true;
-    for (const acct::Books::Placed& placed : select_assocs(books, defaults)) add(placed.assoc->user);
+    for (const acct::Books::Placed& placed : select_assocs(books, defaults, wire::kNewestVersion))
+      add(placed.assoc->user);
   }
   if (!cond.def_wckey_list.empty()) {
     const Wanted wckeys(cond.def_wckey_list);

@@ -8,6 +8,31 @@
 #include "fmt/format.h"
 
 namespace flurm::dbd {
+namespace {
+
+/// Since 25.05, pending and running jobs prevent the deletion of their QOS or wckey. Names one such job per cluster.
+Outcome check_no_active_jobs(const Change& change, const std::function<bool(const acct::Job&)>& uses_it) {
+  if (change.actor.version < wire::v25_05) return Outcome::done();
+  std::vector<std::string> active;
+  const auto read = change.store.read([&](store::Reader& reader) {
+    store::JobFilter filter;
+    filter.unfinished_only = true;
+    for (const auto& [name, cluster] : change.books.clusters.rows()) {
+      if (cluster->deleted) continue;
+      filter.clusters = {name};
+      for (const acct::Job& job : reader.jobs(filter)) {
+        const acct::Assoc* assoc = change.books.find_assoc(name, job.assoc_id);
+        if (!assoc || job.state > acct::job_suspended || !uses_it(job)) continue;
+        active.push_back(fmt::format("JobID = {:<10} {}", job.job_id, describe(change.books, *assoc, true)));
+        break;
+      }
+    }
+  });
+  if (!read) return Outcome::refused(read.error().code, read.error().text);
+  return active.empty() ? Outcome::done() : Outcome::list(std::move(active), Errc::jobs_running_on_assoc);
+}
+
+}  // namespace
 
 Outcome add_qos(const Change& change, const wire::QosList& message) {
   for (const wire::QosRec& each : message.list) {
@@ -51,7 +76,10 @@ Outcome modify_qos(const Change& change, const wire::ModifyQos& message) {
 Outcome remove_qos(const Change& change, const wire::QosCond& cond) {
   std::vector<std::string> names;
   std::string where;
-  for (std::uint32_t id : select_qos(change.books, cond, false)) {
+  const std::vector<std::uint32_t> ids = select_qos(change.books, cond, false);
+  const auto uses_qos = [&](const acct::Job& job) { return std::ranges::count(ids, job.qos_id) != 0; };
+  if (Outcome checked = check_no_active_jobs(change, uses_qos); !checked.changed()) return checked;
+  for (std::uint32_t id : ids) {
     const std::string name = change.books.qos.find(id)->name;
     bool used = false;
     const auto read = change.store.read([&](store::Reader& reader) { used = reader.has_jobs_of_qos(id); });
@@ -132,6 +160,11 @@ Outcome add_wckeys(const Change& change, const wire::WckeyList& message) {
 Outcome remove_wckeys(const Change& change, const wire::WckeyCond& cond) {
   std::vector<std::string> names;
   const WckeyFilter filter{cond};
+  std::set<std::pair<std::string, std::uint32_t>> selected;
+  for (const auto& [id, each] : change.books.wckeys.rows())
+    if (!each->deleted && filter.matches(*each)) selected.emplace(each->cluster, each->number());
+  const auto uses_wckey = [&](const acct::Job& job) { return selected.contains({job.cluster, job.wckey_id}); };
+  if (Outcome checked = check_no_active_jobs(change, uses_wckey); !checked.changed()) return checked;
   for (const auto& [id, each] : change.books.wckeys.copy()) {
     if (each->deleted || !filter.matches(*each)) continue;
     acct::Wckey kept = *each;

@@ -19,6 +19,15 @@
 #include "model/node.hpp"
 
 namespace flurm::dbd {
+namespace {
+
+/// Since 25.05, PrivateData=usage hides other users from queries that ask for usage.
+bool hides_other_users(const Question& question, const wire::AssocCond& cond) {
+  const bool asks_for_usage = cond.with_usage || cond.with_own_usage || cond.with_qos_usage;
+  return question.hidden.users || (question.hidden.usage && asks_for_usage && question.version >= wire::v25_05);
+}
+
+}  // namespace
 
 std::string lineage(const acct::Books& books, const acct::Assoc& assoc) {
   std::string line;
@@ -140,7 +149,7 @@ wire::UserList get_users(const Question& question, const wire::UserCond& cond) {
       default_wckeys(cond.def_wckey_list);
   for (const auto& [name, each] : books.users.rows()) {
     if (each->deleted && !cond.with_deleted) continue;
-    if (question.hidden.users && name != question.actor.name) continue;
+    if (hides_other_users(question, cond.assoc_cond) && name != question.actor.name) continue;
     if (!named(name)) continue;
     if (cond.admin_level != 0 && static_cast<std::uint16_t>(each->admin_level) != cond.admin_level) continue;
     wire::UserRec rec = tell_user(books, *each, clusters);
@@ -159,9 +168,10 @@ wire::UserList get_users(const Question& question, const wire::UserCond& cond) {
 
 wire::AssocList get_assocs(const Question& question, const wire::AssocCond& cond) {
   wire::AssocList answer;
-  const auto own = question.hidden.users ? own_branches(*question.books, question.actor) : std::set<std::uint32_t>();
-  for (const acct::Books::Placed& placed : select_assocs(*question.books, cond)) {
-    if (question.hidden.users && !own.contains(placed.assoc->id)) continue;
+  const bool only_own = hides_other_users(question, cond);
+  const auto own = only_own ? own_branches(*question.books, question.actor) : std::set<std::uint32_t>();
+  for (const acct::Books::Placed& placed : select_assocs(*question.books, cond, question.version)) {
+    if (only_own && !own.contains(placed.assoc->id)) continue;
     wire::AssocRec rec = tell_assoc(*question.books, placed, !cond.without_parent_limits && !cond.without_parent_info);
     if (cond.without_parent_info) {
       rec.parent_acct.clear();
