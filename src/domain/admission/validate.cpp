@@ -29,8 +29,8 @@
 namespace flurm::ctld {
 namespace {
 
-/// Source: slurm 22.05 src/slurmctld/job_mgr.c _valid_job_part().
-Result<void> check_times(const wire::JobDesc& desc, const Partitions& partitions, TimeS now) {
+/// Source: slurm 22.05, 24.11 src/slurmctld/job_mgr.c _valid_job_part().
+Result<void> check_times(const wire::JobDesc& desc, const Partitions& partitions, bool current_client, TimeS now) {
   const std::uint32_t limit =
       desc.time_limit == kNoVal32 ? partitions.front()->default_time : desc.time_limit;  // NO_VAL: not known yet
   const bool least_given = desc.time_min != kNoVal32;
@@ -43,8 +43,26 @@ Result<void> check_times(const wire::JobDesc& desc, const Partitions& partitions
                 std::min(limit, longest));
   if (!desc.deadline) return {};
   if (desc.deadline < now) return fail(Errc::invalid_time_limit, "the deadline has passed");
-  if (least_given && desc.time_min != 0 && desc.deadline < now + std::int64_t{desc.time_min} * 60)
+  const std::int64_t available_s = desc.deadline - (current_client ? std::max(now, desc.begin_time) : now);
+  const bool has_minimum = least_given && desc.time_min != 0;
+  const bool needs_limit = current_client && !has_minimum && limit < kNoVal32;
+  if (available_s < (needs_limit ? std::int64_t{limit} * 60 : 0))
+    return fail(Errc::invalid_time_limit, "the job cannot end before its deadline");
+  if (has_minimum && available_s < std::int64_t{desc.time_min} * 60)
     return fail(Errc::invalid_time_min_limit, "--time-min={} does not fit before the deadline", desc.time_min);
+  return {};
+}
+
+/// Every QOS of --qos=a,b must be usable, although the job gets only one of them.
+Result<void> check_qos_list(const state::ClusterState& state, const model::JobRequest& request,
+                            const Partitions& partitions) {
+  if (!request.qos.str().contains(',')) return {};
+  model::JobRequest single = request;
+  const std::string names = partition_names(partitions);
+  for (const std::string_view qos : split_names(request.qos)) {
+    single.qos = std::string(qos);
+    if (const auto usable = state::find_charged_to(state, single, names); !usable) return fail(usable.error());
+  }
   return {};
 }
 
@@ -183,6 +201,7 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   request.user_name = owner.name;
   if (request.mail_user.empty() && !config.mail_domain.empty())
     request.mail_user = default_recipient(config, owner.name);
+  FLURM_TRY_VOID(check_qos_list(state, request, partitions));
   FLURM_TRY(const state::ChargedTo charged_to, state::find_charged_to(state, request, partition_names(partitions)));
   FLURM_TRY_VOID(settle_mcs_label(request, config, owner.name, owner.groups));
 
@@ -195,7 +214,7 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   const bool may_be_more = request.max_nodes == 0 || request.max_nodes >= least_nodes;
   const bool may_be_fewer = acct::qos_flags(*state.books, charged_to.qos) & acct::qos_flag::part_min_node;
   if (may_be_more && !may_be_fewer) request.min_nodes = std::max(asked_nodes, least_nodes);
-  FLURM_TRY_VOID(check_times(desc, partitions, now));
+  FLURM_TRY_VOID(check_times(desc, partitions, model::has_current_client(request), now));
   if (const Errc code = state::may_use(state, request.reservation, request, partition_names(partitions));
       code != Errc::success)
     return fail(code, "reservation {}", request.reservation);

@@ -63,6 +63,7 @@ Result<model::JobRequest> job_request(const wire::JobDesc& desc, const model::Se
     if constexpr (attribute.has(model::job_rule::asked)) take(member(r), member(desc), member(kUnset));
   });
   r.account = conf::lower(r.account);  // as accounting has them
+  r.wckey = conf::lower(r.wckey);
   r.alloc_resp_port = desc.alloc_resp_port;
   r.other_port = desc.other_port;
   r.task_gres_with_colons = desc.task_gres_with_colons;

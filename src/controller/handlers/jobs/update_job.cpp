@@ -156,7 +156,7 @@ Result<void> enter_partitions(Controller& c, const Call& call, const state::Clus
   FLURM_TRY(const state::ChargedTo charged_to,
             state::find_charged_to(state, request, partition_names(partitions), c.is_operator(call.uid)));
   const auto entered =
-      Admission(c.admission, state, owner, c.is_operator(call.uid), charged_to).enter(request, partitions);
+      Admission(c.admission, state, owner, c.is_slurm_user(call.uid), charged_to).enter(request, partitions);
   const bool exceeds = !entered && (entered.error().code == Errc::invalid_time_limit ||
                                     entered.error().code == Errc::invalid_node_count);
   if (!entered && !(exceeds && c.is_operator(call.uid)))  // an operator may leave it waiting

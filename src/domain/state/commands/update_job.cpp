@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "acct/claim.hpp"
 #include "base/hostlist.hpp"
 #include "base/words.hpp"
 #include "model/gres_request.hpp"
@@ -12,6 +13,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/federation.hpp"
+#include "state/format.hpp"
 #include "state/priority.hpp"
 #include "state/reservations.hpp"
 #include "state/resize.hpp"
@@ -128,7 +130,8 @@ Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c, SharedScal
     return Errc::success;
   }
   if (asked == kInfinite32) {  // release
-    if (job.priority != 0) return Errc::success;
+    const bool resets_priority = state.format >= 15 && c.by_operator && job.direct_set_priority;
+    if (job.priority != 0 && !resets_priority) return Errc::success;
     if (job.reason == JobReason::held_admin && !c.by_operator) return Errc::access_denied;
     job.priority = next_priority(state, *job.request);
     job.direct_set_priority = false;
@@ -199,6 +202,13 @@ Errc change_held_licenses(Job& job, const UpdateJobs& c) {
     job.allocation = std::move(allocation);
   }
   return Errc::success;
+}
+
+/// A running job cannot leave its reservation if its QOS or partition requires one.
+Errc may_leave_reservation(const ClusterState& state, const Job& job) {
+  if (acct::qos_flags(*state.books, job.qos) & acct::qos_flag::req_resv) return Errc::invalid_qos;
+  const model::Partition* partition = state.partition(job.partition);
+  return partition && partition->flags & model::partition_flag::req_resv ? Errc::access_denied : Errc::success;
 }
 
 /// Asking for more is held against the limits again; one who is beyond them already may do as he likes.
@@ -309,6 +319,8 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   if (c.reservation) {
     if (!job.state.pending() && !job.state.running()) return Errc::job_not_pending_nor_running;
     if (const Errc code = may_use(state, *c.reservation, *request, job.partition); code != Errc::success) return code;
+    if (state.format >= 15 && job.state.running() && model::reservation_names(*c.reservation).empty())
+      if (const Errc code = may_leave_reservation(state, job); code != Errc::success) return code;
     if (job.state.running()) job.reservation = c.reservation->substr(0, c.reservation->find(','));
   }
 
