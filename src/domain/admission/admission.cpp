@@ -123,7 +123,7 @@ Errc bars_user(const model::Partition& partition, const Owner& owner, std::uint3
 Errc Admission::lets_in(const model::Partition& partition, const model::JobRequest& request) const {
   namespace flag = model::partition_flag;
   if (partition.flags & flag::req_resv && request.reservation.empty()) return Errc::access_denied;
-  if (const Errc code = bars_user(partition, owner_, request.user_id, is_operator_); code != Errc::success) return code;
+  if (const Errc code = bars_user(partition, owner_, request.user_id, is_slurm_user_); code != Errc::success) return code;
   if (!partition.allow_alloc_nodes.empty() && partition.allow_alloc_nodes != "ALL") {
     const auto hosts = expand_hosts(partition.allow_alloc_nodes);
     if (!hosts || std::ranges::find(*hosts, request.alloc_node) == hosts->end()) return Errc::access_denied;
@@ -149,7 +149,8 @@ Result<void> Admission::enter(const model::JobRequest& request, Partitions& part
                                : Result<void>(fail(code, "partition {}", partition->name));
     fits_one = fits_one || here;
     if (!here) refusal = std::move(here);
-    const bool bars_job = !let_in && code != Errc::invalid_qos && code != Errc::invalid_account;
+    const bool skips_partition = code == Errc::job_missing_required_partition_group && model::has_current_client(request);
+    const bool bars_job = !let_in && !skips_partition && code != Errc::invalid_qos && code != Errc::invalid_account;
     if (!refusal && (enforce == enforce_part_limits::all || (bars_job && enforce == enforce_part_limits::any))) break;
     if (fits_one && enforce == enforce_part_limits::any) refusal = {};
   }

@@ -23,7 +23,7 @@ using Partitions = std::vector<const model::Partition*>;  // of one snapshot of 
 /// As a comma list.
 std::string partition_names(const Partitions& partitions);
 
-/// Whether the partition is for this user at all; `privileged`: an operator asks. Else as Admission::enter().
+/// Whether the partition is for this user at all; `privileged`: root or SlurmUser asks. Else as Admission::enter().
 Errc bars_user(const model::Partition& partition, const Owner& owner, std::uint32_t user_id, bool privileged);
 /// Whether AllowGroups admits a user with these groups.
 bool allows_groups(const model::Partition& partition, const std::vector<std::string>& groups);
@@ -38,13 +38,13 @@ Result<Partitions> asked_partitions(const state::ClusterState& state, const wire
 /// One submission, or change of a job that waits, against its partitions.
 class Admission {
  public:
-  Admission(sched::Planner& planner, const state::ClusterState& state, const Owner& owner, bool is_operator,
+  Admission(sched::Planner& planner, const state::ClusterState& state, const Owner& owner, bool is_slurm_user,
             state::ChargedTo charged_to)
       : planner_(planner),
         state_(state),
         view_(scheduler_view(state)),
         owner_(owner),
-        is_operator_(is_operator),
+        is_slurm_user_(is_slurm_user),
         charged_to_(charged_to),
         qos_flags_(acct::qos_flags(*state.books, charged_to.qos)) {}
 
@@ -73,7 +73,7 @@ class Admission {
   const state::ClusterState& state_;
   const sched::View view_;
   const Owner& owner_;
-  const bool is_operator_;  // who submits
+  const bool is_slurm_user_;  // who submits
   const state::ChargedTo charged_to_;
   const std::uint32_t qos_flags_;
 };

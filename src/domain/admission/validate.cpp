@@ -205,7 +205,7 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   FLURM_TRY(const state::ChargedTo charged_to, state::find_charged_to(state, request, partition_names(partitions)));
   FLURM_TRY_VOID(settle_mcs_label(request, config, owner.name, owner.groups));
 
-  Admission admission(planner, state, owner, from.is_operator, charged_to);
+  Admission admission(planner, state, owner, from.is_slurm_user, charged_to);
   const std::uint32_t asked_nodes = std::exchange(request.min_nodes, desc.min_nodes);  // limits are for what was asked
   const std::uint32_t least_nodes =
       (*std::ranges::min_element(partitions, {}, &model::Partition::min_nodes))->min_nodes;

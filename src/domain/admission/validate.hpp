@@ -17,9 +17,9 @@ enum class Submission : std::uint8_t {
 };
 
 struct Submitter {
-  Owner owner;                ///< the job's user
-  bool is_operator = false;   ///< the sender is an operator
-  std::uint16_t version = 0;  ///< of the client's protocol
+  Owner owner;                 ///< the job's user
+  bool is_slurm_user = false;  ///< the sender is root or SlurmUser
+  std::uint16_t version = 0;   ///< of the client's protocol
 };
 
 inline constexpr std::string_view kOnlyAdminsReboot = "rebooting of nodes is only allowed for admins";

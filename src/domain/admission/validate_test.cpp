@@ -59,10 +59,10 @@ TEST_F(Offline, the_deadline_is_compared_with_the_given_time) {
   EXPECT_EQ(validate().error().code, Errc::invalid_time_limit);
 }
 
-TEST_F(Offline, only_an_operator_uses_a_root_only_partition) {
+TEST_F(Offline, only_slurm_user_uses_a_root_only_partition) {
   desc.partition = "admin";
   EXPECT_EQ(validate().error().code, Errc::access_denied);
-  from.is_operator = true;
+  from.is_slurm_user = true;
   EXPECT_TRUE(validate());
 }
 

@@ -76,7 +76,7 @@ Result<state::SubmitJob> Submitter::validate(const workload::Job& job, std::size
   const std::uint32_t uid =
       user_ids_.try_emplace(request.user, static_cast<std::uint32_t>(user_ids_.size())).first->second;
   const ctld::Submitter from{.owner = {.name = conf::lower(request.user), .groups = ctld::mcs_rule(config_).groups},
-                             .is_operator = true,  // the recorded job has passed RootOnly
+                             .is_slurm_user = true,  // the recorded job has passed RootOnly
                              .version = wire::v24_11};
   const auto check = [&](bool is_even) {
     wire::JobDesc desc = describe_job(job, tasks, is_even);

@@ -5,6 +5,7 @@
 
 #include "base/crash_context.hpp"
 #include "base/sluid.hpp"
+#include "model/job_size.hpp"
 #include "state/accounting.hpp"
 #include "state/accrual.hpp"
 #include "state/burst_buffers.hpp"

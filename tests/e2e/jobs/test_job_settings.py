@@ -162,6 +162,11 @@ class Placement(unittest.TestCase):
         with Configured("SchedulerParameters=ignore_prefer_validation") as c:
             self.assertEqual(c.running("--prefer=unknown")["NodeList"], "n1")
 
+    def test_one_partition_that_allows_the_group_is_enough(self):
+        with Configured("EnforcePartLimits=ANY", "PartitionName=staff Nodes=ALL AllowGroups=root",
+                        "PartitionName=open Nodes=ALL Default=yes", release="24.11") as c:
+            self.assertEqual(c.running("-pstaff,open", user="daemon")["Partition"], "open")
+
     def test_link_speed(self):
         with Configured("TopologyPlugin=topology/tree",
                         files={"topology.conf": "SwitchName=s Nodes=n1 LinkSpeed=7"}) as c:

@@ -109,7 +109,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
   auto buffer = buffer_of(c, desc, owner.name, own_script);
   if (!buffer) co_return Checked{fail(buffer.error()), std::move(words)};
   auto snapshot = c.replica.snapshot();
-  const Submitter submitter{.owner = owner, .is_operator = c.is_slurm_user(from.uid), .version = from.version};
+  const Submitter submitter{.owner = owner, .is_slurm_user = c.is_slurm_user(from.uid), .version = from.version};
   auto checked = validate_job(*snapshot, *c.config, c.admission, desc, submitter, kind, io::now());
   if (checked && *buffer && kind != Submission::will_run) {
     checked->buffer = std::move(*buffer);
