@@ -69,6 +69,12 @@ def run(command):
     return status if status >= 0 else 128 - status
 
 
+def findings(report):
+    """LeakSanitizer also notes each thread that exits or is killed during its check."""
+    lines = report.read_text(errors="replace").splitlines(keepends=True)
+    return "".join(line for line in lines if "==Unable to get registers from thread" not in line)
+
+
 def main(arguments):
     reports, command = (Path(arguments[1]), arguments[2:]) if arguments[0] == "--reports" else (None, arguments)
     if command[0].endswith(".py"):
@@ -86,7 +92,7 @@ def main(arguments):
     subprocess.run(["pkill", "-KILL", "-x", "slurmstepd", "-P", str(os.getpid())])
     faults = [f"The test left a process running: {each}" for each in kill_leftovers(EXIT_TIMEOUT)]
     if reports:
-        faults += [text for path in sorted(reports.glob("report.*")) if (text := path.read_text(errors="replace"))]
+        faults += filter(None, map(findings, sorted(reports.glob("report.*"))))
     for fault in faults:
         print(fault)
     return 1 if faults else status

@@ -9,3 +9,8 @@ if(FLURM_WITH_SQL_SERVERS)
 endif()
 # g++ 12 at -O2 warns of std::variant's moves.
 target_compile_options(flurm_store PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized>)
+
+# SOCI does not export the type information that this check needs.
+if(FLURM_SANITIZE MATCHES undefined)
+  set_property(SOURCE ${CMAKE_CURRENT_LIST_DIR}/sql_server.cpp APPEND PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr)
+endif()
