@@ -13,10 +13,10 @@ if(FLURM_FUZZ)
   endforeach()
   target_link_libraries(fuzz_slurmstate PRIVATE flurm_state_files)
   # The streams' readers themselves, without the rooms around them, which need libraries that are not built for clang.
-  add_executable(fuzz_streams fuzz_streams.cpp ${CMAKE_SOURCE_DIR}/src/node/stepd/io_frames.cpp
+  add_executable(fuzz_streams fuzz_streams.cpp ${CMAKE_SOURCE_DIR}/src/node/stepd/io_frames.cpp ${CMAKE_SOURCE_DIR}/src/node/stepd/pmi_spawn.cpp
                               ${CMAKE_SOURCE_DIR}/src/node/stepd/pmi_text.cpp ${CMAKE_SOURCE_DIR}/src/node/noded/jobs/lz4.cpp
                               ${CMAKE_SOURCE_DIR}/src/node/noded/launch_spec/multi_prog.cpp ${CMAKE_SOURCE_DIR}/src/accounting/dbd/slurmdbd/sql_text.cpp)
-  target_link_libraries(fuzz_streams PRIVATE flurm_base PkgConfig::LZ4)
+  target_link_libraries(fuzz_streams PRIVATE flurm_codec PkgConfig::LZ4)
   target_compile_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
   target_link_options(fuzz_streams PRIVATE -fsanitize=fuzzer)
   add_executable(fuzz_token fuzz_token.cpp ${CMAKE_SOURCE_DIR}/src/slurm/wire/token.cpp)
