@@ -11,6 +11,7 @@ import pwd
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -71,6 +72,7 @@ class Cluster:
     """One local cluster. Use as a context manager; its folder goes away at the end. `real`: of Debian's daemons."""
 
     parent = "/tmp"  # of its folder
+    port_lock = None
 
     def __init__(self, nodes=3, extra="", real=REAL, controllers=1):
         if real or REAL_NODES:
@@ -115,7 +117,21 @@ class Cluster:
             raise AssertionError("flurm local up failed:\n" + done.stdout + done.stderr)
         return self
 
+    def reserve_ports(self):
+        """Takes the name that `flurm local up` checks, so that no other test gets the ports of a stopped cluster."""
+        def bind():
+            with contextlib.suppress(OSError):  # another `flurm local up` is probing them
+                self.port_lock.bind(name)
+                return True
+
+        with open(self.dir + "/etc/local.conf") as file:
+            name = "\0flurm local, ports from " + re.search(r"FirstPort=(\d+)", file.read())[1]
+        self.port_lock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        wait_for(bind, 240, "the reservation of the ports")
+
     def down(self):
+        if not self.port_lock:
+            self.reserve_ports()
         done = self.local("down")
         if done.returncode != 0:
             raise AssertionError("flurm local down failed:\n" + done.stdout + done.stderr)
@@ -129,7 +145,9 @@ class Cluster:
 
     def __exit__(self, *_):
         with contextlib.suppress(Exception):
-            self.down()
+            self.local("down")
+        if self.port_lock:
+            self.port_lock.close()
         shutil.rmtree(self.folder, ignore_errors=True)
 
     @property

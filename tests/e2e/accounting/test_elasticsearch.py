@@ -114,7 +114,8 @@ class Elasticsearch(unittest.TestCase):
             c.sacctmgr("add", "account", "physics")
             c.sacctmgr("add", "account", "lab", "parent=physics")
             c.sacctmgr("add", "user", me(), "account=lab")
-            wait_for(lambda: "lab" in c.run("scontrol", "show", "assoc_mgr", "users=" + me()), what="the association")
+            wait_for(lambda: f"Account=lab UserName={me()}(" in c.run("scontrol", "show", "assoc_mgr"),
+                     what="the user's association")
             c.submit("-Alab", "--mem=10")
             index.names(1)
             self.assertEqual([index.documents[0][key] for key in ("parent_accounts", "qos", "tres_alloc_raw")],
