@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/result.hpp"
 #include "exec/environment.hpp"
 #include "io/process.hpp"
 #include "io/task.hpp"
