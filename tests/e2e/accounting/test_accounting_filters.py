@@ -90,6 +90,14 @@ class Filters(unittest.TestCase):
                 self.assertCountEqual(self.site.run(*sreport).split(), ["bin", "daemon"])
                 self.assertEqual(self.site.run(*sreport, user="bin").split(), ["bin"])
 
+    def test_other_spellings_of_private_data(self):
+        job = self.submit("--wrap=true", user="daemon")
+        self.wait_for_record(job, "COMPLETED")
+        for value, shown in ("events", [job]), ("job", []), ("all", []):
+            with self.subTest(value):
+                self.restart_dbd("PrivateData=" + value)
+                self.assertEqual(self.site.run("sacct", "-anXP", "-ojobid", "-j", job, user="bin").split(), shown)
+
     def test_private_users_do_not_see_parent_accounts(self):
         self.restart_dbd("PrivateData=users")
         self.assertEqual(self.sacctmgr("show assoc format=account,user", user="bin"), ["team|bin"])

@@ -97,6 +97,10 @@ class Controller(unittest.TestCase):
                 return sum(int(age) > 1500 for age in ages_ms)
             wait_for(lambda: quiet_connections() >= 3 * 2, 30, "a pause from each controller to each other")
 
+    def test_auth_info_with_only_a_path(self):
+        with Configured("AuthInfo={dir}/munge/socket", release="24.11") as c:
+            self.assertEqual(c.run("srun", "echo", "ran"), "ran\n")
+
     def test_sack(self):
         with Configured() as c:
             c.write("slurm.key", "k" * 32, secret=True)

@@ -159,8 +159,15 @@ class Placement(unittest.TestCase):
             c.wait_state(c.submit("--requeue", script="exit 4"), "SPECIAL_EXIT")
 
     def test_unknown_preferred_feature(self):
-        with Configured("SchedulerParameters=ignore_prefer_validation") as c:
-            self.assertEqual(c.running("--prefer=unknown")["NodeList"], "n1")
+        for release in "22.05", "24.11":
+            with Configured("SchedulerParameters=ignore_prefer_validation", release=release) as c:
+                self.assertEqual(c.running("--prefer=unknown")["NodeList"], "n1")
+
+    def test_free_labels_select_nodes(self):
+        with Configured("MCSPlugin=mcs/label", "MCSParameters=enforced,select", release="24.11") as c:
+            for _ in range(2):
+                c.running("--mcs-label=A")
+            c.wait_reason(c.submit("--mcs-label=B"), "Resources")
 
     def test_one_partition_that_allows_the_group_is_enough(self):
         with Configured("EnforcePartLimits=ANY", "PartitionName=staff Nodes=ALL AllowGroups=root",

@@ -283,9 +283,9 @@ class Steps(unittest.TestCase):
 
 
 class Namespaces(unittest.TestCase):
-    def check(self, plugin, files):
+    def check(self, plugin, files, key="NamespaceType=namespace/"):
         """One directory is private, and the job sees what is mounted after its start."""
-        with Configured("NamespaceType=namespace/" + plugin, "PrologFlags=Contain", "DebugFlags=Namespace", files=files,
+        with Configured(key + plugin, "PrologFlags=Contain", "DebugFlags=Namespace", files=files,
                         scripts={"init": NOTE}, release="26.05") as c:
             c.run("sh", "-ec", "mkdir private; mount --mkdir -t tmpfs none shared; mount --make-shared shared")
             job = c.submit("-oout", script=f"touch private/own; echo up; {c.gate('go')}; ls shared/later")
@@ -302,6 +302,13 @@ class Namespaces(unittest.TestCase):
     def test_job_container_conf(self):
         self.check("tmpfs", {"job_container.conf": "AutoBasePath=true\nBasePath={dir}/base Dirs={work}/private\n"
                                                    "Shared=true\nInitScript={etc}/init\n"})
+
+    def test_former_key_without_prefix(self):
+        self.check("tmpfs", key="JobContainerType=", files={"job_container.conf": (
+            "AutoBasePath=true\nBasePath={dir}/base Dirs={work}/private\nShared=true\nInitScript={etc}/init\n")})
+        self.check("linux", key="JobContainerType=", files={"namespace.yaml": (
+            "defaults: {auto_base_path: true, base_path: {dir}/base, shared: true, clone_ns_flags: [CLONE_NEWNS],\n"
+            "           init_script: {etc}/init, dirs: {work}/private}\n")})
 
     def test_namespace_yaml(self):
         for directories in ("dirs: {work}/private", "dir_confs: [{path: {work}/private}]"):
