@@ -111,6 +111,10 @@ class Pass::Examination {
   void check_partition(PartitionInfo info) {
     const auto config = std::make_shared<model::Partition>(*info.config);
     info.config = config;
+    if (config->flags & model::partition_flag::req_resv && job_.request->reservation.empty()) {
+      add(JobReason::part_config, "The partition requires a reservation.", "", About::partitions);
+      config->flags &= ~model::partition_flag::req_resv;
+    }
     for (JobReason last = JobReason::none;;) {
       const JobReason reason = partition_reason(job_, info, cluster_, view_.settings, view_.books.get());
       if (reason == JobReason::none || reason == std::exchange(last, reason)) return;

@@ -134,16 +134,6 @@ bool is_relative(const ClusterState& state, std::uint32_t qos) {
   return state.format >= kHasCurrentLimits && acct::qos_flags(*state.books, qos) & acct::qos_flag::relative;
 }
 
-acct::TresCounts requested_tres(const ClusterState& state, const model::JobRequest& request,
-                                const model::BurstBuffer* buffer, const model::Partition* partition) {
-  const std::string licenses = counted_licenses(state, request.licenses);
-  model::Amounts asked =
-      model::asked_amounts(request, state.settings.gres_types, model::memory_of_a_node(partition, state.nodes));
-  asked.buffer_mib = model::buffer_mib(buffer);
-  asked.licenses = licenses;
-  return acct::count_tres(*state.books, asked, partition, state.settings.priority.flags);
-}
-
 Result<void> check_claim(const ClusterState& state, acct::Claimant& job) {
   const bool relative = is_relative(state, job.qos) || is_relative(state, job.partition_qos);
   const auto books = relative ? books_with_absolute_limits(state) : state.books;
@@ -177,6 +167,16 @@ Result<void> check_together(const ClusterState& state, const std::vector<acct::C
 }
 
 }  // namespace
+
+acct::TresCounts requested_tres(const ClusterState& state, const model::JobRequest& request,
+                                const model::BurstBuffer* buffer, const model::Partition* partition) {
+  const std::string licenses = counted_licenses(state, request.licenses);
+  model::Amounts asked =
+      model::asked_amounts(request, state.settings.gres_types, model::memory_of_a_node(partition, state.nodes));
+  asked.buffer_mib = model::buffer_mib(buffer);
+  asked.licenses = licenses;
+  return acct::count_tres(*state.books, asked, partition, state.settings.priority.flags);
+}
 
 Result<ChargedTo> find_charged_to(const ClusterState& state, model::JobRequest& request, std::string_view partitions,
                                bool privileged) {

@@ -34,6 +34,10 @@ struct ChargedTo {
 Result<ChargedTo> find_charged_to(const ClusterState& state, model::JobRequest& request, std::string_view partitions,
                                bool privileged = false);
 
+/// What a pending job counts for against limits. `buffer` and `partition` may be null.
+acct::TresCounts requested_tres(const ClusterState& state, const model::JobRequest& request,
+                                const model::BurstBuffer* buffer, const model::Partition* partition);
+
 /// The limits on submission, in each of the partitions; `time_limit` is given to a job that has none. `buffer` may be null.
 /// Errors: accounting_policy, whose text is the limit as clients name it.
 Result<void> within_submit_limits(const ClusterState& state, const model::JobRequest& request, const ChargedTo& charged_to,

@@ -18,6 +18,7 @@
 #include "state/reboot.hpp"
 #include "state/reports.hpp"
 #include "state/steps.hpp"
+#include "state/time_limit.hpp"
 #include "state/triggers.hpp"
 #include "state/usage.hpp"
 
@@ -333,6 +334,7 @@ void start_over(const ClusterState& state, Job& job) {
   job.sluid = job.db_index = 0;  // another one, as of a job of its own
   job.allocation.reset();
   if (!job.other_partitions.empty()) job.partition += "," + std::exchange(job.other_partitions, {}).str();
+  forget_partition_time_limit(state, job);
   job.batch_host.clear();
   job.reservation.clear();
   job.launched = false;

@@ -176,6 +176,27 @@ TEST(Requeue, the_special_exit_state_lasts_until_release) {
   EXPECT_TRUE(w.at(id).state.has(job_flag::special_exit));
 }
 
+TEST(Requeue, only_operators_release_a_job_that_reached_max_batch_requeue) {
+  World w;
+  w.use_newest_format();
+  const JobId id = w.submit();
+  for (int i = 0; i < 5; ++i) {
+    w.start(id, 0);
+    w.run(EndBatch{.job = id, .wait_status = exited(1), .slurm_rc = Errc::communications_receive});
+    w.clean(id);
+    w.now = w.now + 200;
+  }
+  UpdateJobs update{.targets = {{.job = id, .tasks = {}}}, .uid = 1000, .priority = 0};
+  w.run(update);
+  update.priority = kInfinite32;
+  w.run(update);
+  EXPECT_EQ(w.at(id).reason, JobReason::max_requeue);
+  update.by_operator = true;
+  w.run(update);
+  w.start(id);
+  EXPECT_EQ(w.shown(id), "RUNNING");
+}
+
 TEST(Requeue, a_job_that_can_never_be_launched_is_held_in_the_end) {
   World w;
   const JobId id = w.submit();

@@ -17,6 +17,7 @@ EnforcePartLimits=ANY
 PriorityType=priority/multifactor
 PartitionName=debug Nodes=ALL Default=YES MaxTime=100
 PartitionName=billed Nodes=n1 TRESBillingWeights=CPU=1,Mem=1G,GRES/gpu=10
+PartitionName=brief Nodes=ALL MaxTime=20
 PartitionName=closed Nodes=ALL AllowQos=normal
 PartitionName=science Nodes=ALL AllowAccounts=science
 PartitionName=arts Nodes=ALL DenyAccounts=science
@@ -61,6 +62,11 @@ class Case(unittest.TestCase):
 
     def refusal(self, options, user=USER):
         return site.refused("sbatch", *options.split(), "--wrap=true", user=user)
+
+    def qos(self, name, limits):
+        sacctmgr(f"add qos {name} {limits}")
+        sacctmgr(f"modify user {USER} set qos+={name}")
+        wait_accepted("-q" + name)
 
 
 class Records(Case):
@@ -134,11 +140,6 @@ class Records(Case):
 
 
 class Limits(Case):
-    def qos(self, name, limits):
-        sacctmgr(f"add qos {name} {limits}")
-        sacctmgr(f"modify user {USER} set qos+={name}")
-        wait_accepted("-q" + name)
-
     def test_an_operators_time_limit_overrides_max_wall_and_max_time(self):
         self.qos("short", "MaxWall=10")
         job = self.submit("-qshort -t30")
@@ -221,6 +222,68 @@ class Limits(Case):
         self.assertIn("Invalid qos", self.refusal("-qspecial -pclosed"))
         for partitions in "closed,debug", "debug,closed":
             self.assertEqual(site.job(self.running("-qspecial -p" + partitions))["Partition"], "debug")
+
+
+class PendingJobs(Case):
+    def untimed(self, options):
+        return site.submit("-o/dev/null", *options.split(), "--wrap=sleep 900", user=USER)
+
+    def update(self, job, changes):
+        site.run("scontrol", "update", "job", job, *changes.split(), user=USER)
+
+    def wait_limit(self, job, limit):
+        wait_for(lambda: site.job(job)["TimeLimit"] == limit, 30, "the time limit " + limit)
+
+    def test_a_job_without_a_time_limit_gets_that_of_its_new_qos(self):
+        if RELEASE < "26.05" and site.programs["slurmctld"] != "flurmctld":
+            self.skipTest("this release does not apply the new MaxWall")
+        self.qos("ten", "MaxWall=10")
+        self.qos("thirty", "MaxWall=30")
+        job = self.untimed("--hold")
+        for qos, limit in ("thirty", "00:30:00"), ("ten", "00:10:00"):
+            self.update(job, "qos=" + qos)
+            self.assertEqual(site.job(job)["TimeLimit"], limit)
+
+    def test_a_job_without_a_time_limit_follows_max_wall(self):
+        self.qos("moving", "")
+        sacctmgr("add account moving")
+        sacctmgr(f"add user {USER} account=moving")
+        wait_accepted("-Amoving")
+        for kind in "qos", "account":
+            job, updated, timed = (self.untimed(f"--hold --{kind}=moving {more}") for more in ("", "", "-t30"))
+            self.update(updated, "timelimit=30")
+            for minutes in 30, 10, 40:
+                sacctmgr(f"modify {kind} moving set MaxWall={minutes}")
+                self.wait_limit(job, f"00:{minutes}:00")
+            self.assertEqual([site.job(each)["TimeLimit"] for each in (updated, timed)], ["00:30:00"] * 2)
+
+    @since("24.11")
+    def test_a_requeued_job_gets_the_max_time_of_its_next_partition(self):
+        job = self.untimed("-pbrief")
+        site.wait_state(job, "RUNNING")
+        site.run("scontrol", "requeuehold", job)
+        site.wait_state(job, "PENDING")
+        site.run("scontrol", "update", "job", job, "partition=debug")
+        self.assertEqual(site.job(job)["TimeLimit"], "01:40:00")
+
+    def test_a_partition_change_is_checked_against_the_current_time_limit(self):
+        for changes in ["timelimit=15", "partition=brief"], ["timelimit=15 partition=brief"]:
+            job = self.submit("--hold -t50")
+            for change in changes:
+                self.update(job, change)
+            self.assertEqual(site.job(job)["Partition"], "brief")
+
+    def test_req_resv_applies_to_pending_jobs(self):
+        site.run("scontrol", "create", "partitionname=booked", "nodes=n1", "state=down")
+        job = self.submit("-pbooked")
+        site.run("scontrol", "update", "partitionname=booked", "reqresv=yes", "state=up")
+        site.wait_reason(job, "PartitionConfig")
+        site.run("scontrol", "update", "partitionname=booked", "reqresv=no")
+        site.wait_state(job, "RUNNING")
+
+    @since("24.11")
+    def test_overlapping_a_reservation_requires_preemption(self):
+        self.assertIn("Preemption is required", self.refusal("--signal=R:USR1@10"))
 
 
 class Licenses(Case):

@@ -70,6 +70,8 @@ function slurm_job_modify(job_desc, job_rec, part_list, modify_uid)
     return slurm.ESLURM_INVALID_TIME_LIMIT
   end
   if job_desc.comment == "new" then job_desc.comment = "newer" end
+  if job_desc.comment == "factor" then job_desc.site_factor = 500 end
+  if job_desc.comment == "report" then job_desc.comment = shown(job_rec.site_factor) end
   return slurm.SUCCESS
 end
 
@@ -206,6 +208,16 @@ class JobSubmit(unittest.TestCase):
         words = self.c.refused("scontrol", "update", f"jobid={job}", "timelimit=99")
         self.assertIn("Requested time limit is invalid", words)
         self.assertEqual(self.c.job(job)["TimeLimit"], "00:05:00")
+
+    def test_it_sets_the_site_factor_of_an_update(self):
+        job = self.c.submit("-H", user="daemon")
+        update = ("scontrol", "update", f"jobid={job}")
+        for user, options, expected in ("daemon", [], "500"), (None, ["sitefactor=7"], "7"):
+            self.c.run(*update, "comment=factor", *options, user=user)
+            self.c.run(*update, "comment=report")
+            self.assertEqual(self.c.job(job)["Comment"], expected)
+        self.assertIn("permission denied", self.c.refused(*update, "sitefactor=9", user="daemon"))
+        self.c.run("scancel", job)
 
     @unittest.skipIf(REAL, "Slurm 22.05 lets the job pass, and waits for ever")
     def test_it_holds_up_nobody(self):

@@ -145,6 +145,7 @@ Result<void> enter_partitions(Controller& c, const Call& call, const state::Clus
                               const wire::JobDesc& desc, const model::Job& job, state::UpdateJobs& command) {
   model::JobRequest request = *job.request;
   state::change_request(request, command);
+  request.time_limit = command.time_limit.value_or(request.time_limit);
   Partitions partitions;
   if (command.partitions) {
     FLURM_TRY(partitions, asked_partitions(state, desc));
@@ -284,6 +285,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
     }
   }
 
+  const std::uint32_t senders_site_factor = wish.site_factor;
   std::string script_message;
   if (!c.config->job_submit_plugins.empty() && !targets->empty()) {
     const model::Job* job = record_of(*snapshot, targets->front());
@@ -298,6 +300,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
       co_return script_answer(call, public_code(said.error().code), said.error().text);
     }
     script_message = std::move(*said);
+    if (senders_site_factor != kNoVal32) wish.site_factor = senders_site_factor;
   }
 
   if (named.find('+') == named.npos) add_components(*snapshot, *targets);
@@ -319,7 +322,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   Errc refused = check_lengths(*desc) ? unavailable(c, *desc) : Errc::pathname_too_long;
   if (refused == Errc::success && waits) refused = refuses_waiting(c, call, *snapshot, *desc);
   if (refused == Errc::success && first && !waits && !first->state.ended()) refused = refuses_started(*desc, *first);
-  const bool beyond_rights = (desc->site_factor != kNoVal32 && !c.is_operator(call.uid)) ||
+  const bool beyond_rights = (senders_site_factor != kNoVal32 && !c.is_operator(call.uid)) ||
                              (desc->reboot != kNoVal16 && !c.is_administrator(call.uid));
   if (refused == Errc::success && beyond_rights) refused = Errc::access_denied;
   if (refused != Errc::success) co_return rc_answer(call, refused);

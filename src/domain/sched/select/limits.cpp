@@ -80,6 +80,7 @@ model::JobReason partition_reason(const model::Job& job, const PartitionInfo& in
                                   const model::Settings& settings, const acct::Books* books) {
   using model::JobReason;
   const model::JobRequest& request = *job.request;
+  if (info.config->flags & model::partition_flag::req_resv && request.reservation.empty()) return JobReason::part_config;
   const std::uint32_t time_limit = job.limits_overridden & model::limit_override::time ? kNoVal32 : job.time_limit;
   switch (broken_limit(request, time_limit, info, books ? acct::qos_flags(*books, job.qos) : 0)) {
     case Errc::success:

@@ -9,6 +9,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/licenses.hpp"
+#include "state/time_limit.hpp"
 
 namespace flurm::state {
 namespace {
@@ -128,6 +129,7 @@ bool settle(const ClusterState& state, Job& job) {
 Reply apply_to(ClusterState& state, const PutBooks& command) {
   if (command.made_for != state.books_version) return {.code = Errc::outdated};
   const auto displaced = displaced_by(command, *state.books);
+  const auto old_limits = books_with_absolute_limits(state);
   acct::Books books;
   if (!command.whole) books = *state.books;
   merge(books, command);
@@ -142,12 +144,18 @@ Reply apply_to(ClusterState& state, const PutBooks& command) {
   drop_usage(state.qos_usage, [&](std::uint32_t id) { return state.books->qos.find(id); });
   const auto stays = [&](std::uint64_t, const auto& job) { return !displaced->contains(job->assoc); };
   bool counts_hold = displaced && (displaced->empty() || state.active.for_each(stays));
+  const auto new_limits = books_with_absolute_limits(state);
   std::vector<Job> changed;
   state.pending.for_each([&](std::uint64_t id, const auto& job) {
     counts_hold = counts_hold && stays(id, job);
-    if (!is_unsettled(state, *job)) return true;
+    const bool unsettled = is_unsettled(state, *job);
+    const bool affected = unsettled || command.records.qos.size() != 0 || command.records.assocs().find(job->assoc);
+    const bool follows_limits = affected && has_implied_time_limit(state, *old_limits, *job);
+    if (!unsettled && !follows_limits) return true;
     Job copy = *job;
-    if (settle(state, copy)) changed.push_back(std::move(copy));
+    const bool settled = unsettled && settle(state, copy);
+    if (follows_limits) copy.time_limit = implied_time_limit(state, *new_limits, copy);
+    if (settled || copy.time_limit != job->time_limit) changed.push_back(std::move(copy));
     return true;
   });
   for (Job& job : changed) put_job(state, std::move(job));

@@ -17,6 +17,7 @@
 #include "state/priority.hpp"
 #include "state/reservations.hpp"
 #include "state/resize.hpp"
+#include "state/time_limit.hpp"
 
 namespace flurm::state {
 namespace {
@@ -117,9 +118,11 @@ std::uint32_t priority_now(ClusterState& state, const Job& job, SharedScale& sha
 Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c, SharedScale& scale) {
   const std::uint32_t asked = *c.priority;
   if (job.state.ended()) return Errc::job_finished;
+  const bool needs_operator =
+      job.reason == JobReason::held_admin || (state.format >= 15 && job.reason == JobReason::max_requeue);
   if (asked == 0) {
     // The request's handler sees to this too, but not for a hold that was committed after it looked.
-    const bool operators = job.priority == 0 && job.reason == JobReason::held_admin;
+    const bool operators = job.priority == 0 && needs_operator;
     if (operators && !c.by_operator && state.format >= kKeepsOperatorsHolds) return Errc::success;
     job.priority = 0;
     job.direct_set_priority = false;
@@ -132,7 +135,7 @@ Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c, SharedScal
   if (asked == kInfinite32) {  // release
     const bool resets_priority = state.format >= 15 && c.by_operator && job.direct_set_priority;
     if (job.priority != 0 && !resets_priority) return Errc::success;
-    if (job.reason == JobReason::held_admin && !c.by_operator) return Errc::access_denied;
+    if (needs_operator && !c.by_operator) return Errc::access_denied;
     job.priority = next_priority(state, *job.request);
     job.direct_set_priority = false;
   } else {
@@ -304,6 +307,7 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   auto request = std::make_shared<JobRequest>(*job.request);
   change_request(*request, c);
   if (state.format < 15) request->any_of_nodes = job.request->any_of_nodes;
+  if (state.format >= kHasCurrentLimits && c.time_limit) request->time_limit = *c.time_limit;
   // As in Slurm, a job whose minimum an operator has lowered gets no more nodes than it needs.
   if (state.format >= 15 && c.by_operator && request->min_nodes != job.request->min_nodes &&
       request->min_nodes < request->max_nodes && !c.max_nodes)
@@ -344,6 +348,9 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
       if (!state.partition(name)) return Errc::invalid_partition_name;
     job.partition = *c.partitions;
   }
+  if (job.state.pending() && !c.time_limit && (c.account || c.qos || c.partitions))
+    if (const auto books = books_with_absolute_limits(state); has_implied_time_limit(state, *books, before))
+      job.time_limit = implied_time_limit(state, *books, job);
   if (const Errc code = check_limits(state, before, job, c); code != Errc::success) return code;
   if (state.format >= kHasCurrentLimits) job.limits_overridden = overrides_after(job.limits_overridden, c);
   if (c.reset_accrue_time && job.accrue_time) job.accrue_time = state.now;
