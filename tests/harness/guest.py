@@ -29,6 +29,8 @@ BIN = built_programs()
 CODENAMES = {12: "bookworm", 13: "trixie"}
 DEBIAN = int(os.environ.get("FLURM_GUEST", 13))
 DAEMONS = ("flurmdbd", "flurmctld", "flurmnd")
+PROGRAMS = {"flurm", *DAEMONS, "flurmdev", "flurmstepd", "flurmspank", "flurmpmix", "flurmx11", "flurmcred", "flurmlua",
+            "flurmlua51", "flurmhdf5"}
 BOOT_TIMEOUT = 1200
 # These only slow down an emulated boot.
 MASKED = ("ldconfig", "systemd-binfmt", "systemd-journal-catalog-update", "systemd-hwdb-update", "systemd-sysusers",

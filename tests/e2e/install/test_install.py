@@ -13,7 +13,7 @@ import tempfile
 import unittest
 
 from harness.cluster import main, wait_for
-from harness.guest import CODENAMES, DEBIAN, SOURCE, build_root, tool
+from harness.guest import CODENAMES, DEBIAN, PROGRAMS, SOURCE, build_root, tool
 
 SKIPPED = 77
 CODENAME = CODENAMES[DEBIAN]
@@ -260,7 +260,7 @@ class Install(unittest.TestCase):
         build = f'CXXFLAGS="{flags}" tools/make-rpms --define "__spec_build_pre %___build_pre; {LOCALE}"'
         rpms = tool("debian-build", CODENAME, "bash", "-c", build).splitlines()
         symbols = tool("debian-build", CODENAME, "rpm", "-qlp", *(path for path in rpms if "-debuginfo-" in path))
-        self.assertEqual(len(re.findall(r"bin/flurm.*\.debug", symbols)), 9, symbols)
+        self.assertCountEqual(re.findall(r"bin/(flurm\w*).*\.debug", symbols), PROGRAMS - {"flurmlua51"})
         directory = f"{build_root(CODENAME)}/srv/flurm/{os.path.dirname(rpms[0])}"
         self.assertIn("\njob 1 on workstation\n", self.machine(RPMS, f"--bind-ro={directory}:/packages", boot=True))
 

@@ -9,7 +9,7 @@ import unittest
 
 from harness import hardening
 from harness.cluster import main
-from harness.guest import CODENAMES, DEBIAN, build_root, tool
+from harness.guest import CODENAMES, DEBIAN, PROGRAMS, build_root, tool
 
 CODENAME = CODENAMES[DEBIAN]
 
@@ -32,7 +32,7 @@ class Packages(unittest.TestCase):
 
     def test_programs_are_hardened_and_optimized_and_have_debug_symbols(self):
         programs = glob.glob(self.root + "/usr/*bin/*")
-        self.assertEqual(len(programs), 9)
+        self.assertCountEqual(map(os.path.basename, programs), PROGRAMS)
         for program in programs:
             with self.subTest(os.path.basename(program)):
                 build_id = re.search(r"Build ID: (\w+)", readelf("--notes", program))[1]

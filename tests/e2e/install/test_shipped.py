@@ -9,7 +9,7 @@ import unittest
 
 from harness import hardening
 from harness.cluster import main
-from harness.guest import BIN, DAEMONS, SOURCE, tool
+from harness.guest import BIN, DAEMONS, PROGRAMS, SOURCE, tool
 
 
 def output(*command, **options):
@@ -18,8 +18,7 @@ def output(*command, **options):
 
 class Programs(unittest.TestCase):
     def test_hardening(self):
-        for name in ("flurm", *DAEMONS, "flurmdev", "flurmstepd", "flurmspank", "flurmpmix", "flurmx11",
-                     "flurmcred", "flurmlua", "flurmlua51", "flurmhdf5"):
+        for name in sorted(PROGRAMS):
             with self.subTest(name):
                 self.assertEqual(hardening.missing(f"{BIN}/{name}"), [])
 
