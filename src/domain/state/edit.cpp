@@ -334,7 +334,7 @@ void start_over(const ClusterState& state, Job& job) {
   job.sluid = job.db_index = 0;  // another one, as of a job of its own
   job.allocation.reset();
   if (!job.other_partitions.empty()) job.partition += "," + std::exchange(job.other_partitions, {}).str();
-  forget_partition_time_limit(state, job);
+  renew_time_limit(state, job);
   job.batch_host.clear();
   job.reservation.clear();
   job.launched = false;

@@ -18,6 +18,7 @@ const model::Partition* leading_partition(const ClusterState& state, const model
 
 bool has_no_own_time_limit(const ClusterState& state, const model::Job& job) {
   if (state.format < kHasCurrentLimits || job.request->time_limit != kNoVal32) return false;
+  if (job.limits_overridden & model::limit_override::time) return false;
   const model::Partition* partition = leading_partition(state, job);
   return job.time_limit == kNoVal32 || (partition != nullptr && job.time_limit != partition->default_time);
 }
@@ -49,10 +50,13 @@ std::uint32_t implied_time_limit(const ClusterState& state, const acct::Books& b
   return limit_at_submission(state, books, job).value_or(job.time_limit);
 }
 
-void forget_partition_time_limit(const ClusterState& state, model::Job& job) {
-  if (!model::has_current_client(*job.request) || !has_no_own_time_limit(state, job)) return;
-  if (const model::Partition* ran_in = leading_partition(state, job); ran_in && job.time_limit == ran_in->max_time)
-    job.time_limit = implied_time_limit(state, *books_with_absolute_limits(state), job);
+void renew_time_limit(const ClusterState& state, model::Job& job) {
+  if (!has_no_own_time_limit(state, job)) return;
+  const std::uint32_t implied = implied_time_limit(state, *books_with_absolute_limits(state), job);
+  const model::Partition* ran_in = leading_partition(state, job);
+  const bool is_max_time = ran_in != nullptr && job.time_limit == ran_in->max_time;
+  if ((is_max_time && model::has_current_client(*job.request)) || (implied != kNoVal32 && implied < job.time_limit))
+    job.time_limit = implied;
 }
 
 }  // namespace flurm::state

@@ -12,7 +12,7 @@ bool has_implied_time_limit(const ClusterState& state, const acct::Books& books,
 /// The limit of such a job at submission: kNoVal32 for none, and its current one if it would be rejected.
 std::uint32_t implied_time_limit(const ClusterState& state, const acct::Books& books, const model::Job& job);
 
-/// A requeued job does not keep the MaxTime of the partition that it ran in.
-void forget_partition_time_limit(const ClusterState& state, model::Job& job);
+/// A requeued job keeps neither the MaxTime of the partition that it ran in, nor a MaxWall that has been lowered.
+void renew_time_limit(const ClusterState& state, model::Job& job);
 
 }  // namespace flurm::state

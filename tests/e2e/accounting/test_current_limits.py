@@ -266,6 +266,16 @@ class PendingJobs(Case):
         site.run("scontrol", "update", "job", job, "partition=debug")
         self.assertEqual(site.job(job)["TimeLimit"], "01:40:00")
 
+    def test_a_requeued_job_gets_a_max_wall_that_was_lowered(self):
+        self.qos("lowered", "MaxWall=45")
+        job, pending = self.untimed("-qlowered"), self.untimed("-qlowered --hold")
+        site.wait_state(job, "RUNNING")
+        sacctmgr("modify qos lowered set MaxWall=25")
+        self.wait_limit(pending, "00:25:00")
+        self.assertEqual(site.job(job)["TimeLimit"], "00:45:00")
+        site.run("scontrol", "requeuehold", job)
+        self.wait_limit(job, "00:25:00")
+
     def test_a_partition_change_is_checked_against_the_current_time_limit(self):
         for changes in ["timelimit=15", "partition=brief"], ["timelimit=15 partition=brief"]:
             job = self.submit("--hold -t50")
