@@ -429,8 +429,9 @@ io::Task<Result<void>> RaftLog::hand_over(std::uint64_t to) {
     auto looking = next_look();
     co_await looking;
   }
-  if (leader() == 0 || leader() == options_.self)
-    co_return fail(Errc::timed_out, "timed out waiting for another member to become leader");
+  // An attempt lasts one election timeout, which a busy follower can miss.
+  if (leader() == options_.self) co_return fail(Errc::eagain, "the other member did not become leader in time");
+  if (leader() == 0) co_return fail(Errc::timed_out, "timed out waiting for another member to become leader");
   co_return Result<void>{};
 }
 

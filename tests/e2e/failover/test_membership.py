@@ -325,6 +325,17 @@ class Members(unittest.TestCase):
         self.order("transfer-leadership", "ctl3")
         self.assertEqual(sorted(line[0] for line in self.cluster.squeue("%i")), sorted(jobs))
 
+    def test_a_transfer_waits_for_a_follower_that_stalls(self):
+        self.begin(controllers=3)
+        self.wait_members("ctl1", "ctl2", "ctl3")
+        self.order("transfer-leadership", "ctl1")
+        follower = self.cluster.pid("ctl3")
+        os.kill(follower, signal.SIGSTOP)
+        resume = threading.Timer(0.5, os.kill, (follower, signal.SIGCONT))
+        resume.start()
+        self.addCleanup(resume.join)
+        self.assertRegex(self.order("transfer-leadership", "ctl3"), "ctl3 is (now|already) the leader")
+
     def test_fifteen_go_on_without_seven(self):
         names = [f"ctl{i}" for i in range(1, 16)]
         self.begin(controllers=15)
