@@ -10,12 +10,13 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <set>
+#include <map>
 
 #include "auth/users.hpp"
 #include "cli/local.hpp"
@@ -159,24 +160,23 @@ bool port_answers(std::uint16_t port, const std::string& host) {
 
 namespace {
 
-/// Takes a name that no other process has until this one ends: two clusters that begin in the same moment must not
-/// choose the same ports.
-bool reserve_ports(int first) {
-  static std::set<int> ours;
-  if (ours.contains(first)) return true;
-  const int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return false;
+/// Binds an abstract socket that is named after the block of ports. Empty if another process has it.
+exec::Fd claim_ports(int first) {
+  exec::Fd fd(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   const std::string name = fmt::format("flurm local, ports from {}", first);
-  name.copy(address.sun_path + 1, sizeof address.sun_path - 1);  // after a zero: a name that is no file
+  name.copy(address.sun_path + 1, sizeof address.sun_path - 1);
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
-  if (bind(fd, reinterpret_cast<const sockaddr*>(&address), size) == 0) {
-    ours.insert(first);
-    return true;
-  }
-  close(fd);
-  return false;
+  if (fd && bind(fd.get(), reinterpret_cast<const sockaddr*>(&address), size) != 0) fd.reset();
+  return fd;
+}
+
+/// On all addresses: a single controller listens on all, and several listen on 127.0.0.1, 127.0.0.2 and so on.
+bool ports_free(int first) {
+  constexpr int kProbed[] = {0, 1, 2, 3, 4, 5, 6, 7, kLinkPortOffset, kHttpPortOffset, kDbdPortOffset};
+  return std::ranges::all_of(
+      kProbed, [first](int offset) { return port_free(static_cast<std::uint16_t>(first + offset), "0.0.0.0"); });
 }
 
 }  // namespace
@@ -184,19 +184,18 @@ bool reserve_ports(int first) {
 Result<std::uint16_t> choose_ports(const Layout& layout) {
   // Below the kernel's range for outgoing connections (32768 and up), or one of those could be in the way.
   constexpr int kFirst = 12000, kBlocks = 20;
+  // Held until this process exits, so that clusters that start at the same time choose different ports.
+  static std::map<int, exec::Fd> claims;
   std::uint64_t hash = 14695981039346656037U;
   for (char c : layout.dir) hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211U;
   for (int i = 0; i < kBlocks; ++i) {
     const auto port = static_cast<std::uint16_t>(
         kFirst + static_cast<int>((hash + static_cast<unsigned>(i)) % kBlocks) * kPortsPerCluster);
     // Before probing: a cluster that is starting there would take the probe's socket for its own daemon.
-    bool free = reserve_ports(port);
-    for (std::uint16_t offset = 0; free && offset < 8; ++offset)
-      free = port_free(static_cast<std::uint16_t>(port + offset));
-    // Also that of an accounting daemon: Slurm's takes its time to end, and the next cluster may be begun meanwhile.
-    for (const int offset : {kLinkPortOffset, kHttpPortOffset, kDbdPortOffset})
-      free = free && port_free(static_cast<std::uint16_t>(port + offset));
-    if (free) return port;
+    exec::Fd claim = claim_ports(port);
+    if ((!claim && !claims.contains(port)) || !ports_free(port)) continue;
+    claims.try_emplace(port, std::move(claim));
+    return port;
   }
   return fail(Errc::io, "no free ports between {} and {}", kFirst, kFirst + kBlocks * kPortsPerCluster);
 }

@@ -101,7 +101,7 @@ TEST_F(Local, ports_of_which_one_is_taken_are_passed_over) {
   ASSERT_EQ(setsockopt(taken.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), 0);
   sockaddr_in address{.sin_family = AF_INET,
                       .sin_port = htons(static_cast<std::uint16_t>(*one + kDbdPortOffset)),
-                      .sin_addr = {htonl(INADDR_LOOPBACK)},
+                      .sin_addr = {htonl(INADDR_LOOPBACK + 1)},
                       .sin_zero = {}};
   ASSERT_EQ(bind(taken.get(), reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
   ASSERT_EQ(listen(taken.get(), 1), 0);
