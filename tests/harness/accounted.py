@@ -11,24 +11,18 @@ import re
 import shlex
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import unittest
 
 from harness import ROOT, built_programs, cluster, debian13
 from harness.cluster import Cluster, REAL_NODES, copy_program, need_slurms_nodes, wait_for
+from harness.ports import free_port
 
 ORACLE = cluster.REAL
 FOLDER = ROOT + "/tests/e2e/accounting/expected"
 # Where flurmdbd keeps its accounting: sqlite, mysql or pgsql.
 STORE = "mysql" if ORACLE else os.environ.get("FLURM_STORE", "sqlite")
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 class MariaDb:
@@ -56,7 +50,7 @@ class MariaDb:
         # With a folder of temporary files of its own: several at once have failed in the usual one.
         subprocess.run([*self.enter, "/usr/bin/mariadb-install-db", "--user=mysql", f"--datadir={self.folder}/data", "--skip-test-db",
                         f"--tmpdir={self.folder}"], check=True, capture_output=True)
-        self.port = free_port()  # nobody else's for the moment that it takes to begin
+        self.port = free_port()
         self.run()
         made = self.sql("create database acct; create user 'slurm'@'127.0.0.1' identified by 'slurm';"
                         "create user 'slurm'@'localhost' identified by 'slurm';"

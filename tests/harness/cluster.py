@@ -6,19 +6,19 @@ puts our controller over Debian's slurmd, FLURM_REAL=controller Debian's slurmct
 """
 
 import contextlib
+import glob
 import os
 import pwd
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
 
-from harness import built_programs, runner
+from harness import built_programs, ports, runner
 
 REAL = os.environ.get("FLURM_REAL") == "1"
 REAL_NODES = os.environ.get("FLURM_REAL") == "nodes"
@@ -72,7 +72,7 @@ class Cluster:
     """One local cluster. Use as a context manager; its folder goes away at the end. `real`: of Debian's daemons."""
 
     parent = "/tmp"  # of its folder
-    port_lock = None
+    port_claims = {}  # by first port; replaced, never modified
 
     def __init__(self, nodes=3, extra="", real=REAL, controllers=1):
         if real or REAL_NODES:
@@ -105,10 +105,13 @@ class Cluster:
         os.symlink("/usr/sbin/slurmd" if slurms_nodes else built + "/flurmnd", folder + "/flurmnd")
         return folder
 
-    def local(self, *words):
+    def local(self, *words, prefix=(), env=None):
         """Runs a `flurm local` command for this cluster."""
-        return subprocess.run(
-            [self.bin + "/flurm", "local", *words, "--dir", self.dir], capture_output=True, text=True, timeout=240)
+        done = subprocess.run([*prefix, self.bin + "/flurm", "local", *words, "--dir", self.dir], capture_output=True,
+                              text=True, timeout=240, env=env)
+        if words[0] == "up" and done.returncode == 0:
+            self.reserve_ports()
+        return done
 
     def up(self):
         done = self.local("up", "--nodes", str(self.nodes), "--controllers", str(self.controllers), "--conf-extra",
@@ -118,20 +121,16 @@ class Cluster:
         return self
 
     def reserve_ports(self):
-        """Takes the name that `flurm local up` checks, so that no other test gets the ports of a stopped cluster."""
-        def bind():
-            with contextlib.suppress(OSError):  # another `flurm local up` is probing them
-                self.port_lock.bind(name)
-                return True
-
-        with open(self.dir + "/etc/local.conf") as file:
-            name = "\0flurm local, ports from " + re.search(r"FirstPort=(\d+)", file.read())[1]
-        self.port_lock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        wait_for(bind, 240, "the reservation of the ports")
+        """Takes the names that `flurm local up` checks, so that no other test gets the ports while the daemons are down."""
+        for directory in (self.dir, *glob.glob(self.dir + "/local[0-9]")):
+            with open(directory + "/etc/local.conf") as file:
+                first = re.search(r"FirstPort=(\d+)", file.read())[1]
+            if first not in self.port_claims:
+                name = "flurm local, ports from " + first  # another `flurm local up` holds it while it probes
+                claim = wait_for(lambda: ports.try_claim(name), 240, "the reservation of the ports")
+                self.port_claims = {**self.port_claims, first: claim}
 
     def down(self):
-        if not self.port_lock:
-            self.reserve_ports()
         done = self.local("down")
         if done.returncode != 0:
             raise AssertionError("flurm local down failed:\n" + done.stdout + done.stderr)
@@ -146,8 +145,9 @@ class Cluster:
     def __exit__(self, *_):
         with contextlib.suppress(Exception):
             self.local("down")
-        if self.port_lock:
-            self.port_lock.close()
+        for claim in self.port_claims.values():
+            claim.close()
+        self.port_claims = {}
         shutil.rmtree(self.folder, ignore_errors=True)
 
     @property

@@ -20,7 +20,6 @@ import json
 import os
 import pathlib
 import pwd
-import random
 import shutil
 import signal
 import socket
@@ -32,13 +31,13 @@ import unittest
 from harness import built_programs, debian13, runner
 from harness.accounted import Accounted, MariaDb
 from harness.cluster import Cluster, need_slurms_nodes, wait_for
+from harness.ports import reserve_block
 
 RELEASE = os.environ.get("FLURM_SLURM", "22.05")
 BUILT = built_programs()
 DEBIAN = {"24.11": "trixie", "26.05": "sid"}
 PACKAGES = "slurm-client slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin slurm-wlm-jwt-plugin procps".split()
 DEVICES = ("/dev/null", "/dev/zero", "/dev/full", "/dev/random")
-PORTS = 50  # of one site
 
 # Holds the namespace. When its input ends, however the test has ended, it kills all that was started in there.
 KEEPER = """
@@ -109,22 +108,6 @@ def release_folder(release):
     return debian13.expect_release(done.stdout.strip(), release)
 
 
-def reserve_ports():
-    """The first of PORTS ports, and a socket that keeps other sites from them.
-
-    They lie below those of outgoing connections, one of which could take a port while its daemon is away."""
-    for first in random.SystemRandom().sample(range(10000, 16000, PORTS), 100):
-        claim = socket.socket(socket.AF_UNIX)
-        try:
-            claim.bind(f"\0flurm-site-{first}")
-            for port in range(first, first + PORTS):
-                socket.create_server(("127.0.0.1", port)).close()
-            return first, claim
-        except OSError:
-            claim.close()
-    raise AssertionError("no free ports")
-
-
 def overridden(defaults, extra):
     """Lines of a configuration, without those whose key `extra` has too; nodes and partitions add up."""
     keys = {line.partition("=")[0] for line in extra.splitlines()} - {"NodeName", "PartitionName"}
@@ -156,7 +139,7 @@ class SlurmSite(Cluster):
             shutil.chown(f"{self.dir}/{name}", "slurm", "slurm")
         os.mkdir(self.work)
         os.chmod(self.work, 0o1777)
-        self.port, self.claim = reserve_ports()
+        self.port, self.claim = reserve_block()
         self.shadow_port, self.http_port, self.raft_port, self.dbd_port = range(self.port + 1, self.port + 5)
         self.database = MariaDb(self.folder + "/database") if accounting else None
         self.programs = dict.fromkeys(self.names, "slurmd")  # what was started last under each name

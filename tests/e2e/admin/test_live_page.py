@@ -8,8 +8,8 @@ import unittest
 from unittest import mock
 
 from harness import runner
-from harness.accounted import free_port
 from harness.observed import ROOT, Observed, ObservedWithAccounting, ours_only
+from harness.ports import free_port
 
 FOLDER = os.path.join(ROOT, "tests/web_ui")
 

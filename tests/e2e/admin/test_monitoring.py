@@ -11,9 +11,9 @@ import urllib.parse
 from unittest import mock
 
 from harness import runner
-from harness.accounted import free_port
 from harness.cluster import kill, wait_for
 from harness.observed import ROOT, Observed, ours_only, promised, read
+from harness.ports import free_port
 
 SHIPPED = "packaging/monitoring/"
 ALERTS, DASHBOARD = read(SHIPPED + "alerts.yml"), json.loads(read(SHIPPED + "dashboard.json"))

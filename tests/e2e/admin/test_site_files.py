@@ -1,10 +1,8 @@
 """Configuration files as sites have them: what Slurm starts with, FLURM starts with, and it means the same."""
 
 import os
-import random
 import re
 import shutil
-import socket
 import subprocess
 import tempfile
 import unittest
@@ -12,9 +10,10 @@ from pathlib import Path
 from unittest import mock
 
 from harness import built_programs
-from harness.accounted import Accounted, free_port
+from harness.accounted import Accounted
 from harness.cluster import REAL, Cluster, main, wait_for
 from harness.compared import Compared
+from harness.ports import free_port, reserve_block
 
 BIN = built_programs()
 BARE = "ClusterName=c\nSlurmctldHost=localhost\nNodeName=a[1-2] CPUs=4 RealMemory=1000\nPartitionName=p Nodes=ALL\n"
@@ -33,18 +32,6 @@ def clients_of(release, folder):
     real = shutil.which("sinfo")
     write(folder + "/clients/sinfo", f'#!/bin/sh\n[ "$1" = -V ] || exec {real} "$@"\necho slurm {release}\n', 0o755)
     return mock.patch.dict(os.environ, PATH=f"{folder}/clients:{os.environ['PATH']}")
-
-
-def free_ports(count):
-    """Neighbours, below those that local clusters and the kernel give out."""
-    while True:
-        first = random.randrange(12000, 16000)
-        try:
-            for port in range(first, first + count):
-                socket.create_server(("127.0.0.1", port)).close()
-            return range(first, first + count)
-        except OSError:
-            continue
 
 
 def shown_config(cluster):
@@ -195,7 +182,9 @@ class Running(unittest.TestCase):
             c.wait_state(c.submit(), "COMPLETED")
 
     def test_every_port_of_a_range_answers(self):
-        ports = free_ports(4)
+        first, claim = reserve_block()
+        self.enterContext(claim)
+        ports = range(first, first + 4)
         line = f"SlurmctldPort={ports[0]}-{ports[-1]}\n"
         with Cluster(1, line) as c:
             for port in ports:

@@ -15,6 +15,8 @@ class LocalFederation(unittest.TestCase):
     def local(self, *words, member="", status=0):
         done = self.c.try_run(self.c.bin + "/flurm", "local", *words, "--dir", f"{self.c.dir}/{member}", timeout=240)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        if status == 0:
+            self.c.reserve_ports()
         return done.stdout + done.stderr
 
     def cluster_of_a_job(self):

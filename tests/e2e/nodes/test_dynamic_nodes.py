@@ -1,11 +1,11 @@
 """Nodes that no file names: scontrol create nodename, delete nodename, slurmd -Z."""
 
 import os
-import socket
 import subprocess
 import unittest
 
 from harness.cluster import ClusterTest, is_root, main, need_slurms_nodes, wait_for
+from harness.ports import free_port
 
 
 class DynamicNodes(ClusterTest):
@@ -71,12 +71,6 @@ class DynamicNodes(ClusterTest):
             self.assertIn("Requested nodes are busy", self.c.refused("scontrol", "delete", "nodename=n1"))
         finally:
             self.c.run("scontrol", "delete", "reservationname=r")
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 class NodesThatCome(ClusterTest):

@@ -58,8 +58,7 @@ class Metered(Measured):
         os.rename(self.counters + "/new", f"{self.counters}/{name}")
 
     def local(self, *words):
-        return subprocess.run(["unshare", "-m", "sh", "-c", ENTER, "enter", self.counters, self.folder + "/sys", self.bin + "/flurm", "local",
-                               *words, "--dir", self.dir], capture_output=True, text=True, timeout=240)
+        return super().local(*words, prefix=("unshare", "-m", "sh", "-c", ENTER, "enter", self.counters, self.folder + "/sys"))
 
 
 def tres(text):

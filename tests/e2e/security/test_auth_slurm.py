@@ -38,8 +38,7 @@ class TokenCluster(debian13.Debian13Cluster):
 
     def local(self, *words):
         words += self.more if words[0] == "up" else ()
-        return subprocess.run([self.bin + "/flurm", "local", *words, "--dir", self.dir], capture_output=True, text=True,
-                              timeout=240, env=dict(os.environ, PATH=f"{self.folder}/path:{os.environ['PATH']}"))
+        return super().local(*words, env=dict(os.environ, PATH=f"{self.folder}/path:{os.environ['PATH']}"))
 
     @property
     def sack_socket(self):

@@ -12,8 +12,9 @@ import time
 import unittest
 
 from harness import debian13
-from harness.accounted import Accounted, free_port
+from harness.accounted import Accounted
 from harness.cluster import REAL, main, wait_for
+from harness.ports import free_port
 
 RELEASE = os.environ.get("FLURM_CLIENTS", "22.05")
 API = {"22.05": "v0.0.38", "24.11": "v0.0.42", "26.05": "v0.0.45"}[RELEASE]
