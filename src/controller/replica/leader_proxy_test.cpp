@@ -70,10 +70,11 @@ class MadeUpLog final : public replog::Log {
 };
 
 struct Member {
-  Member(io::Loop& loop, Agreed& agreed, std::uint64_t self, LeaderProxy::Carry carry)
+  Member(io::Loop& loop, Agreed& agreed, std::uint64_t self, std::uint64_t timeout_ms, LeaderProxy::Carry carry)
       : replica(loop),
         log(loop, agreed, self, replica),
-        leader_proxy(loop, log, replica, {.self = self, .session = 100 + self, .patience_ms = 1000}, std::move(carry)) {
+        leader_proxy(loop, log, replica, {.self = self, .session = 100 + self, .patience_ms = timeout_ms},
+                     std::move(carry)) {
     replica.attach(log, leader_proxy);
   }
   Replica replica;
@@ -83,10 +84,10 @@ struct Member {
 
 class ColleaguesTest : public testing::Test {
  protected:
-  ColleaguesTest() {
+  explicit ColleaguesTest(std::uint64_t timeout_ms = 1000) {
     for (std::uint64_t id = 1; id <= 3; ++id) {
       members.push_back(std::make_unique<Member>(
-          loop, agreed, id, [this, id](std::uint64_t to, Ask ask, std::string body, std::uint64_t) {
+          loop, agreed, id, timeout_ms, [this, id](std::uint64_t to, Ask ask, std::string body, std::uint64_t) {
             return carry(id, to, ask, std::move(body));
           }));
     }
@@ -181,7 +182,13 @@ TEST_F(ColleaguesTest, a_proposal_at_any_member_is_applied_and_seen_there) {
   }
 }
 
-TEST_F(ColleaguesTest, lost_questions_and_answers_neither_lose_nor_double) {
+/// The losses are random, so the number of retries has no small bound.
+class LossyLinkTest : public ColleaguesTest {
+ protected:
+  LossyLinkTest() : ColleaguesTest(600'000) {}
+};
+
+TEST_F(LossyLinkTest, lost_questions_and_answers_neither_lose_nor_double) {
   lose = true;
   std::vector<std::optional<Result<state::Reply>>> out(60);
   for (std::size_t i = 0; i < out.size(); ++i) io::spawn(into(members[i % 3]->leader_proxy.propose(job()), out[i]));

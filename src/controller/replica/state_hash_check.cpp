@@ -46,15 +46,18 @@ void StateHashCheck::applied(std::uint64_t index, Replica& replica) {
 }
 
 io::Task<> StateHashCheck::take(std::uint64_t index, Replica::Snapshot state) {
+  ++in_progress_;
   auto work = io::on_worker(loop_, [state] { return state::state_hash(*state); });
   const std::uint64_t hash = co_await work;
   hashes_[index] = hash;
   if (hashes_.size() > kKept) hashes_.erase(hashes_.begin());
   const auto tally = std::make_shared<Tally>(Tally{.index = index, .own = hash, .others = {}, .left = others_.size()});
   for (const std::uint64_t member : others_) io::spawn(compare_with(member, tally));
+  --in_progress_;
 }
 
 io::Task<> StateHashCheck::compare_with(std::uint64_t member, std::shared_ptr<Tally> tally) {
+  ++in_progress_;
   for (int tried = 0; tried < options_.tries && !stopping_; ++tried) {
     auto asking = ask_(member, bytes_of(tally->index));
     const Result<std::string> answered = co_await asking;
@@ -68,6 +71,7 @@ io::Task<> StateHashCheck::compare_with(std::uint64_t member, std::shared_ptr<Ta
     co_await pausing;
   }
   if (--tally->left == 0) decide(*tally);
+  --in_progress_;
 }
 
 void StateHashCheck::decide(const Tally& tally) {

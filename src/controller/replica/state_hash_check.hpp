@@ -37,6 +37,8 @@ class StateHashCheck {
   void applied(std::uint64_t index, Replica& replica);
   /// The other side of Ask. Errors: einval, when that state was not looked at here.
   Result<std::string> answer(std::string_view body) const;
+  /// No comparison is in progress.
+  bool idle() const { return in_progress_ == 0; }
   void stop() { stopping_ = true; }
 
  private:
@@ -51,6 +53,7 @@ class StateHashCheck {
   Ask ask_;
   OnDiverged on_diverged_;
   std::map<std::uint64_t, std::uint64_t> hashes_;  // of the last few
+  std::size_t in_progress_ = 0;                    // hashes and requests
   bool diverged_ = false, stopping_ = false;
 };
 

@@ -3,7 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "io/timer.hpp"
+#include "io/worker.hpp"
 #include "state/command.hpp"
 #include "transport/bytes.hpp"
 
@@ -35,6 +38,9 @@ class ConcordTest : public testing::Test {
   io::Task<Result<std::string>> ask(std::uint64_t whom, std::string body) {
     ++asked;
     if (whom == silent) co_return fail(Errc::timed_out);
+    // The only worker takes its work in order, so all hashes are ready after this, however slow the machine is.
+    auto hashing = io::on_worker(loop, [] { return true; });
+    co_await hashing;
     co_return members[whom].state_hash_check->answer(body);
   }
   /// Entries 1 to `last` at each member; at `wrong` the fourth one is another.
@@ -46,8 +52,12 @@ class ConcordTest : public testing::Test {
         replica.apply(index, state::encode({.now = TimeS{second}, .command = state::Tick{}}, replica.format()));
         members[id].state_hash_check->applied(index, replica);
       }
-    io::Timer end(loop, [this] { loop.stop(); });
-    end.start(100);
+    io::Timer poll(loop, [&] {
+      if (!std::ranges::all_of(members, [](const Member& each) { return each.state_hash_check->idle(); })) return;
+      poll.stop();
+      loop.stop();
+    });
+    poll.start(1, 1);
     loop.run();
   }
   std::vector<int> diverged() const {
@@ -56,7 +66,7 @@ class ConcordTest : public testing::Test {
     return out;
   }
 
-  io::Loop loop;
+  io::Loop loop{1};
   std::vector<Member> members;
   std::uint64_t silent = 99;
   int asked = 0;

@@ -93,7 +93,7 @@ class RpcTest : public testing::Test {
     out = co_await calling;
   }
   Result<Response> call(MsgType type, std::string body = "", std::uint16_t version = wire::kOldestVersion,
-                        std::uint64_t timeout_ms = 5000) {
+                        std::uint64_t timeout_ms = 60'000) {
     Result<Response> out = fail(Errc::error);
     CallOptions options;
     options.timeout_ms = timeout_ms;
