@@ -60,12 +60,11 @@ model::JobRequest without_added_cpus(model::JobRequest request, const model::Par
 /// A job has one association, whose permissions and limits must not extend to another partition.
 Result<void> check_one_association(const state::ClusterState& state, const model::JobRequest& request,
                                    const Partitions& partitions) {
-  constexpr Errc kPartitionAssociations{2130};  // ESLURM_PARTITION_ASSOC
   const auto association_in = [&](const model::Partition* partition) {
     return state::assoc_for(*state.books, state.settings.cluster_name, request, partition->name);
   };
   if (std::ranges::adjacent_find(partitions, std::not_equal_to(), association_in) == partitions.end()) return {};
-  return fail(kPartitionAssociations, "the user's association differs between the requested partitions");
+  return fail(Errc::partition_assoc, "the user's association differs between the requested partitions");
 }
 
 }  // namespace

@@ -11,8 +11,6 @@
 namespace flurm::ctld {
 namespace {
 
-constexpr Errc kPreemptionRequired{2179};  // ESLURM_PREEMPTION_REQUIRED
-
 /// Of "30" or "energy=5,task=30".
 std::optional<std::uint32_t> task_sampling_s(std::string_view frequencies) {
   for (std::string_view item : split_names(frequencies)) {
@@ -33,7 +31,7 @@ Result<void> check_job_options(const wire::JobDesc& desc, const model::JobReques
     return fail(Errc::einval, "only OCI containers are implemented");
   if (request.client_version >= wire::v24_11 && request.warn_flags & kill_flag::job_resv &&
       config.preempt_mode == preempt_mode::off)
-    return fail(kPreemptionRequired, "--signal=R: requires a PreemptMode");
+    return fail(Errc::preemption_required, "--signal=R: requires a PreemptMode");
   // Sampling enforces memory limits, so a job must not slow it down.
   const std::uint32_t site_s = task_sampling_s(config.job_acct_gather_freq).value_or(kNoVal16);
   if (const auto own_s = task_sampling_s(request.acctg_freq);

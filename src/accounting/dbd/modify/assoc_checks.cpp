@@ -9,9 +9,6 @@
 namespace flurm::dbd {
 namespace {
 
-constexpr Errc kDefaultQosUnusable{7011};  // ESLURM_NO_REMOVE_DEFAULT_QOS
-constexpr Errc kLimitAboveParent{7012};    // ESLURM_COORD_NO_INCREASE_JOB_LIMIT
-
 bool exceeds_both(const acct::AssocLimits& limits, const acct::AssocLimits& before, const acct::AssocLimits& parent) {
   using L = acct::AssocLimits;
   for (const auto limit :
@@ -45,7 +42,8 @@ Outcome check_default_qos(const Change& change, std::set<std::uint32_t> ids) {
       lines += fmt::format("  DefQOS = {:<10} {}\n", qos->name, describe(books, assoc, false));
   }
   if (lines.empty()) return Outcome::done();
-  return Outcome::refused(kDefaultQosUnusable, "The QOS list of each association must include its default:\n" + lines);
+  return Outcome::refused(Errc::no_remove_default_qos,
+                          "The QOS list of each association must include its default:\n" + lines);
 }
 
 Outcome check_raised_limits(const Change& change, const acct::Assoc& before, const acct::AssocLimits& after) {
@@ -54,7 +52,8 @@ Outcome check_raised_limits(const Change& change, const acct::Assoc& before, con
   if (change.actor.version < wire::v23_11 ||
       !exceeds_both(after, books.effective(before).limits, books.effective(parent ? *parent : before).limits))
     return Outcome::done();
-  return Outcome::refused(kLimitAboveParent, "A coordinator cannot raise a limit above that of the parent account");
+  return Outcome::refused(Errc::coord_no_increase_job_limit,
+                          "A coordinator cannot raise a limit above that of the parent account");
 }
 
 }  // namespace flurm::dbd

@@ -39,9 +39,6 @@ std::string share_name(const acct::Resource& resource, const std::string& cluste
   return fmt::format("Cluster - {}\t- {}", cluster, full_name(resource));
 }
 
-/// slurm 26.05 slurm/slurm_errno.h ESLURM_INVALID_SHARED_POOL_ALLOWED
-constexpr Errc kInvalidPoolShare{7014};
-
 bool splits_shared_pool(const acct::Resource& resource) {
   const auto is_part = [&](const auto& share) { return share.second != 0 && share.second != resource.shared_max(); };
   return resource.flags & acct::Resource::kSharedPool && std::ranges::any_of(resource.shares, is_part);
@@ -91,7 +88,7 @@ Outcome add_resources(const Change& change, const wire::ResList& message) {
     }
     for (const wire::ClusResRec& share : each.clus_res_list) {
       resource.shares[share.cluster] = acct::share_of(share).value_or(0);
-      if (splits_shared_pool(resource)) return Outcome::refused(kInvalidPoolShare, kNotAdded);
+      if (splits_shared_pool(resource)) return Outcome::refused(Errc::invalid_shared_pool_allowed, kNotAdded);
       if (resource.shared() > resource.shared_max()) return Outcome::refused(Errc::over_allocate, kNotAdded);
       change.note(fmt::format("{}@{}", resource.id, share.cluster),
                   fmt::format("percent_allowed={}", resource.shares[share.cluster]));
@@ -120,7 +117,8 @@ Outcome modify_resources(const Change& change, const wire::ModifyRes& message) {
       for (const std::string& cluster : clusters) changed.shares[cluster] = *share;
     const bool toggles_pool = (changed.flags ^ each->flags) & acct::Resource::kSharedPool;
     if ((share || toggles_pool) && splits_shared_pool(changed))
-      return Outcome::refused(kInvalidPoolShare, "With SharedPool, Allowed must be 0 or the whole resource");
+      return Outcome::refused(Errc::invalid_shared_pool_allowed,
+                              "With SharedPool, Allowed must be 0 or the whole resource");
     if ((share || toggles_pool) && changed.shared() > changed.shared_max())
       return Outcome::refused(Errc::over_allocate, "You can not allocate more than 100% of a resource");
     changed.modified = change.now;
