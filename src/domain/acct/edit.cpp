@@ -73,12 +73,14 @@ Result<void> move_account(Books& books, std::uint32_t id, const std::string& par
   return {};
 }
 
-void make_default(Books& books, std::uint32_t id, TimeS now) {
-  const Assoc chosen = *books.assocs().find(id);
+namespace {
+
+void set_default_account(Books& books, const std::string& cluster, const std::string& user, const std::string& account,
+                         TimeS now) {
   std::vector<Assoc> changed;
-  for (const Assoc* each : books.assocs().of_user(chosen.user)) {
-    if (each->cluster != chosen.cluster || each->user.empty()) continue;
-    const bool wanted = each->account == chosen.account && !each->deleted;
+  for (const Assoc* each : books.assocs().of_user(user)) {
+    if (each->cluster != cluster || each->user.empty()) continue;
+    const bool wanted = each->account == account && !each->deleted;
     if (each->is_default != wanted) changed.push_back(*each);
   }
   for (Assoc& each : changed) {
@@ -86,6 +88,17 @@ void make_default(Books& books, std::uint32_t id, TimeS now) {
     each.modified = now;
     books.set_assoc(std::move(each));
   }
+}
+
+}  // namespace
+
+void make_default(Books& books, std::uint32_t id, TimeS now) {
+  const Assoc chosen = *books.assocs().find(id);
+  set_default_account(books, chosen.cluster, chosen.user, chosen.account, now);
+}
+
+void clear_default(Books& books, const std::string& cluster, const std::string& user, TimeS now) {
+  set_default_account(books, cluster, user, "", now);
 }
 
 void ensure_default(Books& books, const std::string& cluster, const std::string& user, TimeS now) {

@@ -31,6 +31,8 @@ Result<void> move_account(Books& books, std::uint32_t id, const std::string& par
 
 /// Makes its account the user's default on its cluster, in all partitions.
 void make_default(Books& books, std::uint32_t id, TimeS now);
+/// Leaves the user without a default account on the cluster.
+void clear_default(Books& books, const std::string& cluster, const std::string& user, TimeS now);
 /// If the user has associations on the cluster but no default, one of the newest becomes it: as in slurmdbd that of the
 /// account whose name comes first.
 void ensure_default(Books& books, const std::string& cluster, const std::string& user, TimeS now);

@@ -78,6 +78,19 @@ class Keys(unittest.TestCase):
             self.assertEqual(c.table("user", USER, "withassoc", "format=account,defaultaccount"),
                              [{"Account": "third", "Def Acct": ""}])
 
+    def test_clearing_the_default_account(self):
+        with Site("AllowNoDefAcct=yes\n") as c:
+            c.sacctmgr("add", "account", "first")
+            c.sacctmgr("add", "user", USER, "account=first", "defaultaccount=first")
+
+            def account_of_a_job():
+                return c.job(c.submit("--hold", user=USER))["Account"]
+
+            wait_for(lambda: account_of_a_job() == "first", what="the default account")
+            c.sacctmgr("modify", "user", USER, "set", "defaultaccount=")
+            self.assertEqual(c.table("user", USER, "format=defaultaccount"), [{"Def Acct": ""}])
+            wait_for(lambda: account_of_a_job() == "(null)", what="a job without an account")
+
     def test_disable_archive_commands(self):
         with Site("DisableArchiveCommands=yes\n") as c:
             for words in ["dump"], ["load", "file=" + c.conf]:

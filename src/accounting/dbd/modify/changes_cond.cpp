@@ -124,7 +124,8 @@ Outcome add_users_cond(const Change& change, const wire::AddUsersCond& message) 
   }
   if (!text.empty()) {
     text += " Settings\n";
-    if (!wish.default_acct.empty()) text += fmt::format("  Default Account = {}\n", wish.default_acct);
+    if (wish.default_acct && !wish.default_acct->empty())
+      text += fmt::format("  Default Account = {}\n", *wish.default_acct);
     if (!wish.default_wckey.empty()) text += fmt::format("  Default WCKey   = {}\n", wish.default_wckey);
     if (wish.admin_level != 0) text += fmt::format("  Admin Level     = {}\n", level_name(wish.admin_level));
   }
@@ -147,8 +148,9 @@ Outcome add_users_cond(const Change& change, const wire::AddUsersCond& message) 
           rec.acct = account;
           rec.user = user;
           rec.partition = partition;
-          const bool takes_first = wish.default_acct.empty() && !books.users.find_live(user);
-          rec.is_def = account == (takes_first ? cond.acct_list.front() : wish.default_acct) ? 1 : 0;
+          const std::string wanted_default = wish.default_acct.value_or("");
+          const bool takes_first = wanted_default.empty() && !books.users.find_live(user);
+          rec.is_def = account == (takes_first ? cond.acct_list.front() : wanted_default) ? 1 : 0;
           say_added(places, rec);
           assocs.list.push_back(std::move(rec));
         }

@@ -292,7 +292,7 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
   }
   if (wish.admin_level != 0 && !is_administrator(books, change.actor))
     return Outcome::refused(Errc::access_denied, "You must be a super user to modify a users admin level");
-  if (wish.admin_level == 0 && wish.name.empty() && wish.default_acct.empty() && wish.default_wckey.empty())
+  if (wish.admin_level == 0 && wish.name.empty() && !wish.default_acct && wish.default_wckey.empty())
     return Outcome::unaffected();
   std::vector<std::string> names = select_users(books, message.cond);
   if (names.empty()) return names_users(message.cond) ? Outcome::nothing() : Outcome::unaffected();
@@ -300,6 +300,8 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
     return Outcome::refused(Errc::one_change, "Can only change one at a time");
   if (!wish.name.empty() && wish.name != names[0] && books.users.find_live(wish.name))
     return Outcome::refused(Errc::error, fmt::format("User {} already exists", wish.name));
+  if (wish.default_acct == "" && change.policy.needs_default_account)
+    return Outcome::refused(Errc::no_remove_default_account, "Set AllowNoDefAcct to remove the default account");
 
   const auto& clusters = message.cond.assoc_cond.cluster_list;
   Touched now_default;
@@ -310,10 +312,14 @@ Outcome modify_users(const Change& change, const wire::ModifyUsers& message) {
     if (wish.admin_level != 0) changed.admin_level = static_cast<acct::AdminLevel>(wish.admin_level);
     changed.modified = change.now;
     books.users.set(now_called, std::move(changed));
-    if (!wish.default_acct.empty()) {
+    if (wish.default_acct) {
       for (const auto& [cluster, row] : books.clusters.rows()) {
         if (row->deleted || !wanted(clusters, cluster)) continue;
-        const acct::Assoc* assoc = books.user_assoc(cluster, wish.default_acct, now_called);
+        if (wish.default_acct->empty()) {
+          acct::clear_default(books, cluster, now_called, change.now);
+          continue;
+        }
+        const acct::Assoc* assoc = books.user_assoc(cluster, *wish.default_acct, now_called);
         if (!assoc) continue;
         now_default.add(*assoc);
         acct::make_default(books, assoc->id, change.now);

@@ -58,7 +58,7 @@ wire::UserRec tell_user(const acct::Books& books, const acct::User& user, const 
   wire::UserRec rec = to_wire(user);
   for (const auto& [name, cluster] : books.clusters.rows()) {
     if (cluster->deleted || !wanted(clusters, name)) continue;
-    if (rec.default_acct.empty())
+    if (!rec.default_acct)
       if (const acct::Assoc* assoc = books.default_assoc(name, user.name)) rec.default_acct = assoc->account;
     if (!rec.default_wckey.empty()) continue;
     for (const acct::Wckey* wckey : books.wckeys.of_user(user.name))
@@ -153,7 +153,7 @@ wire::UserList get_users(const Question& question, const wire::UserCond& cond) {
     if (!named(name)) continue;
     if (cond.admin_level != 0 && static_cast<std::uint16_t>(each->admin_level) != cond.admin_level) continue;
     wire::UserRec rec = tell_user(books, *each, clusters);
-    if (!default_accounts(rec.default_acct) || !default_wckeys(rec.default_wckey)) continue;
+    if (!default_accounts(rec.default_acct.value_or("")) || !default_wckeys(rec.default_wckey)) continue;
     if (coordinators) rec.coord_accts = acct::to_wire(coordinators->accounts_of(name));
     if (cond.with_wckeys)
       for (const acct::Wckey* wckey : books.wckeys.of_user(name))

@@ -145,7 +145,8 @@ struct UserRec {
   std::vector<AssocRec> assoc_list;
   std::vector<CoordRec> coord_accts;
   std::uint32_t def_qos_id = kNoVal32;
-  std::string default_acct, default_wckey;
+  std::optional<std::string> default_acct;  // in a modification, "" clears it
+  std::string default_wckey;
   std::uint32_t flags = 0;
   std::string name, old_name;
   std::uint32_t uid = kNoVal32;
