@@ -53,19 +53,6 @@ Result<void> check_times(const wire::JobDesc& desc, const Partitions& partitions
   return {};
 }
 
-/// Every QOS of --qos=a,b must be usable, although the job gets only one of them.
-Result<void> check_qos_list(const state::ClusterState& state, const model::JobRequest& request,
-                            const Partitions& partitions) {
-  if (!request.qos.str().contains(',')) return {};
-  model::JobRequest single = request;
-  const std::string names = partition_names(partitions);
-  for (const std::string_view qos : split_names(request.qos)) {
-    single.qos = std::string(qos);
-    if (const auto usable = state::find_charged_to(state, single, names); !usable) return fail(usable.error());
-  }
-  return {};
-}
-
 /// The number behind the first `sign`; `number` stays where there is none.
 void read_behind(std::string_view text, char sign, std::uint32_t& number) {
   if (const std::size_t at = text.find(sign); at != text.npos)
@@ -201,7 +188,7 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   request.user_name = owner.name;
   if (request.mail_user.empty() && !config.mail_domain.empty())
     request.mail_user = default_recipient(config, owner.name);
-  FLURM_TRY_VOID(check_qos_list(state, request, partitions));
+  FLURM_TRY_VOID(check_qos_list(state, request, partitions, false));
   FLURM_TRY(const state::ChargedTo charged_to, state::find_charged_to(state, request, partition_names(partitions)));
   FLURM_TRY_VOID(settle_mcs_label(request, config, owner.name, owner.groups));
 
@@ -249,6 +236,19 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   FLURM_TRY_VOID(check_corresponding_copies(command.dependencies, tasks));
   command.payload = job_payload(desc);
   return command;
+}
+
+Result<void> check_qos_list(const state::ClusterState& state, const model::JobRequest& request,
+                            const Partitions& partitions, bool is_operator) {
+  if (!request.qos.str().contains(',')) return {};
+  model::JobRequest single = request;
+  const std::string names = partition_names(partitions);
+  for (const std::string_view qos : split_names(request.qos)) {
+    single.qos = std::string(qos);
+    if (const auto usable = state::find_charged_to(state, single, names, is_operator); !usable)
+      return fail(usable.error());
+  }
+  return {};
 }
 
 Result<void> permits_expansion(const conf::Config& config, const std::vector<model::Dependency>& dependencies) {

@@ -35,6 +35,10 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
                                       sched::Planner& planner, wire::JobDesc& desc, const Submitter& from,
                                       Submission kind, TimeS now);
 
+/// Every QOS of --qos=a,b must be usable, although the job gets only one of them. Errors: as state::find_charged_to().
+Result<void> check_qos_list(const state::ClusterState& state, const model::JobRequest& request,
+                            const Partitions& partitions, bool is_operator);
+
 /// --dependency=expand needs SchedulerParameters=permit_job_expansion. Errors: not_supported.
 Result<void> permits_expansion(const conf::Config& config, const std::vector<model::Dependency>& dependencies);
 

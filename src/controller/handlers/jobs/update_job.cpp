@@ -154,6 +154,7 @@ Result<void> enter_partitions(Controller& c, const Call& call, const state::Clus
       if (const model::Partition* its = state.partition(name)) partitions.push_back(its);
   }
   FLURM_TRY_VOID(check_owner_known(*c.config, owner, request.user_id, partitions));
+  FLURM_TRY_VOID(check_qos_list(state, request, partitions, c.is_operator(call.uid)));
   FLURM_TRY(const state::ChargedTo charged_to,
             state::find_charged_to(state, request, partition_names(partitions), c.is_operator(call.uid)));
   const auto entered =
