@@ -205,6 +205,7 @@ void progress_fields(codec::Archive& ar, Job& j) {
   ar("started_by", j.started_by);
   ar("steps_energy_j", j.steps_energy_j);
   ar("qos_by_operator", j.qos_by_operator);
+  ar("time_limit_implied", j.time_limit_implied, codec::since(15));
   ar("limits_overridden", j.limits_overridden, codec::since(15));
   ar("other_partitions", j.other_partitions);
   ar("next_step_node", j.next_step_node, codec::since(11));

@@ -10,6 +10,7 @@
 #include "state/federation.hpp"
 #include "state/gang.hpp"
 #include "state/priority.hpp"
+#include "state/time_limit.hpp"
 #include "state/usage.hpp"
 
 namespace flurm::state {
@@ -29,13 +30,16 @@ Reply apply_command(ClusterState& state, const Command& command) {
   const bool rescales = is_any_of<Configure, PutPartition, PutBooks, AddNodes, SetDampening>(command) ||
                         (is_any_of<Tick>(command) && usage_due(state, state.now));
   if (rescales) keep_priorities(state);
+  const bool changes_partitions = is_any_of<Configure, PutPartition, DeletePartition>(command);
+  const auto partitions_before = changes_partitions ? state.partitions : decltype(state.partitions){};
   Reply reply = std::visit([&](const auto& each) { return apply_to(state, each); }, command);
   if (rescales) keep_priorities(state);  // jobs that end use up shares before the next time
   if (is_any_of<Configure, AddNodes>(command)) mark_slurms_nodes(state);
   // Partitions have QOS, for which their jobs count.
-  if (std::holds_alternative<Configure>(command) || std::holds_alternative<PutPartition>(command) ||
-      std::holds_alternative<DeletePartition>(command))
+  if (changes_partitions) {
     recount_submitted(state);
+    follow_partition_qos(state, partitions_before);
+  }
   const bool new_rules = std::holds_alternative<Configure>(command) || std::holds_alternative<PutBooks>(command);
   if ((std::exchange(state.turns_stale, false) && state.settings.preempt.gang()) || new_rules) arrange_turns(state);
   state.turns_stale = false;

@@ -121,6 +121,7 @@ bool dies_of_dependency(const ClusterState& state, const Job& job) {
 /// A job that expands another one has as long as that has, and shares its nodes as that does.
 void take_after(const ClusterState& state, const Job& expanded, Job& job) {
   job.time_limit = static_cast<std::uint32_t>((expanded.end_time - state.now) / 60);
+  job.time_limit_implied = false;
   if (job.request->shared == expanded.request->shared) return;
   auto request = std::make_shared<model::JobRequest>(*job.request);
   request->shared = expanded.request->shared;

@@ -1,27 +1,20 @@
 // state/time_limit.cpp — see time_limit.hpp.
 #include "state/time_limit.hpp"
 
+#include <algorithm>
 #include <optional>
+#include <set>
+#include <vector>
 
 #include "acct/claim.hpp"
 #include "base/words.hpp"
 #include "model/job_size.hpp"
 #include "state/accounting.hpp"
+#include "state/edit.hpp"
 #include "state/format.hpp"
 
 namespace flurm::state {
 namespace {
-
-const model::Partition* leading_partition(const ClusterState& state, const model::Job& job) {
-  return state.partition(std::string_view(job.partition).substr(0, job.partition.find(',')));
-}
-
-bool has_no_own_time_limit(const ClusterState& state, const model::Job& job) {
-  if (state.format < kHasCurrentLimits || job.request->time_limit != kNoVal32) return false;
-  if (job.limits_overridden & model::limit_override::time) return false;
-  const model::Partition* partition = leading_partition(state, job);
-  return job.time_limit == kNoVal32 || (partition != nullptr && job.time_limit != partition->default_time);
-}
 
 /// Empty if the job would be rejected, other than for the number of submitted jobs.
 std::optional<std::uint32_t> limit_at_submission(const ClusterState& state, const acct::Books& books,
@@ -41,22 +34,47 @@ std::optional<std::uint32_t> limit_at_submission(const ClusterState& state, cons
 
 }  // namespace
 
-bool has_implied_time_limit(const ClusterState& state, const acct::Books& books, const model::Job& job) {
-  return has_no_own_time_limit(state, job) &&
-         (job.time_limit == kNoVal32 || job.time_limit == limit_at_submission(state, books, job));
+bool is_submitted_without_time_limit(const ClusterState& state, const model::Job& job) {
+  if (state.format < kHasCurrentLimits || job.request->time_limit != kNoVal32) return false;
+  const model::Partition* first = state.partition(std::string_view(job.partition).substr(0, job.partition.find(',')));
+  return first != nullptr && first->default_time == kNoVal32;
 }
 
-std::uint32_t implied_time_limit(const ClusterState& state, const acct::Books& books, const model::Job& job) {
-  return limit_at_submission(state, books, job).value_or(job.time_limit);
+bool has_implied_time_limit(const ClusterState& state, const model::Job& job) {
+  // Jobs from earlier formats lack the flag.
+  return state.format >= kHasCurrentLimits && (job.time_limit_implied || job.time_limit == kNoVal32);
+}
+
+void imply_time_limit(const ClusterState& state, const acct::Books& books, model::Job& job) {
+  job.time_limit = limit_at_submission(state, books, job).value_or(job.time_limit);
+  job.time_limit_implied = true;
 }
 
 void renew_time_limit(const ClusterState& state, model::Job& job) {
-  if (!has_no_own_time_limit(state, job)) return;
-  const std::uint32_t implied = implied_time_limit(state, *books_with_absolute_limits(state), job);
-  const model::Partition* ran_in = leading_partition(state, job);
-  const bool is_max_time = ran_in != nullptr && job.time_limit == ran_in->max_time;
-  if ((is_max_time && model::has_current_client(*job.request)) || (implied != kNoVal32 && implied < job.time_limit))
-    job.time_limit = implied;
+  if (!has_implied_time_limit(state, job)) return;
+  const std::uint32_t before = job.time_limit;
+  imply_time_limit(state, *books_with_absolute_limits(state), job);
+  if (job.time_limit == kNoVal32 && !model::has_current_client(*job.request)) job.time_limit = before;
+}
+
+void follow_partition_qos(ClusterState& state, const decltype(ClusterState::partitions)& before) {
+  std::set<std::string_view> affected;
+  for (const auto& old : before)
+    if (const model::Partition* now = state.partition(old->name); now != nullptr && now->qos != old->qos)
+      affected.insert(old->name);
+  if (affected.empty()) return;
+  const auto books = books_with_absolute_limits(state);
+  const auto is_affected = [&](std::string_view name) { return affected.contains(name); };
+  std::vector<model::Job> changed;
+  state.pending.for_each([&](std::uint64_t, const auto& job) {
+    if (!has_implied_time_limit(state, *job) || std::ranges::none_of(split_names(job->partition), is_affected))
+      return true;
+    model::Job copy = *job;
+    imply_time_limit(state, *books, copy);
+    if (copy.time_limit != job->time_limit) changed.push_back(std::move(copy));
+    return true;
+  });
+  for (model::Job& job : changed) put_job(state, std::move(job));
 }
 
 }  // namespace flurm::state

@@ -5,14 +5,20 @@
 
 namespace flurm::state {
 
-/// Whether the job's limit, if any, is the one that `books` imply, rather than a user's, an operator's or DefaultTime.
-/// `books` are from books_with_absolute_limits(), here and below.
-bool has_implied_time_limit(const ClusterState& state, const acct::Books& books, const model::Job& job);
+/// For a new job: it has neither --time nor a DefaultTime in its first partition.
+bool is_submitted_without_time_limit(const ClusterState& state, const model::Job& job);
 
-/// The limit of such a job at submission: kNoVal32 for none, and its current one if it would be rejected.
-std::uint32_t implied_time_limit(const ClusterState& state, const acct::Books& books, const model::Job& job);
+/// Whether the job's limit, if any, is from MaxWall or MaxTime, rather than a user's, an operator's or DefaultTime.
+bool has_implied_time_limit(const ClusterState& state, const model::Job& job);
 
-/// A requeued job keeps neither the MaxTime of the partition that it ran in, nor a MaxWall that has been lowered.
+/// Gives such a job the limit that it would get at submission, or none. It keeps its limit if it would be rejected.
+/// `books` are from books_with_absolute_limits().
+void imply_time_limit(const ClusterState& state, const acct::Books& books, model::Job& job);
+
+/// The same for a requeued job, which may have the MaxTime of the partition that it ran in.
 void renew_time_limit(const ClusterState& state, model::Job& job);
+
+/// The same for the pending jobs of partitions whose QOS is not what it was `before`.
+void follow_partition_qos(ClusterState& state, const decltype(ClusterState::partitions)& before);
 
 }  // namespace flurm::state

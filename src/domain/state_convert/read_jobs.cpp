@@ -125,6 +125,7 @@ void read_progress(const Reading& in, const slurm::Job& s, model::Job& job) {
   job.waited_for = static_cast<model::JobReason>(s.state_reason_prev_db);
   job.launch_failures = std::max<std::uint32_t>(s.batch_flag, 1) - 1;
   job.qos_by_operator = s.limit_set.qos != 0;
+  job.time_limit_implied = s.limit_set.time == kSetBySite || s.time_limit == kNoVal32;
   if (s.limit_set.time == kInfinite16) job.limits_overridden = model::limit_override::time;
   for (const auto& [bit, id] : acct::kOverriddenTres)
     if (id <= s.limit_set.tres.size() && s.limit_set.tres[id - 1] == kInfinite16) job.limits_overridden |= bit;

@@ -12,6 +12,9 @@ namespace flurm::handover {
 
 namespace slurm = slurmstate;
 
+/// LimitSet::time of a job whose limit is from MaxWall or MaxTime.
+inline constexpr std::uint16_t kSetBySite = 1;
+
 /// The place of each node in slurmctld's table, by NodeId. Arrays over a job's nodes are in that order, not in ours.
 using NodePlaces = std::vector<std::uint32_t>;
 

@@ -8,9 +8,6 @@ namespace {
 constexpr std::uint8_t kWholeForJob = 1, kWholeForUser = 2, kWholeForTopology = 8;
 std::uint8_t whole_for_label(std::uint16_t protocol) { return protocol < wire::v24_05 ? 3 : 4; }
 
-/// LimitSet::time of a job that named none.
-constexpr std::uint16_t kSetBySite = 1;
-
 void pair_request(auto& s, auto& r, auto pair) {
   pair(s.user_id, r.user_id);
   pair(s.group_id, r.group_id);
@@ -185,7 +182,6 @@ void write_request(const Writing& to, const model::JobRequest& r, slurm::Job& s)
   copy_tres_texts(r, s, tres_words_of(to.protocol));
   s.lic_req = r.licenses;
   s.reboot = r.reboot != 0;
-  s.limit_set.time = r.time_limit == kNoVal32 ? kSetBySite : 0;
   s.limit_set.tres.resize(to.tres_count);
   s.resv_port_cnt = kNoVal16;
   d.oom_kill_step = r.oom_kill_step;

@@ -152,7 +152,7 @@ slurm::Job write_job(const Writing& to, const std::shared_ptr<const model::Job>&
   if (job.state.suspended() && !job.waits_turn) s.priority = 0;
   if (job.time_limit_signaled) s.warn_flags |= kWarningSent;
   if (job.qos_by_operator) s.limit_set.qos = kInfinite16;
-  if (job.time_limit == kNoVal32) s.limit_set.time = 0;
+  if (job.time_limit_implied && job.time_limit != kNoVal32) s.limit_set.time = kSetBySite;
   if (job.limits_overridden & model::limit_override::time) s.limit_set.time = kInfinite16;
   for (const auto& [bit, id] : acct::kOverriddenTres)
     if (job.limits_overridden & bit && id <= s.limit_set.tres.size()) s.limit_set.tres[id - 1] = kInfinite16;

@@ -224,6 +224,13 @@ class Limits(Case):
             self.assertEqual(site.job(self.running("-qspecial -p" + partitions))["Partition"], "debug")
 
 
+class DefaultAccount(Case):
+    def test_it_cannot_be_cleared(self):
+        refusal = site.refused("sacctmgr", "-i", "modify", "user", USER, "set", "defaultaccount=")
+        self.assertIn("remove the default account", refusal)
+        self.assertEqual(sacctmgr(f"show user {USER} format=defaultaccount"), "lab")
+
+
 class PendingJobs(Case):
     def untimed(self, options):
         return site.submit("-o/dev/null", *options.split(), "--wrap=sleep 900", user=USER)
@@ -266,6 +273,14 @@ class PendingJobs(Case):
         site.run("scontrol", "update", "job", job, "partition=debug")
         self.assertEqual(site.job(job)["TimeLimit"], "01:40:00")
 
+    def test_a_default_time_does_not_follow_max_wall(self):
+        self.qos("equal", "MaxWall=30")
+        site.run("scontrol", "create", "partitionname=timed", "nodes=n1", "defaulttime=30")
+        job, timed = self.untimed("-qequal --hold"), self.untimed("-qequal -ptimed --hold")
+        sacctmgr("modify qos equal set MaxWall=50")
+        self.wait_limit(job, "00:50:00")
+        self.assertEqual(site.job(timed)["TimeLimit"], "00:30:00")
+
     def test_a_requeued_job_gets_a_max_wall_that_was_lowered(self):
         self.qos("lowered", "MaxWall=45")
         job, pending = self.untimed("-qlowered"), self.untimed("-qlowered --hold")
@@ -275,6 +290,38 @@ class PendingJobs(Case):
         self.assertEqual(site.job(job)["TimeLimit"], "00:45:00")
         site.run("scontrol", "requeuehold", job)
         self.wait_limit(job, "00:25:00")
+
+    def test_a_requeued_job_gets_a_max_wall_that_was_raised(self):
+        self.qos("raised", "MaxWall=25")
+        job, pending = self.untimed("-qraised"), self.untimed("-qraised --hold")
+        site.wait_state(job, "RUNNING")
+        sacctmgr("modify qos raised set MaxWall=45")
+        self.wait_limit(pending, "00:45:00")
+        site.run("scontrol", "requeuehold", job)
+        self.wait_limit(job, "00:45:00")
+
+    def test_a_job_without_a_time_limit_gets_that_of_the_new_partition_qos(self):
+        if site.programs["slurmctld"] != "flurmctld":
+            self.skipTest("Slurm starts the job with a limit above MaxWall")
+        self.qos("before", "MaxWall=40")
+        self.qos("after", "MaxWall=15")
+        site.run("scontrol", "create", "partitionname=walled", "nodes=n1", "qos=before", "state=down")
+        job, timed = self.untimed("-pwalled"), self.untimed("-pwalled -t40")
+        self.assertEqual(site.job(job)["TimeLimit"], "00:40:00")
+        site.run("scontrol", "update", "partitionname=walled", "qos=after", "state=up")
+        site.wait_state(job, "RUNNING")
+        self.assertEqual([site.job(each)["TimeLimit"] for each in (job, timed)], ["00:15:00", "00:40:00"])
+
+    @since("24.11")
+    def test_an_update_checks_each_qos_of_a_list(self):
+        sacctmgr("add qos forbidden")
+        self.qos("listed", "priority=10")
+        job = self.submit("--hold")
+        for other in "forbidden", "unknown":
+            refusal = site.refused("scontrol", "update", "job", job, "qos=listed," + other, user=USER)
+            self.assertIn("Invalid qos", refusal)
+        self.update(job, "qos=listed,normal")
+        self.assertIn("listed", site.job(job)["QOS"])
 
     def test_a_partition_change_is_checked_against_the_current_time_limit(self):
         for changes in ["timelimit=15", "partition=brief"], ["timelimit=15 partition=brief"]:

@@ -129,7 +129,6 @@ bool settle(const ClusterState& state, Job& job) {
 Reply apply_to(ClusterState& state, const PutBooks& command) {
   if (command.made_for != state.books_version) return {.code = Errc::outdated};
   const auto displaced = displaced_by(command, *state.books);
-  const auto old_limits = books_with_absolute_limits(state);
   acct::Books books;
   if (!command.whole) books = *state.books;
   merge(books, command);
@@ -144,17 +143,17 @@ Reply apply_to(ClusterState& state, const PutBooks& command) {
   drop_usage(state.qos_usage, [&](std::uint32_t id) { return state.books->qos.find(id); });
   const auto stays = [&](std::uint64_t, const auto& job) { return !displaced->contains(job->assoc); };
   bool counts_hold = displaced && (displaced->empty() || state.active.for_each(stays));
-  const auto new_limits = books_with_absolute_limits(state);
+  const auto limits = books_with_absolute_limits(state);
   std::vector<Job> changed;
   state.pending.for_each([&](std::uint64_t id, const auto& job) {
     counts_hold = counts_hold && stays(id, job);
     const bool unsettled = is_unsettled(state, *job);
     const bool affected = unsettled || command.records.qos.size() != 0 || command.records.assocs().find(job->assoc);
-    const bool follows_limits = affected && has_implied_time_limit(state, *old_limits, *job);
+    const bool follows_limits = affected && has_implied_time_limit(state, *job);
     if (!unsettled && !follows_limits) return true;
     Job copy = *job;
     const bool settled = unsettled && settle(state, copy);
-    if (follows_limits) copy.time_limit = implied_time_limit(state, *new_limits, copy);
+    if (follows_limits) imply_time_limit(state, *limits, copy);
     if (settled || copy.time_limit != job->time_limit) changed.push_back(std::move(copy));
     return true;
   });

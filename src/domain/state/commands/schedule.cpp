@@ -19,6 +19,7 @@
 #include "state/reservations.hpp"
 #include "state/step_ports.hpp"
 #include "state/steps.hpp"
+#include "state/time_limit.hpp"
 
 namespace flurm::state {
 namespace {
@@ -209,6 +210,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
     job.start_time = state.now;
     job.last_sched_eval = state.now;
     job.sched_nodes.clear();
+    job.time_limit_implied = has_implied_time_limit(state, job);
     job.time_limit = model::time_limit_in(job, *state.partition(start.partition));
     if (job.request->deadline)
       job.time_limit = static_cast<std::uint32_t>(

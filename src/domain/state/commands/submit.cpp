@@ -11,6 +11,7 @@
 #include "state/federation.hpp"
 #include "state/het_components.hpp"
 #include "state/reservations.hpp"
+#include "state/time_limit.hpp"
 
 namespace flurm::state {
 namespace {
@@ -87,6 +88,7 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {},
   if (command.buffer) job.buffer = std::make_shared<const model::BurstBuffer>(*command.buffer);
   job.partition = command.partitions;
   job.time_limit = time_limit;
+  job.time_limit_implied = is_submitted_without_time_limit(state, job);
   job.dependencies = std::move(dependencies);
   job.submit_time = is_copy ? state.federation.submit_time_of_copy(id, state.now) : state.now;
   job.requeue_allowed =

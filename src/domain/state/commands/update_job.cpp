@@ -262,6 +262,7 @@ class Circles {
 struct Shared {
   Circles circles;
   SharedScale scale;
+  std::shared_ptr<const acct::Books> books;  // with absolute limits; null until needed
 };
 
 Errc update(ClusterState& state, JobId id, const UpdateJobs& c, Shared& shared);
@@ -348,9 +349,11 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
       if (!state.partition(name)) return Errc::invalid_partition_name;
     job.partition = *c.partitions;
   }
-  if (job.state.pending() && !c.time_limit && (c.account || c.qos || c.partitions))
-    if (const auto books = books_with_absolute_limits(state); has_implied_time_limit(state, *books, before))
-      job.time_limit = implied_time_limit(state, *books, job);
+  if (c.time_limit || c.end_time) job.time_limit_implied = false;
+  if (job.state.pending() && (c.account || c.qos || c.partitions) && has_implied_time_limit(state, job)) {
+    if (!shared.books) shared.books = books_with_absolute_limits(state);
+    imply_time_limit(state, *shared.books, job);
+  }
   if (const Errc code = check_limits(state, before, job, c); code != Errc::success) return code;
   if (state.format >= kHasCurrentLimits) job.limits_overridden = overrides_after(job.limits_overridden, c);
   if (c.reset_accrue_time && job.accrue_time) job.accrue_time = state.now;
