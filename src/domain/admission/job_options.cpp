@@ -55,4 +55,9 @@ std::string ignored_options_warning(const wire::JobDesc& desc) {
   return ignored.empty() ? "" : fmt::format("warning: not implemented, and ignored: {}", fmt::join(ignored, ", "));
 }
 
+std::string qos_list_warning(const wire::JobDesc& desc) {
+  if (!desc.qos || !desc.qos->contains(',')) return "";
+  return "warning: QOS lists are not implemented: the job gets only one QOS, that with the highest priority";
+}
+
 }  // namespace flurm::ctld

@@ -8,11 +8,14 @@
 namespace flurm::ctld {
 
 /// Errors: einval (not implemented, and ignoring it would give a wrong result), invalid_acct_freq, invalid_extra,
-/// ports_invalid.
+/// ports_invalid, preemption_required.
 Result<void> check_job_options(const wire::JobDesc& desc, const model::JobRequest& request, const conf::Config& config,
                                const model::Settings& settings);
 
 /// A warning for the user about options that have no effect; empty if there are none.
 std::string ignored_options_warning(const wire::JobDesc& desc);
+
+/// The same for --qos=a,b, in a submission or an update.
+std::string qos_list_warning(const wire::JobDesc& desc);
 
 }  // namespace flurm::ctld

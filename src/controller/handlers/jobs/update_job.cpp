@@ -3,6 +3,7 @@
 
 #include "admission/admission.hpp"
 #include "admission/array_copies.hpp"
+#include "admission/job_options.hpp"
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
 #include "handlers/access/job_rights.hpp"
@@ -391,6 +392,8 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   const bool lower = desc->priority != kNoVal32 && desc->priority != 0 && desc->priority != kInfinite32;
   if (lower && reply->code == Errc::success && !c.is_operator(call.uid))
     co_return rc_answer(call, Errc::prio_reset_fail);
+  if (const std::string warning = qos_list_warning(wish); !warning.empty())
+    script_message += (script_message.empty() ? "" : "\n") + warning;
   if (reply->code == Errc::success) co_return script_answer(call, Errc::success, script_message);
   co_return target_answer(c, call, named, *reply);
 }

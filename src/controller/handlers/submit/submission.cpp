@@ -2,6 +2,7 @@
 #include "handlers/submit/submission.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "admission/job_options.hpp"
 #include "auth/hosts.hpp"
@@ -116,8 +117,9 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     auto processing = process_buffer(c, *checked);
     if (const Result<void> taken = co_await processing; !taken) checked = fail(taken.error());
   }
-  if (const std::string warning = ignored_options_warning(desc); checked && !warning.empty())
-    words += (words.empty() ? "" : "\n") + warning;
+  const std::array warnings{ignored_options_warning(desc), qos_list_warning(desc)};
+  for (const std::string& warning : warnings)
+    if (checked && !warning.empty()) words += (words.empty() ? "" : "\n") + warning;
   if (checked) checked->operator_priority = is_operator || desc.priority != priority;
   co_return Checked{std::move(checked), std::move(words)};
 }
