@@ -12,6 +12,7 @@
 #include "base/words.hpp"
 #include "state/format.hpp"
 #include "state/usage.hpp"
+#include "state/time_limit.hpp"
 
 namespace flurm::state {
 namespace {
@@ -222,6 +223,7 @@ Result<void> within_submit_limits(const ClusterState& state, const model::JobReq
                                   std::string_view partitions, std::uint32_t tasks, const model::BurstBuffer* buffer,
                                   std::uint32_t& time_limit) {
   if (!(state.settings.enforce & model::enforce_flag::limits)) return {};
+  const bool is_implied = state.format >= kHasCurrentLimits && time_limit == kNoVal32;
   for (std::string_view name : split_names(partitions)) {
     const model::Partition* partition = state.partition(name);
     acct::Claimant job{.assoc = charged_to.assoc,
@@ -229,12 +231,13 @@ Result<void> within_submit_limits(const ClusterState& state, const model::JobReq
                        .partition_qos = acct::partition_qos(*state.books, partition),
                        .user = request.user_id,
                        .tasks = tasks,
-                       .time_limit = time_limit,
+                       .time_limit = is_implied ? kNoVal32 : time_limit,
                        .tres = requested_tres(state, request, buffer, partition),
                        .nodes = {}};
     FLURM_TRY_VOID(check_claim(state, job));
-    time_limit = job.time_limit;
+    time_limit = is_implied ? std::min(time_limit, job.time_limit) : job.time_limit;
   }
+  if (is_implied) time_limit = at_least_time_min(time_limit, request);
   return {};
 }
 

@@ -20,6 +20,7 @@ namespace {
 std::optional<std::uint32_t> limit_at_submission(const ClusterState& state, const acct::Books& books,
                                                  const model::Job& job) {
   if (!(state.settings.enforce & model::enforce_flag::limits)) return kNoVal32;
+  std::uint32_t lowest = kNoVal32;
   for (const std::string_view name : split_names(job.partition)) {
     const model::Partition* partition = state.partition(name);
     acct::Claimant claim = acct::claimant(job, acct::partition_qos(books, partition));
@@ -27,12 +28,16 @@ std::optional<std::uint32_t> limit_at_submission(const ClusterState& state, cons
     claim.time_limit = kNoVal32;
     claim.tres = requested_tres(state, *job.request, job.buffer.get(), partition);
     if (acct::check_submission(books, {}, claim) != 0) return std::nullopt;
-    if (claim.time_limit != kNoVal32) return claim.time_limit;
+    lowest = std::min(lowest, claim.time_limit);
   }
-  return kNoVal32;
+  return at_least_time_min(lowest, *job.request);
 }
 
 }  // namespace
+
+std::uint32_t at_least_time_min(std::uint32_t implied, const model::JobRequest& request) {
+  return implied == kNoVal32 || request.time_min == kNoVal32 ? implied : std::max(implied, request.time_min);
+}
 
 bool is_submitted_without_time_limit(const ClusterState& state, const model::Job& job) {
   if (state.format < kHasCurrentLimits || job.request->time_limit != kNoVal32) return false;

@@ -5,6 +5,9 @@
 
 namespace flurm::state {
 
+/// An implied limit is at least --time-min, so that the job stays pending instead of running for too short a time.
+std::uint32_t at_least_time_min(std::uint32_t implied, const model::JobRequest& request);
+
 /// For a new job: it has neither --time nor a DefaultTime in its first partition.
 bool is_submitted_without_time_limit(const ClusterState& state, const model::Job& job);
 

@@ -273,6 +273,42 @@ class PendingJobs(Case):
         site.run("scontrol", "update", "job", job, "partition=debug")
         self.assertEqual(site.job(job)["TimeLimit"], "01:40:00")
 
+    @since("24.11")
+    def test_a_job_without_a_time_limit_gets_the_lowest_of_its_partitions(self):
+        for name, minutes, state in ("wide", 45, "down"), ("narrow", 10, "up"):
+            self.qos(name, f"MaxWall={minutes}")
+            site.run("scontrol", "create", "partitionname=" + name, "nodes=n1", "qos=" + name, "state=" + state)
+        job, held = self.untimed("-pwide,narrow"), self.untimed("-pwide,narrow --hold")
+        site.wait_state(job, "RUNNING")
+        self.assertEqual(site.job(job)["TimeLimit"], "00:10:00")
+        if site.programs["slurmctld"] == "flurmctld":
+            sacctmgr("modify qos narrow set MaxWall=12")
+            self.wait_limit(held, "00:12:00")
+
+    def test_max_wall_does_not_shorten_time_min(self):
+        if site.programs["slurmctld"] != "flurmctld":
+            self.skipTest("Slurm starts the job with a limit above MaxWall")
+        self.qos("tight", "MaxWall=10")
+        self.qos("denying", "MaxWall=10 flags=DenyOnLimit")
+        self.assertIn("QOSMaxWallDurationPerJobLimit", self.refusal("-qdenying --time-min=20"))
+        job, moved = self.untimed("-qtight --time-min=20"), self.untimed("--time-min=20 --hold")
+        self.update(moved, "qos=tight")
+        site.run("scontrol", "release", moved)
+        for each in job, moved:
+            site.wait_reason(each, "QOSMaxWallDurationPerJobLimit")
+        sacctmgr("modify qos tight set MaxWall=30")
+        site.wait_state(job, "RUNNING")
+        self.assertEqual(site.job(job)["TimeLimit"], "00:30:00")
+
+    def test_a_qos_list_causes_a_warning(self):
+        if site.programs["slurmctld"] != "flurmctld":
+            self.skipTest("Slurm implements it")
+        self.qos("spare", "")
+        for command in "sbatch --hold --wrap=true --", f"scontrol update job {self.submit('--hold')} ":
+            for qos in "spare", "spare,normal":
+                done = site.try_run(*f"{command}qos={qos}".split(), user=USER)
+                self.assertEqual((done.returncode, "only one QOS" in done.stderr), (0, "," in qos), done)
+
     def test_a_default_time_does_not_follow_max_wall(self):
         self.qos("equal", "MaxWall=30")
         site.run("scontrol", "create", "partitionname=timed", "nodes=n1", "defaulttime=30")
