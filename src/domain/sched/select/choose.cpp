@@ -103,7 +103,10 @@ class Picker {
     std::int64_t reserve = nodes;
     if (kept_back_) reserve *= cpus_per_core(d_, cluster_.node(index(i)));
     if (kept_back_ && d_.unit == Unit::socket) reserve *= cluster_.node(index(i)).cores;
-    const std::int64_t room = max_cpus_left_ - reserve;
+    std::int64_t room = max_cpus_left_ - reserve;
+    // If the later nodes take all that is reserved, the CPUs for part of a task would be missing in the end.
+    if (const std::int64_t per_task = d_.cpus_per_task; !d_.overcommit && room > 0 && reserve > nodes * per_task)
+      room = (room + per_task - 1) / per_task * per_task;
     if (cpus > room) {
       if (reserve > nodes) kept_back_->emplace_back(i, offers_[i].cpus);
       cpus = static_cast<std::uint32_t>(std::max<std::int64_t>({room, d_.cpus_per_node, cpus_of_gres(i)}));
