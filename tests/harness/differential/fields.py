@@ -12,6 +12,8 @@ VOLATILE = re.compile(
 # Whether a client says these depends on how soon the prolog or the scheduler has run.
 PROGRESS = re.compile(r"Waiting for resource configuration|are ready for job|Pending job allocation|"
                       r"queued and waiting for resources|has been allocated resources|has been revoked")
+# One thread of srun 26.05 can close its listening socket while another is about to accept.
+EXIT_RACE = "Error on accept socket: Bad file descriptor"
 
 
 def variables(text):
@@ -49,7 +51,8 @@ def flattened(value, path=""):
 
 def lines(text):
     """Sorted, because several processes write them."""
-    return {"text": " | ".join(sorted(line.strip() for line in text.splitlines() if not PROGRESS.search(line)))}
+    lines = [line.strip() for line in text.splitlines() if not PROGRESS.search(line) and EXIT_RACE not in line]
+    return {"text": " | ".join(sorted(lines))}
 
 
 PARSERS = {"env": variables, "record": record, "table": table, "text": lines,

@@ -302,6 +302,13 @@ class NodeChoice {
     return false;
   }
 
+  /// Once no other step uses its CPUs and memory.
+  bool can_hold_a_task(const model::NodeShare& share) const {
+    const std::uint32_t per_task = std::max<std::uint32_t>(per_task_, 1);
+    const std::uint32_t units = r_.pn_min_memory & model::kMemoryPerCpu ? per_task : 1;
+    return share.cpus >= per_task && share.memory_mib / units >= (r_.pn_min_memory & ~model::kMemoryPerCpu);
+  }
+
   Result<bool> has_memory(std::size_t i, std::uint64_t used) {
     if (r_.pn_min_memory == 0 || !(view_.settings.cr_type & cr_bit::memory)) return true;
     const std::uint64_t given = shares_[i].memory_mib, left = given - std::min(given, used);
@@ -319,7 +326,7 @@ class NodeChoice {
     const std::uint32_t per_task = std::max<std::uint32_t>(per_task_, 1);
     if (cpus_now / per_task > 0) return true;
     if (needs_all_nodes())
-      return fail(cpus_ever / per_task == 0 ? Errc::invalid_task_memory : Errc::nodes_busy, "not enough memory on {}",
+      return fail(can_hold_a_task(shares_[i]) ? Errc::nodes_busy : Errc::invalid_task_memory, "not enough memory on {}",
                   node(i).config.name);
     ++memory_blocked_nodes_;
     return false;

@@ -202,6 +202,18 @@ TEST(StepPlace, what_can_never_be_is_told_at_once) {
   EXPECT_EQ(w.run(r), Errc::bad_thread_per_core);
 }
 
+TEST(StepPlace, a_step_with_memory_waits_for_busy_cpus) {
+  Allocated w(1);
+  ASSERT_EQ(w.run(exact(3)), Errc::success);
+  model::StepRequest r = exact(1, 2);
+  r.pn_min_memory = 100;
+  EXPECT_EQ(w.run(r), Errc::nodes_busy);
+  r.pn_min_memory = 100 | model::kMemoryPerCpu;
+  EXPECT_EQ(w.run(r), Errc::nodes_busy);
+  r.pn_min_memory = 600 | model::kMemoryPerCpu;
+  EXPECT_EQ(w.run(r), Errc::invalid_task_memory);
+}
+
 TEST(StepPlace, memory_is_kept_from_others) {
   Allocated w(1);
   model::StepRequest r = exact(1);
