@@ -1,0 +1,30 @@
+// exec/trusted_path.hpp — resolves a path, and checks that no other user can change what it leads to.
+#pragma once
+#include <sys/stat.h>
+#include <sys/types.h>
+
+#include <string>
+
+#include "base/result.hpp"
+#include "exec/fd.hpp"
+
+namespace flurm::exec {
+
+struct ResolvedPath {
+  Fd file;  ///< O_PATH
+  struct stat about{};
+  /// The first reason why another user could replace `file`, such as "/srv is writable by all users"; else empty.
+  /// The owner and mode of `file` itself are not considered: see why_others_can_write().
+  std::string weakness;
+};
+
+/// Root, the effective user and `also_trusted` are trusted. Each directory on the way must belong to one of them, and
+/// either be writable by its owner alone, or be sticky with a next component that belongs to one of them. Symbolic
+/// links are followed, and their targets are checked in the same way.
+/// Errors: io, with errno set.
+Result<ResolvedPath> resolve_path(const std::string& path, uid_t also_trusted = 0);
+
+/// Why a user who is not trusted can write the file or directory `path`, which has the status `about`; else empty.
+std::string why_others_can_write(const std::string& path, const struct stat& about, uid_t also_trusted = 0);
+
+}  // namespace flurm::exec
