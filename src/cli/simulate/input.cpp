@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <iconv.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <array>
@@ -13,6 +12,7 @@
 #include "cli/processes.hpp"
 #include "exec/environment.hpp"
 #include "exec/fd.hpp"
+#include "exec/memory_file.hpp"
 #include "exec/program.hpp"
 #include "exec/spawn.hpp"
 
@@ -59,8 +59,7 @@ Result<std::string> decompressed(std::string bytes) {
     return fail(Errc::io, "this is a ZIP archive or a workbook; extract it, or save it as CSV");
   for (const auto& [magic, program] : kFormats) {
     if (!bytes.starts_with(magic)) continue;
-    const exec::Fd input(memfd_create("input", MFD_CLOEXEC));
-    if (!input || !exec::write_all(input.get(), bytes) || lseek(input.get(), 0, SEEK_SET) != 0) return system_failure();
+    FLURM_TRY(const exec::Fd input, exec::sealed_file("input", bytes));
     return program_output({.argv = {program, "-dc"}, .env = exec::environment_and({}), .stdin_fd = input.get()});
   }
   return bytes;

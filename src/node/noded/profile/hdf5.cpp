@@ -1,7 +1,6 @@
 // noded/profile/hdf5.cpp — see hdf5.hpp.
 #include "noded/profile/hdf5.hpp"
 
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -9,6 +8,7 @@
 #include <filesystem>
 
 #include "codec/pack.hpp"
+#include "exec/memory_file.hpp"
 #include "exec/spawn.hpp"
 #include "io/event.hpp"
 
@@ -30,10 +30,7 @@ Result<exec::StartedScript> start_hdf5_writer(const NodeSetup& setup, const exec
                                  .started_at = state.started_at,
                                  .step = *state.profile,
                                  .samples = std::move(samples)};
-  const exec::Fd input(memfd_create("profile", MFD_CLOEXEC));
-  if (!input || !exec::write_all(input.get(), codec::pack(batch, exec::ProfileBatch::kVersion)) ||
-      lseek(input.get(), 0, SEEK_SET) != 0)
-    return fail(Errc::io, "cannot pass the samples: {}", std::strerror(errno));
+  FLURM_TRY(const exec::Fd input, exec::sealed_file("profile", codec::pack(batch, exec::ProfileBatch::kVersion)));
   // There is one writer, and Lustre may be mounted without flock.
   return exec::start_script({.program = std::filesystem::path(setup.supervisor_program).replace_filename("flurmhdf5"),
                              .env = {"HDF5_USE_FILE_LOCKING=FALSE"},

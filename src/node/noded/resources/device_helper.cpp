@@ -2,7 +2,6 @@
 #include "noded/resources/device_helper.hpp"
 
 #include <fcntl.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,22 +11,22 @@
 #include <thread>
 
 #include "codec/pack.hpp"
+#include "exec/memory_file.hpp"
 #include "exec/program.hpp"
 #include "io/clock.hpp"
 
 namespace flurm::noded {
 
 Result<exec::StartedScript> start_device_helper(const exec::DeviceRequest& request) {
-  const exec::Fd input(memfd_create("request", MFD_CLOEXEC));
+  FLURM_TRY(const exec::Fd input, exec::sealed_file("request", codec::pack(request, request.protocol)));
   exec::Fd ours, theirs;
   if (request.task != exec::DeviceTask::monitor) {
-    ours = exec::Fd(memfd_create("response", MFD_CLOEXEC));
+    FLURM_TRY(ours, exec::memory_file("response"));
   } else if (int ends[2]; pipe2(ends, O_CLOEXEC) == 0) {
     ours = exec::Fd(ends[0]);
     theirs = exec::Fd(ends[1]);
   }
-  if (!ours || !exec::write_all(input.get(), codec::pack(request, request.protocol)))
-    return fail(Errc::io, "cannot start flurmdev: {}", std::strerror(errno));
+  if (!ours) return fail(Errc::io, "cannot start flurmdev: {}", std::strerror(errno));
   const std::string own = exec::own_program();
   FLURM_TRY(const pid_t pid, exec::spawn({.program = own.substr(0, own.rfind('/')) + "/flurmdev",
                                           .argv = {"flurmdev", request.driver},
