@@ -338,7 +338,7 @@ std::uint16_t Listener::port() const { return impl_->port; }
 
 Task<Result<std::string>> look_up_users_host(Loop&, std::string host, std::uint32_t, Deadline) { co_return host; }
 
-Task<Result<Stream>> connect_tcp(Loop& loop, std::string host, std::uint16_t port, Deadline deadline) {
+Task<Result<Stream>> connect_tcp(Loop& loop, std::string host, std::uint16_t port, Deadline deadline, SocketOwner) {
   World& world = World::the();
   sim::Process* process = world.current();
   sim::Machine* machine = world.machine(host);

@@ -228,7 +228,7 @@ Task<Result<Stream>> finish_connect(Loop& loop, std::shared_ptr<Stream::Impl> im
 
 }  // namespace
 
-Task<Result<Stream>> connect_tcp(Loop& loop, std::string host, std::uint16_t port, Deadline deadline) {
+Task<Result<Stream>> connect_tcp(Loop& loop, std::string host, std::uint16_t port, Deadline deadline, SocketOwner owner) {
   constexpr std::uint64_t kRetryMs = 500;
   auto resolving = resolve_host(loop, host, deadline);
   const Result<std::string> numeric = co_await resolving;
@@ -238,7 +238,15 @@ Task<Result<Stream>> connect_tcp(Loop& loop, std::string host, std::uint16_t por
     co_return fail(Errc::communications_connection, "{}: invalid address {}", host, *numeric);
   for (std::uint32_t retries = 0;; ++retries) {
     auto impl = Stream::Impl::make(loop, false);
-    auto start = [tcp = &impl->handle.tcp, address](uv_connect_t* request) {
+    auto start = [tcp = &impl->handle.tcp, address, owner](uv_connect_t* request) {
+      if (owner.uid != 0) {
+        const int fd = user_socket(address.ss_family, owner);
+        if (fd < 0) return -errno;
+        if (const int status = uv_tcp_open(tcp, fd); status != 0) {
+          ::close(fd);
+          return status;
+        }
+      }
       return uv_tcp_connect(request, tcp, reinterpret_cast<const sockaddr*>(&address), &ConnectRequest::finished);
     };
     auto connecting = finish_connect(loop, std::move(impl), fmt::format("{}:{}", host, port), deadline, start);

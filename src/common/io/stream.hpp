@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "base/user_socket.hpp"
 #include "io/clock.hpp"
 #include "io/loop.hpp"
 #include "io/task.hpp"
@@ -103,8 +104,9 @@ class Listener {
   Impl* impl_;
 };
 
-/// host: name or numeric address. Errors: communications_connection, timed_out.
-Task<Result<Stream>> connect_tcp(Loop& loop, std::string host, std::uint16_t port, Deadline deadline);
+/// host: name or numeric address. owner: see user_socket(). Errors: communications_connection, timed_out.
+Task<Result<Stream>> connect_tcp(Loop& loop, std::string host, std::uint16_t port, Deadline deadline,
+                                 SocketOwner owner = {});
 Task<Result<Stream>> connect_unix(Loop& loop, std::string path, Deadline deadline);
 /// Takes over a connected stream socket. peer: what its peer() says; empty: the socket's own.
 Result<Stream> adopt_socket(Loop& loop, int fd, std::string peer = {});

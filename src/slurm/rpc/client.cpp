@@ -15,9 +15,10 @@ Error exchange_error(const Error& error, const Address& to, Errc what) {
 }
 
 io::Task<Result<io::Stream>> connect_and_send(io::Loop& loop, Address to, std::string frame, io::Deadline deadline,
-                                              std::uint64_t connect_ms) {
+                                              const CallOptions& options) {
+  const std::uint64_t connect_ms = options.connect_ms;
   const bool less = connect_ms != 0 && connect_ms < deadline.left_ms();
-  auto connecting = io::connect_tcp(loop, to.host, to.port, less ? io::Deadline::in_ms(connect_ms) : deadline);
+  auto connecting = io::connect_tcp(loop, to.host, to.port, less ? io::Deadline::in_ms(connect_ms) : deadline, options.owner);
   Result<io::Stream> stream = co_await connecting;
   if (!stream && less && stream.error().code == Errc::timed_out)
     co_return fail(Errc::communications_connection, "{}: connection timed out", to.text());
@@ -34,7 +35,7 @@ io::Task<Result<io::Stream>> connect_and_send(io::Loop& loop, Address to, std::s
 /// The frame that answers `frame`.
 io::Task<Result<std::string>> answer_to(io::Loop& loop, Address to, std::string frame, CallOptions options,
                                         io::Deadline deadline) {
-  auto sending = connect_and_send(loop, to, std::move(frame), deadline, options.connect_ms);
+  auto sending = connect_and_send(loop, to, std::move(frame), deadline, options);
   Result<io::Stream> stream = co_await sending;
   if (!stream) co_return fail(stream.error());
   std::string buffer;
@@ -102,7 +103,7 @@ io::Task<Result<void>> send_task(io::Loop& loop, const auth::Authenticator& auth
     const Result<std::string> answer = co_await asking;
     co_return answer ? Result<void>{} : fail(answer.error());
   }
-  auto sending = connect_and_send(loop, std::move(to), std::move(*frame), deadline, options.connect_ms);
+  auto sending = connect_and_send(loop, std::move(to), std::move(*frame), deadline, options);
   Result<io::Stream> stream = co_await sending;
   if (!stream) co_return fail(stream.error());
   co_return Result<void>{};

@@ -30,6 +30,7 @@ struct CallOptions {
   std::optional<uid_t> restrict_uid;          ///< who may read the credential: the user the receiver runs as
   wire::Forward forward;                      ///< whom the receiver shall pass it on to
   std::uint32_t frame_bytes_max = 64u << 20;  ///< of the answer
+  SocketOwner owner{};                        ///< the user who chose the address, if one did
 };
 
 /// Of a call: the machine is there, and says that nothing has the port.

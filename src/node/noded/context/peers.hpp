@@ -50,6 +50,7 @@ struct ClientAddress {
   std::string host;  ///< numeric
   std::uint16_t port = 0, version = 0;
   std::uint32_t uid = 0;  ///< who runs it, and alone may read what it is told
+  std::uint32_t gid = 0;
   bool operator==(const ClientAddress&) const = default;
 };
 

@@ -149,7 +149,7 @@ io::Task<void> ClientReporter::tell_client(exec::StepState state, exec::StepClie
   if (client.message_port == 0) co_return;
   const wire::MsgType type = message.type;
   auto telling = node_.clients.tell(
-      {.host = client.host, .port = client.message_port, .version = client.version, .uid = state.uid},
+      {.host = client.host, .port = client.message_port, .version = client.version, .uid = state.uid, .gid = state.gid},
       std::move(message));
   auto told = co_await telling;
   if (told) co_return;

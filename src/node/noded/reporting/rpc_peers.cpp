@@ -18,6 +18,7 @@ io::Task<Result<void>> NodeCredentials::verify(std::string signed_bytes, std::st
 io::Task<Result<void>> RpcClients::tell(ClientAddress to, Outgoing message) {
   rpc::CallOptions options;
   options.restrict_uid = to.uid;
+  options.owner = {to.uid, to.gid};
   Error last{Errc::communications_connection, to.host};
   for (int tries = 0; tries < kTries; ++tries) {
     if (tries > 0) {
