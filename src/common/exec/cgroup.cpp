@@ -40,6 +40,17 @@ Result<std::unique_ptr<ProcessTracker>> create_cgroup_tracker(const TrackerOptio
   return fail(created.error());
 }
 
-bool clear_cgroup(const CgroupPath& path) { return make_cgroup_tracker({.cgroup = StepCgroup{.path = path}})->clear(); }
+CgroupPath helper_cgroup(CgroupPath step, HelperKind kind) {
+  step.step.insert(0, kind == HelperKind::servers ? "servers_" : "writers_");
+  return step;
+}
+
+bool clear_cgroup(const CgroupPath& path) {
+  bool cleared = true;
+  for (const CgroupPath& each :
+       {helper_cgroup(path, HelperKind::servers), helper_cgroup(path, HelperKind::writers), path})
+    cleared = make_cgroup_tracker({.cgroup = StepCgroup{.path = each}})->clear() && cleared;
+  return cleared;
+}
 
 }  // namespace flurm::exec

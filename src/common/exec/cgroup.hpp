@@ -20,6 +20,7 @@ class CgroupTracker : public ProcessTracker {
 
   Result<void> join(TaskIndex task) final { return attach(0, separates_tasks() ? task : std::nullopt); }
   Result<void> adopt(pid_t pid) final { return attach(pid, std::nullopt); }
+  Result<void> place(pid_t child) final { return adopt(child); }
   bool separates_tasks() const final { return spec().per_task; }
   void remove() final;
 
@@ -42,7 +43,15 @@ std::unique_ptr<CgroupTracker> make_cgroup_v2_tracker(TrackerOptions options);
 /// With its cgroups; none is left after an error. Errors: as CgroupTracker::create().
 Result<std::unique_ptr<ProcessTracker>> create_cgroup_tracker(const TrackerOptions& options);
 
-/// For a step whose supervisor was killed: see CgroupTracker::clear().
+/// Processes of a step's user that serve its tasks. They have cgroups beside the step's, because they must outlive the
+/// tasks and not get their signals.
+enum class HelperKind : std::uint8_t {
+  servers,  ///< PMIx and X11
+  writers,  ///< of output files
+};
+CgroupPath helper_cgroup(CgroupPath step, HelperKind kind);
+
+/// For a step whose supervisor was killed, and its helpers: see CgroupTracker::clear().
 bool clear_cgroup(const CgroupPath& path);
 
 }  // namespace flurm::exec

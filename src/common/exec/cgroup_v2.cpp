@@ -2,7 +2,7 @@
 //
 //   <base>/system                           step daemons that have no step cgroup
 //   <base>/<job>                            the job's limits
-//   <base>/<job>/<step>/slurm               the step daemon and its helpers
+//   <base>/<job>/<step>/slurm               the step daemon
 //   <base>/<job>/<step>/user                the step's limits and device filter
 //   <base>/<job>/<step>/user/task_<id>      a task
 //   <base>/<job>/<step>/user/task_special   other processes: adopted logins, task epilogs
@@ -13,6 +13,7 @@
 #include "base/bitmap.hpp"
 #include "exec/cgroup.hpp"
 #include "exec/cgroup_files.hpp"
+#include "exec/process_handle.hpp"
 
 namespace flurm::exec {
 namespace {
@@ -109,7 +110,7 @@ class CgroupV2Tracker final : public CgroupTracker {
   static void kill_below(const std::string& directory) {
     if (write_cgroup(directory, "cgroup.kill", "1")) return;
     std::ignore = write_cgroup(directory, "cgroup.freeze", "1");  // before Linux 5.14
-    for (const pid_t pid : cgroup_processes(directory)) kill(pid, SIGKILL);
+    signal_listed([&] { return cgroup_processes(directory); }, SIGKILL);
     std::ignore = write_cgroup(directory, "cgroup.freeze", "0");
   }
 

@@ -2,8 +2,6 @@
 #include "exec/process_namespaces.hpp"
 
 #include <fcntl.h>
-#include <grp.h>
-#include <linux/capability.h>
 #include <sched.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
@@ -50,12 +48,6 @@ int start_namespace_init(const std::string& directory, std::uint32_t job_id) {
   return error != 0 ? error : EIO;
 }
 
-bool drop_capabilities() {
-  __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
-  std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> none{};
-  return syscall(SYS_capset, &header, none.data()) == 0;
-}
-
 }  // namespace
 
 Result<void> make_user_namespace(const std::string& directory, const std::function<Result<void>(pid_t)>& write_maps) {
@@ -91,19 +83,6 @@ Result<void> write_identity_maps(pid_t pid) {
     if (const auto written = write_kernel_file(fmt::format("/proc/{}/{}", pid, name), map); !written)
       return fail(Errc::node_setup_environment, "{}", written.error().text);
   }
-  return {};
-}
-
-Result<void> become_in_namespace(const Identity& user, int user_namespace) {
-  if (user_namespace < 0) return become(user);
-  // The groups are set outside, because a site's maps need not have them. If the maps lack root, setresuid() keeps the
-  // capabilities that setns() grants.
-  const std::vector<gid_t> groups(user.gids.begin(), user.gids.end());
-  if (setgroups(groups.size(), groups.data()) != 0 || setns(user_namespace, CLONE_NEWUSER) != 0 ||
-      setresgid(user.gid, user.gid, user.gid) != 0 || setresuid(user.uid, user.uid, user.uid) != 0 ||
-      (user.uid != 0 && !drop_capabilities()))
-    return fail(Errc::node_set_uid_or_gid, "cannot become uid {} and gid {} in the job's user namespace: {}", user.uid,
-                user.gid, std::strerror(errno));
   return {};
 }
 

@@ -20,8 +20,6 @@ namespace flurm::exec {
 Result<void> make_user_namespace(const std::string& directory, const std::function<Result<void>(pid_t)>& write_maps);
 /// Maps each user and group ID to itself. Errors: node_setup_environment.
 Result<void> write_identity_maps(pid_t pid);
-/// As become(), with IDs of that namespace. The process must have one thread. Errors: node_set_uid_or_gid.
-Result<void> become_in_namespace(const Identity& user, int user_namespace);
 
 /// Starts this program as the namespace's init process, with an argv[0] that ends in kInitTitleEnd. It is in the
 /// caller's cgroups, but not its descendant: the caller stops being a subreaper. Errors: node_setup_environment.

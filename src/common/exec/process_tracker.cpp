@@ -1,18 +1,16 @@
 // exec/process_tracker.cpp — what all mechanisms share, and the choice of one.
 #include "exec/process_tracker.hpp"
 
-#include <signal.h>
 #include <sys/prctl.h>
 
 #include "exec/cgroup.hpp"
+#include "exec/process_handle.hpp"
 #include "exec/session_tracker.hpp"
 
 namespace flurm::exec {
 
 int ProcessTracker::signal(int signal) {
-  int sent = 0;
-  for (const pid_t pid : pids()) sent += ::kill(pid, signal) == 0;
-  return sent;
+  return signal_listed([this] { return pids(); }, signal);
 }
 
 std::vector<ProcessInfo> ProcessTracker::processes() {

@@ -37,12 +37,16 @@ class ProcessTracker {
  public:
   virtual ~ProcessTracker() = default;
 
-  /// A child of the supervisor's that serves it and is not of the step, nor what it starts; 0: none.
-  void leave_out(pid_t pid) { left_out_ = pid; }
+  /// A child of the supervisor's that serves it and is not of the step, nor what it starts.
+  void leave_out(pid_t pid) { left_out_.push_back(pid); }
+  /// That child has been reaped, so its ID may come to name a process of the step.
+  void forget(pid_t pid) { std::erase(left_out_, pid); }
   /// The step's orphans become children of this process, the init of a PID namespace, and not of the supervisor.
   void set_namespace_init(pid_t pid) { namespace_init_ = pid; }
   /// Called in the forked child while it is still privileged, before it becomes the user. Errors: as write_cgroup().
   virtual Result<void> join(TaskIndex task) = 0;
+  /// The same for a child that is no task and waits for it, called in the parent.
+  virtual Result<void> place(pid_t /*child*/) { return {}; }
   /// Each task must call join() itself, so none can be started by another.
   virtual bool separates_tasks() const { return false; }
   /// Whether a process of the task is left. Needs separates_tasks().
@@ -69,7 +73,8 @@ class ProcessTracker {
   virtual void remove() {}
 
  protected:
-  pid_t left_out_ = 0, namespace_init_ = 0;
+  std::vector<pid_t> left_out_;
+  pid_t namespace_init_ = 0;
 };
 
 struct TrackerOptions {

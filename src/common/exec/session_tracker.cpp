@@ -14,7 +14,7 @@ namespace flurm::exec {
 std::vector<ProcessInfo> SessionTracker::processes() {
   std::vector<ProcessInfo> found = descendants(getpid());
   std::erase_if(found, [&](const ProcessInfo& info) {
-    return left_out_ != 0 && (info.pid == left_out_ || info.parent == left_out_);
+    return std::ranges::count(left_out_, info.pid) != 0 || std::ranges::count(left_out_, info.parent) != 0;
   });
   if (namespace_init_ != 0)
     std::ranges::copy_if(descendants(namespace_init_), std::back_inserter(found),

@@ -3,26 +3,17 @@
 
 #include <fcntl.h>
 #include <glob.h>
-#include <grp.h>
-#include <sched.h>
 #include <signal.h>
 #include <spawn.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
 
+#include "exec/memory_file.hpp"
+
 namespace flurm::exec {
 namespace {
-
-std::vector<char*> pointers_to(std::vector<std::string>& strings) {
-  std::vector<char*> pointers;
-  pointers.reserve(strings.size() + 1);
-  for (std::string& each : strings) pointers.push_back(each.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
 
 struct Attributes {
   posix_spawn_file_actions_t actions;
@@ -55,6 +46,14 @@ struct Attributes {
 
 }  // namespace
 
+std::vector<char*> pointers_to(std::vector<std::string>& strings) {
+  std::vector<char*> pointers;
+  pointers.reserve(strings.size() + 1);
+  for (std::string& each : strings) pointers.push_back(each.data());
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
 Result<pid_t> spawn(const SpawnSpec& spec) {
   Attributes with(spec.own_session);
   with.connect(spec.stdin_fd, 0, O_RDONLY);
@@ -70,37 +69,8 @@ Result<pid_t> spawn(const SpawnSpec& spec) {
   return pid;
 }
 
-Result<pid_t> spawn_as(const SpawnSpec& spec, const Identity& user) {
-  std::vector<std::string> argv = spec.argv, env = spec.env;
-  if (argv.empty()) argv.push_back(spec.program);
-  const std::vector<char*> words = pointers_to(argv), variables = pointers_to(env);
-  const std::vector<gid_t> groups(user.gids.begin(), user.gids.end());
-  const pid_t pid = fork();
-  if (pid < 0) return fail(Errc::node_execve_failed, "fork: {}", std::strerror(errno));
-  if (pid > 0) return pid;
-  // Of a process with threads: nothing but system calls from here on.
-  spec.own_session ? (void)setsid() : (void)setpgid(0, 0);
-  if (spec.mount_namespace >= 0 && setns(spec.mount_namespace, CLONE_NEWNS) != 0) _exit(127);
-  const int null = open("/dev/null", O_RDWR);
-  const auto connect = [&](int fd, int target) { dup2(fd < 0 ? null : fd, target); };
-  connect(spec.stdin_fd, 0);
-  connect(spec.stdout_fd, 1);
-  connect(spec.stderr_fd, 2);
-  close_range(3, ~0u, 0);
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
-  for (int signal_number = 1; signal_number < NSIG; ++signal_number) signal(signal_number, SIG_DFL);
-  if (setgroups(groups.size(), groups.data()) != 0 || setresgid(user.gid, user.gid, user.gid) != 0 ||
-      setresuid(user.uid, user.uid, user.uid) != 0)
-    _exit(127);
-  execve(spec.program.c_str(), words.data(), variables.data());
-  _exit(127);
-}
-
 Result<StartedScript> start_script(SpawnSpec spec) {
-  Fd output(memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING));
-  if (!output) return fail(Errc::node_execve_failed, "memfd: {}", std::strerror(errno));
+  FLURM_TRY(Fd output, memory_file("output"));
   fcntl(output.get(), F_SETFL, O_APPEND);
   spec.stdout_fd = spec.stderr_fd = output.get();
   FLURM_TRY(const pid_t pid, spawn(spec));

@@ -7,7 +7,6 @@
 
 #include "base/result.hpp"
 #include "exec/fd.hpp"
-#include "exec/identity.hpp"
 
 namespace flurm::exec {
 
@@ -17,7 +16,6 @@ struct SpawnSpec {
   std::vector<std::string> env;        ///< NAME=VALUE, all that the program gets
   int stdin_fd = -1;                   ///< -1: /dev/null
   int stdout_fd = -1, stderr_fd = -1;  ///< -1: /dev/null
-  int mount_namespace = -1;            ///< spawn_as() only: where the program is to live; -1: in ours
   bool own_session = true;             ///< false: a process group of its own in our session
 };
 
@@ -26,8 +24,8 @@ struct SpawnSpec {
 /// Errors: node_execve_failed.
 Result<pid_t> spawn(const SpawnSpec& spec);
 
-/// As spawn(), and the program runs as that user. For rare use where we are root: it copies the caller's memory.
-Result<pid_t> spawn_as(const SpawnSpec& spec, const Identity& user);
+/// For exec: ends with a null pointer.
+std::vector<char*> pointers_to(std::vector<std::string>& strings);
 
 /// A started program and the memory file that both its outputs go to.
 struct StartedScript {

@@ -7,7 +7,7 @@ namespace flurm::exec {
 
 void fields(codec::Archive& ar, TaskStream& m) {
   ar("kind", m.kind);
-  ar("path", m.path);
+  m.path.field(ar, "path");
 }
 
 void fields(codec::Archive& ar, DeviceNumber& m) {
@@ -191,7 +191,7 @@ void fields(codec::Archive& ar, StepLaunch& m) {
   ar("directory", m.directory);
   ar("script", m.script);
   ar("env", m.env);
-  ar("work_dir", m.work_dir);
+  m.work_dir.field(ar, "work_dir");
   ar("append", m.append);
   ar("umask", codec::present_u8(m.umask));
   ar("nice", codec::present_u8(m.nice));

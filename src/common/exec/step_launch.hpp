@@ -14,19 +14,20 @@
 #include "exec/step_key.hpp"
 #include "exec/step_profile.hpp"
 #include "exec/step_protocol.hpp"
+#include "exec/user_path.hpp"
 
 namespace flurm::exec {
 
 enum class StreamKind : std::uint8_t {
   file,      ///< `path`, opened by the task as the user
   clients,   ///< srun, and whoever attached
-  labelled,  ///< `path`, written by the supervisor with the task's number before each line
+  labelled,  ///< `path`, to which the supervisor sends each line with the task's number before it
 };
 
 /// Where one of a task's standard streams leads.
 struct TaskStream {
   StreamKind kind = StreamKind::file;
-  std::string path;
+  UserPath path;
 };
 
 struct TaskLaunch {
@@ -176,7 +177,7 @@ struct StepLaunch {  // NOLINT(clang-analyzer-optin.performance.Padding): there 
   std::string script;     ///< text of the batch script; becomes <directory>/slurm_script
   std::vector<std::string> env;
   std::vector<std::string> arguments;  ///< of all tasks, behind their own
-  std::string work_dir;
+  UserPath work_dir;
   bool append = false;
   bool labels = true;             ///< false: streams of StreamKind::labelled share their file, but get no labels
   bool kill_on_bad_exit = false;  ///< for a step without an srun

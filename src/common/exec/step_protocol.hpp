@@ -49,6 +49,10 @@ enum class StepFrame : std::uint16_t {  // NOLINT(performance-enum-size): two by
   // Between the supervisor and the forwarder of its user's display (flurmx11).
   x11_setup = 205,
   x11_ready = 206,
+  // Between the daemon and a job helper, which have a version of their own (job_helper_messages.hpp).
+  helper_launch = 301,
+  file_request = 302,
+  file_response = 303,
 };
 
 /// For fields(): the first field of a greeting is the version that the rest is in.

@@ -3,10 +3,8 @@
 #include "exec/task.hpp"
 
 #include <fcntl.h>
-#include <grp.h>
 #include <linux/close_range.h>
 #include <linux/mempolicy.h>
-#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/ioctl.h>
@@ -27,21 +25,12 @@
 
 #include "base/sanitizers.hpp"
 #include "exec/pass_fd.hpp"
-#include "exec/process_namespaces.hpp"
 #include "exec/task_prolog.hpp"
+#include "exec/user_process.hpp"
 #include "fmt/format.h"
 
 namespace flurm::exec {
 namespace {
-
-/// Opens an output file and creates its missing directories. The caller has become the user. -1 and errno on failure.
-int open_output(const std::string& path, bool append) {
-  const int flags = O_CREAT | O_WRONLY | O_APPEND | O_CLOEXEC | (append ? 0 : O_TRUNC);
-  if (const int fd = open(path.c_str(), flags, 0666); fd >= 0 || errno != ENOENT) return fd;
-  for (std::size_t slash = path.find('/', 1); slash != path.npos; slash = path.find('/', slash + 1))
-    if (mkdir(path.substr(0, slash).c_str(), 0755) != 0 && errno != EEXIST) return -1;
-  return open(path.c_str(), flags, 0666);
-}
 
 constexpr std::size_t kReportTextMax = 4096;
 /// Siblings open their program one after the other, which takes its time on a file server; families do so side by side.
@@ -55,37 +44,54 @@ struct ReportHead {
   pid_t pid = 0;
 };
 
-/// One datagram: a head, then text. Code 0 carries the descriptor of standard error. False: nobody listens any more.
-bool send_report(int fd, Errc code, std::string_view text, int stderr_fd, std::size_t local_id = 0) {
+/// One datagram: a head, then text. False: nobody listens any more.
+bool send_report(int fd, Errc code, std::string_view text, std::size_t local_id) {
   ReportHead head{static_cast<std::int32_t>(code), static_cast<std::uint32_t>(local_id), getpid()};
   const std::string bytes = std::string(reinterpret_cast<const char*>(&head), sizeof head).append(text);
-  return send_with_fd(fd, bytes, stderr_fd) >= 0 || errno != EPIPE;
+  return send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL) >= 0 || errno != EPIPE;
 }
 
-/// For the system call itself: posix_spawn() leaves the two signals ignored that the C library keeps from us.
-struct KernelSignalAction {
-  void* handler = nullptr;  // SIG_DFL
-  unsigned long flags = 0;
-  void* restorer = nullptr;
-  std::uint64_t mask = 0;
-};
+constexpr std::array kStreamNames{"stdin", "stdout", "stderr"};
 
-/// In a process with threads, such as a plugin's, setuid() needs the C library's own handlers. exec resets them.
-bool is_caught_by_libc(std::size_t signal) {
-  if (signal <= SIGSYS || signal >= static_cast<std::size_t>(SIGRTMIN)) return false;
-  KernelSignalAction action;
-  syscall(SYS_rt_sigaction, signal, nullptr, &action, sizeof action.mask);
-  return action.handler != nullptr && action.handler != reinterpret_cast<void*>(SIG_IGN);
+const UserPath& stream_path(const TaskSpec& spec, int stream) {
+  return stream == 0 ? spec.stdin_path : stream == 1 ? spec.stdout_path : spec.stderr_path;
 }
 
-void set_default_signals(const Signals& changed = Signals().set()) {
-  const KernelSignalAction action;
-  for (std::size_t signal = 1; signal < changed.size(); ++signal)
-    if (changed[signal] && !is_caught_by_libc(signal))
-      syscall(SYS_rt_sigaction, signal, &action, nullptr, sizeof action.mask);
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
+/// -1 if it is a file to open.
+int given_stream(const TaskSpec& spec, int stream) {
+  return stream == 0 ? spec.stdin_fd : stream == 1 ? spec.stdout_fd : spec.stderr_fd;
+}
+
+bool shares_stdout(const TaskSpec& spec, int stream) {
+  return stream == 2 && spec.stdout_fd < 0 && spec.stderr_path == spec.stdout_path;
+}
+
+bool needs_opening(const TaskSpec& spec, int stream) {
+  return given_stream(spec, stream) < 0 && !shares_stdout(spec, stream);
+}
+
+int open_stream(AsUser user, const TaskSpec& spec, int stream) {
+  if (stream == 0) return open(spec.stdin_path.c_str(user), O_RDONLY | O_NOCTTY | O_CLOEXEC);
+  return stream_path(spec, stream).open_output(user, spec.append);
+}
+
+/// Sends errno, or 0 and the descriptor, to standard input for each stream that needs opening.
+int open_and_send_streams(AsUser user, const TaskSpec& spec) {
+  for (int stream = 0; stream < 3; ++stream) {
+    if (!needs_opening(spec, stream)) continue;
+    const int fd = open_stream(user, spec, stream);
+    const int error = fd < 0 ? errno : 0;
+    if (send_with_fd(0, {reinterpret_cast<const char*>(&error), sizeof error}, fd) < 0 || fd < 0) return 1;
+  }
+  return 0;
+}
+
+int receive_stream(int socket) {
+  int error = EIO, fd = -1;
+  while (receive_with_fd(socket, {reinterpret_cast<char*>(&error), sizeof error}, 0, fd) < 0 && errno == EINTR) {
+  }
+  errno = error != 0 ? error : EMFILE;
+  return fd;
 }
 
 /// The child's way from fork to exec.
@@ -100,13 +106,19 @@ class Child {
     const Environment common = siblings.empty() ? Environment() : env_;
     env_.merge(spec_.env.entries());
     if (auto joined = tracker.join(spec_.local_id); !joined) give_up(joined.error());
-    if (spec_.nice) (void)setpriority(PRIO_PROCESS, 0, *spec_.nice);
+    // The client chooses it, and only root may go below 0.
+    if (spec_.nice) (void)setpriority(PRIO_PROCESS, 0, spec_.user.uid == 0 ? *spec_.nice : std::max(*spec_.nice, 0));
     if (spec_.gate_write >= 0) close(spec_.gate_write);
     if (spec_.umask) umask(static_cast<mode_t>(*spec_.umask));
     if (spec_.mount_namespace >= 0) enter_mount_namespace();
-    if (spec_.hooks) prepare_as_root();
-    if (auto done = become_in_namespace(spec_.user, spec_.user_namespace); !done) give_up(done.error());
-    if (spec_.mount_namespace < 0) open_streams();
+    if (spec_.hooks)
+      prepare_as_root();
+    else
+      close_other_descriptors(siblings);
+    const Result<AsUser> user = become(spec_.user, spec_.user_namespace);
+    if (!user) give_up(user.error());
+    user_ = *user;
+    open_streams();
     enter_work_dir();
     env_.set("SLURM_TASK_PID", std::to_string(getpid()));
     if (!siblings.empty()) run_with(siblings, common);
@@ -137,6 +149,7 @@ class Child {
   [[gnu::noinline]] void start_sibling(const TaskSpec& spec, Environment env) {
     env.merge(spec.env.entries());
     Child sibling(spec, of_all_, env, report_fd_);
+    sibling.user_ = user_;
     sibling.not_in_work_dir_ = not_in_work_dir_;
     if (spec.argv.front() == spec_.argv.front()) sibling.program_ = program_;
     alignas(std::max_align_t) std::array<char, kSiblingStackBytes> stack;
@@ -175,18 +188,38 @@ class Child {
     }
   }
 
-  /// What users name as output they mean outside: the streams are opened first, in their name, by a process that can
-  /// still come back to being root.
+  /// What users name as output they mean outside. Only root can enter, so another process stays there to open it.
   void enter_mount_namespace() {
-    const std::vector<gid_t> groups(spec_.user.gids.begin(), spec_.user.gids.end());
-    if (setgroups(groups.size(), groups.data()) != 0 || setegid(spec_.user.gid) != 0 ||
-        seteuid(spec_.user.uid) != 0)
-      give_up({Errc::node_set_uid_or_gid, std::strerror(errno)});
-    open_streams();
-    if (seteuid(0) != 0 || setegid(0) != 0 || setns(spec_.mount_namespace, CLONE_NEWNS) != 0) {
-      complain(fmt::format("cannot enter the job's mount namespace: {}", std::strerror(errno)));
-      _exit(1);
-    }
+    const auto is_outside = [&](int stream) {
+      return needs_opening(spec_, stream) && stream_path(spec_, stream) != "/dev/null";
+    };
+    if (is_outside(0) || is_outside(1) || is_outside(2))
+      if (const auto started = start_opener(); !started) give_up(started.error());
+    if (setns(spec_.mount_namespace, CLONE_NEWNS) != 0)
+      give_up({Errc::node_io_error, fmt::format("cannot enter the job's mount namespace: {}", std::strerror(errno))});
+  }
+
+  Result<void> start_opener() {
+    FLURM_TRY(auto ends, socket_pair(SOCK_SEQPACKET));
+    FLURM_TRY(opener_, start_as_user({.user = spec_.user, .streams = {ends[1].get(), -1, -1}, .own_session = false},
+                                     [&](AsUser user) { return open_and_send_streams(user, spec_); }));
+    opener_socket_ = std::move(ends[0]);
+    return {};
+  }
+
+  /// The user's paths must not lead to the supervisor's descriptors through /proc/self/fd. Plugins need theirs.
+  void close_other_descriptors(std::span<const TaskSpec> siblings) {
+    std::vector<int> kept{report_fd_,   spec_.gate_read,      spec_.user_namespace,
+                          opener_.fd(), opener_socket_.get(), spec_.stderr_holder};
+    const auto keep = [&](const TaskSpec& task) {
+      kept.insert(kept.end(), {task.stdin_fd, task.stdout_fd, task.stderr_fd, task.kept_fd});
+    };
+    keep(spec_);
+    std::ranges::for_each(siblings, keep);
+    std::ranges::sort(kept);
+    const int null = open("/dev/null", O_WRONLY);  // standard error is the daemon's log
+    if (dup2(null, 2) < 0 || !close_descriptors_except(kept))
+      give_up({Errc::node_fork_failed, fmt::format("cannot close descriptors: {}", std::strerror(errno))});
   }
 
   void prepare_as_root() {
@@ -203,36 +236,35 @@ class Child {
   }
 
   [[noreturn]] void give_up(const Error& error) {
-    send_report(report_fd_, error.code, error.text, -1, spec_.local_id);
+    send_report(report_fd_, error.code, error.text, spec_.local_id);
     _exit(1);
   }
 
   void open_streams() {
     // Which may block. While it does, nothing but its parent says whose process this is. (A change of user undoes this.)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    const int in = spec_.stdin_fd >= 0 ? spec_.stdin_fd : open(spec_.stdin_path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (in < 0) give_up_stream("stdin", spec_.stdin_path);
-    const int out = spec_.stdout_fd >= 0 ? spec_.stdout_fd : open_output(spec_.stdout_path, spec_.append);
-    if (out < 0) give_up_stream("stdout", spec_.stdout_path);
-    const bool same = spec_.stdout_fd < 0 && spec_.stderr_path == spec_.stdout_path;
-    const int err = spec_.stderr_fd >= 0 ? spec_.stderr_fd : same ? out : open_output(spec_.stderr_path, spec_.append);
-    if (err < 0) give_up_stream("stderr", spec_.stderr_path);
-    if (dup2(in, 0) < 0 || dup2(out, 1) < 0 || dup2(err, 2) < 0) give_up({Errc::node_io_error, std::strerror(errno)});
-    // A descriptor of the caller's is not sent back: it would be held open there, and its reader never see the end.
-    // Nor is /dev/null, which the caller would close in a thread of its own like any file of a user.
-    const bool is_wanted = spec_.stderr_fd < 0 && spec_.stderr_path != "/dev/null";
-    const bool is_heard = send_report(report_fd_, Errc::success, {}, is_wanted ? 2 : -1, spec_.local_id);
-    if (!is_heard) _exit(1);  // it has been given up
-  }
-
-  [[noreturn]] void give_up_stream(std::string_view stream, const std::string& path) {
-    give_up({Errc::node_io_error, fmt::format("Could not open {} file {}: {}", stream, path, std::strerror(errno))});
+    std::array<int, 3> fds{};
+    for (int stream = 0; stream < 3; ++stream) {
+      int& fd = fds[stream];
+      if (!needs_opening(spec_, stream))
+        fd = given_stream(spec_, stream) >= 0 ? given_stream(spec_, stream) : fds[1];
+      else
+        fd = opener_ ? receive_stream(opener_socket_.get()) : open_stream(*user_, spec_, stream);
+      if (fd >= 0) continue;
+      give_up({Errc::node_io_error, fmt::format("Could not open {} file {}: {}", kStreamNames[stream],
+                                                stream_path(spec_, stream).text(), std::strerror(errno))});
+    }
+    if (opener_) waitpid(opener_.pid(), nullptr, 0);  // the program must not find a child
+    for (int stream = 0; stream < 3; ++stream)
+      if (dup2(fds[stream], stream) < 0) give_up({Errc::node_io_error, std::strerror(errno)});
+    if (spec_.stderr_holder >= 0) (void)hold_file(spec_.stderr_holder, 2);
+    if (!send_report(report_fd_, Errc::success, {}, spec_.local_id)) _exit(1);  // it has been given up
   }
 
   void enter_work_dir() {
-    if (chdir(spec_.work_dir.c_str()) == 0) return;
+    if (chdir(spec_.work_dir.c_str(*user_)) == 0) return;
     not_in_work_dir_ =
-        fmt::format("couldn't chdir to `{}': {}: going to /tmp instead", spec_.work_dir, std::strerror(errno));
+        fmt::format("couldn't chdir to `{}': {}: going to /tmp instead", spec_.work_dir.text(), std::strerror(errno));
     complain(not_in_work_dir_);
     if (chdir("/tmp") == 0) return;
     complain("couldn't chdir to /tmp either. dying.");
@@ -336,6 +368,9 @@ class Child {
   OfAllTasks& of_all_;
   Environment& env_;  ///< fork has copied it; another copy would touch many pages, and each is a fault
   int report_fd_;
+  std::optional<AsUser> user_;
+  ProcessHandle opener_;  ///< see enter_mount_namespace()
+  Fd opener_socket_;
   std::string not_in_work_dir_;  ///< why; empty: it is there
   std::string program_;          ///< empty: not looked for yet
   /// For exec. Not its locals, which a sibling would leave behind in the memory that it has borrowed.
@@ -345,17 +380,8 @@ class Child {
 
 }  // namespace
 
-Signals caught_or_ignored_signals() {
-  Signals changed;
-  for (std::size_t signal = 1; signal < changed.size(); ++signal) {
-    KernelSignalAction action;
-    changed[signal] = syscall(SYS_rt_sigaction, signal, nullptr, &action, sizeof action.mask) != 0 || action.handler != nullptr;
-  }
-  return changed;
-}
-
 void write_error_line(int fd, const std::string& text) {
-  (void)write_all(fd, fmt::format("slurmstepd: error: {}\n", text));
+  (void)write_all(fd, fmt::format("{}{}\n", kErrorLinePrefix, text));
 }
 
 std::span<const TaskSpec> siblings_of_first(std::span<const TaskSpec> tasks) {
@@ -371,11 +397,8 @@ std::span<const TaskSpec> siblings_of_first(std::span<const TaskSpec> tasks) {
 
 Result<StartingTask> start_task(const TaskSpec& spec, OfAllTasks& of_all, ProcessTracker& tracker,
                                 std::span<const TaskSpec> siblings) {
-  int ends[2];
-  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
-    return fail(Errc::node_fork_failed, "socketpair: {}", std::strerror(errno));
-  }
-  Fd ours(ends[0]), theirs(ends[1]);
+  FLURM_TRY(auto ends, socket_pair(SOCK_SEQPACKET));
+  auto& [ours, theirs] = ends;
   fcntl(ours.get(), F_SETFL, O_NONBLOCK);
   const pid_t pid = fork();
   if (pid < 0) return fail(Errc::node_fork_failed, "fork: {}", std::strerror(errno));
@@ -394,23 +417,15 @@ std::optional<TaskReport> read_report(int report_fd) {
   ReportHead head;
   std::array<char, kReportTextMax> text{};
   std::array<iovec, 2> parts{{{&head, sizeof head}, {text.data(), text.size()}}};
-  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
   msghdr message{};
   message.msg_iov = parts.data();
   message.msg_iovlen = parts.size();
-  message.msg_control = control;
-  message.msg_controllen = sizeof control;
-  const ssize_t n = recvmsg(report_fd, &message, MSG_CMSG_CLOEXEC);
+  const ssize_t n = recvmsg(report_fd, &message, 0);
   if (n < 0 && (errno == EAGAIN || errno == EINTR)) return std::nullopt;
   TaskReport report;
   if (n < static_cast<ssize_t>(sizeof head)) {
     report.ended = true;
     return report;
-  }
-  if (const cmsghdr* header = CMSG_FIRSTHDR(&message); header && header->cmsg_type == SCM_RIGHTS) {
-    int fd = -1;
-    std::memcpy(&fd, CMSG_DATA(header), sizeof fd);
-    report.stderr_fd = Fd(fd);
   }
   report.local_id = head.local_id;
   report.pid = head.pid;
@@ -420,62 +435,6 @@ std::optional<TaskReport> read_report(int report_fd) {
         Error{static_cast<Errc>(head.code), std::string(text.data(), static_cast<std::size_t>(n) - sizeof head)};
   }
   return report;
-}
-
-Result<Fd> open_as_user(const Identity& user, const std::string& path, bool append, std::optional<std::uint32_t> mask,
-                        int patience_ms) {
-  int ends[2];
-  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
-    return fail(Errc::node_fork_failed, "socketpair: {}", std::strerror(errno));
-  }
-  Fd ours(ends[0]), theirs(ends[1]);
-  const pid_t pid = fork();
-  if (pid < 0) return fail(Errc::node_fork_failed, "fork: {}", std::strerror(errno));
-  if (pid == 0) {
-    set_default_signals();
-    if (auto done = become(user); !done) {
-      send_report(theirs.get(), done.error().code, done.error().text, -1);
-      _exit(1);
-    }
-    if (mask) umask(static_cast<mode_t>(*mask));
-    const int fd = open_output(path, append);
-    if (fd < 0) {
-      send_report(theirs.get(), Errc::node_io_error,
-                  fmt::format("Could not open output file {}: {}", path, std::strerror(errno)), -1);
-      _exit(1);
-    }
-    send_report(theirs.get(), Errc::success, {}, fd);
-    _exit(0);
-  }
-  theirs.reset();
-  pollfd answer{ours.get(), POLLIN, 0};
-  (void)poll(&answer, 1, patience_ms);
-  kill(pid, SIGKILL);  // it has answered, or never will
-  std::optional<TaskReport> report = answer.revents & POLLIN ? read_report(ours.get()) : std::nullopt;
-  waitpid(pid, nullptr, WNOHANG);  // a dead file server may keep it; the caller reaps it with its other children
-  if (report && report->stderr_fd) return std::move(report->stderr_fd);
-  if (report && report->error) return fail(*report->error);
-  return fail(Errc::node_io_error, "Could not open output file {}", path);
-}
-
-Result<pid_t> start_as_user(const Identity& user, const std::string& program, Environment env,
-                            const std::string& work_dir, ProcessTracker& tracker, int stderr_fd, int user_namespace) {
-  const pid_t pid = fork();
-  if (pid < 0) return fail(Errc::node_fork_failed, "fork: {}", std::strerror(errno));
-  if (pid > 0) return pid;
-  setsid();
-  if (!tracker.join(std::nullopt) || !become_in_namespace(user, user_namespace)) _exit(127);
-  const int null = open("/dev/null", O_RDWR);
-  dup2(null, 0);
-  dup2(stderr_fd >= 0 ? stderr_fd : null, 1);
-  dup2(stderr_fd >= 0 ? stderr_fd : null, 2);
-  if (chdir(work_dir.c_str()) != 0) (void)!chdir("/tmp");
-  set_default_signals();
-  std::string path = program;
-  char* argv[] = {path.data(), nullptr};
-  execve(path.c_str(), argv, env.pointers().data());
-  write_error_line(2, fmt::format("execve({}): {}", program, std::strerror(errno)));
-  _exit(127);
 }
 
 }  // namespace flurm::exec

@@ -2,8 +2,6 @@
 #pragma once
 #include <sys/types.h>
 
-#include <bitset>
-#include <csignal>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -16,6 +14,8 @@
 #include "exec/identity.hpp"
 #include "exec/process_tracker.hpp"
 #include "exec/rlimits.hpp"
+#include "exec/signal_actions.hpp"
+#include "exec/user_path.hpp"
 
 namespace flurm::exec {
 
@@ -32,11 +32,6 @@ class TaskHooks {
   virtual std::vector<std::string> task_command(std::vector<std::string> planned) const = 0;
 };
 
-using Signals = std::bitset<NSIG>;  ///< by their numbers
-
-/// Of this process, now.
-Signals caught_or_ignored_signals();
-
 /// What all tasks of a step have. It may be megabytes, and only fork copies it.
 struct OfAllTasks {
   Environment env;                     ///< a task's own variables go over it
@@ -51,9 +46,10 @@ struct TaskSpec {
   Identity user;
   std::vector<std::string> argv;  ///< argv[0]: path, or a name to be looked up in the environment's PATH
   Environment env;
-  std::string work_dir;
-  std::string stdin_path, stdout_path, stderr_path;   ///< opened as the user; equal out and err share one opening
+  UserPath work_dir;
+  UserPath stdin_path, stdout_path, stderr_path;      ///< opened as the user; equal out and err share one opening
   int stdin_fd = -1, stdout_fd = -1, stderr_fd = -1;  ///< 0 or above: this descriptor of the caller instead of a path
+  int stderr_holder = -1;                             ///< a socket for hold_file() of stderr_path; -1: none
   int kept_fd = -1;                                   ///< that the program finds under the same number; -1: none
   bool append = false;                                ///< else the output files are emptied
   /// Joins this process group of the caller's session, or with 0 makes one; none: leads a session of its own.
@@ -94,7 +90,6 @@ struct TaskReport {
   std::size_t local_id = 0;    ///< of who says this
   pid_t pid = 0;               ///< likewise
   bool opened = false;         ///< its streams are there
-  Fd stderr_fd;                ///< the file that is its standard error, for messages of the supervisor; not /dev/null
   std::optional<Error> error;  ///< node_io_error: a file could not be opened; otherwise the set-up failed
 };
 
@@ -114,18 +109,7 @@ void wait_for_debugger(pid_t task, int wait_status);
 /// Reads what the task has to say; nullopt when nothing arrived yet (the descriptor does not block).
 std::optional<TaskReport> read_report(int report_fd);
 
-/// Starts a program as the user in a session of its own, its output going to `stderr_fd` (-1: nowhere): TaskEpilog.
-/// Errors: node_fork_failed.
-Result<pid_t> start_as_user(const Identity& user, const std::string& program, Environment env,
-                            const std::string& work_dir, ProcessTracker& tracker, int stderr_fd,
-                            int user_namespace = -1);
-
-/// Opens a file for writing with the user's rights, in a child of its own. A file that blocks (a FIFO without a reader)
-/// is given up after `patience_ms`. Errors: node_io_error, node_fork_failed.
-Result<Fd> open_as_user(const Identity& user, const std::string& path, bool append, std::optional<std::uint32_t> umask,
-                        int patience_ms);
-
-/// A line of ours in the task's standard error, as a user expects it: "slurmstepd: error: <text>".
+/// A line of ours in the task's standard error, as a user expects it: see kErrorLinePrefix.
 void write_error_line(int fd, const std::string& text);
 
 }  // namespace flurm::exec

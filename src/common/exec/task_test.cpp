@@ -1,8 +1,10 @@
 // exec/task_test.cpp — what a task finds when its program starts, and what becomes of one that cannot.
 #include "exec/task.hpp"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -13,6 +15,7 @@
 #include "exec/session_tracker.hpp"
 #include "exec/spawn.hpp"
 #include "exec/task_prolog.hpp"
+#include "exec/user_process.hpp"
 #include "gtest/gtest.h"
 
 namespace flurm::exec {
@@ -53,7 +56,6 @@ class TaskTest : public testing::Test {
       auto report = read_report(task.report.get());
       if (!report) continue;
       if (report->error) error = report->error;
-      if (report->stderr_fd) error_stream_seen_ = true;
       if (report->ended) break;
     }
     int status = 0;
@@ -65,17 +67,38 @@ class TaskTest : public testing::Test {
 
   std::string dir_;
   TaskSpec spec_;
-  bool error_stream_seen_ = false;
 };
 
-TEST_F(TaskTest, gives_back_its_standard_error_unless_that_goes_nowhere) {
-  spec_.argv = {"true"};
-  spec_.stderr_path = "/dev/null";
+TEST_F(TaskTest, leaves_its_standard_error_for_later_processes_of_its_user) {
+  const auto holder = socket_pair(SOCK_SEQPACKET).value();
+  spec_.argv = {"sh", "-c", "echo task >&2; mv out moved"};
+  spec_.stderr_holder = holder[1].get();
   EXPECT_EQ(run().value_or(-1), 0);
-  EXPECT_FALSE(error_stream_seen_);
-  spec_.stderr_path = dir_ + "/err";
+  for (const char* word : {"first", "second"}) {
+    auto later = start_as_user({.user = spec_.user, .held_output = holder[0].get()},
+                               {.path = "/bin/echo", .argv = {"echo", word}});
+    ASSERT_TRUE(later && later->wait_for_exit(20'000));
+    EXPECT_EQ(later->reap(), 0);
+  }
+  EXPECT_EQ(read_file(dir_ + "/moved", 100).value_or(""), "task\nfirst\nsecond\n");
+}
+
+TEST_F(TaskTest, reaches_no_descriptor_of_the_supervisor_through_proc) {
+  write_script("secret", "of another step");
+  const Fd secret(open((dir_ + "/secret").c_str(), O_RDONLY | O_CLOEXEC));
+  unlink((dir_ + "/secret").c_str());
+  spec_.argv = {"cat"};
+  spec_.stdin_path = "/proc/self/fd/" + std::to_string(secret.get() + 100);
+  const Fd copy(dup3(secret.get(), secret.get() + 100, O_CLOEXEC));
+  EXPECT_FALSE(run());
+  EXPECT_EQ(output(), "");
+}
+
+TEST_F(TaskTest, only_root_gets_a_negative_nice_value) {
+  spec_.argv = {"nice"};
+  spec_.nice = -5;
   EXPECT_EQ(run().value_or(-1), 0);
-  EXPECT_TRUE(error_stream_seen_);
+  EXPECT_GE(std::stoi(output()), 0);
 }
 
 TEST_F(TaskTest, runs_as_the_user_in_its_own_session) {
@@ -87,7 +110,6 @@ TEST_F(TaskTest, runs_as_the_user_in_its_own_session) {
   const auto status = run();
   ASSERT_TRUE(status);
   EXPECT_EQ(WEXITSTATUS(*status), 3);
-  EXPECT_TRUE(error_stream_seen_);
   const std::string text = output();
   EXPECT_NE(text.find("0027\n" + dir_ + "\none /tmp\nsame\n"), std::string::npos) << text;
   if (getuid() == 0) {

@@ -14,6 +14,7 @@
 #include "base/sluid.hpp"
 #include "base/slurm_releases.hpp"
 #include "exec/environment.hpp"
+#include "exec/user_process.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
@@ -360,7 +361,10 @@ io::Task<> Effects::run_trigger(Effect effect) {
           return exec::Identity{.uid = uid, .gid = gid, .gids = {groups.begin(), groups.end()}, .name = user.name};
         });
     const Result<exec::Identity> user = co_await asking;
-    pid = user ? exec::spawn_as(spec, *user) : Result<pid_t>(std::unexpected(user.error()));
+    const Result<exec::ProcessHandle> started =
+        user ? exec::start_as_user({.user = *user}, {.path = spec.program, .argv = spec.argv, .env = spec.env})
+             : fail(user.error());
+    pid = started ? Result<pid_t>(started->pid()) : fail(started.error());
   }
   if (!pid) {
     log(Level::error, "trigger.failed", {{"program", spec.program}, {"error", pid.error().text}});

@@ -60,7 +60,7 @@ Result<PamSession> open_session(const exec::StepLaunch& launch) {
 Result<void> Step::begin(exec::StepLaunch& launch, Say say) {
   say_ = std::move(say);
   user_ = launch.user;
-  work_dir_ = launch.work_dir;
+  work_dir_ = launch.work_dir.text();
   job_.uid = launch.user.uid;
   job_.gid = launch.user.gid;
   job_.gids.assign(launch.user.gids.begin(), launch.user.gids.end());

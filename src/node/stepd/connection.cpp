@@ -2,7 +2,9 @@
 #include "stepd/connection.hpp"
 
 #include <sys/socket.h>
+#include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 
 namespace flurm::stepd {
@@ -40,6 +42,19 @@ void Connection::send_bytes(std::string_view bytes) {
   if (unsent_.size() > exec::kLinkFrameMax) fd_.reset();
   if (fd_) unsent_.add(bytes);
   write_available();
+}
+
+Result<exec::StepFrameReader::Frame> read_frame(int fd, std::size_t frame_max) {
+  exec::StepFrameReader reader(frame_max);
+  char buffer[64 * 1024];
+  while (true) {
+    const ssize_t n = read(fd, buffer, std::min(reader.lacking(), sizeof buffer));
+    if (n < 0 && errno == EINTR) continue;
+    if (n <= 0) return fail(Errc::closed, "no request on standard input");
+    reader.add({buffer, static_cast<std::size_t>(n)});
+    FLURM_TRY(auto frame, reader.next());
+    if (frame) return std::move(*frame);
+  }
 }
 
 }  // namespace flurm::stepd

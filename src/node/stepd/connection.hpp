@@ -45,4 +45,7 @@ class Connection {
   SendQueue unsent_;
 };
 
+/// Reads one frame from a blocking socket, and nothing behind it. Errors: closed, corrupt.
+Result<exec::StepFrameReader::Frame> read_frame(int fd, std::size_t frame_max);
+
 }  // namespace flurm::stepd

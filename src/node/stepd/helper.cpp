@@ -9,7 +9,6 @@
 #include <cstring>
 
 #include "exec/program.hpp"
-#include "exec/spawn.hpp"
 #include "fmt/format.h"
 
 namespace flurm::stepd {
@@ -19,24 +18,20 @@ constexpr int kAnswerMs = 20'000;
 
 }  // namespace
 
-Result<Helper> start_helper(const char* name, const exec::Identity& user, const OomShield& shield, int mount_namespace) {
-  int ends[2];
-  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-    return fail(Errc::node_fork_failed, "socketpair: {}", std::strerror(errno));
-  exec::Fd ours(ends[0]), theirs(ends[1]);
+std::string helper_program(const char* name) {
   const std::string own = exec::own_program();
-  const std::string program = own.substr(0, own.rfind('/') + 1) + name;
+  return own.substr(0, own.rfind('/') + 1) + name;
+}
+
+Result<Helper> start_helper(const char* name, exec::UserProcess process, const OomShield& shield) {
+  const std::string program = helper_program(name);
   if (access(program.c_str(), X_OK) != 0) return fail(Errc::node_fork_failed, "{}: {}", program, std::strerror(errno));
-  // In the step's session: the kernel shares processors out between sessions. A PMIx server with as much of them as all
-  // tasks together wakes these one by one, each to spin while the next has yet to be told.
-  const exec::SpawnSpec spec{.program = program,
-                             .argv = {name},
-                             .env = {"PATH=/usr/bin:/bin"},
-                             .stdin_fd = theirs.get(),
-                             .mount_namespace = mount_namespace,
-                             .own_session = false};
-  FLURM_TRY(const pid_t pid, shield.without([&] { return geteuid() == 0 ? exec::spawn_as(spec, user) : exec::spawn(spec); }));
-  return Helper{std::move(ours), pid};
+  FLURM_TRY(auto ends, exec::socket_pair(SOCK_STREAM));
+  process.streams[0] = ends[1].get();
+  FLURM_TRY(exec::ProcessHandle started, shield.without([&] {
+    return exec::start_as_user(process, {.path = program, .argv = {name}, .env = {"PATH=/usr/bin:/bin"}});
+  }));
+  return Helper{std::move(ends[0]), std::move(started)};
 }
 
 Result<exec::StepFrameReader::Frame> first_answer(const Helper& helper, exec::StepFrameReader& reader,

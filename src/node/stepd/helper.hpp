@@ -8,19 +8,22 @@
 
 #include "exec/fd.hpp"
 #include "exec/step_messages.hpp"
+#include "exec/user_process.hpp"
 #include "stepd/oom_shield.hpp"
 
 namespace flurm::stepd {
 
 struct Helper {
   exec::Fd socket;  ///< the program's standard input is the other end
-  pid_t pid = 0;
+  exec::ProcessHandle process;
 };
 
-/// name: of the program, in our directory. mount_namespace: where it is to live, -1: in ours. It does not inherit
-/// `shield`: its user decides how much memory it takes.
-/// Errors: node_fork_failed, node_execve_failed.
-Result<Helper> start_helper(const char* name, const exec::Identity& user, const OomShield& shield, int mount_namespace = -1);
+/// The path of a program in our directory.
+std::string helper_program(const char* name);
+
+/// name: of the program. It does not inherit `shield`: its user decides how much memory it takes.
+/// Errors: as start_as_user().
+Result<Helper> start_helper(const char* name, exec::UserProcess process, const OomShield& shield);
 
 /// Writes `setup` to it, and waits for a frame that begins its work. Errors: node_fork_failed.
 Result<exec::StepFrameReader::Frame> first_answer(const Helper& helper, exec::StepFrameReader& reader,

@@ -45,7 +45,7 @@ bool take_u32(std::string_view& data, std::uint32_t& out) {
 
 }  // namespace
 
-PmiServer::PmiServer(exec::StepPmi step, std::string host, std::string node_name,
+PmiServer::PmiServer(exec::StepPmi step, ClientHost host, std::string node_name,
                      SrunCalls::StartCredential start_credential)
     : step_(std::move(step)),
       host_(std::move(host)),

@@ -24,8 +24,8 @@ namespace flurm::stepd {
 
 class PmiServer {
  public:
-  /// host: numeric address of srun.
-  PmiServer(exec::StepPmi step, std::string host, std::string node_name, SrunCalls::StartCredential start_credential);
+  /// host: of srun.
+  PmiServer(exec::StepPmi step, ClientHost host, std::string node_name, SrunCalls::StartCredential start_credential);
 
   /// A socket for a task, its own end. Errors: node_fork_failed (none to be had).
   Result<exec::Fd> add_task(std::uint32_t rank);
@@ -76,7 +76,8 @@ class PmiServer {
   void answer_spawn(Task& task, const Result<SpawnResponse>& response);
 
   exec::StepPmi step_;
-  std::string host_, node_name_;
+  ClientHost host_;
+  std::string node_name_;
   std::list<Task> tasks_;
   SrunCalls calls_;
   std::optional<SpawnResponse> early_spawn_;  ///< a result that has overtaken the acceptance of its request

@@ -20,18 +20,22 @@ using exec::StepFrame;
 constexpr const char* kPmixProgram = "flurmpmix";
 constexpr std::uint64_t kPmixEndMs = 7'000;  // longer than it allows itself
 constexpr std::size_t kOutgoingMax = 16u << 20;
+/// Beyond this the server has to wait. Its user controls what it sends.
+constexpr std::size_t kWaitingMax = exec::kLinkFrameMax;
+
+std::size_t memory_of(const exec::StepParcel& parcel) { return sizeof parcel + parcel.node.size() + parcel.data.size(); }
 
 }  // namespace
 
-Result<PmixHelper> PmixHelper::start(const exec::StepLaunch& launch, const OomShield& shield, int mount_namespace) {
+Result<PmixHelper> PmixHelper::start(const exec::StepLaunch& launch, const exec::UserProcess& process, const OomShield& shield) {
   const std::string directory = exec::pmix_directory(launch.directory, launch.key, launch.mpi_job_id);
   FLURM_TRY_VOID(exec::make_pmix_directory(directory, launch.user));
-  FLURM_TRY(Helper started, start_helper(kPmixProgram, launch.user, shield, mount_namespace));
+  FLURM_TRY(Helper started, start_helper(kPmixProgram, process, shield));
   PmixHelper helper(std::move(started));
   const exec::PmixSetup setup{.step = *launch.pmix, .node_rank = launch.node_rank, .directory = directory};
   const std::string bytes = exec::step_frame(StepFrame::pmix_setup, codec::pack(setup, exec::kStepProtocol));
   if (auto ready = helper.set_up(bytes, launch.tasks.size()); !ready) {
-    kill(helper.pid(), SIGKILL);
+    helper.helper_.process.signal(SIGKILL);
     return std::unexpected(ready.error());
   }
   return helper;
@@ -59,6 +63,11 @@ bool PmixHelper::read_available() {
   return true;
 }
 
+pollfd PmixHelper::wait() const {
+  const int events = (waiting_bytes_ <= kWaitingMax ? POLLIN : 0) | (outgoing_.empty() ? 0 : POLLOUT);
+  return {helper_.socket.get(), static_cast<short>(events), 0};
+}
+
 std::vector<exec::StepParcel> PmixHelper::handle() {
   std::vector<exec::StepParcel> fresh;
   if (!helper_.socket) return fresh;
@@ -67,13 +76,14 @@ std::vector<exec::StepParcel> PmixHelper::handle() {
   while (true) {
     auto frame = reader_.next();
     if (!frame) {  // the other nodes would wait for it for ever
-      kill(helper_.pid, SIGKILL);
+      helper_.process.signal(SIGKILL);
       helper_.socket.reset();
       abort_ = exec::PmixAbort{.status = 1, .text = "PMIx: " + frame.error().text};
     }
     if (!frame || !*frame) return fresh;
     if ((*frame)->type == StepFrame::pmix_parcel) {
       if (auto parcel = codec::unpack<exec::StepParcel>((*frame)->body, exec::kStepProtocol)) {
+        waiting_bytes_ += memory_of(*parcel);
         waiting_.push_back(*parcel);
         fresh.push_back(std::move(*parcel));
       }
@@ -97,17 +107,19 @@ Errc PmixHelper::take(std::string_view packed) {
 }
 
 void PmixHelper::sent(const exec::StepParcelSent& which) {
-  std::erase_if(waiting_,
-                [&](const exec::StepParcel& parcel) { return parcel.to == which.to && parcel.number <= which.number; });
+  std::erase_if(waiting_, [&](const exec::StepParcel& parcel) {
+    const bool is_sent = parcel.to == which.to && parcel.number <= which.number;
+    if (is_sent) waiting_bytes_ -= memory_of(parcel);
+    return is_sent;
+  });
 }
 
 void PmixHelper::end(std::uint64_t now_ms) {
-  if (!helper_.socket) return;
   if (!ending_since_ms_) {
     ending_since_ms_ = now_ms;
-    shutdown(helper_.socket.get(), SHUT_WR);
+    if (helper_.socket) shutdown(helper_.socket.get(), SHUT_WR);
   } else if (now_ms - *ending_since_ms_ > kPmixEndMs) {
-    kill(helper_.pid, SIGKILL);
+    helper_.process.signal(SIGKILL);
   }
 }
 

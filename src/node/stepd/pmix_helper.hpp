@@ -25,16 +25,15 @@ class PmixHelper {
  public:
   /// Starts it and waits until it serves; launch.pmix is set. Errors: node_fork_failed, node_execve_failed; what it
   /// says is in the text.
-  static Result<PmixHelper> start(const exec::StepLaunch& launch, const OomShield& shield, int mount_namespace);
+  static Result<PmixHelper> start(const exec::StepLaunch& launch, const exec::UserProcess& process, const OomShield& shield);
 
   /// For the task's environment. local_id: below the number of this node's tasks.
   const std::vector<std::string>& env(std::size_t local_id) const { return tasks_[local_id].env; }
 
-  pid_t pid() const { return helper_.pid; }
+  pid_t pid() const { return helper_.process.pid(); }
+  bool runs() const { return !helper_.process.wait_for_exit(0); }
   /// What to wait for.
-  pollfd wait() const {
-    return {helper_.socket.get(), static_cast<short>(outgoing_.empty() ? POLLIN : POLLIN | POLLOUT), 0};
-  }
+  pollfd wait() const;
   /// Reads what it says. Returns the parcels that are new in waiting().
   std::vector<exec::StepParcel> handle();
   /// From another node; one that came before is dropped. nodes_busy: to be tried again, one before it is missing or
@@ -60,6 +59,7 @@ class PmixHelper {
   SendQueue outgoing_;
   std::vector<exec::PmixTask> tasks_;
   std::deque<exec::StepParcel> waiting_;
+  std::size_t waiting_bytes_ = 0;
   std::map<std::uint32_t, std::uint64_t> taken_;  ///< number of the last parcel of each node
   std::optional<exec::PmixAbort> abort_;
 };

@@ -8,7 +8,6 @@
 
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
-#include "stepd/terminal.hpp"
 
 namespace flurm::stepd {
 namespace {

@@ -9,6 +9,7 @@
 
 #include "exec/fd.hpp"
 #include "stepd/send_queue.hpp"
+#include "stepd/terminal.hpp"
 
 namespace flurm::stepd {
 
@@ -23,7 +24,7 @@ class SrunCalls {
     std::function<void(const Result<std::string>&)> done;  ///< must not add a call
   };
 
-  SrunCalls(std::string host, std::uint16_t port, StartCredential start_credential)
+  SrunCalls(ClientHost host, std::uint16_t port, StartCredential start_credential)
       : host_(std::move(host)), port_(port), start_credential_(std::move(start_credential)) {}
 
   /// The caller bounds their number.
@@ -39,7 +40,7 @@ class SrunCalls {
   Result<void> advance();
   void fail_all(const Error& error);
 
-  std::string host_;
+  ClientHost host_;
   std::uint16_t port_;
   StartCredential start_credential_;
   std::deque<Call> calls_;

@@ -4,7 +4,6 @@
 #include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -25,9 +24,8 @@ constexpr std::size_t kChunksAtOnce = 64;
 
 }  // namespace
 
-std::size_t StepIo::add_file(exec::Fd file, unsigned label_width, std::uint32_t label_offset) {
-  if (!files_progress_) files_progress_ = std::make_shared<const exec::Fd>(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-  files_.push_back({UserFile(std::move(file), files_progress_), label_width, label_offset});
+std::size_t StepIo::add_file(UserFile file, unsigned label_width, std::uint32_t label_offset) {
+  files_.push_back({std::move(file), label_width, label_offset});
   return files_.size() - 1;
 }
 
@@ -74,7 +72,7 @@ bool StepIo::write_line(std::string_view text) {
   if (output == outputs_.end()) return false;
   const std::string line = fmt::format("{}{}", text, on_terminal ? "\r\n" : "\n");
   if (output->file >= 0) {
-    write_labelled(*output, line);
+    if (files_[static_cast<std::size_t>(output->file)].file.queued() <= kBehindMax) write_labelled(*output, line);
     return true;
   }
   std::string frames, left = line;
@@ -104,10 +102,10 @@ void StepIo::add_waits(std::vector<pollfd>& waits, bool for_output) {
   // An entry per end, in order, so that handle() finds them; those that wait for nothing have no descriptor there.
   const bool may_read = for_output && !clients_behind();
   for (const Output& output : outputs_) {
-    const bool file_behind = output.file >= 0 && files_[static_cast<std::size_t>(output.file)].file.busy();
+    const bool file_behind = output.file >= 0 && files_[static_cast<std::size_t>(output.file)].file.queued() != 0;
     waits.push_back({may_read && !file_behind ? output.fd.get() : -1, POLLIN, 0});
   }
-  waits.push_back({files_progress_ ? files_progress_->get() : -1, POLLIN, 0});
+  for (const LabelledFile& each : files_) waits.push_back(each.file.wait());
   for (const Input& input : inputs_) {
     waits.push_back({input.queue.empty() ? -1 : input.fd.get(), POLLOUT, 0});
   }
@@ -125,7 +123,8 @@ void StepIo::handle(const std::vector<pollfd>& waits) {
     if (waits[at++].revents != 0) read_output(outputs_[i]);
   }
   send_news();
-  if (eventfd_t count = 0; waits[at++].revents != 0) eventfd_read(files_progress_->get(), &count);
+  for (LabelledFile& each : files_)
+    if (waits[at++].revents != 0) each.file.handle();
   for (std::size_t i = 0; i < inputs; ++i) {
     if (waits[at++].revents != 0) write_input(inputs_[i]);
   }

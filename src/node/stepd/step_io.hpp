@@ -24,7 +24,9 @@ class StepIo {
   explicit StepIo(bool line_buffered) : line_buffered_(line_buffered) {}
 
   /// A file that takes labelled lines; returns its number.
-  std::size_t add_file(exec::Fd file, unsigned label_width, std::uint32_t label_offset);
+  std::size_t add_file(UserFile file, unsigned label_width, std::uint32_t label_offset);
+  /// See UserFile::error(); until close().
+  int file_error(std::size_t file) const { return files_[file].file.error(); }
   /// The reading end of a task's output. file: from add_file(), or -1 for the clients.
   void add_output(IoType type, std::uint32_t global_task, std::uint32_t local_task, exec::Fd fd, int file);
   /// The writing end of a task's input.
@@ -99,7 +101,6 @@ class StepIo {
   bool line_buffered_;
   bool lines_ended_ = false;
   std::vector<LabelledFile> files_;
-  std::shared_ptr<const exec::Fd> files_progress_;  ///< null without files
   std::vector<Output> outputs_;
   std::vector<Input> inputs_;
   std::list<Client> clients_;

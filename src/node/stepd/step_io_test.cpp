@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "exec/session_tracker.hpp"
 #include "gtest/gtest.h"
 
 namespace flurm::stepd {
@@ -194,8 +195,13 @@ TEST_F(StepIoTest, input_for_one_and_for_all) {
 
 TEST_F(StepIoTest, labelled_lines_go_into_a_file) {
   char name[] = "/tmp/flurm_io_XXXXXX";
-  Fd file(mkstemp(name));
-  const std::size_t number = io_.add_file(std::move(file), 2, 10);
+  const Fd made(mkstemp(name));
+  const exec::Identity me{.uid = geteuid(), .gid = getegid()};
+  const exec::UserPath path = name;
+  exec::SessionTracker tracker;
+  auto file = UserFile::start({.user = me}, tracker, [&](exec::AsUser user) { return path.open_output(user, false); });
+  ASSERT_TRUE(file) << file.error().text;
+  const std::size_t number = io_.add_file(std::move(*file), 2, 10);
   auto [read, write] = make_pipe();
   io_.add_output(IoType::stdout_data, 7, 0, std::move(read), static_cast<int>(number));
   ASSERT_TRUE(exec::write_all(write.get(), "one\ntw"));

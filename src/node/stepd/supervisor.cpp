@@ -2,6 +2,7 @@
 #include "stepd/supervisor.hpp"
 
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -9,6 +10,7 @@
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,6 +20,7 @@
 #include <cstring>
 #include <ctime>
 
+#include "exec/job_helper_messages.hpp"
 #include "exec/job_space.hpp"
 #include "exec/pmix_directory.hpp"
 #include "exec/process_namespaces.hpp"
@@ -25,6 +28,7 @@
 #include "fmt/format.h"
 #include "stepd/announcement.hpp"
 #include "stepd/imex_channel.hpp"
+#include "stepd/job_helper.hpp"
 #include "stepd/process_title.hpp"
 
 namespace flurm::stepd {
@@ -36,8 +40,6 @@ constexpr std::uint64_t kKillPauseFirstMs = 20, kKillPauseMaxMs = 1000;
 /// How long clients may take to get what the tasks wrote last (slurm 22.05 slurmstepd/mgr.c, _wait_for_io).
 constexpr std::uint64_t kDrainMs = 300'000;
 constexpr std::uint64_t kDrainPauseMaxMs = 50;
-/// How long a task's standard error may take for the lines of ours, and to be closed.
-constexpr std::chrono::seconds kFilePatience{2};
 
 TimeS wall_clock() { return TimeS{std::time(nullptr)}; }
 
@@ -60,6 +62,7 @@ std::uint64_t monotonic_ms() {
 }
 
 int run_supervisor(char** argv, StepPlugins* plugins) {
+  if (argv[1] != nullptr && argv[1] == exec::kJobHelperOption) return run_job_helper();
   if (getpid() == 1 && std::string_view(argv[0]).ends_with(exec::kInitTitleEnd)) return exec::run_namespace_init();
   Supervisor::Spare spare{.daemon = exec::Fd(fcntl(0, F_DUPFD_CLOEXEC, 3)), .files = nullptr};
   exec::Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
@@ -89,18 +92,9 @@ bool die_with_daemon(int socket) {
 }
 
 Result<exec::StepLaunch> read_launch(int fd) {
-  exec::StepFrameReader reader(exec::kLinkFrameMax);
-  char buffer[64 * 1024];
-  while (true) {
-    const ssize_t n = read(fd, buffer, std::min(reader.lacking(), sizeof buffer));  // the next order may be there already
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return fail(Errc::closed, "no launch request on standard input");
-    reader.add({buffer, static_cast<std::size_t>(n)});
-    FLURM_TRY(auto frame, reader.next());
-    if (!frame) continue;
-    if (frame->type != exec::StepFrame::launch) return fail(Errc::corrupt, "not a launch request");
-    return exec::unpack_launch(frame->body);
-  }
+  FLURM_TRY(const auto frame, read_frame(fd, exec::kLinkFrameMax));
+  if (frame.type != exec::StepFrame::launch) return fail(Errc::corrupt, "not a launch request");
+  return exec::unpack_launch(frame.body);
 }
 
 Supervisor::Supervisor(exec::StepLaunch launch, exec::Fd daemon, StepPlugins* plugins, std::unique_ptr<SpareFiles> files)
@@ -238,7 +232,7 @@ void Supervisor::reap() {
       continue;
     }
     reaped_rss_kib_ = std::max(reaped_rss_kib_, static_cast<std::uint64_t>(used.ru_maxrss));
-    if ((pmix_ && pid == pmix_->pid()) || (x11_ && pid == x11_->pid())) tracker_->leave_out(0);
+    if (tracker_) tracker_->forget(pid);
     if (x11_ && pid == x11_->pid()) x11_.reset();
     for (Task& task : tasks_) {
       if (task.pid != pid) continue;
@@ -304,30 +298,19 @@ void Supervisor::finish(std::int32_t slurm_rc) {
   end_->usage = usage_now();
   end_->usage.rss_total_bytes = 0;
   end_->wait_status = over_memory_ ? std::uint32_t{exec::kSignalOutOfMemory} : step_status();
+  close_files();
+  io_.close();
+  helper_cgroups_.remove();
   if (tracker_) tracker_->remove();
   if (launch_.pmix)
     exec::remove_pmix_directory(exec::pmix_directory(launch_.directory, launch_.key, launch_.mpi_job_id));
-  close_files();
   x11_.reset();
-  io_.close();
   window_.close();
   stage_ = StepStage::ended;
   kill_at_ms_ = stop_at_ms_ = sample_at_ms_ = exits_told_at_ms_ = drained_by_ms_ = look_again_at_ms_ = energy_at_ms_ =
       give_up_at_ms_ = oom_check_at_ms_ = 0;
   if (directory_ && is_batch()) directory_->remove_script();
   publish(exec::StepFrame::ended);
-}
-
-void Supervisor::close_files() {
-  const auto deadline = UserFile::Clock::now() + kFilePatience;
-  files_are_done_ = !io_.files_behind();
-  for (Task& task : tasks_) {
-    if (!task.stderr_file) continue;
-    task.stderr_file->close();
-    if (!task.stderr_file->wait_until(deadline)) files_are_done_ = false;
-    task.stderr_file.reset();
-  }
-  if (!files_are_done_) log_line("timed out writing to an output file; the step's last output is lost");
 }
 
 // --- telling ------------------------------------------------------------------------------------------------------
@@ -378,32 +361,13 @@ void Supervisor::log_line(const std::string& text) const {
     (void)exec::write_all(2, line);
     return;
   }
-  exec::Fd file(open(launch_.log_file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
+  // Plugins log from inside the job's mount namespace, where the path may lead into a directory of the user.
+  constexpr int kFlags = O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_CLOEXEC;
+  const open_how how{.flags = kFlags, .mode = 0600, .resolve = RESOLVE_IN_ROOT};
+  const char* const path = launch_.log_file.c_str();
+  const exec::Fd file(host_root_ ? static_cast<int>(syscall(SYS_openat2, host_root_.get(), path, &how, sizeof how))
+                                 : open(path, kFlags, 0600));
   if (file) (void)exec::write_all(file.get(), line);
-}
-
-void Supervisor::tell_user(const std::string& text) {
-  log_line(text);
-  write_to_user("slurmstepd: error: " + text);
-}
-
-/// A line of ours in the first task's standard error.
-void Supervisor::write_to_user(const std::string& line) {
-  constexpr std::size_t kEarlyLinesMax = 1000, kBytesBehindMax = 1u << 20;
-  if (io_.write_line(line)) return;
-  if (!tasks_.empty() && tasks_.front().stderr_file) {
-    UserFile& file = *tasks_.front().stderr_file;
-    line_bytes_behind_ = file.busy() ? line_bytes_behind_ + line.size() + 1 : 0;  // a full pipe, or a dead server
-    if (line_bytes_behind_ > kBytesBehindMax) return;
-    file.write(line + "\n");
-    // So that it stands before what a signal makes the task say. Its user can have any number of lines written, and take
-    // them slowly: the patience is for all of them.
-    const auto since = UserFile::Clock::now();
-    file.wait_until(since + kFilePatience - waited_for_lines_);
-    waited_for_lines_ += UserFile::Clock::now() - since;
-  } else if (stage_ == StepStage::starting && early_lines_.size() < kEarlyLinesMax) {
-    early_lines_.push_back(line);
-  }
 }
 
 void Supervisor::tell_daemons() {
@@ -442,7 +406,7 @@ void Supervisor::handle_timers() {
   }
   if (stop_at_ms_ != 0 && stop_at_ms_ <= now) {
     stop_at_ms_ = 0;
-    if (suspended_) tracker_->freeze();
+    if (suspended_) set_frozen(true);
   }
   if (oom_check_at_ms_ != 0 && oom_check_at_ms_ <= now) check_oom_kill_step();
   if (orphan_check_at_ms_ != 0 && orphan_check_at_ms_ <= now) end_childless_tasks();
@@ -463,13 +427,15 @@ void Supervisor::kill_everything() {
   kill_at_ms_ = now + kill_pause_ms_;
   if (give_up_at_ms_ == 0 && launch_.kill_patience_s != kNoVal32)
     give_up_at_ms_ = now + (std::uint64_t{launch_.kill_patience_s} + 1) * 1000;  // one more, as slurmstepd
-  if (suspended_) tracker_->thaw();
+  if (suspended_) set_frozen(false);
   suspended_ = false;
   for (const Task& task : tasks_) {
     if (task.pid > 0) kill(task.pid, SIGKILL);  // it may not have joined the tracker yet
   }
   if (pmix_) pmix_->end(now);
   if (x11_) x11_->end(now);
+  exec::ProcessTracker* const servers = helper_cgroups_.find(exec::HelperKind::servers);
+  if (servers && !x11_ && !(pmix_ && pmix_->runs())) servers->kill_all();  // what they have started
   tracker_->kill_all();
 }
 
@@ -494,7 +460,8 @@ void Supervisor::give_up() {
 
 void Supervisor::loop() {
   while (!released_) {
-    std::vector<pollfd> waiting{{children_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}, {window_.fd(), POLLIN, 0}};
+    std::vector<pollfd> waiting{{children_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}, {window_.fd(), POLLIN, 0},
+                                error_file_ ? error_file_->wait() : pollfd{-1, 0, 0}};
     // While siblings start, we wake for the end of their reports and not for each, and what they write waits.
     const bool siblings_start =
         std::ranges::any_of(tasks_, [](const Task& task) { return task.started_by != nullptr; });
@@ -513,7 +480,8 @@ void Supervisor::loop() {
       if (errno != EINTR) return;
       continue;
     }
-    std::size_t i = 3;
+    if (waiting[3].revents != 0) error_file_->handle();
+    std::size_t i = 4;
     for (Task& task : tasks_) {  // before what it writes: our own lines about its start come first
       if (waiting[i++].revents != 0 || siblings_start) take_reports(task);
     }

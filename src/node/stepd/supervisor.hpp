@@ -20,6 +20,7 @@
 #include "exec/step_messages.hpp"
 #include "exec/task.hpp"
 #include "stepd/connection.hpp"
+#include "stepd/helper_cgroups.hpp"
 #include "stepd/oom_shield.hpp"
 #include "stepd/pmi_server.hpp"
 #include "stepd/pmix_helper.hpp"
@@ -43,7 +44,7 @@ bool die_with_daemon(int socket);
 /// Reads the launch frame from a blocking socket. Errors: closed, corrupt.
 Result<exec::StepLaunch> read_launch(int fd);
 
-/// One step. Single-threaded but for its UserFiles; run() is the process's main loop.
+/// One step. Single-threaded until it closes its files; run() is the process's main loop.
 ///
 ///   starting ── tasks report their streams ──► running ── last task ends ──► ending ── processes gone, streams
 ///   passed on ──► ended
@@ -70,7 +71,7 @@ class Supervisor {
     pid_t pid = 0;  ///< 0: not started, or ended
     exec::Fd report;                   ///< its own reports and its siblings'
     const Task* started_by = nullptr;  ///< a sibling, until it has said who it is
-    std::optional<UserFile> stderr_file;
+    exec::Fd stderr_holder;            ///< has the file of its standard error in its queue, if that is needed later
     exec::TaskState state;
     bool streams_open = false;
     bool plugins_told = false;       ///< of its end
@@ -92,16 +93,14 @@ class Supervisor {
   void reap();
   void clean_up();
   void finish(std::int32_t slurm_rc);
-  void close_files();
   void write_state(const exec::StepState& now);
   void publish(exec::StepFrame as);
   exec::StepState state() const;
   bool is_extern() const { return launch_.key.step_id == kExternStep; }
   bool is_batch() const { return launch_.key.step_id == kBatchStep; }
+  SocketOwner socket_owner() const { return {launch_.user.uid, launch_.user.gid}; }
   std::string step_text() const { return exec::step_text(launch_.key); }
   void log_line(const std::string& text) const;
-  void tell_user(const std::string& text);
-  void write_to_user(const std::string& line);
   void tell_daemons();
   int poll_timeout_ms() const;
   void handle_timers();
@@ -111,6 +110,15 @@ class Supervisor {
   Result<void> open_namespaces();
   Result<void> confine();
   void check_oom_kill_step();
+  void set_frozen(bool frozen);
+
+  // The user's files (supervisor_files.cpp)
+  Result<UserFile> start_writer(exec::UserProcess writer, const UserFile::Open& open);
+  Result<int> labelled_file(const exec::UserPath& path);
+  void tell_user(const std::string& text);
+  void write_to_user(const std::string& line);
+  void write_to_error_file(const std::string& line);
+  void close_files();
 
   // What is used (supervisor_usage.cpp)
   exec::StepUsage usage_now();
@@ -129,12 +137,12 @@ class Supervisor {
   bool ready_for_tasks();  ///< say the plugins
   void tell_plugins_of_end(std::size_t task);
   Result<void> start_tasks();
+  Result<exec::UserProcess> server_process();
   void show_display();
   Result<exec::Fd> start_credential_helper();
   Result<void> fork_tasks(std::vector<exec::TaskSpec> specs);
   Result<void> fork_each(std::vector<exec::TaskSpec>& specs, exec::OfAllTasks& of_all);
   Result<void> connect_streams(std::size_t at, exec::TaskSpec& spec, std::vector<exec::Fd>& theirs);
-  Result<int> labelled_file(const std::string& path);
   Result<void> connect_terminal(exec::TaskSpec& spec, const exec::TaskLaunch& plan, std::vector<exec::Fd>& theirs);
   void connect_client();
   void handle_pmix();
@@ -195,7 +203,8 @@ class Supervisor {
 
   exec::StepLaunch launch_;
   StepPlugins* plugins_;
-  exec::Fd space_;  ///< mount namespace of the job
+  exec::Fd space_;      ///< mount namespace of the job
+  exec::Fd host_root_;  ///< with space_: our own root directory
   exec::ProcessNamespaces namespaces_;
   std::uint64_t orphan_check_at_ms_ = 0;
   int plugins_space() const { return launch_.spank && launch_.spank->in_space ? space_.get() : -1; }
@@ -204,6 +213,7 @@ class Supervisor {
   std::unique_ptr<SpareFiles> spare_files_;  ///< null, or in the directory of this step
   std::optional<StepDirectory> directory_;
   std::unique_ptr<exec::ProcessTracker> tracker_;
+  HelperCgroups helper_cgroups_;
   exec::Fd listener_, children_;  ///< children_: signalfd for SIGCHLD and SIGTERM
   std::list<Connection> connections_;
   std::optional<StepApi> api_, pmi_api_;
@@ -218,10 +228,10 @@ class Supervisor {
   std::optional<PmiServer> pmi_;
   std::optional<PmixHelper> pmix_;
   std::optional<X11Helper> x11_;
-  std::vector<std::pair<std::string, int>> labelled_files_;  ///< path, number in io_
-  std::uint64_t files_open_by_ms_ = 0;
-  UserFile::Clock::duration waited_for_lines_{};  ///< of ours, in all
-  std::size_t line_bytes_behind_ = 0;             ///< since the file last had them all
+  std::vector<std::pair<exec::UserPath, int>> labelled_files_;  ///< path, number in io_
+  UserFile::Clock::time_point files_open_by_;
+  std::optional<UserFile> error_file_;            ///< for lines of ours, from the first one on
+  UserFile::Clock::duration waited_for_lines_{};  ///< in all
 
   exec::StepStage stage_ = exec::StepStage::starting;
   std::vector<Task> tasks_;  ///< as launch_.tasks
@@ -235,7 +245,7 @@ class Supervisor {
   bool shutting_down_ = false;  ///< systemd is stopping our unit
   bool stays_ = false;          ///< the daemon was told so, and may rely on it
   bool met_others_ = false;     ///< than the daemon that the launch came from
-  bool files_are_done_ = true;  ///< no thread hangs in one
+  bool files_are_done_ = true;  ///< nothing hangs in one
   bool begun_ = false;  ///< the daemon cannot give the order up any more
   bool everyone_gone_ = false, wound_up_ = false, launch_told_ = false, kill_wanted_ = false,
        left_processes_ = false;

@@ -1,4 +1,6 @@
 // stepd/supervisor_confinement.cpp — puts a step into its cgroups, and reacts when the kernel enforces them.
+#include <fcntl.h>
+
 #include <algorithm>
 
 #include "exec/cgroup_files.hpp"
@@ -41,6 +43,7 @@ void Supervisor::leave_daemon_cgroups() {
 
 Result<void> Supervisor::open_namespaces() {
   if (!launch_.space || geteuid() != 0 || space_) return {};
+  host_root_ = exec::Fd(open("/", O_PATH | O_DIRECTORY | O_CLOEXEC));
   FLURM_TRY(space_, exec::open_job_space(*launch_.space, launch_.key.job_id, launch_.user));
   namespaces_ = exec::find_process_namespaces(launch_.space->base, launch_.key.job_id);
   if (namespaces_.pid) adopted_ = true;  // like adopted processes, its orphans are not our children
@@ -62,10 +65,17 @@ Result<void> Supervisor::confine() {
   }
   tracker_ = std::move(*tracker);
   if (!note.empty()) log_line(note);
+  if (launch_.cgroup && note.empty()) helper_cgroups_.configure(*launch_.cgroup, launch_.denied_devices);
   if (launch_.wait_for_children != exec::WaitForChildren::no && !tracker_->separates_tasks())
     return fail(Errc::not_supported, "--wait-for-children needs cgroups");
   check_oom_kill_step();
   return {};
+}
+
+/// The PMIx server can run the user's code, so it stops with the tasks.
+void Supervisor::set_frozen(bool frozen) {
+  for (exec::ProcessTracker* each : {tracker_.get(), helper_cgroups_.find(exec::HelperKind::servers)})
+    if (each != nullptr) frozen ? each->freeze() : each->thaw();
 }
 
 /// --oom-kill-step. With cgroup v2 the kernel has killed the processes on this node already.

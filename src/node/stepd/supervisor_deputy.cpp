@@ -15,7 +15,6 @@
 #include <cerrno>
 #include <cstring>
 
-#include "exec/program.hpp"
 #include "stepd/supervisor.hpp"
 
 namespace flurm::stepd {
@@ -27,8 +26,7 @@ constexpr std::uint64_t kDeputyPauseMs = 5000;
 /// as the step's, and is signalled, measured and waited for.
 Result<exec::Fd> start_deputy(const std::string& conf_file, const std::string& node, const std::string& log_file,
                               std::uint16_t version) {
-  const std::string own = exec::own_program(), protocol = std::to_string(version);
-  const std::string program = own.substr(0, own.rfind('/') + 1) + "flurmnd";
+  const std::string program = helper_program("flurmnd"), protocol = std::to_string(version);
   std::array<int, 2> ends{};
   if (access(program.c_str(), X_OK) != 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return fail(Errc::node_fork_failed, "{}: {}", program, std::strerror(errno));

@@ -261,7 +261,7 @@ Errc Supervisor::resume() {
   if (!suspended_) return Errc::node_step_not_suspended;
   suspended_ = false;
   stop_at_ms_ = 0;
-  tracker_->thaw();
+  set_frozen(false);
   deliver(SIGCONT);
   if (launch_.devices.sets_clocks()) tell_daemons();
   return Errc::success;
@@ -272,7 +272,7 @@ Errc Supervisor::attach(const exec::StepAttach& request) {
   if (clients_.size() >= kClientsMax) return Errc::access_denied;
   const exec::StepClient& client = request.client;
   if (client.io_port != 0) {
-    auto socket = connect_to(client.host, client.io_port, kAttachConnectMs);
+    auto socket = connect_to({client.host, socket_owner()}, client.io_port, kAttachConnectMs);
     if (!socket) {
       log_line(socket.error().text);
       return Errc::node_io_error;

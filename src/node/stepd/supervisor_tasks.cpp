@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,7 +13,6 @@
 
 #include "exec/job_space.hpp"
 #include "exec/process_namespaces.hpp"
-#include "exec/program.hpp"
 #include "fmt/format.h"
 #include "stepd/supervisor.hpp"
 
@@ -24,8 +24,6 @@ using exec::StreamKind;
 
 constexpr unsigned kUserEpilogLimitS = 5;  // as slurmstepd gives --task-epilog
 constexpr int kClientConnectMs = 10'000, kWindowConnectMs = 2'000, kAbortConnectMs = 2'000;
-/// For one labelled file and for all together: no order is heard meanwhile.
-constexpr std::uint64_t kOpenFileMs = 10'000, kOpenFilesMs = 20'000;
 /// Ends of tasks that come close together are told together.
 constexpr std::uint64_t kExitsPauseMs = 100;
 constexpr std::uint64_t kOrphanCheckMs = 250;
@@ -67,11 +65,19 @@ bool Supervisor::ready_for_tasks() {
   return !inside.failed() && plugins_->before_tasks(launch_);
 }
 
+/// In the step's session: the kernel shares processors out between sessions. A PMIx server with as much of them as all
+/// tasks together wakes these one by one, each to spin while the next has yet to be told.
+Result<exec::UserProcess> Supervisor::server_process() {
+  FLURM_TRY(exec::ProcessTracker* const cgroup, helper_cgroups_.create(exec::HelperKind::servers));
+  return exec::UserProcess{.user = launch_.user, .tracker = cgroup, .mount_namespace = space_.get(), .own_session = false};
+}
+
 /// Without it the job goes on, as in Slurm; its tasks find out by themselves.
 void Supervisor::show_display() {
   auto helper = [&]() -> Result<X11Helper> {
     FLURM_TRY(const auto children, exec::ChildrenInNamespace::begin(namespaces_.pid.get()));
-    return X11Helper::start(launch_, oom_shield_, space_.get());
+    FLURM_TRY(const exec::UserProcess process, server_process());
+    return X11Helper::start(launch_, process, oom_shield_);
   }();
   launch_.x11.reset();  // the key is not kept
   if (!helper) return log_line("X11: " + helper.error().text);
@@ -84,11 +90,12 @@ void Supervisor::show_display() {
 Result<exec::Fd> Supervisor::start_credential_helper() {
   FLURM_TRY(Pipe output, make_pipe(launch_.user.uid));
   do_not_block(output.read);
-  const std::string own = exec::own_program();
-  const exec::Environment env({"MUNGE_SOCKET=" + launch_.pmi->munge_socket, "SACK_SOCKET=" + launch_.pmi->sack_socket});
   FLURM_TRY_VOID(oom_shield_.without([&] {
-    return exec::start_as_user(launch_.user, own.substr(0, own.rfind('/') + 1) + "flurmcred", env, "/", *tracker_,
-                               output.write.get());
+    return exec::start_as_user(
+        {.user = launch_.user, .tracker = tracker_.get(), .streams = {-1, output.write.get(), output.write.get()}},
+        {.path = helper_program("flurmcred"),
+         .env = {"MUNGE_SOCKET=" + launch_.pmi->munge_socket, "SACK_SOCKET=" + launch_.pmi->sack_socket},
+         .work_dir = "/"});
   }));
   return std::move(output.read);
 }
@@ -99,12 +106,14 @@ Result<void> Supervisor::start_tasks() {
   std::vector<exec::Fd> theirs;  // the tasks' ends, which only they keep
   if (launch_.pmix) {
     FLURM_TRY(const auto children, exec::ChildrenInNamespace::begin(namespaces_.pid.get()));
-    FLURM_TRY(PmixHelper helper, PmixHelper::start(launch_, oom_shield_, space_.get()));
+    FLURM_TRY(const exec::UserProcess process, server_process());
+    FLURM_TRY(PmixHelper helper, PmixHelper::start(launch_, process, oom_shield_));
     pmix_.emplace(std::move(helper));
     tracker_->leave_out(pmix_->pid());
   }
   if (launch_.pmi && launch_.client)
-    pmi_.emplace(*launch_.pmi, launch_.client->host, launch_.node_name, [this] { return start_credential_helper(); });
+    pmi_.emplace(*launch_.pmi, ClientHost{launch_.client->host, socket_owner()}, launch_.node_name,
+                 [this] { return start_credential_helper(); });
   for (std::size_t i = 0; i < tasks_.size(); ++i) {
     const exec::TaskLaunch& plan = launch_.tasks[i];
     exec::TaskSpec& spec = specs[i];
@@ -213,7 +222,7 @@ Result<void> Supervisor::connect_streams(std::size_t at, exec::TaskSpec& spec, s
     spec.stdin_fd = pipe.read.get();
     theirs.push_back(std::move(pipe.read));
   }
-  const auto output = [&](const exec::TaskStream& stream, IoType type, std::string& path, int& fd) -> Result<void> {
+  const auto output = [&](const exec::TaskStream& stream, IoType type, exec::UserPath& path, int& fd) -> Result<void> {
     if (stream.kind == StreamKind::file) {
       path = stream.path;
       return {};
@@ -237,24 +246,13 @@ Result<void> Supervisor::connect_streams(std::size_t at, exec::TaskSpec& spec, s
     return {};
   };
   FLURM_TRY_VOID(output(plan.out, IoType::stdout_data, spec.stdout_path, spec.stdout_fd));
-  return output(plan.err, IoType::stderr_data, spec.stderr_path, spec.stderr_fd);
-}
-
-/// The number of the file; several streams may go into one.
-Result<int> Supervisor::labelled_file(const std::string& path) {
-  const auto known = std::ranges::find(labelled_files_, path, &std::pair<std::string, int>::first);
-  if (known != labelled_files_.end()) return known->second;
-  const std::uint64_t now = monotonic_ms();
-  if (labelled_files_.empty()) files_open_by_ms_ = now + kOpenFilesMs;
-  const auto left_ms = static_cast<int>(std::min(files_open_by_ms_ - std::min(files_open_by_ms_, now), kOpenFileMs));
-  const exec::InJobSpace inside(space_.get());
-  if (inside.failed()) return fail(Errc::node_io_error, "cannot enter the job's mount namespace to open {}", path);
-  FLURM_TRY(exec::Fd file, exec::open_as_user(launch_.user, path, launch_.append, launch_.umask, left_ms));
-  unsigned width = 1;
-  for (std::size_t rest = tasks_.size() - 1; (rest /= 10) > 0;) ++width;
-  const int number = static_cast<int>(io_.add_file(std::move(file), launch_.labels ? width : 0, launch_.label_offset));
-  labelled_files_.emplace_back(path, number);
-  return number;
+  FLURM_TRY_VOID(output(plan.err, IoType::stderr_data, spec.stderr_path, spec.stderr_fd));
+  const bool has_epilogs = !launch_.user_epilog.empty() || !launch_.admin_epilog.empty();
+  if (spec.stderr_fd >= 0 || spec.stderr_path == "/dev/null" || (at != 0 && !has_epilogs)) return {};
+  FLURM_TRY(auto ends, exec::socket_pair(SOCK_SEQPACKET));
+  tasks_[at].stderr_holder = std::move(ends[0]);
+  spec.stderr_holder = theirs.emplace_back(std::move(ends[1])).get();
+  return {};
 }
 
 /// --pty: the first task of the step has the terminal, the others have nothing.
@@ -272,7 +270,7 @@ Result<void> Supervisor::connect_terminal(exec::TaskSpec& spec, const exec::Task
   const auto copy = [&] { return exec::Fd(fcntl(terminal.master.get(), F_DUPFD_CLOEXEC, 3)); };
   io_.add_input(plan.global_id, copy());
   if (launch_.client && launch_.terminal->port != 0) {
-    auto socket = connect_to(launch_.client->host, launch_.terminal->port, kWindowConnectMs);
+    auto socket = connect_to({launch_.client->host, socket_owner()}, launch_.terminal->port, kWindowConnectMs);
     if (socket)
       window_ = WindowWatch(std::move(*socket), copy());
     else
@@ -287,7 +285,7 @@ void Supervisor::connect_client() {
   if (!launch_.client) return;
   const exec::StepClient& client = *launch_.client;
   if (client.io_port == 0) return;
-  auto socket = connect_to(client.host, client.io_port, kClientConnectMs);
+  auto socket = connect_to({client.host, socket_owner()}, client.io_port, kClientConnectMs);
   if (!socket) return log_line(socket.error().text);
   io_.add_client(std::move(*socket), client.version, launch_.node_rank, client.io_key, false);
 }
@@ -310,7 +308,7 @@ void Supervisor::handle_pmix() {
 /// Srun ends with this status. (slurm 22.05 plugins/mpi/pmix/pmixp_server.c, pmixp_abort_propagate)
 void Supervisor::tell_abort(const exec::PmixAbort& abort) {
   if (!launch_.client || launch_.pmix->abort_port == 0) return;
-  auto socket = connect_to(launch_.client->host, launch_.pmix->abort_port, kAbortConnectMs);
+  auto socket = connect_to({launch_.client->host, socket_owner()}, launch_.pmix->abort_port, kAbortConnectMs);
   if (!socket) return log_line(socket.error().text);
   const std::uint32_t status = htonl(static_cast<std::uint32_t>(abort.status));
   char bytes[sizeof status];
@@ -330,7 +328,6 @@ void Supervisor::fail_launch(std::int32_t rc) {
 bool Supervisor::handle_report(Task& task) {
   auto report = exec::read_report(task.report.get());
   if (!report) return false;
-  if (report->stderr_fd) task.stderr_file.emplace(std::move(report->stderr_fd));
   if (namespaces_.pid) report->pid = task.pid;  // it knows only its ID inside, and starts no siblings
   if (report->opened && report->pid == task.pid) streams_are_open(task);
   if (report->opened && report->pid != task.pid) meet_sibling(task, *report);
@@ -458,10 +455,14 @@ void Supervisor::next_epilog() {
       env.set("SLURM_SCRIPT_CONTEXT", "epilog_task");
       auto pid = oom_shield_.without([&]() -> Result<pid_t> {
         FLURM_TRY(const auto children, exec::ChildrenInNamespace::begin(namespaces_.pid.get()));
-        const exec::InJobSpace inside(space_.get());
-        if (inside.failed()) return fail(Errc::io, "cannot enter the job's mount namespace to run {}", program);
-        return exec::start_as_user(launch_.user, program, std::move(env), launch_.work_dir, *tracker_,
-                                   tasks_[at].stderr_file ? tasks_[at].stderr_file->fd() : -1, namespaces_.user.get());
+        FLURM_TRY(const exec::ProcessHandle epilog,
+                  exec::start_as_user({.user = launch_.user,
+                                       .tracker = tracker_.get(),
+                                       .mount_namespace = space_.get(),
+                                       .user_namespace = namespaces_.user.get(),
+                                       .held_output = tasks_[at].stderr_holder.get()},
+                                      {.path = program, .env = std::move(env).take_entries(), .work_dir = launch_.work_dir}));
+        return epilog.pid();  // which names it and its process group until we reap it
       });
       if (!pid) {
         log_line(pid.error().text);

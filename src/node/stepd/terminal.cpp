@@ -69,11 +69,12 @@ void set_terminal_size(int fd, std::uint16_t rows, std::uint16_t columns) {
   (void)ioctl(fd, TIOCSWINSZ, &size);
 }
 
-Result<exec::Fd> connect_to(const std::string& host, std::uint16_t port, int timeout_ms) {
+Result<exec::Fd> connect_to(const ClientHost& client, std::uint16_t port, int timeout_ms) {
+  const std::string& host = client.address;
   sockaddr_storage address;
   const socklen_t length = socket_address(host, port, address);
   if (length == 0) return fail(Errc::communications_connection, "{} is not a valid address", host);
-  exec::Fd socket(::socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  exec::Fd socket(user_socket(address.ss_family, client.user));
   if (!socket) return fail(Errc::communications_connection, "socket: {}", std::strerror(errno));
   int error = 0;
   if (connect(socket.get(), reinterpret_cast<sockaddr*>(&address), length) != 0) {

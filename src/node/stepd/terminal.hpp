@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/result.hpp"
+#include "base/user_socket.hpp"
 #include "exec/fd.hpp"
 
 namespace flurm::stepd {
@@ -19,9 +20,15 @@ Result<TerminalPair> open_terminal(std::uint32_t uid, bool plain);
 
 void set_terminal_size(int fd, std::uint16_t rows, std::uint16_t columns);
 
-/// A TCP connection that does not block afterwards; `host` is numeric. Waits `timeout_ms` at most.
+/// Where srun or sattach runs. The user chooses the address, so connections to it are the user's.
+struct ClientHost {
+  std::string address;  ///< numeric
+  SocketOwner user;
+};
+
+/// A TCP connection that does not block afterwards. Waits `timeout_ms` at most.
 /// Errors: communications_connection.
-Result<exec::Fd> connect_to(const std::string& host, std::uint16_t port, int timeout_ms);
+Result<exec::Fd> connect_to(const ClientHost& client, std::uint16_t port, int timeout_ms);
 
 /// The connection over which srun tells the size of its window whenever that changes.
 class WindowWatch {

@@ -1,98 +1,123 @@
 // stepd/user_file.cpp — see user_file.hpp.
 #include "stepd/user_file.hpp"
 
-#include <sched.h>
-#include <sys/eventfd.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
-#include <condition_variable>
-#include <mutex>
-#include <system_error>
-#include <thread>
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstdint>
 
 namespace flurm::stepd {
+namespace {
 
-struct UserFile::Shared : std::enable_shared_from_this<Shared> {
-  using Lock = std::unique_lock<std::mutex>;
+constexpr std::uint32_t kFileWriteMax = 1U << 20;
 
-  exec::Fd file;
-  std::shared_ptr<const exec::Fd> progress;
-  std::mutex mutex;
-  std::condition_variable changed;
-  std::string queued;
-  bool busy = false, closing = false, has_thread = false;
-
-  void catch_up(Lock& lock) {
-    while (!queued.empty()) {
-      const std::string bytes = std::exchange(queued, {});
-      lock.unlock();
-      (void)exec::write_all(file.get(), bytes);
-      lock.lock();
-    }
-    if (closing) {
-      lock.unlock();
-      file.reset();
-      lock.lock();
-    }
-    busy = false;
-    changed.notify_all();
-    if (progress) eventfd_write(progress->get(), 1);
-  }
-
-  void serve() {
-    unshare(CLONE_FS);  // who shares his working directory with a thread cannot enter a job's mounts
-    Lock lock(mutex);
-    has_thread = true;
-    changed.notify_all();
-    while (file) {
-      changed.wait(lock, [this] { return busy; });
-      catch_up(lock);
-    }
-  }
-
-  void wake(Lock& lock) {
-    busy = true;
-    if (has_thread) return changed.notify_all();
-    try {
-      std::thread([self = shared_from_this()] { self->serve(); }).detach();
-      changed.wait(lock, [this] { return has_thread; });
-    } catch (const std::system_error&) {
-      catch_up(lock);  // on a node that is out of threads, rather risk waiting than lose output
-    }
-  }
-};
-
-UserFile::UserFile(exec::Fd file, std::shared_ptr<const exec::Fd> progress) : shared_(std::make_shared<Shared>()) {
-  shared_->closing = !file;
-  shared_->file = std::move(file);
-  shared_->progress = std::move(progress);
+bool confirm_to_supervisor(int error) {
+  const auto byte = static_cast<unsigned char>(error);
+  return send(STDIN_FILENO, &byte, 1, MSG_NOSIGNAL) == 1;
 }
 
-UserFile::~UserFile() {
-  if (shared_) close();
+bool receive_from_supervisor(void* buffer, std::size_t size) {
+  for (std::size_t done = 0; done < size;) {
+    const ssize_t n = read(STDIN_FILENO, static_cast<char*>(buffer) + done, size - done);
+    if (n <= 0) return false;
+    done += static_cast<std::size_t>(n);
+  }
+  return true;
 }
 
-int UserFile::fd() const { return shared_->closing ? -1 : shared_->file.get(); }
+/// The writer's life. Its exit status is the errno of the closing.
+int run_writer(exec::AsUser user, const UserFile::Open& open) {
+  sigset_t all;  // such as those of a job's `pkill -u`
+  sigfillset(&all);
+  sigprocmask(SIG_BLOCK, &all, nullptr);
+  void* const buffer = mmap(nullptr, kFileWriteMax, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  const int file = buffer == MAP_FAILED ? -1 : open(user);
+  if (!confirm_to_supervisor(file < 0 ? errno : 0) || file < 0) return 0;
+  for (std::uint32_t size = 0;
+       receive_from_supervisor(&size, sizeof size) && size <= kFileWriteMax && receive_from_supervisor(buffer, size);) {
+    errno = EIO;
+    if (!confirm_to_supervisor(exec::write_all(file, {static_cast<char*>(buffer), size}) ? 0 : errno)) break;
+  }
+  return close(file) == 0 ? 0 : errno;
+}
+
+}  // namespace
+
+Result<UserFile> UserFile::start(exec::UserProcess writer, exec::ProcessTracker& step, const Open& open) {
+  FLURM_TRY(auto ends, exec::socket_pair(SOCK_STREAM));
+  writer.streams[0] = ends[1].get();
+  writer.is_hidden = true;  // it outlives the step's last process
+  FLURM_TRY(auto process, exec::start_as_user(writer, [&open](exec::AsUser user) { return run_writer(user, open); }));
+  step.leave_out(process.pid());
+  return UserFile(std::move(process), std::move(ends[0]), step);
+}
+
+UserFile::~UserFile() { writer_.signal(SIGKILL); }
 
 void UserFile::write(std::string_view bytes) {
-  Shared::Lock lock(shared_->mutex);
-  if (shared_->closing || bytes.empty()) return;
-  shared_->queued += bytes;
-  shared_->wake(lock);
+  if (closing_ || !socket_) return;
+  while (!bytes.empty()) {
+    const auto size = static_cast<std::uint32_t>(std::min<std::size_t>(bytes.size(), kFileWriteMax));
+    queue_.add({reinterpret_cast<const char*>(&size), sizeof size});
+    queue_.add(bytes.substr(0, size));
+    bytes.remove_prefix(size);
+    ++unconfirmed_;
+  }
+  send_queued();
 }
 
 void UserFile::close() {
-  Shared::Lock lock(shared_->mutex);
-  if (!std::exchange(shared_->closing, true)) shared_->wake(lock);
+  closing_ = true;
+  if (socket_) send_queued();
 }
 
-bool UserFile::busy() const {
-  const Shared::Lock lock(shared_->mutex);
-  return shared_->busy;
+void UserFile::send_queued() {
+  queue_.send(socket_.get());
+  if (closing_ && queue_.empty()) shutdown(socket_.get(), SHUT_WR);
 }
 
-bool UserFile::wait_until(Clock::time_point deadline) const {
-  Shared::Lock lock(shared_->mutex);
-  return shared_->changed.wait_until(lock, deadline, [this] { return !shared_->busy; });
+pollfd UserFile::wait() const {
+  if (!socket_) return {writer_.fd(), POLLIN, 0};
+  return {socket_.get(), static_cast<short>(queue_.empty() ? POLLIN : POLLIN | POLLOUT), 0};
+}
+
+void UserFile::read_confirmations() {
+  std::array<unsigned char, 4096> errors;
+  const ssize_t n = recv(socket_.get(), errors.data(), errors.size(), MSG_DONTWAIT);
+  if (n < 0 && (errno == EAGAIN || errno == EINTR)) return;
+  for (ssize_t i = 0; i < n && unconfirmed_ != 0; ++i, --unconfirmed_) note_error(errors[i]);
+  if (n > 0) return;
+  if (!closing_ || unconfirmed_ != 0) note_error(ECANCELED);
+  socket_.reset();
+  queue_ = {};
+}
+
+void UserFile::handle() {
+  if (socket_) {
+    send_queued();
+    read_confirmations();
+  }
+  if (socket_) return;
+  const pid_t pid = writer_.pid();
+  const std::optional<int> status = writer_.reap();
+  if (!status) return;
+  step_->forget(pid);
+  if (WIFEXITED(*status)) note_error(WEXITSTATUS(*status));
+}
+
+bool UserFile::wait_until(Clock::time_point deadline) {
+  while (busy()) {
+    const auto left_ms = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count();
+    pollfd ready = wait();
+    if (poll(&ready, 1, static_cast<int>(std::max<std::int64_t>(left_ms, 0))) > 0) handle();
+    if (left_ms <= 0) break;
+  }
+  return !busy();
 }
 
 }  // namespace flurm::stepd

@@ -24,11 +24,11 @@ Result<exec::X11Ready> set_up(const Helper& helper, const exec::StepX11& x11) {
 
 }  // namespace
 
-Result<X11Helper> X11Helper::start(const exec::StepLaunch& launch, const OomShield& shield, int mount_namespace) {
-  FLURM_TRY(Helper helper, start_helper(kX11Program, launch.user, shield, mount_namespace));
+Result<X11Helper> X11Helper::start(const exec::StepLaunch& launch, const exec::UserProcess& process, const OomShield& shield) {
+  FLURM_TRY(Helper helper, start_helper(kX11Program, process, shield));
   auto ready = set_up(helper, *launch.x11);
   if (ready) return X11Helper(std::move(helper), std::move(*ready));
-  kill(helper.pid, SIGKILL);
+  helper.process.signal(SIGKILL);
   return std::unexpected(ready.error());
 }
 
@@ -37,7 +37,7 @@ void X11Helper::end(std::uint64_t now_ms) {
   if (!ending_since_ms_)
     ending_since_ms_ = now_ms;
   else if (now_ms - *ending_since_ms_ > kX11EndMs)
-    kill(helper_.pid, SIGKILL);
+    helper_.process.signal(SIGKILL);
 }
 
 }  // namespace flurm::stepd

@@ -11,11 +11,11 @@ namespace flurm::stepd {
 
 class X11Helper {
  public:
-  /// Starts it and waits for the display; launch.x11 is set. mount_namespace: of the job; -1: it has none.
+  /// Starts it and waits for the display; launch.x11 is set.
   /// Errors: node_fork_failed, node_execve_failed; what it says is in the text.
-  static Result<X11Helper> start(const exec::StepLaunch& launch, const OomShield& shield, int mount_namespace);
+  static Result<X11Helper> start(const exec::StepLaunch& launch, const exec::UserProcess& process, const OomShield& shield);
 
-  pid_t pid() const { return helper_.pid; }
+  pid_t pid() const { return helper_.process.pid(); }
   std::uint16_t display() const { return ready_.display; }
   const std::string& xauthority() const { return ready_.xauthority; }
 

@@ -6,6 +6,7 @@
 #include "base/sluid.hpp"
 #include "conf/confinement.hpp"
 #include "noded/context/node_context.hpp"
+#include "noded/resources/gres_environment.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -88,6 +89,18 @@ void confine(exec::StepLaunch& plan, const wire::Cred& cred, bool oom_kill_step,
              (name == "memory" && (wanted.memory || wanted.accounting)) ||
              (name == "cpuacct" && (wanted.accounting || is_extern || follows_children)));
   });
+}
+
+exec::StepLaunch confine_like_job(std::uint32_t job_id, std::uint32_t uid, const wire::Cred& cred, const NodeSetup& setup,
+                                  const Result<CgroupTree>& tree) {
+  exec::StepLaunch plan;
+  plan.key = {.job_id = job_id, .step_id = kExternStep};
+  plan.user.uid = uid;
+  plan.memory_mib = job_memory_mib(cred, setup.facts.node_name);
+  if (conf::confinement_of(setup.config, setup.settings.cgroup).devices)
+    plan.denied_devices = denied_devices(setup.gres, gres_of_job(setup.gres, cred, setup.facts.node_name));
+  confine(plan, cred, false, setup, tree);
+  return plan;
 }
 
 void bind_script(exec::StepLaunch& plan, const wire::Cred& cred, const NodeSetup& setup) {

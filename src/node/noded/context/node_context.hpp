@@ -14,6 +14,7 @@
 #include "noded/context/cluster_tres.hpp"
 #include "noded/context/cred_state.hpp"
 #include "noded/context/ended_jobs.hpp"
+#include "noded/context/job_helpers.hpp"
 #include "noded/context/node_cgroups.hpp"
 #include "noded/context/node_devices.hpp"
 #include "noded/context/node_job.hpp"
@@ -90,11 +91,17 @@ struct NodeContext {
   CredState cred_state;
   SpankScripts spank;
   NodeCgroups cgroups{setup, children};
+  JobHelpers helpers{loop, children};
   NodeDevices devices{loop, children, setup};
   ClusterTres tres{setup.settings.spool_directory};
   exec::EnergyMeter energy{"", 0};
 
   bool may_command(std::uint32_t uid) const { return uid == 0 || uid == setup.slurm_user_id; }
+
+  bool is_terminating(std::uint32_t job_id) const {
+    const NodeJobPtr job = jobs.find(job_id);
+    return job && job->terminating;
+  }
 
   /// Applies MemSpecLimit, unless that could hit a job. The running steps must have been found.
   void limit_own_memory();

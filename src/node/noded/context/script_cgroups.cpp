@@ -1,26 +1,17 @@
 // noded/context/script_cgroups.cpp — see script_cgroups.hpp.
 #include "noded/context/script_cgroups.hpp"
 
-#include "conf/confinement.hpp"
 #include "exec/cgroup.hpp"
 #include "noded/context/confinement.hpp"
-#include "noded/resources/gres_environment.hpp"
 
 namespace flurm::noded {
 namespace {
 
 /// With the limits of the extern step. Without a credential only the path is right.
 exec::StepLaunch script_plan(NodeContext& node, const PrologJob& job, std::string_view kind) {
-  const NodeSetup& setup = node.setup;
-  exec::StepLaunch plan;
-  if (!(setup.config.prolog_flags & conf::kPrologRunInJob)) return plan;
-  const wire::Cred cred = job.credential.value_or(wire::Cred{});
-  plan.key = {.job_id = job.job_id, .step_id = kExternStep};
-  plan.user.uid = job.uid;
-  plan.memory_mib = job_memory_mib(cred, setup.facts.node_name);
-  if (conf::confinement_of(setup.config, setup.settings.cgroup).devices)
-    plan.denied_devices = denied_devices(setup.gres, gres_of_job(setup.gres, cred, setup.facts.node_name));
-  confine(plan, cred, false, setup, node.cgroups.tree());
+  if (!(node.setup.config.prolog_flags & conf::kPrologRunInJob)) return {};
+  exec::StepLaunch plan =
+      confine_like_job(job.job_id, job.uid, job.credential.value_or(wire::Cred{}), node.setup, node.cgroups.tree());
   if (plan.cgroup) plan.cgroup->path.step = kind;
   return plan;
 }

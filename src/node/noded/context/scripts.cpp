@@ -7,34 +7,19 @@
 
 #include <cstring>
 
-#include <optional>
-
 #include "base/blocked.hpp"
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "conf/lines.hpp"
-#include "exec/process_table.hpp"
 #include "exec/spawn.hpp"
 #include "io/event.hpp"
-#include "io/timer.hpp"
 #include "io/worker.hpp"
 
 namespace flurm::noded {
 namespace {
 
 constexpr std::uint64_t kKilledWaitMs = 5000;  // a process that SIGKILL does not end is stuck in the kernel
-constexpr off_t kUsersOutputMax = 16 << 20;
-constexpr std::uint64_t kOutputLookMs = 20;
 constexpr std::size_t kLoggedOutputMax = 4096;
-
-void end_output(const exec::StartedScript& script) { fcntl(script.output.get(), F_ADD_SEALS, F_SEAL_GROW); }
-
-/// su starts the user's shell in a session of its own, so its process group is not enough.
-void kill_users_script(const exec::StartedScript& script) {
-  end_output(script);
-  for (const exec::ProcessInfo& each : exec::descendants(script.pid)) kill(each.pid, SIGKILL);
-  kill(-script.pid, SIGKILL);
-}
 
 io::Task<bool> exited(io::OneShot<int> exit, std::uint64_t timeout_ms, int* status) {
   auto waiting = exit.wait(timeout_ms == 0 ? io::Deadline::never() : io::Deadline::in_ms(timeout_ms));
@@ -85,30 +70,17 @@ io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, Scri
   FLURM_TRACE("script.started", {"program", call.program}, {"pid", started->pid}, {"kind", call.kind});
   io::OneShot<int> exit(loop);
   children.watch(started->pid, [exit](int status, const rusage&) { exit.set(status); });
-  std::optional<io::Timer> output_watch;
-  if (call.of_user) {
-    output_watch.emplace(loop, [&] {
-      if (exit.is_set() || lseek(started->output.get(), 0, SEEK_END) <= kUsersOutputMax) return;
-      log(Level::error, "noded.script_output_too_long", {{"kind", call.kind}, {"bytes_max", kUsersOutputMax}});
-      kill_users_script(*started);
-      output_watch->stop();
-    });
-    output_watch->start(kOutputLookMs, kOutputLookMs);
-  }
   auto first = exited(exit, call.timeout_ms, &result.wait_status);
   if (bool done = co_await first; !done) {
     result.timed_out = true;
     result.wait_status = SIGKILL;
-    if (call.of_user) kill_users_script(*started);
     kill(-started->pid, SIGKILL);
     io::OneShot<int> again(loop);
     children.watch(started->pid, [again](int status, const rusage&) { again.set(status); });
     auto second = exited(again, kKilledWaitMs, &result.wait_status);
     (void)co_await second;
   }
-  output_watch.reset();
   FLURM_TRACE("script.ended", {"pid", started->pid}, {"status", result.wait_status});
-  if (call.of_user) end_output(*started);
   result.output = exec::script_output(started->output, call.output_max);
   if (result.wait_status != 0) {
     log(Level::error, "noded.script_failed",

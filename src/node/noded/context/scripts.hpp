@@ -24,9 +24,6 @@ struct ScriptCall {
   exec::Environment env;
   std::uint64_t timeout_ms = 0;  ///< 0: no limit
   std::size_t output_max = 4096;
-  /// It runs what a user wrote. Its output is kept in memory, so it is killed when it writes far more than is wanted,
-  /// and what it leaves running cannot write any more.
-  bool of_user = false;
   /// If set, the program starts only after this has succeeded for its process.
   std::function<Result<void>(pid_t)> confine{};
 };

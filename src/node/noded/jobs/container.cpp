@@ -1,41 +1,36 @@
 // noded/jobs/container.cpp — see container.hpp.
 #include "noded/jobs/container.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <filesystem>
 #include <iterator>
-#include <optional>
 #include <utility>
 
 #include "base/log.hpp"
-#include "exec/as_user.hpp"
 #include "exec/environment.hpp"
-#include "exec/fd.hpp"
+#include "exec/trusted_dir.hpp"
 #include "fmt/format.h"
 #include "io/worker.hpp"
-#include "noded/context/scripts.hpp"
+#include "noded/context/helper_plan.hpp"
+#include "noded/jobs/container_commands.hpp"
 #include "noded/jobs/container_config.hpp"
 
 namespace flurm::noded {
 namespace {
 
-constexpr std::size_t kConfigMax = 4u << 20;
-constexpr std::uint64_t kCleanUpMs = 60'000;
+using exec::FileOperation;
+
+constexpr std::size_t kCleanupBytesMax = 16u << 20;  // of its script, and of its output
+
+io::Deadline container_deadline() { return io::Deadline::in_ms(60'000); }
 
 /// A later run of the job has a directory of its own, for what an earlier one left may still be on its way out.
 std::string of_run(std::string directory, const exec::StepKey& step) {
   return step.restart_count == 0 ? directory : fmt::format("{}-run{}", directory, step.restart_count);
 }
 
-/// As Slurm names it. With ContainerPath it is a link to where that says.
-std::string directory_of(const std::string& spool, const exec::StepKey& step) {
-  std::string name = fmt::format("{}/oci-job{:05}-", spool, step.job_id);
+/// In the spool, as Slurm names it. With ContainerPath it is a link to where that says.
+std::string directory_of(const exec::StepKey& step) {
+  std::string name = fmt::format("oci-job{:05}-", step.job_id);
   if (step.step_id == kBatchStep)
     name += "batch";
   else if (step.step_id == kInteractiveStep)
@@ -45,214 +40,177 @@ std::string directory_of(const std::string& spool, const exec::StepKey& step) {
   return of_run(std::move(name), step);
 }
 
-/// The commands that end a container run outside the job's limits, so they stand where its user cannot change them.
-std::string end_script_of(const std::string& directory) { return directory + ".end"; }
+/// The commands that end the container. Only root can read them, because they may hold the command line.
+std::string end_script_of(const exec::StepKey& step) { return directory_of(step) + ".end"; }
 
-/// What ContainerPath names is the user's affair alone: the way there may lead through directories of theirs, where
-/// root would follow links. What is not there is gone already.
-void remove_directory(const std::string& directory, const exec::Identity& user) {
-  std::error_code error;
-  const std::filesystem::path elsewhere = std::filesystem::read_symlink(directory, error);
-  if (!elsewhere.empty()) {
-    const exec::AsUser rights(user);
-    if (rights.ready()) std::filesystem::remove_all(elsewhere, error);
-  }
-  std::filesystem::remove_all(directory, error);
-}
-
-/// Makes `directory`, with a link to it where it is not the container's `own` one. What is there already is not ours.
-Result<void> make_directory(const std::string& own, const std::string& directory, const exec::Identity& user) {
-  remove_directory(own, user);  // of a run before this one
-  {
-    std::optional<exec::AsUser> rights;
-    if (directory != own) rights.emplace(user);
-    if (rights && !rights->ready()) return fail(Errc::eperm, "cannot switch to user {}", user.name);
-    if (mkdir(directory.c_str(), 0750) != 0) return fail(Errc::io, "{}: {}", directory, std::strerror(errno));
-  }
-  if (directory != own && symlink(directory.c_str(), own.c_str()) != 0)
-    return fail(Errc::io, "{}: {}", own, std::strerror(errno));
-  return {};
-}
-
-std::string in_quotes(std::string_view word) {
-  std::string out = "'";
-  for (const char c : word) {
-    if (c == '\'')
-      out += "'\"'\"'";
-    else
-      out += c;
-  }
-  return out + "'";
-}
-
-/// What oci.conf's commands stand for in one step.
-struct Names {
-  const exec::StepLaunch& plan;
-  std::string directory, root;
-  std::vector<std::string> command;
-
-  Result<std::string> fill(const std::string& pattern) const {
-    std::string out;
-    for (std::size_t i = 0; i < pattern.size(); ++i) {
-      if (pattern[i] != '%') {
-        out += pattern[i];
-        continue;
-      }
-      const char what = ++i < pattern.size() ? pattern[i] : '\0';
-      switch (what) {
-        case '%':
-          out += '%';
-          break;
-        case '@':
-          for (const std::string& word : command) {
-            if (&word != &command.front()) out += ' ';
-            out += in_quotes(word);
-          }
-          break;
-        case 'b':
-          out += directory;
-          break;
-        case 'e':
-          out += directory + "/environment";
-          break;
-        case 'j':
-          out += std::to_string(plan.key.job_id);
-          break;
-        case 'n':
-          out += plan.node_name;
-          break;
-        case 'r':
-          out += in_quotes(root);  // the user's word
-          break;
-        case 's':
-          out += std::to_string(plan.key.step_id);
-          break;
-        case 't':
-          out += '0';
-          break;
-        case 'u':
-          out += plan.user.name;
-          break;
-        case 'U':
-          out += std::to_string(plan.user.uid);
-          break;
-        default:
-          return fail(Errc::einval, "oci.conf: unsupported pattern %{} in \"{}\"", what, pattern);
-      }
-    }
-    return out;
-  }
+struct ContainerFiles {
+  std::optional<exec::UserPath> elsewhere;                     ///< ContainerPath
+  std::vector<std::pair<std::string, std::string>> contents;  ///< of its directory, by name
+  std::string end_script;
 };
 
-/// One command for /bin/sh, which is the task: the container from its beginning to its end.
-Result<std::string> life_of(const conf::OciConf& conf, const Names& names) {
-  if (!conf.run.empty()) return names.fill(conf.run);
-  FLURM_TRY(const std::string create, names.fill(conf.create));
-  FLURM_TRY(const std::string start, names.fill(conf.start));
-  FLURM_TRY(const std::string query, names.fill(conf.query));
-  // The runtime is asked again and again, for it tells of nothing by itself.
-  const std::string is = "case $(" + query + " 2>/dev/null | tr -d '[:space:]') in *'\"status\":\"";
-  return fmt::format(
-      "{0} || exit $?\nn=0; until {2}created\"'*) true;; *) false;; esac; do n=$((n+1)); [ $n -lt 100 ] || exit 1; "
-      "sleep "
-      "0.1; done\n{1}\nstatus=$?\nwhile {2}running\"'*) true;; *) false;; esac; do sleep 0.1; done\nexit $status\n",
-      create, start, is);
+/// Rewrites the plan. No I/O.
+Result<ContainerFiles> plan_container(exec::StepLaunch& plan, const std::string& users_config, const exec::UserPath& bundle,
+                                      const conf::OciConf& conf, const exec::TrustedDir& spool) {
+  ContainerFiles files;
+  ContainerNames names{.plan = plan, .directory = spool.path(directory_of(plan.key))};
+  if (!conf.container_path.empty()) {
+    FLURM_TRY(std::string elsewhere, names.fill(conf.container_path));
+    while (elsewhere.ends_with('/')) elsewhere.pop_back();
+    elsewhere = of_run(std::move(elsewhere), plan.key);
+    if (elsewhere != names.directory) files.elsewhere = names.directory = elsewhere;
+  }
+  exec::TaskLaunch& task = plan.tasks.front();
+  exec::Environment env(plan.env);
+  env.merge(task.env);
+  std::ranges::move(std::exchange(plan.arguments, {}), std::back_inserter(task.argv));
+  FLURM_TRY(ContainerConfig config, container_config(users_config, std::string(bundle.text()), task.argv, env.entries(),
+                                                     plan.key.step_id == kBatchStep));
+  files.contents.emplace_back("config.json", std::move(config.text));
+  if (conf.create_env_file) {
+    std::string& environment = files.contents.emplace_back("environment", "").second;
+    for (const std::string& entry : env.entries()) environment.append(entry).push_back(conf.env_file_separator);
+  }
+  names.root = config.root;
+  names.command = config.command;
+  FLURM_TRY(const std::string run, container_run_command(conf, names));
+  FLURM_TRY(files.end_script, container_cleanup_command(conf, names));
+  plan.work_dir = names.directory;
+  task.argv = {"/bin/sh", "-c", run};
+  return files;
 }
 
-/// What ends and forgets a container that may be there still.
-Result<std::string> end_of(const conf::OciConf& conf, const Names& names) {
-  FLURM_TRY(const std::string query, names.fill(conf.query.empty() ? "true" : conf.query));
-  FLURM_TRY(const std::string kill, names.fill(conf.kill.empty() ? "true" : conf.kill));
-  FLURM_TRY(const std::string remove, names.fill(conf.remove.empty() ? "true" : conf.remove));
-  return fmt::format("{} >/dev/null 2>&1 || exit 0\n{} >/dev/null 2>&1\n{} >/dev/null 2>&1\nexit 0\n", query, kill,
-                     remove);
+Result<void> write_to_spool(const exec::TrustedDir& spool, const exec::StepLaunch& plan, const ContainerFiles& files) {
+  FLURM_TRY_VOID(spool.replace_file(end_script_of(plan.key), files.end_script, 0600));
+  if (files.elsewhere) return {};
+  const exec::FileOwner owner{plan.user.uid, plan.user.gid};
+  FLURM_TRY(exec::TrustedDir directory, spool.create_directory(directory_of(plan.key), 0700));
+  for (const auto& [name, text] : files.contents) FLURM_TRY_VOID(directory.write_new_file(name, text, 0600, owner));
+  return std::move(directory).give_to(owner);
 }
 
-/// The bundle's own config.json, read with the user's rights.
-Result<std::string> read_bundle(const std::string& bundle, const exec::Identity& user) {
-  const exec::AsUser rights(user);
-  if (!rights.ready()) return fail(Errc::eperm, "cannot switch to user {}", user.name);
-  return exec::read_file(bundle + "/config.json", kConfigMax);
+io::Task<Result<exec::FileResponse>> container_request(JobHelper& helper, exec::FileRequest request) {
+  const exec::UserPath path = request.path;
+  auto asking = helper.request(std::move(request), container_deadline());
+  auto response = co_await asking;
+  if (!response) co_return fail(Errc::io, "{}: {}", path.text(), response.error().text);
+  co_return response;
 }
 
-Result<void> write_new(const std::string& path, std::string_view text, mode_t mode, uid_t uid, gid_t gid) {
-  const exec::Fd file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
-  if (!file || !exec::write_all(file.get(), text) || fchmod(file.get(), mode) != 0 ||
-      (geteuid() == 0 && fchown(file.get(), uid, gid) != 0))
-    return fail(Errc::io, "{}: {}", path, std::strerror(errno));
-  return {};
+/// A directory that exists already is not ours, and gets no link, so it is not removed.
+io::Task<Result<void>> write_elsewhere(JobHelper& helper, const exec::TrustedDir& spool, exec::StepKey step,
+                                       ContainerFiles files) {
+  auto making = container_request(helper, {.operation = FileOperation::make_directory, .path = *files.elsewhere, .mode = 0700});
+  if (const auto made = co_await making; !made) co_return fail(made.error());
+  if (auto linked = spool.create_link(directory_of(step), std::string(files.elsewhere->text())); !linked) co_return linked;
+  for (auto& [name, text] : files.contents) {
+    const exec::UserPath path = fmt::format("{}/{}", files.elsewhere->text(), name);
+    auto creating = container_request(helper, {.operation = FileOperation::create, .path = path});
+    if (const auto created = co_await creating; !created) co_return fail(created.error());
+    auto appending = helper.append(std::move(text), container_deadline());
+    if (const auto appended = co_await appending; !appended)
+      co_return fail(Errc::io, "{}: {}", path.text(), appended.error().text);
+    auto closing = container_request(helper, {.operation = FileOperation::close, .path = path});
+    if (const auto closed = co_await closing; !closed) co_return fail(closed.error());
+  }
+  co_return Result<void>{};
+}
+
+void log_container_error(const exec::StepKey& step, const std::string& error) {
+  log(Level::error, "noded.container", {{"job_id", step.job_id}, {"error", error}});
+}
+
+/// What ContainerPath names is the user's affair alone: the way there may lead through directories of theirs.
+io::Task<void> remove_container_files(NodeContext& node, const exec::TrustedDir& spool, exec::StepKey step,
+                                      exec::HelperLaunch launch) {
+  if (!spool.contains(directory_of(step)) && !spool.contains(end_script_of(step))) co_return;
+  if (const Result<std::string> elsewhere = spool.read_link(directory_of(step))) {
+    auto helper = node.helpers.start(node.setup.supervisor_program, launch, true);
+    Result<exec::FileResponse> removed = helper ? Result<exec::FileResponse>() : fail(helper.error());
+    if (helper) {
+      auto removing = container_request(*helper, {.operation = FileOperation::remove_tree, .path = *elsewhere});
+      removed = co_await removing;
+    }
+    if (!removed) log_container_error(step, removed.error().text);
+  }
+  auto removing = io::on_slow_worker(node.loop, [&]() -> Result<void> {
+    FLURM_TRY_VOID(spool.remove_tree(directory_of(step)));
+    return spool.remove(end_script_of(step));  // last: without it, a script in the directory would count
+  });
+  if (const Result<void> removed = co_await removing; !removed) log_container_error(step, removed.error().text);
+}
+
+io::Task<void> run_container_cleanup(NodeContext& node, const exec::TrustedDir& spool, exec::StepKey step,
+                                     exec::HelperLaunch launch) {
+  launch.program = "/bin/sh";
+  launch.env = {"PATH=/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin"};
+  if (const Result<std::string> script = spool.read_file(end_script_of(step), kCleanupBytesMax))
+    launch.argv = {"sh", "-c", *script};
+  else
+    launch.argv = {"sh", spool.path(directory_of(step)) + "/end"};  // release 0.1 started this step
+  auto shell = node.helpers.start(node.setup.supervisor_program, launch, true);
+  if (!shell) co_return log_container_error(step, shell.error().text);
+  auto running = shell->run("container", kCleanupBytesMax, container_deadline());
+  std::ignore = co_await running;
+}
+
+io::Task<Result<void>> write_container(NodeContext& node, const exec::TrustedDir& spool, exec::StepLaunch& plan,
+                                       const exec::HelperLaunch& launch, const exec::UserPath& bundle,
+                                       const conf::OciConf& conf) {
+  if (node.is_terminating(plan.key.job_id)) co_return fail(Errc::already_done, "the job is terminating");
+  auto helper = node.helpers.start(node.setup.supervisor_program, launch);
+  if (!helper) co_return fail(helper.error());
+  auto reading = container_request(
+      *helper,
+      {.operation = FileOperation::read, .path = fmt::format("{}/config.json", bundle.text()), .size = exec::kFileDataMax});
+  const auto users_config = co_await reading;
+  if (!users_config) co_return fail(users_config.error());
+  auto planning = io::on_slow_worker(node.loop, [&]() -> Result<ContainerFiles> {
+    FLURM_TRY(ContainerFiles files, plan_container(plan, users_config->data, bundle, conf, spool));
+    FLURM_TRY_VOID(write_to_spool(spool, plan, files));
+    return files;
+  });
+  Result<ContainerFiles> files = co_await planning;
+  if (!files) co_return fail(files.error());
+  if (!files->elsewhere) co_return Result<void>{};
+  auto writing = write_elsewhere(*helper, spool, plan.key, std::move(*files));
+  co_return co_await writing;
 }
 
 }  // namespace
 
-Result<void> put_in_container(exec::StepLaunch& plan, const std::string& bundle, const conf::OciConf& conf,
-                              const std::string& spool) {
+io::Task<Result<exec::StepLaunch>> put_in_container(NodeContext& node, exec::StepLaunch plan, exec::UserPath bundle,
+                                                    conf::OciConf conf) {
   if (plan.tasks.size() != 1)
-    return fail(Errc::bad_task_count, "a container step must have one task per node, not {}", plan.tasks.size());
-  exec::TaskLaunch& task = plan.tasks.front();
-  FLURM_TRY(const std::string users_config, read_bundle(bundle, plan.user));
-  const std::string own = directory_of(spool, plan.key);
-  Names names{.plan = plan, .directory = own};
-  if (!conf.container_path.empty()) {
-    FLURM_TRY(std::string elsewhere, names.fill(conf.container_path));
-    while (elsewhere.ends_with('/')) elsewhere.pop_back();
-    names.directory = of_run(std::move(elsewhere), plan.key);
-  }
-  exec::Environment env(plan.env);
-  env.merge(task.env);
-  std::ranges::move(std::exchange(plan.arguments, {}), std::back_inserter(task.argv));
-  std::string environment;
-  for (const std::string& entry : env.entries()) environment.append(entry).push_back(conf.env_file_separator);
-  FLURM_TRY(const ContainerConfig config,
-            container_config(users_config, bundle, task.argv, env.entries(), plan.key.step_id == kBatchStep));
-  names.root = config.root;
-  names.command = config.command;
-  FLURM_TRY(const std::string life, life_of(conf, names));
-  FLURM_TRY(const std::string end, end_of(conf, names));
-
-  unlink(end_script_of(own).c_str());  // of a run before this one
-  FLURM_TRY_VOID(write_new(end_script_of(own), end, 0640, 0, plan.user.gid));
-  if (auto made = make_directory(own, names.directory, plan.user); !made) {
-    unlink(end_script_of(own).c_str());
-    return made;
-  }
-  std::optional<exec::AsUser> rights;
-  if (names.directory != own) rights.emplace(plan.user);
-  if (rights && !rights->ready()) return fail(Errc::eperm, "cannot switch to user {}", plan.user.name);
-  const uid_t owner = rights ? plan.user.uid : 0;
-  FLURM_TRY_VOID(write_new(names.directory + "/config.json", config.text, 0640, owner, plan.user.gid));
-  if (conf.create_env_file) {
-    FLURM_TRY_VOID(write_new(names.directory + "/environment", environment, 0640, owner, plan.user.gid));
-  }
-  if (geteuid() == 0 && chown(names.directory.c_str(), plan.user.uid, plan.user.gid) != 0)
-    return fail(Errc::io, "{}: {}", names.directory, std::strerror(errno));
-  plan.work_dir = names.directory;
-  task.argv = {"/bin/sh", "-c", life};
-  return {};
+    co_return fail(Errc::bad_task_count, "a container step must have one task per node, not {}", plan.tasks.size());
+  const auto spool = exec::TrustedDir::open_configured(node.setup.settings.spool_directory);
+  if (!spool) co_return fail(spool.error());
+  const auto launch = plan_helper(node, plan.user, plan.key.job_id);
+  if (!launch) co_return fail(launch.error());
+  auto clearing = remove_container_files(node, *spool, plan.key, *launch);  // of a run before this one
+  co_await clearing;
+  auto writing = write_container(node, *spool, plan, *launch, bundle, conf);
+  const Result<void> written = co_await writing;
+  if (written) co_return plan;
+  auto undoing = remove_container_files(node, *spool, plan.key, *launch);
+  co_await undoing;
+  co_return fail(written.error());
 }
 
-io::Task<void> remove_container(io::Loop& loop, io::ChildWatch& children, std::string spool, exec::StepKey step,
-                                std::uint32_t uid, std::uint32_t gid) {
-  const std::string directory = directory_of(spool, step);
-  if (faccessat(AT_FDCWD, directory.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) != 0) co_return;
-  std::string script = end_script_of(directory);
-  if (access(script.c_str(), F_OK) != 0) script = directory + "/end";  // release 0.1 started this step
-  ScriptCall call{.kind = "container", .program = "/bin/sh", .argv = {"sh", script}};
-  if (geteuid() == 0) {
-    call.program = "/usr/bin/setpriv";
-    call.argv = {"setpriv", fmt::format("--reuid={}", uid), fmt::format("--regid={}", gid), "--clear-groups", "/bin/sh", script};
-  }
-  call.env.set("PATH", "/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin");
-  call.timeout_ms = kCleanUpMs;
-  auto running = run_script(loop, children, std::move(call));
-  (void)co_await running;
-  auto removing = io::on_slow_worker(loop, [directory, uid, gid] {
-    remove_directory(directory, {.uid = uid, .gid = gid, .gids = {}, .name = {}});
-    // While the directory is there, a missing script would make the one in it count.
-    if (faccessat(AT_FDCWD, directory.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) != 0) unlink(end_script_of(directory).c_str());
-    return true;
-  });
-  (void)co_await removing;
+io::Task<void> remove_container(NodeContext& node, exec::StepKey step, std::uint32_t uid, std::uint32_t gid) {
+  const auto spool = exec::TrustedDir::open_configured(node.setup.settings.spool_directory);
+  if (!spool || !spool->contains(directory_of(step))) co_return;
+  const std::shared_ptr<void> reservation = node.helpers.reserve(step.job_id);
+  // Not from the name service, whose outage would keep the job.
+  exec::Identity user{.uid = uid, .gid = gid};
+  if (const NodeJobPtr job = node.jobs.find(step.job_id); job && job->facts.credential && job->facts.credential->id.uid == uid)
+    user.gids = job->facts.credential->id.gids;
+  const auto launch = plan_helper(node, std::move(user), step.job_id);
+  if (!launch) co_return log_container_error(step, launch.error().text);
+  auto cleaning = run_container_cleanup(node, *spool, step, *launch);
+  co_await cleaning;
+  auto removing = remove_container_files(node, *spool, step, *launch);
+  co_await removing;
 }
 
 }  // namespace flurm::noded

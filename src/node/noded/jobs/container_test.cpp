@@ -8,14 +8,16 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "noded/testing/node_world.hpp"
+
 namespace flurm::noded {
 namespace {
 
-class Container : public ::testing::Test {
+class Container : public test::NodeWorld {
  protected:
   void SetUp() override {
-    std::string pattern = "/tmp/flurm-container-XXXXXX";
-    folder_ = mkdtemp(pattern.data());
+    NodeWorld::SetUp();
+    folder_ = setup_.settings.spool_directory;
     std::filesystem::create_directory(folder_ + "/bundle");
     bundle(R"({"root": {"path": "files"}, "process": {"terminal": true, "args": ["sh"], "env": ["A=1"]}})");
     plan_.key = {.job_id = 7, .step_id = 0};
@@ -25,9 +27,22 @@ class Container : public ::testing::Test {
     plan_.tasks.emplace_back().argv = {"echo", "it's"};
     conf_.run = "run %n.%u.%j.%s.%t -b %b -r %r -- %@ 100%%";
   }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
+  void TearDown() override {
+    run(node_->helpers.finished(7));
+    NodeWorld::TearDown();
+  }
   void bundle(const std::string& text) { std::ofstream(folder_ + "/bundle/config.json") << text; }
-  Result<void> put() { return put_in_container(plan_, folder_ + "/bundle", conf_, folder_); }
+  Result<void> put() {
+    Result<exec::StepLaunch> done;
+    run(put_into(&done));
+    if (!done) return fail(done.error());
+    plan_ = std::move(*done);
+    return {};
+  }
+  io::Task<void> put_into(Result<exec::StepLaunch>* done) {
+    auto putting = put_in_container(*node_, plan_, folder_ + "/bundle", conf_);
+    *done = co_await putting;
+  }
 
   std::string folder_;
   exec::StepLaunch plan_;
@@ -78,8 +93,7 @@ TEST_F(Container, LiesWhereContainerPathSays) {
 
 TEST_F(Container, DoesNotReadWithoutEnd) {
   const auto refused = [&] {
-    exec::StepLaunch plan = plan_;
-    const auto done = put_in_container(plan, folder_ + "/bundle", conf_, folder_);
+    const auto done = put();
     return done ? "taken" : done.error().text;
   };
   bundle(std::string(1 << 20, '['));

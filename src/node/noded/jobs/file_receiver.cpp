@@ -1,66 +1,29 @@
 // noded/jobs/file_receiver.cpp — see file_receiver.hpp. (slurm 22.05 slurmd/req.c, _rpc_file_bcast)
 #include "noded/jobs/file_receiver.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-
 #include <cerrno>
-#include <cstring>
 
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
-#include "exec/as_user.hpp"
 #include "exec/job_space.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "noded/context/helper_plan.hpp"
 #include "noded/jobs/lz4.hpp"
 
 namespace flurm::noded {
 namespace {
 
+using exec::FileOperation;
+
 constexpr std::uint16_t kPlain = 0, kLz4 = 2;
 
-std::string errno_text(int error) { return std::strerror(error); }
-
 /// errno's number is what slurmd answers, and sbcast explains it.
-Errc errno_code(int error) { return static_cast<Errc>(error != 0 ? error : EIO); }
+Errc broadcast_code(const Error& error) { return is_own_code(error.code) ? Errc::error : error.code; }
 
 std::string library_directory(const std::string& path) { return path + "_libs"; }
 
-struct Opened {
-  exec::Fd file;
-  int error = 0;
-};
-
-Opened open_file(const exec::Identity& user, const std::string& path, bool force, bool with_libraries) {
-  const exec::AsUser as(user);
-  if (!as.ready()) return {{}, EPERM};
-  exec::Fd file(
-      ::open(path.c_str(), O_WRONLY | O_CREAT | O_NONBLOCK | O_CLOEXEC | (force ? O_TRUNC : O_EXCL), 0700));
-  struct stat facts {};
-  if (!file || fstat(file.get(), &facts) != 0) return {{}, errno};
-  if (!S_ISREG(facts.st_mode)) return {{}, EINVAL};  // a pipe would keep us waiting for its reader
-  const bool made = !with_libraries || mkdir(library_directory(path).c_str(), 0700) == 0 || errno == EEXIST;
-  if (!made) return {{}, errno};
-  return {std::move(file), 0};
-}
-
-/// Writes a block and, behind the last one, sets mode and times. Returns errno. Errors: corrupt.
-Result<int> write_block(int fd, const wire::FileBcast& block) {
-  std::string unpacked;
-  if (block.compress == kLz4) {
-    FLURM_TRY(unpacked, lz4_unpack(block.block, block.uncomp_len));
-  } else if (block.compress != kPlain) {
-    return fail(Errc::corrupt, "unsupported compression type {}", block.compress);
-  }
-  errno = 0;
-  if (!exec::write_all(fd, block.compress == kLz4 ? unpacked : block.block)) return errno != 0 ? errno : EIO;
-  if (!(block.flags & wire::bcast_last_block)) return 0;
-  if (fchmod(fd, block.modes & 0777) != 0) return errno;
-  if (!block.atime) return 0;
-  const timespec times[2] = {{block.atime.v, 0}, {block.mtime.v, 0}};
-  return futimens(fd, times) == 0 ? 0 : errno;
-}
+io::Deadline broadcast_deadline() { return io::Deadline::in_ms(FileReceiver::kStalledS * 1000); }
 
 }  // namespace
 
@@ -89,8 +52,11 @@ io::Task<Errc> FileReceiver::receive(wire::FileBcast block, std::uint32_t uid, s
   auto checking = check(block, uid, gid, known);
   if (const Errc checked = co_await checking; checked != Errc::success) co_return checked;
   if (block.block_no == 1) {
-    auto opening = open(block, key);
-    if (const Errc opened = co_await opening; opened != Errc::success) co_return opened;
+    if (transfers_of(uid) >= kTransfersMax) {
+      log(Level::error, "noded.too_many_files", {{"job_id", job_id}, {"uid", uid}, {"most", kTransfersMax}});
+      co_return Errc::access_denied;
+    }
+    (transfers_[key] = std::make_shared<Transfer>())->signature = block.cred.signature;
   }
   it = transfers_.find(key);
   if (it == transfers_.end() || it->second->busy || it->second->next_block != block.block_no) {
@@ -99,20 +65,27 @@ io::Task<Errc> FileReceiver::receive(wire::FileBcast block, std::uint32_t uid, s
   }
   const std::shared_ptr<Transfer> transfer = it->second;
   transfer->busy = true;
-  transfer->touched = io::now();
   ++transfer->next_block;
   const bool last = block.flags & wire::bcast_last_block;
-  io::FairGate& gate = block.uncomp_len > kLz4DefaultBytes ? large_blocks_ : turns_;
-  auto work = gate.on_worker<io::Queue::slow>(
-      uid, [transfer, block = std::move(block)] { return write_block(transfer->file.get(), block); });
-  const auto written = co_await work;
+  Result<void> done;
+  if (block.block_no == 1) {
+    auto creating = create(block, key, *transfer);
+    done = co_await creating;
+    if (!done) log(Level::error, "noded.file_open", {{"job_id", job_id}, {"file", key.path}, {"error", done.error().text}});
+  }
+  if (done) {
+    io::FairGate& gate = block.uncomp_len > kLz4DefaultBytes ? large_blocks_ : turns_;
+    auto entering = gate.enter(uid);
+    co_await entering;
+    auto writing = write(std::move(block), *transfer);
+    done = co_await writing;
+    gate.leave(uid);
+    if (!done) log(Level::error, "noded.file_write", {{"job_id", job_id}, {"file", key.path}, {"error", done.error().text}});
+  }
   transfer->busy = false;
-  const bool failed = !written || *written != 0;
-  if (last || failed) transfers_.erase(key);
-  if (!failed) co_return Errc::success;
-  log(Level::error, "noded.file_write",
-      {{"job_id", job_id}, {"file", key.path}, {"error", written ? errno_text(*written) : written.error().text}});
-  co_return written ? errno_code(*written) : Errc::error;
+  transfer->touched = io::now();
+  if (it = transfers_.find(key); (last || !done) && it != transfers_.end() && it->second == transfer) transfers_.erase(it);
+  co_return done ? Errc::success : broadcast_code(done.error());
 }
 
 /// known: this credential was verified for an earlier block.
@@ -124,6 +97,10 @@ io::Task<Errc> FileReceiver::check(wire::FileBcast block, std::uint32_t uid, std
     log(Level::error, "noded.file_refused", {{"job_id", cred.step_id.job_id.v}, {"uid", uid}, {"nodes", cred.nodes}});
     co_return Errc::node_invalid_job_credential;
   }
+  if (has_ended(cred)) {
+    log(Level::error, "noded.file_refused", {{"job_id", cred.step_id.job_id.v}, {"error", "the job has ended"}});
+    co_return Errc::node_credential_revoked;
+  }
   if (known) co_return Errc::success;
   auto verifying = node_.credentials.verify(cred.signed_bytes, cred.signature);
   const auto verified = co_await verifying;
@@ -132,59 +109,76 @@ io::Task<Errc> FileReceiver::check(wire::FileBcast block, std::uint32_t uid, std
   co_return Errc::node_invalid_job_credential;
 }
 
-io::Task<Errc> FileReceiver::open(wire::FileBcast block, Key key) {
-  if (transfers_of(key.uid) >= kTransfersMax) {
-    log(Level::error, "noded.too_many_files", {{"job_id", key.job_id}, {"uid", key.uid}, {"most", kTransfersMax}});
-    co_return Errc::access_denied;
-  }
-  auto identifying = node_.identity_for(block.cred.id);
-  auto user = co_await identifying;
-  if (!user) co_return user.error().code;
-  const bool force = block.flags & wire::bcast_force, executable = block.flags & wire::bcast_executable;
-  auto finding = job_space(key.job_id);
-  auto found = co_await finding;
-  if (!found) {
-    log(Level::error, "noded.file_open", {{"job_id", key.job_id}, {"file", key.path}, {"error", found.error().text}});
-    co_return found.error().code;
-  }
-  auto work = turns_.on_worker<io::Queue::slow>(
-      key.uid, [user = std::move(*user), space = std::move(*found), path = key.path, force, executable] {
-        if (!space) return open_file(user, path, force, executable);
-        Opened opened{{}, EPERM};
-        (void)exec::run_in_job_space(space, [&] { opened = open_file(user, path, force, executable); });
-        return opened;
-      });
-  Opened opened = co_await work;
-  if (opened.error != 0) {
-    log(Level::error, "noded.file_open",
-        {{"job_id", key.job_id}, {"file", key.path}, {"error", errno_text(opened.error)}});
-    co_return errno_code(opened.error);
-  }
-  log(Level::info, "noded.file", {{"job_id", key.job_id}, {"uid", key.uid}, {"file", key.path}});
-  if (executable) {
-    libraries_[{key.uid, key.job_id, block.cred.step_id.step_id}] = library_directory(key.path);
-  }
-  auto transfer = std::make_shared<Transfer>();
-  transfer->file = std::move(opened.file);
-  transfer->signature = block.cred.signature;
-  transfer->touched = io::now();
-  transfers_[std::move(key)] = std::move(transfer);
-  co_return Errc::success;
+bool FileReceiver::has_ended(const wire::SbcastCred& cred) const {
+  const NodeJobPtr job = node_.jobs.find(cred.step_id.job_id.v);
+  return job ? job->terminating || job->epilog_done : node_.ended.refuses(cred.step_id.job_id.v, 0, {}, cred.ctime);
 }
 
-/// Where the job's processes look for files; none: on the machine. The job's first step makes the space, and sbcast may
-/// come before that, even before this node has heard of the job.
-io::Task<Result<exec::Fd>> FileReceiver::job_space(std::uint32_t job_id) {
+io::Task<Result<void>> FileReceiver::create(const wire::FileBcast& block, const Key& key, Transfer& transfer) {
+  auto identifying = node_.identity_for(block.cred.id);
+  auto user = co_await identifying;
+  if (!user) co_return fail(user.error());
+  auto finding = namespace_base(key.job_id);
+  auto base = co_await finding;
+  if (!base) co_return fail(base.error());
+  if (has_ended(block.cred)) co_return fail(Errc::node_credential_revoked, "the job has ended");
+  auto launch = key.job_id == 0 ? exec::HelperLaunch{.user = std::move(*user)}  // sbcast --no-allocation
+                                : plan_helper(node_, std::move(*user), key.job_id, block.cred.step_id.sluid);
+  if (!launch) co_return fail(launch.error());
+  launch->namespace_base = std::move(*base);
+  auto writer = node_.helpers.start(node_.setup.supervisor_program, *launch);
+  if (!writer) co_return fail(writer.error());
+  transfer.writer.emplace(std::move(*writer));
+
+  const bool force = block.flags & wire::bcast_force;
+  auto creating = transfer.writer->request(
+      {.operation = FileOperation::create, .path = key.path, .mode = 0700, .overwrite = force}, broadcast_deadline());
+  if (const auto created = co_await creating; !created) co_return fail(created.error());
+  if (block.flags & wire::bcast_executable) {
+    auto making = transfer.writer->request(
+        {.operation = FileOperation::make_directory, .path = library_directory(key.path), .mode = 0700},
+        broadcast_deadline());
+    if (const auto made = co_await making; !made && made.error().code != static_cast<Errc>(EEXIST))
+      co_return fail(made.error());
+    libraries_[{key.uid, key.job_id, block.cred.step_id.step_id}] = library_directory(key.path);
+  }
+  log(Level::info, "noded.file", {{"job_id", key.job_id}, {"uid", key.uid}, {"file", key.path}});
+  co_return Result<void>{};
+}
+
+/// Behind the last block it sets mode and times.
+io::Task<Result<void>> FileReceiver::write(wire::FileBcast block, Transfer& transfer) {
+  if (block.compress == kLz4) {
+    auto unpacking = io::on_slow_worker(node_.loop, [&block] { return lz4_unpack(block.block, block.uncomp_len); });
+    Result<std::string> unpacked = co_await unpacking;
+    if (!unpacked) co_return fail(unpacked.error());
+    block.block = std::move(*unpacked);
+  } else if (block.compress != kPlain) {
+    co_return fail(Errc::corrupt, "unsupported compression type {}", block.compress);
+  }
+  auto appending = transfer.writer->append(std::move(block.block), broadcast_deadline());
+  if (auto appended = co_await appending; !appended || !(block.flags & wire::bcast_last_block)) co_return appended;
+  auto closing = transfer.writer->request({.operation = FileOperation::close,
+                                           .mode = block.modes & 0777U,
+                                           .access_time = block.atime,
+                                           .modification_time = block.mtime},
+                                          broadcast_deadline());
+  const auto closed = co_await closing;
+  co_return closed ? Result<void>{} : fail(closed.error());
+}
+
+/// BasePath if the job has a mount namespace, else empty. The job's first step makes that, and sbcast may come before,
+/// even before this node has heard of the job.
+io::Task<Result<std::string>> FileReceiver::namespace_base(std::uint32_t job_id) {
   constexpr std::uint64_t kPauseMs = 20;
   const std::string base = node_.setup.settings.job_container.base_path;
-  if (base.empty() || job_id == 0) co_return exec::Fd{};
+  if (base.empty() || job_id == 0) co_return std::string();
   const auto patience = io::Deadline::in_ms(std::uint64_t{node_.setup.config.msg_timeout} * 500);
   while (patience.left_ms() > 0) {
     const NodeJobPtr job = node_.jobs.find(job_id);
     if (job && job->terminating) co_return fail(Errc::already_done, "the job is terminating");
-    exec::Fd space = exec::find_job_space(base, job_id);
-    // Steps that run without one began before jobs had such.
-    if (space || (job && job->running_steps() > 0)) co_return space;
+    if (exec::find_job_space(base, job_id)) co_return base;
+    if (job && job->running_steps() > 0) co_return std::string();  // they began before jobs had one
     auto pausing = io::sleep(node_.loop, kPauseMs);
     co_await pausing;
   }

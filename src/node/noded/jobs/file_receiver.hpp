@@ -1,4 +1,4 @@
-// noded/jobs/file_receiver.hpp — files that sbcast and srun --bcast send block by block, written with their owner's rights.
+// noded/jobs/file_receiver.hpp — files that sbcast and srun --bcast send block by block, written by a process of their owner.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "exec/fd.hpp"
 #include "io/gate.hpp"
 #include "noded/context/node_context.hpp"
 #include "wire/msg/file_bcast.hpp"
@@ -35,11 +34,11 @@ class FileReceiver {
     auto operator<=>(const Key&) const = default;
   };
   struct Transfer {
-    exec::Fd file;
+    std::optional<JobHelper> writer;
     std::string signature;  ///< of the credential that was verified for the first block
     std::uint32_t next_block = 1;
     TimeS touched;
-    bool busy = false;  ///< a block is being written
+    bool busy = false;  ///< the file is being opened, or a block written
   };
   struct LibraryKey {
     std::uint32_t uid, job_id, step_id;
@@ -47,14 +46,17 @@ class FileReceiver {
   };
 
   io::Task<Errc> check(wire::FileBcast block, std::uint32_t uid, std::uint32_t gid, bool known);
-  io::Task<Errc> open(wire::FileBcast block, Key key);
-  io::Task<Result<exec::Fd>> job_space(std::uint32_t job_id);
+  bool has_ended(const wire::SbcastCred& cred) const;
+  io::Task<Result<void>> create(const wire::FileBcast& block, const Key& key, Transfer& transfer);
+  io::Task<Result<void>> write(wire::FileBcast block, Transfer& transfer);
+  io::Task<Result<std::string>> namespace_base(std::uint32_t job_id);
   std::size_t transfers_of(std::uint32_t uid) const;
   void drop_stalled();
 
   NodeContext& node_;
-  io::FairGate turns_{node_.loop, {.each_user = 4, .all = 12}};  ///< at the slow workers, which others need too
-  io::FairGate large_blocks_{node_.loop, {.each_user = 1, .all = 2}};  ///< bounds the memory for decompression
+  /// These bound the memory for decompressed blocks. Users can stall their own, so `all` is many times a user's share.
+  io::FairGate turns_{node_.loop, {.each_user = 4, .all = 64}};
+  io::FairGate large_blocks_{node_.loop, {.each_user = 1, .all = 8}};
   std::map<Key, std::shared_ptr<Transfer>> transfers_;
   std::map<LibraryKey, std::string> libraries_;
 };

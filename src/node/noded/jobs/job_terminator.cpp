@@ -97,7 +97,7 @@ io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
   node_.ended.ordered(job_id, job ? job->restart_count : kNoVal32, order.start_time, order.time, io::now());
 
   const bool starting = job && (job->launching || job->prolog == NodeJob::Prolog::running);
-  const bool running = job && job->running_steps() > 0;
+  const bool running = (job && job->running_steps() > 0) || node_.helpers.any(job_id);
   const bool leaves_space = exec::has_job_space(node_.setup.settings.job_container.base_path, job_id);
   const bool leaves_cgroups = node_.setup.config.prolog_flags & conf::kPrologRunInJob;
   const bool epilog_due =
@@ -146,6 +146,7 @@ io::Task<bool> JobTerminator::abort_run(NodeJobPtr job, io::Deadline deadline) {
 
 io::Task<void> JobTerminator::carry_out(JobTerminator& self, NodeJobPtr job, wire::MsgType type, wire::KillJob order) {
   const std::uint32_t job_id = job->id();
+  self.node_.helpers.stop(job_id);
   while (job->launching || job->prolog == NodeJob::Prolog::running) {
     auto waiting = job->changed.changed();
     (void)co_await waiting;
@@ -153,6 +154,8 @@ io::Task<void> JobTerminator::carry_out(JobTerminator& self, NodeJobPtr job, wir
   const bool aborting = type == wire::MsgType::REQUEST_ABORT_JOB;
   auto ending = self.end_steps(job, reason(type, order.job_state), order, aborting);
   co_await ending;
+  auto helping = self.node_.helpers.finished(job_id);
+  co_await helping;
   const TimeS ordered_at = order.time;
   auto cleaning = self.epilog(job, order);
   const Errc rc = co_await cleaning;

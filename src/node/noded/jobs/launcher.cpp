@@ -8,7 +8,6 @@
 #include "base/log.hpp"
 #include "conf/confinement.hpp"
 #include "exec/step_order.hpp"
-#include "io/worker.hpp"
 #include "noded/context/confinement.hpp"
 #include "noded/context/device_plan.hpp"
 #include "noded/context/namespace_plan.hpp"
@@ -223,7 +222,7 @@ io::Task<Errc> Launcher::start_step(NodeJobPtr job, wire::BatchJobLaunch order) 
   }
   job->facts.user_name = user->name;
   if (wants_login_environment(order.environment)) {
-    auto loading = user_environment(node_.loop, node_.children, *user);
+    auto loading = user_environment(node_, job->id(), *user);
     auto login = co_await loading;
     if (login) {
       exec::Environment merged(*login);
@@ -292,12 +291,7 @@ io::Task<Result<exec::StepLaunch>> Launcher::in_container(exec::StepLaunch plan,
   const StepSettings& settings = node_.setup.settings;
   if (bundle.empty() || !settings.oci) co_return plan;
   const std::uint32_t job_id = plan.key.job_id;
-  auto working = io::on_slow_worker(node_.loop,
-                               [plan = std::move(plan), bundle, oci = *settings.oci,
-                                spool = settings.spool_directory]() mutable -> Result<exec::StepLaunch> {
-                                 FLURM_TRY_VOID(put_in_container(plan, bundle, oci, spool));
-                                 return std::move(plan);
-                               });
+  auto working = put_in_container(node_, std::move(plan), std::move(bundle), *settings.oci);
   auto done = co_await working;
   if (!done) log(Level::error, "noded.container", {{"job_id", job_id}, {"error", done.error().text}});
   co_return done;
@@ -372,9 +366,7 @@ void Launcher::step_over(const NodeJobPtr& job, std::uint32_t step_id) {
   node_.devices.follow(*it->second);
   if (profiler_.delays_end(*it->second) || !it->second->take_end()) return;
   const exec::StepState& state = it->second->state();
-  if (node_.setup.settings.oci)
-    io::spawn(remove_container(node_.loop, node_.children, node_.setup.settings.spool_directory, state.key, state.uid,
-                               state.gid));
+  if (node_.setup.settings.oci) io::spawn(remove_container(node_, state.key, state.uid, state.gid));
   note_ended_step(*job, state);
   reporter_.step_over(job, it->second);
 }

@@ -55,7 +55,7 @@ void plan_streams(exec::StepLaunch& plan, const wire::BatchJobLaunch& job, const
   names.host = facts.host_name;
   names.user = plan.user.name;
   names.job_name = env.get("SLURM_JOB_NAME").value_or("");
-  names.work_dir = plan.work_dir;
+  names.work_dir = plan.work_dir.text();
   exec::TaskLaunch& task = plan.tasks.front();
   task.in.path = job.std_in.empty() ? "/dev/null" : exec::expand_output_pattern(job.std_in, names);
   task.out.path = exec::batch_output_path(job.std_out, names);
@@ -337,7 +337,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
   names.host = version >= wire::v25_11 ? facts.node_name : facts.host_name;
   names.user = plan.user.name;
   names.job_name = exec::value_in(plan.env, "SLURM_JOB_NAME").value_or("");
-  names.work_dir = plan.work_dir;
+  names.work_dir = plan.work_dir.text();
   for (const std::uint32_t global_id : order.tasks[place.node_rank].global_task_ids) {
     const auto local_id = static_cast<std::uint32_t>(plan.tasks.size());
     exec::TaskLaunch& task = plan.tasks.emplace_back();

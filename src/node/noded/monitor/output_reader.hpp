@@ -1,10 +1,10 @@
-// noded/monitor/output_reader.hpp — the end of a batch job's output file, read with its user's permissions.
+// noded/monitor/output_reader.hpp — the end of a batch job's output file, read by a process of its user.
 #pragma once
 #include "noded/context/node_context.hpp"
 
 namespace flurm::noded {
 
-/// Each read has its own thread, so a hung file system delays only the reads of the users who are on it.
+/// Each read has its own process, so a hung file system delays only the reads of the users who are on it.
 class OutputReader {
  public:
   explicit OutputReader(NodeContext& node) : node_(node) {}
