@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -29,13 +30,13 @@ std::unexpected<Error> with_errno(int error, std::unexpected<Error> failure) {
 
 std::unexpected<Error> untrusted(const std::string& why) { return with_errno(EPERM, fail(Errc::eperm, "{}", why)); }
 
-std::string path_of_descriptor(int fd) { return fmt::format("/proc/self/fd/{}", fd); }
-
 bool change_owner(int fd, FileOwner owner) {
   return geteuid() != 0 || fchownat(fd, "", owner.uid, owner.gid, AT_EMPTY_PATH) == 0;
 }
 
 }  // namespace
+
+std::string path_of_descriptor(int fd) { return fmt::format("/proc/self/fd/{}", fd); }
 
 bool is_entry_name(std::string_view name) {
   return !name.empty() && name != "." && name != ".." && !name.contains('/') && !name.contains('\0');
@@ -96,8 +97,13 @@ Result<TrustedDir> TrustedDir::subdirectory(const std::string& name) const {
 Result<TrustedDir> TrustedDir::create_directory(const std::string& name, mode_t mode) const {
   if (!is_entry_name(name)) return failure(name, EINVAL);
   if (mkdirat(fd(), name.c_str(), mode & ~static_cast<mode_t>(S_IWGRP | S_IWOTH)) != 0) return failure(name, errno);
-  FLURM_TRY(TrustedDir made, subdirectory(name));
-  const Fd opened(openat(made.fd(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  auto made = subdirectory(name);
+  if (!made && made.error().code == Errc::eperm) {  // a file server that maps root to another user
+    unlinkat(fd(), name.c_str(), AT_REMOVEDIR);
+    return with_errno(EPERM, fail(Errc::io, "{}", made.error().text));
+  }
+  if (!made) return made;
+  const Fd opened(openat(made->fd(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!opened || fchmod(opened.get(), mode) != 0) return failure(name, errno);
   return made;
 }
@@ -106,6 +112,16 @@ Result<TrustedDir> TrustedDir::ensure_directory(const std::string& name, mode_t 
   auto made = create_directory(name, mode);
   if (made || errno != EEXIST) return made;
   return subdirectory(name);
+}
+
+Result<TrustedDir> TrustedDir::claim_directory(const std::string& name, mode_t mode) const {
+  constexpr int kTriesMax = 100;  // the entry can be recreated, or removed, between two calls
+  for (int tries = 1;; ++tries) {
+    auto claimed = ensure_directory(name, mode);
+    const bool is_foreign = !claimed && claimed.error().code == Errc::eperm;
+    if (claimed || (!is_foreign && errno != ENOENT) || tries == kTriesMax) return claimed;
+    if (is_foreign) FLURM_TRY_VOID(move_aside(name));
+  }
 }
 
 Result<void> TrustedDir::give_to(FileOwner owner) && {
@@ -174,6 +190,27 @@ Result<std::string> TrustedDir::read_link(const std::string& name) const {
   return std::string(target.data(), static_cast<std::size_t>(size));
 }
 
+Result<Fd> TrustedDir::locate_socket(const std::string& name) const {
+  if (!is_entry_name(name)) return failure(name, EINVAL);
+  Fd entry(openat(fd(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
+  struct stat about{};
+  if (!entry || fstat(entry.get(), &about) != 0) return failure(name, errno);
+  if (!S_ISSOCK(about.st_mode) || about.st_nlink > 1) return untrusted(path(name) + " is not a socket with one link");
+  return entry;
+}
+
+Result<Fd> TrustedDir::lock() const {
+  Fd opened(openat(fd(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!opened || flock(opened.get(), LOCK_EX) != 0) return failure("", errno);
+  return opened;
+}
+
+bool TrustedDir::is_same_as(const TrustedDir& other) const {
+  struct stat ours{}, theirs{};
+  return fstat(fd(), &ours) == 0 && fstat(other.fd(), &theirs) == 0 && ours.st_dev == theirs.st_dev &&
+         ours.st_ino == theirs.st_ino;
+}
+
 bool TrustedDir::contains(const std::string& name) const {
   struct stat about{};
   return is_entry_name(name) && fstatat(fd(), name.c_str(), &about, AT_SYMLINK_NOFOLLOW) == 0;
@@ -197,6 +234,11 @@ Result<void> TrustedDir::rename(const std::string& from, const std::string& to) 
   if (!is_entry_name(from) || !is_entry_name(to)) return failure(from, EINVAL);
   if (renameat(fd(), from.c_str(), fd(), to.c_str()) != 0) return failure(from, errno);
   return {};
+}
+
+Result<void> TrustedDir::move_aside(const std::string& name) const {
+  auto moved = rename(name, unique_name(name + ".untrusted"));
+  return moved || errno == ENOENT ? Result<void>() : moved;
 }
 
 Result<void> TrustedDir::remove(const std::string& name) const {

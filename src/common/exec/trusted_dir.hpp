@@ -19,6 +19,9 @@ bool is_entry_name(std::string_view name);
 /// `prefix` with a suffix that nobody can guess.
 std::string unique_name(std::string_view prefix);
 
+/// A path that leads through a descriptor of this process.
+std::string path_of_descriptor(int fd);
+
 /// Who gets a new file. A daemon that is not root keeps its files.
 struct FileOwner {
   uid_t uid = static_cast<uid_t>(-1);  ///< -1: unchanged
@@ -51,6 +54,8 @@ class TrustedDir {
   Result<TrustedDir> create_directory(const std::string& name, mode_t mode) const;
   /// One of the two. An existing directory keeps its mode.
   Result<TrustedDir> ensure_directory(const std::string& name, mode_t mode) const;
+  /// The same, but an entry that fails the check is first renamed to `name`.untrusted.SUFFIX, and left to its owner.
+  Result<TrustedDir> claim_directory(const std::string& name, mode_t mode) const;
   /// Changes the owner of this directory, after which it is no longer trusted: fill it first.
   Result<void> give_to(FileOwner owner) &&;
 
@@ -69,12 +74,20 @@ class TrustedDir {
   Result<void> create_link(const std::string& name, const std::string& target) const;
   Result<std::string> read_link(const std::string& name) const;
 
+  /// An O_PATH descriptor of a socket with one link, of any owner. Check the peer after connecting.
+  Result<Fd> locate_socket(const std::string& name) const;
+
+  /// Waits for an exclusive flock(), which lasts as long as the result. Whoever can read the directory can hold it.
+  Result<Fd> lock() const;
+  bool is_same_as(const TrustedDir& other) const;
   /// Whether there is an entry of any type and owner.
   bool contains(const std::string& name) const;
   /// The entries, in no order; at most `count_max` of them.
   Result<std::vector<std::string>> names(std::size_t count_max = 1'000'000) const;
   /// Replaces `to`.
   Result<void> rename(const std::string& from, const std::string& to) const;
+  /// Frees a name, as claim_directory() does. A missing entry is no error.
+  Result<void> move_aside(const std::string& name) const;
   /// Removes a file or an empty directory, of any owner. A missing one is no error.
   Result<void> remove(const std::string& name) const;
   /// See exec::remove_tree(), which this is like.

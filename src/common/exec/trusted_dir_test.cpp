@@ -98,6 +98,17 @@ TEST_F(TrustedDirTest, UsesNoPreparedEntry) {
   EXPECT_EQ(top->read_file("target", 1).error().text, top_ + "/target: larger than 1 bytes");
 }
 
+TEST_F(TrustedDirTest, ClaimsANameAndKeepsWhatWasThere) {
+  const auto top = TrustedDir::open(top_);
+  directory("open", 0777);
+  directory("own", 0755);
+  ASSERT_TRUE(top && top->create_link("link", "own"));
+  for (const char* name : {"open", "link", "own", "new"}) EXPECT_TRUE(top->claim_directory(name, 0700)) << name;
+  for (const char* name : {"open", "link", "new"}) EXPECT_EQ(status(name).st_mode, S_IFDIR | 0700U) << name;
+  EXPECT_EQ(status("own").st_mode, S_IFDIR | 0755U);
+  EXPECT_EQ(top->names()->size(), 6U);
+}
+
 TEST_F(TrustedDirTest, StaysWithItsDirectoryAndSetsModesAndOwners) {
   const auto opened = TrustedDir::open(directory("before", 0755));
   ASSERT_TRUE(opened);
