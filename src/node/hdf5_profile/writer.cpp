@@ -1,6 +1,7 @@
 // hdf5_profile/writer.cpp — see writer.hpp.
 #include "hdf5_profile/writer.hpp"
 
+#include <fcntl.h>
 #include <hdf5.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include <ctime>
 
 #include "exec/identity.hpp"
+#include "exec/trusted_dir.hpp"
 
 namespace flurm::hdf5_profile {
 namespace {
@@ -111,13 +113,33 @@ bool append_rows(const std::string& path, const exec::ProfileBatch& batch) {
 }
 
 /// Several nodes do this at once, so the directory appears only when it has its owner.
-void create_user_directory(const exec::ProfileBatch& batch, const std::string& path) {
-  if (access(path.c_str(), F_OK) == 0) return;
+void create_user_directory(const exec::ProfileBatch& batch) {
   mkdir(batch.directory.c_str(), 0755);
-  const std::string draft = fmt::format("{}/.{}", batch.directory, batch.file);
-  if (mkdir(draft.c_str(), 0700) != 0) return;
-  if (lchown(draft.c_str(), batch.uid, batch.gid) != 0 || rename(draft.c_str(), path.c_str()) != 0)
-    rmdir(draft.c_str());
+  const auto top = exec::TrustedDir::open_configured(batch.directory);
+  if (!top || top->contains(batch.step.user_name)) return;
+  const std::string name = exec::unique_name(".new");
+  auto draft = top->create_directory(name, 0700);
+  if (draft && !(std::move(*draft).give_to({batch.uid, batch.gid}) && top->rename(name, batch.step.user_name)))
+    (void)top->remove(name);
+}
+
+/// As the user. Where all may write ProfileHDF5Dir, another user may have prepared the directory, with links in it.
+Result<void> enter_user_directory(const exec::ProfileBatch& batch, const std::string& path) {
+  const char* name = batch.step.user_name.c_str();
+  const auto failure = [&] { return fail(Errc::io, "{}: {}", path, std::strerror(errno)); };
+  FLURM_TRY(const exec::TrustedDir top, exec::TrustedDir::open_configured(batch.directory));
+  mkdirat(top.fd(), name, 0700);  // where root is squashed
+  struct stat above{}, entry{}, directory{};
+  if (fstat(top.fd(), &above) != 0 || fstatat(top.fd(), name, &entry, AT_SYMLINK_NOFOLLOW) != 0) return failure();
+  const int no_link = S_ISLNK(entry.st_mode) ? 0 : O_NOFOLLOW;
+  const exec::Fd opened(openat(top.fd(), name, O_PATH | O_DIRECTORY | O_CLOEXEC | no_link));
+  if (!opened || fstat(opened.get(), &directory) != 0) return failure();
+  // Some file systems show one owner for all files.
+  for (const uid_t owner : {entry.st_uid, directory.st_uid})
+    if (owner != batch.uid && owner != 0 && owner != above.st_uid)
+      return fail(Errc::eperm, "{} is owned by UID {}, not by the job's user: remove it", path, owner);
+  if (fchdir(opened.get()) != 0) return failure();
+  return {};
 }
 
 }  // namespace
@@ -126,14 +148,14 @@ Result<void> append(const exec::ProfileBatch& batch) {
   const std::string& user = batch.step.user_name;
   if (user.empty() || user.starts_with('.') || user.contains('/'))
     return fail(Errc::io, "invalid user name '{}'", user);
-  const std::string directory = batch.directory + "/" + user, path = directory + "/" + batch.file;
+  const std::string directory = batch.directory + "/" + user;
   umask(022);
-  create_user_directory(batch, directory);
+  create_user_directory(batch);
   FLURM_TRY_VOID(exec::become({batch.uid, batch.gid, batch.step.gids, user}));
-  mkdir(directory.c_str(), 0700);  // where root is squashed
+  FLURM_TRY_VOID(enter_user_directory(batch, directory));
   H5Eset_auto2(H5E_DEFAULT, nullptr, nullptr);
-  if ((is_of_this_run(path, batch) || create_file(path, batch)) && append_rows(path, batch)) return {};
-  return fail(Errc::io, "cannot write {}: {}", path, std::strerror(errno));
+  if ((is_of_this_run(batch.file, batch) || create_file(batch.file, batch)) && append_rows(batch.file, batch)) return {};
+  return fail(Errc::io, "cannot write {}/{}: {}", directory, batch.file, std::strerror(errno));
 }
 
 }  // namespace flurm::hdf5_profile

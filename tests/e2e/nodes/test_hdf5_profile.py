@@ -119,6 +119,18 @@ class Hdf5(unittest.TestCase):
         self.assertEqual(protected.read_text(), "kept")
         wait_for(lambda: "noded.profile_lost" in self.c.log("n1"), what="the error")
 
+    def test_another_users_directory_is_not_used(self):
+        profiles = pathlib.Path(self.c.work, "profiles")
+        profiles.mkdir(exist_ok=True)
+        profiles.chmod(0o1777)
+        self.addCleanup(profiles.chmod, 0o755)
+        self.c.run("mkdir", "-m777", "profiles/games", "elsewhere", user="daemon")
+        self.c.run("ln", "-s", "../elsewhere", "profiles/man", user="daemon")
+        for user, directory in (("games", profiles / "games"), ("man", profiles.parent / "elsewhere")):
+            self.c.srun("true", "-wn2", user=user)
+            wait_for(lambda: f"profiles/{user} is owned by UID" in self.c.log("n2") or os.listdir(directory))
+            self.assertEqual(os.listdir(directory), [])
+
 
 if __name__ == "__main__":
     main()
