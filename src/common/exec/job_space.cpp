@@ -18,11 +18,13 @@
 #include <charconv>
 #include <cstring>
 #include <filesystem>
+#include <optional>
 #include <thread>
 
 #include "exec/process_namespaces.hpp"
 #include "exec/space_mounts.hpp"
 #include "exec/spawn.hpp"
+#include "exec/trusted_dir.hpp"
 #include "fmt/format.h"
 
 namespace flurm::exec {
@@ -31,6 +33,8 @@ namespace {
 constexpr std::uint32_t kInitScriptS = 10;
 /// In the job's directory: links to its directories below other base paths.
 constexpr std::string_view kBackingLink = ".backing";
+constexpr const char* kHolder = ".ns";
+constexpr std::size_t kPlaceEntriesMax = 1024;
 constexpr std::string_view kShm = "/dev/shm";  // always a file system of its own
 
 Error trouble(std::string_view what) {
@@ -39,38 +43,57 @@ Error trouble(std::string_view what) {
 
 std::string place_of(const std::string& base, std::uint32_t job_id) { return fmt::format("{}/{}", base, job_id); }
 
-bool holds_namespace(int fd) {
-  struct statfs about {};
-  return fstatfs(fd, &about) == 0 && about.f_type == NSFS_MAGIC;
+std::string private_name(std::uint32_t job_id) { return fmt::format(".{}", job_id); }
+
+std::optional<std::uint32_t> job_of_name(std::string_view name) {
+  std::uint32_t job_id = 0;
+  const auto [rest, problem] = std::from_chars(name.data(), name.data() + name.size(), job_id);
+  return problem == std::errc{} && rest == name.data() + name.size() ? std::optional(job_id) : std::nullopt;
 }
 
-Fd open_namespace(const std::string& path) {
-  Fd fd(open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
-  return fd && holds_namespace(fd.get()) ? std::move(fd) : Fd{};
+/// Where the base path is not sticky, users can rename root's directories, so the name alone proves nothing.
+bool is_place_of(const TrustedDir& place, std::uint32_t job_id) {
+  if (place.contains(private_name(job_id))) return true;
+  const std::vector<std::string> names = place.names(kPlaceEntriesMax).value_or(std::vector<std::string>());
+  const auto is_of_a_job = [](std::string_view name) { return name.starts_with('.') && job_of_name(name.substr(1)); };
+  return names.empty() || (place.contains(kHolder) && std::ranges::none_of(names, is_of_a_job));  // unfinished
 }
 
-/// A base path may be writable by all.
-bool is_roots_directory(const std::string& path) {
-  struct stat about{};
-  return lstat(path.c_str(), &about) == 0 && S_ISDIR(about.st_mode) && about.st_uid == 0;
+Result<TrustedDir> open_place(const TrustedDir& base, std::uint32_t job_id) {
+  FLURM_TRY(TrustedDir place, base.subdirectory(std::to_string(job_id)));
+  if (!is_place_of(place, job_id)) return fail(Errc::eperm, "{} does not belong to job {}", place.path(), job_id);
+  return place;
+}
+
+Result<TrustedDir> open_place(const std::string& base, std::uint32_t job_id) {
+  if (base.empty()) return fail(Errc::io);
+  FLURM_TRY(const TrustedDir opened, TrustedDir::open_configured(base));
+  return open_place(opened, job_id);
+}
+
+/// The same directory, with what has been mounted on it since it was opened.
+Result<TrustedDir> reopen_place(const TrustedDir& base, std::uint32_t job_id, const TrustedDir& place) {
+  FLURM_TRY(TrustedDir again, base.subdirectory(std::to_string(job_id)));
+  if (!again.is_same_as(place)) return fail(Errc::io, "{} has been replaced", place.path());
+  return again;
+}
+
+Fd open_namespace(const TrustedDir& directory, const char* name) {
+  Fd fd(openat(directory.fd(), name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+  struct statfs about{};
+  return fd && fstatfs(fd.get(), &about) == 0 && about.f_type == NSFS_MAGIC ? std::move(fd) : Fd{};
 }
 
 SpaceMount mount_of(const StepSpace& space, std::size_t index) {
   return index < space.mounts.size() ? space.mounts[index] : SpaceMount{};
 }
 
-std::string backing_link(const std::string& private_dir, std::size_t index) {
-  return fmt::format("{}/../{}{}", private_dir, kBackingLink, index);
-}
-
-/// What the job sees as that directory; empty for a tmpfs.
-std::string source_of(const StepSpace& space, std::size_t index, const std::string& private_dir) {
-  const SpaceMount how = mount_of(space, index);
-  std::string name = space.directories[index];
-  if (how.tmpfs || name == kShm) return {};
-  std::ranges::replace(name, '/', '_');
-  return fmt::format("{}/{}", how.base.empty() ? private_dir : backing_link(private_dir, index), name);
-}
+/// What the job sees as one of its directories. A descriptor of the parent's mount namespace cannot be mounted in the
+/// new one, so the directory is looked up again there, and compared.
+struct SpaceSource {
+  std::string path;  ///< empty: a tmpfs
+  struct stat about{};
+};
 
 Result<void> make_directory(const std::string& path, mode_t mode) {
   if (mkdir(path.c_str(), mode) != 0 && errno != EEXIST) return std::unexpected(trouble(path));
@@ -99,7 +122,7 @@ Result<void> run_space_script(const SpawnSpec& script, std::uint64_t timeout_s) 
 }
 
 /// In the process that becomes the first in the namespace. Returns the step that failed, or null.
-const char* mount_all(const StepSpace& space, const std::string& private_dir, int cpu) {
+const char* mount_all(const StepSpace& space, const std::vector<SpaceSource>& sources, int cpu) {
   if (cpu >= 0) {
     cpu_set_t only;
     CPU_ZERO(&only);
@@ -110,17 +133,27 @@ const char* mount_all(const StepSpace& space, const std::string& private_dir, in
   // What is mounted inside stays inside; with `shared`, what is mounted outside comes in.
   if (mount(nullptr, "/", nullptr, MS_REC | (space.shared ? MS_SLAVE : MS_PRIVATE), nullptr) != 0)
     return "setting the mount propagation of /";
+  std::vector<Fd> opened;
+  for (const SpaceSource& source : sources) {
+    const Fd& fd = opened.emplace_back(source.path.empty() ? -1 : open(source.path.c_str(), O_PATH | O_CLOEXEC));
+    if (source.path.empty()) continue;
+    struct stat about{};
+    if (!fd || fstat(fd.get(), &about) != 0) return source.path.c_str();
+    errno = ESTALE;
+    if (about.st_dev != source.about.st_dev || about.st_ino != source.about.st_ino) return source.path.c_str();
+  }
   if (space.pid_namespace && mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) != 0)
     return "/proc";
   for (std::size_t i = 0; i < space.directories.size(); ++i)
-    if (!mount_private(source_of(space, i, private_dir), space.directories[i], mount_of(space, i).options))
+    if (!mount_private(opened[i] ? path_of_descriptor(opened[i].get()) : "", space.directories[i],
+                       mount_of(space, i).options))
       return space.directories[i].c_str();
   return nullptr;
 }
 
-/// Forks the namespace's first process, on processor `cpu` or (-1) on any, and keeps the namespace under `holder` when
+/// Forks the namespace's first process, on processor `cpu` or (-1) on any, and keeps the namespace in `place` when
 /// that has mounted everything. False: the kernel takes it for one that is older than ours.
-Result<bool> made_namespace(const StepSpace& space, const std::string& private_dir, const std::string& holder,
+Result<bool> made_namespace(const StepSpace& space, const std::vector<SpaceSource>& sources, const TrustedDir& place,
                             int cpu) {
   int ready[2], done[2];
   if (pipe2(ready, O_CLOEXEC) != 0) return std::unexpected(trouble("pipe"));
@@ -131,7 +164,7 @@ Result<bool> made_namespace(const StepSpace& space, const std::string& private_d
   if (pid < 0) return std::unexpected(trouble("fork"));
   if (pid == 0) {
     done_write.reset();
-    const char* failed = mount_all(space, private_dir, cpu);
+    const char* failed = mount_all(space, sources, cpu);
     if (failed) {
       (void)write_all(ready_write.get(), fmt::format("{}: {}", failed, std::strerror(errno)));
       _exit(1);
@@ -148,8 +181,9 @@ Result<bool> made_namespace(const StepSpace& space, const std::string& private_d
   if (n != 1 || answer[0] != '+')
     result =
         fail(Errc::node_setup_environment, "{}", std::string_view(answer, n > 0 ? static_cast<std::size_t>(n) : 0));
-  else if (mount(fmt::format("/proc/{}/ns/mnt", pid).c_str(), holder.c_str(), nullptr, MS_BIND, nullptr) != 0)
-    result = errno == EINVAL ? Result<bool>(false) : std::unexpected(trouble(holder));
+  else if (mount(fmt::format("/proc/{}/ns/mnt", pid).c_str(), place.descriptor_path(kHolder).c_str(), nullptr,
+                 MS_BIND, nullptr) != 0)
+    result = errno == EINVAL ? Result<bool>(false) : std::unexpected(trouble(place.path(kHolder)));
   done_write.reset();
   waitpid(pid, nullptr, 0);
   return result;
@@ -157,51 +191,54 @@ Result<bool> made_namespace(const StepSpace& space, const std::string& private_d
 
 /// A namespace may only be kept in an older one, and Linux goes by their numbers, of which (6.18) each processor has a
 /// store of its own. Where this daemon lives in a namespace made lately, as in a container, another processor's may do.
-Result<void> make_namespace(const StepSpace& space, const std::string& private_dir, const std::string& holder,
+Result<void> make_namespace(const StepSpace& space, const std::vector<SpaceSource>& sources, const TrustedDir& place,
                             const Fd& pid_namespace) {
   FLURM_TRY(const auto inside, ChildrenInNamespace::begin(pid_namespace.get()));
   const int cpus = static_cast<int>(sysconf(_SC_NPROCESSORS_ONLN));
   for (int cpu = -1; cpu < cpus; ++cpu) {
-    auto made = made_namespace(space, private_dir, holder, cpu);
+    auto made = made_namespace(space, sources, place, cpu);
     if (!made) return std::unexpected(made.error());
     if (*made) return {};
   }
-  return fail(Errc::node_setup_environment, "{}: {}", holder, std::strerror(EINVAL));
+  return fail(Errc::node_setup_environment, "{}: {}", place.path(kHolder), std::strerror(EINVAL));
 }
 
-Result<void> make_backing(const std::string& directory, const std::string& link) {
-  FLURM_TRY_VOID(make_directory(directory, 0700));
-  if (!is_roots_directory(directory))
-    return fail(Errc::node_setup_environment, "{} is not a directory that root owns", directory);
-  if (symlink(directory.c_str(), link.c_str()) != 0) return std::unexpected(trouble(link));
-  return {};
+/// The job's directory below another base path. A link in `place` records it.
+Result<TrustedDir> make_backing(const StepSpace& space, std::size_t index, const TrustedDir& place,
+                                std::uint32_t job_id) {
+  const std::string base = mount_of(space, index).base;
+  if (space.make_base) FLURM_TRY_VOID(make_base(base));
+  FLURM_TRY(const TrustedDir opened, TrustedDir::open_configured(base));
+  FLURM_TRY_VOID(place.create_link(fmt::format("{}{}", kBackingLink, index), place_of(base, job_id)));
+  return opened.claim_directory(std::to_string(job_id), 0700);
 }
 
-Result<void> make_sources(const StepSpace& space, const std::string& private_dir, std::uint32_t job_id,
-                          const Identity& owner) {
-  FLURM_TRY_VOID(make_directory(private_dir, 0711));
-  for (std::size_t i = 0; i < space.directories.size(); ++i) {
-    const std::string source = source_of(space, i, private_dir), base = mount_of(space, i).base;
-    if (source.empty()) continue;
-    if (!base.empty() && space.make_base) FLURM_TRY_VOID(make_base(base));
-    if (!base.empty()) FLURM_TRY_VOID(make_backing(place_of(base, job_id), backing_link(private_dir, i)));
-    FLURM_TRY_VOID(make_directory(source, 0700));
-    if (lchown(source.c_str(), owner.uid, static_cast<gid_t>(-1)) != 0) return std::unexpected(trouble(source));
+/// `name` is a path below `above`, where no user can have prepared anything. InitScript may have.
+Result<SpaceSource> make_source(const TrustedDir& above, const std::string& name, const Identity& owner) {
+  SpaceSource source{.path = above.path(name)};
+  if ((mkdirat(above.fd(), name.c_str(), 0700) != 0 && errno != EEXIST) ||
+      fchownat(above.fd(), name.c_str(), owner.uid, static_cast<gid_t>(-1), AT_SYMLINK_NOFOLLOW) != 0 ||
+      fstatat(above.fd(), name.c_str(), &source.about, 0) != 0)
+    return std::unexpected(trouble(source.path));
+  return source;
+}
+
+Result<std::vector<SpaceSource>> make_sources(const StepSpace& space, const TrustedDir& place, std::uint32_t job_id,
+                                              const Identity& owner) {
+  if (!place.contains(private_name(job_id))) FLURM_TRY_VOID(place.create_directory(private_name(job_id), 0711));
+  std::vector<SpaceSource> sources(space.directories.size());
+  for (std::size_t i = 0; i < sources.size(); ++i) {
+    std::string name = space.directories[i];
+    if (mount_of(space, i).tmpfs || name == kShm) continue;
+    std::ranges::replace(name, '/', '_');
+    if (mount_of(space, i).base.empty()) {
+      FLURM_TRY(sources[i], make_source(place, private_name(job_id) + "/" + name, owner));
+    } else {
+      FLURM_TRY(const TrustedDir backing, make_backing(space, i, place, job_id));
+      FLURM_TRY(sources[i], make_source(backing, name, owner));
+    }
   }
-  return {};
-}
-
-/// The job's directories below other base paths, and then `place`.
-std::vector<std::filesystem::path> directories_to_remove(const std::string& place) {
-  std::vector<std::filesystem::path> found;
-  std::error_code error;
-  // Only root may have made the links.
-  if (is_roots_directory(place))
-    for (std::filesystem::directory_iterator entry(place, error), end; !error && entry != end; entry.increment(error))
-      if (entry->path().filename().string().starts_with(kBackingLink))
-        found.push_back(std::filesystem::read_symlink(entry->path(), error));
-  found.emplace_back(place);
-  return found;
+  return sources;
 }
 
 Result<void> write_id_maps(const StepSpace& space, pid_t pid) {
@@ -211,29 +248,94 @@ Result<void> write_id_maps(const StepSpace& space, pid_t pid) {
   return run_space_script(script, kInitScriptS);
 }
 
-Result<void> make_space(const StepSpace& space, const std::string& place, std::uint32_t job_id, const Identity& owner) {
+Result<Fd> make_space(const StepSpace& space, const TrustedDir& base, const TrustedDir& empty, std::uint32_t job_id,
+                      const Identity& owner) {
   // A mount of a namespace can stand only where mounts do not spread.
-  if (mount(place.c_str(), place.c_str(), nullptr, MS_BIND, nullptr) != 0 ||
-      mount(nullptr, place.c_str(), nullptr, MS_PRIVATE | MS_REC, nullptr) != 0)
-    return std::unexpected(trouble(place));
-  const std::string holder = place + "/.ns", private_dir = fmt::format("{}/.{}", place, job_id);
-  const Fd file(open(holder.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
-  if (!file) return std::unexpected(trouble(holder));
+  const std::string underneath = empty.descriptor_path();
+  if (mount(underneath.c_str(), underneath.c_str(), nullptr, MS_BIND, nullptr) != 0)
+    return std::unexpected(trouble(empty.path()));
+  FLURM_TRY(const TrustedDir place, reopen_place(base, job_id, empty));
+  if (mount(nullptr, place.descriptor_path().c_str(), nullptr, MS_PRIVATE | MS_REC, nullptr) != 0)
+    return std::unexpected(trouble(place.path()));
+  FLURM_TRY_VOID(place.create_file(kHolder, 0600));
   SpawnSpec script{.program = space.init_script, .env = space.init_env};
-  script.env.push_back("SLURM_JOB_MOUNTPOINT_SRC=" + private_dir);
+  script.env.push_back("SLURM_JOB_MOUNTPOINT_SRC=" + place.path(private_name(job_id)));
   FLURM_TRY_VOID(run_space_script(script, kInitScriptS));
-  FLURM_TRY_VOID(make_sources(space, private_dir, job_id, owner));
-  FLURM_TRY_VOID(make_directory(place + "/ns", 0700));
+  FLURM_TRY(const std::vector<SpaceSource> sources, make_sources(space, place, job_id, owner));
+  FLURM_TRY(const TrustedDir others, place.ensure_directory("ns", 0700));
   if (space.user_namespace)
-    FLURM_TRY_VOID(make_user_namespace(place + "/ns", [&](pid_t pid) { return write_id_maps(space, pid); }));
-  if (space.pid_namespace) FLURM_TRY_VOID(make_pid_namespace(place + "/ns", job_id));
-  FLURM_TRY_VOID(make_namespace(space, private_dir, holder, open_namespace(place + "/ns/pid")));
-  if (symlink("../.ns", (place + "/ns/mnt").c_str()) != 0) return std::unexpected(trouble(place));
+    FLURM_TRY_VOID(make_user_namespace(others.descriptor_path(), [&](pid_t pid) { return write_id_maps(space, pid); }));
+  if (space.pid_namespace) FLURM_TRY_VOID(make_pid_namespace(others.descriptor_path(), job_id));
+  FLURM_TRY_VOID(make_namespace(space, sources, place, open_namespace(others, "pid")));
+  FLURM_TRY_VOID(others.create_link("mnt", "../.ns"));
   script.program = space.clone_script;
-  return run_space_script(script, space.clone_script_wait_s);
+  FLURM_TRY_VOID(run_space_script(script, space.clone_script_wait_s));
+  Fd made = open_namespace(place, kHolder);
+  if (!made) return std::unexpected(trouble(place.path(kHolder)));
+  return made;
 }
 
-Fd open_holder(const std::string& place) { return open_namespace(place + "/.ns"); }
+Result<void> remove_backing(const TrustedDir& place, const std::string& link) {
+  FLURM_TRY(const std::filesystem::path target, place.read_link(link));
+  const auto base = TrustedDir::open_configured(target.parent_path());
+  const auto backing = base ? base->subdirectory(target.filename()) : fail(base.error());
+  if (!backing || backing->is_same_as(place)) return {};
+  return base->remove_tree(target.filename());
+}
+
+/// The caller holds the lock of `mounted`.
+Result<void> remove_place(const TrustedDir& base, const TrustedDir& mounted, std::uint32_t job_id) {
+  const std::string name = std::to_string(job_id);
+  if (const auto others = mounted.subdirectory("ns")) remove_process_namespaces(others->descriptor_path());
+  for (const std::string& point : {mounted.descriptor_path(kHolder), base.descriptor_path(name)})
+    while (umount2(point.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
+    }
+  FLURM_TRY(const TrustedDir place, base.subdirectory(name));
+  FLURM_TRY(const std::vector<std::string> entries, place.names(kPlaceEntriesMax));
+  Result<void> result = place.remove_tree(private_name(job_id));
+  for (const std::string& entry : entries)
+    if (entry.starts_with(kBackingLink))
+      if (auto removed = remove_backing(place, entry); result) result = std::move(removed);
+  // Otherwise the links stay for the next attempt.
+  return result ? base.remove_tree(name) : result;
+}
+
+/// Step daemons of 0.3.0 lock the base path while they create a namespace. Any user can hold that lock too.
+void wait_for_older_creator(const TrustedDir& base) {
+  const Fd lock(openat(base.fd(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  for (std::uint32_t waited_ms = 0; waited_ms < kInitScriptS * 1000; waited_ms += 10) {
+    if (flock(lock.get(), LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) return;
+    poll(nullptr, 0, 10);
+  }
+}
+
+Result<Fd> find_or_make_space(const StepSpace& space, std::uint32_t job_id, const Identity& owner) {
+  constexpr int kTriesMax = 10;
+  const std::string name = std::to_string(job_id);
+  if (space.make_base) FLURM_TRY_VOID(make_base(space.base));
+  FLURM_TRY(const TrustedDir base, TrustedDir::open_configured(space.base));
+  for (int tries = 0; tries < kTriesMax; ++tries) {
+    FLURM_TRY(const TrustedDir claimed, base.claim_directory(name, 0700));
+    const auto lock = claimed.lock();
+    if (lock && claimed.contains(kHolder) && !find_job_space(space.base, job_id)) wait_for_older_creator(base);
+    const auto place = reopen_place(base, job_id, claimed);
+    if (!place) continue;  // whoever had the lock has removed it
+    if (!lock) return fail(lock.error());
+    if (!is_place_of(*place, job_id)) {
+      FLURM_TRY_VOID(base.move_aside(name));
+    } else if (Fd there = open_namespace(*place, kHolder)) {
+      return there;
+    } else if (place->contains(kHolder) || place->contains(private_name(job_id))) {
+      FLURM_TRY_VOID(remove_place(base, *place, job_id));  // unfinished, or of a job before the machine restarted
+    } else {
+      auto made = make_space(space, base, *place, job_id, owner);
+      if (made) return made;
+      if (const auto mounted = reopen_place(base, job_id, *place)) (void)remove_place(base, *mounted, job_id);
+      return made;
+    }
+  }
+  return fail(Errc::io, "{} keeps being replaced", base.path(name));
+}
 
 /// This thread alone. Threads share the root and the working directory, which one that goes elsewhere must not.
 bool enter_mounts(int space) { return unshare(CLONE_FS) == 0 && setns(space, CLONE_NEWNS) == 0; }
@@ -241,25 +343,9 @@ bool enter_mounts(int space) { return unshare(CLONE_FS) == 0 && setns(space, CLO
 }  // namespace
 
 Result<Fd> open_job_space(const StepSpace& space, std::uint32_t job_id, const Identity& owner) {
-  if (space.make_base) {
-    FLURM_TRY_VOID(make_base(space.base));
-  }
-  const std::string place = place_of(space.base, job_id);
-  const Fd lock(open(space.base.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!lock || flock(lock.get(), LOCK_EX) != 0) return std::unexpected(trouble(space.base));
-  if (Fd there = open_holder(place)) return there;
-  if (mkdir(place.c_str(), 0700) != 0) {
-    if (errno != EEXIST) return std::unexpected(trouble(place));
-    FLURM_TRY_VOID(remove_job_space(space.base, job_id));  // half made, or of a job before the machine restarted
-    FLURM_TRY_VOID(make_directory(place, 0700));
-  }
-  if (auto made = make_space(space, place, job_id, owner); !made) {
-    (void)remove_job_space(space.base, job_id);
-    return std::unexpected(made.error());
-  }
-  Fd there = open_holder(place);
-  if (!there) return std::unexpected(trouble(place));
-  return there;
+  auto opened = find_or_make_space(space, job_id, owner);
+  if (!opened) opened.error().code = Errc::node_setup_environment;
+  return opened;
 }
 
 std::string job_space_path(const std::string& base, std::uint32_t job_id, bool as_directory) {
@@ -267,12 +353,15 @@ std::string job_space_path(const std::string& base, std::uint32_t job_id, bool a
 }
 
 Fd find_job_space(const std::string& base, std::uint32_t job_id) {
-  return base.empty() ? Fd{} : open_holder(place_of(base, job_id));
+  const auto place = open_place(base, job_id);
+  return place ? open_namespace(*place, kHolder) : Fd{};
 }
 
 ProcessNamespaces find_process_namespaces(const std::string& base, std::uint32_t job_id) {
-  const std::string directory = job_space_path(base, job_id, true);
-  return {open_namespace(directory + "/pid"), open_namespace(directory + "/user"), namespace_init(directory)};
+  const auto place = open_place(base, job_id);
+  const auto others = place ? place->subdirectory("ns") : fail(place.error());
+  if (!others) return {};
+  return {open_namespace(*others, "pid"), open_namespace(*others, "user"), namespace_init(others->descriptor_path())};
 }
 
 InJobSpace::InJobSpace(int space) {
@@ -300,34 +389,24 @@ bool run_in_job_space(const Fd& space, const std::function<void()>& work) {
 }
 
 bool has_job_space(const std::string& base, std::uint32_t job_id) {
-  return !base.empty() && access(place_of(base, job_id).c_str(), F_OK) == 0;
+  return !base.empty() && open_place(base, job_id).has_value();
 }
 
 Result<void> remove_job_space(const std::string& base, std::uint32_t job_id) {
-  const std::string place = place_of(base, job_id);
-  if (!has_job_space(base, job_id)) return {};
-  if (is_roots_directory(place)) remove_process_namespaces(place + "/ns");
-  while (umount2((place + "/.ns").c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
-  }
-  while (umount2(place.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
-  }
-  std::error_code error;
-  for (const std::filesystem::path& directory : directories_to_remove(place)) {
-    std::filesystem::remove_all(directory, error);  // does not follow links, nor into directories that change under it
-    if (error) return fail(Errc::io, "{}: {}", directory.string(), error.message());
-  }
-  return {};
+  const auto opened = TrustedDir::open_configured(base);
+  const auto found = opened ? open_place(*opened, job_id) : fail(opened.error());
+  if (!found) return {};
+  const auto lock = found->lock();
+  const auto place = reopen_place(*opened, job_id, *found);
+  return place ? remove_place(*opened, *place, job_id) : Result<void>();
 }
 
 std::vector<std::uint32_t> job_spaces(const std::string& base) {
   std::vector<std::uint32_t> jobs;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(base, error), end; !error && entry != end; entry.increment(error)) {
-    const std::string name = entry->path().filename().string();
-    std::uint32_t job = 0;
-    const auto [rest, problem] = std::from_chars(name.data(), name.data() + name.size(), job);
-    if (problem == std::errc{} && rest == name.data() + name.size()) jobs.push_back(job);
-  }
+  const auto opened = TrustedDir::open_configured(base);
+  if (!opened) return jobs;
+  for (const std::string& name : opened->names().value_or(std::vector<std::string>()))
+    if (const auto job_id = job_of_name(name); job_id && open_place(*opened, *job_id)) jobs.push_back(*job_id);
   return jobs;
 }
 

@@ -3,6 +3,8 @@
 //
 // <base>/<job>/.ns holds the namespace as long as it is mounted there, whoever lives in it; <base>/<job>/.<job> is what
 // its directories show. The job's first step makes it, the node daemon removes it when the job is over.
+//
+// Users may be able to write <base>. An entry there that root does not own is never entered or removed.
 #pragma once
 #include <cstdint>
 #include <functional>
@@ -53,7 +55,7 @@ class InJobSpace {
 bool run_in_job_space(const Fd& space, const std::function<void()>& work);
 
 /// Nobody of the job is left: gives the namespace up and removes what is in its directories. Nothing there is no error.
-/// Blocks; for a worker thread. Errors: io.
+/// Blocks; for a worker thread. Errors: io (something is left, and a later call tries again).
 Result<void> remove_job_space(const std::string& base, std::uint32_t job_id);
 
 bool has_job_space(const std::string& base, std::uint32_t job_id);

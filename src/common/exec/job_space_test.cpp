@@ -95,6 +95,41 @@ TEST_F(JobSpace, IsMadeWhereTheDaemonHasANamespaceOfItsOwn) {
   }
 }
 
+TEST_F(JobSpace, IsNotThatOfARenamedDirectory) {
+  std::filesystem::create_directories(space_.base + "/7/.6/kept");
+  std::ofstream(space_.base + "/7/.ns").close();
+  EXPECT_FALSE(has_job_space(space_.base, 7));
+  EXPECT_TRUE(remove_job_space(space_.base, 7));
+  EXPECT_TRUE(std::filesystem::exists(space_.base + "/7/.6/kept"));
+  EXPECT_TRUE(open_job_space(space_, 7, nobody_));
+  EXPECT_TRUE(remove_job_space(space_.base, 7));
+}
+
+TEST_F(JobSpace, UsesNoBackingDirectoryThatAUserPrepared) {
+  const std::string other = folder_ + "/other";
+  std::filesystem::create_directories(other + "/7/kept");
+  ASSERT_EQ(chown((other + "/7").c_str(), nobody_.uid, nobody_.gid), 0);
+  space_.mounts = {{.base = other}, {}};
+  const auto made = open_job_space(space_, 7, nobody_);
+  ASSERT_TRUE(made) << made.error().text;
+  EXPECT_TRUE(inside(*made, writes));
+  EXPECT_TRUE(std::filesystem::exists(other + "/7/_tmp/flurm-space-test"));
+  EXPECT_TRUE(remove_job_space(space_.base, 7));
+  EXPECT_FALSE(std::filesystem::exists(other + "/7"));
+  EXPECT_TRUE(std::filesystem::exists(std::filesystem::directory_iterator(other)->path() / "kept"));
+}
+
+TEST_F(JobSpace, IsMadeOnceByStepsThatStartTogether) {
+  space_.init_script = folder_ + "/init";
+  ASSERT_TRUE(replace_file(space_.init_script, "#!/bin/sh\necho >> " + folder_ + "/runs\n", 0755));
+  constexpr int kSteps = 6;
+  for (int step = 0; step < kSteps; ++step)
+    if (fork() == 0) _exit(open_job_space(space_, 7, nobody_) ? 0 : 1);
+  for (int step = 0, status = 0; step < kSteps; ++step) EXPECT_TRUE(wait(&status) > 0 && status == 0);
+  EXPECT_EQ(read_file(folder_ + "/runs", 100), "\n");
+  EXPECT_TRUE(remove_job_space(space_.base, 7));
+}
+
 TEST_F(JobSpace, IsNotMadeWhenItsScriptFails) {
   space_.init_script = "/bin/false";
   EXPECT_FALSE(open_job_space(space_, 7, nobody_));

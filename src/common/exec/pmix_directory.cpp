@@ -1,12 +1,10 @@
 // exec/pmix_directory.cpp — see pmix_directory.hpp.
 #include "exec/pmix_directory.hpp"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
+
+#include "exec/remove_tree.hpp"
+#include "exec/trusted_dir.hpp"
 
 namespace flurm::exec {
 
@@ -16,15 +14,17 @@ std::string pmix_directory(const std::string& job_directory, const StepKey& key,
 }
 
 Result<void> make_pmix_directory(const std::string& path, const Identity& owner) {
-  remove_pmix_directory(path);
-  if (mkdir(path.c_str(), 0700) != 0 || (geteuid() == 0 && lchown(path.c_str(), owner.uid, owner.gid) != 0))
-    return fail(Errc::node_fork_failed, "PMIx: {}: {}", path, std::strerror(errno));
+  const auto make = [&]() -> Result<void> {
+    const std::string name = std::filesystem::path(path).filename();
+    FLURM_TRY(const TrustedDir spool, TrustedDir::open_configured(std::filesystem::path(path).parent_path()));
+    if (!spool.remove_tree(name)) FLURM_TRY_VOID(spool.move_aside(name));
+    FLURM_TRY(TrustedDir made, spool.claim_directory(name, 0700));
+    return std::move(made).give_to({.uid = owner.uid, .gid = owner.gid});
+  };
+  if (const auto made = make(); !made) return fail(Errc::node_fork_failed, "PMIx: {}", made.error().text);
   return {};
 }
 
-void remove_pmix_directory(const std::string& path) {
-  std::error_code ignored;
-  std::filesystem::remove_all(path, ignored);  // follows no links
-}
+Result<void> remove_pmix_directory(const std::string& path) { return remove_tree(path); }
 
 }  // namespace flurm::exec

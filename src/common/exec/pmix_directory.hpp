@@ -10,13 +10,13 @@
 
 namespace flurm::exec {
 
-/// job_directory, mpi_job_id: as in StepLaunch.
+/// job_directory, mpi_job_id: as in StepLaunch. The node daemon has verified that job ID.
 std::string pmix_directory(const std::string& job_directory, const StepKey& key, std::uint32_t mpi_job_id);
 
 /// Replaces what an earlier run has left. Errors: node_fork_failed.
 Result<void> make_pmix_directory(const std::string& path, const Identity& owner);
 
-/// Blocks for as long as its user's files take.
-void remove_pmix_directory(const std::string& path);
+/// Blocks for as long as its user's files take. Errors: io (something is left).
+Result<void> remove_pmix_directory(const std::string& path);
 
 }  // namespace flurm::exec

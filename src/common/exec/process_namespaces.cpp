@@ -18,6 +18,7 @@
 #include <cstring>
 #include <sstream>
 
+#include "exec/process_handle.hpp"
 #include "exec/program.hpp"
 #include "exec/spawn.hpp"
 
@@ -124,7 +125,8 @@ pid_t namespace_init(const std::string& directory) {
 }
 
 void remove_process_namespaces(const std::string& directory) {
-  if (const pid_t init = namespace_init(directory); init > 0) kill(init, SIGKILL);
+  const ProcessHandle init = ProcessHandle::open(namespace_init(directory));
+  if (init && namespace_init(directory) == init.pid()) init.signal(SIGKILL);
   for (const char* kind : {"/pid", "/user"}) umount2((directory + kind).c_str(), MNT_DETACH | UMOUNT_NOFOLLOW);
 }
 

@@ -13,12 +13,12 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
 #include <future>
 #include <set>
 
 #include "codec/unpack.hpp"
 #include "exec/fd.hpp"
+#include "exec/remove_tree.hpp"
 #include "fmt/format.h"
 #include "fmt/ranges.h"
 
@@ -168,8 +168,7 @@ struct Callbacks {
 };
 
 Server::~Server() {
-  std::error_code error;
-  if (!directory_.empty()) std::filesystem::remove_all(directory_, error);
+  if (!directory_.empty()) (void)exec::remove_tree(directory_);
 }
 
 int Server::run() {

@@ -7,7 +7,6 @@
 
 #include "base/log.hpp"
 #include "exec/job_space.hpp"
-#include "io/worker.hpp"
 #include "model/job_state.hpp"
 #include "noded/context/namespace_plan.hpp"
 #include "noded/context/script_cgroups.hpp"
@@ -163,7 +162,7 @@ io::Task<void> JobTerminator::carry_out(JobTerminator& self, NodeJobPtr job, wir
     auto removing = remove_script_cgroups(self.node_, epilog_facts(order, job->facts));
     co_await removing;
   }
-  auto clearing = self.remove_private_directories(job_id);
+  auto clearing = self.remove_private_directories(job_id, order.job_uid);
   co_await clearing;
   // The end of the batch step first: the controller takes the job's exit code from it.
   while (job->reports > 0) {
@@ -207,9 +206,19 @@ io::Task<void> JobTerminator::end_steps(NodeJobPtr job, std::uint16_t why, wire:
   }
 }
 
-io::Task<void> JobTerminator::remove_private_directories(std::uint32_t job_id) {
+io::Task<void> JobTerminator::wait_for_removal(std::uint32_t job_id) {
+  while (being_removed_.contains(job_id)) {
+    auto waiting = removal_ended_.changed();
+    (void)co_await waiting;
+  }
+}
+
+io::Task<void> JobTerminator::remove_private_directories(std::uint32_t job_id, std::uint32_t uid) {
+  auto earlier = wait_for_removal(job_id);
+  co_await earlier;
   std::string base = node_.setup.settings.job_container.base_path;
   if (!exec::has_job_space(base, job_id)) co_return;
+  being_removed_.insert(job_id);
   if (const conf::JobContainerConf& own = node_.setup.settings.job_container; !own.clone_epilog.empty()) {
     ScriptCall call{.kind = "namespace epilog",
                     .program = own.clone_epilog,
@@ -218,10 +227,12 @@ io::Task<void> JobTerminator::remove_private_directories(std::uint32_t job_id) {
     auto running = run_script(node_.loop, node_.children, std::move(call));
     (void)co_await running;
   }
-  auto removing =
-      io::on_slow_worker(node_.loop, [base = std::move(base), job_id] { return exec::remove_job_space(base, job_id); });
-  if (auto removed = co_await removing; !removed)
-    log(Level::error, "noded.job_space", {{"job_id", job_id}, {"error", removed.error().text}});
+  auto removing = reporter_.remove_files(job_id, uid, "private directories", [base = std::move(base), job_id] {
+    return exec::remove_job_space(base, job_id);
+  });
+  co_await removing;
+  being_removed_.erase(job_id);
+  removal_ended_.notify();
 }
 
 io::Task<Errc> JobTerminator::epilog(NodeJobPtr job, wire::KillJob order) {

@@ -1,5 +1,7 @@
 // noded/jobs/job_terminator.hpp — signals, suspension and the end of jobs.
 #pragma once
+#include <set>
+
 #include "noded/context/node_context.hpp"
 #include "noded/reporting/reporter.hpp"
 #include "wire/msg/job_control.hpp"
@@ -29,7 +31,10 @@ class JobTerminator {
   io::Task<void> notify(wire::JobNotify request, std::uint32_t uid);
 
   /// Removes the directories that a job had for itself, when nobody of it is left.
-  io::Task<void> remove_private_directories(std::uint32_t job_id);
+  /// uid: the job's user, or 0 if that is not known.
+  io::Task<void> remove_private_directories(std::uint32_t job_id, std::uint32_t uid);
+  /// A new run of a job must not get the directories that are being removed.
+  io::Task<void> wait_for_removal(std::uint32_t job_id);
 
  private:
   static io::Task<void> carry_out(JobTerminator& self, NodeJobPtr job, wire::MsgType type, wire::KillJob order);
@@ -41,6 +46,8 @@ class JobTerminator {
 
   NodeContext& node_;
   Reporter& reporter_;
+  std::set<std::uint32_t> being_removed_;  ///< job IDs
+  Condition removal_ended_{node_.loop};
 };
 
 }  // namespace flurm::noded

@@ -322,6 +322,10 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
   plan.sluid = job->known_sluid();
   plan.space = plan_namespace(plan, job->facts, node_.setup);
   trace_plan(plan);
+  if (plan.space) {
+    auto clearing = terminator_.wait_for_removal(plan.key.job_id);
+    co_await clearing;
+  }
   auto preparing = node_.devices.prepare(plan);
   co_await preparing;
   const std::uint64_t device_sequence = plan.devices.sequence;

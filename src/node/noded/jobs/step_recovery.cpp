@@ -92,9 +92,8 @@ io::Task<void> Launcher::find_running() {
   for (const auto& [job_id, job] : node_.jobs.all())  // a slurmd that was killed has not written them all
     if (!job->steps.empty() && !node_.cred_state.lives(job_id)) node_.cred_state.began(job_id, io::now());
   for (const std::uint32_t job_id : exec::job_spaces(node_.setup.settings.job_container.base_path)) {
-    if (node_.jobs.find(job_id)) continue;  // else it ended while no daemon was here
-    auto clearing = terminator_.remove_private_directories(job_id);
-    co_await clearing;
+    // It ended while no daemon was here. The node serves meanwhile, however much the job has left.
+    if (!node_.jobs.find(job_id)) io::spawn(terminator_.remove_private_directories(job_id, 0));
   }
 }
 

@@ -2,6 +2,7 @@
 #include "noded/reporting/reporter.hpp"
 
 #include <signal.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/debug_flags.hpp"
@@ -31,15 +32,6 @@ wire::StepId batch_step(std::uint32_t job_id) {
   step.job_id = JobId{job_id};
   step.step_id = kBatchStep;
   return step;
-}
-
-io::Task<void> remove_pmix_files(io::Loop& loop, std::string directory) {
-  if (access(directory.c_str(), F_OK) != 0) co_return;
-  auto removing = io::on_slow_worker(loop, [directory]() -> Result<void> {
-    exec::remove_pmix_directory(directory);
-    return {};
-  });
-  (void)co_await removing;
 }
 
 }  // namespace
@@ -115,6 +107,27 @@ io::Task<void> Reporter::clean_up_after(exec::StepState state) {
   }
 }
 
+/// The step daemon has crashed, or has failed to remove them.
+io::Task<void> Reporter::remove_pmix_files(const exec::StepState& state) {
+  const std::string job_directory = exec::job_directory(node_.setup.settings.spool_directory, state.key.job_id);
+  const std::string path = exec::pmix_directory(job_directory, state.key, state.mpi_job_id);
+  // Release 0.3.0 did not verify mpi_job_id, so the directory could be another user's.
+  if (struct stat about{}; lstat(path.c_str(), &about) != 0 || about.st_uid != state.uid) co_return;
+  auto removing =
+      remove_files(state.key.job_id, state.uid, "PMIx directory", [path] { return exec::remove_pmix_directory(path); });
+  co_await removing;
+}
+
+io::Task<void> Reporter::remove_files(std::uint32_t job_id, std::uint32_t uid, std::string what,
+                                      std::function<Result<void>()> remove) {
+  auto removing = removals_.on_worker<io::Queue::slow>(uid, std::move(remove));
+  const Result<void> removed = co_await removing;
+  if (removed) co_return;
+  log(Level::error, "noded.job_space", {{"job_id", job_id}, {"error", removed.error().text}});
+  auto draining = drain(fmt::format("Cannot remove the {} of job {}", what, job_id));
+  co_await draining;
+}
+
 /// Its user can stop a client. That keeps no job from its end: the telling goes on without it.
 io::Task<void> Reporter::wait_for_clients(NodeJobPtr job, io::Event told) {
   constexpr std::uint64_t kPatienceMs = 3000;
@@ -144,6 +157,10 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
     co_await draining;
   }
   const bool batch = state.key.step_id == kBatchStep;
+  if (!batch) {
+    auto removing = self.remove_pmix_files(state);
+    co_await removing;
+  }
   io::Event told(self.node_.loop);
   if (!batch) {
     io::spawn(tell_clients(self, job, link, state, told));
@@ -182,10 +199,6 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
     auto releasing = link->ask(exec::StepFrame::release);
     (void)co_await releasing;
     link->close();
-  }
-  if (!state.end && !directory.empty()) {  // its step daemon has crashed
-    auto removing = remove_pmix_files(self.node_.loop, exec::pmix_directory(directory, state.key, state.mpi_job_id));
-    co_await removing;
   }
   if (!directory.empty()) remove_step_files(directory, state.key.step_id);
   const auto it = job->steps.find(state.key.step_id);

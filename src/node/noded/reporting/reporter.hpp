@@ -1,8 +1,10 @@
 // noded/reporting/reporter.hpp — what the controller must hear from this node, until it says that it did.
 #pragma once
 #include <cstdint>
+#include <functional>
 
 #include "exec/step_messages.hpp"
+#include "io/gate.hpp"
 #include "noded/context/node_context.hpp"
 #include "noded/reporting/client_reporter.hpp"
 #include "noded/reporting/step_reports.hpp"
@@ -43,6 +45,10 @@ class Reporter {
   /// SIGKILL does not end what runs of the step: calls UnkillableStepProgram and has the controller give this node no
   /// more work.
   io::Task<void> kill_failed(exec::StepKey step);
+  /// Runs `remove`, which removes files of user `uid`, on a worker. One user's removals occupy only a few workers.
+  /// Drains the node if something is left. what: for the reason, such as "private directories".
+  io::Task<void> remove_files(std::uint32_t job_id, std::uint32_t uid, std::string what,
+                              std::function<Result<void>()> remove);
 
  private:
   /// Asks until the controller answers; nullopt when the job was aborted meanwhile, of which it wants no report.
@@ -51,6 +57,7 @@ class Reporter {
                                std::string directory);
   io::Task<void> drain(std::string reason);
   io::Task<void> clean_up_after(exec::StepState state);
+  io::Task<void> remove_pmix_files(const exec::StepState& state);
   io::Task<std::optional<std::uint32_t>> report_step(NodeJobPtr job, wire::StepComplete report);
   static io::Task<void> report_again(Reporter& self, NodeJobPtr job);
   static io::Task<void> report_never_started(Reporter& self, NodeJobPtr job, std::string directory, std::string note);
@@ -66,6 +73,7 @@ class Reporter {
   NodeContext& node_;
   ClientReporter clients_;
   StepReports step_reports_;
+  io::FairGate removals_{node_.loop, {.each_user = 2, .all = 6}};
 };
 
 /// The report of a batch step's end.
