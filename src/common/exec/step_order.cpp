@@ -1,8 +1,6 @@
 // exec/step_order.cpp — see step_order.hpp.
 #include "exec/step_order.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -10,7 +8,7 @@
 #include <cstring>
 
 #include "codec/pack.hpp"
-#include "exec/fd.hpp"
+#include "exec/job_directory.hpp"
 #include "exec/shared_directory.hpp"
 #include "fmt/format.h"
 
@@ -21,21 +19,22 @@ std::string step_order_name(const StepKey& key) {
 }
 
 Result<void> write_step_order(const std::string& directory, const StepState& ordered) {
-  const std::string path = directory + "/" + step_order_name(ordered.key);
-  return enter_shared_directory([&]() -> Result<void> {
-    const bool made = mkdir(directory.c_str(), 0750) == 0 || errno == EEXIST;
-    Fd file(made ? open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600) : -1);
-    if (!file || !write_all(file.get(), codec::pack(ordered, kStepProtocol))) {
-      return fail(Errc::node_create_batch_dir, "{}: {}", path, std::strerror(errno));
-    }
-    return {};
+  const std::string name = step_order_name(ordered.key), bytes = codec::pack(ordered, kStepProtocol);
+  auto written = enter_shared_directory([&]() -> Result<void> {
+    FLURM_TRY(const TrustedDir claimed, claim_job_directory(directory));
+    auto created = claimed.write_new_file(name, bytes, 0600);
+    return created || errno != EEXIST ? created : claimed.replace_file(name, bytes, 0600);
   });
+  if (!written) written.error().code = Errc::node_create_batch_dir;
+  return written;
 }
 
 void remove_step_order(const std::string& directory, const StepKey& key) {
-  const std::string order = directory + "/" + step_order_name(key);
-  unlink(order.c_str());
-  unlink(order.substr(0, order.size() - kOrderSuffix.size()).append(kGivenUpSuffix).c_str());
+  const auto opened = open_job_directory(directory);
+  if (!opened) return;
+  const std::string order = step_order_name(key);
+  (void)opened->remove(order);
+  (void)opened->remove(order.substr(0, order.size() - kOrderSuffix.size()).append(kGivenUpSuffix));
   rmdir(directory.c_str());
 }
 
@@ -50,9 +49,9 @@ Result<void> begin_step_order(int directory_fd, const StepKey& key) {
 Result<std::string> give_up_step_order(const std::string& directory, const std::string& name) {
   if (!name.ends_with(kOrderSuffix)) return name;
   std::string given_up = name.substr(0, name.size() - kOrderSuffix.size()).append(kGivenUpSuffix);
-  if (rename((directory + "/" + name).c_str(), (directory + "/" + given_up).c_str()) != 0) {
-    return fail(Errc::node_step_exists, "{}/{}: {}", directory, name, std::strerror(errno));
-  }
+  const auto opened = open_job_directory(directory);
+  if (const auto renamed = opened ? opened->rename(name, given_up) : fail(opened.error()); !renamed)
+    return fail(Errc::node_step_exists, "{}", renamed.error().text);
   return given_up;
 }
 

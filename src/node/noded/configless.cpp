@@ -1,14 +1,12 @@
 // noded/configless.cpp — see configless.hpp.
 #include "noded/configless.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <charconv>
 
 #include "base/slurm_releases.hpp"
 #include "daemon/folders.hpp"
-#include "exec/fd.hpp"
+#include "exec/trusted_dir.hpp"
 #include "wire/msg/return_code.hpp"
 
 namespace flurm::noded {
@@ -65,20 +63,20 @@ io::Task<Result<wire::ConfigResponse>> fetch_configuration(rpc::Client& client, 
 }
 
 Result<std::string> store_configuration(const wire::ConfigResponse& configuration, const std::string& spool) {
-  const std::string directory = spool + "/conf-cache";
-  FLURM_TRY_VOID(daemon::make_folder(directory, auth::this_user()));
+  FLURM_TRY_VOID(daemon::make_folder(spool, auth::this_user()));
+  FLURM_TRY(const exec::TrustedDir above, exec::TrustedDir::open_configured(spool));
+  FLURM_TRY(const exec::TrustedDir directory, above.claim_directory("conf-cache", 0755));
   if (!configuration.config_files) return fail(Errc::corrupt, "the controller sent no files");
   for (const wire::ConfigFile& file : *configuration.config_files) {
     if (!is_plain_name(file.file_name))
       return fail(Errc::corrupt, "the controller sent an invalid file name \"{}\"", file.file_name);
-    const std::string path = directory + "/" + file.file_name;
     if (!file.exists) {
-      unlink(path.c_str());
+      (void)directory.remove(file.file_name);
       continue;
     }
-    FLURM_TRY_VOID(exec::replace_file(path, file.file_content, file.execute ? 0755 : 0644));
+    FLURM_TRY_VOID(directory.replace_file(file.file_name, file.file_content, file.execute ? 0755 : 0644));
   }
-  return directory + "/slurm.conf";
+  return directory.path("slurm.conf");
 }
 
 }  // namespace flurm::noded

@@ -4,7 +4,9 @@
 #include <unistd.h>
 #include <csignal>
 #include <filesystem>
-#include <fstream>
+#include <sstream>
+
+#include "exec/process_handle.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -22,8 +24,9 @@ bool has_file_open(pid_t pid, const std::string& file) {
 void stop_predecessor(const std::string& pid_file, const std::string& lock_file) {
   constexpr int kPolls = 600, kPauseUs = 50'000;
   pid_t pid = 0;
-  std::ifstream(pid_file) >> pid;
-  if (!has_file_open(pid, lock_file) || kill(pid, SIGTERM) != 0) return;
+  std::istringstream(exec::read_file(pid_file, 64).value_or("")) >> pid;
+  const exec::ProcessHandle process = exec::ProcessHandle::open(pid);
+  if (!has_file_open(pid, lock_file) || !process.signal(SIGTERM)) return;
   for (int polls = 0; polls < kPolls && has_file_open(pid, lock_file); ++polls) usleep(kPauseUs);
 }
 

@@ -1,7 +1,6 @@
 // noded/service.cpp — see service.hpp.
 #include "noded/service.hpp"
 
-#include <fcntl.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -32,6 +31,7 @@
 #include "noded/configless.hpp"
 #include "noded/context/node_config.hpp"
 #include "noded/context/own_cpus.hpp"
+#include "noded/context/spool_files.hpp"
 #include "noded/daemon.hpp"
 #include "noded/launch_spec/spank.hpp"
 #include "noded/node_service.hpp"
@@ -52,9 +52,7 @@ constexpr std::uint64_t kDrainMs = 1000, kUpgradeDrainMs = 5000, kOwnMemoryMs = 
 /// Makes the spool directory and holds a lock in it: two daemons would take each other's steps.
 Result<exec::Fd> lock_spool(const std::string& spool) {
   FLURM_TRY_VOID(daemon::make_folder(spool, auth::this_user()));
-  const std::string path = spool + kSpoolLock;
-  exec::Fd lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock) return fail(Errc::io, "{}: {}", path, std::strerror(errno));
+  FLURM_TRY(exec::Fd lock, claim_spool_file(spool + kSpoolLock));
   if (flock(lock.get(), LOCK_EX | LOCK_NB) != 0)
     return fail(Errc::io, "another flurmnd is using the spool directory {}", spool);
   return lock;

@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "codec/pack.hpp"
+#include "exec/job_directory.hpp"
 #include "exec/shared_directory.hpp"
 #include "exec/step_order.hpp"
 #include "fmt/format.h"
@@ -25,10 +26,9 @@ Result<StepDirectory> StepDirectory::open(const exec::StepLaunch& launch, SpareF
 
 Result<StepDirectory> StepDirectory::try_open(const exec::StepLaunch& launch, SpareFiles* spare) {
   const std::string& path = launch.directory;
-  if (mkdir(path.c_str(), 0750) != 0 && errno != EEXIST) {
-    return fail(Errc::node_create_batch_dir, "mkdir {}: {}", path, std::strerror(errno));
-  }
-  Fd fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  const auto claimed = exec::claim_job_directory(path);
+  if (!claimed) return fail(Errc::node_create_batch_dir, "{}", claimed.error().text);
+  Fd fd(openat(claimed->fd(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!fd || (geteuid() == 0 && fchown(fd.get(), 0, launch.user.gid) != 0) || fchmod(fd.get(), 0750) != 0) {
     return fail(Errc::node_create_batch_dir, "{}: {}", path, std::strerror(errno));
   }

@@ -6,7 +6,7 @@
 
 #include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
-#include "exec/fd.hpp"
+#include "noded/context/spool_files.hpp"
 #include "noded/supervisors/step_accounting.hpp"
 #include "wire/msg/node_registration.hpp"
 
@@ -16,7 +16,7 @@ ClusterTres::ClusterTres(const std::string& spool_directory) : list_(accounted_t
   if (spool_directory.empty()) return;
   const std::string file = spool_directory + "/cluster_tres";
   const auto stored = codec::unpack<wire::NodeRegistrationResponse>(
-      exec::read_file(file, exec::kStepFrameMax).value_or(""), wire::v26_05);
+      read_spool_file(file, exec::kStepFrameMax).value_or(""), wire::v26_05);
   if (stored && stored->tres_list) set(*stored->tres_list);
   file_ = file;
 }
@@ -28,8 +28,7 @@ void ClusterTres::set(const std::vector<wire::TresRec>& list) {
     return;
   list_ = list;
   if (!file_.empty())
-    std::ignore =
-        exec::replace_file(file_, codec::pack(wire::NodeRegistrationResponse{.tres_list = list}, wire::v26_05), 0600);
+    std::ignore = replace_spool_file(file_, codec::pack(wire::NodeRegistrationResponse{.tres_list = list}, wire::v26_05));
 }
 
 }  // namespace flurm::noded

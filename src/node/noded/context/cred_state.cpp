@@ -10,6 +10,7 @@
 #include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
+#include "noded/context/spool_files.hpp"
 #include "wire/step_id.hpp"
 
 namespace flurm::noded {
@@ -54,7 +55,7 @@ void fields(codec::Archive& ar, CredFile& m) {
 }
 
 Result<CredFile> read_cred_file(const std::string& path) {
-  FLURM_TRY(const std::string bytes, exec::read_file(path, kCredFileMax));
+  FLURM_TRY(const std::string bytes, read_spool_file(path, kCredFileMax));
   // Before 24.11 the upper half of a count stands there.
   FLURM_TRY(const auto first, codec::unpack<std::uint16_t>(std::string_view(bytes).substr(0, 2), 0));
   const std::uint16_t version = first < wire::v24_11 ? wire::v22_05 : first;
@@ -115,7 +116,7 @@ void CredState::write(TimeS now) {
                       [](const CredJob& job) { return std::pair(job.expires_at, job.known_at); });
     for (; file.jobs.size() > kCredJobsMax / 2; file.jobs.pop_back()) jobs_.erase(file.jobs.back().id.job_id.v);
   }
-  if (auto written = exec::replace_file(path_, codec::pack(file, version_), 0600); !written)
+  if (auto written = replace_spool_file(path_, codec::pack(file, version_)); !written)
     log(Level::error, "noded.cred_state", {{"file", path_}, {"error", written.error().text}});
 }
 

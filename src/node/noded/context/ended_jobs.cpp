@@ -1,8 +1,6 @@
 // noded/context/ended_jobs.cpp — see ended_jobs.hpp.
 #include "noded/context/ended_jobs.hpp"
 
-#include <fcntl.h>
-
 #include <algorithm>
 #include <cstdio>
 #include <sstream>
@@ -11,6 +9,7 @@
 #include "base/log.hpp"
 #include "exec/fd.hpp"
 #include "fmt/format.h"
+#include "noded/context/spool_files.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -31,7 +30,7 @@ EndedJobs::EndedJobs(std::string path, TimeS now) : path_(std::move(path)) {
 }
 
 void EndedJobs::load() {
-  std::istringstream lines(exec::read_file(path_, kFileMax).value_or(""));
+  std::istringstream lines(read_spool_file(path_, kFileMax).value_or(""));
   std::string line;
   while (std::getline(lines, line)) {
     unsigned job_id = 0, restart_count = 0, wait_status = 0;
@@ -62,10 +61,10 @@ void EndedJobs::compact(TimeS now) {
   std::string text;
   for (const auto& [job_id, entry] : entries_)
     text += line_of(job_id, entry);
-  if (auto written = exec::replace_file(path_, text, 0600); !written) {
-    log(Level::error, "noded.ended_jobs", {{"error", written.error().text}});
-  }
-  file_ = exec::Fd(open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
+  if (auto opened = restart_spool_file(path_, text))
+    file_ = std::move(*opened);
+  else
+    log(Level::error, "noded.ended_jobs", {{"error", opened.error().text}});
 }
 
 void EndedJobs::note(std::uint32_t job_id, Entry& entry, TimeS now) {

@@ -1,14 +1,12 @@
 // noded/jobs/step_recovery.cpp — the part of Launcher that runs at start: steps that outlived an earlier daemon.
-#include <dirent.h>
 #include <unistd.h>
 
-#include <memory>
-
 #include "base/log.hpp"
-#include "exec/fd.hpp"
+#include "exec/job_directory.hpp"
 #include "exec/job_space.hpp"
 #include "exec/step_order.hpp"
 #include "io/timer.hpp"
+#include "noded/context/spool_files.hpp"
 #include "noded/jobs/launcher.hpp"
 #include "noded/supervisors/orphaned_steps.hpp"
 
@@ -25,23 +23,17 @@ struct Found {
   std::uint32_t step_id = 0;  ///< of a state file
 };
 
-std::vector<std::string> names_in(const std::string& directory) {
-  struct Close {
-    void operator()(DIR* open) const { closedir(open); }
-  };
-  std::vector<std::string> names;
-  const std::unique_ptr<DIR, Close> entries(opendir(directory.c_str()));
-  while (const dirent* entry = entries ? readdir(entries.get()) : nullptr) names.emplace_back(entry->d_name);
-  return names;
+std::vector<std::string> names_in(const Result<exec::TrustedDir>& directory) {
+  return directory ? directory->names().value_or(std::vector<std::string>()) : std::vector<std::string>();
 }
 
-/// The files "<spool>/job<id>/<prefix>*<suffix>".
+/// The files "<spool>/job<id>/<prefix>*<suffix>", except in directories that a user has made.
 std::vector<Found> find_files(const std::string& spool, std::string_view suffix, std::string_view prefix = "step_") {
   std::vector<Found> found;
-  for (const std::string& job : names_in(spool)) {
+  for (const std::string& job : names_in(exec::TrustedDir::open_configured(spool))) {
     if (!job.starts_with("job")) continue;
     const std::string directory = spool + "/" + job;
-    for (const std::string& name : names_in(directory)) {
+    for (const std::string& name : names_in(exec::open_job_directory(directory))) {
       if (name.starts_with(prefix) && name.ends_with(suffix)) found.push_back({directory, name});
     }
   }
@@ -61,7 +53,7 @@ std::vector<Found> find_states(const std::string& spool) {
 }
 
 Result<exec::StepState> read_state(const std::string& file) {
-  FLURM_TRY(const std::string bytes, exec::read_file(file, kStateFileMax));
+  FLURM_TRY(const std::string bytes, read_spool_file(file, kStateFileMax));
   return exec::unpack_state(bytes);
 }
 
@@ -80,7 +72,7 @@ io::Task<void> Launcher::find_running() {
     unlink((found.directory + "/" + found.file).c_str());
     rmdir(found.directory.c_str());
   }
-  auto adopting = adopt_steps(names_in(spool));
+  auto adopting = adopt_steps(names_in(exec::TrustedDir::open_configured(spool)));
   co_await adopting;
   for (const std::string_view suffix : {exec::kOrderSuffix, exec::kGivenUpSuffix}) {
     for (const Found& found : find_files(spool, suffix)) give_up(found.directory, found.file);
@@ -131,7 +123,7 @@ io::Task<void> Launcher::recover_step(std::string directory, std::uint32_t step_
   if (!state) {
     log(Level::error, "noded.step_state", {{"file", file}, {"error", state.error().text}});
     // A power failure leaves files empty that were not synced.
-    if (exec::read_file(file, 0) && !StepLink::listens(directory, step_id)) remove_step_files(directory, step_id);
+    if (read_spool_file(file, 0) && !StepLink::listens(directory, step_id)) remove_step_files(directory, step_id);
     co_return;
   }
   if (runs_anew(node_.jobs, state->key)) {

@@ -99,7 +99,10 @@ io::Task<std::optional<std::uint32_t>> Reporter::ask_while_wanted(NodeJobPtr job
 /// What the step's supervisor, which was killed, left behind.
 io::Task<void> Reporter::clean_up_after(exec::StepState state) {
   const NodeSetup& setup = node_.setup;
-  kill_orphans(setup.facts, state.key.job_id, state.uid);
+  auto killing = io::on_slow_worker(node_.loop, [facts = setup.facts, job_id = state.key.job_id, uid = state.uid] {
+    return kill_orphans(facts, job_id, uid);
+  });
+  (void)co_await killing;
   remove_dead_sockets(setup.settings.spool_directory, setup.facts.node_name, state.key);
   for (int i = 0; i < kCgroupTries && !clear_cgroup_of(setup.facts, setup.settings.cgroup.mountpoint, state); ++i) {
     auto pausing = io::sleep(node_.loop, kCgroupPauseMs);

@@ -12,7 +12,9 @@
 #include "base/slurm_numbers.hpp"
 #include "base/slurm_releases.hpp"
 #include "exec/process_table.hpp"
+#include "exec/trusted_dir.hpp"
 #include "io/timer.hpp"
+#include "noded/context/spool_files.hpp"
 #include "noded/supervisors/step_accounting.hpp"
 
 namespace flurm::noded {
@@ -65,21 +67,30 @@ AdoptedStep::AdoptedStep(io::Loop& loop, std::string spool, const std::string& n
   if (struct stat about{}; stat(socket_.c_str(), &about) == 0) state_.started_at = TimeS{about.st_mtime};
 }
 
+io::Task<Result<io::Stream>> AdoptedStep::connect_to_slurmstepd(std::string path, io::Deadline deadline) {
+  const auto socket = locate_spool_socket(path);
+  if (!socket) co_return fail(Errc::communications_connection, "{}", socket.error().text);
+  auto connecting = io::connect_unix(loop_, exec::path_of_descriptor(socket->get()), deadline);
+  auto stream = co_await connecting;
+  if (!stream) co_return fail(stream.error().code, "{}: {}", path, stream.error().text);
+  const auto peer = stream->peer_credentials();
+  if (peer && state_.supervisor_pid == 0 && (peer->uid == 0 || peer->uid == geteuid())) {
+    if (const auto process = exec::process_info(peer->pid)) {
+      state_.supervisor_pid = static_cast<std::uint32_t>(peer->pid);
+      state_.supervisor_start_ticks = process->start_ticks;
+    }
+  }
+  if (!peer || static_cast<std::uint32_t>(peer->pid) != state_.supervisor_pid || !process_lives())
+    co_return fail(Errc::communications_connection, "cannot verify that socket {} belongs to the step's slurmstepd", path);
+  co_return stream;
+}
+
 io::Task<Result<void>> AdoptedStep::converse(Write write, Read read) {
   if (over_) co_return fail(Errc::closed, "the step has finished");  // a later run may have the name by now
   const auto deadline = io::Deadline::in_ms(kConversationMs);
-  auto connecting = io::connect_unix(loop_, socket_, deadline);
+  auto connecting = connect_to_slurmstepd(socket_, deadline);
   auto stream = co_await connecting;
   if (!stream) co_return fail(stream.error());
-  if (state_.supervisor_pid == 0) {
-    const auto peer = stream->peer_credentials();
-    const auto process =
-        peer && (peer->uid == 0 || peer->uid == geteuid()) ? exec::process_info(peer->pid) : std::nullopt;
-    if (!process)
-      co_return fail(Errc::communications_connection, "cannot verify that socket {} belongs to a slurmstepd", socket_);
-    state_.supervisor_pid = static_cast<std::uint32_t>(peer->pid);
-    state_.supervisor_start_ticks = process->start_ticks;
-  }
   // It refuses only callers that are too old for it.
   int version = 0;
   auto greeting = say_and_hear(
@@ -311,7 +322,7 @@ io::Task<bool> AdoptedStep::take_completion(wire::StepComplete report) {
 
 io::Task<Result<void>> AdoptedStep::take_data(std::string name, std::uint32_t uid, std::string data) {
   const auto deadline = io::Deadline::in_ms(kConversationMs);
-  auto connecting = io::connect_unix(loop_, spool_ + "/" + name, deadline);
+  auto connecting = connect_to_slurmstepd(spool_ + "/" + name, deadline);
   auto stream = co_await connecting;
   if (!stream) co_return fail(stream.error());
   auto writing =

@@ -48,6 +48,8 @@ class AdoptedStep final : public StepLink {
   using Read = std::function<void(exec::ValueReader&)>;
 
   io::Task<Result<exec::StepReply>> ask_bytes(exec::StepFrame type, std::string body) override;
+  /// Only to the process that answered first, which must be root's or ours, and not through a link.
+  io::Task<Result<io::Stream>> connect_to_slurmstepd(std::string path, io::Deadline deadline);
   io::Task<Result<void>> converse(Write write, Read read);
   io::Task<Errc> order(Write write);
   io::Task<Errc> signal(const exec::StepSignal& request);

@@ -15,8 +15,11 @@
 #include "exec/cgroup.hpp"
 #include "exec/cgroup_files.hpp"
 #include "exec/fd.hpp"
+#include "exec/job_directory.hpp"
+#include "exec/process_handle.hpp"
 #include "exec/slurm_socket.hpp"
 #include "fmt/format.h"
+#include "noded/context/spool_files.hpp"
 #include "noded/launch_spec/batch_environment.hpp"
 #include "noded/supervisors/step_link.hpp"
 
@@ -55,7 +58,9 @@ int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid)
     pid_t pid = 0;
     const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), pid);
     if (error != std::errc{} || end != name.data() + name.size() || pid == getpid()) continue;
-    if (belongs(pid, entries, uid) && kill(pid, SIGKILL) == 0) ++killed;
+    if (!belongs(pid, entries, uid)) continue;
+    const exec::ProcessHandle process = exec::ProcessHandle::open(pid);
+    if (belongs(pid, entries, uid) && process.signal(SIGKILL)) ++killed;
   }
   if (killed > 0) log(Level::warn, "noded.strays_killed", {{"job_id", job_id}, {"processes", killed}});
   return killed;
@@ -74,21 +79,22 @@ bool clear_cgroup_of(const NodeFacts& node, const std::string& cgroup_root, cons
 void remove_dead_sockets(const std::string& spool, const std::string& node_name, const exec::StepKey& step) {
   for (const std::string& name : {exec::slurm_socket_name(node_name, step), exec::pmi_socket_name(step)}) {
     const std::string path = spool + "/" + name;
-    if (probe_socket(path) == ECONNREFUSED) unlink(path.c_str());
+    const auto socket = locate_spool_socket(path);
+    if (socket && probe_socket(exec::path_of_descriptor(socket->get())) == ECONNREFUSED) unlink(path.c_str());
   }
 }
 
 std::string step_directory(std::string_view spool, std::uint32_t job_id, std::uint32_t step_id) {
   const std::string usual = exec::job_directory(spool, job_id), beside = usual + std::string(kBesideSlurmstepd);
-  return access(fmt::format("{}/{}.sock", beside, exec::step_file_name(step_id)).c_str(), F_OK) == 0 ? beside : usual;
+  const auto opened = exec::open_job_directory(beside);
+  return opened && opened->contains(exec::step_file_name(step_id) + ".sock") ? beside : usual;
 }
 
 void remove_step_files(const std::string& directory, std::uint32_t step_id) {
-  const std::string base = directory + "/" + exec::step_file_name(step_id);
-  if (step_id == kBatchStep) unlink((directory + "/" + std::string(exec::kScriptName)).c_str());
-  for (const std::string& path : {base + ".sock", base + ".state"}) {
-    unlink(path.c_str());
-  }
+  const auto opened = exec::open_job_directory(directory);
+  if (!opened) return;
+  if (step_id == kBatchStep) (void)opened->remove(std::string(exec::kScriptName));
+  for (const char* suffix : {".sock", ".state"}) (void)opened->remove(exec::step_file_name(step_id) + suffix);
   rmdir(directory.c_str());
 }
 

@@ -11,7 +11,7 @@ struct NodeFacts;
 
 /// Kills the processes of `uid` whose environment names the job on this node of this cluster: without its supervisor
 /// nothing else tells them from others, and another cluster on the same machine has a job of that number, too. Returns
-/// how many.
+/// how many. Reading a process's memory can block, so call it on a worker.
 int kill_orphans(const NodeFacts& node, std::uint32_t job_id, std::uint32_t uid);
 
 /// Does the same to all processes in the control group that such a step may have, and gives the group back. False while

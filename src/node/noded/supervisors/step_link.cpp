@@ -13,6 +13,7 @@
 
 #include "base/log.hpp"
 #include "codec/unpack.hpp"
+#include "exec/job_directory.hpp"
 #include "exec/plugstack.hpp"
 #include "exec/spawn.hpp"
 #include "fmt/format.h"
@@ -71,8 +72,8 @@ class OwnStep final : public StepLink {
 };
 
 /// Through a descriptor: the path may be longer than a socket address.
-std::string control_socket(const exec::Fd& directory, std::uint32_t step_id) {
-  return fmt::format("/proc/self/fd/{}/{}.sock", directory.get(), exec::step_file_name(step_id));
+std::string control_socket(const exec::TrustedDir& directory, std::uint32_t step_id) {
+  return directory.descriptor_path(exec::step_file_name(step_id) + ".sock");
 }
 
 /// Returns our end of its standard input.
@@ -121,9 +122,9 @@ io::Task<Result<StepLink::Ptr>> StepLink::launch(io::Loop& loop, std::string pro
 
 io::Task<Result<StepLink::Ptr>> StepLink::connect(io::Loop& loop, std::string directory, exec::StepState wrote,
                                                   OnOver on_over) {
-  exec::Fd opened(open(directory.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-  if (!opened) co_return fail(Errc::communications_connection, "{}: {}", directory, std::strerror(errno));
-  auto connecting = io::connect_unix(loop, control_socket(opened, wrote.key.step_id), io::Deadline::in_ms(kGreetingMs));
+  const auto opened = exec::open_job_directory(directory);
+  if (!opened) co_return fail(Errc::communications_connection, "{}", opened.error().text);
+  auto connecting = io::connect_unix(loop, control_socket(*opened, wrote.key.step_id), io::Deadline::in_ms(kGreetingMs));
   auto stream = co_await connecting;
   if (!stream) co_return std::unexpected(stream.error());
   auto link = std::make_shared<OwnStep>(loop, std::move(*stream), std::move(on_over));
@@ -133,9 +134,9 @@ io::Task<Result<StepLink::Ptr>> StepLink::connect(io::Loop& loop, std::string di
 }
 
 bool StepLink::listens(const std::string& directory, std::uint32_t step_id) {
-  const exec::Fd opened(open(directory.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  const auto opened = exec::open_job_directory(directory);
   if (!opened) return false;
-  const int error = probe_socket(control_socket(opened, step_id));
+  const int error = probe_socket(control_socket(*opened, step_id));
   return error == 0 || error == EAGAIN;
 }
 
