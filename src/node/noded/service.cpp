@@ -383,7 +383,8 @@ Result<void> run_service(const ServiceOptions& options) {
     FLURM_TRY_VOID(daemon::check_port(host, loaded->node.port));  // that says more than the lock
   FLURM_TRY(const exec::Fd lock, lock_spool(setup.settings.spool_directory));
   if (options.clean_start)
-    for (const char* name : {"/ended_jobs", "/cred_state"}) unlink((setup.settings.spool_directory + name).c_str());
+    for (const char* name : {"ended_jobs", "cred_state", UsedCredentials::kFile})
+      unlink((setup.settings.spool_directory + "/" + name).c_str());
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   if (!needs.log_file.empty()) log_problems(problems);  // so far only on standard error
   set_debug_flags(setup.config.debug_flags);

@@ -30,6 +30,7 @@ struct JobRun {
   bool active = false;  ///< running or suspended, not ending
   std::string batch_host;
   std::uint32_t restart_count = 0;
+  std::uint32_t het_job_id = 0;  ///< 0: the job is not heterogeneous
 };
 
 /// The controllers of the cluster, seen as one.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "noded/context/node_context.hpp"
+#include "noded/context/used_credentials.hpp"
 #include "noded/jobs/file_receiver.hpp"
 #include "noded/jobs/job_terminator.hpp"
 #include "noded/jobs/pmix_forwarder.hpp"
@@ -57,8 +58,8 @@ class Launcher {
   io::Task<void> run_prolog(NodeJobPtr job);
   io::Task<Errc> prolog_before_launch(NodeJobPtr job);
   io::Task<Errc> abort_earlier_run(std::uint32_t job_id, std::uint32_t restart_count);
-  io::Task<Errc> check_step(const wire::LaunchTasks& order, std::uint32_t uid);
-  io::Task<Result<void>> start_tasks(NodeJobPtr job, wire::LaunchTasks order, StepPlace place, std::uint16_t version);
+  io::Task<Result<void>> start_tasks(NodeJobPtr job, const VerifiedStep& step, wire::LaunchTasks order, StepPlace place,
+                                     std::uint16_t version);
   io::Task<Errc> start_extern_step(NodeJobPtr job, std::optional<exec::StepX11> x11);
   io::Task<Result<exec::StepLaunch>> in_container(exec::StepLaunch plan, std::string bundle);
   io::Task<Result<StepLink::Ptr>> supervise(NodeJobPtr job, exec::StepLaunch plan);
@@ -87,6 +88,7 @@ class Launcher {
   const FileReceiver& files_;
   PmixForwarder pmix_forwarder_;
   Profiler profiler_;
+  UsedCredentials used_credentials_{node_.setup.settings.spool_directory};
   std::function<void(Errc)> node_trouble_ = [](Errc) {};
 };
 

@@ -19,18 +19,25 @@
 namespace flurm::noded {
 namespace {
 
-PrologJob prolog_facts(const wire::LaunchTasks& order) {
-  return {.job_id = order.step_id.job_id.v,
-          .het_job_id = order.het_job_id == kNoVal32 ? 0 : order.het_job_id,
-          .uid = order.uid,
-          .gid = order.gid,
-          .user_name = order.user_name,
-          .nodes = order.cred.job_hostlist,
-          .partition = order.cred.job_partition,
-          .work_dir = order.cwd,
-          .alias_list = order.alias_list,
-          .spank_job_env = order.spank_job_env,
-          .credential = order.cred};
+/// The working directory and the SPANK variables are the user's choice by definition.
+PrologJob prolog_facts(const VerifiedStep& step, std::string work_dir, std::vector<std::string> spank_job_env) {
+  const wire::Cred& cred = step.credential();
+  return {.job_id = step.key().job_id,
+          .het_job_id = step.het_job_id(),
+          .uid = step.uid(),
+          .gid = step.gid(),
+          .user_name = cred.id.pw_name,
+          .nodes = cred.job_hostlist,
+          .partition = cred.job_partition,
+          .work_dir = std::move(work_dir),
+          .alias_list = cred.job_alias_list,
+          .spank_job_env = std::move(spank_job_env),
+          .credential = cred};
+}
+
+void log_refusal(const wire::LaunchTasks& order, std::uint32_t uid, const std::string& why) {
+  log(Level::error, "noded.step_refused",
+      {{"job_id", order.step_id.job_id.v}, {"step_id", order.step_id.step_id}, {"uid", uid}, {"why", why}});
 }
 
 /// With --cpus-per-gpu, the controller computes it for each node.
@@ -48,42 +55,6 @@ bool has_task_cgroups(const exec::StepLaunch& plan) {
 
 }  // namespace
 
-/// What slurmd checks before a step: who asks, the credential, and that both are about this step on this node.
-io::Task<Errc> Launcher::check_step(const wire::LaunchTasks& order, std::uint32_t uid) {
-  const wire::Cred& cred = order.cred;
-  const auto refuse = [&](std::string_view why) {
-    log(Level::error, "noded.step_refused",
-        {{"job_id", order.step_id.job_id.v}, {"step_id", order.step_id.step_id}, {"uid", uid}, {"why", why}});
-  };
-  if (uid != order.uid && !node_.may_command(uid)) {
-    refuse("the sender is not the step's user");
-    co_return Errc::user_id_missing;
-  }
-  if (order.flags & wire::launch_no_alloc) {  // srun --no-allocate: its credential is srun's own
-    if (node_.may_command(uid)) co_return Errc::success;
-    refuse("--no-allocate requires root or SlurmUser");
-    co_return Errc::access_denied;
-  }
-  if (!cred.job_selinux_context.empty()) {
-    refuse("--context is not implemented");
-    co_return Errc::not_supported;
-  }
-  const auto hosts = HostSet::parse(cred.step_hostlist);
-  if (cred.step_id.job_id != order.step_id.job_id || cred.step_id.step_id != order.step_id.step_id ||
-      cred.id.uid != order.uid || cred.id.gid != order.gid || !hosts || !hosts->contains(node_.setup.facts.node_name) ||
-      cred.signature.empty()) {
-    refuse("the credential is unsigned or does not match the step, user or node");
-    co_return Errc::node_invalid_job_credential;
-  }
-  auto verifying = node_.credentials.verify(cred.signed_bytes, cred.signature);
-  auto verified = co_await verifying;
-  if (!verified) {
-    refuse(verified.error().text);
-    co_return verified.error().code;
-  }
-  co_return Errc::success;
-}
-
 io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint16_t version, std::uint32_t uid,
                                               std::string client_host) {
   if (version >= wire::v23_11) {
@@ -95,13 +66,16 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
   if (!nodes || static_cast<std::size_t>(rank) >= std::min(nodes->size(), order.tasks.size())) {
     co_return fail(Errc::invalid_node_name);
   }
-  auto checking = check_step(order, uid);
-  if (const Errc checked = co_await checking; checked != Errc::success) co_return fail(checked);
+  auto verifying = VerifiedStep::verify(node_, order, uid);
+  const Result<VerifiedStep> step = co_await verifying;
+  if (!step) {
+    log_refusal(order, uid, step.error().text);
+    co_return fail(step.error().code);
+  }
 
-  const std::uint32_t job_id = order.step_id.job_id.v, step_id = order.step_id.step_id;
+  const std::uint32_t job_id = step->key().job_id, step_id = step->key().step_id;
   if (auto within = check_launch_bounds(order, order.tasks[rank].global_task_ids.size()); !within) {
-    log(Level::error, "noded.step_refused",
-        {{"job_id", job_id}, {"step_id", step_id}, {"uid", uid}, {"why", within.error().text}});
+    log_refusal(order, uid, within.error().text);
     co_return within;
   }
   date_adopted_run(job_id, order.cred.job_restart_cnt, order.cred.job_start_time);
@@ -111,12 +85,18 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
     log(Level::info, "noded.job_ended_before_step", {{"job_id", job_id}});
     co_return fail(Errc::node_credential_revoked);
   }
+  // Root needs no credential, and that of --no-allocate is not unique.
+  if (!node_.may_command(uid) &&
+      !used_credentials_.use(step->key(), step->credential().ctime, io::now() - node_.setup.config.authinfo.cred_expire))
+    co_return fail(Errc::node_step_exists);
   NodeJobPtr job = node_.jobs.find_or_make(job_id);
   if (job->terminating) co_return fail(Errc::node_credential_revoked);
   if (!job->steps_seen.insert(step_id).second) co_return fail(Errc::node_step_exists);
   job->restart_count = order.cred.job_restart_cnt;
   job->start_time = order.cred.job_start_time;
-  if (job->prolog == NodeJob::Prolog::not_run && job->facts.uid == 0) job->facts = prolog_facts(order);
+  if (job->prolog == NodeJob::Prolog::not_run && job->facts.uid == 0)
+    job->facts = prolog_facts(*step, order.cwd, order.spank_job_env);
+  if (step->het_job_id() != 0) job->facts.het_job_id = step->het_job_id();
 
   StepPlace place{.node_rank = static_cast<std::uint32_t>(rank), .client_host = std::move(client_host)};
   if (!order.resp_port.empty()) place.message_port = order.resp_port[place.node_rank % order.resp_port.size()];
@@ -126,7 +106,7 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
   if (rc == Errc::success && job->terminating) rc = Errc::node_credential_revoked;
   Result<void> started = rc == Errc::success ? Result<void>{} : fail(rc);
   if (started) {
-    auto starting = start_tasks(job, std::move(order), std::move(place), version);
+    auto starting = start_tasks(job, *step, std::move(order), std::move(place), version);
     started = co_await starting;
   }
   --job->launching;
@@ -139,9 +119,9 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
   co_return started;
 }
 
-io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks order, StepPlace place,
-                                             std::uint16_t version) {
-  auto identifying = node_.identity_for(order.cred.id);
+io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, const VerifiedStep& step, wire::LaunchTasks order,
+                                             StepPlace place, std::uint16_t version) {
+  auto identifying = node_.identity_for(step.credential().id);
   auto user = co_await identifying;
   if (!user) {
     log(Level::error, "noded.job_owner", {{"job_id", job->id()}, {"error", user.error().text}});
@@ -190,14 +170,14 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
     env.set("LD_LIBRARY_PATH", path ? fmt::format("{}:{}", sent, *path) : sent);
     order.env = std::move(env).take_entries();
   }
-  auto plan = plan_task_step(order, std::move(*user), setup.facts, setup.settings, setup.config, place, version);
+  auto plan = plan_task_step(step, order, std::move(*user), setup.facts, setup.settings, setup.config, place, version);
   if (!plan) {
     log(Level::error, "noded.step_plan", {{"job_id", job->id()}, {"error", plan.error().text}});
     co_return fail(plan.error());
   }
-  const std::vector<GresHeld> held = tell_devices(*plan, order.cred, is_launcher);
-  plan_devices(*plan, order.cred, held, {order.cpu_freq_min, order.cpu_freq_max, order.cpu_freq_gov, order.tres_freq},
-               setup);
+  const std::vector<GresHeld> held = tell_devices(*plan, step.credential(), is_launcher);
+  plan_devices(*plan, step.credential(), held,
+               {order.cpu_freq_min, order.cpu_freq_max, order.cpu_freq_gov, order.tres_freq}, setup);
   for (std::size_t i = 0; binding && i < plan->tasks.size(); ++i) {
     plan->tasks[i].cpus = binding->cpus[i];
     plan->tasks[i].cpu_bind_report =
@@ -224,7 +204,7 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, wire::LaunchTasks o
     const auto found = job->steps.find(kExternStep);
     set_display(*plan, found == job->steps.end() ? nullptr : &found->second->state());
   }
-  confine(*plan, order.cred, order.oom_kill_step, setup, node_.cgroups.tree());
+  confine(*plan, step.credential(), order.oom_kill_step, setup, node_.cgroups.tree());
   if (plan->wait_for_children != exec::WaitForChildren::no && !has_task_cgroups(*plan))
     co_return fail(Errc::node_setup_environment, "--wait-for-children needs cgroups, which this node does not use");
   auto enclosing = in_container(std::move(*plan), order.container);

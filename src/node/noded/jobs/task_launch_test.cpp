@@ -51,6 +51,10 @@ class TaskLaunchTest : public test::NodeWorld {
     const rpc::Reply reply = answer_to(std::move(order), uid);
     return static_cast<Errc>(codec::unpack<wire::ReturnCode>(reply.body, test::kVersion).value().return_code);
   }
+  static io::Task<void> verify_into(NodeContext& node, wire::LaunchTasks order, std::optional<VerifiedStep>* step) {
+    auto verifying = VerifiedStep::verify(node, order, order.uid);
+    if (auto verified = co_await verifying) *step = std::move(*verified);
+  }
   template <class M>
   std::vector<M> told(MsgType type) {
     std::vector<M> messages;
@@ -282,7 +286,9 @@ TEST_F(TaskLaunchTest, options_without_effect_are_named) {
   setup_.config.job_acct_gather_type = "jobacct_gather/linux";
   wire::LaunchTasks order = step(0, "true");
   const auto plan = [&] {
-    return plan_task_step(order, {}, setup_.facts, setup_.settings, setup_.config, {}, test::kVersion).value();
+    std::optional<VerifiedStep> verified;
+    run(verify_into(*node_, order, &verified));
+    return plan_task_step(verified.value(), order, {}, setup_.facts, setup_.settings, setup_.config, {}, test::kVersion).value();
   };
   EXPECT_NE(plan().profile_interval_s, 0U);
   order.profile = conf::kProfileNone;

@@ -118,12 +118,20 @@ Result<void> plan_pmix(exec::StepLaunch& plan, const wire::LaunchTasks& order, c
 
 }  // namespace
 
-Result<void> plan_mpi(exec::StepLaunch& plan, const wire::LaunchTasks& order, const conf::MpiConf& mpi,
-                      const conf::Config& config, const NodeFacts& facts, exec::Environment& env) {
+bool uses_mpi(const wire::LaunchTasks& order) {
   const bool is_pmix = order.mpi_plugin_id >= kMpiPmixFirst && order.mpi_plugin_id <= kMpiPmixLast;
-  if (plan.key.step_id == kInteractiveStep || (!is_pmix && order.mpi_plugin_id != kMpiPmi2)) return {};
-  if (order.het_job_id != kNoVal32) plan.mpi_job_id = order.het_job_id;
-  if (is_pmix)
+  return order.step_id.step_id != kInteractiveStep && (is_pmix || order.mpi_plugin_id == kMpiPmi2);
+}
+
+Result<void> plan_mpi(exec::StepLaunch& plan, const VerifiedStep& step, const wire::LaunchTasks& order,
+                      const conf::MpiConf& mpi, const conf::Config& config, const NodeFacts& facts,
+                      exec::Environment& env) {
+  if (!uses_mpi(order)) return {};
+  if (order.het_job_id != kNoVal32 && order.het_job_id != step.het_job_id())
+    return fail(Errc::node_setup_environment, "the controller has not confirmed that job {} belongs to heterogeneous job {}",
+                plan.key.job_id, order.het_job_id);
+  plan.mpi_job_id = step.het_job_id();
+  if (order.mpi_plugin_id != kMpiPmi2)
     return plan_pmix(plan, order, mpi,
                      conf::expand_node_path(config.tmp_fs, {.name = facts.node_name, .hostname = facts.host_name}),
                      env);

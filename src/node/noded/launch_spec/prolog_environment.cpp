@@ -64,7 +64,8 @@ exec::Environment common(const PrologJob& job, const NodeFacts& facts) {
   env.set("SLURM_JOB_UID", std::to_string(job.uid));
   env.set("SLURM_JOB_GID", std::to_string(job.gid));
   env.set("SLURM_JOB_WORK_DIR", job.work_dir);
-  env.set("SLURM_JOB_USER", job.user_name);
+  // Never empty: scripts remove directories by this name.
+  env.set("SLURM_JOB_USER", job.user_name.empty() ? std::to_string(job.uid) : job.user_name);
   env.set("SLURM_JOBID", job_id);
   if (job.het_job_id != 0 && job.het_job_id != kNoVal32) {
     env.set("SLURM_PACK_JOB_ID", std::to_string(job.het_job_id));

@@ -1,5 +1,5 @@
-// noded/launch_spec/prolog_environment.hpp — what prolog and epilog are told about the job. All of it comes from the controller:
-// nothing a user can choose reaches a program that runs as root, but for names that begin with SPANK_.
+// noded/launch_spec/prolog_environment.hpp — what prolog and epilog are told about the job. It comes from the
+// controller or from a VerifiedStep. srun supplies only the working directory, and variables that begin with SPANK_.
 #pragma once
 #include <optional>
 #include <string>

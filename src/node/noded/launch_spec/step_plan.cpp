@@ -95,6 +95,17 @@ exec::WaitForChildren children_policy(const wire::LaunchTasks& order) {
   return order.flags & wire::launch_kill_on_bad_exit ? after_success : always;
 }
 
+/// Under OverMemoryKill the samples enforce the memory limit, so a user may only shorten their interval.
+void enforce_site_interval(exec::StepLaunch& plan, const conf::Config& config) {
+  const std::uint32_t site_s = sample_interval_s("", config.job_acct_gather_freq);
+  if (site_s == 0 || (plan.sample_interval_s != 0 && plan.sample_interval_s <= site_s)) return;
+  plan.sample_interval_s = site_s;
+  if (plan.node_rank != 0) return;
+  add_opening(plan, fmt::format("flurmstepd: warning: --acctg-freq is ignored for tasks: OverMemoryKill needs a sample "
+                                "at least every {} s",
+                                site_s));
+}
+
 /// What every kind of step takes from the configuration.
 void plan_common(exec::StepLaunch& plan, std::uint32_t job_id, const NodeFacts& facts, const StepSettings& settings,
                  const conf::Config& config, std::string_view gather_frequency, std::uint32_t profile) {
@@ -109,6 +120,7 @@ void plan_common(exec::StepLaunch& plan, std::uint32_t job_id, const NodeFacts& 
   if (gathers || plan.kill_over_memory) {
     plan.sample_interval_s = sample_interval_s(gather_frequency, config.job_acct_gather_freq);
   }
+  if (plan.kill_over_memory) enforce_site_interval(plan, config);
   if (gathers) plan.energy_types = config.acct_gather_energy_type;
   for (const std::string& warning : plan_profile(plan, settings, config, gather_frequency, profile))
     if (plan.node_rank == 0) add_opening(plan, "flurmstepd: warning: " + warning);
@@ -234,10 +246,11 @@ std::uint32_t rlimit_mask(std::string_view propagate, std::string_view except) {
 }
 
 std::uint32_t sample_interval_s(std::string_view of_job, std::string_view of_cluster) {
+  constexpr std::uint32_t kIntervalMaxS = 4'000'000;  // in milliseconds it must fit 32 bits
   for (const std::string_view list : {of_job, of_cluster}) {
     for (std::string_view item : conf::split_list(list)) {
       if (item.starts_with("task=")) item.remove_prefix(5);
-      if (const auto seconds = number<std::uint32_t>(item)) return *seconds;
+      if (const auto seconds = number<std::uint32_t>(item)) return std::min(*seconds, kIntervalMaxS);
     }
   }
   return 30;
@@ -266,30 +279,27 @@ exec::StepLaunch plan_batch_step(const wire::BatchJobLaunch& job, exec::Identity
   return plan;
 }
 
-Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Identity user, const NodeFacts& facts,
-                                        const StepSettings& settings, const conf::Config& config,
-                                        const StepPlace& place, std::uint16_t version) {
+Result<exec::StepLaunch> plan_task_step(const VerifiedStep& step, const wire::LaunchTasks& order, exec::Identity user,
+                                        const NodeFacts& facts, const StepSettings& settings,
+                                        const conf::Config& config, const StepPlace& place, std::uint16_t version) {
   if (place.node_rank >= order.tasks.size()) return fail(Errc::einval, "node rank {} is out of range", place.node_rank);
   // Tasks with one ID would share a cgroup, and failing to set it up would drain the node.
   if (const auto& ids = order.tasks[place.node_rank].global_task_ids; std::set(ids.begin(), ids.end()).size() < ids.size())
     return fail(Errc::einval, "two tasks have the same ID");
-  const std::uint32_t job_id = order.step_id.job_id.v;
+  const std::uint32_t job_id = step.key().job_id;
   exec::StepLaunch plan;
-  plan.key = {.job_id = job_id,
-              .step_id = order.step_id.step_id,
-              .restart_count = order.cred.job_restart_cnt,
-              .het_component = order.step_id.step_het_comp};
+  plan.key = step.key();
   plan.user = std::move(user);
   plan.node_rank = place.node_rank;
   plan_common(plan, job_id, facts, settings, config, order.acctg_freq, order.profile);
   if (plan.profile) plan.profile->cpus_per_task = order.cpus_per_task;
-  plan.names = step_names(order.cred, config);
+  plan.names = step_names(step.credential(), config);
   plan.user_prolog = order.task_prolog;
   plan.user_epilog = order.task_epilog;
   plan.work_dir = order.cwd;
   plan.append = appends(order.open_mode, config);
-  plan.memory_mib = step_memory_mib(order.cred, facts.node_name);
-  plan.job_memory_mib = job_memory_mib(order.cred, facts.node_name);
+  plan.memory_mib = step_memory_mib(step.credential(), facts.node_name);
+  plan.job_memory_mib = job_memory_mib(step.credential(), facts.node_name);
   plan.node_count = static_cast<std::uint32_t>(order.tasks.size());
   plan.node_above = node_above(order.complete_nodelist, place.node_rank);
   plan.line_buffered = order.flags & wire::launch_buffered_io;
@@ -305,7 +315,7 @@ Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Id
       .io_key = wire::io_key_proof(order.cred.signature, version, order.cred.signature.contains('.'))};
 
   exec::Environment env = step_environment(order, plan.user, facts, place, version);
-  FLURM_TRY_VOID(plan_mpi(plan, order, settings.mpi, config, facts, env));
+  FLURM_TRY_VOID(plan_mpi(plan, step, order, settings.mpi, config, facts, env));
   export_oom_kill_step(env, order.oom_kill_step, version >= wire::v24_11, config);
   if (const std::string levels = opening_line(order, config, version); !levels.empty()) {
     add_opening(plan, levels);

@@ -11,6 +11,7 @@
 #include "exec/step_messages.hpp"
 #include "noded/launch_spec/batch_environment.hpp"
 #include "noded/launch_spec/step_environment.hpp"
+#include "noded/launch_spec/verified_step.hpp"
 #include "wire/cred.hpp"
 #include "wire/msg/batch_job_launch.hpp"
 #include "wire/msg/launch_tasks.hpp"
@@ -39,9 +40,9 @@ exec::StepLaunch plan_batch_step(const wire::BatchJobLaunch& job, exec::Identity
 
 /// The orders for srun's step on the node that `place` describes. version: of srun's protocol.
 /// Errors: einval (a --multi-prog file that cannot be understood, or a rank beyond the step's nodes).
-Result<exec::StepLaunch> plan_task_step(const wire::LaunchTasks& order, exec::Identity user, const NodeFacts& facts,
-                                        const StepSettings& settings, const conf::Config& config,
-                                        const StepPlace& place, std::uint16_t version);
+Result<exec::StepLaunch> plan_task_step(const VerifiedStep& step, const wire::LaunchTasks& order, exec::Identity user,
+                                        const NodeFacts& facts, const StepSettings& settings,
+                                        const conf::Config& config, const StepPlace& place, std::uint16_t version);
 
 /// The orders for the step that holds what is started for the job from outside (PrologFlags=Contain).
 exec::StepLaunch plan_extern_step(const wire::Cred& cred, exec::Identity user, const NodeFacts& facts,

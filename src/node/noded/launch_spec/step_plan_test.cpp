@@ -114,6 +114,7 @@ TEST(StepPlan, sampling) {
   EXPECT_EQ(sample_interval_s("", "energy=9,task=10"), 10u);
   EXPECT_EQ(sample_interval_s("0", "30"), 0u);
   EXPECT_EQ(sample_interval_s("", ""), 30u);
+  EXPECT_NE(sample_interval_s("536870912", "") * 1000, 0u) << "the step daemon would sample without a pause";
 }
 
 }  // namespace

@@ -109,7 +109,8 @@ io::Task<Result<std::optional<JobRun>>> ControllerClient::job_run(std::uint32_t 
     const auto state = model::JobState::from_number(job.job_state);
     co_return JobRun{.active = (state.running() || state.suspended()) && !state.completing(),
                      .batch_host = job.batch_host,
-                     .restart_count = job.restart_cnt};
+                     .restart_count = job.restart_cnt,
+                     .het_job_id = job.het_job_id.v == kNoVal32 ? 0 : job.het_job_id.v};
   }
   co_return std::nullopt;
 }
