@@ -72,20 +72,21 @@ class TreeRemoval {
     if (const int error = errno; error != EISDIR && !is_directory(parent, name)) return leave(name, error);
     if (unlink_entry(parent, name, AT_REMOVEDIR)) return;
     if (errno == EBUSY) return leave(name, EBUSY);  // a mount point
-    const Fd located = locate_directory_to_empty(parent, name);
+    Fd located = locate_directory_to_empty(parent, name);
     if (!located) return leave(name, errno);
     if (levels_.size() == kOpenLevelsMax) return move_to_top(parent, name);
     const std::uint64_t left_before = left_;
-    if (!empty_directory(located, name)) return leave(name, errno);
+    if (!empty_directory(std::move(located), name)) return leave(name, errno);
     if (!unlink_entry(parent, name, AT_REMOVEDIR) && left_ == left_before) leave(name, errno);
   }
 
   /// False, with errno, if it cannot be read.
-  bool empty_directory(const Fd& located, const char* name) {
+  bool empty_directory(Fd located, const char* name) {
     Fd opened(openat(located.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     const std::unique_ptr<DIR, int (*)(DIR*)> stream(opened ? fdopendir(opened.get()) : nullptr, closedir);
     if (!stream) return false;
     const int directory = opened.release();
+    located.reset();
     const bool is_top = levels_.empty();
     if (is_top) top_ = directory;
     levels_.push_back(name);
