@@ -216,9 +216,10 @@ Result<void> Server::start(const exec::PmixSetup& setup) {
   }
   if (node_rank_ >= step_.nodes.size())
     return fail(Errc::einval, "PMIx: node rank {} is not part of the step", node_rank_);
+  for (const exec::StepNode& node : step_.nodes) node_of_.resize(node_of_.size() + node.tasks.size());
   for (std::uint32_t node = 0; node < step_.nodes.size(); ++node) {
     for (const std::uint32_t task : step_.nodes[node].tasks) {
-      if (task >= node_of_.size()) node_of_.resize(task + 1);
+      if (task >= node_of_.size()) return fail(Errc::einval, "PMIx: task ID {} is not part of the step", task);
       node_of_[task] = node;
     }
   }
@@ -377,7 +378,7 @@ bool Server::find(std::uint32_t task, Found found) {
 
 void Server::take(const exec::StepParcel& parcel) {
   auto letter = codec::unpack<Letter>(parcel.data, kVersion);
-  if (!letter) return;
+  if (!letter || parcel.from >= step_.nodes.size()) return;
   const std::lock_guard lock(mutex_);
   switch (letter->kind) {
     case Letter::Kind::contribution:

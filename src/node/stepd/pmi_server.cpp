@@ -22,6 +22,8 @@ constexpr std::uint16_t kAnyVersion = 0;  // strings are packed alike in all of 
 
 std::string packed(std::string text) { return codec::pack(text, kAnyVersion); }
 
+PmiWords put_response(const char* name, bool is_stored) { return {{"cmd", name}, {"rc", is_stored ? "0" : "1"}}; }
+
 /// A length and a string with its NUL, as Slurm packs it.
 bool take_string(std::string_view& data, std::string& out) {
   if (data.size() < 4) return false;
@@ -143,8 +145,7 @@ void PmiServer::act_1(Task& task, const PmiCommand& command) {
   } else if (name == "get_my_kvsname") {
     answer(task, {{"cmd", "my_kvsname"}, {"rc", "0"}, {"kvsname", step_.job_text}});
   } else if (name == "put") {
-    put(command.value("key"), command.value("value"));
-    answer(task, {{"cmd", "put_result"}, {"rc", "0"}});
+    answer(task, put_response("put_result", put(command.value("key"), command.value("value"))));
   } else if (name == "get") {
     const auto pair = pairs_.find(command.value("key"));
     if (pair != pairs_.end()) {
@@ -187,8 +188,7 @@ void PmiServer::act_2(Task& task, const PmiCommand& command) {
   } else if (name == "job-getid") {
     answer(task, {{"cmd", "job-getid-response"}, {"rc", "0"}, {"jobid", step_.job_text}});
   } else if (name == "kvs-put") {
-    put(key, command.value("value"));
-    answer(task, {{"cmd", "kvs-put-response"}, {"rc", "0"}});
+    answer(task, put_response("kvs-put-response", put(key, command.value("value"))));
   } else if (name == "kvs-get") {
     const auto pair = pairs_.find(key);
     found("kvs-get-response", pair == pairs_.end() ? nullptr : &pair->second);
@@ -209,7 +209,7 @@ void PmiServer::act_2(Task& task, const PmiCommand& command) {
     const std::string value(command.value("value"));
     bytes_ += key.size() + value.size() + kEntryBytes;
     if (bytes_ <= kBytesMax) node_attributes_[key] = value;
-    answer(task, {{"cmd", "info-putnodeattr-response"}, {"rc", "0"}});
+    answer(task, put_response("info-putnodeattr-response", bytes_ <= kBytesMax));
     for (Task& other : tasks_) {
       if (key.empty() || other.waits_for != key) continue;
       other.waits_for.clear();
@@ -236,10 +236,11 @@ std::string PmiServer::job_attribute(std::string_view key) const {
 
 // --- fences -------------------------------------------------------------------------------------------------------
 
-void PmiServer::put(std::string_view key, std::string_view value) {
+bool PmiServer::put(std::string_view key, std::string_view value) {
   const std::string pair = packed(std::string(key)) + packed(std::string(value));
   bytes_ += pair.size();
   if (bytes_ <= kBytesMax) put_here_ += pair;
+  return bytes_ <= kBytesMax;
 }
 
 /// PMIX_Ring is a fence, before which each task puts a value for either neighbour.
@@ -260,7 +261,9 @@ void PmiServer::leave_ring(Task& task, int rc) {
 }
 
 void PmiServer::enter_fence(Task& task) {
-  task.in_fence = true;
+  // Each fence waits for a connection, and one read can bring hundreds of commands.
+  if (std::exchange(task.in_fence, true)) return;
+  if (fence_failed_) return leave_fence(-1);
   if (std::ranges::all_of(tasks_, &Task::in_fence)) send_fence();
 }
 
@@ -283,7 +286,7 @@ void PmiServer::write_fence() {
   if (unsent_.empty()) to_srun_.reset();
   if (fence_sent_) return;
   leave_fence(-1);
-  wants_step_killed_ = true;
+  fence_failed_ = wants_step_killed_ = true;
 }
 
 void PmiServer::leave_fence(int rc) {

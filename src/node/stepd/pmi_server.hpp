@@ -58,7 +58,8 @@ class PmiServer {
   void act_2(Task& task, const PmiCommand& command);
   void begin(Task& task, const PmiCommand& command);
   void answer(Task& task, PmiWords words);
-  void put(std::string_view key, std::string_view value);
+  /// False if the step has stored too much.
+  bool put(std::string_view key, std::string_view value);
   void enter_ring(Task& task, const PmiCommand& command);
   void leave_ring(Task& task, int rc);
   void enter_fence(Task& task);
@@ -87,7 +88,7 @@ class PmiServer {
   exec::Fd to_srun_;       ///< while it has not taken all of a fence: its user can stop it
   SendQueue unsent_;
   std::uint32_t fence_ = 1;
-  bool fence_sent_ = false, wants_step_killed_ = false;
+  bool fence_sent_ = false, fence_failed_ = false, wants_step_killed_ = false;
   std::size_t first_wait_ = 0;
 };
 
