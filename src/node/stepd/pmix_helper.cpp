@@ -20,10 +20,6 @@ using exec::StepFrame;
 constexpr const char* kPmixProgram = "flurmpmix";
 constexpr std::uint64_t kPmixEndMs = 7'000;  // longer than it allows itself
 constexpr std::size_t kOutgoingMax = 16u << 20;
-/// Beyond this the server has to wait. Its user controls what it sends.
-constexpr std::size_t kWaitingMax = exec::kLinkFrameMax;
-
-std::size_t memory_of(const exec::StepParcel& parcel) { return sizeof parcel + parcel.node.size() + parcel.data.size(); }
 
 }  // namespace
 
@@ -32,6 +28,7 @@ Result<PmixHelper> PmixHelper::start(const exec::StepLaunch& launch, const exec:
   FLURM_TRY_VOID(exec::make_pmix_directory(directory, launch.user));
   FLURM_TRY(Helper started, start_helper(kPmixProgram, process, shield));
   PmixHelper helper(std::move(started));
+  helper.outbox_ = PmixOutbox(launch.pmix->nodes);
   const exec::PmixSetup setup{.step = *launch.pmix, .node_rank = launch.node_rank, .directory = directory};
   const std::string bytes = exec::step_frame(StepFrame::pmix_setup, codec::pack(setup, exec::kStepProtocol));
   if (auto ready = helper.set_up(bytes, launch.tasks.size()); !ready) {
@@ -63,16 +60,14 @@ bool PmixHelper::read_available() {
   return true;
 }
 
-pollfd PmixHelper::wait() const {
-  const int events = (waiting_bytes_ <= kWaitingMax ? POLLIN : 0) | (outgoing_.empty() ? 0 : POLLOUT);
-  return {helper_.socket.get(), static_cast<short>(events), 0};
-}
-
 std::vector<exec::StepParcel> PmixHelper::handle() {
   std::vector<exec::StepParcel> fresh;
   if (!helper_.socket) return fresh;
-  outgoing_.send(helper_.socket.get());
-  read_available();
+  const bool is_reading = outgoing_.send(helper_.socket.get());
+  if (!outbox_.is_full())
+    read_available();
+  else if (!is_reading)
+    helper_.socket.reset();
   while (true) {
     auto frame = reader_.next();
     if (!frame) {  // the other nodes would wait for it for ever
@@ -82,11 +77,8 @@ std::vector<exec::StepParcel> PmixHelper::handle() {
     }
     if (!frame || !*frame) return fresh;
     if ((*frame)->type == StepFrame::pmix_parcel) {
-      if (auto parcel = codec::unpack<exec::StepParcel>((*frame)->body, exec::kStepProtocol)) {
-        waiting_bytes_ += memory_of(*parcel);
-        waiting_.push_back(*parcel);
-        fresh.push_back(std::move(*parcel));
-      }
+      auto parcel = codec::unpack<exec::StepParcel>((*frame)->body, exec::kStepProtocol);
+      if (parcel && outbox_.add(*parcel)) fresh.push_back(std::move(*parcel));
     } else if ((*frame)->type == StepFrame::pmix_abort) {
       if (auto abort = codec::unpack<exec::PmixAbort>((*frame)->body, exec::kStepProtocol)) abort_ = std::move(*abort);
     }
@@ -95,7 +87,7 @@ std::vector<exec::StepParcel> PmixHelper::handle() {
 
 Errc PmixHelper::take(std::string_view packed) {
   auto parcel = codec::unpack<exec::StepParcel>(packed, exec::kStepProtocol);
-  if (!parcel) return Errc::einval;
+  if (!parcel || !outbox_.has_node(parcel->from)) return Errc::einval;
   std::uint64_t& last = taken_[parcel->from];
   if (parcel->number <= last) return Errc::success;
   if (ending_since_ms_ || !helper_.socket) return Errc::node_job_not_running;
@@ -104,14 +96,6 @@ Errc PmixHelper::take(std::string_view packed) {
   outgoing_.add(exec::step_frame(StepFrame::pmix_parcel, packed));
   outgoing_.send(helper_.socket.get());
   return Errc::success;
-}
-
-void PmixHelper::sent(const exec::StepParcelSent& which) {
-  std::erase_if(waiting_, [&](const exec::StepParcel& parcel) {
-    const bool is_sent = parcel.to == which.to && parcel.number <= which.number;
-    if (is_sent) waiting_bytes_ -= memory_of(parcel);
-    return is_sent;
-  });
 }
 
 void PmixHelper::end(std::uint64_t now_ms) {

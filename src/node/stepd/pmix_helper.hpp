@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "stepd/helper.hpp"
+#include "stepd/pmi_outbox.hpp"
 #include "stepd/send_queue.hpp"
 
 namespace flurm::stepd {
@@ -33,15 +34,18 @@ class PmixHelper {
   pid_t pid() const { return helper_.process.pid(); }
   bool runs() const { return !helper_.process.wait_for_exit(0); }
   /// What to wait for.
-  pollfd wait() const;
+  pollfd wait() const {
+    if (outbox_.is_full()) return {outgoing_.empty() ? -1 : helper_.socket.get(), POLLOUT, 0};
+    return {helper_.socket.get(), static_cast<short>(outgoing_.empty() ? POLLIN : POLLIN | POLLOUT), 0};
+  }
   /// Reads what it says. Returns the parcels that are new in waiting().
   std::vector<exec::StepParcel> handle();
   /// From another node; one that came before is dropped. nodes_busy: to be tried again, one before it is missing or
   /// much is under way already.
   Errc take(std::string_view packed);
   /// For other nodes, not known to have arrived.
-  const std::deque<exec::StepParcel>& waiting() const { return waiting_; }
-  void sent(const exec::StepParcelSent& which);
+  const std::deque<exec::StepParcel>& waiting() const { return outbox_.parcels(); }
+  void sent(const exec::StepParcelSent& which) { outbox_.remove(which); }
   /// A task called MPI_Abort; said once.
   std::optional<exec::PmixAbort> take_abort() { return std::exchange(abort_, std::nullopt); }
 
@@ -58,8 +62,7 @@ class PmixHelper {
   exec::StepFrameReader reader_{exec::kLinkFrameMax};
   SendQueue outgoing_;
   std::vector<exec::PmixTask> tasks_;
-  std::deque<exec::StepParcel> waiting_;
-  std::size_t waiting_bytes_ = 0;
+  PmixOutbox outbox_;
   std::map<std::uint32_t, std::uint64_t> taken_;  ///< number of the last parcel of each node
   std::optional<exec::PmixAbort> abort_;
 };
