@@ -274,6 +274,7 @@ void StepIo::read_client(Client& client) {
     if (!frame || !*frame) return;
     const IoHeader& header = (*frame)->header;
     if (header.type == IoType::connection_test) {
+      if (client.queued_bytes > kBehindMax) continue;  // it does not read the responses
       std::string answer;
       append_io_frame(answer, IoType::connection_test, 0, 0, {});
       queue_for(client, std::make_shared<const std::string>(std::move(answer)));
@@ -343,8 +344,11 @@ void StepIo::drop_unreachable_clients() {
 void StepIo::close() {
   for (Client& client : clients_) {
     char unread[4096];
-    while (recv(client.fd.get(), unread, sizeof unread, MSG_DONTWAIT) > 0) {
-    }
+    // Only what is there now: a client could keep sending.
+    int left = 0;
+    if (ioctl(client.fd.get(), SIOCINQ, &left) != 0) continue;
+    for (ssize_t n = 0; left > 0 && (n = recv(client.fd.get(), unread, sizeof unread, MSG_DONTWAIT)) > 0;)
+      left -= static_cast<int>(n);
   }
   clients_.clear();
   outputs_.clear();

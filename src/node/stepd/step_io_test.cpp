@@ -216,5 +216,18 @@ TEST_F(StepIoTest, labelled_lines_go_into_a_file) {
   unlink(name);
 }
 
+TEST_F(StepIoTest, responses_to_a_client_that_never_reads_are_bounded) {
+  const Fd client = add_client();
+  std::string tests;
+  for (int i = 0; i < 10'000; ++i) append_io_frame(tests, IoType::connection_test, 0, 0, {});
+  for (int round = 0; round < 40; ++round) {
+    ASSERT_TRUE(exec::write_all(client.get(), tests));
+    pump();
+  }
+  std::size_t received = 0;
+  for (std::string some; !(some = take(client)).empty(); pump()) received += some.size();
+  EXPECT_LT(received, 2U << 20);
+}
+
 }  // namespace
 }  // namespace flurm::stepd
