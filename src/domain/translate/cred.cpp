@@ -60,6 +60,7 @@ wire::Cred job_cred(const state::ClusterState& state, const Job& job, const User
   cred.job_std_in = r.std_in;
   cred.job_std_out = r.client_version >= wire::v25_05 ? job.std_out_pattern() : r.std_out.str();
   cred.job_hostlist = job.allocation->nodes;
+  cred.job_alias_list = node_aliases(state, job);
   if (job.allocation->imex_channel != 0) cred.imex_channels = {{.id = job.allocation->imex_channel}};
   cred.job_nhosts = static_cast<std::uint32_t>(job.allocation->shares.size());
   cred.job_ntasks = r.num_tasks == kNoVal32 ? 0 : r.num_tasks;
