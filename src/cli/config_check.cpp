@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cli/lua_check.hpp"
+#include "cli/permission_warnings.hpp"
 #include "cli/plugstack_check.hpp"
 #include "cli/site.hpp"
 #include "conf/confinement.hpp"
@@ -102,6 +103,7 @@ void check_slurm_conf(const std::string& file, std::vector<Diagnostic>& out) {
     const std::string gather_file = folder + std::string(kGather);
     check_gather_conf(*config, read_conf(gather_file), gather_file, out);
     check_gres_names(*config, folder + "gres.conf", out);
+    warn_of_permissions(*config, flurm_conf ? flurm_conf->web : conf::WebOptions(), file, out);
     const std::string cgroup_file = folder + "cgroup.conf";
     std::vector<Diagnostic> reported_below;
     if (const auto cgroup = conf::parse_cgroup_conf(read_conf(cgroup_file).value_or(""), cgroup_file, read_conf, reported_below))
@@ -146,7 +148,7 @@ bool check_file(const std::string& file, std::string_view name, std::vector<Diag
   } else if (name == "flurm.conf") {
     if (const auto read = site::load_flurm_conf(file, out)) check_certificate(read->web, "root", {out, file, 0});
   } else if (name.ends_with("slurmdbd.conf")) {
-    (void)conf::parse_slurmdbd_conf(*text, file, read_conf, out);
+    if (const auto read = conf::parse_slurmdbd_conf(*text, file, read_conf, out)) warn_of_permissions(*read, file, out);
   } else if (name == "helpers.conf") {
     conf::parse_helpers_conf(*text, file, read_conf, out);
   } else if (name == "burst_buffer.conf") {

@@ -7,6 +7,7 @@
 #include "base/log.hpp"
 #include "conf/options.hpp"
 #include "exec/program.hpp"
+#include "path_check/settings.hpp"
 #include "wire/msg/persist.hpp"
 
 namespace flurm::dbd {
@@ -29,12 +30,15 @@ std::string password_from(const std::string& script, const store::Place& place) 
   return std::move(*password);
 }
 
-Result<conf::SlurmdbdConf> parse_file(const std::string& path, std::vector<conf::Diagnostic>& diagnostics) {
-  FLURM_TRY(const std::string text, read_file(path));
-  const auto include = [dir = std::filesystem::path(path).parent_path()](const std::string& file) {
+conf::IncludeText includes_beside(const std::string& path) {
+  return [dir = std::filesystem::path(path).parent_path()](const std::string& file) {
     return read_file((dir / file).string());
   };
-  auto conf = conf::parse_slurmdbd_conf(text, path, include, diagnostics);
+}
+
+Result<conf::SlurmdbdConf> parse_file(const std::string& path, std::vector<conf::Diagnostic>& diagnostics) {
+  FLURM_TRY(const std::string text, read_file(path));
+  auto conf = conf::parse_slurmdbd_conf(text, path, includes_beside(path), diagnostics);
   log_diagnostics(diagnostics);
   return conf;
 }
@@ -56,7 +60,16 @@ Result<Settings::Values> load_settings(const std::string& path) {
   std::vector<conf::Diagnostic> diagnostics;
   FLURM_TRY(conf::SlurmdbdConf conf, parse_file(path, diagnostics));
   FLURM_TRY(PurgeRules purge, PurgeRules::of(conf));
-  return Settings::Values{std::move(conf), std::move(purge), std::move(diagnostics)};
+  std::vector<conf::Diagnostic> reported;
+  const conf::Lines read = conf::read_lines(read_file(path).value_or(""), path, includes_beside(path), reported);
+  auto paths = path_check::paths_of_accounting(conf, path, read.lines);
+  return Settings::Values{std::move(conf), std::move(purge), std::move(diagnostics), std::move(paths)};
+}
+
+void check_permissions(Settings::Values& values) {
+  const std::vector<path_check::Finding> findings = path_check::check_paths(values.paths, auth::this_user());
+  path_check::log_findings(findings);
+  values.unsafe_keys = path_check::keys_of(findings);
 }
 
 std::uint16_t connection_flags(const conf::SlurmdbdConf& conf) {

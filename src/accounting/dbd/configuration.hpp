@@ -8,6 +8,7 @@
 
 #include "conf/other_conf.hpp"
 #include "dbd/maintenance/purge.hpp"
+#include "path_check/permissions.hpp"
 #include "store/session.hpp"
 
 namespace flurm::dbd {
@@ -28,6 +29,8 @@ class Settings {
     conf::SlurmdbdConf conf;
     PurgeRules purge;
     std::vector<conf::Diagnostic> diagnostics;
+    std::vector<path_check::ConfiguredPath> paths{};
+    std::vector<std::string> unsafe_keys{};  ///< set by check_permissions()
   };
   explicit Settings(Values values) : values_(std::make_shared<const Values>(std::move(values))) {}
 
@@ -48,5 +51,7 @@ class Settings {
 
 /// Reads the file as load_configuration() does. Errors: io, einval (also an age that is none).
 Result<Settings::Values> load_settings(const std::string& path);
+/// Logs the configured paths that users can change or read. Call it as SlurmUser.
+void check_permissions(Settings::Values& values);
 
 }  // namespace flurm::dbd

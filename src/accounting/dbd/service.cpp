@@ -150,6 +150,7 @@ class Rereading {
  private:
   static Result<Settings::Values> read_files(const std::string& file, const auth::Authenticator& authenticator) {
     FLURM_TRY(Settings::Values read, load_settings(file));
+    check_permissions(read);
     daemon::configure_tokens(authenticator, read.conf.auth_alt_types, read.conf.auth_alt_parameters, "");
     daemon::reread_keys(authenticator);
     return read;
@@ -261,6 +262,7 @@ Result<void> run_service(const ServiceOptions& options) {
   const daemon::Needs needs = needs_of(options, values.conf, slurm_user);
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   if (!needs.log_file.empty()) log_diagnostics(values.diagnostics);  // now also to that file
+  check_permissions(values);
   take_debug_flags(values.conf.debug_flags);
   Settings settings(std::move(values));
   auth::Users users;

@@ -11,9 +11,11 @@
 #include "dbd/ingest/records.hpp"
 #include "dbd/modify/changes.hpp"
 #include "fmt/format.h"
+#include "fmt/ranges.h"
 #include "io/clock.hpp"
 #include "rpc/frames.hpp"
 #include "wire/msg/persist.hpp"
+#include "wire/unsafe_settings.hpp"
 
 namespace flurm::dbd {
 
@@ -106,6 +108,9 @@ Question Session::question() const {
 }
 
 Session::Answer Session::answer(const rpc::Message& request) {
+  // Not counted in the statistics, since clients have no name for it.
+  if (request.type() == wire::kUnsafeSettings && may_send(rpc::Sender::daemons, *common_.ledger.books(), actor_))
+    return rc(Errc::success, fmt::format("{}", fmt::join(common_.settings.now()->unsafe_keys, ",")), request.type());
   const std::uint64_t begin = io::monotonic_us();
   rpc::trace_request(request, actor_.uid, host_);
   trace_topic(request, actor_.uid, cluster_);
@@ -436,7 +441,7 @@ Session::Answer Session::register_controller(std::uint16_t dimensions, std::uint
   if (!changed) return rc(changed.error().code, changed.error().text, DBD_REGISTER_CTLD);
   registered_ = true;
   log(Level::info, "dbd.registered", {{"cluster", cluster_}, {"host", host_}, {"port", port_}});
-  return rc(Errc::success, "", DBD_REGISTER_CTLD);
+  return rc(Errc::success, std::string(wire::kKnowsUnsafeSettings), DBD_REGISTER_CTLD);
 }
 
 Session::Answer Session::cluster_tres(const rpc::Message& request) {

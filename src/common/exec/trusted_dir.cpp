@@ -50,9 +50,9 @@ std::string unique_name(std::string_view prefix) {
 }
 
 Result<TrustedDir> TrustedDir::open(const std::string& path, uid_t also_trusted) {
-  FLURM_TRY(ResolvedPath resolved, resolve_path(path, also_trusted));
+  FLURM_TRY(ResolvedPath resolved, resolve_path(path, {also_trusted}));
   if (!S_ISDIR(resolved.about.st_mode)) return with_errno(ENOTDIR, fail(Errc::io, "{} is not a directory", path));
-  if (resolved.weakness.empty()) resolved.weakness = why_others_can_write(path, resolved.about, also_trusted);
+  if (resolved.weakness.empty()) resolved.weakness = why_others_can_write(path, resolved.about, {also_trusted});
   if (!resolved.weakness.empty()) return untrusted(resolved.weakness);
   return TrustedDir(std::move(resolved.file), path);
 }

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <climits>
@@ -15,7 +16,9 @@ namespace {
 
 constexpr int kPathLinksMax = 40;  // as in the kernel
 
-bool is_trusted_owner(uid_t uid, uid_t also_trusted) { return uid == 0 || uid == also_trusted || uid == geteuid(); }
+bool is_trusted_owner(uid_t uid, const AlsoTrusted& also_trusted) {
+  return uid == 0 || uid == also_trusted.uid || uid == geteuid();
+}
 
 std::unexpected<Error> unresolved(const std::string& path, int error) {
   auto failure = fail(Errc::io, "{}: {}", path, std::strerror(error));
@@ -40,7 +43,7 @@ struct PathStop {
   }
 };
 
-std::string why_others_can_replace(const PathStop& directory, const PathStop& entry, uid_t also_trusted) {
+std::string why_others_can_replace(const PathStop& directory, const PathStop& entry, const AlsoTrusted& also_trusted) {
   std::string why = why_others_can_write(directory.path, directory.about, also_trusted);
   if (why.empty() || (directory.about.st_mode & S_ISVTX) == 0 ||
       !is_trusted_owner(directory.about.st_uid, also_trusted))
@@ -53,15 +56,16 @@ std::string why_others_can_replace(const PathStop& directory, const PathStop& en
 
 }  // namespace
 
-std::string why_others_can_write(const std::string& path, const struct stat& about, uid_t also_trusted) {
+std::string why_others_can_write(const std::string& path, const struct stat& about, const AlsoTrusted& also_trusted) {
   if (!is_trusted_owner(about.st_uid, also_trusted)) return fmt::format("{} is owned by UID {}", path, about.st_uid);
   if ((about.st_mode & S_IWOTH) != 0) return fmt::format("{} is writable by all users", path);
   // With an access control list, these bits are the most that any of its entries grants.
-  if ((about.st_mode & S_IWGRP) != 0) return fmt::format("{} is writable by its group", path);
+  if ((about.st_mode & S_IWGRP) != 0 && std::ranges::count(also_trusted.gids, about.st_gid) == 0)
+    return fmt::format("{} is writable by its group", path);
   return {};
 }
 
-Result<ResolvedPath> resolve_path(const std::string& path, uid_t also_trusted) {
+Result<ResolvedPath> resolve_path(const std::string& path, const AlsoTrusted& also_trusted) {
   std::error_code error;
   std::string rest = std::filesystem::absolute(path, error).string();
   if (error) return unresolved(path, error.value());

@@ -4,11 +4,18 @@
 #include <sys/types.h>
 
 #include <string>
+#include <vector>
 
 #include "base/result.hpp"
 #include "exec/fd.hpp"
 
 namespace flurm::exec {
+
+/// Who may own and write files, besides root and the effective user.
+struct AlsoTrusted {
+  uid_t uid = 0;
+  std::vector<gid_t> gids{};  ///< for reports only: the group's permission bits also stand for an access control list
+};
 
 struct ResolvedPath {
   Fd file;  ///< O_PATH
@@ -22,9 +29,10 @@ struct ResolvedPath {
 /// either be writable by its owner alone, or be sticky with a next component that belongs to one of them. Symbolic
 /// links are followed, and their targets are checked in the same way.
 /// Errors: io, with errno set.
-Result<ResolvedPath> resolve_path(const std::string& path, uid_t also_trusted = 0);
+Result<ResolvedPath> resolve_path(const std::string& path, const AlsoTrusted& also_trusted = {});
 
 /// Why a user who is not trusted can write the file or directory `path`, which has the status `about`; else empty.
-std::string why_others_can_write(const std::string& path, const struct stat& about, uid_t also_trusted = 0);
+std::string why_others_can_write(const std::string& path, const struct stat& about,
+                                 const AlsoTrusted& also_trusted = {});
 
 }  // namespace flurm::exec

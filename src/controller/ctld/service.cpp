@@ -22,6 +22,7 @@
 #include "ctld/health_monitor.hpp"
 #include "ctld/migration.hpp"
 #include "ctld/orders.hpp"
+#include "ctld/permission_monitor.hpp"
 #include "ctld/probes.hpp"
 #include "daemon/authentication.hpp"
 #include "daemon/begin.hpp"
@@ -212,6 +213,7 @@ class Service {
     add_cluster_orders(control_, core_.cluster_orders());
     crash_recovery_.emplace(core_, control_, data_dir_);
     health_monitor_.emplace(core_);
+    permission_monitor_.emplace(core_);
     listen_for_http();
     if (http_) api_.record_trends();
     start_probes(core_.controller());
@@ -393,6 +395,7 @@ class Service {
   Control control_;
   std::optional<CrashRecovery> crash_recovery_;
   std::optional<HealthMonitor> health_monitor_;
+  std::optional<PermissionMonitor> permission_monitor_;
   api::Api api_{core_.controller(), http_read_, [this] { return facts(); }};
   std::unique_ptr<http::Server> http_, monitoring_;
   std::optional<daemon::Signals> signals_;

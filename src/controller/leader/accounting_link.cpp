@@ -9,6 +9,7 @@
 #include "rpc/accounting.hpp"
 #include "wire/msg/dbd_messages.hpp"
 #include "wire/plugin_data.hpp"
+#include "wire/unsafe_settings.hpp"
 
 namespace flurm::ctld {
 
@@ -160,6 +161,7 @@ io::Task<Result<void>> AccountingLink::register_controller() {
   if (!answer) co_return fail(answer.error());
   const auto rc = accounting_rc(*answer);
   if (!rc) co_return fail(rc.error());
+  knows_unsafe_settings_ = rc->comment == wire::kKnowsUnsafeSettings;
   // The cluster's number, of 12 bits, comes in place of a code (slurm 24.11 RC_AS_CLUSTER_ID).
   wants_numbers_ = (static_cast<std::uint32_t>(rc->rc) & ~0xfffU) == 1U << 31;
   if (rc->rc == 0 || wants_numbers_) co_return Result<void>{};

@@ -45,6 +45,8 @@ class AccountingLink {
   bool guest() const { return guest_; }
   /// The daemon has a number for the cluster, and leaves those of the jobs' records to us: slurmdbd since 24.11.
   bool wants_numbers() const { return wants_numbers_; }
+  /// It is connected to a flurmdbd that handles wire::kUnsafeSettings.
+  bool knows_unsafe_settings() const { return connected_ && !guest_ && knows_unsafe_settings_; }
   /// Where to, "host:port"; empty while there is no connection.
   std::string peer() const { return client_ ? at_.text() : ""; }
 
@@ -82,7 +84,7 @@ class AccountingLink {
   std::uint16_t version_ = wire::kOldestVersion;  // to try first
   std::unique_ptr<rpc::PersistentClient> client_;
   rpc::Address at_;
-  bool connected_ = false, guest_ = false, wants_numbers_ = false;
+  bool connected_ = false, guest_ = false, wants_numbers_ = false, knows_unsafe_settings_ = false;
   std::uint64_t leadership_epoch_ = 0;  // counts starts and stops
   Pauses pauses_{loop_};
 };

@@ -154,7 +154,8 @@ Result<void> append(const exec::ProfileBatch& batch) {
   FLURM_TRY_VOID(exec::become({batch.uid, batch.gid, batch.step.gids, user}));
   FLURM_TRY_VOID(enter_user_directory(batch, directory));
   H5Eset_auto2(H5E_DEFAULT, nullptr, nullptr);
-  if ((is_of_this_run(batch.file, batch) || create_file(batch.file, batch)) && append_rows(batch.file, batch)) return {};
+  if ((is_of_this_run(batch.file, batch) || create_file(batch.file, batch)) && append_rows(batch.file, batch))
+    return {};
   return fail(Errc::io, "cannot write {}/{}: {}", directory, batch.file, std::strerror(errno));
 }
 

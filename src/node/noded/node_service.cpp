@@ -25,6 +25,7 @@
 #include "wire/msg/srun.hpp"
 #include "wire/msg/step_layout.hpp"
 #include "wire/sluids.hpp"
+#include "wire/unsafe_settings.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -72,6 +73,7 @@ NodeService::NodeService(NodeContext& node, std::string version, NodeActions act
 }
 
 io::Task<void> NodeService::start() {
+  permissions_.start();
   usage_.configure();
   auto finding = launcher_.find_running();
   co_await finding;
@@ -89,6 +91,7 @@ io::Task<void> NodeService::start() {
 }
 
 void NodeService::reconfigured() {
+  permissions_.start();
   usage_.configure();
   registration_.register_node();
 }
@@ -155,6 +158,7 @@ io::Task<Reply> NodeService::handle(Request request) {
     auto monitoring = monitor_job(std::move(request));
     co_return co_await monitoring;
   }
+  if (request.type() == wire::kUnsafeSettings) co_return permissions_.respond(request);
   const auto route = routes().find(request.type());
   if (route == routes().end()) {
     log(Level::info, "noded.unknown_request", {{"type", rpc::type_text(request.type())}, {"peer", request.peer}});

@@ -10,6 +10,7 @@
 #include "noded/jobs/job_terminator.hpp"
 #include "noded/jobs/launcher.hpp"
 #include "noded/monitor/output_reader.hpp"
+#include "noded/monitor/permission_check.hpp"
 #include "noded/monitor/usage_monitor.hpp"
 #include "noded/reporting/registration.hpp"
 #include "noded/reporting/reporter.hpp"
@@ -96,6 +97,7 @@ class NodeService {
   Launcher launcher_;
   Registration registration_;
   UsageMonitor usage_{node_};
+  PermissionCheck permissions_{node_};
   OutputReader output_{node_};
   Condition started_changed_;
   bool started_ = false, checking_health_ = false;

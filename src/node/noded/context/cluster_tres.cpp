@@ -28,7 +28,8 @@ void ClusterTres::set(const std::vector<wire::TresRec>& list) {
     return;
   list_ = list;
   if (!file_.empty())
-    std::ignore = replace_spool_file(file_, codec::pack(wire::NodeRegistrationResponse{.tres_list = list}, wire::v26_05));
+    std::ignore =
+        replace_spool_file(file_, codec::pack(wire::NodeRegistrationResponse{.tres_list = list}, wire::v26_05));
 }
 
 }  // namespace flurm::noded

@@ -274,7 +274,7 @@ TEST_F(TaskLaunchTest, the_first_step_supplies_the_prologs_variables) {
   node_->setup.config.prolog = dir_ + "/prolog";
   write_script("prolog", "echo $SLURM_NODE_ALIASES $SPANK_X >" + dir_ + "/seen");
   wire::LaunchTasks order = step(0, "true");
-  order.alias_list = "alias";
+  order.cred.job_alias_list = "alias";
   order.spank_job_env = {"SPANK_X=1"};
   ASSERT_EQ(launch_step(order, uid_), Errc::success);
   EXPECT_EQ(file("seen"), "alias 1\n");

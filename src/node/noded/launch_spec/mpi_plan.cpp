@@ -128,8 +128,9 @@ Result<void> plan_mpi(exec::StepLaunch& plan, const VerifiedStep& step, const wi
                       exec::Environment& env) {
   if (!uses_mpi(order)) return {};
   if (order.het_job_id != kNoVal32 && order.het_job_id != step.het_job_id())
-    return fail(Errc::node_setup_environment, "the controller has not confirmed that job {} belongs to heterogeneous job {}",
-                plan.key.job_id, order.het_job_id);
+    return fail(Errc::node_setup_environment,
+                "the controller has not confirmed that job {} belongs to heterogeneous job {}", plan.key.job_id,
+                order.het_job_id);
   plan.mpi_job_id = step.het_job_id();
   if (order.mpi_plugin_id != kMpiPmi2)
     return plan_pmix(plan, order, mpi,

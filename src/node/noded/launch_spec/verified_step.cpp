@@ -17,7 +17,8 @@ Result<void> compare_with_credential(const wire::LaunchTasks& request, const std
   if (cred.step_id.job_id != request.step_id.job_id || cred.step_id.step_id != request.step_id.step_id ||
       cred.id.uid != request.uid || cred.id.gid != request.gid || !hosts || !hosts->contains(node_name) ||
       cred.signature.empty())
-    return fail(Errc::node_invalid_job_credential, "the credential is unsigned or does not match the step, user or node");
+    return fail(Errc::node_invalid_job_credential,
+                "the credential is unsigned or does not match the step, user or node");
   if (cred.step_id.step_id == kBatchStep || cred.step_id.step_id == kExternStep)
     return fail(Errc::node_invalid_job_credential, "only the controller launches batch and extern steps");
   // This daemon sends completion reports and PMIx messages to these nodes, as root.
@@ -70,7 +71,8 @@ io::Task<Result<VerifiedStep>> VerifiedStep::verify(NodeContext& node, const wir
                .het_component = id.step_het_comp};
   step.uid_ = has_allocation ? cred.id.uid : request.uid;
   step.gid_ = has_allocation ? cred.id.gid : request.gid;
-  if (!has_allocation && !is_privileged) co_return fail(Errc::access_denied, "--no-allocate requires root or SlurmUser");
+  if (!has_allocation && !is_privileged)
+    co_return fail(Errc::access_denied, "--no-allocate requires root or SlurmUser");
   if (!has_allocation) co_return step;
 
   if (const auto compared = compare_with_credential(request, node.setup.facts.node_name); !compared)
@@ -80,8 +82,8 @@ io::Task<Result<VerifiedStep>> VerifiedStep::verify(NodeContext& node, const wir
   // The controller itself launches the steps of srun --async, and may take longer.
   const std::uint32_t lifetime_s = node.setup.config.authinfo.cred_expire;
   if (const std::int64_t age_s = io::now() - cred.ctime; age_s > lifetime_s && !is_privileged)
-    co_return fail(Errc::node_credential_expired, "the credential is {} s old, but cred_expire is {} s; compare the clocks",
-                   age_s, lifetime_s);
+    co_return fail(Errc::node_credential_expired,
+                   "the credential is {} s old, but cred_expire is {} s; compare the clocks", age_s, lifetime_s);
   auto confirming = confirm_het_job_id(node, request);
   step.het_job_id_ = co_await confirming;
   co_return step;

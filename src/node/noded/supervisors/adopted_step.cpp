@@ -81,7 +81,8 @@ io::Task<Result<io::Stream>> AdoptedStep::connect_to_slurmstepd(std::string path
     }
   }
   if (!peer || static_cast<std::uint32_t>(peer->pid) != state_.supervisor_pid || !process_lives())
-    co_return fail(Errc::communications_connection, "cannot verify that socket {} belongs to the step's slurmstepd", path);
+    co_return fail(Errc::communications_connection, "cannot verify that socket {} belongs to the step's slurmstepd",
+                   path);
   co_return stream;
 }
 
