@@ -28,7 +28,8 @@ pid_t daemon_pid = 0;
 void assign(Path& path, const std::string& text) { path[text.copy(path.data(), path.size() - 1)] = '\0'; }
 
 void write_report(const Path& path, std::string_view line, std::span<void* const> frames) {
-  const int fd = path[0] != '\0' ? open(path.data(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600) : STDERR_FILENO;
+  constexpr int kFlags = O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_CLOEXEC;
+  const int fd = path[0] != '\0' ? open(path.data(), kFlags, 0600) : STDERR_FILENO;
   if (fd < 0 || write(fd, line.data(), line.size()) < 0) return;
   backtrace_symbols_fd(frames.data(), static_cast<int>(frames.size()), fd);
 }

@@ -98,7 +98,7 @@ Result<void> check_members(const std::vector<Member>& members) {
 }
 
 Result<std::string> read_secret(const std::string& path) {
-  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const int fd = open(path.c_str(), O_RDONLY | O_NOCTTY | O_CLOEXEC);
   if (fd < 0) return fail(Errc::io, "{}: {}", path, std::strerror(errno));
   struct stat info {};
   std::string secret(kSecretMax + 1, '\0');

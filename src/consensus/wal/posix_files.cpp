@@ -130,7 +130,7 @@ class PosixFolder final : public Folder {
 
   Result<std::unique_ptr<File>> open(const std::string& name, Access access) override {
     const std::string path = path_ + "/" + name;
-    int flags = O_CLOEXEC;
+    int flags = O_NOCTTY | O_CLOEXEC;
     switch (access) {
       case Access::read:
         flags |= O_RDONLY;
