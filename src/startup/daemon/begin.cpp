@@ -1,7 +1,6 @@
 // daemon/begin.cpp — see begin.hpp.
 #include "daemon/begin.hpp"
 
-#include <grp.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -12,11 +11,14 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <tuple>
 
 #include "base/log_places.hpp"
 #include "daemon/notify.hpp"
+#include "daemon/path_walk.hpp"
 #include "daemon/port.hpp"
 #include "daemon/signals.hpp"
+#include "daemon/switch_user.hpp"
 #include "io/crash_handler.hpp"
 #include "io/detach.hpp"
 #include "io/successor.hpp"
@@ -42,7 +44,6 @@ void change_folder(const std::string& log_file, const Needs& needs) {
 
 Result<void> make_all(const Needs& needs) {
   for (const Needs::Folder& folder : needs.folders) FLURM_TRY_VOID(make_folder(folder.path, needs.user, folder.mode));
-  FLURM_TRY_VOID(become(needs));
   for (const Needs::Folder& folder : needs.folders) FLURM_TRY_VOID(check_folder(folder.path, needs.user, folder.what));
   return {};
 }
@@ -64,6 +65,16 @@ Result<void> detach(const Manner& manner) {
   return {};
 }
 
+const std::string& main_log_file(const Manner& manner, const Needs& needs) {
+  return manner.log_file.empty() ? needs.log_file : manner.log_file;
+}
+
+/// Root may open a log that no other user can redirect. SlurmUser might not be able to.
+bool root_may_open(const std::string& file) {
+  const Result<WalkedPath> walked = walk_path(file);
+  return walked && walked->is_fixed;
+}
+
 bool is_final(const Error& error) { return error.code == Errc::einval || error.code == Errc::user_id_missing; }
 
 }  // namespace
@@ -74,10 +85,23 @@ Result<void> become(const Needs& needs) {
   if (geteuid() != 0)
     return fail(Errc::eperm, "SlurmUser={} but {} runs as user {}: start it as root or as SlurmUser", user.name,
                 needs.program, geteuid());
-  if (initgroups(user.name.c_str(), user.gid) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0)
-    return fail(Errc::eperm, "cannot switch to SlurmUser {}: {}", user.name, std::strerror(errno));
+  FLURM_TRY_VOID(switch_user(user));
   prctl(PR_SET_DUMPABLE, 1);  // core files, which the kernel writes of none that was another user before
   return {};
+}
+
+Result<void> become_with_folders(const Needs& needs) {
+  if (geteuid() == 0)
+    for (const Needs::Folder& folder : needs.folders) std::ignore = make_folder(folder.path, needs.user, folder.mode);
+  FLURM_TRY_VOID(become(needs));
+  return make_all(needs);
+}
+
+void prepare_as_root(const Manner& manner, const Needs& needs) {
+  // Whatever fails here is tried again, and reported, by the user.
+  for (const std::string& file : {main_log_file(manner, needs), needs.schedule_log_file})
+    if (!file.empty()) std::ignore = make_log_file(file, needs.user);
+  for (const Needs::Folder& folder : needs.folders) std::ignore = make_folder(folder.path, needs.user, folder.mode);
 }
 
 Level level_of(int debug, int verbose) {
@@ -87,7 +111,11 @@ Level level_of(int debug, int verbose) {
 }
 
 static void open_main_log(const Manner& manner, const Needs& needs) {
-  const std::string& file = manner.log_file.empty() ? needs.log_file : manner.log_file;
+  constexpr int kDebug5 = 9;
+  const bool said = needs.syslog_debug >= 0 && needs.syslog_debug <= kDebug5;
+  log_copy_to_syslog(said ? std::optional(level_of(needs.syslog_debug, 0)) : std::nullopt);
+  log_set_time_format(needs.time_format);
+  const std::string& file = main_log_file(manner, needs);
   Result<void> made = file.empty() ? Result<void>() : make_log_file(file, needs.user);
   crash::install_handler(made ? file : "");
   const LogCopy copy = manner.to_stderr ? LogCopy::standard_error : LogCopy::none;
@@ -103,12 +131,7 @@ static void open_main_log(const Manner& manner, const Needs& needs) {
     std::fprintf(stderr, "%s: cannot log to %s: %s\n", program_invocation_short_name, file.c_str(), error.c_str());
 }
 
-void open_log(const Manner& manner, const Needs& needs) {
-  constexpr int kDebug5 = 9;
-  const bool said = needs.syslog_debug >= 0 && needs.syslog_debug <= kDebug5;
-  log_copy_to_syslog(said ? std::optional(level_of(needs.syslog_debug, 0)) : std::nullopt);
-  log_set_time_format(needs.time_format);
-  open_main_log(manner, needs);
+static void open_schedule_log(const Needs& needs) {
   const std::string& file = needs.schedule_log_file;
   const Result<void> made = file.empty() ? Result<void>() : make_log_file(file, needs.user);
   if (!schedule_log_open(file))
@@ -117,26 +140,48 @@ void open_log(const Manner& manner, const Needs& needs) {
   schedule_log_switch(needs.logs_schedule);
 }
 
+void open_log(const Manner& manner, const Needs& needs) {
+  open_main_log(manner, needs);
+  open_schedule_log(needs);
+}
+
+/// Returns as the user, with open logs and the PID file.
+static Result<void> become_with_files(const Manner& manner, const Needs& needs) {
+  const bool drops_root = geteuid() == 0 && needs.user.uid != 0;
+  if (drops_root) prepare_as_root(manner, needs);
+  const bool root_opens_main = drops_root && root_may_open(main_log_file(manner, needs));
+  const bool root_opens_schedule = drops_root && root_may_open(needs.schedule_log_file);
+  if (root_opens_main)
+    open_main_log(manner, needs);
+  else if (root_opens_schedule)
+    log_open(needs.program, "", needs.level);  // sets the program's name
+  if (root_opens_schedule) open_schedule_log(needs);
+  const bool root_wrote_pid = drops_root && !needs.pid_file.empty() && write_pid_file(needs.pid_file, needs.user);
+  FLURM_TRY_VOID(become(needs));
+  if (!root_opens_main) open_main_log(manner, needs);
+  if (!root_opens_schedule) open_schedule_log(needs);
+  if (needs.pid_file.empty()) return {};
+  if (const auto written = root_wrote_pid ? Result<void>() : write_pid_file(needs.pid_file, needs.user); written)
+    expect_signals(needs.pid_file);
+  else  // systemd needs none, and the folder may be root's
+    log(has_notify_socket() ? Level::verbose : Level::warn, "daemon.no_pid_file", {{"error", written.error().text}});
+  return {};
+}
+
 Result<void> begin(const Manner& manner, const Needs& needs) {
   if (!io::has_inherited())
     for (const Needs::Port& port : needs.ports) FLURM_TRY_VOID(check_port(port.host, port.number));
   if (manner.nice != 0 && !io::has_inherited() && setpriority(PRIO_PROCESS, 0, manner.nice) != 0)
     log(Level::warn, "daemon.nice", {{"value", manner.nice}, {"error", std::strerror(errno)}});
   FLURM_TRY_VOID(detach(manner));
-  open_log(manner, needs);
+  FLURM_TRY_VOID(become_with_files(manner, needs));
   allow_open_files();
-  if (!needs.pid_file.empty()) {
-    if (const auto written = write_pid_file(needs.pid_file, needs.user); written)
-      expect_signals(needs.pid_file);
-    else  // systemd needs none, and the folder may be root's
-      log(has_notify_socket() ? Level::verbose : Level::warn, "daemon.no_pid_file", {{"error", written.error().text}});
-  }
   if (Result<void> made = make_all(needs); !made) {
     end(needs);
     return made;
   }
   if (!io::has_inherited() && (manner.changes_folder || !manner.foreground))
-    change_folder(manner.log_file.empty() ? needs.log_file : manner.log_file, needs);
+    change_folder(main_log_file(manner, needs), needs);
   return {};
 }
 

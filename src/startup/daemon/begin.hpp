@@ -52,6 +52,10 @@ Result<void> begin(const Manner& manner, const Needs& needs);
 
 /// That part of begin() alone: clients encrypt for the user, and the daemon needs no other rights. Errors: eperm.
 Result<void> become(const Needs& needs);
+/// become(), with `needs.folders` created and checked. Errors: eperm, io.
+Result<void> become_with_folders(const Needs& needs);
+/// Creates those directories and logs that the user cannot create. begin() does this too.
+void prepare_as_root(const Manner& manner, const Needs& needs);
 
 /// The log as it has to be now, also after another configuration was read. Where its file cannot be written it goes to
 /// standard error or syslog, and says so: no daemon of Slurm's stays away for that.

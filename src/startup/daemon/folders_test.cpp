@@ -8,6 +8,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "daemon/switch_user.hpp"
+
 namespace flurm::daemon {
 namespace {
 
@@ -19,6 +21,7 @@ class Folders : public testing::Test {
     std::string name = (fs::temp_directory_path() / "flurm-folders-XXXXXX").string();
     ASSERT_NE(mkdtemp(name.data()), nullptr);
     dir_ = name;
+    chmod(dir_.c_str(), 0755);
   }
   void TearDown() override { fs::remove_all(dir_); }
 
@@ -55,6 +58,8 @@ TEST_F(Folders, AnOldLogOfRootsChangesHands) {
   EXPECT_EQ(owner(dir_ + "/log"), user_.uid);
   EXPECT_EQ(read("/log"), "old\n");
   ASSERT_TRUE(make_log_file(dir_ + "/new/log", user_));
+  EXPECT_EQ(fs::exists(dir_ + "/new/log"), geteuid() != 0) << "root creates nothing in the user's directory";
+  ASSERT_TRUE(run_as(user_, [&] { return make_log_file(dir_ + "/new/log", user_); }));
   EXPECT_EQ(owner(dir_ + "/new/log"), user_.uid);
 }
 
@@ -68,15 +73,22 @@ TEST_F(Folders, NoLinkGivesAwayWhatItLeadsTo) {
 }
 
 TEST_F(Folders, PidFile) {
-  const std::string path = dir_ + "/run/x.pid";
+  const std::string path = dir_ + "/x.pid";
   ASSERT_TRUE(write_pid_file(path, user_));
-  EXPECT_EQ(read("/run/x.pid"), std::to_string(getpid()) + "\n");
+  EXPECT_EQ(read("/x.pid"), std::to_string(getpid()) + "\n");
   EXPECT_EQ(owner(path), user_.uid);
-  write("/run/x.pid", "1\n");
+  write("/x.pid", "1\n");
   ASSERT_TRUE(write_pid_file(path, user_));
-  EXPECT_EQ(read("/run/x.pid"), std::to_string(getpid()) + "\n");
+  EXPECT_EQ(read("/x.pid"), std::to_string(getpid()) + "\n");
   remove_pid_file(path.c_str());
   EXPECT_FALSE(fs::exists(path));
+}
+
+TEST_F(Folders, ThePidFileInTheUsersDirectoryIsLeftToTheUser) {
+  const std::string path = dir_ + "/run/x.pid";
+  EXPECT_EQ(write_pid_file(path, user_).has_value(), geteuid() != 0);
+  ASSERT_TRUE(run_as(user_, [&] { return write_pid_file(path, user_); }));
+  EXPECT_EQ(owner(path), user_.uid);
 }
 
 }  // namespace
