@@ -1,12 +1,17 @@
 // cli/recover.cpp — see recover.hpp.
 #include "cli/recover.hpp"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <vector>
 
 #include "cli/control.hpp"
 #include "conf/lines.hpp"
+#include "daemon/path_walk.hpp"
+#include "daemon/switch_user.hpp"
 #include "fmt/ranges.h"
 #include "replicated_log/recovery.hpp"
 
@@ -29,9 +34,23 @@ bool others_go_on(const Site& site) {
   });
 }
 
+/// The controller runs as the directory's owner, who controls every name in it.
+Result<void> become_owner_of(const std::string& directory) {
+  struct stat facts{};
+  if (geteuid() != 0) return {};
+  if (stat(directory.c_str(), &facts) != 0) return fail(Errc::einval, "{}: no Raft log found", directory);
+  if (facts.st_uid == 0) {
+    FLURM_TRY_VOID(daemon::walk_path(directory));
+    return {};
+  }
+  const std::string uid = std::to_string(facts.st_uid);
+  return daemon::switch_user(auth::find_user(uid).value_or(auth::User{uid, facts.st_uid, facts.st_gid}));
+}
+
 }  // namespace
 
 Result<void> recover_cluster(const RecoverOptions& options) {
+  FLURM_TRY_VOID(become_owner_of(options.data_dir));
   FLURM_TRY(const replog::Survivor survivor, replog::look_at_survivor(options.data_dir));
   std::vector<std::string> all, left, lost;
   std::vector<std::uint64_t> kept;
@@ -69,6 +88,7 @@ Result<void> rebuild_controller(const RebuildOptions& options) {
     return fail(Errc::einval,
                 "cannot rebuild: the other controllers have no quorum, so this may be the only copy of the state. "
                 "Start them, or see 'flurm cluster recover --help'");
+  FLURM_TRY_VOID(become_owner_of(options.data_dir));
   FLURM_TRY(const std::string kept, replog::begin_anew(options.data_dir));
   fmt::print("The old files are in {}. Start the controller: it will copy the state from the leader.\n", kept);
   return {};

@@ -127,7 +127,7 @@ TEST_F(FoundingTest, a_directory_with_something_in_it_is_left_alone) {
   const auto founded = found_log(options, 41, "begin;");
   ASSERT_FALSE(founded);
   EXPECT_EQ(founded.error().code, Errc::einval);
-  EXPECT_FALSE(std::filesystem::exists(options.directory + ".new"));
+  EXPECT_TRUE(std::filesystem::exists(options.directory + "/metadata1"));
   std::filesystem::remove(options.directory + "/metadata1");
   EXPECT_TRUE(found_log(options, 41, "begin;")) << "an empty one is as good as none";
 }

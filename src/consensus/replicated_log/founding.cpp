@@ -2,8 +2,6 @@
 #include "replicated_log/founding.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <utility>
 
@@ -62,15 +60,16 @@ Result<wal::WholeLog> founded_log(const RaftOptions& options) {
 
 Result<void> found_log(const RaftOptions& options, std::uint64_t index, std::string_view state) {
   std::error_code error;
-  if (fs::exists(options.directory, error) && !fs::is_empty(options.directory, error))
+  const bool existed = fs::exists(options.directory, error);
+  if (existed && !fs::is_empty(options.directory, error))
     return fail(Errc::einval, "{} is not empty: move it aside before restoring a backup", options.directory);
-  // Whole or not at all: it is made beside its place.
-  const std::string making = options.directory + ".new";
-  fs::remove_all(making, error);
-  Result<void> done = fill(making, options, index, state);
-  if (done && rename(making.c_str(), options.directory.c_str()) != 0)
-    done = fail(Errc::io, "{}: {}", options.directory, std::strerror(errno));
-  if (!done) fs::remove_all(making, error);
+  // In place, because the caller may not be able to write the parent directory. The marker is written last, and a
+  // controller refuses a snapshot without it.
+  Result<void> done = fill(options.directory, options, index, state);
+  if (done) return done;
+  for (fs::directory_iterator at(options.directory, error), end; !error && at != end; at.increment(error))
+    fs::remove(at->path(), error);
+  if (!existed) fs::remove(options.directory, error);
   return done;
 }
 

@@ -23,19 +23,6 @@ namespace {
 /// them, so that this log wins the next election and nothing else has its place.
 constexpr raft::Term kTermsSkipped = 1'000'000;
 
-/// The controller runs as the directory's owner, whoever recovers.
-Result<void> give_to_owner(wal::Folder& folder) {
-  struct stat owner{};
-  if (stat(folder.path().c_str(), &owner) != 0) return fail(Errc::io, "{}: {}", folder.path(), std::strerror(errno));
-  FLURM_TRY(const auto names, folder.list());
-  for (const std::string& name : names) {
-    const std::string path = folder.path() + "/" + name;
-    if (lchown(path.c_str(), owner.st_uid, owner.st_gid) != 0)
-      return fail(Errc::io, "{}: {}", path, std::strerror(errno));
-  }
-  return {};
-}
-
 bool belongs_to_log(const std::string& name) { return name != "lock" && !name.starts_with(kAside); }
 
 /// Does `what` with the directory of a controller that does not run.
@@ -46,9 +33,7 @@ auto with_directory(const std::string& directory, What what) -> decltype(what(st
   FLURM_TRY(const auto names, (*folder)->list());
   if (std::ranges::none_of(names, belongs_to_log)) return fail(Errc::einval, "{}: no Raft log found", directory);
   FLURM_TRY(const auto lock, (*folder)->lock());
-  auto done = what(**folder);
-  FLURM_TRY_VOID(give_to_owner(**folder));
-  return done;
+  return what(**folder);
 }
 
 Result<Survivor> survivor_in(wal::Folder& folder) {
