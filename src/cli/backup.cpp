@@ -1,14 +1,8 @@
 // cli/backup.cpp — see backup.hpp.
 #include "cli/backup.hpp"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
-#include <filesystem>
 
 #include "cli/control.hpp"
 #include "cli/history.hpp"
@@ -16,6 +10,7 @@
 #include "cli/processes.hpp"
 #include "cli/run_program.hpp"
 #include "exec/fd.hpp"
+#include "exec/new_file.hpp"
 #include "replicated_log/backup.hpp"
 #include "state/cluster_state.hpp"
 
@@ -36,22 +31,6 @@ Result<std::string> described(std::string_view bytes) {
       state.drain.on ? state.drain.text() : "job submission is enabled");
 }
 
-Result<void> write_durably(const std::string& path, std::string_view bytes) {
-  const std::string making = path + ".part";
-  const exec::Fd file(open(making.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  bool good = file && exec::write_all(file.get(), bytes) && fsync(file.get()) == 0 &&
-              rename(making.c_str(), path.c_str()) == 0;
-  const int error = errno;
-  if (!good) {
-    if (file) unlink(making.c_str());
-    return fail(Errc::io, "cannot write {}: {}", path, std::strerror(error));
-  }
-  const std::string folder = std::filesystem::absolute(path).parent_path();
-  const exec::Fd directory(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory || fsync(directory.get()) != 0) return fail(Errc::io, "{}: {}", folder, std::strerror(errno));
-  return {};
-}
-
 /// Runs flurmctld -R as one controller would run; it writes to our standard output and error.
 Result<void> restore_one(const std::string& program, const std::string& slurm_conf, const BackupOptions& options,
                          const Environment& environment) {
@@ -69,7 +48,9 @@ Result<void> backup_create(const BackupOptions& options) {
   FLURM_TRY(const Site site, find_site(options.local_dir));
   FLURM_TRY(const std::string bytes, order(site, "/api/backup", {}, kBackupMax));
   FLURM_TRY(const std::string text, described(bytes));
-  FLURM_TRY_VOID(write_durably(options.file, bytes));
+  FLURM_TRY(exec::NewFile file, exec::NewFile::replacing(options.file, 0600));
+  FLURM_TRY_VOID(file.write(bytes));
+  FLURM_TRY_VOID(file.commit_durably());
   std::printf("%s: %zu bytes\n%s", options.file.c_str(), bytes.size(), text.c_str());
   return {};
 }

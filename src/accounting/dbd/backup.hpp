@@ -5,7 +5,8 @@
 
 namespace flurm::dbd {
 
-/// The file appears only when it is complete, checked and on disk, with mode 0600. Blocks.
+/// The file appears only when it is complete, checked and on disk, with mode 0600. Root reads the database as
+/// SlurmUser. Blocks.
 /// Errors: einval (not SQLite), io, db_connection, corrupt.
 Result<void> back_up_database(const std::string& config_file, const std::string& file);
 

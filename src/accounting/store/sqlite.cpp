@@ -63,8 +63,10 @@ Sqlite::Sqlite(const std::string& path) {
   // To count its memory, SQLite would take one lock of the whole process for each allocation.
   [[maybe_unused]] static const int uncounted = sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
   sqlite3* file = nullptr;
-  const int code =
-      sqlite3_open_v2(path.c_str(), &file, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr);
+  constexpr int kFlags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
+  // URIs are for copy_sqlite(). They must not change the meaning of the path.
+  const std::string name = path.starts_with("file:") ? "./" + path : path;
+  const int code = sqlite3_open_v2(name.c_str(), &file, kFlags | SQLITE_OPEN_URI, nullptr);
   file_.reset(file);
   if (code != SQLITE_OK) throw DatabaseError(path + ": " + sqlite3_errmsg(file));
   sqlite3_busy_timeout(file, kWaitForWriterMs);

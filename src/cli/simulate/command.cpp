@@ -6,8 +6,8 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 
+#include "cli/output_file.hpp"
 #include "cli/simulate/report.hpp"
 #include "simulator/replay.hpp"
 
@@ -50,12 +50,6 @@ void run_variant(const Variant& variant, std::size_t forecast_interval, Simulati
   if (forecast_interval != 0) report.forecasts.push_back(sampler.accuracy(report.outcomes.back()));
 }
 
-Result<void> write_output(const std::string& path, std::string_view text, std::ios::openmode mode = std::ios::trunc) {
-  if (std::ofstream file(path, mode); !(file << text).flush())
-    return fail(Errc::io, "cannot write {}: {}", path, std::strerror(errno));
-  return {};
-}
-
 /// Fails before a long simulation, and never overwrites an input.
 Result<void> check_outputs(const SimulateOptions& options, const std::string& slurm_conf) {
   std::vector<std::string> in_use{options.jobs, options.reservations, options.compare, slurm_conf};
@@ -66,7 +60,7 @@ Result<void> check_outputs(const SimulateOptions& options, const std::string& sl
     for (const std::string& other : in_use)
       if (std::error_code missing; std::filesystem::equivalent(path, other, missing))
         return fail(Errc::einval, "cannot write {}: another option uses that file", path);
-    FLURM_TRY_VOID(write_output(path, "", std::ios::app));
+    FLURM_TRY_VOID(write_output_file(path, "", true));
     in_use.push_back(path);
   }
   return {};
@@ -83,9 +77,9 @@ Result<void> simulate(const SimulateOptions& options) {
   constexpr std::size_t kRowsInTerminal = 12;
   FLURM_TRY_VOID(print_output(options.json ? report_json(report) : as_text(report_sections(report, kRowsInTerminal))));
   if (!options.report.empty()) {
-    FLURM_TRY_VOID(write_output(options.report, report_html(report)));
+    FLURM_TRY_VOID(write_output_file(options.report, report_html(report)));
   }
-  return options.schedule.empty() ? Result<void>() : write_output(options.schedule, schedule_csv(report));
+  return options.schedule.empty() ? Result<void>() : write_output_file(options.schedule, schedule_csv(report));
 }
 
 }  // namespace flurm::cli
