@@ -2,20 +2,25 @@
 #include "cli/support_bundle.hpp"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/utsname.h>
+#include <sys/wait.h>
 #include <unistd.h>
-#include <cstdlib>
 #include <cstring>
 #include <ctime>
 #include <deque>
 #include <filesystem>
-#include <fstream>
 #include <map>
 #include "cli/control.hpp"
 #include "cli/history.hpp"
+#include "cli/processes.hpp"
 #include "cli/redaction.hpp"
+#include "cli/tar_archive.hpp"
+#include "daemon/path_walk.hpp"
 #include "exec/fd.hpp"
+#include "exec/new_file.hpp"
 #include "exec/program.hpp"
+#include "exec/spawn.hpp"
 #include "fmt/ranges.h"
 #include "replicated_log/directory.hpp"
 #include "replicated_log/history.hpp"
@@ -28,22 +33,44 @@ namespace {
 namespace fs = std::filesystem;
 
 /// Whole lines from the end of a file.
-Result<std::string> read_tail(const fs::path& path) {
-  constexpr std::uintmax_t kTailBytes = std::uintmax_t{4} << 20;
-  std::error_code error;
-  const std::uintmax_t size = fs::file_size(path, error);
-  if (error) return fail(Errc::io, "{}: {}", path.string(), error.message());
-  std::string text(std::min(size, kTailBytes), '\0');
-  std::ifstream file(path);
-  if (!file.seekg(static_cast<std::streamoff>(size - text.size())).read(text.data(), std::ssize(text)))
-    return fail(Errc::io, "{}: {}", path.string(), std::strerror(errno));
-  return size > kTailBytes ? text.erase(0, text.find('\n')) : text;
+std::string tail_of(const exec::Fd& file) {
+  constexpr std::size_t kTailBytes = std::size_t{4} << 20;
+  std::string text = exec::script_output(file, kTailBytes);
+  return text.size() == kTailBytes ? text.erase(0, text.find('\n')) : text;
 }
 
-/// The arguments are $1, $2, …
-Result<std::string> run_shell(const std::string& command, std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), {"-c", command, "sh"});
-  return exec::try_program("/bin/sh", arguments, exec::environment_and({}));
+/// SlurmUser must not be able to put another file into root's bundle by linking a log to it.
+Result<std::string> read_tail(const fs::path& path) {
+  FLURM_TRY(const exec::Fd file, daemon::open_walked_file(path, O_RDONLY));
+  return tail_of(file);
+}
+
+Result<void> run_with_files(std::vector<std::string> argv, int input, int output) {
+  FLURM_TRY(const std::string program, find_program(argv[0], "install it"));
+  FLURM_TRY(const pid_t child, exec::spawn({.program = program,
+                                            .argv = std::move(argv),
+                                            .env = exec::environment_and({}),
+                                            .stdin_fd = input,
+                                            .stdout_fd = output,
+                                            .stderr_fd = STDERR_FILENO}));
+  if (int status = 0; waitpid(child, &status, 0) != child || status != 0) return fail(Errc::io, "{} failed", program);
+  return {};
+}
+
+Result<std::string> read_journal() {
+  const exec::Fd output(memfd_create("journal", MFD_CLOEXEC));
+  if (!output) return fail(Errc::io, "memfd: {}", std::strerror(errno));
+  FLURM_TRY_VOID(run_with_files(
+      {"journalctl", "-n", "20000", "-o", "short-iso", "-t", "flurmctld", "-t", "flurmnd", "-t", "flurmdbd"}, -1,
+      output.get()));
+  return tail_of(output);
+}
+
+Result<void> write_compressed(std::string_view bytes, const exec::NewFile& file) {
+  const exec::Fd input(memfd_create("archive", MFD_CLOEXEC));
+  if (!input || !exec::write_all(input.get(), bytes) || lseek(input.get(), 0, SEEK_SET) != 0)
+    return fail(Errc::io, "memfd: {}", std::strerror(errno));
+  return run_with_files({"gzip"}, input.get(), file.fd());
 }
 
 /// Index, time and command name, but no contents.
@@ -64,13 +91,13 @@ Result<std::string> recent_entries(const std::string& data_dir) {
 
 class Bundle {
  public:
-  Bundle(std::string local_dir, fs::path staging) : local_dir_(std::move(local_dir)), staging_(std::move(staging)) {}
+  explicit Bundle(std::string local_dir) : local_dir_(std::move(local_dir)) {}
 
   Result<void> collect() {
     FLURM_TRY(const fs::path slurm_conf, slurm_conf_path(local_dir_));
     const conf::Config config = load_slurm_conf(local_dir_).value_or(conf::Config{});
     const conf::FlurmConf flurm_conf = load_flurm_conf(local_dir_).value_or(conf::FlurmConf{});
-    redactor_.add_secret(flurm_conf.cookie);
+    redactor_.add_secret("Cookie", flurm_conf.cookie);
     add_versions();
     add_configuration(slurm_conf);
     add_status();
@@ -78,11 +105,21 @@ class Bundle {
     add_data_dir(flurm_conf.ra_data_dir);
     for (const conf::ControllerHost& host : config.controllers)
       add_data_dir(config.state_save_location + "/flurm." + host.name);
-    for (const auto& [name, text] : files_)
-      FLURM_TRY_VOID(exec::replace_file(staging_ / name, redactor_.scrub(text), 0600));
+    for (auto& [name, text] : files_) text = redactor_.scrub(text);
     return {};
   }
-  bool is_complete() const { return !files_.contains(kMissing); }
+  const std::map<std::string, std::string>& files() const { return files_; }
+
+  /// Not in the archive, where a warning would point at the secret.
+  void print_warnings() const {
+    if (files_.contains(kMissing)) fmt::print("Some information was unavailable; see missing.txt in the archive.\n");
+    std::map<std::string, std::vector<std::string>> files_by_key;
+    for (const auto& [name, text] : files_)
+      for (const std::string& key : redactor_.keys_revealed_by(text)) files_by_key[key].push_back(name);
+    for (const auto& [key, names] : files_by_key)
+      fmt::print("Warning: the secret in {} also occurs as ordinary text, which was kept, in {}.\n", key,
+                 fmt::join(names, ", "));
+  }
 
  private:
   static constexpr const char* kMissing = "missing.txt";
@@ -108,8 +145,12 @@ class Bundle {
     for (const std::string name : {"flurm", "slurmdbd", "gres", "cgroup", "topology", "acct_gather", "job_container",
                                    "oci", "mpi", "helpers", "burst_buffer"})
       if (const fs::path path = slurm_conf.parent_path() / (name + ".conf"); !is_absent(path)) add_settings(path);
-    for (const char* name : {"topology.yaml", "namespace.yaml"})
-      if (const fs::path path = slurm_conf.parent_path() / name; !is_absent(path)) add(name, read_conf(path));
+    for (const char* name : {"topology.yaml", "namespace.yaml"}) {
+      const fs::path path = slurm_conf.parent_path() / name;
+      if (is_absent(path)) continue;
+      const Result<std::string> text = read_conf(path);
+      add(name, text ? without_yaml_comments(*text) : text);
+    }
   }
 
   void add_settings(const fs::path& path) {
@@ -150,12 +191,22 @@ class Bundle {
         logs_.insert({directory / "flurmctld.log", directory / "flurmnd.log", directory / "flurmdbd.log"});
     for (const fs::path& path : logs_)
       if (!is_absent(path)) add(path.filename(), read_tail(path));
-    if (!local_dir_.empty() || is_absent("/run/systemd/journal")) return;
-    const fs::path journal = staging_ / "journal.log";
-    const auto written =
-        run_shell(R"(journalctl -n 20000 -o short-iso -t flurmctld -t flurmnd -t flurmdbd >"$1")", {journal});
-    add("journal.log", written ? read_tail(journal) : written);
-    unlink(journal.c_str());
+    if (!local_dir_.empty())
+      add_local_outputs();
+    else if (!is_absent("/run/systemd/journal"))
+      add("journal.log", read_journal());
+  }
+
+  /// Several controllers, and flurmdbd, log only to their standard error.
+  void add_local_outputs() {
+    const Result<Layout> layout = open_layout(local_dir_, false);
+    const Result<Settings> settings = layout ? load_settings(*layout) : fail(layout.error());
+    if (!settings) return add("log", fail(settings.error()));
+    std::vector<fs::path> outputs;
+    for (int i = 1; i <= settings->controllers; ++i)
+      outputs.emplace_back(layout->output(controller_name(*settings, i)));
+    if (settings->dbd) outputs.emplace_back(layout->output("flurmdbd"));
+    for (const fs::path& path : outputs) add(path.filename(), read_tail(path));
   }
 
   void add_data_dir(const fs::path& directory) {
@@ -165,37 +216,25 @@ class Bundle {
   }
 
   const std::string local_dir_;
-  const fs::path staging_;
   Redactor redactor_;
   std::map<std::string, std::string> files_;
   std::set<fs::path> logs_;
 };
 
-Result<void> write_archive(const std::string& local_dir, const fs::path& file, const fs::path& temporary) {
-  std::error_code error;
-  fs::create_directory(temporary / "flurm-support", error);
-  Bundle bundle(local_dir, temporary / "flurm-support");
-  FLURM_TRY_VOID(bundle.collect());
-  FLURM_TRY_VOID(run_shell(R"(tar -czf - -C "$1" flurm-support >"$2")", {temporary, file}));
-  fmt::print("Wrote {}. It names hosts, users and jobs; review it before you share it.\n", file.string());
-  if (!bundle.is_complete()) fmt::print("Some information was unavailable; see missing.txt in the archive.\n");
-  return {};
-}
-
 }  // namespace
 
 Result<void> write_support_bundle(const BundleOptions& options) {
-  const fs::path file =
-      fs::absolute(options.file.empty() ? fmt::format("flurm-support-{}.tar.gz", std::time(nullptr)) : options.file);
-  if (const exec::Fd created(open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)); !created)
-    return fail(Errc::io, "{}: {}", file.string(), std::strerror(errno));
-  std::string temporary = file.string() + ".XXXXXX";
-  Result<void> written = mkdtemp(temporary.data()) ? write_archive(options.local_dir, file, temporary)
-                                                   : fail(Errc::io, "{}: {}", temporary, std::strerror(errno));
-  std::error_code ignored;
-  fs::remove_all(temporary, ignored);
-  if (!written) fs::remove(file, ignored);
-  return written;
+  const std::time_t now = std::time(nullptr);
+  const std::string path =
+      fs::absolute(options.file.empty() ? fmt::format("flurm-support-{}.tar.gz", now) : options.file);
+  Bundle bundle(options.local_dir);
+  FLURM_TRY(exec::NewFile file, exec::NewFile::exclusive(path, 0600));
+  FLURM_TRY_VOID(bundle.collect());
+  FLURM_TRY_VOID(write_compressed(tar_archive("flurm-support", bundle.files(), now), file));
+  FLURM_TRY_VOID(file.commit());
+  fmt::print("Wrote {}. It names hosts, users and jobs; review it before you share it.\n", path);
+  bundle.print_warnings();
+  return {};
 }
 
 }  // namespace flurm::cli
