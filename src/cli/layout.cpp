@@ -22,6 +22,7 @@
 #include "cli/local.hpp"
 #include "conf/lines.hpp"
 #include "conf/values.hpp"
+#include "daemon/path_walk.hpp"
 #include "exec/fd.hpp"
 
 namespace flurm::cli {
@@ -37,13 +38,26 @@ sockaddr_in socket_address(std::uint16_t port, const std::string& host) {
   return address;
 }
 
-Result<void> make_folder(const std::string& path, mode_t mode) {
+/// The owner of a cluster's files decides which programs it runs. Root trusts the user who called sudo.
+Result<void> check_owner(const std::string& path, uid_t owner) {
+  const char* sudo_uid = std::getenv("SUDO_UID");
+  if (owner == 0 || owner == geteuid() || (sudo_uid != nullptr && std::to_string(owner) == sudo_uid)) return {};
+  return fail(Errc::eperm, "{} belongs to {}; run the command as that user, or choose another directory with --dir",
+              path, auth::user_name(owner));
+}
+
+/// `owner` is null for a directory that stays ours.
+Result<void> make_folder(const std::string& path, mode_t mode, const auth::User* owner = nullptr) {
   if (mkdir(path.c_str(), mode) != 0 && errno != EEXIST)
     return fail(Errc::io, "cannot create {}: {}", path, std::strerror(errno));
+  FLURM_TRY(const daemon::WalkedPath walked, daemon::walk_path(path));
+  if (!walked.rest.empty()) return fail(Errc::io, "{} is not a directory", path);
+  if (owner == nullptr) FLURM_TRY_VOID(check_owner(path, walked.owner));
+  const exec::Fd directory(openat(walked.directory.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   // The umask must not hide the cluster from the users it is for.
-  if (chmod(path.c_str(), mode) != 0)
+  if (!directory || fchmod(directory.get(), mode) != 0)
     return fail(Errc::io, "cannot set the permissions of {}: {}", path, std::strerror(errno));
-  return {};
+  return owner != nullptr ? give_to(*owner, directory.get(), path) : Result<void>();
 }
 
 }  // namespace
@@ -79,6 +93,12 @@ Result<Layout> open_layout(const std::string& dir, bool create) {
   const fs::path absolute = fs::canonical(wanted, error);
   if (error) return fail(Errc::io, "no cluster in {}; start one with: flurm local up --dir {}", wanted, wanted);
   Layout layout{absolute.string()};
+  if (create) {
+    FLURM_TRY(const daemon::WalkedPath walked, daemon::walk_path(layout.dir));
+    FLURM_TRY_VOID(check_owner(layout.dir, walked.owner));
+    if (!walked.is_fixed && geteuid() == 0)
+      fmt::print(stderr, "flurm: warning: another user can replace {}, and so run programs as root\n", layout.dir);
+  }
   if (layout.munge_socket().size() >= sizeof(sockaddr_un{}.sun_path))
     return fail(Errc::io, "the path {} is too long for the MUNGE socket; choose a shorter one with --dir", layout.dir);
   if (layout.dir.find_first_of(" \t\n\"#\\,") != std::string::npos)
@@ -89,16 +109,19 @@ Result<Layout> open_layout(const std::string& dir, bool create) {
   return layout;
 }
 
+Result<void> give_to(const auth::User& owner, int fd, const std::string& path) {
+  if (owner.uid == geteuid() || fchown(fd, owner.uid, owner.gid) == 0) return {};
+  return fail(Errc::io, "cannot change the owner of {} to {}: {}", path, owner.name, std::strerror(errno));
+}
+
 Result<void> create_folders(const Layout& layout, const Settings& settings) {
   FLURM_TRY(const auth::User owner, auth::find_user(settings.slurm_user));
   if (auto done = make_folder(layout.dir, 0755); !done) return done;
   for (const char* name : {"etc", "munge", "log", "run", "spool", "state"}) {
     const std::string path = layout.dir + "/" + name;
     const std::string_view folder = name;
-    if (auto done = make_folder(path, folder == "state" ? 0700 : 0755); !done) return done;
-    if (folder == "log" || folder == "run" || folder == "state")
-      if (owner.uid != geteuid() && chown(path.c_str(), owner.uid, owner.gid) != 0)
-        return fail(Errc::io, "cannot change the owner of {} to {}: {}", path, owner.name, std::strerror(errno));
+    const bool is_controllers = folder == "log" || folder == "run" || folder == "state";
+    FLURM_TRY_VOID(make_folder(path, folder == "state" ? 0700 : 0755, is_controllers ? &owner : nullptr));
   }
   for (int i = 1; i <= settings.nodes; ++i)
     if (auto done = make_folder(layout.dir + "/spool/n" + std::to_string(i), 0755); !done) return done;
@@ -201,8 +224,8 @@ Result<std::uint16_t> choose_ports(const Layout& layout) {
 }
 
 Result<FolderLock> FolderLock::take(const Layout& layout) {
-  const int fd = open(layout.lock().c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (fd < 0) return fail(Errc::io, "cannot open {}: {}", layout.lock(), std::strerror(errno));
+  FLURM_TRY(exec::Fd file, daemon::open_walked_file(layout.lock(), O_RDWR | O_CREAT, 0600));
+  const int fd = file.release();
   FolderLock lock(fd);
   if (flock(fd, LOCK_EX) != 0) return fail(Errc::io, "cannot lock {}: {}", layout.lock(), std::strerror(errno));
   return lock;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "auth/users.hpp"
 #include "base/result.hpp"
 
 namespace flurm::cli {
@@ -61,9 +62,11 @@ std::string local_cluster_name(int member);
 Layout first_member(const Layout& layout, const Settings& settings);
 
 /// The folder as an absolute path without links. With `create`, it and its subfolders are made; they belong to
-/// `slurm_user` where the controller writes. Errors: io, with what to do.
+/// `slurm_user` where the controller writes. Errors: io, with what to do; eperm (`create`, and it is another user's).
 Result<Layout> open_layout(const std::string& dir, bool create);
 Result<void> create_folders(const Layout& layout, const Settings& settings);
+/// Changes the owner of an open file; `path` is for the error. Errors: io.
+Result<void> give_to(const auth::User& owner, int fd, const std::string& path);
 
 Result<Settings> load_settings(const Layout& layout);
 Result<void> save_settings(const Layout& layout, const Settings& settings);

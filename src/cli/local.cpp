@@ -1,7 +1,6 @@
 // cli/local.cpp — up, env, status and down of a cluster on this machine.
 #include "cli/local.hpp"
 
-#include <signal.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,6 +17,7 @@
 #include "cli/processes.hpp"
 #include "conf/slurm_conf.hpp"
 #include "exec/fd.hpp"
+#include "exec/new_file.hpp"
 
 namespace flurm::cli {
 namespace {
@@ -91,11 +91,11 @@ Result<void> make_munge_key(const Layout& layout) {
 
 /// A file that daemons read as the user they become, and nobody else may.
 Result<void> make_secret(const std::string& file, const std::string& text, const Settings& settings) {
-  if (auto done = exec::replace_file(file, text, 0600); !done) return done;
   FLURM_TRY(const auth::User owner, auth::find_user(settings.slurm_user));
-  if (owner.uid != geteuid() && chown(file.c_str(), owner.uid, owner.gid) != 0)
-    return fail(Errc::io, "cannot change the owner of {} to {}: {}", file, owner.name, std::strerror(errno));
-  return {};
+  FLURM_TRY(exec::NewFile made, exec::NewFile::replacing(file, 0600));
+  FLURM_TRY_VOID(made.write(text));
+  FLURM_TRY_VOID(give_to(owner, made.fd(), file));
+  return made.commit();
 }
 
 /// What signs the tokens of AuthType=auth/slurm.
@@ -143,13 +143,7 @@ Result<void> write_conf(const Layout& layout, const Settings& settings, bool run
   FLURM_TRY_VOID(exec::replace_file(layout.flurm_conf(), flurm_text, 0644));
   if (!settings.dbd) return {};
   const std::string dbd_extra = exec::read_file(layout.dir + "/etc/slurmdbd.extra", conf::kConfTextMax).value_or("");
-  if (auto done = exec::replace_file(layout.slurmdbd_conf(), local_slurmdbd_conf(layout, settings, dbd_extra), 0600); !done)
-    return done;
-  if (geteuid() != 0) return {};
-  FLURM_TRY(const auth::User owner, auth::find_user(settings.slurm_user));
-  if (chown(layout.slurmdbd_conf().c_str(), owner.uid, owner.gid) != 0)
-    return fail(Errc::io, "cannot change the owner of {} to {}", layout.slurmdbd_conf(), owner.name);
-  return {};
+  return make_secret(layout.slurmdbd_conf(), local_slurmdbd_conf(layout, settings, dbd_extra), settings);
 }
 
 /// Applies --clusters, and checks what a member of a federation needs.
@@ -436,11 +430,11 @@ Result<void> local_down(const LocalOptions& options) {
   // The controllers first: they must not see their nodes go and write that down as a failure.
   const auto all = daemons(layout, settings);
   for (const Daemon& daemon : all)
-    if (auto pid = daemon_pid(layout, daemon.name); pid && daemon.is_controller) kill(*pid, SIGTERM);
+    if (daemon.is_controller) terminate_daemon(layout, daemon.name);
   for (const Daemon& daemon : all)
     if (daemon.is_controller) stop_daemon(layout, daemon.name, 5s);
   for (const Daemon& daemon : all)
-    if (auto pid = daemon_pid(layout, daemon.name); pid && daemon.name != "munged") kill(*pid, SIGTERM);
+    if (daemon.name != "munged") terminate_daemon(layout, daemon.name);
   for (const Daemon& daemon : all)
     if (daemon.name != "munged") stop_daemon(layout, daemon.name, 3s);
   stop_daemon(layout, "munged", 2s);

@@ -3,7 +3,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <grp.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -21,8 +20,11 @@
 
 #include "conf/lines.hpp"
 #include "conf/values.hpp"
+#include "daemon/path_walk.hpp"
+#include "daemon/switch_user.hpp"
 #include "exec/fd.hpp"
 #include "exec/process_table.hpp"
+#include "exec/spawn.hpp"
 
 namespace flurm::cli {
 namespace {
@@ -53,16 +55,20 @@ bool has_name(const std::string& environment, const std::string& name) {
   return environment.starts_with(name + "=") || environment.find('\0' + name + "=") != environment.npos;
 }
 
+/// SlurmUser can write the directory of the records, and must not choose the processes that root signals.
+bool author_may_signal(const exec::Fd& record, pid_t pid) {
+  struct stat file{}, process{};
+  if (fstat(record.get(), &file) != 0 || stat(fmt::format("/proc/{}", pid).c_str(), &process) != 0) return false;
+  return file.st_uid == 0 || file.st_uid == process.st_uid;
+}
+
 /// The child's side of start_daemon(); returns only when it fails, with errno set. `program` is open already: the user
 /// we become may have no way to its folder, as with a build in root's home.
 void become(const Layout& layout, const Daemon& daemon, const std::string& called, int program, int log, int null) {
   setsid();
   umask(022);
   if (dup2(null, 0) < 0 || dup2(log, 1) < 0 || dup2(log, 2) < 0) return;
-  if (daemon.user && daemon.user->uid != geteuid())
-    if (initgroups(daemon.user->name.c_str(), daemon.user->gid) != 0 || setgid(daemon.user->gid) != 0 ||
-        setuid(daemon.user->uid) != 0)
-      return;
+  if (daemon.user && !flurm::daemon::switch_user(*daemon.user)) return;
   if (chdir(layout.dir.c_str()) != 0) return;
   setenv(kMark, layout.dir.c_str(), 1);
   for (const auto& [name, value] : daemon.environment) setenv(name.c_str(), value.c_str(), 1);
@@ -95,11 +101,9 @@ Result<std::string> find_program(const std::string& program, std::string_view hi
 
 Result<void> start_daemon(const Layout& layout, const Daemon& daemon) {
   FLURM_TRY(const std::string program, find_program(daemon.argv[0], "install the package of that name, or build it"));
-  const exec::Fd log(open(layout.output(daemon.name).c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-  if (!log) return fail(Errc::io, "cannot write {}: {}", layout.output(daemon.name), std::strerror(errno));
-  if (daemon.user && daemon.user->uid != geteuid() && fchown(log.get(), daemon.user->uid, daemon.user->gid) != 0)
-    return fail(Errc::io, "cannot change the owner of {} to {}: {}", layout.output(daemon.name), daemon.user->name,
-                std::strerror(errno));
+  const std::string output = layout.output(daemon.name);
+  FLURM_TRY(const exec::Fd log, flurm::daemon::open_walked_file(output, O_WRONLY | O_CREAT | O_APPEND, 0600));
+  if (daemon.user) FLURM_TRY_VOID(give_to(*daemon.user, log.get(), output));
   const exec::Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return fail(Errc::io, "cannot create a pipe: {}", std::strerror(errno));
@@ -130,7 +134,10 @@ Result<void> start_daemon(const Layout& layout, const Daemon& daemon) {
 }
 
 std::optional<pid_t> daemon_pid(const Layout& layout, const std::string& name) {
-  const std::string record = exec::read_small_file(layout.record(name));
+  constexpr std::size_t kRecordMax = 64;
+  const Result<exec::Fd> file = daemon::open_walked_file(layout.record(name), O_RDONLY);
+  if (!file) return std::nullopt;
+  const std::string record = exec::script_output(*file, kRecordMax);
   const auto words = conf::split_list(record, " \n");
   if (words.size() != 2) return std::nullopt;
   auto pid = conf::parse_number(words[0], 1, INT32_MAX);
@@ -138,12 +145,17 @@ std::optional<pid_t> daemon_pid(const Layout& layout, const std::string& name) {
   waitpid(static_cast<pid_t>(*pid), nullptr, WNOHANG);  // our own child when it was started by this very command
   const auto info = exec::process_info(static_cast<pid_t>(*pid));
   if (!alive(info) || std::to_string(info->start_ticks) != words[1]) return std::nullopt;
+  if (!author_may_signal(*file, static_cast<pid_t>(*pid))) return std::nullopt;
   return static_cast<pid_t>(*pid);
+}
+
+void terminate_daemon(const Layout& layout, const std::string& name) {
+  if (const auto pid = daemon_pid(layout, name)) kill(*pid, SIGTERM);
 }
 
 bool stop_daemon(const Layout& layout, const std::string& name, std::chrono::milliseconds patience) {
   const auto deadline = Clock::now() + patience;
-  if (auto pid = daemon_pid(layout, name)) kill(*pid, SIGTERM);
+  terminate_daemon(layout, name);
   while (daemon_pid(layout, name)) {
     if (Clock::now() > deadline) return false;
     pause_briefly();
@@ -218,7 +230,8 @@ std::vector<pid_t> kill_processes(const Layout& layout, std::chrono::millisecond
 std::string log_tail(const Layout& layout, const std::string& name, int lines) {
   std::string out;
   for (const std::string& path : {layout.log(name), layout.output(name)}) {
-    const std::string text = exec::read_file(path, 64 << 20).value_or("");
+    const Result<exec::Fd> file = daemon::open_walked_file(path, O_RDONLY);
+    const std::string text = file ? exec::script_output(*file, 1 << 20) : "";
     if (text.empty()) continue;
     std::size_t at = text.size();
     for (int i = 0; i <= lines && at != text.npos && at > 0; ++i) at = text.rfind('\n', at - 1);

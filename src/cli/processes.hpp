@@ -31,7 +31,11 @@ struct Daemon {
 Result<void> start_daemon(const Layout& layout, const Daemon& daemon);
 
 /// Its process id while it runs. A record whose process is gone, or whose number now belongs to another, is nothing.
+/// So is one whose author could not signal that process.
 std::optional<pid_t> daemon_pid(const Layout& layout, const std::string& name);
+
+/// Sends it SIGTERM, if it runs.
+void terminate_daemon(const Layout& layout, const std::string& name);
 
 /// Asks a daemon to end and waits up to `patience`. True when it is gone.
 bool stop_daemon(const Layout& layout, const std::string& name, std::chrono::milliseconds patience);
