@@ -64,13 +64,20 @@ Session::Answer Session::shut_down(const rpc::Message& request) {
   return rc(Errc::success, "", request.type());
 }
 
+Session::Answer Session::refuse_archive_path(const Error& error, wire::MsgType type) {
+  log(Level::warn, "dbd.archive_denied", {{"uid", actor_.uid}, {"error", error.text}});
+  return rc(error.code, error.text, type);
+}
+
 Session::Answer Session::dump_archive(const rpc::Message& request) {
   if (common_.settings.now()->conf.disable_archive_commands)
     return rc(Errc::disabled, kArchivesDisabled, request.type());
   const auto& cond = request.as<wire::ArchiveCond>();
   auto clusters = cond.job_cond.cluster_list;
   if (clusters.empty()) clusters = live_clusters(*common_.ledger.books());
-  const auto purged = purge(common_.store, clusters, common_.settings.now()->purge.changed(cond), common_.now());
+  const Result<PurgeRules> rules = common_.settings.now()->purge.changed(cond, actor_.super);
+  if (!rules) return refuse_archive_path(rules.error(), DBD_ARCHIVE_DUMP);
+  const auto purged = purge(common_.store, clusters, *rules, common_.now());
   if (purged) return rc(Errc::success, "SUCCESS", DBD_ARCHIVE_DUMP);
   log(Level::error, "dbd.not_purged", {{"error", purged.error().text}});
   return rc(purged.error().code, purged.error().text, DBD_ARCHIVE_DUMP);
@@ -84,7 +91,12 @@ Session::Answer Session::load_archive(const rpc::Message& request) {
   if (wish.insert.empty() && wish.archive_file.empty()) return rc(Errc::error, "Error with request.", DBD_ARCHIVE_LOAD);
   if (!wish.insert.empty() && !is_sql(wish.insert))
     return rc(Errc::error, "Insert= must be an SQL statement", DBD_ARCHIVE_LOAD);
-  Result<std::string> text = wish.insert.empty() ? read_archive(wish.archive_file) : wish.insert;
+  const Result<ArchivePath> path =
+      actor_.super || !wish.insert.empty()
+          ? ArchivePath::trusted(wish.archive_file)
+          : ArchivePath::within(common_.settings.now()->conf.archive_dir, wish.archive_file);
+  if (!path) return refuse_archive_path(path.error(), DBD_ARCHIVE_LOAD);
+  Result<std::string> text = wish.insert.empty() ? read_archive(*path) : wish.insert;
   if (!text)
     return rc(text.error().code,
               text.error().code == Errc{ENOENT} ? "No archive file given to recover." : text.error().text,

@@ -312,7 +312,7 @@ TEST_F(Reported, purges_by_age_and_cluster) {
     ok(DBD_ARCHIVE_DUMP, purging(&wire::ArchiveCond::purge_job, 2 | unit));
     EXPECT_EQ(job_ids(), left);
   }
-  settings.replace({.purge = settings.now()->purge.changed(elsewhere)});
+  settings.replace({.purge = *settings.now()->purge.changed(elsewhere, true)});
   now = now + 5 * kHour;
   ok(DBD_ROLL_USAGE, wire::DbdRollUsage{.end = now, .start = start});
   EXPECT_EQ(job_ids(), "1");

@@ -121,6 +121,7 @@ class Session {
   Answer configuration(const rpc::Message& request);
   Answer tell_statistics(const rpc::Message& request);
   Answer clear_statistics(const rpc::Message& request);
+  Answer refuse_archive_path(const Error& error, wire::MsgType type);
   Answer dump_archive(const rpc::Message& request);
   Answer load_archive(const rpc::Message& request);
   Answer roll_usage(const rpc::Message& request);

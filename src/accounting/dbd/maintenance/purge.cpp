@@ -2,7 +2,7 @@
 #include "dbd/maintenance/purge.hpp"
 
 #include <fcntl.h>
-#include <spawn.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,8 +10,6 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
-#include <filesystem>
-#include <fstream>
 #include <span>
 #include <utility>
 
@@ -19,6 +17,8 @@
 #include "conf/purge_age.hpp"
 #include "dbd/common/periods.hpp"
 #include "dbd/slurmdbd/slurm_sql.hpp"
+#include "exec/new_file.hpp"
+#include "exec/spawn.hpp"
 #include "fmt/format.h"
 
 namespace flurm::dbd {
@@ -65,35 +65,23 @@ Result<TimeS> limit(std::uint32_t age, TimeS now) {
 
 /// Writes a new file that is on disk when this returns. The name says whose and which; a number tells those apart that
 /// are alike.
-Result<void> keep_archive(const std::string& folder, const std::string& cluster, const Kind& kind,
+Result<void> keep_archive(const ArchivePath& folder, std::string cluster, const Kind& kind,
                           const store::TakenOut& taken, const std::string& text) {
-  const std::string name =
-      fmt::format("{}/{}_{}_archive_{}_{}", folder, cluster, kind.file, stamp(taken.first), stamp(taken.last));
-  std::string path = name;
-  int fd = -1;
-  for (int number = 2; (fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)) < 0; ++number) {
-    if (errno != EEXIST) return fail(Errc::io, "cannot create the archive {}: {}", path, std::strerror(errno));
-    path = fmt::format("{}.{}", name, number);
-  }
-  const char* at = text.data();
-  const char* const end = at + text.size();
-  while (at < end) {
-    const ssize_t wrote = write(fd, at, static_cast<std::size_t>(end - at));
-    if (wrote < 0 && errno == EINTR) continue;
-    if (wrote <= 0) break;
-    at += wrote;
-  }
-  const bool kept = at == end && fsync(fd) == 0;
-  const int why = errno;
-  close(fd);
-  if (!kept) {
-    unlink(path.c_str());
-    return fail(Errc::io, "cannot write the archive {}: {}", path, std::strerror(why));
-  }
-  if (const int directory = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC); directory >= 0) {
-    fsync(directory);
-    close(directory);
-  }
+  constexpr int kAlikeMax = 1'000'000;
+  std::ranges::replace(cluster, '/', '_');  // administrators choose the names of clusters
+  const std::string stem =
+      fmt::format("{}_{}_archive_{}_{}", cluster, kind.file, stamp(taken.first), stamp(taken.last));
+  Result<exec::Fd> directory = folder.locate();
+  if (!directory) return fail(Errc::io, "cannot create an archive in {}", directory.error().text);
+  std::string name = stem;
+  struct stat taken_name{};
+  for (int number = 2;
+       number <= kAlikeMax && fstatat(directory->get(), name.c_str(), &taken_name, AT_SYMLINK_NOFOLLOW) == 0; ++number)
+    name = fmt::format("{}.{}", stem, number);
+  const std::string path = folder.text() + "/" + name;
+  FLURM_TRY(exec::NewFile file, exec::NewFile::exclusive(std::move(*directory), path, 0600));
+  FLURM_TRY_VOID(file.write(text));
+  FLURM_TRY_VOID(file.commit_durably());
   log(Level::info, "dbd.archived", {{"file", path}, {"records", taken.records}});
   return {};
 }
@@ -107,16 +95,11 @@ Result<void> run_script(const std::string& script, const std::string& cluster, c
     environment.push_back(fmt::format("{}={}", kind.flag, age & kArchive ? 1 : 0));
     environment.push_back(fmt::format("{}={}", kind.last, until.v));
   }
-  std::vector<char*> pointers;
-  for (std::string& each : environment) pointers.push_back(each.data());
-  pointers.push_back(nullptr);
-  std::string program = script;
-  char* arguments[] = {program.data(), nullptr};
-  pid_t child = 0;
-  if (const int error = posix_spawn(&child, script.c_str(), nullptr, nullptr, arguments, pointers.data()))
-    return fail(Errc::io, "cannot run {}: {}", script, std::strerror(error));
+  const Result<pid_t> child =
+      exec::spawn({.program = script, .env = environment, .stdout_fd = STDOUT_FILENO, .stderr_fd = STDERR_FILENO});
+  if (!child) return fail(Errc::io, "cannot run {}", child.error().text);
   int status = 0;
-  while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  while (waitpid(*child, &status, 0) < 0 && errno == EINTR) {
   }
   if (status != 0) return fail(Errc::io, "{} failed with wait status {:#x}", script, status);
   return {};
@@ -128,7 +111,7 @@ struct Purge {
   const std::string& cluster;
   const Kind& kind;
   TimeS until;
-  const std::string* folder;  ///< of the archives; null: none are made
+  const ArchivePath* folder;  ///< of the archives; null: none are made
   std::size_t at_once;
 
   /// One transaction, in which `take(archiver, text)` takes records out.
@@ -194,8 +177,9 @@ Result<void> purge_kind(store::Store& store, const std::string& cluster, const K
 }  // namespace
 
 Result<PurgeRules> PurgeRules::of(const conf::SlurmdbdConf& conf) {
-  PurgeRules rules{
-      .folder = conf.archive_dir, .script = conf.archive_script, .at_once = std::max(conf.max_purge_limit, 1U)};
+  PurgeRules rules{.folder = ArchivePath::trusted(conf.archive_dir),
+                   .script = conf.archive_script,
+                   .at_once = std::max(conf.max_purge_limit, 1U)};
   const auto set = [&](OldRecords kind, const std::string& after, bool archive) -> Result<void> {
     std::uint32_t& age = rules.ages[index(kind)];
     age = kNoVal32;
@@ -221,9 +205,14 @@ Result<PurgeRules> PurgeRules::of(const conf::SlurmdbdConf& conf) {
   return rules;
 }
 
-PurgeRules PurgeRules::changed(const wire::ArchiveCond& wish) const {
+Result<PurgeRules> PurgeRules::changed(const wire::ArchiveCond& wish, bool is_trusted) const {
   PurgeRules rules = *this;
-  if (!wish.archive_dir.empty()) rules.folder = wish.archive_dir;
+  if (!is_trusted && !wish.archive_script.empty() && wish.archive_script != script)
+    return fail(Errc::access_denied, "only root and SlurmUser may name an archive script");
+  if (!wish.archive_dir.empty()) {
+    FLURM_TRY(rules.folder, is_trusted ? ArchivePath::trusted(wish.archive_dir)
+                                       : ArchivePath::within(folder.text(), wish.archive_dir));
+  }
   if (!wish.archive_script.empty()) rules.script = wish.archive_script;
   const auto set = [&](OldRecords kind, std::uint32_t age) {
     std::uint32_t& rule = rules.ages[index(kind)];
@@ -269,14 +258,16 @@ Result<void> purge(store::Store& store, const std::vector<std::string>& clusters
   return {};
 }
 
-Result<std::string> read_archive(const std::string& path) {
-  std::error_code error;
-  const std::uintmax_t size = std::filesystem::file_size(path, error);
-  if (error) return fail(static_cast<Errc>(error.value()), "{}: {}", path, error.message());
-  if (size > kArchiveMax) return fail(Errc::einval, "{} exceeds the archive size limit of {} bytes", path, kArchiveMax);
-  std::ifstream in(path, std::ios::binary);
-  if (!in) return fail(static_cast<Errc>(errno), "{}: {}", path, std::strerror(errno));
-  return std::string(std::istreambuf_iterator<char>(in), {});
+Result<std::string> read_archive(const ArchivePath& path) {
+  FLURM_TRY(const exec::Fd located, path.locate());
+  struct stat facts{};
+  if (fstat(located.get(), &facts) != 0 || !S_ISREG(facts.st_mode))
+    return fail(Errc::einval, "{} is not a regular file", path.text());
+  if (std::cmp_greater(facts.st_size, kArchiveMax))
+    return fail(Errc::einval, "{} exceeds the archive size limit of {} bytes", path.text(), kArchiveMax);
+  Result<std::string> text = exec::read_file(fmt::format("/proc/self/fd/{}", located.get()), kArchiveMax);
+  if (!text) return fail(Errc::eacces, "cannot read {} ({})", path.text(), text.error().text);
+  return text;
 }
 
 Result<void> put_back(store::Store& store, const acct::Books& books, const std::string& text, bool keep) {

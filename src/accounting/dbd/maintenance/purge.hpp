@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "conf/other_conf.hpp"
+#include "dbd/maintenance/archive_path.hpp"
 #include "store/archive.hpp"
 #include "store/store.hpp"
 #include "wire/msg/dbd_conditions.hpp"
@@ -16,14 +17,15 @@ struct PurgeRules {
   /// Of each store::OldRecords how old they get, as messages say it: hours, days or months with the unit as a bit, and
   /// one for "into an archive first". kNoVal32: they stay.
   std::array<std::uint32_t, 9> ages;
-  std::string folder;  ///< for archives
+  ArchivePath folder;  ///< for archives
   std::string script;  ///< does it all instead of us; empty: none
   std::size_t at_once = 1;  ///< MaxPurgeLimit
 
   /// Errors: einval (an age that is none).
   static Result<PurgeRules> of(const conf::SlurmdbdConf& conf);
-  /// With what `sacctmgr archive dump` was given.
-  PurgeRules changed(const wire::ArchiveCond& wish) const;
+  /// With what `sacctmgr archive dump` was given. Only root and SlurmUser, who are `is_trusted`, may name another
+  /// script, or a directory outside ArchiveDir. Errors: access_denied.
+  Result<PurgeRules> changed(const wire::ArchiveCond& wish, bool is_trusted) const;
   /// "12 months", with a star where an archive gets them first; or "NONE".
   std::string in_words(store::OldRecords kind) const;
 };
@@ -35,7 +37,7 @@ std::vector<std::string> live_clusters(const acct::Books& books);
 Result<void> purge(store::Store& store, const std::vector<std::string>& clusters, const PurgeRules& rules, TimeS now);
 
 /// Errors: the system's number for why the file cannot be read; einval (too large).
-Result<std::string> read_archive(const std::string& path);
+Result<std::string> read_archive(const ArchivePath& path);
 /// Puts the archive's records back, or only looks whether that can be done. The archive: ours, or SQL (slurm_sql.hpp).
 /// Errors: parse, einval, db_connection.
 Result<void> put_back(store::Store& store, const acct::Books& books, const std::string& text, bool keep);
