@@ -43,6 +43,11 @@ flurm_install_daemon(flurmctld flurmlua flurmlua51)
 flurm_install_daemon(flurmnd flurmdev flurmstepd flurmpmix flurmspank flurmx11 flurmcred flurmhdf5)
 flurm_install_daemon(flurmdbd)
 
+# The strict sandbox is the default for flurmdbd, and an option for flurmctld (docs/admin/sandbox.md).
+install(FILES packaging/systemd/flurmdbd-strict.conf DESTINATION lib/systemd/system/flurmdbd.service.d RENAME 50-strict.conf
+        COMPONENT flurmdbd)
+install(FILES packaging/systemd/flurmctld-strict.conf DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/flurm COMPONENT flurmctld)
+
 install(FILES packaging/systemd/flurm-backup.timer DESTINATION lib/systemd/system COMPONENT flurm)
 install(CODE "set(daemon flurm-backup)\nset(sbin \"${CMAKE_INSTALL_BINDIR}\")
               include(\"${CMAKE_SOURCE_DIR}/packaging/system_files.cmake\")" COMPONENT flurm)

@@ -1,4 +1,4 @@
-# Included while installing: the unit of `daemon`, and its log rotation if it has one. `sbin` is its program's directory.
+# Included while installing: the unit of `daemon`, and its drop-in and log rotation if it has them. `sbin` is its program's directory.
 set(etc ${CMAKE_INSTALL_PREFIX}/etc)
 if(CMAKE_INSTALL_PREFIX MATCHES "^/usr/*$")
   set(etc /etc)
@@ -8,6 +8,12 @@ set(unit ${CMAKE_INSTALL_PREFIX}/lib/systemd/system/${daemon}.service)
 message(STATUS "Installing: $ENV{DESTDIR}${unit}")
 configure_file(${CMAKE_CURRENT_LIST_DIR}/systemd/${daemon}.service.in $ENV{DESTDIR}${unit} @ONLY)
 list(APPEND CMAKE_INSTALL_MANIFEST_FILES ${unit})
+set(basic ${CMAKE_CURRENT_LIST_DIR}/systemd/${daemon}-basic.conf.in)
+if(EXISTS ${basic})
+  message(STATUS "Installing: $ENV{DESTDIR}${unit}.d/40-basic.conf")
+  configure_file(${basic} $ENV{DESTDIR}${unit}.d/40-basic.conf @ONLY)
+  list(APPEND CMAKE_INSTALL_MANIFEST_FILES ${unit}.d/40-basic.conf)
+endif()
 if(EXISTS ${CMAKE_CURRENT_LIST_DIR}/logrotate/${daemon})
   file(INSTALL ${CMAKE_CURRENT_LIST_DIR}/logrotate/${daemon} DESTINATION ${etc}/logrotate.d)
 endif()

@@ -109,6 +109,10 @@ systemctl restart flurmdbd.service || :
 %preun -n flurmdbd
 %stop_on_removal flurmdbd
 
+%postun -n flurmdbd
+# flurmdbd writes these before each start; they must not apply to the unit of another version.
+rm -f /run/systemd/system/flurmdbd.service.d/50-strict.conf /run/systemd/system/flurmdbd.service.d/60-exceptions.conf
+
 %files
 %license LICENSE
 %{_bindir}/flurm
@@ -143,4 +147,5 @@ systemctl restart flurmdbd.service || :
 %license LICENSE
 %{_sbindir}/flurmdbd
 %{units}/flurmdbd.service
+%{units}/flurmdbd.service.d
 %{_mandir}/man8/flurmdbd.8*

@@ -36,7 +36,7 @@ std::string default_config() {
 }
 
 /// Every option of slurmdbd 22.05 to 26.05, and ours.
-flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, bool& tell_schema) {
+flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, bool& tell_schema, std::string& unit) {
   using Value = flurm::daemon::Option::Value;
   flurm::daemon::CommandLine line{.program = "flurmdbd",
                                   .version = fmt::format("slurm {}", flurm::wire::slurm_version()),
@@ -57,7 +57,12 @@ flurm::daemon::CommandLine command_line(flurm::dbd::ServiceOptions& options, boo
         .help = "ignored: flurmdbd has no lft and rgt values of associations to reset"},
        {.letter = 'u',
         .help = "print the database schema version and exit, with status 1 if the next start will change it",
-        .act = [&](const std::string&) { tell_schema = true; }}});
+        .act = [&](const std::string&) { tell_schema = true; }},
+       {.name = "prepare-unit",
+        .takes = Value::needed,
+        .value = "UNIT",
+        .help = "for ExecStartPre: create the daemon's files, fit the unit's sandbox to them, and exit",
+        .act = [&](const std::string& name) { unit = name; }}});
   return line;
 }
 
@@ -124,13 +129,14 @@ int main(int argc, char** argv) {
   flurm::dbd::ServiceOptions options;
   options.config_file = default_config();
   bool tell_schema = false;
-  if (const auto status = flurm::daemon::parse(command_line(options, tell_schema), argc, argv)) return *status;
+  std::string unit;
+  if (const auto status = flurm::daemon::parse(command_line(options, tell_schema, unit), argc, argv)) return *status;
   options.config_file = std::filesystem::absolute(options.config_file).string();
   if (tell_schema) {
     const auto news = flurm::dbd::tell_schema(options);
     std::fprintf(news ? stdout : stderr, "%s\n", news ? news->text.c_str() : news.error().text.c_str());
     return news && !news->changes ? 0 : 1;
   }
-  const auto done = flurm::dbd::run_service(options);
+  const auto done = unit.empty() ? flurm::dbd::run_service(options) : flurm::dbd::prepare_unit(options, unit);
   return done ? 0 : flurm::daemon::failed("flurmdbd", "dbd.failed", done.error());
 }

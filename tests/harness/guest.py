@@ -183,6 +183,11 @@ class Guest:
         """Installs this machine's programs, the shared libraries that the guest lacks, and this checkout's units.
 
         Daemons that are already running keep their old program."""
+        self.install_host_programs(programs)
+        self.install_units()
+        self.run("systemctl enable --now " + " ".join(DAEMONS))
+
+    def install_host_programs(self, programs=BIN):
         files = {("/usr/bin/" if name == "flurm" else "/usr/sbin/") + name: f"{programs}/{name}"
                  for name in glob.glob("flurm*", root_dir=programs) if name != "flurm-sim"}
         linked = subprocess.run(["ldd", *files.values()], capture_output=True, text=True).stdout
@@ -192,7 +197,14 @@ class Guest:
             for target, path in files.items():
                 shutil.copy(path, staged)
                 self.run(f"install -D /share/{os.path.basename(staged)}/{os.path.basename(path)} {target}")
-        for daemon in DAEMONS:
-            with open(f"{SOURCE}/packaging/systemd/{daemon}.service.in") as unit:
-                self.write(f"/usr/lib/systemd/system/{daemon}.service", unit.read().replace("@SBIN@", "/usr/sbin"))
-        self.run("systemctl enable --now " + " ".join(DAEMONS))
+
+    def install_units(self):
+        """Puts this checkout's units and drop-ins where the packages do, without reloading systemd."""
+        units = "/usr/lib/systemd/system"
+        targets = {f"{name}.service.in": f"{units}/{name}.service" for name in (*DAEMONS, "flurm-backup")}
+        targets["flurmdbd-basic.conf.in"] = units + "/flurmdbd.service.d/40-basic.conf"
+        targets["flurmdbd-strict.conf"] = units + "/flurmdbd.service.d/50-strict.conf"
+        targets["flurmctld-strict.conf"] = "/usr/share/flurm/flurmctld-strict.conf"
+        for name, target in targets.items():
+            with open(f"{SOURCE}/packaging/systemd/{name}") as file:
+                self.write(target, file.read().replace("@SBIN@", "/usr/bin" if "backup" in name else "/usr/sbin"))

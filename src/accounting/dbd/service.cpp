@@ -1,6 +1,8 @@
 // dbd/service.cpp — see the header.
 #include "dbd/service.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
@@ -19,8 +21,10 @@
 #include "daemon/reloader.hpp"
 #include "daemon/sack_server.hpp"
 #include "daemon/signals.hpp"
+#include "daemon/switch_user.hpp"
 #include "dbd/common/periods.hpp"
 #include "dbd/configuration.hpp"
+#include "dbd/sandbox.hpp"
 #include "dbd/server.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
@@ -271,8 +275,23 @@ Result<void> run_service(const ServiceOptions& options) {
   return served;
 }
 
+Result<void> prepare_unit(const ServiceOptions& options, const std::string& unit) {
+  FLURM_TRY(const conf::SlurmdbdConf conf, load_configuration(options.config_file));
+  const Result<auth::User> user = auth::find_user(conf.slurm_user);  // the daemon itself waits for the name service
+  const daemon::Needs needs = needs_of(options, conf, user.value_or(auth::User{}));
+  if (user) {
+    daemon::prepare_as_root(options.manner, needs);
+    if (!needs.pid_file.empty()) std::ignore = daemon::reserve_pid_file(needs.pid_file, *user);
+  }
+  return install_drop_ins(unit, sandbox_exceptions(conf, options.manner, needs, user.has_value()));
+}
+
 Result<SchemaNews> tell_schema(const ServiceOptions& options) {
   FLURM_TRY(const conf::SlurmdbdConf conf, load_configuration(options.config_file));
+  if (geteuid() == 0) {  // SQLite creates files beside the database, and StoragePassScript is SlurmUser's to run
+    FLURM_TRY(const auth::User user, auth::find_user(conf.slurm_user));
+    FLURM_TRY_VOID(daemon::switch_user(user));
+  }
   FLURM_TRY(const store::SchemaVersions versions, store::schema_versions(place_of(conf)));
   if (versions.found == 0) return SchemaNews{"The database is empty; the next start creates its tables.", true};
   const bool changes = versions.found != versions.known;

@@ -25,4 +25,8 @@ Result<void> run_service(const ServiceOptions& options);
 /// Errors: einval (configuration), db_connection.
 Result<SchemaNews> tell_schema(const ServiceOptions& options);
 
+/// Runs as root, outside the sandbox, before each start of a systemd unit: creates SlurmUser's files, and relaxes the
+/// sandbox as far as the configuration needs. Errors: io, einval.
+Result<void> prepare_unit(const ServiceOptions& options, const std::string& unit);
+
 }  // namespace flurm::dbd

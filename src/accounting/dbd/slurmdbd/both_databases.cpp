@@ -21,10 +21,12 @@ Result<std::unique_ptr<store::Store>> open_beside_slurmdbd(const conf::SlurmdbdC
     return fail(Errc::einval,
                 "source and target are the same database ({} on {}); set a different StorageLoc for flurmdbd",
                 place.name, place.host);
-  if (our_place.kind == store::Place::Kind::sqlite && geteuid() == 0) {  // the file has to be the daemon's
-    FLURM_TRY(const auth::User user, auth::find_user(ours.slurm_user));
-    FLURM_TRY_VOID(daemon::make_folder(std::filesystem::path(our_place.path).parent_path(), user));
-    FLURM_TRY_VOID(daemon::become({.program = "flurmdbd", .user = user}));
+  if (geteuid() == 0) {  // the file has to be the daemon's, and StoragePassScript is SlurmUser's to run
+    daemon::Needs needs{.program = "flurmdbd"};
+    FLURM_TRY(needs.user, auth::find_user(ours.slurm_user));
+    if (our_place.kind == store::Place::Kind::sqlite)
+      needs.folders = {{std::filesystem::absolute(our_place.path).parent_path(), "directory of StorageLoc"}};
+    FLURM_TRY_VOID(daemon::become_with_folders(needs));
   }
   return store::Store::open(our_place);
 }
