@@ -528,21 +528,25 @@ Result<void> roll_back(const ServiceOptions& options, const Plan& plan) {
   return {};
 }
 
-/// Made by root where that is who restores: SlurmUser may not write beside his folder.
+/// Root reads the backup, and SlurmUser writes the data directory.
 Result<void> restore(const ServiceOptions& options, const Plan& plan) {
-  const daemon::Needs needs = needs_of(options, plan);
-  const std::string& directory = plan.flurm_conf.ra_data_dir;
+  daemon::Needs needs = needs_of(options, plan);
+  needs.folders.resize(1);  // RaDataDir
   if (geteuid() != 0 && geteuid() != needs.user.uid)
     return fail(Errc::eperm, "SlurmUser={}, but this process runs as user {}: restore as root or as SlurmUser",
                 needs.user.name, geteuid());
   FLURM_TRY(const std::string backup, exec::read_file(options.restore_file, kBackupMax));
-  RestoreRequest request{.holds = options.holds, .dry_run = options.dry_run};
+  RestoreRequest request{.holds = options.holds, .dry_run = true};
   FLURM_TRY(request.next_job_id, positive_option<std::uint32_t>("--next-job-id", options.next_job_id));
-  if (!request.dry_run)
-    FLURM_TRY_VOID(daemon::make_folder(std::filesystem::path(directory).parent_path().string(), needs.user));
-  FLURM_TRY(const std::string restored,
-            restore_backup(backup, plan.loaded.config->cluster_name, plan.flurm_conf, plan.membership, request));
-  if (!request.dry_run) FLURM_TRY_VOID(daemon::give_folder(directory, needs.user));
+  const auto attempt = [&] {
+    return restore_backup(backup, plan.loaded.config->cluster_name, plan.flurm_conf, plan.membership, request);
+  };
+  FLURM_TRY(std::string restored, attempt());  // a backup that is refused leaves no directory
+  if (!options.dry_run) {
+    FLURM_TRY_VOID(daemon::become_with_folders(needs));
+    request.dry_run = false;
+    FLURM_TRY(restored, attempt());
+  }
   std::printf("%s\n", restored.c_str());
   return {};
 }
@@ -582,10 +586,15 @@ Result<void> run_service(const ServiceOptions& options) {
     FLURM_TRY_VOID(daemon::become(needs));
     return print_migration_check(setup);
   }
-  if (setup.migrates && !plan.skips_state_save_location)
-    FLURM_TRY_VOID(migrate::check_not_rolled_back(*setup.loaded.config, setup.membership.own().name,
-                                                  setup.flurm_conf.ra_data_dir));
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
+  if (setup.migrates && !plan.skips_state_save_location) {  // as SlurmUser, because it removes a file
+    Result<void> allowed =
+        migrate::check_not_rolled_back(*setup.loaded.config, setup.membership.own().name, setup.flurm_conf.ra_data_dir);
+    if (!allowed) {
+      daemon::end(needs);
+      return allowed;
+    }
+  }
   if (!needs.log_file.empty()) log_diagnostics(setup.loaded.diagnostics);  // so far only on standard error
   umask(0022);
   log(Level::info, "ctld.data_dir", {{"folder", setup.flurm_conf.ra_data_dir}});

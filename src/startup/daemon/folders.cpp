@@ -122,16 +122,6 @@ Result<void> make_folder(const std::string& path, const User& user, mode_t mode)
   return fail(Errc::io, "cannot create {}: {}{}", path, std::strerror(error), advice);
 }
 
-Result<void> give_folder(const std::string& path, const User& user) {
-  if (geteuid() != 0 || user.uid == 0) return {};
-  std::error_code error;
-  const auto give_one = [&](const std::string& one) { return lchown(one.c_str(), user.uid, user.gid) == 0; };
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(path, error))
-    if (!give_one(entry.path().string())) return failed(entry.path().string());
-  if (error) return fail(Errc::io, "{}: {}", path, error.message());
-  return give_one(path) ? Result<void>() : failed(path);
-}
-
 Result<void> check_folder(const std::string& path, const User& user, const std::string& what) {
   struct stat info{};
   if (stat(path.c_str(), &info) != 0) return fail(Errc::io, "{} ({}): {}", path, what, std::strerror(errno));

@@ -18,9 +18,6 @@ using auth::User;
 /// Makes the folder, and those above it that are missing, for `user`. Errors: io.
 Result<void> make_folder(const std::string& path, const User& user, mode_t mode = 0755);
 
-/// All that is in a folder which this process has just made, and the folder itself. Errors: io.
-Result<void> give_folder(const std::string& path, const User& user);
-
 /// Whether this process, which is `user` by now, can keep files in the folder. what: whose setting it is ("RaDataDir of
 /// flurm.conf"). Errors: io, eperm (says whose folder it is and what helps).
 Result<void> check_folder(const std::string& path, const User& user, const std::string& what);

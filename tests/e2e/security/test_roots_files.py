@@ -215,6 +215,18 @@ class StoppedCluster(WithVictim):
         plant_link(self.restored_later(self.data + "/lock"), self.secret)
         self.assertIn("Permission denied", self.c.refused(self.c.bin + "/flurm", "cluster", "recover", self.data))
 
+    def restore(self, directory):
+        return self.c.try_run(self.c.bin + "/flurmctld", "-R", "backup", env={"FLURM_RA_DATA_DIR": directory})
+
+    def test_a_restore_does_not_follow_a_link(self):
+        plant_link(self.c.dir + "/state/link", self.victim)
+        self.assertIn("Permission denied", self.restore(self.c.dir + "/state/link/ra").stderr)
+
+    def test_a_restore_into_roots_directory(self):
+        directory = Path(self.c.folder, "restored")
+        self.assertIn("restored 0 jobs", self.restore(directory).stdout)
+        self.assertEqual({path.owner() for path in (directory, *directory.iterdir())}, {SLURM_USER})
+
     def test_local_up_does_not_follow_a_link(self):
         plant_link(self.restored_later(self.c.dir + "/log/flurmdbd.out"), self.secret)
         self.addCleanup(self.c.down)
