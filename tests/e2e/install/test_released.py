@@ -131,7 +131,8 @@ def with_the_examples_names():
     socket.sethostname("vm")
     with tempfile.NamedTemporaryFile("w") as users:
         with open("/etc/passwd") as file:
-            users.write("fixuser:x:1006:1006::/tmp:/bin/sh\n" + file.read())  # the UID of the stored pending jobs
+            # The UIDs of the stored pending jobs.
+            users.write("".join(f"fixuser:x:{uid}:{uid}::/tmp:/bin/sh\n" for uid in (1006, 1001)) + file.read())
         users.flush()
         os.chmod(users.name, 0o644)
         subprocess.run(["mount", "--bind", users.name, "/etc/passwd"], check=True)
