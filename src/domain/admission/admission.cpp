@@ -12,6 +12,7 @@
 #include "base/words.hpp"
 #include "model/job_size.hpp"
 #include "model/tres.hpp"
+#include "state/format.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -200,7 +201,7 @@ Result<void> Admission::could_start(model::JobRequest& request, Partitions parti
     } else {
       continue;
     }
-    if (state_.format >= 15) request.trial_nodes = planner_.trial_nodes();
+    if (state_.format >= state::kKeepsTrialNodes) request.trial_nodes = planner_.trial_nodes();
     if (last) break;
   }
   return last;

@@ -19,6 +19,7 @@
 #include "model/job_size.hpp"
 #include "model/tres.hpp"
 #include "model/tres_words.hpp"
+#include "state/format.hpp"
 #include "state/licenses.hpp"
 #include "state/reservations.hpp"
 #include "translate/job_request.hpp"
@@ -179,12 +180,12 @@ Result<state::SubmitJob> validate_job(const state::ClusterState& state, const co
   if (model::has_current_client(request) && !desc.argv.empty()) request.command = desc.argv.front();
   FLURM_TRY_VOID(normalize_nodes(request, desc));
   normalize_cpus(request);
-  if (!request.node_counts.empty() && state.format < 15)
+  if (!request.node_counts.empty() && state.format < state::kHasNodeCountLists)
     return fail(Errc::einval, "--nodes: a list of node counts needs all controllers to be upgraded");
   FLURM_TRY_VOID(check_job_options(desc, request, config, state.settings));
   if (batch && !desc.script) return fail(Errc::job_script_missing);
   trim(request, desc, config);
-  if (state.format < 15) store_gpu_defaults(request, *partitions.front(), config);
+  if (state.format < state::kDerivesGpuDefaults) store_gpu_defaults(request, *partitions.front(), config);
   request.user_name = owner.name;
   if (request.mail_user.empty() && !config.mail_domain.empty())
     request.mail_user = default_recipient(config, owner.name);

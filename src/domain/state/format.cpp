@@ -7,6 +7,7 @@
 #include "model/job_sharing.hpp"
 #include "model/licenses.hpp"
 #include "state/command.hpp"
+#include "state/command_table.hpp"
 
 namespace flurm::state {
 namespace {
@@ -21,12 +22,6 @@ constexpr bool kIsNext = true;
 constexpr bool kIsNext = false;
 #endif
 
-template <class Kind>
-bool names_power_action(const Command& command) {
-  const auto* one = std::get_if<Kind>(&command);
-  return one && !one->power_action.empty();
-}
-
 template <class Test>
 bool submits_any(const Command& command, Test test) {
   if (const auto* one = std::get_if<SubmitJob>(&command)) return test(*one);
@@ -35,17 +30,33 @@ bool submits_any(const Command& command, Test test) {
   return crontab != nullptr && std::ranges::any_of(crontab->jobs, test);
 }
 
-bool is_about_buffers(const Command& command) {
-  return submits_any(command, [](const SubmitJob& job) { return job.buffer.has_value(); }) ||
-         std::holds_alternative<SetBufferPools>(command) || std::holds_alternative<StageIn>(command) ||
-         std::holds_alternative<BufferStepEnded>(command);
-}
-
 template <class Test>
 bool all_license_lists(const Command& command, Test test) {
   if (const auto* update = std::get_if<UpdateJobs>(&command)) return test(update->licenses.value_or(""));
   if (const auto* put = std::get_if<PutReservation>(&command)) return test(put->reservation.licenses);
   return !submits_any(command, [&](const SubmitJob& job) { return !test(job.request.licenses); });
+}
+
+/// The format that a command needs because of fields or values that were added after the command itself.
+std::uint16_t format_of_fields(const Command& command) {
+  if (const auto* update = std::get_if<UpdateNodes>(&command)) {
+    if (update->resume_after_s || update->topology) return kUpdatesNodesAsSlurm;
+    if (update->state == model::node_flag::dynamic_future) return kMapsFutureNodes;
+    if (!update->power_action.empty()) return kChangesFeatures;
+    if (update->instance_id || update->instance_type) return kHasCloudInstances;
+  }
+  if (const auto* reboot = std::get_if<RebootNodes>(&command)) {
+    if (reboot->force) return kUpdatesNodesAsSlurm;
+    if (!reboot->power_action.empty()) return kChangesFeatures;
+  }
+  if (const auto* cancel = std::get_if<CancelJobs>(&command); cancel && !cancel->admin_comment.empty())
+    return kHonorsKillFlags;
+  if (const auto* tick = std::get_if<Tick>(&command); tick && tick->unheard_until) return kWaitsForNodes;
+  if (const auto* step = std::get_if<QueueStep>(&command); step && !step->request.launch.empty()) return kManagesSteps;
+  if (!all_license_lists(command, [](std::string_view list) { return !list.contains('|'); })) return kHasCurrentLimits;
+  if (!all_license_lists(command, model::are_plain_licenses)) return kReadsLicensesAsSlurm;
+  if (submits_any(command, [](const SubmitJob& job) { return job.buffer.has_value(); })) return kHasBurstBuffers;
+  return kOldestFormat;
 }
 
 }  // namespace
@@ -91,29 +102,8 @@ std::span<const Feature> features() {
 
 std::uint16_t format_of(const Command& command) {
   if (const auto* use = std::get_if<UseFormat>(&command)) return use->format;
-  if (const auto* update = std::get_if<UpdateNodes>(&command); update && (update->resume_after_s || update->topology))
-    return 15;
-  if (const auto* update = std::get_if<UpdateNodes>(&command);
-      update && update->state == model::node_flag::dynamic_future)
-    return kMapsFutureNodes;
-  if (const auto* cancel = std::get_if<CancelJobs>(&command); cancel && !cancel->admin_comment.empty())
-    return kHonorsKillFlags;
-  if (const auto* reboot = std::get_if<RebootNodes>(&command); reboot && reboot->force) return 15;
-  if (const auto* update = std::get_if<UpdateNodes>(&command); update && (update->instance_id || update->instance_type))
-    return 11;
-  if (std::holds_alternative<PowerNodes>(command) || std::holds_alternative<SetPowerExceptions>(command))
-    return kSavesPower;
-  if (std::holds_alternative<SetMigration>(command) || std::holds_alternative<Adopt>(command) ||
-      std::holds_alternative<SettleDependencies>(command))
-    return kMigrates;
-  if (names_power_action<UpdateNodes>(command) || names_power_action<RebootNodes>(command)) return kChangesFeatures;
-  if (const auto* tick = std::get_if<Tick>(&command); tick && tick->unheard_until) return kWaitsForNodes;
-  if (command.index() >= detail::kPositionOf<SetFederation>) return kFederates;
-  if (const auto* step = std::get_if<QueueStep>(&command); step && !step->request.launch.empty()) return kManagesSteps;
-  if (!all_license_lists(command, [](std::string_view list) { return !list.contains('|'); })) return kHasCurrentLimits;
-  if (!all_license_lists(command, model::are_plain_licenses)) return kReadsLicensesAsSlurm;
-  if (is_about_buffers(command)) return kHasBurstBuffers;
-  return kIsNext && std::holds_alternative<SetDrain>(command) ? kFormat : kOldestFormat;
+  if (kIsNext && std::holds_alternative<SetDrain>(command)) return kFormat;
+  return std::max(command_table()[command.index()].first_format, format_of_fields(command));
 }
 
 }  // namespace flurm::state

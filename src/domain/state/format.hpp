@@ -10,8 +10,8 @@
 // Every such change
 //   - stores a new field last in its fields(), with since(<format>); it keeps the value that a reader of an older format
 //     gives it for as long as that is in use;
-//   - has format_of() (format.cpp) say from which format on a new command, or an old one with a new field, exists: until
-//     then it is refused;
+//   - declares the first format of a new command in command_table.cpp, and that of an old command with a new field in
+//     format_of_fields() (format.cpp): until then it is refused;
 //   - asks for state.format in apply(), where an old command comes to do something else; a constant here gives that format
 //     a name.
 #pragma once
@@ -37,6 +37,10 @@ using model::kOldestFormat;
 inline constexpr std::uint16_t kHasSluids = 11;
 /// From which on --requeue=expedite means something.
 inline constexpr std::uint16_t kExpeditesRequeues = 11;
+/// The first format with the instance IDs and types of nodes.
+inline constexpr std::uint16_t kHasCloudInstances = 11;
+/// The first format in which an EXTERNAL node does not wait for a registration.
+inline constexpr std::uint16_t kHasExternalNodes = 11;
 /// From which on mails tell of time limits and of dependencies that can never be fulfilled.
 inline constexpr std::uint16_t kMailsWarnings = 12;
 /// From which on JobCompType acts.
@@ -94,6 +98,24 @@ inline constexpr std::uint16_t kTriggersOnBuffers = 15;
 inline constexpr std::uint16_t kHasPrologFlags = 15;
 /// The first format in which slurmd -F takes the place of a FUTURE node.
 inline constexpr std::uint16_t kMapsFutureNodes = 15;
+/// The first format with a node's ResumeAfter= and Topology= in updates, and with scontrol reboot force.
+inline constexpr std::uint16_t kUpdatesNodesAsSlurm = 15;
+/// The first format with JobRequest::trial_nodes.
+inline constexpr std::uint16_t kKeepsTrialNodes = 15;
+/// The first format with lists of node counts, such as --nodes=2,4.
+inline constexpr std::uint16_t kHasNodeCountLists = 15;
+/// From this format on, DefCpuPerGPU and DefMemPerGPU are not copied into a job at its submission.
+inline constexpr std::uint16_t kDerivesGpuDefaults = 15;
+/// From this format on, only operators release a job with the reason JobHoldMaxRequeue.
+inline constexpr std::uint16_t kGuardsMaxRequeueHolds = 15;
+/// From this format on, an operator's release also resets a priority that was set directly.
+inline constexpr std::uint16_t kReleaseResetsPriority = 15;
+/// From this format on, an update of a job's nodes recomputes JobRequest::any_of_nodes and the use of its minimum.
+inline constexpr std::uint16_t kUpdatesNodeChoice = 15;
+/// From this format on, a running job cannot leave a reservation that its partition or QOS requires.
+inline constexpr std::uint16_t kKeepsRequiredReservations = 15;
+/// From this format on, accounting gets the pending reason of array tasks that end before they start.
+inline constexpr std::uint16_t kReportsTaskReasons = 15;
 
 /// What a format brought that users can see.
 struct Feature {

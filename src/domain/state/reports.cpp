@@ -226,7 +226,8 @@ void report_job(ClusterState& state, const Job* before, const std::shared_ptr<co
   const bool suspended = now->state.suspended(), was_suspended = before->state.suspended();
   if (suspended != was_suspended) add(state, {.kind = Kind::job_suspend, .time = now->suspend_time, .job = now});
   // Only a start record has the reason for which an array's tasks were pending.
-  if (state.format >= 15 && now->array && waits(*before) && now->state.ended() && before->waited_for != JobReason::none)
+  if (state.format >= kReportsTaskReasons && now->array && waits(*before) && now->state.ended() &&
+      before->waited_for != JobReason::none)
     add_start(state, before, std::make_shared<const Job>(*before));
   if (over(*now) && (!over(*before) || ends_differ(*before, *now)))
     add(state, {.kind = Kind::job_end, .time = now->end_time, .job = now});

@@ -12,6 +12,7 @@
 #include "io/clock.hpp"
 #include "leader/defer_batch.hpp"
 #include "state/edit.hpp"
+#include "state/format.hpp"
 #include "translate/gpu_tres.hpp"
 #include "translate/info.hpp"
 #include "translate/step.hpp"
@@ -130,8 +131,10 @@ std::optional<state::UpdateNodes> said_of_itself(const model::Node& node, const 
   state::UpdateNodes out{.nodes = {node.id}};
   const auto differs = [](const std::string& said, const std::string& known) { return !said.empty() && said != known; };
   if (differs(status.extra, node.extra)) out.extra = status.extra;
-  if (format >= 11 && differs(status.instance_id, node.instance_id)) out.instance_id = status.instance_id;
-  if (format >= 11 && differs(status.instance_type, node.instance_type)) out.instance_type = status.instance_type;
+  if (format >= state::kHasCloudInstances) {
+    if (differs(status.instance_id, node.instance_id)) out.instance_id = status.instance_id;
+    if (differs(status.instance_type, node.instance_type)) out.instance_type = status.instance_type;
+  }
   if (!out.extra && !out.instance_id && !out.instance_type) return std::nullopt;
   return out;
 }

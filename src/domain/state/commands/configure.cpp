@@ -25,7 +25,7 @@ void set_initial(ClusterState& state, Node& node) {
   const std::uint32_t asked = node.config.initial_state;
   node.base = static_cast<NodeBase>(asked & 0xf);
   node.flags = asked & ~0xfu;
-  const bool has_daemon = state.format < 11 || !node.has(node_flag::external);
+  const bool has_daemon = state.format < kHasExternalNodes || !node.has(node_flag::external);
   if (node.base == NodeBase::idle && has_daemon) node.base = NodeBase::unknown;  // until its daemon has said so
   if (!node.config.reason.empty()) {
     node.reason = node.config.reason;

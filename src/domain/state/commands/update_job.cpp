@@ -118,8 +118,8 @@ std::uint32_t priority_now(ClusterState& state, const Job& job, SharedScale& sha
 Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c, SharedScale& scale) {
   const std::uint32_t asked = *c.priority;
   if (job.state.ended()) return Errc::job_finished;
-  const bool needs_operator =
-      job.reason == JobReason::held_admin || (state.format >= 15 && job.reason == JobReason::max_requeue);
+  const bool needs_operator = job.reason == JobReason::held_admin ||
+                              (state.format >= kGuardsMaxRequeueHolds && job.reason == JobReason::max_requeue);
   if (asked == 0) {
     // The request's handler sees to this too, but not for a hold that was committed after it looked.
     const bool operators = job.priority == 0 && needs_operator;
@@ -133,7 +133,7 @@ Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c, SharedScal
     return Errc::success;
   }
   if (asked == kInfinite32) {  // release
-    const bool resets_priority = state.format >= 15 && c.by_operator && job.direct_set_priority;
+    const bool resets_priority = state.format >= kReleaseResetsPriority && c.by_operator && job.direct_set_priority;
     if (job.priority != 0 && !resets_priority) return Errc::success;
     if (needs_operator && !c.by_operator) return Errc::access_denied;
     job.priority = next_priority(state, *job.request);
@@ -307,10 +307,10 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   if (c.nice && !c.by_operator && *c.nice < kNiceOffset) return Errc::access_denied;
   auto request = std::make_shared<JobRequest>(*job.request);
   change_request(*request, c);
-  if (state.format < 15) request->any_of_nodes = job.request->any_of_nodes;
+  if (state.format < kUpdatesNodeChoice) request->any_of_nodes = job.request->any_of_nodes;
   if (state.format >= kHasCurrentLimits && c.time_limit) request->time_limit = *c.time_limit;
   // As in Slurm, a job whose minimum an operator has lowered gets no more nodes than it needs.
-  if (state.format >= 15 && c.by_operator && request->min_nodes != job.request->min_nodes &&
+  if (state.format >= kUpdatesNodeChoice && c.by_operator && request->min_nodes != job.request->min_nodes &&
       request->min_nodes < request->max_nodes && !c.max_nodes)
     request->bitflags |= model::job_bit::use_min_nodes;
   if (changes_tres(c))
@@ -324,7 +324,8 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   if (c.reservation) {
     if (!job.state.pending() && !job.state.running()) return Errc::job_not_pending_nor_running;
     if (const Errc code = may_use(state, *c.reservation, *request, job.partition); code != Errc::success) return code;
-    if (state.format >= 15 && job.state.running() && model::reservation_names(*c.reservation).empty())
+    if (state.format >= kKeepsRequiredReservations && job.state.running() &&
+        model::reservation_names(*c.reservation).empty())
       if (const Errc code = may_leave_reservation(state, job); code != Errc::success) return code;
     if (job.state.running()) job.reservation = c.reservation->substr(0, c.reservation->find(','));
   }

@@ -1,0 +1,99 @@
+// state/command_table.cpp — see command_table.hpp.
+#include "state/command_table.hpp"
+
+#include <array>
+
+#include "state/command.hpp"
+#include "state/format.hpp"
+
+namespace flurm::state {
+namespace {
+
+template <class Kind>
+consteval CommandDeclaration declare(std::string_view name, std::uint16_t first_format) {
+  return {detail::kPositionOf<Kind> + 1, name, first_format};
+}
+
+// A new command's format is the next one that no release has. The rows of released commands never change.
+constexpr std::array kCommandTable = {
+    declare<Configure>("Configure", kOldestFormat),
+    declare<SubmitJob>("SubmitJob", kOldestFormat),
+    declare<Schedule>("Schedule", kOldestFormat),
+    declare<CancelJobs>("CancelJobs", kOldestFormat),
+    declare<UpdateJobs>("UpdateJobs", kOldestFormat),
+    declare<RequeueJobs>("RequeueJobs", kOldestFormat),
+    declare<SuspendJobs>("SuspendJobs", kOldestFormat),
+    declare<EndBatch>("EndBatch", kOldestFormat),
+    declare<NodeCleaned>("NodeCleaned", kOldestFormat),
+    declare<LaunchAnswered>("LaunchAnswered", kOldestFormat),
+    declare<RegisterNode>("RegisterNode", kOldestFormat),
+    declare<NodesSeen>("NodesSeen", kOldestFormat),
+    declare<UpdateNodes>("UpdateNodes", kOldestFormat),
+    declare<PutPartition>("PutPartition", kOldestFormat),
+    declare<DeletePartition>("DeletePartition", kOldestFormat),
+    declare<EffectsDone>("EffectsDone", kOldestFormat),
+    declare<Tick>("Tick", kOldestFormat),
+    declare<TopJobs>("TopJobs", kOldestFormat),
+    declare<UseFormat>("UseFormat", kOldestFormat),
+    declare<SetDrain>("SetDrain", kOldestFormat),
+    declare<PutReservation>("PutReservation", kOldestFormat),
+    declare<DeleteReservation>("DeleteReservation", kOldestFormat),
+    declare<AddNodes>("AddNodes", kOldestFormat),
+    declare<RemoveNode>("RemoveNode", kOldestFormat),
+    declare<AwaitStart>("AwaitStart", kOldestFormat),
+    declare<EndAllocation>("EndAllocation", kOldestFormat),
+    declare<CreateStep>("CreateStep", kOldestFormat),
+    declare<QueueStep>("QueueStep", kOldestFormat),
+    declare<EndStep>("EndStep", kOldestFormat),
+    declare<SignalStep>("SignalStep", kOldestFormat),
+    declare<UpdateStep>("UpdateStep", kOldestFormat),
+    declare<EndInactive>("EndInactive", kOldestFormat),
+    declare<SubmitHetJob>("SubmitHetJob", kOldestFormat),
+    declare<ControllerScriptEnded>("ControllerScriptEnded", kOldestFormat),
+    declare<SetTriggers>("SetTriggers", kOldestFormat),
+    declare<ClearTriggers>("ClearTriggers", kOldestFormat),
+    declare<NoteEvent>("NoteEvent", kOldestFormat),
+    declare<RebootNodes>("RebootNodes", kOldestFormat),
+    declare<PutBooks>("PutBooks", kOldestFormat),
+    declare<ForgetReports>("ForgetReports", kOldestFormat),
+    declare<ReportAll>("ReportAll", kOldestFormat),
+    declare<UpdateCrontab>("UpdateCrontab", kOldestFormat),
+    declare<SetCronStarts>("SetCronStarts", kOldestFormat),
+    declare<PreemptJobs>("PreemptJobs", kOldestFormat),
+    declare<SetDampening>("SetDampening", kOldestFormat),
+    declare<PowerNodes>("PowerNodes", kSavesPower),
+    declare<SetPowerExceptions>("SetPowerExceptions", kSavesPower),
+    declare<SetMigration>("SetMigration", kMigrates),
+    declare<Adopt>("Adopt", kMigrates),
+    declare<SettleDependencies>("SettleDependencies", kMigrates),
+    declare<SetBufferPools>("SetBufferPools", kHasBurstBuffers),
+    declare<StageIn>("StageIn", kHasBurstBuffers),
+    declare<BufferStepEnded>("BufferStepEnded", kHasBurstBuffers),
+    declare<SetFederation>("SetFederation", kFederates),
+    declare<SiblingMessages>("SiblingMessages", kFederates),
+    declare<SiblingEvent>("SiblingEvent", kFederates),
+    declare<FederationTick>("FederationTick", kFederates),
+    declare<RemoveSiblingJob>("RemoveSiblingJob", kFederates),
+    declare<ReleaseJobLock>("ReleaseJobLock", kFederates),
+    declare<SetRouting>("SetRouting", kFederates),
+    declare<StartQueuedStep>("StartQueuedStep", kManagesSteps),
+    declare<AwaitSteps>("AwaitSteps", kManagesSteps),
+    declare<ReconcileRestore>("ReconcileRestore", kReconcilesRestores),
+    declare<ChangeSignIns>("ChangeSignIns", kHasSignIns),
+};
+
+consteval bool declares_every_command() {
+  std::size_t number = 0;
+  for (const CommandDeclaration& each : kCommandTable)
+    if (each.number != ++number) return false;
+  return number == std::variant_size_v<CommandKinds>;
+}
+static_assert(declares_every_command(), "each type in CommandKinds needs a row with its first format, in that order");
+
+}  // namespace
+
+std::span<const CommandDeclaration> command_table() { return kCommandTable; }
+
+std::string_view command_name(const Command& command) { return kCommandTable.at(command.index()).name; }
+
+}  // namespace flurm::state
