@@ -222,6 +222,10 @@ void observing_commands(CLI::App& app, int& status) {
   link->add_option("--dir", web.local_dir, "directory of a local cluster")->type_name("DIR");
   link->add_option("--valid", web.valid_s, "lifetime of the link; at most 300, the default")->type_name("SECONDS");
   link->add_flag("--sign-out", web.signs_out, "end all your sessions instead");
+  link->add_option("--user", web.user,
+                   "end the sessions of this user, who may have been deleted; needs root or SlurmUser")
+      ->type_name("NAME|UID")
+      ->needs("--sign-out");
   link->callback([&] { status = report(run_web_command(web)); });
   add(app, "status", "show a summary of the cluster")->callback(page("/api/status", true));
   add(app, "health",

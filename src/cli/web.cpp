@@ -34,6 +34,11 @@ void print_tunnel(const Site& site, std::size_t responding, const std::string& u
 
 Result<void> run_web_command(const WebCommand& command) {
   FLURM_TRY(const Site site, find_site(command.local_dir));
+  if (command.user) {
+    FLURM_TRY_VOID(order(site, "/api/sign-out/user", {{"user", *command.user}}));
+    fmt::print("All sign-in links and browser sessions of user {} have ended.\n", *command.user);
+    return {};
+  }
   if (command.signs_out) {
     FLURM_TRY_VOID(order(site, "/api/sign-out/all", {}));
     fmt::print("All your sign-in links and browser sessions have ended.\n");

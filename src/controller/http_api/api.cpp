@@ -165,6 +165,7 @@ class Api::Routes {
         {"/api/sign-in", anybody, Kind::order, nullptr, sign_in},
         {"/api/sign-out", users, Kind::order, nullptr, sign_out},
         {"/api/sign-out/all", users, Kind::order, nullptr, sign_out},
+        {"/api/sign-out/user", users, Kind::order, nullptr, sign_out_user},
         {"/api/events", readers, Kind::events},
     };
     const Route* found = std::ranges::find(kRoutes, path, &Route::path);

@@ -1,10 +1,13 @@
 // http_api/sign_in.cpp — see sign_in.hpp.
 #include "http_api/sign_in.hpp"
 
+#include <set>
+
 #include "conf/lines.hpp"
 #include "http_api/arguments.hpp"
 #include "io/await.hpp"
 #include "io/random.hpp"
+#include "io/worker.hpp"
 #include "replica/leader_proxy.hpp"
 #include "transport/proof.hpp"
 
@@ -21,12 +24,20 @@ std::string hexadecimal(std::string_view bytes) {
   return text;
 }
 
-/// "UID.RANDOM", of a link or a session.
+std::string digest_of_name(const std::string& name) { return hexadecimal(cluster::digest(name).substr(0, 16)); }
+
+/// "UID.RANDOM.NAME_DIGEST", of a link or a session. The stored digest covers all three parts, so a client cannot
+/// change the name, and the check needs no particular state format.
 struct Secret {
   std::string text;
 
-  static Secret make(std::uint32_t uid) { return {fmt::format("{}.{}", uid, hexadecimal(io::random_bytes(16)))}; }
+  static Secret make(const auth::User& user) {
+    return {fmt::format("{}.{}.{}", user.uid, hexadecimal(io::random_bytes(16)), digest_of_name(user.name))};
+  }
   std::uint32_t uid() const { return whole_number(text.substr(0, text.find('.'))).value_or(kNoVal32); }
+  SignInOwner owner() const {
+    return {uid(), std::ranges::count(text, '.') == 2 ? text.substr(text.rfind('.') + 1) : ""};
+  }
   std::string digest() const { return hexadecimal(cluster::digest(text)); }
   bool is_among(const State& state, std::vector<state::SignIn> state::UserSignIns::* kind) const {
     const state::UserSignIns* own = state.sign_ins.find(uid());
@@ -66,15 +77,38 @@ Result<std::uint64_t> link_lifetime(const std::string& body) {
   return arguments.has("valid_seconds") ? arguments.number("valid_seconds", kLinkLifetimeS) : kLinkLifetimeS;
 }
 
+http::Response lookup_failure(const Error& error, std::string_view if_unknown) {
+  return auth::is_outage(error) ? refusal(503, error.text) : refusal(403, if_unknown);
+}
+
+/// The UIDs that a name or a number stands for, now or in a sign-in. Blocks. Errors: user_id_missing, or an outage.
+Result<std::set<std::uint32_t>> uids_named(auth::Users& users, const State& state, const std::string& name) {
+  std::set<std::uint32_t> uids;
+  state.sign_ins.for_each([&](std::uint64_t, const auto& each) {
+    if (each->user_name == name) uids.insert(each->user_id);
+    return true;
+  });
+  const Result<auth::User> user = users.by_name(name);
+  if (const auto uid = user ? std::optional(user->uid) : whole_number(name)) uids.insert(*uid);
+  if (uids.empty()) return fail(user.error());
+  return uids;
+}
+
 }  // namespace
 
-io::Task<std::optional<std::uint32_t>> session_user(ctld::Controller& c, const http::Request& request) {
+Result<auth::User> SignInOwner::look_up(auth::Users& users) const {
+  FLURM_TRY(auth::User user, users.current_by_uid(uid));
+  if (digest_of_name(user.name) != name_digest) return fail(Errc::user_id_missing, "uid {} has another name", uid);
+  return user;
+}
+
+io::Task<std::optional<SignInOwner>> session_owner(ctld::Controller& c, const http::Request& request) {
   const Secret session = cookie_of(c, request);
   if (session.text.empty()) co_return std::nullopt;
   auto catching_up = c.leader_proxy().in_touch();  // it may have begun or ended on another controller
   co_await catching_up;
   if (!session.is_among(*c.replica.snapshot(), &state::UserSignIns::sessions)) co_return std::nullopt;
-  co_return session.uid();
+  co_return session.owner();
 }
 
 io::Task<http::Response> create_link(ctld::Controller& c, const Asked& asked) {
@@ -82,13 +116,18 @@ io::Task<http::Response> create_link(ctld::Controller& c, const Asked& asked) {
   if (asked.viewer.proof != Proof::signature) co_return refusal(403, "only 'flurm web' can create a link");
   const auto lifetime_s = link_lifetime(asked.request.body);
   if (!lifetime_s) co_return refusal(lifetime_s.error());
-  const Secret link = Secret::make(asked.viewer.uid);
+  auto lookup = io::on_worker(c.loop, [&] { return c.users.current_by_uid(asked.viewer.uid); });
+  const Result<auth::User> user = co_await lookup;
+  if (!user)
+    co_return lookup_failure(user.error(),
+                             fmt::format("cannot sign in: uid {} has no name on the controller", asked.viewer.uid));
+  const Secret link = Secret::make(*user);
   auto adding = commit_sign_ins(
-      c, {SignInAction::add_link, link.uid(), link.digest(), "", static_cast<std::uint32_t>(*lifetime_s)});
+      c, {SignInAction::add_link, link.uid(), link.digest(), "", static_cast<std::uint32_t>(*lifetime_s), user->name});
   if (const Result<void> added = co_await adding; !added) co_return refusal(added.error());
   co_return asked.answer(Json::object()
                              .set("link", link.text)
-                             .set("user", asked.viewer.name)
+                             .set("user", user->name)
                              .set("controller", asked.process.name)
                              .set("url", c.web.url));
 }
@@ -96,11 +135,15 @@ io::Task<http::Response> create_link(ctld::Controller& c, const Asked& asked) {
 io::Task<http::Response> sign_in(ctld::Controller& c, const Asked& asked) {
   const auto arguments = Arguments::parse(asked.request.body);
   if (!arguments) co_return refusal(arguments.error());
-  const Secret link{arguments->text("link")}, session = Secret::make(link.uid());
+  const Secret link{arguments->text("link")};
   // Checked here too, so that a stranger cannot write to the log.
   if (!link.is_among(*c.replica.snapshot(), &state::UserSignIns::links)) co_return refusal(403, kInvalidLink);
-  auto using_link =
-      commit_sign_ins(c, {SignInAction::use_link, link.uid(), link.digest(), session.digest(), c.web.session_s});
+  auto lookup = io::on_worker(c.loop, [&] { return link.owner().look_up(c.users); });
+  const Result<auth::User> user = co_await lookup;
+  if (!user) co_return lookup_failure(user.error(), kInvalidLink);
+  const Secret session = Secret::make(*user);
+  auto using_link = commit_sign_ins(
+      c, {SignInAction::use_link, link.uid(), link.digest(), session.digest(), c.web.session_s, user->name});
   if (const Result<void> used = co_await using_link; !used) co_return refusal(used.error());
   log(Level::info, "api.signed_in", {{"uid", link.uid()}, {"peer", asked.request.peer}});
   co_return with_cookie(c, asked.request, session);
@@ -111,6 +154,27 @@ io::Task<http::Response> sign_out(ctld::Controller& c, const Asked& asked) {
   auto ending = commit_sign_ins(c, {action, asked.viewer.uid, "", cookie_of(c, asked.request).digest()});
   const Result<void> ended = co_await ending;
   co_return ended ? with_cookie(c, asked.request, {}) : refusal(ended.error());
+}
+
+io::Task<http::Response> sign_out_user(ctld::Controller& c, const Asked& asked) {
+  constexpr std::size_t kUserBytesMax = 256;
+  if (asked.viewer.proof != Proof::signature || !c.is_slurm_user(asked.viewer.uid))
+    co_return refusal(403, "only root and SlurmUser can sign another user out, with 'flurm web --sign-out --user'");
+  const auto arguments = Arguments::parse(asked.request.body);
+  if (!arguments) co_return refusal(arguments.error());
+  const std::string name = arguments->text("user");
+  if (name.empty() || name.size() > kUserBytesMax || name.contains('\0'))
+    co_return refusal(400, fmt::format("'user' must be a name of 1 to {} bytes, or a UID", kUserBytesMax));
+  auto lookup = io::on_worker(c.loop, [&] { return uids_named(c.users, *asked.state, name); });
+  const auto uids = co_await lookup;
+  if (!uids && auth::is_outage(uids.error())) co_return refusal(503, uids.error().text);
+  if (!uids) co_return refusal(404, fmt::format("no user and no session has the name '{}'; try the UID", name));
+  for (const std::uint32_t uid : *uids) {
+    auto ending = commit_sign_ins(c, {SignInAction::end_all, uid});
+    if (const Result<void> ended = co_await ending; !ended) co_return refusal(ended.error());
+    log(Level::info, "api.signed_out", {{"uid", uid}, {"by_uid", asked.viewer.uid}});
+  }
+  co_return done();
 }
 
 }  // namespace flurm::api

@@ -62,9 +62,9 @@ io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& requ
   const auth::User anonymous{request.is_local ? "localhost" : request.peer, kNoVal32, kNoVal32};
   Result<auth::User> user = anonymous;
   Proof proof = proof_in_headers(c.web, request);
-  std::optional<std::uint32_t> session;
+  std::optional<SignInOwner> session;
   if (proof == Proof::none) {
-    auto finding = session_user(c, request);
+    auto finding = session_owner(c, request);
     session = co_await finding;
     if (session) proof = Proof::session;
   }
@@ -72,10 +72,10 @@ io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& requ
     co_return fail(same_site.error());
   if (proof != Proof::none) {
     auto work = io::on_worker(c.loop, [&, groups = ctld::mcs_rule(*c.config).groups]() -> Result<auth::User> {
-      FLURM_TRY(const uid_t uid, session ? Result<uid_t>(*session) : sender_of(c, request, proof));
-      const Result<auth::User> found = c.users.by_uid(uid);
+      FLURM_TRY(const uid_t uid, session ? Result<uid_t>(session->uid) : sender_of(c, request, proof));
+      const Result<auth::User> found = session ? session->look_up(c.users) : c.users.by_uid(uid);
       // The session of a deleted user has ended. An error would keep its browser from signing in again.
-      if (session && !found && found.error().code == Errc::user_id_missing) return auth::User(anonymous);
+      if (session && !found) return auth::User(anonymous);
       std::ignore = c.users.memberships(uid, groups);  // JobPrivacy reads what is remembered
       return found.value_or(auth::User{std::to_string(uid), uid, kNoVal32});
     });

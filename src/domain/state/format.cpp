@@ -12,7 +12,7 @@
 namespace flurm::state {
 namespace {
 
-constexpr std::uint16_t kNewest = 15;
+constexpr std::uint16_t kNewest = 16;
 
 // Some programs of the tests are built as if they were the next release, with a format more in which drains are new
 // (src/programs/programs.cmake).
@@ -94,6 +94,7 @@ std::span<const Feature> features() {
     features.push_back({kFederates, "federation"});
     features.push_back({kManagesSteps, "srun --async"});
     features.push_back({kHasSignIns, "sign-in links"});
+    features.push_back({kHasSignInNames, "sign-out by user name"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();

@@ -16,6 +16,10 @@ Reply apply_to(ClusterState& state, const ChangeSignIns& command) {
   using enum ChangeSignIns::Action;
   const UserSignIns* before = state.sign_ins.find(command.user_id);
   UserSignIns after = before && command.action != end_all ? *before : UserSignIns{.user_id = command.user_id};
+  if (state.format >= kHasSignInNames && !command.user_name.empty()) {
+    if (!after.user_name.empty() && after.user_name != command.user_name) after = {.user_id = command.user_id};
+    after.user_name = command.user_name;
+  }
   if (command.action == use_link && !is_valid(after.links, command.link, state.now))
     return {.code = Errc::access_denied};
   const auto change = [&](std::vector<SignIn>& list, const std::string& digest, bool adds) {
@@ -41,6 +45,7 @@ void fields(codec::Archive& ar, UserSignIns& m) {
   ar("user_id", m.user_id);
   ar("links", m.links);
   ar("sessions", m.sessions);
+  ar("user_name", m.user_name, codec::since(kHasSignInNames));
 }
 
 void fields(codec::Archive& ar, ChangeSignIns& m) {
@@ -49,6 +54,7 @@ void fields(codec::Archive& ar, ChangeSignIns& m) {
   ar("link", m.link);
   ar("session", m.session);
   ar("lifetime_s", m.lifetime_s);
+  ar("user_name", m.user_name, codec::since(kHasSignInNames));
 }
 
 }  // namespace flurm::state

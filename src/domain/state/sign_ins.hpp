@@ -14,6 +14,8 @@ class Archive;
 namespace flurm::state {
 
 inline constexpr std::uint16_t kHasSignIns = 15;
+/// The first format with UserSignIns::user_name.
+inline constexpr std::uint16_t kHasSignInNames = 16;
 
 struct SignIn {
   std::string digest;
@@ -24,6 +26,7 @@ struct UserSignIns {
   static constexpr std::size_t kMax = 16;  ///< of each kind; the oldest gives way
   std::uint32_t user_id = 0;
   std::vector<SignIn> links, sessions;
+  std::string user_name;  ///< finds them after the user was deleted; empty if they all predate kHasSignInNames
 };
 
 bool is_valid(const std::vector<SignIn>& sign_ins, const std::string& digest, TimeS now);
@@ -35,6 +38,7 @@ struct ChangeSignIns {
   std::uint32_t user_id = 0;
   std::string link, session;  ///< digests
   std::uint32_t lifetime_s = 0;
+  std::string user_name;  ///< of add_link and use_link; a new name ends what the UID's previous user had
 };
 
 void fields(codec::Archive& ar, SignIn& m);

@@ -166,6 +166,7 @@ Result<std::vector<uid_t>> find_members(const std::string& group) {
 struct Users::Caches {
   ExternalService service{std::string(kUserService)};
   LookupCache<uid_t, User> by_uid{service};
+  LookupCache<uid_t, User> current_by_uid{service};
   LookupCache<std::string, User> by_name{service};
   LookupCache<uid_t, std::vector<gid_t>> groups{service};
   LookupCache<gid_t, std::string> group_names{service};
@@ -182,6 +183,7 @@ void Users::configure(std::uint32_t group_ttl_s, std::uint32_t timeout_ms) {
     cache.expire_all();
   };
   reset(caches_->by_uid, kUserTtlS);
+  reset(caches_->current_by_uid, 0);
   reset(caches_->by_name, kUserTtlS);
   reset(caches_->groups, group_ttl_s);
   reset(caches_->group_names, group_ttl_s);
@@ -191,6 +193,18 @@ void Users::configure(std::uint32_t group_ttl_s, std::uint32_t timeout_ms) {
 
 Result<User> Users::by_uid(uid_t uid) {
   return caches_->by_uid.get(uid, [uid] { return ask_by_uid(uid); });
+}
+
+Result<User> Users::current_by_uid(uid_t uid) {
+  Result<User> user = caches_->current_by_uid.get(uid, [uid] { return ask_by_uid(uid); });
+  const std::optional<User> cached = cached_by_uid(uid);
+  if (cached && (user ? user->name != cached->name : !is_outage(user.error()))) {
+    caches_->by_uid.expire_all();
+    caches_->by_name.expire_all();
+    caches_->groups.expire_all();
+    std::ignore = by_uid(uid);  // cached_by_uid() also returns what has expired
+  }
+  return user;
 }
 
 Result<User> Users::by_name(const std::string& name) {
@@ -268,6 +282,7 @@ bool Users::has_current_user(uid_t uid, const std::vector<std::string>& groups) 
 
 void Users::learn(const User& user, const std::vector<gid_t>& gids, const std::vector<std::string>& names) {
   caches_->by_uid.pin(user.uid, user);
+  caches_->current_by_uid.pin(user.uid, user);
   caches_->by_name.pin(user.name, user);
   caches_->groups.pin(user.uid, primary_first(user.gid, {gids.begin(), gids.end()}));
   for (std::size_t i = 0; i < std::min(gids.size(), names.size()); ++i) {

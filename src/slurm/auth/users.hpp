@@ -54,6 +54,9 @@ class Users {
 
   /// Errors of all lookups: user_id_missing / group_id_missing (there is none); io, timed_out (see is_outage()).
   Result<User> by_uid(uid_t uid);
+  /// Always asks the name service, and uses the last result only during an outage. If the UID has passed to another
+  /// user or to nobody, the cached users and their groups expire.
+  Result<User> current_by_uid(uid_t uid);
   Result<User> by_name(const std::string& name);
   /// A name, or the number of a user that there is.
   Result<User> by_name_or_number(const std::string& name);

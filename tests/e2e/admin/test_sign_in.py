@@ -53,12 +53,24 @@ class Sessions(unittest.TestCase):
         self.c.down()
         self.assertEqual(status(self.c.up(), session), 200)
 
-    def test_the_cookie_of_a_deleted_user_does_not_prevent_a_sign_in(self):
+    def test_a_uid_without_a_name_gets_no_link(self):
+        self.assertIn("uid 54321 has no name", self.c.refused(
+            "setpriv", "--reuid=54321", "--regid=54321", "--clear-groups", self.c.bin + "/flurm", "web"))
+
+    def test_root_and_slurm_user_sign_others_out(self):
         c = self.c
-        printed = c.run("setpriv", "--reuid=54321", "--regid=54321", "--clear-groups", c.bin + "/flurm", "web")
-        stale = c.session(link=printed.split("link=")[-1].strip())
-        self.assertEqual(status(c, stale), 401)
-        c.ask("/api/sign-in", stale, "POST", body={"link": c.link(user="daemon")})
+        other = c.session("bin")
+        for user, name in (("root", "daemon"), ("slurm", "1")):
+            session, link = c.session("daemon"), c.link(user="daemon")
+            c.flurm("web", "--sign-out", "--user", name, user=user)
+            self.assertEqual([status(c, session, controller=2), self.use(link)], [401, 403])
+        self.assertIn("only root and SlurmUser", c.flurm_refused("web", "--sign-out", "--user", "bin", user="daemon"))
+        for headers in (c.session("root"), c.token()):
+            c.ask("/api/sign-out/user", headers, "POST", 403, body={"user": "bin"})
+        for name, error in (("nosuch", "no user and no session"), ("", "1 to 256"), ("x" * 257, "1 to 256")):
+            self.assertIn(error, c.flurm_refused("web", "--sign-out", "--user", name))
+        self.assertIn("requires --sign-out", c.flurm_refused("web", "--user", "bin"))
+        self.assertEqual(status(c, other), 200)
 
     def test_the_number_of_sessions_is_bounded(self):
         sessions = [self.c.session("sys") for _ in range(17)]
