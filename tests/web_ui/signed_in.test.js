@@ -12,8 +12,11 @@ const linkOf = (user, ...options) => runAs(user, FLURM, 'web', ...options).match
 const askController = async (host, path) => (await fetch(`http://${host}:${HTTP_PORT}${path}`)).text();
 
 async function signIn(page, user, view, link = linkOf(user)) {
+  const switchUsers = dialog => dialog.accept();
+  page.on('dialog', switchUsers);
   await page.goto(link);
   await page.getByRole('button', {name: `Sign out ${user}`}).waitFor();
+  page.off('dialog', switchUsers);
   await page.evaluate(hash => location.hash = hash, view);
 }
 
@@ -48,6 +51,21 @@ withPage('a link works once', {}, async (page, see) => {
   await page.goto(link);
   await see('expired or was already used');
   assert.deepEqual(await page.context().cookies(), []);
+});
+
+withPage("another user's link asks before it replaces a session", {}, async page => {
+  await signIn(page, 'daemon', 'queue');
+  const link = linkOf('bin');
+  for (const [answer, user] of [['dismiss', 'daemon'], ['accept', 'bin']]) {
+    await page.goto('about:blank');
+    const asked = page.waitForEvent('dialog').then(async dialog => {
+      await dialog[answer]();
+      return dialog.message();
+    });
+    await page.goto(link);
+    assert.match(await asked, /signed in as daemon, but this link is for bin/);
+    await page.getByRole('button', {name: `Sign out ${user}`}).waitFor();
+  }
 });
 
 withPage('a link expires', {}, async (page, see) => {

@@ -18,6 +18,7 @@ constexpr std::string_view reason_phrase(int status) {
       {405, "Method Not Allowed"},
       {408, "Request Timeout"},
       {409, "Conflict"},
+      {412, "Precondition Failed"},
       {413, "Content Too Large"},
       {421, "Misdirected Request"},
       {429, "Too Many Requests"},

@@ -141,6 +141,9 @@ io::Task<http::Response> sign_in(ctld::Controller& c, const Asked& asked) {
   auto lookup = io::on_worker(c.loop, [&] { return link.owner().look_up(c.users); });
   const Result<auth::User> user = co_await lookup;
   if (!user) co_return lookup_failure(user.error(), kInvalidLink);
+  if (arguments->flag("keep_other_user") && asked.viewer.is_known() && asked.viewer.uid != user->uid)
+    co_return refusal(412,
+                      fmt::format("you are signed in as {}, but this link is for {}", asked.viewer.name, user->name));
   const Secret session = Secret::make(*user);
   auto using_link = commit_sign_ins(
       c, {SignInAction::use_link, link.uid(), link.digest(), session.digest(), c.web.session_s, user->name});

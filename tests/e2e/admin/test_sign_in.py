@@ -72,6 +72,14 @@ class Sessions(unittest.TestCase):
         self.assertIn("requires --sign-out", c.flurm_refused("web", "--user", "bin"))
         self.assertEqual(status(c, other), 200)
 
+    def test_a_link_can_leave_another_users_session_alone(self):
+        c = self.c
+        session, body = c.session("daemon"), {"link": c.link(user="bin"), "keep_other_user": True}
+        self.assertIn("signed in as daemon, but this link is for bin",
+                      c.ask("/api/sign-in", session, "POST", 412, body=body)["error"])
+        c.ask("/api/sign-in", session, "POST", body={"link": body["link"]})
+        c.ask("/api/sign-in", session, "POST", body=body | {"link": c.link(user="daemon")})
+
     def test_the_number_of_sessions_is_bounded(self):
         sessions = [self.c.session("sys") for _ in range(17)]
         self.assertEqual([status(self.c, each) for each in sessions[:2]], [401, 200])

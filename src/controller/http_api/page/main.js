@@ -73,12 +73,27 @@ function showConnection(textContent, className, title) {
   if (one('#connection').textContent !== textContent) Object.assign(one('#connection'), {textContent, className, title});
 }
 
+// Anybody can send a link of their own, so it replaces another user's session only after a question.
+async function useLink(link) {
+  try {
+    await ask('api/sign-in', 'POST', {link, keep_other_user: true});
+  } catch (error) {
+    if (error.status === 401 && sessionStorage.getItem('token')) {  // it has expired
+      sessionStorage.removeItem('token');
+      return useLink(link);
+    }
+    if (error.status !== 412) throw error;
+    if (!confirm(`Switch users? At present ${error.message}.`)) return;
+    await ask('api/sign-in', 'POST', {link});
+  }
+  sessionStorage.removeItem('token');
+}
+
 // The secret is in the fragment, so that neither a proxy's log nor a link preview sees it.
 const link = linkInAddress();
 if (link) {
   history.replaceState(null, '', '#queue');
-  sessionStorage.removeItem('token');
-  await ask('api/sign-in', 'POST', {link}).catch(error => offerSignIn(error.message));
+  await useLink(link).catch(error => offerSignIn(error.message));
 }
 
 follow(() => {
