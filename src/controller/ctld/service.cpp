@@ -302,7 +302,11 @@ class Service {
       co_return co_await answering;
     }
     const bool status_page = request.path == "/api/cluster/status";
-    if (request.path == "/api/controller") co_return http::Response{200, "application/json", describe_self()};
+    if (request.path == "/api/controller") {
+      auto admitting = api_.is_local_or_reader(request);
+      const bool with_process = co_await admitting;
+      co_return http::Response{200, "application/json", describe_self(with_process)};
+    }
     if (!status_page && request.path != "/api/versions") {
       auto answering = api_.answer(std::move(request), api::Api::Port::api);
       co_return co_await answering;
@@ -323,9 +327,12 @@ class Service {
     co_return page(co_await asking, text);
   }
 
-  std::string describe_self() {
+  /// Every release of `flurm upgrade` asks without a credential, so all fields exist for everybody.
+  /// A hidden PID is null: a script may pass it to kill(), for which 0 and -1 mean groups of processes.
+  std::string describe_self(bool with_process) {
     return fmt::format("{{\"name\":{},\"pid\":{},\"version\":{},\"program\":{},\"started_us\":{},\"serving\":{}}}\n",
-                       json_text(core_.membership().own().name), getpid(), json_text(FLURM_VERSION), json_text(exec::own_program()),
+                       json_text(core_.membership().own().name), with_process ? std::to_string(getpid()) : "null",
+                       json_text(FLURM_VERSION), json_text(with_process ? exec::own_program() : "flurmctld"),
                        started_us_, core_.port() != 0);
   }
 

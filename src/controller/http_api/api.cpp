@@ -103,6 +103,13 @@ class Api::Routes {
     co_return response;
   }
 
+  io::Task<bool> is_local_or_reader(const http::Request& request) {
+    if (comes_from_here(controller_, request) || admits_stranger(Who::readers, request)) co_return true;
+    auto identifying = identify(controller_, request);
+    const Result<Viewer> viewer = co_await identifying;
+    co_return viewer.has_value() && viewer->is_known();
+  }
+
   static bool knows(std::string_view path) { return find(path); }
 
   void record_trends() { trend_timer_.start(0); }
@@ -365,6 +372,8 @@ Api::Api(ctld::Controller& controller, HttpRead without_token, std::function<Pro
 Api::~Api() = default;
 
 bool Api::knows(std::string_view path) { return Routes::knows(path); }
+
+io::Task<bool> Api::is_local_or_reader(const http::Request& request) { return routes_->is_local_or_reader(request); }
 
 void Api::record_trends() { routes_->record_trends(); }
 

@@ -24,6 +24,8 @@ class Api {
   /// The port for monitoring has /metrics and /health alone.
   enum class Port : std::uint8_t { api, monitoring };
   io::Task<http::Response> answer(http::Request request, Port port);
+  /// Whether the request comes from this host, has a valid credential, or needs none. It must outlive the task.
+  io::Task<bool> is_local_or_reader(const http::Request& request);
   /// Starts sampling for /api/trends.
   void record_trends();
   /// Ends its threads.

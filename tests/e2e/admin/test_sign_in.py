@@ -98,6 +98,14 @@ class Sessions(unittest.TestCase):
         self.c.ask("/metrics", basic)
         self.c.ask("/api/limits", {"X-SLURM-USER-TOKEN": self.c.token()["Authorization"].split()[1], **basic})
 
+    def test_only_readers_learn_the_controllers_process(self):
+        c, remote = self.c, {"X-Forwarded-For": "192.0.2.1"}
+        whole = c.ask("/api/controller")
+        self.assertEqual((whole["pid"], whole["program"]), (c.pid("ctl1"), os.path.realpath(c.bin + "/flurmctld")))
+        self.assertEqual(c.ask("/api/controller", remote | c.token("daemon")), whole)
+        for headers in (remote, remote | {"Authorization": "Bearer invalid"}):
+            self.assertEqual(c.ask("/api/controller", headers), whole | {"pid": None, "program": "flurmctld"})
+
     def test_the_tunnel_has_every_controller(self):
         self.assertRegex(self.c.tool("web", user="bin").stdout, rf"ssh -N( -L \d+:127.0.0.\d:{self.c.port}){{3}} bin@")
 
