@@ -4,12 +4,16 @@ import re
 import socket
 import struct
 
+from harness.body_hash import body_hash
+
 VERSION = 38 << 8
 MUNGE = 101
 NO_VAL = 0xfffffffe
 RESPONSE_SLURM_RC = 8001
 REQUEST_JOB_STEP_CREATE, RESPONSE_JOB_STEP_CREATE, REQUEST_STEP_COMPLETE = 5001, 5002, 5016
 NO_FORWARD = b"\0\0"
+REQUEST_PING = 1008
+PINGS_WITHOUT_HASH = b"", struct.pack(">BH", 1, REQUEST_PING)  # payloads
 
 
 def setting(cluster, key, file="slurm.conf"):
@@ -40,21 +44,18 @@ def end_of_step(job, step):
     return struct.pack(">6IB", job, step, NO_VAL, 0, 0, 0, 0)
 
 
-def signed_part(kind):
-    return struct.pack(">BH", 1, kind)
-
-
-def frame(cluster, kind, body, user=None, forward=NO_FORWARD, version=VERSION):
-    """With a credential of `user`."""
+def frame(cluster, kind, body, user=None, forward=NO_FORWARD, version=VERSION, payload=None):
+    """With a credential of `user`, which contains the hash of the message unless another `payload` is given."""
     signed = f"{cluster.work}/signed"
     with open(signed, "wb") as file:
-        file.write(signed_part(kind))
+        file.write(body_hash(kind, body) if payload is None else payload)
     credential = cluster.run("munge", "-S", setting(cluster, "socket"), "-i", signed, user=user).strip()
     return with_credential(kind, body, credential, forward, version)
 
 
 def with_credential(kind, body, credential, forward=NO_FORWARD, version=VERSION):
-    header = struct.pack(">HHHI", version, 0, kind, len(body)) + forward + struct.pack(">HH", 0, 0)
+    index = bytes(2 if version < VERSION else 0)  # a field that 22.05 dropped
+    header = struct.pack(">HH", version, 0) + index + struct.pack(">HI", kind, len(body)) + forward + bytes(4)
     whole = header + struct.pack(">I", MUNGE) + packed(credential) + body
     return struct.pack(">I", len(whole)) + whole
 
@@ -64,11 +65,18 @@ def receive(connection):
         return stream.read(*struct.unpack(">I", stream.read(4)))
 
 
-def ask(cluster, kind, body, user=None, version=VERSION):
+def ask(cluster, kind, body, user=None, version=VERSION, payload=None):
     """Type and body of the controller's answer."""
-    request = frame(cluster, kind, body, user, version=version)
+    request = frame(cluster, kind, body, user, version=version, payload=payload)
     with connect(setting(cluster, "SlurmctldPort")) as connection:
         connection.sendall(request)
         answer = receive(connection)
     kind, length = struct.unpack_from(">HI", answer, 4)
     return kind, answer[len(answer) - length:]
+
+
+def is_authenticated(cluster, port, user, payload=None, version=VERSION):
+    """Whether the daemon answers a ping at all; otherwise it closes the connection."""
+    with connect(port) as connection:
+        connection.sendall(frame(cluster, REQUEST_PING, b"", user, version=version, payload=payload))
+        return connection.recv(1) != b""

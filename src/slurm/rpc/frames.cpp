@@ -72,8 +72,11 @@ Result<void> authenticate(Message& message, const auth::Authenticator& authentic
   bool acceptable = decoded.validity == auth::Validity::good ||
                     (decoded.validity == auth::Validity::replayed && options.accept_replayed);
   if (!acceptable) return fail(Errc::protocol_authentication, "{}", auth::validity_text(decoded.validity));
-  if (decoded.payload.empty() && auth::blocks_null_hash())
-    return fail(Errc::protocol_authentication, "the credential has no hash of the message, and block_null_hash is set");
+  if (wire::lacks_body_hash(decoded.payload, message.version()) && auth::needs_body_hash(decoded.uid))
+    return fail(Errc::protocol_authentication,
+                "the credential of uid {} has no hash of the message; root and SlurmUser always need one, and other "
+                "users with block_null_hash",
+                decoded.uid);
   if (!auth::sha3_matches(decoded.payload, message.type(), message.body()) &&
       !wire::body_hash_matches(decoded.payload, message.type(), message.body(), message.version())) {
     return fail(Errc::protocol_authentication, "the credential does not match the message");

@@ -175,6 +175,14 @@ TEST(BodyHash, ties_type_and_body) {
   EXPECT_FALSE(body_hash_matches(host_order, MsgType::REQUEST_PING, "", v22_05));
 }
 
+TEST(BodyHash, only_versions_without_hashes_may_name_the_type_alone) {
+  const std::string type_only("\1\x03\xf0", 3);
+  EXPECT_FALSE(lacks_body_hash(body_hash(MsgType::REQUEST_PING, ""), v22_05));
+  EXPECT_TRUE(lacks_body_hash(type_only, v22_05));
+  EXPECT_FALSE(lacks_body_hash(type_only, v21_08));
+  EXPECT_TRUE(lacks_body_hash("", v21_08));
+}
+
 TEST(MsgType, names) {
   EXPECT_EQ(msg_type_name(MsgType::REQUEST_SUBMIT_BATCH_JOB), "REQUEST_SUBMIT_BATCH_JOB");
   EXPECT_EQ(msg_type_name(static_cast<MsgType>(1)), "");

@@ -212,6 +212,10 @@ bool body_hash_matches(std::string_view payload, MsgType type, std::string_view 
   return payload == body_hash(type, body);
 }
 
+bool lacks_body_hash(std::string_view payload, std::uint16_t version) {
+  return payload.empty() || (payload[0] == 1 && version >= v22_05);
+}
+
 std::string io_key_proof(std::string_view key, std::uint16_t version, bool is_token) {
   if (version < v26_11) return std::string(key);
   if (is_token) return std::string(key.substr(key.rfind('.') + 1));

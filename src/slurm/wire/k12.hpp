@@ -20,6 +20,10 @@ std::string body_hash(MsgType type, std::string_view body);
 /// accepted, as Slurm does by default.
 bool body_hash_matches(std::string_view payload, MsgType type, std::string_view body, std::uint16_t version);
 
+/// Whether the payload is empty, or names only the type although this version has hashes. Slurm sends neither.
+/// Source: slurm 22.05 to 26.05 src/common/slurm_protocol_api.c _compute_hash().
+bool lacks_body_hash(std::string_view payload, std::uint16_t version);
+
 /// What a step's I/O connection sends to prove that it knows `key`. `is_token`: the key is a credential of cred/slurm.
 std::string io_key_proof(std::string_view key, std::uint16_t version, bool is_token = false);
 

@@ -20,7 +20,6 @@ from harness.slurm_site import main
 
 CLONE_NEWUTS = 0x4000000
 PIDFD_GETFD = 438
-REQUEST_PING = 1008
 
 
 def setUpModule():
@@ -93,16 +92,13 @@ class Communication(unittest.TestCase):
             self.assertNotIn("job.launch_retry", c.log("slurmctld"))
 
     def test_block_null_hash(self):
-        def ping_without_hash():
-            credential = c.run("munge", "-n", "-S", frames.setting(c, "socket")).strip()
-            with frames.connect(c.port) as connection:
-                connection.sendall(frames.with_credential(REQUEST_PING, b"", credential))
-                return connection.recv(4096).endswith(bytes(4))
+        def pings_without_hash():
+            return [frames.is_authenticated(c, c.port, "daemon", each) for each in frames.PINGS_WITHOUT_HASH]
 
         with Configured() as c:
-            self.assertTrue(ping_without_hash())
+            self.assertEqual(pings_without_hash(), [True, True])
             c.reconfigure("CommunicationParameters=block_null_hash")
-            self.assertFalse(ping_without_hash())
+            self.assertEqual(pings_without_hash(), [False, False])
             c.run("srun", "true")
 
 

@@ -121,8 +121,8 @@ class Site(Accounted):
         assert done.returncode == 0, f"{user}: {done.stderr}"
         return True
 
-    def code(self, user, kind, form, *numbers):
-        kind, body = frames.ask(self, kind, struct.pack(form, *map(int, numbers)), user)
+    def code(self, user, kind, form, *numbers, payload=None):
+        kind, body = frames.ask(self, kind, struct.pack(form, *map(int, numbers)), user, payload=payload)
         has_code = kind in (frames.RESPONSE_SLURM_RC, 2203)  # RESPONSE_UPDATE_CRONTAB ends with it
         return int.from_bytes(body[-4:], "big") if has_code else 0
 
@@ -164,7 +164,9 @@ class Site(Accounted):
         return self.code(user, 2200, ">I", self.owner.pw_uid)
 
     def empty_crontab(self, user):
-        return self.code(user, 2202, ">IHII", 0, 0, self.owner.pw_uid, self.owner.pw_gid)
+        # slurmctld 22.05 packs its refusal from uninitialized stack memory, and crashes if it has just checked a hash.
+        payload = None if self.ours else struct.pack(">BH", 1, 2202)
+        return self.code(user, 2202, ">IHII", 0, 0, self.owner.pw_uid, self.owner.pw_gid, payload=payload)
 
 
 class OfSlurmctld(unittest.TestCase):
