@@ -344,15 +344,14 @@ io::Task<> Effects::run_trigger(Effect effect) {
   spec.program = spec.argv.front();
   spec.argv.front() = spec.program.substr(spec.program.rfind('/') + 1);
   if (!trigger.argument.empty()) spec.argv.push_back(trigger.argument);
+  // The daemon's environment may hold secrets; the program gets what it needs to run Slurm's commands.
+  for (const char* name : {"PATH", "SLURM_CONF", "LANG", "TZ"})
+    if (const char* value = std::getenv(name)) spec.env.push_back(fmt::format("{}={}", name, value));
   Result<pid_t> pid = fail(Errc::error);
   if (geteuid() != 0 || trigger.user_id == 0) {
-    for (char** entry = environ; entry && *entry; ++entry) spec.env.emplace_back(*entry);
     auto starting = start_child(context_.loop, spec);
     pid = co_await starting;
   } else {
-    // The daemon's environment may hold secrets; a user's program gets what it needs to run Slurm's commands.
-    for (const char* name : {"PATH", "SLURM_CONF", "LANG", "TZ"})
-      if (const char* value = std::getenv(name)) spec.env.push_back(fmt::format("{}={}", name, value));
     auto asking = io::on_worker(
         context_.loop,
         [&users = context_.users, uid = trigger.user_id, gid = trigger.group_id]() -> Result<exec::Identity> {

@@ -2,8 +2,9 @@
 
 import os
 import pwd
+import unittest
 
-from harness.cluster import ClusterTest, main, wait_for
+from harness.cluster import REAL, REAL_CONTROLLER, ClusterTest, main, wait_for
 
 
 class Triggers(ClusterTest):
@@ -56,6 +57,17 @@ class Triggers(ClusterTest):
         self.c.run("touch", "job.go")
         self.wait_told(job)
         wait_for(lambda: not self.shown("--jobid", job), 20, "the trigger gone")
+
+    @unittest.skipIf(REAL or REAL_CONTROLLER, "slurmctld passes its whole environment on")
+    def test_the_daemons_environment_is_not_passed_on(self):
+        with open(self.program, "w") as file:
+            file.write(f'#!/bin/sh\necho $(cut -zd= -f1 /proc/$$/environ | tr "\\0" " ") >> {self.told}\n'
+                       f'echo done >> {self.told}\n')
+        job = self.c.submit("-H")
+        self.set("--jobid", job, "--fini")
+        self.c.run("scancel", job)
+        self.wait_told("done")
+        self.assertLessEqual(set(self.c.read(self.told).split()), {"PATH", "SLURM_CONF", "LANG", "TZ", "done"})
 
     def test_before_the_time_limit(self):
         job = self.c.submit("-t", "2", "--wrap", "sleep 1000")
