@@ -1,9 +1,7 @@
 // jobsubmit/judges.cpp — see the header.
 #include "jobsubmit/judges.hpp"
 
-#include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -15,6 +13,7 @@
 #include <vector>
 
 #include "base/log.hpp"
+#include "exec/spawn.hpp"
 #include "io/event.hpp"
 #include "io/reap.hpp"
 #include "io/stream.hpp"
@@ -31,38 +30,23 @@ class Process {
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
       return fail(Errc::io, "socketpair: {}", std::strerror(errno));
-    posix_spawn_file_actions_t files;
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_adddup2(&files, ends[1], 0);
-    posix_spawn_file_actions_addopen(&files, 1, "/dev/null", O_WRONLY, 0);
-    posix_spawnattr_t attributes;
-    posix_spawnattr_init(&attributes);
-    sigset_t none, all;
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &all);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-    std::string program = options.program, script = options.script, cluster = options.cluster_name;
-    char* argv[] = {program.data(), script.data(), cluster.data(), nullptr};
-    std::vector<std::string> variables = options.environment;
-    std::vector<char*> environment(variables.size() + 1);
-    std::ranges::transform(variables, environment.begin(), [](std::string& each) { return each.data(); });
-    pid_t pid = 0;
-    const int error = posix_spawn(&pid, program.c_str(), &files, &attributes, argv, environment.data());
-    posix_spawn_file_actions_destroy(&files);
-    posix_spawnattr_destroy(&attributes);
+    const Result<pid_t> pid = exec::spawn({.program = options.program,
+                                           .argv = {options.program, options.script, options.cluster_name},
+                                           .env = options.environment,
+                                           .stdin_fd = ends[1],
+                                           .stderr_fd = STDERR_FILENO,
+                                           .own_session = false});
     ::close(ends[1]);
-    if (error != 0) {
+    if (!pid) {
       ::close(ends[0]);
-      return fail(Errc::io, "{}: {}", program, std::strerror(error));
+      return fail(Errc::io, "{}", pid.error().text);
     }
     auto stream = io::adopt_socket(loop, ends[0], "flurmlua");
     if (!stream) {
-      end(pid);
+      end(*pid);
       return fail(stream.error());
     }
-    return Process(pid, std::move(*stream));
+    return Process(*pid, std::move(*stream));
   }
 
   Process(Process&& other) noexcept : stream(std::move(other.stream)), pid_(std::exchange(other.pid_, 0)) {}
