@@ -9,6 +9,7 @@
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "io/worker.hpp"
+#include "leader/changed_owner.hpp"
 #include "leader/defer_batch.hpp"
 #include "leader/user_record.hpp"
 #include "state/edit.hpp"
@@ -223,6 +224,20 @@ io::Task<> Effects::launch(Effect effect) {
   co_await launching;
 }
 
+io::Task<bool> Effects::stopped_for_changed_owner(const state::ClusterState& state, const model::Job& job) {
+  const std::optional<auth::User> user = context_.users.cached_by_uid(job.request->user_id);
+  if (!user) co_return false;
+  std::vector<state::Command> commands = stop_for_changed_owner(state, job, user->name);
+  if (commands.empty()) co_return false;
+  log(Level::warn, "job.owner_changed",
+      {{"job_id", job.id.v}, {"uid", user->uid}, {"submitter", job.request->user_name.str()}, {"user", user->name}});
+  for (state::Command& command : commands) {
+    auto proposal = propose(std::move(command));
+    co_await proposal;
+  }
+  co_return true;
+}
+
 io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned attempt, unsigned& refusals) {
   const std::uint64_t epoch = leadership_epoch_;
   auto state = context_.replica.snapshot();
@@ -240,6 +255,8 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
       job->request->user_id, signing(batch_launch, context_, state, job, version, credential_time(*state, refusals)));
   Result<io::SharedBytes> body = co_await work;
   if (epoch != leadership_epoch_) co_return Tried{.over = true};
+  auto checking = stopped_for_changed_owner(*state, *job);
+  if (const bool is_stopped = co_await checking; is_stopped) co_return Tried{};  // the next try closes the effect
   Result<Errc> answered = fail(Errc::error);
   if (body) {
     auto ordering =

@@ -71,6 +71,8 @@ class Effects {
   /// Waits only with PrologFlags=DeferBatch. Returns whether this controller has led all the time.
   io::Task<bool> prologs_completed(state::Effect effect);
   io::Task<> launch(state::Effect effect);
+  /// Call it after the job's user has been looked up. See changed_owner.hpp.
+  io::Task<bool> stopped_for_changed_owner(const state::ClusterState& state, const model::Job& job);
   io::Task<Tried> launch_once(const state::Effect& effect, unsigned attempt, unsigned& refusals);
   io::Task<> launch_prolog(state::Effect effect);
   io::Task<> prolog_on_node(state::Effect effect, model::NodeId node, PrologOrder& order, io::Event told);

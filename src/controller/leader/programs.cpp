@@ -155,6 +155,17 @@ std::vector<std::string> words_of(std::string_view text) {
   return out;
 }
 
+/// Blocks on the name service. Errors: of the lookups; user_id_missing, if the UID has passed to another user.
+Result<exec::Identity> trigger_identity(auth::Users& users, const state::effect::RunTrigger& trigger) {
+  FLURM_TRY(const auth::User user, users.current_by_uid(trigger.user_id));
+  if (!trigger.user_name.empty() && trigger.user_name != user.name)
+    return fail(Errc::user_id_missing, "the trigger was set by {}, but uid {} now belongs to {}", trigger.user_name,
+                user.uid, user.name);
+  FLURM_TRY(const std::vector<gid_t> groups, users.groups_of(user));
+  return exec::Identity{
+      .uid = user.uid, .gid = trigger.group_id, .gids = {groups.begin(), groups.end()}, .name = user.name};
+}
+
 }  // namespace
 
 io::Task<Result<int>> Effects::run_program(exec::SpawnSpec spec, std::int64_t patience_ms) {
@@ -352,13 +363,7 @@ io::Task<> Effects::run_trigger(Effect effect) {
     auto starting = start_child(context_.loop, spec);
     pid = co_await starting;
   } else {
-    auto asking = io::on_worker(
-        context_.loop,
-        [&users = context_.users, uid = trigger.user_id, gid = trigger.group_id]() -> Result<exec::Identity> {
-          FLURM_TRY(const auth::User user, users.by_uid(uid));
-          FLURM_TRY(const std::vector<gid_t> groups, users.groups_of(user));
-          return exec::Identity{.uid = uid, .gid = gid, .gids = {groups.begin(), groups.end()}, .name = user.name};
-        });
+    auto asking = io::on_worker(context_.loop, [&] { return trigger_identity(context_.users, trigger); });
     const Result<exec::Identity> user = co_await asking;
     const Result<exec::ProcessHandle> started =
         user ? exec::start_as_user({.user = *user}, {.path = spec.program, .argv = spec.argv, .env = spec.env})

@@ -10,6 +10,9 @@
 
 namespace flurm::model {
 
+/// The first state format with Trigger::user_name.
+inline constexpr std::uint16_t kNamesTriggerOwners = 16;
+
 /// What a trigger is about.
 enum class TriggerTarget : std::uint16_t { job = 1, node, controller, database_daemon, database, front_end, other };
 
@@ -46,6 +49,8 @@ struct Trigger {
   TimeS due;                  // its event has come: when the program is to run
   std::string argument;       // what that is told
   TimeS rests_until;          // one that is kept and has run does not find nodes idle before
+
+  std::string user_name;  // of user_id when it was set; empty: unknown
 
   std::int64_t offset_s() const { return std::int64_t{offset} - 0x8000; }
   bool kept() const { return flags & 1; }

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "codec/archive.hpp"
+#include "model/trigger.hpp"
 #include "state/format.hpp"
 
 namespace flurm::state {
@@ -118,6 +119,8 @@ void fields(codec::Archive& ar, Effect& effect) {
   if (ar.fills()) restore(effect.action, stored);
   if (auto* prologs = std::get_if<effect::LaunchPrologs>(&effect.action))
     ar("completed", prologs->completed, codec::since(kHasPrologFlags));
+  if (auto* trigger = std::get_if<effect::RunTrigger>(&effect.action))
+    ar("user_name", trigger->user_name, codec::since(model::kNamesTriggerOwners));
 }
 
 }  // namespace flurm::state

@@ -77,6 +77,7 @@ struct RebootNode {
 struct RunTrigger {
   std::string argument, program;
   std::uint32_t user_id = 0, group_id = 0;
+  std::string user_name;  // Trigger::user_name
 };
 /// Terminates the job's processes on a node that the job has given up.
 struct LeaveNode {

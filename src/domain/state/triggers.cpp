@@ -188,7 +188,8 @@ void pull_triggers(ClusterState& state) {
       add_effect(state, {.action = effect::RunTrigger{.argument = trigger.argument,
                                                       .program = trigger.program,
                                                       .user_id = trigger.user_id,
-                                                      .group_id = trigger.group_id}});
+                                                      .group_id = trigger.group_id,
+                                                      .user_name = trigger.user_name}});
       const bool job_over = trigger.target == TriggerTarget::job && trigger.events & (event::fini | event::time);
       if (!trigger.kept() || job_over) continue;
       trigger.due = {};

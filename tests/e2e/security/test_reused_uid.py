@@ -5,6 +5,8 @@ import pathlib
 import unittest
 
 from harness import namespaces, runner
+from harness.cluster import wait_for
+from harness.configured import Configured, WithAccounting
 from harness.observed import SAME_SITE, Observed, ours_only
 
 UID = 27100
@@ -65,6 +67,54 @@ class Sessions(unittest.TestCase):
                 self.c.flurm("web", "--sign-out", "--user", name)
                 set_user("erin")
                 self.assert_ended()
+
+
+class Programs(unittest.TestCase):
+    def setUp(self):
+        set_user("erin")
+
+    def pass_on(self, c):
+        set_user("frank")
+        c.run("scontrol", "reconfigure")  # the controller's cache of users expires
+
+    def test_a_pending_job_waits_for_an_operator(self):
+        c = self.enterContext(Configured("PrologFlags=Alloc"))
+        job = c.submit("-H", "--no-requeue", "--wrap=id -un >>ran", user="erin")
+        self.pass_on(c)
+        c.run("scontrol", "release", job)
+        held = wait_for(lambda: (found := c.job(job)) and (found["Restarts"] == "1" or c.words("ran")) and found)
+        self.assertEqual((c.words("ran"), held["Reason"]), ([], "JobHeldAdmin"))
+        self.assertEqual(held["SystemComment"], f"submitted by erin, but uid {UID} now belongs to frank")
+        c.refused("scontrol", "release", job, user="frank")
+        c.run("scontrol", "release", job)
+        c.start_now(job)
+        c.wait_state(job, "COMPLETED")
+        self.assertEqual(c.words("ran"), ["frank"])
+
+    def test_the_job_of_a_user_whom_accounting_renamed_runs(self):
+        c = self.enterContext(WithAccounting("AccountingStorageEnforce=associations"))
+        c.run("sacctmgr", "-i", "add", "user", "erin", "account=root")
+        wait_for(lambda: "erin" in c.run("sshare", "-a"), what="the user")
+        job = c.submit("-H", user="erin")
+        self.pass_on(c)
+        c.run("sacctmgr", "-i", "modify", "user", "erin", "set", "newname=frank")
+        wait_for(lambda: "frank" in c.run("sshare", "-a"), what="the new name")
+        c.run("scontrol", "release", job)
+        self.assertEqual(c.wait_state(job, "COMPLETED")["Restarts"], "0")
+
+    def test_a_trigger_does_not_run(self):
+        c = self.enterContext(Configured("SlurmUser=root", "SlurmctldParameters=allow_user_triggers",
+                                         scripts={"note": "id -un >>ran"}))
+        trigger = ("strigger", "--set", "--fini", f"--program={c.dir}/etc/note")
+        jobs = [c.submit("-H") for _ in range(2)]
+        for job in jobs:
+            c.run(*trigger, "--jobid", job, user="erin")
+        c.run("scancel", jobs[0])
+        wait_for(lambda: c.words("ran"), 60, "the first trigger")
+        self.pass_on(c)
+        c.run("scancel", jobs[1])
+        wait_for(lambda: "now belongs to frank" in c.log("slurmctld") or c.words("ran")[1:], 60, "the second trigger")
+        self.assertEqual(c.words("ran"), ["erin"])
 
 
 if __name__ == "__main__":

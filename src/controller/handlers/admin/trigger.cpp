@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "auth/users.hpp"
 #include "base/hostlist.hpp"
 #include "codec/unpack.hpp"
 #include "handlers/context/handlers.hpp"
@@ -78,6 +79,10 @@ io::Task<Answer> set_triggers(Controller& c, Call call) {
     co_return rc_answer(call, code);
   // strigger --get looks for the job as it was named, before its SLUID was replaced.
   const auto sent = codec::unpack<wire::TriggerInfoMsg>(call.request.body(), call.version).value_or(*request);
+  auto lookup = io::on_worker(c.loop, [&] { return c.users.current_by_uid(call.uid); });
+  const Result<auth::User> user = co_await lookup;
+  if (!user && !c.is_slurm_user(call.uid))  // its program could not run either
+    co_return rc_answer(call, auth::is_outage(user.error()) ? Errc::eagain : Errc::user_id_missing);
   state::SetTriggers command;
   Errc refused = Errc::success;
   const auto snapshot = c.replica.snapshot();
@@ -87,6 +92,7 @@ io::Task<Answer> set_triggers(Controller& c, Call call) {
       refused = trigger.error().code == Errc::einval ? Errc::einval : Errc::invalid_node_name;
       continue;
     }
+    if (user) trigger->user_name = user->name;
     trigger->target_id = sent.trigger_array[&info - request->trigger_array.data()].res_id.substr(0, kTriggerTextMax);
     auto looking = io::on_slow_worker(
         c.loop, [program = trigger->program, uid = call.uid, gid = call.gid] { return executable(program, uid, gid); });
