@@ -117,6 +117,10 @@ inline constexpr std::uint16_t kKeepsRequiredReservations = 15;
 /// From this format on, accounting gets the pending reason of array tasks that end before they start.
 inline constexpr std::uint16_t kReportsTaskReasons = 15;
 
+/// From this format on, users release only their own holds, do not update an expedited job, and give nodes only to
+/// their own jobs.
+inline constexpr std::uint16_t kRestrictsUserUpdates = 16;
+
 /// What a format brought that users can see.
 struct Feature {
   std::uint16_t since;

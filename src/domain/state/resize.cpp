@@ -8,6 +8,7 @@
 #include "base/hostlist.hpp"
 #include "model/dependency.hpp"
 #include "model/licenses.hpp"
+#include "state/format.hpp"
 #include "state/power.hpp"
 #include "state/steps.hpp"
 #include "state/usage.hpp"
@@ -94,11 +95,14 @@ void set_licenses(Job& job, std::string licenses) {
 }
 
 /// All that `from` has goes to `to`; `from` is complete.
-Errc merge(ClusterState& state, JobId from, JobId to) {
+Errc merge(ClusterState& state, JobId from, JobId to, bool by_operator) {
   const Job& giver = *state.job(from);
   const Job* taker = state.job(to);
   if (!taker || to == from || !taker->allocation || !(taker->state.running() || taker->state.suspended()))
     return Errc::invalid_job_id;
+  // The other user would be charged for the nodes.
+  if (state.format >= kRestrictsUserUpdates && !by_operator && taker->request->user_id != giver.request->user_id)
+    return Errc::access_denied;
   if (giver.state.suspended() || taker->state.suspended()) return Errc::job_suspended;
   if (has_steps(state, giver)) return Errc::node_step_exists;
   if (has_gres(giver) || has_gres(*taker)) return Errc::error;
@@ -197,7 +201,7 @@ Errc resize(ClusterState& state, JobId id, const UpdateJobs& command) {
     if (!lost->empty()) shrink(state, id, *lost);
   }
   if (!command.min_nodes) return Errc::success;
-  if (*command.min_nodes == 0 && expanded.v) return merge(state, id, expanded);
+  if (*command.min_nodes == 0 && expanded.v) return merge(state, id, expanded, command.by_operator);
   const Job& now = *state.job(id);
   if (*command.min_nodes == 0 || *command.min_nodes > now.allocation->shares.size() || expanded.v)
     return Errc::invalid_node_count;

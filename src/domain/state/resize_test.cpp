@@ -257,6 +257,18 @@ TEST(Resize, what_cannot_be_given_is_refused) {
   EXPECT_EQ(w.resize(from, 0), Errc::invalid_job_id);
 }
 
+TEST(Resize, a_user_gives_nothing_to_another_users_job) {
+  for (const std::uint16_t format : {kUpdatesNodeChoice, kRestrictsUserUpdates}) {
+    Resized w;
+    w.run(UseFormat{format});
+    SubmitJob others = w.allocation();
+    others.request.user_id = 1001;
+    const JobId to = w.on({0}, 1, others);
+    const JobId from = w.on({1}, 1, w.allocation("expand:" + std::to_string(to.v)));
+    EXPECT_EQ(w.resize(from, 0), format == kRestrictsUserUpdates ? Errc::access_denied : Errc::success);
+  }
+}
+
 TEST(Resize, only_a_job_that_runs_is_expanded) {
   Resized w;
   const JobId waits = w.run(w.allocation()).job;

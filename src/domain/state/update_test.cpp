@@ -46,5 +46,22 @@ TEST(UpdateJobs, a_users_hold_does_not_replace_an_operators_that_came_just_befor
   EXPECT_EQ(w.at(id).reason, model::JobReason::held_admin);
 }
 
+TEST(UpdateJobs, an_operators_hold_needs_an_operator_after_another_reason_replaced_it) {
+  for (const std::uint16_t format : {kGuardsMaxRequeueHolds, kRestrictsUserUpdates}) {
+    World w;
+    w.run(UseFormat{format});
+    const JobId id = w.submit();
+    w.start(id);
+    UpdateJobs update{.targets = {{.job = id, .tasks = {}}}, .by_operator = true};
+    update.priority = 0;
+    w.run(update);
+    w.finish(id);
+    ASSERT_EQ(w.run(RequeueJobs{.targets = update.targets}).code, Errc::success);
+    update.by_operator = false;
+    update.priority = kInfinite32;
+    EXPECT_EQ(w.run(update).code, format == kRestrictsUserUpdates ? Errc::access_denied : Errc::success);
+  }
+}
+
 }  // namespace
 }  // namespace flurm::state

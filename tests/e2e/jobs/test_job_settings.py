@@ -76,6 +76,14 @@ class Submission(unittest.TestCase):
             c.run("scontrol", "update", "node=n1", "state=down", "reason=test")
             self.assertEqual(c.wait_state(job, "RUNNING", seconds=60)["Restarts"], "1")
 
+    def test_only_operators_update_an_expedited_job(self):
+        with Configured("SlurmctldParameters=enable_expedited_requeue", release="26.05") as c:
+            job = c.running("--requeue=expedite", "-t5", "-o/dev/null", user="daemon")["JobId"]
+            c.run("scontrol", "update", "node=n1", "state=down", "reason=test")
+            c.wait_state(job, "EXPEDITING")
+            self.assertIn("not supported", c.refused("scontrol", "update", "job=" + job, "timelimit=60", user="daemon"))
+            c.run("scontrol", "update", "job=" + job, "timelimit=60")
+
     def test_plugins_and_max_job_count(self):
         with Configured("JobSubmitPlugins=require_timelimit,all_partitions", "PartitionName=more Nodes=ALL",
                         "MaxJobCount=1") as c:

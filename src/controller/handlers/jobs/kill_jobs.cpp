@@ -6,6 +6,7 @@
 #include "base/hostlist.hpp"
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/job_targets.hpp"
+#include "handlers/access/privacy.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/worker.hpp"
 #include "model/bounds.hpp"
@@ -84,7 +85,7 @@ class Selection {
  public:
   Selection(const Controller& c, const state::ClusterState& state, const Call& call, const wire::KillJobs& filter,
             HostSet nodes)
-      : c_(c), state_(state), call_(call), filter_(filter), nodes_(std::move(nodes)) {}
+      : c_(c), state_(state), call_(call), filter_(filter), nodes_(std::move(nodes)), privacy_(c, call.uid) {}
 
   /// For any thread.
   std::vector<const model::Job*> matching() const {
@@ -96,7 +97,9 @@ class Selection {
     return jobs;
   }
 
-  void add(const model::Job& job) { take({.job = job.id, .tasks = {}}, job); }
+  void add(const model::Job& job) {
+    if (!is_hidden(job)) take({.job = job.id, .tasks = {}}, job);
+  }
 
   void add_named(const std::string& name) {
     auto found = job_targets(state_, name);
@@ -111,7 +114,9 @@ class Selection {
     for (const state::Target& named : *found)
       for (state::Target& target : by_record(state_, named)) {
         const model::Job& job = *state_.job(target.job);
-        if (job.state.ended()) {
+        if (is_hidden(job)) {
+          refuse(job, Errc::access_denied);
+        } else if (job.state.ended()) {
           refuse(job, Errc::already_done);
         } else if (const auto what = mismatch(job, filter_, nodes_); !what.empty()) {
           responses.push_back(outcome(array_of(job), task_of(job), static_cast<std::uint32_t>(Errc::job_signal_failed),
@@ -129,6 +134,11 @@ class Selection {
   static JobId array_of(const model::Job& job) { return job.array ? job.array->array_job : job.id; }
   static std::uint32_t task_of(const model::Job& job) { return job.array ? job.array->task : kNoVal32; }
 
+  /// Whether such a job matches a filter would reveal its name, user and account.
+  bool is_hidden(const model::Job& job) const {
+    return !privacy_.shows(job) && !has_right(c_, call_.uid, JobRight::manage, job);
+  }
+
   void refuse(const model::Job& job, Errc code) { responses.push_back(outcome(array_of(job), task_of(job), code)); }
 
   void take(state::Target target, const model::Job& job) {
@@ -143,6 +153,7 @@ class Selection {
   const Call& call_;
   const wire::KillJobs& filter_;
   const HostSet nodes_;
+  const JobPrivacy privacy_;
 };
 
 }  // namespace

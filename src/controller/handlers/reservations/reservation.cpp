@@ -127,7 +127,7 @@ io::Task<Answer> update_reservation(Controller& c, Call call) {
   wire::UpdateReservation asked = *received;
   if (!c.is_operator(call.uid)) {
     const auto snapshot = c.replica.snapshot();
-    const bool skips = asked.flags & model::resv_flag::skip;
+    const bool skips = asked.flags != kNoVal64 && asked.flags & model::resv_flag::skip;
     if (!skips || !may_end(c, snapshot->reservation(asked.name.value_or("")), call.uid))
       co_return rc_answer(call, Errc::user_id_missing);
     asked = {};  // and nothing else

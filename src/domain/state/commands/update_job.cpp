@@ -115,11 +115,19 @@ std::uint32_t priority_now(ClusterState& state, const Job& job, SharedScale& sha
   return least;
 }
 
+/// For a held job. Another reason can replace that of an operator's hold, so only a user's own holds are exempt.
+/// Source: slurm 26.05 src/slurmctld/job_mgr.c _update_job().
+bool release_needs_operator(const ClusterState& state, const Job& job) {
+  if (state.format >= kRestrictsUserUpdates)
+    return job.reason != JobReason::held_user && job.reason != JobReason::reservation_deleted;
+  return job.reason == JobReason::held_admin ||
+         (state.format >= kGuardsMaxRequeueHolds && job.reason == JobReason::max_requeue);
+}
+
 Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c, SharedScale& scale) {
   const std::uint32_t asked = *c.priority;
   if (job.state.ended()) return Errc::job_finished;
-  const bool needs_operator = job.reason == JobReason::held_admin ||
-                              (state.format >= kGuardsMaxRequeueHolds && job.reason == JobReason::max_requeue);
+  const bool needs_operator = release_needs_operator(state, job);
   if (asked == 0) {
     // The request's handler sees to this too, but not for a hold that was committed after it looked.
     const bool operators = job.priority == 0 && needs_operator;
@@ -294,6 +302,9 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   UpdateJobs c = asked;
   leave_out(c, job);
   if (job.state.ended()) return Errc::job_finished;
+  // It is ahead of all other jobs, and would stay there with a larger request.
+  if (state.format >= kRestrictsUserUpdates && !c.by_operator && job.state.has(model::job_flag::expediting))
+    return Errc::not_supported;
   if ((c.min_nodes || c.req_nodes) && (job.state.running() || job.state.suspended()))
     return update_with_size(state, id, c, shared);
   if (only_pending(c) && (!job.state.pending() || job.runs_elsewhere())) return Errc::job_not_pending;
