@@ -1,11 +1,12 @@
 """A cluster with its administrator's tool, and clients that never stop asking it for something."""
 
 import json
+import re
 import socket
 import threading
 import time
 
-from harness.cluster import Cluster
+from harness.cluster import Cluster, wait_for
 
 
 class Administered(Cluster):
@@ -30,6 +31,12 @@ class Administered(Cluster):
     def page(self, *words):
         return json.loads(self.flurm(*words, "--json"))
 
+    def lead(self, name):
+        """Under load a transfer may time out, which leaves the old leader in place."""
+        command = [self.bin + "/flurm", "cluster", "transfer-leadership", name, "--dir", self.dir]
+        done = f"{name} (leads|is (now|already) the leader)"  # any release may respond
+        wait_for(lambda: re.search(done, self.try_run(*command).stdout), 20, f"{name} as the leader")
+
 
 class Load:
     """Loops of Slurm's clients, from `with` to its end. `failed` has every command that did not succeed, `jobs` every job
@@ -53,6 +60,10 @@ class Load:
         if done.returncode != 0:
             self.failed.append((time.strftime("%H:%M:%S"), argv, round(took, 2), done.stdout, done.stderr))
         return done.stdout
+
+    def work(self, commands=60):
+        """Waits until that many more commands have completed."""
+        wait_for(lambda at=self.done: self.done > at + commands, 60, "completed commands")
 
     def submit(self):
         while not self.stop.is_set():

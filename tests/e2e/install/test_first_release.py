@@ -2,7 +2,6 @@
 one becomes the other, while clients never stop and none of them sees an error."""
 
 import os
-import re
 import shutil
 import signal
 import subprocess
@@ -46,12 +45,6 @@ class FirstRelease(unittest.TestCase):
         os.kill(pid, signal.SIGKILL)
         wait_for(lambda: not os.path.exists(f"/proc/{pid}/exe"), 10, f"the end of {name}")
 
-    def lead(self, name):
-        """On a busy machine a controller may miss its moment."""
-        order = [self.c.bin + "/flurm", "cluster", "transfer-leadership", name, "--dir", self.c.dir]
-        done = f"{name} (leads|is (now|already) the leader)"  # either release may respond
-        wait_for(lambda: re.search(done, self.c.try_run(*order).stdout), 20, f"{name} as the leader")
-
     def all_have_all(self):
         def level():
             return all(row["reached"] and row["lag"] == 0 for row in self.c.page("cluster", "status")["details"])
@@ -63,21 +56,18 @@ class FirstRelease(unittest.TestCase):
     def test_three_are_upgraded_one_after_the_other(self):
         c = self.begin(3)
         with Load(c, c.work + "/begun", c.addresses()) as load:
-            def work(commands=60):
-                wait_for(lambda at=load.done: load.done > at + commands, 60, "work")
-
-            work(400)
+            load.work(400)
             # With a step back, and each release leading each mixture.
             for name, program in (("ctl1", self.new), ("ctl1", self.old), ("ctl1", self.new), ("ctl2", self.new)):
                 c.flurm("upgrade", program, "--controller", name)
                 self.assertEqual(os.readlink(f"/proc/{c.pid(name)}/exe"), program)
                 for leader in (name, "ctl3"):
-                    self.lead(leader)
-                    work()
+                    c.lead(leader)
+                    load.work()
                 self.assertEqual(c.page("versions")["format"], FIRST_FORMAT)
             c.flurm("upgrade", self.new, "--controller", "ctl3")
             wait_for(lambda: c.page("versions")["format"] > FIRST_FORMAT, 10, "a newer format in use")
-            work()
+            load.work()
         load.check(self)
         self.all_have_all()
         self.assertIn(f"supports state formats up to {FIRST_FORMAT}", c.flurm_refused("upgrade", self.old))
@@ -93,10 +83,10 @@ class FirstRelease(unittest.TestCase):
         jobs = [c.submit("-H")]
         c.run("scontrol", stdin="".join(f"update JobId={jobs[0]} Comment=c{i}\n" for i in range(1500)), timeout=200)
         for leader, program in (("ctl1", self.old), ("ctl2", self.new)):
-            self.lead("ctl3")
+            c.lead("ctl3")
             self.kill("ctl3")
             jobs.append(c.submit("-H"))  # takes a vote of one release for the other
-            self.lead(leader)
+            c.lead(leader)
             shutil.rmtree(f"{c.dir}/state/ctl3")
             restored = c.log("ctl3").count("ctld.state_restored")
             self.install(program)

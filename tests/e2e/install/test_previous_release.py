@@ -1,28 +1,88 @@
-"""A rolling upgrade of a whole cluster from 0.2.0, built from this checkout's history, while clients never stop."""
+"""Rolling upgrades of a whole cluster from 0.2.0 and 0.3.0, which are built from this checkout's history, while
+clients never stop."""
 
 import os
-import re
+import pathlib
 import shutil
+import subprocess
 import unittest
 import unittest.mock
 
+from harness import PROGRAMS
 from harness.administered import Administered, Load
 from harness.cluster import copy_program, main, wait_for
+from harness.frames import setting
 from harness.guest import BIN, tool
+from harness.observed import Observed
 
-RELEASE, FORMAT = "6ac2109", 14
-PROGRAMS = ("flurm", "flurmctld", "flurmdbd", "flurmnd", "flurmstepd")
 CONTROLLERS = ("ctl1", "ctl2", "ctl3")
+COUNT = 'i=0; until [ -e "$0" ]; do echo $SLURM_PROCID $i; i=$((i + 1)); sleep 0.5; done; echo $SLURM_PROCID end'
 
 
-class WithAccounting(Administered):
+class WithAccounting(Observed):
     def local(self, *words):
         return super().local(*words, *(["--dbd"] if words[0] == "up" else []))
 
+    def up(self):
+        """Does not wait for the newest format, since the releases may be mixed."""
+        Administered.up(self)
+        self.port = int(setting(self, "HttpPort", "flurm.conf"))
 
-class RollingUpgrade(unittest.TestCase):
+
+class LongSteps:
+    """Three steps with a task on each node: output through srun, labelled output in files, and PMIx."""
+
+    def __init__(self, test, job, name):
+        self.test, self.c, self.job, self.name = test, test.c, job, name
+        self.gate = name + ".go"
+        self.clients = {"flowing": self.start("flowing", "sh", "-c", COUNT),
+                        "label": self.start("label", "--label", f"-o{name}.label.%t", "sh", "-c", COUNT),
+                        "pmix": self.start("pmix", "--mpi=pmix", "./pmix_fences")}
+        self.wait_for_output()
+        wait_for(lambda: sorted(self.lines("pmix")) == ["0 met", "1 met"], 60, f"the first fence of {name}")
+
+    def start(self, kind, *words):
+        with open(f"{self.c.work}/{self.name}.{kind}", "w") as output:
+            client = subprocess.Popen(["srun", "--jobid", self.job, "--overlap", "-N2", "-n2", *words, self.gate],
+                                      stdin=subprocess.DEVNULL, stdout=output, stderr=output, cwd=self.c.work,
+                                      env={"PATH": os.environ["PATH"], "SLURM_CONF": self.c.conf})
+        self.test.addCleanup(client.wait)
+        self.test.addCleanup(client.kill)
+        return client
+
+    def lines(self, kind):
+        path = pathlib.Path(self.c.work, f"{self.name}.{kind}")
+        return path.read_text().splitlines() if path.exists() else []
+
+    def counted(self):
+        """The lines of each counting task, and how they must begin."""
+        for task in "01":
+            yield [line for line in self.lines("flowing") if line.startswith(task)], f"{task} "
+            yield self.lines(f"label.{task}"), f"{task}: {task} "
+
+    def wait_for_output(self):
+        before = [len(lines) for lines, _ in self.counted()]
+        wait_for(lambda: all(len(lines) > count for (lines, _), count in zip(self.counted(), before)), 60,
+                 f"more output of {self.name}")
+
+    def finish(self):
+        """They still run, end with success, and have neither lost nor repeated a line."""
+        self.wait_for_output()
+        self.c.run("touch", self.gate)
+        for kind, client in self.clients.items():
+            self.test.assertEqual(client.wait(60), 0, (self.name, kind, self.lines(kind)[-5:]))
+        for lines, prefix in self.counted():
+            self.test.assertEqual(lines, [f"{prefix}{word}" for word in [*range(len(lines) - 1), "end"]], self.name)
+        self.test.assertCountEqual(self.lines("pmix"), ["0 met", "1 met", "0 received 1", "1 received 0"], self.name)
+
+
+class RollingUpgrade:
+    """A subclass names the release's commit, its state format and its programs."""
+
+    programs = ("flurm", "flurmctld", "flurmdbd", "flurmnd", "flurmstepd")
+
     def setUp(self):
-        released = os.path.dirname(tool("build-release", RELEASE, *PROGRAMS))
+        released = os.path.dirname(tool("build-release", self.commit, *self.programs))
         self.c = c = WithAccounting(nodes=2, controllers=3, extra="MinJobAge=3600\nMaxJobCount=100000\n")
         self.addCleanup(c.__exit__)
         # Frequent snapshots, at each of which the controllers compare their states.
@@ -30,10 +90,11 @@ class RollingUpgrade(unittest.TestCase):
         c.bin = shutil.copytree(released, c.folder + "/bin")
         self.old_controller = shutil.copy(released + "/flurmctld", c.folder)
         c.up()
+        wait_for(lambda: c.page("versions")["format"] == self.format, 20, "the release's format")
 
-    def install(self, *programs):
+    def install(self):
         """As a package manager does."""
-        for program in programs:
+        for program in sorted(os.listdir(BIN)):
             copy_program(f"{BIN}/{program}", self.c.bin + "/new")
             os.rename(self.c.bin + "/new", f"{self.c.bin}/{program}")
 
@@ -51,44 +112,46 @@ class RollingUpgrade(unittest.TestCase):
         self.c.up()
         self.assert_runs("flurmdbd", self.c.bin + "/flurmdbd")
 
-    def lead(self, name):
-        """Under load a transfer may time out, which leaves the old leader in place."""
-        command = [self.c.bin + "/flurm", "cluster", "transfer-leadership", name, "--dir", self.c.dir]
-        done = f"{name} (leads|is (now|already) the leader)"  # either release may respond
-        wait_for(lambda: re.search(done, self.c.try_run(*command).stdout), 20, f"{name} as the leader")
+    def wait_for_new_format(self):
+        wait_for(lambda: self.c.page("versions")["format"] > self.format, 20, "the new format")
+
+    def start_steps(self, job, name):
+        """Returns steps that must survive the rest of the upgrade."""
+        return []
 
     def test_no_command_fails_and_no_job_is_lost(self):
         c = self.c
         new, old = c.bin + "/flurmctld", self.old_controller
-        wait_for(lambda: c.page("versions")["format"] == FORMAT, 20, "the release's format")
         spanning = c.submit("-N2", "--mem=1", "-o", "spanning", script=(
             "srun sh -c 'echo before; until [ -e go ]; do sleep 0.5; done' && srun echo after"))
         c.wait_text("spanning", "before\nbefore\n")
+        steps = self.start_steps(spanning, "released")
 
         with Load(c, c.work + "/begun", c.addresses()) as load:
-            def work(commands=60):
-                wait_for(lambda at=load.done: load.done > at + commands, 60, "completed commands")
-
-            work(300)
-            self.install(*PROGRAMS)  # from here on, old node daemons start new supervisors
-            work()
+            load.work(300)
+            self.install()  # from here on, old node daemons start new step daemons
+            load.work()
+            steps += self.start_steps(spanning, "installed")
             self.upgrade_node("n1")
+            steps += self.start_steps(spanning, "mixed")
             # One step back, and each release as the leader of each mixture.
             for name, program in (("ctl1", new), ("ctl1", old), ("ctl1", new), ("ctl2", new)):
                 c.flurm("upgrade", program, "--controller", name)
                 self.assert_runs(name, program)
                 for leader in (name, "ctl3"):
-                    self.lead(leader)
-                    work()
-                self.assertEqual(c.page("versions")["format"], FORMAT)
+                    c.lead(leader)
+                    load.work()
+                self.assertEqual(c.page("versions")["format"], self.format)
             self.upgrade_accounting()
-            work()
+            load.work()
             c.flurm("upgrade", new, "--controller", "ctl3")
-            wait_for(lambda: c.page("versions")["format"] > FORMAT, 20, "the new format")
-            work()
+            self.wait_for_new_format()
+            load.work()
             self.upgrade_node("n2")
-            work()
+            load.work()
 
+        for each in steps:
+            each.finish()
         c.run("touch", "go")
         load.check(self)
         self.assertEqual(c.wait_end(spanning)["JobState"], "COMPLETED")
@@ -103,6 +166,53 @@ class RollingUpgrade(unittest.TestCase):
         self.assertEqual(accounted(), jobs)
         for name in CONTROLLERS:
             self.assertNotIn("states_differ", c.log(name))
+
+
+class From020(RollingUpgrade, unittest.TestCase):
+    commit, format = "6ac2109", 14
+
+
+class From030(RollingUpgrade, unittest.TestCase):
+    commit, format = "e53848d", 15
+    programs = (*RollingUpgrade.programs, "flurmpmix")
+
+    def setUp(self):
+        super().setUp()
+        self.c.run("sh", "-c", f"cc -o pmix_fences {PROGRAMS}/pmix_fences.c $(pkg-config --cflags --libs pmix)")
+
+    def start_steps(self, job, name):
+        return [LongSteps(self, job, name)]
+
+    def test_the_released_node_daemon_works_with_the_new_programs(self):
+        c = self.c
+        self.install()
+        self.assertTrue(os.readlink(f"/proc/{c.pid('n1')}/exe").endswith("(deleted)"))
+        job = c.submit("-N2", "--mem=1", "--export=NONE", "-o", "out", user="root", script=(
+            f"export SLURM_CONF={c.conf} PATH=/usr/bin; sbcast -f /etc/passwd copy.%n && echo copied; "
+            "until [ -e go ]; do sleep 0.2; done"))
+        c.wait_text("out", "copied")
+        LongSteps(self, job, "installed").finish()
+        c.run("touch", "go")
+        self.assertEqual(c.wait_end(job)["JobState"], "COMPLETED")
+
+    def test_the_released_tool_upgrades_and_only_sessions_with_a_name_stay(self):
+        c, nameless = self.c, self.c.session("daemon")
+
+        def accepted(session):
+            def status(controller):
+                with c.open("/api/limits", session, controller=controller) as response:
+                    return response.status
+            return [status(controller) == 200 for controller in (1, 2, 3)]
+
+        self.assertIn(BIN + "/flurmctld", c.flurm("upgrade", BIN + "/flurmctld", "--controller", "ctl1"))
+        named = c.session("daemon")
+        self.assertEqual((accepted(nameless), accepted(named)), ([False, True, True], [True] * 3))
+        c.flurm("upgrade", BIN + "/flurmctld")
+        self.wait_for_new_format()
+        self.assertEqual((accepted(nameless), accepted(named)), ([False] * 3, [True] * 3))
+        self.install()
+        c.flurm("web", "--sign-out", "--user", "daemon")
+        self.assertEqual(accepted(named), [False] * 3)
 
 
 if __name__ == "__main__":
