@@ -2,7 +2,6 @@
 #include "cli/support_bundle.hpp"
 
 #include <fcntl.h>
-#include <sys/mman.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,6 +17,7 @@
 #include "cli/tar_archive.hpp"
 #include "daemon/path_walk.hpp"
 #include "exec/fd.hpp"
+#include "exec/memory_file.hpp"
 #include "exec/new_file.hpp"
 #include "exec/program.hpp"
 #include "exec/spawn.hpp"
@@ -58,8 +58,7 @@ Result<void> run_with_files(std::vector<std::string> argv, int input, int output
 }
 
 Result<std::string> read_journal() {
-  const exec::Fd output(memfd_create("journal", MFD_CLOEXEC));
-  if (!output) return fail(Errc::io, "memfd: {}", std::strerror(errno));
+  FLURM_TRY(const exec::Fd output, exec::memory_file("journal"));
   FLURM_TRY_VOID(run_with_files(
       {"journalctl", "-n", "20000", "-o", "short-iso", "-t", "flurmctld", "-t", "flurmnd", "-t", "flurmdbd"}, -1,
       output.get()));
@@ -67,9 +66,7 @@ Result<std::string> read_journal() {
 }
 
 Result<void> write_compressed(std::string_view bytes, const exec::NewFile& file) {
-  const exec::Fd input(memfd_create("archive", MFD_CLOEXEC));
-  if (!input || !exec::write_all(input.get(), bytes) || lseek(input.get(), 0, SEEK_SET) != 0)
-    return fail(Errc::io, "memfd: {}", std::strerror(errno));
+  FLURM_TRY(const exec::Fd input, exec::sealed_file("archive", bytes));
   return run_with_files({"gzip"}, input.get(), file.fd());
 }
 

@@ -15,6 +15,7 @@
 #include "cli/processes.hpp"
 #include "conf/config.hpp"
 #include "exec/fd.hpp"
+#include "exec/process_handle.hpp"
 
 namespace flurm::cli {
 namespace {
@@ -87,7 +88,8 @@ Result<void> upgrade_node(const UpgradeOptions& options) {
   const int pid = std::atoi(text.c_str());
   const auto before = written_at(pid_file);
   const auto begin = Clock::now();
-  if (!runs_flurmnd(pid) || !before || kill(pid, SIGUSR1) != 0)
+  const auto daemon = exec::ProcessHandle::open(pid);
+  if (!daemon || !runs_flurmnd(pid) || !before || !daemon.signal(SIGUSR1))
     return fail(Errc::io, "{}: cannot find or signal the flurmnd of node {}; run this command on that node, as root",
                 pid_file, options.node);
   for (auto now = before; !now || same_time(*now, *before); now = written_at(pid_file)) {

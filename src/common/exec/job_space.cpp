@@ -19,8 +19,8 @@
 #include <cstring>
 #include <filesystem>
 #include <optional>
-#include <thread>
 
+#include "exec/process_handle.hpp"
 #include "exec/process_namespaces.hpp"
 #include "exec/space_mounts.hpp"
 #include "exec/spawn.hpp"
@@ -113,7 +113,7 @@ Result<void> run_space_script(const SpawnSpec& script, std::uint64_t timeout_s) 
   for (std::uint64_t waited_ms = 0; waitpid(pid, &status, WNOHANG) == 0; waited_ms += 10) {
     poll(nullptr, 0, 10);
     if (waited_ms < timeout_s * 1000) continue;
-    kill(-pid, SIGKILL);
+    signal_child_group(pid, SIGKILL);
     waitpid(pid, &status, 0);
     break;
   }
@@ -377,15 +377,6 @@ InJobSpace::~InJobSpace() {
   // A process that stayed there would make files of the machine where nobody looks for them: better that it is lost.
   if (!enter_mounts(before_.get())) _exit(1);
   if (directory_) (void)!fchdir(directory_.get());
-}
-
-bool run_in_job_space(const Fd& space, const std::function<void()>& work) {
-  bool there = false;
-  std::thread([&] {
-    there = enter_mounts(space.get());
-    if (there) work();
-  }).join();
-  return there;
 }
 
 bool has_job_space(const std::string& base, std::uint32_t job_id) {

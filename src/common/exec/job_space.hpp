@@ -7,7 +7,6 @@
 // Users may be able to write <base>. An entry there that root does not own is never entered or removed.
 #pragma once
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -49,10 +48,6 @@ class InJobSpace {
   Fd before_, directory_;  ///< what to come back to
   bool failed_ = false;
 };
-
-/// Runs `work` in a thread of its own, which sees the job's directories and does not come back from there. For daemons
-/// with threads. False: it could not get there, and `work` was not run.
-bool run_in_job_space(const Fd& space, const std::function<void()>& work);
 
 /// Nobody of the job is left: gives the namespace up and removes what is in its directories. Nothing there is no error.
 /// Blocks; for a worker thread. Errors: io (something is left, and a later call tries again).

@@ -9,8 +9,21 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 
 namespace flurm::exec {
+namespace {
+
+bool is_unreaped_child(pid_t pid) {
+  siginfo_t ignored{};
+  return pid > 0 && waitid(P_PID, static_cast<id_t>(pid), &ignored, WEXITED | WNOHANG | WNOWAIT | __WALL) == 0;
+}
+
+}  // namespace
+
+bool signal_child(pid_t child, int number) { return is_unreaped_child(child) && kill(child, number) == 0; }
+
+bool signal_child_group(pid_t child, int number) { return is_unreaped_child(child) && kill(-child, number) == 0; }
 
 ProcessHandle ProcessHandle::open(pid_t pid) { return {pid, Fd(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)))}; }
 

@@ -37,6 +37,11 @@ class ProcessHandle {
   Fd fd_;
 };
 
+/// Signals a child of this process, unless it has been reaped: only until then is its ID certain to name it.
+bool signal_child(pid_t child, int number);
+/// The same for the process group that the child leads.
+bool signal_child_group(pid_t child, int number);
+
 /// Signals the processes that `list` returns, but none that has taken over the ID of one of them. Calls `list` again to
 /// check that. Returns how many got the signal.
 int signal_listed(const std::function<std::vector<pid_t>()>& list, int number);

@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "exec/fd.hpp"
+#include "exec/process_handle.hpp"
 #include "exec/spawn.hpp"
 
 namespace flurm::exec {
@@ -43,7 +44,7 @@ Result<std::string> try_program(const std::string& program, const std::vector<st
   int status = 0;
   for (int waited_ms = 0; waitpid(started.pid, &status, WNOHANG) == 0; waited_ms += kLookMs) {
     if (waited_ms >= kPatienceMs) {
-      kill(-started.pid, SIGKILL);  // it leads a session of its own
+      signal_child_group(started.pid, SIGKILL);  // it leads a session of its own
       waitpid(started.pid, nullptr, 0);
       return fail(Errc::timed_out, "test run of {} timed out after {} s", program, kPatienceMs / 1000);
     }

@@ -99,7 +99,7 @@ Result<ProcessHandle> fork_as_user(const UserProcess& process, const std::functi
     (void)send(gate[0].get(), "", 1, MSG_NOSIGNAL);
     return child;
   }
-  kill(pid, SIGKILL);
+  signal_child(pid, SIGKILL);
   waitpid(pid, nullptr, WNOHANG | __WALL);  // a frozen cgroup may keep it
   return fail(placed.error());
 }

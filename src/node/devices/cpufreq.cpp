@@ -1,8 +1,8 @@
 // devices/cpufreq.cpp — --cpu-freq. Source: Documentation/admin-guide/pm/cpufreq.rst of Linux.
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
+#include <sstream>
 
 #include "devices/driver.hpp"
 #include "exec/fd.hpp"
@@ -63,7 +63,7 @@ class CpuFreq final : public Driver {
  private:
   template <class Word>
   static std::vector<Word> words(const std::string& path) {
-    std::ifstream file(path);
+    std::istringstream file(exec::read_small_file(path));
     return {std::istream_iterator<Word>(file), std::istream_iterator<Word>()};
   }
 

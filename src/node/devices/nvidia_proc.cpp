@@ -1,8 +1,9 @@
 // devices/nvidia_proc.cpp — AutoDetect=nvidia: the kernel module's own files, which need no library.
-#include <fstream>
 #include <map>
+#include <sstream>
 
 #include "devices/driver.hpp"
+#include "exec/fd.hpp"
 
 namespace flurm::devices {
 namespace {
@@ -29,7 +30,7 @@ class NvidiaProc final : public Driver {
  private:
   static std::map<std::string, std::string> information(const std::string& bus_id) {
     std::map<std::string, std::string> values;
-    std::ifstream file(fmt::format("/proc/driver/nvidia/gpus/{}/information", bus_id));
+    std::istringstream file(exec::read_small_file(fmt::format("/proc/driver/nvidia/gpus/{}/information", bus_id)));
     for (std::string line; std::getline(file, line);) {
       const std::size_t colon = line.find(':'), value = line.find_first_not_of(": \t", colon);
       if (value != std::string::npos) values[line.substr(0, colon)] = line.substr(value);

@@ -5,10 +5,10 @@
 
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 #include <string>
 
+#include "exec/fd.hpp"
 #include "fmt/format.h"
 
 namespace flurm::noded {
@@ -27,7 +27,8 @@ std::string proc_endpoint(const std::string& address, std::uint32_t port) {
 
 std::optional<std::uint64_t> socket_in_table(const char* path, const std::string& ends) {
   constexpr int kColumnsBeforeInode = 9;
-  std::ifstream table(path);
+  constexpr std::size_t kTableMax = std::size_t{256} << 20;
+  std::istringstream table(exec::read_file(path, kTableMax).value_or(""));
   for (std::string line; std::getline(table, line);) {
     if (!line.contains(ends)) continue;
     std::istringstream columns(line);

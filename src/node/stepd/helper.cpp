@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 
 #include "exec/program.hpp"
@@ -40,11 +41,14 @@ Result<exec::StepFrameReader::Frame> first_answer(const Helper& helper, exec::St
   const timeval patience{.tv_sec = kAnswerMs / 1000, .tv_usec = 0};  // its user can stop it
   (void)setsockopt(helper.socket.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
   if (!exec::write_all(helper.socket.get(), setup)) return ended();
+  // For the whole frame, because its user can send it byte by byte, and no request is served meanwhile.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(kAnswerMs);
   while (true) {
     FLURM_TRY(auto frame, reader.next());
     if (frame) return std::move(*frame);
     pollfd waiting{helper.socket.get(), POLLIN, 0};
-    if (poll(&waiting, 1, kAnswerMs) == 0)
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    if (left.count() <= 0 || poll(&waiting, 1, static_cast<int>(left.count())) == 0)
       return fail(Errc::node_fork_failed, "timed out waiting for {} to start", name);
     char buffer[4096];
     const ssize_t n = read(helper.socket.get(), buffer, sizeof buffer);

@@ -402,7 +402,7 @@ void Supervisor::handle_timers() {
   if (give_up_at_ms_ != 0 && give_up_at_ms_ <= now) give_up();
   if (epilog_kill_at_ms_ != 0 && epilog_kill_at_ms_ <= now) {
     epilog_kill_at_ms_ = 0;
-    if (epilog_pid_ > 0) kill(-epilog_pid_, SIGKILL);
+    if (epilog_pid_ > 0) exec::signal_child_group(epilog_pid_, SIGKILL);
   }
   if (stop_at_ms_ != 0 && stop_at_ms_ <= now) {
     stop_at_ms_ = 0;
@@ -430,7 +430,7 @@ void Supervisor::kill_everything() {
   if (suspended_) set_frozen(false);
   suspended_ = false;
   for (const Task& task : tasks_) {
-    if (task.pid > 0) kill(task.pid, SIGKILL);  // it may not have joined the tracker yet
+    if (task.pid > 0) exec::signal_child(task.pid, SIGKILL);  // it may not have joined the tracker yet
   }
   if (pmix_) pmix_->end(now);
   if (x11_) x11_->end(now);
@@ -496,7 +496,7 @@ void Supervisor::loop() {
     if (pmi_api_) pmi_api_->handle(waiting);
     if (pmix_ && waiting.back().revents != 0) handle_pmix();
     if (waiting[2].revents != 0 && window_.read_available() && tasks_.front().pid > 0) {
-      kill(tasks_.front().pid, SIGWINCH);
+      exec::signal_child(tasks_.front().pid, SIGWINCH);
     }
     if (waiting[0].revents != 0) reap();
     if (waiting[1].revents != 0) accept_connection();

@@ -157,11 +157,11 @@ int Supervisor::deliver(int signal) {
     sent = tracker_->signal(signal);
   } else {
     for (const exec::ProcessInfo& process : tracker_->processes())
-      sent += process.parent == getpid() && kill(process.pid, signal) == 0;
+      sent += process.parent == getpid() && exec::signal_child(process.pid, signal);
   }
   if (sent > 0) return sent;
   return static_cast<int>(std::ranges::count_if(tasks_, [&](const Task& task) {
-    return task.pid > 0 && kill(task.pid, signal) == 0;  // still on its way into the tracker
+    return task.pid > 0 && exec::signal_child(task.pid, signal);  // still on its way into the tracker
   }));
 }
 
@@ -199,10 +199,10 @@ Errc Supervisor::signal_step(const exec::StepSignal& request) {
       sent = deliver(request.signal);
       break;
     case exec::SignalScope::batch_process:
-      sent = shell > 0 && kill(shell, request.signal) == 0;
+      sent = shell > 0 && exec::signal_child(shell, request.signal);
       break;
     case exec::SignalScope::process_group:
-      sent = shell > 0 && kill(-shell, request.signal) == 0;
+      sent = shell > 0 && exec::signal_child_group(shell, request.signal);
       break;
   }
   return sent > 0 ? Errc::success : Errc::node_job_not_running;

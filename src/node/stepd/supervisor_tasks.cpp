@@ -181,7 +181,7 @@ Result<void> Supervisor::fork_tasks(std::vector<exec::TaskSpec> specs) {
   const exec::InJobSpace inside(plugins_space());
   for (std::size_t i = 0; has_plugins && i < tasks_.size(); ++i) {
     if (plugins_->task_forked(static_cast<int>(i), tasks_[i].pid)) continue;
-    for (const Task& task : tasks_) kill(task.pid, SIGKILL);  // before the gate opens
+    for (const Task& task : tasks_) exec::signal_child(task.pid, SIGKILL);  // before the gate opens
     tell_user(fmt::format("spank task {} post-fork failed", i));
     return fail(Errc::node_execve_failed, "a SPANK plugin rejected the step");
   }

@@ -3,6 +3,8 @@
 
 #include <signal.h>
 
+#include <climits>
+
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
 
@@ -19,6 +21,8 @@ Result<exec::X11Ready> set_up(const Helper& helper, const exec::StepX11& x11) {
       first_answer(helper, reader, exec::step_frame(exec::StepFrame::x11_setup, codec::pack(x11, exec::kStepProtocol)), kX11Program));
   FLURM_TRY(exec::X11Ready ready, codec::unpack<exec::X11Ready>(frame.body, exec::kStepProtocol));
   if (!ready.error.empty()) return fail(Errc::node_fork_failed, "{}", ready.error);
+  // It goes into the step's state, and through pam_slurm_adopt into a login's environment.
+  if (ready.xauthority.size() >= PATH_MAX) return fail(Errc::node_fork_failed, "the path of the key file is too long");
   return ready;
 }
 

@@ -2,12 +2,12 @@
 #include "daemon/switch_user.hpp"
 
 #include <grp.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <cerrno>
 #include <cstring>
 #include "exec/fd.hpp"
+#include "exec/memory_file.hpp"
 #include "exec/spawn.hpp"
 
 namespace flurm::daemon {
@@ -22,8 +22,8 @@ Result<void> switch_user(const auth::User& user) {
 Result<void> run_as(const auth::User& user, const std::function<Result<void>()>& work) {
   constexpr std::size_t kErrorMax = 4096;
   if (geteuid() != 0 || user.uid == 0) return work();
-  const exec::Fd report(memfd_create("error", MFD_CLOEXEC));
-  const pid_t child = report ? fork() : -1;
+  FLURM_TRY(const exec::Fd report, exec::memory_file("error"));
+  const pid_t child = fork();
   if (child < 0) return fail(Errc::io, "cannot start a process: {}", std::strerror(errno));
   if (child == 0) {
     Result<void> done = switch_user(user);

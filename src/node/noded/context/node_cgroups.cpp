@@ -15,6 +15,7 @@
 #include "conf/confinement.hpp"
 #include "conf/lines.hpp"
 #include "exec/cgroup_files.hpp"
+#include "exec/process_handle.hpp"
 #include "exec/spawn.hpp"
 #include "io/clock.hpp"
 #include "noded/context/node_context.hpp"
@@ -217,7 +218,7 @@ Result<void> NodeCgroups::create_scope(const std::string& hierarchy) {
       started = fail(Errc::timed_out, "not ready after SystemdTimeout={} ms", cgroup.systemd_timeout_ms);
   }
   // A slow systemd still starts the scope, and the next attempt finds it.
-  if (started.error().code != Errc::timed_out) kill(pid, SIGKILL);
+  if (started.error().code != Errc::timed_out) exec::signal_child(pid, SIGKILL);
   return fail(Errc::node_setup_environment, "systemd did not start {}: {}", scope_name(), started.error().text);
 }
 
@@ -270,7 +271,7 @@ void NodeCgroups::release() {
   if (!service_.empty()) return;
   const std::vector<pid_t> left = exec::cgroup_processes(exec::cgroup_child(path.root, path.base));
   if (left.empty()) exec::remove_cgroups(path.root, path.base);
-  if (left == std::vector{placeholder_}) kill(placeholder_, SIGKILL);
+  if (left == std::vector{placeholder_}) exec::signal_child(placeholder_, SIGKILL);
 }
 
 }  // namespace flurm::noded

@@ -11,6 +11,7 @@
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
 #include "conf/lines.hpp"
+#include "exec/process_handle.hpp"
 #include "exec/spawn.hpp"
 #include "io/event.hpp"
 #include "io/worker.hpp"
@@ -74,7 +75,7 @@ io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, Scri
   if (bool done = co_await first; !done) {
     result.timed_out = true;
     result.wait_status = SIGKILL;
-    kill(-started->pid, SIGKILL);
+    exec::signal_child_group(started->pid, SIGKILL);
     io::OneShot<int> again(loop);
     children.watch(started->pid, [again](int status, const rusage&) { again.set(status); });
     auto second = exited(again, kKilledWaitMs, &result.wait_status);

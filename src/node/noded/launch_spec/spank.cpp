@@ -12,6 +12,7 @@
 #include "base/bitmap.hpp"
 #include "base/log.hpp"
 #include "exec/plugstack.hpp"
+#include "exec/process_handle.hpp"
 #include "exec/spawn.hpp"
 #include "io/event.hpp"
 
@@ -109,7 +110,7 @@ Result<SpankScripts> SpankHost::start(const std::string& program, const StepSett
   exec::Fd answer(out[0]);
   exec::Fd says(out[1]);
   // Not the standard error of the command that started this daemon: who reads that would wait for the plugins' end.
-  exec::Fd log(open(settings.log_file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644));
+  exec::Fd log(open(settings.log_file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY | O_CLOEXEC, 0600));
   if (!log) log = exec::Fd(fcntl(2, F_DUPFD_CLOEXEC, 3));
   FLURM_TRY(pid_, exec::spawn({.program = program,
                                .argv = {"flurmspank", "slurmd", settings.plugstack, settings.plugin_dir},
@@ -128,7 +129,7 @@ Result<SpankScripts> SpankHost::start(const std::string& program, const StepSett
     line.append(buffer.data(), static_cast<std::size_t>(n));
   }
   if (!line.ends_with('\n')) {
-    kill(pid_, SIGKILL);
+    exec::signal_child(pid_, SIGKILL);
     return fail(exec::kPluginFailed, "the SPANK plugins in {} failed to initialize", settings.plugstack);
   }
   return SpankScripts{.prolog = line.find("prolog=1") != std::string::npos,

@@ -2,9 +2,9 @@
 // Source: slurm 26.05 src/plugins/acct_gather_filesystem/lustre; Linux Documentation/ABI/stable/sysfs-class-infiniband.
 #include "noded/profile/counters.hpp"
 
-#include <fstream>
 #include <sstream>
 
+#include "exec/fd.hpp"
 #include "exec/spawn.hpp"
 
 namespace flurm::noded {
@@ -18,14 +18,14 @@ std::vector<std::string> existing_paths(const std::string& pattern) {
 
 std::uint64_t kernel_counter(const std::string& path) {
   std::uint64_t value = 0;
-  std::ifstream(path) >> value;
+  std::istringstream(exec::read_small_file(path)) >> value;
   return value;
 }
 
 /// Lines are "read_bytes COUNT samples [bytes] MIN MAX SUM".
 Traffic lustre_statistics(const std::string& path) {
   Traffic traffic;
-  std::ifstream file(path);
+  std::istringstream file(exec::read_file(path, std::size_t{1} << 20).value_or(""));
   for (std::string line; std::getline(file, line);) {
     std::string name, skipped;
     std::uint64_t count = 0, sum = 0;
@@ -57,7 +57,7 @@ TrafficCounters network_counters(const conf::ProfileConf& conf) {
           kernel_counter(port + "/port_xmit_packets"), kernel_counter(port + "/port_xmit_data") * kBytesPerWord};
   for (const std::string& name : conf.interfaces) {
     const std::string in = "/sys/class/net/" + name + "/statistics/";
-    if (std::ifstream(in + "rx_packets"))
+    if (!exec::read_small_file(in + "rx_packets").empty())
       counters[name] = {kernel_counter(in + "rx_packets"), kernel_counter(in + "rx_bytes"),
                         kernel_counter(in + "tx_packets"), kernel_counter(in + "tx_bytes")};
   }

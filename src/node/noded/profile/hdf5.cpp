@@ -9,6 +9,7 @@
 
 #include "codec/pack.hpp"
 #include "exec/memory_file.hpp"
+#include "exec/process_handle.hpp"
 #include "exec/spawn.hpp"
 #include "io/event.hpp"
 
@@ -49,7 +50,7 @@ io::Task<Result<void>> append_to_hdf5(NodeContext& node, exec::StepState state,
   const Result<int> status = co_await waiting;
   if (status && *status == 0) co_return Result<void>();
   if (status) co_return fail(Errc::io, "flurmhdf5 failed: {}", exec::script_output(writer->output, 1024));
-  kill(writer->pid, SIGKILL);
+  exec::signal_child(writer->pid, SIGKILL);
   co_return fail(Errc::timed_out, "writing to ProfileHDF5Dir timed out");
 }
 

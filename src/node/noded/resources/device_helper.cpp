@@ -12,6 +12,7 @@
 
 #include "codec/pack.hpp"
 #include "exec/memory_file.hpp"
+#include "exec/process_handle.hpp"
 #include "exec/program.hpp"
 #include "io/clock.hpp"
 
@@ -56,7 +57,7 @@ Result<exec::DeviceResponse> run_device_helper(const exec::DeviceRequest& reques
   int status = 0;
   while (waitpid(helper.pid, &status, WNOHANG) == 0) {
     if (deadline.left_ms() == 0) {
-      kill(helper.pid, SIGKILL);
+      exec::signal_child(helper.pid, SIGKILL);
       std::thread([pid = helper.pid] { waitpid(pid, nullptr, 0); }).detach();
       status = SIGALRM;
       break;
