@@ -16,7 +16,11 @@ file(GLOB_RECURSE layered CONFIGURE_DEPENDS src/*.cpp src/*.hpp src/*.def src/*.
 add_custom_command(OUTPUT layering.checked DEPENDS ${layered} tools/layering.py
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tools/layering.py ${CMAKE_SOURCE_DIR}
   COMMAND ${CMAKE_COMMAND} -E touch layering.checked COMMENT "Checking the dependencies between libraries" VERBATIM)
-add_custom_target(check_layering DEPENDS layering.checked)
+# Confines the system calls with which root could do a user's work.
+add_custom_command(OUTPUT system_calls.checked DEPENDS ${layered} src/system_calls.txt tools/system_calls.py tools/cpp_text.py
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_SOURCE_DIR}/tools/system_calls.py ${CMAKE_SOURCE_DIR}
+  COMMAND ${CMAKE_COMMAND} -E touch system_calls.checked COMMENT "Checking the use of privileged system calls" VERBATIM)
+add_custom_target(check_layering DEPENDS layering.checked system_calls.checked)
 
 # A macro, because later libraries use the variables of packages that earlier ones found.
 macro(flurm_group group)

@@ -13,6 +13,7 @@ import tempfile
 from pathlib import Path
 
 import layering
+from cpp_text import is_test, strip
 
 SOURCE = (".cpp", ".hpp", ".def")
 LINES_MAX = 800
@@ -34,21 +35,6 @@ MARKERS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 UNORDERED = re.compile(r"\bunordered_(?:multi)?(?:map|set)\s*<[^;{}]*?>\s+(\w+)\s*[;={]")
 
 
-def strip(text):
-    """C++ without comments, and with empty strings, so that words in them do not count."""
-    pattern = re.compile(r'//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])+\'', re.S)
-
-    def blank(match):
-        kept = "\n" * match.group(0).count("\n")
-        return ('""' if match.group(0)[0] in '"R' else "") + kept
-
-    # The path of an #include "…" is wanted; keep those lines.
-    lines = []
-    for line in pattern.sub(blank, re.sub(r'(#include )"([^"\n]*)"', r"\1<<\2>>", text)).split("\n"):
-        lines.append(re.sub(r"<<([^>\n]*)>>", r'"\1"', line))
-    return "\n".join(lines)
-
-
 def files(root, folder, suffixes):
     for where, folders, names in os.walk(os.path.join(root, folder)):
         folders[:] = sorted(f for f in folders if f not in ("testdata", "build", "__pycache__", "node_modules"))
@@ -60,10 +46,6 @@ def files(root, folder, suffixes):
 def read(path):
     with open(path, encoding="utf-8", errors="replace") as file:
         return file.read()
-
-
-def is_test(path):
-    return re.search(r"_(test|bench)\.[ch]pp$|/testing/", path) is not None
 
 
 def check_pure(root):
