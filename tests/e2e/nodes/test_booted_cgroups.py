@@ -42,6 +42,9 @@ class PureV2(unittest.TestCase):
     def test_usage(self):
         self.passes("test_usage_measures.py")
 
+    def test_user_processes(self):
+        self.passes("test_user_processes.py InCgroups")
+
     def test_unit_tests(self):
         os.mkdir(programs := self.guest.directory + "/unit")
         shutil.copy(BIN + "/../tests/exec_test", programs + "/flurm-exec-test")
