@@ -21,7 +21,7 @@ class PmiServerTest : public testing::Test {
     exec::StepPmi step;
     step.srun_port = ntohs(address.sin_port);
     step.task_count = 1;
-    server_.emplace(step, "127.0.0.1", "n1", nullptr);
+    server_.emplace(step, ClientHost{"127.0.0.1", {}}, "n1", nullptr);
     task_ = server_->add_task(0).value();
   }
   /// Returns the responses.
