@@ -13,7 +13,8 @@ class MemorySampling(unittest.TestCase):
         with Configured("JobAcctGatherType=jobacct_gather/linux", "JobAcctGatherParams=OverMemoryKill",
                         "JobAcctGatherFrequency=task=1") as c:
             for interval in ("task=0", "task=600"):
-                error = c.refused("salloc", "--mem=50", "srun", "--acctg-freq", interval, "python3", "-c", HOG, user="bin")
+                error = c.refused("salloc", "--mem=50", "srun", "--acctg-freq", interval, "python3", "-c", HOG,
+                                  user="bin")
                 self.assertIn("Exceeded job memory limit", error)
                 self.assertIn("OverMemoryKill needs a sample at least every 1 s", error)
 

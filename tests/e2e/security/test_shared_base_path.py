@@ -24,7 +24,8 @@ for _ in range(3000):
 class SharedBasePath(unittest.TestCase):
     def setUp(self):
         self.c = self.enterContext(Configured("JobContainerType=job_container/tmpfs", "PrologFlags=Contain",
-                                              files={"job_container.conf": "AutoBasePath=true\nBasePath={work}/base\n"}))
+                                              files={"job_container.conf":
+                                                     "AutoBasePath=true\nBasePath={work}/base\n"}))
         self.base = pathlib.Path(self.c.work, "base")
         self.base.mkdir(exist_ok=True)
         self.base.chmod(0o777)  # the kernel protects no links here
@@ -35,12 +36,14 @@ class SharedBasePath(unittest.TestCase):
         return job
 
     def test_a_link_does_not_lead_into_another_jobs_namespace(self):
-        first = self.c.submit("-o", "first", user="daemon", script=f"echo secret > /tmp/note; echo up\n{self.c.gate('end')}")
+        first = self.c.submit("-o", "first", user="daemon",
+                              script=f"echo secret > /tmp/note; echo up\n{self.c.gate('end')}")
         self.c.wait_text("first", "up")
         self.c.run("ln", "-s", first, f"base/{int(first) + 1}", user="bin")
         self.finish("stat -c %U /tmp", "bin")
         self.assertEqual(self.c.read("out"), "bin\n")
-        self.assertEqual(self.c.run("srun", "--overlap", "--jobid", first, "cat", "/tmp/note", user="daemon"), "secret\n")
+        self.assertEqual(self.c.run("srun", "--overlap", "--jobid", first, "cat", "/tmp/note", user="daemon"),
+                         "secret\n")
 
     def test_a_users_directory_is_neither_used_nor_removed(self):
         job = int(self.finish("true", "bin")) + 1
@@ -63,7 +66,8 @@ class SharedBasePath(unittest.TestCase):
         self.assertNotIn("DRAIN", self.c.node("n1")["State"])
 
     def test_what_cannot_be_removed_drains_the_node(self):
-        job = self.c.submit("-o", "out", user="bin", script=f"touch /tmp/stuck /tmp/other; echo up\n{self.c.gate('end')}")
+        job = self.c.submit("-o", "out", user="bin",
+                            script=f"touch /tmp/stuck /tmp/other; echo up\n{self.c.gate('end')}")
         self.c.wait_text("out", "up")
         stuck = self.base / job / f".{job}/_tmp/stuck"
         if subprocess.run(["chattr", "+i", stuck]).returncode != 0:

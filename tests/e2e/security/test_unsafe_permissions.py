@@ -58,7 +58,8 @@ class UnsafePermissions(unittest.TestCase):
         self.c.write("password.conf", "StoragePass=secret\n", secret=True)
         with open(self.etc / "slurmdbd.conf", "a") as file:
             file.write("Include password.conf\n")
-        self.check_reported(path, 0o644, "StoragePass", "flurmdbd", "slurmdbd", f"all users can read the secret in {path}:",
+        self.check_reported(path, 0o644, "StoragePass", "flurmdbd", "slurmdbd",
+                            f"all users can read the secret in {path}:",
                             command="sacctmgr")
 
     def test_daemons_start_and_report_again_after_a_restart(self):

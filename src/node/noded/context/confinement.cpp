@@ -91,8 +91,8 @@ void confine(exec::StepLaunch& plan, const wire::Cred& cred, bool oom_kill_step,
   });
 }
 
-exec::StepLaunch confine_like_job(std::uint32_t job_id, std::uint32_t uid, const wire::Cred& cred, const NodeSetup& setup,
-                                  const Result<CgroupTree>& tree) {
+exec::StepLaunch confine_like_job(std::uint32_t job_id, std::uint32_t uid, const wire::Cred& cred,
+                                  const NodeSetup& setup, const Result<CgroupTree>& tree) {
   exec::StepLaunch plan;
   plan.key = {.job_id = job_id, .step_id = kExternStep};
   plan.user.uid = uid;

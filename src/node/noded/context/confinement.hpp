@@ -18,8 +18,8 @@ void confine(exec::StepLaunch& plan, const wire::Cred& cred, bool oom_kill_step,
              const Result<CgroupTree>& tree);
 
 /// A plan that has only the cgroups and devices of the job's extern step, for what runs beside its steps.
-exec::StepLaunch confine_like_job(std::uint32_t job_id, std::uint32_t uid, const wire::Cred& cred, const NodeSetup& setup,
-                                  const Result<CgroupTree>& tree);
+exec::StepLaunch confine_like_job(std::uint32_t job_id, std::uint32_t uid, const wire::Cred& cred,
+                                  const NodeSetup& setup, const Result<CgroupTree>& tree);
 
 /// task/affinity: binds a batch script to the CPUs that its job has on this node.
 void bind_script(exec::StepLaunch& plan, const wire::Cred& cred, const NodeSetup& setup);

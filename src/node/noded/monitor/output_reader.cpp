@@ -10,7 +10,8 @@ namespace {
 constexpr std::size_t kReadsPerUser = 4, kReadsMax = 128;
 constexpr std::uint64_t kReadTimeoutMs = 3000;
 
-Result<JobHelper> start_reader(NodeContext& node, exec::Identity user, std::uint32_t job_id, std::shared_ptr<void> slot) {
+Result<JobHelper> start_reader(NodeContext& node, exec::Identity user, std::uint32_t job_id,
+                               std::shared_ptr<void> slot) {
   // The output can be read after the job's end, when it has no cgroup.
   const bool has_job = node.jobs.find(job_id) && !node.is_terminating(job_id);
   FLURM_TRY(const exec::HelperLaunch launch,
