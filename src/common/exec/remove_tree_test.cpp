@@ -35,8 +35,10 @@ class RemoveTree : public ::testing::Test {
   void nest(const std::string& name, int depth) const {
     Fd at(open(tree_.c_str(), O_PATH | O_CLOEXEC));
     for (int level = 0; level < depth; ++level) {
+      if (!at) FAIL();
       ASSERT_EQ(mkdirat(at.get(), name.c_str(), 0700), 0);
       at = Fd(openat(at.get(), name.c_str(), O_PATH | O_CLOEXEC));
+      if (!at) FAIL();
       ASSERT_EQ(mkdirat(at.get(), "empty", 0700), 0);
       ASSERT_EQ(mknodat(at.get(), "file", S_IFREG | 0600, 0), 0);
     }

@@ -56,7 +56,7 @@ void take_held_output() {
   int file = -1;
   (void)receive_with_fd(1, {&nothing, 1}, MSG_PEEK | MSG_DONTWAIT, file);
   if (file < 0) file = open("/dev/null", O_WRONLY);
-  if (dup2(file, 1) < 0 || dup2(file, 2) < 0) _exit(kNotStarted);
+  if (file < 0 || dup2(file, 1) < 0 || dup2(file, 2) < 0) _exit(kNotStarted);
   close(file);
 }
 

@@ -120,7 +120,7 @@ void create_user_directory(const exec::ProfileBatch& batch) {
   const std::string name = exec::unique_name(".new");
   auto draft = top->create_directory(name, 0700);
   if (draft && !(std::move(*draft).give_to({batch.uid, batch.gid}) && top->rename(name, batch.step.user_name)))
-    (void)top->remove(name);
+    std::ignore = top->remove(name);
 }
 
 /// As the user. Where all may write ProfileHDF5Dir, another user may have prepared the directory, with links in it.
