@@ -13,7 +13,7 @@ class PureV2(unittest.TestCase):
     def setUpClass(cls):
         cls.guest = cls.enterClassContext(Guest())
         cls.guest.install()
-        for part in ("/tests/harness", "/tests/e2e"):
+        for part in ("/tests/harness", "/tests/e2e", "/src/controller/http_api/page"):
             shutil.copytree(SOURCE + part, cls.guest.share + part)
         cls.guest.run("umask 077; fallocate -l 300M /swap; mkswap -q /swap")
 
