@@ -11,6 +11,7 @@
 #include <cmath>
 #include <cstring>
 #include <ctime>
+#include <tuple>
 
 #include "exec/identity.hpp"
 #include "exec/trusted_dir.hpp"
