@@ -19,6 +19,7 @@
 #include "dbd/slurmdbd/slurm_sql.hpp"
 #include "exec/new_file.hpp"
 #include "exec/spawn.hpp"
+#include "exec/trusted_dir.hpp"
 #include "fmt/format.h"
 
 namespace flurm::dbd {
@@ -265,7 +266,7 @@ Result<std::string> read_archive(const ArchivePath& path) {
     return fail(Errc::einval, "{} is not a regular file", path.text());
   if (std::cmp_greater(facts.st_size, kArchiveMax))
     return fail(Errc::einval, "{} exceeds the archive size limit of {} bytes", path.text(), kArchiveMax);
-  Result<std::string> text = exec::read_file(fmt::format("/proc/self/fd/{}", located.get()), kArchiveMax);
+  Result<std::string> text = exec::read_file(exec::path_of_descriptor(located.get()), kArchiveMax);
   if (!text) return fail(Errc::eacces, "cannot read {} ({})", path.text(), text.error().text);
   return text;
 }
