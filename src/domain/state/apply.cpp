@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "state/accounting.hpp"
+#include "state/audit/record.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/federation.hpp"
@@ -51,6 +52,14 @@ Reply apply_command(ClusterState& state, const Command& command) {
   return reply;
 }
 
+Reply apply_and_audit(ClusterState& state, const Command& command) {
+  if (!command.audit_request || state.format < audit::kFirstFormat) return apply_command(state, command);
+  const ClusterState before = state;
+  Reply reply = apply_command(state, command);
+  audit::record_command(state, before, command, reply);
+  return reply;
+}
+
 /// Forgets the replies that nobody will ask for, and a new session's silent predecessors.
 void tidy(ClusterState& state, Session& session, const RequestId& id) {
   session.last = state.now;
@@ -74,14 +83,14 @@ Reply apply(ClusterState& state, const Entry& entry) {
   ++state.sequence;
   state.now = std::max(state.now, entry.now);
   const RequestId& id = entry.id;
-  if (!id.session) return apply_command(state, entry.command);
+  if (!id.session) return apply_and_audit(state, entry.command);
 
   Session& session = state.sessions[id.session];
   if (const Reply* known = session.replies.find(id.number)) return *known;
   // Late, and its proposer told whoever asked that it failed: it must not happen after all.
   if (id.number <= session.answered) return {.code = Errc::timed_out, .text = "given up by its proposer", .job = {}, .results = {}};
   tidy(state, session, id);
-  Reply reply = apply_command(state, entry.command);
+  Reply reply = apply_and_audit(state, entry.command);
   // After a roll_back(), `session` can refer to another session. Earlier formats must still agree with their releases.
   constexpr std::uint16_t kKeepsRepliesApart = 15;
   Session& owner = state.format >= kKeepsRepliesApart ? state.sessions[id.session] : session;

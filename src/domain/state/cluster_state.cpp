@@ -246,6 +246,7 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("run_history", Table<model::RunHistory>{s.run_history, user_of}, codec::since(kKeepsRunTimes));
   const auto signed_in = [](const UserSignIns& one, std::uint64_t) { return std::uint64_t{one.user_id}; };
   ar("sign_ins", Table<UserSignIns>{s.sign_ins, signed_in}, codec::since(kHasSignIns));
+  ar("audit_trail", s.audit_trail, codec::since(audit::kFirstFormat));
 }
 
 std::string ClusterState::licenses() const {

@@ -26,6 +26,7 @@
 #include "model/step_uses.hpp"
 #include "model/trigger.hpp"
 #include "state/array_progress.hpp"
+#include "state/audit/trail.hpp"
 #include "state/dependency_watch.hpp"
 #include "state/effect.hpp"
 #include "state/migration.hpp"
@@ -103,6 +104,7 @@ struct ClusterState {
   PersistentMap<UserSignIns> sign_ins;           // by user id
   PersistentMap<model::Crontab> crontabs;  // by user id
   std::vector<model::BufferPool> buffer_pools;
+  audit::Trail audit_trail;
 
   // Of accounting: this cluster's part of the accounting daemon's books, and what has been used.
   std::shared_ptr<const acct::Books> books = std::make_shared<const acct::Books>();

@@ -23,6 +23,7 @@ void fields(codec::Archive& ar, Configure& c) {
   ar("nodes", c.nodes);
   ar("partitions", c.partitions);
   ar("keep_updates", c.keep_updates);
+  ar("audit_limits", codec::present_bool(c.audit_limits), codec::since(audit::kFirstFormat));
 }
 
 void fields(codec::Archive& ar, SubmitJob& c) {
@@ -514,6 +515,8 @@ void fields(codec::Archive& ar, AwaitSteps& c) {
   ar("uid", c.uid);
 }
 
+void fields(codec::Archive&, RecordAction&) {}
+
 void fields(codec::Archive& ar, StageIn& c) { ar("jobs", c.jobs); }
 
 void fields(codec::Archive& ar, BufferStepEnded& c) {
@@ -541,6 +544,13 @@ void code_alternative(codec::Archive& ar, Command& command, std::size_t wanted, 
     ar("command", std::get<N>(command));
   };
   (one.template operator()<I>(), ...);
+}
+
+void code_audit_request(codec::Archive& ar, std::shared_ptr<const audit::Request>& shared) {
+  std::optional<audit::Request> request;
+  if (shared) request = *shared;
+  maybe(ar, "audit", request);
+  if (ar.fills() && request) shared = std::make_shared<const audit::Request>(std::move(*request));
 }
 
 template <std::size_t I>
@@ -583,6 +593,7 @@ void fields(codec::Archive& ar, Entry& e) {
     return;
   }
   code_alternative(ar, e.command, number - 1u, std::make_index_sequence<kCount>{});
+  if (ar.version() >= audit::kFirstFormat) code_audit_request(ar, e.command.audit_request);
 }
 
 bool changes_tres(const UpdateJobs& c) {

@@ -20,6 +20,7 @@
 #include "model/reservation.hpp"
 #include "model/step.hpp"
 #include "model/trigger.hpp"
+#include "state/audit/trail.hpp"
 #include "state/migration.hpp"
 #include "state/session.hpp"
 #include "state/sign_ins.hpp"
@@ -32,6 +33,7 @@ struct Configure {
   std::vector<model::NodeConfig> nodes;
   std::vector<model::Partition> partitions;
   bool keep_updates = false;  // at start: partition states that an operator set stay
+  std::optional<audit::Limits> audit_limits;  // nothing: they stay
 };
 
 struct SubmitJob {
@@ -544,6 +546,9 @@ struct AwaitSteps {
   std::uint32_t uid = 0;
 };
 
+/// Changes nothing. It carries the audit request of an action outside the state, such as a new debug level.
+struct RecordAction {};
+
 using CommandKinds =
     std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                  NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition, DeletePartition,
@@ -553,7 +558,8 @@ using CommandKinds =
                  PutBooks, ForgetReports, ReportAll, UpdateCrontab, SetCronStarts, PreemptJobs, SetDampening,
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
-                 ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns>;
+                 ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns,
+                 RecordAction>;
 
 namespace detail {
 
@@ -581,6 +587,9 @@ struct Command final : CommandKinds {
   Command& operator=(const Command&);
   Command& operator=(Command&&) noexcept;
   ~Command();
+
+  /// Set if a person asked for the command; apply() then adds a record to the audit trail.
+  std::shared_ptr<const audit::Request> audit_request;
 
  private:
   Command(std::size_t position, void* moved_from);

@@ -80,6 +80,7 @@ constexpr std::array kCommandTable = {
     declare<AwaitSteps>("AwaitSteps", kManagesSteps),
     declare<ReconcileRestore>("ReconcileRestore", kReconcilesRestores),
     declare<ChangeSignIns>("ChangeSignIns", kHasSignIns),
+    declare<RecordAction>("RecordAction", audit::kFirstFormat),
 };
 
 consteval bool declares_every_command() {

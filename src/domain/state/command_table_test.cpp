@@ -75,6 +75,7 @@ constexpr std::string_view kGoldenCommands = R"(
 62 AwaitSteps 15
 63 ReconcileRestore 15
 64 ChangeSignIns 15
+65 RecordAction 16
 )";
 
 struct ReleasedCommands {

@@ -95,6 +95,7 @@ std::span<const Feature> features() {
     features.push_back({kManagesSteps, "srun --async"});
     features.push_back({kHasSignIns, "sign-in links"});
     features.push_back({kHasSignInNames, "sign-out by user name"});
+    features.push_back({audit::kFirstFormat, "audit trail"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();

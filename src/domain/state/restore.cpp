@@ -160,6 +160,19 @@ void drop_outdated_reports(ClusterState& state, const std::vector<RecordedRun>& 
   });
 }
 
+/// Each controller restores by itself and must get the same state, so the record has the backup's time and no user.
+void audit_restore(ClusterState& state) {
+  constexpr std::uint64_t kSkippedRecordIds = 1'000'000;  // those of the lost records may have been exported
+  if (state.format < audit::kFirstFormat) return;
+  state.audit_trail.next_id += kSkippedRecordIds;
+  audit::append(state.audit_trail,
+                {.origin = {.via = "restore", .privileged = true},
+                 .action = "cluster.restore",
+                 .items = {{audit::Kind::cluster, state.settings.cluster_name}},
+                 .result = "success"},
+                state.now);
+}
+
 }  // namespace
 
 Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& options) {
@@ -175,6 +188,7 @@ Result<std::size_t> prepare_restore(ClusterState& state, const RestoreOptions& o
     skip_job_ids(state, 0);
   apply_to(state, UseFormat{std::min(options.format, kReconcilesRestores)});
   state.sign_ins = {};  // some may have ended since the backup
+  audit_restore(state);
   const bool reconciles = state.format >= kReconcilesRestores;
   if (reconciles) state.restored = {.backup_time = state.now, .reconciling = state.settings.accounting};
   if (!options.holds) return 0;

@@ -26,4 +26,6 @@ Reply apply_to(ClusterState& state, const SetDrain& command) {
   return {};
 }
 
+Reply apply_to(ClusterState&, const RecordAction&) { return {}; }
+
 }  // namespace flurm::state

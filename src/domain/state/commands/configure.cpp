@@ -168,6 +168,10 @@ Result<void> resolve_partition(const ClusterState& state, model::Partition& part
 Reply apply_to(ClusterState& state, const Configure& command) {
   const bool reported = reporting(state);
   state.settings = command.settings;
+  if (command.audit_limits && state.format >= audit::kFirstFormat) {
+    state.audit_trail.limits = *command.audit_limits;
+    audit::enforce_limits(state.audit_trail, state.now);
+  }
   if (!state.node_ids) state.node_ids = std::make_shared<const std::map<std::string, model::NodeId, std::less<>>>();
   put_nodes(state, command.nodes);
   std::vector<std::shared_ptr<const model::Partition>> partitions;

@@ -55,6 +55,7 @@ Reply apply_to(ClusterState& state, const SetMigration& command);
 Reply apply_to(ClusterState& state, const Adopt& command);
 Reply apply_to(ClusterState& state, const ReconcileRestore& command);
 Reply apply_to(ClusterState& state, const ChangeSignIns& command);
+Reply apply_to(ClusterState& state, const RecordAction& command);
 Reply apply_to(ClusterState& state, const SettleDependencies& command);
 Reply apply_to(ClusterState& state, const SetBufferPools& command);
 Reply apply_to(ClusterState& state, const StageIn& command);

@@ -133,6 +133,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
   if (turns_due(state, state.now)) next_turns(state);
   let_accrue(state);
   forget_old_jobs(state);
+  audit::enforce_limits(state.audit_trail, state.now);
   reboot_nodes(state, command.unheard_until);
   pull_triggers(state);
   return {};
