@@ -27,6 +27,17 @@ void log_node_reboot(const model::Node& old, const model::Node& node) {
        {"cause", old.has(model::node_flag::reboot_issued) ? "requested" : "unexpected"}});
 }
 
+void log_job_start(const model::Job& old, const model::Job& job) {
+  if (!job.allocation || (old.allocation && old.restart_count == job.restart_count)) return;
+  log(Level::info, "job.started",
+      {{"job_id", job.id.v},
+       {"uid", job.request->user_id},
+       {"partition", job.partition},
+       {"nodes", job.allocation->nodes},
+       {"cpus", job.allocation->total_cpus()},
+       {"restarts", job.restart_count}});
+}
+
 std::string node_failure(const model::Node* old, const model::Node* node) {
   if (!node) return "the node was removed";
   if (old && has_rebooted(*old, *node)) return "the node rebooted";
@@ -94,6 +105,7 @@ void FailureLog::flush() {
       before->jobs, logged_->jobs, [&](std::uint64_t id, const auto& known, const auto& job) {
         if (!job) return;
         const model::Job& old = known ? *known : kNewJob;
+        log_job_start(old, *job);
         if (requeue_count(*job) > requeue_count(old))
           log(Level::info, "job.requeued",
               {{"job_id", id},

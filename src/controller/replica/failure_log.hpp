@@ -1,5 +1,5 @@
-// replica/failure_log.hpp — logs node reboots, requeues and NODE_FAIL. Many commands can cause these, and the state
-// machine logs nothing, so they are read from the difference between two states.
+// replica/failure_log.hpp — logs job starts, node reboots, requeues and NODE_FAIL. Many commands can cause these, and
+// the state machine logs nothing, so they are read from the difference between two states.
 #pragma once
 #include <map>
 #include <memory>
