@@ -51,7 +51,13 @@ http::Response control_failed(const Error& error) {
   return control_failed(status_of(error.code), error.text.empty() ? std::string(errc_text(error.code)) : error.text);
 }
 
-void Control::on(std::string path, Handler handler) { handlers_[std::move(path)] = std::move(handler); }
+void Control::on(std::string path, Handler handler) {
+  on_audited(std::move(path), [plain = std::move(handler)](const Audit& audit, Arguments arguments) {
+    return plain(audit->request.origin.uid, std::move(arguments));
+  });
+}
+
+void Control::on_audited(std::string path, AuditedHandler handler) { handlers_[std::move(path)] = std::move(handler); }
 
 io::Task<http::Response> Control::answer(http::Request request) {
   const auto found = handlers_.find(request.path);
@@ -73,7 +79,10 @@ io::Task<http::Response> Control::answer(http::Request request) {
   }
   Result<Arguments> arguments = Arguments::parse(request.body);
   if (!arguments) co_return control_failed(arguments.error());
-  auto handling = found->second(*uid, std::move(*arguments));
+  const Audit audit =
+      begin_audit({.uid = *uid, .address = request.peer, .via = "flurm", .request = request.path, .privileged = true});
+  const AuditedHandler& handler = found->second;
+  auto handling = wrapper_ ? wrapper_(handler, audit, std::move(*arguments)) : handler(audit, std::move(*arguments));
   http::Response response = co_await handling;
   log(Level::info, "control.done", {{"path", request.path}, {"uid", *uid}, {"status", response.status}});
   co_return response;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "auth/authenticator.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "http/server.hpp"
 #include "http_api/arguments.hpp"
 #include "io/task.hpp"
@@ -33,12 +34,18 @@ http::Response control_failed(int status, const std::string& text);
 class Control {
  public:
   using Handler = std::function<io::Task<http::Response>(std::uint32_t uid, Arguments arguments)>;
+  /// For a command that changes the state: it passes `audit` to attributed().
+  using AuditedHandler = std::function<io::Task<http::Response>(Audit audit, Arguments arguments)>;
+  using Wrapper = std::function<io::Task<http::Response>(const AuditedHandler& handler, Audit audit, Arguments)>;
 
   Control(io::Loop& loop, const auth::Authenticator& authenticator, std::uint32_t slurm_user)
       : loop_(loop), authenticator_(authenticator), slurm_user_(slurm_user) {}
 
   /// path: "/api/drain". It runs for root and SlurmUser only.
   void on(std::string path, Handler handler);
+  void on_audited(std::string path, AuditedHandler handler);
+  /// Every handler runs through it.
+  void wrap(Wrapper wrapper) { wrapper_ = std::move(wrapper); }
   bool knows(const std::string& path) const { return handlers_.contains(path); }
   /// 404, 405, 401 (no good credential), 403 (of another user), 400 (body), or what the handler answers.
   io::Task<http::Response> answer(http::Request request);
@@ -47,7 +54,8 @@ class Control {
   io::Loop& loop_;
   const auth::Authenticator& authenticator_;
   std::uint32_t slurm_user_;
-  std::map<std::string, Handler> handlers_;
+  std::map<std::string, AuditedHandler> handlers_;
+  Wrapper wrapper_;
 };
 
 }  // namespace flurm::ctld

@@ -9,6 +9,7 @@
 #include "daemon/communication.hpp"
 #include "exec/plugstack.hpp"
 #include "handlers/admin/web_pages.hpp"
+#include "handlers/audit/config_changes.hpp"
 #include "handlers/request_table.hpp"
 #include "io/clock.hpp"
 #include "io/file_access.hpp"
@@ -76,6 +77,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
                }),
       ready_(loop_) {
   controller_.config_file = setup.config_file;
+  controller_.member_name = membership_.own().name;
   controller_.give_up = [this](Error why) { loop_.post([this, why] { end(fail(why)); }); };
   controller_.power_save_window = flurm_conf_.power_save_window;
   controller_.web = flurm_conf_.web;
@@ -187,6 +189,7 @@ Result<void> Core::open() {
     follow_migration();
     leader_.look();
     failure_log_.state_changed();
+    audit_log_.state_changed();
     look_ready();
   });
   log_->on_fatal([this](Error error) {
@@ -415,7 +418,7 @@ io::Task<> Core::lead() {
   }
   // What slurm.conf said when this process started goes in once; later changes come by `scontrol reconfigure`.
   while (!configured_) {
-    auto configuring = propose_configuration(true);
+    auto configuring = propose_configuration(true, audit_of_start());
     const Result<void> done = co_await configuring;
     if (epoch != leadership_epoch_ || stopping_) co_return;
     configured_ = done.has_value();
@@ -597,13 +600,16 @@ void Core::read_cgroup_conf() {
   controller_.build_facts.cgroup_conf = cgroup_conf_ ? &*cgroup_conf_ : nullptr;
 }
 
-io::Task<Result<void>> Core::propose_configuration(bool at_start) {
+io::Task<Result<void>> Core::propose_configuration(bool at_start, std::shared_ptr<const state::audit::Request> audit) {
   auto topologies = read_topologies(*controller_.config, controller_.files);
   if (!topologies) co_return std::unexpected(topologies.error());
   state::Configure command = configure_command(*controller_.config, controller_.slurm_user, std::move(*topologies));
   command.keep_updates = at_start;
   if (!at_start) keep_partitions(command, controller_.config->reconfig_flags, *replica_.snapshot());
-  auto proposal = replica_.propose(std::move(command));
+  command.audit_limits = state::audit::Limits{flurm_conf_.audit_retention_s, flurm_conf_.audit_max_size_mib};
+  state::Command audited = std::move(command);
+  audited.audit_request = std::move(audit);
+  auto proposal = replica_.propose(std::move(audited));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return std::unexpected(reply.error());
   if (reply->code != Errc::success) co_return fail(reply->code, "{}", reply->text);
@@ -612,7 +618,7 @@ io::Task<Result<void>> Core::propose_configuration(bool at_start) {
 
 /// A newer format of the state has room for more of the configuration.
 io::Task<> Core::configure_again() {
-  auto configuring = propose_configuration(true);
+  auto configuring = propose_configuration(true, nullptr);
   if (const Result<void> done = co_await configuring; !done)
     log(Level::error, "ctld.configuration_refused", {{"error", done.error().text}});
 }
@@ -666,10 +672,11 @@ io::Task<Result<void>> Core::reread_on_all_members() {
   co_return read;
 }
 
-io::Task<Result<void>> Core::reconfigure() {
+io::Task<Result<void>> Core::reconfigure(state::audit::Origin origin) {
+  const LoadedFiles previous{controller_.config, controller_.files};
   auto reading = reread_on_all_members();
   if (Result<void> read = co_await reading; !read) co_return read;
-  auto configured = propose_configuration(false);
+  auto configured = propose_configuration(false, audit_of_reconfiguration(controller_, previous, std::move(origin)));
   Result<void> done = co_await configured;
   controller_.info_cache.clear();
   if (!done) co_return done;

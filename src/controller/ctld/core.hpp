@@ -26,6 +26,7 @@
 #include "leader/leader.hpp"
 #include "migrate/driver.hpp"
 #include "migrate/router.hpp"
+#include "replica/audit_log.hpp"
 #include "replica/cluster_orders.hpp"
 #include "replica/cluster_status.hpp"
 #include "replica/failure_log.hpp"
@@ -79,7 +80,7 @@ class Core final : private ControllerProcess {
   io::Task<> close();
 
   /// Reads the configuration files again, here and at the others, and proposes what they say.
-  io::Task<Result<void>> reconfigure() override;
+  io::Task<Result<void>> reconfigure(state::audit::Origin origin) override;
   /// Called after the files were read again.
   void on_reread(std::function<void(const conf::Config&)> fn) { on_reread_ = std::move(fn); }
 
@@ -141,7 +142,7 @@ class Core final : private ControllerProcess {
   io::Task<> reread_keys();
   io::Task<> read_keys(io::Event done);
   void read_cgroup_conf();
-  io::Task<Result<void>> propose_configuration(bool at_start);
+  io::Task<Result<void>> propose_configuration(bool at_start, std::shared_ptr<const state::audit::Request> audit);
   /// `checks_books`: where the files are about to become the cluster's, not where they are that already.
   io::Task<Result<void>> reread(bool checks_books);
   io::Task<Result<std::string>> reread_for_another();
@@ -161,6 +162,7 @@ class Core final : private ControllerProcess {
   mutable auth::Hosts hosts_;
   Replica replica_;
   FailureLog failure_log_{loop_, replica_};
+  AuditLog audit_log_{replica_};
   rpc::Client client_;
   Controller controller_;
   Leader leader_;

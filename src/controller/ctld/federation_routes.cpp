@@ -18,18 +18,19 @@ io::Task<http::Response> commit_and_report(Core& core, state::Command command, s
   co_return control_done(message);
 }
 
-io::Task<http::Response> release_job_lock(Core& core, std::uint32_t uid, Arguments arguments) {
+io::Task<http::Response> release_job_lock(Core& core, Audit audit, Arguments arguments) {
   const Result<std::uint64_t> id = arguments.number("job", kInfinite32);
   if (!id) co_return control_failed(id.error());
+  const std::uint32_t uid = audit->request.origin.uid;
   const JobId job{static_cast<std::uint32_t>(*id)};
-  auto releasing =
-      commit_and_report(core, state::ReleaseJobLock{job}, fmt::format("released the lock of job {}", job.v));
+  auto releasing = commit_and_report(core, attributed(audit, state::ReleaseJobLock{job}),
+                                     fmt::format("released the lock of job {}", job.v));
   http::Response response = co_await releasing;
   if (response.status == 200) log(Level::warn, "federation.lock_released", {{"job", job.v}, {"uid", uid}});
   co_return response;
 }
 
-io::Task<http::Response> set_routing_policy(Core& core, std::uint32_t, Arguments arguments) {
+io::Task<http::Response> set_routing_policy(Core& core, Audit audit, Arguments arguments) {
   const std::string name = arguments.text("policy");
   const auto found = std::ranges::find(fed::kPolicyNames, name);
   if (found == fed::kPolicyNames.end())
@@ -39,13 +40,13 @@ io::Task<http::Response> set_routing_policy(Core& core, std::uint32_t, Arguments
     auto sampling = sample_member_loads(core.controller());
     command.loads = co_await sampling;
   }
-  auto setting = commit_and_report(core, std::move(command), "the routing policy is " + name);
+  auto setting = commit_and_report(core, attributed(audit, std::move(command)), "the routing policy is " + name);
   co_return co_await setting;
 }
 
 /// For the sibling "name", or for all.
 template <bool kEnable>
-io::Task<http::Response> switch_siblings(Core& core, std::uint32_t, Arguments arguments) {
+io::Task<http::Response> switch_siblings(Core& core, Audit audit, Arguments arguments) {
   const fed::Federation& federation = core.replica().federation();
   model::ClusterSet siblings = federation.others();
   if (const std::string name = arguments.text("name"); !name.empty())
@@ -54,7 +55,7 @@ io::Task<http::Response> switch_siblings(Core& core, std::uint32_t, Arguments ar
   state::SetRouting command;
   (kEnable ? command.enable : command.disable) = siblings;
   auto setting = commit_and_report(
-      core, std::move(command),
+      core, attributed(audit, std::move(command)),
       fmt::format("the exchange of jobs with {} is {}", federation.names(siblings), kEnable ? "enabled" : "disabled"));
   co_return co_await setting;
 }
@@ -66,7 +67,7 @@ bool is_plain_name(std::string_view name) {
   });
 }
 
-io::Task<http::Response> add_sibling(Core& core, std::uint32_t uid, Arguments arguments) {
+io::Task<http::Response> add_sibling(Core& core, Audit, Arguments arguments) {
   const std::string name = arguments.text("name"), host = arguments.text("host");
   const auto port = static_cast<std::uint16_t>(arguments.number("port", kInfinite16).value_or(0));
   if (!is_plain_name(name)) co_return control_failed(400, "'name' must be the name of a cluster");
@@ -81,7 +82,7 @@ io::Task<http::Response> add_sibling(Core& core, std::uint32_t uid, Arguments ar
     auto proposal = core.replica().propose(state::SiblingEvent{.cluster = member->id, .host = host, .port = port});
     if (const Result<state::Reply> reply = co_await proposal; !reply) co_return control_failed(reply.error());
   }
-  auto enabling = switch_siblings<true>(core, uid, std::move(arguments));
+  auto enabling = switch_siblings<true>(core, nullptr, std::move(arguments));  // audited as a whole
   co_return co_await enabling;
 }
 
@@ -90,10 +91,11 @@ io::Task<http::Response> not_a_member() { co_return control_failed(409, "this cl
 }  // namespace
 
 void add_federation_routes(Control& control, Core& core) {
-  using Handler = io::Task<http::Response> (*)(Core&, std::uint32_t, Arguments);
+  using Handler = io::Task<http::Response> (*)(Core&, Audit, Arguments);
   const auto on = [&](const std::string& name, Handler handler) {
-    control.on("/api/v1/federation/" + name, [&core, handler](std::uint32_t uid, Arguments arguments) {
-      return core.replica().federation().self == 0 ? not_a_member() : handler(core, uid, std::move(arguments));
+    control.on_audited("/api/v1/federation/" + name, [&core, handler](Audit audit, Arguments arguments) {
+      return core.replica().federation().self == 0 ? not_a_member()
+                                                   : handler(core, std::move(audit), std::move(arguments));
     });
   };
   on("release", release_job_lock);

@@ -88,6 +88,17 @@ Result<migrate::Order> read_order(const std::string& what, const std::string& bo
   return order;
 }
 
+/// Recorded in advance, because a rollback freezes the state.
+state::audit::Request audit_of_order(const Controller& c, const migrate::Order& order, state::audit::Origin origin) {
+  state::audit::Item cluster{state::audit::Kind::cluster, c.config->cluster_name};
+  if (order.mode)
+    cluster.changes.push_back(
+        {"mode", std::string(name_of(c.replica.migration().mode)), std::string(name_of(*order.mode))});
+  if (!order.partitions.empty()) cluster.changes.push_back({"partitions", "", order.partitions});
+  if (!order.nodes.empty()) cluster.changes.push_back({"nodes", "", order.nodes});
+  return {std::move(origin), order.mode ? "migration.mode" : "migration.roll_back", {std::move(cluster)}, "requested"};
+}
+
 io::Task<> run_check(rpc::Client& client, const migrate::Checked& site, std::vector<migrate::Finding>& found) {
   auto beginning = io::sleep(client.loop(), 1);  // a loop cannot be stopped before it runs
   co_await beginning;
@@ -128,8 +139,11 @@ io::Task<http::Response> answer_migration(Core& core, conf::FlurmConf::HttpRead 
     co_return control_failed(kAskAnother, "this controller is not the leader; send the request to the leader");
   const Result<migrate::Order> order = read_order(what, request.body);
   if (!order) co_return control_failed(order.error());
-  if (what != "sync")
+  if (what != "sync") {
     log(Level::info, "migration.order", {{"to", order->mode ? name_of(*order->mode) : what}, {"uid", viewer->uid}});
+    auto recording = record_action(c, audit_of_order(c, *order, api::audit_origin(*viewer, request)));
+    co_await recording;
+  }
   auto doing = what == "sync" ? core.migration().sync() : core.migration().carry_out(*order);
   const Result<void> done = co_await doing;
   // A long step is no failure: the status says what is under way.

@@ -14,9 +14,9 @@ namespace {
 constexpr std::size_t kReasonMax = 1000;
 constexpr std::uint64_t kFenceMs = 3000;
 
-io::Task<http::Response> set_drain(Core& core, state::SetDrain command) {
+io::Task<http::Response> set_drain(Core& core, Audit audit, state::SetDrain command) {
   const bool on = command.on;
-  auto proposal = core.replica().propose(std::move(command));
+  auto proposal = core.replica().propose(attributed(audit, std::move(command)));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return control_failed(reply.error());
   if (reply->code != Errc::success) co_return control_failed(Error{reply->code, reply->text});
@@ -79,11 +79,11 @@ io::Task<http::Response> set_trace(bool on) {
 }  // namespace
 
 void add_orders(Control& control, Core& core) {
-  control.on("/api/drain", [&core](std::uint32_t, Arguments arguments) -> io::Task<http::Response> {
+  control.on_audited("/api/drain", [&core](Audit audit, Arguments arguments) -> io::Task<http::Response> {
     std::string reason = arguments.text("reason");
     if (reason.size() > kReasonMax)
       co_return control_failed(400, fmt::format("the reason is longer than {} bytes", kReasonMax));
-    auto setting = set_drain(core, {true, std::move(reason)});
+    auto setting = set_drain(core, std::move(audit), {true, std::move(reason)});
     co_return co_await setting;
   });
   control.on("/api/backup", [&core](std::uint32_t, Arguments) { return back_up(core); });
@@ -93,7 +93,8 @@ void add_orders(Control& control, Core& core) {
   control.on("/api/nodes/test",
              [&core](std::uint32_t, const Arguments& a) { return probe_node(core.controller(), a.text("name")); });
   control.on("/api/cluster/trace", [](std::uint32_t, const Arguments& a) { return set_trace(a.flag("on")); });
-  control.on("/api/resume", [&core](std::uint32_t, Arguments) { return set_drain(core, {false, ""}); });
+  control.on_audited("/api/resume",
+                     [&core](Audit audit, const Arguments&) { return set_drain(core, std::move(audit), {}); });
 }
 
 void add_cluster_orders(Control& control, ClusterOrders& orders) {

@@ -16,6 +16,7 @@
 #include "conf/flurm_conf.hpp"
 #include "ctld/config_files.hpp"
 #include "ctld/control.hpp"
+#include "ctld/control_audit.hpp"
 #include "ctld/core.hpp"
 #include "ctld/crash_recovery.hpp"
 #include "ctld/federation_routes.hpp"
@@ -142,6 +143,7 @@ class Service {
       core_.on_api([this](http::Request head, std::string peer) {
         return answer_on_slurms_port(std::move(head), std::move(peer));
       });
+    audit_commands(control_, core_);
     add_orders(control_, core_);
     add_federation_routes(control_, core_);
     control_.on("/api/upgrade", [this](std::uint32_t, Arguments arguments) { return upgrade(std::move(arguments)); });
@@ -384,7 +386,7 @@ class Service {
     rereads_later_ = core_.port() == 0;
     if (rereads_later_) co_return;
     daemon::notify_reloading();
-    auto work = core_.reconfigure();
+    auto work = core_.reconfigure({.via = "signal", .request = "SIGHUP", .privileged = true});
     const Result<void> done = co_await work;
     if (!done) log(Level::error, "ctld.reconfigure_failed", {{"error", done.error().text}});
     tell_ready();

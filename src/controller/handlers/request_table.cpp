@@ -5,6 +5,7 @@
 
 #include "auth/users.hpp"
 #include "handlers/access/user_lookup.hpp"
+#include "handlers/audit/audited_calls.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/federation/redirect.hpp"
 #include "replica/leader_proxy.hpp"
@@ -214,6 +215,10 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
   }
   if (route.of != Of::process) replace_sluids(controller, call);
   if (auto elsewhere = redirect(controller, call)) co_return std::move(*elsewhere);
+  if (const AuditRule rule = audit_rule(call.type, route.changes); rule != AuditRule::never) {
+    auto audited = handle_audited(controller, std::move(call), rule, route.read, route.write);
+    co_return co_await audited;
+  }
   if (route.read) co_return route.read(controller, call);
   auto task = route.write(controller, std::move(call));
   co_return co_await task;

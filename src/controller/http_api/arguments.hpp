@@ -22,6 +22,7 @@ class Arguments {
   std::string text(const std::string& name) const;
   /// Errors: einval, missing or outside 0 … max.
   Result<std::uint64_t> number(const std::string& name, std::uint64_t max) const;
+  const std::map<std::string, std::string>& all() const { return values_; }
   bool flag(const std::string& name) const { return text(name) == "true"; }
 
  private:

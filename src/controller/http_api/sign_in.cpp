@@ -4,6 +4,7 @@
 #include <set>
 
 #include "conf/lines.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "http_api/arguments.hpp"
 #include "io/await.hpp"
 #include "io/random.hpp"
@@ -66,8 +67,9 @@ http::Response with_cookie(const ctld::Controller& c, const http::Request& reque
   return response;
 }
 
-io::Task<Result<void>> commit_sign_ins(ctld::Controller& c, state::ChangeSignIns command) {
-  FLURM_AWAIT(const state::Reply reply, c.replica.propose(std::move(command)));
+io::Task<Result<void>> commit_sign_ins(ctld::Controller& c, state::audit::Origin origin, state::ChangeSignIns command) {
+  const ctld::Audit audit = ctld::begin_audit(std::move(origin));
+  FLURM_AWAIT(const state::Reply reply, c.replica.propose(ctld::attributed(audit, std::move(command))));
   if (reply.code == Errc::success) co_return Result<void>();
   co_return fail(reply.code, "{}", reply.code == Errc::access_denied ? kInvalidLink : reply.text);
 }
@@ -123,7 +125,8 @@ io::Task<http::Response> create_link(ctld::Controller& c, const Asked& asked) {
                              fmt::format("cannot sign in: uid {} has no name on the controller", asked.viewer.uid));
   const Secret link = Secret::make(*user);
   auto adding = commit_sign_ins(
-      c, {SignInAction::add_link, link.uid(), link.digest(), "", static_cast<std::uint32_t>(*lifetime_s), user->name});
+      c, audit_origin(asked.viewer, asked.request),
+      {SignInAction::add_link, link.uid(), link.digest(), "", static_cast<std::uint32_t>(*lifetime_s), user->name});
   if (const Result<void> added = co_await adding; !added) co_return refusal(added.error());
   co_return asked.answer(Json::object()
                              .set("link", link.text)
@@ -145,8 +148,10 @@ io::Task<http::Response> sign_in(ctld::Controller& c, const Asked& asked) {
     co_return refusal(412,
                       fmt::format("you are signed in as {}, but this link is for {}", asked.viewer.name, user->name));
   const Secret session = Secret::make(*user);
+  const state::audit::Origin origin{user->uid, user->name,         asked.request.peer,
+                                    "web",     asked.request.path, c.is_operator(user->uid)};
   auto using_link = commit_sign_ins(
-      c, {SignInAction::use_link, link.uid(), link.digest(), session.digest(), c.web.session_s, user->name});
+      c, origin, {SignInAction::use_link, link.uid(), link.digest(), session.digest(), c.web.session_s, user->name});
   if (const Result<void> used = co_await using_link; !used) co_return refusal(used.error());
   log(Level::info, "api.signed_in", {{"uid", link.uid()}, {"peer", asked.request.peer}});
   co_return with_cookie(c, asked.request, session);
@@ -154,7 +159,8 @@ io::Task<http::Response> sign_in(ctld::Controller& c, const Asked& asked) {
 
 io::Task<http::Response> sign_out(ctld::Controller& c, const Asked& asked) {
   const SignInAction action = asked.request.path.ends_with("/all") ? SignInAction::end_all : SignInAction::end_session;
-  auto ending = commit_sign_ins(c, {action, asked.viewer.uid, "", cookie_of(c, asked.request).digest()});
+  auto ending = commit_sign_ins(c, audit_origin(asked.viewer, asked.request),
+                                {action, asked.viewer.uid, "", cookie_of(c, asked.request).digest()});
   const Result<void> ended = co_await ending;
   co_return ended ? with_cookie(c, asked.request, {}) : refusal(ended.error());
 }
@@ -173,7 +179,7 @@ io::Task<http::Response> sign_out_user(ctld::Controller& c, const Asked& asked) 
   if (!uids && auth::is_outage(uids.error())) co_return refusal(503, uids.error().text);
   if (!uids) co_return refusal(404, fmt::format("no user and no session has the name '{}'; try the UID", name));
   for (const std::uint32_t uid : *uids) {
-    auto ending = commit_sign_ins(c, {SignInAction::end_all, uid});
+    auto ending = commit_sign_ins(c, audit_origin(asked.viewer, asked.request), {SignInAction::end_all, uid});
     if (const Result<void> ended = co_await ending; !ended) co_return refusal(ended.error());
     log(Level::info, "api.signed_out", {{"uid", uid}, {"by_uid", asked.viewer.uid}});
   }

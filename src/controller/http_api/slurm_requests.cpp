@@ -4,6 +4,7 @@
 #include <csignal>
 
 #include "codec/unpack.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/request_table.hpp"
 #include "http_api/arguments.hpp"
 #include "state/node_selection.hpp"
@@ -52,7 +53,9 @@ io::Task<ctld::Answer> dispatch_for(ctld::Controller& controller, const Asked& a
   request.header.version = kOrderVersion;
   request.identity = {asked.viewer.uid, asked.viewer.gid};
   request.peer = asked.request.peer;
-  return ctld::dispatch(controller, ctld::Call(std::move(request)));
+  ctld::Call call(std::move(request));
+  call.audit = ctld::begin_audit(audit_origin(asked.viewer, asked.request));
+  return ctld::dispatch(controller, std::move(call));
 }
 
 http::Response outcome_of(const ctld::Answer& answer) {

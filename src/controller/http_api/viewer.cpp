@@ -94,6 +94,16 @@ io::Task<Result<Viewer>> identify(ctld::Controller& c, const http::Request& requ
   co_return viewer;
 }
 
+state::audit::Origin audit_origin(const Viewer& viewer, const http::Request& request) {
+  constexpr std::size_t kAddressBytesMax = 64, kPathBytesMax = 256;
+  std::string address = request.peer;
+  // Only a trusted proxy is believed, and only for the address that it added itself.
+  if (std::string_view client = header_of(request, "x-forwarded-for"); viewer.proof == Proof::proxy && !client.empty())
+    address = fmt::format("{} through {}", client.substr(client.find_last_of(", ") + 1, kAddressBytesMax), address);
+  const char* via = viewer.proof == Proof::signature ? "flurm" : viewer.proof == Proof::token ? "api" : "web";
+  return {viewer.uid, viewer.name, std::move(address), via, request.path.substr(0, kPathBytesMax), viewer.is_operator};
+}
+
 bool comes_from_here(const ctld::Controller& c, const http::Request& request) {
   if (!request.is_local || request.headers.contains("forwarded") || request.headers.contains("x-forwarded-for"))
     return false;

@@ -35,6 +35,8 @@ Result<void> check_same_site(const http::Request& request);
 /// `request` must outlive the task. Errors: why the credential is refused.
 io::Task<Result<Viewer>> identify(ctld::Controller& controller, const http::Request& request);
 
+state::audit::Origin audit_origin(const Viewer& viewer, const http::Request& request);
+
 /// It comes from this machine, through no proxy, and not from a web page that had its own name resolved to this
 /// machine.
 bool comes_from_here(const ctld::Controller& controller, const http::Request& request);

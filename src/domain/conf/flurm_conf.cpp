@@ -154,6 +154,12 @@ Result<void> trusted_proxies(std::string_view value, FlurmConf& out) {
   return {};
 }
 
+Result<void> audit_retention(std::string_view value, FlurmConf& out) {
+  FLURM_TRY(out.audit_retention_s, parse_time_s(value));
+  if (out.audit_retention_s != 0) return {};
+  return fail(Errc::einval, "'{}' is not allowed; allowed: a time of at least 0:01, such as 90-0, or UNLIMITED", value);
+}
+
 struct FlurmKey {
   Key<FlurmConf> key;
   std::string_view variable;  // of the environment; empty: FLURM_ and the key in capitals
@@ -182,6 +188,8 @@ std::span<const FlurmKey> flurm_keys() {
       {{.name = "HttpProxyUserHeader", .custom = web_name<&WebOptions::proxy_user_header>}, {}},
       {{.name = "HttpProxySecretFile", .custom = web_file<&WebOptions::proxy_secret_file>}, {}},
       {{.name = "MetricsPort", .custom = metrics_port}, {}},
+      {{.name = "AuditRetention", .custom = audit_retention}, {}},
+      {{.name = "AuditMaxSize", .field = &C::audit_max_size_mib, .low = 1, .high = 512}, {}},
       {{.name = "ConfigFile", .field = &C::config_file}, {}},
       {{.name = "RaDataDir", .field = &C::ra_data_dir}, "FLURM_RA_DATA_DIR"},
       {{.name = "LogDir", .field = &C::log_dir}, {}},

@@ -6,6 +6,7 @@
 #include "auth/web_tokens.hpp"
 #include "conf/options.hpp"
 #include "conf/values.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/worker.hpp"
 #include "wire/msg/daemon_control.hpp"
@@ -70,6 +71,8 @@ io::Task<Answer> token(Controller& c, Call call) {
     if (call.version >= wire::v24_11)
       co_return Answer::rc(tokens && tokens->accepted() ? kCannotGenerate : kPluginNotLoaded, call.version);
   }
+  if (made && c.is_slurm_user(call.uid) && !request->username.empty())
+    note_action(call.audit, "user.create_token", {state::audit::Kind::user, request->username});
   const wire::TokenResponse response{made.value_or("")};
   co_return answer(call, wire::MsgType::RESPONSE_AUTH_TOKEN, response);
 }

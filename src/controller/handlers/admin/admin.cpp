@@ -10,6 +10,8 @@
 #include "conf/lines.hpp"
 #include "conf/power.hpp"
 #include "conf/slurm_conf.hpp"
+#include "conf/values.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/nodes/node_changes.hpp"
 #include "model/job_defaults.hpp"
@@ -92,7 +94,7 @@ model::Partition changed(model::Partition p, const wire::UpdatePartition& u) {
 }
 
 io::Task<Answer> propose(Controller& c, Call call, state::Command command) {
-  auto proposal = c.replica.propose(std::move(command));
+  auto proposal = c.replica.propose(attributed(call.audit, std::move(command)));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   c.info_cache.clear();
@@ -177,6 +179,13 @@ Result<void> set_partition_nodes(const state::ClusterState& state, model::Partit
   partition.nodesets = changes_nodes(text) ? "" : state::node_sets_in(state.settings, text);
   partition.nodes_text = conf::same_word(text, "ALL") ? "ALL" : state::node_list(state, {nodes.begin(), nodes.end()});
   return {};
+}
+
+std::string debug_flag_names(std::uint64_t flags) {
+  std::string names;
+  for (const DebugFlag& flag : debug_flag_table())
+    if (flags >> flag.bit & 1) names.append(names.empty() ? "" : ",").append(flag.name);
+  return names;
 }
 
 }  // namespace
@@ -303,7 +312,7 @@ io::Task<Answer> delete_partition(Controller& c, Call call) {
 }
 
 io::Task<Answer> reconfigure(Controller& c, Call call) {
-  auto work = c.process.reconfigure();
+  auto work = c.process.reconfigure(take_origin(call.audit));
   const Result<void> done = co_await work;
   if (!done) {
     log(Level::error, "ctld.reconfigure_failed", {{"error", done.error().text}});
@@ -326,6 +335,9 @@ Answer set_debug_level(Controller& c, const Call& call) {
   log(Level::info, "ctld.debug_level", {{"level", request->debug_level}, {"uid", call.uid}});
   auto config = std::make_shared<conf::Config>(*c.config);
   config->slurmctld_debug = static_cast<std::uint16_t>(request->debug_level);
+  note_controller_action(c, call.audit, "controller.debug_level",
+                         {{"debug_level", std::string(conf::log_level_word(c.config->slurmctld_debug)),
+                           std::string(conf::log_level_word(config->slurmctld_debug))}});
   c.config = std::move(config);
   return rc_answer(call, Errc::success);
 }
@@ -336,6 +348,9 @@ Answer set_debug_flags(Controller& c, const Call& call) {
   auto config = std::make_shared<conf::Config>(*c.config);
   config->debug_flags = (config->debug_flags & ~request->debug_flags_minus) | request->debug_flags_plus;
   flurm::set_debug_flags(config->debug_flags);
+  note_controller_action(
+      c, call.audit, "controller.debug_flags",
+      {{"debug_flags", debug_flag_names(c.config->debug_flags), debug_flag_names(config->debug_flags)}});
   c.config = std::move(config);
   return rc_answer(call, Errc::success);
 }
@@ -351,6 +366,8 @@ Answer set_schedlog_level(Controller& c, const Call& call) {
   log(Level::info, "ctld.schedule_log", {{"level", int{on}}, {"uid", call.uid}});
   auto config = std::make_shared<conf::Config>(*c.config);
   config->sched_log_level = on;
+  note_controller_action(c, call.audit, "controller.sched_log_level",
+                         {{"sched_log_level", std::to_string(c.config->sched_log_level), on ? "1" : "0"}});
   c.config = std::move(config);
   return rc_answer(call, Errc::success);
 }
@@ -358,7 +375,7 @@ Answer set_schedlog_level(Controller& c, const Call& call) {
 io::Task<Answer> set_dampening(Controller& c, Call call) {
   const auto* request = call.as<wire::SetFsDampeningFactor>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
-  auto proposal = c.replica.propose(state::SetDampening{.factor = request->dampening_factor});
+  auto proposal = c.replica.propose(attributed(call.audit, state::SetDampening{.factor = request->dampening_factor}));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   auto config = std::make_shared<conf::Config>(*c.config);
@@ -369,13 +386,18 @@ io::Task<Answer> set_dampening(Controller& c, Call call) {
 }
 
 /// Whoever leads does so by agreement of the controllers; to one that leads there is nothing to do.
-Answer take_over(Controller&, const Call& call) { return rc_answer(call, Errc::success); }
+Answer take_over(Controller&, const Call& call) {
+  skip_audit(call.audit);
+  return rc_answer(call, Errc::success);
+}
 
 Answer shut_down(Controller& c, const Call& call) {
   log(Level::info, "ctld.shutdown_requested", {{"uid", call.uid}, {"peer", call.peer}});
   constexpr std::uint16_t kControllerOnly = 2;  // slurm 22.05 slurm/slurm.h SLURMCTLD_SHUTDOWN_CTLD
   const auto* request = call.request.is<wire::Shutdown>() ? &call.request.as<wire::Shutdown>() : nullptr;
-  c.process.shut_down(request && request->options != kControllerOnly);
+  const bool nodes_too = request && request->options != kControllerOnly;
+  note_controller_action(c, call.audit, nodes_too ? "cluster.shutdown" : "controller.shutdown", {});
+  c.process.shut_down(nodes_too);
   return rc_answer(call, Errc::success);
 }
 

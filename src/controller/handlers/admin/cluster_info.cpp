@@ -4,6 +4,7 @@
 #include <map>
 
 #include "handlers/admin/web_pages.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/clock.hpp"
 #include "model/licenses.hpp"
@@ -98,6 +99,7 @@ Answer statistics_info(Controller& c, const Call& call) {
     if (!c.is_operator(call.uid)) return rc_answer(call, Errc::access_denied);
     c.statistics.reset(io::now());
     c.process.reset_server_stats();
+    note_controller_action(c, call.audit, "controller.reset_statistics", {});
     return rc_answer(call, Errc::success);
   }
   return answer(call, wire::MsgType::RESPONSE_STATS_INFO, statistics(c));

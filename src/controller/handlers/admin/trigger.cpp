@@ -7,6 +7,7 @@
 #include "auth/users.hpp"
 #include "base/hostlist.hpp"
 #include "codec/unpack.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/worker.hpp"
 #include "wire/msg/trigger.hpp"
@@ -104,7 +105,7 @@ io::Task<Answer> set_triggers(Controller& c, Call call) {
     }
   }
   if (command.triggers.empty()) co_return rc_answer(call, refused);
-  auto proposal = c.replica.propose(std::move(command));
+  auto proposal = c.replica.propose(attributed(call.audit, std::move(command)));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   co_return rc_answer(call, reply->code == Errc::success ? refused : reply->code);
@@ -122,7 +123,7 @@ io::Task<Answer> clear_triggers(Controller& c, Call call) {
   } else if (info.trig_id == 0 && info.user_id == kNoVal32) {
     co_return rc_answer(call, Errc::einval);
   }
-  auto proposal = c.replica.propose(command);
+  auto proposal = c.replica.propose(attributed(call.audit, command));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   co_return rc_answer(call, reply->code);

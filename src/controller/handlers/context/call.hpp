@@ -16,6 +16,8 @@ struct ClusterState;
 
 namespace flurm::ctld {
 
+struct RequestAudit;
+
 /// What clients since 23.02 say in the place of an id that is to be the credential's (SLURM_AUTH_NOBODY).
 inline constexpr std::uint32_t as_authenticated = 99;
 
@@ -27,6 +29,7 @@ struct Call {
   std::uint32_t uid = 0, gid = 0;
   std::string peer;
   std::shared_ptr<const state::ClusterState> shown;  ///< lists are made of this; null: of the controller's own state
+  std::shared_ptr<RequestAudit> audit;               ///< null: the request is not audited
 
   explicit Call(rpc::Request from)
       : request(std::move(from)),

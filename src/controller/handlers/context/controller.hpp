@@ -29,7 +29,7 @@ namespace flurm::ctld {
 class ControllerProcess {
  public:
   /// Reads the files again and proposes what they say.
-  virtual io::Task<Result<void>> reconfigure() = 0;
+  virtual io::Task<Result<void>> reconfigure(state::audit::Origin origin) = 0;
   virtual void shut_down(bool nodes_too) = 0;
   virtual rpc::Stats server_stats() const = 0;
   virtual void reset_server_stats() = 0;
@@ -45,6 +45,7 @@ struct Controller : ControllerContext {
 
   Leader& leader;
   ControllerProcess& process;
+  std::string member_name;                   ///< of this controller
   std::map<std::string, std::string> files;  ///< texts of slurm.conf and the files beside it, for configless nodes
   BuildFacts build_facts;                    ///< what `scontrol show config` tells beyond slurm.conf
   InfoCache info_cache{[this](std::shared_ptr<InfoRecords> outdated) {

@@ -19,10 +19,11 @@ void add_sibling_parts(const state::ClusterState& state, state::UpdateJobs& comm
 
 }  // namespace
 
-io::Task<Result<state::Reply>> propose_update(Controller& c, state::UpdateJobs command, const wire::JobDesc& update) {
+io::Task<Result<state::Reply>> propose_update(Controller& c, Audit audit, state::UpdateJobs command,
+                                              const wire::JobDesc& update) {
   for (int attempt = 0; attempt < kUpdateAttemptsMax; ++attempt) {
     add_sibling_parts(*c.replica.snapshot(), command, update);
-    auto proposal = c.replica.propose(command);
+    auto proposal = c.replica.propose(attributed(audit, command));
     Result<state::Reply> reply = co_await proposal;
     if (!reply || reply->code != Errc::outdated) co_return reply;
   }

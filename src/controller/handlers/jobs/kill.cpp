@@ -7,6 +7,7 @@
 #include "base/words.hpp"
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/job_targets.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/timer.hpp"
 #include "leader/defer_batch.hpp"
@@ -119,7 +120,7 @@ io::Task<Answer> kill_job(Controller& c, Call call) {
     if (!sibling || permitted.empty()) co_return rc_answer(call, Errc::invalid_cluster_name);
     command = state::RemoveSiblingJob{.job = permitted.front().job, .cluster = sibling->id};
   }
-  auto proposal = c.replica.propose(std::move(command));
+  auto proposal = c.replica.propose(attributed(call.audit, std::move(command)));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   if (reply->code == Errc::success && request->signal == state::kSigKill) ++c.statistics.jobs_canceled;
@@ -145,7 +146,10 @@ io::Task<Answer> requeue_job(Controller& c, Call call) {
   if (c.is_slurm_user(call.uid) && as_slurmd_asks) {
     auto asking = is_about_a_repeated_launch(c, request->step_id.job_id);
     const bool is_repeated = co_await asking;
-    if (is_repeated) co_return rc_answer(call, Errc::success);
+    if (is_repeated) {
+      skip_audit(call.audit);
+      co_return rc_answer(call, Errc::success);
+    }
   }
   auto snapshot = c.replica.snapshot();
   const std::string named = name_of(request->job_id_str, request->step_id.job_id);
@@ -170,7 +174,7 @@ io::Task<Answer> requeue_job(Controller& c, Call call) {
   // Current versions of slurmd leave this decision to the controller.
   if (command.environment_failed || (command.launch_failed && !c.config->sched_params.nohold_on_prolog_fail))
     command.hold = true;
-  auto proposal = c.replica.propose(std::move(command));
+  auto proposal = c.replica.propose(attributed(call.audit, std::move(command)));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   c.leader.schedule_soon();
@@ -186,8 +190,8 @@ io::Task<Answer> suspend_job(Controller& c, Call call) {
   auto targets = targets_of(c, *snapshot, call, named);
   if (!targets) co_return unknown_job(call, named, targets.error());
   add_ended_tasks(*snapshot, *targets);
-  auto proposal = c.replica.propose(
-      state::SuspendJobs{.targets = std::move(*targets), .uid = call.uid, .resume = request->op != 0});
+  auto proposal = c.replica.propose(attributed(
+      call.audit, state::SuspendJobs{.targets = std::move(*targets), .uid = call.uid, .resume = request->op != 0}));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   c.leader.schedule_soon();
@@ -214,7 +218,7 @@ io::Task<Answer> top_job(Controller& c, Call call) {
     command.jobs.push_back(job->id);
   }
   if (command.jobs.empty()) co_return rc_answer(call, Errc::invalid_job_id);
-  auto proposal = c.replica.propose(std::move(command));
+  auto proposal = c.replica.propose(attributed(call.audit, std::move(command)));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   log(Level::info, "job.top", {{"jobs", request->job_id_str}, {"uid", call.uid}, {"rc", errc_name(reply->code)}});

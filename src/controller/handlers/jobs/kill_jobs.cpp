@@ -7,6 +7,7 @@
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/job_targets.hpp"
 #include "handlers/access/privacy.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
 #include "io/worker.hpp"
 #include "model/bounds.hpp"
@@ -182,11 +183,12 @@ io::Task<Answer> kill_jobs(Controller& c, Call call) {
   wire::KillJobsResponse response{.job_responses = std::move(selection.responses)};
   if (!selection.targets.empty()) {
     constexpr std::uint16_t kKill = 9;
-    auto proposal = c.replica.propose(state::CancelJobs{.targets = std::move(selection.targets),
-                                                        .signal = request->signal == kNoVal16 ? kKill : request->signal,
-                                                        .flags = request->flags,
-                                                        .uid = call.uid,
-                                                        .admin_comment = request->admin_comment});
+    state::CancelJobs command{.targets = std::move(selection.targets),
+                              .signal = request->signal == kNoVal16 ? kKill : request->signal,
+                              .flags = request->flags,
+                              .uid = call.uid,
+                              .admin_comment = request->admin_comment};
+    auto proposal = c.replica.propose(attributed(call.audit, std::move(command)));
     const Result<state::Reply> reply = co_await proposal;
     if (!reply) co_return error_answer(call, reply.error());
     if (request->signal == kNoVal16 || request->signal == kKill)

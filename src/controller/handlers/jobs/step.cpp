@@ -4,6 +4,7 @@
 #include "auth/authenticator.hpp"
 #include "handlers/access/job_rights.hpp"
 #include "handlers/access/privacy.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/nodes/node_addresses.hpp"
 #include "io/clock.hpp"
@@ -295,7 +296,7 @@ io::Task<Answer> cancel_step(Controller& c, Call call) {
     command = state::SignalStep{
         .job = id.job_id, .step = slot_of(id), .signal = request->signal, .flags = request->flags, .uid = call.uid};
   }
-  auto proposal = c.replica.propose(std::move(command));
+  auto proposal = c.replica.propose(attributed(call.audit, std::move(command)));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   log(Level::info, "step.kill",
@@ -317,8 +318,9 @@ io::Task<Answer> update_step(Controller& c, Call call) {
     if (!job) co_return rc_answer(call, Errc::invalid_job_id);
     if (!permits(c, call, JobRight::manage, *job)) co_return rc_answer(call, Errc::user_id_missing);
   }
-  auto proposal = c.replica.propose(state::UpdateStep{
-      .job = request->step_id.job_id, .step = slot_of(request->step_id), .time_limit = request->time_limit});
+  const state::UpdateStep command{
+      .job = request->step_id.job_id, .step = slot_of(request->step_id), .time_limit = request->time_limit};
+  auto proposal = c.replica.propose(attributed(call.audit, command));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   co_return rc_answer(call, public_code(reply->code));

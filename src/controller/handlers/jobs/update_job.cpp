@@ -383,7 +383,7 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   command.uid = call.uid;
   command.by_operator = c.is_operator(call.uid);
   if (command.priority == 0u && !command.by_operator) keep_operators_holds(*snapshot, command);
-  auto proposal = propose_update(c, std::move(command), wish);
+  auto proposal = propose_update(c, call.audit, std::move(command), wish);
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   log(Level::info, "job.update", {{"jobs", named}, {"uid", call.uid}, {"rc", errc_name(reply->code)}});

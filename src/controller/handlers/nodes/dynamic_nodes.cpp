@@ -3,6 +3,7 @@
 #include "base/hostlist.hpp"
 #include "conf/slurm_conf.hpp"
 #include "fmt/format.h"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/nodes/node_changes.hpp"
 #include "translate/configure.hpp"
@@ -71,7 +72,7 @@ io::Task<Answer> create_nodes(Controller& c, Call call) {
     co_return refusal(call, call.version < wire::v23_11 ? Errc::error : Errc::node_table_full,
                       fmt::format("MaxNodeCount is {}", c.config->max_node_cnt));
   log(Level::info, "node.create", {{"uid", call.uid}, {"line", line}, {"nodes", command.nodes.size()}});
-  auto proposal = propose(c, std::move(command));
+  auto proposal = propose(c, attributed(call.audit, std::move(command)));
   const Errc code = co_await proposal;
   co_return rc_answer(call, public_code(code));
 }
@@ -87,7 +88,7 @@ io::Task<Answer> delete_nodes(Controller& c, Call call) {
   for (const std::string& name : *names) {  // one by one: what can be deleted is
     const auto snapshot = c.replica.snapshot();
     const model::Node* node = node_or_host(*snapshot, name);
-    auto proposal = propose(c, state::RemoveNode{node ? node->config.name : name});
+    auto proposal = propose(c, attributed(call.audit, state::RemoveNode{node ? node->config.name : name}));
     const Errc code = co_await proposal;
     log(Level::info, "node.delete", {{"node", name}, {"uid", call.uid}, {"rc", errc_name(code)}});
     if (code == Errc::success) continue;

@@ -6,6 +6,7 @@
 
 #include "base/hostlist.hpp"
 #include "fmt/format.h"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/context/in_turn.hpp"
 #include "wire/msg/daemon_control.hpp"
@@ -60,7 +61,7 @@ Result<model::PowerExceptions> updated_exceptions(const state::ClusterState& sta
 }
 
 io::Task<Result<state::Reply>> change_exceptions(Controller& c, wire::MsgType type, wire::SuspendExcUpdate request,
-                                                 std::uint32_t uid) {
+                                                 std::uint32_t uid, Audit audit) {
   constexpr int kTries = 100;  // scripts of many nodes may add themselves at other controllers
   for (int tries = 0; tries < kTries; ++tries) {
     const auto snapshot = c.replica.snapshot();
@@ -69,7 +70,8 @@ io::Task<Result<state::Reply>> change_exceptions(Controller& c, wire::MsgType ty
       log(Level::info, "power.exceptions_refused", {{"uid", uid}, {"error", after.error().text}});
       co_return std::unexpected(after.error());
     }
-    auto proposal = c.replica.propose(state::SetPowerExceptions{snapshot->settings.power.exceptions, *after});
+    auto proposal =
+        c.replica.propose(attributed(audit, state::SetPowerExceptions{snapshot->settings.power.exceptions, *after}));
     const Result<state::Reply> reply = co_await proposal;
     if (reply && reply->code == Errc::outdated) continue;
     if (reply)
@@ -85,7 +87,8 @@ io::Task<Result<state::Reply>> change_exceptions(Controller& c, wire::MsgType ty
 io::Task<Answer> set_power_exceptions(Controller& c, Call call) {
   const auto* request = call.as<wire::SuspendExcUpdate>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
-  auto changing = in_turn(c, c.power_exception_changes, change_exceptions(c, call.type, *request, call.uid));
+  auto changing =
+      in_turn(c, c.power_exception_changes, change_exceptions(c, call.type, *request, call.uid, call.audit));
   const Result<state::Reply> reply = co_await changing;
   co_return reply ? rc_answer(call, public_code(reply->code)) : error_answer(call, reply.error());
 }

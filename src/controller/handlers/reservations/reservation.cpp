@@ -4,6 +4,7 @@
 
 #include "auth/users.hpp"
 #include "conf/config.hpp"
+#include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
 #include "handlers/context/in_turn.hpp"
 #include "handlers/reservations/reservation_request.hpp"
@@ -85,7 +86,7 @@ Draft draft(const state::ClusterState& state, const wire::UpdateReservation& ask
 }
 
 /// Proposes what was asked for until the state has not moved on meanwhile.
-io::Task<Result<state::Reply>> put(Controller& c, wire::UpdateReservation asked, bool create) {
+io::Task<Result<state::Reply>> put(Controller& c, Audit audit, wire::UpdateReservation asked, bool create) {
   Result<state::Reply> reply = fail(Errc::error);
   for (int tries = 0; tries < kTries; ++tries) {
     auto snapshot = c.replica.snapshot();
@@ -96,7 +97,7 @@ io::Task<Result<state::Reply>> put(Controller& c, wire::UpdateReservation asked,
     state::PutReservation command{.reservation = std::move(*made.reservation)};
     if (!create) command.replaces = command.reservation.version;
     command.moved_only = command.next_occurrence = made.skips;
-    auto proposal = c.replica.propose(std::move(command));
+    auto proposal = c.replica.propose(attributed(audit, std::move(command)));
     reply = co_await proposal;
     if (!reply) break;
     const bool moved =
@@ -111,7 +112,7 @@ io::Task<Result<state::Reply>> put(Controller& c, wire::UpdateReservation asked,
 io::Task<Answer> create_reservation(Controller& c, Call call) {
   const auto* asked = call.as<wire::UpdateReservation>();
   if (!asked) co_return rc_answer(call, Errc::communications_receive);
-  auto putting = in_turn(c, c.reservation_changes, put(c, *asked, true));
+  auto putting = in_turn(c, c.reservation_changes, put(c, call.audit, *asked, true));
   const Result<state::Reply> reply = co_await putting;
   const Errc code = reply ? reply->code : reply.error().code;
   log(Level::info, "reservation.create",
@@ -135,7 +136,7 @@ io::Task<Answer> update_reservation(Controller& c, Call call) {
     asked.flags = model::resv_flag::skip;
   }
   const std::string name = asked.name.value_or("");
-  auto putting = in_turn(c, c.reservation_changes, put(c, std::move(asked), false));
+  auto putting = in_turn(c, c.reservation_changes, put(c, call.audit, std::move(asked), false));
   const Result<state::Reply> reply = co_await putting;
   const Errc code = reply ? reply->code : reply.error().code;
   log(Level::info, "reservation.update", {{"name", name}, {"uid", call.uid}, {"rc", errc_name(code)}});
@@ -148,7 +149,7 @@ io::Task<Answer> delete_reservation(Controller& c, Call call) {
   if (!request) co_return rc_answer(call, Errc::communications_receive);
   const std::string name = request->name;
   if (!may_end(c, c.replica.snapshot()->reservation(name), call.uid)) co_return rc_answer(call, Errc::user_id_missing);
-  auto proposal = c.replica.propose(state::DeleteReservation{name});
+  auto proposal = c.replica.propose(attributed(call.audit, state::DeleteReservation{name}));
   const Result<state::Reply> reply = co_await proposal;
   const Errc code = reply ? reply->code : reply.error().code;
   log(Level::info, "reservation.delete", {{"name", name}, {"uid", call.uid}, {"rc", errc_name(code)}});

@@ -1,5 +1,6 @@
 // handlers/submit/crontab.cpp — REQUEST_CRONTAB and REQUEST_UPDATE_CRONTAB: scrontab.
 // Source: slurm 22.05 src/slurmctld/proc_req.c _slurm_rpc_request_crontab(), crontab.c crontab_submit().
+#include "handlers/audit/request_audit.hpp"
 #include "io/clock.hpp"
 #include "leader/cron.hpp"
 #include "handlers/context/handlers.hpp"
@@ -83,7 +84,7 @@ io::Task<Answer> update_crontab(Controller& c, Call call) {
       co_await pause;
     }
   }
-  auto proposal = c.replica.propose(std::move(command));
+  auto proposal = c.replica.propose(attributed(call.audit, std::move(command)));
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return refused(call, reply.error().code, reply.error().text);
   if (reply->code != Errc::success) {
