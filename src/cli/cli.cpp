@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "CLI/CLI.hpp"
+#include "cli/audit.hpp"
 #include "cli/backup.hpp"
 #include "cli/backup_rotation.hpp"
 #include "cli/cluster.hpp"
@@ -255,6 +256,31 @@ void observing_commands(CLI::App& app, int& status) {
   federation_commands(*federation, status);
 }
 
+void audit_command(CLI::App& app, int& status) {
+  static AuditOptions options;
+  auto* command = app.add_subcommand("audit", "show who changed what, newest first");
+  const auto parameter = [&](const char* name, const char* type, const char* description) {
+    const auto store = [name](const std::string& value) { options.parameters[name] = value; };
+    return command->add_option_function<std::string>(std::string("--") + name, store, description)->type_name(type);
+  };
+  parameter("user", "NAME|UID", "changes made by this user");
+  parameter("job", "JOBID", "changes to this job, its array tasks and its steps");
+  parameter("node", "NAME", "changes to this node");
+  parameter("partition", "NAME", "changes to this partition");
+  parameter("reservation", "NAME", "changes to this reservation");
+  parameter("object", "KIND[:NAME]", "changes to objects of any kind, such as trigger:7, or crontab");
+  parameter("action", "ACTION", "this action, such as job.cancel, or all that start with a word, such as node");
+  parameter("since", "TIME", "from this time on: 2026-11-21T10:00:00 (local time), 2026-11-21 or Unix seconds");
+  parameter("until", "TIME", "up to this time");
+  parameter("before", "ID", "records with a lower ID");
+  parameter("after", "ID", "records with a higher ID");
+  parameter("limit", "N", "at most this many records (default: 100)");
+  command->add_flag("--json", options.observe.json, "print JSON");
+  command->add_option("--controller", options.observe.controller, "query this controller")->type_name("NAME");
+  command->add_option("--dir", options.observe.local_dir, "directory of a local cluster")->type_name("DIR");
+  command->callback([&] { status = report(print_audit(options)); });
+}
+
 void backup_commands(CLI::App& app, int& status) {
   auto* backup = app.add_subcommand("backup", "back up and restore the cluster's state");
   backup->require_subcommand(1);
@@ -413,6 +439,7 @@ int run(int argc, char** argv) {
   config_plan_command(*config, status);
   simulate_command(app, status);
   observing_commands(app, status);
+  audit_command(app, status);
   local_commands(app, status);
   cluster_commands(app, status);
   administration_commands(app, status);

@@ -33,19 +33,6 @@ Result<std::string> existing_data_dir(const HistoryOptions& options) {
   return dir;
 }
 
-Result<TimeS> parse_time(const std::string& text) {
-  char* end = nullptr;
-  const long long seconds = std::strtoll(text.c_str(), &end, 10);
-  if (end != text.c_str() && *end == '\0') return TimeS{seconds};
-  for (const char* form : {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d"}) {
-    std::tm parts{};
-    parts.tm_isdst = -1;
-    const char* rest = strptime(text.c_str(), form, &parts);
-    if (rest && *rest == '\0') return TimeS{std::mktime(&parts)};
-  }
-  return fail(Errc::einval, "'{}' is not a valid time; use 2026-11-21T10:00:00, 2026-11-21 or Unix seconds", text);
-}
-
 /// A state on its way through the log.
 struct Moment {
   state::ClusterState state;
@@ -77,6 +64,19 @@ Result<void> go_on(const std::string& dir, Moment& moment, Wanted wanted) {
 }
 
 }  // namespace
+
+Result<TimeS> parse_time(const std::string& text) {
+  char* end = nullptr;
+  const long long seconds = std::strtoll(text.c_str(), &end, 10);
+  if (end != text.c_str() && *end == '\0') return TimeS{seconds};
+  for (const char* form : {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d"}) {
+    std::tm parts{};
+    parts.tm_isdst = -1;
+    const char* rest = strptime(text.c_str(), form, &parts);
+    if (rest && *rest == '\0') return TimeS{std::mktime(&parts)};
+  }
+  return fail(Errc::einval, "'{}' is not a valid time; use 2026-11-21T10:00:00, 2026-11-21 or Unix seconds", text);
+}
 
 std::string time_text(TimeS time) {
   const auto seconds = static_cast<std::time_t>(time.v);

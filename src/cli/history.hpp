@@ -21,6 +21,8 @@ struct HistoryOptions {
 
 /// "2026-11-21T10:00:00", in this machine's time zone.
 std::string time_text(TimeS time);
+/// The reverse; also a date alone, or Unix seconds. Errors: einval.
+Result<TimeS> parse_time(const std::string& text);
 
 /// One line an entry. Errors: io, corrupt (names the file).
 Result<void> log_list(const HistoryOptions& options);

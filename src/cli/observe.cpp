@@ -28,9 +28,12 @@ Result<Site> whom_to_ask(const ObserveOptions& options, bool leader_first) {
 
 }  // namespace
 
-Result<void> print_report(const ObserveOptions& options, const std::string& path, bool leader_first) {
+Result<void> print_report(const ObserveOptions& options, const std::string& path, bool leader_first,
+                          const std::string& parameters) {
   FLURM_TRY(const Site site, whom_to_ask(options, leader_first));
-  FLURM_TRY(const std::string page, read_page(site, path, options.json ? "" : "?format=text", true));
+  std::string query = "?" + parameters + (options.json ? "" : "format=text&");
+  query.pop_back();
+  FLURM_TRY(const std::string page, read_page(site, path, query, true));
   fmt::print("{}", page);
   return {};
 }

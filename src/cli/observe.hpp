@@ -14,7 +14,9 @@ struct ObserveOptions {
 };
 
 /// Asks in the user's name. `leader_first`: the leader knows more about this than the others.
-Result<void> print_report(const ObserveOptions& options, const std::string& path, bool leader_first);
+/// `parameters`: of the query, each followed by "&".
+Result<void> print_report(const ObserveOptions& options, const std::string& path, bool leader_first,
+                          const std::string& parameters = "");
 Result<void> explain_job(const ObserveOptions& options, const std::string& job);
 /// As monitoring systems read it: 0 healthy, 1 degraded, 2 unhealthy or nobody answers, 3 the configuration is
 /// unreadable.

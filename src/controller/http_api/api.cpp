@@ -2,6 +2,7 @@
 // room.
 #include "http_api/api.hpp"
 
+#include "http_api/audit.hpp"
 #include "http_api/causes.hpp"
 #include "http_api/explanation.hpp"
 #include "http_api/federation_status.hpp"
@@ -167,6 +168,7 @@ class Api::Routes {
         {"/api/qos", readers, Kind::list, qos},
         {"/api/licenses", readers, Kind::list, licenses},
         {"/api/limits", users, Kind::list, limits},
+        {"/api/audit", users, Kind::list, audit},
         {"/api/trends", readers, Kind::monitoring, trend_points},
         {"/api/sign-in/links", users, Kind::order, nullptr, create_link},
         {"/api/sign-in", anybody, Kind::order, nullptr, sign_in},
@@ -199,7 +201,7 @@ class Api::Routes {
       auto looking = controller_.leader_proxy().in_touch();  // what another controller has acknowledged is seen
       co_await looking;
     }
-    asked.state = controller_.whole_cluster();
+    asked.state = route.make == audit ? controller_.replica.snapshot() : controller_.whole_cluster();
     if (route.make == scrape && asked.process.serves) asked.process.idle_gpus = idle_gpus_.by_partition();
     auto making = route.handle                      ? route.handle(controller_, asked)
                   : route.kind == Kind::explanation ? explain(asked)
@@ -314,6 +316,9 @@ class Api::Routes {
   static http::Response licenses(Routes&, const Asked& asked) { return asked.answer(license_list(*asked.state)); }
   static http::Response limits(Routes& self, const Asked& asked) {
     return asked.answer(user_limits(self.controller_.users, asked));
+  }
+  static http::Response audit(Routes& self, const Asked& asked) {
+    return asked.answer(audit_records(self.controller_.users, asked));
   }
   static http::Response trend_points(Routes& self, const Asked& asked) {
     if (!asked.process.serves) return not_ready();
