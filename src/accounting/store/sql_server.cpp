@@ -9,6 +9,7 @@
 
 #include "base/log.hpp"
 #include "fmt/format.h"
+#include "store/tcp_sockets.hpp"
 #include "store/text.hpp"
 
 namespace flurm::store {
@@ -86,6 +87,7 @@ class SociServer final : public SqlServer {
           "mysql", fmt::format("{} {} charset='utf8mb4'", place.name.empty() ? "" : "db=" + quoted(place.name), login));
     else
       session_.open("postgresql", fmt::format("dbname={} {}", quoted(place.name), login));
+    detect_dead_peers(place.port_in_use());
     if (is_mysql && !place.ca_file.empty()) require_encryption();
   }
 

@@ -8,6 +8,7 @@
 #include "base/external_service.hpp"
 #include "base/log.hpp"
 #include "store/columns.hpp"
+#include "store/lease.hpp"
 #include "store/migrations.hpp"
 #include "store/sql_server.hpp"
 
@@ -109,7 +110,10 @@ auto Store::writing(Work&& work) -> decltype(work(std::declval<Session&>())) {
   std::lock_guard lock(writing_);
   try {
     writer_ = if_usable(std::move(writer_));
-    if (!writer_) writer_ = std::make_unique<Session>(place_);
+    if (!writer_) {
+      writer_is_marked_ = false;
+      writer_ = std::make_unique<Session>(place_);
+    }
     return work(*writer_);
   } catch (const ValuesRefused& error) {
     writer_.reset();
@@ -118,6 +122,23 @@ auto Store::writing(Work&& work) -> decltype(work(std::declval<Session&>())) {
     writer_.reset();
     return fail(Errc::db_connection, "{}", error.what());
   }
+}
+
+/// Commits unless `work` returns an error.
+template <class Work>
+auto Store::in_transaction(Work&& work) -> decltype(work(std::declval<Session&>())) {
+  // Read before the wait for other writers: a later token would let this follow the other daemon's writes.
+  const std::int64_t token = lease_token_;
+  auto result = writing([&](Session& session) {
+    if (token > 0 && !writer_is_marked_) writer_is_marked_ = mark_as_writer(session);
+    Transaction transaction(session);
+    if (token != kNoLeaseRequired) check_lease(session, token);
+    auto done = work(session);
+    if (done) transaction.commit();
+    return done;
+  });
+  if (result || result.error().code == Errc::db_connection) last_write_failed_ = !result;
+  return result;
 }
 
 Result<std::unique_ptr<Store>> Store::open(const Place& place) {
@@ -144,8 +165,7 @@ Result<std::unique_ptr<Store>> Store::open(const Place& place) {
 Store::~Store() = default;
 
 Result<Loaded> Store::load(const acct::Books& founding) {
-  return writing([&](Session& session) -> Result<Loaded> {
-    Transaction transaction(session);
+  return in_transaction([&](Session& session) -> Result<Loaded> {
     session.execute("UPDATE meta SET value = value WHERE name = 'schema'");  // one at a time, as in save()
     if (session.query("SELECT value FROM meta WHERE name = 'revision'").empty()) {
       for (const Counter& each : kCounters)
@@ -169,17 +189,14 @@ Result<Loaded> Store::load(const acct::Books& founding) {
     for (const Counter& each : kCounters)
       (*books).*each.member =
           static_cast<std::uint32_t>(session.number("SELECT value FROM meta WHERE name = ?", {std::string(each.name)}));
-    Loaded loaded{std::move(books),
+    return Loaded{std::move(books),
                   static_cast<std::uint64_t>(session.number("SELECT value FROM meta WHERE name = 'revision'"))};
-    transaction.commit();
-    return loaded;
   });
 }
 
 Result<std::uint64_t> Store::save(const acct::Books& before, const acct::Books& after,
                                   std::span<const acct::Transaction> log, std::uint64_t revision) {
-  return writing([&](Session& session) -> Result<std::uint64_t> {
-    Transaction transaction(session);
+  return in_transaction([&](Session& session) -> Result<std::uint64_t> {
     // Writing first keeps all others waiting, whatever the database.
     session.execute("UPDATE meta SET value = value WHERE name = 'schema'");
     session.execute("UPDATE meta SET value = value + 1 WHERE name = 'revision'");
@@ -194,7 +211,6 @@ Result<std::uint64_t> Store::save(const acct::Books& before, const acct::Books& 
       insert(session, "transactions", each);
     }
     session.execute("UPDATE meta SET value = ? WHERE name = 'last_transaction'", {id});
-    transaction.commit();
     return revision + 1;
   });
 }
@@ -206,12 +222,17 @@ Result<std::uint64_t> Store::revision() {
 }
 
 Result<void> Store::write(const std::function<Result<void>(Writer&)>& work) {
-  return writing([&](Session& session) -> Result<void> {
-    Transaction transaction(session);
+  return in_transaction([&](Session& session) -> Result<void> {
     Writer writer(session);
     FLURM_TRY_VOID(work(writer));
     writer.flush();
-    transaction.commit();
+    return {};
+  });
+}
+
+Result<void> Store::try_write() {
+  return write([](Writer& writer) -> Result<void> {
+    writer.set_mark("write_test", writer.mark("write_test") + 1);
     return {};
   });
 }

@@ -5,6 +5,7 @@
 //
 // Errors of all members: db_connection (the database failed; nothing was written).
 #pragma once
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -202,15 +203,31 @@ class Store {
   /// database will never take these values.
   Result<void> write(const std::function<Result<void>(Writer&)>& work);
   Result<void> read(const std::function<void(Reader&)>& work);
+  /// Commits a change that has no effect, to find out whether the database can be written.
+  Result<void> try_write();
+  /// With db_connection.
+  bool last_write_failed() const { return last_write_failed_; }
+
+  /// From now on, a transaction is refused unless the database has this token (store/lease.hpp). 0 refuses all.
+  void require_lease(std::int64_t token) { lease_token_ = token; }
+  const Place& place() const { return place_; }
 
  private:
+  static constexpr std::int64_t kNoLeaseRequired = -1;
+
   explicit Store(Place place) : place_(std::move(place)) {}
   template <class Work>
   auto writing(Work&& work) -> decltype(work(std::declval<Session&>()));
 
+  template <class Work>
+  auto in_transaction(Work&& work) -> decltype(work(std::declval<Session&>()));
+
   Place place_;
+  std::atomic<std::int64_t> lease_token_ = kNoLeaseRequired;
+  std::atomic<bool> last_write_failed_ = false;
   FairMutex writing_;
   std::unique_ptr<Session> writer_;  // none after an error: the next one who writes connects again
+  bool writer_is_marked_ = false;
   std::mutex idle_mutex_;
   std::vector<std::unique_ptr<Session>> idle_readers_;
 };

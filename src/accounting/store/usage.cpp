@@ -163,7 +163,8 @@ std::optional<Rollup> UsageWriter::begin(const std::string& cluster, TimeS now, 
     return Rollup{};
   }
   const Row& row = rows[0];
-  if (whole(row[3]) > now.v) return std::nullopt;
+  constexpr std::int64_t kClockErrorS = 3600;  // a claim that ends so much later than ours was made by a wrong clock
+  if (whole(row[3]) > now.v && whole(row[3]) < busy_until.v + kClockErrorS) return std::nullopt;
   session_.execute("UPDATE rollups SET stale_from = 0, busy_until = ? WHERE cluster = ?", {busy_until.v, cluster});
   return Rollup{TimeS{whole(row[0])}, TimeS{whole(row[1])}, TimeS{whole(row[2])}};
 }
