@@ -1,13 +1,12 @@
-// dbd/server.cpp — the life of a connection, and messages to controllers.
+// dbd/server.cpp — the life of a connection.
 #include "dbd/server.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include "base/blocked.hpp"
 #include "base/debug_flags.hpp"
 #include "base/log.hpp"
-#include "dbd/common/select.hpp"
-#include "dbd/modify/publish.hpp"
 #include "io/event.hpp"
 #include "io/worker.hpp"
 #include "rpc/frames.hpp"
@@ -18,25 +17,31 @@ namespace flurm::dbd {
 namespace {
 
 /// A first message arrives soon; what follows may take its time: sacctmgr waits for people.
-constexpr std::uint64_t kGreetingMs = 10'000, kReplyMs = 60'000, kUpdateMs = 10'000;
+constexpr std::uint64_t kGreetingMs = 10'000, kReplyMs = 60'000;
 constexpr std::uint32_t kFirstFrameMax = 64 * 1024, kUsersFrameMax = 64u << 20, kFrameMax = 1u << 30;
 /// When all places are taken, a connection may be closed that has been silent for kIdleMs or open for kTurnMs.
 constexpr std::uint64_t kIdleMs = 500, kTurnMs = 5'000, kCrowdedLookMs = 100;
-/// Of one controller that does not answer. Beyond, the oldest are dropped: it asks for everything when it comes back.
-constexpr std::size_t kOutboxMax = 1000;
 /// Of one connection, and more than a command has. Whoever sends quick requests without a pause must not keep the loop.
 constexpr unsigned kOnLoopMax = 8;
 
-/// What the sender of a first frame is told if its token is refused; empty where it has none. Without an answer sacct of
-/// 22.05 would print no jobs and end with 0.
-std::string refusal_of_token(const std::string& frame) {
-  const Result<wire::Frame> parts = wire::split_frame(frame);
-  if (!parts || !parts->auth || parts->auth->plugin_id != wire::AuthSection::jwt) return "";
+/// The response to a first frame. Without one, sacct of 22.05 would print no jobs and end with 0.
+std::string refusal_of_greeting(std::uint16_t version, Errc code, std::string comment) {
   wire::PersistRc answer;
-  answer.rc = static_cast<std::uint32_t>(Errc::protocol_authentication);
-  answer.comment = "token rejected; see the flurmdbd log for the reason";
-  answer.ret_info = parts->header.version;
-  return rpc::bare_frame(wire::MsgType::PERSIST_RC, codec::pack(answer, parts->header.version));
+  answer.rc = static_cast<std::uint32_t>(code);
+  answer.comment = std::move(comment);
+  answer.ret_info = version;
+  return rpc::bare_frame(wire::MsgType::PERSIST_RC, codec::pack(answer, version));
+}
+
+/// What the sender of a first frame is told if its credential cannot be decoded; empty if the frame has none.
+std::string refusal_of_credential(const std::string& frame) {
+  const Result<wire::Frame> parts = wire::split_frame(frame);
+  if (!parts || !parts->auth) return "";
+  const bool is_token = parts->auth->plugin_id == wire::AuthSection::jwt;
+  if (!is_token && parts->header.msg_type != wire::MsgType::REQUEST_PERSIST_INIT) return "";
+  return refusal_of_greeting(
+      parts->header.version, Errc::protocol_authentication,
+      fmt::format("{} rejected; see the flurmdbd log for the reason", is_token ? "token" : "credential"));
 }
 
 std::string refusal_of_version() {
@@ -49,20 +54,43 @@ std::string refusal_of_version() {
 
 }  // namespace
 
-Result<std::unique_ptr<Server>> Server::listen(io::Loop& loop, const auth::Authenticator& authenticator, auth::Users& users,
-                                               Common& common, Options options) {
-  std::unique_ptr<Server> server(new Server(loop, authenticator, users, common, std::move(options)));
-  Server* self = server.get();
-  FLURM_TRY(server->listener_,
-            io::Listener::tcp(loop, self->options_.host, self->options_.port,
-                              [self](io::Stream stream) { self->accept(std::move(stream)); }));
-  return server;
-}
-
 Server::Server(io::Loop& loop, const auth::Authenticator& authenticator, auth::Users& users, Common& common, Options options)
-    : loop_(loop), authenticator_(authenticator), users_(users), common_(common), options_(std::move(options)), client_(loop, authenticator) {}
+    : loop_(loop), authenticator_(authenticator), users_(users), common_(common), options_(std::move(options)) {}
 
 Server::~Server() = default;
+
+Result<void> Server::set_mode(Mode mode) {
+  if (stopping_) return {};
+  if (mode != Mode::closed && !listener_) {
+    FLURM_TRY(listener_, io::Listener::tcp(loop_, options_.host, options_.port,
+                                           [this](io::Stream stream) { accept(std::move(stream)); }));
+  }
+  if (std::exchange(mode_, mode) == Mode::active && mode != Mode::active)
+    for (Connection& each : connections_)
+      if (each.session) each.stream.abandon();
+  if (mode == Mode::closed) listener_.reset();
+  return {};
+}
+
+bool Server::has_controllers() const {
+  constexpr std::uint64_t kSilentMs = wire::kAccountingStatusIntervalMs * 5 / 2;
+  const std::uint64_t now_ms = io::monotonic_ms();
+  return std::ranges::any_of(connections_, [&](const Connection& each) {
+    return each.has_registered && each.stream.is_open() &&
+           (each.busy || !each.is_polling || now_ms - each.heard_ms < kSilentMs);
+  });
+}
+
+io::Task<void> Server::wait_until_active() {
+  constexpr std::uint64_t kTakeoverMs = 6000, kLookMs = 50;
+  ++awaiting_;
+  const io::Deadline deadline = io::Deadline::in_ms(kTakeoverMs);
+  while (mode_ == Mode::standby && !stopping_ && deadline.left_ms() != 0) {
+    auto pause = io::sleep(loop_, kLookMs);
+    co_await pause;
+  }
+  --awaiting_;
+}
 
 void Server::accept(io::Stream stream) {
   FLURM_TRACE("rpc.accepted", {"peer", stream.peer()}, {"others", connections_.size()});
@@ -127,7 +155,7 @@ io::Task<Result<void>> Server::greet(Place at) {
   Result<std::string> frame = co_await reading;
   if (!frame) co_return fail(frame.error());
   connection.busy = connection.working = true;
-  std::string refusal = wire::is_of_later_release(*frame) ? refusal_of_version() : refusal_of_token(*frame);
+  std::string refusal = wire::is_of_later_release(*frame) ? refusal_of_version() : refusal_of_credential(*frame);
   struct Opened {
     rpc::Message message;
     Actor actor;
@@ -148,6 +176,15 @@ io::Task<Result<void>> Server::greet(Place at) {
   Result<Opened> opened = co_await opening;
   connection.working = false;
   connection.heard_ms = io::monotonic_ms();
+  if (opened && mode_ != Mode::active) {
+    auto waiting = wait_until_active();
+    co_await waiting;
+  }
+  if (opened && mode_ != Mode::active) {
+    constexpr const char* kStandby = "this flurmdbd is the standby";
+    refusal = refusal_of_greeting(opened->message.version(), Errc::in_standby_mode, kStandby);
+    opened = fail(Error{Errc::in_standby_mode, kStandby});
+  }
   if (!opened && !refusal.empty()) {
     auto telling = connection.stream.write_all(std::move(refusal), io::Deadline::in_ms(kGreetingMs));
     (void)co_await telling;
@@ -182,7 +219,8 @@ io::Task<void> Server::serve(Place at) {
   auto greeting = greet(at);
   Result<void> greeted = co_await greeting;
   if (!greeted) {
-    log(Level::error, "dbd.refuse", {{"peer", at->stream.peer()}, {"error", greeted.error().text}});
+    log(greeted.error().code == Errc::in_standby_mode ? Level::verbose : Level::error, "dbd.refuse",
+        {{"peer", at->stream.peer()}, {"error", greeted.error().text}});
   } else {
     auto serving = serve_requests(at);
     co_await serving;
@@ -237,6 +275,8 @@ io::Task<void> Server::serve_requests(Place at) {
     Result<Session::Answer> answer = co_await working;
     connection.working = false;
     connection.heard_ms = io::monotonic_ms();
+    connection.has_registered = connection.session->has_registered();
+    connection.is_polling = connection.session->is_polling();
     if (!answer) {
       log(Level::error, "dbd.refuse", {{"peer", connection.stream.peer()}, {"error", answer.error().text}});
       co_return;
@@ -248,46 +288,6 @@ io::Task<void> Server::serve_requests(Place at) {
     connection.busy = false;
     if (!written || answer->close) co_return;
   }
-}
-
-void Server::publish(const acct::Books& before, const acct::Books& now) {
-  for (const auto& [name, cluster] : now.clusters.rows()) {
-    if (cluster->deleted || cluster->control_port == 0 || !wire::supported(cluster->rpc_version)) continue;
-    if (is_external(cluster->flags)) continue;
-    const wire::AccountingUpdate update = updates(before, now, name, cluster->rpc_version);
-    if (update.update_list.empty()) continue;
-    if (log_enabled(Level::debug2)) {
-      const wire::MessageInfo* info = wire::find_message(wire::MsgType::ACCOUNTING_UPDATE_MSG);
-      log(Level::debug2, "dbd.news", {{"cluster", name}, {"news", info->dump(&update, cluster->rpc_version)}});
-    }
-    loop_.post([this, name, to = rpc::Address{cluster->control_host, static_cast<std::uint16_t>(cluster->control_port)},
-                version = cluster->rpc_version, body = codec::pack(update, cluster->rpc_version)]() mutable {
-      Outbox& out = outboxes_[name];
-      out.to = std::move(to);
-      out.version = version;
-      out.waiting.push_back(std::move(body));
-      if (out.waiting.size() > kOutboxMax) out.waiting.pop_front();
-      if (!out.sending && !stopping_) io::spawn(send_updates(name));
-    });
-  }
-}
-
-io::Task<void> Server::send_updates(std::string cluster) {
-  Outbox& out = outboxes_[cluster];
-  out.sending = true;
-  while (!out.waiting.empty() && !stopping_) {
-    std::string body = std::move(out.waiting.front());
-    out.waiting.pop_front();
-    rpc::CallOptions options;
-    options.timeout_ms = kUpdateMs;
-    auto calling = client_.call(out.to, wire::MsgType::ACCOUNTING_UPDATE_MSG, std::move(body), out.version, options);
-    Result<rpc::Response> response = co_await calling;
-    if (!response)
-      log(Level::warn, "dbd.not_told", {{"cluster", cluster}, {"error", response.error().text}});
-    else
-      log(Level::debug, "dbd.told", {{"cluster", cluster}});
-  }
-  out.sending = false;
 }
 
 }  // namespace flurm::dbd

@@ -18,18 +18,20 @@
 #include "daemon/communication.hpp"
 #include "daemon/log_dir.hpp"
 #include "daemon/notify.hpp"
+#include "daemon/port.hpp"
 #include "daemon/reloader.hpp"
 #include "daemon/sack_server.hpp"
 #include "daemon/signals.hpp"
 #include "daemon/switch_user.hpp"
-#include "dbd/common/periods.hpp"
 #include "dbd/configuration.hpp"
+#include "dbd/duties.hpp"
+#include "dbd/failover/failover.hpp"
 #include "dbd/sandbox.hpp"
 #include "dbd/server.hpp"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
-#include "io/worker.hpp"
 #include "store/migrations.hpp"
+#include "store/tcp_sockets.hpp"
 
 namespace flurm::dbd {
 namespace {
@@ -55,49 +57,38 @@ void take_debug_flags(const std::string& words) {
   set_debug_flags(flags);
 }
 
-/// Rolls up when the daemon begins and after each hour.
-class RollupClock {
- public:
-  /// `purge` is done after each roll-up.
-  RollupClock(io::Loop& loop, Rollup& rollup, std::function<void()> purge)
-      : loop_(loop), rollup_(rollup), purge_(std::move(purge)), timer_(loop, [this] { io::spawn(run()); }) {
-    timer_.start(0);
-  }
-  io::Task<void> stop() {
-    timer_.stop();
-    rollup_.stop();
-    while (running_) {
-      auto pause = io::sleep(loop_, 10);
-      co_await pause;
-    }
-  }
-
- private:
-  io::Task<void> run() {
-    running_ = true;
-    auto work = io::on_worker(loop_, [this] {
-      if (rollup_.run({}, {}, io::now(), Rollup::Turn::passes)) purge_();  // they log their own errors
-    });
-    co_await work;
-    running_ = false;
-    const TimeS now = io::now();
-    // Not on the stroke: what happened in the last second of the hour may still be on its way.
-    timer_.start(static_cast<std::uint64_t>(next(acct::Period::hour, now) - now + 5) * 1000);
-  }
-
-  io::Loop& loop_;
-  Rollup& rollup_;
-  std::function<void()> purge_;
-  io::Timer timer_;
-  bool running_ = false;
-};
-
-io::Task<void> stop_and_leave(Server& server, RollupClock& clock, io::Loop& loop) {
+/// `failover` may be null.
+io::Task<void> stop_and_leave(io::Loop& loop, Server& server, Duties& duties, Failover* failover, store::Store& store) {
+  constexpr std::uint64_t kHungMs = 5000;
+  if (failover) failover->stop();
+  duties.stop();
   auto stopping = server.stop();
   co_await stopping;
-  auto resting = clock.stop();
-  co_await resting;
+  io::Deadline patience = io::Deadline::in_ms(kHungMs);
+  while (!duties.is_idle() || (failover && !failover->is_idle())) {
+    if (patience.left_ms() == 0 && store.place().kind != store::Place::Kind::sqlite) {
+      store::shut_down_connections(store.place().port_in_use());
+      patience = io::Deadline::in_ms(kHungMs);
+    }
+    auto pause = io::sleep(loop, 10);
+    co_await pause;
+  }
   loop.stop();
+}
+
+/// If both hosts have the same file, DbdAddr is the primary's address.
+std::string listening_address(const conf::SlurmdbdConf& conf) {
+  if (role_of(conf) != Role::backup || conf.dbd_addr.empty()) return conf.dbd_addr;
+  return daemon::check_port(conf.dbd_addr, 0) ? conf.dbd_addr : "";
+}
+
+/// With the lease, nobody else can finish a rollup that the previous holder began.
+Result<void> take_over_database(store::Store& store, Ledger& ledger) {
+  FLURM_TRY_VOID(ledger.load(io::now()));
+  return store.write([clusters = live_clusters(*ledger.books())](store::Writer& writer) -> Result<void> {
+    for (const std::string& each : clusters) writer.usage_writer().busy(each, {});
+    return {};
+  });
 }
 
 /// What has to be there, and for whom, before the daemon works.
@@ -192,6 +183,11 @@ bool may_exist(auth::Users& users, const std::string& name) {
 /// From the database to the end of the loop.
 Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Settings& settings, auth::Users& users) {
   const conf::SlurmdbdConf conf = settings.now()->conf;
+  const Role role = role_of(conf);
+  std::unique_ptr<Watchdog> watchdog;
+  if (role != Role::alone) {
+    FLURM_TRY(watchdog, Watchdog::start(kLeaseMs));
+  }
   FLURM_TRY(const std::unique_ptr<store::Store> store, wait_for_store(place_of(conf)));
   daemon::configure_communication(conf.comm_params);
   users.configure(conf::Config().group_time, daemon::lookup_timeout_ms(conf.message_timeout_s));
@@ -201,27 +197,16 @@ Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Se
   FLURM_TRY_VOID(daemon::wait_for("munged", [&] { return authenticator->reach(); }));
   daemon::configure_tokens(*authenticator, conf.auth_alt_types, conf.auth_alt_parameters, "");
   io::Loop loop(Server::kWorkers);
-  // Commits begin before the server is there, and end after it has gone.
-  Server* publisher = nullptr;
-  FLURM_TRY(
-      const std::unique_ptr<Ledger> ledger,
-      Ledger::open(*store, io::now(), policy_of(conf), [&publisher](const acct::Books& before, const acct::Books& now) {
-        if (publisher) publisher->publish(before, now);
-      }));
+  Updater updater(loop, *authenticator);
+  Ledger ledger(*store, policy_of(conf),
+                [&updater](const acct::Books& before, const acct::Books& now) { updater.publish(before, now); });
   Statistics statistics(io::now());
-  Rollup rollup(*store, *ledger, statistics, conf.track_wckey);
+  Rollup rollup(*store, ledger, statistics, conf.track_wckey);
   rollup.set_disabled(conf.disable_rollups);
   Rereading rereading(loop, options, needs, settings, rollup, authenticator);
-  std::optional<RollupClock> clock;
-  std::unique_ptr<Server> server;
-  bool leaving = false;
-  const auto leave = [&] {
-    if (std::exchange(leaving, true)) return;
-    daemon::notify_stopping();
-    io::spawn(stop_and_leave(*server, *clock, loop));
-  };
+  std::function<void()> leave;
   Common common{*store,
-                *ledger,
+                ledger,
                 statistics,
                 rollup,
                 settings,
@@ -232,22 +217,36 @@ Result<void> serve(const ServiceOptions& options, const daemon::Needs& needs, Se
                 [&] { loop.post([&] { leave(); }); },
                 [&] { loop.post([&] { rereading.run(); }); },
                 [&users](const std::string& name) { return may_exist(users, name); }};
-  FLURM_TRY(server, Server::listen(loop, *authenticator, users, common, {conf.dbd_addr, conf.dbd_port, needs.user.uid}));
-  publisher = server.get();
-  auto sack_server = daemon::serve_sack(loop, *authenticator, users, "slurmdbd");
-  clock.emplace(loop, rollup, [&] {
-    if (const auto purged = purge(*store, live_clusters(*ledger->books()), settings.now()->purge, io::now()); !purged)
-      log(Level::error, "dbd.not_purged", {{"error", purged.error().text}});
-  });
-  std::optional<daemon::Signals> signals;
-  signals.emplace(loop, daemon::Signals::Actions{.end = leave, .reread = [&] { rereading.run(); }});
-  log(Level::info, "dbd.ready", {{"port", conf.dbd_port}, {"store", conf.storage_loc}, {"version", FLURM_VERSION}});
-  rereading.tell_ready();
+  Server server(loop, *authenticator, users, common, {needs.ports[0].host, conf.dbd_port, needs.user.uid});
+  if (role == Role::alone) {
+    FLURM_TRY_VOID(ledger.load(io::now()));
+    FLURM_TRY_VOID(server.set_mode(Server::Mode::active));
+  }
+  Duties duties(loop, *authenticator, common, updater);
+  const auto sack_server = daemon::serve_sack(loop, *authenticator, users, "slurmdbd");
+  std::optional<Failover> failover;
+  bool leaving = false;
+  leave = [&] {
+    if (std::exchange(leaving, true)) return;
+    daemon::notify_stopping();
+    io::spawn(stop_and_leave(loop, server, duties, failover ? &*failover : nullptr, *store));
+  };
+  const daemon::Signals signals(loop, {.end = leave, .reread = [&] { rereading.run(); }});
+  const auto announce = [&] {
+    log(Level::info, "dbd.ready", {{"port", conf.dbd_port}, {"store", conf.storage_loc}, {"version", FLURM_VERSION}});
+    rereading.tell_ready();
+  };
+  if (role == Role::alone) {
+    duties.set_serving(true);
+    announce();
+  } else {
+    failover.emplace(loop, role, *store, server, *watchdog,
+                     Failover::Actions{.load = [&] { return take_over_database(*store, ledger); },
+                                       .set_serving = [&](bool is_serving) { duties.set_serving(is_serving); },
+                                       .can_authenticate = [&] { return duties.can_authenticate(); },
+                                       .started = announce});
+  }
   loop.run();
-  signals.reset();
-  sack_server.reset();
-  clock.reset();
-  server.reset();
   log(Level::info, "dbd.ended");
   return {};
 }
@@ -263,7 +262,8 @@ Result<void> run_service(const ServiceOptions& options) {
     FLURM_TRY(slurm_user, auth::find_user(values.conf.slurm_user));
     return {};
   }));
-  const daemon::Needs needs = needs_of(options, values.conf, slurm_user);
+  daemon::Needs needs = needs_of(options, values.conf, slurm_user);
+  needs.ports[0].host = listening_address(values.conf);
   FLURM_TRY_VOID(daemon::begin(options.manner, needs));
   if (!needs.log_file.empty()) log_diagnostics(values.diagnostics);  // now also to that file
   check_permissions(values);

@@ -98,6 +98,10 @@ Session::Answer Session::too_large(MsgType request) const {
             request);
 }
 
+Session::Answer Session::unreadable(MsgType request) const {
+  return rc(Errc::db_connection, "the accounting database cannot be read", request);
+}
+
 Question Session::question() const {
   // What it has not committed, the connection itself sees.
   auto books = draft_ ? std::make_shared<const acct::Books>(draft_->books) : common_.ledger.books();
@@ -111,6 +115,8 @@ Session::Answer Session::answer(const rpc::Message& request) {
   // Not counted in the statistics, since clients have no name for it.
   if (request.type() == wire::kUnsafeSettings && may_send(rpc::Sender::daemons, *common_.ledger.books(), actor_))
     return rc(Errc::success, fmt::format("{}", fmt::join(common_.settings.now()->unsafe_keys, ",")), request.type());
+  if (request.type() == wire::kAccountingStatus && may_send(rpc::Sender::daemons, *common_.ledger.books(), actor_))
+    return tell_status(request);
   const std::uint64_t begin = io::monotonic_us();
   rpc::trace_request(request, actor_.uid, host_);
   trace_topic(request, actor_.uid, cluster_);
@@ -175,6 +181,10 @@ Session::Answer Session::change(const rpc::Message& request, const Route& route)
     return std::get<ChangeFunction>(route.handler)(on, message.get());
   };
   Outcome outcome = make(change);
+  // sacctmgr does not report a failed commit, so a full disk has to fail the request itself.
+  if (outcome.changed() && draft_->steps.empty() && port_ == 0)
+    if (auto written = common_.store.try_write(); !written)
+      outcome = Outcome::refused(written.error().code, written.error().text);
   if (outcome.changed()) {
     draft_->steps.push_back({request.type(), make, actor_});
     keep_early_coordinators(request);
@@ -214,16 +224,21 @@ Session::Answer Session::finish(const rpc::Message& request) {
   const std::vector<JobChange> job_changes = std::exchange(job_changes_, {});
   early_coordinators_.clear();
   Answer answer = rc(Errc::success, "", DBD_FINI);
+  const auto check = [&](const Result<void>& done) {
+    if (done) return;
+    log(Level::error, "dbd.commit_failed", {{"uid", actor_.uid}, {"error", done.error().text}});
+    // sacctmgr ignores the code, but prints an error if there is no response.
+    const bool sends = answer.send && done.error().code != Errc::db_connection;
+    answer = rc(done.error().code, done.error().text, DBD_FINI);
+    answer.send = sends;
+  };
   if (message.commit && !message.close_conn) {
-    for (const std::string& text : archives)
-      if (auto loaded = put_back(common_.store, *common_.ledger.books(), text, true); !loaded)
-        answer = rc(loaded.error().code, loaded.error().text, DBD_FINI);
-    if (draft)
-      if (auto committed = common_.ledger.commit(*draft, common_.now()); !committed)
-        answer = rc(committed.error().code, committed.error().text, DBD_FINI);
-    for (const JobChange& each : job_changes)
-      if (auto written = commit_job_change(each); !written)
-        answer = rc(written.error().code, written.error().text, DBD_FINI);
+    for (const std::string& text : archives) check(put_back(common_.store, *common_.ledger.books(), text, true));
+    if (draft) {
+      check(common_.ledger.commit(*draft, common_.now()));
+      std::ignore = common_.registrations.restore(common_.ledger);  // SelfCheck repeats it
+    }
+    for (const JobChange& each : job_changes) check(commit_job_change(each));
   }
   answer.close = message.close_conn == 1;
   return answer;
@@ -235,18 +250,18 @@ Session::Answer Session::tell_assoc_usage(const Question& asked, const rpc::Mess
   if (!may_see_usage(*asked.books, actor_, asked.hidden, wish.rec.user, wish.rec.acct))
     return rc(Errc::access_denied, kNoRight, request.type());
   const bool by_qos = request.type() == DBD_GET_QOS_USAGE;
-  return reply(by_qos ? DBD_GOT_QOS_USAGE : DBD_GOT_ASSOC_USAGE, get_usage(asked, wish));
+  return reply_if_read(by_qos ? DBD_GOT_QOS_USAGE : DBD_GOT_ASSOC_USAGE, get_usage(asked, wish), request.type());
 }
 
 Session::Answer Session::tell_wckey_usage(const Question& asked, const rpc::Message& request) const {
   const auto& wish = request.as<wire::WckeyUsage>();
   if (!may_see_usage(*asked.books, actor_, asked.hidden, wish.rec.user, ""))
     return rc(Errc::access_denied, kNoRight, request.type());
-  return reply(DBD_GOT_WCKEY_USAGE, get_usage(asked, wish));
+  return reply_if_read(DBD_GOT_WCKEY_USAGE, get_usage(asked, wish), request.type());
 }
 
 Session::Answer Session::tell_cluster_usage(const Question& asked, const rpc::Message& request) const {
-  return reply(DBD_GOT_CLUSTER_USAGE, get_usage(asked, request.as<wire::ClusterUsage>()));
+  return reply_if_read(DBD_GOT_CLUSTER_USAGE, get_usage(asked, request.as<wire::ClusterUsage>()), request.type());
 }
 
 Session::Answer Session::tell_jobs(const Question& asked, const rpc::Message& request) const {
@@ -264,7 +279,7 @@ Session::Answer Session::tell_jobs(const Question& asked, const rpc::Message& re
 }
 
 Session::Answer Session::record_all(const rpc::Message& request) {
-  if (port_ != 0 && !registered_) (void)register_controller(0, kNoVal32, 0);
+  register_implicitly();
   std::optional<Answer> answered;
   auto written = common_.settings.now()->conf.track_wckey ? add_named_wckeys(request) : Result<void>();
   if (written)
@@ -416,11 +431,29 @@ Session::Answer Session::register_from(const rpc::Message& request) {
   return register_controller(message.dimensions, message.flags, message.plugin_id_select);
 }
 
+void Session::register_implicitly() {
+  if (port_ != 0 && (registration_ == 0 || common_.registrations.current(cluster_) == 0))
+    (void)register_controller(0, kNoVal32, 0);
+}
+
+Session::Answer Session::tell_status(const rpc::Message& request) {
+  const auto asked = codec::unpack<wire::AccountingStatusRequest>(request.body(), version_);
+  if (!asked || registration_ == 0) return rc(Errc::einval, "Invalid RPC", request.type());
+  is_polling_ = true;
+  const bool is_current = common_.registrations.current(cluster_) == registration_;
+  // Another controller's updates must not be dropped.
+  wire::AccountingStatus status =
+      common_.status(cluster_, {.loaded_update = is_current ? asked->loaded_update : 0, .now = asked->now});
+  status.cluster_exists = common_.ledger.books()->clusters.find_live(cluster_) != nullptr;
+  status.is_registered = is_current;
+  return reply(wire::kAccountingStatus, status);
+}
+
 Session::Answer Session::register_controller(std::uint16_t dimensions, std::uint32_t flags,
                                              std::uint32_t plugin_id_select) {
   if (cluster_.empty()) return rc(Errc::error, "Must have a cluster name to register it", DBD_REGISTER_CTLD);
   const TimeS now = common_.now();
-  const auto changed = common_.ledger.change([&](acct::Books& books, std::vector<acct::Transaction>& notes) {
+  const auto store_address = [&](acct::Books& books, std::vector<acct::Transaction>& notes) {
     const Change change{books, notes, common_.store, actor_, now, DBD_ADD_CLUSTERS, common_.ledger.policy()};
     wire::ClusterList fresh;
     fresh.list.emplace_back().name = cluster_;
@@ -437,9 +470,10 @@ Session::Answer Session::register_controller(std::uint16_t dimensions, std::uint
     change.as(DBD_MODIFY_CLUSTERS)
         .note(fmt::format("name='{}'", cluster_),
               fmt::format("control_host='{}', control_port={}, rpc_version={}", host_, port_, version_));
-  });
-  if (!changed) return rc(changed.error().code, changed.error().text, DBD_REGISTER_CTLD);
-  registered_ = true;
+  };
+  const Result<Registrations::Id> added = common_.registrations.add(common_.ledger, cluster_, store_address);
+  if (!added) return rc(added.error().code, added.error().text, DBD_REGISTER_CTLD);
+  registration_ = *added;
   log(Level::info, "dbd.registered", {{"cluster", cluster_}, {"host", host_}, {"port", port_}});
   return rc(Errc::success, std::string(wire::kKnowsUnsafeSettings), DBD_REGISTER_CTLD);
 }
@@ -448,6 +482,7 @@ Session::Answer Session::cluster_tres(const rpc::Message& request) {
   const auto& message = request.as<wire::DbdClusterTres>();
   if (!common_.ledger.books()->clusters.find_live(cluster_))
     return rc(Errc::error, "This cluster hasn't been added to accounting yet", DBD_CLUSTER_TRES);
+  register_implicitly();
   bool first = false, nodes_changed = false, news = false;
   const auto written = common_.store.write([&](store::Writer& writer) -> Result<void> {
     const auto books = common_.ledger.books();
@@ -465,6 +500,7 @@ Session::Answer Session::cluster_tres(const rpc::Message& request) {
     books.clusters.set(cluster_, std::move(cluster));
   });
   if (!changed) return rc(changed.error().code, changed.error().text, DBD_CLUSTER_TRES);
+  std::ignore = common_.registrations.restore(common_.ledger);
   using Tres = wire::DbdClusterTres;
   const std::uint32_t code = first           ? Tres::first_registration
                              : nodes_changed ? Tres::nodes_changed
@@ -475,26 +511,18 @@ Session::Answer Session::cluster_tres(const rpc::Message& request) {
 
 void Session::end() {
   draft_.reset();
-  if (!registered_) return;
-  bool left = false;
-  const auto changed = common_.ledger.change([&](acct::Books& books, std::vector<acct::Transaction>&) {
-    const acct::Cluster* old = books.clusters.find_live(cluster_);
-    left = old && old->control_host == host_ && old->control_port == port_;
-    if (!left) return;  // another one has taken over
-    acct::Cluster cluster = *old;
-    cluster.control_host.clear();
-    cluster.control_port = 0;
-    books.clusters.set(cluster_, std::move(cluster));
-  });
-  if (changed && common_.settings.now()->conf.track_slurmctld_down && left) {
+  if (registration_ == 0) return;
+  const Result<bool> left = common_.registrations.remove(common_.ledger, cluster_, registration_);
+  if (left && *left && common_.settings.now()->conf.track_slurmctld_down) {
     const auto written = common_.store.write([&](store::Writer& writer) -> Result<void> {
-      Reporter reporter{writer, *common_.ledger.books(), cluster_, common_.now()};
+      const auto books = common_.ledger.books();
+      Reporter reporter{writer, *books, cluster_, common_.now()};
       record_controller_down(reporter);
       return {};
     });
     if (!written) log(Level::error, "dbd.not_recorded", {{"cluster", cluster_}, {"error", written.error().text}});
   }
-  if (!changed) log(Level::warn, "dbd.still_registered", {{"cluster", cluster_}, {"error", changed.error().text}});
+  if (!left) log(Level::warn, "dbd.still_registered", {{"cluster", cluster_}, {"error", left.error().text}});
 }
 
 }  // namespace flurm::dbd

@@ -11,11 +11,13 @@
 #include "dbd/common/ledger.hpp"
 #include "dbd/common/statistics.hpp"
 #include "dbd/configuration.hpp"
+#include "dbd/controllers/registrations.hpp"
 #include "dbd/ingest/records.hpp"
 #include "dbd/maintenance/rollup.hpp"
 #include "dbd/query/answers.hpp"
 #include "rpc/message.hpp"
 #include "rpc/request_table.hpp"
+#include "wire/accounting_status.hpp"
 
 namespace flurm::dbd {
 
@@ -33,7 +35,10 @@ struct Common {
   std::function<void()> shut_down;                  ///< any thread
   std::function<void()> reread;                     ///< the configuration; any thread
   std::function<bool(const std::string&)> is_user;  ///< of this machine; may block
+  /// What a cluster's controller is told of its updates and of the daemon's problems; any thread.
+  std::function<wire::AccountingStatus(const std::string& cluster, const wire::AccountingStatusRequest&)> status;
   TreePlaces tree_places;
+  Registrations registrations;
 };
 
 class Session {
@@ -54,6 +59,9 @@ class Session {
   /// The connection has ended: uncommitted changes are forgotten, a controller is no longer registered.
   void end();
   std::uint16_t version() const { return version_; }
+  bool has_registered() const { return registration_ != 0; }
+  /// The controller asks for its status regularly, so silence means that it is gone.
+  bool is_polling() const { return is_polling_; }
   /// What the daemon answers, for docs/reference/protocol/flurmdbd.md.
   static std::vector<rpc::RequestFacts> requests();
 
@@ -91,6 +99,9 @@ class Session {
   /// With TrackWCKey the wckeys that jobs name come to be by being named.
   Result<void> add_named_wckeys(const rpc::Message& request);
   Result<void> add_wckeys(const std::string& cluster, const std::set<Charged>& missing);
+  /// slurmctld does not register when it reconnects.
+  void register_implicitly();
+  Answer tell_status(const rpc::Message& request);
   Answer register_controller(std::uint16_t dimensions, std::uint32_t flags, std::uint32_t plugin_id_select);
 
   // The handlers of the table in requests.cpp.
@@ -137,9 +148,16 @@ class Session {
   /// The list, or why there is none.
   template <class List>
   Answer reply_or_refuse(wire::MsgType type, const List& list, wire::MsgType request) const {
+    // Clients ignore the code in a list, and would print an empty table.
+    if (list.return_code == static_cast<std::uint32_t>(Errc::db_connection)) return unreadable(request);
     if (list.return_code != static_cast<std::uint32_t>(Errc::access_denied)) return reply(type, list);
     return rc(list.return_code, "Access/permission denied", request);
   }
+  template <class M>
+  Answer reply_if_read(wire::MsgType type, const Result<M>& message, wire::MsgType request) const {
+    return message ? reply(type, *message) : unreadable(request);
+  }
+  Answer unreadable(wire::MsgType request) const;
   /// In place of an answer that no client would take.
   Answer too_large(wire::MsgType request) const;
   Question question() const;
@@ -150,7 +168,8 @@ class Session {
   std::uint16_t version_;
   std::string host_;
   std::uint16_t port_;
-  bool registered_ = false;
+  Registrations::Id registration_ = 0;
+  bool is_polling_ = false;
   std::optional<Draft> draft_;
   std::vector<JobChange> job_changes_;           ///< not committed yet
   std::vector<std::string> early_coordinators_;  ///< requests of the draft whose accounts are not there yet

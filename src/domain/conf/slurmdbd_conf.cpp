@@ -136,6 +136,10 @@ Result<SlurmdbdConf> parse_slurmdbd_conf(std::string_view text, const std::strin
                                  fmt::format("{} is ignored: invalid value '{}'", each.name, each.value));
   if (has_option(conf.storage_parameters, "SSL_CERT") && !has_option(conf.storage_parameters, "SSL_CA"))
     Report{out, file, 0}.warning("StorageParameters", "SSL_CERT and SSL_KEY have no effect without SSL_CA");
+  if (!conf.dbd_backup_host.empty() && conf.storage_type == "accounting_storage/sqlite")
+    Report{out, file, 0}.warning("DbdBackupHost",
+                                 "is ignored: it needs MariaDB or PostgreSQL. Do not start a second flurmdbd on SQLite, "
+                                 "since it would have its own database");
   if (conf.storage_type != "accounting_storage/sqlite" && !is_built_with(BuildFeature::sql_servers)) {
     Report{out, file, 0}.error("StorageType", missing_feature_message(BuildFeature::sql_servers));
     return fail(Errc::einval, "{}", to_string(out.back()));

@@ -119,7 +119,10 @@ io::Task<Result<std::unique_ptr<PersistentClient>>> PersistentClient::open(io::L
   }
   const auto& rc = message->as<wire::PersistRc>();
   if (rc.rc != 0 || !wire::supported(rc.ret_info)) {
-    co_return fail(Errc::unexpected_msg, "{}: refused: {} {}", to.text(), rc.rc, rc.comment);
+    const auto code = static_cast<Errc>(rc.rc);
+    const bool is_final =  // another version would not help
+        code == Errc::db_connection || code == Errc::in_standby_mode || code == Errc::protocol_authentication;
+    co_return fail(is_final ? code : Errc::unexpected_msg, "{}: refused: {} {}", to.text(), rc.rc, rc.comment);
   }
   stream->keep_alive();
   auto state = std::make_shared<PersistentClient::State>(loop, std::move(*stream), std::move(to), rc.ret_info,

@@ -35,14 +35,19 @@ acct::Books founding(const Policy& policy, TimeS now) {
 }  // namespace
 
 Result<std::unique_ptr<Ledger>> Ledger::open(store::Store& store, TimeS now, Policy policy, OnChange on_change) {
-  std::unique_ptr<Ledger> ledger(new Ledger(store, std::move(policy), std::move(on_change)));
-  FLURM_TRY(store::Loaded loaded, store.load(founding(ledger->policy_, now)));
-  ledger->books_ = std::move(loaded.books);
-  ledger->revision_ = loaded.revision;
-  if (default_qos(*ledger->books_, ledger->policy_).size() < ledger->policy_.default_qos.size())
-    FLURM_TRY_VOID(ledger->change(
-        [&](acct::Books& books, std::vector<acct::Transaction>&) { add_default_qos(books, ledger->policy_, now); }));
+  auto ledger = std::make_unique<Ledger>(store, std::move(policy), std::move(on_change));
+  FLURM_TRY_VOID(ledger->load(now));
   return ledger;
+}
+
+Result<void> Ledger::load(TimeS now) {
+  {
+    std::lock_guard lock(committing_);
+    FLURM_TRY(store::Loaded loaded, store_.load(founding(policy_, now)));
+    replace(std::move(loaded.books), loaded.revision);
+  }
+  if (default_qos(*books(), policy_).size() >= policy_.default_qos.size()) return {};
+  return change([&](acct::Books& changed, std::vector<acct::Transaction>&) { add_default_qos(changed, policy_, now); });
 }
 
 std::shared_ptr<const acct::Books> Ledger::books() const {
@@ -71,7 +76,7 @@ void Ledger::replace(std::shared_ptr<const acct::Books> books, std::uint64_t rev
     before = std::exchange(books_, std::move(books));
     revision_ = revision;
   }
-  on_change_(*before, *this->books());
+  if (before) on_change_(*before, *this->books());
 }
 
 Result<void> Ledger::reload() {
@@ -84,7 +89,8 @@ Result<void> Ledger::refresh() {
   FLURM_TRY(const std::uint64_t revision, store_.revision());
   if (revision == this->revision()) return {};
   std::lock_guard lock(committing_);
-  return reload();
+  FLURM_TRY(const std::uint64_t settled, store_.revision());  // the difference may have been our own commit
+  return settled == this->revision() ? Result<void>() : reload();
 }
 
 Result<void> Ledger::save(const std::function<Result<Draft>()>& make) {

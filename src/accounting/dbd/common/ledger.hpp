@@ -17,6 +17,10 @@ class Ledger {
 
   /// QOS that the policy names are made if they are not there.
   static Result<std::unique_ptr<Ledger>> open(store::Store& store, TimeS now, Policy policy, OnChange on_change);
+  /// The same in two steps, for a daemon that may not write yet. It has no data until load().
+  Ledger(store::Store& store, Policy policy, OnChange on_change)
+      : store_(store), policy_(std::move(policy)), on_change_(std::move(on_change)) {}
+  Result<void> load(TimeS now);
   const Policy& policy() const { return policy_; }
 
   std::shared_ptr<const acct::Books> books() const;
@@ -31,8 +35,6 @@ class Ledger {
   Result<void> change(const std::function<void(acct::Books&, std::vector<acct::Transaction>&)>& edit);
 
  private:
-  Ledger(store::Store& store, Policy policy, OnChange on_change)
-      : store_(store), policy_(std::move(policy)), on_change_(std::move(on_change)) {}
   std::uint64_t revision() const;
   Result<void> reload();
   /// What `make` makes of the books in force becomes the books; made again while others come first.

@@ -64,6 +64,11 @@ Result<void> Rollup::roll(const std::string& cluster, TimeS start, TimeS end, Ti
   const TimeS until = end ? end : now;
   std::uint64_t took[3] = {};
   TimeS* const ends[] = {&done.hours_until, &done.days_until, &done.months_until};
+  constexpr std::int64_t kToleranceS = 60, kRedoneS = 2 * 3600;
+  if (done.hours_until > now + kToleranceS) {  // the clock was ahead, so hours were computed before they were over
+    log(Level::warn, "dbd.rollup_ahead", {{"cluster", cluster}, {"until", done.hours_until.v}});
+    for (TimeS* each : ends) *each = std::min(*each, now - kRedoneS);
+  }
   Result<void> result;
   for (const Period period : {Period::hour, Period::day, Period::month}) {
     const auto index = static_cast<std::size_t>(period);

@@ -47,9 +47,9 @@ Result<std::vector<wire::JobRec>> get_jobs(const Question& question, const wire:
 /// result_too_large (no client would take it).
 Result<std::string> packed_jobs(const Question& question, const wire::JobCond& cond);
 /// The record that was asked about, with what was used of it (usage_answers.cpp).
-wire::AssocUsage get_usage(const Question& question, wire::AssocUsage asked);
-wire::ClusterUsage get_usage(const Question& question, wire::ClusterUsage asked);
-wire::WckeyUsage get_usage(const Question& question, wire::WckeyUsage asked);
+Result<wire::AssocUsage> get_usage(const Question& question, wire::AssocUsage asked);
+Result<wire::ClusterUsage> get_usage(const Question& question, wire::ClusterUsage asked);
+Result<wire::WckeyUsage> get_usage(const Question& question, wire::WckeyUsage asked);
 /// The same for the records of an answer. Returns the answer's code.
 std::uint32_t add_usage(const Question& question, std::vector<wire::AssocRec>& list, const wire::AssocCond& cond);
 std::uint32_t add_usage(const Question& question, std::vector<wire::ClusterRec>& list, TimeS start, TimeS end);

@@ -101,9 +101,9 @@ std::uint32_t add_usage_by_id(std::vector<Record>& list, const Usage& usage) {
 
 /// What is asked about one record is asked as about a list of one.
 template <class Usage>
-Usage answer(const Question& question, Usage asked) {
+Result<Usage> answer(const Question& question, Usage asked) {
   std::vector one{std::move(asked.rec)};
-  add_usage(question, one, asked.start, asked.end);
+  if (const std::uint32_t code = add_usage(question, one, asked.start, asked.end)) return fail(static_cast<Errc>(code));
   asked.rec = std::move(one.front());
   return asked;
 }
@@ -177,21 +177,21 @@ std::uint32_t add_usage(const Question& question, std::vector<wire::ReservationR
   return 0;
 }
 
-wire::AssocUsage get_usage(const Question& question, wire::AssocUsage asked) {
+Result<wire::AssocUsage> get_usage(const Question& question, wire::AssocUsage asked) {
   wire::AssocCond cond;
   cond.usage_start = asked.start;
   cond.usage_end = asked.end;
   cond.qos_list = asked.rec.qos_list.value_or(std::vector<std::string>());
   cond.with_qos_usage = !cond.qos_list.empty();
   std::vector one{std::move(asked.rec)};
-  add_usage(question, one, cond);
+  if (const std::uint32_t code = add_usage(question, one, cond)) return fail(static_cast<Errc>(code));
   asked.rec = std::move(one.front());
   return asked;
 }
-wire::ClusterUsage get_usage(const Question& question, wire::ClusterUsage asked) {
+Result<wire::ClusterUsage> get_usage(const Question& question, wire::ClusterUsage asked) {
   return answer(question, std::move(asked));
 }
-wire::WckeyUsage get_usage(const Question& question, wire::WckeyUsage asked) {
+Result<wire::WckeyUsage> get_usage(const Question& question, wire::WckeyUsage asked) {
   return answer(question, std::move(asked));
 }
 

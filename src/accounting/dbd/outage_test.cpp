@@ -1,0 +1,51 @@
+// What a session does when connections overlap, or the clock was wrong.
+#include "dbd/session_fixture.hpp"
+
+namespace flurm::dbd::test {
+namespace {
+
+class Outage : public SessionFixture {
+ protected:
+  acct::Cluster cluster() const { return *ledger->books()->clusters.find("c"); }
+  std::uint64_t allocated_s(TimeS hour) {
+    std::uint64_t seconds = 0;
+    EXPECT_TRUE(storage->read([&](store::Reader& reader) {
+      for (const store::ClusterUsage& row : reader.usage().of_cluster("c", acct::Period::hour, hour, hour + kHour))
+        if (row.tres == 1 && row.start == hour) seconds = row.use.alloc;
+    }));
+    return seconds;
+  }
+};
+
+TEST_F(Outage, TheEndOfAnOldConnectionKeepsTheNewRegistration) {
+  Session old = std::move(*session);
+  connect("c");
+  ok(DBD_REGISTER_CTLD, wire::DbdRegisterCtld{.port = 1});
+  old.end();
+  EXPECT_EQ(cluster().control_port, 1U);
+  session->end();
+  EXPECT_EQ(cluster().control_port, 0U);
+}
+
+TEST_F(Outage, RollupRecoversFromAClockThatWasAhead) {
+  ASSERT_TRUE(rollup.run({}, {}, now + kDay, Rollup::Turn::passes));
+  wire::DbdJobStart job = running(1);
+  job.submit_time = job.eligible_time = job.start_time = now;
+  now = now + 600;
+  run_until(job, now);
+  ASSERT_TRUE(rollup.run({}, {}, now + kHour, Rollup::Turn::passes));
+  EXPECT_EQ(allocated_s(job.start_time), 600U);
+}
+
+TEST_F(Outage, AClaimFromTheFutureDoesNotBlockTheRollup) {
+  run_until(running(1), start + 600);
+  ASSERT_TRUE(storage->write([&](store::Writer& writer) -> Result<void> {
+    writer.usage_writer().begin("c", now + kDay, now + kDay + 900);
+    return {};
+  }));
+  ASSERT_TRUE(rollup.run({}, {}, now, Rollup::Turn::passes));
+  EXPECT_EQ(allocated_s(start), 600U);
+}
+
+}  // namespace
+}  // namespace flurm::dbd::test
