@@ -46,7 +46,8 @@ std::vector<health::Problem> health_problems(const Observed& now) {
   if (process.leader.empty()) all.push_back({"no leader is elected", unhealthy});
   if (!process.serves) all.push_back({process.name + " is not serving clients", unhealthy});
   for (const std::string& name : process.unreached) all.push_back({"controller " + name + " is unreachable"});
-  if (process.lacks_accounting) all.push_back({"the accounting daemon is unreachable"});
+  const health::Problem no_accounting{"the accounting daemon is unreachable"};  // AccountingLink adds it after a delay
+  if (process.lacks_accounting && std::ranges::count(all, no_accounting) == 0) all.push_back(no_accounting);
   for (const auto& [id, sibling] : state.federation.siblings)
     if (!sibling.reachable)
       all.push_back({fmt::format("sibling cluster {} is unreachable", state.federation.member(id)->name)});

@@ -5,6 +5,7 @@
 
 #include "base/health.hpp"
 #include "base/log.hpp"
+#include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "rpc/accounting.hpp"
 #include "wire/msg/dbd_messages.hpp"
@@ -18,10 +19,12 @@ using wire::MsgType;
 namespace {
 
 constexpr std::uint16_t kUsualPort = 6819;
-/// Pauses between tries: soon again at first, at last as Slurm's controller.
-constexpr std::uint64_t kFirstPauseMs = 250, kLastPauseMs = 10'000;
-/// How often an idle connection is looked at.
-constexpr std::uint64_t kIdleLookMs = 1000;
+/// Pauses between tries: short while a restart or a takeover is likely to be under way.
+constexpr std::uint64_t kShortPauseMs = 250, kLongPauseMs = 2000, kShortPauses = 20;
+/// How often the connection is looked at.
+constexpr std::uint64_t kIdleLookMs = 1000, kFailoverLookMs = 250;
+/// With two hosts: after this long without a response, the other one is tried.
+constexpr std::uint64_t kFailoverMs = 2000;
 /// A database may take its time; beyond MessageTimeout, as Slurm waits.
 constexpr std::uint64_t kPatienceMs = 35'000;
 constexpr std::chrono::seconds kAccountingOverdue{5};
@@ -55,6 +58,7 @@ void AccountingLink::configure(const conf::Config& config) {
   const std::string socket = accounting_munge_socket(config);
   const bool moved = hosts != hosts_ || socket != socket_;
   hosts_ = hosts;
+  if (moved) first_host_ = 0;
   cluster_name_ = config.cluster_name;
   own_port_ = static_cast<std::uint16_t>(config.slurmctld_port);
   select_plugin_ = wire::select_plugin_id(config.select_type);
@@ -80,6 +84,11 @@ void AccountingLink::stop() {
   pauses_.end();
 }
 
+void AccountingLink::reconnect() {
+  close();
+  pauses_.end();
+}
+
 void AccountingLink::close() {
   if (connected_) log(Level::info, "accounting.disconnected", {{"from", at_.text()}});
   connected_ = false;
@@ -88,19 +97,18 @@ void AccountingLink::close() {
 
 /// Opens the connection, watches it, and opens it again.
 io::Task<> AccountingLink::keep() {
+  constexpr std::chrono::seconds kUnreachable{2};
   const std::uint64_t epoch = leadership_epoch_;
-  std::uint64_t pause_ms = kFirstPauseMs;
+  std::uint64_t failures = 0;
   std::string told;  // the error that stands in the log: once is enough
-  health::Condition database;
+  health::Condition database, unreachable;
   while (epoch == leadership_epoch_) {
-    Result<void> opened = fail(Errc::communications_connection, "no accounting daemon is configured");
-    const std::vector<rpc::Address> hosts = hosts_;
-    for (const rpc::Address& host : hosts) {
-      auto opening = open(host);
-      opened = co_await opening;
-      if (epoch != leadership_epoch_) co_return;
-      if (opened) break;
-    }
+    unreachable.set({"the accounting daemon is unreachable"}, kUnreachable);
+    // Every fourth try is patient, for a daemon that is only slow.
+    const bool is_patient = hosts_.size() == 1 || failures % 4 == 3;
+    auto opening = open_any(is_patient ? timeout_ms_ - kPatienceMs : kFailoverMs);
+    const Result<void> opened = co_await opening;
+    if (epoch != leadership_epoch_) co_return;
     database.clear();
     if (!opened && opened.error().code == Errc::db_connection)
       database.set({"the accounting daemon cannot reach its database"});
@@ -108,42 +116,91 @@ io::Task<> AccountingLink::keep() {
       log(Level::info, "accounting.connected",
           {{"to", at_.text()}, {"protocol", wire::release_name(client_->version())}});
       connected_ = true;
-      pause_ms = kFirstPauseMs;
+      ++connection_number_;
+      unreachable.clear();
+      failures = 0;
       told.clear();
       if (ready_) ready_();
-      while (client_ && !client_->peer_left()) {
-        auto pause = pauses_.rest(kIdleLookMs);
-        co_await pause;
-        if (epoch != leadership_epoch_) co_return;
-      }
-      close();
+      auto watching = watch();
+      co_await watching;
+      if (epoch == leadership_epoch_) close();
       continue;
     }
     if (told != opened.error().text) {
       told = opened.error().text;
       log(Level::error, "accounting.unreachable", {{"error", told}});
     }
-    auto pause = pauses_.rest(pause_ms);
+    auto pause = pauses_.rest(++failures <= kShortPauses ? kShortPauseMs : kLongPauseMs);
     co_await pause;
-    pause_ms = std::min(2 * pause_ms, kLastPauseMs);
   }
 }
 
-/// The cluster is registered with the connection's protocol, which clients with -M then use: it must be the newest.
-io::Task<Result<void>> AccountingLink::open(rpc::Address to) {
+io::Task<Result<void>> AccountingLink::open_any(std::uint64_t handshake_ms) {
+  const std::uint64_t epoch = leadership_epoch_;
+  const std::vector<rpc::Address> hosts = hosts_;
+  Result<void> opened = fail(Errc::communications_connection, "no accounting daemon is configured");
+  for (std::size_t i = 0; i < hosts.size(); ++i) {
+    const std::size_t index = (first_host_ + i) % hosts.size();
+    auto opening = open(hosts[index], handshake_ms);
+    Result<void> tried = co_await opening;
+    if (epoch != leadership_epoch_) co_return fail(Errc::closed);
+    if (tried) {
+      first_host_ = index;
+      co_return tried;
+    }
+    if (i == 0 || opened.error().code != Errc::db_connection) opened = std::move(tried);
+  }
+  co_return opened;
+}
+
+/// Until the connection has ended or should be replaced. A slow database cannot be told from a dead daemon, but a
+/// standby accepts a connection only once it has taken over.
+io::Task<> AccountingLink::watch() {
+  const std::uint64_t epoch = leadership_epoch_;
+  const bool has_backup = hosts_.size() > 1;
+  const auto is_overdue = [this] { return pending_ != 0 && io::monotonic_ms() - progress_ms_ >= kFailoverMs; };
+  while (epoch == leadership_epoch_ && client_ && !client_->peer_left()) {
+    if (has_backup && is_overdue()) {
+      const std::size_t other = (first_host_ + 1) % hosts_.size();
+      auto connecting = connect(hosts_[other], 0, kFailoverMs);
+      const auto accepted = co_await connecting;
+      if (epoch != leadership_epoch_) co_return;
+      if (accepted && is_overdue()) {
+        first_host_ = other;
+        co_return;
+      }
+      if (!client_ || client_->peer_left()) co_return;
+    }
+    auto pause = pauses_.rest(has_backup ? kFailoverLookMs : kIdleLookMs);
+    co_await pause;
+  }
+}
+
+io::Task<Result<std::unique_ptr<rpc::PersistentClient>>> AccountingLink::connect(rpc::Address to,
+                                                                                 std::uint16_t own_port,
+                                                                                 std::uint64_t handshake_ms) {
   const std::uint64_t epoch = leadership_epoch_;
   rpc::AccountingOptions options{.greeting = {.version = version_, .cluster_name = cluster_name_},
-                                 .connection = {.timeout_ms = timeout_ms_ - kPatienceMs, .frame_bytes_max = 1U << 30},
+                                 .connection = {.timeout_ms = handshake_ms, .frame_bytes_max = 1U << 30},
                                  .query_timeout_ms = timeout_ms_,
                                  .is_cancelled = [this, epoch] { return epoch != leadership_epoch_; }};
-  options.greeting.port = guest_ ? 0 : own_port_;
+  options.greeting.port = own_port;
   std::unique_ptr<rpc::PersistentClient> client;
-  auto connecting = rpc::connect_to_accounting(loop_, *authenticator_, to, std::move(options), client);
+  auto connecting = rpc::connect_to_accounting(loop_, *authenticator_, std::move(to), std::move(options), client);
   const auto connected = co_await connecting;
   if (epoch != leadership_epoch_) co_return fail(Errc::closed);
   if (!connected) co_return fail(connected.error());
-  version_ = client->version();
-  client_ = std::move(client);
+  co_return std::move(client);
+}
+
+/// The cluster is registered with the connection's protocol, which clients with -M then use: it must be the newest.
+io::Task<Result<void>> AccountingLink::open(rpc::Address to, std::uint64_t handshake_ms) {
+  const std::uint64_t epoch = leadership_epoch_;
+  auto connecting = connect(to, guest_ ? std::uint16_t{0} : own_port_, handshake_ms);
+  auto client = co_await connecting;
+  if (!client) co_return fail(client.error());
+  client_ = std::move(*client);
+  version_ = client_->version();
   at_ = std::move(to);
   auto greeted = greet();
   Result<void> done = co_await greeted;
@@ -202,7 +259,11 @@ io::Task<Result<rpc::Response>> AccountingLink::ask_packed(MsgType type, std::st
   health::Condition overdue;
   overdue.set({"the accounting daemon or its database is not responding"}, kAccountingOverdue);
   auto asking = client_->call(type, std::move(body), timeout_ms_);
+  if (pending_++ == 0) progress_ms_ = io::monotonic_ms();
   Result<rpc::Response> answer = co_await asking;
+  --pending_;
+  progress_ms_ = io::monotonic_ms();
+  if (!answer && connected_) pauses_.end();
   co_return answer;
 }
 

@@ -14,8 +14,8 @@
 
 namespace flurm::ctld {
 
-/// Keeps one connection open while this controller leads: to AccountingStorageHost or, while nobody answers there, to
-/// AccountingStorageBackupHost. After each opening it registers this controller, so that what sacctmgr changes is told
+/// Keeps one connection open while this controller leads: to whichever of AccountingStorageHost and
+/// AccountingStorageBackupHost accepts it. After each opening it registers this controller, so that what sacctmgr changes is told
 /// to it, and lets its listeners speak before anybody else. Loop thread only.
 class AccountingLink {
  public:
@@ -39,6 +39,11 @@ class AccountingLink {
   void start(bool guest);
   /// It leads no more, or ends. Requests under way end with `closed`.
   void stop();
+
+  /// Replaces the connection, and so registers and loads again.
+  void reconnect();
+  /// Changes with each new connection.
+  std::uint64_t connection_number() const { return connection_number_; }
 
   /// Registered, and the listeners have spoken.
   bool connected() const { return connected_; }
@@ -64,7 +69,11 @@ class AccountingLink {
 
  private:
   io::Task<> keep();
-  io::Task<Result<void>> open(rpc::Address to);
+  io::Task<Result<void>> open_any(std::uint64_t handshake_ms);
+  io::Task<> watch();
+  io::Task<Result<std::unique_ptr<rpc::PersistentClient>>> connect(rpc::Address to, std::uint16_t own_port,
+                                                                   std::uint64_t handshake_ms);
+  io::Task<Result<void>> open(rpc::Address to, std::uint64_t handshake_ms);
   io::Task<Result<void>> greet();
   io::Task<Result<void>> register_controller();
   io::Task<Result<void>> look_up_cluster();
@@ -84,6 +93,10 @@ class AccountingLink {
   std::uint16_t version_ = wire::kOldestVersion;  // to try first
   std::unique_ptr<rpc::PersistentClient> client_;
   rpc::Address at_;
+  std::size_t first_host_ = 0;  // the one that answered last
+  std::uint64_t connection_number_ = 0;
+  std::size_t pending_ = 0;        // requests
+  std::uint64_t progress_ms_ = 0;  // of the last response, or of the request that ended a pause
   bool connected_ = false, guest_ = false, wants_numbers_ = false, knows_unsafe_settings_ = false;
   std::uint64_t leadership_epoch_ = 0;  // counts starts and stops
   Pauses pauses_{loop_};

@@ -27,8 +27,8 @@ constexpr std::uint64_t kGatherMs = 1'000;
 /// An end does not wait so long, because scripts ask sacct as soon as they see it. A quiet cluster has kBurst messages in
 /// hand for ends; a busy one sends one every kPaceMs.
 constexpr std::uint64_t kPaceMs = 250, kBurst = 40;
-/// How long what was refused waits for another try.
-constexpr std::uint64_t kRefusedMs = 5'000;
+/// How long what was refused waits for another try. The first retry is soon, since it may go to the backup daemon.
+constexpr std::uint64_t kFirstRefusedMs = 100, kRefusedMs = 5'000;
 
 std::string text_of(const Report& report) {
   if (report.step) return fmt::format("step {}.{}", report.step->job.v, report.step->slot);
@@ -89,6 +89,7 @@ void AccountingReporter::stop() {
   ++leadership_epoch_;
   leads_ = false;
   db_index_.clear();
+  unstored_.clear();
   pauses_.end();
 }
 
@@ -100,6 +101,7 @@ void AccountingReporter::look() {
         {{"steps", state->reports_dropped - dropped_}, {"waiting", state->reports.size()}});
     dropped_ = state->reports_dropped;
   }
+  if (state->reports.empty()) unstored_.clear();
   if (!link_.connected()) return;
   const bool changed =
       looked_at_ != state->node_ids || looked_config_ != state->config_changed || looked_pools_ != state->buffer_pools;
@@ -241,16 +243,20 @@ io::Task<> AccountingReporter::send() {
     }
     auto sending = send_batch();
     const Result<void> sent = co_await sending;
+    const bool failed_before = std::exchange(last_batch_failed_, !sent);
     if (sent) {
       told.clear();
+      unstored_.clear();
       continue;
     }
-    if (epoch != leadership_epoch_ || !link_.connected()) break;
+    if (epoch != leadership_epoch_) break;
+    if (failed_before) unstored_.set({"the accounting database is not accepting records"});
+    if (!link_.connected()) break;
     if (told != sent.error().text) {
       told = sent.error().text;
       log(Level::error, "accounting.refused", {{"error", told}});
     }
-    auto pause = pauses_.rest(kRefusedMs);
+    auto pause = pauses_.rest(failed_before ? kRefusedMs : kFirstRefusedMs);
     co_await pause;
   }
   sending_ = false;

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/health.hpp"
 #include "leader/accounting_link.hpp"
 #include "leader/controller_context.hpp"
 #include "leader/pauses.hpp"
@@ -62,6 +63,8 @@ class AccountingReporter {
   bool end_waits_ = false;                 // the end of a job or step is among the reports
   bool gathering_ = false;                 // gather() sleeps, and an end should wake it
   bool leads_ = false, sending_ = false, telling_ = false;
+  bool last_batch_failed_ = false;
+  health::Condition unstored_;
   Pauses pauses_{context_.loop};
 };
 

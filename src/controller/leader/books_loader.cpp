@@ -31,6 +31,31 @@ state::PutBooks command_of(acct::News news) {
   return command;
 }
 
+/// Calls `put` for each row of `fresh` that `known` lacks or has otherwise, and lists the keys that `fresh` lacks.
+template <class Key, class T, class Put>
+void compare_rows(const acct::Table<Key, T>& known, const acct::Table<Key, T>& fresh, std::vector<Key>& gone,
+                  const Put& put) {
+  for (const auto& [key, row] : fresh.rows())
+    if (const T* old = known.find(key); !old || !(*old == *row)) put(key, row);
+  for (const auto& [key, row] : known.rows())
+    if (!fresh.find(key)) gone.push_back(key);
+}
+
+state::PutBooks difference(const acct::Books& known, const acct::Books& fresh) {
+  state::PutBooks command;
+  acct::Books& changed = command.records;
+  const auto into = [](auto& table) { return [&table](const auto& key, const auto& row) { table.share(key, row); }; };
+  compare_rows(known.accounts, fresh.accounts, command.accounts_gone, into(changed.accounts));
+  compare_rows(known.users, fresh.users, command.users_gone, into(changed.users));
+  compare_rows(known.qos, fresh.qos, command.qos_gone, into(changed.qos));
+  compare_rows(known.tres, fresh.tres, command.tres_gone, into(changed.tres));
+  compare_rows(known.wckeys, fresh.wckeys, command.wckeys_gone, into(changed.wckeys));
+  compare_rows(known.resources, fresh.resources, command.resources_gone, into(changed.resources));
+  compare_rows(known.assocs(), fresh.assocs(), command.assocs_gone,
+               [&changed](std::uint32_t, const auto& row) { changed.share_assoc(row); });
+  return command;
+}
+
 /// The list of an answer. Errors: unexpected_msg, and what the daemon refuses with.
 template <class List>
 Result<List> list_of(Result<rpc::Response> response) {
@@ -70,6 +95,15 @@ io::Task<> BooksLoader::reload() {
     const Result<void> loaded = co_await loading;
     if (!loaded) log(Level::warn, "accounting.books_not_loaded", {{"error", loaded.error().text}});
   }
+}
+
+io::Task<Result<void>> BooksLoader::repair() {
+  // With CommitDelay, slurmdbd would answer from a transaction that began before the latest updates.
+  auto committing = link_.ask(MsgType::DBD_FINI, wire::DbdFini{.commit = 1});
+  const Result<rpc::Response> committed = co_await committing;
+  if (!committed) co_return fail(committed.error());
+  auto loading = load(true);
+  co_return co_await loading;
 }
 
 io::Task<Result<acct::Books>> BooksLoader::ask() {
@@ -128,12 +162,13 @@ io::Task<Result<acct::Books>> BooksLoader::ask() {
 }
 
 /// News that come while the lists are on their way may be older or younger than these: then it asks again.
-io::Task<Result<void>> BooksLoader::load() {
+io::Task<Result<void>> BooksLoader::load(bool is_repair) {
   for (int tries = 0; tries < kTriesMax; ++tries) {
     const auto before = context_.replica.snapshot();
     auto asking = ask();
     auto books = co_await asking;
     if (!books) co_return std::unexpected(books.error());
+    if (is_repair && books->assocs().size() == 0) co_return Result<void>();  // the cluster has just been deleted
     // Slurm's controller does not start with this. One that has ever had books or a job may be needed, and goes on.
     if (before->books_version == 0 && before->next_job_id == 1 && !link_.guest() && context_.give_up)
       if (Result<void> known = check_partition_qos(*context_.config, *books); !known) {
@@ -145,8 +180,15 @@ io::Task<Result<void>> BooksLoader::load() {
     });
     const bool same = co_await comparing;
     if (same && before->books_version != 0) co_return Result<void>();
-    state::PutBooks command{.made_for = before->books_version, .whole = true, .records = std::move(*books)};
-    const std::size_t assocs = command.records.assocs().size();
+    const std::size_t assocs = books->assocs().size();
+    state::PutBooks command{.whole = true, .records = std::move(*books)};
+    if (is_repair) {
+      auto reducing =
+          io::on_worker(context_.loop, [&command, before] { return difference(*before->books, command.records); });
+      state::PutBooks reduced = co_await reducing;
+      command = std::move(reduced);
+    }
+    command.made_for = before->books_version;
     auto proposal = context_.replica.propose(std::move(command));
     const auto reply = co_await proposal;
     if (!reply) co_return std::unexpected(reply.error());

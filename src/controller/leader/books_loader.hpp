@@ -17,10 +17,13 @@ class BooksLoader {
   /// After the link has started.
   void start();
   void stop();
+  /// Compares with the daemon again, and commits only what differs. Errors: those of AccountingLink::ask() and
+  /// Replica::propose().
+  io::Task<Result<void>> repair();
 
  private:
   io::Task<> reload();
-  io::Task<Result<void>> load();
+  io::Task<Result<void>> load(bool is_repair = false);
   io::Task<Result<acct::Books>> ask();
 
   ControllerContext& context_;

@@ -3,6 +3,7 @@
 
 #include "io/await.hpp"
 #include "leader/accounting_link.hpp"
+#include "leader/accounting_monitor.hpp"
 #include "leader/accounting_reporter.hpp"
 #include "leader/books_loader.hpp"
 #include "leader/buffer_keeper.hpp"
@@ -23,6 +24,7 @@ struct Leader::Parts {
         reservations(context),
         scheduler(context, reservations),
         books_loader(context, accounting, scheduler),
+        accounting_monitor(context, accounting, books_loader),
         federation(context, accounting, scheduler),
         timer(context, scheduler, reservations),
         client_watch(context, client, delivery, scheduler),
@@ -47,6 +49,7 @@ struct Leader::Parts {
   ReservationKeeper reservations;
   Scheduler scheduler;
   BooksLoader books_loader;
+  AccountingMonitor accounting_monitor;
   FederationManager federation;
   LeaderTimer timer;
   ClientWatch client_watch;
@@ -73,12 +76,14 @@ void Leader::start() {
   parts_->reporter.start();
   parts_->accounting.start(parts_->context.replica.snapshot()->migration.beside_slurm());
   parts_->books_loader.start();
+  parts_->accounting_monitor.start();
 }
 
 void Leader::stop() {
   parts_->federation.stop();
   parts_->accounting.stop();
   parts_->books_loader.stop();
+  parts_->accounting_monitor.stop();
   parts_->reporter.stop();
   parts_->monitor.stop();
   parts_->power.stop();
