@@ -81,6 +81,8 @@ class MariaDb:
 class PostgreSql:
     """The same of PostgreSQL."""
 
+    address = "127.0.0.1"
+
     def __init__(self, folder):
         found = sorted(glob.glob("/usr/lib/postgresql/*/bin"))
         if not found or os.geteuid() != 0:
@@ -96,13 +98,15 @@ class PostgreSql:
         shutil.chown(self.folder + "/password", "postgres")
         self.as_postgres("initdb", "-D", self.folder + "/data", "-U", "slurm", "-A", "scram-sha-256", "--pwfile", self.folder + "/password",
                          "-E", "UTF8", "--locale=C", "--no-sync")
+        with open(self.folder + "/data/pg_hba.conf", "a") as file:
+            file.write("host all all all scram-sha-256\n")
         self.port = free_port()
         self.run()
         self.as_postgres("createdb", "-h", "127.0.0.1", "-p", str(self.port), "-U", "slurm", "acct")
 
     def run(self):
         self.process = subprocess.Popen(
-            [self.bin + "/postgres", "-D", self.folder + "/data", "-p", str(self.port), "-k", self.folder, "-h", "127.0.0.1", "-F"],
+            [self.bin + "/postgres", "-D", self.folder + "/data", "-p", str(self.port), "-k", self.folder, "-h", self.address, "-F"],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, user="postgres", group="postgres",
             extra_groups=[], cwd=self.folder)
         wait_for(lambda: self.as_postgres("pg_isready", "-h", "127.0.0.1", "-p", str(self.port), check=False).returncode == 0, 60, "postgres")
