@@ -8,6 +8,7 @@
 #include "io/clock.hpp"
 #include "io/timer.hpp"
 #include "rpc/accounting.hpp"
+#include "wire/accounting_status.hpp"
 #include "wire/msg/dbd_messages.hpp"
 #include "wire/plugin_data.hpp"
 #include "wire/unsafe_settings.hpp"
@@ -221,6 +222,12 @@ io::Task<Result<void>> AccountingLink::register_controller() {
   knows_unsafe_settings_ = rc->comment == wire::kKnowsUnsafeSettings;
   // The cluster's number, of 12 bits, comes in place of a code (slurm 24.11 RC_AS_CLUSTER_ID).
   wants_numbers_ = (static_cast<std::uint32_t>(rc->rc) & ~0xfffU) == 1U << 31;
+  if (knows_unsafe_settings_) {
+    // From the first of these on, flurmdbd takes our silence for a cut link, and lets its standby take over.
+    auto polling = ask(wire::kAccountingStatus, wire::AccountingStatusRequest{.now = io::now()});
+    const Result<rpc::Response> polled = co_await polling;
+    if (!polled) co_return fail(polled.error());
+  }
   if (rc->rc == 0 || wants_numbers_) co_return Result<void>{};
   co_return fail(static_cast<Errc>(rc->rc), "{} rejected the controller's registration: {}", at_.text(), rc->comment);
 }
