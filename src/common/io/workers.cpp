@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include <csignal>
+#include <system_error>
 #include <utility>
 
 namespace flurm::io {
@@ -43,8 +44,24 @@ void Workers::activate_worker(std::unique_lock<std::mutex> lock) {
   sigset_t all, old;
   sigfillset(&all);
   pthread_sigmask(SIG_SETMASK, &all, &old);
-  threads_.emplace_back([this, &self = of_threads_.emplace_back()] { serve(self); });
+  try {
+    threads_.emplace_back([this, &self = of_threads_.emplace_back()] { serve(self); });
+  } catch (const std::system_error&) {  // the host is out of processes or memory
+    of_threads_.pop_back();
+    --active_;
+  }
   pthread_sigmask(SIG_SETMASK, &old, nullptr);
+  if (!threads_.empty()) return;
+  // No worker would ever take the job.
+  Job job = std::move(jobs_.front());
+  jobs_.pop_front();
+  lock.unlock();
+  job.work();
+  job.work = nullptr;
+  lock.lock();
+  finished_.push_back(std::move(job.done));
+  lock.unlock();
+  wake_();
 }
 
 void Workers::serve(Sleeper& self) {

@@ -68,6 +68,8 @@ munge_err_t persist(munge_ctx* context, Attempt attempt) {
     if (error != EMUNGE_SOCKET) break;
     const std::string said = text_of(context, error);
     if (!said.starts_with("Failed to connect") && !said.starts_with("Failed to access")) break;
+    // munged has crashed, and libmunge has tried for seconds. More attempts would outlast the peer's MessageTimeout.
+    if (said.ends_with(std::strerror(ECONNREFUSED))) break;
   }
   return error;
 }
