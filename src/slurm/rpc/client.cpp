@@ -4,6 +4,7 @@
 #include "base/debug_flags.hpp"
 #include "io/worker.hpp"
 #include "rpc/frames.hpp"
+#include "rpc/pending_call.hpp"
 
 namespace flurm::rpc {
 namespace {
@@ -38,9 +39,11 @@ io::Task<Result<std::string>> answer_to(io::Loop& loop, Address to, std::string 
   auto sending = connect_and_send(loop, to, std::move(frame), deadline, options);
   Result<io::Stream> stream = co_await sending;
   if (!stream) co_return fail(stream.error());
+  const PendingCall pending(to, *stream);
   std::string buffer;
   auto reading = read_frame(*stream, buffer, options.frame_bytes_max, deadline);
   Result<std::string> answer = co_await reading;
+  if (!answer && pending.is_abandoned()) co_return fail(pending.error());
   if (!answer) {
     stream->abandon();  // a request that is given up must not arrive after its repetition
     co_return fail(exchange_error(answer.error(), to, Errc::communications_receive));

@@ -17,6 +17,11 @@ constexpr std::uint64_t kIdleMs = 20'000, kSweepMs = 5'000;
 /// been on its way down, and is asked sooner at first.
 constexpr std::uint64_t kRefusedMs = 600'000, kClosedMs = 10'000;
 
+bool is_authentication_failure(const Response& response) {
+  return response.is<wire::ReturnCode>() &&
+         static_cast<Errc>(response.as<wire::ReturnCode>().return_code) == Errc::protocol_authentication;
+}
+
 }  // namespace
 
 std::size_t Courier::affordable() {
@@ -38,6 +43,7 @@ io::Task<Result<Response>> Courier::call(Address to, wire::MsgType type, io::Sha
   if (!entry) entry = std::make_shared<Peer>();
   if (!sweeper_.running()) sweeper_.start(kSweepMs, kSweepMs);
   const std::shared_ptr<Peer> peer = entry;
+  std::optional<Error> broken;
   if (options.forward.cnt == 0 && io::monotonic_ms() >= peer->plain_until_ms) {
     auto finding = connection_for(peer, to, version, options);
     auto found = co_await finding;
@@ -50,10 +56,15 @@ io::Task<Result<Response>> Courier::call(Address to, wire::MsgType type, io::Sha
       connection->used_ms = io::monotonic_ms();
       if (response || response.error().code == Errc::timed_out) co_return response;
       // The peer was restarted, or gave the connection back: say it again on one of its own.
+      broken = response.error();
     }
   }
   auto calling = client_.call(std::move(to), type, std::move(body), version, std::move(options));
-  co_return co_await calling;
+  Result<Response> response = co_await calling;
+  // This refusal would tell the caller that the request had no effect, but its first copy may have arrived.
+  if (broken && response && is_authentication_failure(*response))
+    co_return fail(Errc::communications_receive, "{}", broken->text);
+  co_return response;
 }
 
 io::Task<Result<std::shared_ptr<Courier::Connection>>> Courier::connection_for(std::shared_ptr<Peer> peer, Address to,

@@ -7,6 +7,7 @@
 #include "io/worker.hpp"
 #include "rpc/client.hpp"
 #include "rpc/frames.hpp"
+#include "rpc/pending_call.hpp"
 #include "wire/msg/persist.hpp"
 
 namespace flurm::rpc {
@@ -31,6 +32,7 @@ struct PersistentClient::State {
   std::uint32_t bytes_max;
   std::string buffer;
   bool busy = false;
+  std::optional<Error> abandoned;  // also the result of the calls that waited behind
   std::deque<io::Event> waiting;
 
   /// The turn passes to the next caller that still waits.
@@ -72,15 +74,19 @@ struct PersistentClient::State {
     self->busy = true;
     if (!self->stream.is_open()) {
       self->next();
+      if (self->abandoned) co_return fail(*self->abandoned);
       co_return fail(Errc::closed, "{}: the connection is closed", self->to.text());
     }
     FLURM_TRACE(wire::msg_type_name(type).starts_with("DBD_") ? "accounting.call" : "rpc.call",
                 {"type", type_text(type)}, {"to", self->to.text()}, {"bytes", body->size()});
+    const PendingCall pending(self->to, self->stream);
     auto exchanging = exchange(self, type, std::move(body), deadline);
     Result<Response> response = co_await exchanging;
+    if (pending.is_abandoned()) self->abandoned = pending.error();
     // A late answer would be taken for that of the next call; and a late request would come after its repetition.
     if (!response) self->stream.abandon();
     self->next();
+    if (!response && self->abandoned) co_return fail(*self->abandoned);
     if (!response) co_return fail(response.error().code, "{}: {}", self->to.text(), response.error().text);
     co_return std::move(response);
   }
@@ -100,15 +106,21 @@ io::Task<Result<std::unique_ptr<PersistentClient>>> PersistentClient::open(io::L
   Result<std::string> frame = co_await sealing;
   if (!frame) co_return fail(frame.error());
 
-  auto connecting = io::connect_tcp(loop, to.host, to.port, deadline);
+  const bool limits_connect = options.connect_ms != 0 && options.connect_ms < deadline.left_ms();
+  auto connecting =
+      io::connect_tcp(loop, to.host, to.port, limits_connect ? io::Deadline::in_ms(options.connect_ms) : deadline);
   Result<io::Stream> stream = co_await connecting;
+  if (!stream && limits_connect && stream.error().code == Errc::timed_out)
+    co_return fail(Errc::communications_connection, "{}: connection timed out", to.text());
   if (!stream) co_return fail(stream.error());
   auto writing = stream->write_all(std::move(*frame), deadline);
   Result<void> written = co_await writing;
   if (!written) co_return fail(Errc::communications_send, "{}: {}", to.text(), written.error().text);
+  const PendingCall pending(to, *stream);
   std::string buffer;
   auto reading = read_frame(*stream, buffer, options.frame_bytes_max, deadline);
   Result<std::string> answer = co_await reading;
+  if (pending.is_abandoned()) co_return fail(pending.error());
   if (!answer) {
     Errc code = answer.error().code == Errc::timed_out ? Errc::timed_out : Errc::communications_receive;
     co_return fail(code, "{}: {}", to.text(), answer.error().text);

@@ -19,6 +19,8 @@
 #include "io/worker.hpp"
 #include "rpc/forward.hpp"
 #include "rpc/frames.hpp"
+#include "rpc/unclaimed.hpp"
+#include "wire/msg/job_control.hpp"
 #include "wire/msg/persist.hpp"
 
 namespace flurm::rpc {
@@ -58,11 +60,16 @@ io::Task<void> seal_expected(io::Loop& loop, const auth::Authenticator& authenti
   expected.head.set(std::move(head));
 }
 
+bool has_closed(const Connection& connection) {
+  pollfd socket{connection.stream.fd(), POLLRDHUP, 0};
+  return poll(&socket, 1, 0) > 0;
+}
+
 /// A sender that gives a request up resets the connection, and says it again, perhaps to another controller. Its kernel drops
 /// what it has not sent; what ours had taken for a process that was stopped can still be read, minutes later.
 bool is_given_up(const Connection& connection, const Request& request) {
   pollfd socket{connection.stream.fd(), 0, 0};
-  if (poll(&socket, 1, 0) <= 0) return false;
+  if (needs_waiting_client(request.type()) ? !has_closed(connection) : poll(&socket, 1, 0) <= 0) return false;
   log(Level::info, "rpc.given_up", {{"peer", request.peer}, {"type", type_text(request.type())}});
   return true;
 }
@@ -91,8 +98,11 @@ struct Server::State : std::enable_shared_from_this<Server::State> {
   io::Task<void> serve_page(std::shared_ptr<State> self, Connection& connection);
   io::Task<void> serve_persistent(std::shared_ptr<State> self, std::list<Connection>::iterator at, Request init);
   io::Task<Reply> handle(std::shared_ptr<State> self, Request request);
-  io::Task<void> send(std::shared_ptr<State> self, Connection& connection, wire::Header header, Identity to,
+  /// Returns whether the response was written.
+  io::Task<bool> send(std::shared_ptr<State> self, Connection& connection, wire::Header header, Identity to,
                       bool by_token, Reply reply);
+  io::Task<void> send_allocation(std::shared_ptr<State> self, Connection& connection, wire::Header header, Identity to,
+                                 bool by_token, Reply reply);
   void refuse(const Connection& connection, const Error& error);
   bool is_prepared(wire::MsgType type) const {
     return options.prepare && (options.prepared.empty() || std::ranges::count(options.prepared, type) != 0);
@@ -255,6 +265,7 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
     request->seal_answer = [this, &header, to = identity.uid](Reply& reply) {
       reply.head = seal_head(header_of(reply, header), reply.body, authenticator, to).value_or("");  // else send() tries
     };
+  const bool allocates = requests_allocation(request->type());
   auto handling = handle(self, std::move(*request));
   Reply reply = co_await handling;
   if (*expected) {
@@ -263,8 +274,34 @@ io::Task<void> Server::State::serve_one(std::shared_ptr<State> self, std::list<C
     if (*head && (*expected)->is(reply)) reply.head = std::move(**head);
   }
   if (!reply.send) co_return;
+  if (allocates) {
+    auto sending = send_allocation(self, connection, std::move(header), identity, by_token, std::move(reply));
+    co_await sending;
+    co_return;
+  }
   auto sending = send(self, connection, std::move(header), identity, by_token, std::move(reply));
-  co_await sending;
+  (void)co_await sending;
+}
+
+/// A client that does not get the response never learns its job's ID, so the job is released on its behalf.
+io::Task<void> Server::State::send_allocation(std::shared_ptr<State> self, Connection& connection, wire::Header header,
+                                              Identity to, bool by_token, Reply reply) {
+  if (reply.make_body) {
+    auto making = io::on_worker(loop, [make = std::exchange(reply.make_body, nullptr)]() mutable { return make(); });
+    reply.body = co_await making;
+  }
+  const AllocationReply copy{reply.type, header_of(reply, header).version, reply.body, to, connection.stream.peer()};
+  if (!has_closed(connection)) {
+    auto sending = send(self, connection, std::move(header), to, by_token, std::move(reply));
+    if (const bool is_sent = co_await sending; is_sent) co_return;
+  }
+  std::optional<Request> release = release_request(copy);
+  if (!release || abandoned) co_return;
+  log(Level::info, "rpc.allocation_unclaimed",
+      {{"job_id", release->as<wire::CompleteJobAllocation>().step_id.job_id.v}, {"peer", copy.peer}});
+  connection.stream.close();
+  auto releasing = handler(std::move(*release));
+  (void)co_await releasing;
 }
 
 namespace {
@@ -302,7 +339,7 @@ io::Task<Reply> Server::State::handle(std::shared_ptr<State>, Request request) {
   co_return reply;
 }
 
-io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connection, wire::Header header, Identity to,
+io::Task<bool> Server::State::send(std::shared_ptr<State>, Connection& connection, wire::Header header, Identity to,
                                    bool by_token, Reply reply) {
   header = header_of(reply, std::move(header));
   header.ret_list = std::move(reply.ret_list);
@@ -343,7 +380,7 @@ io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connectio
     if (is_long) long_answers.leave(to.uid);
     if (!made) {
       log(Level::error, "rpc.answer", {{"peer", connection.stream.peer()}, {"error", made.error().text}});
-      co_return;
+      co_return false;
     }
     pieces = std::move(*made);
   } else {
@@ -353,6 +390,7 @@ io::Task<void> Server::State::send(std::shared_ptr<State>, Connection& connectio
   auto writing = connection.stream.write_pieces(std::move(pieces), io::Deadline::in_ms(options.reply_timeout_ms));
   Result<void> written = co_await writing;
   if (!written) log(Level::verbose, "rpc.answer", {{"error", written.error().text}});
+  co_return written.has_value();
 }
 
 io::Task<void> Server::State::serve_persistent(std::shared_ptr<State> self, std::list<Connection>::iterator at,
