@@ -2,6 +2,7 @@
 #include "io/worker.hpp"
 #include "leader/effects.hpp"
 #include "leader/remote_client.hpp"
+#include "state/faulty_nodes.hpp"
 #include "translate/allocation.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/daemon_control.hpp"
@@ -76,17 +77,72 @@ io::Task<> Effects::tell_client(Effect effect) {
       co_await telling;
     }
     Message message = message_of(*state, *job, effect, version);
-    if (notice.news == Effect::News::started && has_remote_client(*state, *job)) {
-      auto packing = io::on_worker(context_.loop, [state, config = context_.config, job, version] {
-        return pack_for_remote_client(*state, *config, component_allocations(*state, *job), bool(job->het), version);
-      });
-      message.body = co_await packing;
-    }
     auto sending = delivery_.tell_client(client, message.type, std::move(message.body), version, job->request->user_id);
     co_await sending;
   }
   auto closing = done(effect);
   co_await closing;
+}
+
+io::Task<> Effects::grant_allocation(Effect effect) {
+  const std::uint64_t epoch = leadership_epoch_;
+  std::optional<io::Deadline> unreachable_until;
+  for (unsigned attempt = 0; epoch == leadership_epoch_; ++attempt) {
+    auto trying = grant_once(effect, unreachable_until);
+    const bool is_over = co_await trying;
+    if (is_over) {
+      auto closing = done(effect);
+      co_await closing;
+      co_return;
+    }
+    auto pause = rest(backoff_ms(attempt));
+    co_await pause;
+  }
+}
+
+io::Task<bool> Effects::grant_once(const Effect& effect, std::optional<io::Deadline>& unreachable_until) {
+  using Outcome = ClientContact::Outcome;
+  constexpr std::uint64_t kUnreachableTimeouts = 6;
+  const std::uint64_t epoch = leadership_epoch_;
+  const auto state = context_.replica.snapshot();
+  const auto job = state->jobs.get(effect.job.v);
+  if (!job || job->next_step != 0) co_return true;
+  const std::uint16_t version = client_version(job->request->client_version);
+  Message message = message_of(*state, *job, effect, version);
+  if (has_remote_client(*state, *job)) {
+    auto packing = io::on_worker(context_.loop, [state, config = context_.config, job, version] {
+      return pack_for_remote_client(*state, *config, component_allocations(*state, *job), bool(job->het), version);
+    });
+    message.body = co_await packing;
+  }
+  auto sending = clients_.send(job, effect.as<state::effect::NotifyClient>().port, message.type, std::move(message.body));
+  Outcome outcome = co_await sending;
+  // A client closes this port when it has the allocation, which it may have got in another way.
+  const bool has_second_port = job->request->other_port != 0;
+  if (outcome == Outcome::refused && has_second_port) {
+    auto pinging = clients_.ping(job);
+    outcome = co_await pinging;
+  }
+  if (outcome == Outcome::connected) co_return true;
+  if (outcome == Outcome::not_sent) co_return false;
+  if (job->state.ended()) co_return true;
+  const bool may_have_it = effect.id < first_own_effect_ || state->format < state::kHandlesFaultyNodes;
+  if (!has_second_port && may_have_it && outcome == Outcome::refused) co_return true;
+
+  auto checking = clients_.reaches_nodes(job);
+  if (const bool is_connected = co_await checking; !is_connected) {
+    unreachable_until.reset();
+    co_return false;
+  }
+  if (outcome == Outcome::unreachable) {
+    if (!unreachable_until)
+      unreachable_until = io::Deadline::in_ms(kUnreachableTimeouts * context_.config->msg_timeout * 1000);
+    if (unreachable_until->left_ms() != 0) co_return false;
+    if (!has_second_port && may_have_it) co_return true;
+  }
+  if (epoch != leadership_epoch_) co_return false;
+  auto ending = clients_.end_unclaimed(job->id);
+  co_return co_await ending;
 }
 
 }  // namespace flurm::ctld

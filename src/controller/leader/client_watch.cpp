@@ -33,6 +33,17 @@ bool may_be_deserted(const state::ClusterState& state, const model::Job& job) {
   return has_holder(job) && !job.request->batch && job.submit_time <= migration.since && !has_steps;
 }
 
+constexpr std::uint64_t kClaimCheckEveryMs = 5000;
+/// By then, the handler has responded or has registered the client for a notification.
+constexpr std::int64_t kRespondedAfterS = 3;
+
+/// Jobs from slurmctld or from a backup are left to may_be_deserted().
+bool may_be_unclaimed(const state::ClusterState& state, const model::Job& job) {
+  return has_holder(job) && !job.request->batch && job.next_step == 0 && (!job.het || job.het->offset == 0) &&
+         !state::is_unconfirmed(state, job) && !state.migration.beside_slurm() &&
+         (state.migration.revision == 0 || job.submit_time > state.migration.since);
+}
+
 }  // namespace
 
 ClientWatch::ClientWatch(ControllerContext& context, rpc::Client& client, Delivery& delivery, Scheduler& scheduler)
@@ -45,6 +56,9 @@ ClientWatch::ClientWatch(ControllerContext& context, rpc::Client& client, Delive
 void ClientWatch::start() {
   ++leadership_epoch_;
   heard_.clear();
+  checked_.clear();
+  leads_since_ = io::now();
+  claims_checked_ms_ = io::monotonic_ms();
   timer_.start(1000, 1000);
 }
 
@@ -62,6 +76,10 @@ void ClientWatch::beat() {
     announced_ms_ = io::monotonic_ms();
     announce_ends(*state);
     look_for_gone(*state);
+  }
+  if (io::monotonic_ms() - claims_checked_ms_ >= kClaimCheckEveryMs) {
+    claims_checked_ms_ = io::monotonic_ms();
+    look_for_unclaimed(*state);
   }
   if (context_.config->inactive_limit != 0) look_for_inactive(*state);
 }
@@ -118,6 +136,45 @@ void ClientWatch::look_for_gone(const state::ClusterState& state) {
     if (may_be_deserted(state, *job)) io::spawn(ping(*job, leadership_epoch_));
     return true;
   });
+}
+
+void ClientWatch::look_for_unclaimed(const state::ClusterState& state) {
+  std::erase_if(checked_, [&](JobId id) { return !state.job(id) || !may_be_unclaimed(state, *state.job(id)); });
+  const TimeS now = std::max(io::now(), state.now);
+  state.active.for_each([&](std::uint64_t, const auto& job) {
+    if (may_be_unclaimed(state, *job) && now - job->start_time >= kRespondedAfterS && checked_.insert(job->id).second)
+      io::spawn(check_claim(job));
+    return true;
+  });
+}
+
+/// An allocation that is granted at once works without connections to the client, for example behind a NAT. There a
+/// refused connection proves nothing, so it counts only with a further reason.
+bool ClientWatch::expects_to_reach(const model::Job& job) const {
+  constexpr std::int64_t kOutageS = 60;
+  const bool was_queued = job.start_time - job.submit_time >= kRespondedAfterS;
+  const bool met_failover = job.submit_time >= leads_since_ - kOutageS && job.submit_time <= leads_since_;
+  return was_queued || met_failover || reached_hosts_.contains(job.request->resp_host);
+}
+
+io::Task<> ClientWatch::check_claim(ClientContact::JobPtr job) {
+  using Outcome = ClientContact::Outcome;
+  constexpr std::size_t kHostsMax = 4096;
+  const std::uint64_t epoch = leadership_epoch_;
+  auto pinging = clients_.ping(job);
+  const Outcome outcome = co_await pinging;
+  if (outcome == Outcome::connected && reached_hosts_.size() < kHostsMax) reached_hosts_.insert(job->request->resp_host);
+  bool is_settled = outcome != Outcome::not_sent;
+  if (outcome == Outcome::refused && expects_to_reach(*job)) {
+    auto checking = clients_.reaches_nodes(job);
+    is_settled = co_await checking;
+    if (is_settled && epoch == leadership_epoch_) {
+      auto ending = clients_.end_unclaimed(job->id);
+      is_settled = co_await ending;
+      scheduler_.request();
+    }
+  }
+  if (!is_settled) checked_.erase(job->id);
 }
 
 io::Task<> ClientWatch::give_back(JobId job, std::uint32_t user) {

@@ -1,8 +1,11 @@
 // leader/client_watch.hpp — the leader's eye on the clients that hold allocations.
 #pragma once
 #include <map>
+#include <set>
+#include <string>
 
 #include "io/timer.hpp"
+#include "leader/client_contact.hpp"
 #include "leader/delivery.hpp"
 #include "leader/scheduler.hpp"
 #include "rpc/client.hpp"
@@ -11,6 +14,7 @@ namespace flurm::ctld {
 
 /// Announces the end of a job's time limit, and with InactiveLimit asks whether its client is still there: the
 /// allocation of one that is not is ended. Nothing is stored: a new leader gives every client the whole time again.
+/// The client of an allocation without steps is pinged once, since it may have missed the response to its request.
 /// Loop thread only. Source: slurm 22.05 src/slurmctld/job_mgr.c job_time_limit(), srun_comm.c srun_ping(),
 /// srun_timeout().
 class ClientWatch {
@@ -24,6 +28,9 @@ class ClientWatch {
   void announce_ends(const state::ClusterState& state);
   void look_for_inactive(const state::ClusterState& state);
   void look_for_gone(const state::ClusterState& state);
+  void look_for_unclaimed(const state::ClusterState& state);
+  io::Task<> check_claim(ClientContact::JobPtr job);
+  bool expects_to_reach(const model::Job& job) const;
   io::Task<> ping(model::Job job, std::uint64_t epoch);
   io::Task<> give_back(JobId job, std::uint32_t user);
   io::Task<> end(JobId job, std::uint32_t restart_count);
@@ -40,6 +47,11 @@ class ClientWatch {
     std::uint64_t asked_ms = 0;  // when it was last asked
   };
   std::map<JobId, Heard> heard_;
+  ClientContact clients_{context_, delivery_};
+  TimeS leads_since_;
+  std::uint64_t claims_checked_ms_ = 0;
+  std::set<JobId> checked_;              // or being checked
+  std::set<std::string> reached_hosts_;  // on which some client has accepted a connection
 };
 
 }  // namespace flurm::ctld

@@ -50,7 +50,8 @@ io::Task<Result<Errc>> Delivery::order(rpc::Address node, wire::MsgType type, io
   const Result<rpc::Response> response = co_await call;
   node_gate_.leave();
   if (!response) co_return std::unexpected(response.error());
-  if (const Result<void> heard = was_heard(*response); !heard) co_return fail(heard.error());
+  if (const Result<void> heard = was_heard(*response); !heard)
+    co_return fail(Errc::access_denied, "{}", heard.error().text);  // unlike any other error, this proves non-delivery
   if (response->is<wire::ReturnCode>()) co_return static_cast<Errc>(response->as<wire::ReturnCode>().return_code);
   if (response->is<wire::ReturnCode2>()) co_return static_cast<Errc>(response->as<wire::ReturnCode2>().return_code);
   co_return fail(Errc::unexpected_msg, "unexpected response from {}: {}", node.text(),

@@ -13,6 +13,7 @@
 #include "leader/defer_batch.hpp"
 #include "leader/user_record.hpp"
 #include "state/edit.hpp"
+#include "state/faulty_nodes.hpp"
 #include "translate/launch.hpp"
 
 namespace flurm::ctld {
@@ -20,8 +21,6 @@ namespace {
 
 using state::Effect;
 
-/// Waits between tries: soon again at first, then patiently.
-std::uint64_t backoff_ms(unsigned attempt) { return std::min<std::uint64_t>(250u << std::min(attempt, 5u), 5000); }
 /// How often a launch is repeated that a node refuses because of an earlier run of the job.
 constexpr unsigned kRevokedTries = 5;
 /// An epilog may take long; after this the node is told again, in case it lost the order.
@@ -100,6 +99,8 @@ auto signing(Make* make, ControllerContext& context, const std::shared_ptr<const
 
 }  // namespace
 
+std::uint64_t Effects::backoff_ms(unsigned attempt) { return std::min<std::uint64_t>(250u << std::min(attempt, 5u), 5000); }
+
 const Effect* Effects::open_effect(const state::ClusterState& state, const Effect& effect) {
   return state.effects.find(effect.id);
 }
@@ -161,6 +162,7 @@ void Effects::perform(const Effect& effect) {
       [&](const TimeOutStep&) { io::spawn(signal(effect)); },
       [&](const Mail&) { io::spawn(send_mail(effect)); },
       [&](const NotifyClient& notice) {
+        if (notice.news == News::started) return io::spawn(grant_allocation(effect));
         io::spawn(notice.news == News::steps_ended ? notify_swait(effect) : tell_client(effect));
       },
       [&](const StartQueuedSteps&) { io::spawn(start_queued_steps(effect)); },
@@ -219,8 +221,9 @@ io::Task<> Effects::launch(Effect effect) {
   auto waiting = prologs_completed(effect);
   if (const bool leads = co_await waiting; !leads) co_return;
   unsigned refusals = 0;
-  auto launching =
-      until_over(launch_gate_, effect, [&](unsigned attempt) { return launch_once(effect, attempt, refusals); });
+  Rejections rejections{.may_have_arrived = effect.id < first_own_effect_};
+  auto launching = until_over(launch_gate_, effect,
+                              [&](unsigned attempt) { return launch_once(effect, attempt, refusals, rejections); });
   co_await launching;
 }
 
@@ -238,7 +241,8 @@ io::Task<bool> Effects::stopped_for_changed_owner(const state::ClusterState& sta
   co_return true;
 }
 
-io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned attempt, unsigned& refusals) {
+io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned attempt, unsigned& refusals,
+                                              Rejections& rejections) {
   const std::uint64_t epoch = leadership_epoch_;
   auto state = context_.replica.snapshot();
   auto job = job_of(*state, effect);
@@ -277,6 +281,12 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
   }
   if (!answered) {
     log_retry("job.launch_retry", effect.job, job->batch_host, attempt, answered.error());
+    if (!body) co_return Tried{};
+    auto draining = drain_if_rejecting(node->id, answered.error().code, rejections);
+    if (const bool is_drained = co_await draining; is_drained && !rejections.may_have_arrived) {
+      auto moving = requeue_unstarted(effect);
+      co_await moving;
+    }
     co_return Tried{};
   }
   // The node has it already when an earlier answer was lost on the way.
@@ -317,8 +327,10 @@ io::Task<> Effects::launch_prolog(Effect effect) {
 
 io::Task<> Effects::prolog_on_node(Effect effect, model::NodeId node, PrologOrder& order, io::Event told) {
   unsigned refusals = 0;
-  auto launching = until_over(launch_gate_, effect,
-                              [&](unsigned attempt) { return prolog_once(effect, node, order, attempt, refusals); });
+  Rejections rejections;
+  auto launching = until_over(launch_gate_, effect, [&](unsigned attempt) {
+    return prolog_once(effect, node, order, attempt, refusals, rejections);
+  });
   co_await launching;
   told.set({});
 }
@@ -339,7 +351,7 @@ io::Task<Result<io::SharedBytes>> Effects::signed_for_all(PrologOrder& order, st
 }
 
 io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeId id, PrologOrder& order,
-                                              unsigned attempt, unsigned& refusals) {
+                                              unsigned attempt, unsigned& refusals, Rejections& rejections) {
   const std::uint64_t epoch = leadership_epoch_;
   auto state = context_.replica.snapshot();
   auto job = job_of(*state, effect);
@@ -369,6 +381,12 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
   }
   if (!answered) {
     log_retry("job.prolog_retry", effect.job, node->config.name, attempt, answered.error());
+    auto draining = drain_if_rejecting(id, answered.error().code, rejections);
+    const bool has_script = !job->het || job->het->offset == 0;
+    if (const bool is_drained = co_await draining; is_drained && has_script && awaits_prologs(context_, effect.job)) {
+      auto moving = requeue_unstarted(effect);
+      co_await moving;
+    }
     co_return Tried{};
   }
   // The node reports a prolog that fails; one that it cannot even begin makes the launch fail.
@@ -403,13 +421,14 @@ io::Task<> Effects::end_job(Effect effect) {
 }
 
 io::Task<> Effects::end_on_node(Effect effect, model::NodeId node, std::shared_ptr<SharedOrder> order) {
-  auto ending =
-      until_over(end_gate_, effect, [&](unsigned attempt) { return end_once(effect, node, *order, attempt); });
+  Rejections rejections;
+  auto ending = until_over(end_gate_, effect,
+                           [&](unsigned attempt) { return end_once(effect, node, *order, attempt, rejections); });
   co_await ending;
 }
 
 io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId id, SharedOrder& order,
-                                           unsigned attempt) {
+                                           unsigned attempt, Rejections& rejections) {
   auto state = context_.replica.snapshot();
   auto job = job_of(*state, effect);
   const model::Node* node = state->node(id);
@@ -430,13 +449,20 @@ io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId i
   auto ordering = delivery_.order(node_address(*node), end_type(end), std::move(body), version);
   const Result<Errc> answered = co_await ordering;
   const bool nothing_there = answered && *answered == Errc::kill_job_already_complete;
-  if (nothing_there || (answered && *answered == Errc::success && end == Effect::End::abort)) {
+  // A job that never started need not wait for a node that cannot confirm it.
+  const bool is_unstarted = state->format >= state::kHandlesFaultyNodes && job->state.has(model::job_flag::requeue) &&
+                            !job->launched && job->failed_node.str() == node->config.name &&
+                            node->has(model::node_flag::drain);
+  const bool cannot_confirm = is_unstarted && !answered && answered.error().code == Errc::access_denied;
+  if (nothing_there || cannot_confirm || (answered && *answered == Errc::success && end == Effect::End::abort)) {
     auto report = propose(state::NodeCleaned{.job = effect.job, .node = id});
     co_await report;
     co_return Tried{.over = true};
   }
   if (answered) co_return Tried{.again_ms = kEpilogPatienceMs};  // the node reports when its epilog is over
   log_retry("job.end_retry", effect.job, node->config.name, attempt, answered.error());
+  auto draining = drain_if_rejecting(id, answered.error().code, rejections);
+  (void)co_await draining;
   co_return Tried{};
 }
 

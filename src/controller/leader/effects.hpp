@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "exec/spawn.hpp"
 #include "io/event.hpp"
 #include "io/gate.hpp"
+#include "leader/client_contact.hpp"
 #include "leader/delivery.hpp"
 #include "leader/pauses.hpp"
 #include "leader/scheduler.hpp"
@@ -53,6 +55,12 @@ class Effects {
     SharedOrder shared;
     io::Gate making;
   };
+  /// The latest attempts of one order that its node has rejected for their credentials.
+  struct Rejections {
+    bool may_have_arrived = false;  ///< some attempt had another result, or was another leader's
+    unsigned count = 0;
+    io::Deadline grace{};
+  };
   struct Completion {
     std::uint64_t id = 0;  ///< of the effect
     std::shared_ptr<const model::Job> ended;
@@ -62,6 +70,8 @@ class Effects {
   io::Task<> until_over(io::FairGate& gate, const state::Effect& effect,
                         std::function<io::Task<Tried>(unsigned attempt)> try_once);
 
+  /// Waits between tries: soon again at first, then patiently.
+  static std::uint64_t backoff_ms(unsigned attempt);
   static const state::Effect* open_effect(const state::ClusterState& state, const state::Effect& effect);
   /// The job, if the effect is still about its present run.
   static std::shared_ptr<const model::Job> job_of(const state::ClusterState& state, const state::Effect& effect);
@@ -73,17 +83,23 @@ class Effects {
   io::Task<> launch(state::Effect effect);
   /// Call it after the job's user has been looked up. See changed_owner.hpp.
   io::Task<bool> stopped_for_changed_owner(const state::ClusterState& state, const model::Job& job);
-  io::Task<Tried> launch_once(const state::Effect& effect, unsigned attempt, unsigned& refusals);
+  io::Task<Tried> launch_once(const state::Effect& effect, unsigned attempt, unsigned& refusals, Rejections& rejections);
   io::Task<> launch_prolog(state::Effect effect);
   io::Task<> prolog_on_node(state::Effect effect, model::NodeId node, PrologOrder& order, io::Event told);
   io::Task<Tried> prolog_once(const state::Effect& effect, model::NodeId node, PrologOrder& order, unsigned attempt,
-                              unsigned& refusals);
+                              unsigned& refusals, Rejections& rejections);
   template <class Sign>
   io::Task<Result<io::SharedBytes>> signed_for_all(PrologOrder& order, std::uint32_t uid, TimeS time,
                                                    std::uint16_t version, Sign sign);
   io::Task<> end_job(state::Effect effect);
   io::Task<> end_on_node(state::Effect effect, model::NodeId node, std::shared_ptr<SharedOrder> order);
-  io::Task<Tried> end_once(const state::Effect& effect, model::NodeId node, SharedOrder& order, unsigned attempt);
+  io::Task<Tried> end_once(const state::Effect& effect, model::NodeId node, SharedOrder& order, unsigned attempt,
+                           Rejections& rejections);
+  // rejected_orders.cpp
+  /// Call it after each failed attempt. Returns whether the node persistently rejects the order, and is drained.
+  io::Task<bool> drain_if_rejecting(model::NodeId node, Errc error, Rejections& rejections);
+  io::Task<bool> others_accept_credentials(model::NodeId suspect, unsigned attempt);
+  io::Task<> requeue_unstarted(const state::Effect& effect);
   io::Task<> leave_node(state::Effect effect);
   io::Task<Tried> leave_once(const state::Effect& effect, unsigned attempt);
   /// Waits while the run's launch is under way: before it, the node knows nothing of the job.
@@ -107,6 +123,10 @@ class Effects {
   /// Tells JobCompLoc of the first of them, and gives how many these were. Errors: io, node_execve_failed.
   io::Task<Result<std::size_t>> log_first_completions();
   io::Task<> tell_client(state::Effect effect);
+  /// Notifies a pending srun or salloc of its job's start, and terminates the job if the client is gone.
+  io::Task<> grant_allocation(state::Effect effect);
+  /// Returns whether nothing is left to do.
+  io::Task<bool> grant_once(const state::Effect& effect, std::optional<io::Deadline>& unreachable_until);
   io::Task<> run_controller_script(state::Effect effect);
   io::Task<> run_trigger(state::Effect effect);
   io::Task<> reboot_node(state::Effect effect);
@@ -125,6 +145,7 @@ class Effects {
   ControllerContext& context_;
   Delivery& delivery_;
   Scheduler& scheduler_;
+  ClientContact clients_{context_, delivery_};
   /// A slow MailProg holds one worker, never all.
   io::FairGate mail_gate_{context_.loop, {.each_user = 1, .all = 1}};
   /// Orders wait here before they are made, and not on the one way to the nodes, where all others would stand behind

@@ -10,6 +10,7 @@
 #include "state/accrual.hpp"
 #include "state/burst_buffers.hpp"
 #include "state/cron.hpp"
+#include "state/faulty_nodes.hpp"
 #include "state/format.hpp"
 #include "state/het_components.hpp"
 #include "state/licenses.hpp"
@@ -320,6 +321,8 @@ bool expedites(const ClusterState& state, const Job& job) {
 void start_over(const ClusterState& state, Job& job) {
   const Node* failed = job.launched ? nullptr : state.node(job.failed_node);
   const bool never_booted = failed && failed->asleep();  // no credential was made that would have to expire
+  const bool never_started = state.format >= kHandlesFaultyNodes && failed && failed->has(node_flag::drain) &&
+                             failed->base != model::NodeBase::down;
   job.priority_reached.clear();
   job.state = {JobBase::pending, job.state.flags & (job_flag::special_exit | job_flag::expediting)};
   if (job.state.has(job_flag::expediting) && !job.epilog_failed) {
@@ -346,7 +349,8 @@ void start_over(const ClusterState& state, Job& job) {
   job.controller_epilog = false;
   job.eligible_time = job.priority == 0 ? TimeS{} : std::max(state.now, job.request->begin_time);
   if (state.settings.requeue_wait_s == 0) return;
-  if (job.request->begin_time <= state.now && !expedites(state, job) && !never_booted) wait_a_while(state, job);
+  if (job.request->begin_time <= state.now && !expedites(state, job) && !never_booted && !never_started)
+    wait_a_while(state, job);
   job.submit_time = job.submit_time == state.now ? state.now + 1 : state.now;  // as a job of its own
   job.accrue_time = accrues_from(state, job);
 }

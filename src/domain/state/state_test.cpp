@@ -2,6 +2,8 @@
 #include <random>
 
 #include "gtest/gtest.h"
+#include "state/edit.hpp"
+#include "state/faulty_nodes.hpp"
 #include "state/world.hpp"
 
 namespace flurm::state {
@@ -250,6 +252,39 @@ TEST(State, failed_launch_holds_the_job_and_drains_the_node) {
   EXPECT_EQ(w.at(id).priority, 0u);
   EXPECT_EQ(w.at(id).state_desc, "launch failed requeued held");
   EXPECT_TRUE(w.state.node(0u)->has(model::node_flag::drain));
+}
+
+TEST(State, an_unstarted_job_leaves_a_drained_node_without_a_penalty) {
+  World w;
+  w.use_newest_format();
+  w.state.settings.requeue_wait_s = 121;
+  const JobId id = w.submit();
+  edit_job(w.state, id, [](model::Job& job) { job.requeue_allowed = false; });
+  w.start(id);
+  EXPECT_EQ(w.run(LaunchAnswered{.job = id, .rc = kScriptNotStarted}).code, Errc::disabled);
+  w.run(UpdateNodes{.nodes = {0}, .state = model::node_flag::drain, .reason = "full"});
+  EXPECT_EQ(w.run(LaunchAnswered{.job = id, .rc = kScriptNotStarted}).code, Errc::success);
+  w.clean(id);
+  EXPECT_EQ(w.shown(id), "PENDING");
+  EXPECT_NE(w.at(id).priority, 0u);
+  EXPECT_EQ(w.at(id).eligible_time, w.now);
+  EXPECT_FALSE(w.at(id).requeue_allowed);
+}
+
+TEST(State, a_drained_node_keeps_its_reason_through_a_silence) {
+  World w;
+  w.use_newest_format();
+  w.run(UpdateNodes{.nodes = {0, 1}, .state = model::node_flag::drain, .reason = "full"});
+  w.run(UpdateNodes{.nodes = {2}, .state = model::node_flag::drain, .reason = std::string(kRejectsCredentials)});
+  w.run(NodesSeen{.down = {0, 1, 2}});
+  EXPECT_EQ(w.state.node(0u)->reason, "Not responding; full");
+  w.up("n1");
+  w.run(NodesSeen{.answered = {{.node = 1}, {.node = 2}}});
+  for (const model::NodeId id : {0u, 1u}) {
+    EXPECT_EQ(w.state.node(id)->reason, "full");
+    EXPECT_TRUE(w.state.node(id)->has(model::node_flag::drain));
+  }
+  EXPECT_FALSE(w.state.node(2u)->has(model::node_flag::drain));
 }
 
 TEST(State, hold_and_release) {

@@ -1,6 +1,8 @@
 """What the controller does with each field of a node's reports. The test sends them, so it knows every value."""
 
+import os
 import re
+import signal
 import socket
 import struct
 import time
@@ -57,6 +59,19 @@ class Registration(unittest.TestCase):
         self.register("x3", status=PROLOG_FAILED, job=4242)
         self.assertIn("Reason=Prolog error", self.c.run("scontrol", "show", "node", "x3"))
         wait_for(lambda: re.search("job.stray.*4242", self.c.log("flurmctld")), 30, "the unknown job in the log")
+
+    def test_a_job_is_stray_only_if_the_node_still_has_it(self):
+        with Cluster(nodes=1) as self.c:
+            running = self.c.submit("--no-requeue", script="echo $$ >pid; exec sleep 600")
+            self.c.wait_text("pid", "\n")
+            self.c.run("scontrol", "update", "nodename=n1", "state=down", "reason=test")
+            self.c.run("scontrol", "update", "nodename=n1", "state=resume")
+            os.kill(self.c.pid("n1"), signal.SIGHUP)  # it registers
+            wait_for(lambda: not os.path.exists("/proc/" + self.c.read("pid").strip()), 30, "the end of the stray job")
+            completed = self.c.wait_end(self.c.submit())["JobId"]
+            self.register("n1", job=int(completed), cpus=1024, sockets=1024, memory=1 << 30)
+            self.c.run("srun", "true")
+            self.assertEqual(set(re.findall(r"job.stray job_id=(\d+)", self.c.log("flurmctld"))), {running})
 
     def test_different_configuration(self):
         for flag, name in ("+NO_CONF_HASH", "x1"), ("-NO_CONF_HASH", "x2"):

@@ -12,8 +12,10 @@
 #include "io/timer.hpp"
 #include "leader/defer_batch.hpp"
 #include "state/edit.hpp"
+#include "state/faulty_nodes.hpp"
 #include "state/format.hpp"
 #include "wire/msg/job_control.hpp"
+#include "wire/requeue_unstarted.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -140,6 +142,14 @@ io::Task<Answer> requeue_job(Controller& c, Call call) {
     auto again = c.replica.propose(state::LaunchAnswered{.job = job->id, .restart_count = job->restart_count, .rc = Errc::eagain});
     const Result<state::Reply> noted = co_await again;
     co_return noted && noted->code == Errc::success ? rc_answer(call, Errc::eagain) : Answer::none();
+  }
+  if (const auto job = c.replica.snapshot()->jobs.get(request->step_id.job_id.v);
+      job && request->flags == wire::kRequeueUnstarted && c.is_slurm_user(call.uid) &&
+      c.replica.format() >= state::kHandlesFaultyNodes) {
+    auto moving = c.replica.propose(
+        state::LaunchAnswered{.job = job->id, .restart_count = job->restart_count, .rc = state::kScriptNotStarted});
+    const Result<state::Reply> moved = co_await moving;
+    co_return moved ? rc_answer(call, moved->code) : Answer::none();
   }
   const bool as_slurmd_asks = request->flags & model::job_flag::launch_failed ||
                               (request->flags == 0 && c.replica.snapshot()->active.find(request->step_id.job_id.v));

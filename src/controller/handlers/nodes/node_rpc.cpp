@@ -2,7 +2,7 @@
 // Only the nodes' daemons (root, SlurmUser) and, for a node that runs as an ordinary user, SlurmUser may do so.
 // What could not be recorded is not answered: to a node any answer says that it need not report again.
 #include <algorithm>
-#include <set>
+#include <map>
 
 #include "base/hostlist.hpp"
 #include "codec/unpack.hpp"
@@ -19,6 +19,7 @@
 #include "translate/usage.hpp"
 #include "wire/msg/gres.hpp"
 #include "wire/msg/job_complete.hpp"
+#include "wire/msg/job_control.hpp"
 #include "wire/msg/kill_job.hpp"
 #include "wire/msg/node_registration.hpp"
 
@@ -85,6 +86,37 @@ bool may_be_slurms(const state::ClusterState& state, JobId id) {
   const state::Migration& migration = state.migration;
   if (state.restored.backup_time >= migration.since) return state::is_slurms(state, id);
   return migration.revision != 0 && !state.job(id) && (migration.beside_slurm() || state.now - migration.since < kGraceS);
+}
+
+/// Asks with signal 0. slurmd gives an answer only for a single step, and flurmnd also for a job.
+io::Task<bool> has_left_node(Controller& c, std::shared_ptr<const model::Node> node, std::vector<wire::StepId> steps) {
+  for (const wire::StepId& step : steps) {
+    wire::CancelTasks probe;
+    probe.step_id = step;
+    probe.signal = 0;
+    probe.flags = runs_slurmd(*node) ? 0 : kill_flag::steps_only;
+    auto asking = c.leader.delivery().order(*node, wire::MsgType::REQUEST_SIGNAL_TASKS, probe);
+    const Result<Errc> code = co_await asking;
+    if (code != Errc::invalid_job_id) co_return false;
+  }
+  co_return true;
+}
+
+/// `steps`: of one job that the node has listed, and that does not belong there. The job may just have completed while
+/// the registration was on its way, unless the node was down or the job is unknown.
+io::Task<> handle_stray(Controller& c, std::shared_ptr<const model::Node> node, std::vector<wire::StepId> steps,
+                        bool was_down) {
+  const JobId job = steps.front().job_id;
+  bool has_left = false;
+  if (!was_down && c.replica.snapshot()->job(job)) {
+    auto asking = has_left_node(c, node, std::move(steps));
+    has_left = co_await asking;
+  }
+  const auto state = c.replica.snapshot();
+  if (belongs(*state, job, node->id)) co_return;  // its next run
+  if (!has_left) log(Level::error, "job.stray", {{"job_id", job.v}, {"node", node->config.name}});
+  // slurmd may have further steps by now.
+  if ((!has_left || runs_slurmd(*node)) && !may_be_slurms(*state, job)) c.leader.abort_stray(node->id, job);
 }
 
 /// When the node listed its jobs. A registration may have been long on its way; a clock that is ahead does not count.
@@ -171,6 +203,8 @@ io::Task<Answer> register_node(Controller& c, Call call) {
   const auto* status = call.as<wire::NodeRegistrationStatus>();
   if (!status) co_return rc_answer(call, Errc::communications_receive);
   auto snapshot = c.replica.snapshot();
+  const bool was_down =
+      snapshot->node(status->node_name) && snapshot->node(status->node_name)->base == model::NodeBase::down;
   compare_configuration(*c.config, *status);
   if (asks_for_name(*snapshot, *status)) {
     auto assigning = assign_future_node(c, *status, call.peer);
@@ -251,13 +285,11 @@ io::Task<Answer> register_node(Controller& c, Call call) {
   c.leader.node_registered(status->node_name, listed_at(*status));
   snapshot = c.replica.snapshot();
   if (const model::Node* node = snapshot->node(status->node_name)) {
-    std::set<JobId> strays;
+    std::map<JobId, std::vector<wire::StepId>> strays;
     for (const wire::StepId& step : status->step_id)
-      if (!belongs(*snapshot, step.job_id, node->id)) strays.insert(step.job_id);
-    for (JobId job : strays) {
-      log(Level::error, "job.stray", {{"job_id", job.v}, {"node", status->node_name}});
-      if (!may_be_slurms(*snapshot, job)) c.leader.abort_stray(node->id, job);
-    }
+      if (!belongs(*snapshot, step.job_id, node->id)) strays[step.job_id].push_back(step);
+    for (auto& [job, steps] : strays)
+      io::spawn(handle_stray(c, snapshot->nodes.get(node->id), std::move(steps), was_down));
   }
   if (const model::Node* node = snapshot->node(status->node_name))
     if (auto said = said_of_itself(*node, *status, snapshot->format)) {

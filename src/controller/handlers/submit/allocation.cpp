@@ -52,8 +52,9 @@ Answer allocated(Controller& c, const Call& call, const model::Job& job, std::st
                            job.request->origin_cluster);
 }
 
-/// As in Slurm, the client of a federated job always waits for a notification from the cluster that starts it.
-Answer queued_in_federation(Controller& c, const Call& call, model::Job job, std::string words) {
+/// Makes the client wait for the notification, even if the job has started. As in Slurm, the client of a federated job
+/// always does.
+Answer queued(Controller& c, const Call& call, model::Job job, std::string words) {
   job.allocation.reset();
   return allocated(c, call, job, std::move(words), waiting_code(job));
 }
@@ -119,7 +120,7 @@ io::Task<Answer> allocate_resources(Controller& c, Call call) {
   auto looking = looked_at(c, id);
   auto snapshot = co_await looking;
   if (const model::Job* job = snapshot->job(id); job && job->fed && !job->fed->local_only && !job->state.ended())
-    co_return queued_in_federation(c, call, *job, std::move(words));
+    co_return queued(c, call, *job, std::move(words));
   if (const model::Job* job = snapshot->job(id); job && job->state.pending()) {
     auto promise = c.replica.propose(state::AwaitStart{.job = id, .or_never = immediate});
     const Result<state::Reply> promised = co_await promise;
@@ -127,6 +128,9 @@ io::Task<Answer> allocate_resources(Controller& c, Call call) {
     snapshot = c.replica.snapshot();
     job = snapshot->job(id);
     if (promised->code == Errc::success && immediate) co_return refusal(call, Error{Errc::nodes_busy, ""});
+    // salloc --no-shell exits once it has the allocation, and the leader would take it for killed.
+    if (promised->code == Errc::success && job && job->request->other_port == 0)
+      co_return queued(c, call, *job, std::move(words));
     // It may start in this moment; then the client is told twice, which it can bear.
     if (promised->code == Errc::success && job)
       co_return allocated(c, call, *job, std::move(words), waiting_code(*job));

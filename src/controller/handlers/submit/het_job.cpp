@@ -145,6 +145,11 @@ io::Task<Answer> allocate_het_job(Controller& c, Call call) {
   const model::Job* job = snapshot->job(*id);
   if (!job) co_return rc_answer(call, Errc::already_done);
   wire::HetJobAllocation allocations = component_allocations(*snapshot, *job);
+  if (promised->code == Errc::success && job->request->other_port == 0)  // as in allocate_resources()
+    for (wire::ResourceAllocationResponse& component : allocations.components) {
+      component.node_cnt = 0;
+      component.node_list.clear();
+    }
   if (!allocations.components.empty()) allocations.components.front().job_submit_user_msg = std::move(words);
   co_return allocation_answer(c, call, wire::MsgType::RESPONSE_HET_JOB_ALLOCATION, std::move(allocations),
                               job->request->origin_cluster);

@@ -1,6 +1,9 @@
 // state/commands/end.cpp — what nodes report of a job: launched or not, batch script over, cleaned up.
+#include <algorithm>
+
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/faulty_nodes.hpp"
 #include "state/format.hpp"
 #include "state/reboot.hpp"
 #include "state/reports.hpp"
@@ -59,6 +62,24 @@ void launch_failed(ClusterState& state, const Job& job, Errc rc) {
     changed.reason = JobReason::max_requeue;
     changed.eligible_time = {};
   });
+}
+
+/// Each such requeue has drained a node, so a job cannot be requeued without end.
+Errc requeue_unstarted(ClusterState& state, const Job& job) {
+  if (!job.request->batch) return Errc::batch_only;
+  const auto& shares = job.allocation->shares;
+  const auto faulty = std::ranges::find_if(
+      shares, [&](const model::NodeShare& share) { return state.node(share.node)->has(model::node_flag::drain); });
+  if (faulty == shares.end()) return Errc::disabled;
+  const JobId id = job.id;
+  const std::string node = state.node(faulty->node)->config.name;
+  for (const JobId each : components_of(state, id))
+    edit_job(state, each, [&](Job& changed) {
+      changed.launched = false;
+      changed.failed_node = node;
+    });
+  requeue_running(state, id, Effect::End::terminate, false);
+  return Errc::success;
 }
 
 }  // namespace
@@ -120,6 +141,8 @@ Reply apply_to(ClusterState& state, const LaunchAnswered& command) {
   } else if (command.rc == Errc::eagain && command.effect == 0 && state.format >= kMigrates) {  // the node has lost it
     edit_job(state, command.job, [](Job& changed) { changed.launched = false; });
     add_effect(state, {.job = command.job, .restart_count = command.restart_count, .action = effect::LaunchBatch{}});
+  } else if (command.rc == kScriptNotStarted && command.effect == 0 && state.format >= kHandlesFaultyNodes) {
+    return {.code = requeue_unstarted(state, *job)};
   } else {
     launch_refused(state, *job, command.rc);
   }

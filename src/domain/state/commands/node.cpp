@@ -9,6 +9,7 @@
 #include "model/spec_override.hpp"
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
+#include "state/faulty_nodes.hpp"
 #include "state/features.hpp"
 #include "state/format.hpp"
 #include "state/power.hpp"
@@ -32,6 +33,22 @@ constexpr std::string_view kRebooted = "Node unexpectedly rebooted";
 
 NodeBase base_in_use(const Node& node) {
   return node.jobs.empty() && node.completing_jobs.empty() ? NodeBase::idle : NodeBase::allocated;
+}
+
+constexpr std::string_view kBeforeDrainReason = "Not responding; ";
+
+std::string reason_for_silence(const ClusterState& state, const Node& node) {
+  const bool keeps_reason = state.format >= kHandlesFaultyNodes && node.has(node_flag::drain) && !node.reason.empty() &&
+                            !node.reason.starts_with(kNotResponding);
+  return keeps_reason ? fmt::format("{}{}", kBeforeDrainReason, node.reason) : std::string(kNotResponding);
+}
+
+/// Undoes reason_for_silence(). False if the node had no reason before.
+bool restore_drain_reason(const ClusterState& state, Node& node) {
+  if (state.format < kHandlesFaultyNodes || !node.has(node_flag::drain) || !node.reason.starts_with(kBeforeDrainReason))
+    return false;
+  node.reason.erase(0, kBeforeDrainReason.size());
+  return true;
 }
 
 /// What the report falls short of, or nothing.
@@ -203,6 +220,7 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
       if (state.settings.return_to_service == 2 || (state.settings.return_to_service == 1 && was_silent)) {
         node.base = base_in_use(node);
         if (!node.has(node_flag::drain | node_flag::fail)) node.reason.clear();
+        restore_drain_reason(state, node);
       }
     }
   });
@@ -234,6 +252,10 @@ Reply apply_to(ClusterState& state, const NodesSeen& seen) {
       node.flags &= ~node_flag::no_respond;
       if (node.base == NodeBase::down && node.reason.starts_with(kNotResponding) && state.settings.return_to_service) {
         node.base = base_in_use(node);
+        if (!restore_drain_reason(state, node)) node.reason.clear();
+      }
+      if (state.format >= kHandlesFaultyNodes && node.reason == kRejectsCredentials) {
+        node.flags &= ~node_flag::drain;
         node.reason.clear();
       }
     });
@@ -246,7 +268,7 @@ Reply apply_to(ClusterState& state, const NodesSeen& seen) {
     const Node* node = state.node(id);
     if (!awake(id) || node->base == NodeBase::down) continue;
     edit_node(state, id, [](Node& changed) { changed.flags |= node_flag::no_respond; });
-    take_node_down(state, id, std::string(kNotResponding), state.settings.slurm_user);
+    take_node_down(state, id, reason_for_silence(state, *state.node(id)), state.settings.slurm_user);
   }
   return {};
 }

@@ -1,0 +1,76 @@
+// leader/rejected_orders.cpp — the part of Effects for nodes that reject the controller's credentials.
+//
+// Such a node has lost its munged, or has a wrong key or clock. It cannot report that, so the leader drains it.
+#include <algorithm>
+
+#include "leader/effects.hpp"
+#include "state/faulty_nodes.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+/// A few nodes in service. Each attempt starts at another one.
+std::vector<std::shared_ptr<const model::Node>> other_nodes(const state::ClusterState& state, model::NodeId suspect,
+                                                            unsigned attempt) {
+  namespace flag = model::node_flag;
+  constexpr std::size_t kCount = 3;
+  std::vector<std::shared_ptr<const model::Node>> found;
+  const auto add = [&](std::uint64_t id, const std::shared_ptr<const model::Node>& node) {
+    const bool serves = !node->removed && !node->asleep() && node->protocol_version != 0 &&
+                        node->base != model::NodeBase::down && !node->has(flag::no_respond);
+    if (serves && id != suspect && std::ranges::count(found, node) == 0) found.push_back(node);
+    return found.size() < kCount;
+  };
+  state.nodes.for_each_from((suspect + attempt * kCount) % std::max<std::size_t>(state.next_node_id, 1), add);
+  if (found.size() < kCount) state.nodes.for_each(add);
+  return found;
+}
+
+}  // namespace
+
+io::Task<bool> Effects::others_accept_credentials(model::NodeId suspect, unsigned attempt) {
+  const auto nodes = other_nodes(*context_.replica.snapshot(), suspect, attempt);
+  for (const auto& node : nodes) {
+    auto pinging = delivery_.ask(*node, wire::MsgType::REQUEST_PING);
+    const Result<rpc::Response> response = co_await pinging;
+    if (response && was_heard(*response)) co_return true;
+  }
+  co_return false;
+}
+
+io::Task<bool> Effects::drain_if_rejecting(model::NodeId id, Errc error, Rejections& rejections) {
+  if (error != Errc::access_denied) {
+    rejections = {.may_have_arrived = true};
+    co_return false;
+  }
+  const std::uint64_t epoch = leadership_epoch_;
+  const auto is_drained = [&] {
+    const auto node = context_.replica.snapshot()->nodes.get(id);
+    return node && node->has(model::node_flag::drain);
+  };
+  // A restart of munged must not count.
+  if (rejections.count++ == 0)
+    rejections.grace = io::Deadline::in_ms(std::uint64_t{context_.config->msg_timeout} * 500);
+  if (rejections.grace.left_ms() != 0 || context_.replica.format() < state::kHandlesFaultyNodes) co_return false;
+  if (is_drained()) co_return true;
+  auto asking = others_accept_credentials(id, rejections.count);
+  if (const bool is_at_fault = co_await asking; !is_at_fault || epoch != leadership_epoch_) co_return false;
+  if (const auto node = context_.replica.snapshot()->nodes.get(id); node && !is_drained()) {
+    log(Level::error, "node.trouble", {{"node", node->config.name}, {"reason", state::kRejectsCredentials}});
+    state::UpdateNodes drain;
+    drain.nodes = {id};
+    drain.uid = context_.slurm_user;
+    drain.state = model::node_flag::drain;
+    drain.reason = std::string(state::kRejectsCredentials);
+    auto draining = propose(std::move(drain));
+    co_await draining;
+  }
+  co_return epoch == leadership_epoch_&& is_drained();
+}
+
+io::Task<> Effects::requeue_unstarted(const state::Effect& effect) {
+  return propose(
+      state::LaunchAnswered{.job = effect.job, .restart_count = effect.restart_count, .rc = state::kScriptNotStarted});
+}
+
+}  // namespace flurm::ctld

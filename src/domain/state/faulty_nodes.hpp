@@ -1,0 +1,22 @@
+// state/faulty_nodes.hpp — nodes that cannot launch jobs, and the jobs that were placed on them.
+#pragma once
+#include <cstdint>
+#include <string_view>
+
+#include "base/result.hpp"
+
+namespace flurm::state {
+
+/// From this format on, a job leaves a faulty node without a penalty, and a drained node keeps its reason while it is
+/// not responding.
+inline constexpr std::uint16_t kHandlesFaultyNodes = 16;
+
+/// LaunchAnswered::rc, without an effect: the script has not started and never will. The job is requeued even with
+/// --no-requeue, and is eligible at once. The reply is `disabled` unless one of its nodes is drained.
+inline constexpr Errc kScriptNotStarted = Errc::node_not_avail;
+
+/// The reason of a node that the leader has drained. The node resumes when it responds to a ping again.
+inline constexpr std::string_view kRejectsCredentials =
+    "Cannot launch jobs: the node rejects valid credentials; check its munged, key and clock";
+
+}  // namespace flurm::state
