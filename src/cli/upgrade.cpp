@@ -22,7 +22,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kBack{60}, kNodePatience{20};
+constexpr std::chrono::seconds kBack{60}, kNodePatience{90};  // a node waits up to 60 s for its scripts
 
 Result<Fields> ask(const Site& site, const std::string& path) {
   FLURM_TRY(const std::string page, http_get(site, site.hosts[0], path));

@@ -171,6 +171,9 @@ io::Task<Reply> NodeService::handle(Request request) {
       co_return route->second.silent ? Reply::none() : Reply::rc(Errc::user_id_missing, version);
     }
     controller_heard_at_ = io::now();
+    // A new leader asks every node to register.
+    if (request.type() == MsgType::REQUEST_PING || request.type() == MsgType::REQUEST_NODE_REGISTRATION_STATUS)
+      node_.retry_now.notify();
   }
   auto starting = until_started();
   co_await starting;
@@ -182,8 +185,13 @@ io::Task<Reply> NodeService::handle(Request request) {
   // On a node that no slurmd has had, one that comes is taken to be of the release of whoever launches here.
   const conf::Config& config = node_.setup.config;
   const bool launches = request.is<wire::BatchJobLaunch>() || request.is<wire::PrologLaunch>() || request.is<wire::LaunchTasks>();
-  if (launches && (!config.prolog.empty() || node_.spank.prolog || config.prolog_flags & conf::kPrologAlloc))
-    node_.cred_state.keep_for(version);
+  if (launches && (node_.has_prolog() || config.prolog_flags & conf::kPrologAlloc)) node_.cred_state.keep_for(version);
+  if (launches && request.persistent && !request.is<wire::LaunchTasks>()) {
+    auto checking = faults().check_authentication(request.is<wire::BatchJobLaunch>()
+                                                      ? request.as<wire::BatchJobLaunch>().cred.ctime
+                                                      : request.as<wire::PrologLaunch>().cred.ctime);
+    if (const Errc code = co_await checking; code != Errc::success) co_return Reply::rc(code, version);
+  }
   const Method method = route->second.method;
   auto answering = (this->*method)(std::move(request));
   co_return co_await answering;
@@ -247,11 +255,14 @@ io::Task<Reply> NodeService::health_check(Request request) {
 
 io::Task<void> NodeService::run_health_check(NodeService& self, std::optional<bool> healthy) {
   self.checking_health_ = true;
+  auto earlier = self.node_.scripts.wait_for_inherited(RunningScripts::kNoJob);
+  co_await earlier;
   ScriptCall call{.kind = "health check",
                   .program = self.node_.setup.config.health_check_program,
                   .timeout_ms = std::uint64_t{self.node_.setup.config.health_check_timeout} * 1000};
   if (healthy) call.env.set("SLURM_NODE_IS_HEALTHY", *healthy ? "yes" : "no");
   call.env.set("SLURMD_NODENAME", self.node_.setup.facts.node_name);
+  self.node_.scripts.track(call, RunningScripts::kNoJob);
   auto running = run_script(self.node_.loop, self.node_.children, std::move(call));
   (void)co_await running;
   self.checking_health_ = false;
@@ -330,16 +341,21 @@ io::Task<Reply> NodeService::daemon_status(Request request) {
 
 // --- jobs ---------------------------------------------------------------------------------------------------------
 
+/// Without a prolog, a launch is over too soon to be worth saving.
+RawLaunch NodeService::raw_launch(const Request& request) const {
+  return {.version = request.version(), .body = node_.has_prolog() ? std::string(request.body()) : std::string()};
+}
+
 io::Task<Reply> NodeService::launch_batch(Request request) {
   if (!request.is<wire::BatchJobLaunch>()) co_return Reply::rc(Errc::einval, request.version());
-  auto launching = launcher_.launch_batch(request.take<wire::BatchJobLaunch>());
+  auto launching = launcher_.launch_batch(request.take<wire::BatchJobLaunch>(), raw_launch(request));
   const Errc rc = co_await launching;
   co_return Reply::rc(rc, request.version());
 }
 
 io::Task<Reply> NodeService::launch_prolog(Request request) {
   if (!request.is<wire::PrologLaunch>()) co_return Reply::rc(Errc::einval, request.version());
-  auto launching = launcher_.launch_prolog(request.as<wire::PrologLaunch>(), request.version());
+  auto launching = launcher_.launch_prolog(request.as<wire::PrologLaunch>(), raw_launch(request));
   const Errc rc = co_await launching;
   co_return Reply::rc(rc, request.version());
 }

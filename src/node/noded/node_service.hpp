@@ -37,6 +37,7 @@ class NodeService {
   io::Task<rpc::Reply> handle(rpc::Request request);
   /// Call after the node's configuration was replaced.
   void reconfigured();
+  NodeFaults& faults() { return reporter_.faults(); }
   /// What the daemon answers, for docs/reference/protocol/flurmnd.md.
   static std::vector<rpc::RequestFacts> requests();
 
@@ -87,6 +88,7 @@ class NodeService {
   io::Task<Result<exec::StepState>> attach(wire::ReattachTasks order, std::uint16_t version, std::uint32_t uid,
                                            std::string host);
   io::Task<void> until_started();
+  RawLaunch raw_launch(const rpc::Request& request) const;
 
   NodeContext& node_;
   std::string version_;

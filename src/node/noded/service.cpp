@@ -47,7 +47,9 @@ namespace {
 
 constexpr const char* kSpoolLock = "/flurmnd.lock";
 
-constexpr std::uint64_t kDrainMs = 1000, kUpgradeDrainMs = 5000, kOwnMemoryMs = 30'000;
+constexpr std::uint64_t kDrainMs = 1000, kUpgradeDrainMs = 5000, kOwnMemoryMs = 30'000, kDescriptorCheckMs = 2000;
+/// For launches, prologs and epilogs before the daemon exits or is replaced. The next daemon repeats what is left.
+constexpr std::uint64_t kStopWaitMs = 10'000, kUpgradeWaitMs = 60'000;
 
 /// Makes the spool directory and holds a lock in it: two daemons would take each other's steps.
 Result<exec::Fd> lock_spool(const std::string& spool) {
@@ -108,6 +110,10 @@ class Service {
     node_.measure_energy();
     io::Timer energy(loop_, [this] { node_.energy.read(io::monotonic_ms()); });
     energy.start(exec::EnergyMeter::kPauseMaxMs, exec::EnergyMeter::kPauseMaxMs);
+    const auto watch_descriptors = [this] { service_.faults().watch_descriptors([this] { return server_->connections(); }); };
+    watch_descriptors();
+    io::Timer descriptors(loop_, watch_descriptors);
+    descriptors.start(kDescriptorCheckMs, kDescriptorCheckMs);
     node_.cgroups.configure();
     io::spawn(start(*this));
     tell_ready();
@@ -200,9 +206,24 @@ class Service {
     successor_ ? daemon::notify_reloading() : daemon::notify_stopping();
     io::spawn(finish(*this));
   }
+  /// Requests are served meanwhile.
+  static io::Task<void> wait_until_idle(Service& self, std::uint64_t ms) {
+    Activity& activity = self.node_.activity;
+    if (activity.count() == 0) co_return;
+    log(Level::info, "noded.waits_for_scripts", {{"count", activity.count()}, {"ms", ms}});
+    auto waiting = activity.until_idle(io::Deadline::in_ms(ms));
+    (void)co_await waiting;
+  }
   static io::Task<void> finish(Service& self) {
-    auto draining = self.server_->finish(self.successor_ ? kUpgradeDrainMs : kDrainMs);
+    if (!self.successor_) {
+      auto waiting = wait_until_idle(self, kStopWaitMs);
+      co_await waiting;
+    }
+    const std::uint64_t drain_ms = self.successor_ ? kUpgradeDrainMs : kDrainMs;
+    auto draining = self.server_->finish(drain_ms);
     co_await draining;
+    auto launching = self.node_.activity.until_idle(io::Deadline::in_ms(drain_ms));  // what those requests began
+    (void)co_await launching;
     auto ending = self.spank_.end(self.loop_, self.children_);
     co_await ending;
     self.loop_.stop();
@@ -218,11 +239,13 @@ class Service {
       return exec::try_program(program, arguments, environment);
     });
     const Result<std::string> said = co_await work;
-    self.trying_ = false;
     if (!said || !said->starts_with("flurmnd version ")) {
+      self.trying_ = false;
       log(Level::error, "noded.upgrade_refused", {{"program", program}, {"error", said ? *said : said.error().text}});
       co_return;
     }
+    auto waiting = wait_until_idle(self, kUpgradeWaitMs);
+    co_await waiting;
     if (self.stopping_) co_return;
     log(Level::info, "noded.gives_place", {{"to", *said}});
     self.successor_ = io::Successor{program, std::move(self.arguments_), daemon::notify_variable()};

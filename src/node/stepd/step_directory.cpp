@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -21,7 +22,9 @@ namespace flurm::stepd {
 using exec::Fd;
 
 Result<StepDirectory> StepDirectory::open(const exec::StepLaunch& launch, SpareFiles* spare) {
-  return exec::enter_shared_directory([&] { return try_open(launch, spare); });
+  auto opened = exec::enter_shared_directory([&] { return try_open(launch, spare); });
+  if (!opened) rmdir(launch.directory.c_str());
+  return opened;
 }
 
 Result<StepDirectory> StepDirectory::try_open(const exec::StepLaunch& launch, SpareFiles* spare) {
@@ -35,6 +38,11 @@ Result<StepDirectory> StepDirectory::try_open(const exec::StepLaunch& launch, Sp
   StepDirectory directory(path, std::move(fd), exec::step_file_name(launch.key.step_id), spare);
   FLURM_TRY_VOID(directory.listen());
   return directory;
+}
+
+bool StepDirectory::forbids_execution() const {
+  struct statvfs about {};
+  return fstatvfs(fd_.get(), &about) == 0 && (about.f_flag & ST_NOEXEC) != 0;
 }
 
 Result<std::string> StepDirectory::write_script(const exec::StepLaunch& launch) {

@@ -20,6 +20,7 @@ class StepDirectory {
   /// The listening socket, which only our own uid can connect to; once.
   exec::Fd take_listener() { return std::move(listener_); }
 
+  bool forbids_execution() const;
   /// The script, owned and readable by the user alone; returns its path. Errors: node_create_batch_script.
   Result<std::string> write_script(const exec::StepLaunch& launch);
   /// The run begins: its order becomes the state file. Errors: node_credential_revoked (it was given up).

@@ -25,11 +25,13 @@
 #include "exec/pmix_directory.hpp"
 #include "exec/process_namespaces.hpp"
 #include "exec/process_table.hpp"
+#include "exec/step_check.hpp"
 #include "fmt/format.h"
 #include "stepd/announcement.hpp"
 #include "stepd/imex_channel.hpp"
 #include "stepd/job_helper.hpp"
 #include "stepd/process_title.hpp"
+#include "stepd/start_check.hpp"
 
 namespace flurm::stepd {
 namespace {
@@ -63,6 +65,7 @@ std::uint64_t monotonic_ms() {
 
 int run_supervisor(char** argv, StepPlugins* plugins) {
   if (argv[1] != nullptr && argv[1] == exec::kJobHelperOption) return run_job_helper();
+  if (argv[1] != nullptr && argv[1] == exec::kCheckOption) return run_start_check(argv + 2);
   if (getpid() == 1 && std::string_view(argv[0]).ends_with(exec::kInitTitleEnd)) return exec::run_namespace_init();
   Supervisor::Spare spare{.daemon = exec::Fd(fcntl(0, F_DUPFD_CLOEXEC, 3)), .files = nullptr};
   exec::Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
@@ -175,8 +178,16 @@ void Supervisor::lock_memory() const {
 }
 
 Result<void> Supervisor::start() {
+  // Each script would exit with EACCES. A plugin may run it in another way.
+  if (!launch_.script.empty() && !launch_.spank && directory_->forbids_execution()) {
+    launch_.node_fault = "SlurmdSpoolDir is on a file system that is mounted with noexec";
+    return fail(Errc::node_create_batch_script, "{}", launch_.node_fault);
+  }
   if (!launch_.script.empty()) FLURM_TRY_VOID(directory_->write_script(launch_));
   FLURM_TRY_VOID(begin());
+  // A restarted daemon would not find a step without a state file. A batch step has one by now.
+  if (const auto written = is_batch() ? Result<void>() : directory_->write_state(state()); !written)
+    return fail(Errc::node_create_batch_dir, "{}", written.error().text);
   leave_daemon_cgroups();
   // The init process of a PID namespace outlives this step, so it must not start in the step's cgroup.
   if (launch_.space && launch_.space->pid_namespace) FLURM_TRY_VOID(open_namespaces());

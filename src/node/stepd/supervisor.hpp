@@ -144,7 +144,7 @@ class Supervisor {
   Result<void> fork_each(std::vector<exec::TaskSpec>& specs, exec::OfAllTasks& of_all);
   Result<void> connect_streams(std::size_t at, exec::TaskSpec& spec, std::vector<exec::Fd>& theirs);
   Result<void> connect_terminal(exec::TaskSpec& spec, const exec::TaskLaunch& plan, std::vector<exec::Fd>& theirs);
-  void connect_client();
+  Result<void> connect_client();
   void handle_pmix();
   void tell_abort(const exec::PmixAbort& abort);
   bool handle_report(Task& task);

@@ -148,7 +148,7 @@ Result<void> Supervisor::start_tasks() {
       theirs.push_back(std::move(socket));
     }
   }
-  connect_client();
+  FLURM_TRY_VOID(connect_client());
   if (plugins_ && !is_extern() && !ready_for_tasks()) {
     tell_user("spank_user failed.");
     return fail(Errc::node_execve_failed, "a SPANK plugin rejected the step");
@@ -281,13 +281,18 @@ Result<void> Supervisor::connect_terminal(exec::TaskSpec& spec, const exec::Task
 }
 
 /// Srun may be gone already. Then nobody gets the output; that is for the controller to notice and to decide about.
-void Supervisor::connect_client() {
-  if (!launch_.client) return;
+/// But an srun that is only unreachable would take the step for a success without output.
+Result<void> Supervisor::connect_client() {
+  if (!launch_.client) return {};
   const exec::StepClient& client = *launch_.client;
-  if (client.io_port == 0) return;
+  if (client.io_port == 0) return {};
   auto socket = connect_to({client.host, socket_owner()}, client.io_port, kClientConnectMs);
-  if (!socket) return log_line(socket.error().text);
-  io_.add_client(std::move(*socket), client.version, launch_.node_rank, client.io_key, false);
+  if (!socket && !socket.error().text.ends_with(std::strerror(ECONNREFUSED))) return fail(socket.error());
+  if (socket)
+    io_.add_client(std::move(*socket), client.version, launch_.node_rank, client.io_key, false);
+  else
+    log_line(socket.error().text);
+  return {};
 }
 
 void Supervisor::handle_pmix() {

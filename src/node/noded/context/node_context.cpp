@@ -61,6 +61,11 @@ wire::AcctGatherEnergy NodeContext::energy_now() {
   return report;
 }
 
+io::Task<void> NodeContext::pause_before_retry(std::uint64_t ms) {
+  auto waiting = retry_now.changed(io::Deadline::in_ms(ms));
+  (void)co_await waiting;
+}
+
 io::Task<std::uint32_t> NodeContext::ask_until_answered(Outgoing message) {
   Backoff backoff;
   while (true) {
@@ -70,7 +75,7 @@ io::Task<std::uint32_t> NodeContext::ask_until_answered(Outgoing message) {
     const std::uint64_t pause_ms = backoff.next_ms();
     log(Level::warn, "noded.controller_silent",
         {{"message", wire::msg_type_name(message.type)}, {"error", code.error().text}, {"retry_ms", pause_ms}});
-    auto waiting = io::sleep(loop, pause_ms);
+    auto waiting = pause_before_retry(pause_ms);
     co_await waiting;
   }
 }
@@ -91,6 +96,8 @@ io::Task<int> NodeContext::run_plugins(ScriptCall call) {
 io::Task<int> NodeContext::run_job_scripts(std::string kind, std::string pattern, std::uint16_t timeout_s,
                                            exec::Environment env, PrologJob job) {
   const bool serial = setup.config.prolog_flags & conf::kPrologSerial;
+  auto earlier = scripts.wait_for_inherited(serial ? std::nullopt : std::optional(job.job_id));
+  co_await earlier;
   while (serial && scripts_busy_) {
     auto waiting = scripts_free_.changed();
     (void)co_await waiting;
@@ -100,6 +107,7 @@ io::Task<int> NodeContext::run_job_scripts(std::string kind, std::string pattern
   ScriptCall call{.kind = std::move(kind), .program = {}, .env = std::move(env)};
   call.timeout_ms = timeout_s == kNoVal16 ? 0 : std::uint64_t{timeout_s} * 1000;
   call.confine = script_confinement(*this, job, call.kind);
+  scripts.track(call, job.job_id);
   auto plugins = run_plugins(call);
   int status = co_await plugins;
   if (!pattern.empty()) {

@@ -11,6 +11,7 @@
 #include "exec/energy_meter.hpp"
 #include "exec/identity.hpp"
 #include "io/process.hpp"
+#include "noded/context/activity.hpp"
 #include "noded/context/cluster_tres.hpp"
 #include "noded/context/cred_state.hpp"
 #include "noded/context/ended_jobs.hpp"
@@ -19,6 +20,7 @@
 #include "noded/context/node_devices.hpp"
 #include "noded/context/node_job.hpp"
 #include "noded/context/peers.hpp"
+#include "noded/context/running_scripts.hpp"
 #include "noded/context/scripts.hpp"
 #include "noded/launch_spec/spank.hpp"
 #include "noded/launch_spec/step_plan.hpp"
@@ -95,6 +97,11 @@ struct NodeContext {
   NodeDevices devices{loop, children, setup};
   ClusterTres tres{setup.settings.spool_directory};
   exec::EnergyMeter energy{"", 0};
+  Activity activity{loop};
+  RunningScripts scripts{loop, setup.settings.spool_directory};
+  Condition retry_now{loop};  ///< ends the pauses between attempts to reach a controller
+
+  bool has_prolog() const { return !setup.config.prolog.empty() || spank.prolog; }
 
   bool may_command(std::uint32_t uid) const { return uid == 0 || uid == setup.slurm_user_id; }
 
@@ -111,6 +118,7 @@ struct NodeContext {
   /// What the node used since then, and its power now.
   wire::AcctGatherEnergy energy_now();
 
+  io::Task<void> pause_before_retry(std::uint64_t ms);
   /// Repeats until the controller answers, with growing pauses; returns its code.
   io::Task<std::uint32_t> ask_until_answered(Outgoing message);
 

@@ -28,6 +28,9 @@ struct NodeJob {
   std::uint64_t sluid = 0;   ///< as its steps have it; 0: none
   Prolog prolog = Prolog::not_run;
   bool extern_awaited = false;           ///< its extern step is about to start
+  bool extern_failed = false;            ///< then its script does not start
+  bool prolog_unreported = false;        ///< its prolog was ordered separately, and no result has been sent
+  bool script_started = false;           ///< on this node, or it may have
   int launching = 0;                     ///< launches on their way to a supervisor
   bool suspension_wanted = false;        ///< by the last order to suspend or resume
   bool terminating = false;              ///< its end was ordered
@@ -39,6 +42,7 @@ struct NodeJob {
   std::uint32_t wait_status = kNoVal32;  ///< of the batch step, once its end was acknowledged
   std::map<std::uint32_t, StepLink::Ptr> steps;
   std::set<std::uint32_t> steps_seen;  ///< of srun, launched here before: none of them is launched again
+  std::set<std::uint32_t> steps_launching;  ///< of these, the ones whose launch is under way
   using StepName = std::pair<std::uint32_t, std::uint32_t>;  ///< number, component
   std::map<StepName, std::set<std::uint32_t>> ended_ranks;   ///< StepReports': nodes whose end is known here
   Condition changed;                   ///< notified whenever anything above changes

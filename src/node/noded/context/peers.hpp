@@ -31,6 +31,7 @@ struct JobRun {
   std::string batch_host;
   std::uint32_t restart_count = 0;
   std::uint32_t het_job_id = 0;  ///< 0: the job is not heterogeneous
+  bool is_batch = true;
 };
 
 /// The controllers of the cluster, seen as one.
@@ -69,6 +70,8 @@ class OtherNodes {
   /// One attempt, with a minute for a node that has to ask others first; returns the code of the answer. Errors:
   /// invalid_node_name; of the connection.
   virtual io::Task<Result<std::uint32_t>> ask(std::string node_name, Outgoing message) = 0;
+  /// What that node's clock shows. Errors: protocol_authentication (it rejects our credential); of the connection.
+  virtual io::Task<Result<TimeS>> read_clock(std::string node_name) = 0;
 };
 
 /// Judges credentials of jobs, steps and broadcast files.
@@ -78,6 +81,8 @@ class CredentialVerifier {
   /// Whether SlurmUser or root signed exactly these bytes, and not too long ago.
   /// Errors: node_invalid_job_credential, node_credential_expired.
   virtual io::Task<Result<void>> verify(std::string signed_bytes, std::string signature) = 0;
+  /// False if munged is down. Takes as long as munged does.
+  virtual io::Task<bool> is_available() = 0;
 };
 
 }  // namespace flurm::noded

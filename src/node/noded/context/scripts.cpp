@@ -69,6 +69,7 @@ io::Task<ScriptResult> run_script(io::Loop& loop, io::ChildWatch& children, Scri
     co_return result;
   }
   FLURM_TRACE("script.started", {"program", call.program}, {"pid", started->pid}, {"kind", call.kind});
+  const std::shared_ptr<void> record = call.on_start ? call.on_start(started->pid) : nullptr;
   io::OneShot<int> exit(loop);
   children.watch(started->pid, [exit](int status, const rusage&) { exit.set(status); });
   auto first = exited(exit, call.timeout_ms, &result.wait_status);

@@ -1,6 +1,7 @@
 // noded/context/scripts.hpp — programs of the administrator that this daemon runs: prolog, epilog, health check, reboot.
 #pragma once
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,8 @@ struct ScriptCall {
   std::size_t output_max = 4096;
   /// If set, the program starts only after this has succeeded for its process.
   std::function<Result<void>(pid_t)> confine{};
+  /// If set, it is called for each process that has started. Its result is released when the process has exited.
+  std::function<std::shared_ptr<void>(pid_t)> on_start{};
 };
 
 /// Runs one program to its end; kills it and its process group when the time is up. A program that cannot be started

@@ -61,6 +61,23 @@ Result<exec::Fd> claim_spool_file(const std::string& path) {
   return entry.directory.create_file(entry.name, kSpoolFileMode);
 }
 
+std::vector<std::string> find_spool_files(const std::string& spool, std::string_view prefix) {
+  std::vector<std::string> paths;
+  const auto directory = exec::TrustedDir::open_configured(spool);
+  if (!directory) return paths;
+  for (const std::string& name : directory->names().value_or(std::vector<std::string>()))
+    if (name.starts_with(prefix)) paths.push_back(directory->path(name));
+  return paths;
+}
+
+const std::string& boot_id() {
+  static const std::string id = [] {
+    const std::string line = exec::read_small_file("/proc/sys/kernel/random/boot_id");
+    return line.empty() ? std::string("unknown") : line.substr(0, line.find('\n'));
+  }();
+  return id;
+}
+
 Result<exec::Fd> locate_spool_socket(const std::string& path) {
   FLURM_TRY(const SpoolEntry entry, open_spool_entry(path));
   return entry.directory.locate_socket(entry.name);

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.hpp"
 #include "exec/fd.hpp"
@@ -18,6 +19,10 @@ Result<void> replace_spool_file(const std::string& path, std::string_view bytes)
 Result<exec::Fd> restart_spool_file(const std::string& path, std::string_view bytes);
 /// Opens the file for writing; a missing one is created. Errors: io, eperm.
 Result<exec::Fd> claim_spool_file(const std::string& path);
+/// The paths of the spool's entries that start with `prefix`.
+std::vector<std::string> find_spool_files(const std::string& spool, std::string_view prefix);
+/// For files that mean nothing after a reboot. One line, without its end.
+const std::string& boot_id();
 /// An O_PATH descriptor of a socket that is no link to another one. Errors: io, eperm.
 Result<exec::Fd> locate_spool_socket(const std::string& path);
 

@@ -82,6 +82,7 @@ io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
     log(Level::info, "noded.end_of_an_earlier_run", {{"job_id", job_id}});
     co_return Errc::success;
   }
+  early_signals_.forget(job_id);
   // "Nothing left to do" lets the controller start the next run. First it must have heard all there is of this one.
   const bool aborting = type == wire::MsgType::REQUEST_ABORT_JOB;
   if (job && !aborting && job->running_steps() == 0) {
@@ -95,7 +96,8 @@ io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
   const bool done_before = job ? job->epilog_done : node_.ended.carried_out(job_id) && !node_.cred_state.lives(job_id);
   node_.ended.ordered(job_id, job ? job->restart_count : kNoVal32, order.start_time, order.time, io::now());
 
-  const bool starting = job && (job->launching || job->prolog == NodeJob::Prolog::running);
+  const bool starting =
+      (job && (job->launching || job->prolog == NodeJob::Prolog::running)) || node_.scripts.has_inherited(job_id);
   const bool running = (job && job->running_steps() > 0) || node_.helpers.any(job_id);
   const bool leaves_space = exec::has_job_space(node_.setup.settings.job_container.base_path, job_id);
   const bool leaves_cgroups = node_.setup.config.prolog_flags & conf::kPrologRunInJob;
@@ -116,6 +118,7 @@ io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
   const std::uint16_t why = reason(type, order.job_state);
   job->restarts = why == exec::kSignalRequeued || why == exec::kSignalNodeFail;
   job->aborted = aborting;
+  if (aborting) node_.retry_now.notify();
   job->changed.notify();
   io::spawn(carry_out(*this, std::move(job), type, std::move(order)));
   co_return Errc::success;
@@ -124,6 +127,8 @@ io::Task<Errc> JobTerminator::end_job(wire::MsgType type, wire::KillJob order) {
 io::Task<bool> JobTerminator::abort_run(NodeJobPtr job, io::Deadline deadline) {
   const bool under_way = job->terminating;
   job->terminating = job->aborted = true;
+  node_.retry_now.notify();
+  early_signals_.forget(job->id());
   job->changed.notify();
   if (!under_way) {
     log(Level::warn, "noded.superseded", {{"job_id", job->id()}, {"restart_count", job->restart_count}});
@@ -155,6 +160,11 @@ io::Task<void> JobTerminator::carry_out(JobTerminator& self, NodeJobPtr job, wir
   co_await ending;
   auto helping = self.node_.helpers.finished(job_id);
   co_await helping;
+  auto earlier = self.node_.scripts.wait_for_inherited(job_id);
+  co_await earlier;
+  // Until its result is reported. The next daemon would run the epilog again.
+  std::optional<Activity::Scope> busy;
+  if (!self.node_.setup.config.epilog.empty() || self.node_.spank.epilog) busy.emplace(self.node_.activity);
   const TimeS ordered_at = order.time;
   auto cleaning = self.epilog(job, order);
   const Errc rc = co_await cleaning;
@@ -224,6 +234,10 @@ io::Task<void> JobTerminator::remove_private_directories(std::uint32_t job_id, s
                     .program = own.clone_epilog,
                     .env = exec::Environment(namespace_environment(job_id, node_.setup)),
                     .timeout_ms = std::uint64_t{own.clone_epilog_wait_s} * 1000};
+    const Activity::Scope busy(node_.activity);
+    auto inherited = node_.scripts.wait_for_inherited(job_id);
+    co_await inherited;
+    node_.scripts.track(call, job_id);
     auto running = run_script(node_.loop, node_.children, std::move(call));
     (void)co_await running;
   }
@@ -261,16 +275,55 @@ bool JobTerminator::may_signal(const NodeJob& job, std::uint32_t uid) const {
   return uid == job.facts.uid || node_.may_command(uid);
 }
 
-io::Task<Errc> JobTerminator::signal(wire::CancelTasks request, std::uint32_t uid) {
-  NodeJobPtr job = node_.jobs.find(request.step_id.job_id.v);
-  if (!job) co_return Errc::invalid_job_id;
-  if (!may_signal(*job, uid)) co_return Errc::user_id_missing;
-  if (job->prolog == NodeJob::Prolog::running) co_return Errc::transition_state_no_update;
+void JobTerminator::keep_if_early(std::uint32_t job_id, std::uint32_t step_id, std::optional<std::uint16_t> signal,
+                                  std::uint32_t uid) {
+  constexpr std::int64_t kSkewMaxS = 300;  // as MUNGE allows
+  if (signal == 0 || step_id == kBatchStep || step_id == kExternStep || step_id == kNoVal32) return;
+  const NodeJobPtr job = node_.jobs.find(job_id);
+  if (job && (job->terminating || job->steps.contains(step_id) ||
+              (job->steps_seen.contains(step_id) && !job->steps_launching.contains(step_id))))
+    return;
+  const bool may_be_late = !job && node_.ended.carried_out(job_id);
+  early_signals_.add({.job_id = job_id,
+                      .step_id = step_id,
+                      .user = node_.may_command(uid) ? std::nullopt : std::optional(uid),
+                      .signal = signal,
+                      .created_by = io::now() + (may_be_late ? 0 : kSkewMaxS)});
+}
 
+void JobTerminator::deliver_early_signals(const NodeJob& job, std::uint32_t step_id, TimeS created_at) {
+  const std::vector<EarlySignal> signals = early_signals_.take(job.id(), step_id, job.facts.uid, created_at);
+  const auto step = job.steps.find(step_id);
+  if (step == job.steps.end() || step->second->over()) return;
+  for (const EarlySignal& early : signals) {
+    if (!early.signal) {
+      io::spawn(order_end(step->second, {}));
+      continue;
+    }
+    const exec::StepSignal signal{
+        .signal = *early.signal, .scope = SignalScope::all, .details = {}, .grace_s = node_.setup.config.kill_wait};
+    io::spawn(pass_signal(step->second, signal, io::OneShot<bool>(node_.loop)));
+  }
+}
+
+io::Task<Errc> JobTerminator::signal(wire::CancelTasks request, std::uint32_t uid) {
+  const std::uint32_t job_id = request.step_id.job_id.v;
+  NodeJobPtr job = node_.jobs.find(job_id);
+  if (job && !may_signal(*job, uid)) co_return Errc::user_id_missing;
   const bool whole = request.flags & kill_flag::full_job, batch_only = request.flags & kill_flag::job_batch;
+  const bool steps_only = request.flags & kill_flag::steps_only;
+  const bool in_prolog = job && job->prolog == NodeJob::Prolog::running;
+  // flurmctld repeats a signal that meets the prolog, and only a fatal one may be delivered twice.
+  if (!whole && !batch_only && (!in_prolog || request.signal == SIGKILL || request.signal == exec::kSignalTermKill)) {
+    if (!steps_only) keep_if_early(job_id, request.step_id.step_id, request.signal, uid);
+    if (steps_only && job)
+      for (const std::uint32_t step_id : job->steps_launching) keep_if_early(job_id, step_id, request.signal, uid);
+  }
+  if (!job) co_return Errc::invalid_job_id;
+  if (in_prolog) co_return Errc::transition_state_no_update;
+
   if ((whole || batch_only) && job->batch_ordered && job->launching > 0 && !job->steps.contains(kBatchStep))
     co_return Errc::transition_state_no_update;
-  const bool steps_only = request.flags & kill_flag::steps_only;
   exec::StepSignal signal{.signal = request.signal,
                           .scope = whole        ? SignalScope::process_group
                                    : batch_only ? SignalScope::batch_process
@@ -296,6 +349,7 @@ io::Task<Errc> JobTerminator::signal(wire::CancelTasks request, std::uint32_t ui
 }
 
 io::Task<Errc> JobTerminator::kill_step(wire::StepId step, std::uint32_t uid) {
+  keep_if_early(step.job_id.v, step.step_id, std::nullopt, uid);
   NodeJobPtr job = node_.jobs.find(step.job_id.v);
   const auto it = job ? job->steps.find(step.step_id) : decltype(job->steps.end()){};
   if (!job || it == job->steps.end()) co_return Errc::invalid_job_id;

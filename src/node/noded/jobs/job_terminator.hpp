@@ -3,6 +3,7 @@
 #include <set>
 
 #include "noded/context/node_context.hpp"
+#include "noded/jobs/early_signals.hpp"
 #include "noded/reporting/reporter.hpp"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/kill_job.hpp"
@@ -27,6 +28,8 @@ class JobTerminator {
   io::Task<Errc> signal(wire::CancelTasks request, std::uint32_t uid);
   /// REQUEST_TERMINATE_TASKS: SIGKILL to one step.
   io::Task<Errc> kill_step(wire::StepId step, std::uint32_t uid);
+  /// Call it when the launch of a step is over. created_at: of its credential.
+  void deliver_early_signals(const NodeJob& job, std::uint32_t step_id, TimeS created_at);
   io::Task<Errc> suspend(std::uint32_t job_id, bool resume);
   io::Task<void> notify(wire::JobNotify request, std::uint32_t uid);
 
@@ -43,9 +46,11 @@ class JobTerminator {
   std::uint32_t grace_s() const;
   io::Task<Errc> epilog(NodeJobPtr job, wire::KillJob order);
   bool may_signal(const NodeJob& job, std::uint32_t uid) const;
+  void keep_if_early(std::uint32_t job_id, std::uint32_t step_id, std::optional<std::uint16_t> signal, std::uint32_t uid);
 
   NodeContext& node_;
   Reporter& reporter_;
+  EarlySignals early_signals_;
   std::set<std::uint32_t> being_removed_;  ///< job IDs
   Condition removal_ended_{node_.loop};
 };

@@ -1,6 +1,8 @@
 // noded/jobs/launcher.cpp — see launcher.hpp.
 #include "noded/jobs/launcher.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "base/debug_flags.hpp"
@@ -49,6 +51,15 @@ PrologJob prolog_facts(const wire::PrologLaunch& order) {
           .alias_list = order.alias_list,
           .spank_job_env = order.spank_job_env,
           .credential = order.cred};
+}
+
+/// From 23.11 on, user and groups travel in the credential alone, and from 25.11 the job's id.
+void complete_from_credential(wire::BatchJobLaunch& order) {
+  if (order.job_id.v == 0) order.job_id = order.cred.step_id.job_id;
+  if (order.user_name.empty()) {
+    order.uid = order.cred.id.uid;
+    order.gid = order.cred.id.gid;
+  }
 }
 
 bool wants_login_environment(const std::vector<std::string>& environment) {
@@ -104,14 +115,8 @@ io::Task<Errc> Launcher::check(wire::Cred credential, std::uint32_t job_id, std:
 
 // --- batch --------------------------------------------------------------------------------------------------------
 
-io::Task<Errc> Launcher::launch_batch(wire::BatchJobLaunch order) {
-  // From 23.11 on, user and groups travel in the credential alone, and from 25.11 the job's id.
-  const wire::Identity& owner = order.cred.id;
-  if (order.job_id.v == 0) order.job_id = order.cred.step_id.job_id;
-  if (order.user_name.empty()) {
-    order.uid = owner.uid;
-    order.gid = owner.gid;
-  }
+io::Task<Errc> Launcher::launch_batch(wire::BatchJobLaunch order, RawLaunch raw) {
+  complete_from_credential(order);
   const std::uint32_t job_id = order.job_id.v;
   auto checking = check(order.cred, job_id, order.uid);
   if (const Errc checked = co_await checking; checked != Errc::success) co_return checked;
@@ -141,22 +146,24 @@ io::Task<Errc> Launcher::launch_batch(wire::BatchJobLaunch order) {
   }
   NodeJobPtr job = node_.jobs.find_or_make(job_id);
   if (job->terminating) co_return Errc::node_credential_revoked;
-  const bool first_of_run = job->restart_count == kNoVal32;
+  start_batch(std::move(job), std::move(order), &raw);
+  co_return Errc::success;
+}
+
+/// raw: null if the request is saved already.
+void Launcher::start_batch(NodeJobPtr job, wire::BatchJobLaunch order, const RawLaunch* raw) {
+  complete_from_credential(order);
   job->restart_count = order.restart_cnt;
   job->batch_ordered = true;
   job->start_time = order.cred.job_start_time;
   // Before the answer: from then on the controller relies on hearing of this run, whatever becomes of this daemon.
-  if (auto noted = note_order(*job, order); !noted) {
-    log(Level::error, "noded.job_directory", {{"job_id", job_id}, {"error", noted.error().text}});
-    if (job->prolog == NodeJob::Prolog::not_run) node_.jobs.erase(job);
-    if (first_of_run) job->restart_count = kNoVal32;
-    job->batch_ordered = false;
-    co_return noted.error().code;
-  }
+  // A failure is reported afterwards too, because slurmctld would terminate a job whose launch is rejected.
+  const Result<void> noted = note_order(*job, order);
+  if (!noted) log(Level::error, "noded.job_directory", {{"job_id", job->id()}, {"error", noted.error().text}});
+  if (noted && raw) launch_file(job->id(), order.restart_cnt, LaunchKind::batch).save(*raw);
   ++job->launching;
   if (job->prolog == NodeJob::Prolog::not_run) job->facts = prolog_facts(order);
-  io::spawn(run_batch(*this, std::move(job), std::move(order)));
-  co_return Errc::success;
+  io::spawn(run_batch(*this, std::move(job), std::move(order), noted.has_value(), !raw || !raw->body.empty()));
 }
 
 /// A run that is still here gives way to a later one; success when none is in the way of this run.
@@ -191,26 +198,51 @@ Result<void> Launcher::note_order(const NodeJob& job, const wire::BatchJobLaunch
   return exec::write_step_order(directory, ordered);
 }
 
-io::Task<void> Launcher::run_batch(Launcher& self, NodeJobPtr job, wire::BatchJobLaunch order) {
+io::Task<void> Launcher::run_batch(Launcher& self, NodeJobPtr job, wire::BatchJobLaunch order, bool is_recorded,
+                                   bool is_saved) {
+  const Activity::Scope busy(self.node_.activity);
   const exec::StepKey run{.job_id = job->id(), .step_id = kBatchStep, .restart_count = job->restart_count};
-  auto prolog = self.prolog_before_launch(job);
-  Errc rc = co_await prolog;
-  if (rc == Errc::success && !job->terminating) {
+  auto comparing = self.reporter_.faults().diagnose_clock(order.cred.ctime);
+  std::string fault = co_await comparing;
+  Errc rc = !fault.empty() ? Errc::node_credential_expired : is_recorded ? Errc::success : Errc::node_create_batch_dir;
+  if (rc == Errc::success) {
+    auto prolog = self.prolog_before_launch(job);
+    rc = co_await prolog;
+  }
+  while (job->extern_awaited) {
+    auto waiting = job->changed.changed();
+    (void)co_await waiting;
+  }
+  if (is_saved) self.launch_file(run.job_id, run.restart_count, LaunchKind::batch).remove();
+  if (rc == Errc::success && !job->terminating && !job->extern_failed) {
     log(Level::info, "noded.batch_launch", {{"job_id", job->id()}, {"uid", order.uid}});
     auto starting = self.start_step(job, std::move(order));
     rc = co_await starting;
   }
-  const bool told =
-      job->prolog == NodeJob::Prolog::failed && (self.node_.setup.config.prolog_flags & conf::kPrologAlloc);
+  const bool told = job->extern_failed || (job->prolog == NodeJob::Prolog::failed &&
+                                           self.node_.setup.config.prolog_flags & conf::kPrologAlloc);
+  if (rc != Errc::success && !told) {  // told by run_prolog_order()
+    auto failing = self.fail_launch(job, rc, std::move(fault));
+    co_await failing;
+  } else {
+    --job->launching;
+    job->changed.notify();
+  }
+  // A step daemon that has failed early leaves the marker.
+  if (const auto step = job->steps.find(kBatchStep); step == job->steps.end() || step->second->state().end)
+    exec::remove_step_order(exec::job_directory(self.node_.setup.settings.spool_directory, job->id()), run);
+}
+
+io::Task<void> Launcher::fail_launch(NodeJobPtr job, Errc rc, std::string fault) {
+  if (fault.empty()) {
+    auto diagnosing = reporter_.faults().diagnose();
+    fault = co_await diagnosing;
+  }
   --job->launching;
   job->changed.notify();
-  if (rc != Errc::success && !told) {  // told by run_prolog_order()
-    auto failing = self.reporter_.launch_failed(job, rc);
-    co_await failing;
-    if (rc == Errc::node_prolog_failed || rc == Errc::node_setup_environment) self.node_trouble_(rc);
-  }
-  if (!job->steps.contains(kBatchStep))
-    exec::remove_step_order(exec::job_directory(self.node_.setup.settings.spool_directory, job->id()), run);
+  auto failing = fault.empty() ? reporter_.launch_failed(job, rc) : reporter_.node_failed(job, fault);
+  co_await failing;
+  if (fault.empty() && (rc == Errc::node_prolog_failed || rc == Errc::node_setup_environment)) node_trouble_(rc);
 }
 
 io::Task<Errc> Launcher::start_step(NodeJobPtr job, wire::BatchJobLaunch order) {
@@ -251,7 +283,12 @@ io::Task<Errc> Launcher::start_step(NodeJobPtr job, wire::BatchJobLaunch order) 
     const std::string directory = exec::job_directory(node_.setup.settings.spool_directory, job->id());
     const exec::StepKey run{.job_id = job->id(), .step_id = kBatchStep, .restart_count = job->restart_count};
     auto given_up = exec::give_up_step_order(directory, exec::step_order_name(run));
-    if (given_up) {
+    // The rename also fails on a broken spool, or without descriptors.
+    const Errc code = link.error().code;
+    const bool was_never_asked = code != Errc::closed && code != Errc::timed_out;
+    const bool exited_before =
+        code == Errc::closed && access((directory + "/" + exec::step_order_name(run)).c_str(), F_OK) == 0;
+    if (given_up || was_never_asked || exited_before) {
       remove_step_files(directory, kBatchStep);
       co_return Errc::node_execve_failed;
     }
@@ -342,6 +379,7 @@ io::Task<Result<StepLink::Ptr>> Launcher::supervise(NodeJobPtr job, exec::StepLa
 }
 
 void Launcher::add_step(const NodeJobPtr& job, std::uint32_t step_id, StepLink::Ptr link) {
+  if (step_id == kBatchStep) job->script_started = true;
   if (link->state().sluid != 0) job->sluid = link->state().sluid;
   const std::weak_ptr<StepLink> changed = link;  // which owns what it calls
   link->on_change([this, job, changed] {
@@ -377,47 +415,81 @@ void Launcher::step_over(const NodeJobPtr& job, std::uint32_t step_id) {
 
 // --- prolog -------------------------------------------------------------------------------------------------------
 
-io::Task<Errc> Launcher::launch_prolog(wire::PrologLaunch order, std::uint16_t version) {
+io::Task<Errc> Launcher::launch_prolog(wire::PrologLaunch order, RawLaunch raw) {
   if (order.job_id.v == 0) order.job_id = order.cred.step_id.job_id;
   auto checking = check(order.cred, order.job_id.v, order.uid);
   if (const Errc checked = co_await checking; checked != Errc::success) co_return checked;
   if (node_.ended.refuses(order.job_id.v, order.cred.job_restart_cnt, order.cred.job_start_time, order.cred.ctime))
     co_return Errc::node_credential_revoked;
   NodeJobPtr job = node_.jobs.find_or_make(order.job_id.v);
-  if (job->prolog == NodeJob::Prolog::not_run && !job->terminating) job->facts = prolog_facts(order);
-  io::spawn(run_prolog_order(*this, std::move(job), x11_of(order, version, node_.setup.facts, node_.setup.config)));
+  start_prolog(std::move(job), std::move(order), raw);
   co_return Errc::success;
 }
 
-io::Task<void> Launcher::run_prolog_order(Launcher& self, NodeJobPtr job, std::optional<exec::StepX11> x11) {
+void Launcher::start_prolog(NodeJobPtr job, wire::PrologLaunch order, const RawLaunch& raw) {
+  order.job_id = JobId{job->id()};
+  const std::uint32_t restart_count = order.cred.job_restart_cnt;
+  if (job->prolog == NodeJob::Prolog::not_run && !job->terminating) {
+    job->facts = prolog_facts(order);
+    launch_file(job->id(), restart_count, LaunchKind::prolog).save(raw);
+  }
+  io::spawn(run_prolog_order(*this, std::move(job), restart_count,
+                             x11_of(order, raw.version, node_.setup.facts, node_.setup.config)));
+}
+
+io::Task<void> Launcher::run_prolog_order(Launcher& self, NodeJobPtr job, std::uint32_t restart_count,
+                                          std::optional<exec::StepX11> x11) {
+  const Activity::Scope busy(self.node_.activity);
   const bool first = job->prolog == NodeJob::Prolog::not_run;
+  job->prolog_unreported = job->prolog_unreported || first;
   const bool contains = first && self.node_.setup.config.prolog_flags & conf::kPrologContain;
   job->extern_awaited = job->extern_awaited || contains;
   if (first) {
     auto running = self.run_prolog(job);
     co_await running;
   }
-  while (job->prolog == NodeJob::Prolog::running) {
+  while (!first && (job->prolog == NodeJob::Prolog::running || job->prolog_unreported)) {
     auto waiting = job->changed.changed();
     (void)co_await waiting;
   }
-  Errc rc = job->prolog == NodeJob::Prolog::failed ? Errc::node_prolog_failed : Errc::success;
+  Errc rc = job->prolog == NodeJob::Prolog::failed ? Errc::node_prolog_failed
+            : job->extern_failed                   ? Errc::node_execve_failed
+                                                   : Errc::success;
+  std::string fault;
   if (contains && rc == Errc::success && !job->terminating) {
-    auto starting = self.start_extern_step(job, std::move(x11));
+    auto starting = self.start_extern_step(job, std::move(x11), fault);
     rc = co_await starting;
+    job->extern_failed = rc != Errc::success;
   }
   if (contains) {
     job->extern_awaited = false;
     job->changed.notify();
   }
-  if (!(self.node_.setup.config.prolog_flags & conf::kPrologNoHold)) {
+  if (first && rc != Errc::success) {
+    ++job->reports;  // so that a registration still lists the job
+    if (fault.empty()) {
+      auto diagnosing = self.reporter_.faults().diagnose();
+      fault = co_await diagnosing;
+    }
+    if (!fault.empty()) {  // first, because the script may be waiting for the result of the prolog
+      auto failing = self.reporter_.node_failed(job, fault);
+      co_await failing;
+    }
+    --job->reports;
+  }
+  job->prolog_unreported = false;
+  job->changed.notify();
+  // After a fault the job is requeued, and the report could be taken for one about its next run.
+  if (fault.empty() && !(self.node_.setup.config.prolog_flags & conf::kPrologNoHold)) {
     auto reporting = self.reporter_.prolog_complete(job->id(), rc);
     co_await reporting;
   }
-  if (rc == Errc::success || !first) co_return;
-  auto failing = self.reporter_.launch_failed(job, rc);
-  co_await failing;
-  self.node_trouble_(rc);
+  if (first && rc != Errc::success && fault.empty()) {
+    auto failing = self.reporter_.launch_failed(job, rc);
+    co_await failing;
+    self.node_trouble_(rc);
+  }
+  self.launch_file(job->id(), restart_count, LaunchKind::prolog).remove();
 }
 
 exec::Environment Launcher::prolog_with_devices(const NodeJob& job) const {
@@ -432,6 +504,15 @@ io::Task<void> Launcher::run_prolog(NodeJobPtr job) {
     job->prolog = NodeJob::Prolog::done;
   } else {
     job->prolog = NodeJob::Prolog::running;
+    if (node_.scripts.has_inherited(job->id())) {
+      auto earlier = node_.scripts.wait_for_inherited(job->id());
+      co_await earlier;
+      if (job->terminating) {  // it has had its prolog, and needs no result
+        job->prolog = NodeJob::Prolog::done;
+        job->changed.notify();
+        co_return;
+      }
+    }
     auto identifying = node_.identity_for(job->facts.credential->id);
     if (auto user = co_await identifying) job->facts.user_name = user->name;
     auto running = node_.run_job_scripts("prolog", node_.setup.config.prolog, node_.setup.config.prolog_timeout,

@@ -11,6 +11,7 @@
 #include "noded/jobs/file_receiver.hpp"
 #include "noded/jobs/job_terminator.hpp"
 #include "noded/jobs/pmix_forwarder.hpp"
+#include "noded/jobs/saved_launch.hpp"
 #include "noded/profile/profiler.hpp"
 #include "noded/reporting/reporter.hpp"
 #include "noded/resources/gres_environment.hpp"
@@ -35,10 +36,9 @@ class Launcher {
   /// Answers the order; what takes time goes on afterwards and reports failure by itself. The launch of one run of a
   /// job happens once, however often it is ordered. A run that is still here gives way to a later one, which begins
   /// when nothing of it is left; duplicate_job_id when that takes too long, or the run that is here is the later one.
-  io::Task<Errc> launch_batch(wire::BatchJobLaunch order);
+  io::Task<Errc> launch_batch(wire::BatchJobLaunch order, RawLaunch raw);
   /// The order to run the prolog ahead of anything else (PrologFlags=Alloc); its end is reported.
-  /// version: of its protocol.
-  io::Task<Errc> launch_prolog(wire::PrologLaunch order, std::uint16_t version);
+  io::Task<Errc> launch_prolog(wire::PrologLaunch order, RawLaunch raw);
 
   /// REQUEST_LAUNCH_TASKS. Answers when the step has a supervisor, or why it has none; the rest is told to srun, whose
   /// address is `client_host`. version: of its protocol; uid: of who asks. Errors: their text is for the user.
@@ -52,15 +52,30 @@ class Launcher {
   void on_node_trouble(std::function<void(Errc)> fn) { node_trouble_ = std::move(fn); }
 
  private:
-  static io::Task<void> run_batch(Launcher& self, NodeJobPtr job, wire::BatchJobLaunch order);
-  static io::Task<void> run_prolog_order(Launcher& self, NodeJobPtr job, std::optional<exec::StepX11> x11);
+  /// is_recorded: its launch marker was written.
+  static io::Task<void> run_batch(Launcher& self, NodeJobPtr job, wire::BatchJobLaunch order, bool is_recorded,
+                                  bool is_saved);
+  /// `fault`: empty if none is known yet. The launch must still count in job->launching, which this ends.
+  io::Task<void> fail_launch(NodeJobPtr job, Errc rc, std::string fault);
+  void start_batch(NodeJobPtr job, wire::BatchJobLaunch order, const RawLaunch* raw);
+  void start_prolog(NodeJobPtr job, wire::PrologLaunch order, const RawLaunch& raw);
+  void claim_saved(SavedLaunch& saved);
+  static io::Task<void> resume(Launcher& self, SavedLaunch saved);
+  LaunchFile launch_file(std::uint32_t job_id, std::uint32_t restart_count, LaunchKind kind) const {
+    return {node_.setup.settings.spool_directory, job_id, restart_count, kind};
+  }
+  /// The error for srun after the launch of a step has failed with `error`. Drains the node if there is a fault.
+  Error blame(const NodeJobPtr& job, const std::string& fault, Error error);
+  static io::Task<void> run_prolog_order(Launcher& self, NodeJobPtr job, std::uint32_t restart_count,
+                                         std::optional<exec::StepX11> x11);
   io::Task<Errc> check(wire::Cred credential, std::uint32_t job_id, std::uint32_t uid);
   io::Task<void> run_prolog(NodeJobPtr job);
   io::Task<Errc> prolog_before_launch(NodeJobPtr job);
   io::Task<Errc> abort_earlier_run(std::uint32_t job_id, std::uint32_t restart_count);
   io::Task<Result<void>> start_tasks(NodeJobPtr job, const VerifiedStep& step, wire::LaunchTasks order, StepPlace place,
                                      std::uint16_t version);
-  io::Task<Errc> start_extern_step(NodeJobPtr job, std::optional<exec::StepX11> x11);
+  /// fault: is set if the step daemon has found one.
+  io::Task<Errc> start_extern_step(NodeJobPtr job, std::optional<exec::StepX11> x11, std::string& fault);
   io::Task<Result<exec::StepLaunch>> in_container(exec::StepLaunch plan, std::string bundle);
   io::Task<Result<StepLink::Ptr>> supervise(NodeJobPtr job, exec::StepLaunch plan);
   /// `is_launcher`: srun --external-launcher has the job's devices, though slurmctld lists none for the step.

@@ -74,6 +74,9 @@ io::Task<void> Launcher::find_running() {
   }
   auto adopting = adopt_steps(names_in(exec::TrustedDir::open_configured(spool)));
   co_await adopting;
+  node_.scripts.find_inherited();
+  std::vector<SavedLaunch> saved = load_launches(spool);
+  for (SavedLaunch& each : saved) claim_saved(each);
   for (const std::string_view suffix : {exec::kOrderSuffix, exec::kGivenUpSuffix}) {
     for (const Found& found : find_files(spool, suffix)) give_up(found.directory, found.file);
   }
@@ -83,10 +86,66 @@ io::Task<void> Launcher::find_running() {
   }
   for (const auto& [job_id, job] : node_.jobs.all())  // a slurmd that was killed has not written them all
     if (!job->steps.empty() && !node_.cred_state.lives(job_id)) node_.cred_state.began(job_id, io::now());
+  for (SavedLaunch& each : saved)
+    if (each.batch || each.prolog) io::spawn(resume(*this, std::move(each)));
   for (const std::uint32_t job_id : exec::job_spaces(node_.setup.settings.job_container.base_path)) {
     // It ended while no daemon was here. The node serves meanwhile, however much the job has left.
     if (!node_.jobs.find(job_id)) io::spawn(terminator_.remove_private_directories(job_id, 0));
   }
+}
+
+/// Keeps give_up() from reporting a script that is going to be launched after all. Without its launch marker, the
+/// script may have run under a daemon that knows no saved launches.
+void Launcher::claim_saved(SavedLaunch& saved) {
+  if (!saved.batch) return;
+  const exec::StepKey run{.job_id = saved.job_id, .step_id = kBatchStep, .restart_count = saved.restart_count};
+  const std::string directory = exec::job_directory(node_.setup.settings.spool_directory, saved.job_id);
+  const auto opened = exec::open_job_directory(directory);
+  const std::string marker = exec::step_order_name(run);
+  const std::string given_up = marker.substr(0, marker.size() - exec::kOrderSuffix.size()).append(exec::kGivenUpSuffix);
+  if (!opened || !(opened->contains(marker) || opened->contains(given_up)) ||
+      opened->contains(exec::step_file_name(kBatchStep) + ".state") || runs_anew(node_.jobs, run)) {
+    saved.batch.reset();
+    return launch_file(saved.job_id, saved.restart_count, LaunchKind::batch).remove();
+  }
+  const NodeJobPtr job = node_.jobs.find_or_make(saved.job_id);
+  job->restart_count = saved.restart_count;
+  job->batch_ordered = true;
+}
+
+/// Continues the launch that an earlier daemon accepted, if the controller still expects that run.
+io::Task<void> Launcher::resume(Launcher& self, SavedLaunch saved) {
+  NodeContext& node = self.node_;
+  const NodeJobPtr job = node.jobs.find_or_make(saved.job_id);
+  const wire::Identity& owner = saved.batch ? saved.batch->cred.id : saved.prolog->cred.id;
+  job->facts.uid = owner.uid;
+  job->facts.gid = owner.gid;
+  ++job->launching;
+  auto asking = self.reporter_.run_at_controller(saved.job_id);
+  const std::optional<JobRun> run = co_await asking;
+  const bool is_expected = run && run->active && run->restart_count == saved.restart_count && !job->terminating;
+  if (is_expected) {
+    log(Level::info, "noded.launch_resumed", {{"job_id", saved.job_id}, {"restart_count", saved.restart_count}});
+    node.cred_state.keep_for(saved.version);
+  }
+  if (is_expected && saved.prolog)
+    self.start_prolog(job, std::move(*saved.prolog), {.version = saved.version, .body = {}});
+  else
+    self.launch_file(saved.job_id, saved.restart_count, LaunchKind::prolog).remove();
+  if (saved.batch && is_expected && run->batch_host == node.setup.facts.node_name) {
+    ++job->reports;  // makes note_order() remove the marker that give_up() has renamed
+    self.start_batch(job, std::move(*saved.batch), nullptr);
+    --job->reports;
+  } else if (saved.batch) {
+    self.launch_file(saved.job_id, saved.restart_count, LaunchKind::batch).remove();
+    exec::remove_step_order(exec::job_directory(node.setup.settings.spool_directory, saved.job_id),
+                            {.job_id = saved.job_id, .step_id = kBatchStep, .restart_count = saved.restart_count});
+  }
+  --job->launching;
+  job->changed.notify();
+  const bool is_unused = job->steps.empty() && job->launching == 0 && job->reports == 0 && !job->terminating &&
+                         job->prolog == NodeJob::Prolog::not_run;
+  if (!is_expected && is_unused) node.jobs.erase(job);
 }
 
 /// An order that the earlier daemon took and nobody began: its job starts over.
@@ -134,6 +193,7 @@ io::Task<void> Launcher::recover_step(std::string directory, std::uint32_t step_
   NodeJobPtr job = node_.jobs.find_or_make(state->key.job_id);
   job->restart_count = state->key.restart_count;
   job->batch_ordered = job->batch_ordered || step_id == kBatchStep;
+  job->script_started = job->script_started || step_id == kBatchStep;
   job->steps_seen.insert(step_id);
   job->prolog = NodeJob::Prolog::done;
   job->facts.uid = state->uid;

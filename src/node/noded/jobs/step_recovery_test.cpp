@@ -140,6 +140,7 @@ TEST_F(NeverStarted, a_note_cut_short_was_never_answered) {
 }
 
 TEST_F(StepRecoveryTest, a_supervisor_that_dies_before_its_task_began) {
+  controller_.runs[7] = {.active = true, .batch_host = "n1"};
   write_script("stepd", "exit 1");
   node_->setup.supervisor_program = dir_ + "/stepd";
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "exit 0")), Errc::success);
@@ -221,6 +222,7 @@ TEST_F(StepRecoveryTest, a_job_of_that_number_elsewhere_on_the_machine_is_left_a
 }
 
 TEST_F(StepRecoveryTest, supervisor_that_cannot_be_started) {
+  controller_.runs[7] = {.active = true, .batch_host = "n1"};
   node_->setup.supervisor_program = "/nonexistent";
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "exit 0")), Errc::success);
   hear(MsgType::REQUEST_JOB_REQUEUE);

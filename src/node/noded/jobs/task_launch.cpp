@@ -15,6 +15,7 @@
 #include "noded/resources/cpu_binding.hpp"
 #include "noded/resources/gres_environment.hpp"
 #include "noded/resources/memory_binding.hpp"
+#include "noded/supervisors/orphaned_steps.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -57,6 +58,7 @@ bool has_task_cgroups(const exec::StepLaunch& plan) {
 
 io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint16_t version, std::uint32_t uid,
                                               std::string client_host) {
+  const Activity::Scope busy(node_.activity);
   if (version >= wire::v23_11) {
     order.uid = order.cred.id.uid;
     order.gid = order.cred.id.gid;
@@ -70,6 +72,11 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
   const Result<VerifiedStep> step = co_await verifying;
   if (!step) {
     log_refusal(order, uid, step.error().text);
+    if (step.error().code == Errc::node_credential_expired) {
+      auto comparing = reporter_.faults().diagnose_clock(order.cred.ctime);
+      const std::string fault = co_await comparing;
+      co_return fail(blame(nullptr, fault, step.error()));
+    }
     co_return fail(step.error().code);
   }
 
@@ -101,6 +108,7 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
   StepPlace place{.node_rank = static_cast<std::uint32_t>(rank), .client_host = std::move(client_host)};
   if (!order.resp_port.empty()) place.message_port = order.resp_port[place.node_rank % order.resp_port.size()];
   ++job->launching;
+  job->steps_launching.insert(step_id);
   auto prolog = prolog_before_launch(job);
   Errc rc = co_await prolog;
   if (rc == Errc::success && job->terminating) rc = Errc::node_credential_revoked;
@@ -109,14 +117,22 @@ io::Task<Result<void>> Launcher::launch_tasks(wire::LaunchTasks order, std::uint
     auto starting = start_tasks(job, *step, std::move(order), std::move(place), version);
     started = co_await starting;
   }
+  job->steps_launching.erase(step_id);
+  terminator_.deliver_early_signals(*job, step_id, step->credential().ctime);
+  if (rc == Errc::node_prolog_failed && !(node_.setup.config.prolog_flags & conf::kPrologAlloc)) {
+    auto failing = fail_launch(job, rc, {});
+    co_await failing;
+    co_return started;
+  }
   --job->launching;
   job->changed.notify();
-  if (rc == Errc::node_prolog_failed && !(node_.setup.config.prolog_flags & conf::kPrologAlloc)) {
-    auto failing = reporter_.launch_failed(job, rc);
-    co_await failing;
-    node_trouble_(rc);
-  }
   co_return started;
+}
+
+Error Launcher::blame(const NodeJobPtr& job, const std::string& fault, Error error) {
+  if (fault.empty()) return error;
+  io::spawn(job ? reporter_.step_failed(job, fault) : reporter_.faults().take_out(fault));
+  return {Errc::node_setup_environment, fault};
 }
 
 io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, const VerifiedStep& step, wire::LaunchTasks order,
@@ -215,9 +231,23 @@ io::Task<Result<void>> Launcher::start_tasks(NodeJobPtr job, const VerifiedStep&
   // srun exits with 0 if it learns of a failed launch only after this response.
   if (link && (*link)->state().end && !(*link)->state().end->node_fault.empty())
     co_return fail(Errc::node_setup_environment, "cannot confine the step: {}", (*link)->state().end->node_fault);
+  if (link && (*link)->state().end) {
+    const exec::StepEnd end = *(*link)->state().end;
+    if (static_cast<Errc>(end.slurm_rc) == Errc::communications_connection)
+      co_return fail(Errc::node_setup_environment, "node {} cannot connect to srun on {}", setup.facts.node_name,
+                     place.client_host);
+    auto diagnosing = reporter_.faults().diagnose(end);
+    // The report of the step's end drains the node.
+    if (const std::string fault = co_await diagnosing; !fault.empty())
+      co_return fail(Errc::node_setup_environment, "{}", fault);
+  }
   if (link) co_return Result<void>{};
   log(Level::error, "noded.supervisor", {{"job_id", job->id()}, {"error", link.error().text}});
-  co_return fail(Errc::node_execve_failed);
+  const std::uint32_t step_id = step.key().step_id;
+  remove_step_files(step_directory(setup.settings.spool_directory, job->id(), step_id), step_id);
+  auto diagnosing = reporter_.faults().diagnose();
+  const std::string fault = co_await diagnosing;
+  co_return fail(blame(job, fault, {Errc::node_execve_failed, ""}));
 }
 
 /// --mem-bind, after the tasks have their CPUs.
@@ -268,7 +298,7 @@ void Launcher::bind_devices(exec::StepLaunch& plan, const wire::LaunchTasks& ord
   }
 }
 
-io::Task<Errc> Launcher::start_extern_step(NodeJobPtr job, std::optional<exec::StepX11> x11) {
+io::Task<Errc> Launcher::start_extern_step(NodeJobPtr job, std::optional<exec::StepX11> x11, std::string& fault) {
   auto identifying = node_.identity_for(job->facts.credential->id);
   auto user = co_await identifying;
   if (!user) co_return user.error().code;
@@ -284,9 +314,14 @@ io::Task<Errc> Launcher::start_extern_step(NodeJobPtr job, std::optional<exec::S
   plan.x11 = std::move(x11);
   auto supervising = supervise(job, std::move(plan));
   auto link = co_await supervising;
+  if (link && (*link)->state().end) {
+    auto diagnosing = reporter_.faults().diagnose(*(*link)->state().end);
+    fault = co_await diagnosing;
+  }
   --job->launching;
   job->changed.notify();
-  if (link) co_return Errc::success;
+  if (link) co_return fault.empty() ? Errc::success : Errc::node_setup_environment;
+  remove_step_files(step_directory(setup.settings.spool_directory, job->id(), kExternStep), kExternStep);
   log(Level::error, "noded.supervisor", {{"job_id", job->id()}, {"error", link.error().text}});
   co_return Errc::node_execve_failed;
 }

@@ -85,6 +85,36 @@ TEST_F(TaskLaunchTest, a_supervisor_that_is_given_up_for_its_slowness_ends_its_t
   EXPECT_TRUE(WIFSIGNALED(controller_.last<wire::StepComplete>(MsgType::REQUEST_STEP_COMPLETE).step_rc));
 }
 
+TEST_F(TaskLaunchTest, a_signal_that_overtakes_the_launch_is_delivered) {
+  std::size_t steps = 0;
+  for (const MsgType type : {MsgType::REQUEST_SIGNAL_TASKS, MsgType::REQUEST_TERMINATE_TASKS}) {
+    const wire::LaunchTasks order = step(static_cast<std::uint32_t>(steps), "sleep 100");
+    EXPECT_EQ(rc(type, wire::CancelTasks{.step_id = order.step_id, .signal = SIGKILL}), Errc::invalid_job_id);
+    EXPECT_EQ(launch_step(order, uid_), Errc::success);
+    hear(MsgType::REQUEST_STEP_COMPLETE, ++steps);
+    EXPECT_EQ(controller_.last<wire::StepComplete>(MsgType::REQUEST_STEP_COMPLETE).step_rc, std::uint32_t{SIGKILL});
+  }
+}
+
+TEST_F(TaskLaunchTest, an_early_signal_of_another_user_is_not) {
+  const wire::LaunchTasks order = step(3, "sleep 0.2");
+  (void)rc(MsgType::REQUEST_SIGNAL_TASKS, wire::CancelTasks{.step_id = order.step_id, .signal = SIGKILL}, uid_ + 1);
+  EXPECT_EQ(launch_step(order, uid_), Errc::success);
+  hear(MsgType::REQUEST_STEP_COMPLETE);
+  EXPECT_EQ(controller_.last<wire::StepComplete>(MsgType::REQUEST_STEP_COMPLETE).step_rc, 0u);
+}
+
+TEST(EarlySignals, are_bounded_and_not_for_a_later_run) {
+  EarlySignals early;
+  early.add({.job_id = 1, .step_id = 0, .user = {}, .signal = SIGKILL, .created_by = TimeS{10}});
+  for (std::uint32_t i = 0; i < 2 * EarlySignals::kTotalMax; ++i)
+    early.add({.job_id = 2, .step_id = 0, .user = i % 100, .signal = SIGUSR1, .created_by = TimeS{10}});
+  EXPECT_LE(early.take(2, 0, 5, TimeS{10}).size(), EarlySignals::kPerUserMax);
+  EXPECT_EQ(early.take(1, 0, 5, TimeS{10}).size(), 1u);
+  early.add({.job_id = 1, .step_id = 0, .user = {}, .signal = SIGKILL, .created_by = TimeS{10}});
+  EXPECT_TRUE(early.take(1, 0, 5, TimeS{11}).empty());
+}
+
 TEST_F(TaskLaunchTest, as_many_variables_as_a_launch_may_bring) {
   wire::LaunchTasks order = step(3, "");
   order.argv = {"printenv", "V65535"};

@@ -5,6 +5,8 @@
 #include <csignal>
 
 #include "base/log.hpp"
+#include "io/timer.hpp"
+#include "rpc/client.hpp"
 #include "wire/msg/srun.hpp"
 
 namespace flurm::noded {
@@ -14,6 +16,14 @@ using exec::StepStage;
 
 bool launch_due(const exec::StepState& state) {
   return !state.launch_told && !state.clients.empty() && (state.stage != StepStage::starting || state.end);
+}
+
+constexpr std::uint64_t kSrunRetryMs = 1000, kSrunOutageMaxMs = 600'000;
+
+/// The message has not left this node, or srun's host cannot be reached.
+bool may_recover(const Error& error) {
+  return error.code == Errc::auth_cred_invalid ||
+         (error.code == Errc::communications_connection && !rpc::nobody_listens(error));
 }
 
 struct Exits {
@@ -148,11 +158,23 @@ io::Task<void> ClientReporter::tell_exits(exec::StepState state, std::uint32_t w
 io::Task<void> ClientReporter::tell_client(exec::StepState state, exec::StepClient client, Outgoing message) {
   if (client.message_port == 0) co_return;
   const wire::MsgType type = message.type;
-  auto telling = node_.clients.tell(
-      {.host = client.host, .port = client.message_port, .version = client.version, .uid = state.uid, .gid = state.gid},
-      std::move(message));
-  auto told = co_await telling;
-  if (told) co_return;
+  const ClientAddress to{
+      .host = client.host, .port = client.message_port, .version = client.version, .uid = state.uid, .gid = state.gid};
+  // srun waits for ever for a message that is lost. A step proxy does not learn when the job is terminated.
+  const exec::StepClient& srun = state.clients.front();
+  const bool insists = client.host == srun.host && client.message_port == srun.message_port &&
+                       !node_.setup.settings.spool_directory.empty();
+  const auto deadline = io::Deadline::in_ms(insists ? kSrunOutageMaxMs : 0);
+  Result<void> told;
+  while (true) {
+    auto telling = node_.clients.tell(to, message);
+    told = co_await telling;
+    if (told) co_return;
+    const NodeJobPtr job = node_.jobs.find(state.key.job_id);
+    if (!may_recover(told.error()) || !job || job->terminating || deadline.left_ms() == 0) break;
+    auto pause = io::sleep(node_.loop, kSrunRetryMs);
+    co_await pause;
+  }
   log(Level::info, "noded.client_gone",
       {{"job_id", state.key.job_id}, {"message", wire::msg_type_name(type)}, {"error", told.error().text}});
 }

@@ -7,6 +7,7 @@
 #include "base/slurm_releases.hpp"
 #include "model/job_state.hpp"
 #include "noded/reporting/rpc_peers.hpp"
+#include "rpc/pending_call.hpp"
 #include "wire/msg/job_info.hpp"
 #include "wire/msg/job_requests.hpp"
 #include "wire/msg/node_registration.hpp"
@@ -14,6 +15,13 @@
 
 namespace flurm::noded {
 namespace {
+
+/// After so long without a response a controller is pinged, and has so long for that.
+constexpr std::uint64_t kStallMs = 500, kStallPingMs = 1000, kStallLookMs = 100;
+/// The others may be electing a leader.
+constexpr std::uint64_t kOtherPingMs = 2000;
+/// Allows for one lost SYN.
+constexpr std::uint64_t kControllerConnectMs = 1500;
 
 /// The controller is there, but cannot act: it is a backup, or finds no leader.
 bool is_standby(const rpc::Response& answer) {
@@ -61,21 +69,96 @@ rpc::CallOptions ControllerClient::options() const {
   rpc::CallOptions options;
   options.timeout_ms = timeout_ms_;
   options.restrict_uid = slurm_user_id_;
+  if (controllers_.size() > 1) options.connect_ms = kControllerConnectMs;
   return options;
+}
+
+io::Task<Result<rpc::Response>> ControllerClient::call_watched(rpc::Address to, const Outgoing& message,
+                                                               std::uint16_t version) {
+  Watch& watch = watches_[to.text()];
+  const auto restart = [&watch] {
+    watch.interval_ms = kStallMs;
+    watch.check_at = io::Deadline::in_ms(kStallMs);
+  };
+  watch.address = to;
+  if (watch.requests++ == 0) restart();
+  if (controllers_.size() > 1 && !stall_timer_.running()) stall_timer_.start(kStallLookMs, kStallLookMs);
+  auto calling = courier_.call(std::move(to), message.type, message.body(version), version, options());
+  Result<rpc::Response> answer = co_await calling;
+  --watch.requests;
+  if (answer && !is_standby(*answer)) {
+    ++watch.responses;
+    restart();
+  }
+  co_return answer;
+}
+
+void ControllerClient::look_for_stalls() {
+  bool has_requests = false;
+  for (const auto& [name, watch] : watches_) {
+    has_requests = has_requests || watch.requests != 0;
+    if (watch.requests != 0 && !watch.is_checking && watch.check_at.left_ms() == 0)
+      io::spawn(check_stalled(watch.address));
+  }
+  if (!has_requests) stall_timer_.stop();
+}
+
+io::Task<bool> ControllerClient::serves(rpc::Address controller, std::uint64_t timeout_ms) {
+  rpc::CallOptions limited = options();
+  limited.timeout_ms = timeout_ms;
+  auto pinging = client_.call(std::move(controller), wire::MsgType::REQUEST_PING, std::string(), version(), limited);
+  const Result<rpc::Response> answer = co_await pinging;
+  co_return answer && answer->is<wire::ReturnCode>() && answer->as<wire::ReturnCode>().return_code == 0;
+}
+
+/// A backup slurmctld responds to pings too.
+io::Task<bool> ControllerClient::can_take_over(rpc::Address controller) {
+  auto pinging = serves(controller, kOtherPingMs);
+  if (const bool is_alive = co_await pinging; !is_alive) co_return false;
+  rpc::CallOptions limited = options();
+  limited.timeout_ms = kOtherPingMs;
+  wire::JobReady no_job;
+  no_job.step_id.job_id = JobId{0};
+  auto asking = client_.call(controller, wire::MsgType::REQUEST_JOB_INFO_SINGLE, no_job, version(), limited);
+  const Result<rpc::Response> answer = co_await asking;
+  co_return answer && !is_standby(*answer);
+}
+
+io::Task<void> ControllerClient::check_stalled(rpc::Address stalled) {
+  Watch& watch = watches_[stalled.text()];
+  const std::uint64_t responses = watch.responses;
+  const auto is_stalled = [&] { return watch.requests != 0 && watch.responses == responses; };
+  watch.is_checking = true;
+  auto asking = serves(stalled, kStallPingMs);
+  const bool is_alive = co_await asking;
+  if (is_alive) watch.interval_ms = std::min(2 * watch.interval_ms, timeout_ms_);
+  for (std::size_t i = 0; !is_alive && is_stalled() && i < controllers_.size(); ++i) {
+    const rpc::Address other = controllers_[i];
+    if (other == stalled) continue;
+    auto asking_other = can_take_over(other);
+    if (const bool is_better = co_await asking_other; !is_better || !is_stalled() || i >= controllers_.size()) continue;
+    log(Level::warn, "noded.controller_changed", {{"from", stalled.text()}, {"to", other.text()}});
+    current_ = i;
+    rpc::PendingCall::abandon_all(stalled);
+    break;
+  }
+  watch.check_at = io::Deadline::in_ms(watch.interval_ms);
+  watch.is_checking = false;
 }
 
 io::Task<Result<rpc::Response>> ControllerClient::call(Outgoing message) {
   Error last{Errc::communications_connection, "no controller configured"};
   for (std::size_t tried = 0; tried < controllers_.size(); ++tried) {
     const std::size_t index = current_, first_version = version_at_;
+    const rpc::Address controller = controllers_[index];  // a reconfiguration may shorten the list meanwhile
     for (std::size_t versions = 0; versions < versions_.size(); ++versions) {
       const std::size_t version_at = version_at_;
-      auto calling = courier_.call(controllers_[index], message.type, message.body(version()), version(), options());
+      auto calling = call_watched(controller, message, version());
       auto answer = co_await calling;
       const bool not_understood = may_be_the_version(answer);
       version_known_ = answer && !not_understood;
       if (version_known_ && !is_standby(*answer)) co_return std::move(*answer);
-      last = answer ? Error{static_cast<Errc>(answer->as<wire::ReturnCode>().return_code), controllers_[index].text()}
+      last = answer ? Error{static_cast<Errc>(answer->as<wire::ReturnCode>().return_code), controller.text()}
                     : answer.error();
       if (!answer && !not_understood && versions > 0) version_at_ = first_version;  // it closed because it was ending
       if (!not_understood) break;
@@ -110,7 +193,8 @@ io::Task<Result<std::optional<JobRun>>> ControllerClient::job_run(std::uint32_t 
     co_return JobRun{.active = (state.running() || state.suspended()) && !state.completing(),
                      .batch_host = job.batch_host,
                      .restart_count = job.restart_cnt,
-                     .het_job_id = job.het_job_id.v == kNoVal32 ? 0 : job.het_job_id.v};
+                     .het_job_id = job.het_job_id.v == kNoVal32 ? 0 : job.het_job_id.v,
+                     .is_batch = job.batch_flag != 0};
   }
   co_return std::nullopt;
 }
@@ -122,7 +206,7 @@ io::Task<Result<void>> ControllerClient::send(rpc::Address to, Outgoing message)
     co_return co_await sending;
   }
   const std::uint16_t spoken = version();
-  auto calling = courier_.call(to, message.type, message.body(spoken), spoken, options());
+  auto calling = call_watched(to, message, spoken);
   const auto answer = co_await calling;
   // An older controller may have taken the place of the one that answered last, as after a roll-back.
   for (std::size_t at = 0; may_be_the_version(answer) && at < versions_.size(); ++at) {
@@ -135,8 +219,9 @@ io::Task<Result<void>> ControllerClient::send(rpc::Address to, Outgoing message)
     auto again = send(std::move(to), std::move(message));
     co_return co_await again;
   }
-  if (!answer && answer.error().code != Errc::communications_receive) co_return fail(answer.error());
-  if (answer && is_standby(*answer)) co_return fail(Errc::in_standby_mode, "{}", to.text());
+  if (!answer) co_return fail(answer.error());
+  if (may_be_the_version(answer)) co_return fail(Errc::protocol_authentication, "{}", to.text());
+  if (is_standby(*answer)) co_return fail(Errc::in_standby_mode, "{}", to.text());
   co_return Result<void>{};
 }
 

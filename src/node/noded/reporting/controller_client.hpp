@@ -1,6 +1,7 @@
 // noded/reporting/controller_client.hpp — the controllers of slurm.conf behind Controllers.
 #pragma once
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,9 @@ namespace flurm::noded {
 
 /// Starts with the controller that answered last. The version is found by trying: a controller closes a connection
 /// whose version it does not speak, and the newest that is answered stays.
+///
+/// A controller that is slow to respond is pinged. Only if it does not respond to that while another one does, its
+/// requests are abandoned and sent to the other. An overloaded cluster therefore gets no duplicates.
 class ControllerClient final : public Controllers {
  public:
   ControllerClient(rpc::Client& client, const conf::Config& config, std::uint32_t slurm_user_id,
@@ -37,6 +41,21 @@ class ControllerClient final : public Controllers {
  private:
   rpc::CallOptions options() const;
   io::Task<Result<void>> send(rpc::Address to, Outgoing message);
+  io::Task<Result<rpc::Response>> call_watched(rpc::Address to, const Outgoing& message, std::uint16_t version);
+  void look_for_stalls();
+  io::Task<void> check_stalled(rpc::Address stalled);
+  io::Task<bool> serves(rpc::Address controller, std::uint64_t timeout_ms);
+  io::Task<bool> can_take_over(rpc::Address controller);
+
+  /// Of a controller that has had requests.
+  struct Watch {
+    rpc::Address address;
+    unsigned requests = 0;  ///< that wait for a response
+    std::uint64_t responses = 0;
+    std::uint64_t interval_ms = 0;
+    io::Deadline check_at{};
+    bool is_checking = false;
+  };
 
   rpc::Client& client_;
   rpc::Courier courier_;
@@ -47,6 +66,8 @@ class ControllerClient final : public Controllers {
   bool version_known_ = false;  ///< the last call was answered in it
   std::uint32_t slurm_user_id_ = 0;
   std::uint64_t timeout_ms_ = 10'000;
+  std::map<std::string, Watch> watches_;  ///< by address
+  io::Timer stall_timer_{client_.loop(), [this] { look_for_stalls(); }};
 };
 
 /// Where the controllers of a configuration listen.

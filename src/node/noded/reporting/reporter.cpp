@@ -3,6 +3,7 @@
 
 #include <signal.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/debug_flags.hpp"
@@ -12,11 +13,11 @@
 #include "io/worker.hpp"
 #include "model/job_state.hpp"
 #include "noded/context/scripts.hpp"
+#include "noded/reporting/job_requeue.hpp"
 #include "noded/supervisors/orphaned_steps.hpp"
 #include "noded/supervisors/step_accounting.hpp"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/kill_job.hpp"
-#include "wire/msg/update_node.hpp"
 
 namespace flurm::noded {
 namespace {
@@ -46,6 +47,12 @@ wire::CompleteBatchScript batch_completion(const exec::StepState& state, const s
     report.job_rc = state.end->wait_status;
     report.slurm_rc = static_cast<std::uint32_t>(state.end->slurm_rc);
     report.jobacct = step_accounting(state, tres);
+    // A job's own limits or quota can cause these, and a controller would drain the node for them.
+    const auto code = static_cast<Errc>(state.end->slurm_rc);
+    if (code == Errc::node_fork_failed || code == Errc::node_create_batch_dir || code == Errc::node_create_batch_script)
+      report.slurm_rc = static_cast<std::uint32_t>(Errc::node_job_not_running);
+    if (report.slurm_rc == static_cast<std::uint32_t>(Errc::node_job_not_running) && report.job_rc == 0)
+      report.job_rc = W_EXITCODE(1, 0);
   } else {
     report.job_rc = SIGKILL;  // the supervisor was killed, and its processes with it
   }
@@ -87,11 +94,9 @@ io::Task<std::optional<std::uint32_t>> Reporter::ask_while_wanted(NodeJobPtr job
     const std::uint64_t pause_ms = backoff.next_ms();
     log(Level::warn, "noded.controller_silent",
         {{"message", wire::msg_type_name(message.type)}, {"error", code.error().text}, {"retry_ms", pause_ms}});
-    const auto deadline = io::Deadline::in_ms(pause_ms);
-    while (!job->aborted && deadline.left_ms() > 0) {
-      auto waiting = job->changed.changed(deadline);
-      (void)co_await waiting;
-    }
+    if (job->aborted) break;
+    auto pause = node_.pause_before_retry(pause_ms);
+    co_await pause;
   }
   co_return std::nullopt;
 }
@@ -127,7 +132,7 @@ io::Task<void> Reporter::remove_files(std::uint32_t job_id, std::uint32_t uid, s
   const Result<void> removed = co_await removing;
   if (removed) co_return;
   log(Level::error, "noded.job_space", {{"job_id", job_id}, {"error", removed.error().text}});
-  auto draining = drain(fmt::format("Cannot remove the {} of job {}", what, job_id));
+  auto draining = faults_.drain(fmt::format("Cannot remove the {} of job {}", what, job_id));
   co_await draining;
 }
 
@@ -143,6 +148,23 @@ io::Task<void> Reporter::wait_for_clients(NodeJobPtr job, io::Event told) {
   (void)co_await waiting;
 }
 
+io::Task<bool> Reporter::handle_fault(NodeJobPtr job, exec::StepState state) {
+  if (!state.end || (state.end->slurm_rc == 0 && state.end->node_fault.empty())) co_return false;
+  const Activity::Scope busy(node_.activity);
+  auto diagnosing = faults_.diagnose(*state.end);
+  const std::string fault = co_await diagnosing;
+  if (fault.empty()) co_return false;
+  if (static_cast<Errc>(state.end->slurm_rc) == Errc::node_setup_environment && !state.end->node_fault.empty())
+    log(Level::error, "noded.confinement_failed", {{"job_id", state.key.job_id}, {"error", state.end->node_fault}});
+  auto draining = faults_.take_out(fault);
+  co_await draining;
+  if (state.key.step_id != kBatchStep || state.end->slurm_rc == 0 || job->aborted) co_return false;
+  job->script_started = false;
+  job->restart_count = state.key.restart_count;  // which a step proxy has not set
+  auto moving = requeue_elsewhere(node_, job);
+  co_return co_await moving;
+}
+
 /// `directory`: to be cleaned up by us, because no supervisor is left to do it; else empty.
 io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
                                 std::string directory) {
@@ -154,11 +176,8 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
     auto draining = self.kill_failed(state.key);
     co_await draining;
   }
-  if (state.end && !state.end->node_fault.empty()) {
-    log(Level::error, "noded.confinement_failed", {{"job_id", state.key.job_id}, {"error", state.end->node_fault}});
-    auto draining = self.drain("Cannot confine jobs: " + state.end->node_fault);
-    co_await draining;
-  }
+  auto handling = self.handle_fault(job, state);
+  const bool is_requeued = co_await handling;
   const bool batch = state.key.step_id == kBatchStep;
   if (!batch) {
     auto removing = self.remove_pmix_files(state);
@@ -175,7 +194,7 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
                 {"user_us", state.end->usage.user_us}, {"system_us", state.end->usage.system_us},
                 {"rss_max_bytes", state.end->usage.rss_max_bytes});
   // Who aborts a job does not ask how it ended. Its srun does.
-  if (!job->aborted && !(state.end && state.end->aborted)) {
+  if (!is_requeued && !job->aborted && !(state.end && state.end->aborted)) {
     log(Level::verbose, "noded.step_complete",
         {{"job_id", state.key.job_id},
          {"step", exec::step_file_name(state.key.step_id)},
@@ -208,7 +227,7 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
   if (it != job->steps.end() && it->second == link) job->steps.erase(it);
   if (state.key.step_id == kBatchStep) {
     job->end_is_untold = false;
-    job->wait_status = state.end ? state.end->wait_status : std::uint32_t{SIGKILL};
+    if (!is_requeued) job->wait_status = state.end ? state.end->wait_status : std::uint32_t{SIGKILL};
   }
   --job->reports;
   job->changed.notify();
@@ -308,7 +327,7 @@ io::Task<void> Reporter::epilog_complete(std::uint32_t job_id, Errc rc) {
     const auto told = co_await telling;
     if (!told) log(Level::warn, "noded.epilog_complete_unsent", {{"job_id", job_id}, {"error", told.error().text}});
     if (told || rc == Errc::success) co_return;
-    auto pause = io::sleep(node_.loop, backoff.next_ms());
+    auto pause = node_.pause_before_retry(backoff.next_ms());
     co_await pause;
   }
 }
@@ -317,7 +336,7 @@ io::Task<void> Reporter::launch_failed(NodeJobPtr job, Errc rc) {
   log(Level::error, "noded.launch_failed", {{"job_id", job->id()}, {"error", errc_text(rc)}});
   ++job->reports;
   if (rc == Errc::node_credential_revoked) {
-    auto killing = kill(job->id());
+    auto killing = kill_job(job->id());
     co_await killing;
   } else {
     const bool hold = !node_.setup.config.sched_params.nohold_on_prolog_fail;
@@ -327,6 +346,28 @@ io::Task<void> Reporter::launch_failed(NodeJobPtr job, Errc rc) {
         job->id(), hold ? model::job_flag::requeue_hold | model::job_flag::launch_failed : kJobPending, std::move(why));
     co_await starting_over;
   }
+  --job->reports;
+  job->changed.notify();
+}
+
+io::Task<void> Reporter::node_failed(NodeJobPtr job, std::string fault) {
+  ++job->reports;
+  auto draining = faults_.take_out(fault);
+  co_await draining;
+  auto moving = requeue_elsewhere(node_, job);
+  if (const bool is_requeued = co_await moving; !is_requeued) {
+    auto killing = kill_job(job->id(), fmt::format("Node {}: {}", node_.setup.facts.node_name, fault));
+    co_await killing;
+  }
+  --job->reports;
+  job->changed.notify();
+}
+
+io::Task<void> Reporter::step_failed(NodeJobPtr job, std::string fault) {
+  const Activity::Scope busy(node_.activity);
+  ++job->reports;
+  auto draining = faults_.take_out(std::move(fault));
+  co_await draining;
   --job->reports;
   job->changed.notify();
 }
@@ -366,7 +407,7 @@ io::Task<std::optional<JobRun>> Reporter::run_at_controller(std::uint32_t job_id
     auto asking = node_.controller.job_run(job_id);
     auto run = co_await asking;
     if (run) co_return std::move(*run);
-    auto waiting = io::sleep(node_.loop, backoff.next_ms());
+    auto waiting = node_.pause_before_retry(backoff.next_ms());
     co_await waiting;
   }
 }
@@ -380,6 +421,12 @@ io::Task<Errc> Reporter::start_over(std::uint32_t job_id, std::uint32_t flags, s
   const bool may_not =
       code == static_cast<std::uint32_t>(Errc::disabled) || code == static_cast<std::uint32_t>(Errc::batch_only);
   if (!may_not) co_return static_cast<Errc>(code);
+  auto killing = kill_job(job_id, std::move(why));
+  co_await killing;
+  co_return static_cast<Errc>(code);
+}
+
+io::Task<void> Reporter::kill_job(std::uint32_t job_id, std::string why) {
   if (!why.empty()) {
     wire::JobNotify note;
     note.step_id.job_id = JobId{job_id};
@@ -387,12 +434,6 @@ io::Task<Errc> Reporter::start_over(std::uint32_t job_id, std::uint32_t flags, s
     auto noting = node_.ask_until_answered(Outgoing::of(wire::MsgType::REQUEST_JOB_NOTIFY, std::move(note)));
     (void)co_await noting;
   }
-  auto killing = kill(job_id);
-  co_await killing;
-  co_return static_cast<Errc>(code);
-}
-
-io::Task<void> Reporter::kill(std::uint32_t job_id) {
   wire::JobStepKill order;
   order.step_id.job_id = JobId{job_id};
   order.sjob_id = std::to_string(job_id);
@@ -410,17 +451,8 @@ io::Task<void> Reporter::kill_failed(exec::StepKey step) {
     auto running = run_script(node_.loop, node_.children, std::move(call));
     (void)co_await running;
   }
-  auto draining = drain("Kill task failed");
+  auto draining = faults_.drain("Kill task failed");
   co_await draining;
-}
-
-io::Task<void> Reporter::drain(std::string reason) {
-  wire::UpdateNode update;
-  update.node_names = node_.setup.facts.node_name;
-  update.node_state = node_flag::drain;
-  update.reason = std::move(reason);
-  auto asking = node_.ask_until_answered(Outgoing::of(wire::MsgType::REQUEST_UPDATE_NODE, std::move(update)));
-  (void)co_await asking;
 }
 
 }  // namespace flurm::noded

@@ -7,6 +7,7 @@
 #include "io/gate.hpp"
 #include "noded/context/node_context.hpp"
 #include "noded/reporting/client_reporter.hpp"
+#include "noded/reporting/node_faults.hpp"
 #include "noded/reporting/step_reports.hpp"
 #include "wire/msg/job_complete.hpp"
 
@@ -14,7 +15,9 @@ namespace flurm::noded {
 
 class Reporter {
  public:
-  explicit Reporter(NodeContext& node) : node_(node), clients_(node), step_reports_(node) {}
+  explicit Reporter(NodeContext& node) : node_(node), clients_(node), step_reports_(node), faults_(node) {}
+
+  NodeFaults& faults() { return faults_; }
 
   /// The state of a running step is new: its clients, and sometimes the controller, have to hear of it.
   void step_changed(const NodeJobPtr& job, const StepLink::Ptr& link);
@@ -38,6 +41,13 @@ class Reporter {
   /// The job could not be launched: has it requeued and held, or killed where it may not be requeued. Counts in
   /// job->reports meanwhile.
   io::Task<void> launch_failed(NodeJobPtr job, Errc rc);
+  /// In its place if `fault` (see NodeFaults) is the cause: drains the node, and has the job run elsewhere or killed.
+  /// Counts in job->reports meanwhile.
+  io::Task<void> node_failed(NodeJobPtr job, std::string fault);
+  /// Only drains the node, before the job's resources are given to another. Counts in job->reports meanwhile.
+  io::Task<void> step_failed(NodeJobPtr job, std::string fault);
+  /// Asks until a controller responds.
+  io::Task<std::optional<JobRun>> run_at_controller(std::uint32_t job_id);
   /// A run that an earlier daemon took and nobody began: has it requeued, or killed where it may not be, if it is
   /// still what the controller believes to run here. Then removes the file `note` and, if empty, its directory.
   /// Counts in job->reports meanwhile.
@@ -55,7 +65,8 @@ class Reporter {
   io::Task<std::optional<std::uint32_t>> ask_while_wanted(NodeJobPtr job, Outgoing message);
   static io::Task<void> report(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
                                std::string directory);
-  io::Task<void> drain(std::string reason);
+  /// Drains the node if the step has failed through its fault. True if the step was a script that now runs elsewhere.
+  io::Task<bool> handle_fault(NodeJobPtr job, exec::StepState state);
   io::Task<void> clean_up_after(exec::StepState state);
   io::Task<void> remove_pmix_files(const exec::StepState& state);
   io::Task<std::optional<std::uint32_t>> report_step(NodeJobPtr job, wire::StepComplete report);
@@ -64,8 +75,7 @@ class Reporter {
   /// flags: of JobRequeue.
   /// A job that may not start over is ended; `why` is told to its client before.
   io::Task<Errc> start_over(std::uint32_t job_id, std::uint32_t flags, std::string why = {});
-  io::Task<void> kill(std::uint32_t job_id);
-  io::Task<std::optional<JobRun>> run_at_controller(std::uint32_t job_id);
+  io::Task<void> kill_job(std::uint32_t job_id, std::string why = {});
   static io::Task<void> kill_step(Reporter& self, wire::StepId step);
   static io::Task<void> wait_for_clients(NodeJobPtr job, io::Event told);
   static io::Task<void> tell_clients(Reporter& self, NodeJobPtr job, StepLink::Ptr link, exec::StepState state,
@@ -73,6 +83,7 @@ class Reporter {
   NodeContext& node_;
   ClientReporter clients_;
   StepReports step_reports_;
+  NodeFaults faults_;
   io::FairGate removals_{node_.loop, {.each_user = 2, .all = 6}};
 };
 

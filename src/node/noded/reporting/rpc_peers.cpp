@@ -15,9 +15,15 @@ io::Task<Result<void>> NodeCredentials::verify(std::string signed_bytes, std::st
   co_return co_await verifying;
 }
 
+io::Task<bool> NodeCredentials::is_available() {
+  auto encoding = io::on_worker(loop_, [&authenticator = authenticator_] { return authenticator.encode("").has_value(); });
+  co_return co_await encoding;
+}
+
 io::Task<Result<void>> RpcClients::tell(ClientAddress to, Outgoing message) {
   rpc::CallOptions options;
   options.restrict_uid = to.uid;
+  options.connect_ms = kConnectMs;
   options.owner = {to.uid, to.gid};
   Error last{Errc::communications_connection, to.host};
   for (int tries = 0; tries < kTries; ++tries) {
@@ -50,6 +56,31 @@ io::Task<Result<std::uint32_t>> RpcNodes::ask(std::string node_name, Outgoing me
     co_return answer->as<wire::ReturnCode>().return_code;
   }
   co_return fail(Errc::communications_receive, "{} did not respond in any protocol version", node_name);
+}
+
+/// The response to a ping has a credential, which says when it was made.
+io::Task<Result<TimeS>> RpcNodes::read_clock(std::string node_name) {
+  auto address = address_of_(node_name);
+  if (!address) co_return std::unexpected(address.error());
+  Errc failure = Errc::communications_receive;
+  std::vector<std::uint16_t> versions(wire::kProbeVersions.begin(), wire::kProbeVersions.end());
+  versions.push_back(wire::kNewestVersion);  // in which a refusal has a reason
+  for (const std::uint16_t version : versions) {
+    auto calling = client_.call(*address, wire::MsgType::REQUEST_PING, std::string(), version, {});
+    auto answer = co_await calling;
+    if (answer && answer->is<wire::ReturnCode>() &&
+        static_cast<Errc>(answer->as<wire::ReturnCode>().return_code) == Errc::protocol_authentication)
+      failure = Errc::protocol_authentication;
+    if (may_be_the_version(answer)) continue;
+    if (!answer) co_return std::unexpected(answer.error());
+    if (!answer->auth) co_return fail(Errc::unexpected_msg, "{}", node_name);
+    auto decoding = io::on_worker(
+        client_.loop(), [this, credential = answer->auth->credential] { return client_.authenticator().decode(credential); });
+    const Result<auth::Decoded> decoded = co_await decoding;
+    if (!decoded) co_return std::unexpected(decoded.error());
+    co_return decoded->encode_time;
+  }
+  co_return fail(failure, "{}", node_name);
 }
 
 Result<rpc::Address> node_address(const conf::Config& config, const std::string& name) {

@@ -16,6 +16,7 @@ class NodeCredentials final : public CredentialVerifier {
   NodeCredentials(io::Loop& loop, const auth::Authenticator& authenticator, const std::uint32_t& signer)
       : loop_(loop), authenticator_(authenticator), signer_(signer) {}
   io::Task<Result<void>> verify(std::string signed_bytes, std::string signature) override;
+  io::Task<bool> is_available() override;
 
  private:
   io::Loop& loop_;
@@ -31,7 +32,7 @@ class RpcClients final : public StepClients {
 
  private:
   static constexpr int kTries = 3;
-  static constexpr std::uint64_t kPauseMs = 100;
+  static constexpr std::uint64_t kPauseMs = 100, kConnectMs = 8000;
   rpc::Client& client_;
 };
 
@@ -44,6 +45,7 @@ class RpcNodes final : public OtherNodes {
     if (wire::supported(version)) version_ = version;
   }
   io::Task<Result<std::uint32_t>> ask(std::string node_name, Outgoing message) override;
+  io::Task<Result<TimeS>> read_clock(std::string node_name) override;
 
  private:
   rpc::Client& client_;

@@ -101,6 +101,11 @@ class FakeNodes final : public OtherNodes {
     --refusals;
     co_return static_cast<std::uint32_t>(Errc::invalid_job_id);
   }
+  io::Task<Result<TimeS>> read_clock(std::string node_name) override {
+    if (!clock_offsets_s.contains(node_name)) co_return fail(Errc::communications_connection);
+    co_return io::now() + clock_offsets_s[node_name];
+  }
+  std::map<std::string, std::int64_t> clock_offsets_s;
   int refusals = 0;
   std::vector<std::pair<std::string, std::string>> asked;
 };
@@ -111,6 +116,7 @@ class FakeCredentials final : public CredentialVerifier {
     if (signature == "good") co_return Result<void>{};
     co_return fail(Errc::node_invalid_job_credential, "signature {}", signature);
   }
+  io::Task<bool> is_available() override { co_return true; }
 };
 
 class NodeWorld : public testing::Test {

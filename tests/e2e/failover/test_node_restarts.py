@@ -1,0 +1,100 @@
+"""flurmnd is upgraded, restarted or killed while the site's scripts run. FLURM_DAEMONS=slurmctld: also there."""
+
+import os
+import signal
+import time
+import unittest
+
+from harness.cluster import wait_for
+from harness.configured import ConfiguredVariant
+from harness.faulty_node import UNDER_SLURMCTLD
+from harness.slurm_site import main
+
+SCRIPT = """mkdir running.$SLURM_JOB_ID || echo overlap >>overlaps
+echo $SLURM_JOB_ID >>runs
+flock -s script.gate true
+rmdir running.$SLURM_JOB_ID"""
+FLAGS = ("", "PrologFlags=Alloc", "PrologFlags=Contain,DeferBatch")
+
+
+class Scripts(unittest.TestCase):
+    def begin(self, *lines):
+        """Returns when the script runs for two jobs."""
+        c = ConfiguredVariant(*lines, scripts={"script": SCRIPT})
+        c.gate("script")
+        self.c = c.__enter__()
+        self.addCleanup(c.__exit__)
+        self.jobs = [c.submit(option, script="srun echo $SLURM_JOB_ID >>ran")
+                     for option in ("--requeue", "--no-requeue")]
+        wait_for(lambda: len(c.words("runs")) == 2, 60, "two scripts")
+        return c
+
+    def finish(self, runs):
+        c = self.c
+        c.open_gate("script")
+        for job in self.jobs:
+            record = c.wait_end(job, 60)
+            self.assertEqual((record["JobState"], record["Restarts"]), ("COMPLETED", "0"))
+        self.assertEqual(c.words("overlaps"), [])
+        self.assertEqual(sorted(c.words("ran")), self.jobs)
+        self.assertEqual(sorted(c.words("runs")), sorted(self.jobs * runs))
+        self.assertEqual(c.node("n1")["State"], "IDLE")
+        wait_for(lambda: not any(name.startswith(("job", "saved", "run")) for name in os.listdir(c.dir + "/spool/n1")),
+                 20, "a clean spool")
+
+    def signal(self, number):
+        os.kill(self.c.pid("n1"), number)
+        wait_for(lambda: any(f"noded.{event}" in self.c.log("n1") for event in ("waits_for_scripts", "stopped")), 60,
+                 "the daemon's reaction")
+
+    def test_upgrade(self):
+        for lines in (*(("Prolog={etc}/script", flags) for flags in FLAGS), ("Epilog={etc}/script",)):
+            with self.subTest(lines):
+                c = self.begin(*lines)
+                self.signal(signal.SIGUSR1)
+                time.sleep(1)
+                c.open_gate("script")
+                wait_for(lambda: c.log("n1").count("noded.started") == 2, 60, "the new daemon")
+                self.finish(runs=1)
+            self.doCleanups()
+
+    def test_stop_and_start(self):
+        c = self.begin("Prolog={etc}/script", "PrologFlags=Alloc")
+        self.signal(signal.SIGTERM)
+        c.open_gate("script")
+        wait_for(lambda: not c.pid("n1"), 60, "the exit of the daemon")
+        c.start("n1")
+        self.finish(runs=1)
+
+    def test_kill_during_the_prolog(self):
+        for flags in FLAGS:
+            with self.subTest(flags):
+                c = self.begin("Prolog={etc}/script", flags)
+                c.kill("n1")
+                c.start("n1")
+                time.sleep(2)  # for a second prolog to start too early
+                self.finish(runs=2)
+            self.doCleanups()
+
+    @unittest.skipIf(UNDER_SLURMCTLD, "slurmctld takes a minute to repeat its request")
+    def test_kill_during_the_epilog(self):
+        c = self.begin("Epilog={etc}/script")
+        for name in ("n1", "slurmctld"):  # a new controller repeats its requests at once
+            c.kill(name)
+            c.start(name)
+        time.sleep(2)
+        self.finish(runs=2)
+
+    def test_an_inherited_prolog_keeps_its_timeout(self):
+        c = self.begin("Prolog={etc}/script", "PrologEpilogTimeout=8")
+        c.kill("n1")
+        c.start("n1")
+        c.run("scancel", *self.jobs)
+        for job in self.jobs:
+            c.wait_state(job, "CANCELLED", seconds=60)
+        wait_for(lambda: c.try_run("pgrep", "--ns", c.keeper.pid, "--nslist", "mnt", "flock").returncode == 1, 20,
+                 "the end of the prologs")
+
+
+if __name__ == "__main__":
+    main()
