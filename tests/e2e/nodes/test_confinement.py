@@ -188,7 +188,6 @@ class Failures(CgroupTest):
         self.assertFalse(Path(self.c.work, job + ".out").exists())
         self.configure(RAM + f"CgroupPlugin=cgroup/v{2 if V2 else 1}")
         self.c.run("scontrol", "update", "nodename=n1", "state=resume")
-        self.c.start_now(job)
         self.c.wait_text(job + ".out", "ran", 60)
 
     def test_a_step_fails(self):
