@@ -1,0 +1,1 @@
+"""A site of separate hosts in namespaces, for tests of partial failures."""
