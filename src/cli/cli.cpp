@@ -114,6 +114,7 @@ void cluster_commands(CLI::App& app, int& status) {
   order("remove", "remove a controller", true)->required();
   order("transfer-leadership", "make NAME the leader (default: the most up-to-date follower)", true);
   order("force-election", "elect a new leader", false);
+  order("reset-time", "move the cluster's time back to the present, after a wrong clock has put it ahead", false);
 
   auto* trace = cluster->add_subcommand("trace", "log all consensus events and messages, regardless of the log level");
   trace->add_option("STATE", name)->required()->check(CLI::IsMember({"on", "off"}));

@@ -7,6 +7,7 @@
 
 #include "base/slurm_releases.hpp"
 #include "ctld/service.hpp"
+#include "ctld/watchdog_process.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/notify.hpp"
 #include "daemon/options.hpp"
@@ -92,6 +93,7 @@ flurm::daemon::CommandLine command_line(flurm::ctld::ServiceOptions& options, bo
 }  // namespace
 
 int main(int argc, char** argv) {
+  if (argc == 1 && std::string_view(argv[0]) == flurm::ctld::kWatchdogName) return flurm::ctld::run_watchdog();
   // Jobs are made on the loop's thread and on those that decode, and live long: what each thread keeps to itself of
   // what others could use adds up to a third. Few of them allocate at the same time.
   (void)mallopt(M_ARENA_MAX, 1);

@@ -3,13 +3,17 @@
 #include "auth/munge.hpp"
 #include "codec/pack.hpp"
 #include "fmt/format.h"
-#include "io/clock.hpp"
+#include "io/clock_anchor.hpp"
 #include "sim/world.hpp"
 
 namespace flurm::auth {
 namespace {
 
 constexpr std::string_view kMagic = "SIM:";
+constexpr std::int64_t kTtlS = 300;
+
+bool has_munged() { return sim::World::the().current()->machine->has_munged; }
+TimeS munged_time() { return {io::system_clock_us() / 1'000'000}; }
 
 }  // namespace
 
@@ -19,7 +23,8 @@ Result<void> Munge::reach() const { return {}; }
 
 /// All programs here run as root.
 Result<std::string> Munge::encode(std::string_view payload, std::optional<uid_t>) const {
-  std::string out = fmt::format("{}{}:", kMagic, io::now().v);
+  if (!has_munged()) return fail(Errc::auth_cred_invalid, "munged is not running");
+  std::string out = fmt::format("{}{}:", kMagic, munged_time().v);
   for (const char byte : payload) out += fmt::format("{:02x}", static_cast<unsigned char>(byte));
   return out;
 }
@@ -30,6 +35,8 @@ Result<Decoded> Munge::decode(std::string_view credential) const {
   const std::size_t colon = credential.find(':');
   Decoded decoded;
   decoded.encode_time = {std::stoll(std::string(credential.substr(0, colon)))};
+  if (!has_munged()) return fail(Errc::auth_cred_invalid, "munged is not running");
+  if (std::abs(munged_time() - decoded.encode_time) > kTtlS) return fail(Errc::protocol_authentication, "expired");
   for (std::size_t i = colon + 1; i + 1 < credential.size(); i += 2)
     decoded.payload += static_cast<char>(std::stoi(std::string(credential.substr(i, 2)), nullptr, 16));
   return decoded;

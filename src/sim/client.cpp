@@ -2,6 +2,7 @@
 #include "sim/client.hpp"
 
 #include "fmt/format.h"
+#include "handlers/context/call.hpp"
 #include "wire/msg/job_control.hpp"
 #include "wire/msg/job_desc.hpp"
 #include "wire/msg/job_info.hpp"
@@ -40,13 +41,25 @@ io::Task<> Client::live() {
   }
 }
 
+Requester::Call Client::timed(Requester::Call call) {
+  const Micros sent_at = World::the().now();
+  if (requester_.tries_in_order()) promises_.waiting_since = sent_at;
+  Result<rpc::Response> response = co_await call;
+  if (!requester_.tries_in_order()) co_return response;
+  promises_.waiting_since = 0;
+  if (!response || has_code(response, Errc::controller_unreachable) || has_code(response, Errc::in_standby_use_backup) ||
+      has_code(response, ctld::kSocketTimeout) || has_code(response, Errc::protocol_authentication))
+    promises_.unserved_at = sent_at;
+  co_return response;
+}
+
 io::Task<> Client::submit() {
   const std::string name = fmt::format("{}-{}", requester_.machine().name, ++submissions_);
   wire::JobDesc desc = batch_job(name);
   if (Random& random = World::the().random(); !cluster_choices_.empty() && random.chance(0.5))
     desc.clusters = promises_.clusters[name] = cluster_choices_[random.between(0, cluster_choices_.size() - 1)];
   promises_.asked.insert(name);
-  auto asking = requester_.request(MsgType::REQUEST_SUBMIT_BATCH_JOB, desc);
+  auto asking = timed(requester_.request(MsgType::REQUEST_SUBMIT_BATCH_JOB, desc));
   const Result<rpc::Response> answer = co_await asking;
   if (!answer) co_return;
   if (!answer->is<wire::SubmitResponse>()) {
@@ -73,13 +86,12 @@ io::Task<> Client::cancel(std::uint32_t job) {
   if (succeeded(answer)) promises_.cancelled.insert(job);
 }
 
-/// What was acknowledged to anybody before one asks must be in the answer; unless too few controllers could be reached
-/// to know, which is not looked at here: only in calm times do answers count.
+/// What was acknowledged to anybody before one asks must be in the answer, unless there may have been no quorum.
 io::Task<> Client::look() {
   const bool calm_before = calm_();
   const Micros asked_at = World::the().now();
   wire::JobInfoRequest request;
-  auto asking = requester_.request(MsgType::REQUEST_JOB_INFO, request);
+  auto asking = timed(requester_.request(MsgType::REQUEST_JOB_INFO, request));
   const Result<rpc::Response> answer = co_await asking;
   if (!answer || !answer->is<wire::JobInfoArray>() || !calm_before || !calm_()) co_return;
   ++promises_.reads;

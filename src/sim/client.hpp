@@ -20,6 +20,8 @@ struct Promises {
   std::map<std::string, std::string> clusters;  // --clusters, by job name
   std::vector<std::string> faults;
   std::uint64_t reads = 0, refused = 0;
+  // Of the client that tries the controllers in order: when it sent its last failed request, and its pending one.
+  Micros unserved_at = 0, waiting_since = 0;
   std::map<std::uint32_t, std::string> comments;  // acknowledged updates; a job gets at most one
 
   void accept(std::uint32_t job, const std::string& name);
@@ -32,11 +34,13 @@ class Client {
   void start();
   /// Half of its jobs get one of these as --clusters.
   void choose_clusters(std::vector<std::string> choices) { cluster_choices_ = std::move(choices); }
+  void try_in_order() { requester_.try_in_order(); }
   /// Asks for nothing new.
   void rest() { resting_ = true; }
 
  private:
   io::Task<> live();
+  Requester::Call timed(Requester::Call call);
   io::Task<> submit();
   io::Task<> cancel(std::uint32_t job);
   io::Task<> look();

@@ -94,6 +94,11 @@ void Controller::order_drain(bool on) const {
                   [this, on] { io::spawn(give(core_->replica().propose(state::SetDrain{.on = on}))); });
 }
 
+void Controller::order_time_reset() const {
+  World::the().at(World::the().now(), process_,
+                  [this] { io::spawn(give(core_->replica().propose(state::ResetTime{io::now()}))); });
+}
+
 bool is_member(const Controller& asked, const Controller& other) {
   const auto members = asked.core().replicated_log().members();
   const std::uint64_t id = cluster::member_id(other.machine().name);

@@ -40,6 +40,8 @@ class Controller {
   void order_remove(Controller& other);
   /// `flurm drain` or `flurm resume`.
   void order_drain(bool on) const;
+  /// `flurm cluster reset-time`.
+  void order_time_reset() const;
   /// Somebody was told to remove it.
   bool may_be_removed() const { return may_be_removed_; }
   bool was_started() const { return process_ != nullptr; }

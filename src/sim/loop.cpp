@@ -3,6 +3,7 @@
 
 #include "base/result.hpp"
 #include "io/clock.hpp"
+#include "io/clock_anchor.hpp"
 #include "io/random.hpp"
 #include "io/timer.hpp"
 #include "sim/world.hpp"
@@ -100,9 +101,16 @@ constexpr std::int64_t kEpochUs = 1'767'225'650'000'000;
 
 }  // namespace
 
-std::int64_t now_us() {
+std::int64_t system_clock_us() {
   const sim::Process* process = World::the().current();
   return kEpochUs + static_cast<std::int64_t>(World::the().now()) + (process ? process->machine->clock_offset_us : 0);
+}
+void anchor_clock(std::optional<std::int64_t> offset_us) { World::the().current()->clock_anchor_us = offset_us; }
+std::int64_t now_us() {
+  const sim::Process* process = World::the().current();
+  if (!process || !process->clock_anchor_us) return system_clock_us();
+  const std::int64_t anchored_us = static_cast<std::int64_t>(monotonic_us()) + *process->clock_anchor_us;
+  return clocks_agree(system_clock_us(), anchored_us) ? system_clock_us() : anchored_us;
 }
 TimeS now() { return {now_us() / 1'000'000}; }
 std::uint64_t monotonic_us() { return World::the().now() + sim::kSecond; }

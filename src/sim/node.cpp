@@ -8,6 +8,7 @@
 #include "fmt/format.h"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
+#include "sim/requester.hpp"
 #include "wire/msg/batch_job_launch.hpp"
 #include "wire/msg/job_complete.hpp"
 #include "wire/msg/kill_job.hpp"
@@ -84,7 +85,7 @@ io::Task<std::uint32_t> Node::tell(MsgType type, std::string body) {
       options.timeout_ms = 5000;
       auto call = daemon_->client.call({host, kControllerPort}, type, body, kVersion, std::move(options));
       const Result<rpc::Response> answer = co_await call;
-      if (!answer) continue;
+      if (!answer || has_code(answer, Errc::protocol_authentication)) continue;
       co_return answer->is<wire::ReturnCode>() ? answer->as<wire::ReturnCode>().return_code : 0;
     }
     auto pause = io::sleep(daemon_->loop, pause_ms);

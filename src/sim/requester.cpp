@@ -20,9 +20,12 @@ wire::JobDesc batch_job(const std::string& name) {
   return desc;
 }
 
-bool succeeded(const Result<rpc::Response>& response) {
-  return response && response->is<wire::ReturnCode>() && response->as<wire::ReturnCode>().return_code == 0;
+bool has_code(const Result<rpc::Response>& response, Errc code) {
+  return response && response->is<wire::ReturnCode>() &&
+         static_cast<Errc>(response->as<wire::ReturnCode>().return_code) == code;
 }
+
+bool succeeded(const Result<rpc::Response>& response) { return has_code(response, Errc::success); }
 
 void Requester::start(const std::function<io::Task<>()>& main) {
   World& world = World::the();
@@ -33,7 +36,19 @@ void Requester::start(const std::function<io::Task<>()>& main) {
   });
 }
 
+Requester::Call Requester::call_in_order(wire::MsgType type, std::string body) {
+  Result<rpc::Response> response;
+  for (const std::string& host : controllers_) {
+    auto calling = client_->call({host, kControllerPort}, type, body, version_, {});
+    response = co_await calling;
+    const bool is_refused = !response && response.error().code == Errc::communications_connection;
+    if (!is_refused && !has_code(response, Errc::in_standby_use_backup)) break;
+  }
+  co_return response;
+}
+
 Requester::Call Requester::call(wire::MsgType type, std::string body) {
+  if (tries_in_order_) return call_in_order(type, std::move(body));
   const std::string& host = controllers_[World::the().random().between(0, controllers_.size() - 1)];
   rpc::CallOptions options;
   options.timeout_ms = 10'000;

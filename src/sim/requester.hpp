@@ -21,6 +21,7 @@ inline bool chance(double probability) { return World::the().random().chance(pro
 
 /// A batch job for a random part of one node.
 wire::JobDesc batch_job(const std::string& name);
+bool has_code(const Result<rpc::Response>& response, Errc code);
 bool succeeded(const Result<rpc::Response>& response);
 
 class Requester {
@@ -31,6 +32,10 @@ class Requester {
       : machine_(machine), controllers_(std::move(controllers)), version_(version) {}
   /// Starts a process that runs `main`.
   void start(const std::function<io::Task<>()>& main);
+
+  /// From now on it tries the controllers in order, as Slurm's clients do, instead of a random one.
+  void try_in_order() { tries_in_order_ = true; }
+  bool tries_in_order() const { return tries_in_order_; }
 
   Call call(wire::MsgType type, std::string body = {});
   template <class Message>
@@ -47,9 +52,12 @@ class Requester {
   const Machine& machine() const { return machine_; }
 
  private:
+  Call call_in_order(wire::MsgType type, std::string body);
+
   Machine& machine_;
   std::vector<std::string> controllers_;
   std::uint16_t version_;
+  bool tries_in_order_ = false;
   auth::Munge munge_;
   std::unique_ptr<io::Loop> loop_;
   std::unique_ptr<rpc::Client> client_;

@@ -13,6 +13,7 @@
 #include "sim/controller.hpp"
 #include "sim/judge.hpp"
 #include "sim/node.hpp"
+#include "sim/partial_failure.hpp"
 #include "sim/workload.hpp"
 #include "sim/world.hpp"
 
@@ -34,9 +35,10 @@ class Scenario {
     mend();
     workload_->drain();
     if (!pass(world_.now() + 17 * kSecond)) return outcome();
-    for (auto& client : clients_) client->rest();
     // A slow network causes elections, and each restarts timeouts such as InactiveLimit.
     world_.latency_max = kFastNetwork;
+    if (!(founders_ == 1 ? survive_wrong_clock() : survive_partial_failure())) return outcome();
+    for (auto& client : clients_) client->rest();
     // Whoever waits longest: a launch that a dead node did not answer, an epilog whose report was lost.
     for (const Micros patience = world_.now() + 400 * kSecond; world_.now() < patience && judge_.unfinished() > 0;)
       if (!pass(world_.now() + kSecond)) return outcome();
@@ -88,10 +90,12 @@ class Scenario {
     for (Machine* machine : nodes) nodes_.push_back(std::make_unique<Node>(*machine, names, ledger_));
     for (std::size_t i = 0, n = random.between(1, 2); i < n; ++i)
       clients_.push_back(std::make_unique<Client>(world_.add_machine(fmt::format("user{}", i + 1)), names, promises_,
-                                                  [this] { return world_.now() > calm_from_; }));
+                                                  [this] { return has_quorum(); }));
+    clients_.front()->try_in_order();
     workload_.emplace(names, nodes_, judge_, ledger_, promises_, SiteSettings::random(changes_releases), trace_);
     world_.on_event([this] {
       follow_disks();
+      if (!judge_.leader()) leaderless_at_ = world_.now();
       if (broken_.empty()) broken_ = judge_.look();
     });
     for (std::size_t i = 0; i < founders_; ++i)
@@ -100,6 +104,44 @@ class Scenario {
     for (auto& client : clients_) later(random.between(0, 3000), [&client] { client->start(); });
     disturb(10'000);
     restart_ended();
+  }
+
+  bool has_quorum() const { return world_.now() > std::min(calm_from_, leaderless_at_ + 2 * kSecond); }
+
+  bool survive_partial_failure() {
+    const Controller* leader = judge_.leader();
+    std::vector<Controller*> members;
+    for (auto& each : controllers_)
+      if (leader && is_member(*leader, *each)) members.push_back(each.get());
+    const auto works = [](const Controller* each) { return each->running() && each->core().facts().serves; };
+    if (members.size() < 3 || !std::ranges::all_of(members, works) ||
+        !std::ranges::all_of(leader->core().replicated_log().members(), &replog::Member::votes))
+      return true;
+    PartialFailure failure(members, nodes_, judge_, promises_);
+    say(failure.description());
+    for (const Micros end = world_.now() + PartialFailure::kDuration; world_.now() < end;) {
+      if (!pass(world_.now() + 250 * kMilli)) return false;
+      if (broken_ = failure.check(); !broken_.empty()) return false;
+    }
+    say("it is repaired");
+    failure.repair();
+    return true;
+  }
+
+  /// A single controller has no other clock to compare with, so the administrator must move the time back.
+  bool survive_wrong_clock() {
+    Controller& only = *controllers_.front();
+    if (!judge_.leader() || judge_.state()->format < state::kResetsTime) return true;
+    say("the clock is 200 s ahead");
+    only.machine().clock_offset_us = 200 * static_cast<std::int64_t>(kSecond);
+    if (!pass(world_.now() + 3 * kSecond)) return false;
+    only.machine().clock_offset_us = 0;
+    if (!pass(world_.now() + 3 * kSecond)) return false;
+    say("the time is reset");
+    only.order_time_reset();
+    if (!pass(world_.now() + kSecond)) return false;
+    if (judge_.state()->now > io::now() + 1) broken_ = "the cluster's time is still ahead";
+    return broken_.empty();
   }
 
   /// A service manager would.
@@ -311,7 +353,10 @@ class Scenario {
     disturb(10'000);
     world_.join_all();
     world_.link_breaks = 0;
-    for (auto& controller : controllers_) controller->machine().disk.files->forget_plan();
+    for (auto& controller : controllers_) {
+      controller->machine().disk.files->forget_plan();
+      if (std::int64_t& offset_us = controller->machine().clock_offset_us; std::abs(offset_us) > 2'000'000) offset_us = 0;
+    }
     later(8000, [this] { start_members(); });
   }
 
@@ -352,7 +397,7 @@ class Scenario {
   Judge judge_{controllers_, ledger_, promises_};
   std::optional<Workload> workload_;
   std::string broken_;
-  Micros calm_from_ = 0;
+  Micros calm_from_ = 0, leaderless_at_ = 0;
   std::uint64_t faults_ = 0;
   std::size_t founders_ = 0, removals_ = 0;
 };

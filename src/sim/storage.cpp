@@ -24,7 +24,8 @@ struct DiskThread::Impl : std::enable_shared_from_this<Impl> {
     World& world = World::the();
     if (!tends || world.random().chance(0.8)) under_way.swap(waiting);
     const std::uint64_t most = process->machine->disk.sync_us_max;
-    world.at(world.now() + world.random().between(most / 10, most), process, [self = shared_from_this()] {
+    const sim::Micros from = std::max(world.now(), process->machine->disk.hangs_until_us);
+    world.at(from + world.random().between(most / 10, most), process, [self = shared_from_this()] {
       if (self->stopped) return;
       std::vector<member::Answer> answers = self->finish();
       if (!answers.empty() && !self->process->machine->disk.files->is_down()) self->on_answers(std::move(answers), 0);
@@ -35,8 +36,11 @@ struct DiskThread::Impl : std::enable_shared_from_this<Impl> {
   std::vector<member::Answer> finish() {
     busy = false;
     std::vector<member::Answer> answers;
+    const sim::Disk& device = process->machine->disk;
+    if (device.is_broken && !under_way.empty()) device.files->plan(wal::testing::SimulatedDisk::Fault::error, 0);
     disk.run(std::exchange(under_way, {}), answers);
     tends = disk.tend(answers);
+    if (device.is_broken) device.files->forget_plan();
     return answers;
   }
 

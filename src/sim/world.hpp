@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -51,7 +52,7 @@ struct Machine {
   std::string name, address;
   std::int64_t clock_offset_us = 0;  ///< of its wall clock; may jump
   bool frozen = false;               ///< its processes get no time; what should happen to them waits
-  bool is_controller = false;
+  bool is_controller = false, has_munged = true;
   Disk disk;
   std::uint32_t federation_id = 0;  ///< of a federated controller's cluster
   std::string slurm_conf;           ///< of a controller; World::settings follows it
@@ -61,6 +62,7 @@ struct Machine {
 struct Process {
   Machine* machine = nullptr;
   bool alive = true;
+  std::optional<std::int64_t> clock_anchor_us;  ///< see io::anchor_clock()
   std::function<void()> turn;  ///< runs what the loop deferred; set by the process's loop
   /// What becomes of its files and connections when it is killed.
   std::vector<std::function<void(bool power)>> on_kill;

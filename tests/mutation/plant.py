@@ -33,7 +33,8 @@ BUGS = {
               "  Result<state::Reply> reply = state::Reply{};\n"
               "  reply->job = JobId{snapshot->next_job_id};\n"),
     "stale": ("a read does not wait for the read barrier", "src/controller/replica/leader_proxy.cpp",
-              "  if (out_of_touch_) co_return false;\n", "  if (!out_of_touch_) co_return true;\n"),
+              "  if (others_.empty()) co_return Barrier::current;\n",
+              "  if (others_.empty() || access == Access::read) co_return Barrier::current;\n"),
     "grant": ("a federation lock is granted before it is committed", "src/controller/handlers/federation/siblings.cpp",
               "    bytes_ += frame.body.size();\n",
               "    if (const auto job = c_.replica.snapshot()->jobs.get(message.job.v);\n"

@@ -101,7 +101,7 @@ struct Listener::Impl {
 
   /// Connections wait in the kernel's backlog meanwhile.
   void rest(int error) {
-    if (const std::uint64_t now_ms = monotonic_ms(); now_ms >= silent_until_ms) {
+    if (const std::uint64_t now_ms = monotonic_ms(); now_ms >= silent_until_ms && error != EINVAL) {  // shut down
       log(Level::error, "io.accept", {{"error", std::strerror(error)}});
       silent_until_ms = now_ms + kLogEveryMs;
     }

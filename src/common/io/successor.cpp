@@ -75,6 +75,8 @@ void take_inherited() {
 
 bool has_inherited() { return sockets().took_over; }
 
+void inherit(int fd) { sockets().inherited.push_back(fd); }
+
 void close_inherited() {
   for (const int fd : sockets().inherited) close(fd);
   sockets().inherited.clear();
@@ -95,6 +97,21 @@ int inherited_listener(const sockaddr_storage& address) {
 
 void note_listening(int fd) { sockets().listening.insert(fd); }
 void forget_listening(int fd) { sockets().listening.erase(fd); }
+
+int listening_socket(std::uint16_t port) {
+  for (const int fd : sockets().listening) {
+    sockaddr_in6 address{};  // the port is at the same offset for IPv4
+    socklen_t size = sizeof address;
+    if (getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size) == 0 && ntohs(address.sin6_port) == port) return fd;
+  }
+  return -1;
+}
+
+bool resume_listening() {
+  bool resumed = false;
+  for (const int fd : sockets().listening) resumed |= !listens(fd) && listen(fd, SOMAXCONN) == 0;
+  return resumed;
+}
 
 void keep_listening() {
   Sockets& all = sockets();

@@ -7,6 +7,7 @@
 #pragma once
 #include <sys/socket.h>
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +20,8 @@ namespace flurm::io {
 void take_inherited();
 /// This program has taken another one's place.
 bool has_inherited();
+/// Adds a listening socket that was received in another way.
+void inherit(int fd);
 /// Closes those that nobody asked for: the configuration has other ports now.
 void close_inherited();
 /// An inherited socket that listens at exactly this address; the caller owns it. -1: there is none.
@@ -27,6 +30,10 @@ int inherited_listener(const sockaddr_storage& address);
 /// A listener listens on this socket from now on; it is about to close it.
 void note_listening(int fd);
 void forget_listening(int fd);
+/// The one that listens on this port; -1: there is none.
+int listening_socket(std::uint16_t port);
+/// Listens again on those that another process has shut down. False if there were none.
+bool resume_listening();
 
 /// From now on what listens goes on listening when it is closed here.
 void keep_listening();

@@ -120,6 +120,8 @@ class Core {
   static Result<Core> open(const Options& options, Stored stored);
 
   void tick();
+  /// Changes Options::election_ticks. It must stay at least twice heartbeat_ticks.
+  void set_election_ticks(unsigned ticks);
   /// What is to be done now. Empty when there is nothing; then it costs little.
   Ready take_ready();
   /// Errors: einval or corrupt, for a message that makes no sense; it changes nothing. Old ones are ignored in silence.

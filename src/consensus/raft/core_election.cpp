@@ -31,6 +31,11 @@ unsigned Core::patience() {
   return least + own.before * part + static_cast<unsigned>(chance(part / 2));
 }
 
+void Core::set_election_ticks(unsigned ticks) {
+  if (std::exchange(options_.election_ticks, ticks) != ticks && role_ == Role::follower && hears_leader())
+    patience_ = patience();
+}
+
 bool Core::may_stand() const {
   if (installs() || options_.joins) return false;
   if (votes(members_.now())) return true;

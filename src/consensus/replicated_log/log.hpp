@@ -50,6 +50,14 @@ struct Position {
   std::uint64_t halted_at = 0;  ///< see Log::halt_before()
 };
 
+/// How well this member works.
+struct Condition {
+  bool disk_failed = false;           ///< now, or a moment ago
+  std::uint64_t write_wait_ms = 0;    ///< the age of the oldest write that has not completed
+  std::uint32_t stall_ms = 0;         ///< the longest recent delay of the event loop
+  std::uint64_t leader_timeouts = 0;  ///< counts elections that followed the silence of a leader
+};
+
 class Log {
  public:
   /// Called with the index of the last entry, after it was applied here; or with the reason why it may not be in the
@@ -111,6 +119,9 @@ class Log {
   /// Member id of the leader known here, 0 when none.
   virtual std::uint64_t leader() const = 0;
   virtual Position position() const = 0;
+  virtual Condition condition() const { return {}; }
+  /// Lengthens the election timeout, within a bound, so that a member that stalls for so long is not taken for dead.
+  virtual void tolerate_stalls(std::uint32_t /*stall_ms*/) {}
   /// Called at each change of leads(). One listener.
   virtual void on_leadership(OnLeadership fn) = 0;
   /// Called when leader() may have changed: 0 when none is known. One listener.

@@ -16,6 +16,7 @@
 #include "io/random.hpp"
 #include "io/timer.hpp"
 #include "raft_driver/member.hpp"
+#include "replicated_log/condition_meter.hpp"
 #include "replicated_log/directory.hpp"
 #include "replicated_log/entry_gate.hpp"
 #include "replicated_log/envelope.hpp"
@@ -91,6 +92,8 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
     return {member_ ? core().term() : 0, proposed_.index,  applied_.index,   snapshot_,
             member_ ? core().last() : 0, committed_.index, gate_.halted_at()};
   }
+  Condition condition() const override { return meter_.condition(io::monotonic_ms()); }
+  void tolerate_stalls(std::uint32_t stall_ms) override;
   void halt_before(std::uint64_t index) override { gate_.halt_before(index); }
   Result<void> skip_halted(std::vector<std::string> entries) override;
   void on_leadership(OnLeadership fn) override { leadership_ = std::move(fn); }
@@ -119,7 +122,10 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
     FLURM_TRACE("replog.sent", {"message", raft::describe(message)});
     if (network_) network_->send(message);
   }
-  void work(member::Work work) override { work_.push_back(std::move(work)); }
+  void work(member::Work work) override {
+    if (const auto* write = std::get_if<member::Write>(&work)) meter_.write_begun(write->number, io::monotonic_ms());
+    work_.push_back(std::move(work));
+  }
   void make_snapshot(std::move_only_function<member::Save()> job) override;
   void answer(const raft::Read&) override {}  // none is asked for
 
@@ -175,6 +181,8 @@ class RaftLog final : public Log, private member::Machine, private member::Surro
   Link committed_;
   EntryGate gate_;
   health::Condition disk_failure_;
+  ConditionMeter meter_;
+  unsigned election_timeout_ms_ = options_.election_timeout_ms;  // in effect
   Link applied_;   // what the machine has
   std::uint64_t snapshot_ = 0, snapshot_begun_ = 0;
 
@@ -297,7 +305,19 @@ void RaftLog::end_with(const Error& error) {
 
 // --- what happens ---
 
+void RaftLog::tolerate_stalls(std::uint32_t stall_ms) {
+  constexpr unsigned kLongestMs = 1500;
+  if (!runs()) return;
+  election_timeout_ms_ = std::max(options_.election_timeout_ms, std::min(2 * stall_ms, kLongestMs));
+  const unsigned ticks = std::max(election_timeout_ms_ / tick_ms(options_), 2U);
+  member_->ask([ticks](raft::Core& core) -> Result<void> {
+    core.set_election_ticks(ticks);
+    return {};
+  }).value();
+}
+
 void RaftLog::tick() {
+  meter_.tick(io::monotonic_ms(), clock_ms_);
   if (runs()) member_->tick();
   look();
   carry_out();
@@ -314,6 +334,8 @@ void RaftLog::receive(raft::Message message) {
   const raft::MemberId from = message.from;
   FLURM_TRACE("replog.received", {"message", raft::describe(message)});
   if (const auto* append = std::get_if<raft::AppendRequest>(&message.body)) look_for_markers(append->entries);
+  if (std::holds_alternative<raft::AppendRequest>(message.body) || std::holds_alternative<raft::AppendReply>(message.body))
+    meter_.heard(message.term, io::monotonic_ms(), options_.election_timeout_ms);
   if (const Result<void> received = member_->receive(std::move(message)); !received) {
     log(Level::error, "replog.message", {{"member", from}, {"error", received.error().text}});
     if (received.error().code == Errc::corrupt) end_with(received.error());
@@ -323,13 +345,17 @@ void RaftLog::receive(raft::Message message) {
 
 void RaftLog::take(member::Answer answer) {
   if (!runs()) return;
-  if (const auto* failed = std::get_if<member::Failed>(&answer)) {
+  if (const auto* written = std::get_if<member::Written>(&answer)) {
+    meter_.write_completed(written->number);
+  } else if (const auto* failed = std::get_if<member::Failed>(&answer)) {
+    meter_.disk_failed();
     log(Level::error, member_->failure().empty() ? "replog.write" : "replog.reopen",
         {{"error", failed->error.text}, {"retry_ms", kReopenMs}});
     disk_failure_.set({"cannot write the Raft log: " + failed->error.text, health::Severity::unhealthy});
     if (failed->error.code == Errc::corrupt) end_with(failed->error);
   } else if (std::holds_alternative<member::Opened>(answer)) {
     disk_failure_.clear();
+    meter_.disk_reopened(io::monotonic_ms());
     log(Level::info, "replog.reopened", {{"directory", options_.directory}});
   } else if (std::holds_alternative<member::Saved>(answer)) {
     snapshot_ = std::max(snapshot_, snapshot_begun_);
@@ -424,7 +450,7 @@ io::Task<Result<void>> RaftLog::hand_over(std::uint64_t to) {
   const Result<void> begun = member_->ask([to](raft::Core& core) { return core.hand_over(to); });
   if (!begun) co_return begun;
   carry_out();
-  const auto deadline = io::Deadline::in_ms(std::uint64_t{4} * options_.election_timeout_ms);
+  const auto deadline = io::Deadline::in_ms(std::uint64_t{4} * election_timeout_ms_);
   while (runs() && (core().hands_over() || leader() == 0) && deadline.left_ms() > 0) {
     auto looking = next_look();
     co_await looking;

@@ -398,6 +398,7 @@ io::Task<Result<replog::LogStream>> LinkImpl::open_stream(std::uint64_t member) 
 io::Task<> LinkImpl::look_up_names() {
   const Running running(*this);
   while (!stopping_) {
+    look_up_soon_ = io::Event(loop_);  // before the pass, because members may be added during it
     for (const OtherPtr& other : std::vector(others_)) {
       if (!other->look_up_again || stopping_) continue;
       other->look_up_again = false;
@@ -411,8 +412,7 @@ io::Task<> LinkImpl::look_up_names() {
         if (other->address.empty()) other->error = address.error().text;
       }
     }
-    look_up_soon_ = io::Event(loop_);
-    // One look-up blocks a worker for as long as the name service likes, so not more often than this.
+    // A name that failed is tried again after this time, because a lookup can block a worker for long.
     auto rest = look_up_soon_.wait(io::Deadline::in_ms(stopping_ ? 0 : kLookUpMs));
     (void)co_await rest;
   }
@@ -574,7 +574,8 @@ std::vector<Peer> LinkImpl::peers() const {
                    .version = other->version,
                    .heard_ms_ago = heard ? now - heard : ~std::uint64_t{0},
                    .round_trip_us = other->out ? other->out->round_trip_us() : other->round_trip_us,
-                   .error = connected ? "" : other->error});
+                   .error = connected ? "" : other->error,
+                   .refuses = !other->out && !other->in && other->error.ends_with("connection refused")});
   }
   return out;
 }

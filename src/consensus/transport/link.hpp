@@ -36,6 +36,8 @@ enum class CallKind : std::uint8_t {
   leave = 9,       ///< the leader is about to remove the called member
   ticket = 10,     ///< of two members: the file that says which may go on alone
   health = 11,     ///< the problems of the called member
+  vitals = 12,     ///< whether the called member can serve, and its clock
+  reach = 13,      ///< how many of some nodes the called member cannot reach
   formats = 16,    ///< which stored forms of the state a member knows
 };
 
@@ -72,6 +74,7 @@ struct Peer {
   std::uint64_t heard_ms_ago = 0;   ///< since its last sign of life; ~0: never
   std::uint64_t round_trip_us = 0;  ///< of the last ping
   std::string error;                ///< why it is not connected
+  bool refuses = false;             ///< its host says that nothing listens there, and it does not call either
 };
 
 /// Loop thread only. Destroy it after the log that uses it as its transport.

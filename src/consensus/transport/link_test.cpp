@@ -675,5 +675,14 @@ TEST(Members, ids_are_stable_and_entries_are_read) {
   EXPECT_FALSE(check_members(members));
 }
 
+TEST_F(LinkTest, all_names_are_looked_up_before_the_first_retry) {
+  constexpr std::uint64_t kBeforeRetryMs = 4500;
+  std::vector<Member> members = local_members(3);
+  for (Member& member : members) member.host = "127.1";  // needs a lookup, but no name service
+  for (std::size_t i = 0; i < members.size(); ++i) start(link_options(members, i));
+  const auto reaches_both = [&] { return reaches(*links_[0], members[1].id) && reaches(*links_[0], members[2].id); };
+  EXPECT_TRUE(wait_for(loop_, reaches_both, kBeforeRetryMs));
+}
+
 }  // namespace
 }  // namespace flurm::cluster

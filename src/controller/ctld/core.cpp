@@ -35,16 +35,19 @@ std::uint64_t random_session() {
   return session;
 }
 
+daemon::AuthenticationSettings authentication_of(const Setup& setup) {
+  return {.type = setup.loaded.config->authtype,
+          .info = setup.loaded.config->authinfo,
+          .cluster = setup.loaded.config->cluster_name,
+          .conf_file = setup.config_file,
+          .slurm_user = setup.slurm_user,
+          .node_user = setup.node_user};
+}
+
 }  // namespace
 
 std::unique_ptr<auth::Authenticator> make_authenticator(const Setup& setup, auth::Users& users) {
-  return daemon::make_authenticator({.type = setup.loaded.config->authtype,
-                                     .info = setup.loaded.config->authinfo,
-                                     .cluster = setup.loaded.config->cluster_name,
-                                     .conf_file = setup.config_file,
-                                     .slurm_user = setup.slurm_user,
-                                     .node_user = setup.node_user},
-                                    &users);
+  return daemon::make_authenticator(authentication_of(setup), &users);
 }
 
 Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
@@ -55,6 +58,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
       log_wire_(setup.log_wire),
       shares_files_(setup.shares_files),
       on_end_(std::move(on_end)),
+      authentication_settings_(authentication_of(setup)),
       authenticator_(make_authenticator(setup, users_)),
       replica_(loop_),
       client_(loop_, *authenticator_),
@@ -98,6 +102,7 @@ Core::Core(io::Loop& loop, Setup setup, OnEnd on_end)
 }
 
 void Core::shut_down(bool nodes_too) {
+  stops_nodes_ |= nodes_too;
   if (nodes_too) leader_.tell_all_nodes(wire::MsgType::REQUEST_SHUTDOWN);
   io::spawn(stop());
 }
@@ -109,6 +114,7 @@ void Core::end(Result<void> result) {
 io::Task<> Core::close() {
   daemon_triggers_.reset();
   migration_.stop();
+  if (availability_) availability_->stop();
   if (membership_tracker_) membership_tracker_->stop();
   if (tie_breaker_) tie_breaker_->stop();
   if (cluster_orders_) cluster_orders_->stop();
@@ -179,6 +185,13 @@ Result<void> Core::open() {
   leader_proxy_.emplace(loop_, *log_, replica_, LeaderProxy::Options{.self = link_->self(), .session = random_session()},
                       *link_);
   replica_.attach(*log_, *leader_proxy_);
+  availability_.emplace(controller_, *link_, *log_, *membership_tracker_,
+                        Availability::Listeners{.on_withdrawal_change = [this] { move_ports(); },
+                                                .on_new_leader = [this](std::int64_t s) { leader_.elected(s); }});
+  reach_check_.emplace(controller_, *link_, *log_, *availability_, leader_, client_);
+  controller_.confirm_silence = [this](ReachCheck::Nodes nodes) {
+    return reach_check_->confirm_silence(std::move(nodes));
+  };
   check_state_hashes();
   follow_members();
   formats_.emplace(loop_, *link_, replica_, FLURM_VERSION, flurm_conf_.state_format);
@@ -229,6 +242,7 @@ io::Task<Result<void>> Core::start() {
   if (!started) co_return std::unexpected(with_advice(started.error()));
   if (stopping_) co_return Result<void>{};
   membership_tracker_->start();
+  availability_->start();
   if (Result<void> noted = tie_breaker_->start(); !noted) co_return std::unexpected(with_advice(noted.error()));
   auto readying = become_ready();
   const Result<void> ready = co_await readying;
@@ -245,13 +259,15 @@ io::Task<Result<void>> Core::start() {
   });
   if (!listening) co_return std::unexpected(listening.error());
   server_ = std::move(*listening);
+  port_ = server_->port();
+  for (std::uint16_t i = 0; i < server_options().port_count; ++i) first_ports_.push_back(static_cast<std::uint16_t>(port_ + i));
   daemon_triggers_.emplace(controller_, *link_, *log_, membership_.members.front().id);
   move_ports();
   const auto state = replica_.snapshot();
   log(Level::info, "ctld.started",
       {{"cluster", state->settings.cluster_name},
        {"controller", membership_.own().name},
-       {"port", server_->port()},
+       {"port", port_},
        {"nodes", state->node_ids->size()},
        {"partitions", state->partitions.size()},
        {"jobs", state->jobs.size()},
@@ -296,7 +312,7 @@ api::ProcessFacts Core::facts() const {
                           .version = FLURM_VERSION,
                           .data_dir = flurm_conf_.ra_data_dir,
                           .started = controller_.boot_time,
-                          .serves = server_ && !leaving_ && !stopping_,
+                          .serves = server_ && !leaving_ && !stopping_ && !is_withdrawn(),
                           .leads = log_->leads(),
                           .controllers = link_->members().size(),
                           .term = at.term,
@@ -350,7 +366,8 @@ void Core::follow_members() {
       TieBreaker::Options{.shared_folder = controller_.config->state_save_location,
                           .data_folder = flurm_conf_.ra_data_dir,
                           .is_one_of_two = membership_.members.size() == 2 && shares_files_,
-                          .all_know_it = [this] { return replica_.format() != state::kOldestFormat; }});
+                          .all_know_it = [this] { return replica_.format() != state::kOldestFormat; },
+                          .only_other_disk_hangs = [this] { return availability_->only_peer_disk_hangs(); }});
   cluster_orders_.emplace(
       loop_, *link_, *log_, *membership_tracker_,
       ClusterOrders::Options{.default_port = flurm_conf_.controller_port,
@@ -371,7 +388,14 @@ io::Task<> Core::leave() {
   removal_.start(kRemovalMs);
   if (!server_) co_return;
   log(Level::info, "ctld.leaving");
-  auto finished = server_->finish(2000);
+  auto finished = finish_requests(2000);
+  co_await finished;
+}
+
+io::Task<> Core::finish_requests(std::uint64_t patience_ms) {
+  open_ports_.clear();
+  on_closing_ports_();
+  auto finished = server_->finish(patience_ms);
   co_await finished;
 }
 
@@ -410,6 +434,7 @@ void Core::look_ready() {
 /// What only the leader does.
 io::Task<> Core::lead() {
   const std::uint64_t epoch = leadership_epoch_;
+  leader_.elected(availability_->outage_s());
   // A controller of the first release takes a log that does not say so for one in an earlier format.
   if (replica_.snapshot()->sequence == 0) {
     auto saying = replica_.propose(state::UseFormat{state::kOldestFormat});
@@ -464,11 +489,14 @@ void Core::follow_migration() {
   if (migration.revision != ports_revision_) move_ports();
   const bool rests = !leads_ || migration.frozen() || (migrates_ && migration.revision == 0);
   const Work work = rests ? Work::none : migration.beside_slurm() ? Work::beside_slurm : Work::all;
-  if (work == work_) return;
+  // After a reset of the time, the leader's own timers start again.
+  const TimeS time_reset = rests ? time_reset_ : replica_.snapshot()->time_reset;
+  if (std::exchange(time_reset_, time_reset) == time_reset && work == work_) return;
   if (std::exchange(work_, work) != Work::none) leader_.stop();
   failure_log_.enable(work != Work::none);
   if (work != Work::none) leader_.start();
   reservation_groups_.enable(work == Work::all);
+  reach_check_->enable(work == Work::all);
   primary_programs_.set(work == Work::all, *controller_.config);
 }
 
@@ -496,9 +524,13 @@ void Core::move_ports() {
     sack_server_.reset();
   else if (!sack_server_)
     sack_server_ = daemon::serve_sack(loop_, *authenticator_, users_, "slurmctld");
-  if (migration.revision == 0) return;
-  migration_.start();
-  const Result<void> listening = server_->listen_on(wanted_ports());
+  if (migration.revision != 0) migration_.start();
+  std::vector<std::uint16_t> ports = migration.revision == 0 ? first_ports_ : wanted_ports();
+  if (is_withdrawn()) ports.clear();
+  if (open_ports_ != ports) on_closing_ports_();
+  const Result<void> listening = server_->listen_on(ports);
+  open_ports_ = listening ? std::move(ports) : std::vector<std::uint16_t>();
+  if (server_->port() != 0) port_ = server_->port();
   if (!listening && port_trouble_.empty()) log(Level::error, "ctld.port_taken", {{"error", listening.error().text}});
   port_trouble_ = listening ? "" : listening.error().text;
   if (!listening) ports_again_.start(kAgainMs);
@@ -523,7 +555,7 @@ rpc::ServerOptions Core::server_options() {
     (void)hosts_.look_up(request.peer);
   };
   options.keeps_sibling = [this](const std::string& cluster) {
-    return replica_.federation().keeps_connection(cluster, io::now());
+    return !is_withdrawn() && replica_.federation().keeps_connection(cluster, io::now());
   };
   options.page = [this](const std::string& path) { return web_page(controller_, path); };
   if (controller_.config->comm_params.disable_http) {
@@ -689,6 +721,7 @@ io::Task<Result<void>> Core::reconfigure(state::audit::Origin origin) {
 io::Task<> Core::stop(std::uint64_t patience_ms) {
   if (stopping_) co_return;
   stopping_ = true;
+  availability_->stop();
   membership_tracker_->stop();
   log(Level::info, "ctld.stopping");
   look_ready();
@@ -700,8 +733,12 @@ io::Task<> Core::stop(std::uint64_t patience_ms) {
   ++leadership_epoch_;
   follow();
   if (server_) {
-    auto finished = server_->finish(patience_ms);
+    auto finished = finish_requests(patience_ms);
     co_await finished;
+  }
+  if (stops_nodes_) {
+    auto waiting = leader_.wait_for_nodes(io::Deadline::in_ms(2000ULL * controller_.config->msg_timeout));
+    co_await waiting;
   }
   auto closing = close();
   co_await closing;

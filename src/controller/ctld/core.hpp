@@ -13,11 +13,14 @@
 #include "base/result.hpp"
 #include "conf/flurm_conf.hpp"
 #include "conf/other_conf.hpp"
+#include "ctld/availability.hpp"
 #include "ctld/config_files.hpp"
 #include "ctld/daemon_triggers.hpp"
 #include "ctld/primary_programs.hpp"
 #include "ctld/rate_limiter.hpp"
+#include "ctld/reach_check.hpp"
 #include "ctld/reservation_groups.hpp"
+#include "daemon/authentication.hpp"
 #include "daemon/sack_server.hpp"
 #include "handlers/context/controller.hpp"
 #include "http_api/facts.hpp"
@@ -109,8 +112,16 @@ class Core final : private ControllerProcess {
   cluster::Link& link() { return *link_; }
   const Membership& membership() const { return membership_; }
   const auth::Authenticator& authenticator() const { return *authenticator_; }
-  /// Slurm's port; 0 while nothing is served.
-  std::uint16_t port() const { return server_ ? server_->port() : std::uint16_t{0}; }
+  const daemon::AuthenticationSettings& authentication_settings() const { return authentication_settings_; }
+  /// Slurm's port, also while this controller has withdrawn; 0 until it has started.
+  std::uint16_t port() const { return port_; }
+  /// Those on which it accepts clients now.
+  const std::vector<std::uint16_t>& open_ports() const { return open_ports_; }
+  /// Called before some of them may be closed.
+  void on_closing_ports(std::function<void()> fn) { on_closing_ports_ = std::move(fn); }
+  /// After open(): it leaves its clients to the other controllers.
+  bool is_withdrawn() const { return availability_->is_withdrawn(); }
+  bool has_serving_peer() const { return !availability_->serving_peers().empty(); }
 
  private:
   void shut_down(bool nodes_too) override;
@@ -134,6 +145,7 @@ class Core final : private ControllerProcess {
   void follow_migration();
   std::vector<std::uint16_t> wanted_ports() const;
   void move_ports();
+  io::Task<> finish_requests(std::uint64_t patience_ms);
   void end(Result<void> result);
   rpc::ServerOptions server_options();
   io::Task<Answer> answer_within_rate_limit(Call call);
@@ -158,6 +170,7 @@ class Core final : private ControllerProcess {
   OnEnd on_end_;
   std::function<void(const conf::Config&)> on_reread_;
   mutable auth::Users users_;
+  const daemon::AuthenticationSettings authentication_settings_;
   std::unique_ptr<const auth::Authenticator> authenticator_;
   mutable auth::Hosts hosts_;
   Replica replica_;
@@ -172,6 +185,10 @@ class Core final : private ControllerProcess {
   rpc::WebApi api_;
   io::Timer ports_again_{loop_, [this] { move_ports(); }};
   std::string port_trouble_;
+  std::uint16_t port_ = 0;
+  std::vector<std::uint16_t> first_ports_, open_ports_;
+  std::function<void()> on_closing_ports_ = [] {};
+  TimeS time_reset_;  // with which leader_ was started
   std::uint64_t ports_revision_ = 0;  // of state::Migration
   PrimaryPrograms primary_programs_{loop_};
   ReservationGroups reservation_groups_{controller_};
@@ -185,6 +202,8 @@ class Core final : private ControllerProcess {
   std::shared_ptr<TieBreaker> tie_breaker_;
   std::optional<ClusterOrders> cluster_orders_;
   std::optional<LeaderProxy> leader_proxy_;
+  std::optional<Availability> availability_;
+  std::optional<ReachCheck> reach_check_;
   std::optional<StateHashCheck> state_hash_check_;
   std::optional<Formats> formats_;
   std::optional<DaemonTriggers> daemon_triggers_;
@@ -199,6 +218,7 @@ class Core final : private ControllerProcess {
   std::optional<Error> refused_;  // or why it cannot be
   bool leaving_ = false;          // the leader removes this controller: it serves nobody any more
   bool stopping_ = false;
+  bool stops_nodes_ = false;
 };
 
 }  // namespace flurm::ctld

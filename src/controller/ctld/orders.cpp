@@ -71,6 +71,20 @@ io::Task<http::Response> run_cycle(Core& core) {
                                      c.statistics.pass_queue_length, c.statistics.pass_last_us / 1000.0));
 }
 
+io::Task<http::Response> reset_time(Core& core) {
+  if (const std::string& fault = core.controller().own_fault; !fault.empty())
+    co_return control_failed(kMisdirected, fault);
+  const TimeS now = io::now();
+  const std::int64_t ahead_s = core.replica().snapshot()->now - now;
+  auto proposal = core.replica().propose(state::ResetTime{now});
+  const Result<state::Reply> reply = co_await proposal;
+  if (!reply) co_return control_failed(reply.error());
+  if (reply->code != Errc::success) co_return control_done(reply->text);
+  log(Level::warn, "ctld.time_reset", {{"seconds", ahead_s}});
+  core.controller().info_cache.clear();
+  co_return control_done(fmt::format("the cluster's time was moved back by {} s", ahead_s));
+}
+
 io::Task<http::Response> set_trace(bool on) {
   trace_consensus(on);
   co_return control_done(on ? "logging all consensus events" : "consensus events follow the log level");
@@ -78,7 +92,12 @@ io::Task<http::Response> set_trace(bool on) {
 
 }  // namespace
 
+bool changes_cluster(std::string_view path) {
+  return path != "/api/upgrade" && path != "/api/cluster/trace" && path != "/api/cluster/skip-entry";
+}
+
 void add_orders(Control& control, Core& core) {
+  control.on("/api/cluster/reset-time", [&core](std::uint32_t, const Arguments&) { return reset_time(core); });
   control.on_audited("/api/drain", [&core](Audit audit, Arguments arguments) -> io::Task<http::Response> {
     std::string reason = arguments.text("reason");
     if (reason.size() > kReasonMax)

@@ -6,12 +6,15 @@
 
 namespace flurm::ctld {
 
-/// POST /api/drain {"reason"}, /api/resume, /api/backup and /api/slurm-conf (answered with the file).
+/// POST /api/drain {"reason"}, /api/resume, /api/cluster/reset-time, /api/backup and /api/slurm-conf (answered with the file).
 /// `core` must outlive `control`.
 void add_orders(Control& control, Core& core);
 
 /// POST /api/cluster/add {"name", "address"}, remove {"name"}, transfer-leadership {"name"}, force-election. `orders`
 /// must outlive `control`.
 void add_cluster_orders(Control& control, ClusterOrders& orders);
+
+/// False for the commands that concern only the controller that receives them.
+bool changes_cluster(std::string_view path);
 
 }  // namespace flurm::ctld

@@ -1,4 +1,4 @@
-// ctld/probes.hpp — checks munged and StateSaveLocation periodically, for the health report. Loop thread only.
+// ctld/probes.hpp — checks StateSaveLocation periodically, for the health report. Loop thread only.
 #pragma once
 #include "leader/controller_context.hpp"
 

@@ -25,6 +25,7 @@
 #include "ctld/orders.hpp"
 #include "ctld/permission_monitor.hpp"
 #include "ctld/probes.hpp"
+#include "ctld/watchdog.hpp"
 #include "daemon/authentication.hpp"
 #include "daemon/begin.hpp"
 #include "daemon/communication.hpp"
@@ -172,6 +173,7 @@ class Service {
 
   void end(Result<void> result) {
     result_ = std::move(result);
+    if (watchdog_) watchdog_->release_ports();
     http_.reset();
     monitoring_.reset();
     api_.stop();
@@ -219,6 +221,8 @@ class Service {
     listen_for_http();
     if (http_) api_.record_trends();
     start_probes(core_.controller());
+    watchdog_.emplace(core_, std::vector{http_port_, metrics_port_});
+    core_.on_closing_ports([this] { watchdog_->release_ports(); });
     signals_.emplace(loop_, daemon::Signals::Actions{.end = [this] { stop(); }, .reread = [this] { io::spawn(reconfigure()); }});
     lose_patience_.start(kInheritedMs);
     alone_.start(kAloneMs, kAloneMs);
@@ -300,6 +304,8 @@ class Service {
       co_return co_await answering;
     }
     if (control_.knows(request.path) && (request.method == "POST" || !api::Api::knows(request.path))) {
+      if (core_.is_withdrawn() && changes_cluster(request.path))
+        co_return control_failed(kMisdirected, "this controller is out of service; use another controller");
       auto answering = control_.answer(std::move(request));
       co_return co_await answering;
     }
@@ -404,6 +410,7 @@ class Service {
   Control control_;
   std::optional<CrashRecovery> crash_recovery_;
   std::optional<HealthMonitor> health_monitor_;
+  std::optional<Watchdog> watchdog_;
   std::optional<PermissionMonitor> permission_monitor_;
   api::Api api_{core_.controller(), http_read_, [this] { return facts(); }};
   std::unique_ptr<http::Server> http_, monitoring_;

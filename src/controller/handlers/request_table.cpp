@@ -199,12 +199,17 @@ io::Task<Answer> dispatch(Controller& controller, Call call) {
   const Route& route = found->second;
   if (route.of != Of::process) {
     // Everything that was acknowledged, by whichever controller, is seen by what comes after.
-    auto looking = route.read ? controller.leader_proxy().in_touch() : controller.leader_proxy().find_leader();
-    const bool current = co_await looking;
-    if (call.type == MsgType::REQUEST_PING && !current) co_return rc_answer(call, Errc::controller_unreachable);
-    const bool waits_for_leader = call.type == MsgType::REQUEST_COMPLETE_JOB_ALLOCATION;  // its handler does
-    if (route.write && !current && !waits_for_leader)
-      co_return route.of == Of::node ? Answer::none() : rc_answer(call, Errc::controller_unreachable);
+    using enum LeaderProxy::Barrier;
+    auto admitting =
+        controller.leader_proxy().admit(route.read ? LeaderProxy::Access::read : LeaderProxy::Access::write);
+    const LeaderProxy::Barrier barrier = co_await admitting;
+    const bool may_go_on = barrier == current || (barrier == stale && call.type != MsgType::REQUEST_PING) ||
+                           (barrier == failed && call.type == MsgType::REQUEST_COMPLETE_JOB_ALLOCATION);  // it retries
+    if (!may_go_on && route.of == Of::node) co_return Answer::none();
+    // Nothing has been done yet. After the first of these codes, Slurm's clients try the next controller.
+    if (!may_go_on)
+      co_return rc_answer(call, barrier == withdrawn && call.request.sibling.empty() ? Errc::in_standby_use_backup
+                                                                                     : Errc::controller_unreachable);
   }
   auto lookup = look_up_sender(controller, call);
   co_await lookup;

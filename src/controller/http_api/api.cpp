@@ -198,8 +198,10 @@ class Api::Routes {
     if (route.kind != Kind::monitoring && !asked.process.serves) co_return not_ready();
     if (route.kind == Kind::events) co_return feed_.open(std::move(asked.viewer), std::move(asked.request));
     if (route.kind != Kind::monitoring) {
-      auto looking = controller_.leader_proxy().in_touch();  // what another controller has acknowledged is seen
-      co_await looking;
+      using Proxy = ctld::LeaderProxy;
+      auto admitting = controller_.leader_proxy().admit(Proxy::Access::read);
+      const Proxy::Barrier barrier = co_await admitting;
+      if (barrier != Proxy::Barrier::current && barrier != Proxy::Barrier::stale) co_return not_ready();
     }
     asked.state = route.make == audit ? controller_.replica.snapshot() : controller_.whole_cluster();
     if (route.make == scrape && asked.process.serves) asked.process.idle_gpus = idle_gpus_.by_partition();

@@ -12,6 +12,8 @@ http::Response refusal(int status, std::string_view text) {
 
 http::Response refusal(const Error& error) {
   const Errc code = error.code;
+  if (code == ctld::kSocketTimeout) return refusal(503, "timed out; the request may have taken effect");
+  if (code == Errc::in_standby_use_backup) return refusal(421, "this controller is not ready; try another controller");
   const int status =
       code == Errc::einval                                              ? 400
       : code == Errc::access_denied || code == Errc::user_id_missing    ? 403

@@ -11,7 +11,10 @@ void Census::update(const State& state) {
   PersistentMap<model::Node>::diff(last_nodes_, state.nodes, [&](std::uint64_t id, const auto&, const auto& node) {
     if (const auto before = counted_.extract(id)) count(before.mapped(), -1);
     if (!node || node->removed) return;
-    count(counted_[id] = {node_state(*node), !node->jobs.empty(), capacity_of(state, *node), load_of(state, *node)}, 1);
+    const bool is_silent = node->has(model::node_flag::no_respond) && !node->asleep();
+    count(counted_[id] = {node_state(*node), !node->jobs.empty(), is_silent, capacity_of(state, *node),
+                          load_of(state, *node)},
+          1);
   });
   last_jobs_ = state.jobs;
   last_nodes_ = state.nodes;
@@ -35,6 +38,8 @@ void Census::count(const CountedNode& node, std::int64_t sign) {
   if (node.state == "future") return;
   all_nodes += sign;
   if (node.has_jobs) nodes_with_jobs += sign;
+  if (node.is_silent) silent_nodes += sign;
+  if (node.is_silent && node.has_jobs) silent_nodes_with_jobs += sign;
   Load& rest = node.state == "idle" || node.state == "mixed" || node.state == "allocated" ? idle : unavailable;
   for (const auto what : {&Load::cpus, &Load::memory_mib, &Load::gpus}) {
     const std::int64_t used = std::min(node.used.*what, node.all.*what);

@@ -18,6 +18,7 @@ class Census {
   std::int64_t running = 0, pending = 0;
   std::map<std::string_view, std::int64_t> nodes;  ///< by node_state()
   std::int64_t all_nodes = 0, nodes_with_jobs = 0;
+  std::int64_t silent_nodes = 0, silent_nodes_with_jobs = 0;  ///< not responding
   Load allocated, idle, unavailable;
 
   std::int64_t nodes_in(std::string_view state) const { return nodes.contains(state) ? nodes.at(state) : 0; }
@@ -25,7 +26,7 @@ class Census {
  private:
   struct CountedNode {
     std::string_view state;
-    bool has_jobs = false;
+    bool has_jobs = false, is_silent = false;
     Load all, used;
   };
   void count(const model::Job& job, std::int64_t sign);

@@ -3,6 +3,7 @@
 
 #include "io/clock.hpp"
 #include "io/timer.hpp"
+#include "replica/leader_proxy.hpp"
 
 namespace flurm::api {
 namespace {
@@ -124,6 +125,7 @@ io::Task<Feed::Piece> Feed::next(std::shared_ptr<Stream> stream) {
     auto pause = io::sleep(controller_.loop, kEventMs);
     co_await pause;
   }
+  if (controller_.leader_proxy().is_withdrawn()) co_return nullptr;  // its state may be stale
   const std::uint64_t now_ms = io::monotonic_us() / 1000;
   Viewer& viewer = stream->viewer;
   if (now_ms - stream->checked_ms >= kRightsMs) {

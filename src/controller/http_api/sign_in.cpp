@@ -107,8 +107,8 @@ Result<auth::User> SignInOwner::look_up(auth::Users& users) const {
 io::Task<std::optional<SignInOwner>> session_owner(ctld::Controller& c, const http::Request& request) {
   const Secret session = cookie_of(c, request);
   if (session.text.empty()) co_return std::nullopt;
-  auto catching_up = c.leader_proxy().in_touch();  // it may have begun or ended on another controller
-  co_await catching_up;
+  auto catching_up = c.leader_proxy().admit(ctld::LeaderProxy::Access::read);  // it may have begun or ended elsewhere
+  (void)co_await catching_up;
   if (!session.is_among(*c.replica.snapshot(), &state::UserSignIns::sessions)) co_return std::nullopt;
   co_return session.owner();
 }

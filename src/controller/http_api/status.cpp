@@ -7,6 +7,8 @@
 #include "acct/limit_reason.hpp"
 #include "base/health.hpp"
 #include "http_api/monitoring.hpp"
+#include "io/clock.hpp"
+#include "state/command.hpp"
 
 namespace flurm::api {
 namespace {
@@ -51,6 +53,16 @@ std::vector<health::Problem> health_problems(const Observed& now) {
   for (const auto& [id, sibling] : state.federation.siblings)
     if (!sibling.reachable)
       all.push_back({fmt::format("sibling cluster {} is unreachable", state.federation.member(id)->name)});
+  if (census.all_nodes != 0 && census.nodes_in("down") == census.all_nodes)
+    all.push_back({"no node is up"});
+  else if (2 * census.silent_nodes > census.all_nodes)
+    all.push_back({"most nodes are not responding"});
+  else if (census.silent_nodes_with_jobs != 0)
+    all.push_back({fmt::format("{} node(s) with jobs are not responding", census.silent_nodes_with_jobs)});
+  if (const std::int64_t ahead_s = state.now - io::now(); ahead_s > flurm::state::ResetTime::kToleranceS)
+    all.push_back({fmt::format(
+        "the cluster's time is {} s ahead and has stopped: check the clock, then run 'flurm cluster reset-time'",
+        ahead_s)});
   // Only degraded, because a load balancer must keep passing the other requests on.
   if (const std::string_view why = submissions_refused(state); process.serves && !why.empty())
     all.push_back({fmt::format("no job can be submitted: {}", why)});

@@ -17,11 +17,13 @@ inline constexpr std::int64_t kBeatLateS = 2;
 
 class Absence {
  public:
-  /// It leads from now on. For how long nobody did is not known.
-  void lead(TimeS now) {
-    beaten_ = now;
-    end(now, kLongestPauseS);
+  /// Any controller was elected, after there had been no leader for `outage_s`. Quick elections in a row do not prolong
+  /// each other's wait, or time limits would never be enforced.
+  void elected(TimeS now, std::int64_t outage_s) {
+    if (outage_s > kBeatLateS || now > heard_at_ + kRestS || now < ended_) end(now, kLongestPauseS);
   }
+  /// This one leads from now on.
+  void lead(TimeS now) { beaten_ = now; }
   /// Once a second.
   void beat(TimeS now) {
     if (const std::int64_t gap_s = now - std::exchange(beaten_, now); gap_s > kBeatLateS) end(now, gap_s);
@@ -32,8 +34,9 @@ class Absence {
   TimeS unheard_until(TimeS now) const { return ended_ <= now && now < heard_at_ ? ended_ : TimeS{}; }
 
  private:
-  static constexpr std::int64_t kLongestPauseS = 15, kAnswerS = 2;
+  static constexpr std::int64_t kLongestPauseS = 15, kAnswerS = 2, kRestS = 5;
   void end(TimeS now, std::int64_t length_s) {
+    if (now < ended_) heard_at_ = now;  // the clock was set back
     ended_ = now;
     heard_at_ = std::max(heard_at_, now + std::min(length_s, kLongestPauseS) + kAnswerS);
   }

@@ -115,7 +115,8 @@ io::Task<bool> Effects::grant_once(const Effect& effect, std::optional<io::Deadl
     });
     message.body = co_await packing;
   }
-  auto sending = clients_.send(job, effect.as<state::effect::NotifyClient>().port, message.type, std::move(message.body));
+  auto sending =
+      clients_.send(job, effect.as<state::effect::NotifyClient>().port, message.type, std::move(message.body));
   Outcome outcome = co_await sending;
   // A client closes this port when it has the allocation, which it may have got in another way.
   const bool has_second_port = job->request->other_port != 0;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "auth/authenticator.hpp"
 #include "auth/hosts.hpp"
@@ -33,6 +34,9 @@ struct ControllerContext {
   bool scheduler_suspended = false;      ///< because it keeps crashing
   DailyWindow power_save_window{};
   model::BackfillPolicy backfill_policy{};
+  std::string own_fault{};  ///< what keeps this host from taking requests or reaching others; empty: nothing
+  /// Asked before nodes are set DOWN. False: their silence may be this controller's fault.
+  std::function<io::Task<bool>(std::vector<model::NodeId>)> confirm_silence{};
 };
 
 }  // namespace flurm::ctld

@@ -13,6 +13,8 @@ namespace {
 
 /// A client has this long to take the news. It has a thread for nothing else.
 constexpr std::uint64_t kClientMs = 5000;
+/// Of a query, so that a dead host is noticed soon. It allows for two lost packets.
+constexpr std::uint64_t kConnectMs = 3500;
 
 }  // namespace
 
@@ -46,8 +48,10 @@ io::Task<Result<Errc>> Delivery::order(rpc::Address node, wire::MsgType type, io
                                        std::uint16_t version) {
   auto turn = node_gate_.enter();
   co_await turn;
+  const auto ticket = unanswered_.sent(node.text());
   auto call = courier_.call(node, type, std::move(body), version, node_options());
   const Result<rpc::Response> response = co_await call;
+  unanswered_.ended(ticket, response && was_heard(*response));
   node_gate_.leave();
   if (!response) co_return std::unexpected(response.error());
   if (const Result<void> heard = was_heard(*response); !heard)
@@ -61,7 +65,9 @@ io::Task<Result<Errc>> Delivery::order(rpc::Address node, wire::MsgType type, io
 io::Task<Result<rpc::Response>> Delivery::ask(const model::Node& node, wire::MsgType type, std::string body) {
   if (node.protocol_version == 0 && type == wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS)
     return ask_in_any_version(node_address(node), type);
-  return client_.call(node_address(node), type, std::move(body), node_version(node), node_options());
+  rpc::CallOptions options = node_options();
+  options.connect_ms = std::min(kConnectMs, options.timeout_ms);
+  return client_.call(node_address(node), type, std::move(body), node_version(node), std::move(options));
 }
 
 /// A slurmd reads only the last few protocols; each release reads one of these.

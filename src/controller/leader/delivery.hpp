@@ -6,6 +6,7 @@
 #include "codec/pack.hpp"
 #include "io/gate.hpp"
 #include "leader/controller_context.hpp"
+#include "leader/unanswered_orders.hpp"
 #include "model/node.hpp"
 #include "rpc/client.hpp"
 #include "rpc/courier.hpp"
@@ -60,14 +61,17 @@ class Delivery {
   io::Task<> tell_client(rpc::Address client, wire::MsgType type, std::string body, std::uint16_t version,
                          std::uint32_t uid);
 
+  rpc::CallOptions node_options() const;
+  UnansweredOrders& unanswered() { return unanswered_; }
+
  private:
   io::Task<Result<rpc::Response>> ask_in_any_version(rpc::Address node, wire::MsgType type);
-  rpc::CallOptions node_options() const;
 
   ControllerContext& context_;
   rpc::Client& client_;
   rpc::Courier courier_;
   std::uint32_t node_user_;
+  UnansweredOrders unanswered_;
   io::Gate node_gate_;
   io::FairGate client_gate_;  // a client that its user has stopped keeps its place for seconds
 };

@@ -27,6 +27,18 @@ constexpr unsigned kRevokedTries = 5;
 constexpr std::uint64_t kEpilogPatienceMs = 30'000;
 /// Lets a task that requeues its own job receive the response before it is signalled.
 constexpr std::uint64_t kRequeueDelayMs = 200;
+constexpr std::uint64_t kTellClientsMs = 1000, kTellClientsLookMs = 10;
+
+bool has_client_to_notify(const state::ClusterState& state, JobId job) {
+  bool found = false;
+  state.job_effects.for_each_from(std::uint64_t{job.v} << 32, [&](std::uint64_t key, const state::EffectPtr& effect) {
+    if (key >> 32 != job.v) return false;
+    found = effect->is<state::effect::NotifyClient>() &&
+            effect->as<state::effect::NotifyClient>().news == Effect::News::ended;
+    return !found;
+  });
+  return found;
+}
 
 wire::MsgType end_type(Effect::End end) {
   switch (end) {
@@ -99,7 +111,9 @@ auto signing(Make* make, ControllerContext& context, const std::shared_ptr<const
 
 }  // namespace
 
-std::uint64_t Effects::backoff_ms(unsigned attempt) { return std::min<std::uint64_t>(250u << std::min(attempt, 5u), 5000); }
+std::uint64_t Effects::backoff_ms(unsigned attempt) {
+  return std::min<std::uint64_t>(250u << std::min(attempt, 5u), 5000);
+}
 
 const Effect* Effects::open_effect(const state::ClusterState& state, const Effect& effect) {
   return state.effects.find(effect.id);
@@ -416,6 +430,14 @@ io::Task<> Effects::end_job(Effect effect) {
     co_await pause;
     if (epoch != leadership_epoch_) co_return;
   }
+  // Only an srun that hears of the cancellation before its tasks die tells its user why they did.
+  const io::Deadline told_by = io::Deadline::in_ms(job->state.base == model::JobBase::cancelled ? kTellClientsMs : 0);
+  for (const std::uint64_t epoch = leadership_epoch_;
+       told_by.left_ms() != 0 && has_client_to_notify(*context_.replica.snapshot(), job->id);) {
+    auto pause = rest(kTellClientsLookMs);
+    co_await pause;
+    if (epoch != leadership_epoch_) co_return;
+  }
   const auto order = std::make_shared<SharedOrder>();
   for (model::NodeId node : job->completing_nodes) io::spawn(end_on_node(effect, node, order));
 }
@@ -427,8 +449,8 @@ io::Task<> Effects::end_on_node(Effect effect, model::NodeId node, std::shared_p
   co_await ending;
 }
 
-io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId id, SharedOrder& order,
-                                           unsigned attempt, Rejections& rejections) {
+io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId id, SharedOrder& order, unsigned attempt,
+                                           Rejections& rejections) {
   auto state = context_.replica.snapshot();
   auto job = job_of(*state, effect);
   const model::Node* node = state->node(id);
@@ -438,7 +460,7 @@ io::Task<Effects::Tried> Effects::end_once(const Effect& effect, model::NodeId i
   const std::uint16_t version = node_version(*node);
   io::SharedBytes body = order.find(state->now, version);
   if (!body) {
-    wire::KillJob message = kill_job_message(*job, state->now);
+    wire::KillJob message = kill_job_message(*state, *job);
     // Only MUNGE credentials can be unsigned.
     if (!context_.config->epilog.empty() && context_.authenticator.plugin() == wire::AuthSection::munge)
       message.cred = epilog_cred(*state, *job, version);
@@ -484,7 +506,7 @@ io::Task<Effects::Tried> Effects::leave_once(const Effect& effect, unsigned atte
   const model::Node* node = state->node(leave.node);
   if (!job || !node || node->base == model::NodeBase::down || node->asleep() || has_node(*job, leave.node))
     co_return Tried{.over = true};
-  wire::KillJob message = kill_job_message(*job, state->now);
+  wire::KillJob message = kill_job_message(*state, *job);
   message.nodes = node->config.name;
   // The node takes steps of the same run again when it is given back.
   if (leave.end == Effect::End::abort) message.start_time = {};

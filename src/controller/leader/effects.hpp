@@ -83,7 +83,8 @@ class Effects {
   io::Task<> launch(state::Effect effect);
   /// Call it after the job's user has been looked up. See changed_owner.hpp.
   io::Task<bool> stopped_for_changed_owner(const state::ClusterState& state, const model::Job& job);
-  io::Task<Tried> launch_once(const state::Effect& effect, unsigned attempt, unsigned& refusals, Rejections& rejections);
+  io::Task<Tried> launch_once(const state::Effect& effect, unsigned attempt, unsigned& refusals,
+                              Rejections& rejections);
   io::Task<> launch_prolog(state::Effect effect);
   io::Task<> prolog_on_node(state::Effect effect, model::NodeId node, PrologOrder& order, io::Event told);
   io::Task<Tried> prolog_once(const state::Effect& effect, model::NodeId node, PrologOrder& order, unsigned attempt,

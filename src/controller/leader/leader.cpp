@@ -101,6 +101,8 @@ void Leader::look() {
   parts_->reporter.look();
 }
 
+void Leader::elected(std::int64_t outage_s) { parts_->timer.elected(outage_s); }
+io::Task<> Leader::wait_for_nodes(io::Deadline deadline) { return parts_->monitor.wait_until_told(deadline); }
 void Leader::configure() { parts_->accounting.configure(*parts_->context.config); }
 void Leader::schedule_soon() { parts_->scheduler.request(); }
 void Leader::node_registered(const std::string& node, TimeS listed_at) { parts_->monitor.heard_from(node, listed_at); }

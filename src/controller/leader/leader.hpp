@@ -24,6 +24,8 @@ class Leader {
   void start();
   /// It leads no more. What is under way comes to nothing.
   void stop();
+  /// This or another controller was elected, after there had been no leader for so long. May be called repeatedly.
+  void elected(std::int64_t outage_s);
   /// The state has changed.
   void look();
   /// The configuration was read, again or for the first time.
@@ -41,6 +43,8 @@ class Leader {
   Delivery& delivery() { return delivery_; }
   /// Sends a request without a body to every node: to read its configuration again, to shut down.
   void tell_all_nodes(wire::MsgType type);
+  /// Returns when those requests have been answered or have failed, or at the deadline.
+  io::Task<> wait_for_nodes(io::Deadline deadline);
   AccountingLink& accounting() const;
   FederationManager& federation();
 

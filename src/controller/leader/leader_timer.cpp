@@ -63,6 +63,8 @@ void LeaderTimer::start() {
   started_ = true;
 }
 
+void LeaderTimer::elected(std::int64_t outage_s) { absence_.elected(io::now(), outage_s); }
+
 void LeaderTimer::stop() {
   timer_.stop();
   started_ = false;

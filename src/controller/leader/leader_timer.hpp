@@ -20,6 +20,8 @@ class LeaderTimer {
   LeaderTimer(ControllerContext& context, Scheduler& scheduler, ReservationKeeper& reservations);
   void start();
   void stop();
+  /// On every controller; see Absence.
+  void elected(std::int64_t outage_s);
 
  private:
   void beat();

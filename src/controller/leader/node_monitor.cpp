@@ -16,10 +16,11 @@ namespace {
 using model::Node;
 using model::NodeBase;
 
-bool watchable(const Node& node) {
-  return !node.removed && !node.slurms && node.base != NodeBase::future && !node.asleep() &&
-         !node.has(model::node_flag::powered_down | model::node_flag::external);
-}
+constexpr std::uint64_t kFollowerScanMs = 2000;
+/// For a node that is already overdue, to respond to a new leader.
+constexpr std::int64_t kLastChanceS = 2;
+
+TimeS steady_now() { return {static_cast<std::int64_t>(io::monotonic_ms() / 1000)}; }
 
 /// With clock skew, a registration cannot tell whether a job began before a reboot. The leader only plans a second
 /// look if it handles that registration itself.
@@ -49,28 +50,57 @@ bool health_check_due(const conf::Config& config, const Node& node, std::int64_t
 
 }  // namespace
 
+bool is_monitored(const Node& node) {
+  return !node.removed && !node.slurms && node.base != NodeBase::future && !node.asleep() &&
+         !node.has(model::node_flag::powered_down | model::node_flag::external);
+}
+
 NodeMonitor::NodeMonitor(ControllerContext& context, Delivery& delivery, Scheduler& scheduler)
     : context_(context),
       delivery_(delivery),
       scheduler_(scheduler),
       gate_(context.loop, 64),
-      timer_(context.loop, [this] { beat(); }) {}
-
-void NodeMonitor::start() {
-  const TimeS now = io::now();
-  beaten_ = started_ = energy_asked_ = now;
-  const auto state = context_.replica.snapshot();
-  // Every node gets SlurmdTimeout from now to show itself, whatever it was before.
-  state->nodes.for_each([&](std::uint64_t id, const auto&) {
-    watched_[static_cast<model::NodeId>(id)] = {.last_heard = now, .asked = {}, .look_again = {}, .silent = false};
-    return true;
-  });
-  changeable_ = state->settings.features.changeable;
-  timer_.start(1000, 1000);
-  tell_all(wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS);
+      timer_(context.loop, [this] { beat(); }),
+      follower_timer_(context.loop, [this] { note_silent_nodes(); }) {
+  follower_timer_.start(kFollowerScanMs, kFollowerScanMs);
 }
 
-void NodeMonitor::stop() { timer_.stop(); }
+void NodeMonitor::note_silent_nodes() {
+  if (timer_.running()) return;
+  const auto before = std::exchange(silent_since_, {});
+  context_.replica.snapshot()->nodes.for_each([&](std::uint64_t, const auto& node) {
+    if (is_monitored(*node) && node->base != NodeBase::down && node->has(model::node_flag::no_respond))
+      silent_since_[node->id] = before.contains(node->id) ? before.at(node->id) : steady_now() - ping_interval_s();
+    return true;
+  });
+}
+
+void NodeMonitor::start() {
+  const TimeS now = steady_now();
+  beaten_ = started_ = energy_asked_ = now;
+  const auto state = context_.replica.snapshot();
+  changeable_ = state->settings.features.changeable;
+  timer_.start(1000, 1000);
+  watched_.clear();
+  state->nodes.for_each([&](std::uint64_t, const auto& node) {
+    if (!is_monitored(*node)) return true;
+    const auto silent = silent_since_.find(node->id);
+    Watch& watch = watched_[node->id] = {.last_heard = now, .asked = now, .look_again = {}};
+    if (silent != silent_since_.end() && node->has(model::node_flag::no_respond)) {
+      watch.silent = true;
+      watch.last_heard = std::min(now, std::max(silent->second, now - context_.config->slurmd_timeout + kLastChanceS));
+    }
+    io::spawn(ping(node->id, true));
+    return true;
+  });
+}
+
+void NodeMonitor::stop() {
+  timer_.stop();
+  silent_since_.clear();
+  for (const auto& [id, watch] : watched_)
+    if (watch.silent) silent_since_[id] = watch.last_heard;
+}
 
 std::int64_t NodeMonitor::ping_interval_s() const {
   return std::max<std::int64_t>(context_.config->slurmd_timeout / 3, 1);
@@ -80,12 +110,12 @@ void NodeMonitor::heard_from(const std::string& name, TimeS listed_at) {
   const auto state = context_.replica.snapshot();
   if (const Node* node = state->node(name)) {
     Watch& watch = watched_[node->id];
-    watch.last_heard = watch.asked = io::now();
+    watch.last_heard = watch.asked = steady_now();
     const std::int64_t young_s = context_.config->batch_start_timeout;
     const bool young = std::any_of(node->jobs.begin(), node->jobs.end(), [&](JobId job) {
       return std::min(state->now, listed_at) - state->job(job)->start_time < young_s;
     });
-    watch.look_again = young ? io::now() + young_s + 1 : TimeS{};
+    watch.look_again = young ? steady_now() + young_s + 1 : TimeS{};
     watch.silent = false;
   }
 }
@@ -93,21 +123,28 @@ void NodeMonitor::heard_from(const std::string& name, TimeS listed_at) {
 void NodeMonitor::tell_all(wire::MsgType type) {
   const auto state = context_.replica.snapshot();
   state->nodes.for_each([&](std::uint64_t id, const auto& node) {
-    if (watchable(*node)) io::spawn(send(static_cast<model::NodeId>(id), type));
+    if (is_monitored(*node)) io::spawn(send(static_cast<model::NodeId>(id), type));
     return true;
   });
 }
 
+io::Task<> NodeMonitor::wait_until_told(io::Deadline deadline) {
+  while (sending_ != 0 && deadline.left_ms() != 0) {
+    auto pause = io::sleep(context_.loop, 5);
+    co_await pause;
+  }
+}
+
 void NodeMonitor::beat() {
-  const TimeS now = io::now();
+  const TimeS now = steady_now();
   const auto state = context_.replica.snapshot();
   const TimeS before = beaten_;
-  // While this process stood still, or its clock leapt, nobody was asked: that is no silence of the nodes.
-  if (const std::int64_t gap_s = now - std::exchange(beaten_, now); gap_s > kBeatLateS) {
-    log(Level::warn, "ctld.stood_still", {{"seconds", gap_s}});
+  // While this process was stopped or had a fault of its own, nobody was asked: that is no silence of the nodes.
+  const std::int64_t gap_s = now - std::exchange(beaten_, now);
+  if (gap_s > kBeatLateS) log(Level::warn, "ctld.stood_still", {{"seconds", gap_s}});
+  if (gap_s > kBeatLateS || !context_.own_fault.empty())
     for (auto& [id, watch] : watched_) watch.last_heard = std::min(watch.last_heard + gap_s, now);
-  }
-  state::NodesSeen dead;
+  std::vector<model::NodeId> overdue;
   // What nodes said of features before these were changeable, as in an older format of the state, was not kept.
   if (changeable_ != state->settings.features.changeable) {
     changeable_ = state->settings.features.changeable;
@@ -125,7 +162,7 @@ void NodeMonitor::beat() {
     if (context_.config->health_check_node_state & conf::kHealthRebootOnly &&
         node->has(model::node_flag::reboot_issued))
       rebooting_.insert(id);
-    if (!watchable(*node)) {
+    if (!is_monitored(*node)) {
       watched_.erase(id);  // its silence so far is not held against it when it comes back
       return true;
     }
@@ -137,13 +174,12 @@ void NodeMonitor::beat() {
         (rebooted || health_check_due(*context_.config, *node, state->next_node_id, before - started_, now - started_)))
       io::spawn(check_health(id));
     if (energy_due && !watch.silent && !node->has(model::node_flag::no_respond)) io::spawn(ask_energy(id));
-    // After SlurmdTimeout was lowered, a node can be overdue without having been asked.
-    if (watch.asked <= watch.last_heard) watch.last_heard = std::max(watch.last_heard, now - ping_interval_s());
+    // Until a request has failed, a node is not overdue, for example after SlurmdTimeout was lowered.
     const std::int64_t timeout_s = context_.config->slurmd_timeout;
-    if (timeout_s && node->base != NodeBase::down && now - watch.last_heard > timeout_s) {
-      dead.down.push_back(id);
-      watch.last_heard = now;  // say it once
-    }
+    if (watch.asked <= watch.last_heard && !watch.silent)
+      watch.last_heard = std::max(watch.last_heard, now - ping_interval_s());
+    if (timeout_s && node->base != NodeBase::down && watch.silent && now - watch.last_heard > timeout_s)
+      overdue.push_back(id);
     if (watch.look_again && now >= watch.look_again) {
       watch.look_again = {};
       io::spawn(send(id, wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS));
@@ -151,15 +187,30 @@ void NodeMonitor::beat() {
     const std::int64_t every_s = watch.silent ? std::min<std::int64_t>(ping_interval_s(), 10) : ping_interval_s();
     if (now - std::max(watch.asked, watch.last_heard) >= every_s) {
       watch.asked = now;
-      io::spawn(ping(id));
-      if (!watch.silent && may_have_lost_jobs(*node, now, every_s)) watch.look_again = now;
+      io::spawn(ping(id, false));
+      if (!watch.silent && may_have_lost_jobs(*node, io::now(), every_s)) watch.look_again = now;
     }
     return true;
   });
-  if (!dead.down.empty()) io::spawn(report(std::move(dead)));
+  if (!overdue.empty() && !is_setting_down_) io::spawn(set_down(std::move(overdue)));
 }
 
-io::Task<> NodeMonitor::ping(model::NodeId id) {
+io::Task<> NodeMonitor::set_down(std::vector<model::NodeId> overdue) {
+  is_setting_down_ = true;
+  auto confirming = context_.confirm_silence(overdue);
+  const bool is_confirmed = co_await confirming;
+  std::erase_if(overdue, [&](model::NodeId id) { return !watched_.contains(id) || !watched_.at(id).silent; });
+  if (is_confirmed && timer_.running() && !overdue.empty()) {
+    state::NodesSeen seen;
+    seen.down = std::move(overdue);
+    auto reporting = report(std::move(seen));
+    co_await reporting;
+  }
+  is_setting_down_ = false;
+}
+
+io::Task<> NodeMonitor::ping(model::NodeId id, bool wants_registration) {
+  const TimeS begun = steady_now();
   auto turn = gate_.enter();
   co_await turn;
   auto state = context_.replica.snapshot();
@@ -169,24 +220,31 @@ io::Task<> NodeMonitor::ping(model::NodeId id) {
     co_return;
   }
   // A node that has not shown itself since it was configured, or is down, has to register; a ping is not enough.
-  const bool must_register = node->base == NodeBase::unknown || node->base == NodeBase::down || !node->protocol_version;
+  const bool must_register =
+      wants_registration || node->base == NodeBase::unknown || node->base == NodeBase::down || !node->protocol_version;
   const auto type = must_register ? wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS : wire::MsgType::REQUEST_PING;
   auto call = delivery_.ask(*node, type);
   Result<rpc::Response> response = co_await call;
   gate_.leave();
+  if (!timer_.running()) co_return;
+  if (!response && (response.error().code == Errc::auth_cred_invalid || !context_.own_fault.empty())) {
+    watched_[id].last_heard = steady_now();  // the fault is on this host
+    co_return;
+  }
   if (const Result<void> heard = response ? was_heard(*response) : Result<void>{}; !heard) response = fail(heard.error());
   state::NodesSeen seen;
   Watch& watch = watched_[id];
   if (!response) {
+    // It has registered meanwhile, or its daemon may not have been started yet.
+    if (watch.last_heard > begun || (wants_registration && node->base == NodeBase::unknown)) co_return;
     log(watch.silent ? Level::debug : Level::warn, "node.silent",
         {{"node", node->config.name}, {"error", response.error().text}});
-    if (watch.silent || node->has(model::node_flag::no_respond)) co_return;
-    watch.silent = true;
+    if (std::exchange(watch.silent, true) || node->has(model::node_flag::no_respond)) co_return;
     seen.silent.push_back(id);
   } else {
     const bool was_silent = watch.silent || node->has(model::node_flag::no_respond);
     watch.silent = false;
-    watch.last_heard = io::now();
+    watch.last_heard = steady_now();
     if (!response->is<wire::PingSlurmdResponse>()) co_return;
     const auto& load = response->as<wire::PingSlurmdResponse>();
     if (!was_silent && load.cpu_load == node->cpu_load && load.free_mem == node->free_memory) co_return;
@@ -208,6 +266,7 @@ io::Task<> NodeMonitor::report(state::NodesSeen seen) {
 }
 
 io::Task<> NodeMonitor::send(model::NodeId id, wire::MsgType type) {
+  ++sending_;
   auto turn = gate_.enter();
   co_await turn;
   const auto state = context_.replica.snapshot();
@@ -220,6 +279,7 @@ io::Task<> NodeMonitor::send(model::NodeId id, wire::MsgType type) {
           {{"node", node->config.name}, {"type", wire::msg_type_name(type)}, {"error", response.error().text}});
   }
   gate_.leave();
+  --sending_;
 }
 
 io::Task<> NodeMonitor::check_health(model::NodeId id) {

@@ -1,5 +1,6 @@
 // leader/node_monitor.hpp — watches the nodes: pings them, asks for registration, has their health checked, and reports the
 // silent ones. What it believes of a node's last sign of life is this process's own; the state learns of changes only.
+// A follower notes since when the state has a node as not responding, so that SlurmdTimeout survives an election.
 #pragma once
 #include <map>
 #include <set>
@@ -11,6 +12,9 @@
 
 namespace flurm::ctld {
 
+/// Whether its daemon is expected to respond.
+bool is_monitored(const model::Node& node);
+
 class NodeMonitor {
  public:
   NodeMonitor(ControllerContext& context, Delivery& delivery, Scheduler& scheduler);
@@ -21,8 +25,10 @@ class NodeMonitor {
   void heard_from(const std::string& node, TimeS listed_at);
   /// Sends a request without a body to every node: to register, to read its configuration again, to shut down.
   void tell_all(wire::MsgType type);
+  io::Task<> wait_until_told(io::Deadline deadline);
 
  private:
+  // Times are seconds of the monotonic clock.
   struct Watch {
     TimeS last_heard;
     TimeS asked;      // last ping
@@ -30,7 +36,9 @@ class NodeMonitor {
     bool silent = false;
   };
   void beat();
-  io::Task<> ping(model::NodeId id);
+  void note_silent_nodes();
+  io::Task<> ping(model::NodeId id, bool wants_registration);
+  io::Task<> set_down(std::vector<model::NodeId> overdue);
   io::Task<> check_health(model::NodeId id);
   io::Task<> ask_energy(model::NodeId id);
   io::Task<> send(model::NodeId id, wire::MsgType type);
@@ -43,7 +51,10 @@ class NodeMonitor {
   Delivery& delivery_;
   Scheduler& scheduler_;
   io::Gate gate_;
-  io::Timer timer_;
+  io::Timer timer_, follower_timer_;
+  std::map<model::NodeId, TimeS> silent_since_;  // kept while another controller leads
+  std::size_t sending_ = 0;
+  bool is_setting_down_ = false;
   std::map<model::NodeId, Watch> watched_;
   std::set<model::NodeId> rebooting_;  // get a health check when they are back
   TimeS beaten_, started_, energy_asked_;

@@ -71,9 +71,9 @@ io::Task<Answer> Router::route(Call call) {
     co_return co_await dispatching;
   }
   if (migration.beside_slurm()) {
-    auto looking = c_.leader_proxy().in_touch();  // a job that another controller has just taken is ours
-    const bool is_current = co_await looking;
-    if (!is_current && migration.first_job_id != 0) co_return unanswered(call);
+    auto looking = c_.leader_proxy().admit(ctld::LeaderProxy::Access::read);  // another may have just taken the job
+    const ctld::LeaderProxy::Barrier barrier = co_await looking;
+    if (barrier != ctld::LeaderProxy::Barrier::current && migration.first_job_id != 0) co_return unanswered(call);
   }
   for (const io::Deadline deadline = patience(*c_.config); holds_requests(migration);) {
     if (deadline.left_ms() == 0) co_return unanswered(call);

@@ -69,7 +69,15 @@ bool ClusterOrders::is_member() const {
          std::ranges::any_of(log_.members(), [&](const replog::Member& one) { return one.id == link_.self(); });
 }
 
-io::Task<Result<std::string>> ClusterOrders::remove(std::string name) { return carry(Order::remove, std::move(name)); }
+io::Task<Result<std::string>> ClusterOrders::remove(std::string name) {
+  const bool was_member = find(name).has_value();
+  auto carrying = carry(Order::remove, name);
+  Result<std::string> done = co_await carrying;
+  // An earlier attempt succeeded, although its response was lost or its leader was deposed.
+  if (was_member && !done && done.error().code == Errc::already_done) co_return fmt::format("{} was removed", name);
+  co_return done;
+}
+
 io::Task<Result<std::string>> ClusterOrders::transfer(std::string name) {
   return carry(Order::transfer, std::move(name));
 }
@@ -95,7 +103,7 @@ io::Task<Result<std::string>> ClusterOrders::carry(Order order, std::string argu
       done = co_await calling;
     }
     // Whoever took it, and fell or went, has carried it out.
-    if (repeated && !done && done.error().code == Errc::already_done) co_return "done";
+    if (repeated && !done && done.error().code == Errc::already_done && order != Order::remove) co_return "done";
     const bool again =
         !done && (done.error().code == Errc::not_leader || done.error().code == Errc::eagain ||
                   done.error().code == Errc::closed || done.error().code == Errc::communications_connection);

@@ -16,12 +16,9 @@ constexpr std::uint64_t kAgainMs = 5;
 /// One question, at most; a change of leader ends it sooner.
 constexpr std::uint64_t kQuestionMs = 3'000;
 /// One count of who confirms: who does not answer by then is asked again, with all the others.
-constexpr std::uint64_t kCountMs = 100;
+constexpr std::uint64_t kCountMs = 1000;
 constexpr std::uint64_t kWatchMs = 5;
-/// How long a reader waits for a new leader. It looks several times, because a process that stood still believes afterwards
-/// that the time of one look is over.
-constexpr std::uint64_t kLookMs = 500;
-constexpr int kLooks = 4;
+constexpr const char* kClockUnchecked = "the leader has not compared its clock yet";
 constexpr std::uint16_t kNumbers = 1;  // form of the numbers in questions and answers
 
 std::string number_text(std::uint64_t number) { return codec::pack(number, kNumbers); }
@@ -35,6 +32,13 @@ Result<std::uint64_t> take_number(std::string_view& bytes) {
 
 /// Whether another attempt, perhaps with another leader, may do better.
 bool may_pass(const Error& error) { return error.code != Errc::einval && error.code != Errc::corrupt; }
+
+/// Whether the handlers of this command respond without looking at the state again.
+bool reply_suffices(const state::Command& command) {
+  if (const auto* submission = std::get_if<state::SubmitJob>(&command)) return submission->request.batch;
+  return std::holds_alternative<state::CancelJobs>(command) || std::holds_alternative<state::UpdateJobs>(command) ||
+         std::holds_alternative<state::RequeueJobs>(command) || std::holds_alternative<state::EndAllocation>(command);
+}
 
 io::Task<Result<state::Reply>> reply_to(io::Task<Result<Replica::Committed>> committing) {
   auto committed = co_await committing;
@@ -108,6 +112,7 @@ io::Task<Result<state::Reply>> LeaderProxy::propose_among_others(state::Entry en
 
 io::Task<Result<state::Reply>> LeaderProxy::attempt(state::Entry& entry, io::Deadline deadline) {
   if (log_.leads()) {
+    if (!is_clock_checked_) co_return fail(Errc::eagain, "{}", kClockUnchecked);
     entry.now = io::now();
     auto committing = reply_to(replica_.commit(entry));
     co_return co_await committing;
@@ -118,11 +123,22 @@ io::Task<Result<state::Reply>> LeaderProxy::attempt(state::Entry& entry, io::Dea
   std::string_view bytes = *answered;
   const Result<std::uint64_t> index = take_number(bytes);
   if (!index) co_return fail(index.error());
-  // Whoever proposed looks at the state next.
-  auto waiting = replica_.applied(*index, deadline);
+  auto waiting = wait_until_applied(*index, entry.command, deadline);
   const Result<void> applied = co_await waiting;
   if (!applied) co_return fail(applied.error());
   co_return state::decode_reply(bytes);
+}
+
+/// Whoever proposed looks at the state next. But a controller that has withdrawn may never apply the entry.
+io::Task<Result<void>> LeaderProxy::wait_until_applied(std::uint64_t index, const state::Command& command,
+                                                       io::Deadline deadline) {
+  constexpr std::uint64_t kSliceMs = 100;
+  while (true) {
+    auto waiting = replica_.applied(index, io::Deadline::in_ms(std::min(kSliceMs, deadline.left_ms())));
+    const Result<void> applied = co_await waiting;
+    if (applied || deadline.left_ms() == 0) co_return applied;
+    if (is_withdrawn() && reply_suffices(command)) co_return Result<void>{};
+  }
 }
 
 io::Task<Result<std::string>> LeaderProxy::ask_leader(Ask ask, std::string body, std::uint64_t timeout_ms) {
@@ -155,52 +171,47 @@ void LeaderProxy::watch() {
 void LeaderProxy::stop() {
   stopping_ = true;
   for (const Reader& reader : readers_) reader.done.set({});
+  set_service_mode(ServiceMode::withdrawn);
   for (const Attempt& each : attempts_) each.done.set(fail(Errc::closed, "the controller is stopping"));
+}
+
+io::Task<bool> LeaderProxy::wait_at_fence(io::Deadline deadline, io::Event done) {
+  const auto has_passed = std::make_shared<bool>(false);
+  readers_.push_back({deadline, done, has_passed});
+  if (!reading_) io::spawn(serve_readers());
+  if (stopping_) co_return false;
+  auto waiting = done.wait(deadline);
+  (void)co_await waiting;
+  co_return *has_passed;
 }
 
 io::Task<Result<void>> LeaderProxy::fence(io::Deadline deadline) {
   if (others_.empty()) co_return Result<void>{};
-  const io::Event done(loop_);
-  readers_.push_back({deadline, done});
-  if (!reading_) io::spawn(serve_readers());
-  auto waiting = done.wait(deadline);
-  const auto read = co_await waiting;
+  auto waiting = wait_at_fence(deadline, io::Event(loop_));
+  const bool has_passed = co_await waiting;
   if (stopping_) co_return fail(Errc::closed, "the controller is stopping");
-  if (!read) co_return fail(Errc::timed_out, "cannot reach a quorum of controllers");
+  if (!has_passed) co_return fail(Errc::timed_out, "cannot reach a quorum of controllers");
   co_return Result<void>{};
 }
 
-io::Task<bool> LeaderProxy::find_leader() {
-  auto fencing = fence(io::Deadline::in_ms(options_.patience_ms));
-  const Result<void> stands = co_await fencing;
-  set_out_of_touch(!stands);
-  co_return stands.has_value();
-}
-
-io::Task<bool> LeaderProxy::in_touch() {
-  if (out_of_touch_) co_return false;
-  bool stands = false;
-  for (int look = 0; look < kLooks && !stands; ++look) {
-    auto fencing = fence(io::Deadline::in_ms(kLookMs));
-    stands = (co_await fencing).has_value();
+io::Task<LeaderProxy::Barrier> LeaderProxy::admit(Access access) {
+  if (others_.empty()) co_return Barrier::current;
+  for (const io::Deadline deadline = io::Deadline::in_ms(options_.patience_ms);;) {
+    if (is_withdrawn() || stopping_) co_return Barrier::withdrawn;
+    if (mode_ == ServiceMode::no_quorum && access == Access::read)
+      co_return has_been_current_ ? Barrier::stale : Barrier::failed;
+    if (deadline.left_ms() == 0) co_return Barrier::failed;
+    const auto client = clients_.emplace(clients_.end(), loop_);
+    auto waiting = wait_at_fence(deadline, *client);
+    const bool has_passed = co_await waiting;
+    clients_.erase(client);
+    if (has_passed) co_return Barrier::current;
   }
-  set_out_of_touch(!stands);
-  co_return stands;
 }
 
-void LeaderProxy::set_out_of_touch(bool out) {
-  if (std::exchange(out_of_touch_, out) == out) return;
-  log(out ? Level::error : Level::info, "cluster.out_of_touch",
-      {{"reads", out ? "from the local state, which may be stale" : "current"}});
-  if (out) io::spawn(look_again());
-}
-
-io::Task<> LeaderProxy::look_again() {
-  while (out_of_touch_ && !stopping_) {
-    auto fencing = fence(io::Deadline::in_ms(kLookMs));
-    const Result<void> stands = co_await fencing;
-    if (stands) set_out_of_touch(false);
-  }
+void LeaderProxy::set_service_mode(ServiceMode mode) {
+  if (std::exchange(mode_, mode) == mode) return;
+  for (const io::Event& client : std::vector(clients_.begin(), clients_.end())) client.set({});
 }
 
 io::Task<> LeaderProxy::serve_readers() {
@@ -210,7 +221,11 @@ io::Task<> LeaderProxy::serve_readers() {
     auto round = read_round();
     const Result<void> read = co_await round;
     if (read || stopping_) {
-      for (const Reader& reader : batch) reader.done.set({});
+      has_been_current_ |= read.has_value();
+      for (const Reader& reader : batch) {
+        *reader.has_passed = read.has_value();
+        reader.done.set({});
+      }
       continue;
     }
     for (Reader& reader : batch)
@@ -264,6 +279,7 @@ io::Task<Result<std::string>> LeaderProxy::answer(std::uint64_t from, Ask ask, s
       Result<state::Entry> entry = state::decode(body);
       if (!entry) co_return fail(entry.error());
       if (!log_.leads()) co_return fail(Errc::not_leader);
+      if (!is_clock_checked_) co_return fail(Errc::eagain, "{}", kClockUnchecked);
       entry->now = io::now();
       auto committing = replica_.commit(*entry);
       const Result<Replica::Committed> committed = co_await committing;

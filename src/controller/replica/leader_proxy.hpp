@@ -15,6 +15,7 @@
 #include "io/event.hpp"
 #include "io/timer.hpp"
 #include "replica/replica.hpp"
+#include "replica/service_mode.hpp"
 #include "transport/link.hpp"
 
 namespace flurm::ctld {
@@ -51,11 +52,19 @@ class LeaderProxy {
   /// Returns when the replica's snapshot has all that was acknowledged anywhere before the call. Errors: timed_out,
   /// when too few controllers can be reached to know.
   io::Task<Result<void>> fence(io::Deadline deadline);
-  /// A fence for a request that changes something: as patient as a proposal. True when it stands.
-  io::Task<bool> find_leader();
-  /// A fence for a request that only reads, which is better served from what is known here than not at all: waits for
-  /// an election, but not again while the last wait was in vain. True when the fence stands.
-  io::Task<bool> in_touch();
+  enum class Barrier : std::uint8_t {
+    current,    ///< the fence stands
+    stale,      ///< only for reads: no quorum exists, so the local state may be served
+    withdrawn,  ///< the client should try another controller
+    failed,
+  };
+  enum class Access : bool { read, write };
+  /// A fence for a client's request. It waits as long as a proposal does, unless the service mode decides.
+  io::Task<Barrier> admit(Access access);
+  void set_service_mode(ServiceMode mode);
+  bool is_withdrawn() const { return mode_ == ServiceMode::withdrawn; }
+  /// While false, a leader that has followers writes no time to the log, so proposals wait.
+  void set_clock_checked(bool checked) { is_clock_checked_ = checked; }
   /// Answers another member.
   io::Task<Result<std::string>> answer(std::uint64_t from, Ask ask, std::string body);
   /// Called when this member, as the leader, has applied what another one proposed.
@@ -71,6 +80,7 @@ class LeaderProxy {
   struct Reader {
     io::Deadline deadline;
     io::Event done;
+    std::shared_ptr<bool> has_passed;
   };
   struct Poll;
 
@@ -82,8 +92,9 @@ class LeaderProxy {
   io::Task<> carry_into(std::uint64_t member, Ask ask, std::string body, std::uint64_t timeout_ms,
                         io::OneShot<Result<std::string>> done);
   void watch();
-  void set_out_of_touch(bool out);
-  io::Task<> look_again();
+  /// True if the fence stands. Setting `done` ends the wait.
+  io::Task<bool> wait_at_fence(io::Deadline deadline, io::Event done);
+  io::Task<Result<void>> wait_until_applied(std::uint64_t index, const state::Command& command, io::Deadline deadline);
   io::Task<> serve_readers();
   io::Task<Result<void>> read_round();
   /// A majority takes this member for the leader of its term.
@@ -104,7 +115,10 @@ class LeaderProxy {
   io::Timer watch_;
   std::vector<Reader> readers_;  // wait for the next round
   bool reading_ = false;
-  bool out_of_touch_ = false;  // the last reader waited in vain
+  std::list<io::Event> clients_;  // wait in admit()
+  ServiceMode mode_ = ServiceMode::normal;
+  bool has_been_current_ = false;  // until then, the state may be as old as the last snapshot
+  bool is_clock_checked_ = true;
   bool stopping_ = false;
 };
 

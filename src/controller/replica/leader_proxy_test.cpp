@@ -256,35 +256,22 @@ TEST_F(ColleaguesTest, a_leader_that_others_left_cannot_read) {
   EXPECT_TRUE(fence(3));
 }
 
-TEST_F(ColleaguesTest, without_a_majority_readers_wait_once) {
-  for (int i : {0, 1}) members[static_cast<std::size_t>(i)]->log.cut_off = true;
-  agreed.leader = 0;
-  const auto ask = [&] {
-    std::optional<bool> out;
-    io::spawn(into(members[2]->leader_proxy.in_touch(), out));
+TEST_F(ColleaguesTest, the_service_mode_decides_about_waiting_clients) {
+  using enum LeaderProxy::Barrier;
+  const auto read_in = [&](LeaderProxy& proxy, ServiceMode mode) {
+    std::optional<LeaderProxy::Barrier> out;
+    proxy.set_service_mode(ServiceMode::normal);
+    io::spawn(into(proxy.admit(LeaderProxy::Access::read), out));
+    proxy.set_service_mode(mode);
     turn([&] { return out.has_value(); });
     return *out;
   };
-  EXPECT_FALSE(ask());
-  const std::uint64_t begin = io::monotonic_ms();
-  for (int i = 0; i < 10; ++i) EXPECT_FALSE(ask());
-  EXPECT_LT(io::monotonic_ms() - begin, 1000u) << "each waited";
-  members[0]->log.cut_off = false;
-  agreed.leader = 1;
-  turn([&, count = 0]() mutable { return ++count > 200; });
-  EXPECT_TRUE(ask());
-}
-
-// Frozen and woken again, it must not take itself for cut off: what it would answer then may be old.
-TEST_F(ColleaguesTest, a_reader_that_stood_still_looks_again) {
+  EXPECT_EQ(read_in(members[2]->leader_proxy, ServiceMode::normal), current);
+  members[0]->log.cut_off = true;
   agreed.leader = 0;
-  std::optional<bool> current;
-  io::spawn(into(members[1]->leader_proxy.in_touch(), current));
-  turn([count = 0]() mutable { return ++count > 20; });
-  std::this_thread::sleep_for(std::chrono::milliseconds(2500));
-  agreed.leader = 1;
-  turn([&] { return current.has_value(); });
-  EXPECT_TRUE(*current);
+  EXPECT_EQ(read_in(members[2]->leader_proxy, ServiceMode::withdrawn), withdrawn);
+  EXPECT_EQ(read_in(members[2]->leader_proxy, ServiceMode::no_quorum), stale);
+  EXPECT_EQ(read_in(members[1]->leader_proxy, ServiceMode::no_quorum), failed) << "it has never been current";
 }
 
 TEST_F(ColleaguesTest, reads_share_rounds) {

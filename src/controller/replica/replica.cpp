@@ -18,10 +18,11 @@ io::Task<Result<state::Reply>> not_while_mixed() {
       "not supported until the cluster uses a newer state format: upgrade all controllers; see 'flurm versions'");
 }
 
-/// A log that cannot be written decides nothing: nodes say it again, as when no controller is there.
-io::Task<Result<state::Reply>> unreachable_if_unwritten(io::Task<Result<state::Reply>> proposing) {
+/// A log that had failed before took nothing, as if no controller were there. A write that fails may still be found.
+io::Task<Result<state::Reply>> with_disk_error(io::Task<Result<state::Reply>> proposing, bool had_failed) {
   Result<state::Reply> reply = co_await proposing;
-  if (!reply && reply.error().code == Errc::io) reply.error().code = Errc::controller_unreachable;
+  if (!reply && reply.error().code == Errc::io)
+    reply.error().code = had_failed ? Errc::controller_unreachable : Errc::timed_out;
   co_return reply;
 }
 
@@ -36,7 +37,7 @@ Replica::Snapshot Replica::snapshot() {
 io::Task<Result<state::Reply>> Replica::propose(state::Command command) {
   if (state::format_of(command) > state_.format && !std::holds_alternative<state::UseFormat>(command))
     return not_while_mixed();
-  return unreachable_if_unwritten(leader_proxy_->propose(std::move(command)));
+  return with_disk_error(leader_proxy_->propose(std::move(command)), !log_->leads());
 }
 
 io::Task<Result<Replica::Committed>> Replica::commit(const state::Entry& entry) {

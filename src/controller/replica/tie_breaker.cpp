@@ -126,7 +126,7 @@ void TieBreaker::look() {
   } else if (has_ticket() && ticket_.is_shared && !needs_replacement) {
     // Where both start together, each gives the other a moment to be reached.
     const bool is_gone = !other.connected && (!other.version.empty() || now_ms - led_at_ms_ >= kTieAgainMs);
-    if (log_.leader() == 0 && (is_gone || now_ms - led_at_ms_ >= kLeaderlessMs))
+    if ((log_.leader() == 0 && (is_gone || now_ms - led_at_ms_ >= kLeaderlessMs)) || options_.only_other_disk_hangs())
       io::spawn(step_and_tell(claim(), "cluster.tie_lost", kWaits));
   } else if (other.connected && link_.self() < other.member.id && may_note(log_.pair())) {
     io::spawn(step_and_tell(offer(other.member.id), "cluster.no_tie_breaker", kNeedsBoth));

@@ -32,6 +32,7 @@ class TieBreaker : public std::enable_shared_from_this<TieBreaker> {
     /// Both must hold for a new ticket; one that is noted counts in any case.
     bool is_one_of_two = false;         ///< by the configuration
     std::function<bool()> all_know_it;  ///< no controller can go back to a release that has no tickets
+    std::function<bool()> only_other_disk_hangs = [] { return false; };
   };
   TieBreaker(io::Loop& loop, cluster::Link& link, replog::Log& log, Options options);
 

@@ -53,7 +53,7 @@ struct FlurmConf {
   std::uint32_t audit_retention_s = 365 * 24 * 3600, audit_max_size_mib = 32;
 
   // Raft.
-  std::uint32_t raft_election_timeout_min_ms = 150, raft_election_timeout_max_ms = 300;  ///< max: twice min acts
+  std::uint32_t raft_election_timeout_min_ms = 400, raft_election_timeout_max_ms = 800;  ///< max: twice min acts
   std::uint32_t raft_heartbeat_interval_ms = 50;
   std::uint32_t raft_snapshot_interval = 10000;  ///< log entries between snapshots
 

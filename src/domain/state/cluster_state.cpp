@@ -247,6 +247,7 @@ void fields(codec::Archive& ar, ClusterState& s) {
   const auto signed_in = [](const UserSignIns& one, std::uint64_t) { return std::uint64_t{one.user_id}; };
   ar("sign_ins", Table<UserSignIns>{s.sign_ins, signed_in}, codec::since(kHasSignIns));
   ar("audit_trail", s.audit_trail, codec::since(audit::kFirstFormat));
+  ar("time_reset", s.time_reset, codec::since(kResetsTime));
 }
 
 std::string ClusterState::licenses() const {

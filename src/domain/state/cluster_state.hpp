@@ -72,7 +72,8 @@ struct ClusterState {
   /// In which all of this is stored, entries of the log too (state/format.hpp).
   std::uint16_t format = model::kOldestFormat;
   std::uint64_t sequence = 0;  // commands applied
-  TimeS now;                   // time of the newest command; never runs backwards
+  TimeS now;                   // time of the newest command; only ResetTime moves it back
+  TimeS time_reset;            // the last time to which it did; nodes may know a later start of older jobs
   model::Settings settings;
 
   std::uint32_t next_job_id = 1;

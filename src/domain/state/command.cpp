@@ -308,6 +308,8 @@ void fields(codec::Archive& ar, Tick& c) {
 }
 void fields(codec::Archive& ar, UseFormat& c) { ar("format", c.format); }
 
+void fields(codec::Archive& ar, ResetTime& c) { ar("to", c.to); }
+
 void fields(codec::Archive& ar, SetDrain& c) {
   ar("on", c.on);
   ar("reason", c.reason);

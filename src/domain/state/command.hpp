@@ -549,6 +549,12 @@ struct AwaitSteps {
 /// Changes nothing. It carries the audit request of an action outside the state, such as a new debug level.
 struct RecordAction {};
 
+/// Moves the cluster's time back to `to`. Errors: already_done (it is not ahead).
+struct ResetTime {
+  static constexpr std::int64_t kToleranceS = 10;  // the clocks of successive leaders may differ by so much
+  TimeS to;
+};
+
 using CommandKinds =
     std::variant<Configure, SubmitJob, Schedule, CancelJobs, UpdateJobs, RequeueJobs, SuspendJobs, EndBatch,
                  NodeCleaned, LaunchAnswered, RegisterNode, NodesSeen, UpdateNodes, PutPartition, DeletePartition,
@@ -559,7 +565,7 @@ using CommandKinds =
                  PowerNodes, SetPowerExceptions, SetMigration, Adopt, SettleDependencies, SetBufferPools, StageIn,
                  BufferStepEnded, SetFederation, SiblingMessages, SiblingEvent, FederationTick, RemoveSiblingJob,
                  ReleaseJobLock, SetRouting, StartQueuedStep, AwaitSteps, ReconcileRestore, ChangeSignIns,
-                 RecordAction>;
+                 RecordAction, ResetTime>;
 
 namespace detail {
 

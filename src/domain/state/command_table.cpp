@@ -81,6 +81,7 @@ constexpr std::array kCommandTable = {
     declare<ReconcileRestore>("ReconcileRestore", kReconcilesRestores),
     declare<ChangeSignIns>("ChangeSignIns", kHasSignIns),
     declare<RecordAction>("RecordAction", audit::kFirstFormat),
+    declare<ResetTime>("ResetTime", kResetsTime),
 };
 
 consteval bool declares_every_command() {

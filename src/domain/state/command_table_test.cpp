@@ -76,6 +76,7 @@ constexpr std::string_view kGoldenCommands = R"(
 63 ReconcileRestore 15
 64 ChangeSignIns 15
 65 RecordAction 16
+66 ResetTime 16
 )";
 
 struct ReleasedCommands {

@@ -96,6 +96,7 @@ std::span<const Feature> features() {
     features.push_back({kHasSignIns, "sign-in links"});
     features.push_back({kHasSignInNames, "sign-out by user name"});
     features.push_back({audit::kFirstFormat, "audit trail"});
+    features.push_back({kResetsTime, "reset-time"});
     if (kIsNext) features.push_back({kFormat, "made-up"});
     return features;
   }();

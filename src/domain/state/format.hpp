@@ -117,6 +117,8 @@ inline constexpr std::uint16_t kKeepsRequiredReservations = 15;
 /// From this format on, accounting gets the pending reason of array tasks that end before they start.
 inline constexpr std::uint16_t kReportsTaskReasons = 15;
 
+/// The first format with `flurm cluster reset-time`.
+inline constexpr std::uint16_t kResetsTime = 16;
 /// From this format on, users release only their own holds, do not update an expedited job, and give nodes only to
 /// their own jobs.
 inline constexpr std::uint16_t kRestrictsUserUpdates = 16;

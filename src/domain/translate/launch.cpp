@@ -219,10 +219,11 @@ std::optional<wire::Cred> epilog_cred(const state::ClusterState& state, const Jo
   return cred;
 }
 
-wire::KillJob kill_job_message(const Job& job, TimeS now) {
+wire::KillJob kill_job_message(const state::ClusterState& state, const Job& job) {
   wire::StepId whole;
   whole.job_id = job.id;
-  wire::KillJob m = kill_step_message(job, whole, now);
+  wire::KillJob m = kill_step_message(job, whole, state.now);
+  if (job.start_time <= state.time_reset) m.start_time = {};  // or the node would take it for an earlier run's
   m.job_gres_prep = gres_for_scripts(job);
   return m;
 }

@@ -24,7 +24,7 @@ wire::PrologLaunch prolog_launch(const state::ClusterState& state, const model::
 bool lost_a_node(const model::Job& job);
 
 /// REQUEST_TERMINATE_JOB and kin.
-wire::KillJob kill_job_message(const model::Job& job, TimeS now);
+wire::KillJob kill_job_message(const state::ClusterState& state, const model::Job& job);
 /// Its unsigned credential, from which a node that ran no step takes the epilog's variables.
 std::optional<wire::Cred> epilog_cred(const state::ClusterState& state, const model::Job& job, std::uint16_t version);
 /// The same for one step. No epilog runs then, so it tells of no devices.

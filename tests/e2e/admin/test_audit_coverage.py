@@ -27,7 +27,7 @@ CASES = (
     ("scontrol top {behind}", "job.top", "priority", ".*", ".*"),
     ("scontrol hold {waiting}", "job.hold", "hold", "", "admin"),
     ("scontrol update step={running}.0 timelimit=3", "step.update", "time_limit", "UNLIMITED", "00:03:00"),
-    ("scancel --ctld --signal=CONT {running}.0", "step.signal", "signal", "", "18"),
+    ("scancel {running}.0", "step.signal", "signal", "", "9"),
     ("scontrol suspend {running}", "job.suspend", "state", "RUNNING", "SUSPENDED"),
     ("scontrol requeuehold {running}", "job.requeue", "state", "SUSPENDED", "PENDING"),
     ("scancel {waiting}", "job.cancel", "state", "PENDING", "CANCELLED"),
@@ -83,8 +83,6 @@ class Coverage(unittest.TestCase):
                 count = len(c.records()) + 1
                 user = "slurm" if command.startswith("strigger") else None  # its programs run as SlurmUser
                 c.run(*command.format(**jobs).split(), user=user, stdin="0 0 1 1 * true\n")
-                if action == "step.signal":  # one scancel can send several requests
-                    count += c.log("flurmctld").count(" step.kill ") - 1
                 records = c.records()
                 self.assertEqual((records[0]["action"], len(records)), (action, count))
                 self.assertRegex("\n".join("|".join(each.values()) for item in records[0]["objects"]

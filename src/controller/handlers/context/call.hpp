@@ -67,10 +67,13 @@ Answer long_answer(const Call& call, wire::MsgType type, Make make) {
 /// RESPONSE_SLURM_RC.
 inline Answer rc_answer(const Call& call, Errc code) { return rpc::Reply::rc(code, call.version); }
 
+/// "Socket timed out on send/recv operation" (slurm 26.05 slurm/slurm_errno.h SLURM_PROTOCOL_SOCKET_IMPL_TIMEOUT).
+inline constexpr Errc kSocketTimeout{5004};
+
 /// A number that clients know: our own codes, which must not travel, become a general one.
 inline Errc public_code(Errc code) {
-  // Nobody could decide: to the client it is as if no controller had been there.
-  if (code == Errc::timed_out || code == Errc::not_leader || code == Errc::closed) return Errc::controller_unreachable;
+  // The request may have taken effect, so the error must not suggest that it never arrived.
+  if (code == Errc::timed_out || code == Errc::not_leader || code == Errc::closed) return kSocketTimeout;
   return is_own_code(code) ? Errc::error : code;
 }
 inline Answer error_answer(const Call& call, const Error& error) { return rc_answer(call, public_code(error.code)); }

@@ -16,7 +16,8 @@ io::Task<Result<void>> NodeCredentials::verify(std::string signed_bytes, std::st
 }
 
 io::Task<bool> NodeCredentials::is_available() {
-  auto encoding = io::on_worker(loop_, [&authenticator = authenticator_] { return authenticator.encode("").has_value(); });
+  auto encoding =
+      io::on_worker(loop_, [&authenticator = authenticator_] { return authenticator.encode("").has_value(); });
   co_return co_await encoding;
 }
 
@@ -74,8 +75,9 @@ io::Task<Result<TimeS>> RpcNodes::read_clock(std::string node_name) {
     if (may_be_the_version(answer)) continue;
     if (!answer) co_return std::unexpected(answer.error());
     if (!answer->auth) co_return fail(Errc::unexpected_msg, "{}", node_name);
-    auto decoding = io::on_worker(
-        client_.loop(), [this, credential = answer->auth->credential] { return client_.authenticator().decode(credential); });
+    auto decoding = io::on_worker(client_.loop(), [this, credential = answer->auth->credential] {
+      return client_.authenticator().decode(credential);
+    });
     const Result<auth::Decoded> decoded = co_await decoding;
     if (!decoded) co_return std::unexpected(decoded.error());
     co_return decoded->encode_time;

@@ -1,0 +1,211 @@
+// ctld/availability.cpp — see availability.hpp.
+#include "ctld/availability.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "io/clock.hpp"
+#include "io/clock_anchor.hpp"
+#include "replica/leader_proxy.hpp"
+
+namespace flurm::ctld {
+namespace {
+
+constexpr std::uint64_t kCheckMs = 250;
+constexpr std::uint64_t kWriteOverdueMs = 1500;
+
+}  // namespace
+
+Availability::Availability(ControllerContext& context, cluster::Link& link, replog::Log& log,
+                           const MembershipTracker& membership, Listeners listeners)
+    : context_(context),
+      link_(link),
+      log_(log),
+      membership_(membership),
+      listeners_(std::move(listeners)),
+      peers_(
+          link, [this] { return vitals(); },
+          [this] {
+            if (timer_.running()) check_clock();
+          }),
+      timer_(context.loop, [this] { check(); }) {
+  context_.replica.leader_proxy().set_clock_checked(false);
+}
+
+void Availability::start() {
+  timer_.start(kCheckMs, kCheckMs);
+  check();
+}
+
+void Availability::stop() { timer_.stop(); }
+
+Vitals Availability::vitals() const {
+  const replog::Condition condition = log_.condition();
+  // A peer gives up after kContactLostMs. It must not withdraw in favour of one that waits for the same election.
+  const bool is_current = contact_ms_ != 0 && barrier_wait_ms_ < kContactLostMs / 2;
+  return {.serves = timer_.running() && is_current && context_.own_fault.empty() && !is_withdrawn(),
+          .follows_log = !condition.disk_failed && log_.position().halted_at == 0,
+          .disk_hangs = disk_hangs_ && condition.write_wait_ms >= kWriteOverdueMs,
+          .clock_is_wrong = !clock_.own_error().empty(),
+          .clock_us = io::system_clock_us(),
+          .agreed_us = clock_.agreed_us(),
+          .stall_ms = condition.stall_ms};
+}
+
+std::vector<cluster::Member> Availability::serving_peers() const {
+  std::vector<cluster::Member> serving;
+  for (const cluster::Peer& peer : link_.peers())
+    if (const auto report = peers_.report_of(peer);
+        report && report->vitals.serves && membership_.votes(peer.member.id))
+      serving.push_back(peer.member);
+  return serving;
+}
+
+bool Availability::only_peer_disk_hangs() const {
+  return log_.condition().write_wait_ms < kWriteOverdueMs / 2 && std::ranges::any_of(
+                                                                     link_.peers(),
+                                                                     [&](const cluster::Peer& peer) {
+                                                                       const auto report = peers_.report_of(peer);
+                                                                       return report && report->vitals.disk_hangs;
+                                                                     });
+}
+
+std::int64_t Availability::outage_s() const {
+  constexpr std::int64_t kDayS = 86'400;
+  return contact_ms_ == 0 ? kDayS : static_cast<std::int64_t>((io::monotonic_ms() - contact_ms_) / 1000);
+}
+
+void Availability::check() {
+  peers_.poll();
+  check_clock();
+  check_faults();
+  check_contact();
+  choose_mode();
+  check_elections();
+  if (log_.leads() && !context_.own_fault.empty())
+    if (const std::vector<cluster::Member> serving = serving_peers(); !serving.empty())
+      step_down(serving.front(), context_.own_fault);
+}
+
+void Availability::check_clock() {
+  clock_.update(membership_.is_alone(), context_.replica.snapshot()->now);
+  context_.replica.leader_proxy().set_clock_checked(clock_.is_checked());
+}
+
+/// A fault counts if two checks in a row find one: the first after a pause of this process sees outdated facts.
+void Availability::check_faults() {
+  using enum health::Severity;
+  const replog::Condition condition = log_.condition();
+  disk_hangs_ = condition.write_wait_ms >= kWriteOverdueMs;
+  health::Problem found{local_faults_.check(kCheckMs, !membership_.is_alone()), unhealthy};
+  if (found.text.empty() && disk_hangs_) found = {"a write to the Raft log is not completing", degraded};
+  if (found.text.empty() && condition.disk_failed) found = {"a write to the Raft log has failed", degraded};
+  if (found.text.empty()) found = {clock_.own_error(), degraded};
+  if (!std::exchange(had_fault_, !found.text.empty())) found.text.clear();
+
+  if (found.text.empty() != context_.own_fault.empty())
+    found.text.empty() ? log(Level::info, "ctld.fault_cleared")
+                       : log(Level::error, "ctld.fault", {{"error", found.text}});
+  context_.own_fault = found.text;
+  const bool is_of_disk = disk_hangs_ || condition.disk_failed;  // the log reports those itself
+  found.text.empty() || is_of_disk ? fault_.clear() : fault_.set(std::move(found));
+}
+
+void Availability::check_contact() {
+  if (is_at_barrier_)
+    barrier_wait_ms_ += kCheckMs;
+  else
+    io::spawn(pass_barrier());
+  const bool is_lost = barrier_wait_ms_ >= kContactLostMs;
+  if (std::exchange(has_lost_contact_, is_lost) != is_lost && contact_ms_ != 0)
+    log(is_lost ? Level::error : Level::info, "cluster.out_of_touch",
+        {{"reads", is_lost ? "from the local state only if no quorum exists" : "current"}});
+}
+
+io::Task<> Availability::pass_barrier() {
+  constexpr std::uint64_t kAttemptMs = 10'000;
+  is_at_barrier_ = true;
+  for (bool has_passed = false; !has_passed;) {
+    auto waiting = context_.replica.leader_proxy().fence(io::Deadline::in_ms(kAttemptMs));
+    const Result<void> passed = co_await waiting;
+    if (!timer_.running() || (!passed && passed.error().code == Errc::closed)) co_return;
+    has_passed = passed.has_value();
+  }
+  if (std::exchange(contact_term_, log_.position().term) != log_.position().term) listeners_.on_new_leader(outage_s());
+  is_at_barrier_ = false;
+  barrier_wait_ms_ = 0;
+  contact_ms_ = io::monotonic_ms();
+  if (mode_ == ServiceMode::no_quorum) choose_mode();  // no more stale answers from this moment
+}
+
+void Availability::choose_mode() {
+  constexpr std::uint64_t kRecoveryMs = 750;  // so that an intermittent fault does not open and close the port
+  std::vector<PeerCondition> peers;
+  for (const cluster::Peer& peer : link_.peers()) {
+    const auto report = peers_.report_of(peer);
+    // One that has not received the membership yet must assume that all vote.
+    peers.push_back({.votes = log_.members().empty() || membership_.votes(peer.member.id),
+                     .is_down = peer.refuses,
+                     .vitals = report ? std::optional(report->vitals) : std::nullopt});
+  }
+  ServiceMode mode = choose_service_mode({.votes = membership_.votes(link_.self()),
+                                          .follows_log = vitals().follows_log,
+                                          .has_fault = !context_.own_fault.empty(),
+                                          .knows_leader = log_.leader() != 0 && log_.position().halted_at == 0,
+                                          .barrier_wait_ms = barrier_wait_ms_},
+                                         peers);
+  recovered_ms_ = mode == ServiceMode::withdrawn ? 0 : recovered_ms_ + kCheckMs;
+  if (is_withdrawn() && recovered_ms_ < kRecoveryMs && !serving_peers().empty()) mode = ServiceMode::withdrawn;
+
+  const bool was_withdrawn = std::exchange(mode_, mode) == ServiceMode::withdrawn;
+  if (was_withdrawn != is_withdrawn()) {
+    if (is_withdrawn()) {
+      const std::string reason = context_.own_fault.empty() ? "it cannot reach the leader" : context_.own_fault;
+      log(Level::warn, "ctld.withdrawn", {{"reason", reason}});
+      withdrawal_.set({context_.own_fault.empty() ? "clients are refused, because " + reason : "clients are refused"});
+    } else {
+      log(Level::info, "ctld.serving");
+      withdrawal_.clear();
+    }
+    listeners_.on_withdrawal_change();  // first, so that a client that is sent away does not come back here
+  }
+  context_.replica.leader_proxy().set_service_mode(mode_);
+}
+
+void Availability::check_elections() {
+  constexpr std::uint64_t kWindowMs = 60'000;
+  constexpr std::size_t kFrequent = 4;
+  const replog::Condition condition = log_.condition();
+  std::uint32_t stall_ms = condition.stall_ms;
+  for (const cluster::Peer& peer : link_.peers())
+    if (const auto report = peers_.report_of(peer)) stall_ms = std::max(stall_ms, report->vitals.stall_ms);
+  log_.tolerate_stalls(stall_ms);
+
+  const std::uint64_t now_ms = io::monotonic_ms();
+  if (std::exchange(timeouts_seen_, condition.leader_timeouts) != condition.leader_timeouts)
+    timeouts_ms_.push_back(now_ms);
+  while (!timeouts_ms_.empty() && now_ms - timeouts_ms_.front() > kWindowMs) timeouts_ms_.pop_front();
+  if (timeouts_ms_.size() >= kFrequent)
+    instability_.set({"the leader changes often: check the controllers' load and network"});
+  else
+    instability_.clear();
+}
+
+void Availability::step_down(const cluster::Member& successor, const std::string& reason) {
+  if (is_transferring_ || !log_.leads()) return;
+  log(Level::warn, "ctld.stepping_down", {{"successor", successor.name}, {"reason", reason}});
+  io::spawn(transfer(successor.id));
+}
+
+io::Task<> Availability::transfer(std::uint64_t successor) {
+  constexpr std::uint64_t kRetryMs = 2000;  // each attempt delays writes
+  is_transferring_ = true;
+  auto transferring = log_.hand_over(successor);
+  if (const Result<void> transferred = co_await transferring; !transferred) {
+    auto pause = io::sleep(context_.loop, kRetryMs);
+    co_await pause;
+  }
+  is_transferring_ = false;
+}
+
+}  // namespace flurm::ctld

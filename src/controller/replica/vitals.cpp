@@ -1,0 +1,30 @@
+// replica/vitals.cpp — see vitals.hpp.
+#include "replica/vitals.hpp"
+
+#include "transport/bytes.hpp"
+
+namespace flurm::ctld {
+
+// u8 each: serves, follows_log, disk_hangs, clock_is_wrong; u64 each: clock_us, agreed_us; u32 stall_ms
+std::string Vitals::packed() const {
+  std::string out;
+  for (const bool flag : {serves, follows_log, disk_hangs, clock_is_wrong})
+    cluster::put(out, static_cast<std::uint8_t>(flag));
+  for (const std::int64_t time_us : {clock_us, agreed_us}) cluster::put(out, static_cast<std::uint64_t>(time_us));
+  cluster::put(out, stall_ms);
+  return out;
+}
+
+Result<Vitals> Vitals::unpacked(std::string_view bytes) {
+  constexpr std::size_t kBytes = 24;
+  if (bytes.size() < kBytes) return fail(Errc::corrupt, "malformed response ({} bytes)", bytes.size());
+  return Vitals{.serves = bytes[0] != 0,
+                .follows_log = bytes[1] != 0,
+                .disk_hangs = bytes[2] != 0,
+                .clock_is_wrong = bytes[3] != 0,
+                .clock_us = static_cast<std::int64_t>(cluster::get<std::uint64_t>(bytes, 4)),
+                .agreed_us = static_cast<std::int64_t>(cluster::get<std::uint64_t>(bytes, 12)),
+                .stall_ms = cluster::get<std::uint32_t>(bytes, 20)};
+}
+
+}  // namespace flurm::ctld
