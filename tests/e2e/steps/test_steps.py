@@ -83,6 +83,15 @@ class Srun(StepTest):
         if not (cluster.REAL or cluster.REAL_NODES):  # slurmstepd loses this line at times, under slurmctld too
             self.assertIn("CANCELLED", out)
 
+    @unittest.skipIf(cluster.REAL or cluster.REAL_CONTROLLER, "slurmctld passes only while the step lingers")
+    def test_cancel_a_step_with_a_pending_job_behind(self):
+        """scancel then sends its request twice."""
+        job = self.c.submit("--wrap=while :; do srun sh -c 'echo started $SLURM_STEP_ID; sleep 60'; done")
+        self.c.submit("--hold", "--wrap=true")
+        for step in range(10):
+            self.c.wait_text(f"slurm-{job}.out", f"started {step}")
+            self.c.run("scancel", f"{job}.{step}")
+
     def test_cancel_while_it_waits(self):
         self.start("salloc", "-N3", "--exclusive", "sleep", "30")
         wait_for(lambda: self.c.squeue("%t") == [["R"]], 20, "the first allocation")

@@ -13,6 +13,7 @@
 #include "handlers/context/next_job_guess.hpp"
 #include "handlers/context/node_records.hpp"
 #include "handlers/context/partition_records.hpp"
+#include "handlers/context/recent_step_kills.hpp"
 #include "handlers/context/sackd_hosts.hpp"
 #include "handlers/context/sluids.hpp"
 #include "handlers/context/step_rounds.hpp"
@@ -56,6 +57,7 @@ struct Controller : ControllerContext {
   NextJobGuess next_job;
   Sluids sluids;
   SackdHosts sackd_hosts;
+  RecentStepKills recent_step_kills;
   StepRounds step_rounds{loop, replica};
   sched::Planner admission;                                  ///< whether a submitted job could ever run
   io::FairGate forecasts{loop, {.each_user = 1, .all = 2}};  ///< each is a plan from nothing

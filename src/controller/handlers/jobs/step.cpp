@@ -279,12 +279,19 @@ io::Task<Answer> cancel_step(Controller& c, Call call) {
   const auto* request = call.as<wire::JobStepKill>();
   if (!request) co_return rc_answer(call, Errc::communications_receive);
   const wire::StepId id = request->step_id;
+  std::optional<RecentStepKills::Kill> kill;
   {
     const auto snapshot = c.replica.snapshot();
     const Job* job = snapshot->job(id.job_id);
     if (!job) co_return rc_answer(call, Errc::invalid_job_id);
     const JobRight needed = id.step_id == kNoVal32 ? JobRight::manage : JobRight::speak_for;
     if (!permits(c, call, needed, *job)) co_return rc_answer(call, Errc::user_id_missing);
+    if (request->signal == state::kSigKill && request->flags == 0 && id.step_id != kNoVal32)
+      kill = {id.job_id, job->restart_count, slot_of(id), call.uid};
+  }
+  if (kill && c.recent_step_kills.has(*kill)) {
+    skip_audit(call.audit);
+    co_return rc_answer(call, Errc::success);
   }
   state::Command command;
   if (id.step_id == kNoVal32) {
@@ -306,6 +313,7 @@ io::Task<Answer> cancel_step(Controller& c, Call call) {
        {"uid", call.uid},
        {"rc", errc_name(reply->code)}});
   c.leader.schedule_soon();
+  if (kill && reply->code == Errc::success) c.recent_step_kills.add(*kill);
   co_return rc_answer(call, public_code(reply->code));
 }
 
