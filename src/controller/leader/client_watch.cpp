@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "io/clock.hpp"
+#include "state/edit.hpp"
 #include "state/restore.hpp"
 #include "translate/step.hpp"
 #include "wire/msg/srun.hpp"
@@ -44,6 +45,19 @@ bool may_be_unclaimed(const state::ClusterState& state, const model::Job& job) {
          (state.migration.revision == 0 || job.submit_time > state.migration.since);
 }
 
+/// An srun that made its own allocation releases it after its step. Only the command line tells it from salloc.
+bool is_left_by_srun(const state::ClusterState& state, const model::Job& job) {
+  if (!has_holder(job) || job.request->batch || job.next_step == 0 || (job.het && job.het->offset != 0) ||
+      state.migration.beside_slurm())
+    return false;
+  const std::string_view line = job.request->submit_line, program = line.substr(0, line.find(' '));
+  if (program != "srun" && !program.ends_with("/srun")) return false;
+  bool has_steps = false;
+  for (const JobId each : state::components_of(state, job.id))
+    state.for_steps_of(each, [&](const auto&) { has_steps = true; });
+  return !has_steps;
+}
+
 }  // namespace
 
 ClientWatch::ClientWatch(ControllerContext& context, rpc::Client& client, Delivery& delivery, Scheduler& scheduler)
@@ -57,6 +71,7 @@ void ClientWatch::start() {
   ++leadership_epoch_;
   heard_.clear();
   checked_.clear();
+  unreleased_.clear();
   leads_since_ = io::now();
   claims_checked_ms_ = io::monotonic_ms();
   timer_.start(1000, 1000);
@@ -80,6 +95,7 @@ void ClientWatch::beat() {
   if (io::monotonic_ms() - claims_checked_ms_ >= kClaimCheckEveryMs) {
     claims_checked_ms_ = io::monotonic_ms();
     look_for_unclaimed(*state);
+    look_for_unreleased(*state);
   }
   if (context_.config->inactive_limit != 0) look_for_inactive(*state);
 }
@@ -148,6 +164,34 @@ void ClientWatch::look_for_unclaimed(const state::ClusterState& state) {
   });
 }
 
+/// The first round that finds a job only notes it: its release is usually on the way.
+void ClientWatch::look_for_unreleased(const state::ClusterState& state) {
+  const std::set<JobId> before = std::exchange(unreleased_, {});
+  state.active.for_each([&](std::uint64_t, const auto& job) {
+    if (!is_left_by_srun(state, *job)) return true;
+    unreleased_.insert(job->id);
+    if (before.contains(job->id) && releasing_.insert(job->id).second) io::spawn(release_if_gone(job));
+    return true;
+  });
+}
+
+io::Task<> ClientWatch::release_if_gone(ClientContact::JobPtr job) {
+  const std::uint64_t epoch = leadership_epoch_;
+  auto pinging = clients_.ping(job);
+  const ClientContact::Outcome outcome = co_await pinging;
+  const auto state = context_.replica.snapshot();
+  if (const model::Job* current = state->job(job->id); outcome == ClientContact::Outcome::refused &&
+                                                       epoch == leadership_epoch_ && current &&
+                                                       is_left_by_srun(*state, *current)) {
+    std::uint32_t status = 0;
+    for (const JobId each : state::components_of(*state, job->id))
+      status = std::max(status, state->job(each)->derived_exit_code);
+    auto releasing = give_back(job->id, job->request->user_id, status);
+    co_await releasing;
+  }
+  releasing_.erase(job->id);
+}
+
 /// An allocation that is granted at once works without connections to the client, for example behind a NAT. There a
 /// refused connection proves nothing, so it counts only with a further reason.
 bool ClientWatch::expects_to_reach(const model::Job& job) const {
@@ -177,9 +221,9 @@ io::Task<> ClientWatch::check_claim(ClientContact::JobPtr job) {
   if (!is_settled) checked_.erase(job->id);
 }
 
-io::Task<> ClientWatch::give_back(JobId job, std::uint32_t user) {
+io::Task<> ClientWatch::give_back(JobId job, std::uint32_t user, std::uint32_t wait_status) {
   log(Level::info, "job.client_gone", {{"job_id", job.v}});
-  auto proposal = context_.replica.propose(state::EndAllocation{.job = job, .uid = user});
+  auto proposal = context_.replica.propose(state::EndAllocation{.job = job, .uid = user, .wait_status = wait_status});
   std::ignore = co_await proposal;
   scheduler_.request();
 }
@@ -193,7 +237,7 @@ io::Task<> ClientWatch::ping(model::Job job, std::uint64_t epoch) {
   const Result<rpc::Response> answered = co_await call;
   if (epoch != leadership_epoch_) co_return;
   if (!answered && rpc::nobody_listens(answered.error()) && may_be_deserted(*context_.replica.snapshot(), job))
-    io::spawn(give_back(job.id, job.request->user_id));
+    io::spawn(give_back(job.id, job.request->user_id, 0));
   if (!answered) co_return;
   if (const auto heard = heard_.find(job.id); heard != heard_.end()) heard->second.at_ms = io::monotonic_ms();
 }

@@ -34,6 +34,16 @@ def kill_client(client):
     client.stderr.close()
 
 
+def kill_with_children(client):
+    """salloc's command has inherited its listening socket, and srun's child would release the allocation."""
+    if client.poll() is None:
+        with frozen(client.pid):
+            for child in pathlib.Path(f"/proc/{client.pid}/task/{client.pid}/children").read_text().split():
+                kill(int(child))
+            client.kill()
+        client.wait()
+
+
 class OneController(unittest.TestCase):
     def site(self, *lines, **options):
         return self.enterContext(Configured("SlurmctldDebug=verbose", *lines, nodes=2, **options))
@@ -67,6 +77,24 @@ class OneController(unittest.TestCase):
         c.open_gate("end")
         stopped.communicate(timeout=60)
         self.assertEqual(stopped.returncode, 0)
+
+    def test_gone_without_a_release(self):
+        c = self.site()
+        clients = {name: c.spawn("srun", "-J" + name, "sh", "-c", f"echo >{name}; {c.gate('end')}; exit {code}", **QUIET)
+                   for name, code in (("good", 0), ("bad", 3), ("living", 0))}
+        c.try_run("salloc", "-Jsalloc", "sh", "-c", "srun true; kill -9 $PPID")
+        for name in clients:
+            c.wait_text(name, "\n")
+        jobs = dict(c.squeue("%j %i"))
+        for name in ("good", "bad"):
+            kill_with_children(clients[name])
+        with frozen(clients["living"].pid):
+            c.open_gate("end")
+            ended = [c.wait_end(jobs[name], 60) for name in ("good", "bad")]
+            self.assertEqual([(job["JobState"], job["ExitCode"]) for job in ended],
+                             [("COMPLETED", "0:0"), ("FAILED", "3:0")])
+            self.assertEqual([c.state(jobs[name]) for name in ("living", "salloc")], ["RUNNING"] * 2)
+        self.assertEqual(clients["living"].wait(60), 0)
 
     def test_gone_before_the_request_is_read(self):
         c = self.site()
@@ -119,17 +147,8 @@ class ChangeOfLeader(unittest.TestCase):
     def start(self, c, *argv):
         client = subprocess.Popen(argv, env={**os.environ, "SLURM_CONF": c.conf}, cwd=c.work, stdin=subprocess.DEVNULL,
                                   start_new_session=True, **QUIET)
-        self.addCleanup(self.kill, client)
+        self.addCleanup(kill_with_children, client)
         return client
-
-    def kill(self, client):
-        """With its command, which has inherited its listening socket."""
-        if client.poll() is None:
-            with frozen(client.pid):
-                for child in pathlib.Path(f"/proc/{client.pid}/task/{client.pid}/children").read_text().split():
-                    kill(int(child))
-                client.kill()
-            client.wait()
 
     def test_clients_that_are_gone_with_the_leader(self):
         c = self.enterContext(Cluster(nodes=3, controllers=3))
@@ -140,7 +159,7 @@ class ChangeOfLeader(unittest.TestCase):
         status = c.run(c.bin + "/flurm", "cluster", "status", "--json")
         kill(c.pid(re.search(r'"leader":"([^"]+)"', status)[1]))
         for client in clients[:2]:
-            self.kill(client)
+            kill_with_children(client)
         wait_for(lambda: c.try_run("scontrol", "release", jobs["pending"]).returncode == 0, 60, "a new leader")
         for name in ("pending", "granted"):
             c.wait_state(jobs[name], "FAILED", seconds=60)
