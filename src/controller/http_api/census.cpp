@@ -1,6 +1,8 @@
 // http_api/census.cpp — see census.hpp.
 #include "http_api/census.hpp"
 
+#include "state/faulty_nodes.hpp"
+
 namespace flurm::api {
 
 void Census::update(const State& state) {
@@ -12,7 +14,8 @@ void Census::update(const State& state) {
     if (const auto before = counted_.extract(id)) count(before.mapped(), -1);
     if (!node || node->removed) return;
     const bool is_silent = node->has(model::node_flag::no_respond) && !node->asleep();
-    count(counted_[id] = {node_state(*node), !node->jobs.empty(), is_silent, capacity_of(state, *node),
+    const bool is_faulty = node->has(model::node_flag::drain) && flurm::state::is_fault_reason(node->reason);
+    count(counted_[id] = {node_state(*node), !node->jobs.empty(), is_silent, is_faulty, capacity_of(state, *node),
                           load_of(state, *node)},
           1);
   });
@@ -38,6 +41,7 @@ void Census::count(const CountedNode& node, std::int64_t sign) {
   if (node.state == "future") return;
   all_nodes += sign;
   if (node.has_jobs) nodes_with_jobs += sign;
+  if (node.is_faulty) faulty_nodes += sign;
   if (node.is_silent) silent_nodes += sign;
   if (node.is_silent && node.has_jobs) silent_nodes_with_jobs += sign;
   Load& rest = node.state == "idle" || node.state == "mixed" || node.state == "allocated" ? idle : unavailable;

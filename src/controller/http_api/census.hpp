@@ -19,6 +19,7 @@ class Census {
   std::map<std::string_view, std::int64_t> nodes;  ///< by node_state()
   std::int64_t all_nodes = 0, nodes_with_jobs = 0;
   std::int64_t silent_nodes = 0, silent_nodes_with_jobs = 0;  ///< not responding
+  std::int64_t faulty_nodes = 0;                              ///< drained because they cannot launch jobs
   Load allocated, idle, unavailable;
 
   std::int64_t nodes_in(std::string_view state) const { return nodes.contains(state) ? nodes.at(state) : 0; }
@@ -26,7 +27,7 @@ class Census {
  private:
   struct CountedNode {
     std::string_view state;
-    bool has_jobs = false, is_silent = false;
+    bool has_jobs = false, is_silent = false, is_faulty = false;
     Load all, used;
   };
   void count(const model::Job& job, std::int64_t sign);

@@ -55,10 +55,15 @@ std::vector<health::Problem> health_problems(const Observed& now) {
       all.push_back({fmt::format("sibling cluster {} is unreachable", state.federation.member(id)->name)});
   if (census.all_nodes != 0 && census.nodes_in("down") == census.all_nodes)
     all.push_back({"no node is up"});
+  else if (census.all_nodes != 0 &&
+           census.nodes_in("down") + census.nodes_in("drained") + census.nodes_in("draining") == census.all_nodes)
+    all.push_back({"every node is drained or down"});
   else if (2 * census.silent_nodes > census.all_nodes)
     all.push_back({"most nodes are not responding"});
   else if (census.silent_nodes_with_jobs != 0)
     all.push_back({fmt::format("{} node(s) with jobs are not responding", census.silent_nodes_with_jobs)});
+  if (census.faulty_nodes != 0)
+    all.push_back({fmt::format("{} node(s) cannot launch jobs: see 'sinfo -R'", census.faulty_nodes)});
   if (const std::int64_t ahead_s = state.now - io::now(); ahead_s > flurm::state::ResetTime::kToleranceS)
     all.push_back({fmt::format(
         "the cluster's time is {} s ahead and has stopped: check the clock, then run 'flurm cluster reset-time'",

@@ -19,4 +19,9 @@ inline constexpr Errc kScriptNotStarted = Errc::node_not_avail;
 inline constexpr std::string_view kRejectsCredentials =
     "Cannot launch jobs: the node rejects valid credentials; check its munged, key and clock";
 
+/// Whether `reason` is one that a node's daemon or the leader gives for a fault of the node.
+inline bool is_fault_reason(std::string_view reason) {
+  return reason.starts_with("Cannot launch jobs: ") || reason.starts_with("Cannot confine jobs: ");
+}
+
 }  // namespace flurm::state

@@ -8,6 +8,7 @@ import unittest
 
 from harness.cluster import wait_for
 from harness.faulty_node import UNDER_SLURMCTLD, FaultyNode
+from harness.outages import wait_health
 from harness.slurm_site import main
 
 only_flurmctld = unittest.skipIf(UNDER_SLURMCTLD, "slurmctld waits for SlurmdTimeout")
@@ -62,6 +63,15 @@ class Spool(FaultTest):
         self.site()
         self.fill_spool()
         self.assert_takes_itself_out("SlurmdSpoolDir .* is full")
+
+    @only_flurmctld
+    def test_health_reports_it_until_the_administrator_acts(self):
+        c = self.site()
+        self.fill_spool()
+        c.submit(script="true")
+        wait_health(c, "1 node(s) cannot launch jobs")
+        c.run("scontrol", "update", "nodename=n1", "state=drain", "reason=disk ordered")
+        wait_for(lambda: "cannot launch" not in c.try_run(c.bin + "/flurm", "health").stdout, 30, "no such problem")
 
     def test_room_for_the_job_directory_and_one_file(self):
         c = self.site()
