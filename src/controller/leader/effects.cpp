@@ -109,6 +109,13 @@ auto signing(Make* make, ControllerContext& context, const std::shared_ptr<const
   };
 }
 
+/// A signature carries the time of this host's clock. If that has just jumped, the next leader's is valid.
+void retry_invalid_credential(Result<Errc>& answered, unsigned& refusals) {
+  if (answered != Errc::node_invalid_job_credential || refusals >= kRevokedTries) return;
+  ++refusals;
+  answered = fail(*answered, "the node rejects the job's credential; compare the clocks");
+}
+
 }  // namespace
 
 std::uint64_t Effects::backoff_ms(unsigned attempt) {
@@ -293,6 +300,7 @@ io::Task<Effects::Tried> Effects::launch_once(const Effect& effect, unsigned att
     ++refusals;
     answered = fail(*answered, "{} is still terminating an earlier run of the job", job->batch_host);
   }
+  retry_invalid_credential(answered, refusals);
   if (!answered) {
     log_retry("job.launch_retry", effect.job, job->batch_host, attempt, answered.error());
     if (!body) co_return Tried{};
@@ -393,6 +401,7 @@ io::Task<Effects::Tried> Effects::prolog_once(const Effect& effect, model::NodeI
     ++refusals;  // as in launch_once()
     answered = fail(*answered, "{} is still terminating an earlier run of the job", node->config.name);
   }
+  retry_invalid_credential(answered, refusals);
   if (!answered) {
     log_retry("job.prolog_retry", effect.job, node->config.name, attempt, answered.error());
     auto draining = drain_if_rejecting(id, answered.error().code, rejections);

@@ -149,6 +149,15 @@ class Cluster(SiteTest):
         self.assertEqual(self.field(job, "T"), "RUNNING")
         self.assertIn("later", self.run_client("scontrol", "show", "res"))
 
+    def test_a_launch_just_after_the_leaders_clock_has_jumped(self):
+        for _ in range(3):  # the leader notices within half a second
+            host = self.lead("ctl2")
+            self.wait_state(self.submit("-wn1", seconds=0), "COMPLETED")  # its connection to the node stays open
+            with turned(host, clock_s=600):
+                job = self.submit("-wn1", "--no-requeue", seconds=0, via=hosts["ctl1"])
+                wait_for(lambda: self.field(job, "T") in ("COMPLETED", "FAILED"), 60, "the job's end")
+            self.assertEqual(self.field(job, "T"), "COMPLETED")
+
     def test_a_leader_that_cannot_reach_flurmdbd_steps_down(self):
         host = self.lead("ctl2")
         with cut([host], hosts_of("dbd")):
@@ -188,7 +197,10 @@ class Cluster(SiteTest):
         self.run_client("scontrol", "update", "node=n[1-3]", "state=down", "reason=test")
         self.addCleanup(login().run, "scontrol", "update", "node=n[1-3]", "state=resume")
         self.wait_health("degraded: no node is up")
+        self.run_client("scontrol", "update", "node=n1", "state=resume")
+        self.run_client("scontrol", "update", "node=n1", "state=drain", "reason=test")
+        self.wait_health("degraded: every node is drained or down")
 
 
 if __name__ == "__main__":
-    main(nodes=3, flurm_conf=["RaftSnapshotInterval=50"])
+    main(nodes=3, scripts=True, flurm_conf=["RaftSnapshotInterval=50"])
