@@ -96,6 +96,7 @@ void Leader::stop() {
 
 void Leader::look() {
   parts_->effects.look();
+  parts_->monitor.look();
   parts_->federation.look();
   parts_->buffers.look();
   parts_->reporter.look();

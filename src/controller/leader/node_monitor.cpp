@@ -80,6 +80,7 @@ void NodeMonitor::start() {
   beaten_ = started_ = energy_asked_ = now;
   const auto state = context_.replica.snapshot();
   changeable_ = state->settings.features.changeable;
+  last_nodes_ = state->nodes;
   timer_.start(1000, 1000);
   watched_.clear();
   state->nodes.for_each([&](std::uint64_t, const auto& node) {
@@ -95,8 +96,20 @@ void NodeMonitor::start() {
   });
 }
 
+void NodeMonitor::look() {
+  if (!timer_.running()) return;
+  const auto state = context_.replica.snapshot();
+  PersistentMap<Node>::diff(last_nodes_, state->nodes, [&](std::uint64_t id, const auto& before, const auto& node) {
+    const auto watch = watched_.find(static_cast<model::NodeId>(id));
+    if (watch != watched_.end() && before && node && before->base == NodeBase::down && node->base != NodeBase::down)
+      watch->second.is_resumed = true;
+  });
+  last_nodes_ = state->nodes;
+}
+
 void NodeMonitor::stop() {
   timer_.stop();
+  last_nodes_ = {};
   silent_since_.clear();
   for (const auto& [id, watch] : watched_)
     if (watch.silent) silent_since_[id] = watch.last_heard;
@@ -116,7 +129,7 @@ void NodeMonitor::heard_from(const std::string& name, TimeS listed_at) {
       return std::min(state->now, listed_at) - state->job(job)->start_time < young_s;
     });
     watch.look_again = young ? steady_now() + young_s + 1 : TimeS{};
-    watch.silent = false;
+    watch.silent = watch.is_resumed = false;
   }
 }
 
@@ -185,9 +198,11 @@ void NodeMonitor::beat() {
       io::spawn(send(id, wire::MsgType::REQUEST_NODE_REGISTRATION_STATUS));
     }
     const std::int64_t every_s = watch.silent ? std::min<std::int64_t>(ping_interval_s(), 10) : ping_interval_s();
-    if (now - std::max(watch.asked, watch.last_heard) >= every_s) {
+    // A node that was down may still run jobs that have ended or moved. Its registration lists them.
+    const bool is_resumed = std::exchange(watch.is_resumed, false);
+    if (is_resumed || now - std::max(watch.asked, watch.last_heard) >= every_s) {
       watch.asked = now;
-      io::spawn(ping(id, false));
+      io::spawn(ping(id, is_resumed));
       if (!watch.silent && may_have_lost_jobs(*node, io::now(), every_s)) watch.look_again = now;
     }
     return true;
@@ -245,6 +260,7 @@ io::Task<> NodeMonitor::ping(model::NodeId id, bool wants_registration) {
     const bool was_silent = watch.silent || node->has(model::node_flag::no_respond);
     watch.silent = false;
     watch.last_heard = steady_now();
+    if (was_silent && !must_register) watch.look_again = watch.last_heard;  // it may have been down meanwhile
     if (!response->is<wire::PingSlurmdResponse>()) co_return;
     const auto& load = response->as<wire::PingSlurmdResponse>();
     if (!was_silent && load.cpu_load == node->cpu_load && load.free_mem == node->free_memory) co_return;

@@ -21,6 +21,8 @@ class NodeMonitor {
 
   void start();
   void stop();
+  /// After each change of the state.
+  void look();
   /// The node's daemon has just registered, with the jobs that it had at `listed_at`.
   void heard_from(const std::string& node, TimeS listed_at);
   /// Sends a request without a body to every node: to register, to read its configuration again, to shut down.
@@ -34,6 +36,7 @@ class NodeMonitor {
     TimeS asked;      // last ping
     TimeS look_again; // ask for another registration then: jobs too young to be missed stood in the last one
     bool silent = false;
+    bool is_resumed = false;  // it has left the state DOWN since the last beat
   };
   void beat();
   void note_silent_nodes();
@@ -56,6 +59,7 @@ class NodeMonitor {
   std::size_t sending_ = 0;
   bool is_setting_down_ = false;
   std::map<model::NodeId, Watch> watched_;
+  PersistentMap<model::Node> last_nodes_;
   std::set<model::NodeId> rebooting_;  // get a health check when they are back
   TimeS beaten_, started_, energy_asked_;
   std::vector<std::string> changeable_;           // features, as of the last call for registrations

@@ -96,5 +96,37 @@ class Scripts(unittest.TestCase):
                  "the end of the prologs")
 
 
+class Cleanup(unittest.TestCase):
+    def start(self):
+        self.c = self.enterContext(ConfiguredVariant("Epilog={etc}/epilog", scripts={"epilog": "echo ran >>epilogs"}))
+        self.c.submit("--no-requeue", script="echo $PPID >stepd; " + self.c.gate("end"))
+        self.c.wait_text("stepd", "\n")
+        return self.c
+
+    def assert_cleaned_up(self):
+        wait_for(lambda: self.c.words("epilogs"), 30, "the epilog")
+        wait_for(lambda: not any(name.startswith("job") for name in os.listdir(self.c.dir + "/spool/n1")), 20,
+                 "a clean spool")
+        self.assertEqual(self.c.words("epilogs"), ["ran"])
+
+    @unittest.skipIf(UNDER_SLURMCTLD, "slurmctld terminates jobs on a node that is set down")
+    def test_a_job_that_ended_while_its_node_was_down(self):
+        c = self.start()
+        c.run("scontrol", "update", "nodename=n1", "state=down", "reason=test")
+        c.open_gate("end")
+        c.wait_log("slurmctld", "job.batch_complete")
+        c.run("scontrol", "update", "nodename=n1", "state=resume")
+        self.assert_cleaned_up()
+
+    def test_a_step_daemon_that_is_killed_after_the_end(self):
+        c = self.start()
+        c.stop("slurmctld")
+        c.open_gate("end")
+        c.wait_log("n1", "REQUEST_COMPLETE_BATCH_SCRIPT")
+        os.kill(int(c.words("stepd")[0]), signal.SIGKILL)
+        c.start("slurmctld")
+        self.assert_cleaned_up()
+
+
 if __name__ == "__main__":
     main()

@@ -2,7 +2,6 @@
 
 import os
 import re
-import signal
 import socket
 import struct
 import time
@@ -28,11 +27,12 @@ class Registration(unittest.TestCase):
         lines = "".join(f"NodeName={node} Port={port} {shape}\n" for node, port in zip(nodes, ports))
         cls.c = cls.enterClassContext(Cluster(nodes=1, extra="SlurmdParameters=\n" + lines))
 
-    def register(self, name, status=0, host="host", conf_hash=NO_VAL, job=None, flags=0, feature=None, **hardware):
+    def register(self, name, status=0, host="host", conf_hash=NO_VAL, job=None, flags=0, feature=None, uptime=70,
+                 **hardware):
         self.now = int(time.time())
         body = struct.pack(">2QI", self.now, self.now - 50, status)
         body += b"".join(map(packed, ("", "", host, name, "vax", "", "Ultrix")))
-        body += struct.pack(">5HQI", *(HARDWARE | hardware).values()) + struct.pack(">3IQ", 70, conf_hash, 125, 42)
+        body += struct.pack(">5HQI", *(HARDWARE | hardware).values()) + struct.pack(">3IQ", uptime, conf_hash, 125, 42)
         body += struct.pack(">4I", 1, job, 0, NO_VAL) if job else bytes(4)
         body += struct.pack(">HI", flags, 0) + struct.pack(">QIQI2Q", 11, 150, 12, 200, 13, 14) + packed("22.05.1")
         body += struct.pack(">B", feature is not None) + packed("") + packed(feature or "")
@@ -66,12 +66,19 @@ class Registration(unittest.TestCase):
             self.c.wait_text("pid", "\n")
             self.c.run("scontrol", "update", "nodename=n1", "state=down", "reason=test")
             self.c.run("scontrol", "update", "nodename=n1", "state=resume")
-            os.kill(self.c.pid("n1"), signal.SIGHUP)  # it registers
             wait_for(lambda: not os.path.exists("/proc/" + self.c.read("pid").strip()), 30, "the end of the stray job")
             completed = self.c.wait_end(self.c.submit())["JobId"]
             self.register("n1", job=int(completed), cpus=1024, sockets=1024, memory=1 << 30)
             self.c.run("srun", "true")
             self.assertEqual(set(re.findall(r"job.stray job_id=(\d+)", self.c.log("flurmctld"))), {running})
+
+    def test_a_list_from_before_the_launch_loses_no_job(self):
+        with Cluster(nodes=1, extra="BatchStartTimeout=1\n") as self.c:
+            job = self.c.submit("--no-requeue", script="echo >up; exec sleep 600")
+            self.c.wait_text("up", "\n")
+            time.sleep(2)
+            self.register("n1", cpus=1024, sockets=1024, memory=1 << 30, uptime=10**8)
+            self.assertEqual(self.c.state(job), "RUNNING")
 
     def test_different_configuration(self):
         for flag, name in ("+NO_CONF_HASH", "x1"), ("-NO_CONF_HASH", "x2"):

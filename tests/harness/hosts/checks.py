@@ -244,7 +244,10 @@ def check_scripts(runs):
         if not any(at < run.start for at in times["prolog", run.id, run.node]):
             find("ANOMALY", "a job started before its prolog", f"{describe(run)} {context(run.start)}")
         if not any(at > run.last for at in times["epilog", run.id, run.node]):
-            find("ANOMALY", "no epilog followed a run", f"{describe(run)} {context(run.last)}")
+            # After a crash, a node knows only the jobs that had a step, as in Slurm.
+            crashed = run.ended and during(run.last, run.last + 5, run.node, names=["crash_node"])
+            find("expected" if crashed else "ANOMALY", "no epilog followed a run",
+                 f"{describe(run)} {context(run.last)}")
 
 
 def check_logs():

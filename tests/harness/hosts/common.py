@@ -1,5 +1,6 @@
 """Settings and small helpers of a site of separate hosts. A process has at most one such site."""
 
+import atexit
 import collections
 import contextlib
 import glob
@@ -25,7 +26,8 @@ RUN = types.SimpleNamespace(bin=built_programs(), start=now(), dir=None, cluster
 def enter_namespaces():
     """Runs this program again as the first process of new network, mount and PID namespaces. All ends with it."""
     if os.getpid() == 1:
-        warnings.filterwarnings("ignore", "subprocess .* is still running")
+        # At exit, because unittest resets the filters. The site's processes end with this one.
+        atexit.register(warnings.simplefilter, "ignore", ResourceWarning)
         return
     if os.geteuid() != 0 or subprocess.run(["unshare", "-nmpf", "true"], capture_output=True).returncode != 0:
         print("Skipped module: needs root and namespaces", file=sys.stderr)

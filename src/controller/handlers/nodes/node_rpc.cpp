@@ -13,6 +13,7 @@
 #include "leader/defer_batch.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
+#include "state/restore.hpp"
 #include "translate/gpu_tres.hpp"
 #include "translate/info.hpp"
 #include "translate/step.hpp"
@@ -117,6 +118,41 @@ io::Task<> handle_stray(Controller& c, std::shared_ptr<const model::Node> node, 
   if (!has_left) log(Level::error, "job.stray", {{"job_id", job.v}, {"node", node->config.name}});
   // slurmd may have further steps by now.
   if ((!has_left || runs_slurmd(*node)) && !may_be_slurms(*state, job)) c.leader.abort_stray(node->id, job);
+}
+
+/// The list may have been made just before a launch that was delayed, for example by the loss of a quorum. So the node
+/// is asked about each batch job that it has omitted. Returns those that are not lost.
+io::Task<std::vector<JobId>> launched_meanwhile(Controller& c, std::string name, std::vector<JobId> listed) {
+  const auto state = c.replica.snapshot();
+  const model::Node* node = state->node(name);
+  std::vector<JobId> present;
+  if (!node) co_return present;
+  std::ranges::sort(listed);
+  bool responds = true;
+  for (const JobId id : node->jobs) {
+    const model::Job& job = *state->job(id);
+    if (!job.request->batch || job.batch_host != name || std::ranges::binary_search(listed, id)) continue;
+    if (!job.launched) present.push_back(id);
+    if (!job.launched || !responds || state::is_unconfirmed(*state, job)) continue;
+    wire::CancelTasks probe;
+    probe.step_id.job_id = id;
+    probe.step_id.step_id = kBatchStep;
+    probe.signal = 0;
+    probe.flags = runs_slurmd(*node) ? 0 : kill_flag::steps_only;
+    auto asking = c.leader.delivery().order(*node, wire::MsgType::REQUEST_SIGNAL_TASKS, probe);
+    const Result<Errc> code = co_await asking;
+    responds = code.has_value();
+    if (code == Errc::success || code == Errc::transition_state_no_update) present.push_back(id);
+  }
+  co_return present;
+}
+
+/// flurmnd lists an extern step for each job that it has not cleaned up. That does not show that its script runs.
+bool lacks_script(const state::ClusterState& state, const std::string& name, const wire::StepId& step) {
+  const model::Job* job = state.job(step.job_id);
+  const model::Node* node = state.node(name);
+  return step.step_id == kExternStep && job && job->request->batch && job->batch_host == name && node &&
+         !runs_slurmd(*node);
 }
 
 /// When the node listed its jobs. A registration may have been long on its way; a clock that is ahead does not count.
@@ -249,6 +285,7 @@ io::Task<Answer> register_node(Controller& c, Call call) {
   command.daemon_start_time = status->slurmd_start_time;
   command.running_steps.emplace();
   for (const wire::StepId& step : status->step_id) {
+    if (lacks_script(*snapshot, status->node_name, step)) continue;
     command.running_jobs.push_back(step.job_id);
     command.running_steps->push_back({.job = step.job_id, .slot = slot_of(step)});
   }
@@ -262,6 +299,9 @@ io::Task<Answer> register_node(Controller& c, Call call) {
     judge_memory(*c.config, node->config.real_memory, command);
     add_young_jobs(*snapshot, *node, listed_at(*status), command.running_jobs);
   }
+  auto confirming = launched_meanwhile(c, status->node_name, command.running_jobs);
+  const std::vector<JobId> present = co_await confirming;
+  command.running_jobs.insert(command.running_jobs.end(), present.begin(), present.end());
   command.gres = reported_gres(*status, call.version);
   auto proposal = c.replica.propose(std::move(command));
   const Result<state::Reply> reply = co_await proposal;

@@ -46,10 +46,12 @@ wire::NodeRegistrationStatus Registration::message(Errc status, std::uint16_t pr
     // A batch step counts as running from its order until its end is acknowledged, also while it has no supervisor; else the
     // controller would miss its job, and start it again.
     const bool is_under_way = job->batch_ordered && job->wait_status == kNoVal32 && (job->launching > 0 || job->reports > 0);
-    if (is_under_way && !job->steps.contains(kBatchStep)) {
+    // A job without steps may have ended while this node was down. Only an order to abort it then runs its epilog.
+    const bool is_idle = job->steps.empty() && !job->terminating && !job->epilog_done;
+    if (is_under_way ? !job->steps.contains(kBatchStep) : is_idle) {
       wire::StepId& step = m.step_id.emplace_back();
       step.job_id = JobId{job_id};
-      step.step_id = kBatchStep;
+      step.step_id = is_under_way ? kBatchStep : kExternStep;
       step.sluid = job->known_sluid();
     }
     for (const auto& [step_id, link] : job->steps) {

@@ -219,7 +219,8 @@ io::Task<void> Reporter::report(Reporter& self, NodeJobPtr job, StepLink::Ptr li
       (void)co_await answering;
     }
     auto releasing = link->ask(exec::StepFrame::release);
-    (void)co_await releasing;
+    if (const auto released = co_await releasing; !released)  // it was killed after the step's end
+      directory = step_directory(self.node_.setup.settings.spool_directory, job->id(), state.key.step_id);
     link->close();
   }
   if (!directory.empty()) remove_step_files(directory, state.key.step_id);
