@@ -1,11 +1,17 @@
 // sim/accounting.cpp — see accounting.hpp.
 #include "sim/accounting.hpp"
 
+#include "codec/unpack.hpp"
+#include "io/timer.hpp"
 #include "rpc/frames.hpp"
+#include "sim/node.hpp"
+#include "sim/requester.hpp"
 #include "state/cluster_state.hpp"
+#include "wire/accounting_status.hpp"
 #include "wire/msg/dbd_jobs.hpp"
 #include "wire/msg/dbd_messages.hpp"
 #include "wire/msg/persist.hpp"
+#include "wire/unsafe_settings.hpp"
 
 namespace flurm::sim {
 namespace {
@@ -16,8 +22,11 @@ rpc::Reply persist_rc(std::uint32_t code, std::uint16_t version) {
   return rpc::Reply::of(PERSIST_RC, wire::PersistRc{.rc = code}, version);
 }
 
-/// The database has one association, for root.
-rpc::Reply query_response(wire::MsgType type, std::uint16_t version) {
+std::string address_of(const std::string& peer) { return peer.substr(0, peer.rfind(':')); }
+
+}  // namespace
+
+rpc::Reply AccountingDaemon::query_response(wire::MsgType type, std::uint16_t version) const {
   const auto list = [version]<class List>(wire::MsgType response, List message, decltype(List::list) records) {
     message.list = std::move(records);
     return rpc::Reply::of(response, message, version);
@@ -29,11 +38,12 @@ rpc::Reply query_response(wire::MsgType type, std::uint16_t version) {
     case DBD_GET_QOS:
       return list(DBD_GOT_QOS, wire::QosList{}, {{.id = 1, .name = "normal"}});
     case DBD_GET_USERS:
-      return list(DBD_GOT_USERS, wire::UserList{}, {{.default_acct = "root", .name = "root"}});
+      return list(DBD_GOT_USERS, wire::UserList{}, associations_.users());
     case DBD_GET_ASSOCS:
-      return list(DBD_GOT_ASSOCS, wire::AssocList{},
-                  {{.acct = "root", .cluster = "sim", .id = 1},
-                   {.acct = "root", .cluster = "sim", .id = 2, .is_def = 1, .parent_id = 1, .user = "root"}});
+      return list(DBD_GOT_ASSOCS, wire::AssocList{}, associations_.all());
+    case DBD_GET_CLUSTERS:
+      return list(DBD_GOT_CLUSTERS, wire::ClusterList{},
+                  {{.control_port = controller_.empty() ? 0U : kControllerPort, .name = "sim"}});
     case DBD_GET_WCKEYS:
       return list(DBD_GOT_WCKEYS, wire::WckeyList{}, {});
     case DBD_GET_RES:
@@ -45,21 +55,68 @@ rpc::Reply query_response(wire::MsgType type, std::uint16_t version) {
   }
 }
 
-}  // namespace
-
 void AccountingDaemon::start() {
   constexpr std::uint16_t kPort = 6819;
   if (process_ && process_->alive) return;
   process_ = &World::the().start_process(machine_);
   World::the().as(*process_, [this] {
     Run& run = runs_.emplace_back();
-    run.server = rpc::Server::listen(run.loop, munge_, {.port = kPort}, [this](rpc::Request request) {
+    run.server = rpc::Server::listen(run.loop, run.munge, {.port = kPort}, [this](rpc::Request request) {
                    return handle(std::move(request));
                  }).value();
   });
 }
 
+void AccountingDaemon::change_associations() {
+  if (!process_->alive) return;
+  Run& run = runs_.back();
+  run.updates.push_back({++run.last_update, codec::pack(associations_.change(), wire::v24_11)});
+  World::the().as(*process_, [&] { io::spawn(send_updates(run)); });
+}
+
+void AccountingDaemon::Run::drop_through(std::uint64_t number) {
+  while (!updates.empty() && updates.front().number <= number) updates.pop_front();
+  if (updates.empty()) has_failed = false;
+}
+
+io::Task<> AccountingDaemon::send_updates(Run& run) {
+  if (std::exchange(run.is_sending, true)) co_return;
+  while (!run.updates.empty()) {
+    const Update update = run.updates.front();
+    rpc::CallOptions options;
+    options.timeout_ms = 5000;
+    options.connect_ms = 2000;
+    const rpc::Address to{address_of(controller_), kControllerPort};
+    auto calling = run.client.call(to, ACCOUNTING_UPDATE_MSG, update.body, wire::v24_11, options);
+    const Result<rpc::Response> response = co_await calling;
+    run.has_failed = !succeeded(response) && !run.updates.empty();
+    if (!run.has_failed || !is_flurmdbd_) {
+      run.drop_through(update.number);
+      continue;
+    }
+    auto pause = io::sleep(run.loop, number_between(250, 4000));
+    co_await pause;
+  }
+  run.is_sending = false;
+}
+
+rpc::Reply AccountingDaemon::status(const rpc::Request& request) {
+  const auto asked = codec::unpack<wire::AccountingStatusRequest>(request.body(), request.version()).value();
+  Run& run = runs_.back();
+  const bool is_registered = request.peer == controller_;
+  if (is_registered) run.drop_through(asked.loaded_update);
+  const wire::AccountingStatus status{
+      .is_registered = is_registered, .last_update = run.last_update, .updates_delayed = run.has_failed};
+  return rpc::Reply::of(wire::kAccountingStatus, status, request.version());
+}
+
 io::Task<rpc::Reply> AccountingDaemon::handle(rpc::Request request) {
+  if (request.type() == wire::kAccountingStatus) co_return status(request);
+  if (request.type() == DBD_REGISTER_CTLD) {
+    controller_ = request.peer;
+    const wire::PersistRc accepted{.comment = std::string(is_flurmdbd_ ? wire::kKnowsUnsafeSettings : "")};
+    co_return rpc::Reply::of(PERSIST_RC, accepted, request.version());
+  }
   if (request.type() == DBD_CLUSTER_TRES && !std::exchange(knows_cluster_, true))
     co_return persist_rc(wire::DbdClusterTres::first_registration, request.version());
   if (request.type() != DBD_SEND_MULT_MSG) co_return query_response(request.type(), request.version());
@@ -83,7 +140,9 @@ rpc::Reply AccountingDaemon::record(const rpc::Message& message) {
   return rpc::Reply::of(DBD_ID_RC, wire::DbdIdRc{.job_id = job, .db_index = job}, message.version());
 }
 
-std::string AccountingDaemon::difference(const state::ClusterState& state) const {
+std::string AccountingDaemon::difference(const state::ClusterState& state, const Machine& leader) const {
+  if (address_of(controller_) != leader.address) return "the leader is not registered with accounting";
+  if (std::string found = associations_.difference(*state.books); !found.empty()) return found;
   for (const auto& [job, step] : started_steps_)
     if (!ended_steps_.contains({job, step})) return fmt::format("step {}.{} never ended in accounting", job, step);
   std::string found;

@@ -4,7 +4,6 @@
 #include <csignal>
 #include "io/clock.hpp"
 #include "state/cluster_state.hpp"
-#include "wire/msg/allocation.hpp"
 #include "wire/msg/crontab.hpp"
 #include "wire/msg/job_complete.hpp"
 #include "wire/msg/job_control.hpp"
@@ -71,8 +70,19 @@ void JobUser::act() {
   const bool running = chance(0.6);
   const auto job = pick(running);
   if (!job) return;
-  if (running && chance(0.6)) return io::spawn(run_step(job));
+  if (running && chance(0.6) && (job->request->batch || allocations_.is_claimed(*job))) return io::spawn(run_step(job));
   chance(0.5) || !has_corrected_format(judge_) ? change(*job) : update(*job);
+}
+
+void JobUser::cancel_abandoned() {
+  if (const auto state = judge_.state())
+    state->active.for_each([&](std::uint64_t id, const auto& job) {
+      if (allocations_.is_abandoned(*job))
+        requester_.send(
+            REQUEST_KILL_JOB,
+            wire::JobStepKill{.step_id = step_of(job->id), .sjob_id = std::to_string(id), .signal = SIGKILL});
+      return true;
+    });
 }
 
 wire::JobDesc JobUser::new_job() {
@@ -101,11 +111,8 @@ void JobUser::submit() {
     wire::JobDescList components{{desc, new_job()}};
     for (wire::JobDesc& each : components.jobs) each.min_cpus = each.min_nodes = each.max_nodes = 1;
     send(REQUEST_SUBMIT_BATCH_HET_JOB, components);
-  } else if (chance(0.15)) {
-    desc.script.reset();
-    desc.resp_host = desc.alloc_node = requester_.machine().address;
-    desc.alloc_resp_port = desc.other_port = kUnusedPort;  // like an salloc that has died
-    send(REQUEST_RESOURCE_ALLOCATION, desc);
+  } else if (chance(0.25)) {
+    allocations_.start(std::move(desc));
   } else if (chance(0.08) && has_corrected_format(judge_)) {
     desc.crontab_entry = every_minute();
     send(REQUEST_UPDATE_CRONTAB, wire::CrontabUpdateRequest{.crontab = "* * * * * true\n", .jobs = {{desc}}});
@@ -119,12 +126,6 @@ io::Task<> JobUser::await_job(Requester::Call call, std::string name) {
   const Result<rpc::Response> response = co_await call;
   if (response && response->is<wire::SubmitResponse>())
     promises_.accept(response->as<wire::SubmitResponse>().step_id.job_id.v, name);
-  if (!response || !response->is<wire::ResourceAllocationResponse>()) co_return;
-  const JobId job = response->as<wire::ResourceAllocationResponse>().step_id.job_id;
-  promises_.accept(job.v, name);
-  auto working = requester_.pause(0, 3000);
-  co_await working;
-  if (chance(0.9)) requester_.send(REQUEST_COMPLETE_JOB_ALLOCATION, wire::CompleteJobAllocation{step_of(job)});
 }
 
 void JobUser::change(const model::Job& job) {

@@ -8,6 +8,7 @@
 #include "fmt/format.h"
 #include "io/clock.hpp"
 #include "io/timer.hpp"
+#include "sim/faulty_launch.hpp"
 #include "sim/requester.hpp"
 #include "wire/msg/batch_job_launch.hpp"
 #include "wire/msg/job_complete.hpp"
@@ -51,7 +52,10 @@ void Node::start() {
   });
 }
 
-void Node::kill() { World::the().kill(*process_, false); }
+void Node::kill() {
+  World::the().kill(*process_, false);
+  std::erase_if(jobs_, [](const auto& each) { return !each.second.is_recorded; });
+}
 
 void Node::power_off() {
   if (!std::exchange(is_on_, false)) return;
@@ -75,19 +79,26 @@ std::uint32_t Node::cpus_in_use() const {
   return sum;
 }
 
+io::Task<Result<rpc::Response>> Node::call(MsgType type, std::string body) {
+  const std::size_t first = World::the().random().between(0, controllers_.size() - 1);
+  for (std::size_t i = 0; i < controllers_.size(); ++i) {
+    const std::string& host = controllers_[(first + i) % controllers_.size()];
+    rpc::CallOptions options;
+    options.timeout_ms = 5000;
+    auto calling = daemon_->client.call({host, kControllerPort}, type, body, kVersion, std::move(options));
+    Result<rpc::Response> answer = co_await calling;
+    if (answer && !has_code(answer, Errc::protocol_authentication) && !has_code(answer, Errc::in_standby_use_backup) &&
+        !has_code(answer, Errc::controller_unreachable))
+      co_return answer;
+  }
+  co_return fail(Errc::communications_connection);
+}
+
 io::Task<std::uint32_t> Node::tell(MsgType type, std::string body) {
-  World& world = World::the();
   for (std::uint64_t pause_ms = 100;; pause_ms = std::min<std::uint64_t>(pause_ms * 2, 3000)) {
-    const std::size_t first = world.random().between(0, controllers_.size() - 1);
-    for (std::size_t i = 0; i < controllers_.size(); ++i) {
-      const std::string& host = controllers_[(first + i) % controllers_.size()];
-      rpc::CallOptions options;
-      options.timeout_ms = 5000;
-      auto call = daemon_->client.call({host, kControllerPort}, type, body, kVersion, std::move(options));
-      const Result<rpc::Response> answer = co_await call;
-      if (!answer || has_code(answer, Errc::protocol_authentication)) continue;
+    auto calling = call(type, body);
+    if (const Result<rpc::Response> answer = co_await calling; answer)
       co_return answer->is<wire::ReturnCode>() ? answer->as<wire::ReturnCode>().return_code : 0;
-    }
     auto pause = io::sleep(daemon_->loop, pause_ms);
     co_await pause;
   }
@@ -108,7 +119,10 @@ io::Task<> Node::register_here() {
   status.flags = wire::slurmd_reg_flag_resp;
   status.version = "flurm-sim";
   for (const auto& [id, job] : jobs_)
-    if (!job.reported) status.step_id.push_back(batch_step(id));
+    if (!job.reported || !job.ending) {
+      status.step_id.push_back(batch_step(id));
+      if (job.reported) status.step_id.back().step_id = kExternStep;
+    }
   auto telling = tell(MsgType::MESSAGE_NODE_REGISTRATION_STATUS, codec::pack(status, kVersion));
   co_await telling;
   registering_ = false;
@@ -131,6 +145,11 @@ io::Task<rpc::Reply> Node::handle(rpc::Request request) {
     case MsgType::REQUEST_NODE_REGISTRATION_STATUS:
       io::spawn(register_here());
       break;
+    case MsgType::REQUEST_SIGNAL_TASKS:
+      if (const auto& order = request.as<wire::CancelTasks>();
+          order.signal == 0 && !jobs_.contains(order.step_id.job_id.v))
+        code = Errc::invalid_job_id;
+      break;
     case MsgType::REQUEST_PING:
       co_return rpc::Reply::of(MsgType::RESPONSE_PING_SLURMD, wire::PingSlurmdResponse{}, request.version());
     case MsgType::REQUEST_REBOOT_NODES:
@@ -149,8 +168,14 @@ Errc Node::launch(const rpc::Request& request) {
   const auto& order = request.as<wire::BatchJobLaunch>();
   const std::uint32_t id = order.cred.step_id.job_id.v, restart = order.restart_cnt;
   if (const auto there = jobs_.find(id); there != jobs_.end()) {
-    if (there->second.restart != restart) return Errc::duplicate_job_id;
-    return Errc::success;
+    Job& known = there->second;
+    if (known.restart < restart && !known.ending) {  // as flurmnd: the node was down when that run was requeued
+      ended_.ordered(id, known.restart, known.started_at, known.started_at, io::now());
+      finish(id, known, SIGKILL);
+      known.aborted = known.ending = true;
+      io::spawn(clean_up(id, known.restart));
+    }
+    return known.restart == restart ? Errc::success : Errc::duplicate_job_id;
   }
   if (ended_.refuses(id, restart, order.cred.job_start_time, order.cred.ctime)) {
     if (!ended_.was_here(id, restart)) return Errc::node_credential_revoked;
@@ -160,6 +185,15 @@ Errc Node::launch(const rpc::Request& request) {
     over.ended = true;
     over.wait_status = ended_.wait_status(id);
     io::spawn(watch(id, restart));
+    return Errc::success;
+  }
+  if (has_full_spool_) {
+    jobs_[id] = {.restart = restart,
+                 .started_at = order.cred.job_start_time,
+                 .wait_status = kNoVal32,
+                 .ended = true,
+                 .is_recorded = false};
+    io::spawn(fail_launch(id, restart));
     return Errc::success;
   }
   Ledger::Run& run = ledger_.runs[{id, restart}];
@@ -177,6 +211,15 @@ Errc Node::launch(const rpc::Request& request) {
         fmt::format("{} has {} CPUs and runs jobs on {}", machine_.name, kNodeCpus, cpus_in_use()));
   io::spawn(watch(id, restart));
   return Errc::success;
+}
+
+io::Task<> Node::fail_launch(std::uint32_t id, std::uint32_t restart) {
+  ledger_.given_back.insert(id);
+  FaultyLaunch launch{daemon_->loop, std::bind_front(&Node::call, this), machine_.name, JobId{id}, restart};
+  auto giving = give_back(std::move(launch));
+  if (const bool is_requeued = co_await giving; !is_requeued)
+    ledger_.faults.push_back(fmt::format("{} has a full spool, and cannot have job {} requeued", machine_.name, id));
+  if (const auto it = jobs_.find(id); it != jobs_.end() && it->second.restart == restart) it->second.reported = true;
 }
 
 void Node::finish(std::uint32_t id, Job& job, std::uint32_t wait_status) {

@@ -28,6 +28,7 @@ struct Ledger {
     bool over = false;
   };
   std::map<std::pair<std::uint32_t, std::uint32_t>, Run> runs;  // by job and restart count
+  std::set<std::uint32_t> given_back;                           // jobs that a node with a full spool could not launch
   std::vector<std::string> faults;                              // invariants that a node saw broken
   /// Jobs are suspended or nodes are set down. Both free CPUs before the node hears of it.
   bool may_oversubscribe = false;
@@ -47,6 +48,8 @@ class Node {
   void power_off();
   /// It boots within two seconds, unless it is on.
   void power_on();
+  /// While it is full, each launch fails, and the node drains itself.
+  void set_spool_full(bool is_full) { has_full_spool_ = is_full; }
   bool running() const { return process_ && process_->alive; }
   const std::string& name() const { return machine_.name; }
 
@@ -57,6 +60,7 @@ class Node {
     Micros ends_at = 0;
     std::uint32_t wait_status = 0;
     bool ended = false, aborted = false, reported = false, ending = false;
+    bool is_recorded = true;  ///< in the spool, where the next daemon finds it
   };
   /// One life of the daemon.
   struct Daemon {
@@ -72,6 +76,9 @@ class Node {
   io::Task<> watch(std::uint32_t id, std::uint32_t restart);
   io::Task<> clean_up(std::uint32_t id, std::uint32_t restart);
   io::Task<> register_here();
+  io::Task<> fail_launch(std::uint32_t id, std::uint32_t restart);
+  /// Tries each controller once.
+  io::Task<Result<rpc::Response>> call(wire::MsgType type, std::string body);
   /// Repeats until a controller answers.
   io::Task<std::uint32_t> tell(wire::MsgType type, std::string body);
   void finish(std::uint32_t id, Job& job, std::uint32_t wait_status);
@@ -84,7 +91,7 @@ class Node {
   Daemon* daemon_ = nullptr;
   std::map<std::uint32_t, Job> jobs_;    // on the node's disk: they outlive the daemon
   noded::EndedJobs ended_{"", TimeS{}};  // as flurmnd's own
-  bool registering_ = false, is_on_ = true;
+  bool registering_ = false, is_on_ = true, has_full_spool_ = false;
   TimeS boot_time_{1};
 };
 

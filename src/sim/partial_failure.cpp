@@ -5,6 +5,7 @@
 
 #include "ctld/core.hpp"
 #include "io/clock.hpp"
+#include "sim/site_settings.hpp"
 
 namespace flurm::sim {
 
@@ -22,7 +23,7 @@ PartialFailure::PartialFailure(const std::vector<Controller*>& members, const st
   });
 
   Machine& machine = victim_->machine();
-  switch (number_between(0, 6)) {
+  switch (number_between(0, 7)) {
     case 0:
       description_ = "is cut off from the other controllers";
       for (const Controller* other : members)
@@ -49,6 +50,11 @@ PartialFailure::PartialFailure(const std::vector<Controller*>& members, const st
     case 5:
       description_ = "has lost munged";
       machine.has_munged = false;
+      break;
+    case 6:
+      description_ = "is cut off from the accounting daemon";
+      must_not_lead_ = false;
+      world.cut(machine, *world.machine(kAccountingHost));
       break;
     default:
       description_ = "has a wrong clock";

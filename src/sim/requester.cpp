@@ -29,11 +29,16 @@ bool succeeded(const Result<rpc::Response>& response) { return has_code(response
 
 void Requester::start(const std::function<io::Task<>()>& main) {
   World& world = World::the();
-  world.as(world.start_process(machine_), [&] {
+  process_ = &world.start_process(machine_);
+  world.as(*process_, [&] {
     loop_ = std::make_unique<io::Loop>(1);
     client_ = std::make_unique<rpc::Client>(*loop_, munge_);
     io::spawn(main());
   });
+}
+
+std::unique_ptr<rpc::Server> Requester::listen(std::uint16_t port, rpc::Handler handler) {
+  return rpc::Server::listen(*loop_, munge_, {.port = port}, std::move(handler)).value();
 }
 
 Requester::Call Requester::call_in_order(wire::MsgType type, std::string body) {

@@ -5,6 +5,7 @@
 #include <vector>
 #include "auth/munge.hpp"
 #include "rpc/client.hpp"
+#include "rpc/server.hpp"
 #include "sim/world.hpp"
 #include "wire/msg/job_desc.hpp"
 
@@ -49,7 +50,10 @@ class Requester {
   }
   static io::Task<> discard(Call call);
   io::Task<> pause(std::uint64_t ms_min, std::uint64_t ms_max);
+  std::unique_ptr<rpc::Server> listen(std::uint16_t port, rpc::Handler handler);
   const Machine& machine() const { return machine_; }
+  /// After start().
+  Process& process() const { return *process_; }
 
  private:
   Call call_in_order(wire::MsgType type, std::string body);
@@ -58,6 +62,7 @@ class Requester {
   std::vector<std::string> controllers_;
   std::uint16_t version_;
   bool tries_in_order_ = false;
+  Process* process_ = nullptr;
   auth::Munge munge_;
   std::unique_ptr<io::Loop> loop_;
   std::unique_ptr<rpc::Client> client_;

@@ -42,8 +42,9 @@ class Scenario {
     // Whoever waits longest: a launch that a dead node did not answer, an epilog whose report was lost.
     for (const Micros patience = world_.now() + 400 * kSecond; world_.now() < patience && judge_.unfinished() > 0;)
       if (!pass(world_.now() + kSecond)) return outcome();
-    // Entries that the last jobs' ends bring may still be on their way to a follower.
-    for (int tries = 0; tries < 20; ++tries) {
+    // Entries that the last jobs' ends bring may still be on their way to a follower. The leader compares its
+    // associations with the database every 30 s.
+    for (int tries = 0; tries < 45; ++tries) {
       broken_.clear();
       if (!pass(world_.now() + kSecond)) return outcome();
       if (broken_ = workload_->check_end(); broken_.empty()) broken_ = judge_.end();

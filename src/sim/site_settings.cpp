@@ -11,6 +11,7 @@ SiteSettings SiteSettings::random(bool has_oldest_format) {
   site.preempt_mode = site.suspends_or_fails && chance(0.4) ? "SUSPEND,GANG" : one_of({"REQUEUE", "CANCEL"});
   // Before format 15, a job that is suspended during PrologSlurmctld never launches.
   site.may_have_prolog = !has_oldest_format || site.preempt_mode != "SUSPEND,GANG";
+  site.has_inactive_limit = chance(0.3);
   return site;
 }
 
@@ -21,9 +22,10 @@ std::string SiteSettings::text() const {
       preempt_mode, kLicense, kLicenseCount, kUrgentPartition);
   lines +=
       "DependencyParameters=kill_invalid_depend\nScronParameters=enable\n"
-      "MaxNodeCount=10\nInactiveLimit=6\nRebootProgram=/sim/reboot\nResumeTimeout=8\nSuspendTimeout=2\n";
+      "MaxNodeCount=10\nRebootProgram=/sim/reboot\nResumeTimeout=8\nSuspendTimeout=2\n";
   lines += fmt::format("SchedulerParameters=requeue_delay=2{}\n", one_of({"", ",bf_licenses"}));
   if (suspends_or_fails && chance(0.4)) lines += "SlurmdTimeout=3\n";
+  if (has_inactive_limit) lines += "InactiveLimit=6\n";
   if (accounting)
     lines +=
         fmt::format("AccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageHost={}\n", kAccountingHost);

@@ -111,6 +111,16 @@ std::string check_starts(const state::ClusterState& before, const state::Cluster
   });
 }
 
+std::string check_given_back(const state::ClusterState& state, const std::set<std::uint32_t>& jobs) {
+  for (const std::uint32_t id : jobs) {
+    const Job* job = state.job(JobId{id});
+    if (job && (job->state.base == model::JobBase::failed || job->launch_failures != 0 ||
+                job->reason == model::JobReason::max_requeue || job->state_desc.str().starts_with("launch failed")))
+      return fmt::format("job {} is held or has failed because of a full spool", id);
+  }
+  return {};
+}
+
 std::string check_drained(const state::ClusterState& state) {
   std::string found = first_violation(state.jobs, [&](const Job& job) -> std::string {
     if (!job.state.finished())

@@ -7,6 +7,7 @@
 
 #include <sys/socket.h>
 
+#include <array>
 #include <coroutine>
 #include <deque>
 #include <map>
@@ -49,6 +50,7 @@ struct Stream::Impl : std::enable_shared_from_this<Stream::Impl> {
   bool severed = false;  // nothing more reaches the other end
 
   void send(Piece kind, std::string bytes = {}) {
+    if (kind == Piece::data && !ended && other) other->process->addressed_at = World::the().now();
     sent.push_back({kind, std::move(bytes)});
     carry(World::the().latency());
   }
@@ -295,17 +297,20 @@ void Stream::keep_alive() {}
 const std::string& Stream::peer() const { return impl_->peer; }
 std::string Stream::peer_host() const { return impl_->peer.substr(0, impl_->peer.rfind(':')); }
 std::optional<PeerCredentials> Stream::peer_credentials() const { return std::nullopt; }
-/// PersistentClient::peer_left() peeks at the descriptor, so a live persistent connection needs an idle socket.
+/// Callers poll the descriptor to learn whether the peer has left, so it is a real socket in the same condition.
 int Stream::fd() const {
-  if (!impl_ || impl_->ended || impl_->was_reset) return -1;
-  if (!impl_->links_clusters() && !impl_->peer.ends_with(":6819")) return -1;  // the accounting daemon
-  static const int idle = [] {
-    int ends[2];
-    const int result = socketpair(AF_UNIX, SOCK_STREAM, 0, ends);
+  const auto socket_whose_peer_has = [](std::optional<int> shut_down) {
+    std::array<int, 2> ends{};
+    const int result = socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data());
     FLURM_CHECK(result == 0, "socketpair failed");
+    if (shut_down) shutdown(ends[1], *shut_down);
     return ends[0];
-  }();
-  return idle;
+  };
+  static const int idle = socket_whose_peer_has({}), ended = socket_whose_peer_has(SHUT_WR),
+                   reset = socket_whose_peer_has(SHUT_RDWR);
+  if (!impl_) return -1;
+  if (impl_->was_reset) return reset;
+  return impl_->ended ? ended : idle;
 }
 
 Result<std::unique_ptr<Listener>> Listener::tcp(Loop& loop, const std::string& host, std::uint16_t port,

@@ -9,14 +9,17 @@ namespace flurm::sim {
 
 Workload::Workload(const std::vector<std::string>& controllers, const Nodes& nodes, const Judge& judge, Ledger& ledger,
                    Promises& promises, SiteSettings site, bool trace)
-    : nodes_(nodes),
+    : controllers_(controllers),
+      nodes_(nodes),
+      judge_(judge),
       ledger_(ledger),
       trace_(trace),
       site_(std::move(site)),
       requester_(World::the().add_machine("login"), controllers, wire::v26_05),
-      user_(requester_, judge, site_, promises),
+      allocations_(*World::the().machine("login"), controllers, promises),
+      user_(requester_, judge, site_, promises, allocations_),
       administrator_(requester_, judge, site_, static_cast<std::uint32_t>(nodes.size())),
-      accounting_(World::the().add_machine(kAccountingHost)) {
+      accounting_(World::the().add_machine(kAccountingHost), chance(0.5)) {
   World& world = World::the();
   world.settings = site_.text();
   world.backfills_shortest_first = chance(0.3);
@@ -31,6 +34,8 @@ io::Task<> Workload::run() {
   for (;;) {
     auto pause = drains_ ? requester_.pause(500, 1000) : requester_.pause(0, 400);
     co_await pause;
+    if (drains_ && !site_.has_inactive_limit) user_.cancel_abandoned();
+    if (!drains_ && site_.accounting && chance(0.1)) accounting_.change_associations();
     if (drains_)
       administrator_.unblock();
     else if (chance(0.15))
@@ -59,18 +64,50 @@ void Workload::check_entry(const state::ClusterState& state, const state::Entry&
   if (trace_)
     fmt::print(stderr, "{:>12} us  entry {}: {} {}\n", World::the().now(), state.sequence,
                state::command_name(entry.command), state::describe(entry));
-  if (const std::string violation = check_starts(checked_, state); !violation.empty())
-    ledger_.faults.push_back(violation);
+  for (const std::string& violation :
+       {check_starts(checked_, state), check_given_back(state, ledger_.given_back), allocations_.check(state, entry)})
+    if (!violation.empty()) ledger_.faults.push_back(violation);
   checked_ = state;
 }
 
 std::string Workload::inject_fault(std::uint64_t for_ms) {
-  if (site_.accounting && chance(0.2)) {
+  return site_.accounting && chance(0.35) ? disturb_accounting(for_ms) : disturb_node(for_ms);
+}
+
+std::string Workload::disturb_accounting(std::uint64_t for_ms) {
+  World& world = World::the();
+  if (chance(0.4)) {
+    accounting_.change_associations();
     accounting_.kill();
-    World::the().at(World::the().now() + for_ms * kMilli, nullptr, [this] { accounting_.start(); });
+    world.at(world.now() + for_ms * kMilli, nullptr, [this] { accounting_.start(); });
     return "the accounting daemon is killed";
   }
-  Node& node = *nodes_[World::the().random().between(0, nodes_.size() - 1)];
+  if (chance(0.2)) {
+    accounting_.forget_controller();
+    return "the accounting daemon forgets the controller";
+  }
+  const Controller* only = chance(0.3) ? judge_.leader() : nullptr;
+  for_ms *= 3;
+  for (const std::string& name : controllers_) {
+    const Machine& controller = *world.machine(name);
+    if (only && &only->machine() != &controller) continue;
+    world.cut(accounting_.machine(), controller);
+    world.at(world.now() + for_ms * kMilli, nullptr,
+             [this, &controller] { World::the().join(accounting_.machine(), controller); });
+  }
+  accounting_.change_associations();
+  return fmt::format("the accounting daemon is cut off from {} for {} ms", only ? "the leader" : "all", for_ms);
+}
+
+std::string Workload::disturb_node(std::uint64_t for_ms) {
+  World& world = World::the();
+  Node& node = *nodes_[world.random().between(0, nodes_.size() - 1)];
+  if (chance(0.15)) {
+    for_ms *= 3;
+    node.set_spool_full(true);
+    world.at(world.now() + for_ms * kMilli, nullptr, [&node] { node.set_spool_full(false); });
+    return fmt::format("the spool of {} is full for {} ms", node.name(), for_ms);
+  }
   if (!site_.suspends_or_fails || !node.running() || !chance(0.15)) return {};
   node.power_off();
   node.power_on();
@@ -79,7 +116,8 @@ std::string Workload::inject_fault(std::uint64_t for_ms) {
 
 std::string Workload::check_end() const {
   if (std::string violation = check_drained(checked_); !violation.empty()) return violation;
-  return site_.accounting ? accounting_.difference(checked_) : "";
+  const Controller* leader = judge_.leader();
+  return site_.accounting && leader ? accounting_.difference(checked_, leader->machine()) : "";
 }
 
 }  // namespace flurm::sim

@@ -15,7 +15,7 @@ class Workload {
   Workload(const std::vector<std::string>& controllers, const Nodes& nodes, const Judge& judge, Ledger& ledger,
            Promises& promises, SiteSettings site, bool trace);
 
-  /// May kill the accounting daemon for so long, or reboot a node. Returns a description, or nothing.
+  /// May inject a fault of the accounting daemon or of a node, for about so long. Returns a description, or nothing.
   std::string inject_fault(std::uint64_t for_ms);
   /// No more new work; the administrator lets all jobs finish.
   void drain() { drains_ = true; }
@@ -24,14 +24,19 @@ class Workload {
 
  private:
   io::Task<> run();
+  std::string disturb_accounting(std::uint64_t for_ms);
+  std::string disturb_node(std::uint64_t for_ms);
   bool run_program(const std::string& program, const std::string& argument);
   void check_entry(const state::ClusterState& state, const state::Entry& entry);
 
+  const std::vector<std::string> controllers_;
   const Nodes& nodes_;
+  const Judge& judge_;
   Ledger& ledger_;
   const bool trace_;
   const SiteSettings site_;
   Requester requester_;
+  AllocationClients allocations_;
   JobUser user_;
   Administrator administrator_;
   AccountingDaemon accounting_;
