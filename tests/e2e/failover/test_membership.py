@@ -15,6 +15,7 @@ import unittest
 
 from harness import runner
 from harness.cluster import Cluster, REAL, REAL_CONTROLLER, kill, wait_for
+from harness.outages import frozen
 
 
 class Loops:
@@ -335,6 +336,19 @@ class Members(unittest.TestCase):
         resume.start()
         self.addCleanup(resume.join)
         self.assertRegex(self.order("transfer-leadership", "ctl3"), "ctl3 is (now|already) the leader")
+
+    def test_a_repeated_removal_succeeds(self):
+        self.begin(controllers=3)
+        self.wait_members("ctl1", "ctl2", "ctl3")
+        self.order("transfer-leadership", "ctl2")
+        command = [self.cluster.bin + "/flurm", "cluster", "remove", "ctl3", "--dir", self.cluster.dir]
+        with frozen(self.cluster.pid("ctl2")), frozen(self.cluster.pid("ctl3")):  # ctl1 holds both requests
+            removals = [subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                        for _ in range(2)]
+            time.sleep(1)
+        for removal in removals:
+            self.assertIn("ctl3 was removed", removal.communicate(timeout=60)[0])
+        self.assertIn("unknown controller", self.refused("remove", "ctl3"))
 
     def test_fifteen_go_on_without_seven(self):
         names = [f"ctl{i}" for i in range(1, 16)]
