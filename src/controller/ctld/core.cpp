@@ -189,9 +189,7 @@ Result<void> Core::open() {
                         Availability::Listeners{.on_withdrawal_change = [this] { move_ports(); },
                                                 .on_new_leader = [this](std::int64_t s) { leader_.elected(s); }});
   reach_check_.emplace(controller_, *link_, *log_, *availability_, leader_, client_);
-  controller_.confirm_silence = [this](ReachCheck::Nodes nodes) {
-    return reach_check_->confirm_silence(std::move(nodes));
-  };
+  controller_.confirm_silence = [this](const ReachCheck::Nodes& nodes) { return reach_check_->confirm_silence(nodes); };
   check_state_hashes();
   follow_members();
   formats_.emplace(loop_, *link_, replica_, FLURM_VERSION, flurm_conf_.state_format);

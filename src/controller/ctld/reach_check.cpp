@@ -80,7 +80,7 @@ io::Task<> ReachCheck::check_suspects(Nodes suspects) {
   is_checking_ = false;
 }
 
-io::Task<bool> ReachCheck::confirm_silence(Nodes nodes) { return compare(sample_of(nodes, ++rotation_)); }
+io::Task<bool> ReachCheck::confirm_silence(const Nodes& nodes) { return compare(sample_of(nodes, ++rotation_)); }
 
 ReachCheck::Nodes ReachCheck::with_responding_nodes(Nodes suspects) const {
   Nodes responding;
@@ -96,7 +96,8 @@ ReachCheck::Nodes ReachCheck::with_responding_nodes(Nodes suspects) const {
 // A request is a list of u32 node IDs. The response is a u32: how many did not respond.
 io::Task<bool> ReachCheck::compare(Nodes suspects) {
   const std::vector<cluster::Member> peers = availability_.serving_peers();
-  if (peers.empty()) co_return context_.own_fault.empty();
+  const bool is_sound = context_.own_fault.empty();
+  if (peers.empty()) co_return is_sound;
   const Nodes targets = with_responding_nodes(suspects);
   std::string body;
   for (const model::NodeId target : targets) cluster::put<std::uint32_t>(body, target);

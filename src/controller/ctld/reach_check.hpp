@@ -25,7 +25,7 @@ class ReachCheck {
   void enable(bool on);
 
   /// For a leader that is about to set nodes DOWN. False if their silence may be this controller's fault.
-  io::Task<bool> confirm_silence(Nodes nodes);
+  io::Task<bool> confirm_silence(const Nodes& nodes);
 
  private:
   void check();

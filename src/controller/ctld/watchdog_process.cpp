@@ -9,6 +9,7 @@
 
 #include <array>
 #include <cstring>
+#include <tuple>
 
 #include "codec/unpack.hpp"
 #include "exec/fd.hpp"
@@ -110,8 +111,8 @@ int run_watchdog() {
   options.port_count = 0;
   const auto server = rpc::Server::listen(loop, *authenticator, std::move(options), redirect);
   if (server) {
-    (void)(*server)->listen_on(setup->client_ports);
-    (void)(*server)->listen_on({});
+    std::ignore = (*server)->listen_on(setup->client_ports);
+    std::ignore = (*server)->listen_on({});
   }
   for (const int socket : sockets) shutdown(socket, SHUT_RD);
   if (!server) _exit(0);

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 
 #include <string>
+#include <tuple>
 
 #include "exec/cgroup_files.hpp"
 #include "exec/spawn.hpp"
@@ -14,7 +15,7 @@ namespace flurm::stepd {
 int run_start_check(char** arguments) {
   const std::string child_option = "--child";
   if (arguments[0] != nullptr && arguments[0] == child_option) return 0;
-  for (; *arguments != nullptr; ++arguments) (void)exec::move_to_cgroup(*arguments, 0);  // as for a step
+  for (; *arguments != nullptr; ++arguments) std::ignore = exec::move_to_cgroup(*arguments, 0);  // as for a step
   const Result<pid_t> child =
       exec::spawn({.program = "/proc/self/exe", .argv = {"flurmstepd", std::string(exec::kCheckOption), child_option}});
   if (!child) {

@@ -1,3 +1,4 @@
+// dbd/failover/takeover_test.cpp — when a standby flurmdbd takes over.
 #include "dbd/failover/takeover.hpp"
 
 #include <gtest/gtest.h>

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <sstream>
+#include <tuple>
 
 #include "base/log.hpp"
 #include "exec/process_handle.hpp"
@@ -46,7 +47,7 @@ void RunningScripts::track(ScriptCall& call, std::uint32_t job_id) const {
     const std::uint64_t kill_at_ms = timeout_ms == 0 ? 0 : io::monotonic_ms() + timeout_ms;
     // A full spool is no reason to skip the script, which may be what cleans it up.
     if (process)
-      (void)replace_spool_file(
+      std::ignore = replace_spool_file(
           file, fmt::format("{} {} {} {} {}\n", boot_id(), job_id, pid, process->start_ticks, kill_at_ms));
     return {nullptr, [file](void*) { unlink(file.c_str()); }};
   };

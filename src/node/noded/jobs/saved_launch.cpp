@@ -75,6 +75,7 @@ std::vector<SavedLaunch> load_launches(const std::string& spool) {
   for (const std::string& path : find_spool_files(spool, kLaunchFilePrefix))
     if (!load_launch(spool, path, by_job)) unlink(path.c_str());
   std::vector<SavedLaunch> launches;
+  launches.reserve(by_job.size());
   for (auto& [job_id, launch] : by_job) launches.push_back(std::move(launch));
   return launches;
 }

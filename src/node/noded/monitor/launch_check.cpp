@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 #include <random>
+#include <tuple>
 
 #include "exec/process_handle.hpp"
 #include "exec/spawn.hpp"
@@ -46,8 +47,8 @@ int try_writing(const std::string& path) {
   std::minstd_rand random(static_cast<unsigned>(getpid()));
   for (char& byte : bytes) byte = static_cast<char>(random());
   const int error = made->write_new_file("file", bytes, 0600) ? 0 : errno;
-  (void)made->remove("file");
-  (void)directory->remove(name);
+  std::ignore = made->remove("file");
+  std::ignore = directory->remove(name);
   return error;
 }
 
