@@ -96,6 +96,21 @@ class Scripts(unittest.TestCase):
                  "the end of the prologs")
 
 
+class Arrays(unittest.TestCase):
+    def test_a_failed_prolog_affects_only_its_task(self):
+        """The last task has the array's ID."""
+        c = self.enterContext(ConfiguredVariant("Prolog={etc}/prolog", nodes=2, scripts={
+            "prolog": '[ $SLURMD_NODENAME = n1 ] || { until rm first; do sleep 0.1; done; exit 1; }'}))
+        for option, state in [("--requeue", "PD")] + [("--no-requeue", "CA")] * (not UNDER_SLURMCTLD):
+            array = c.submit("-a1-2", "--exclusive", option, script="touch first; sleep 600")
+            wait_for(lambda: [f"{array}_2", state] in c.squeue("%i %t", "-tall") and "DRAIN" in c.node("n2")["State"],
+                     60, "the failure")
+            self.assertIn([f"{array}_1", "R"], c.squeue("%i %t"))
+            c.run("scancel", array)
+            wait_for(lambda: not c.squeue("%i"), 60, "an empty queue")
+            c.run("scontrol", "update", "nodename=n2", "state=resume")
+
+
 class Cleanup(unittest.TestCase):
     def start(self):
         self.c = self.enterContext(ConfiguredVariant("Epilog={etc}/epilog", scripts={"epilog": "echo ran >>epilogs"}))

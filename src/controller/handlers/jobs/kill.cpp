@@ -166,6 +166,10 @@ io::Task<Answer> requeue_job(Controller& c, Call call) {
   if (names_component(named)) co_return rc_answer(call, Errc::invalid_job_id);
   auto targets = targets_of(c, *snapshot, call, named);
   if (!targets) co_return unknown_job(call, named, targets.error());
+  // A node names one task by its number, which for the last task is also the array's.
+  if (const model::Job* job = snapshot->job(request->step_id.job_id);
+      request->job_id_str.empty() && job && job->array && job->array->task != kNoVal32)
+    for (state::Target& target : *targets) target.whole_array = false;
   if (auto copied = check_array_copies(*snapshot, *targets); !copied) {
     log(Level::warn, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", copied.error().text}});
     co_return error_answer(call, copied.error());
@@ -188,6 +192,7 @@ io::Task<Answer> requeue_job(Controller& c, Call call) {
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   c.leader.schedule_soon();
+  if (request->job_id_str.empty()) co_return rc_answer(call, public_code(reply->code));  // a node expects a plain code
   co_return target_answer(c, call, named, *reply);
 }
 

@@ -439,6 +439,7 @@ io::Task<void> Reporter::kill_job(std::uint32_t job_id, std::string why) {
   order.step_id.job_id = JobId{job_id};
   order.sjob_id = std::to_string(job_id);
   order.signal = SIGKILL;
+  order.flags = kill_flag::array_task;  // the last task of an array has the array's ID
   auto asking = node_.ask_until_answered(Outgoing::of(wire::MsgType::REQUEST_KILL_JOB, std::move(order)));
   (void)co_await asking;
 }
