@@ -1,5 +1,6 @@
 // What a session does when connections overlap, or the clock was wrong.
 #include "dbd/session_fixture.hpp"
+#include "wire/accounting_status.hpp"
 
 namespace flurm::dbd::test {
 namespace {
@@ -25,6 +26,18 @@ TEST_F(Outage, TheEndOfAnOldConnectionKeepsTheNewRegistration) {
   EXPECT_EQ(cluster().control_port, 1U);
   session->end();
   EXPECT_EQ(cluster().control_port, 0U);
+}
+
+TEST_F(Outage, LateRecordsOfAFormerLeaderAreDropped) {
+  send(wire::kAccountingStatus, wire::AccountingStatusRequest{});
+  Session old = std::move(*session);
+  connect("c");
+  ok(DBD_REGISTER_CTLD, wire::DbdRegisterCtld{.port = 1});
+  run_until(running(1), start + 600);
+  session->end();
+  const auto late = rpc::open_bare_frame(frame(DBD_JOB_START, running(2)), old.version());
+  EXPECT_FALSE(old.answer(late.value()).send);
+  EXPECT_EQ(job_ids(), "1");
 }
 
 TEST_F(Outage, RollupRecoversFromAClockThatWasAhead) {

@@ -117,6 +117,15 @@ Session::Answer Session::answer(const rpc::Message& request) {
     return rc(Errc::success, fmt::format("{}", fmt::join(common_.settings.now()->unsafe_keys, ",")), request.type());
   if (request.type() == wire::kAccountingStatus && may_send(rpc::Sender::daemons, *common_.ledger.books(), actor_))
     return tell_status(request);
+  // What a former leader sent into a broken link can arrive after its successor's newer records. Only flurmctld polls;
+  // slurmctld has several connections at a time.
+  if (is_polling_ && request.type() != DBD_REGISTER_CTLD &&
+      common_.registrations.is_superseded(cluster_, registration_)) {
+    Answer refusal;
+    refusal.send = false;
+    refusal.close = true;
+    return refusal;
+  }
   const std::uint64_t begin = io::monotonic_us();
   rpc::trace_request(request, actor_.uid, host_);
   trace_topic(request, actor_.uid, cluster_);

@@ -34,7 +34,14 @@ Result<Registrations::Id> Registrations::add(
     record = *books.clusters.find(cluster);
   }));
   entries_[cluster] = {++last_id_, std::move(record)};
-  return last_id_;
+  const std::lock_guard latest_lock(latest_mutex_);
+  return latest_[cluster] = last_id_;
+}
+
+bool Registrations::is_superseded(const std::string& cluster, Id id) const {
+  const std::lock_guard lock(latest_mutex_);
+  const auto latest = latest_.find(cluster);
+  return latest != latest_.end() && latest->second != id;
 }
 
 Result<bool> Registrations::remove(Ledger& ledger, const std::string& cluster, Id id) {

@@ -22,6 +22,8 @@ class Registrations {
   /// The registration's connection has ended. True if that cleared the cluster's address.
   Result<bool> remove(Ledger& ledger, const std::string& cluster, Id id);
   Id current(const std::string& cluster) const;
+  /// Whether the cluster has registered again since, even if that connection has ended. Never waits for the database.
+  bool is_superseded(const std::string& cluster, Id id) const;
   /// Gives each cluster that has lost its address, such as one that was deleted and added again, that of its connected
   /// controller. Also call it when a controller has changed its cluster's record.
   Result<void> restore(Ledger& ledger);
@@ -37,6 +39,8 @@ class Registrations {
   mutable std::mutex mutex_;  // held over commits, so that the database sees the same order
   std::map<std::string, Entry> entries_;
   Id last_id_ = 0;
+  mutable std::mutex latest_mutex_;
+  std::map<std::string, Id> latest_;
   std::atomic<bool> is_serving_ = true;
 };
 
