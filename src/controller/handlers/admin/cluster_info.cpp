@@ -187,7 +187,18 @@ Answer license_info(Controller& c, const Call& call) {
 }
 
 Answer federation_info(Controller& c, const Call& call) {
-  return answer(call, wire::MsgType::RESPONSE_FED_INFO, federation_record(c.replica.federation()));
+  wire::FederationInfo info = federation_record(c.replica.federation());
+  // Clients fetch this cluster's jobs from its record's address, and take a failure there for an empty queue. The
+  // registered address may be that of a former leader.
+  const auto& hosts = c.config->controllers;
+  const auto own = std::ranges::find(hosts, c.member_name, &conf::ControllerHost::name);
+  if (info.federation && hosts.size() > 1 && own != hosts.end())
+    for (wire::ClusterRec& cluster : *info.federation->cluster_list) {
+      if (cluster.name != c.config->cluster_name) continue;
+      cluster.control_host = own->addr.empty() ? own->name : own->addr;
+      cluster.control_port = c.config->slurmctld_port;
+    }
+  return answer(call, wire::MsgType::RESPONSE_FED_INFO, info);
 }
 
 Answer front_end_info(Controller& c, const Call& call) {
