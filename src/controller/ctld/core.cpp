@@ -365,7 +365,8 @@ void Core::follow_members() {
                           .data_folder = flurm_conf_.ra_data_dir,
                           .is_one_of_two = membership_.members.size() == 2 && shares_files_,
                           .all_know_it = [this] { return replica_.format() != state::kOldestFormat; },
-                          .only_other_disk_hangs = [this] { return availability_->only_peer_disk_hangs(); }});
+                          .only_other_disk_hangs = [this] { return availability_->only_peer_disk_hangs(); },
+                          .give_way = [this] { return reach_check_->give_way(); }});
   cluster_orders_.emplace(
       loop_, *link_, *log_, *membership_tracker_,
       ClusterOrders::Options{.default_port = flurm_conf_.controller_port,

@@ -82,6 +82,16 @@ io::Task<> ReachCheck::check_suspects(Nodes suspects) {
 
 io::Task<bool> ReachCheck::confirm_silence(const Nodes& nodes) { return compare(sample_of(nodes, ++rotation_)); }
 
+io::Task<> ReachCheck::give_way() {
+  constexpr std::uint64_t kDelayMaxMs = 4000;
+  const Nodes targets = with_responding_nodes({});
+  auto probing = find_silent(targets);
+  const Nodes silent = co_await probing;
+  if (silent.empty()) co_return;
+  auto pause = io::sleep(context_.loop, kDelayMaxMs * silent.size() / targets.size());
+  co_await pause;
+}
+
 ReachCheck::Nodes ReachCheck::with_responding_nodes(Nodes suspects) const {
   Nodes responding;
   context_.replica.snapshot()->nodes.for_each([&](std::uint64_t, const auto& node) {

@@ -26,6 +26,8 @@ class ReachCheck {
 
   /// For a leader that is about to set nodes DOWN. False if their silence may be this controller's fault.
   io::Task<bool> confirm_silence(const Nodes& nodes);
+  /// For two controllers that have lost each other: waits the longer, the fewer nodes this one reaches.
+  io::Task<> give_way();
 
  private:
   void check();

@@ -126,7 +126,10 @@ void TieBreaker::look() {
   } else if (has_ticket() && ticket_.is_shared && !needs_replacement) {
     // Where both start together, each gives the other a moment to be reached.
     const bool is_gone = !other.connected && (!other.version.empty() || now_ms - led_at_ms_ >= kTieAgainMs);
-    if ((log_.leader() == 0 && (is_gone || now_ms - led_at_ms_ >= kLeaderlessMs)) || options_.only_other_disk_hangs())
+    if (log_.leader() == 0 && is_gone && !other.refuses && options_.give_way)
+      io::spawn(step_and_tell(claim_after_partition(), "cluster.tie_lost", kWaits));
+    else if ((log_.leader() == 0 && (is_gone || now_ms - led_at_ms_ >= kLeaderlessMs)) ||
+             options_.only_other_disk_hangs())
       io::spawn(step_and_tell(claim(), "cluster.tie_lost", kWaits));
   } else if (other.connected && link_.self() < other.member.id && may_note(log_.pair())) {
     io::spawn(step_and_tell(offer(other.member.id), "cluster.no_tie_breaker", kNeedsBoth));
@@ -254,6 +257,14 @@ io::Task<Result<void>> TieBreaker::claim() {
   const Result<void> won = co_await winning;
   has_won_ = won.has_value();
   co_return won;
+}
+
+io::Task<Result<void>> TieBreaker::claim_after_partition() {
+  auto waiting = options_.give_way();
+  co_await waiting;
+  if (!runs_ || log_.leader() != 0 || !has_ticket()) co_return Result<void>{};
+  auto claiming = claim();
+  co_return co_await claiming;
 }
 
 /// One that won, and ended before it went alone, has to do so now: until then the other could not go on without it.

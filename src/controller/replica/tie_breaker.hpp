@@ -33,6 +33,8 @@ class TieBreaker : public std::enable_shared_from_this<TieBreaker> {
     bool is_one_of_two = false;         ///< by the configuration
     std::function<bool()> all_know_it;  ///< no controller can go back to a release that has no tickets
     std::function<bool()> only_other_disk_hangs = [] { return false; };
+    /// If the other may still be running, this precedes a claim, so that the better placed one wins. Optional.
+    std::function<io::Task<>()> give_way{};
   };
   TieBreaker(io::Loop& loop, cluster::Link& link, replog::Log& log, Options options);
 
@@ -71,6 +73,7 @@ class TieBreaker : public std::enable_shared_from_this<TieBreaker> {
   io::Task<Result<std::string>> answer_offer(std::string body);
   io::Task<Result<void>> take(Ticket ticket);
   io::Task<Result<void>> claim();
+  io::Task<Result<void>> claim_after_partition();
   io::Task<Result<void>> recall_win();
 
   io::Loop& loop_;

@@ -123,7 +123,7 @@ def suspend(rng):
         job.do("suspend", "scontrol", "suspend", job.id, root=True)
         time.sleep(rng.choice((0, 8)))
         until(
-            lambda: not re.search("contact|imed out|Unexpected|Zero|endpoint",
+            lambda: not re.search("contact|imed out|Unexpected|Zero|endpoint|standby",
                                   job.do("resume", "scontrol", "resume", job.id, root=True).err), 240, 3)
 
 
