@@ -223,11 +223,11 @@ def check_steps(runs):
     for path in glob.glob(f"{RUN.dir}/steps/*"):
         tag, restart = os.path.basename(path).rsplit(".", 1)
         tasks = [run for run in runs if (run.tag, run.restart, run.mode) == (tag, int(restart), "task")]
-        if len(tasks) > len({run.node
-                             for run in tasks}) or "status 0" in read(path) and [run.ended
-                                                                                 for run in tasks] != [True, True]:
+        # srun gives the tasks of a failed node no exit status; that job is requeued or fails.
+        succeeded = "status 0" in read(path) and "Node failure on" not in read(path)
+        if len(tasks) > len({run.node for run in tasks}) or succeeded and [run.ended for run in tasks] != [True, True]:
             find("ANOMALY", "a step's tasks did not run once each", f"{tag}: {[describe(run) for run in tasks]}")
-        elif "status 0" not in read(path):
+        elif not succeeded:
             find("expected" if faults else "ANOMALY", "srun failed in a batch job",
                  f"{tag}: {read(path)!r} {context(os.path.getmtime(path))}")
     result = admin(login(), "sacct", "-aLDnP", "-S2020-01-01", "-E2099-01-01", "-ojobidraw,state,start,cluster",
