@@ -80,7 +80,8 @@ class OneController(unittest.TestCase):
 
     def test_gone_without_a_release(self):
         c = self.site()
-        clients = {name: c.spawn("srun", "-J" + name, "sh", "-c", f"echo >{name}; {c.gate('end')}; exit {code}", **QUIET)
+        clients = {name: c.spawn("srun", "-J" + name, "sh", "-c", f"echo >{name}; {c.gate('end')}; exit {code}",
+                                 **QUIET)
                    for name, code in (("good", 0), ("bad", 3), ("living", 0))}
         c.try_run("salloc", "-Jsalloc", "sh", "-c", "srun true; kill -9 $PPID")
         for name in clients:

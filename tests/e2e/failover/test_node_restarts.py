@@ -8,6 +8,7 @@ import unittest
 from harness.cluster import wait_for
 from harness.configured import ConfiguredVariant
 from harness.faulty_node import UNDER_SLURMCTLD
+from harness.outages import frozen
 from harness.slurm_site import main
 
 SCRIPT = """mkdir running.$SLURM_JOB_ID || echo overlap >>overlaps
@@ -109,6 +110,24 @@ class Arrays(unittest.TestCase):
             c.run("scancel", array)
             wait_for(lambda: not c.squeue("%i"), 60, "an empty queue")
             c.run("scontrol", "update", "nodename=n2", "state=resume")
+
+
+class LateFailure(unittest.TestCase):
+    def test_a_prolog_that_fails_after_the_job_has_moved(self):
+        c = self.enterContext(ConfiguredVariant("Prolog={etc}/prolog", nodes=2, scripts={
+            "prolog": '[ $SLURMD_NODENAME = n2 ] || { echo >waiting; flock -s fail.gate true; exit 1; }'}))
+        c.gate("fail")
+        job = c.submit(script="sleep 600")
+        c.wait_text("waiting", "\n")
+        c.run("scontrol", "update", "nodename=n1", "state=down", "reason=test")
+        c.wait_reason(job, "BeginTime", 60)
+        c.start_now(job)
+        c.wait_state(job, "RUNNING", seconds=60)
+        with frozen(c.pid("slurmctld")):  # so that the node is not told to abort the job first
+            c.open_gate("fail")
+            c.wait_log("n1", "noded.launch_failed")
+        time.sleep(2)
+        self.assertEqual((c.state(job), c.job(job)["Restarts"]), ("RUNNING", "1"))
 
 
 class Cleanup(unittest.TestCase):

@@ -336,7 +336,12 @@ io::Task<void> Reporter::epilog_complete(std::uint32_t job_id, Errc rc) {
 io::Task<void> Reporter::launch_failed(NodeJobPtr job, Errc rc) {
   log(Level::error, "noded.launch_failed", {{"job_id", job->id()}, {"error", errc_text(rc)}});
   ++job->reports;
-  if (rc == Errc::node_credential_revoked) {
+  // The requests below name no run, and the job may have been requeued while this node did not respond.
+  auto looking = run_at_controller(job->id());
+  const std::optional<JobRun> run = co_await looking;
+  if (run && job->restart_count != kNoVal32 && run->restart_count > job->restart_count) {
+    log(Level::warn, "noded.superseded", {{"job_id", job->id()}, {"restart_count", job->restart_count}});
+  } else if (rc == Errc::node_credential_revoked) {
     auto killing = kill_job(job->id());
     co_await killing;
   } else {
