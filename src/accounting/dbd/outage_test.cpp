@@ -29,6 +29,7 @@ TEST_F(Outage, TheEndOfAnOldConnectionKeepsTheNewRegistration) {
 }
 
 TEST_F(Outage, LateRecordsOfAFormerLeaderAreDropped) {
+  common.status = [](const auto&, const auto&) { return wire::AccountingStatus{}; };
   send(wire::kAccountingStatus, wire::AccountingStatusRequest{});
   Session old = std::move(*session);
   connect("c");
