@@ -90,13 +90,18 @@ bool may_be_slurms(const state::ClusterState& state, JobId id) {
 }
 
 /// Asks with signal 0. slurmd gives an answer only for a single step, and flurmnd also for a job.
+io::Task<Result<Errc>> probe_step(Controller& c, const model::Node& node, const wire::StepId& step) {
+  wire::CancelTasks probe;
+  probe.step_id = step;
+  probe.signal = 0;
+  probe.flags = runs_slurmd(node) ? 0 : kill_flag::steps_only;
+  auto asking = c.leader.delivery().order(node, wire::MsgType::REQUEST_SIGNAL_TASKS, probe);
+  co_return co_await asking;
+}
+
 io::Task<bool> has_left_node(Controller& c, std::shared_ptr<const model::Node> node, std::vector<wire::StepId> steps) {
   for (const wire::StepId& step : steps) {
-    wire::CancelTasks probe;
-    probe.step_id = step;
-    probe.signal = 0;
-    probe.flags = runs_slurmd(*node) ? 0 : kill_flag::steps_only;
-    auto asking = c.leader.delivery().order(*node, wire::MsgType::REQUEST_SIGNAL_TASKS, probe);
+    auto asking = probe_step(c, *node, step);
     const Result<Errc> code = co_await asking;
     if (code != Errc::invalid_job_id) co_return false;
   }
@@ -134,12 +139,10 @@ io::Task<std::vector<JobId>> launched_meanwhile(Controller& c, std::string name,
     if (!job.request->batch || job.batch_host != name || std::ranges::binary_search(listed, id)) continue;
     if (!job.launched) present.push_back(id);
     if (!job.launched || !responds || state::is_unconfirmed(*state, job)) continue;
-    wire::CancelTasks probe;
-    probe.step_id.job_id = id;
-    probe.step_id.step_id = kBatchStep;
-    probe.signal = 0;
-    probe.flags = runs_slurmd(*node) ? 0 : kill_flag::steps_only;
-    auto asking = c.leader.delivery().order(*node, wire::MsgType::REQUEST_SIGNAL_TASKS, probe);
+    wire::StepId batch;
+    batch.job_id = id;
+    batch.step_id = kBatchStep;
+    auto asking = probe_step(c, *node, batch);
     const Result<Errc> code = co_await asking;
     responds = code.has_value();
     if (code == Errc::success || code == Errc::transition_state_no_update) present.push_back(id);
