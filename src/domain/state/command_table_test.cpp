@@ -75,8 +75,8 @@ constexpr std::string_view kGoldenCommands = R"(
 62 AwaitSteps 15
 63 ReconcileRestore 15
 64 ChangeSignIns 15
-65 RecordAction 16
-66 ResetTime 16
+65 RecordAction 17
+66 ResetTime 17
 )";
 
 struct ReleasedCommands {

@@ -5,7 +5,8 @@
 // ClusterState::format, which the command UseFormat raises when all members know a newer one. Until then nothing that is
 // newer may get into the state.
 //
-// What the last release does not know belongs to the next format. The first such change of a release
+// A format is frozen once it is on the published main branch, because ./quickstart reopens the cluster of an earlier
+// checkout. The first change after that
 //   - raises kNewest in format.cpp by one, and names there what users get (Feature).
 // Every such change
 //   - stores a new field last in its fields(), with since(<format>); it keeps the value that a reader of an older format
@@ -117,11 +118,12 @@ inline constexpr std::uint16_t kKeepsRequiredReservations = 15;
 /// From this format on, accounting gets the pending reason of array tasks that end before they start.
 inline constexpr std::uint16_t kReportsTaskReasons = 15;
 
-/// The first format with `flurm cluster reset-time`.
-inline constexpr std::uint16_t kResetsTime = 16;
 /// From this format on, users release only their own holds, do not update an expedited job, and give nodes only to
 /// their own jobs.
 inline constexpr std::uint16_t kRestrictsUserUpdates = 16;
+
+/// The first format with `flurm cluster reset-time`.
+inline constexpr std::uint16_t kResetsTime = 17;
 
 /// What a format brought that users can see.
 struct Feature {

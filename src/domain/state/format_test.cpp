@@ -30,6 +30,15 @@ TEST(Format, a_state_is_stored_in_the_format_in_use) {
   EXPECT_EQ(w.state.format, kFormat) << "never back";
 }
 
+TEST(Format, entries_of_format_16_have_no_audit_fields) {
+  for (const Command& command : {Command(Tick{}), Command(Configure{})}) {
+    std::string stored = encode({.now = TimeS{}, .command = command}, 15);
+    stored[1] = 16;
+    const auto entry = decode(stored);
+    EXPECT_TRUE(entry) << command_name(command) << ": " << entry.error().text;
+  }
+}
+
 /// What a release adds to a structure that is stored.
 struct Grown {
   std::uint32_t first = 0, later = 7;

@@ -18,7 +18,7 @@ class Archive;
 namespace flurm::state::audit {
 
 /// The first state format with an audit trail.
-inline constexpr std::uint16_t kFirstFormat = 16;
+inline constexpr std::uint16_t kFirstFormat = 17;
 
 /// AuditRetention and AuditMaxSize.
 struct Limits {
