@@ -121,8 +121,8 @@ class PostgreSql:
             self.process.wait()
 
 
-def store_test(suite, database):
-    """Runs a suite of src/accounting/store's unit tests on a new MariaDb or PostgreSql."""
+def store_test(suite, database, program="store_test"):
+    """Runs a suite of src/accounting's unit tests on a new MariaDb or PostgreSql."""
     built = built_programs()
     with tempfile.TemporaryDirectory(prefix="flurm-store-") as folder:
         os.chmod(folder, 0o755)
@@ -130,7 +130,7 @@ def store_test(suite, database):
         try:
             server.start()
             named = f"{'mysql' if database is MariaDb else 'pgsql'} 127.0.0.1 {server.port} acct slurm slurm"
-            done = subprocess.run([built + "/../tests/store_test", f"--gtest_filter={suite}.*"], capture_output=True, text=True,
+            done = subprocess.run([f"{built}/../tests/{program}", f"--gtest_filter={suite}.*"], capture_output=True, text=True,
                                   env=os.environ | {"FLURM_TEST_DATABASE": named})
         finally:
             server.stop()

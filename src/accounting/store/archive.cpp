@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "fmt/format.h"
+#include "store/closed_usage.hpp"
 #include "store/columns.hpp"
 #include "store/id_lists.hpp"
 #include "store/numbers.hpp"
@@ -156,6 +157,15 @@ std::uint64_t take_rows(Session& session, const Selections& selections, std::str
   return static_cast<std::uint64_t>(count);
 }
 
+TimeS latest_end(Session& session, const Selections& selections) {
+  std::int64_t end = 0;
+  for (const Selection& each : selections)
+    end = std::max(
+        end, session.number(fmt::format("SELECT COALESCE(MAX(time_end), 0) FROM {} WHERE {}", each.table, each.where),
+                            each.values));
+  return TimeS{end};
+}
+
 /// The rows of these jobs; `more` is empty, or a further condition that begins with AND.
 Selections of_jobs(const char* table, std::span<const std::uint64_t> db_indices, const std::string& more = "",
                    const Row& its_values = {}) {
@@ -190,7 +200,12 @@ Plan plan(OldRecords kind, const std::string& cluster, TimeS until) {
       return {"time_start",
               {{"usage_of_ids", "cluster = ? AND kind IN (0, 1) AND period IN (0, 1, 2)", {cluster}},
                {"usage_of_clusters", "cluster = ? AND period IN (0, 1, 2)", {cluster}},
-               {"usage_of_reservations", "cluster = ?", {cluster}}}};
+               // The unused time of a reservation is the sum of these for as long as it lasts.
+               {"usage_of_reservations",
+                "cluster = ? AND NOT EXISTS (SELECT 1 FROM reservations r WHERE r.cluster = "
+                "usage_of_reservations.cluster AND r.id = usage_of_reservations.id AND r.time_start = "
+                "usage_of_reservations.began AND r.time_end > ?)",
+                {cluster, until.v}}}};
     case OldRecords::suspensions:
     case OldRecords::steps:
     case OldRecords::jobs:
@@ -296,7 +311,8 @@ std::vector<OldKey> old_keys(Session& session, OldRecords kind, const std::strin
   return keys;
 }
 
-TakenOut Archiver::take_out(OldRecords kind, std::span<const OldKey> keys, TimeS until, std::string* text) {
+TakenOut Archiver::take_out(OldRecords kind, const std::string& cluster, std::span<const OldKey> keys, TimeS until,
+                            std::string* text) {
   if (keys.empty()) return {};
   std::vector<std::uint64_t> db_indices;
   for (const OldKey& key : keys) db_indices.push_back(key.db_index);
@@ -305,13 +321,16 @@ TakenOut Archiver::take_out(OldRecords kind, std::span<const OldKey> keys, TimeS
   if (text && text->empty()) *text = std::string(kFirstLine) + "\n";
   // Asked once more: a record may have changed since its key was found.
   const std::string ended = std::string(" AND ") + kEnded;
+  const Selections rows =
+      kind == OldRecords::jobs
+          ? of_jobs("jobs", db_indices, ended, {until.v})
+          : of_jobs(table_of_keys(kind), db_indices, ended + " AND time_start <= ?", {until.v, keys.back().time});
+  if (affects_usage(kind)) ClosedUsage(session_, cluster).close(latest_end(session_, rows));
   TakenOut taken;
   if (kind == OldRecords::jobs)
-    taken = take_jobs(session_, of_jobs("jobs", db_indices, ended, {until.v}), text);
+    taken = take_jobs(session_, rows, text);
   else
-    taken.records = take_rows(
-        session_, of_jobs(table_of_keys(kind), db_indices, ended + " AND time_start <= ?", {until.v, keys.back().time}),
-        text);
+    taken.records = take_rows(session_, rows, text);
   taken.first = TimeS{keys.front().time};
   taken.last = TimeS{keys.back().time};
   return taken;
@@ -354,8 +373,10 @@ TakenOut Archiver::take_out(OldRecords kind, const std::string& cluster, TimeS u
   for (Selection& each : what.from) {
     each.where += " AND " + time + " <= ?";
     each.values.push_back(last);
-    taken.records += take_rows(session_, {each}, text);
   }
+  if (affects_usage(kind))
+    ClosedUsage(session_, cluster).close(kind == OldRecords::usage ? TimeS{last + 1} : latest_end(session_, what.from));
+  for (const Selection& each : what.from) taken.records += take_rows(session_, {each}, text);
   return taken;
 }
 

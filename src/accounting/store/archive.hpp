@@ -37,6 +37,12 @@ constexpr bool goes_by_keys(OldRecords kind) {
   return kind == OldRecords::suspensions || kind == OldRecords::steps || kind == OldRecords::jobs;
 }
 
+/// Whether a rollup reads these.
+constexpr bool affects_usage(OldRecords kind) {
+  using enum OldRecords;
+  return kind == events || kind == suspensions || kind == jobs || kind == reservations || kind == usage;
+}
+
 /// A record's own time, start or submission, and its job.
 struct OldKey {
   std::int64_t time;
@@ -56,7 +62,8 @@ struct TakenOut {
   Hashes texts;       ///< that the jobs had; these are still there
 };
 
-/// As Store's: may throw DatabaseError inside Store::write().
+/// As Store's: may throw DatabaseError inside Store::write(). take_out() closes the usage that depends on what it
+/// deletes (store/closed_usage.hpp).
 class Archiver {
  public:
   explicit Archiver(Session& session) : session_(session) {}
@@ -66,7 +73,8 @@ class Archiver {
   /// A script or environment is over when all jobs with the same one are.
   TakenOut take_out(OldRecords kind, const std::string& cluster, TimeS until, std::size_t most, std::string* text);
   /// The same where goes_by_keys(), for some of old_keys() in their order.
-  TakenOut take_out(OldRecords kind, std::span<const OldKey> keys, TimeS until, std::string* text);
+  TakenOut take_out(OldRecords kind, const std::string& cluster, std::span<const OldKey> keys, TimeS until,
+                    std::string* text);
   /// Deletes those of them that no job has. May read all jobs.
   void drop_unused_texts(Hashes hashes);
 

@@ -333,7 +333,7 @@ TEST_F(Plans, of_a_purge) {
     EXPECT_EQ(keys.size(), 27u);
     // None is that old, so all stay for the other tests.
     expect_indexed("old records", [&](Writer& writer) {
-      EXPECT_EQ(writer.archiver().take_out(kind, keys, TimeS{kBegin}, nullptr).records, 0u);
+      EXPECT_EQ(writer.archiver().take_out(kind, "c", keys, TimeS{kBegin}, nullptr).records, 0u);
     });
   }
 }

@@ -22,6 +22,7 @@
 #include "acct/job.hpp"
 #include "base/result.hpp"
 #include "store/archive.hpp"
+#include "store/closed_usage.hpp"
 #include "store/fair_mutex.hpp"
 #include "store/session.hpp"
 #include "store/usage.hpp"
@@ -105,6 +106,7 @@ class Reader {
   }
 
   UsageReader usage() { return UsageReader(session_); }
+  ClosedUsage closed_usage(const std::string& cluster) { return {session_, cluster}; }
 
  protected:
   Session& session_;
@@ -123,6 +125,7 @@ class Writer : private Reader {
   std::optional<acct::Step> step(std::uint64_t db_index, std::uint32_t step_id, std::uint32_t het_comp);
   std::vector<acct::Job> jobs(const JobFilter& filter);
   std::vector<acct::Step> steps(std::uint64_t db_index);
+  using Reader::closed_usage;
   using Reader::events;
   using Reader::mark;
   using Reader::marks;

@@ -555,7 +555,8 @@ TEST_F(Database, what_is_needed_again_stays_when_old_jobs_go) {
     for (const acct::Job& job : jobs) writer.put(job);
     for (const char* hash : {"own", "shared", "of no job"}) writer.add_text(1, hash, "#!/bin/sh\n");
     writer.flush();
-    writer.archiver().drop_unused_texts(writer.archiver().take_out(OldRecords::jobs, keys, TimeS{1000}, nullptr).texts);
+    writer.archiver().drop_unused_texts(
+        writer.archiver().take_out(OldRecords::jobs, "c", keys, TimeS{1000}, nullptr).texts);
     return {};
   }));
   ASSERT_TRUE(store_->read([](Reader& reader) {
@@ -588,8 +589,8 @@ TEST_F(Database, what_is_archived_comes_back_as_it_was) {
   TakenOut taken;
   const std::vector<OldKey> keys = old_jobs("c");
   ASSERT_TRUE(store_->write([&](Writer& writer) -> Result<void> {
-    taken = writer.archiver().take_out(OldRecords::jobs, keys, TimeS{1000}, &text);
-    EXPECT_EQ(writer.archiver().take_out(OldRecords::jobs, keys, TimeS{1000}, nullptr).records, 0u);
+    taken = writer.archiver().take_out(OldRecords::jobs, "c", keys, TimeS{1000}, &text);
+    EXPECT_EQ(writer.archiver().take_out(OldRecords::jobs, "c", keys, TimeS{1000}, nullptr).records, 0u);
     writer.archiver().drop_unused_texts(taken.texts);
     return {};
   }));

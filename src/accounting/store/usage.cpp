@@ -116,6 +116,12 @@ std::optional<TimeS> UsageReader::first_registration(const std::string& cluster)
   return TimeS{whole(rows[0][0])};
 }
 
+std::optional<TimeS> UsageReader::rolled_until(const std::string& cluster) {
+  const std::vector<Row> rows = session_.query("SELECT hours_until FROM rollups WHERE cluster = ?", {cluster});
+  if (rows.empty()) return std::nullopt;
+  return TimeS{whole(rows[0][0])};
+}
+
 std::vector<IdUsage> UsageReader::of_ids(const std::string& cluster, UsageOf kind, acct::Period period, TimeS from,
                                          TimeS to, const std::vector<std::uint32_t>& ids) {
   Where where;

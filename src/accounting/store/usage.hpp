@@ -43,6 +43,9 @@ class UsageReader {
   /// When a controller of the cluster registered first.
   std::optional<TimeS> first_registration(const std::string& cluster);
 
+  /// Hours from this time on have yet to be rolled up, or again. None: no rollup has begun.
+  std::optional<TimeS> rolled_until(const std::string& cluster);
+
   /// Periods that begin in [from, to), in the order of their time. No `ids`, or thousands: of all.
   std::vector<IdUsage> of_ids(const std::string& cluster, UsageOf kind, acct::Period period, TimeS from, TimeS to,
                               const std::vector<std::uint32_t>& ids = {});

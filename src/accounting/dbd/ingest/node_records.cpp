@@ -1,5 +1,6 @@
 // dbd/ingest/node_records.cpp — nodes that went down and came back, clusters' resources, reservations.
 #include <algorithm>
+#include <tuple>
 
 #include "base/hostlist.hpp"
 #include "dbd/common/translate.hpp"
@@ -52,12 +53,21 @@ acct::Reservation merged(acct::Reservation old, const acct::Reservation& change)
   return old;
 }
 
+/// Stores a record in place of `old`, and marks the hours in which the two differ.
+void replace(Reporter& reporter, const acct::Reservation& old, const acct::Reservation& fresh, bool compares_amounts) {
+  const auto amounts = [](const acct::Reservation& r) { return std::tie(r.assocs, r.nodes, r.tres, r.flags); };
+  if (old.start != fresh.start || old.deleted != fresh.deleted || (compares_amounts && amounts(old) != amounts(fresh)))
+    reporter.touch(fresh.start);
+  else if (old.end != fresh.end)
+    reporter.touch(std::max(fresh.start, std::min(old.end, fresh.end) - 1));  // its last hour sums up the unused time
+  reporter.writer.put(fresh);
+}
+
 }  // namespace
 
 void record_node_state(Reporter& reporter, const wire::DbdNodeState& m) {
   const auto nodes = HostSet::parse(m.hostlist);
   if (!nodes) return;
-  reporter.touch(m.event_time);
   for (const std::string& node : nodes->names()) {
     if (m.new_state == wire::DbdNodeState::update) {
       record_instance(reporter, node, m);
@@ -67,6 +77,7 @@ void record_node_state(Reporter& reporter, const wire::DbdNodeState& m) {
     auto old = std::ranges::find(open, node, &acct::Event::node);
     if (m.new_state == wire::DbdNodeState::down) {
       if (old != open.end() && old->state == m.state && old->reason == m.reason) continue;
+      reporter.touch(m.event_time);
       if (old != open.end() && old->start != m.event_time) {
         old->end = m.event_time;
         reporter.writer.put(*old);
@@ -84,6 +95,7 @@ void record_node_state(Reporter& reporter, const wire::DbdNodeState& m) {
       event.instance_type = m.instance_type;
       reporter.writer.put(event);
     } else if (old != open.end()) {
+      reporter.touch(m.event_time);
       old->end = m.event_time;
       reporter.writer.put(*old);
     }
@@ -96,6 +108,7 @@ bool record_cluster_tres(Reporter& reporter, const wire::DbdClusterTres& m, bool
   for (acct::Event& each : open)
     if (each.node.empty() && each.state != 0) {
       each.end = std::max(m.event_time, each.start);
+      reporter.touch(each.end);
       reporter.writer.put(each);
     }
   std::erase_if(open, [](const acct::Event& each) { return static_cast<bool>(each.end); });
@@ -139,8 +152,8 @@ void flush_jobs(Reporter& reporter, TimeS when) {
   store::JobFilter filter;
   filter.clusters = {reporter.cluster};
   filter.unfinished_only = true;
-  reporter.touch(when);
   for (acct::Job& job : reporter.writer.jobs(filter)) {
+    reporter.touch(when);
     if (job.state == acct::job_suspended) job.suspended = when.v - job.suspended;
     job.state = acct::job_cancelled;
     job.end = when;
@@ -164,7 +177,6 @@ void flush_jobs(Reporter& reporter, TimeS when) {
 void record_reservation(Reporter& reporter, wire::MsgType type, const wire::ReservationRec& m) {
   acct::Reservation wish = to_acct(m);
   wish.cluster = reporter.cluster;
-  reporter.touch(wish.start);
   std::vector<acct::Reservation> records = reporter.writer.reservations({reporter.cluster}, {wish.id});
   auto old = std::ranges::find(records, wish.start, &acct::Reservation::start);
   if (old == records.end() && type == wire::MsgType::DBD_MODIFY_RESV)
@@ -172,16 +184,22 @@ void record_reservation(Reporter& reporter, wire::MsgType type, const wire::Rese
   if (type == wire::MsgType::DBD_REMOVE_RESV) {
     if (old == records.end()) return;
     const TimeS removed = m.time_start_prev ? m.time_start_prev : reporter.now;
-    old->end = old->end ? std::min(old->end, removed) : removed;
-    old->deleted = old->start >= removed;  // it never was in force
-    return reporter.writer.put(*old);
+    acct::Reservation ended = *old;
+    ended.end = old->end ? std::min(old->end, removed) : removed;
+    ended.deleted = old->start >= removed;  // it never was in force
+    return replace(reporter, *old, ended, false);
   }
-  if (old == records.end()) return reporter.writer.put(wish);
-  reporter.writer.put(merged(*old, wish));
+  if (old == records.end()) {
+    reporter.touch(wish.start);
+    return reporter.writer.put(wish);
+  }
+  // One that is added again, as after a change of the nodes, describes the present.
+  replace(reporter, *old, merged(*old, wish), type == wire::MsgType::DBD_MODIFY_RESV);
   if (old->start == wish.start) return;
-  old->deleted = old->start >= std::min(reporter.now, wish.start);  // it was moved before it began
-  old->end = wish.start;
-  reporter.writer.put(*old);
+  acct::Reservation ended = *old;
+  ended.deleted = old->start >= std::min(reporter.now, wish.start);  // it was moved before it began
+  ended.end = wish.start;
+  replace(reporter, *old, ended, false);
 }
 
 }  // namespace flurm::dbd

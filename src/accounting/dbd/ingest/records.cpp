@@ -5,9 +5,11 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 #include "base/sharing_words.hpp"
 #include "base/slurm_releases.hpp"
+#include "dbd/common/closed_hours.hpp"
 #include "dbd/common/periods.hpp"
 #include "dbd/common/translate.hpp"
 #include "fmt/format.h"
@@ -80,6 +82,15 @@ void record_new_sluid(const wire::DbdJobStart& m, const std::optional<acct::Job>
     return;
   job.original_sluid = m.sluid;
   job.sluid = old ? old->sluid : m.db_index;
+}
+
+/// Only other times make past hours stale: the rest of a repeated record describes the present, such as the number of
+/// an array's pending tasks.
+void touch_changed_times(Reporter& reporter, const std::optional<acct::Job>& old, const acct::Job& job) {
+  if (old && old->start == job.start && old->eligible == job.eligible) return;
+  if (old) reporter.touch(old->start);
+  const bool waited_in_array = !old && job.array_job_id != 0 && job.array_job_id != job.job_id;
+  if (job.start || !waited_in_array) reporter.touch(job.start ? job.start : job.eligible);
 }
 
 }  // namespace
@@ -159,7 +170,7 @@ wire::DbdIdRc record_job_start(Reporter& reporter, const wire::DbdJobStart& m) {
   }
   if (!to.user.empty()) job.user = std::move(to.user);
   job.modified = reporter.now;
-  reporter.touch(job.start ? job.start : job.eligible);
+  touch_changed_times(reporter, old, job);
   if (old)
     reporter.writer.put(job);
   else
@@ -181,7 +192,8 @@ void record_job_complete(Reporter& reporter, const wire::DbdJobComplete& m) {
     job.nodes = m.nodes;
     job.start = m.start_time;
   }
-  job.end = m.end_time ? m.end_time : m.start_time;
+  const TimeS old_end = std::exchange(job.end, m.end_time ? m.end_time : m.start_time);
+  if (old_end != job.end) reporter.touch(old_end ? std::min(old_end, job.end) : job.end);
   if (m.job_state & acct::job_resizing_flag)
     job.state = acct::job_resizing_flag;
   else if (m.job_state & acct::job_requeue_flag)
@@ -201,7 +213,6 @@ void record_job_complete(Reporter& reporter, const wire::DbdJobComplete& m) {
   job.exit_code = m.exit_code == 1 ? 256 : static_cast<std::int32_t>(m.exit_code);
   job.kill_uid = m.req_uid;
   job.modified = reporter.now;
-  reporter.touch(job.end);
   reporter.writer.put(job);
 }
 
@@ -365,7 +376,7 @@ Result<void> fix_runaway(Reporter& reporter, const wire::JobList& message) {
     job->end = last;
     job->state = state;
     job->modified = reporter.now;
-    reporter.writer.stale_from(job->cluster, last);
+    take_back_usage(reporter.writer, *job, last);
     reporter.writer.put(*job);
   }
   return {};

@@ -15,6 +15,7 @@
 
 #include "base/log.hpp"
 #include "conf/purge_age.hpp"
+#include "dbd/common/closed_hours.hpp"
 #include "dbd/common/periods.hpp"
 #include "dbd/slurmdbd/slurm_sql.hpp"
 #include "exec/new_file.hpp"
@@ -106,6 +107,19 @@ Result<void> run_script(const std::string& script, const std::string& cluster, c
   return {};
 }
 
+/// A script may delete anything that is old enough.
+Result<void> close_for_script(store::Store& store, const std::string& cluster, const PurgeRules& rules, TimeS now) {
+  return store.write([&](store::Writer& writer) -> Result<void> {
+    for (const Kind& kind : kKinds) {
+      const std::uint32_t age = rules.ages[index(kind.records)];
+      if (age == kNoVal32 || !store::affects_usage(kind.records)) continue;
+      FLURM_TRY(const TimeS until, limit(age, now));
+      writer.closed_usage(cluster).close(until);
+    }
+    return {};
+  });
+}
+
 /// One kind of one cluster's records.
 struct Purge {
   store::Store& store;
@@ -114,14 +128,22 @@ struct Purge {
   TimeS until;
   const ArchivePath* folder;  ///< of the archives; null: none are made
   std::size_t at_once;
+  bool waits_for_rollup;
 
-  /// One transaction, in which `take(archiver, text)` takes records out.
+  /// Asked in each transaction, because late records may have arrived since the last one.
+  TimeS limit_in(store::Writer& writer) const {
+    if (!waits_for_rollup || !store::affects_usage(kind.records)) return until;
+    const std::optional<TimeS> rolled = writer.usage().rolled_until(cluster);
+    return rolled ? std::min(until, begin_of(acct::Period::hour, *rolled) - 1) : until;
+  }
+
+  /// One transaction, in which `take(archiver, limit, text)` takes records out.
   template <class Take>
   Result<store::TakenOut> batch(const Take& take) const {
     store::TakenOut taken;
     FLURM_TRY_VOID(store.write([&](store::Writer& writer) -> Result<void> {
       std::string text;
-      taken = take(writer.archiver(), folder ? &text : nullptr);
+      taken = take(writer.archiver(), limit_in(writer), folder ? &text : nullptr);
       return folder && taken.records != 0 ? keep_archive(*folder, cluster, kind, taken, text) : Result<void>();
     }));
     return taken;
@@ -130,8 +152,8 @@ struct Purge {
   /// These two return how many records went.
   Result<std::uint64_t> by_time() const {
     for (std::uint64_t records = 0;;) {
-      FLURM_TRY(const store::TakenOut taken, batch([&](store::Archiver archiver, std::string* text) {
-                  return archiver.take_out(kind.records, cluster, until, at_once, text);
+      FLURM_TRY(const store::TakenOut taken, batch([&](store::Archiver archiver, TimeS ended, std::string* text) {
+                  return archiver.take_out(kind.records, cluster, ended, at_once, text);
                 }));
       if (taken.records == 0) return records;
       records += taken.records;
@@ -146,8 +168,8 @@ struct Purge {
     for (std::span<const store::OldKey> rest = keys; !rest.empty();) {
       const auto part = rest.first(std::min(rest.size(), at_once));
       rest = rest.subspan(part.size());
-      FLURM_TRY(store::TakenOut taken, batch([&](store::Archiver archiver, std::string* text) {
-                  store::TakenOut out = archiver.take_out(kind.records, part, until, text);
+      FLURM_TRY(store::TakenOut taken, batch([&](store::Archiver archiver, TimeS ended, std::string* text) {
+                  store::TakenOut out = archiver.take_out(kind.records, cluster, part, ended, text);
                   if (rest.empty()) out.last = until;  // as the last archive is named by slurmdbd
                   return out;
                 }));
@@ -168,7 +190,8 @@ Result<void> purge_kind(store::Store& store, const std::string& cluster, const K
   const std::uint32_t age = rules.ages[index(kind.records)];
   if (age == kNoVal32) return {};
   FLURM_TRY(const TimeS until, limit(age, now));
-  const Purge going{store, cluster, kind, until, age & kArchive ? &rules.folder : nullptr, rules.at_once};
+  const Purge going{
+      store, cluster, kind, until, age & kArchive ? &rules.folder : nullptr, rules.at_once, rules.waits_for_rollup};
   FLURM_TRY(const std::uint64_t records, store::goes_by_keys(kind.records) ? going.by_keys() : going.by_time());
   if (records != 0)
     log(Level::info, "dbd.purged", {{"cluster", cluster}, {"records", records}, {"of", kind.file}, {"until", until.v}});
@@ -250,7 +273,9 @@ std::vector<std::string> live_clusters(const acct::Books& books) {
 Result<void> purge(store::Store& store, const std::vector<std::string>& clusters, const PurgeRules& rules, TimeS now) {
   if (std::ranges::all_of(rules.ages, [](std::uint32_t age) { return age == kNoVal32; })) return {};
   for (const std::string& cluster : clusters) {
+    FLURM_TRY_VOID(infer_closed_hours(store, cluster));
     if (!rules.script.empty()) {
+      FLURM_TRY_VOID(close_for_script(store, cluster, rules, now));
       FLURM_TRY_VOID(run_script(rules.script, cluster, rules, now));
       continue;
     }

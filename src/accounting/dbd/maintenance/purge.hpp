@@ -20,6 +20,7 @@ struct PurgeRules {
   ArchivePath folder;  ///< for archives
   std::string script;  ///< does it all instead of us; empty: none
   std::size_t at_once = 1;  ///< MaxPurgeLimit
+  bool waits_for_rollup = false;  ///< records stay until their usage is rolled up
 
   /// Errors: einval (an age that is none).
   static Result<PurgeRules> of(const conf::SlurmdbdConf& conf);

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "base/log.hpp"
+#include "dbd/common/closed_hours.hpp"
 #include "dbd/common/periods.hpp"
 #include "io/clock.hpp"
 
@@ -41,16 +42,19 @@ Result<void> Rollup::run(TimeS start, TimeS end, TimeS now, Turn turn) {
 
 Result<std::optional<Rollup::Begun>> Rollup::begin(const std::string& cluster, TimeS now, Turn turn) {
   const std::uint64_t asked = io::monotonic_us();
+  FLURM_TRY_VOID(infer_closed_hours(store_, cluster));
   for (;;) {
     std::optional<store::Rollup> done;
     std::optional<TimeS> first;
+    TimeS closed;
     const TimeS at{now.v + static_cast<std::int64_t>((io::monotonic_us() - asked) / 1'000'000)};
     FLURM_TRY_VOID(store_.write([&](store::Writer& writer) -> Result<void> {
       first = writer.usage().first_registration(cluster);
+      closed = closed_until(writer, cluster);
       if (first) done = writer.usage_writer().begin(cluster, at, TimeS{at.v + kBusyS});
       return {};
     }));
-    if (done) return Begun{.done = *done, .first = *first};
+    if (done) return Begun{.done = *done, .first = *first, .closed = closed};
     if (!first || turn == Turn::passes) return std::nullopt;
     if (stopping_) return fail(Errc::error, "interrupted");
     std::this_thread::sleep_for(kPause);
@@ -69,6 +73,14 @@ Result<void> Rollup::roll(const std::string& cluster, TimeS start, TimeS end, Ti
     log(Level::warn, "dbd.rollup_ahead", {{"cluster", cluster}, {"until", done.hours_until.v}});
     for (TimeS* each : ends) *each = std::min(*each, now - kRedoneS);
   }
+  if (const TimeS closed = begun->closed; start && start < closed) {
+    log(Level::warn, "dbd.closed_usage_replaced", {{"cluster", cluster}, {"from", start.v}, {"until", closed.v}});
+  } else if (!start && closed) {
+    if (done.hours_until && done.hours_until < closed)
+      log(Level::warn, "dbd.closed_usage_kept",
+          {{"cluster", cluster}, {"from", done.hours_until.v}, {"until", closed.v}});
+    for (TimeS* each : ends) *each = std::max(*each, closed);
+  }
   Result<void> result;
   for (const Period period : {Period::hour, Period::day, Period::month}) {
     const auto index = static_cast<std::size_t>(period);
@@ -77,7 +89,7 @@ Result<void> Rollup::roll(const std::string& cluster, TimeS start, TimeS end, Ti
     if (from >= to) continue;
     const std::uint64_t begin = io::monotonic_us();
     if (!disabled_)
-      result = period == Period::hour ? roll_hours(cluster, from, to) : roll_sums(cluster, period, from, to);
+      result = period == Period::hour ? roll_hours(cluster, from, to, !start) : roll_sums(cluster, period, from, to);
     if (!result) break;
     took[index] = io::monotonic_us() - begin;
     // What was asked for out of turn says nothing of what lies between.
@@ -94,7 +106,7 @@ Result<void> Rollup::roll(const std::string& cluster, TimeS start, TimeS end, Ti
   return result ? ended : result;
 }
 
-Result<void> Rollup::roll_hours(const std::string& cluster, TimeS from, TimeS to) {
+Result<void> Rollup::roll_hours(const std::string& cluster, TimeS from, TimeS to, bool keeps_closed) {
   while (from < to) {
     if (stopping_) return fail(Errc::error, "interrupted");
     const TimeS stop = std::min(to, TimeS{from.v + kHoursAtOnce * 3600});
@@ -119,7 +131,11 @@ Result<void> Rollup::roll_hours(const std::string& cluster, TimeS from, TimeS to
     for (acct::Hour& hour : hours) finished.push_back(std::move(hour).finish());
     FLURM_TRY_VOID(store_.write([&](store::Writer& writer) -> Result<void> {
       store::UsageWriter usage = writer.usage_writer();
-      usage.put(cluster, finished);
+      if (keeps_closed) {  // `sacctmgr archive dump` may have run meanwhile
+        const TimeS closed = closed_until(writer, cluster);
+        std::erase_if(finished, [closed](const acct::HourUsage& hour) { return hour.start < closed; });
+      }
+      if (!finished.empty()) usage.put(cluster, finished);
       usage.busy(cluster, TimeS{io::now().v + kBusyS});
       return {};
     }));

@@ -22,7 +22,7 @@ class Rollup {
   enum class Turn : std::uint8_t { waits, passes };
 
   /// The whole hours from `start` to `end`, of all clusters; 0: from where each was left, to the present. The first
-  /// error is told when all clusters were tried: db_connection.
+  /// error is told when all clusters were tried: db_connection. Closed hours are computed again only with a `start`.
   Result<void> run(TimeS start, TimeS end, TimeS now, Turn turn);
   /// TrackWCKey of another configuration. Any thread.
   void set_track_wckey(bool track) { track_wckey_ = track; }
@@ -35,11 +35,12 @@ class Rollup {
   struct Begun {
     store::Rollup done;
     TimeS first;  ///< when the cluster's controller registered
+    TimeS closed;  ///< dbd/common/closed_hours.hpp
   };
   /// None: no controller ever registered, or another daemon is at it.
   Result<std::optional<Begun>> begin(const std::string& cluster, TimeS now, Turn turn);
   Result<void> roll(const std::string& cluster, TimeS start, TimeS end, TimeS now, Turn turn);
-  Result<void> roll_hours(const std::string& cluster, TimeS from, TimeS to);
+  Result<void> roll_hours(const std::string& cluster, TimeS from, TimeS to, bool keeps_closed);
   Result<void> roll_sums(const std::string& cluster, acct::Period period, TimeS from, TimeS to);
 
   store::Store& store_;

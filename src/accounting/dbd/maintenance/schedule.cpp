@@ -46,8 +46,9 @@ io::Task<> MaintenanceSchedule::run() {
   };
   auto work = io::on_worker(loop_, [this, started, purged_at = purge_time(started)]() -> Failure {
     if (!common_.rollup.run({}, {}, started, Rollup::Turn::passes)) return {"the rollup of usage failed", kRetryS};
-    const Result<void> purged =
-        purge(common_.store, live_clusters(*common_.ledger.books()), common_.settings.now()->purge, purged_at);
+    PurgeRules rules = common_.settings.now()->purge;
+    rules.waits_for_rollup = true;
+    const Result<void> purged = purge(common_.store, live_clusters(*common_.ledger.books()), rules, purged_at);
     if (purged) return {};
     log(Level::error, "dbd.not_purged", {{"error", purged.error().text}});
     return {"archiving or purging failed", kPurgeRetryS};
