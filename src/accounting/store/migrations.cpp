@@ -64,6 +64,9 @@ bool is_empty(Session& session) {
 /// Ours would have other names, and nobody's associations.
 bool is_of_slurmdbd(Session& session) { return has_table(session, "cluster_table") && has_table(session, "acct_table"); }
 
+constexpr const char* kOfSlurmdbd =
+    "the database belongs to slurmdbd: set StorageLoc to a new database, and copy this one with 'flurmdbd import'";
+
 void replace_all(std::string& text, std::string_view old, std::string_view now) {
   for (std::size_t at = 0; (at = text.find(old, at)) != text.npos; at += now.size()) text.replace(at, old.size(), now);
 }
@@ -125,7 +128,10 @@ Result<SchemaVersions> schema_versions(const Place& named) {
   if (place.kind == Place::Kind::sqlite && access(place.path.c_str(), F_OK) != 0) return versions;
   try {
     Session session(place);
-    if (is_empty(session)) return versions;
+    if (is_empty(session)) {
+      if (is_of_slurmdbd(session)) return fail(Errc::einval, "{}", kOfSlurmdbd);
+      return versions;
+    }
     versions.found = session.number("SELECT value FROM meta WHERE name = 'schema'");
     FLURM_TRY_VOID(check_known(versions.found, migrations()));
     return versions;
@@ -137,9 +143,7 @@ Result<SchemaVersions> schema_versions(const Place& named) {
 void migrate(Session& session, std::span<const Migration> all) {
   const bool fresh = is_empty(session);
   std::int64_t have = fresh ? 0 : session.number("SELECT value FROM meta WHERE name = 'schema'");
-  if (fresh && is_of_slurmdbd(session))
-    throw ForeignDatabase(
-        "the database belongs to slurmdbd: set StorageLoc to a new database, and copy this one with 'flurmdbd import'");
+  if (fresh && is_of_slurmdbd(session)) throw ForeignDatabase(kOfSlurmdbd);
   if (!fresh)
     if (const auto known = check_known(have, all); !known) throw ForeignDatabase(known.error().text);
   for (const Migration& each : all) {

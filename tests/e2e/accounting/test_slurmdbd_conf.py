@@ -7,7 +7,7 @@ import os
 import signal
 import unittest
 
-from harness.accounted import ORACLE, Accounted, AsSlurmdbd, cleaned
+from harness.accounted import ORACLE, STORE, Accounted, AsSlurmdbd, cleaned
 from harness.cluster import kill, main, wait_for
 from harness.past import accounts, feed, story
 
@@ -41,6 +41,14 @@ class Conf(AsSlurmdbd):
                     text += f"== {user}: {line}\n" + "".join(row.rstrip() + "\n" for row in cleaned(done.stdout + done.stderr).splitlines())
             text += "== qos\n" + c.run("sacctmgr", "-P", "list", "assoc", "format=cluster,account,user,qos")
             self.compare("private", text)
+
+    @unittest.skipIf(ORACLE or STORE != "mysql", "only MariaDB can hold a database of slurmdbd")
+    def test_the_schema_check_names_a_database_of_slurmdbd(self):
+        with Accounted(1) as c:
+            c.database.sql("create database old; create table old.cluster_table (n int); create table old.acct_table (n int)")
+            with open(c.dir + "/etc/slurmdbd.conf", "a") as conf:
+                conf.write("StorageLoc=old\n")
+            self.assertIn("belongs to slurmdbd", c.refused(c.bin + "/flurmdbd", "-u", "-f", conf.name))
 
     def test_other_spellings_of_private_data(self):
         for value in "all", "job,User":
