@@ -31,11 +31,17 @@ Result<void> check_license_request(std::string_view request, const Licenses& con
 }
 
 std::string with_license_servers(std::string_view request, const Licenses& configured) {
+  const auto names = parse_licenses(request);
+  if (!names || std::ranges::all_of(*names, [](const auto& each) { return each.first.contains('@'); }))
+    return std::string(request);
+  const char separator = request.contains('|') ? '|' : ';';
   std::string out;
   while (!request.empty()) {
     const std::string_view item = request.substr(0, std::min(request.find_first_of(",;|"), request.size()) + 1);
-    const std::string_view name = item.substr(0, item.find_first_of(":=,;|"));
-    out.append(full_license_name(name, configured)).append(item.substr(name.size()));
+    for (const auto& [name, count] : licenses_of(item)) {
+      if (!out.empty()) out += separator;
+      out.append(full_license_name(name, configured)).append(":").append(std::to_string(count));
+    }
     request.remove_prefix(item.size());
   }
   return out;
