@@ -108,7 +108,7 @@ Question Session::question() const {
   const PrivateData hidden =
       is_operator(*books, actor_) ? PrivateData() : PrivateData::of(common_.settings.now()->conf.private_data);
   return {std::move(books), common_.store, common_.tree_places, actor_, cluster_, common_.now(), common_.is_user,
-          hidden,           version_};
+          hidden,           version_,      port_ != 0};
 }
 
 Session::Answer Session::answer(const rpc::Message& request) {

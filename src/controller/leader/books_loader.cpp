@@ -28,6 +28,7 @@ state::PutBooks command_of(acct::News news) {
   command.accounts_gone = std::move(news.accounts_gone);
   command.assocs_unused = std::move(news.assocs_unused);
   command.qos_unused = std::move(news.qos_unused);
+  for (const auto& [id, raw] : news.qos_raw_usage) command.qos_raw_usage.push_back({id, raw});
   return command;
 }
 
@@ -126,18 +127,16 @@ io::Task<Result<acct::Books>> BooksLoader::ask() {
   auto asking_users = link_.ask(MsgType::DBD_GET_USERS, user_cond);
   auto users = list_of<wire::UserList>(co_await asking_users);
   if (!users) co_return std::unexpected(users.error());
-  for (const wire::UserRec& rec : users->list) {
-    books.users.set(rec.name, acct::received(rec));
-    acct::receive_coordinator(books, rec);
-  }
+  for (const wire::UserRec& rec : users->list) books.users.set(rec.name, acct::received(rec));
 
   wire::AssocCond assoc_cond;
   assoc_cond.cluster_list = {cluster};
   auto asking_assocs = link_.ask(MsgType::DBD_GET_ASSOCS, assoc_cond);
   Result<rpc::Response> assocs = co_await asking_assocs;
-  auto reading = io::on_worker(context_.loop, [&books, &assocs]() -> Result<void> {
+  auto reading = io::on_worker(context_.loop, [&books, &assocs, &users]() -> Result<void> {
     FLURM_TRY(const wire::AssocList told, list_of<wire::AssocList>(std::move(assocs)));
     for (const wire::AssocRec& rec : told.list) books.set_assoc(acct::received(rec));
+    for (const wire::UserRec& rec : users->list) acct::receive_coordinator(books, rec);
     return {};
   });
   const Result<void> read = co_await reading;

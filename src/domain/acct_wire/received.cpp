@@ -2,6 +2,7 @@
 #include "acct_wire/received.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "acct/edit.hpp"
 #include "acct_wire/translate.hpp"
@@ -36,6 +37,21 @@ void take(Assoc& assoc, const wire::AssocRec& rec) {
   if (rec.is_def != kNoVal16) assoc.is_default = rec.is_def == 1;
 }
 
+/// The user's accounts that do not follow from a parent account. Those of UsersAreCoords are marked as indirect, too.
+std::vector<std::string> topmost_accounts(const Books& books, const wire::UserRec& rec) {
+  std::set<std::string_view> all;
+  for (const wire::CoordRec& coord : rec.coord_accts) all.insert(coord.name);
+  const auto is_topmost = [&](const Assoc* assoc) {
+    const Assoc* parent = books.assocs().find(assoc->parent_id);
+    return !parent || !all.contains(parent->account);
+  };
+  std::vector<std::string> names;
+  for (const wire::CoordRec& coord : rec.coord_accts)
+    if (coord.direct != 0 || std::ranges::any_of(books.account_assocs(coord.name), is_topmost))
+      names.push_back(coord.name);
+  return names;
+}
+
 /// The books as they were with what the update has changed so far.
 class Reader {
  public:
@@ -44,6 +60,7 @@ class Reader {
   void read(const wire::UpdateObject& object) {
     for (const wire::TresRec& rec : object.tres) news_.records.tres.set(rec.id, received(rec));
     for (const wire::QosRec& rec : object.qos) read_qos(object.type, rec);
+    for (const wire::QosWithUsage& rec : object.qos_usage) read_qos_usage(rec.object.id, rec.usage.usage_raw);
     for (const wire::UserRec& rec : object.users) read_user(object.type, rec);
     for (const wire::AssocRec& rec : object.assocs) read_assoc(object.type, rec);
     for (const wire::WckeyRec& rec : object.wckeys) read_wckey(object.type, rec);
@@ -123,12 +140,22 @@ class Reader {
         news_.qos_gone.push_back(rec.id);
         fresh.erase(rec.id);
         return;
-      case UpdateType::remove_qos_usage:
+      case UpdateType::update_qos_usage:
         news_.qos_unused.push_back(rec.id);
         return;
       default:
         return;
     }
+  }
+
+  /// 0 clears all of its usage; another number replaces only the raw usage.
+  /// Source: slurm 26.05 src/common/assoc_mgr.c assoc_mgr_update_qos_usage().
+  void read_qos_usage(std::uint32_t id, double raw) {
+    constexpr double kRawMax = 1e18;
+    if (raw > 0)
+      news_.qos_raw_usage.emplace_back(id, std::min(raw, kRawMax));
+    else
+      news_.qos_unused.push_back(id);
   }
 
   void read_user(UpdateType type, const wire::UserRec& rec) {
@@ -191,12 +218,11 @@ class Reader {
       changed.coordinators.erase(rec.name);
       news_.records.accounts.set(name, std::move(changed));
     }
-    for (const wire::CoordRec& coord : rec.coord_accts) {
-      if (coord.direct == 0) continue;
-      const Account* known = find(news_.records.accounts, books_.accounts, coord.name);
-      Account changed = known ? *known : Account{.name = coord.name};
+    for (const std::string& name : topmost_accounts(books_, rec)) {
+      const Account* known = find(news_.records.accounts, books_.accounts, name);
+      Account changed = known ? *known : Account{.name = name};
       changed.coordinators.insert(rec.name);
-      news_.records.accounts.set(coord.name, std::move(changed));
+      news_.records.accounts.set(name, std::move(changed));
     }
   }
 
@@ -250,7 +276,7 @@ bool News::empty() const {
   return records.assocs().size() + records.qos.size() + records.users.size() + records.accounts.size() +
              records.wckeys.size() + records.tres.size() + records.resources.size() + resources_gone.size() +
              assocs_gone.size() + qos_gone.size() + wckeys_gone.size() + users_gone.size() + accounts_gone.size() +
-             assocs_unused.size() + qos_unused.size() ==
+             assocs_unused.size() + qos_unused.size() + qos_raw_usage.size() ==
          0;
 }
 
@@ -300,12 +326,11 @@ Resource received(const wire::ResRec& rec) {
 }
 
 void receive_coordinator(Books& books, const wire::UserRec& rec) {
-  for (const wire::CoordRec& coord : rec.coord_accts) {
-    if (coord.direct == 0) continue;
-    const Account* known = books.accounts.find(coord.name);
-    Account changed = known ? *known : Account{.name = coord.name};
+  for (const std::string& name : topmost_accounts(books, rec)) {
+    const Account* known = books.accounts.find(name);
+    Account changed = known ? *known : Account{.name = name};
     changed.coordinators.insert(rec.name);
-    books.accounts.set(coord.name, std::move(changed));
+    books.accounts.set(name, std::move(changed));
   }
 }
 

@@ -16,6 +16,7 @@ struct News {
   std::vector<std::uint32_t> assocs_gone, qos_gone, wckeys_gone, resources_gone;
   std::vector<std::string> users_gone, accounts_gone;
   std::vector<std::uint32_t> assocs_unused, qos_unused;  ///< used up nothing from now on
+  std::vector<std::pair<std::uint32_t, double>> qos_raw_usage;  ///< RawUsage= of a QOS, above 0
   bool empty() const;
 };
 
@@ -26,7 +27,7 @@ User received(const wire::UserRec& rec);
 Wckey received(const wire::WckeyRec& rec);
 Tres received(const wire::TresRec& rec);
 Resource received(const wire::ResRec& rec);
-/// The accounts that the user coordinates, directly, become records of `books` with him in them.
+/// Adds the user to the accounts that they coordinate, except where the tree of `books` implies that.
 void receive_coordinator(Books& books, const wire::UserRec& rec);
 
 /// What the update changes in `books`, which are those of `cluster`. Source: slurm 22.05 src/common/assoc_mgr.c

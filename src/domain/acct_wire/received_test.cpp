@@ -115,6 +115,14 @@ TEST(Received, a_resource_is_told_with_the_cluster_s_own_share) {
   EXPECT_TRUE(told(books, UpdateType::modify_res).empty());
 }
 
+TEST(Received, an_indirect_coordinator_counts_unless_the_parent_account_implies_it) {
+  Books books = site();
+  books.set_assoc(received(assoc(10, "below", "", 9, 4)));
+  receive_coordinator(books, {.coord_accts = {{.name = "first"}, {.name = "below"}}, .name = "ann"});
+  EXPECT_TRUE(books.accounts.find("first")->coordinators.contains("ann"));
+  EXPECT_FALSE(books.accounts.find("below"));
+}
+
 TEST(Received, coordinators_are_told_as_whole_lists) {
   Books books = site();
   wire::UserRec rec;

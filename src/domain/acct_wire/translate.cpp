@@ -202,6 +202,15 @@ wire::AssocRec to_wire(const Assoc& assoc) {
   return rec;
 }
 
+std::string lineage(const Books& books, const Assoc& assoc) {
+  std::string path;
+  for (const Assoc* at = &assoc; at && at->parent_id != 0; at = books.assocs().find(at->parent_id))
+    path.insert(
+        0,
+        (at->user.empty() ? at->account : "0-" + at->user + (at->partition.empty() ? "" : "/" + at->partition)) + "/");
+  return "/" + path;
+}
+
 void change(Assoc& assoc, const wire::AssocRec& wish) {
   if (wish.comment) assoc.comment = *wish.comment;
   if (wish.shares_raw == kInfinite32)
@@ -362,7 +371,8 @@ wire::ResRec to_wire(const Resource& resource) {
   rec.name = resource.name;
   rec.server = resource.server;
   rec.type = resource.type;
-  rec.allocated = static_cast<std::uint32_t>(resource.shared());
+  rec.allocated = 0;
+  for (const auto& [cluster, share] : resource.shares) rec.allocated += share;  // also of a shared pool
   rec.percent_used = static_cast<std::uint16_t>(rec.allocated);
   rec.last_consumed = resource.last_consumed;
   rec.last_update = resource.modified;

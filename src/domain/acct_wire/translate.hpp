@@ -12,6 +12,8 @@ wire::TresRec to_wire(const Tres& tres);
 wire::QosRec to_wire(const Qos& qos, const Books& all);
 /// As it is; without place in the tree and names above it. `parent_id` is the id above, not yet its number.
 wire::AssocRec to_wire(const Assoc& assoc);
+/// "/physics/0-alice/": its path below the root account.
+std::string lineage(const Books& books, const Assoc& assoc);
 wire::ClusterRec to_wire(const Cluster& cluster);
 wire::AccountRec to_wire(const Account& account);
 wire::UserRec to_wire(const User& user);

@@ -404,6 +404,11 @@ void fields(codec::Archive& ar, ForgetReports& c) { ar("up_to", c.up_to); }
 void fields(codec::Archive& ar, ReportAll& c) { ar("nodes_only", c.nodes_only); }
 void fields(codec::Archive& ar, NoteEvent& c) { ar("event", c.event); }
 
+void fields(codec::Archive& ar, PutBooks::RawUsage& c) {
+  ar("qos", c.qos);
+  ar("raw", c.raw);
+}
+
 void fields(codec::Archive& ar, PutBooks& c) {
   ar("made_for", c.made_for);
   ar("whole", c.whole);
@@ -417,6 +422,7 @@ void fields(codec::Archive& ar, PutBooks& c) {
   ar("assocs_unused", c.assocs_unused);
   ar("qos_unused", c.qos_unused);
   ar("resources_gone", c.resources_gone);
+  ar("qos_raw_usage", c.qos_raw_usage, codec::since(kAdjustsUsage));
 }
 
 void fields(codec::Archive& ar, RebootNodes& c) {

@@ -391,6 +391,11 @@ struct PutBooks {
   std::vector<std::uint32_t> assocs_gone, qos_gone, wckeys_gone, tres_gone, resources_gone;
   std::vector<std::string> users_gone, accounts_gone;
   std::vector<std::uint32_t> assocs_unused, qos_unused;  // what they have used so far is forgotten (RawUsage=0)
+  struct RawUsage {
+    std::uint32_t qos = 0;
+    double raw = 0;
+  };
+  std::vector<RawUsage> qos_raw_usage;
 };
 /// scrontab: the user's file, with a job for each of its lines, takes the place of the one there was; without `text` it goes.
 /// Jobs of the old one do not come back, and those that wait end.

@@ -51,6 +51,7 @@ std::uint16_t format_of_fields(const Command& command) {
   }
   if (const auto* cancel = std::get_if<CancelJobs>(&command); cancel && !cancel->admin_comment.empty())
     return kHonorsKillFlags;
+  if (const auto* put = std::get_if<PutBooks>(&command); put && !put->qos_raw_usage.empty()) return kAdjustsUsage;
   if (const auto* tick = std::get_if<Tick>(&command); tick && tick->unheard_until) return kWaitsForNodes;
   if (const auto* step = std::get_if<QueueStep>(&command); step && !step->request.launch.empty()) return kManagesSteps;
   if (!all_license_lists(command, [](std::string_view list) { return !list.contains('|'); })) return kHasCurrentLimits;

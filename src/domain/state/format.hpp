@@ -124,6 +124,10 @@ inline constexpr std::uint16_t kRestrictsUserUpdates = 16;
 
 /// The first format with `flurm cluster reset-time`.
 inline constexpr std::uint16_t kResetsTime = 17;
+/// From this format on, an account that is moved takes its usage along, and a QOS's raw usage can be set.
+inline constexpr std::uint16_t kAdjustsUsage = 17;
+/// From this format on, powered-down cloud nodes are reported to accounting again when the node list changes.
+inline constexpr std::uint16_t kReportsCloudNodesAgain = 17;
 
 /// What a format brought that users can see.
 struct Feature {

@@ -303,7 +303,8 @@ Reply apply_to(ClusterState& state, const ReportAll& command) {
   if (!reporting(state)) return {};
   std::vector<std::shared_ptr<const Node>> nodes;
   state.nodes.for_each([&](std::uint64_t, const auto& node) {
-    const bool out = node->base == model::NodeBase::down || node->has(node_flag::drain | node_flag::fail);
+    const bool out = node->base == model::NodeBase::down || node->has(node_flag::drain | node_flag::fail) ||
+                     (state.format >= kReportsCloudNodesAgain && out_of_use(*node));
     if (!node->removed && out) nodes.push_back(node);
     return true;
   });

@@ -99,6 +99,20 @@ TEST(Reports, a_cluster_without_jobs_has_none_left_over_and_one_with_jobs_tells_
   EXPECT_EQ(fresh.told(), "flush");
 }
 
+TEST(Reports, a_powered_down_cloud_node_is_reported_again) {
+  Accounted w;
+  w.state.nodes.for_each([&](std::uint64_t id, const auto& first) {
+    auto node = std::make_shared<model::Node>(*first);
+    node->power.managed = true;
+    node->flags |= model::node_flag::cloud | model::node_flag::powered_down;
+    w.state.nodes.set(id, std::move(node));
+    return false;
+  });
+  w.run(ReportAll{});
+  ASSERT_EQ(w.state.reports.size(), 1u);
+  EXPECT_EQ(w.state.reports.find(w.state.next_report - 1)->kind, Kind::node_down);
+}
+
 TEST(Reports, a_requeued_job_ends_and_begins_anew) {
   Accounted w;
   const JobId id = w.submit();

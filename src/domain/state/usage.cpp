@@ -140,7 +140,8 @@ void count_running_until(ClusterState& state, TimeS until) {
 
 bool usage_due(const ClusterState& state, TimeS now) {
   if (!counts(state)) return false;
-  const bool something = !state.active.empty() || !state.assoc_usage.empty();
+  const bool something = !state.active.empty() || !state.assoc_usage.empty() ||
+                         (state.format >= kAdjustsUsage && !state.qos_usage.empty());
   return something && now - state.usage_counted >= std::max<std::int64_t>(state.settings.priority.calc_period_s, 1);
 }
 

@@ -4,6 +4,6 @@
 
 namespace flurm::dbd {
 
-using acct::change, acct::in_words, acct::numbers, acct::to_acct, acct::to_wire;
+using acct::change, acct::in_words, acct::lineage, acct::numbers, acct::to_acct, acct::to_wire;
 
 }  // namespace flurm::dbd

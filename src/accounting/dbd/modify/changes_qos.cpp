@@ -90,6 +90,8 @@ Outcome remove_qos(const Change& change, const wire::QosCond& cond) {
       acct::Qos kept;
       kept.id = id;
       kept.name = name;
+      kept.description = change.books.qos.find(id)->description;
+      kept.flags = change.books.qos.find(id)->flags;
       kept.created = change.books.qos.find(id)->created;
       kept.modified = change.now;
       kept.deleted = true;

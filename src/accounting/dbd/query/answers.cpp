@@ -27,15 +27,33 @@ bool hides_other_users(const Question& question, const wire::AssocCond& cond) {
   return question.hidden.users || (question.hidden.usage && asks_for_usage && question.version >= wire::v25_05);
 }
 
-}  // namespace
+/// slurm 26.05 slurm/slurmdb.h QOS_FLAG_DELETED and CLUSTER_FLAG_DELETED, both since 25.05.
+constexpr std::uint32_t kDeletedQos = 1U << 13, kDeletedCluster = 1U << 1;
 
-std::string lineage(const acct::Books& books, const acct::Assoc& assoc) {
-  std::string line;
-  for (const acct::Assoc* at = &assoc; at; at = books.assocs().find(at->parent_id))
-    line = at->user.empty() ? fmt::format("/{}{}", at->account, line.empty() ? "/" : line)
-                            : fmt::format("/0-{}/{}", at->user, at->partition.empty() ? "" : at->partition + "/");
-  return line;
+/// `sacctmgr dump` writes the direct ones, so those of UsersAreCoords must not be among them. Controllers up to 0.3.0
+/// ignore the others.
+std::vector<wire::CoordRec> coordinated_accounts(const Question& question, const acct::Coordinators& coordinators,
+                                                 const std::string& user) {
+  acct::Coordinated accounts = coordinators.accounts_of(user);
+  if (!question.from_controller)
+    for (auto& [name, direct] : accounts)
+      direct = direct && question.books->accounts.find(name)->coordinators.contains(user);
+  return acct::to_wire(accounts);
 }
+
+/// Of the first association that has one, among those that the query returns; else of the default association.
+std::uint32_t default_qos_of(const acct::Books& books, const wire::UserRec& user, const wire::UserCond& cond,
+                             const std::vector<std::string>& clusters) {
+  for (const wire::AssocRec& each : user.assoc_list)
+    if (each.def_qos_id != 0) return each.def_qos_id;
+  if (cond.with_assocs || !cond.assoc_cond.only_defs) return 0;
+  for (const auto& [name, cluster] : books.clusters.rows())
+    if (const acct::Assoc* assoc = books.default_assoc(name, user.name); assoc && wanted(clusters, name))
+      return to_wire(books.effective(*assoc)).def_qos_id;
+  return 0;
+}
+
+}  // namespace
 
 wire::AssocRec tell_assoc(const acct::Books& books, const acct::Books::Placed& placed, bool with_limits_above) {
   const acct::Assoc& assoc = *placed.assoc;
@@ -79,8 +97,12 @@ wire::TresList get_tres(const Question& question, const wire::TresCond& cond) {
 
 wire::QosList get_qos(const Question& question, const wire::QosCond& cond) {
   wire::QosList answer;
-  for (const std::uint32_t id : select_qos(*question.books, cond, cond.with_deleted))
-    answer.list.push_back(to_wire(*question.books->qos.find(id), *question.books));
+  for (const std::uint32_t id : select_qos(*question.books, cond, cond.with_deleted)) {
+    const acct::Qos& qos = *question.books->qos.find(id);
+    wire::QosRec& rec = answer.list.emplace_back(to_wire(qos, *question.books));
+    if (qos.preempt.empty()) rec.preempt_bitstr = {};  // or a dump has Preempt=''
+    if (qos.deleted && question.version >= wire::v25_05) rec.flags |= kDeletedQos;
+  }
   return answer;
 }
 
@@ -89,6 +111,7 @@ wire::ClusterList get_clusters(const Question& question, const wire::ClusterCond
   for (const auto& [name, each] : question.books->clusters.rows()) {
     if ((each->deleted && !cond.with_deleted) || !has_attributes(*each, cond)) continue;
     wire::ClusterRec rec = to_wire(*each);
+    if (each->deleted && question.version >= wire::v25_05) rec.flags |= kDeletedCluster;
     // Clients speak to the controller in this protocol, and none of them one later than its own.
     rec.rpc_version = std::min(rec.rpc_version, question.version);
     if (const acct::Assoc* root = question.books->account_assoc(name, "root"))
@@ -154,13 +177,14 @@ wire::UserList get_users(const Question& question, const wire::UserCond& cond) {
     if (cond.admin_level != 0 && static_cast<std::uint16_t>(each->admin_level) != cond.admin_level) continue;
     wire::UserRec rec = tell_user(books, *each, clusters);
     if (!default_accounts(rec.default_acct.value_or("")) || !default_wckeys(rec.default_wckey)) continue;
-    if (coordinators) rec.coord_accts = acct::to_wire(coordinators->accounts_of(name));
+    if (coordinators) rec.coord_accts = coordinated_accounts(question, *coordinators, name);
     if (cond.with_wckeys)
       for (const acct::Wckey* wckey : books.wckeys.of_user(name))
         if ((!wckey->deleted || cond.with_deleted) && wanted(clusters, wckey->cluster))
           rec.wckey_list.push_back(to_wire(*wckey));
     in_order(rec.wckey_list);
     if (auto at = assocs.find(name); at != assocs.end()) rec.assoc_list = std::move(at->second);
+    if (question.version >= wire::v25_11) rec.def_qos_id = default_qos_of(books, rec, cond, clusters);
     answer.list.push_back(std::move(rec));
   }
   return answer;
@@ -177,6 +201,10 @@ wire::AssocList get_assocs(const Question& question, const wire::AssocCond& cond
       rec.parent_acct.clear();
       rec.parent_id = 0;
     }
+    // The flags have the same bits. slurmctld would keep them, because updates do not carry them.
+    if (const acct::Account* account = question.books->accounts.find_live(rec.acct))
+      if (account->users_coordinate && rec.user.empty() && !question.from_controller)
+        rec.flags |= to_wire(*account).flags;
     // What it changes in the list from above, where it does.
     if (cond.with_raw_qos && !placed.assoc->delta_qos.empty()) rec.qos_list = to_wire(*placed.assoc).qos_list;
     answer.list.push_back(std::move(rec));
@@ -221,7 +249,8 @@ wire::AssocList get_problems(const Question& question, const wire::AssocCond& co
     if (!of_accounts || row->deleted || !wanted(cond.cluster_list, cluster)) continue;
     for (const acct::Books::Placed& each : books.tree(cluster))
       if (!each.assoc->deleted && each.assoc->user.empty() && accounts(each.assoc->account) &&
-          !with_users.contains({cluster, each.assoc->account}) && !with_accounts.contains(each.assoc->id))
+          !with_users.contains({cluster, each.assoc->account}) &&
+          (question.version >= wire::v23_11 || !with_accounts.contains(each.assoc->id)))
         tell(account_no_users, cluster, each.assoc->account, "");
   }
   for (const auto& [name, user] : books.users.rows()) {

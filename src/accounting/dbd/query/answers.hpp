@@ -23,6 +23,7 @@ struct Question {
   std::function<bool(const std::string&)> is_user;  ///< of this machine; may block
   PrivateData hidden;                               ///< from this actor; nothing from operators
   std::uint16_t version = wire::kNewestVersion;     ///< that the asking program speaks
+  bool from_controller = false;                     ///< a registered one
   bool own_numbers = false;                         ///< db_index of jobs is the store's, not their SLUID
 };
 
@@ -59,8 +60,6 @@ std::uint32_t add_usage(const Question& question, std::vector<wire::ReservationR
 
 /// Those that are not deleted, with their clusters.
 wire::FederationList tell_federations(const acct::Books& books);
-/// "/root/physics/0-alice/": what stands in the tree above it, and itself; told from 23.11 on.
-std::string lineage(const acct::Books& books, const acct::Assoc& assoc);
 /// The association with everything that a controller or client is told of it.
 wire::AssocRec tell_assoc(const acct::Books& books, const acct::Books::Placed& placed, bool with_limits_above = true);
 /// The user with default account, coordinated accounts, and what else is always told.

@@ -1,10 +1,12 @@
 // handlers/accounting/assoc_mgr.cpp — scontrol show assoc_mgr: associations, QOS and users as the controller knows them, with
 // what is in use of their limits. Source: slurm 22.05 src/common/assoc_mgr.c assoc_mgr_info_get_pack_msg().
 #include <algorithm>
+#include <map>
 #include <optional>
 
 #include "acct/claim.hpp"
 #include "acct/coordinators.hpp"
+#include "acct/fair_share.hpp"
 #include "acct_wire/translate.hpp"
 #include "auth/users.hpp"
 #include "handlers/accounting/accounts.hpp"
@@ -41,6 +43,10 @@ class Report {
     }
     acct::begin_active(policy_, books_, state.active, state.settings, state.now,
                        [&](std::string_view name) { return state.partition(name); });
+    if (!state.settings.multifactor) return;
+    shares_ = acct::fair_shares(books_, state.assoc_usage, state.settings.priority);
+    for (const auto& [id, assoc] : books_.assocs().rows())
+      if (assoc->shares != acct::kSharesOfParent) level_shares_[level_of(*assoc)] += assoc->shares;
   }
 
   const std::vector<std::string>& tres_names() const { return ids_.empty() ? usual_tres() : names_; }
@@ -49,6 +55,7 @@ class Report {
     wire::AssocWithUsage out;
     out.object = acct::to_wire(assoc);
     out.object.lft = kInfinite32 - assoc.rank;
+    out.object.lineage = acct::lineage(books_, assoc);
     if (const acct::Assoc* above = books_.assocs().find(assoc.parent_id); above && assoc.user.empty())
       out.object.parent_acct = above->account;
     if (assoc.limits.priority == kInfinite32) out.object.priority = 0;
@@ -65,6 +72,7 @@ class Report {
     wire::AssocUsageRec& usage = out.usage;
     const std::uint64_t scope = acct::scope_key(acct::Scope::assoc, assoc.id);
     fill(usage, scope, state_.assoc_usage.find(assoc.id));
+    fill_shares(usage, assoc);
     if (const acct::InUse* used = policy_.in_use(scope)) usage.used_jobs = used->jobs;
     usage.used_submit_jobs = submitted(scope);
     usage.valid_qos = wire::Bits(books_.qos.last_id() + 1);
@@ -118,6 +126,23 @@ class Report {
       out.push_back(at == counts.end() ? missing : at->second);
     }
     return out;
+  }
+  /// The nearest account above it that has shares of its own.
+  std::uint32_t level_of(const acct::Assoc& assoc) const {
+    const acct::Assoc* above = books_.assocs().find(assoc.parent_id);
+    while (above && above->shares == acct::kSharesOfParent) above = books_.assocs().find(above->parent_id);
+    return above ? above->id : 0;
+  }
+  void fill_shares(wire::AssocUsageRec& rec, const acct::Assoc& assoc) const {
+    const acct::FairShare* share = shares_.find(assoc.id);
+    if (!share) return;
+    rec.shares_norm = share->shares_norm;
+    rec.usage_norm = share->usage_norm;
+    rec.usage_efctv = share->usage_efctv;
+    rec.level_fs = share->level;
+    rec.fs_factor = share->factor;
+    if (const auto level = level_shares_.find(level_of(assoc)); level != level_shares_.end())
+      rec.level_shares = level->second;
   }
   template <class Rec>
   void fill(Rec& rec, std::uint64_t scope, const acct::Usage* past) const {
@@ -173,6 +198,8 @@ class Report {
   const acct::Books& books_;
   acct::Coordinators coordinators_;
   acct::Policy policy_;
+  acct::FairShares shares_;
+  std::map<std::uint32_t, std::uint32_t> level_shares_;  // by level_of()
   std::vector<std::uint32_t> ids_;
   std::vector<std::string> names_;
 };

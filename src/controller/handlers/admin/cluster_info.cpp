@@ -10,10 +10,12 @@
 #include "model/licenses.hpp"
 #include "state/licenses.hpp"
 #include "translate/build_info.hpp"
+#include "translate/configure.hpp"
 #include "translate/federation.hpp"
 #include "translate/gpu_tres.hpp"
 #include "translate/reservation.hpp"
 #include "translate/topology.hpp"
+#include "translate/tres_order.hpp"
 #include "wire/msg/cluster.hpp"
 #include "wire/msg/daemon_control.hpp"
 #include "wire/msg/front_end.hpp"
@@ -118,6 +120,10 @@ Answer build_info_reply(Controller& c, const Call& call) {
   wire::SlurmConf info = build_info(*c.config, facts);
   if (call.version < wire::v23_02 && info.gpu_freq_def.empty()) info.gpu_freq_def = "high,memory=high";  // as 22.05 shows
   if (call.version >= wire::v23_02) info.accounting_storage_tres = with_gpu_tres(info.accounting_storage_tres);
+  if (state->settings.accounting) {
+    info.max_dbd_msgs = max_dbd_msgs(*c.config);
+    info.accounting_storage_tres = in_order_of_ids(*state->books, info.accounting_storage_tres);
+  }
   if (const model::PowerRule& power = state->settings.power; power.enabled) {  // scontrol may have changed them
     info.suspend_exc_nodes = power.exceptions.nodes;
     info.suspend_exc_parts = power.exceptions.partitions;

@@ -10,6 +10,7 @@
 #include "state/edit.hpp"
 #include "state/licenses.hpp"
 #include "state/time_limit.hpp"
+#include "state/usage_changes.hpp"
 
 namespace flurm::state {
 namespace {
@@ -37,46 +38,6 @@ void merge(acct::Books& books, const PutBooks& command) {
   for (std::uint32_t id : command.resources_gone) books.resources.erase(id);
   for (const std::string& name : command.users_gone) books.users.erase(name);
   for (const std::string& name : command.accounts_gone) books.accounts.erase(name);
-}
-
-void subtract(acct::Usage& from, const acct::Usage& what) {
-  from.raw = std::max(0.0, from.raw - what.raw);
-  from.wall = std::max(0.0, from.wall - what.wall);
-  for (const auto& [id, amount] : what.tres)
-    if (auto at = from.tres.find(id); at != from.tres.end()) at->second = std::max(0.0, at->second - amount);
-}
-
-/// An association has used nothing so far, nor has anything below it; what it had is not that of those above any more.
-/// Source: slurm 22.05 src/common/assoc_mgr.c assoc_mgr_remove_assoc_usage().
-void forget_usage(const acct::Books& books, PersistentMap<acct::Usage>& usage, std::uint32_t id) {
-  const acct::Assoc* assoc = books.assocs().find(id);
-  const acct::Usage* used = usage.find(id);
-  if (!assoc || !used) return;
-  const acct::Usage gone = *used;
-  for (const acct::Assoc* at = books.assocs().find(assoc->parent_id); at; at = books.assocs().find(at->parent_id)) {
-    const acct::Usage* above = usage.find(at->id);
-    if (!above) continue;
-    acct::Usage rest = *above;
-    subtract(rest, gone);
-    usage.set(at->id, std::make_shared<const acct::Usage>(std::move(rest)));
-  }
-  for (std::vector open = {assoc}; !open.empty();) {
-    const std::uint32_t next = open.back()->id;
-    open.pop_back();
-    usage.erase(next);
-    for (const acct::Assoc* each : books.children(next)) open.push_back(each);
-  }
-}
-
-/// What is not in the books any more has used nothing.
-template <class Known>
-void drop_usage(PersistentMap<acct::Usage>& usage, Known&& known) {
-  std::vector<std::uint64_t> gone;
-  usage.for_each([&](std::uint64_t id, const auto&) {
-    if (!known(static_cast<std::uint32_t>(id))) gone.push_back(id);
-    return true;
-  });
-  for (std::uint64_t id : gone) usage.erase(id);
 }
 
 /// Users' associations that come, go or move: their jobs count under other scopes afterwards. None: any job may.
@@ -135,12 +96,7 @@ Reply apply_to(ClusterState& state, const PutBooks& command) {
   const auto before = std::exchange(state.books, std::make_shared<const acct::Books>(std::move(books)));
   update_license_deficits(state, *before);
   ++state.books_version;
-  for (std::uint32_t id : command.assocs_unused)
-    for (auto* usage : {&state.assoc_usage, &state.own_assoc_usage}) forget_usage(*state.books, *usage, id);
-  for (std::uint32_t id : command.qos_unused)
-    for (auto* usage : {&state.qos_usage, &state.own_qos_usage}) usage->erase(id);
-  drop_usage(state.assoc_usage, [&](std::uint32_t id) { return state.books->assocs().find(id); });
-  drop_usage(state.qos_usage, [&](std::uint32_t id) { return state.books->qos.find(id); });
+  adjust_usage(state, *before, command);
   const auto stays = [&](std::uint64_t, const auto& job) { return !displaced->contains(job->assoc); };
   bool counts_hold = displaced && (displaced->empty() || state.active.for_each(stays));
   const auto limits = books_with_absolute_limits(state);

@@ -1,6 +1,8 @@
 // wire/msg/accounting_update.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/accounting_update.hpp"
 
+#include "base/slurm_releases.hpp"
+
 namespace flurm::wire {
 
 using codec::Archive, codec::Kind;
@@ -23,8 +25,9 @@ void fields(Archive& ar, UpdateObject& m) {
     case UpdateType::add_qos:
     case UpdateType::remove_qos:
     case UpdateType::modify_qos:
-    case UpdateType::remove_qos_usage:
       return ar("qos", m.qos);
+    case UpdateType::update_qos_usage:
+      return ar.version() >= v23_11 ? ar("qos_usage", m.qos_usage) : ar("qos", m.qos);
     case UpdateType::add_wckey:
     case UpdateType::remove_wckey:
     case UpdateType::modify_wckey:

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "wire/msg/assoc_mgr.hpp"
 #include "wire/msg/dbd_records.hpp"
 
 namespace flurm::wire {
@@ -26,7 +27,7 @@ enum class UpdateType : std::uint16_t {
   add_res,
   remove_res,
   modify_res,
-  remove_qos_usage,
+  update_qos_usage,
   add_tres,
   update_feds,
 };
@@ -37,6 +38,7 @@ struct UpdateObject {
   std::vector<UserRec> users;
   std::vector<AssocRec> assocs;
   std::vector<QosRec> qos;
+  std::vector<QosWithUsage> qos_usage;  ///< in place of `qos` for update_qos_usage, since 23.11
   std::vector<WckeyRec> wckeys;
   std::vector<ResRec> res;
   std::vector<TresRec> tres;

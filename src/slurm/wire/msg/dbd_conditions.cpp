@@ -1,6 +1,8 @@
 // wire/msg/dbd_conditions.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/dbd_conditions.hpp"
 
+#include <utility>
+
 #include "base/slurm_releases.hpp"
 
 namespace flurm::wire {
@@ -18,6 +20,8 @@ struct Flags {
     for (auto [value, bit] : bits)
       if (*value) flags = static_cast<W>(flags | bit);
     ar.item(flags);
+    // An absent account condition has NO_VAL here: clients still send the layout that it had before 24.05.
+    if (std::cmp_equal(flags, kNoVal32)) flags = 0;
     if (ar.fills())
       for (auto [value, bit] : bits) *value = (flags & bit) != 0;
   }
