@@ -134,7 +134,7 @@ class Site(unittest.TestCase):
                 self.load(text)
                 self.assertEqual(self.sacctmgr(*shown), before)
                 self.assertEqual(self.dump(f"c{seed}"), text)
-                self.load(text, f"cluster=copy{seed}")
+                self.load(text.replace(f"Cluster - 'c{seed}'", f"Cluster - 'copy{seed}'"))
                 copy, original = (self.sacctmgr(f"show assoc wopl cluster={name}").replace(name + "|", "").split()
                                   for name in (f"copy{seed}", f"c{seed}"))
                 self.assertCountEqual(copy, original)
