@@ -12,6 +12,7 @@
 #include "state/mail.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
+#include "state/removed_nodes.hpp"
 #include "state/reservations.hpp"
 #include "state/triggers.hpp"
 #include "state/turns.hpp"
@@ -23,7 +24,8 @@ namespace flurm::ctld {
 bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_over_run_s) {
   if (state::reservations_due(state, now, resv_over_run_s) || state::triggers_due(state, now) ||
       state::reboots_due(state, now) || state::usage_due(state, now) || state::turns_due(state, now) ||
-      state::accrual_due(state) || state::audit::expiry_due(state.audit_trail, now))
+      state::accrual_due(state) || state::audit::expiry_due(state.audit_trail, now) ||
+      state::node_purge_due(state, now))
     return true;
   bool due = !state.active.for_each([&](std::uint64_t, const auto& job) {
     if (!job->state.running()) return true;

@@ -27,7 +27,7 @@ class Archive;
 
 namespace flurm::model {
 
-/// Nodes are numbered in the order in which the configuration first named them; a number is never used again.
+/// A new node gets the lowest number that is free. That of a removed node is free once nothing refers to it.
 using NodeId = std::uint32_t;
 
 using flurm::kMemoryPerCpu;

@@ -45,8 +45,14 @@ Progress progress_of_array(const ClusterState& state, JobId id) {
           .pending = all.pending != 0,
           .ended = all.ended == all.records,
           .finished = all.finished == all.records,
-          .good = all.good == all.records,
+          .good = all.good == all.records && !has_failed_task(state, id),
           .staged_out = all.staged_out == all.records};
+}
+
+Progress progress_of_task(const ClusterState& state, JobId array, std::uint32_t task) {
+  if (const model::Job* job = state.array_task(array, task)) return progress_of(*job);
+  const std::optional<TaskResult> result = result_of_task(state, array, task);
+  return {.known = result.has_value(), .good = result.value_or(TaskResult::succeeded) == TaskResult::succeeded};
 }
 
 void count_in_array(ClusterState& state, const model::Job* old, const model::Job* job) {

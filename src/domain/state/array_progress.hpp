@@ -27,8 +27,9 @@ struct Progress {
 };
 
 Progress progress_of(const model::Job& job);
-/// Of the records that ClusterState::with_array() gives.
+/// Of the records that ClusterState::with_array() gives, and of the tasks that have only a result.
 Progress progress_of_array(const ClusterState& state, JobId id);
+Progress progress_of_task(const ClusterState& state, JobId array, std::uint32_t task);
 
 /// `job` takes the place of `old`; null where there is none.
 void count_in_array(ClusterState& state, const model::Job* old, const model::Job* job);

@@ -9,6 +9,7 @@
 #include "state/accounting.hpp"
 #include "state/format.hpp"
 #include "state/job_table.hpp"
+#include "state/removed_nodes.hpp"
 #include "state/report_table.hpp"
 #include "state/step_ports.hpp"
 
@@ -248,6 +249,9 @@ void fields(codec::Archive& ar, ClusterState& s) {
   ar("sign_ins", Table<UserSignIns>{s.sign_ins, signed_in}, codec::since(kHasSignIns));
   ar("audit_trail", s.audit_trail, codec::since(audit::kFirstFormat));
   ar("time_reset", s.time_reset, codec::since(kResetsTime));
+  const auto own_key = [](const TaskResults& one, std::uint64_t) { return one.key; };
+  ar("task_results", Table<TaskResults>{s.task_results, own_key}, codec::since(kKeepsTaskResults));
+  ar("next_node_purge", s.next_node_purge, codec::since(kPurgesNodes));
 }
 
 std::string ClusterState::licenses() const {

@@ -33,6 +33,7 @@
 #include "state/report.hpp"
 #include "state/session.hpp"
 #include "state/sign_ins.hpp"
+#include "state/task_results.hpp"
 #include "state/totals.hpp"
 #include "state/turn_watch.hpp"
 
@@ -81,7 +82,8 @@ struct ClusterState {
   std::uint64_t last_sluid = 0;                // given to a job
   std::uint64_t next_effect_id = 1;
   std::uint64_t next_finished = 1;
-  model::NodeId next_node_id = 0;
+  model::NodeId next_node_id = 0;  // above all that are in use
+  TimeS next_node_purge;           // 0: no node is removed
 
   PersistentMap<model::Job> jobs;                                       // by JobId::v
   PersistentMap<model::Node> nodes;                                     // by NodeId
@@ -106,6 +108,7 @@ struct ClusterState {
   PersistentMap<model::Crontab> crontabs;  // by user id
   std::vector<model::BufferPool> buffer_pools;
   audit::Trail audit_trail;
+  PersistentMap<TaskResults> task_results;  // by their key
 
   // Of accounting: this cluster's part of the accounting daemon's books, and what has been used.
   std::shared_ptr<const acct::Books> books = std::make_shared<const acct::Books>();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "model/job_size.hpp"
 #include "state/edit.hpp"
 #include "state/federation.hpp"
 #include "state/mail.hpp"
@@ -50,6 +51,7 @@ Dependency::State test(const ClusterState& state, const Job& self, const Depende
   if (is_slurms(state, dependency.job)) return State::unfulfilled;  // until SettleDependencies
   const Job* job = record_of(state, dependency);
   Progress is = dependency.task == kInfinite32 ? progress_of_array(state, dependency.job)
+                : dependency.task != kNoVal32  ? progress_of_task(state, dependency.job, dependency.task)
                 : job                          ? progress_of(*job)
                                                : Progress{};
   if (!is.known) return State::fulfilled;  // forgotten, or never was
@@ -72,7 +74,7 @@ Dependency::State test(const ClusterState& state, const Job& self, const Depende
       return !is.finished ? State::unfulfilled : is.good ? State::failed : State::fulfilled;
     case Dependency::Type::after_correspond:
       if (self.array && self.array->task != kNoVal32)
-        if (const Job* other = state.array_task(dependency.job, self.array->task)) is = progress_of(*other);
+        if (const Progress other = progress_of_task(state, dependency.job, self.array->task); other.known) is = other;
       [[fallthrough]];
     case Dependency::Type::after_ok:
       return !is.finished ? State::unfulfilled : is.good ? State::fulfilled : State::failed;
@@ -94,6 +96,16 @@ std::vector<const Job*> newly_ended(const ClusterState& state, const Due& due, J
   return some;
 }
 
+/// The same for tasks that have been purged.
+std::vector<std::uint32_t> newly_purged(const ClusterState& state, const Due& due, JobId array,
+                                        const model::TaskSet& tasks) {
+  if (due.all) return purged_among(state, array, tasks);
+  std::vector<std::uint32_t> some;
+  for (const auto& [of, task] : due.ended)
+    if (of == array && result_of_task(state, array, task)) some.push_back(task);
+  return some;
+}
+
 /// A task of an array starts when the same task of the other array is over, so its record has to be split off.
 void split_corresponding(ClusterState& state, Due& due) {
   const JobId id = due.job;
@@ -104,7 +116,9 @@ void split_corresponding(ClusterState& state, Due& due) {
     if (dependency.type != Dependency::Type::after_correspond || !due.concerns(dependency)) continue;
     for (const Job* other : newly_ended(state, due, dependency.job, job->array->pending))
       if (other->state.finished()) ready.push_back(other->array->task);
+    std::ranges::copy(newly_purged(state, due, dependency.job, job->array->pending), std::back_inserter(ready));
   }
+  if (state.format >= kKeepsTaskResults) std::ranges::sort(ready);  // the tasks' job IDs must not depend on purges
   for (std::uint32_t task : ready)
     if (state.job(id)->array->pending.contains(task)) split_task(state, id, task);
   if (!ready.empty()) state.dependencies_stale = true;  // the new records are tested in another pass
@@ -249,6 +263,18 @@ void bind_dependencies(const ClusterState& state, std::vector<Dependency>& depen
       }
     }
   }
+}
+
+Result<void> check_targets_known(const ClusterState& state, const model::JobRequest& request,
+                                 const std::vector<Dependency>& dependencies) {
+  if (state.format < kKeepsTaskResults || !model::has_current_client(request)) return {};
+  for (const Dependency& each : dependencies) {
+    if (each.type != Dependency::Type::after_ok && each.type != Dependency::Type::after_not_ok) continue;
+    if (is_slurms(state, each.job) || state.federation.sibling(model::origin_of(each.job))) continue;
+    if (!(each.task == kInfinite32 ? state.first_of_array(each.job) : record_of(state, each)))
+      return fail(Errc::dependency);
+  }
+  return {};
 }
 
 Errc circle_of(const ClusterState& state, JobId self, const std::vector<Dependency>& dependencies) {

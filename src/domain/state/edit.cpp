@@ -130,8 +130,10 @@ void put_job(ClusterState& state, Job job) {
   if (old && old->state.pending()) state.pending_tasks -= old->pending_count();
   if (job.array && job.array->task != kNoVal32)
     state.array_tasks.set(task_key(job.array->array_job, job.array->task), std::make_shared<const JobId>(id));
-  if (job.state.finished() && !was_finished)
+  if (job.state.finished() && !was_finished) {
     state.finished.set(state.next_finished++, std::make_shared<const Finished>(Finished{id, job.end_time}));
+    note_finished(state, job);
+  }
   count_submitted(state, old, &job);
   count_in_totals(state, old, job);
   if (old && runs(*old) && !runs(job)) count_rest(state, *old, job.end_time ? job.end_time : state.now);
@@ -195,6 +197,7 @@ void forget(ClusterState& state, const Job& job) {
   count_in_array(state, &job, nullptr);
   state.dependency_watch.changed(&job, nullptr);
   state.jobs.erase(job.id.v);
+  note_purged(state, job);
   state.dependencies_stale = true;
   state.jobs_changed = state.now;
 }

@@ -93,6 +93,10 @@ void refresh_dependencies(ClusterState& state);
 void refresh_dependencies_of(ClusterState& state, JobId id);
 /// Tells a job that refers to an array by its id that the whole array is meant.
 void bind_dependencies(const ClusterState& state, std::vector<model::Dependency>& dependencies);
+/// From Slurm 23.02 on, afterok and afternotok must name a job that has a record, since nothing else shows how it
+/// ended. `dependencies` are bound. Errors: dependency.
+Result<void> check_targets_known(const ClusterState& state, const model::JobRequest& request,
+                                 const std::vector<model::Dependency>& dependencies);
 /// What keeps `self` from getting these, which are bound: dependency (on itself), circular_dependency; else success.
 Errc circle_of(const ClusterState& state, JobId self, const std::vector<model::Dependency>& dependencies);
 

@@ -1,4 +1,6 @@
 // state_convert/write_jobs.cpp — our jobs as job_state and the folders beside it.
+#include <sys/wait.h>
+
 #include <algorithm>
 #include "acct/claim.hpp"
 #include "state_convert/job_fields.hpp"
@@ -146,6 +148,8 @@ slurm::Job write_job(const Writing& to, const std::shared_ptr<const model::Job>&
   if (!job.dependencies.empty()) s.bit_flags |= record_bit::dependent;
   write_federated(to, job, s);
   if (job.array) write_array(job, s);
+  if (s.array && s.array->max_exit_code == 0 && state::has_failed_task(to.state, job.id))
+    s.array->max_exit_code = W_EXITCODE(1, 0);
   if (to.protocol >= wire::v25_05) s.details->std_out = job.std_out_pattern();  // its nodes have no default
   if (job.state.pending() && to.protocol >= wire::v23_02) write_implied_tasks(*s.details);
   if (job.cron) s.details->cron_entry = write_cron_entry(*job.cron);

@@ -4,12 +4,14 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
+#include "state/removed_nodes.hpp"
 
 namespace flurm::state {
 
 Reply apply_to(ClusterState& state, const UseFormat& command) {
   const bool had_sluids = state.format >= kHasSluids;
   state.format = std::max(state.format, command.format);
+  if (state.node_ids && state.nodes.size() != state.node_ids->size()) plan_node_purge(state);
   if (had_sluids || state.format < kHasSluids) return {};
   const auto jobs = state.jobs;
   jobs.for_each([&](std::uint64_t, const auto& job) {

@@ -101,6 +101,7 @@ void adopt_job(ClusterState& state, const AdoptedJob& adopted) {
   if (state.job(job.id)) return;
   quietly(state, [&] {
     put_job(state, job);
+    if (job.array && job.array->worst_status != 0) note_failure_of_unknown_task(state, job.array->array_job);
     for (const model::Step& step : adopted.steps) put_step(state, step);
     if (job.state.completing())
       go_on_cleaning(state, job);

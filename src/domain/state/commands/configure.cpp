@@ -10,6 +10,7 @@
 #include "state/format.hpp"
 #include "state/node_selection.hpp"
 #include "state/power.hpp"
+#include "state/removed_nodes.hpp"
 #include "state/reports.hpp"
 #include "state/reservations.hpp"
 #include "state/triggers.hpp"
@@ -37,9 +38,11 @@ void set_initial(ClusterState& state, Node& node) {
   node.extra = node.config.extra;
 }
 
-model::NodeId add_node(ClusterState& state, const model::NodeConfig& config, std::uint32_t flags) {
+/// `last_added`: by the same command, or 0.
+model::NodeId add_node(ClusterState& state, const model::NodeConfig& config, std::uint32_t flags,
+                       model::NodeId& last_added) {
   auto node = std::make_shared<Node>();
-  node->id = state.next_node_id++;
+  node->id = last_added = take_node_id(state, last_added);
   node->config = config;
   node->cores_used.assign((node->core_count() + 63) / 64, 0);
   set_initial(state, *node);
@@ -54,6 +57,7 @@ model::NodeId add_node(ClusterState& state, const model::NodeConfig& config, std
 
 void put_nodes(ClusterState& state, const std::vector<model::NodeConfig>& configs) {
   std::set<std::string_view> names;
+  model::NodeId last_added = 0;
   auto ids = std::make_shared<std::map<std::string, model::NodeId, std::less<>>>();
   for (const model::NodeConfig& config : configs) {
     names.insert(config.name);
@@ -73,7 +77,7 @@ void put_nodes(ClusterState& state, const std::vector<model::NodeConfig>& config
       recount_node(state, known_id);
       continue;
     }
-    ids->emplace(config.name, add_node(state, config, 0));
+    ids->emplace(config.name, add_node(state, config, 0, last_added));
   }
   std::vector<model::NodeId> gone;
   state.nodes.for_each([&](std::uint64_t id, const auto& node) {
@@ -86,7 +90,7 @@ void put_nodes(ClusterState& state, const std::vector<model::NodeConfig>& config
   });
   for (model::NodeId id : gone) {
     take_node_down(state, id, "removed from the configuration", state.settings.slurm_user);
-    edit_node(state, id, [](Node& node) { node.removed = true; });
+    mark_removed(state, id);
   }
   state.node_ids = std::move(ids);
   state.nodes_changed = state.now;
@@ -209,8 +213,10 @@ Reply apply_to(ClusterState& state, const AddNodes& command) {
   if (const auto moved = model::move_nodes(state.settings, configured_places(command.nodes)); !moved)
     return {.code = moved.error().code, .text = moved.error().text};
   auto ids = std::make_shared<std::map<std::string, model::NodeId, std::less<>>>(*state.node_ids);
+  model::NodeId last_added = 0;
   for (const model::NodeConfig& config : command.nodes)
-    if (!ids->contains(config.name)) ids->emplace(config.name, add_node(state, config, node_flag::dynamic_norm));
+    if (!ids->contains(config.name))
+      ids->emplace(config.name, add_node(state, config, node_flag::dynamic_norm, last_added));
   state.node_ids = std::move(ids);
   follow_power_rule(state);
   resolve_anew(state);
@@ -226,7 +232,7 @@ Reply apply_to(ClusterState& state, const RemoveNode& command) {
     if (reservation->active(state.now) && reservation->find(node->id)) return {.code = Errc::nodes_busy};
   const model::NodeId id = node->id;
   if (node->topology) std::ignore = model::move_nodes(state.settings, {{"", {command.name}}});
-  edit_node(state, id, [](Node& gone) { gone.removed = true; });
+  mark_removed(state, id);
   auto ids = std::make_shared<std::map<std::string, model::NodeId, std::less<>>>(*state.node_ids);
   ids->erase(command.name);
   state.node_ids = std::move(ids);

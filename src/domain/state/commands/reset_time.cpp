@@ -22,6 +22,7 @@ class TimeReset {
     for (TimeS* each : {&state_.usage_counted, &state_.usage_reset, &state_.slice_began, &state_.drain.since,
                         &state_.migration.since, &state_.federation.resumed, &state_.federation.removed_pruned})
       clamp(*each);
+    clamp(state_.next_node_purge);
     for (auto& [id, session] : state_.sessions) clamp(session.last);
     for (auto& [id, sibling] : state_.federation.siblings) {
       clamp(sibling.since);

@@ -56,6 +56,7 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {},
   if (const Errc code = still_valid(state, command); code != Errc::success) return {.code = code};
   auto dependencies = command.dependencies;
   bind_dependencies(state, dependencies);
+  if (!is_copy && !check_targets_known(state, command.request, dependencies)) return {.code = Errc::dependency};
   model::JobRequest request = command.request;
   const auto charged_to = find_charged_to(state, request, command.partitions);
   if (!charged_to) return {.code = charged_to.error().code, .text = charged_to.error().text};

@@ -10,6 +10,7 @@
 #include "state/power.hpp"
 #include "state/preempt.hpp"
 #include "state/reboot.hpp"
+#include "state/removed_nodes.hpp"
 #include "state/reservations.hpp"
 #include "state/restore.hpp"
 #include "state/steps.hpp"
@@ -133,6 +134,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
   if (turns_due(state, state.now)) next_turns(state);
   let_accrue(state);
   forget_old_jobs(state);
+  purge_removed_nodes(state);
   audit::enforce_limits(state.audit_trail, state.now);
   reboot_nodes(state, command.unheard_until);
   pull_triggers(state);
