@@ -1,5 +1,6 @@
 """Finds the differences that the table does not allow, and shrinks a case that has some."""
 
+import re
 import typing
 
 from harness.differential.allocation import Allocation
@@ -26,21 +27,27 @@ class Comparison(typing.NamedTuple):
         """Slurm's srun occasionally hangs, and then there is no reference."""
         return "timeout/" in self.slurm and "timeout/" not in self.flurm
 
+    def entries(self):
+        description = f"{self.release} {self.config} {self.case}"
+        return [entry for entry in INTENDED if re.search(entry.case, description) and entry.when(self)]
+
     def is_excused(self):
         """Slurm's result is wrong in a way that leaves nothing to compare."""
-        return any(entry.fields == ".*" and entry.applies(self) for entry in INTENDED)
+        return any(entry.fields == ".*" for entry in self.entries())
 
     def broken_rules(self, side):
         return Allocation(self.config, self.case, side).broken_rules() if "job/Nodes" in side else set()
 
-    def differences(self):
+    def unexcused(self):
         """No entry of the table excuses a rule that only FLURM's allocation breaks."""
         if self.is_void():
-            return []
-        entries = [entry for entry in INTENDED if entry.applies(self)]
-        broken = self.broken_rules(self.flurm) - self.broken_rules(self.slurm)
-        return [*("rule/" + rule for rule in sorted(broken)),
-                *(name for name in self.all_differences() if not any(entry.allows(self, name) for entry in entries))]
+            return
+        yield from ("rule/" + rule for rule in sorted(self.broken_rules(self.flurm) - self.broken_rules(self.slurm)))
+        entries = self.entries()
+        yield from (name for name in self.all_differences() if not any(entry.allows(self, name) for entry in entries))
+
+    def differences(self):
+        return list(self.unexcused())
 
     def __str__(self):
         return f"{self.release} {self.config}\n  {self.case}" + "".join(

@@ -4,7 +4,7 @@ import itertools
 import re
 import statistics
 
-from harness.differential.allocation import NODE_MEMORY, nodes_of, per_node
+from harness.differential.allocation import nodes_of, per_node
 
 
 def number(pattern, text):
@@ -154,10 +154,6 @@ def only_slurm_rejects(found):
     return finds_no_nodes(found.slurm) and (satisfied(found) or waits)
 
 
-def only_slurm_waits(found):
-    return reason(found.slurm) == "Resources" and satisfied(found)
-
-
 def more_in_slurm(field):
     return lambda found: count(found.slurm, field) > count(found.flurm, field) > 0
 
@@ -189,28 +185,6 @@ def binds_unevenly(found):
         tasks = per_node(side.get("script/SLURM_TASKS_PER_NODE") or side.get("step0.task/SLURM_TASKS_PER_NODE", ""))
         return devices and tasks and any(tasks[end] > devices[end] * option(found, "ntasks-per-gpu") for end in (0, -1))
     return uneven(found.slurm) and ran(found.flurm) and not uneven(found.flurm)
-
-
-def surplus_gpus(found):
-    return gpus(found.slurm) > gpus(found.flurm) > 0 and not found.broken_rules(found.flurm)
-
-
-def withholds_cores(found):
-    return (ran(found.slurm) and ran(found.flurm) and count(found.slurm, "NumCPUs") == count(found.flurm, "NumCPUs")
-            and sum(node_cpus(found.slurm)) < sum(node_cpus(found.flurm)))
-
-
-def counts_overcommitted_tasks(found):
-    cpus = count(found.slurm, "NumTasks") * option(found, "cpus-per-task")
-    return count(found.slurm, "ReqTRES", "cpu=") == cpus > count(found.flurm, "ReqTRES", "cpu=") > 0
-
-
-def drops_tasks(found):
-    def has_room(side):
-        return count(side, "NumNodes") * option(found, "ntasks-per-node") >= option(found, "ntasks")
-
-    return ("prolog_slurmctld/" in found.slurm and not has_room(found.slurm)
-            and (has_room(found.flurm) or finds_no_nodes(found.flurm)))
 
 
 def has_overridden_tasks(found):
@@ -246,34 +220,8 @@ def exports_other_task_count(found):
     return found.slurm.get("script/SLURM_NTASKS") not in (None, found.slurm.get("job/NumTasks"))
 
 
-def second_step_fits(found):
-    step = " ".join(found.case.steps[-1]) if found.case.steps else ""
-    return number("--ntasks=", step) * number("--cpus-per-task=", step) <= count(found.flurm, "NumCPUs")
-
-
-def step_has_replaced_default(found):
-    exported = any(f"step0.task/SLURM_MEM_PER_{unit}" in found.slurm.keys() - found.flurm.keys()
-                   for unit in ("CPU", "NODE"))
-    return exported and equal_without(r"mem=[\w.]+", "step0/TRES", "sacct.0/AllocTRES")(found)
-
-
-def step_exceeds_job_cpus(found):
-    return number("^", found.slurm.get("step0/CPUs")) > count(found.slurm, "NumCPUs")
-
-
-def gpus_need_too_much_memory(found):
-    cpus = gpus(found.slurm) * count(found.slurm, "CpusPerTres", "gpu:")
-    return (finds_no_nodes(found.flurm) and "CPUs of GPUs" in found.broken_rules(found.slurm)
-            and cpus * option(found, "mem-per-cpu") * 1024 > NODE_MEMORY)
-
-
 def step_has_no_task_count(found):
     return not any(word.startswith("--ntasks=") for word in found.case.steps[-1])
-
-
-def has_task_for_each_core(found):
-    tasks = per_node(found.slurm.get("step0.task/SLURM_STEP_TASKS_PER_NODE", ""))
-    return found.config.shape and found.config.shape[0] * found.config.shape[1] in tasks
 
 
 def step_exceeds_job_memory(found):
