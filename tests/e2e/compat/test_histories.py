@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""Weeks of a cluster's life, compared with Slurm; see docs/development/differential-test.md.
+
+FLURM_SLURM  the release of the clients, and of Slurm's daemons: 24.11 or 26.05
+FLURM_LIVE   1: play the recorded steps on Slurm's daemons too, instead of reading their recorded answers
+"""
+
+import collections
+import os
+import pathlib
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from harness.histories.differences import differences
+from harness.histories.history import History
+from harness.histories.history_site import Shared
+from harness.histories.hunt import report
+from harness.histories.intended import INTENDED, expectations
+from harness.histories.player import record, replay
+from harness.histories.recording import Recording
+from harness.histories.shrink import shrink
+from harness.slurm_site import RELEASE, main
+
+RECORDINGS = pathlib.Path(__file__).with_name("histories")
+
+
+class Histories(unittest.TestCase):
+    def test_flurm_agrees(self):
+        def compare(path):
+            recording = Recording.load(path)
+            if os.environ.get("FLURM_LIVE") == "1":
+                recording = record(shared, RELEASE, recording.history)
+            findings = replay(shared, recording)
+            return report(recording.history, findings) if findings else ""
+
+        paths = sorted(RECORDINGS.glob(RELEASE + "-*.json.xz"))
+        self.assertTrue(paths)
+        with Shared() as shared, ThreadPoolExecutor(8) as pool:
+            for path, text in zip(paths, pool.map(compare, paths)):
+                with self.subTest(path.name):
+                    self.assertFalse(bool(text), "\n" + text)
+
+
+class Harness(unittest.TestCase):
+    def test_every_intended_difference_is_used(self):
+        used = collections.Counter()
+        for path in RECORDINGS.glob("*-intended.json.xz"):
+            list(expectations(Recording.load(path), used))
+        self.assertEqual([entry.flurm for entry in INTENDED if not used[entry]], [])
+
+    def test_margins_hide_no_lost_hour(self):
+        slurm = {"sacct/j1/": "present", "sacct/j1/End": "2030-03-22T05:01:30", "sreport-used/phys/": "present",
+                 "sreport-used/phys/Used": "14400"}
+        close = {"sacct/j1/End": "2030-03-22T05:03:00", "sreport-used/phys/Used": "14040"}
+        wrong = {"sacct/j1/End": "2030-03-22T05:31:30", "sreport-used/phys/Used": "7200"}
+        self.assertEqual(differences(slurm, slurm | close, 1), [])
+        self.assertEqual([each.field for each in differences(slurm, slurm | wrong, 1)], list(wrong))
+        self.assertEqual([each.field for each in differences(slurm, {}, 1)], ["sacct/j1/", "sreport-used/phys/"])
+
+    def test_a_recording_survives_its_file(self):
+        recording = Recording("26.05", History(("zone UTC",), ("dump", "json", "wait 1")), [
+            {"controller": {"a": "1", "b": "2"}, "usage": {"c": "3"}}, {"controller": {"a": "4"}},
+            {"controller": {}, "usage": {"c": "3"}}])
+        with tempfile.TemporaryDirectory() as directory:
+            recording.save(pathlib.Path(directory, "file"))
+            self.assertEqual(Recording.load(pathlib.Path(directory, "file")), recording)
+
+    def test_shrinking(self):
+        def trial(history):
+            return history.steps.index("wait 17") + 1 if {"wait 3", "wait 17"} <= set(history.steps) else 0
+
+        long = History((), tuple(f"wait {hours}" for hours in range(18)))
+        self.assertEqual(shrink(long, trial, 30).steps, ("wait 3", "wait 17"))
+
+
+if __name__ == "__main__":
+    main()

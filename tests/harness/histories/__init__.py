@@ -1,0 +1,1 @@
+"""Generated histories of a cluster, compared with Slurm. See docs/development/differential-test.md."""
