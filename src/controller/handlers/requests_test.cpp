@@ -205,7 +205,7 @@ std::string plain_list(const state::ClusterState& state, const NodeView& view) {
   for (model::NodeId id = 0; id < state.next_node_id; ++id) {
     if (is_shown(*state.node(id), view.show_flags))
       list.node_array[id] =
-          shown_info(state, *state.node(id), view.show_flags, shown_flags(state, state.now), view.version);
+          shown_info(state, *state.node(id), view.show_flags, shown_flags(state, state.now), view.version, state.now);
     else
       list.hidden_nodes.set(id);
   }

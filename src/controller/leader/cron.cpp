@@ -119,8 +119,11 @@ TimeS next_cron_start(const model::CronEntry& entry, TimeS now) {
         at.tm_min = minute;
         at.tm_sec = 0;
         at.tm_isdst = -1;
-        const TimeS start{std::mktime(&at)};
-        if (start >= next_minute && at.tm_hour == hour) return start;
+        std::tm in_standard_time = at;
+        in_standard_time.tm_isdst = 0;
+        TimeS start{std::mktime(&at)};
+        if (at.tm_hour != hour) start = {std::mktime(&in_standard_time)};  // the clock skips it: just after the gap
+        if (start >= next_minute) return start;
       }
   }
   return now + std::int64_t{kDaysMax} * 24 * 3600;

@@ -80,10 +80,11 @@ TEST(Cron, days_of_the_month_and_of_the_week) {
   EXPECT_EQ(next_cron_start(line({0}, {0}, {2}, {}, {1}), friday), at(2026, 5, 2, 0, 0));
 }
 
-TEST(Cron, an_hour_that_the_clock_skips_has_no_start) {
+TEST(Cron, a_start_in_an_hour_that_the_clock_skips_comes_an_hour_later) {
   const TimeZone zone("CET-1CEST,M3.5.0/2,M10.5.0/3");
   const model::CronEntry at_half_past_two = line({30}, {2}, {}, {}, {});
-  EXPECT_EQ(next_cron_start(at_half_past_two, at(2026, 3, 28, 2, 30)), at(2026, 3, 30, 2, 30));
+  EXPECT_EQ(next_cron_start(at_half_past_two, at(2026, 3, 28, 2, 30)), at(2026, 3, 29, 3, 30));
+  EXPECT_EQ(next_cron_start(at_half_past_two, at(2026, 3, 29, 3, 30)), at(2026, 3, 30, 2, 30));
   const std::int64_t after_midnight_s =
       next_cron_start(at_half_past_two, at(2026, 10, 24, 12, 0)) - at(2026, 10, 25, 0, 0);
   EXPECT_TRUE(after_midnight_s == 2 * 3600 + 1800 || after_midnight_s == 3 * 3600 + 1800) << after_midnight_s;

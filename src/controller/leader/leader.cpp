@@ -109,7 +109,9 @@ void Leader::schedule_soon() { parts_->scheduler.request(); }
 void Leader::node_registered(const std::string& node, TimeS listed_at) { parts_->monitor.heard_from(node, listed_at); }
 bool Leader::launch_taken(const model::Job& job) const { return parts_->effects.launch_taken(job); }
 void Leader::abort_stray(model::NodeId node, JobId job) { io::spawn(parts_->effects.abort_stray(node, job)); }
-void Leader::tell_all_nodes(wire::MsgType type) { parts_->monitor.tell_all(type); }
+void Leader::tell_all_nodes(wire::MsgType type, const std::function<std::string(std::uint16_t version)>& pack) {
+  parts_->monitor.tell_all(type, pack);
+}
 AccountingLink& Leader::accounting() const { return parts_->accounting; }
 FederationManager& Leader::federation() { return parts_->federation; }
 

@@ -133,10 +133,14 @@ void NodeMonitor::heard_from(const std::string& name, TimeS listed_at) {
   }
 }
 
-void NodeMonitor::tell_all(wire::MsgType type) {
+void NodeMonitor::tell_all(wire::MsgType type, const std::function<std::string(std::uint16_t version)>& pack) {
   const auto state = context_.replica.snapshot();
+  std::map<std::uint16_t, std::shared_ptr<const std::string>> bodies;
   state->nodes.for_each([&](std::uint64_t id, const auto& node) {
-    if (is_monitored(*node)) io::spawn(send(static_cast<model::NodeId>(id), type));
+    if (!is_monitored(*node)) return true;
+    auto& body = bodies[node_version(*node)];
+    if (pack && !body) body = std::make_shared<const std::string>(pack(node_version(*node)));
+    io::spawn(send(static_cast<model::NodeId>(id), type, body));
     return true;
   });
 }
@@ -281,14 +285,15 @@ io::Task<> NodeMonitor::report(state::NodesSeen seen) {
   scheduler_.request();
 }
 
-io::Task<> NodeMonitor::send(model::NodeId id, wire::MsgType type) {
+io::Task<> NodeMonitor::send(model::NodeId id, wire::MsgType type, std::shared_ptr<const std::string> body) {
   ++sending_;
   auto turn = gate_.enter();
   co_await turn;
   const auto state = context_.replica.snapshot();
   if (const Node* node = state->node(id)) {
-    const bool shutdown = type == wire::MsgType::REQUEST_SHUTDOWN;
-    auto call = delivery_.ask(*node, type, shutdown ? codec::pack(wire::Shutdown{}, node_version(*node)) : "");
+    if (type == wire::MsgType::REQUEST_SHUTDOWN)
+      body = std::make_shared<const std::string>(codec::pack(wire::Shutdown{}, node_version(*node)));
+    auto call = delivery_.ask(*node, type, body ? *body : "");
     const Result<rpc::Response> response = co_await call;
     if (!response)
       log(Level::verbose, "node.unreachable",

@@ -25,8 +25,8 @@ class NodeMonitor {
   void look();
   /// The node's daemon has just registered, with the jobs that it had at `listed_at`.
   void heard_from(const std::string& node, TimeS listed_at);
-  /// Sends a request without a body to every node: to register, to read its configuration again, to shut down.
-  void tell_all(wire::MsgType type);
+  /// Sends a request to every node: to register, to read its configuration again, to shut down. `pack` makes its body.
+  void tell_all(wire::MsgType type, const std::function<std::string(std::uint16_t version)>& pack = {});
   io::Task<> wait_until_told(io::Deadline deadline);
 
  private:
@@ -44,7 +44,7 @@ class NodeMonitor {
   io::Task<> set_down(std::vector<model::NodeId> overdue);
   io::Task<> check_health(model::NodeId id);
   io::Task<> ask_energy(model::NodeId id);
-  io::Task<> send(model::NodeId id, wire::MsgType type);
+  io::Task<> send(model::NodeId id, wire::MsgType type, std::shared_ptr<const std::string> body = nullptr);
   io::Task<> report(state::NodesSeen seen);
   io::Task<> keep(state::NodesSeen seen);
   /// Seconds between pings of a node (slurm 22.05: a third of SlurmdTimeout).

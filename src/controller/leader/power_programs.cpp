@@ -59,11 +59,11 @@ std::string resume_json(const state::ClusterState& state, const std::vector<std:
     const Sharing sharing = sharing_of(state, job);
     const std::string list = json_text(compress_hosts(nodes));
     jobs += fmt::format(R"({}{{"exclusive":"{}","extra":{},"job_id":{},"features":{},"nodes":{},"nodes_alloc":{},)"
-                        R"("nodes_resume":{},"oversubscribe":"{}","partition":{},"reservation":{}}})",
+                        R"("nodes_resume":{},"oversubscribe":"{}","partition":{},"priority":{},"reservation":{}}})",
                         jobs.empty() ? "" : ",", sharing.exclusive_word(), or_null(job.request->extra), id.v,
                         or_null(job.preferred ? job.request->prefer : job.request->features), list,
                         json_text(job.allocation->nodes), list, oversubscribe_word(shown_shared(state, job)),
-                        json_text(job.partition), or_null(job.reservation));
+                        json_text(job.partition), job.priority, or_null(job.reservation));
   }
   return fmt::format(R"({{"jobs":[{0}],"all_nodes":{1},"all_nodes_resume":{1}}})", jobs,
                      json_text(compress_hosts(names)));

@@ -189,6 +189,7 @@ void fields(codec::Archive& ar, Reservation& r) {
   ar("allowed_partitions", r.allowed_partitions, codec::since(11));
   ar("qos_denied", r.qos_denied, codec::since(11));
   ar("partitions_denied", r.partitions_denied, codec::since(11));
+  ar("previous_end", r.previous_end, codec::since(17));
 }
 
 }  // namespace flurm::model

@@ -69,6 +69,7 @@ struct Reservation {
   std::uint32_t max_start_delay_s = 0;  // jobs that give way after at most so long may use the nodes
   std::uint32_t purge_after_s = 300;    // unused for so long it ends (purge_comp)
   TimeS idle_since;                     // no job uses or awaits it since
+  TimeS previous_end;                   // of the last occurrence, whose jobs may still be running
 
   bool operator==(const Reservation&) const = default;
 

@@ -231,7 +231,13 @@ Outcome Pass::place_beside(const QueueEntry& entry, const Shape& shape, const Re
   if (apart && access.closed == Closed::maintenance) return Outcome::maintenance;
   const Bitmap nodes = access.closed == Closed::no ? available & access.nodes : Bitmap(cluster_.size());
   placer_.bar(access.barred.get());
-  const Outcome outcome = placer_.place(shape, user, usage, nodes, holding, apart ? &access.nodes : nullptr);
+  const bool is_flex = apart && !reservations_.config(entry.reservation).binds();
+  const bool fits_inside =
+      is_flex &&
+      placer_.fits(shape, user, usage, shape.nodes & nodes & reservations_.nodes(entry.reservation), holding);
+  const Outcome outcome = fits_inside
+                              ? Outcome::placed
+                              : placer_.place(shape, user, usage, nodes, holding, apart ? &access.nodes : nullptr);
   placer_.bar(nullptr);
   if (outcome == Outcome::never && access.overlap) return Outcome::reserved;
   if (outcome == Outcome::not_available && access.closed == Closed::maintenance) return Outcome::maintenance;

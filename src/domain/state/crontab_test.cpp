@@ -25,6 +25,18 @@ World with_lines(int count) {
 
 const model::Crontab& crontab(const World& w) { return *w.state.crontabs.find(kUser); }
 
+TEST(Crontab, removing_it_spares_another_users_job_that_has_the_id_of_a_line) {
+  World w = with_lines(1);
+  const JobId id = crontab(w).jobs.at(0);
+  auto stale = std::make_shared<model::Crontab>(crontab(w));
+  stale->user_id = kUser + 1;
+  w.state.crontabs.set(kUser + 1, std::move(stale));
+  EXPECT_EQ(w.run(UpdateCrontab{.uid = kUser + 1, .text = {}, .jobs = {}}).code, Errc::success);
+  EXPECT_EQ(w.shown(id), "PENDING");
+  EXPECT_EQ(w.run(UpdateCrontab{.uid = kUser, .text = {}, .jobs = {}}).code, Errc::success);
+  EXPECT_EQ(w.shown(id), "CANCELLED");
+}
+
 TEST(Crontab, a_job_comes_back_when_it_has_run_however_that_ended) {
   World w = with_lines(1);
   const JobId id = crontab(w).jobs.at(0);

@@ -14,8 +14,10 @@
 #include "state/format.hpp"
 #include "state/het_components.hpp"
 #include "state/licenses.hpp"
+#include "state/lifetime_rules.hpp"
 #include "state/mail.hpp"
 #include "state/power.hpp"
+#include "state/preempt.hpp"
 #include "state/reboot.hpp"
 #include "state/reports.hpp"
 #include "state/steps.hpp"
@@ -542,6 +544,7 @@ void end_running(ClusterState& state, JobId id, JobBase base, model::JobReason r
 
 void end_by_exit(ClusterState& state, JobId id, std::uint32_t wait_status) {
   using model::JobReason;
+  if (state.format >= kPreemptsInGraceTime && state.job(id)->preempt_time) return end_preempted(state, id);
   edit_job(state, id, [&](Job& job) { job.exit_code = wait_status; });
   const bool out_of_memory = (wait_status & 0x7f) == (kSigOom & 0x7f) && (wait_status & 0xff) != 0;
   if (out_of_memory) {

@@ -5,6 +5,7 @@
 
 #include "state/edit.hpp"
 #include "state/format.hpp"
+#include "state/lifetime_rules.hpp"
 
 namespace flurm::state {
 namespace {
@@ -69,7 +70,8 @@ void mail_end(ClusterState& state, const Job& job) {
   if (!(job.request->mail_type & (bit::end | bit::fail | bit::requeue))) return;
   if (as_one(job)) return end_of_task(state, Job(job));
   const bool good = job.state.base == JobBase::complete || job.state.base == JobBase::cancelled;
-  send(state, job, good ? bit::end : bit::fail);
+  const bool only_end = state.format >= kMailsEveryEnd && !(job.request->mail_type & bit::fail);
+  send(state, job, good || only_end ? bit::end : bit::fail);
 }
 
 void mail_requeue(ClusterState& state, const Job& job) {

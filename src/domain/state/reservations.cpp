@@ -61,7 +61,9 @@ bool any_job(const ClusterState& state, F f) {
 bool outstays(const ClusterState& state, const Job& job, TimeS now, std::int64_t over_run_s) {
   if (job.reservation.empty() || !job.state.running()) return false;
   const Reservation* own = state.reservation(job.reservation);
-  return own && own->binds() && own->end + over_run_s < now;
+  if (!own || !own->binds()) return false;
+  const bool is_of_earlier_occurrence = job.start_time < own->previous_end && own->previous_end <= now;
+  return (is_of_earlier_occurrence ? own->previous_end : own->end) + over_run_s < now;
 }
 
 enum class Transition : std::uint8_t { nothing, used, idle, over };

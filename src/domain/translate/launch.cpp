@@ -129,7 +129,7 @@ wire::BatchJobLaunch batch_launch(const state::ClusterState& state, const Job& j
     set_variable(m.environment, "SLURM_JOB_OVERSUBSCRIBE", sharing.oversubscribe_word());
     set_variable(m.environment, "SLURM_JOB_EXCLUSIVE", sharing.exclusive_word());
   }
-  if (r.client_version >= wire::v26_11) set_variable(m.environment, wire::kOmitWorkingCluster, "1");
+  if (r.client_version >= wire::v23_11) set_variable(m.environment, wire::kOmitWorkingCluster, "1");
   if (job.array) {
     m.environment.push_back(fmt::format("SLURM_ARRAY_TASK_COUNT={}", job.array->task_count));
     m.environment.push_back(fmt::format("SLURM_ARRAY_TASK_MAX={}", job.array->task_max));

@@ -93,6 +93,10 @@ class Service {
     server.port = port_;
     server.accept_replayed = accept_replayed_;
     server.forwarder = &forwarder_;
+    server.page = [](const std::string& path) {
+      const bool is_probe = path == "/livez" || path == "/readyz" || path == "/healthz";
+      return [is_probe] { return is_probe ? rpc::WebPage{204, ""} : rpc::WebPage{404, "no such endpoint\n"}; };
+    };
     FLURM_TRY(server_, rpc::Server::listen(loop_, *authenticator_, server, [this](rpc::Request request) {
                 return service_.handle(std::move(request));
               }));

@@ -12,6 +12,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "conf/node_scripts.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/required_features.hpp"
 #include "conf/slurm_conf.hpp"
@@ -129,6 +130,9 @@ LoadedConfig load_config_text(std::string text, const std::string& path) {
   auto config = conf::parse_slurm_conf(text, path, include, loaded.diagnostics, [&] { return clients_release(path); });
   loaded.files["slurm.conf"] = std::move(text);
   load_companions(folder, config && config->slurmctld_params.enable_configless, loaded);
+  if (config && config->slurmctld_params.enable_configless)
+    for (const std::string& name : conf::scripts_beside_conf(*config))
+      if (auto script = read_text(folder + name)) loaded.files[name] = std::move(*script);
   conf::check_companions(path, read_text, loaded.diagnostics);
   if (config) conf::check_controller_features(*config, {loaded.diagnostics, path, 0});
   if (config && !conf::has_errors(loaded.diagnostics))

@@ -65,12 +65,13 @@ class DynamicNodes(ClusterTest):
         self.c.run("scontrol", "delete", "nodename=c1")
 
     def test_a_reserved_node_stays(self):
-        self.c.run("scontrol", "create", "reservation", "reservationname=r", "starttime=now", "duration=5", "users=root", "nodes=n1")
+        self.create("nodename=r1", "State=CLOUD")
+        self.c.run("scontrol", "create", "reservation", "reservationname=r", "starttime=now", "duration=5", "users=root", "nodes=r1")
         try:
-            wait_for(lambda: "RESERVED" in self.c.node("n1")["State"], 20, "the reservation")
-            self.assertIn("Requested nodes are busy", self.c.refused("scontrol", "delete", "nodename=n1"))
+            self.assertIn("Requested nodes are busy", self.c.refused("scontrol", "delete", "nodename=r1"))
         finally:
             self.c.run("scontrol", "delete", "reservationname=r")
+        self.c.run("scontrol", "delete", "nodename=r1")
 
 
 class NodesThatCome(ClusterTest):

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "conf/node_scripts.hpp"
 #include "handlers/admin/web_pages.hpp"
 #include "handlers/audit/request_audit.hpp"
 #include "handlers/context/handlers.hpp"
@@ -147,9 +148,18 @@ bool only_for_nodes(std::string_view name) {
 wire::ConfigResponse Controller::config_files(bool for_node) const {
   wire::ConfigResponse out;
   out.config_files.emplace();
-  for (const auto& [name, text] : files)
-    if (for_node || !only_for_nodes(name))
-      out.config_files->push_back({.exists = true, .execute = false, .file_name = name, .file_content = text});
+  const std::vector<std::string> scripts = conf::scripts_beside_conf(*config);
+  for (const auto& [name, text] : files) {
+    const bool is_script = std::ranges::count(scripts, name) != 0;
+    if (for_node || !(is_script || only_for_nodes(name)))
+      out.config_files->push_back({.exists = true, .execute = is_script, .file_name = name, .file_content = text});
+  }
+  // A node deletes its copy of a file that has been removed here.
+  for (const char* name :
+       {"acct_gather.conf", "cgroup.conf", "gres.conf", "helpers.conf", "job_container.conf", "mpi.conf",
+        "namespace.yaml", "oci.conf", "plugstack.conf", "topology.conf", "topology.yaml"})
+    if (for_node && !files.contains(name))
+      out.config_files->push_back({.exists = false, .execute = false, .file_name = name, .file_content = {}});
   out.slurmd_spooldir = config->slurmd_spooldir;
   return out;
 }

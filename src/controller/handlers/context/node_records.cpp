@@ -1,6 +1,8 @@
 // handlers/context/node_records.cpp — see node_records.hpp.
 #include "handlers/context/node_records.hpp"
 
+#include <ranges>
+
 #include "base/slurm_releases.hpp"
 #include "translate/info.hpp"
 #include "translate/shown_flags.hpp"
@@ -26,6 +28,15 @@ std::vector<std::shared_ptr<const model::Allocation>> allocations_on(const state
   return found;
 }
 
+/// The last active reservation that has the node.
+std::string reservation_of(const state::ClusterState& state, const model::Node& node,
+                           const std::vector<std::uint32_t>& flags, TimeS now) {
+  if (node.id >= flags.size() || !(flags[node.id] & model::node_flag::reserved)) return {};
+  for (const auto& reservation : std::views::reverse(state.reservations))
+    if (reservation->active(now) && reservation->find(node.id)) return reservation->name;
+  return {};
+}
+
 }  // namespace
 
 bool is_shown(const model::Node& node, std::uint16_t show_flags) {
@@ -34,10 +45,11 @@ bool is_shown(const model::Node& node, std::uint16_t show_flags) {
 }
 
 wire::NodeInfo shown_info(const state::ClusterState& state, const model::Node& node, std::uint16_t show_flags,
-                          const std::vector<std::uint32_t>& reserved, std::uint16_t version) {
+                          const std::vector<std::uint32_t>& reserved, std::uint16_t version, TimeS now) {
   wire::NodeInfo info = node_info(state, node, version);
   if (info.version.starts_with("flurm-")) info.version = wire::slurm_version(version);
   if (node.id < reserved.size()) info.node_state |= reserved[node.id];
+  info.resv_name = reservation_of(state, node, reserved, now);
   if ((show_flags & wire::show_detail) == 0) {
     info.gres_drain.clear();
     info.gres_used.clear();
@@ -61,12 +73,15 @@ std::string NodeRecords::list(const state::ClusterState& state, const NodeView& 
     if (id < view.hidden.size() && view.hidden[id]) return true;
     Record& record = kept.at(id);
     auto allocations = allocations_on(state, *node);
-    if (record.node != node || record.flags != flags[id] || record.allocations != allocations) {
-      record = {
-          .bytes = wire::pack_node_info(shown_info(state, *node, view.show_flags, flags, view.version), view.version),
-          .node = node,
-          .flags = flags[id],
-          .allocations = std::move(allocations)};
+    std::string reservation = reservation_of(state, *node, flags, now);
+    if (record.node != node || record.flags != flags[id] || record.allocations != allocations ||
+        record.reservation != reservation) {
+      record = {.bytes = wire::pack_node_info(shown_info(state, *node, view.show_flags, flags, view.version, now),
+                                              view.version),
+                .node = node,
+                .flags = flags[id],
+                .reservation = std::move(reservation),
+                .allocations = std::move(allocations)};
       ++made_;
     }
     records[id] = record.bytes;

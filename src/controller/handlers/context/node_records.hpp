@@ -2,8 +2,8 @@
 // same.
 //
 // Every sinfo asks for all nodes, and few of them have changed since the last one. A record is made of the node, the
-// flags that reservations and plans give it, the partitions, the settings and, where the node has GRES, what its jobs
-// hold. Whoever lets node_info() read more has to name that here too.
+// flags that reservations and plans give it, its reservation, the partitions, the settings and, where the node has
+// GRES, what its jobs hold. Whoever lets node_info() read more has to name that here too.
 #pragma once
 #include <cstdint>
 #include <map>
@@ -28,7 +28,7 @@ struct NodeView {
 bool is_shown(const model::Node& node, std::uint16_t show_flags);
 /// A node as a request with these flags is answered, to a client of `version`. `reserved`: of shown_flags().
 wire::NodeInfo shown_info(const state::ClusterState& state, const model::Node& node, std::uint16_t show_flags,
-                          const std::vector<std::uint32_t>& reserved, std::uint16_t version);
+                          const std::vector<std::uint32_t>& reserved, std::uint16_t version, TimeS now);
 
 /// For any thread, and for states in any order.
 class NodeRecords {
@@ -44,6 +44,7 @@ class NodeRecords {
     // what it was made of
     std::shared_ptr<const model::Node> node;
     std::uint32_t flags = 0;
+    std::string reservation;
     std::vector<std::shared_ptr<const model::Allocation>> allocations;
   };
 

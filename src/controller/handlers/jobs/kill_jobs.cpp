@@ -54,7 +54,8 @@ std::string_view mismatch(const model::Job& job, const wire::KillJobs& f, const 
   if (differs(f.job_name, r.name)) return "name";
   if (!f.partition.empty() && !has_item(job.partition, f.partition)) return "partition";
   if (differs(f.qos, r.qos)) return "qos";
-  if (differs(f.reservation, r.reservation)) return "reservation";
+  if (!f.reservation.empty() && !has_item(job.state.pending() ? r.reservation : job.reservation, f.reservation))
+    return "reservation";
   if (const auto state = wanted_state(f); state && *state != job.state.base) return "state";
   if (!f.user_name.empty() && f.user_id != r.user_id) return "user";
   if (!f.nodelist.empty()) {

@@ -88,8 +88,11 @@ io::Task<Answer> delete_nodes(Controller& c, Call call) {
   for (const std::string& name : *names) {  // one by one: what can be deleted is
     const auto snapshot = c.replica.snapshot();
     const model::Node* node = node_or_host(*snapshot, name);
-    auto proposal = propose(c, attributed(call.audit, state::RemoveNode{node ? node->config.name : name}));
-    const Errc code = co_await proposal;
+    Errc code = Errc::invalid_node_state;  // a node of slurm.conf would return at the next reconfiguration
+    if (!node || node->has(model::node_flag::dynamic_norm | model::node_flag::external)) {
+      auto proposal = propose(c, attributed(call.audit, state::RemoveNode{node ? node->config.name : name}));
+      code = co_await proposal;
+    }
     log(Level::info, "node.delete", {{"node", name}, {"uid", call.uid}, {"rc", errc_name(code)}});
     if (code == Errc::success) continue;
     if (first == Errc::success) first = code;

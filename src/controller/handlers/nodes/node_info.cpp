@@ -49,7 +49,7 @@ Answer node_info_single(Controller& c, const Call& call) {
   if (node && is_shown(*node, request->show_flags) && (hidden.empty() || !hidden[node->id])) {
     reply.hidden_nodes = wire::Bits(1);
     reply.node_array.push_back(
-        shown_info(*state, *node, request->show_flags, shown_flags(*state, io::now()), call.version));
+        shown_info(*state, *node, request->show_flags, shown_flags(*state, io::now()), call.version, io::now()));
   }
   return answer(call, wire::MsgType::RESPONSE_NODE_INFO, reply);
 }

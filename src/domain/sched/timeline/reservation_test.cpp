@@ -137,7 +137,7 @@ TEST(Reserved, cores_are_kept_apart) {
 
 TEST(Reserved, a_magnetic_one_draws_the_jobs_of_its_users) {
   World w = four_nodes();
-  w.reserve("magnet", "n4", 0, kHour).flags = flag::magnetic;
+  w.reserve("magnet", "n4", 0, 24 * kHour).flags = flag::magnetic;
   const JobId drawn = w.submit(job().exclusive().of(1000)), second = w.submit(job().exclusive().of(1000));
   const JobId foreign = w.submit(job().exclusive().of(1001));
   const JobId array = w.submit(job().exclusive().of(1000).tasks_of_array("1-3").at_priority(2000));

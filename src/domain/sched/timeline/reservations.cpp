@@ -104,7 +104,12 @@ ReservationAccess Reservations::access(const Claim& claim, TimeS from, TimeS unt
   out.nodes = Bitmap(cluster_.size());
   out.nodes.set_all();
   std::vector<ReservationIndex> having_say;
-  if (claim.own != kNoReservation) stay_inside(claim, from, out);
+  if (claim.own != kNoReservation) {
+    stay_inside(claim, from, out);
+    // A magnetic reservation does not draw a job that its end would terminate.
+    if (claim.request->reservation.empty() && config(claim.own).binds() && until > all_[claim.own].period.end)
+      out.closed = ReservationAccess::Closed::ended;
+  }
   const Shape& shape = *claim.shape;
   const PartitionInfo& partition = cluster_.partitions()[shape.partition];
   for (ReservationIndex i = 0; i < all_.size(); ++i) {

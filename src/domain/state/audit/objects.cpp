@@ -177,6 +177,7 @@ std::vector<Change> node_changes(const model::Node& before, const model::Node& a
   d.compare("instance_type", before.instance_type, after.instance_type);
   d.compare("resume_after", before.resume_after, after.resume_after);
   d.compare("next_state", before.next_state, after.next_state, [](std::uint32_t next) {
+    if (next == model::node_flag::undrain) return std::string("UNDRAIN");
     return std::string(next == kNoVal32 ? "" : (next & model::node_flag::resume) != 0 ? "RESUME" : "DOWN");
   });
   d.compare("power_action", before.power.action, after.power.action);

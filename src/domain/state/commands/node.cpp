@@ -12,6 +12,7 @@
 #include "state/faulty_nodes.hpp"
 #include "state/features.hpp"
 #include "state/format.hpp"
+#include "state/lifetime_rules.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/resize.hpp"
@@ -313,7 +314,10 @@ Errc change_state(ClusterState& state, model::NodeId id, std::uint32_t asked, co
       if (!out_of_service(changed)) changed.reason.clear();
     });
   } else if (asked & (node_flag::drain | node_flag::fail)) {
-    edit_node(state, id, [&](Node& changed) { changed.flags |= asked & (node_flag::drain | node_flag::fail); });
+    edit_node(state, id, [&](Node& changed) {
+      if (state.format >= kKeepsDrains) changed.flags &= ~(node_flag::drain | node_flag::fail);
+      changed.flags |= asked & (node_flag::drain | node_flag::fail);
+    });
     if (state.node(id)->asleep()) fail_jobs_on(state, id);  // so ResumeProgram says that the node will not come
   } else if (node->power.managed && asked & (node_flag::power_up | node_flag::power_down)) {
     ask_for_power(state, id, asked, command.uid);

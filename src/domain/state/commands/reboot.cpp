@@ -8,6 +8,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
+#include "state/lifetime_rules.hpp"
 #include "state/power.hpp"
 
 namespace flurm::state {
@@ -34,6 +35,10 @@ bool is_late(const ClusterState& state, const Node& node, TimeS now) {
   if (!node.has(node_flag::reboot_issued) || !node.reboot_asked) return false;
   const std::uint32_t for_features_s = node.features_wanted.empty() ? 0 : state.settings.features.boot_time_s;
   return node.reboot_asked + std::int64_t{std::max(state.settings.reboot_timeout_s, for_features_s)} < now;
+}
+
+bool was_drained_for_reboot(const Node& node) {
+  return node.next_state != kNoVal32 && (node.next_state & node_flag::undrain) != 0;
 }
 
 bool resumes(const Node& node, TimeS now) {
@@ -69,7 +74,8 @@ void reboot_nodes(ClusterState& state, TimeS unheard_until) {
   }
   for (model::NodeId id : late) {
     edit_node(state, id, [&](Node& node) {
-      node.flags &= ~(node_flag::reboot_issued | node_flag::drain);
+      node.flags &= ~node_flag::reboot_issued;
+      if (state.format < kKeepsDrains || was_drained_for_reboot(node)) node.flags &= ~node_flag::drain;
       node.reboot_asked = {};
       node.features_wanted.clear();
       node.next_state = kNoVal32;
@@ -150,7 +156,7 @@ Errc cancel_reboot(ClusterState& state, model::NodeId id) {
   if (state.node(id)->has(node_flag::reboot_issued)) return Errc::reboot_in_progress;
   edit_node(state, id, [&](Node& node) {
     node.flags &= ~node_flag::reboot_requested;
-    const bool drained = node.next_state != kNoVal32 && node.next_state & node_flag::undrain;
+    const bool drained = was_drained_for_reboot(node);
     if (drained) node.flags &= ~node_flag::drain;
     if (drained || !out_of_service(node)) node.reason.clear();
     node.next_state = kNoVal32;
@@ -170,8 +176,9 @@ Reply apply_to(ClusterState& state, const RebootNodes& command) {
       node.reboot_action = command.power_action;
       if (!command.reason.empty()) set_reason(state, node, command.reason, command.uid);
       if (command.asap) {
-        if (node.next_state == kNoVal32) node.next_state = node_flag::resume;
-        if (!node.has(node_flag::drain)) node.next_state |= node_flag::undrain;
+        if (node.next_state == kNoVal32 && state.format < kKeepsDrains) node.next_state = node_flag::resume;
+        if (!node.has(node_flag::drain))
+          node.next_state = (node.next_state == kNoVal32 ? 0 : node.next_state) | node_flag::undrain;
         node.flags |= node_flag::drain;
         if (node.reason.empty()) set_reason(state, node, "Reboot ASAP", command.uid);
       }

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "state/commands/handlers.hpp"
+#include "state/lifetime_rules.hpp"
 #include "state/reports.hpp"
 #include "state/reservations.hpp"
 
@@ -45,6 +46,8 @@ Reply apply_to(ClusterState& state, const PutReservation& command) {
     if (made.id == 0) return {.code = Errc::reservation_invalid};
   }
   made.version = state.sequence;
+  if (old && state.format >= kEndsOccurrences)
+    made.previous_end = command.next_occurrence ? std::min(old->end, state.now) : old->previous_end;
   Reply reply{.text = made.name};
   auto shared = std::make_shared<const model::Reservation>(std::move(made));
   if (create || command.next_occurrence) {

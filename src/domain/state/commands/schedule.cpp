@@ -13,6 +13,7 @@
 #include "state/format.hpp"
 #include "state/gang.hpp"
 #include "state/imex_channels.hpp"
+#include "state/lifetime_rules.hpp"
 #include "state/mail.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
@@ -96,7 +97,10 @@ bool gres_fits(const ClusterState& state, const Node& node, const model::NodeSha
 bool fits(const ClusterState& state, const Job& job, const Schedule::Start& start) {
   const model::Partition* partition = state.partition(start.partition);
   if (!partition || !(partition->state_up & model::partition_state::sched) || start.shares.empty()) return false;
-  if (!reservations_allow(state, job, start, model::time_limit_in(job, *partition))) return false;
+  std::uint32_t minutes = model::time_limit_in(job, *partition);
+  if (state.format >= kStartsShortenedJobs && start.time_limit != kNoVal32)
+    minutes = std::min(minutes, start.time_limit);
+  if (!reservations_allow(state, job, start, minutes)) return false;
   const bool sharing = shares_cores(*partition, job) || job.request->overcommit;
   model::NodeId previous = 0;
   for (const model::NodeShare& share : start.shares) {

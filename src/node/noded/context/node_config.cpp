@@ -12,6 +12,7 @@
 #include "base/slurm_releases.hpp"
 #include "conf/confinement.hpp"
 #include "conf/detected_gpus.hpp"
+#include "conf/node_scripts.hpp"
 #include "conf/other_conf.hpp"
 #include "conf/required_features.hpp"
 #include "conf/slurm_conf.hpp"
@@ -238,7 +239,13 @@ Result<std::string> dynamic_line(const NodeOptions& options, const conf::Config&
     add("ThreadsPerCore", found.threads_per_core);
   }
   add("RealMemory", found.memory_mib);
-  return options.dynamic_conf.empty() ? line : line + " " + options.dynamic_conf;
+  // A template that is filled in by a deployment tool can end in a key without a value.
+  std::string_view rest = options.dynamic_conf;
+  while (rest.ends_with(' ')) rest.remove_suffix(1);
+  if (const std::string_view last = rest.substr(rest.rfind(' ') + 1);
+      !last.empty() && last.find('=') == last.size() - 1)
+    rest.remove_suffix(last.size());
+  return rest.empty() ? line : fmt::format("{} {}", line, rest);
 }
 
 daemon::AuthenticationSettings authentication(const conf::Config& config, const std::string& conf_file,
@@ -291,6 +298,7 @@ Result<LoadedNode> load_node(const NodeOptions& options, std::vector<conf::Diagn
                                                    read_conf_file, problems));
     setup.config.hash_val = hash;
   }
+  conf::resolve_node_scripts(setup.config, beside(options.conf_file, ""));
   const auto index = find_node(setup.config, options.node_name, host_name());
   if (!index) {
     return fail(Errc::invalid_node_name, "{} does not match any NodeName in {}",

@@ -97,6 +97,8 @@ void set_tasks(exec::Environment& env, const wire::BatchJobLaunch& job, bool pac
     const std::string as_written = model::with_cpus_per_task(*inherited, cpus_per_task);
     const bool is_current = job.tres_per_task.empty() || wire::old_tres_words(as_written, kForm) == job.tres_per_task;
     env.set("SLURM_TRES_PER_TASK", is_current ? as_written : wire::new_tres_words(job.tres_per_task, kForm));
+  } else if (job.tres_per_task.contains("gres") && !env.get("SLURM_GPUS_PER_TASK")) {  // submitted through REST
+    env.set("SLURM_TRES_PER_TASK", wire::new_tres_words(job.tres_per_task, wire::TresForm::per_task));
   }
   if (job.overcommit) env.set("SLURM_OVERCOMMIT", "1");
   const std::uint32_t ntasks = job.ntasks != 0 ? job.ntasks : implied_tasks(env, job);
