@@ -68,7 +68,8 @@ Result<void> Channel::take(const Frame& frame) {
       send(FrameType::pong, 0, frame.call, {});
       break;
     case FrameType::pong:
-      if (frame.call == ping_sent_at_us_) round_trip_us_ = io::monotonic_us() - ping_sent_at_us_;
+      // On a slow link, later pings have been sent meanwhile.
+      if (frame.call <= ping_sent_at_us_) round_trip_us_ = io::monotonic_us() - frame.call;
       break;
     case FrameType::request:
       if (!answer_) return fail(Errc::corrupt, "unexpected request on an outgoing connection");

@@ -32,6 +32,9 @@ constexpr std::size_t kGuestsMax = 16;
 /// How long after a failure the next attempt waits, doubled each time; each wait differs by up to a half. The first
 /// comes so soon because it tells whether the other's process is still there.
 constexpr std::uint64_t kRetryMinMs = 5, kRetryMaxMs = 500;
+/// A member that refused a connection counts as down for so long, and is tried more often, because it may restart behind
+/// a link that has failed since.
+constexpr std::uint64_t kRefusalLifetimeMs = 750, kRetryRefusedMs = 200;
 constexpr std::uint64_t kConnectMs = 1000, kLookUpMs = 5000;
 /// The kernel gives up a connection whose bytes nobody confirms for so long: after a link was down its own patience
 /// grows to minutes, and all that time the log would wait for the old connection.
@@ -119,6 +122,7 @@ class LinkImpl final : public Link {
     std::shared_ptr<Channel> out, in;
     std::string version, error = "not connected yet";
     std::uint64_t heard_at_ms = 0, round_trip_us = 0;  // of connections that are gone
+    std::uint64_t down_until_ms = 0;
     io::Event retry_soon;
     bool gone = false;  // no member any more
     io::Timer farewell;
@@ -348,6 +352,7 @@ io::Task<> LinkImpl::keep_connected(OtherPtr other) {
       const auto channel = std::make_shared<Channel>(loop_, std::make_shared<io::Stream>(std::move(stream->stream)),
                                                      channel_options(true), nullptr);
       other->out = channel;
+      other->down_until_ms = 0;
       channel->on_greeting([this, other, &logged, raw = channel.get()] {
         other->version = raw->version();
         other->error.clear();
@@ -374,6 +379,10 @@ io::Task<> LinkImpl::keep_connected(OtherPtr other) {
         if (gone_) gone_(other->member.id);
       }
       other->error = stream.error().text;
+      if (other->error.ends_with("connection refused")) {
+        other->down_until_ms = io::monotonic_ms() + kRefusalLifetimeMs;
+        retry_ms = std::min(retry_ms, kRetryRefusedMs);
+      }
       // A member that is away is said once for each reason, not twice a second.
       if (logged != other->error)
         log(Level::info, "cluster.not_connected", {{"member", other->member.name}, {"error", other->error}});
@@ -575,7 +584,7 @@ std::vector<Peer> LinkImpl::peers() const {
                    .heard_ms_ago = heard ? now - heard : ~std::uint64_t{0},
                    .round_trip_us = other->out ? other->out->round_trip_us() : other->round_trip_us,
                    .error = connected ? "" : other->error,
-                   .refuses = !other->out && !other->in && other->error.ends_with("connection refused")});
+                   .refuses = !other->out && !other->in && now < other->down_until_ms});
   }
   return out;
 }

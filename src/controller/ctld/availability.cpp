@@ -42,7 +42,7 @@ void Availability::stop() { timer_.stop(); }
 Vitals Availability::vitals() const {
   const replog::Condition condition = log_.condition();
   // A peer gives up after kContactLostMs. It must not withdraw in favour of one that waits for the same election.
-  const bool is_current = contact_ms_ != 0 && barrier_wait_ms_ < kContactLostMs / 2;
+  const bool is_current = contact_ms_ != 0 && barrier_delay_ms() < kContactLostMs / 2;
   return {.serves = timer_.running() && is_current && context_.own_fault.empty() && !is_withdrawn(),
           .follows_log = !condition.disk_failed && log_.position().halted_at == 0,
           .disk_hangs = disk_hangs_ && condition.write_wait_ms >= kWriteOverdueMs,
@@ -50,6 +50,16 @@ Vitals Availability::vitals() const {
           .clock_us = io::system_clock_us(),
           .agreed_us = clock_.agreed_us(),
           .stall_ms = condition.stall_ms};
+}
+
+/// The wait at the barrier, less what slow links explain. A follower may wait for an earlier round and for its own, and
+/// in each the leader may do the same to confirm its term.
+std::uint64_t Availability::barrier_delay_ms() const {
+  constexpr std::uint64_t kRoundTrips = 6, kRoundTripMaxMs = 1000;
+  std::uint64_t round_trip_ms = 0;
+  for (const cluster::Peer& peer : link_.peers())
+    if (peer.connected) round_trip_ms = std::max(round_trip_ms, peer.round_trip_us / 1000);
+  return barrier_wait_ms_ - std::min(barrier_wait_ms_, kRoundTrips * std::min(round_trip_ms, kRoundTripMaxMs));
 }
 
 std::vector<cluster::Member> Availability::serving_peers() const {
@@ -116,7 +126,7 @@ void Availability::check_contact() {
     barrier_wait_ms_ += kCheckMs;
   else
     io::spawn(pass_barrier());
-  const bool is_lost = barrier_wait_ms_ >= kContactLostMs;
+  const bool is_lost = barrier_delay_ms() >= kContactLostMs;
   if (std::exchange(has_lost_contact_, is_lost) != is_lost && contact_ms_ != 0)
     log(is_lost ? Level::error : Level::info, "cluster.out_of_touch",
         {{"reads", is_lost ? "from the local state only if no quorum exists" : "current"}});
@@ -152,7 +162,7 @@ void Availability::choose_mode() {
                                           .follows_log = vitals().follows_log,
                                           .has_fault = !context_.own_fault.empty(),
                                           .knows_leader = log_.leader() != 0 && log_.position().halted_at == 0,
-                                          .barrier_wait_ms = barrier_wait_ms_},
+                                          .barrier_wait_ms = barrier_delay_ms()},
                                          peers);
   recovered_ms_ = mode == ServiceMode::withdrawn ? 0 : recovered_ms_ + kCheckMs;
   if (is_withdrawn() && recovered_ms_ < kRecoveryMs && !serving_peers().empty()) mode = ServiceMode::withdrawn;

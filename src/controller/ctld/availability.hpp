@@ -53,6 +53,7 @@ class Availability {
   void choose_mode();
   void check_elections();
   Vitals vitals() const;
+  std::uint64_t barrier_delay_ms() const;
   io::Task<> pass_barrier();
   io::Task<> transfer(std::uint64_t successor);
 

@@ -2,6 +2,7 @@
 
 How long each fault delayed a client is printed, never asserted."""
 
+import concurrent.futures
 import contextlib
 import glob
 import signal
@@ -10,7 +11,7 @@ import subprocess
 from harness.cluster import wait_for
 from harness.hosts.case import SiteTest, main
 from harness.hosts.common import children, now, read, send
-from harness.hosts.faults import cut, others
+from harness.hosts.faults import cut, delayed, others
 from harness.hosts.site import healthy, hosts, hosts_of, leader, login
 
 
@@ -96,6 +97,14 @@ class FirstHost(SiteTest):
 
     def test_follower_cut_from_the_leader(self):
         self.survives(cut([hosts["ctl1"]], [hosts["ctl2"]]), "ctl2", "ctl1 is unreachable")
+
+    def test_a_follower_behind_a_slow_link_keeps_serving(self):
+        self.lead("ctl2")
+        before = hosts["ctl1"].log().count("ctld.withdrawn")
+        with delayed(hosts["ctl1"], 300), concurrent.futures.ThreadPoolExecutor(4) as clients:
+            jobs = set(clients.map(lambda _: self.submit("-H"), range(24)))
+            self.assertEqual(hosts["ctl1"].log().count("ctld.withdrawn"), before)
+        self.assertEqual(set(self.run_client("squeue", "-h", "-o%i").split()), jobs)
 
     def test_follower_with_a_full_disk(self):
         self.survives(turned(hosts["ctl1"], errno=28), "ctl2", "No space left")

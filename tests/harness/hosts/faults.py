@@ -139,9 +139,9 @@ def loss(rng, cluster):
         yield rng.uniform(10, 25), [host], f"{percent}%"
 
 
-@fault("net")
-def delay(rng, cluster):
-    host, ms, name = some_controller(rng, cluster), rng.choice((20, 60, 200)), f"d{len(faults)}"
+@contextlib.contextmanager
+def delayed(host, ms):
+    name = f"d{len(faults)}"
     sh(f"""set -e; ip link add {name} type bridge; ip link set {name} up; ip tuntap add {name}a mode tap
         ip tuntap add {name}b mode tap; ip link set {name}a master {name} up; ip link set {name}b master br0 up""")
     quiet = dict(stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
@@ -151,12 +151,19 @@ def delay(rng, cluster):
         subprocess.Popen(["wirefilter", "-v", f"{RUN.dir}/{name}:tap://{name}b", "-d", f"{ms}+{ms // 4}"], **quiet))
     time.sleep(1)
     sh(f"ip link set v-{host.name} master {name}")
-    yield rng.uniform(10, 25), [host], f"{ms} ms each way"
+    yield
     sh(f"ip link set v-{host.name} master br0")
     for each in line:
         each.kill()
         each.wait()
     sh(f"ip link del {name}a; ip link del {name}b; ip link del {name}")
+
+
+@fault("net")
+def delay(rng, cluster):
+    host, ms = some_controller(rng, cluster), rng.choice((20, 60, 200))
+    with delayed(host, ms):
+        yield rng.uniform(10, 25), [host], f"{ms} ms each way"
 
 
 def down(victims, seconds):
