@@ -56,9 +56,10 @@ Result<std::string> http_get(const Site& site, const std::string& host, const st
 
 Result<std::string> order(const Site& site, const std::string& path, const Fields& arguments, std::size_t body_max) {
   if (site.http_port == 0) return fail(Errc::einval, "{}", kApiDisabled);
-  const std::string body = json(arguments).dump(-1, ' ', false, json::error_handler_t::replace);
+  json sent = arguments;
   std::string unreached;
   for (const std::string& host : site.hosts) {
+    const std::string body = sent.dump(-1, ' ', false, json::error_handler_t::replace);
     FLURM_TRY(const std::string credential, credential_for(site, {"POST", path, body}));
     const http_client::Request request{.method = "POST",
                                        .target = path,
@@ -72,6 +73,9 @@ Result<std::string> order(const Site& site, const std::string& path, const Field
     }
     if (!answer) return fail(Errc::timed_out, "{}; the request may have been executed", answer.error().text);
     if (answer->status == kMisdirected) {
+      // A removal may have taken effect all the same; then the next controller no longer knows the name.
+      if (auto fields = read_fields(answer->body); fields && (*fields)["was_member"] == "true")
+        sent["was_member"] = true;
       unreached += (unreached.empty() ? "" : "; ") + error_of(*answer);
       continue;
     }

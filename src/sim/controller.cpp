@@ -86,7 +86,8 @@ void Controller::order_add(const std::string& what) {
 
 void Controller::order_remove(Controller& other) {
   other.may_be_removed_ = true;
-  World::the().as(*process_, [this, &other] { io::spawn(give(core_->cluster_orders().remove(other.machine().name))); });
+  World::the().as(*process_,
+                  [this, &other] { io::spawn(give(core_->cluster_orders().remove(other.machine().name, false))); });
 }
 
 void Controller::order_drain(bool on) const {

@@ -45,7 +45,11 @@ http::Response control_done(const std::string& message, const std::map<std::stri
   return {200, kJson, dump(answer)};
 }
 
-http::Response control_failed(int status, const std::string& text) { return {status, kJson, dump({{"error", text}})}; }
+http::Response control_failed(int status, const std::string& text, const std::map<std::string, std::string>& more) {
+  json answer = more;
+  answer["error"] = text;
+  return {status, kJson, dump(answer)};
+}
 
 http::Response control_failed(const Error& error) {
   return control_failed(status_of(error.code), error.text.empty() ? std::string(errc_text(error.code)) : error.text);

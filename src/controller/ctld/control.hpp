@@ -28,7 +28,7 @@ http::Response control_done(const std::string& message, const std::map<std::stri
 /// {"error": text}. Status: 400 for einval, 403 eperm, 409 already/not_supported, 503 when the cluster could not do it
 /// now, else 500.
 http::Response control_failed(const Error& error);
-http::Response control_failed(int status, const std::string& text);
+http::Response control_failed(int status, const std::string& text, const std::map<std::string, std::string>& more = {});
 
 /// The commands by their path. Loop thread only; what a handler uses must outlive the HTTP server.
 class Control {

@@ -122,16 +122,17 @@ void add_cluster_orders(Control& control, ClusterOrders& orders) {
     control.on(path, [order, &orders](std::uint32_t, Arguments arguments) -> io::Task<http::Response> {
       if (!orders.is_member())
         co_return control_failed(kMisdirected, "this controller is not a member of the cluster; use another one");
+      const bool was_member = orders.has_member(arguments.text("name"));
       auto carrying = order(arguments);
       const Result<std::string> done = co_await carrying;
       // It ends, or was removed and has not heard of it: the leader takes nothing from it.
       if (!done && (done.error().code == Errc::eperm || orders.is_stopping()))
-        co_return control_failed(kMisdirected, done.error().text);
+        co_return control_failed(kMisdirected, done.error().text, {{"was_member", was_member ? "true" : "false"}});
       co_return done ? control_done(*done) : control_failed(done.error());
     });
   };
   on("/api/cluster/add", [&](const Arguments& a) { return orders.add(a.text("name"), a.text("address")); });
-  on("/api/cluster/remove", [&](const Arguments& a) { return orders.remove(a.text("name")); });
+  on("/api/cluster/remove", [&](const Arguments& a) { return orders.remove(a.text("name"), a.flag("was_member")); });
   on("/api/cluster/transfer-leadership", [&](const Arguments& a) { return orders.transfer(a.text("name")); });
   on("/api/cluster/force-election", [&](const Arguments&) { return orders.transfer(""); });
 }

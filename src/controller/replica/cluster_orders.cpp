@@ -69,8 +69,8 @@ bool ClusterOrders::is_member() const {
          std::ranges::any_of(log_.members(), [&](const replog::Member& one) { return one.id == link_.self(); });
 }
 
-io::Task<Result<std::string>> ClusterOrders::remove(std::string name) {
-  const bool was_member = find(name).has_value();
+io::Task<Result<std::string>> ClusterOrders::remove(std::string name, bool was_member) {
+  was_member = was_member || has_member(name);
   auto carrying = carry(Order::remove, name);
   Result<std::string> done = co_await carrying;
   // An earlier attempt succeeded, although its response was lost or its leader was deposed.

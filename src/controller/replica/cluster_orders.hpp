@@ -34,13 +34,15 @@ class ClusterOrders {
 
   /// One that is none should send askers to the others.
   bool is_member() const;
+  bool has_member(std::string_view name) const { return find(name).has_value(); }
   /// name: NAME or NAME=HOST[:PORT]. Without an address the configuration here gives it, else it is `elsewhere`, where
   /// whoever orders knows it to be, else it is the name. It votes when it has been started and has caught up. What has
   /// been done, in words, or errors: einval, already_done, with what is wrong; not_leader, timed_out: nobody leads, or
   /// no longer; it may have happened.
   io::Task<Result<std::string>> add(std::string name, std::string elsewhere);
-  /// Refuses what would leave fewer than a majority. One that runs ends by itself.
-  io::Task<Result<std::string>> remove(std::string name);
+  /// Refuses what would leave fewer than a majority. One that runs ends by itself. `was_member`: the request is
+  /// repeated, and the controller that got it first knew the name.
+  io::Task<Result<std::string>> remove(std::string name, bool was_member);
   /// An empty name: whoever is furthest.
   io::Task<Result<std::string>> transfer(std::string name);
 

@@ -350,6 +350,21 @@ class Members(unittest.TestCase):
             self.assertIn("ctl3 was removed", removal.communicate(timeout=60)[0])
         self.assertIn("unknown controller", self.refused("remove", "ctl3"))
 
+    def test_a_removal_that_is_repeated_at_another_controller_succeeds(self):
+        self.begin(controllers=3)
+        self.wait_members("ctl1", "ctl2", "ctl3")
+        self.order("transfer-leadership", "ctl2")
+        command = [self.cluster.bin + "/flurm", "cluster", "remove", "ctl1", "--dir", self.cluster.dir]
+        with contextlib.ExitStack() as paused:
+            with frozen(self.cluster.pid("ctl2")), frozen(self.cluster.pid("ctl3")):  # ctl1 holds the request
+                removal = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                time.sleep(1)
+                paused.enter_context(frozen(removal.pid))
+                os.kill(self.cluster.pid("ctl1"), signal.SIGTERM)
+                time.sleep(0.5)
+            self.order("remove", "ctl1")
+        self.assertIn("ctl1 was removed", removal.communicate(timeout=60)[0])
+
     def test_fifteen_go_on_without_seven(self):
         names = [f"ctl{i}" for i in range(1, 16)]
         self.begin(controllers=15)
