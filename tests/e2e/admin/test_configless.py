@@ -4,6 +4,7 @@ Until they have it they look for MUNGE at its usual place, so they run in mounts
 there; this needs root. Ends with 77, and the reason, for another user."""
 
 import os
+import pathlib
 import re
 import struct
 import subprocess
@@ -109,6 +110,49 @@ class Configless(unittest.TestCase):
                                                               "--conf-server", server_of(self.c)))
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("Invalid user id", done.stderr)
+
+
+class Reconfiguration(unittest.TestCase):
+    def setUp(self):
+        self.c = self.enterContext(Cluster(1, "SlurmctldParameters=enable_configless\n"))
+        self.etc, self.cache = pathlib.Path(self.c.dir, "etc"), pathlib.Path(self.c.dir, "spool/n1/conf-cache")
+
+    def start(self, program):
+        kill(self.c.pid("n1"))
+        node = self.enterContext(subprocess.Popen(
+            enter(self.c, program, "-D", "-N", "n1", "--conf-server", server_of(self.c)), stderr=subprocess.DEVNULL))
+        self.addCleanup(node.terminate)
+        wait_for((self.cache / "slurm.conf").exists, 60, "the node's files")
+        self.c.wait_state(self.c.submit("--wrap", "true"), "COMPLETED", seconds=60)
+
+    def reconfigure(self, line):
+        with open(self.c.conf, "a") as file:
+            file.write(line + "\n")
+        self.c.run("scontrol", "reconfigure")
+        wait_for(lambda: line in (self.cache / "slurm.conf").read_text(), 60, "the node's new files")
+
+    def check_files_follow(self, program):
+        (self.etc / "mpi.conf").write_text("#\n")
+        self.c.run("scontrol", "reconfigure")
+        self.start(program)
+        self.assertTrue((self.cache / "mpi.conf").exists())
+        (self.etc / "mpi.conf").unlink()
+        self.reconfigure("WaitTime=7")
+        wait_for(lambda: not (self.cache / "mpi.conf").exists(), 60, "the removal of a file")
+
+    def test_it_reaches_our_node(self):
+        self.check_files_follow(self.c.bin + "/flurmnd")
+
+    def test_it_reaches_a_node_of_slurm(self):
+        need_slurms_nodes()
+        self.check_files_follow("/usr/sbin/slurmd")
+
+    def test_a_script_without_a_directory_is_sent_along(self):
+        self.start(self.c.bin + "/flurmnd")
+        (self.etc / "task-prolog").write_text("#!/bin/sh\necho print from $0\n")
+        (self.etc / "task-prolog").chmod(0o755)
+        self.reconfigure("TaskProlog=task-prolog")
+        wait_for(lambda: self.c.run("srun", "true") == f"from {self.cache}/task-prolog\n", 60, "the script's output")
 
 
 class Password(unittest.TestCase):

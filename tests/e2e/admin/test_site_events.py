@@ -2,10 +2,7 @@
 
 import http.client
 import json
-import os
-import pathlib
 import unittest
-from unittest import mock
 
 from harness.cluster import wait_for
 from harness.configured import Configured
@@ -125,24 +122,6 @@ class Events(SharedSite):
 
 
 class Configuration(unittest.TestCase):
-    def test_reconfiguration_reaches_a_configless_node(self):
-        c = self.enterContext(Configured("SlurmctldParameters=enable_configless", "Prolog=prolog",
-                                         files={"mpi.conf": "#\n"}, scripts={"prolog": "echo old >>prologs"}))
-        c.stop("n1")
-        with mock.patch.object(c, "conf_of", lambda host: ""):
-            c.start("n1", f"--conf-server=127.0.0.1:{c.port}")
-        cache = pathlib.Path(c.dir, "spool/n1/conf-cache")
-        c.run("srun", "true")
-        self.assertTrue((cache / "mpi.conf").exists())
-        os.remove(c.dir + "/etc/mpi.conf")
-        prolog = pathlib.Path(c.dir, "etc/prolog")
-        prolog.write_text(prolog.read_text().replace("echo old", "echo new"))
-        c.reconfigure("KillWait=7")
-        wait_for(lambda: not (cache / "mpi.conf").exists(), 30, "the new files")
-        self.assertIn("KillWait=7", (cache / "slurm.conf").read_text())
-        c.run("srun", "true")
-        self.assertEqual(c.words("prologs"), ["old", "new"])
-
     def test_a_dynamic_node_with_an_empty_last_value(self):
         c = self.enterContext(Configured("MaxNodeCount=5"))
         c.stop("n1")

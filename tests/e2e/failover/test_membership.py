@@ -362,7 +362,8 @@ class Members(unittest.TestCase):
                 paused.enter_context(frozen(removal.pid))
                 os.kill(self.cluster.pid("ctl1"), signal.SIGTERM)
                 time.sleep(0.5)
-            self.order("remove", "ctl1")
+            self.flurm("remove", "ctl1", "--dir", self.cluster.dir)  # unless ctl1 had forwarded the request
+            self.wait_members("ctl2", "ctl3")
         self.assertIn("ctl1 was removed", removal.communicate(timeout=60)[0])
 
     def test_fifteen_go_on_without_seven(self):
