@@ -90,6 +90,7 @@ void Availability::check() {
   check_clock();
   check_faults();
   check_contact();
+  peers_serve_ms_ = serving_peers().empty() ? 0 : peers_serve_ms_ + kCheckMs;
   choose_mode();
   check_elections();
   if (log_.leads() && !context_.own_fault.empty())
@@ -162,7 +163,8 @@ void Availability::choose_mode() {
                                           .follows_log = vitals().follows_log,
                                           .has_fault = !context_.own_fault.empty(),
                                           .knows_leader = log_.leader() != 0 && log_.position().halted_at == 0,
-                                          .barrier_wait_ms = barrier_delay_ms()},
+                                          .barrier_wait_ms = barrier_delay_ms(),
+                                          .peers_serve_ms = is_withdrawn() ? kContactLostMs : peers_serve_ms_},
                                          peers);
   recovered_ms_ = mode == ServiceMode::withdrawn ? 0 : recovered_ms_ + kCheckMs;
   if (is_withdrawn() && recovered_ms_ < kRecoveryMs && !serving_peers().empty()) mode = ServiceMode::withdrawn;

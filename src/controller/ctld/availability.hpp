@@ -68,7 +68,7 @@ class Availability {
   io::Timer timer_;
 
   // Durations are counted in checks, because time also passes while this process is stopped.
-  std::uint64_t barrier_wait_ms_ = 0, recovered_ms_ = 0;
+  std::uint64_t barrier_wait_ms_ = 0, recovered_ms_ = 0, peers_serve_ms_ = 0;
   bool is_at_barrier_ = false, has_lost_contact_ = false, is_transferring_ = false;
   std::uint64_t contact_ms_ = 0;  // when the last barrier was passed; 0: never
   std::uint64_t contact_term_ = 0;

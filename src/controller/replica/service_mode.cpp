@@ -10,7 +10,11 @@ ServiceMode choose_service_mode(const OwnCondition& own, std::span<const PeerCon
   constexpr std::uint64_t kIsolatedMs = 1500, kIsolatedOfTwoMs = 3000;
   const bool has_lost_contact = own.barrier_wait_ms >= kContactLostMs;
   const auto serves = [](const PeerCondition& peer) { return peer.vitals && peer.vitals->serves; };
-  if ((has_lost_contact || own.has_fault) && std::ranges::any_of(peers, serves)) return ServiceMode::withdrawn;
+  if (std::ranges::any_of(peers, serves)) {
+    // After a long election, one controller is always the last to learn of the leader.
+    const bool is_left_behind = has_lost_contact && own.peers_serve_ms >= kContactLostMs;
+    return is_left_behind || own.has_fault ? ServiceMode::withdrawn : ServiceMode::normal;
+  }
   if (!has_lost_contact) return ServiceMode::normal;
 
   std::size_t voters = own.votes ? 1 : 0, unknown = 0, working = 0;

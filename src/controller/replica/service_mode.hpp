@@ -23,6 +23,7 @@ struct OwnCondition {
   bool has_fault = false;  ///< of its disk, munged, clock or descriptors
   bool knows_leader = false;
   std::uint64_t barrier_wait_ms = 0;
+  std::uint64_t peers_serve_ms = kContactLostMs;  ///< for how long, without interruption, some peer has served
 };
 
 struct PeerCondition {
