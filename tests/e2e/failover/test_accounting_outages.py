@@ -164,7 +164,7 @@ class Dependencies(unittest.TestCase):
                           "sreport cluster utilization", "sreport cluster accountutilizationbyuser"):
                 with self.subTest(query):
                     self.assertIn("database", c.try_run(*query.split()).stderr)
-            wait_health(c, "accounting daemon: cannot reach its database")
+            wait_health(c, "cannot reach its database")  # worded differently once the leader has reconnected
             c.server.run()
             wait_health(c, "^healthy")
 
