@@ -69,11 +69,16 @@ Result<TimeS> parse_time(const std::string& text) {
   char* end = nullptr;
   const long long seconds = std::strtoll(text.c_str(), &end, 10);
   if (end != text.c_str() && *end == '\0') return TimeS{seconds};
-  for (const char* form : {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d"}) {
+  for (const std::string form :
+       {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M:%S%z", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d"}) {
     std::tm parts{};
     parts.tm_isdst = -1;
-    const char* rest = strptime(text.c_str(), form, &parts);
-    if (rest && *rest == '\0') return TimeS{std::mktime(&parts)};
+    const char* rest = strptime(text.c_str(), form.c_str(), &parts);
+    if (!rest || *rest != '\0') continue;
+    const int day = parts.tm_mday;
+    const std::int64_t offset_s = parts.tm_gmtoff;
+    const TimeS time{form.ends_with("%z") ? timegm(&parts) - offset_s : std::mktime(&parts)};
+    if (parts.tm_mday == day) return time;  // else the month has no such day
   }
   return fail(Errc::einval, "'{}' is not a valid time; use 2026-11-21T10:00:00, 2026-11-21 or Unix seconds", text);
 }

@@ -56,6 +56,8 @@ Failure exit_failure(const model::Job& job) {
   if (signal != 0)
     return {"signal",
             fmt::format("The job was killed by signal {} ({}).", signal, strsignal(static_cast<int>(signal)))};
+  if (!request.batch && code == 1 && job.next_step == 0)
+    return {"exit_code", "The job ran no step. Its srun or salloc was gone, or exited with code 1."};
   const std::string meaning =
       code == 127   ? ", which a shell uses for a command that it cannot find"
       : code == 126 ? ", which a shell uses for a file that it cannot execute"

@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import os
+import subprocess
 import unittest
 from unittest import mock
 
@@ -138,6 +139,16 @@ class OpenCluster(unittest.TestCase):
             named = c.ask(f"/api/jobs/{job}/explain")["obstacles"][0]["jobs"]
             self.assertEqual([(each["job"]["label"], each["text"]) for each in named],
                              [(array + "_1", "ended as FAILED with exit code 1:0")])
+
+    def test_a_job_whose_srun_was_killed_while_it_waited(self):
+        c = self.c
+        with subprocess.Popen(["srun", "-H", "true"], env={**os.environ, "SLURM_CONF": c.conf},
+                              stderr=subprocess.DEVNULL) as client:
+            (job,), = wait_for(lambda: c.squeue("%i"), 30, "the job")
+            client.kill()
+        c.run("scontrol", "release", job)
+        c.wait_state(job, "FAILED", seconds=60)
+        self.assertIn("srun or salloc was gone", c.flurm("explain", job))
 
     def test_a_job_that_will_never_start(self):
         c = self.c

@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import signal
+import time
 import unittest
 from unittest import mock
 
@@ -122,8 +123,11 @@ class Records(unittest.TestCase):
                                  (f"--before={node['id']}", [cancel]), ("--limit=1", [partition])):
             self.assertEqual(c.records(f"--after={first}", option), expected, option)
         self.assertIn(partition, c.records(f"--since={partition['time']}", f"--until={partition['time']}"))
+        in_zone = time.strftime("%Y-%m-%dT%H:%M:%S+0230", time.gmtime(partition["time"] + 9000))
+        self.assertIn(partition, c.records("--since=" + in_zone, "--until=" + in_zone))
         self.assertIn(f"continue with --before {node['id']}", c.flurm("audit", "--limit=2"))
         for options, error in ((["--limit=0"], "from 1 to"), (["--since=x"], "not a valid time"),
+                               (["--since=2027-02-31"], "not a valid time"),
                                (["--object=x"], "not a kind"), (["--job=x"], "job"), (["--user", "x" * 256], "255"),
                                (["--job=1", "--node=n1"], "only one")):
             self.assertIn(error, c.flurm_refused("audit", *options))
