@@ -1,9 +1,22 @@
 // dbd/self_check.cpp — see self_check.hpp.
 #include "dbd/self_check.hpp"
 
+#include <filesystem>
+
 #include "io/worker.hpp"
 
 namespace flurm::dbd {
+namespace {
+
+/// Small writes can still succeed on a full disk, so they prove nothing.
+bool is_disk_full(const store::Place& place) {
+  constexpr std::uintmax_t kBytesNeeded = 1 << 20;
+  std::error_code unknown;
+  return place.kind == store::Place::Kind::sqlite &&
+         std::filesystem::space(place.path, unknown).available < kBytesNeeded;
+}
+
+}  // namespace
 
 SelfCheck::SelfCheck(io::Loop& loop, const auth::Authenticator& authenticator, Common& common)
     : loop_(loop), authenticator_(authenticator), common_(common) {
@@ -37,6 +50,7 @@ io::Task<> SelfCheck::check_database() {
   is_checking_database_ = true;
   auto checking = io::on_slow_worker(loop_, [this]() -> std::string {
     if (!common_.ledger.refresh()) return "cannot reach its database";
+    if (is_disk_full(common_.store.place())) return "cannot write to its database: the disk is full";
     if (common_.store.last_write_failed() && !common_.store.try_write()) return "cannot write to its database";
     std::ignore = common_.registrations.restore(common_.ledger);  // a failed write is reported by the next check
     return "";

@@ -3,7 +3,6 @@
 
 #include <sys/stat.h>
 
-#include <filesystem>
 #include <future>
 
 #include "base/external_service.hpp"
@@ -232,11 +231,6 @@ Result<void> Store::write(const std::function<Result<void>(Writer&)>& work) {
 }
 
 Result<void> Store::try_write() {
-  // The test below is so small that it can fit on a full disk.
-  constexpr std::uintmax_t kBytesNeeded = 1 << 20;
-  std::error_code unknown;
-  if (place_.kind == Place::Kind::sqlite && std::filesystem::space(place_.path, unknown).available < kBytesNeeded)
-    return fail(Errc::db_connection, "the file system of {} is full", place_.path);
   return write([](Writer& writer) -> Result<void> {
     writer.set_mark("write_test", writer.mark("write_test") + 1);
     return {};
