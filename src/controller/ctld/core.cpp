@@ -635,9 +635,16 @@ io::Task<Result<void>> Core::propose_configuration(bool at_start, std::shared_pt
   auto topologies = read_topologies(*controller_.config, controller_.files);
   if (!topologies) co_return std::unexpected(topologies.error());
   state::Configure command = configure_command(*controller_.config, controller_.slurm_user, std::move(*topologies));
+  const auto current = replica_.snapshot();
+  command.settings.digest = configuration_digest(command, current->format);
   command.keep_updates = at_start;
-  if (!at_start) keep_partitions(command, controller_.config->reconfig_flags, *replica_.snapshot());
   command.audit_limits = state::audit::Limits{flurm_conf_.audit_retention_s, flurm_conf_.audit_max_size_mib};
+  // Neither a failover nor a new format may undo changes that were made with scontrol.
+  const bool is_failover = at_start && !alone() && command.settings.digest == current->settings.digest;
+  if (is_failover && command.audit_limits == current->audit_trail.limits) co_return Result<void>{};
+  const bool keeps_all = is_failover || (at_start && configured_);
+  if (keeps_all) keep_partitions(command, conf::kKeepPartInfo | conf::kKeepPowerSaveSettings, *current);
+  if (!at_start) keep_partitions(command, controller_.config->reconfig_flags, *current);
   state::Command audited = std::move(command);
   audited.audit_request = std::move(audit);
   auto proposal = replica_.propose(std::move(audited));

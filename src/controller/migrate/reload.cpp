@@ -57,6 +57,7 @@ Driver::Step Driver::commit_configuration() {
                                           loaded.diagnostics);
   if (!topologies) co_return fail(topologies.error());
   state::Configure plain = ctld::configure_command(*loaded.config, c_.slurm_user, std::move(*topologies));
+  plain.settings.digest = ctld::configuration_digest(plain, state()->format);
   plain.keep_updates = true;
   // Changes by scontrol are migrated, unless a partition has nodes that no longer exist.
   state::Configure keeping = plain;

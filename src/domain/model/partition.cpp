@@ -201,6 +201,7 @@ void fields(codec::Archive& ar, Settings& s) {
   ar("ranks_by_topology", s.ranks_by_topology, codec::since(15));
   ar("def_cpu_per_gpu", s.def_cpu_per_gpu, codec::since(15));
   ar("def_mem_per_gpu", s.def_mem_per_gpu, codec::since(15));
+  ar("digest", s.digest, codec::since(17));
 }
 
 void fields(codec::Archive& ar, NodeSet& set) {

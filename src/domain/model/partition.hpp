@@ -186,6 +186,7 @@ struct Settings {
   bool extra_constraints = false;
   bool dragonfly = false;          // jobs that no leaf switch can hold are spread over all
   bool ranks_by_topology = false;  // SwitchAsNodeRank or BlockAsNodeRank
+  std::uint32_t digest = 0;        // of the configuration before any change with scontrol; 0: unknown
   bool operator==(const Settings&) const = default;
 };
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/crc32c.hpp"
 #include "base/gres_selection.hpp"
 #include "base/hostlist.hpp"
 #include "base/log.hpp"
@@ -309,6 +310,10 @@ state::Configure configure_command(const conf::Config& config, std::uint32_t slu
     command.partitions.back().nodesets = state::node_sets_in(command.settings, partition.nodes);
   }
   return command;
+}
+
+std::uint32_t configuration_digest(const state::Configure& command, std::uint16_t format) {
+  return std::max(crc32c(state::encode({.now = TimeS{}, .command = command}, format)), 1U);
 }
 
 void keep_partitions(state::Configure& command, std::uint16_t reconfig_flags, const state::ClusterState& state) {

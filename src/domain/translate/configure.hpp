@@ -13,6 +13,8 @@ std::uint32_t max_dbd_msgs(const conf::Config& config);
 /// slurm_user: the uid of SlurmUser.
 state::Configure configure_command(const conf::Config& config, std::uint32_t slurm_user,
                                    std::vector<model::Topology> topologies = {});
+/// For Settings::digest. `command` is as configure_command() returned it; `format` is the one in use.
+std::uint32_t configuration_digest(const state::Configure& command, std::uint16_t format);
 
 /// ReconfigFlags: what operators have changed of the partitions since the last configuration stays when the files are
 /// read again; with KeepPartInfo, partitions that are not in the file too.

@@ -100,6 +100,31 @@ class Controllers(unittest.TestCase):
             self.cluster.up()
         print("next submission after the leader's death, ms:", *took, flush=True)
 
+    def lead(self, name):
+        transfer = self.cluster.bin + "/flurm", "cluster", "transfer-leadership", name, "--dir", self.cluster.dir
+        wait_for(lambda: self.cluster.try_run(*transfer) and self.leader() == name, 60, f"{name} as the leader")
+        self.cluster.wait_state(self.cluster.submit("--wrap", "true"), "COMPLETED")
+
+    def test_changes_with_scontrol_survive_failovers(self):
+        c = self.cluster
+
+        def shown():
+            return sorted(c.run("sinfo", "-hN", "-nn1", "-o%R %l %w").splitlines())
+
+        c.run("scontrol", "create", "partition=extra", "nodes=n1")
+        c.run("scontrol", "update", "partition=debug", "maxtime=10")
+        c.run("scontrol", "update", "node=n1", "weight=7")
+        for name in NAMES:
+            self.lead(name)
+            self.assertEqual(shown(), ["debug 10:00 7", "extra infinite 7"], name)
+
+        with open(c.conf, "a") as file:
+            file.write("PartitionName=edited Nodes=n1\n")
+        self.kill("ctl1")
+        self.assertEqual(c.local("up").returncode, 0)
+        self.lead("ctl1")
+        self.assertEqual(shown(), ["debug infinite 1", "edited infinite 1"])
+
     def test_a_lost_disk_is_filled_again(self):
         leader = wait_for(self.leader, 10, "a leader")
         lost = next(name for name in NAMES if name != leader)

@@ -24,6 +24,7 @@ inline constexpr std::uint16_t kFirstFormat = 17;
 struct Limits {
   std::uint32_t retention_s = 365 * 24 * 3600;
   std::uint32_t size_mib = 32;
+  bool operator==(const Limits&) const = default;
 };
 
 /// Who sent a request, and from where.
