@@ -37,6 +37,8 @@ struct ControllerContext {
   std::string own_fault{};  ///< what keeps this host from taking requests or reaching others; empty: nothing
   /// Asked before nodes are set DOWN. False: their silence may be this controller's fault.
   std::function<io::Task<bool>(std::vector<model::NodeId>)> confirm_silence{};
+  /// Has every node read its configuration again; configless ones are sent the files.
+  std::function<void()> reconfigure_nodes{};
 };
 
 }  // namespace flurm::ctld

@@ -107,6 +107,14 @@ TimeS next_cron_start(const model::CronEntry& entry, TimeS now) {
   std::tm today{};
   localtime_r(&base, &today);
   const TimeS next_minute = now - today.tm_sec + 60;
+  // A line for every hour also runs in both passes of an hour that the clock repeats.
+  constexpr std::uint32_t kAllHours = (1U << 24) - 1;
+  for (TimeS start = next_minute; entry.hours == kAllHours && start < next_minute + 3600; start = start + 60) {
+    const std::time_t moment = start.v;
+    std::tm at{};
+    localtime_r(&moment, &at);
+    if (entry.minutes >> at.tm_min & 1 && on_this_day(entry, at)) return start;
+  }
   constexpr int kHoursRepeatedMax = 2;  // where the clock is put back
   for (int ahead = 0; ahead < kDaysMax; ++ahead) {
     const std::tm day = days_later(today, ahead);

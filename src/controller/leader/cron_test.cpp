@@ -90,6 +90,13 @@ TEST(Cron, a_start_in_an_hour_that_the_clock_skips_comes_an_hour_later) {
   EXPECT_TRUE(after_midnight_s == 2 * 3600 + 1800 || after_midnight_s == 3 * 3600 + 1800) << after_midnight_s;
 }
 
+TEST(Cron, a_line_for_every_hour_runs_in_both_passes_of_a_repeated_hour) {
+  const TimeZone zone("CET-1CEST,M3.5.0/2,M10.5.0/3");
+  const TimeS midnight = at(2026, 10, 25, 0, 0);
+  for (TimeS now = midnight; now < midnight + 5 * 3600; now = now + 600)
+    EXPECT_EQ(next_cron_start(line({0, 10, 20, 30, 40, 50}, {}, {}, {}, {}), now), now + 600) << now - midnight;
+}
+
 TEST(Cron, lines_are_shown_and_refused) {
   EXPECT_EQ(line({0, 1, 2, 7}, {3}, {}, {1, 12}, {}).spec, "0-2,7 3 * 1,12 *");
   wire::CronEntry entry;

@@ -170,6 +170,7 @@ void Effects::look() {
     return true;
   });
   for (const Effect& effect : fresh) perform(effect);
+  begin_reboots(fresh);
 }
 
 void Effects::perform(const Effect& effect) {
@@ -191,7 +192,8 @@ void Effects::perform(const Effect& effect) {
       [&](const LaunchPrologs&) { io::spawn(launch_prolog(effect)); },
       [&](const ControllerProlog&) { io::spawn(run_controller_script(effect)); },
       [&](const ControllerEpilog&) { io::spawn(run_controller_script(effect)); },
-      [&](const RebootNode&) { io::spawn(reboot_node(effect)); },
+      [&](const RebootNode&) {},  // see begin_reboots()
+      [&](const RunReservationScripts&) { io::spawn(run_reservation_scripts(effect)); },
       [&](const PowerChange& change) { io::spawn(run_power_program(effect, change)); },
       [&](const RunTrigger&) { io::spawn(run_trigger(effect)); },
       [&](const LeaveNode&) { io::spawn(leave_node(effect)); },

@@ -130,7 +130,11 @@ class Effects {
   io::Task<bool> grant_once(const state::Effect& effect, std::optional<io::Deadline>& unreachable_until);
   io::Task<> run_controller_script(state::Effect effect);
   io::Task<> run_trigger(state::Effect effect);
-  io::Task<> reboot_node(state::Effect effect);
+  io::Task<> run_reservation_scripts(state::Effect effect);
+  /// Groups the reboots that one program can do.
+  void begin_reboots(const std::vector<state::Effect>& effects);
+  /// All of them have the same action and features.
+  io::Task<> reboot_nodes(std::vector<state::Effect> effects);
   io::Task<> run_power_program(state::Effect effect, state::effect::PowerChange change);
   /// Starts the program, and waits for its end for that long: its wait status. It is killed when this controller leads
   /// no more. Errors: node_execve_failed, timed_out, closed (we lead no more).

@@ -1,6 +1,8 @@
 // leader/leader.cpp — see leader.hpp.
 #include "leader/leader.hpp"
 
+#include <utility>
+
 #include "io/await.hpp"
 #include "leader/accounting_link.hpp"
 #include "leader/accounting_monitor.hpp"
@@ -58,6 +60,7 @@ struct Leader::Parts {
   PowerSaver power;
   BufferKeeper buffers;
   AccountingReporter reporter;
+  bool has_led = false;
 };
 
 Leader::Leader(ControllerContext& context, rpc::Client& client, std::uint32_t node_user)
@@ -77,6 +80,8 @@ void Leader::start() {
   parts_->accounting.start(parts_->context.replica.snapshot()->migration.beside_slurm());
   parts_->books_loader.start();
   parts_->accounting_monitor.start();
+  if (!std::exchange(parts_->has_led, true) && parts_->context.config->slurmctld_params.reconfig_on_restart)
+    parts_->context.reconfigure_nodes();
 }
 
 void Leader::stop() {

@@ -19,6 +19,7 @@ using model::NodeBase;
 constexpr std::uint64_t kFollowerScanMs = 2000;
 /// For a node that is already overdue, to respond to a new leader.
 constexpr std::int64_t kLastChanceS = 2;
+constexpr std::int64_t kPingWithoutTimeoutS = 10;
 
 TimeS steady_now() { return {static_cast<std::int64_t>(io::monotonic_ms() / 1000)}; }
 
@@ -28,6 +29,9 @@ bool may_have_lost_jobs(const Node& node, TimeS now, std::int64_t ping_interval_
   constexpr std::int64_t kClockSkewMaxS = 300;
   return !node.jobs.empty() && now - node.boot_time < kClockSkewMaxS + 2 * ping_interval_s;
 }
+
+/// With SlurmdTimeout=0, only these nodes are pinged. Source: slurm 26.05 src/slurmctld/ping_nodes.c ping_nodes().
+bool is_unheard(const Node& node) { return node.base == NodeBase::unknown || node.has(model::node_flag::no_respond); }
 
 bool health_check_wanted(const Node& node, std::uint16_t states) {
   if (node.base == NodeBase::down || node.base == NodeBase::unknown) return false;
@@ -116,7 +120,8 @@ void NodeMonitor::stop() {
 }
 
 std::int64_t NodeMonitor::ping_interval_s() const {
-  return std::max<std::int64_t>(context_.config->slurmd_timeout / 3, 1);
+  const std::int64_t timeout_s = context_.config->slurmd_timeout;
+  return timeout_s == 0 ? kPingWithoutTimeoutS : std::max<std::int64_t>(timeout_s / 3, 1);
 }
 
 void NodeMonitor::heard_from(const std::string& name, TimeS listed_at) {
@@ -204,7 +209,8 @@ void NodeMonitor::beat() {
     const std::int64_t every_s = watch.silent ? std::min<std::int64_t>(ping_interval_s(), 10) : ping_interval_s();
     // A node that was down may still run jobs that have ended or moved. Its registration lists them.
     const bool is_resumed = std::exchange(watch.is_resumed, false);
-    if (is_resumed || now - std::max(watch.asked, watch.last_heard) >= every_s) {
+    const bool is_pinged = timeout_s != 0 || watch.silent || is_unheard(*node);
+    if (is_resumed || (is_pinged && now - std::max(watch.asked, watch.last_heard) >= every_s)) {
       watch.asked = now;
       io::spawn(ping(id, is_resumed));
       if (!watch.silent && may_have_lost_jobs(*node, io::now(), every_s)) watch.look_again = now;

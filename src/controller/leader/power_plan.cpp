@@ -110,7 +110,7 @@ state::PowerNodes plan_power(const state::ClusterState& state, std::span<const c
       look_at_times(state, *node, look, plan, idle);
     return true;
   });
-  if (!look.suspends_idle) idle.clear();
+  if (!look.suspends_idle || state.settings.power.is_manual) idle.clear();
   drop_excepted(state, node_sets, look.now, idle);
   plan.suspend.insert(plan.suspend.end(), idle.begin(), idle.end());
   plan.suspend.resize(std::min(plan.suspend.size(), look.suspend_max));

@@ -110,30 +110,51 @@ void run_on_nodes(Delivery& delivery, const state::ClusterState& state, const st
 
 }  // namespace
 
-io::Task<> Effects::reboot_node(state::Effect effect) {
-  const std::uint64_t epoch = leadership_epoch_;
-  const auto& reboot = effect.as<state::effect::RebootNode>();
-  const auto node = context_.replica.snapshot()->nodes.get(reboot.node);
-  const auto action = conf::reboot_action(*context_.config, reboot.power_action);
-  if (node && node->has(node_flag::reboot_issued)) {
-    log(Level::info, "node.reboot", {{"node", node->config.name}, {"features", reboot.features}});
-    if (!action || action->on_node) {
-      wire::Reboot order;
-      order.features = reboot.features;
-      order.power_action_name = reboot.power_action;
-      delivery_.tell_node(*node, wire::MsgType::REQUEST_REBOOT_NODES, order);
-    } else {
-      exec::SpawnSpec spec = action_spec(*action, node->config.name, context_.config_file);
-      if (!reboot.features.empty()) spec.argv.push_back(reboot.features);
-      auto running = run_program(std::move(spec), std::max<std::int64_t>(context_.config->resume_timeout, 1) * 1000);
-      const Result<int> ended = co_await running;
-      if (epoch != leadership_epoch_) co_return;
-      if (!ended || *ended != 0)
-        log(Level::error, "power.program_failed",
-            {{"program", action->argv.front()}, {"nodes", node->config.name}, {"error", how_it_failed(ended)}});
-    }
+void Effects::begin_reboots(const std::vector<state::Effect>& effects) {
+  constexpr std::size_t kNodesMax = 1000;  // so that their names fit into one argument
+  std::map<std::pair<std::string, std::string>, std::vector<state::Effect>> groups;
+  for (const state::Effect& effect : effects) {
+    if (!effect.is<state::effect::RebootNode>()) continue;
+    const auto& reboot = effect.as<state::effect::RebootNode>();
+    auto& group = groups[{reboot.power_action, reboot.features}];
+    if (group.size() == kNodesMax) io::spawn(reboot_nodes(std::exchange(group, {})));
+    group.push_back(effect);
   }
-  auto closing = done(effect);
+  for (auto& [key, group] : groups) io::spawn(reboot_nodes(std::move(group)));
+}
+
+io::Task<> Effects::reboot_nodes(std::vector<state::Effect> effects) {
+  const std::uint64_t epoch = leadership_epoch_;
+  const auto& reboot = effects.front().as<state::effect::RebootNode>();
+  const auto action = conf::reboot_action(*context_.config, reboot.power_action);
+  state::EffectsDone closed;
+  std::vector<std::string> names;
+  for (const state::Effect& effect : effects) {
+    closed.effects.push_back(effect.id);
+    const auto node = context_.replica.snapshot()->nodes.get(effect.as<state::effect::RebootNode>().node);
+    if (!node || !node->has(node_flag::reboot_issued)) continue;
+    log(Level::info, "node.reboot", {{"node", node->config.name}, {"features", reboot.features}});
+    if (action && !action->on_node) {
+      names.push_back(node->config.name);
+      continue;
+    }
+    wire::Reboot order;
+    order.features = reboot.features;
+    order.power_action_name = reboot.power_action;
+    delivery_.tell_node(*node, wire::MsgType::REQUEST_REBOOT_NODES, order);
+  }
+  if (action && !names.empty()) {
+    const std::string list = compress_hosts_sorted(names);
+    exec::SpawnSpec spec = action_spec(*action, list, context_.config_file);
+    if (!reboot.features.empty()) spec.argv.push_back(reboot.features);
+    auto running = run_program(std::move(spec), std::max<std::int64_t>(context_.config->resume_timeout, 1) * 1000);
+    const Result<int> ended = co_await running;
+    if (epoch != leadership_epoch_) co_return;
+    if (!ended || *ended != 0)
+      log(Level::error, "power.program_failed",
+          {{"program", action->argv.front()}, {"nodes", list}, {"error", how_it_failed(ended)}});
+  }
+  auto closing = propose(std::move(closed));
   co_await closing;
 }
 

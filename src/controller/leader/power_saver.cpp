@@ -37,7 +37,7 @@ void PowerSaver::beat() {
   const conf::Config& config = *context_.config;
   ++beats_;
   absence_.beat(io::now());
-  if (!state->settings.power.enabled || committing_) return;
+  if (!(state->settings.power.enabled || state->settings.power.is_manual) || committing_) return;
   if (beats_ - looked_ <= config.slurmctld_params.power_save_min_interval) return;
   const PowerLook look{.now = io::now(),
                        .leading_since = absence_.ended(),

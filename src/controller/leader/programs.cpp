@@ -1,5 +1,5 @@
 // leader/programs.cpp — programs that the leader runs for what happens: PrologSlurmctld, EpilogSlurmctld, MailProg,
-// JobCompLoc, triggers. The third part of effects.cpp.
+// JobCompLoc, triggers, ResvProlog, ResvEpilog. The third part of effects.cpp.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -22,6 +22,7 @@
 #include "leader/effects.hpp"
 #include "leader/job_completions.hpp"
 #include "leader/mail.hpp"
+#include "leader/reservation_scripts.hpp"
 #include "leader/shipment.hpp"
 #include "translate/allocation.hpp"
 #include "translate/cred.hpp"
@@ -342,6 +343,24 @@ io::Task<> Effects::log_completions() {
 }
 
 /// Its user is SlurmUser, as which we run; or any, where that is root.
+/// As in Slurm, a script is started once: it may itself restart the controller.
+io::Task<> Effects::run_reservation_scripts(Effect effect) {
+  const auto& scripts = effect.as<state::effect::RunReservationScripts>();
+  auto proposal = context_.replica.propose(state::EffectsDone{.effects = {effect.id}});
+  if (const Result<state::Reply> reply = co_await proposal; !reply) {
+    log(Level::warn, "effect.not_committed", {{"error", reply.error().text}});
+    co_return;
+  }
+  if (scripts.prolog) {
+    auto running = run_reservation_script(context_, context_.config->resv_prolog, scripts.reservation);
+    co_await running;
+  }
+  if (scripts.epilog) {
+    auto running = run_reservation_script(context_, context_.config->resv_epilog, scripts.reservation);
+    co_await running;
+  }
+}
+
 io::Task<> Effects::run_trigger(Effect effect) {
   const std::uint64_t epoch = leadership_epoch_;
   // What two leaders run twice does harm: this one is done when it begins.

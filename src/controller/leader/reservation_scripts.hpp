@@ -9,9 +9,11 @@
 
 namespace flurm::ctld {
 
-/// Looks at the reservations time and again, and runs the programs for those that have come into force or ended since.
-/// A new leader takes for done what is in force when it begins. One that an administrator deletes has no epilog, as in
-/// Slurm. Source: slurm 22.05 reservation.c set_node_maint_mode(), job_resv_check(). Loop thread only.
+/// Runs the program, unless it is empty, with the reservation's name and an empty environment. Logs the result.
+io::Task<> run_reservation_script(ControllerContext& context, std::string program, std::string reservation);
+
+/// Runs the programs of reservations that the state does not track (model::ScriptsRun), when these begin and end. A new
+/// leader assumes that the active ones have had their prolog. Loop thread only.
 class ReservationScripts {
  public:
   explicit ReservationScripts(ControllerContext& context) : context_(context) {}

@@ -85,6 +85,7 @@ constexpr Option<ControllerOptions> kOptions<ControllerOptions>[] = {
     {"power_save_min_interval", &ControllerOptions::power_save_min_interval, 0, 65535, true},
     {"preempt_send_user_signal", &ControllerOptions::preempt_send_user_signal},
     {"reboot_from_controller", &ControllerOptions::reboot_from_controller},
+    {"reconfig_on_restart", &ControllerOptions::reconfig_on_restart},
     {"max_dbd_msg_action", &ControllerOptions::max_dbd_msg_action},
     {"rl_bucket_size", &ControllerOptions::rl_bucket_size, 1},
     {"rl_enable", &ControllerOptions::rl_enable},

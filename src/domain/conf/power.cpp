@@ -30,12 +30,15 @@ std::optional<PowerAction> reboot_action(const Config& config, std::string_view 
   return action;
 }
 
+bool has_power_programs(const Config& config) {
+  const auto resume = power_action_of(config, config.resume_program);
+  return power_action_of(config, config.suspend_program) && resume && !resume->on_node;
+}
+
 bool saves_power(const Config& config) {
   const auto has_time = [](const auto& each) { return each.suspend_time < kNoVal32; };
-  const auto resume = power_action_of(config, config.resume_program);
-  return power_action_of(config, config.suspend_program) && resume && !resume->on_node &&
-         (has_time(config) || std::ranges::any_of(config.partitions, has_time) ||
-          std::ranges::any_of(config.nodes, has_time));
+  return has_power_programs(config) && (has_time(config) || std::ranges::any_of(config.partitions, has_time) ||
+                                        std::ranges::any_of(config.nodes, has_time));
 }
 
 Result<std::vector<KeptNodes>> parse_kept_nodes(std::string_view text) {

@@ -20,6 +20,8 @@ std::optional<PowerAction> power_action_of(const Config& config, std::string_vie
 /// reboot_from_controller.
 std::optional<PowerAction> reboot_action(const Config& config, std::string_view name = {});
 
+/// SuspendProgram and ResumeProgram are usable.
+bool has_power_programs(const Config& config);
 /// There are both programs, and a SuspendTime of the cluster, a partition or a node.
 bool saves_power(const Config& config);
 

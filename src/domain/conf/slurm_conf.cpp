@@ -243,7 +243,8 @@ class SlurmConfReader {
   /// Warnings only, because the first release ran with anything in these keys.
   void check_power() {
     const Config& c = config_;
-    if (!saves_power(c) && !(c.suspend_program.empty() && c.resume_program.empty() && c.suspend_time >= kNoVal32))
+    if (!has_power_programs(c) &&
+        !(c.suspend_program.empty() && c.resume_program.empty() && c.suspend_time >= kNoVal32))
       warning(given("SuspendProgram") ? "SuspendProgram" : given("ResumeProgram") ? "ResumeProgram" : "SuspendTime",
               "power saving is off; it needs SuspendProgram, ResumeProgram and a SuspendTime");
     const auto absolute = [&](std::string_view key, const std::string& program) {

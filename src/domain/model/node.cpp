@@ -10,7 +10,7 @@ bool Node::usable() const {
   if (removed || slurms || base == NodeBase::down || base == NodeBase::unknown || base == NodeBase::future ||
       base == NodeBase::error)
     return false;
-  if (!asleep() && has(node_flag::no_respond | node_flag::powered_down)) return false;
+  if (asleep() ? power.is_manual : has(node_flag::no_respond | node_flag::powered_down)) return false;
   if (has(node_flag::power_down) && jobs.empty()) return false;
   return !has(node_flag::external | node_flag::drain | node_flag::fail | node_flag::powering_down |
               node_flag::reboot_issued | node_flag::invalid_reg);
@@ -62,6 +62,7 @@ void fields(codec::Archive& ar, NodePower& p) {
   ar("address", p.address);
   ar("hostname", p.hostname);
   ar("action", p.action);
+  ar("is_manual", p.is_manual, codec::since(17));
 }
 
 void fields(codec::Archive& ar, Node& n) {

@@ -47,6 +47,7 @@ struct NodePower {
   std::uint16_t failures = 0;     // how often in a row it did not boot in time
   std::string address, hostname;  // of a cloud node, as configured: it has them again when its machine is gone
   std::string action;             // the PowerAction that was named with the flag power_up or power_down
+  bool is_manual = false;         // it is managed, but no job may have it switched on
 };
 
 struct Node {

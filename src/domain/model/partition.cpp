@@ -117,6 +117,7 @@ void fields(codec::Archive& ar, PowerRule& r) {
   ar("cloud_dns", r.cloud_dns);
   ar("suspend_timeout_s", r.suspend_timeout_s);
   ar("exceptions", r.exceptions);
+  ar("is_manual", r.is_manual, codec::since(17));
 }
 
 void fields(codec::Archive& ar, FeatureRule& r) {

@@ -100,6 +100,7 @@ struct PowerRule {
   bool cloud_dns = false;           // clients find cloud nodes by their names
   std::uint16_t suspend_timeout_s = 30;
   PowerExceptions exceptions;
+  bool is_manual = false;  // instead of `enabled`: without a SuspendTime, only requests power nodes up and down
   bool operator==(const PowerRule&) const = default;
 };
 

@@ -190,6 +190,8 @@ void fields(codec::Archive& ar, Reservation& r) {
   ar("qos_denied", r.qos_denied, codec::since(11));
   ar("partitions_denied", r.partitions_denied, codec::since(11));
   ar("previous_end", r.previous_end, codec::since(17));
+  ar("changed_at", r.changed_at, codec::since(17));
+  ar("scripts", r.scripts, codec::since(17));
 }
 
 }  // namespace flurm::model

@@ -43,6 +43,10 @@ struct ReservedNode {
   bool has_device_of(const std::vector<GresShare>& others) const;
 };
 
+/// Which of ResvProlog and ResvEpilog have been started for an occurrence. `untracked`: the reservation is from an
+/// older state format or from slurmctld, and only the leader knows.
+enum class ScriptsRun : std::uint8_t { untracked, none, prolog, both };
+
 struct Reservation {
   std::uint32_t id = 0;       // 1 to 9999; a recurring one gets a new one each time
   std::uint64_t version = 0;  // ClusterState::sequence of the last change
@@ -70,12 +74,16 @@ struct Reservation {
   std::uint32_t purge_after_s = 300;    // unused for so long it ends (purge_comp)
   TimeS idle_since;                     // no job uses or awaits it since
   TimeS previous_end;                   // of the last occurrence, whose jobs may still be running
+  TimeS changed_at;                     // the last change since `start` that matters to accounting
+  ScriptsRun scripts = ScriptsRun::untracked;
 
   bool operator==(const Reservation&) const = default;
 
   bool has(std::uint64_t flag) const { return (flags & flag) != 0; }
   bool recurring() const { return has(resv_flag::recurring); }
   const ReservedNode* find(NodeId node) const;
+  /// The start of its current accounting record.
+  TimeS record_start() const { return changed_at > start ? changed_at : start; }
 
   struct Period {
     TimeS start, end;

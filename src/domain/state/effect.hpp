@@ -101,11 +101,17 @@ struct StartQueuedSteps {};
 struct LaunchStep {
   std::uint32_t step = kNoVal32;
 };
+/// Runs ResvProlog, ResvEpilog, or one after the other.
+struct RunReservationScripts {
+  std::string reservation;
+  bool prolog = false, epilog = false;
+};
 
 /// The position in this list is stored, so only append.
-using Action = std::variant<LaunchBatch, EndJob, SignalJob, SuspendJob, Mail, SignalStep, TimeOutStep, NotifyClient,
-                            LaunchPrologs, ControllerProlog, ControllerEpilog, RebootNode, RunTrigger, LeaveNode,
-                            LogCompletion, ResumeNodes, SuspendNodes, ResumeFailed, StartQueuedSteps, LaunchStep>;
+using Action =
+    std::variant<LaunchBatch, EndJob, SignalJob, SuspendJob, Mail, SignalStep, TimeOutStep, NotifyClient, LaunchPrologs,
+                 ControllerProlog, ControllerEpilog, RebootNode, RunTrigger, LeaveNode, LogCompletion, ResumeNodes,
+                 SuspendNodes, ResumeFailed, StartQueuedSteps, LaunchStep, RunReservationScripts>;
 
 }  // namespace effect
 

@@ -233,6 +233,66 @@ TEST(Reservation, it_follows_the_configuration) {
   EXPECT_EQ(w.state.reservation("partition")->nodes, (Nodes{{1, {}}}));
 }
 
+/// Closes the open effects of scripts, and returns them as "prolog a epilog a ".
+std::string take_scripts(ReservedWorld& w) {
+  std::string out;
+  EffectsDone done;
+  w.state.effects.for_each([&](std::uint64_t id, const EffectPtr& each) {
+    const auto& scripts = each->as<effect::RunReservationScripts>();
+    if (scripts.prolog) out += "prolog " + scripts.reservation + " ";
+    if (scripts.epilog) out += "epilog " + scripts.reservation + " ";
+    done.effects.push_back(id);
+    return true;
+  });
+  w.run(done);
+  return out;
+}
+
+std::string scripts_after(ReservedWorld& w, std::int64_t seconds) {
+  w.now = w.now + seconds;
+  if (reservations_due(w.state, w.now, 0)) w.run(Tick{});
+  w.state = *load(save(w.state));
+  return take_scripts(w);
+}
+
+TEST(Reservation, its_scripts_run_once_for_each_occurrence) {
+  ReservedWorld w;
+  w.use_newest_format();
+  Reservation daily = w.draft("a", {0}, 100);
+  daily.flags = flag::daily;
+  w.put(daily);
+  const auto update = [&](bool advances) {
+    Reservation next = *w.state.reservation("a");
+    next.scripts = model::ScriptsRun::none;  // a request may have been made from an older state
+    next.start = next.start + (advances ? 86400 : 0);
+    next.end = next.end + (advances ? 86400 : 0);
+    w.run(PutReservation{.reservation = next, .replaces = next.version, .next_occurrence = advances});
+    return take_scripts(w);
+  };
+  EXPECT_EQ(scripts_after(w, 99), "");
+  EXPECT_EQ(scripts_after(w, 1), "prolog a ");
+  EXPECT_EQ(update(false), "");
+  EXPECT_EQ(scripts_after(w, 3599), "");
+  EXPECT_EQ(scripts_after(w, 1), "epilog a ");
+  EXPECT_EQ(update(true), "");
+  EXPECT_EQ(update(true), "") << "one that is skipped";
+  w.now = w.now + 2 * 86400;
+  EXPECT_EQ(update(true), "prolog a epilog a ") << "one that was missed";
+}
+
+TEST(Reservation, an_epilog_follows_a_purge_but_not_a_deletion) {
+  ReservedWorld w;
+  w.put(w.draft("older", {2}));
+  w.use_newest_format();
+  Reservation unused = w.draft("unused", {0});
+  unused.flags = flag::purge_comp;
+  w.put(unused);
+  w.put(w.draft("deleted", {1}));
+  EXPECT_EQ(scripts_after(w, 1), "prolog unused prolog deleted ");
+  w.run(DeleteReservation{"deleted"});
+  EXPECT_EQ(scripts_after(w, 300), "epilog unused ");
+}
+
 TEST(Reservation, licenses_are_reserved_once) {
   ReservedWorld w;
   w.state.settings.licenses = "matlab:4";

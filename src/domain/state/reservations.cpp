@@ -5,11 +5,15 @@
 #include <iterator>
 #include <optional>
 #include <set>
+#include <tuple>
 
 #include "acct/account_lists.hpp"
 #include "model/licenses.hpp"
+#include "state/adoption.hpp"
 #include "state/edit.hpp"
 #include "state/reports.hpp"
+#include "state/reservation_scripts.hpp"
+#include "state/site_rules.hpp"
 
 namespace flurm::state {
 namespace {
@@ -90,7 +94,9 @@ class NamedReservations {
 /// What has become of it, beside its jobs.
 Transition due_of(const ClusterState& state, const Reservation& r, TimeS now, NamedReservations& named) {
   const bool purges = r.has(flag::purge_comp);
-  const bool is_over = !r.has(flag::time_float) && r.end < now && !r.recurring();
+  const bool has_fixed_end = !r.has(flag::time_float) ||
+                             (state.format >= kEndsFloatingReservations && (r.duration == 0 || r.duration == kNoVal32));
+  const bool is_over = has_fixed_end && r.end < now && !r.recurring();
   if (!is_over && !(purges && r.start <= now && !r.has(flag::time_float))) return Transition::nothing;
   if (is_over) {
     const bool runs = r.binds() && any_job(state, [&](const Job& job) { return job.reservation == r.name; });
@@ -214,6 +220,23 @@ bool in_use(const ClusterState& state, const Reservation& reservation) {
   return any_job(state, [&](const Job& job) { return names(job, reservation.name); });
 }
 
+bool shuts_out_job(const ClusterState& state, const Reservation& old, const Reservation& changed) {
+  return any_job(state, [&](const Job& job) {
+    const bool uses = job.state.pending() ? names(job, old.name) : job.reservation == old.name;
+    return uses && admits_job(state, old, *job.request, job.partition) &&
+           !admits_job(state, changed, *job.request, job.partition);
+  });
+}
+
+TimeS changed_at(const ClusterState& state, const Reservation& old, const Reservation& changed) {
+  const auto recorded = [](const Reservation& r) {
+    return std::tie(r.users, r.groups, r.accounts, r.nodes, r.flags, r.comment);
+  };
+  const bool splits = state.format >= kSplitsReservationRecords && old.active(state.now) && changed.active(state.now) &&
+                      recorded(old) != recorded(changed);
+  return splits ? state.now : old.changed_at;
+}
+
 void drop_reservation(ClusterState& state, const Reservation& gone) {
   const Reservation r = gone;  // `gone` may be the last to hold it
   report_reservation(state, Report::Kind::reservation_gone, std::make_shared<const Reservation>(r));
@@ -275,7 +298,13 @@ void follow_configuration(ClusterState& state) {
       drop_reservation(state, *each);
       continue;
     }
-    change(state, each->name, [&](Reservation& r) { r.nodes = nodes; });
+    change(state, each->name, [&](Reservation& r) {
+      r.nodes = nodes;
+      r.changed_at = changed_at(state, *each, r);
+      if (state.format >= kSplitsReservationRecords && !is_placeholder(r))
+        report_reservation(state, Report::Kind::reservation_changed, std::make_shared<const Reservation>(r),
+                           each->record_start());
+    });
     state.reservations_changed = state.now;
   }
 }
@@ -292,7 +321,11 @@ void pass_time(ClusterState& state, std::int64_t over_run_s) {
   const auto before = state.reservations;
   NamedReservations named;
   for (const auto& each : before) {
-    switch (due_of(state, *each, state.now, named)) {
+    const Transition transition = due_of(state, *each, state.now, named);
+    const model::ScriptsRun due = scripts_due(*each, state.now);
+    run_scripts(state, *each, transition == Transition::over ? model::ScriptsRun::both : due);
+    if (due != each->scripts) change(state, each->name, [&](Reservation& r) { r.scripts = due; });
+    switch (transition) {
       case Transition::nothing:
         break;
       case Transition::used:
@@ -313,7 +346,8 @@ bool reservations_due(const ClusterState& state, TimeS now, std::int64_t over_ru
   if (state.reservations.empty()) return false;
   NamedReservations named;
   for (const auto& each : state.reservations)
-    if (due_of(state, *each, now, named) != Transition::nothing) return true;
+    if (scripts_due(*each, now) != each->scripts || due_of(state, *each, now, named) != Transition::nothing)
+      return true;
   return !state.active.for_each(
       [&](std::uint64_t, const auto& job) { return !outstays(state, *job, now, over_run_s); });
 }

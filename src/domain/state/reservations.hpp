@@ -26,6 +26,14 @@ bool reservations_allow(const ClusterState& state, const model::Job& job, const 
 /// A job runs in it, or waits for it.
 bool in_use(const ClusterState& state, const model::Reservation& reservation);
 
+/// Whether a job that runs in the reservation, or waits for it, could not use it once it is `changed`.
+/// Source: slurm 26.05 src/slurmctld/reservation.c _validate_reservation_access_update().
+bool shuts_out_job(const ClusterState& state, const model::Reservation& old, const model::Reservation& changed);
+
+/// Reservation::changed_at after an update. The hours that have passed keep their nodes and users in accounting.
+/// Source: slurm 26.05 src/slurmctld/reservation.c _post_resv_update().
+TimeS changed_at(const ClusterState& state, const model::Reservation& old, const model::Reservation& changed);
+
 /// The reservation goes. Jobs forget it; waiting ones that name no other are held, unless it says otherwise.
 void drop_reservation(ClusterState& state, const model::Reservation& reservation);
 

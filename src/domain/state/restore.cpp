@@ -62,7 +62,8 @@ std::size_t hold_pending_jobs(ClusterState& state) {
 void drop_executed_effects(ClusterState& state) {
   PersistentMap<Effect>(state.effects).for_each([&](std::uint64_t id, const EffectPtr& each) {
     using namespace effect;
-    if (each->is<LaunchBatch, Mail, SignalJob, effect::SignalStep, RebootNode, RunTrigger, LogCompletion>())
+    if (each->is<LaunchBatch, Mail, SignalJob, effect::SignalStep, RebootNode, RunTrigger, LogCompletion,
+                 RunReservationScripts>())
       remove_effect(state, id);
     return true;
   });

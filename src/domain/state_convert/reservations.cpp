@@ -79,6 +79,7 @@ std::vector<wire::GresJobState> write_reserved_gres(const Writing& to, const mod
 Result<model::Reservation> read_reservation(Reading& in, const slurm::Reservation& record) {
   model::Reservation r;
   pair_reservation(record, r, kInward);
+  if (record.start_time > r.start) r.changed_at = record.start_time;
   r.account_names = listed(record.accounts, r.accounts_denied);
   r.qos = listed(record.qos, r.qos_denied);
   r.allowed_partitions = listed(record.allowed_parts, r.partitions_denied);
@@ -141,7 +142,7 @@ void write_reservations(Writing& to) {
     const wire::ReservationRec told = ctld::reservation_record({.reservation = r}, to.record_context(no_nodes));
     slurm::Reservation& record = file.reservations.emplace_back();
     pair_reservation(record, *r, kOutward);
-    record.start_time = record.start_time_prev = std::max(r->start, last_rows[{r->id, r->start}]);
+    record.start_time = record.start_time_prev = std::max(r->record_start(), last_rows[{r->id, r->start}]);
     record.resv_watts = r->watts;
     record.core_cnt = info.core_cnt;
     record.node_cnt = info.node_cnt;

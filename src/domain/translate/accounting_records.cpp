@@ -404,7 +404,7 @@ wire::ReservationRec reservation_record(const Report& report, const RecordContex
   wire::ReservationRec m;
   m.cluster = c.state.settings.cluster_name;
   m.id = r.id;
-  m.time_start = r.start;
+  m.time_start = r.record_start();
   m.time_start_prev = report.start_before;
   m.time_end = r.end;
   std::vector<std::string> names;
@@ -421,7 +421,8 @@ wire::ReservationRec reservation_record(const Report& report, const RecordContex
   std::ranges::copy(reserved_gres(r), std::back_inserter(amounts));
   m.tres_str = c.tres.text(amounts);
   if (report.kind == Report::Kind::reservation_gone) {
-    m.time_end = m.time_start_prev = report.time;
+    m.time_start_prev = report.time;
+    m.time_end = std::min(r.end, report.time);  // an outage does not prolong it
     return m;
   }
   const bool just_created = report.kind == Report::Kind::reservation_new && report.sequence == r.version;

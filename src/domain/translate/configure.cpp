@@ -163,7 +163,8 @@ model::Settings settings_of(const conf::Config& c, std::uint32_t slurm_user) {
              .requeue_on_failure = c.sched_params.requeue_on_resume_failure,
              .cloud_dns = c.slurmctld_params.cloud_dns,
              .suspend_timeout_s = c.suspend_timeout,
-             .exceptions = {c.suspend_exc_nodes, c.suspend_exc_parts, c.suspend_exc_states}};
+             .exceptions = {c.suspend_exc_nodes, c.suspend_exc_parts, c.suspend_exc_states},
+             .is_manual = conf::has_power_programs(c) && !conf::saves_power(c)};
   s.features = feature_rule(c);
   s.pack_serial_at_end = c.sched_params.pack_serial_at_end;
   s.spec_cores_first = c.sched_params.spec_cores_first;

@@ -31,5 +31,7 @@ wire::Bits node_bits(const state::ClusterState& state, const std::string& hostli
 
 /// What job_info shows with `detail`, and what the credential carries.
 wire::JobResources job_resources(const state::ClusterState& state, const model::Job& job);
+/// Adds the CPUs, cores and memory that the job's running steps keep from each other.
+void add_step_usage(const state::ClusterState& state, const model::Job& job, wire::JobResources& resources);
 
 }  // namespace flurm::ctld

@@ -280,6 +280,7 @@ wire::JobResources shown_resources(const state::ClusterState& state, const Job& 
   if (r.shared == job_shared::user) out.whole_node |= kWholeNodeUser;
   out.threads_per_core = r.threads_per_core;
   if (!(state.settings.cr_type & (cr_bit::core | cr_bit::socket))) out.cpus = usable_cpus(job);
+  add_step_usage(state, job, out);
   out.ncpus = needed_cpus(state, job, partition);
   return out;
 }

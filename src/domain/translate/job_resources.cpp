@@ -1,5 +1,6 @@
 // translate/job_resources.cpp — a job's nodes, CPUs, cores and memory in the run-length form of the wire.
 #include <algorithm>
+#include <map>
 
 #include "translate/info.hpp"
 
@@ -57,6 +58,32 @@ wire::JobResources job_resources(const state::ClusterState& state, const model::
   out.node_ranks.resize(allocation.shares.size());
   for (std::uint32_t i = 0; i < out.node_ranks.size(); ++i) out.node_ranks[i] = i;
   return out;
+}
+
+void add_step_usage(const state::ClusterState& state, const model::Job& job, wire::JobResources& resources) {
+  struct Place {
+    std::size_t index = 0;
+    std::uint32_t first_core = 0, cores = 0;
+  };
+  std::map<model::NodeId, Place> places;
+  std::uint32_t next_core = 0;
+  for (const model::NodeShare& share : job.allocation->shares) {
+    const Place place{places.size(), next_core, state.node(share.node)->core_count()};
+    places.emplace(share.node, place);
+    next_core += place.cores;
+  }
+  state.for_steps_of(job.id, [&](const auto& step) {
+    if (!step->running() || !step->placement) return;
+    for (const model::StepShare& share : step->placement->shares) {
+      const auto found = places.find(share.node);
+      if (found == places.end()) continue;
+      const Place& place = found->second;
+      if (step->counts_memory()) resources.memory_used[place.index] += share.memory_mib;
+      if (!step->counts_cpus()) continue;
+      resources.cpus_used[place.index] = static_cast<std::uint16_t>(resources.cpus_used[place.index] + share.cpus);
+      resources.core_bitmap_used.set_from(place.first_core, place.cores, share.cores);
+    }
+  });
 }
 
 }  // namespace flurm::ctld

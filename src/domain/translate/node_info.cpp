@@ -102,10 +102,10 @@ wire::NodeInfo node_info(const state::ClusterState& state, const model::Node& no
                  .poll_time = node.energy.measured_at,
                  .slurmd_start_time = {}};
   info.weight = config.weight;
-  info.reason_uid = node.reason_uid;
+  info.reason_uid = node.reason.empty() ? kNoVal32 : node.reason_uid;
   info.boot_time = node.boot_time;
   info.last_busy = node.last_busy;
-  info.reason_time = node.reason_time;
+  info.reason_time = node.reason.empty() ? TimeS{} : node.reason_time;
   info.slurmd_start_time = node.daemon_start_time;
   info.alloc_cpus =
       static_cast<std::uint16_t>(node.exclusive ? config.cpus : std::min<std::uint32_t>(node.cpus_used, config.cpus));

@@ -95,7 +95,9 @@ class Service {
     server.forwarder = &forwarder_;
     server.page = [](const std::string& path) {
       const bool is_probe = path == "/livez" || path == "/readyz" || path == "/healthz";
-      return [is_probe] { return is_probe ? rpc::WebPage{204, ""} : rpc::WebPage{404, "no such endpoint\n"}; };
+      return [is_probe](const http::Request&) {
+        return is_probe ? rpc::WebPage{204, ""} : rpc::WebPage{404, "no such endpoint\n"};
+      };
     };
     FLURM_TRY(server_, rpc::Server::listen(loop_, *authenticator_, server, [this](rpc::Request request) {
                 return service_.handle(std::move(request));

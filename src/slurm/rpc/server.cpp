@@ -188,13 +188,14 @@ io::Task<void> Server::State::serve_page(std::shared_ptr<State>, Connection& con
     co_return;
   }
   FLURM_TRACE("rpc.page", {"peer", connection.stream.peer()}, {"path", request->path});
-  std::function<WebPage()> make = options.page(request->path);
+  MakePage make = options.page(request->path);
   if (options.api && request->path.starts_with("/api/")) {
-    auto asking = options.api(std::move(*request), connection.stream.peer());
+    auto asking = options.api(*request, connection.stream.peer());
     WebPage page = co_await asking;
-    make = [page = std::move(page)] { return page; };
+    make = [page = std::move(page)](const http::Request&) { return page; };
   }
-  auto making = io::on_worker(loop, [page = std::move(make)] { return web_answer(page()); });
+  auto making =
+      io::on_worker(loop, [page = std::move(make), asked = std::move(*request)] { return web_answer(page(asked)); });
   std::string answer = co_await making;
   if (abandoned) co_return;
   auto writing = connection.stream.write_all(std::move(answer), io::Deadline::in_ms(options.reply_timeout_ms));

@@ -44,7 +44,7 @@ struct ServerOptions {
   /// Passes requests on to the nodes their header names; none: such requests are refused.
   Forwarder* forwarder = nullptr;
   /// What makes the page behind a path, for those who speak HTTP here; that runs on a worker. None: they are refused.
-  std::function<std::function<WebPage()>(const std::string& path)> page;
+  std::function<MakePage(const std::string& path)> page;
   /// In its place for paths below /api/, where there is one.
   WebApi api;
 };

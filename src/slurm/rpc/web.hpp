@@ -16,6 +16,8 @@ struct WebPage {
   std::string text;
   std::string type = "text/plain; version=0.0.4";
 };
+/// Runs on a worker.
+using MakePage = std::function<WebPage(const http::Request& request)>;
 using WebApi = std::function<io::Task<WebPage>(http::Request request, std::string peer)>;
 
 /// The first bytes of a connection are those of such a request: no frame is as long as they would say.

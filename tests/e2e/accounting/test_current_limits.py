@@ -404,8 +404,8 @@ class Licenses(Case):
         self.wait_shown("pool@db", "Total=10")
         for change in "cluster=site set allowed=50", "set flags-=SharedPool":
             site.try_run("sacctmgr", "-i", "modify", "resource", "pool", *change.split())
-            self.assertEqual(sacctmgr("list resource pool withclusters format=allowed,flags").split(),
-                             ["100|SharedPool"] * 2)
+            self.assertEqual(sacctmgr("list resource pool withclusters format=allowed,allocated,flags").split(),
+                             ["100|200|SharedPool"] * 2)
         sacctmgr("delete cluster second")
 
     @since("26.05")

@@ -114,7 +114,7 @@ class Configless(unittest.TestCase):
 
 class Reconfiguration(unittest.TestCase):
     def setUp(self):
-        self.c = self.enterContext(Cluster(1, "SlurmctldParameters=enable_configless\n"))
+        self.c = self.enterContext(Cluster(1, "SlurmctldParameters=enable_configless,reconfig_on_restart\n"))
         self.etc, self.cache = pathlib.Path(self.c.dir, "etc"), pathlib.Path(self.c.dir, "spool/n1/conf-cache")
 
     def start(self, program):
@@ -146,6 +146,17 @@ class Reconfiguration(unittest.TestCase):
     def test_it_reaches_a_node_of_slurm(self):
         need_slurms_nodes()
         self.check_files_follow("/usr/sbin/slurmd")
+
+    def test_reconfig_on_restart(self):
+        self.start(self.c.bin + "/flurmnd")
+        pid = self.c.pid("flurmctld")
+        command = pathlib.Path(f"/proc/{pid}/cmdline").read_text().split("\0")[:-1]
+        kill(pid)
+        (self.etc / "mpi.conf").write_text("#\n")
+        controller = self.enterContext(subprocess.Popen(command, executable=self.c.bin + "/flurmctld",
+                                                        stderr=subprocess.DEVNULL))
+        self.addCleanup(controller.terminate)
+        wait_for((self.cache / "mpi.conf").exists, 20, "the node's new file")
 
     def test_a_script_without_a_directory_is_sent_along(self):
         self.start(self.c.bin + "/flurmnd")

@@ -3,7 +3,10 @@
 Earlier clients refuse the key that asks for metrics.
 """
 
+import os
+import pathlib
 import re
+import shutil
 import urllib.error
 import urllib.request
 
@@ -28,9 +31,10 @@ class WebPages(ClusterTest):
         with open(self.c.conf) as file:
             return re.search(r"SlurmctldPort=(\d+)", file.read())[1]
 
-    def page(self, path):
+    def page(self, path, headers=()):
+        request = urllib.request.Request(f"http://127.0.0.1:{self.port}{path}", headers=dict(headers))
         try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.port}{path}", timeout=20) as answer:
+            with urllib.request.urlopen(request, timeout=20) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
@@ -57,6 +61,32 @@ class WebPages(ClusterTest):
         self.assertEqual(self.value("partitions", 'slurm_partition_jobs_running{partition="debug"}'), 1)
         self.assertEqual(self.value("jobs-users-accts", 'slurm_user_jobs_running{username="root"}'), 1)
         self.assertGreater(self.value("scheduler", "slurm_sdiag_jobs_submitted"), 0)
+
+    def test_access_to_metrics(self):
+        conf, key = pathlib.Path(self.c.conf), pathlib.Path(self.c.folder, "jwt.key")
+        key.touch(0o600)
+        key.write_bytes(os.urandom(32))
+        shutil.chown(key, re.search(r"SlurmUser=(\w+)", conf.read_text())[1])
+        before = conf.read_text()
+        self.addCleanup(self.c.run, "scontrol", "reconfigure")
+        self.addCleanup(conf.write_text, before)
+        for lines, expected in (
+                ("", [200] * 5),
+                ("PrivateData=jobs", [401, 401, 200, 403, 403]),
+                ("PrivateData=jobs MetricsParameters=ignore_private_data", [200] * 5),
+                ("MetricsAuthUsers=bin,daemon", [401, 401, 200, 200, 403]),
+                ("MetricsAuthUsers=daemon PrivateData=jobs MetricsParameters=ignore_private_data",
+                 [401, 401, 200, 200, 403])):
+            settings = "AuthAltTypes=auth/jwt", f"AuthAltParameters=jwt_key={key}", *lines.split(), ""
+            conf.write_text(before + "\n".join(settings))
+            self.c.run("scontrol", "reconfigure")
+            root, daemon, games = (self.c.run("scontrol", "token", "username=" + name).strip().partition("=")[2]
+                                   for name in ("root", "daemon", "games"))
+            headers = ({}, {"Authorization": f"Bearer {root[:-4]}AAAA"}, {"Authorization": "Bearer " + root},
+                       {"X-SLURM-USER-TOKEN": daemon}, {"X-SLURM-USER-TOKEN": games})
+            for path in "/metrics", "/metrics/jobs-users-accts":
+                self.assertEqual([self.page(path, each)[0] for each in headers], expected, lines)
+            self.assertEqual(self.page("/livez")[0], 204)
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 slurmd makes the same of the same GPUs is seen with its own fake, fake_gpus.conf, which it reads beside slurm.conf."""
 
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -75,8 +76,7 @@ class Printed(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.folder)
 
     def write(self, gres, gres_conf):
-        for name, text in (("slurm.conf", CONF.format(folder=self.folder, gres=gres)), ("gres.conf", gres_conf),
-                           ("fake_gpus.conf", FAKE_GPUS)):
+        for name, text in (("slurm.conf", CONF.format(folder=self.folder, gres=gres)), ("gres.conf", gres_conf)):
             with open(f"{self.folder}/{name}", "w") as file:
                 file.write(text)
 
@@ -92,9 +92,15 @@ class Printed(unittest.TestCase):
             for gres, gres_conf in CASES:
                 with self.subTest(gres=gres, gres_conf=gres_conf):
                     self.write(gres, gres_conf)
+                    detected = lines(self.ours().stdout)
+                    fake = pathlib.Path(self.folder, "fake_gpus.conf")
+                    fake.write_text(FAKE_GPUS)
                     theirs = subprocess.run(["/usr/sbin/slurmd", "-G", "-N", "n1", "-f", self.folder + "/slurm.conf"],
                                             capture_output=True, text=True)
-                    self.assertEqual(lines(theirs.stdout + theirs.stderr), lines(self.ours().stdout), "Slurm's first")
+                    simulated = lines(self.ours(FAKE_NVML="none").stdout)
+                    fake.unlink()
+                    self.assertEqual(lines(theirs.stdout + theirs.stderr), detected, "Slurm's first")
+                    self.assertEqual(simulated, detected, "from fake_gpus.conf")
 
     def test_nobody_looks_unasked(self):
         with Driver("nvml"):

@@ -164,6 +164,12 @@ wire::ConfigResponse Controller::config_files(bool for_node) const {
   return out;
 }
 
+void Controller::send_reconfiguration() {
+  if (!config->slurmctld_params.enable_configless) return leader.tell_all_nodes(wire::MsgType::REQUEST_RECONFIGURE);
+  leader.tell_all_nodes(wire::MsgType::REQUEST_RECONFIGURE_WITH_CONFIG,
+                        [sent = config_files(true)](std::uint16_t version) { return codec::pack(sent, version); });
+}
+
 Answer config_files(Controller& c, const Call& call) {
   const auto* request = call.as<wire::ConfigRequest>();
   if (!request) return rc_answer(call, Errc::communications_receive);

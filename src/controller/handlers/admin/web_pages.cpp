@@ -1,8 +1,11 @@
 // handlers/admin/web_pages.cpp — see the header. Source: slurm 26.05 src/slurmctld/http.c.
 #include "handlers/admin/web_pages.hpp"
 
+#include <algorithm>
 #include <utility>
 
+#include "conf/lines.hpp"
+#include "conf/values.hpp"
 #include "translate/metrics.hpp"
 
 namespace flurm::ctld {
@@ -14,29 +17,46 @@ constexpr const char* kIndex =
 constexpr const char* kMetrics =
     "/metrics/jobs\n/metrics/nodes\n/metrics/partitions\n/metrics/jobs-users-accts\n/metrics/scheduler\n";
 
-}  // namespace
+rpc::MakePage fixed_page(int status, std::string text) {
+  return [page = rpc::WebPage{status, std::move(text)}](const http::Request&) { return page; };
+}
 
-std::function<rpc::WebPage()> web_page(Controller& c, const std::string& path) {
-  const auto fixed = [](int status, std::string text) {
-    return [page = rpc::WebPage{status, std::move(text)}] { return page; };
+bool metrics_need_token(const conf::Config& config) {
+  return !config.metrics_auth_users.empty() ||
+         (config.private_data != 0 && !conf::has_option(config.metrics_params, "ignore_private_data"));
+}
+
+std::string_view token_in(const http::Request& request) {
+  constexpr std::string_view kBearer = "Bearer ";
+  if (const auto own = request.headers.find("x-slurm-user-token"); own != request.headers.end()) return own->second;
+  const auto found = request.headers.find("authorization");
+  const std::string_view value = found == request.headers.end() ? std::string_view() : found->second;
+  return conf::same_word(value.substr(0, kBearer.size()), kBearer) ? value.substr(kBearer.size()) : std::string_view();
+}
+
+/// For root, SlurmUser and the users of MetricsAuthUsers.
+rpc::MakePage restricted(Controller& c, rpc::MakePage page) {
+  return [page = std::move(page), &authenticator = c.authenticator, &users = c.users, slurm_user = c.slurm_user,
+          allowed = c.config->metrics_auth_users](const http::Request& request) -> rpc::WebPage {
+    const Result<uid_t> uid = authenticator.token_user(token_in(request));
+    if (!uid) return {401, "metrics need a valid token of 'scontrol token', sent as 'Authorization: Bearer TOKEN'\n"};
+    if (*uid == 0 || *uid == slurm_user) return page(request);
+    const auto user = users.by_uid(*uid);
+    if (user && std::ranges::count(conf::split_list(allowed), user->name) != 0) return page(request);
+    return {403, "metrics are only for root, SlurmUser and the users of MetricsAuthUsers\n"};
   };
-  if (path == "/") return fixed(200, kIndex);
-  if (path == "/readyz" || path == "/livez" || path == "/healthz") return fixed(204, "");
-  if (!path.starts_with("/metrics")) return fixed(404, "no such endpoint; see / for a list\n");
-  if (c.config->metrics_type != "metrics/openmetrics")
-    return fixed(404, "metrics are disabled; set MetricsType=metrics/openmetrics in slurm.conf\n");
-  // Nobody knows here who asks.
-  if (c.config->private_data != 0)
-    return fixed(403, "metrics are not available on this port when PrivateData is set\n");
+}
+
+rpc::MakePage metrics_page(Controller& c, const std::string& path) {
   const auto from_state = [&](std::string (*text)(const state::ClusterState&)) {
-    return [text, state = c.replica.snapshot()] { return rpc::WebPage{200, text(*state)}; };
+    return [text, state = c.replica.snapshot()](const http::Request&) { return rpc::WebPage{200, text(*state)}; };
   };
-  if (path == "/metrics") return fixed(200, kMetrics);
+  if (path == "/metrics") return fixed_page(200, kMetrics);
   if (path == "/metrics/jobs") return from_state(job_metrics);
   if (path == "/metrics/nodes") return from_state(node_metrics);
   if (path == "/metrics/partitions") return from_state(partition_metrics);
   if (path == "/metrics/jobs-users-accts")
-    return [&users = c.users, state = c.replica.snapshot()] {
+    return [&users = c.users, state = c.replica.snapshot()](const http::Request&) {
       bool timed_out = false;
       const auto name = [&](std::uint32_t uid) {
         if (!timed_out) {
@@ -48,8 +68,19 @@ std::function<rpc::WebPage()> web_page(Controller& c, const std::string& path) {
       };
       return rpc::WebPage{200, user_metrics(*state, name)};
     };
-  if (path == "/metrics/scheduler") return fixed(200, scheduler_metrics(statistics(c)));
-  return fixed(404, "no such endpoint; see /metrics for a list\n");
+  if (path == "/metrics/scheduler") return fixed_page(200, scheduler_metrics(statistics(c)));
+  return fixed_page(404, "no such endpoint; see /metrics for a list\n");
+}
+
+}  // namespace
+
+rpc::MakePage web_page(Controller& c, const std::string& path) {
+  if (path == "/") return fixed_page(200, kIndex);
+  if (path == "/readyz" || path == "/livez" || path == "/healthz") return fixed_page(204, "");
+  if (!path.starts_with("/metrics")) return fixed_page(404, "no such endpoint; see / for a list\n");
+  if (c.config->metrics_type != "metrics/openmetrics")
+    return fixed_page(404, "metrics are disabled; set MetricsType=metrics/openmetrics in slurm.conf\n");
+  return metrics_need_token(*c.config) ? restricted(c, metrics_page(c, path)) : metrics_page(c, path);
 }
 
 }  // namespace flurm::ctld

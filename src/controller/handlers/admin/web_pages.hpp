@@ -11,7 +11,7 @@
 namespace flurm::ctld {
 
 /// Loop thread. What is returned makes the page, on any thread.
-std::function<rpc::WebPage()> web_page(Controller& c, const std::string& path);
+rpc::MakePage web_page(Controller& c, const std::string& path);
 
 /// What sdiag shows.
 wire::StatsResponse statistics(const Controller& c);

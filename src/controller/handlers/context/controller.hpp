@@ -42,7 +42,9 @@ class ControllerProcess {
 /// Owned by the controller's core; loop thread only.
 struct Controller : ControllerContext {
   Controller(ControllerContext context, Leader& its_leader, ControllerProcess& its_process)
-      : ControllerContext(std::move(context)), leader(its_leader), process(its_process) {}
+      : ControllerContext(std::move(context)), leader(its_leader), process(its_process) {
+    reconfigure_nodes = [this] { send_reconfiguration(); };
+  }
 
   Leader& leader;
   ControllerProcess& process;
@@ -76,6 +78,7 @@ struct Controller : ControllerContext {
   }
   /// What configless nodes get, or clients.
   wire::ConfigResponse config_files(bool for_node) const;
+  void send_reconfiguration();
   LeaderProxy& leader_proxy() { return replica.leader_proxy(); }
   /// Root and SlurmUser: daemons speak as these.
   bool is_slurm_user(std::uint32_t uid) const { return uid == 0 || uid == slurm_user; }

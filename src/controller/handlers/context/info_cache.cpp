@@ -36,6 +36,9 @@ void InfoRecords::follow(const state::ClusterState& state) {
     for (const model::Job* task : state.with_array(JobId{static_cast<std::uint32_t>(id)})) renew(task->id.v);
   });
   jobs_ = state.jobs;
+  PersistentMap<model::Step>::diff(steps_, state.steps,
+                                   [&](std::uint64_t key, const auto&, const auto&) { renew(key >> 32); });
+  steps_ = state.steps;
 }
 
 PersistentMap<InfoRecord> InfoRecords::of(const state::ClusterState& state, InfoForm form) {

@@ -59,6 +59,7 @@ class InfoRecords {
   mutable std::mutex filling_;  // the bytes of any record
   std::mutex mutex_;
   PersistentMap<model::Job> jobs_;  // of which the records are
+  PersistentMap<model::Step> steps_;
   std::vector<Form> forms_;         // the one that was last asked for comes last
 };
 

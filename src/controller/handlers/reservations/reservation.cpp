@@ -26,7 +26,13 @@ People people_of(auth::Users& users, bool& timed_out) {
             timed_out |= user.error().code == Errc::timed_out;
             return fail(user.error());
           },
-          .members_of = [&](const std::string& groups) { return users.members_of(groups, &timed_out); }};
+          .members_of = [&](const std::string& groups) { return users.members_of(groups, &timed_out); },
+          .name_of =
+              [&](std::uint32_t uid) {
+                const Result<auth::User> user = users.by_uid(uid);
+                timed_out |= !user && user.error().code == Errc::timed_out;
+                return user ? user->name : std::string();
+              }};
 }
 
 /// A user with his accounts, and with those that these belong to.

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <bit>
 #include <ctime>
+#include <set>
 
 #include "base/hostlist.hpp"
+#include "conf/lines.hpp"
 #include "handlers/context/controller.hpp"
 #include "handlers/nodes/node_changes.hpp"
 #include "handlers/reservations/reservation_lists.hpp"
@@ -174,6 +176,15 @@ Result<void> check_keeps_something(const Reservation& r) {
   return {};
 }
 
+/// Nodes are chosen from a partition: the default one, unless the reservation names another.
+Result<void> ensure_partition(const state::ClusterState& state, Reservation& r) {
+  if (!r.partition.empty()) return {};
+  const model::Partition* fallback = state.default_partition();
+  if (!fallback) return fail(Errc::default_partition_not_set);
+  r.partition = fallback->name;
+  return {};
+}
+
 /// Slurm looks at a list of nodes before it looks for cores on them.
 Result<void> choose_nodes(const state::ClusterState& state, const UpdateReservation& asked,
                           const std::vector<model::GresCount>& gres, TimeS now, Reservation& r) {
@@ -205,11 +216,8 @@ Result<void> choose_nodes(const state::ClusterState& state, const UpdateReservat
     wish.node_counts = node_counts(asked);
     if (wish.node_counts.empty() && whole_nodes) return fail(Errc::invalid_node_name, "no nodes requested");
   }
-  if (r.partition.empty()) {
-    const model::Partition* fallback = state.default_partition();
-    if (!fallback) return fail(Errc::default_partition_not_set);
-    r.partition = wish.partition = fallback->name;
-  }
+  FLURM_TRY_VOID(ensure_partition(state, r));
+  wish.partition = r.partition;
   if (!whole_nodes && state.settings.select_linear)
     return fail(Errc::invalid_cpu_count, "cores cannot be reserved with select/linear");
   FLURM_TRY(r.nodes, sched::choose_reserved(scheduler_view(state), wish, now));
@@ -229,6 +237,27 @@ Result<void> take_access(const state::ClusterState& state, const UpdateReservati
   if (asked.allowed_parts)
     FLURM_TRY_VOID(take({r.allowed_partitions, r.partitions_denied, Errc::invalid_partition_name, has_partition},
                         *asked.allowed_parts));
+  return {};
+}
+
+/// Its users and accounts have associations, if those are enforced. Members of groups need none.
+/// Source: slurm 26.05 src/slurmctld/reservation.c _set_assoc_list().
+Result<void> check_associations(const state::ClusterState& state, const Reservation& r, const People& people) {
+  if (!state.settings.accounting || !(state.settings.enforce & model::enforce_flag::assocs)) return {};
+  const acct::Books& books = *state.books;
+  for (const std::string& account : r.account_names)
+    if (!books.account_assoc(state.settings.cluster_name, conf::lower(account)))
+      return fail(Errc::invalid_account, "unknown account {}", account);
+  if (!r.groups.empty()) return {};
+  for (const std::uint32_t uid : r.user_ids) {
+    std::set<std::string> accounts;
+    for (const acct::Assoc* assoc : books.assocs().of_user(people.name_of(uid)))
+      if (!assoc->user.empty()) accounts.insert(assoc->account);
+    if (accounts.empty()) return fail(Errc::invalid_account, "UID {} has no association", uid);
+    for (const std::string& account : r.account_names)
+      if (!r.users_denied && !r.accounts_denied && !accounts.contains(conf::lower(account)))
+        return fail(Errc::invalid_account, "UID {} has no association with account {}", uid, account);
+  }
   return {};
 }
 
@@ -264,6 +293,7 @@ Result<Reservation> new_reservation(const state::ClusterState& state, UpdateRese
   if (!counts(asked.core_cnts, asked.core_cnt).empty() && r.whole_nodes)
     return fail(Errc::invalid_cpu_count, "CoreCnt requires nodes");
   FLURM_TRY_VOID(check_keeps_something(r));
+  FLURM_TRY_VOID(check_associations(state, r, people));
   if (floats) {
     r.flags |= flag::time_float;
     r.start = TimeS{r.start - now};
@@ -352,6 +382,7 @@ Result<void> change_times(const UpdateReservation& asked, TimeS now, Reservation
 /// To so many nodes: idle ones go first, others come as for a new one.
 Result<void> resize(const state::ClusterState& state, std::uint32_t count, TimeS now, Reservation& r) {
   if (count > r.nodes.size()) {
+    FLURM_TRY_VOID(ensure_partition(state, r));
     sched::Wish wish = sched::wish_of(r);
     wish.node_counts = {count - static_cast<std::uint32_t>(r.nodes.size())};
     wish.apart_from = ids_of(r.nodes);
@@ -442,6 +473,9 @@ Result<Reservation> changed_reservation(const state::ClusterState& state, Update
   FLURM_TRY_VOID(change_times(asked, now, r));
   FLURM_TRY_VOID(change_nodes(state, asked, now, r));
   FLURM_TRY_VOID(check_obstacle(state, r, old, now));
+  FLURM_TRY_VOID(check_associations(state, r, people));
+  if (state::shuts_out_job(state, *old, r))
+    return fail(Errc::reservation_busy, "a job would lose its access to reservation {}", r.name);
   FLURM_TRY_VOID(check_keeps_something(r));
   skips = asked.flags != kNoVal64 && (asked.flags & flag::skip);
   if (!skips) return r;

@@ -17,6 +17,8 @@ struct People {
   std::function<Result<std::uint32_t>(const std::string&)> uid_of;
   /// The members of all groups of a comma list; those that there are not have none.
   std::function<std::vector<std::uint32_t>(const std::string&)> members_of;
+  /// Empty for an unknown UID.
+  std::function<std::string(std::uint32_t)> name_of;
 };
 
 /// Errors, in the order in which Slurm finds them: invalid_time_value, invalid_node_name, invalid_cpu_count,

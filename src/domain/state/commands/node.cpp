@@ -17,6 +17,7 @@
 #include "state/reboot.hpp"
 #include "state/resize.hpp"
 #include "state/restore.hpp"
+#include "state/site_rules.hpp"
 #include "state/steps.hpp"
 
 namespace flurm::state {
@@ -220,6 +221,7 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
       const bool was_silent = node.reason.starts_with(kNotResponding);
       if (state.settings.return_to_service == 2 || (state.settings.return_to_service == 1 && was_silent)) {
         node.base = base_in_use(node);
+        if (state.format >= kForgetsResumeAfter && !node.has(node_flag::drain)) node.resume_after = {};
         if (!node.has(node_flag::drain | node_flag::fail)) node.reason.clear();
         restore_drain_reason(state, node);
       }

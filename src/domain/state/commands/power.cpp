@@ -188,8 +188,12 @@ void follow_power_rule(ClusterState& state) {
   if (state.format < kSavesPower) return;
   const auto nodes = state.nodes;
   nodes.for_each([&](std::uint64_t, const auto& known) {
-    const bool managed = state.settings.power.enabled && !known->has(node_flag::external);
-    if (known->removed || known->power.managed == managed) return true;
+    const model::PowerRule& rule = state.settings.power;
+    const bool managed = (rule.enabled || rule.is_manual) && !known->has(node_flag::external);
+    if (known->removed) return true;
+    if (known->power.is_manual != rule.is_manual)
+      edit_node(state, known->id, [&](Node& node) { node.power.is_manual = rule.is_manual; });
+    if (known->power.managed == managed) return true;
     if (known->asleep()) fail_jobs_on(state, known->id);  // nobody will switch it on for them
     edit_node(state, known->id, [&](Node& node) {
       if (node.asleep()) {

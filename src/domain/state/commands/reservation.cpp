@@ -4,7 +4,9 @@
 #include "state/commands/handlers.hpp"
 #include "state/lifetime_rules.hpp"
 #include "state/reports.hpp"
+#include "state/reservation_scripts.hpp"
 #include "state/reservations.hpp"
+#include "state/site_rules.hpp"
 
 namespace flurm::state {
 namespace {
@@ -48,13 +50,21 @@ Reply apply_to(ClusterState& state, const PutReservation& command) {
   made.version = state.sequence;
   if (old && state.format >= kEndsOccurrences)
     made.previous_end = command.next_occurrence ? std::min(old->end, state.now) : old->previous_end;
+  if (create || command.next_occurrence) {
+    if (old && old->start <= state.now) run_scripts(state, *old, model::ScriptsRun::both);
+    made.scripts = state.format >= kTracksReservationScripts ? model::ScriptsRun::none : model::ScriptsRun::untracked;
+    made.changed_at = {};
+  } else {
+    made.scripts = old->scripts;
+    made.changed_at = changed_at(state, *old, made);
+  }
   Reply reply{.text = made.name};
   auto shared = std::make_shared<const model::Reservation>(std::move(made));
   if (create || command.next_occurrence) {
     if (old) report_reservation(state, Report::Kind::reservation_gone, std::make_shared<const model::Reservation>(*old));
     report_reservation(state, Report::Kind::reservation_new, shared);
   } else {
-    report_reservation(state, Report::Kind::reservation_changed, shared, old->start);
+    report_reservation(state, Report::Kind::reservation_changed, shared, old->record_start());
   }
   if (create) {
     state.reservations.push_back(std::move(shared));

@@ -128,9 +128,7 @@ DetectedGpus find_gpus(const std::string& conf_file, const std::string& how, con
                        std::vector<conf::Diagnostic>& problems) {
   const std::string fake = beside(conf_file, "fake_gpus.conf"), file = beside(conf_file, "gres.conf");
   auto gpus = conf::parse_fake_gpus(read_conf_file(fake).value_or(""), fake, problems);
-  // All that it can say but the ids for Flags=env_uuid, gres.conf can: without them the file is for slurmd alone.
-  const auto has_id = [](const conf::NodeGres& gpu) { return !gpu.unique_id.empty(); };
-  if (std::ranges::any_of(gpus, has_id)) return {.gpus = std::move(gpus)};
+  if (!gpus.empty()) return {.gpus = std::move(gpus)};
   return detect_gpus(how, driver_timeout_s(config.msg_timeout), {problems, file, 0});
 }
 
