@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the reference pages of the support tables for settings and requests, and prints the counts."""
+"""Writes the reference pages of the support tables for settings, requests and responses, and prints the counts."""
 
 import collections
 import itertools
@@ -7,8 +7,8 @@ import pathlib
 from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-STATES = {"supported": "supported", "not-needed": "not needed", "missing": "not implemented",
-          "critical": "**not implemented**"}
+STATES = {"supported": "supported", "untested": "untested", "not-needed": "not needed",
+          "missing": "not implemented", "critical": "**not implemented**"}
 ABOUT_SETTINGS = """# Configuration keys
 
 This page lists the keys of Slurm's configuration files from 22.05 to 26.05, those new in 26.11, and their options.
@@ -34,6 +34,21 @@ This page lists the fields of the [request structures](protocol/messages.md) tha
 If a request edits a record, such as a partition or a QOS, the observed effect can be the changed record.
 The states are model-labelled, from reading the tests and the sources.
 """
+ABOUT_RESPONSES = """# Response fields
+
+This page lists the [messages](protocol/messages.md) that each daemon sends, as a response or of its own accord, and
+their fields, under Slurm's names from 22.05 to 26.05.
+
+| state | meaning |
+|---|---|
+| supported | the daemon sent it with a value in a run of the named test, which checks what the receiver does |
+| untested | the daemon fills it in, but no test is recorded in which it has a value |
+| not needed | it is not sent or stays empty, for the reason given, which refers to Slurm 26.05 |
+| not implemented | it is not sent or stays empty, with the consequence given |
+
+A test may check a message's effect without asserting each of its fields. The states other than *supported* are
+model-labelled, from reading the sources.
+"""
 
 
 class Row(NamedTuple):
@@ -53,6 +68,7 @@ class Table(NamedTuple):
 
 SETTINGS = Table(ROOT / "src/domain/conf/support.tsv", ROOT / "docs/reference/slurm-conf-keys.md", ABOUT_SETTINGS)
 REQUESTS = Table(ROOT / "src/slurm/wire/support.tsv", ROOT / "docs/reference/request-fields.md", ABOUT_REQUESTS)
+RESPONSES = Table(ROOT / "src/slurm/wire/responses.tsv", ROOT / "docs/reference/response-fields.md", ABOUT_RESPONSES)
 
 
 def read_rows(table: Table) -> list[Row]:
@@ -91,6 +107,6 @@ def page(table: Table) -> str:
 
 
 if __name__ == "__main__":
-    for each in SETTINGS, REQUESTS:
+    for each in SETTINGS, REQUESTS, RESPONSES:
         each.page.write_text(page(each))
         print(each.page.name, dict(collections.Counter(row.state for row in entries(each))))

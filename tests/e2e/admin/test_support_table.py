@@ -1,4 +1,4 @@
-"""Every setting, request field and flag bit has a state in a support.tsv, and the tests named there exist."""
+"""Every setting, message, field and flag bit has a state in a support table, and the tests named there exist."""
 
 import collections
 import gzip
@@ -12,9 +12,10 @@ from harness.slurm_site import RELEASE, release_folder
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 TOOL = runpy.run_path(str(ROOT / "tools/support_table.py"))
-TABLES = TOOL["SETTINGS"], TOOL["REQUESTS"]
-SETTINGS, REQUESTS = map(TOOL["entries"], TABLES)
+TABLES = TOOL["SETTINGS"], TOOL["REQUESTS"], TOOL["RESPONSES"]
+SETTINGS, REQUESTS, RESPONSES = map(TOOL["entries"], TABLES)
 PROTOCOL = ROOT / "docs/reference/protocol"
+SOURCES = {"flurmctld": ("controller", "domain/translate"), "flurmnd": ("node",), "flurmdbd": ("accounting",)}
 RECORDS = {"NODE": "NodeName", "DOWN NODE": "DownNodes", "NODESET": "NodeSet", "PARTITION": "PartitionName",
            "POWERACTION": "PowerAction"}
 
@@ -35,12 +36,17 @@ def documented(page):
                 yield key, name
 
 
-def request_fields(daemon, not_needed):
-    """Returns (daemon, structure, field) for a daemon's requests, and for the structures in their needed fields."""
+def messages_on(page):
+    """Returns the structure of each message in the table of a protocol page; "" if it has none."""
+    rows = re.findall(r"(?m)^\| \d+ \| (\w+) \|(.*)", (PROTOCOL / f"{page}.md").read_text())
+    return {name: rest.split("|")[page == "messages"].strip() for name, rest in rows}
+
+
+def fields_of(daemon, roots, not_needed):
+    """Returns (daemon, structure, field) for these structures, and for those in their needed fields."""
     structures = dict(re.findall(r"(?m)^### (\w+)\n\n.*\n.*\n((?:\|.*\n)*)", (PROTOCOL / "messages.md").read_text()))
     del structures["Addr"], structures["Bits"]  # each encodes one value
-    queue = re.findall(r"(?m)^\| \d+ \| \w+ \| (\w+)", (PROTOCOL / f"{daemon}.md").read_text())
-    found = []
+    queue, found = list(roots), []
     while queue:
         structure = queue.pop(0)
         for field, kind in re.findall(r"(?m)^\| (\w*) \| ([^|]*)", structures.pop(structure, "")):
@@ -59,8 +65,10 @@ def flag_bits(header):
 class Tables(unittest.TestCase):
     def test_rows(self):
         names = collections.Counter((row.file, row.within, row.name.lower()) for row in SETTINGS + REQUESTS)
-        self.assertEqual([name for name, count in names.items() if count > 1], [])
-        for row in SETTINGS + REQUESTS:
+        for counts in names, collections.Counter(row[:3] for row in RESPONSES):
+            self.assertEqual([name for name, count in counts.items() if count > 1], [])
+        self.assertNotIn("untested", {row.state for row in SETTINGS + REQUESTS})
+        for row in SETTINGS + REQUESTS + RESPONSES:
             self.assertIn(row.state, TOOL["STATES"], row)
             self.assertTrue(row.detail.strip("-") or row.state not in ("supported", "not-needed", "critical"), row)
         for row in SETTINGS:
@@ -68,7 +76,7 @@ class Tables(unittest.TestCase):
 
     def test_named_tests_exist(self):
         files = [*ROOT.glob("tests/**/test_*.py"), *ROOT.glob("src/**/*_test.cpp")]
-        for named in {row.detail for row in SETTINGS + REQUESTS if row.state == "supported"}:
+        for named in {row.detail for row in SETTINGS + REQUESTS + RESPONSES if row.state == "supported"}:
             file, case = named.split()
             text = "".join(path.read_text() for path in files if path.name == file)
             with self.subTest(named):
@@ -83,7 +91,7 @@ class Requests(unittest.TestCase):
     def test_rows_match_the_fields(self):
         listed = {row[:3] for row in REQUESTS if row.file != "flags"}
         not_needed = {row[:3] for row in REQUESTS if row.state == "not-needed"}
-        fields = {each for page in PROTOCOL.glob("flurm*.md") for each in request_fields(page.stem, not_needed)}
+        fields = {each for daemon in SOURCES for each in fields_of(daemon, messages_on(daemon).values(), not_needed)}
         self.assertEqual(fields - listed, set(), "these fields have no row in src/slurm/wire/support.tsv")
         self.assertEqual(listed - fields, set(), "these rows name no field of a request")
 
@@ -100,6 +108,42 @@ class Requests(unittest.TestCase):
         bits = {name for path in headers for name in flag_bits(path.read_text()) if name.startswith(prefixes)}
         self.assertGreater(len(bits), 150)
         self.assertEqual(bits - {row.name for row in REQUESTS}, set())
+
+
+class Responses(unittest.TestCase):
+    messages = [row for row in RESPONSES if row.within == "messages"]
+
+    def test_every_message_is_handled_or_has_a_row(self):
+        known = set(re.findall(r"(?m)^X\(\d+, (\w+)", (ROOT / "src/slurm/wire/msg_type.def").read_text()))
+        listed = {row.name for row in self.messages}
+        self.assertEqual(known - listed - {name for daemon in SOURCES for name in messages_on(daemon)}, set())
+        self.assertEqual(listed - known, set())
+
+    def test_messages_in_the_sources_have_rows(self):
+        for daemon, directories in SOURCES.items():
+            paths = [path for each in directories for path in (ROOT / "src" / each).rglob("*.?pp")]
+            code = "".join(path.read_text() for path in paths if "test" not in path.name)
+            named = set(re.findall(r"\w+", re.sub("//.*", "", code))) & messages_on("messages").keys()
+            listed = {row.name for row in self.messages if row.file == daemon}
+            self.assertEqual(named - listed - messages_on(daemon).keys(), set(), daemon)
+
+    def test_rows_match_the_fields(self):
+        """A section with the row * stands for a request in which the daemon is an ordinary client."""
+        structures = messages_on("messages")
+        empty = {row[:3] for row in RESPONSES if row.state in ("not-needed", "missing")}
+        sent = {(row.file, structures.get(row.name), row.name) for row in self.messages if row[:3] not in empty}
+        as_client = {row[:2] for row in RESPONSES if row.name == "*"}
+        for daemon, structure, name in sent:
+            self.assertFalse((daemon, structure) in as_client and re.match("RESPONSE|DBD_GOT", name), name)
+        roots = {each[:2] for each in sent} - as_client
+        fields = {each for daemon in SOURCES
+                  for each in fields_of(daemon, [name for owner, name in roots if owner == daemon], empty)}
+        listed = {row[:3] for row in RESPONSES if row.within != "messages" and row.name != "*"}
+        self.assertEqual(fields - listed, set(), "these fields have no row in src/slurm/wire/responses.tsv")
+        self.assertEqual(listed - fields, set(), "these rows name no field of a message that is sent")
+
+    def test_missing_entries_say_what_happens(self):
+        self.assertEqual([row for row in RESPONSES if row.state == "missing" and row.detail == "-"], [])
 
 
 class Settings(unittest.TestCase):

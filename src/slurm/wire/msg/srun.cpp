@@ -21,7 +21,10 @@ void fields(Archive& ar, SrunUser& m) {
 }
 
 void fields(Archive& ar, NetForward& m) {
-  ar("job_id", m.job_id);
+  StepId step_id;
+  step_id.job_id = JobId{m.job_id};
+  job_or_step_id(ar, step_id);
+  if (ar.fills()) m.job_id = step_id.job_id.v;
   ar("flags", m.flags);
   ar("port", m.port);
   ar("target", m.target);
