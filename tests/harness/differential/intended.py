@@ -59,9 +59,8 @@ INTENDED = (
              "each release sets only its own",
              ENVIRONMENT + "/SLURM_JOB_((START|END)_TIME|SLUID|QOS|LICENSES|EXCLUSIVE|OVERSUBSCRIBE|NODELIST|CORE_.*)",
              ABSENT, case="^2[24]", result=r.on_each_node(NEWER_VARIABLES)),
-    Intended("keeps `SLURM_WORKING_CLUSTER` and `SLURM_NODE_ALIASES`, for older scripts", "dropped them after 22.05",
-             ENVIRONMENT + "/SLURM_(WORKING_CLUSTER|NODE_ALIASES)", ABSENT,
-             result=r.by_field({"ALIASES": r"\(null\)", "CLUSTER": r"site:127\.0\.0\.1:N:\d+:\d+"})),
+    Intended("keeps `SLURM_NODE_ALIASES`, for older scripts", "dropped it after 22.05",
+             ENVIRONMENT + "/SLURM_NODE_ALIASES", ABSENT, r"\(null\)"),
     # More, or more accurate, information.
     Intended("leaves an empty account, comment or license list unset", "sets `(null)` or an empty string",
              rf"{ENVIRONMENT}/SLURM_JOB_(ACCOUNT|COMMENT|LICENSES)|{RECORD}/(Comment|Licenses)", r"\(null\)|",
