@@ -128,6 +128,12 @@ TEST(BatchEnvironment, omits_the_working_cluster_on_request) {
   EXPECT_FALSE(env.get(wire::kOmitWorkingCluster));
 }
 
+TEST(BatchEnvironment, gres_per_task_of_a_job_that_slurmrestd_submitted) {
+  wire::BatchJobLaunch job = three_tasks();
+  job.tres_per_task = "gres:gpu:1";
+  EXPECT_EQ(batch_environment(job, ann(), facts()).get("SLURM_TRES_PER_TASK"), "gres/gpu=1");
+}
+
 TEST(BatchEnvironment, arbitrary_distribution) {
   wire::BatchJobLaunch job = three_tasks();
   job.nodes = "n[1-2]";

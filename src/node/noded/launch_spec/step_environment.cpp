@@ -98,7 +98,7 @@ exec::Environment step_environment(const wire::LaunchTasks& order, const exec::I
   env.set("SLURM_GTIDS", ids);
   env.set("SLURM_JOB_UID", std::to_string(user.uid));
   env.set("SLURM_JOB_USER", user.name);
-  if (version < wire::v26_11) set_working_cluster(env, facts);
+  if (version < wire::v23_11) set_working_cluster(env, facts);
   env.set("SLURM_JOB_GID", std::to_string(user.gid));
   env.set("SLURMD_NODENAME", facts.node_name);
   // Before 26.05 a node's only task is not bound to devices.
