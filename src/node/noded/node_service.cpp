@@ -200,6 +200,7 @@ io::Task<Reply> NodeService::handle(Request request) {
 // --- the node -----------------------------------------------------------------------------------------------------
 
 io::Task<Reply> NodeService::ping(Request request) {
+  memory_limit_.enforce();
   wire::PingSlurmdResponse answer;
   answer.cpu_load = cpu_load();
   answer.free_mem = free_memory_mib();
@@ -246,6 +247,7 @@ io::Task<Reply> NodeService::change_debug_level(Request request) {
 }
 
 io::Task<Reply> NodeService::health_check(Request request) {
+  memory_limit_.enforce();
   std::optional<bool> healthy;
   if (request.type() == MsgType::REQUEST_NODE_HEALTH_CHECK) healthy = request.body() == "\1";  // one boolean
   if (!node_.setup.config.health_check_program.empty() && !checking_health_)

@@ -9,6 +9,7 @@
 #include "noded/jobs/file_receiver.hpp"
 #include "noded/jobs/job_terminator.hpp"
 #include "noded/jobs/launcher.hpp"
+#include "noded/monitor/job_memory_limit.hpp"
 #include "noded/monitor/output_reader.hpp"
 #include "noded/monitor/permission_check.hpp"
 #include "noded/monitor/usage_monitor.hpp"
@@ -99,6 +100,7 @@ class NodeService {
   Launcher launcher_;
   Registration registration_;
   UsageMonitor usage_{node_};
+  JobMemoryLimit memory_limit_{node_, reporter_};
   PermissionCheck permissions_{node_};
   OutputReader output_{node_};
   Condition started_changed_;

@@ -310,6 +310,23 @@ TEST_F(NodeServiceTest, prolog_ordered_apart) {
   EXPECT_EQ(report.prolog_rc, 0u);
 }
 
+TEST_F(NodeServiceTest, a_late_failure_of_a_separate_prolog_spares_the_next_run) {
+  node_->setup.config.prolog_flags = conf::kPrologAlloc;
+  node_->setup.config.prolog = dir_ + "/prolog";
+  write_script("prolog", "exit 1");
+  controller_.runs[7] = {.active = true, .batch_host = "n2", .restart_count = 1};
+  wire::PrologLaunch prolog;
+  prolog.job_id = JobId{7};
+  prolog.uid = uid_;
+  prolog.gid = getgid();
+  prolog.nodes = "n[1-2]";
+  prolog.cred = launch(7, "").cred;
+  EXPECT_EQ(rc(MsgType::REQUEST_LAUNCH_PROLOG, prolog), Errc::success);
+  hear(MsgType::REQUEST_COMPLETE_PROLOG);
+  until([&] { return node_->activity.count() == 0; });
+  EXPECT_EQ(controller_.count(MsgType::REQUEST_JOB_REQUEUE) + controller_.count(MsgType::REQUEST_KILL_JOB), 0u);
+}
+
 TEST_F(NodeServiceTest, suspend_notify_and_status) {
   EXPECT_EQ(rc(MsgType::REQUEST_BATCH_JOB_LAUNCH, launch(7, "sleep 30")), Errc::success);
   until([&] { return has_step(7); });

@@ -1,8 +1,8 @@
-"""OverMemoryKill relies on samples, so a step cannot turn them off or slow them down."""
+"""OverMemoryKill relies on samples. A job cannot turn them off, slow them down, or spread its memory over steps."""
 
 import unittest
 
-from harness.configured import Configured
+from harness.configured import Configured, ConfiguredVariant
 from harness.slurm_site import main
 
 HOG = "import time; held = b'x' * (200 << 20); time.sleep(30)"
@@ -17,6 +17,17 @@ class MemorySampling(unittest.TestCase):
                                   user="bin")
                 self.assertIn("Exceeded job memory limit", error)
                 self.assertIn("OverMemoryKill needs a sample at least every 1 s", error)
+
+    def test_overlapping_steps_share_the_limit(self):
+        with ConfiguredVariant("JobAcctGatherType=jobacct_gather/linux", "JobAcctGatherParams=OverMemoryKill",
+                               "JobAcctGatherFrequency=task=1", "HealthCheckProgram=/bin/true",
+                               "HealthCheckInterval=1") as c:
+            step = "srun --overlap perl -e '$held = 1; $held x= 100 << 20; sleep {}'"
+            two_steps = f"{step} & {step}; wait"
+            fitting = c.submit("--mem=300", script=two_steps.format(4, 4))
+            exceeding = c.submit("--mem=170", script=two_steps.format(60, 60))
+            self.assertEqual(c.wait_end(exceeding, 90)["JobState"], "CANCELLED")
+            self.assertEqual(c.wait_end(fitting, 90)["JobState"], "COMPLETED")
 
 
 if __name__ == "__main__":

@@ -8,11 +8,6 @@
 namespace flurm::noded {
 namespace {
 
-std::uint32_t run_of(const NodeJob& job) {
-  return job.restart_count == kNoVal32 && job.facts.credential ? job.facts.credential->job_restart_cnt
-                                                               : job.restart_count;
-}
-
 /// Only the batch host knows that, unless the script waits for a prolog that this node has not reported.
 bool is_unstarted(const NodeContext& node, const NodeJob& job, const JobRun& run) {
   if (!run.is_batch || (run.het_job_id != 0 && run.het_job_id != job.id())) return false;
@@ -33,6 +28,11 @@ io::Task<void> set_requeue(NodeContext& node, std::uint32_t job_id, bool is_het,
 }
 
 }  // namespace
+
+std::uint32_t run_of(const NodeJob& job) {
+  return job.restart_count == kNoVal32 && job.facts.credential ? job.facts.credential->job_restart_cnt
+                                                               : job.restart_count;
+}
 
 io::Task<bool> requeue_elsewhere(NodeContext& node, NodeJobPtr job) {
   bool is_refused = false, is_overridden = false, is_het = false;

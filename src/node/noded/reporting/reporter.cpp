@@ -339,8 +339,8 @@ io::Task<void> Reporter::launch_failed(NodeJobPtr job, Errc rc) {
   // The requests below name no run, and the job may have been requeued while this node did not respond.
   auto looking = run_at_controller(job->id());
   const std::optional<JobRun> run = co_await looking;
-  if (run && job->restart_count != kNoVal32 && run->restart_count > job->restart_count) {
-    log(Level::warn, "noded.superseded", {{"job_id", job->id()}, {"restart_count", job->restart_count}});
+  if (run && run_of(*job) != kNoVal32 && run->restart_count > run_of(*job)) {
+    log(Level::warn, "noded.superseded", {{"job_id", job->id()}, {"restart_count", run_of(*job)}});
   } else if (rc == Errc::node_credential_revoked) {
     auto killing = kill_job(job->id());
     co_await killing;
@@ -416,6 +416,14 @@ io::Task<std::optional<JobRun>> Reporter::run_at_controller(std::uint32_t job_id
     auto waiting = node_.pause_before_retry(backoff.next_ms());
     co_await waiting;
   }
+}
+
+io::Task<void> Reporter::kill_run(NodeJobPtr job, std::string why) {
+  auto looking = run_at_controller(job->id());
+  const std::optional<JobRun> run = co_await looking;
+  if (!run || !run->active || run->restart_count != run_of(*job)) co_return;
+  auto killing = kill_job(job->id(), std::move(why));
+  co_await killing;
 }
 
 io::Task<Errc> Reporter::start_over(std::uint32_t job_id, std::uint32_t flags, std::string why) {

@@ -46,6 +46,8 @@ class Reporter {
   io::Task<void> node_failed(NodeJobPtr job, std::string fault);
   /// Only drains the node, before the job's resources are given to another. Counts in job->reports meanwhile.
   io::Task<void> step_failed(NodeJobPtr job, std::string fault);
+  /// Has the job cancelled with a message for its user, unless the controller has gone on to another run.
+  io::Task<void> kill_run(NodeJobPtr job, std::string why);
   /// Asks until a controller responds.
   io::Task<std::optional<JobRun>> run_at_controller(std::uint32_t job_id);
   /// A run that an earlier daemon took and nobody began: has it requeued, or killed where it may not be, if it is

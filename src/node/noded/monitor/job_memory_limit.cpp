@@ -1,0 +1,45 @@
+// noded/monitor/job_memory_limit.cpp — see job_memory_limit.hpp.
+#include "noded/monitor/job_memory_limit.hpp"
+
+#include <vector>
+
+#include "base/log.hpp"
+#include "noded/launch_spec/step_plan.hpp"
+
+namespace flurm::noded {
+
+void JobMemoryLimit::enforce() {
+  const conf::Config& config = node_.setup.config;
+  // An expansion can add memory that the job's first credential does not show.
+  if (!config.job_acct_gather_params.over_memory_kill || config.sched_params.permit_job_expansion) return;
+  for (const auto& [id, job] : node_.jobs.all()) {
+    if (job->terminating || job->running_steps() < 2 || !job->facts.credential) continue;
+    const std::uint64_t mib = job_memory_mib(*job->facts.credential, node_.setup.facts.node_name);
+    if (mib != 0 && checking_.insert(id).second) io::spawn(check_job(*this, job, mib << 20));
+  }
+}
+
+io::Task<void> JobMemoryLimit::check_job(JobMemoryLimit& self, NodeJobPtr job, std::uint64_t limit_bytes) {
+  const Activity::Scope busy(self.node_.activity);
+  std::vector<StepLink::Ptr> links;
+  for (const auto& [id, link] : job->steps)
+    if (!link->over()) links.push_back(link);
+  std::uint64_t used_bytes = 0;
+  for (const StepLink::Ptr& link : links) {
+    auto asking = link->ask(exec::StepFrame::query);
+    const auto reply = co_await asking;
+    if (!reply || !reply->state) continue;
+    std::uint64_t of_step = 0;
+    for (const exec::TaskState& task : reply->state->tasks) of_step += task.exited ? 0 : task.usage.rss_total_bytes;
+    if (of_step <= limit_bytes) used_bytes += of_step;  // otherwise flurmstepd kills that step, and the job goes on
+  }
+  if (used_bytes > limit_bytes && !job->terminating) {
+    log(Level::warn, "noded.job_over_memory",
+        {{"job_id", job->id()}, {"used_bytes", used_bytes}, {"limit_bytes", limit_bytes}});
+    auto killing = self.reporter_.kill_run(job, "Exceeded job memory limit");
+    co_await killing;
+  }
+  self.checking_.erase(job->id());
+}
+
+}  // namespace flurm::noded
