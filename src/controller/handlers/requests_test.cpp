@@ -52,6 +52,16 @@ TEST(JobTargets, names_jobs_tasks_and_arrays) {
     EXPECT_FALSE(targets(bad)) << bad;
 }
 
+TEST(JobTargets, a_numeric_id_means_one_record) {
+  World w;
+  const JobId array = w.submit_array("0-1");
+  for (std::uint32_t task = 0; task < 2; ++task) w.start(array, 0, 1u << task, task);
+  EXPECT_EQ(w.run(state::SuspendJobs{.targets = *job_targets(w.state, array)}).code, Errc::success);
+  EXPECT_EQ(w.shown(array), "SUSPENDED");
+  EXPECT_EQ(w.shown(w.state.array_task(array, 0)->id), "RUNNING");
+  EXPECT_EQ(job_targets(w.state, JobId{99}).error().code, Errc::invalid_job_id);
+}
+
 TEST(JobTargets, an_array_is_known_while_any_task_is) {
   World w;
   const JobId array = w.submit_array("0-1");

@@ -5,7 +5,6 @@
 #include "base/slurm_releases.hpp"
 #include "base/words.hpp"
 #include "fmt/ranges.h"
-#include "sched/types/extra_constraints.hpp"
 #include "state/step_ports.hpp"
 
 namespace flurm::ctld {
@@ -39,8 +38,6 @@ Result<void> check_job_options(const wire::JobDesc& desc, const model::JobReques
     return fail(Errc::invalid_acct_freq, "JobAcctGatherFrequency allows 1 to {} s", site_s);
   if (request.resv_port_cnt != kNoVal16 && request.resv_port_cnt > state::configured_ports(settings))
     return fail(Errc::ports_invalid, "MpiParams has {} ports", state::configured_ports(settings));
-  if (config.sched_params.extra_constraints && !sched::meets_extra_constraints(request.extra, {}))
-    return fail(Errc::invalid_extra);
   return {};
 }
 

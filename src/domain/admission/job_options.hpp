@@ -7,8 +7,8 @@
 
 namespace flurm::ctld {
 
-/// Errors: einval (not implemented, and ignoring it would give a wrong result), invalid_acct_freq, invalid_extra,
-/// ports_invalid, preemption_required.
+/// Errors: einval (not implemented, and ignoring it would give a wrong result), invalid_acct_freq, ports_invalid,
+/// preemption_required.
 Result<void> check_job_options(const wire::JobDesc& desc, const model::JobRequest& request, const conf::Config& config,
                                const model::Settings& settings);
 

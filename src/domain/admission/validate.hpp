@@ -1,4 +1,4 @@
-// admission/validate.hpp — the checks of a job request. They need no running controller.
+// admission/validate.hpp — from a job request to the command that submits it. It needs no running controller.
 #pragma once
 #include <cstdint>
 #include <string_view>
@@ -34,12 +34,5 @@ Result<void> within_rights(const state::ClusterState& state, wire::JobDesc& desc
 Result<state::SubmitJob> validate_job(const state::ClusterState& state, const conf::Config& config,
                                       sched::Planner& planner, wire::JobDesc& desc, const Submitter& from,
                                       Submission kind, TimeS now);
-
-/// Every QOS of --qos=a,b must be usable, although the job gets only one of them. Errors: as state::find_charged_to().
-Result<void> check_qos_list(const state::ClusterState& state, const model::JobRequest& request,
-                            const Partitions& partitions, bool is_operator);
-
-/// --dependency=expand needs SchedulerParameters=permit_job_expansion. Errors: not_supported.
-Result<void> permits_expansion(const conf::Config& config, const std::vector<model::Dependency>& dependencies);
 
 }  // namespace flurm::ctld

@@ -158,6 +158,10 @@ class Tokens(unittest.TestCase):
         for name, bearer in ((OTHER, self.c.token(user="root")), (USER, token)):
             job = ask("slurm/job/submit", bearer, name=name, body=submission)["job_id"]
             self.c.wait_text(f"slurm-{job}.out", f"{name}:{name}\n", 60)
+        if RELEASE != "22.05":
+            homeless = {**submission, "job": {"environment": ["PATH=/usr/bin"]}}
+            errors = json.loads(self.c.rest("slurm/job/submit", token, body=homeless)[1])["errors"]
+            self.assertEqual([each["error_number"] for each in errors], [2063])
         self.assertIn(job, [each["job_id"] for each in ask("slurm/jobs")["jobs"]])
         wait_for(lambda: {"JobName": "rest"} in self.c.sacct("-j", job, form="jobname"), 60, "the record")
         self.assertEqual([each["name"] for each in ask(f"slurmdb/job/{job}")["jobs"]], ["rest"])

@@ -51,6 +51,11 @@ Result<std::vector<state::Target>> job_targets(const state::ClusterState& state,
   return one(first->id, false, std::move(*tasks));
 }
 
+Result<std::vector<state::Target>> job_targets(const state::ClusterState& state, JobId id) {
+  if (!state.job(id)) return fail(Errc::invalid_job_id, "job {}", id.v);
+  return std::vector{state::Target{.job = id, .tasks = {}}};
+}
+
 std::vector<state::Target> by_record(const state::ClusterState& state, const state::Target& target) {
   if (target.whole_array) {
     std::vector<state::Target> over, others;

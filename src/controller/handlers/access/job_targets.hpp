@@ -36,6 +36,11 @@ Result<std::vector<T>> each_job_once(const std::vector<T>& named, Key key = {}) 
 /// Source: slurm 22.05 src/slurmctld/job_mgr.c job_str_signal(), update_job_str().
 Result<std::vector<state::Target>> job_targets(const state::ClusterState& state, std::string_view text);
 
+/// For a request that has a numeric ID instead of a text. That means one record, even if it is also an array's ID.
+/// Errors: invalid_job_id. Source: slurm 26.05 src/slurmctld/job_mgr.c job_suspend(), job_requeue_external(),
+/// update_job().
+Result<std::vector<state::Target>> job_targets(const state::ClusterState& state, JobId id);
+
 /// Commands that are about all of an array reach its tasks that have run and are over, too: to start them again, or to
 /// say so. Those that were cancelled while they waited are no more to Slurm.
 void add_ended_tasks(const state::ClusterState& state, std::vector<state::Target>& targets);

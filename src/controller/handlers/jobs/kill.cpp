@@ -38,8 +38,8 @@ std::string name_of(const std::string& text, JobId id) { return text.empty() ? s
 bool names_component(std::string_view named) { return named.find('+') != named.npos; }
 
 Result<std::vector<state::Target>> targets_of(const Controller& c, const state::ClusterState& state, const Call& call,
-                                              const std::string& named) {
-  FLURM_TRY(auto targets, job_targets(state, named));
+                                              const std::string& text, JobId id) {
+  FLURM_TRY(auto targets, text.empty() ? job_targets(state, id) : job_targets(state, text));
   return allowed(c, state, call, std::move(targets));
 }
 
@@ -106,7 +106,7 @@ io::Task<Answer> kill_job(Controller& c, Call call) {
   if (!request->sibling.empty() && c.replica.federation().self == 0) co_return rc_answer(call, Errc::job_not_federated);
   auto snapshot = c.replica.snapshot();
   const std::string named = name_of(request->sjob_id, request->step_id.job_id);
-  auto targets = targets_of(c, *snapshot, call, named);
+  auto targets = targets_of(c, *snapshot, call, named, request->step_id.job_id);
   if (!targets) co_return error_answer(call, targets.error());
   for (state::Target& target : *targets) {
     if (protects_cron_job(*c.config, *record_of(*snapshot, target), request->flags, call.version))
@@ -164,12 +164,8 @@ io::Task<Answer> requeue_job(Controller& c, Call call) {
   auto snapshot = c.replica.snapshot();
   const std::string named = name_of(request->job_id_str, request->step_id.job_id);
   if (names_component(named)) co_return rc_answer(call, Errc::invalid_job_id);
-  auto targets = targets_of(c, *snapshot, call, named);
+  auto targets = targets_of(c, *snapshot, call, request->job_id_str, request->step_id.job_id);
   if (!targets) co_return unknown_job(call, named, targets.error());
-  // A node names one task by its number, which for the last task is also the array's.
-  if (const model::Job* job = snapshot->job(request->step_id.job_id);
-      request->job_id_str.empty() && job && job->array && job->array->task != kNoVal32)
-    for (state::Target& target : *targets) target.whole_array = false;
   if (auto copied = check_array_copies(*snapshot, *targets); !copied) {
     log(Level::warn, "job.update_refused", {{"jobs", named}, {"uid", call.uid}, {"text", copied.error().text}});
     co_return error_answer(call, copied.error());
@@ -202,7 +198,7 @@ io::Task<Answer> suspend_job(Controller& c, Call call) {
   auto snapshot = c.replica.snapshot();
   const std::string named = name_of(request->job_id_str, request->step_id.job_id);
   if (names_component(named)) co_return rc_answer(call, Errc::not_whole_het_job);
-  auto targets = targets_of(c, *snapshot, call, named);
+  auto targets = targets_of(c, *snapshot, call, request->job_id_str, request->step_id.job_id);
   if (!targets) co_return unknown_job(call, named, targets.error());
   add_ended_tasks(*snapshot, *targets);
   auto proposal = c.replica.propose(attributed(
@@ -210,6 +206,7 @@ io::Task<Answer> suspend_job(Controller& c, Call call) {
   const Result<state::Reply> reply = co_await proposal;
   if (!reply) co_return error_answer(call, reply.error());
   c.leader.schedule_soon();
+  if (request->job_id_str.empty()) co_return rc_answer(call, public_code(reply->code));
   co_return target_answer(c, call, named, *reply);
 }
 

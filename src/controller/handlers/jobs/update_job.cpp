@@ -1,9 +1,9 @@
 // handlers/jobs/update_job.cpp — REQUEST_UPDATE_JOB: scontrol update job, hold, uhold, release.
 #include <algorithm>
 
-#include "admission/admission.hpp"
 #include "admission/array_copies.hpp"
 #include "admission/job_options.hpp"
+#include "admission/validate_update.hpp"
 #include "base/hostlist.hpp"
 #include "conf/lines.hpp"
 #include "handlers/access/job_rights.hpp"
@@ -13,57 +13,14 @@
 #include "handlers/federation/updates.hpp"
 #include "handlers/submit/site_rules.hpp"
 #include "handlers/submit/submission.hpp"
-#include "io/worker.hpp"
 #include "io/clock.hpp"
-#include "leader/mail.hpp"
+#include "io/worker.hpp"
 #include "leader/scheduler.hpp"
-#include "model/bounds.hpp"
-#include "model/dependency.hpp"
-#include "model/gres_request.hpp"
-#include "model/job_attributes.hpp"
-#include "model/tres_words.hpp"
-#include "sched/types/extra_constraints.hpp"
-#include "state/licenses.hpp"
 #include "translate/job_request.hpp"
-#include "translate/normalize.hpp"
 #include "wire/msg/job_desc.hpp"
 
 namespace flurm::ctld {
 namespace {
-
-/// alloc_sid of a hold request says whose hold it is (slurm 22.05 src/common/slurm_protocol_defs.h ALLOC_SID_*).
-constexpr std::uint32_t kAllocSidUserHold = 0x00000002;
-
-/// slurm 22.05 slurm/slurm.h RESET_ACCRUE_TIME
-constexpr std::uint64_t kResetAccrueTime = 1u << 21;
-
-void take(std::optional<std::string>& to, const std::optional<std::string>& from) { to = from; }
-void take(std::optional<TimeS>& to, TimeS from) {
-  if (from) to = from;
-}
-template <class T>
-void take(std::optional<T>& to, T from) {
-  if (from != model::no_value<T>) to = from;
-}
-
-state::UpdateJobs changes(const wire::JobDesc& d, const model::Settings& settings) {
-  namespace rule = model::job_rule;
-  state::UpdateJobs c;
-  model::for_each_job_attribute([&](auto attribute, auto member) {
-    if constexpr (attribute.has(rule::asked | rule::changes)) take(member(c), member(d));
-  });
-  if (d.priority == 0) c.hold_by_user = d.alloc_sid == kAllocSidUserHold;
-  c.partitions = d.partition;
-  c.dependency_text = d.dependency;
-  take(c.end_time, d.end_time);
-  if (d.min_nodes == kInfinite32) c.min_nodes.reset();  // NumNodes=ALL: scontrol only wants to know
-  if (c.shared) c.shared = std::min<std::uint16_t>(*c.shared, 1);
-  if (c.core_spec == kInfinite16) c.core_spec = kNoVal16;
-  if (c.pn_min_memory == model::kMemoryPerCpu) c.pn_min_memory = 0;  // none for each CPU is none at all
-  if (c.wait4switch) c.wait4switch = std::min(*c.wait4switch, settings.switch_wait_max_s);
-  c.reset_accrue_time = (d.bitflags & kResetAccrueTime) != 0;
-  return c;
-}
 
 /// "gres:gpu:2,gres/net:1"; for tasks also "cpu:2" of later clients.
 bool names_tres(const std::optional<std::string>& text) {
@@ -77,11 +34,8 @@ bool names_tres(const std::optional<std::string>& text) {
 Errc unavailable(const Controller& c, const wire::JobDesc& desc) {
   if (desc.burst_buffer || desc.mcs_label || desc.job_size_str || desc.ntasks_per_socket != kNoVal16)
     return Errc::not_supported;
-  if (c.config->sched_params.extra_constraints && !sched::meets_extra_constraints(desc.extra.value_or(""), {}))
-    return Errc::invalid_extra;
   if ((desc.clusters || desc.cluster_features) && c.replica.federation().self == 0) return Errc::error;
   if (desc.core_spec != kNoVal16 && !c.config->allow_spec_resources_usage) return Errc::access_denied;
-  if (desc.mail_user && !desc.mail_user->empty() && !names_recipients(*desc.mail_user)) return Errc::einval;
   return Errc::success;
 }
 
@@ -99,73 +53,12 @@ Errc refuses_waiting(const Controller& c, const Call& call, const state::Cluster
   return Errc::success;
 }
 
-/// Only what waits can get another partition or other jobs to wait for; that is said before what is wrong with them.
+/// Only a pending job can get another partition or dependencies. This is decided here, where their values are checked:
+/// the job may be pending again when the command is applied.
 Errc refuses_started(const wire::JobDesc& desc, const model::Job& job) {
   const bool moves = desc.partition && *desc.partition != job.partition;
-  return moves || desc.dependency ? Errc::job_not_pending : Errc::success;
-}
-
-bool changes_demand(const state::UpdateJobs& c) {
-  return c.features || c.prefer || c.req_nodes || c.exc_nodes || c.licenses || c.partitions || c.min_cpus ||
-         c.min_nodes || c.pn_min_memory || c.cpus_per_task || c.pn_min_cpus || state::changes_tres(c);
-}
-
-/// Features, nodes and licenses that nobody has are refused, and more CPUs or memory than the partition gives; more
-/// nodes or time is not: such a job waits. Source: slurm 22.05 src/slurmctld/job_mgr.c _update_job(), its
-/// job_limits_check().
-Result<void> check_demand(Controller& c, const state::ClusterState& state, const state::UpdateJobs& command,
-                          const std::vector<state::Target>& targets) {
-  if (targets.empty() || !changes_demand(command)) return {};
-  const model::Job& job = *record_of(state, targets.front());
-  const sched::View view = scheduler_view(state);
-  if (!job.state.pending()) {
-    model::JobRequest licenses;
-    licenses.licenses = command.licenses.value_or("");
-    return c.admission.knows_names(view, licenses);
-  }
-  model::JobRequest request = *job.request;
-  state::change_request(request, command);
-  if (state::changes_tres(command)) {
-    FLURM_TRY_VOID(model::settle_gres(request, state.settings));
-  }
-  FLURM_TRY_VOID(c.admission.knows_names(view, request));
-  for (std::string_view name : split_names(command.partitions.value_or(job.partition))) {
-    const model::Partition* partition = state.partition(name);
-    if (!partition) continue;
-    const auto limits = c.admission.within_limits(view, request, *partition);
-    if (limits) return {};
-    const Errc code = limits.error().code;
-    if (code != Errc::too_many_requested_cpus && code != Errc::invalid_task_memory) return {};
-  }
-  return fail(Errc::requested_part_config_unavailable);
-}
-
-/// The partitions that a waiting job asks for, or has, take it as at its submission, and those that do not are left out.
-/// Errors: as asked_partitions() and state::find_charged_to(), requested_part_config_unavailable.
-Result<void> enter_partitions(Controller& c, const Call& call, const state::ClusterState& state, const Owner& owner,
-                              const wire::JobDesc& desc, const model::Job& job, state::UpdateJobs& command) {
-  model::JobRequest request = *job.request;
-  state::change_request(request, command);
-  request.time_limit = command.time_limit.value_or(request.time_limit);
-  Partitions partitions;
-  if (command.partitions) {
-    FLURM_TRY(partitions, asked_partitions(state, desc));
-  } else {
-    for (std::string_view name : split_names(job.partition))
-      if (const model::Partition* its = state.partition(name)) partitions.push_back(its);
-  }
-  FLURM_TRY_VOID(check_owner_known(*c.config, owner, request.user_id, partitions));
-  FLURM_TRY_VOID(check_qos_list(state, request, partitions, c.is_operator(call.uid)));
-  FLURM_TRY(const state::ChargedTo charged_to,
-            state::find_charged_to(state, request, partition_names(partitions), c.is_operator(call.uid)));
-  const auto entered =
-      Admission(c.admission, state, owner, c.is_slurm_user(call.uid), charged_to).enter(request, partitions);
-  const bool exceeds = !entered && (entered.error().code == Errc::invalid_time_limit ||
-                                    entered.error().code == Errc::invalid_node_count);
-  if (!entered && !(exceeds && c.is_operator(call.uid)))  // an operator may leave it waiting
-    return fail(Errc::requested_part_config_unavailable);
-  if (command.partitions) command.partitions = partition_names(partitions);
-  return {};
+  if (!moves && !desc.dependency) return Errc::success;
+  return job.state.ended() ? Errc::job_finished : Errc::job_not_pending;
 }
 
 /// Of running jobs other nodes or another number of them make a smaller job, or move what it has.
@@ -208,22 +101,22 @@ Result<void> check_wish(const Controller& c, const Call& call, const wire::JobDe
   return {};
 }
 
-/// Tasks of an array can wait while its first record runs or is over.
-std::vector<const model::Job*> waiting_records(const state::ClusterState& state,
-                                               const std::vector<state::Target>& targets) {
-  std::vector<const model::Job*> waiting;
+std::vector<const model::Job*> records_of(const state::ClusterState& state, const std::vector<state::Target>& targets) {
+  std::vector<const model::Job*> records;
   for (const state::Target& target : targets)
-    for (const state::Target& record : by_record(state, target))
-      if (const model::Job* job = state.job(record.job); job->state.pending()) waiting.push_back(job);
-  return waiting;
+    for (const state::Target& record : by_record(state, target)) records.push_back(state.job(record.job));
+  return records;
 }
 
-/// As at a submission, for all tasks that may come to have them. Errors: pathname_too_long.
-Result<void> fit_texts(const state::ClusterState& state, const model::Job& job, state::UpdateJobs& command) {
-  const std::uint32_t tasks = job.array ? job.array->task_count : 1;
-  for (std::optional<std::string>* hosts : {&command.req_nodes, &command.exc_nodes})
-    if (*hosts) *hosts = model::short_host_list(**hosts, tasks, state.nodes.size());
-  return model::check_length("extra", command.extra.value_or(""), model::share_of_text(tasks));
+/// An outage of the name service must not look like a denial. Errors: eagain, and as updated_partitions().
+Result<void> check_groups_known(const CheckContext& context, const wire::JobDesc& desc,
+                                const std::vector<const model::Job*>& records) {
+  for (const model::Job* job : records) {
+    if (context.owner.is_complete || !job->state.pending()) continue;
+    FLURM_TRY(const Partitions partitions, updated_partitions(context.state, desc, *job));
+    FLURM_TRY_VOID(check_owner_known(context.config, context.owner, job->request->user_id, partitions));
+  }
+  return {};
 }
 
 /// A user's hold must not replace an operator's, or the user could release the job afterwards.
@@ -275,7 +168,8 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   const wire::JobDesc* desc = &wish;
   auto snapshot = c.replica.snapshot();
   const std::string named = desc->job_id_str ? *desc->job_id_str : std::to_string(desc->step_id.job_id.v);
-  auto targets = job_targets(*snapshot, named);
+  const bool names_record = !desc->job_id_str && !desc->array_inx;  // a throttle is for the whole array
+  auto targets = names_record ? job_targets(*snapshot, desc->step_id.job_id) : job_targets(*snapshot, named);
   if (!targets) co_return unknown_job(call, named, targets.error());
   for (const state::Target& target : *targets) {
     const model::Job* job = record_of(*snapshot, target);
@@ -309,59 +203,40 @@ io::Task<Answer> change_jobs(Controller& c, Call call, wire::JobDesc wish, std::
   for (const state::Target& target : *targets)  // each component has its own account
     if (!permits_managing(c, call, *snapshot, target)) co_return rc_answer(call, Errc::user_id_missing);
   add_ended_tasks(*snapshot, *targets);
-  state::UpdateJobs command = changes(*desc, snapshot->settings);
-  if (command.account) command.account = conf::lower(*command.account);
-  if (command.licenses) command.licenses = state::with_license_servers(*snapshot, *command.licenses);
-  if (!snapshot->settings.accounting) {  // nobody knows accounts and QOS then
-    command.account.reset();
-    command.qos.reset();
-  }
-  if (command.reboot && *command.reboot) *command.reboot = c.config->reboot_program.empty() ? 2 : 1;
+  state::UpdateJobs command = requested_changes(*snapshot, *c.config, *desc);
   const model::Job* first = targets->empty() ? nullptr : record_of(*snapshot, targets->front());
-  if (first && command.mail_user == "" && !c.config->mail_domain.empty())
-    command.mail_user = default_recipient(*c.config, first->request->user_name);
-  const bool waits = first && first->state.pending();
+  const std::vector<const model::Job*> records = records_of(*snapshot, *targets);
+  const bool waits = std::ranges::any_of(records, [](const model::Job* job) { return job->state.pending(); });
   Errc refused = check_lengths(*desc) ? unavailable(c, *desc) : Errc::pathname_too_long;
   if (refused == Errc::success && waits) refused = refuses_waiting(c, call, *snapshot, *desc);
-  if (refused == Errc::success && first && !waits && !first->state.ended()) refused = refuses_started(*desc, *first);
+  if (refused == Errc::success && !waits && !records.empty()) refused = refuses_started(*desc, *records.front());
   const bool beyond_rights = (senders_site_factor != kNoVal32 && !c.is_operator(call.uid)) ||
                              (desc->reboot != kNoVal16 && !c.is_administrator(call.uid));
   if (refused == Errc::success && beyond_rights) refused = Errc::access_denied;
   if (refused != Errc::success) co_return rc_answer(call, refused);
   if (const Errc code = refuses_size(c, *snapshot, command, *targets); code != Errc::success)
     co_return rc_answer(call, code);
-  if (first && !fit_texts(*snapshot, *first, command)) co_return rc_answer(call, Errc::pathname_too_long);
   // Current clients send NumNodes=N as the range N-N, and a job that has started has no maximum to change.
   if (!waits && call.version >= wire::v23_02 && command.max_nodes == command.min_nodes) command.max_nodes.reset();
-  if (waits)
-    if (auto normalized = normalize_update(command, waiting_records(*snapshot, *targets)); !normalized)
-      co_return error_answer(call, normalized.error());
-  if (first && (command.partitions || command.account || command.qos || command.reservation)) {
+  Owner owner;
+  if (waits && moves_job(command)) {
     auto looking = owner_of(c, first->request->user_id);
-    const Owner owner = co_await looking;
-    const model::Job* before = nullptr;  // an array's tasks mostly ask for the same
-    for (const model::Job* job : waiting_records(*snapshot, *targets)) {
-      if (before && before->partition == job->partition && *before->request == *job->request) continue;
-      before = job;
-      if (auto entered = enter_partitions(c, call, *snapshot, owner, wish, *job, command); !entered)
-        co_return error_answer(call, entered.error());
-      wish.partition = command.partitions;  // all get the same list, so it has to take each of them
-    }
+    owner = co_await looking;
   }
-  if (auto demand = check_demand(c, *snapshot, command, *targets); !demand)
-    co_return error_answer(call, demand.error());
-  for (const auto& checked : {model::check_tres_binding(command.tres_bind.value_or("")),
-                              model::check_tres_frequency(command.tres_freq.value_or("")),
-                              model::check_tres_per_task(command.tres_per_task.value_or(""))})
-    if (!checked) co_return error_answer(call, checked.error());
-  if (command.dependency_text) {
-    auto dependencies = model::parse_dependencies(*command.dependency_text);
-    if (!dependencies) co_return error_answer(call, dependencies.error());
-    if (auto permitted = permits_expansion(*c.config, *dependencies); !permitted)
-      co_return error_answer(call, permitted.error());
-    command.dependencies = std::move(*dependencies);
-  }
-  // scontrol update ArrayTaskThrottle= travels in array_inx. It is the array's: of single tasks it changes nothing.
+  const CheckContext context{.state = *snapshot,
+                             .config = *c.config,
+                             .planner = c.admission,
+                             .owner = owner,
+                             .is_slurm_user = c.is_slurm_user(call.uid),
+                             .is_operator = c.is_operator(call.uid),
+                             .now = io::now()};
+  if (auto known = check_groups_known(context, wish, records); !known) co_return error_answer(call, known.error());
+  if (auto valid = validate_update(context, wish, records, command); !valid)
+    co_return error_answer(call, valid.error());
+  wish.partition = command.partitions;
+  // scontrol update ArrayTaskThrottle= travels in array_inx. 22.05 ignores it for other jobs, and for single tasks.
+  if (desc->array_inx && !targets->empty() && !targets->front().whole_array && call.version >= wire::v23_11)
+    co_return script_answer(call, Errc::not_supported, "ArrayTaskThrottle can only be set for a whole job array");
   if (desc->array_inx && !targets->empty() && targets->front().whole_array) {
     std::uint32_t throttle = 0;
     for (char digit : *desc->array_inx) {

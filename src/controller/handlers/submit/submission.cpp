@@ -53,6 +53,14 @@ Result<void> settle_identity(const Controller& c, const Sender& from, wire::JobD
   return {};
 }
 
+/// Only slurmrestd and other programs can omit it. Source: slurm 23.11 src/slurmctld/job_mgr.c _validate_job_desc().
+Result<void> check_work_dir(const Sender& from, const wire::JobDesc& desc) {
+  constexpr auto kMissingWorkDir = static_cast<Errc>(2063);  // ESLURM_MISSING_WORK_DIR
+  if (from.version < wire::v23_11 || desc.container || desc.container_id || (desc.work_dir && !desc.work_dir->empty()))
+    return {};
+  return fail(kMissingWorkDir, "the job has no working directory");
+}
+
 /// Partitions take jobs from some machines only.
 bool hosts_matter(const state::ClusterState& state) {
   const auto selective = [](const auto& each) { return !each->allow_alloc_nodes.empty(); };
@@ -107,6 +115,7 @@ io::Task<Checked> check_submission(Controller& c, Sender from, wire::JobDesc des
     words = std::move(*said);
   }
   if (auto known = check_lookups(c, from, owner, desc); !known) co_return Checked{fail(known.error()), {}};
+  if (auto given = check_work_dir(from, desc); !given) co_return Checked{fail(given.error()), std::move(words)};
   auto buffer = buffer_of(c, desc, owner.name, own_script);
   if (!buffer) co_return Checked{fail(buffer.error()), std::move(words)};
   auto snapshot = c.replica.snapshot();

@@ -27,6 +27,9 @@ using model::JobReason;
 using model::JobRequest;
 namespace rule = model::job_rule;
 
+/// From this format on, dependencies and reservations are checked as at submission, and a release ends REQUEUE_HOLD.
+constexpr std::uint16_t kChecksUpdatesAsSubmissions = 17;
+
 /// Something with these rules is to change.
 template <unsigned rules>
 bool changes_any(const UpdateJobs& c) {
@@ -159,6 +162,7 @@ Errc set_priority(ClusterState& state, Job& job, const UpdateJobs& c, SharedScal
   job.state_desc.clear();
   if (job.state.pending()) {
     job.state.flags &= ~(model::job_flag::special_exit | model::job_flag::reservation_deleted);
+    if (state.format >= kChecksUpdatesAsSubmissions) job.state.flags &= ~model::job_flag::requeue_hold;
     if (job.dependencies.empty()) job.eligible_time = std::max(state.now, job.request->begin_time);
   }
   return Errc::success;
@@ -334,7 +338,9 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
   job.request = request;
   if (c.reservation) {
     if (!job.state.pending() && !job.state.running()) return Errc::job_not_pending_nor_running;
-    if (const Errc code = may_use(state, *c.reservation, *request, job.partition); code != Errc::success) return code;
+    const std::string& partitions =
+        state.format >= kChecksUpdatesAsSubmissions && c.partitions ? *c.partitions : job.partition;
+    if (const Errc code = may_use(state, *c.reservation, *request, partitions); code != Errc::success) return code;
     if (state.format >= kKeepsRequiredReservations && job.state.running() &&
         model::reservation_names(*c.reservation).empty())
       if (const Errc code = may_leave_reservation(state, job); code != Errc::success) return code;
@@ -379,6 +385,9 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
     auto dependencies = c.dependencies;
     const JobId self = job.array ? job.array->array_job : job.id;
     bind_dependencies(state, dependencies);
+    const bool is_copy = job.fed && model::origin_of(job.id) != state.federation.self;
+    if (state.format >= kChecksUpdatesAsSubmissions && !is_copy && !check_targets_known(state, *request, dependencies))
+      return Errc::dependency;
     if (const Errc code = shared.circles.of(state, self, dependencies); code != Errc::success) return code;
     if (auto able = check_expansion(state, dependencies, job.partition, job.qos); !able) return able.error().code;
     job.dependencies = std::move(dependencies);
