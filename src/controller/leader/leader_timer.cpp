@@ -10,6 +10,7 @@
 #include "state/accrual.hpp"
 #include "state/format.hpp"
 #include "state/mail.hpp"
+#include "state/pending_rules.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/removed_nodes.hpp"
@@ -45,9 +46,10 @@ bool tick_due(const state::ClusterState& state, TimeS now, std::int64_t resv_ove
   });
   if (due) return true;
   return !state.timed.for_each([&](std::uint64_t, const auto& job) {
+    if (!job->state.pending()) return true;
     for (const model::Dependency& dependency : job->dependencies)
       if (dependency.after_minutes) return false;
-    return !job->misses_deadline(now);
+    return !state::misses_deadline(state, *job, now);
   });
 }
 

@@ -42,6 +42,8 @@ class Pass::Examination {
           [&](const model::Job& other) { return other.array && other.array->array_job == job_.array->array_job; });
     if (pass_.queue_.jobs()[place_].limited == JobReason::reservation)
       add(JobReason::reservation, "The requested reservation does not exist, or the job has no access to it.");
+    if (pass_.queue_.jobs()[place_].limited == JobReason::invalid_qos)
+      add(JobReason::invalid_qos, "The job's QOS has been deleted.");
     const std::vector<std::string_view> names = split_names(job_.partition);
     for (const std::string_view name : names) {
       if (names.size() > 1) partition_ = name;

@@ -39,7 +39,7 @@ class History {
   /// It names only jobs that `state` has, and any task of its arrays.
   Request draw_request(const state::ClusterState& state) {
     if (chance(60) || state.jobs.empty()) return draw_submission(state);
-    return chance(45) ? draw_job_control(state, any_job(state)) : draw_administration(state);
+    return chance(45) ? draw_job_control(any_job(state)) : draw_administration(state);
   }
 
  private:
@@ -107,13 +107,9 @@ class History {
     return [components, client](Cluster& cluster) { cluster.submit(components, client); };
   }
 
-  Request draw_job_control(const state::ClusterState& state, const model::Job& job) {
+  Request draw_job_control(const model::Job& job) {
     state::Target target{.job = job.het ? job.het->leader() : job.id};
-    // A requeue revives the dependencies that a job had when it was cancelled.
-    const bool names_purged_job = std::ranges::any_of(state.job(target.job)->dependencies, [&](const auto& each) {
-      return each.type != model::Dependency::Type::singleton && !state.job(each.job);
-    });
-    if (chance(35) && !names_purged_job) return command(state::RequeueJobs{.targets = {target}});
+    if (chance(35)) return command(state::RequeueJobs{.targets = {target}});
     if (chance(20) && !job.state.pending())
       return command(state::SuspendJobs{.targets = {target}, .resume = job.state.suspended()});
     if (job.array) {

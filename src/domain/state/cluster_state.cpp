@@ -8,6 +8,7 @@
 #include "codec/dump.hpp"
 #include "state/accounting.hpp"
 #include "state/format.hpp"
+#include "state/job_purge.hpp"
 #include "state/job_table.hpp"
 #include "state/removed_nodes.hpp"
 #include "state/report_table.hpp"
@@ -331,7 +332,7 @@ std::vector<const Job*> ClusterState::tasks_among(JobId id, const model::TaskSet
 }
 
 bool is_timed(const Job& job) {
-  if (!job.state.pending()) return false;
+  if (!job.state.pending()) return may_outlive_awaited_jobs(job);
   return job.request->deadline || (job.eligible_time && !job.accrue_time) ||
          std::ranges::any_of(job.dependencies, [](const model::Dependency& each) { return each.after_minutes != 0; });
 }

@@ -13,6 +13,7 @@
 #include "state/faulty_nodes.hpp"
 #include "state/format.hpp"
 #include "state/het_components.hpp"
+#include "state/job_purge.hpp"
 #include "state/licenses.hpp"
 #include "state/lifetime_rules.hpp"
 #include "state/mail.hpp"
@@ -33,6 +34,9 @@ using model::JobBase;
 using model::Node;
 namespace job_flag = model::job_flag;
 namespace node_flag = model::node_flag;
+
+/// From this format on, an expedited job that is held instead shows as REQUEUE_HOLD.
+constexpr std::uint16_t kShowsRequeueHold = 17;
 
 constexpr std::uint64_t task_key(JobId array_job, std::uint32_t task) {
   return std::uint64_t{array_job.v} << 32 | task;
@@ -136,6 +140,7 @@ void put_job(ClusterState& state, Job job) {
     state.finished.set(state.next_finished++, std::make_shared<const Finished>(Finished{id, job.end_time}));
     note_finished(state, job);
   }
+  if (old && old->state.ended() && !job.state.ended()) release_awaited_jobs(state, *old);
   count_submitted(state, old, &job);
   count_in_totals(state, old, job);
   if (old && runs(*old) && !runs(job)) count_rest(state, *old, job.end_time ? job.end_time : state.now);
@@ -198,6 +203,7 @@ void forget(ClusterState& state, const Job& job) {
   state.tasks_without_record -= job.pending_count() - 1;
   count_in_array(state, &job, nullptr);
   state.dependency_watch.changed(&job, nullptr);
+  state.timed.erase(job.id.v);
   state.jobs.erase(job.id.v);
   note_purged(state, job);
   state.dependencies_stale = true;
@@ -331,7 +337,7 @@ void start_over(const ClusterState& state, Job& job) {
   job.priority_reached.clear();
   job.state = {JobBase::pending, job.state.flags & (job_flag::special_exit | job_flag::expediting)};
   if (job.state.has(job_flag::expediting) && !job.epilog_failed) {
-    job.state.flags = 0;
+    job.state.flags = state.format >= kShowsRequeueHold ? job_flag::requeue_hold : 0;
     job.priority = 0;
     job.reason = model::JobReason::held_user;
     job.state_desc = "job requeued in held state";

@@ -8,6 +8,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
+#include "state/pending_rules.hpp"
 #include "state/power.hpp"
 
 namespace flurm::state {
@@ -216,7 +217,8 @@ void report_job(ClusterState& state, const Job* before, const std::shared_ptr<co
   const bool goes_on = !over(*now) && !now->state.completing();
   if (before && now->resize_time && before->resize_time != now->resize_time)
     add_resized(state, *before, now);
-  else if (!before || started || (goes_on && differ(*before, *now)))
+  else if (!before || started ||
+           (goes_on && (differ(*before, *now) || is_deferred(state, *before) != is_deferred(state, *now))))
     add_start(state, before, now);
   if (now->extern_step && !(before && before->extern_step))
     add(state, {.kind = Kind::step_start, .job = now, .step = own_step(*now, kExternStep)});

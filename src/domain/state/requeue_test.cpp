@@ -90,6 +90,11 @@ TEST(Requeue, an_expedited_one_after_a_failed_script_needs_a_failed_epilog) {
   EXPECT_FALSE(w.at(id).state.has(job_flag::expediting));
   EXPECT_EQ(w.at(id).priority, 0u);
   EXPECT_EQ(w.at(id).reason, JobReason::held_user);
+  EXPECT_TRUE(w.at(id).state.has(job_flag::requeue_hold));
+  UpdateJobs release{.targets = {{.job = id}}};
+  release.priority = kInfinite32;
+  w.run(release);
+  EXPECT_EQ(w.at(id).state.flags, 0u);
 }
 
 TEST(Requeue, an_expedited_one_that_succeeds_is_over) {

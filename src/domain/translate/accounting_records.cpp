@@ -11,6 +11,7 @@
 #include "codec/unpack.hpp"
 #include "fmt/format.h"
 #include "model/job_attributes.hpp"
+#include "state/pending_rules.hpp"
 #include "translate/allocation.hpp"
 #include "translate/effective_size.hpp"
 #include "translate/gpu_tres.hpp"
@@ -107,6 +108,14 @@ std::string job_tres(const Job& job, const RecordContext& c, bool steps_ended) {
 }
 std::string job_tres(const Job& job, const RecordContext& c) {
   return job_tres(job, c, job.next_step != 0 || job.extern_usage);
+}
+
+/// A requeued task keeps its time, as in Slurm: without one, sacct would omit its record if it is then cancelled.
+TimeS recorded_eligible_time(const state::ClusterState& state, const Job& job) {
+  if (job.resize_time) return job.resize_time;
+  if (job.restart_count != 0) return job.eligible_time;
+  if (job.reason == model::JobReason::array_task_limit) return TimeS{kInfinite32};
+  return state::is_deferred(state, job) ? TimeS{} : job.eligible_time;
 }
 
 /// What the run of a job that a report says to have ended came to. Losing a node is worse than starting over.
@@ -222,9 +231,7 @@ wire::DbdJobStart job_start_record(const Report& report, const RecordContext& c)
   m.db_flags = waits ? 0 : scheduler_flag(job.started_by);
   constexpr std::uint32_t kHasRecord = 16;  // SLURMDB_JOB_FLAG_START_R
   if (c.own_numbers && c.db_index != 0) m.db_flags |= kHasRecord;
-  m.eligible_time = job.reason == model::JobReason::array_task_limit ? TimeS{kInfinite32}
-                    : job.resize_time                                ? job.resize_time
-                                                                     : job.eligible_time;
+  m.eligible_time = recorded_eligible_time(c.state, job);
   const Sharing sharing = sharing_of(c.state, job);
   m.exclusive = static_cast<std::uint8_t>(sharing.exclusive);
   m.oversubscribe = static_cast<std::uint8_t>(sharing.oversubscribe);
@@ -269,7 +276,9 @@ wire::DbdJobComplete job_end_record(const Report& report, const RecordContext& c
   m.db_index = record_number(job, c);
   m.derived_ec = job.derived_exit_code;
   m.end_time = std::max(job.end_time, job.resize_time);
-  m.exit_code = job.exit_code;
+  // As for a job that is not requeued. Source: slurm 24.11 src/slurmctld/job_mgr.c kill_running_job_by_node_ptr().
+  const bool lost_run = job.state.has(model::job_flag::requeue) && lost_a_node(job);
+  m.exit_code = lost_run && model::has_current_client(*job.request) ? 1 : job.exit_code;
   if (c.store_extra) m.extra = job.request->extra;
   m.failed_node = job.failed_node;
   m.job_id = job.id.v;

@@ -13,6 +13,7 @@
 #include "model/job_size.hpp"
 #include "model/tres.hpp"
 #include "state/burst_buffers.hpp"
+#include "state/pending_rules.hpp"
 #include "translate/allocation.hpp"
 #include "translate/effective_size.hpp"
 #include "translate/info.hpp"
@@ -125,10 +126,12 @@ void set_times(const state::ClusterState& state, wire::JobInfo& info, const Job&
   info.submit_time = job.submit_time;
   info.eligible_time = job.eligible_time;
   if (!info.eligible_time && job.request->begin_time >= job.submit_time) info.eligible_time = job.request->begin_time;
+  if (state::is_deferred(state, job) || job.reason == model::JobReason::invalid_qos) info.eligible_time = {};
   if (job.started_by != model::StartedBy::submission) info.accrue_time = job.accrue_time;
   info.start_time = job.start_time;
   info.end_time = job.end_time;
   if (job.state.pending()) {
+    if (job.priority == 0) info.start_time = {};  // the scheduler's estimate from before the hold
     if (!info.start_time && job.request->begin_time > job.submit_time) info.start_time = job.request->begin_time;
     if (info.start_time && info.time_limit != kNoVal32 && info.time_limit != kInfinite32)
       info.end_time = info.start_time + std::int64_t{info.time_limit} * 60;
@@ -205,7 +208,7 @@ void set_place(const state::ClusterState& state, wire::JobInfo& info, const Job&
   }
   info.sched_nodes = job.sched_nodes;
   info.batch_host = job.batch_host;
-  info.failed_node = job.failed_node;
+  if (!job.state.pending()) info.failed_node = job.failed_node;
   if (!r.req_nodes.empty()) info.req_node_inx = node_bits(state, r.req_nodes);
   if (!r.exc_nodes.empty()) info.exc_node_inx = node_bits(state, r.exc_nodes);
 }
@@ -352,9 +355,10 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   if (job.array) {
     info.array_job_id = job.array->array_job;
     info.array_task_id = job.array->task;
-    // The throttle is shown while tasks wait; clients append it to the task list themselves.
+    // Clients append the throttle to the task list themselves. 22.05 shows it only while tasks are pending.
     const model::Job* head = state.job(job.array->array_job);
-    if (head && head->array && head->array->task == kNoVal32) info.array_max_tasks = head->array->max_running;
+    if (head && head->array && (head->array->task == kNoVal32 || model::has_current_client(r)))
+      info.array_max_tasks = head->array->max_running;
     if (job.array->task == kNoVal32) info.array_task_str = job.array->pending.hex_mask();
   }
   if (job.het) {
@@ -375,7 +379,10 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   if (tried && job.time_limit == kNoVal32 && job.partition.contains(',')) info.time_limit = tried->max_time;
   const model::Partition* partition = partition_of(state, job);
   info.priority = partition ? model::priority_of(scale, job, *partition) : job.priority;
+  if (job.state.suspended() && !job.waits_turn) info.priority = 0;
   set_partition_priorities(state, info, job, scale);
+  const bool lacks_qos = state.books->qos.size() != 0 && !state.books->qos.find(job.qos);  // unknown, or deleted
+  if (lacks_qos && !job.state.pending()) info.qos = "";
   info.assoc_id = job.assoc;
   info.cluster = state.settings.cluster_name;
   if (job.fed && !job.het) {

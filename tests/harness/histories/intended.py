@@ -20,6 +20,7 @@ class Past:
         self.before: Fields = {}
         self.now: Fields = {}
         self.rejected: set[str] = set()
+        self.default_memory = ""
 
 
 class Intended(typing.NamedTuple):
@@ -55,6 +56,37 @@ def fails_for_bad_parent(past: Past, field: str, value: str) -> str:
     return "1" if re.search(r"modify account (\w+) set parent=(\1|nosuch)$", past.step) else value
 
 
+def waits_for_begin_time(past: Past, field: str, value: str) -> str:
+    is_throttled_early = value == "JobArrayTaskLimit" and past.now[row_of(field) + "EligibleTime"] != "Unknown"
+    return "BeginTime" if is_throttled_early else value
+
+
+def has_current_default(past: Past, field: str, value: str) -> str:
+    has_nodes = past.now[row_of(field) + "NodeList"] not in ("", "(null)")
+    return value if has_nodes else past.default_memory or value
+
+
+def unset_while_pending(past: Past, field: str, value: str) -> str:
+    return "(null)" if past.now[row_of(field) + "JobState"] == "PENDING" else value
+
+
+def unset_if_empty(past: Past, field: str, value: str) -> str:
+    return value or "(null)"
+
+
+def exceeds_max_time(past: Past, field: str, value: str) -> str:
+    def duration(text: str) -> list[int]:
+        return ([0] + [int(number) for number in re.findall(r"\d+", text)])[-4:] if ":" in text else [2 ** 32]
+
+    row = row_of(field)
+    most = past.now.get(f"partition/{past.now[row + 'Partition']}/MaxTime", "UNLIMITED")
+    if past.now[row + "Reason"] != "Reservation" or duration(past.now[row + "TimeLimit"]) <= duration(most):
+        return value
+    if field.endswith("/Reason"):
+        return "PartitionTimeLimit"
+    return past.now[row + "SubmitTime"] if value == "Unknown" else value
+
+
 INTENDED = (
     Intended("keeps no record of a job that it rejects", "keeps a failed record, and sends mail about it",
              "(job|sacct|json-jobs|program)/.*", without_rejected_jobs),
@@ -65,6 +97,16 @@ INTENDED = (
              "makes the change, but reports an error", "client//exit", succeeds_beyond_partition),
     Intended("rejects an account as its own parent, or an unknown one", "changes nothing, and reports success",
              "client//exit", fails_for_bad_parent),
+    Intended("shows `BeginTime` for a requeued array task until its delay is over", "shows `JobArrayTaskLimit` if that "
+             "applies too", "job/[^/]*/Reason", waits_for_begin_time),
+    Intended("shows a new `DefMemPerCPU` at once for a pending job", "gives it the same memory, but shows that only "
+             "once the job can start", "job/[^/]*/MinMemoryCPU", has_current_default),
+    Intended("shows `PartitionTimeLimit` for a job whose reservation has not begun, while there is time to correct it",
+             "shows `Reservation` until it begins", "job/[^/]*/(Reason|EligibleTime)", exceeds_max_time),
+    Intended("shows no `AllocTRES` for a pending job", "can show those of the run that lost a node",
+             "job/[^/]*/AllocTRES", unset_while_pending),
+    Intended("shows `(null)` for any job without a QOS", "shows an empty string if the requested one never existed",
+             "job/[^/]*/QOS", unset_if_empty),
 )
 
 
@@ -75,6 +117,8 @@ def expectations(recording: Recording, used: collections.Counter[Intended] | Non
     for past.step, observation in zip(recording.history.steps, recording.observations):
         if " sbatch " in past.step and observation["client"]["client//exit"] != "0":
             past.rejected.add(re.findall(r"-J (\w+)", past.step)[0])
+        if changed := re.fullmatch(r"configure DefMemPerCPU=(\d+)", past.step):
+            past.default_memory = changed[1] + "M"
         past.now = {field: value for fields in observation.values() for field, value in fields.items()}
         expected = {view: dict(fields) for view, fields in observation.items()}
         for entry in INTENDED:

@@ -69,8 +69,8 @@ std::span<const ReservationIndex> reservations_of(const model::Job& job, const R
 
 bool comes_before(const QueueEntry& a, const QueueEntry& b) {
   const bool a_apart = a.reservation == kNoReservation, b_apart = b.reservation == kNoReservation;
-  return std::tuple(a_apart, b.tier, b.priority, a.id.v, a.partition, a.reservation) <
-         std::tuple(b_apart, a.tier, a.priority, b.id.v, b.partition, b.reservation);
+  return std::tuple(a_apart, b.tier, b.priority, a.submitted, a.id.v, a.partition, a.reservation) <
+         std::tuple(b_apart, a.tier, a.priority, b.submitted, b.id.v, b.partition, b.reservation);
 }
 
 const Shape* Shapes::find(const model::JobRequest& request, std::size_t partition, const Cluster& cluster,
@@ -177,13 +177,15 @@ std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const mo
   queued.told_place = job.start_time || !job.sched_nodes.empty();
   if (job.het) ++components_;
   const auto where = reservations_of(job, reservations, books, settings, where_);
-  if (where.empty()) {
-    queued.limited = JobReason::reservation;
+  const bool has_lost_qos =
+      settings.accounting && books && job.qos != 0 && books->qos.size() != 0 && !books->qos.find(job.qos);
+  if (where.empty() || has_lost_qos) {
+    queued.limited = has_lost_qos ? JobReason::invalid_qos : JobReason::reservation;
     add_limited(place);
     return place;
   }
   const bool behind_already = job.reason == JobReason::priority && !queued.told_text && !queued.told_place && !queued.throttled;
-  JobReason limited = JobReason::none;
+  JobReason limited = JobReason::part_config;  // if none of its partitions exists any more
   const std::size_t had = entries.size();
   for_each_name(job.partition, [&](std::string_view name) {
     const std::size_t index = cluster.partition_index(name);
@@ -203,6 +205,7 @@ std::uint32_t Queue::add(const model::Job& job, const Cluster& cluster, const mo
       entries.push_back({.reservation = reservation,
                          .tier = tier_in(job, *partition.config),
                          .priority = priority_in(scale, job, *partition.config),
+                         .submitted = static_cast<std::uint32_t>(job.submit_time.v),
                          .id = job.id,
                          .partition = static_cast<std::uint32_t>(index),
                          .job = place,
@@ -236,6 +239,7 @@ void Queue::update(const PersistentMap<model::Job>& pending, const Cluster& clus
           gone.push_back({.reservation = reservation,
                           .tier = tier_in(*queued.job, partition),
                           .priority = priority_in(scale, *queued.job, partition),
+                          .submitted = static_cast<std::uint32_t>(queued.job->submit_time.v),
                           .id = queued.job->id,
                           .partition = static_cast<std::uint32_t>(index)});
       });

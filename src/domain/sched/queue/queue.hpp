@@ -75,6 +75,7 @@ struct QueuedJob {
 struct QueueEntry {
   ReservationIndex reservation = kNoReservation;
   std::uint32_t tier = 0, priority = 0;
+  std::uint32_t submitted = 0;  // the job's submit time, which a requeue renews
   JobId id;
   std::uint32_t partition = 0;
   std::uint32_t job = 0;         // in Queue::jobs()

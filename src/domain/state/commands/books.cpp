@@ -70,12 +70,15 @@ bool settle(const ClusterState& state, Job& job) {
   const acct::Assoc* assoc = books.assocs().find(job.assoc);
   if (!assoc) assoc = assoc_for(books, state.settings.cluster_name, *job.request, job.partition);
   job.assoc = assoc ? assoc->id : 0;
+  const bool enforces_qos = state.settings.enforce & model::enforce_flag::qos;
   if (!books.qos.find(job.qos)) {
-    const auto chosen = qos_for(books, assoc, job.request->qos);
-    job.qos = chosen ? *chosen : 0;
+    // Without enforcement, the ID of the deleted QOS tells the job from one that never had any.
+    constexpr std::uint16_t kKeepsDeletedQos = 17;
+    const bool keeps_id = state.format >= kKeepsDeletedQos && !enforces_qos;
+    job.qos = qos_for(books, assoc, job.request->qos).value_or(keeps_id ? job.qos : 0);
   }
   const bool no_assoc = !assoc && (state.settings.enforce & model::enforce_flag::assocs);
-  const bool no_qos = job.qos == 0 && (state.settings.enforce & model::enforce_flag::qos);
+  const bool no_qos = !books.qos.find(job.qos) && (job.qos != 0 || enforces_qos);
   if (no_assoc || no_qos) {
     job.reason = no_assoc ? JobReason::invalid_account : JobReason::invalid_qos;
     job.state_desc.clear();

@@ -15,6 +15,7 @@
 #include "state/imex_channels.hpp"
 #include "state/lifetime_rules.hpp"
 #include "state/mail.hpp"
+#include "state/pending_rules.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/reservations.hpp"
@@ -198,6 +199,7 @@ JobId start_job(ClusterState& state, const Schedule::Start& start) {
       std::ranges::any_of(start.shares, [&](const model::NodeShare& share) { return state.node(share.node)->asleep(); });
   edit_job(state, id, [&](Job& job) {
     job.started_by = started_by(job, start.backfilled);
+    if (is_deferred(state, job)) job.eligible_time = state.now;
     const bool launch_waits = state.settings.controller_prolog || job.request->reboot == 1 || boots || job.buffer;
     job.state = {JobBase::running, launch_waits ? model::job_flag::configuring : 0};
     job.reason = JobReason::none;
@@ -266,12 +268,15 @@ void set_waiting(ClusterState& state, const Schedule::Wait& wait) {
   if (job->reason == wait.reason && job->state_desc == wait.desc && job->sched_nodes == wait.sched_nodes &&
       (job->start_time == wait.expected_start))
     return;
+  const bool was_deferred = is_deferred(state, *job);
   edit_job(state, wait.job, [&](Job& changed) {
     changed.reason = wait.reason;
     changed.state_desc = wait.desc;
     changed.start_time = wait.expected_start;
     changed.sched_nodes = wait.sched_nodes;
     changed.last_sched_eval = state.now;
+    if (was_deferred && !is_deferred(state, changed))
+      changed.eligible_time = std::max(changed.eligible_time, state.now);
   });
 }
 

@@ -6,7 +6,9 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/gang.hpp"
+#include "state/job_purge.hpp"
 #include "state/mail.hpp"
+#include "state/pending_rules.hpp"
 #include "state/power.hpp"
 #include "state/preempt.hpp"
 #include "state/reboot.hpp"
@@ -25,64 +27,12 @@ using model::Job;
 using model::JobBase;
 using model::JobReason;
 
-/// Format from which on the components of a heterogeneous job are forgotten together.
-constexpr std::uint16_t kForgetsComponentsTogether = 14;
-
 std::int64_t over_time_s(const ClusterState& state, const Job& job) {
   std::uint32_t minutes = state.settings.over_time_limit;
   if (const model::Partition* partition = state.partition(job.partition);
       partition && partition->over_time_limit != kNoVal16)
     minutes = partition->over_time_limit;
   return minutes == kInfinite16 ? 365 * 24 * 3600 : std::int64_t{minutes} * 60;
-}
-
-bool is_old(const ClusterState& state, const Job& job) {
-  return job.state.finished() && job.staged_out() && state.now - job.end_time >= state.settings.min_job_age_s;
-}
-
-/// All or none, so that no other job gets a number that a component still names.
-/// Source: slurm 26.05 src/slurmctld/job_mgr.c _purge_complete_het_job().
-void forget_components(ClusterState& state, JobId one) {
-  const std::vector<JobId> components = components_of(state, one);
-  if (!std::ranges::all_of(components, [&](JobId each) { return is_old(state, *state.job(each)); })) return;
-  for (const JobId each : components) forget(state, *state.jobs.get(each.v));
-}
-
-/// By the array's own number its tasks are asked for: the record that has it stays as long as any other.
-void forget_old_jobs(ClusterState& state) {
-  const std::int64_t age_s = state.settings.min_job_age_s;
-  if (age_s == 0) return;  // keep them all
-  std::vector<std::uint64_t> old;
-  state.finished.for_each([&](std::uint64_t order, const auto& finished) {
-    if (state.now - finished->end_time < age_s) return false;
-    old.push_back(order);
-    return true;
-  });
-  const auto others = [&](JobId array) {
-    bool found = false;
-    state.array_tasks.for_each_from(std::uint64_t{array.v} << 32, [&](std::uint64_t key, const auto& task) {
-      if (key >> 32 != array.v) return false;
-      found = *task != array;
-      return !found;
-    });
-    return found;
-  };
-  for (std::uint64_t order : old) {
-    const Finished finished = *state.finished.find(order);
-    state.finished.erase(order);
-    const auto job = state.jobs.get(finished.job.v);
-    if (!job || !job->state.finished() || job->end_time != finished.end_time) continue;
-    if (!job->staged_out()) continue;  // it joins the queue again when its burst buffer is gone
-    if (job->het && state.format >= kForgetsComponentsTogether) {
-      forget_components(state, job->id);
-      continue;
-    }
-    const JobId array = job->array ? job->array->array_job : job->id;
-    if (array == job->id && others(array)) continue;
-    forget(state, *job);
-    const auto own = state.jobs.get(array.v);
-    if (own && is_old(state, *own) && !others(array)) forget(state, *own);
-  }
 }
 
 }  // namespace
@@ -119,7 +69,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
 
   std::vector<JobId> late;
   state.timed.for_each([&](std::uint64_t, const auto& job) {
-    if (job->misses_deadline(state.now)) late.push_back(job->id);
+    if (misses_deadline(state, *job, state.now)) late.push_back(job->id);
     return true;
   });
   for (JobId id : late) {
@@ -133,7 +83,7 @@ Reply apply_to(ClusterState& state, const Tick& command) {
       end_running(state, id, JobBase::timeout, JobReason::time_limit, Effect::End::time_limit);
   if (turns_due(state, state.now)) next_turns(state);
   let_accrue(state);
-  forget_old_jobs(state);
+  purge_old_jobs(state);
   purge_removed_nodes(state);
   audit::enforce_limits(state.audit_trail, state.now);
   reboot_nodes(state, command.unheard_until);
