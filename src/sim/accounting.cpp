@@ -59,6 +59,9 @@ void AccountingDaemon::start() {
   constexpr std::uint16_t kPort = 6819;
   if (process_ && process_->alive) return;
   process_ = &World::the().start_process(machine_);
+  process_->on_close = [this](const std::string& peer) {  // both daemons end a registration with its connection
+    if (peer == controller_) controller_.clear();
+  };
   World::the().as(*process_, [this] {
     Run& run = runs_.emplace_back();
     run.server = rpc::Server::listen(run.loop, run.munge, {.port = kPort}, [this](rpc::Request request) {

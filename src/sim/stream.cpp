@@ -287,6 +287,7 @@ Task<Result<void>> Stream::write_pieces(std::vector<std::string> pieces, Deadlin
   return write(impl_, std::move(all));
 }
 void Stream::close() {
+  if (is_open() && impl_->process && impl_->process->on_close) impl_->process->on_close(impl_->peer);
   if (impl_) impl_->close(Impl::Piece::end);
 }
 void Stream::abandon() {

@@ -65,6 +65,7 @@ struct Process {
   std::optional<std::int64_t> clock_anchor_us;  ///< see io::anchor_clock()
   Micros addressed_at = 0;     ///< when a peer last wrote to it without knowing that the connection was closed
   std::function<void()> turn;  ///< runs what the loop deferred; set by the process's loop
+  std::function<void(const std::string& peer)> on_close;  ///< it has closed a connection
   /// What becomes of its files and connections when it is killed.
   std::vector<std::function<void(bool power)>> on_kill;
 };
