@@ -6,7 +6,7 @@
 #include <cstdlib>
 
 #include "fmt/ranges.h"
-#include "simulator/test_history.hpp"
+#include "simulator/testing/history.hpp"
 #include "state/format.hpp"
 #include "state/removed_nodes.hpp"
 

@@ -101,6 +101,7 @@ TEST(Reports, a_cluster_without_jobs_has_none_left_over_and_one_with_jobs_tells_
 
 TEST(Reports, a_powered_down_cloud_node_is_reported_again) {
   Accounted w;
+  w.use_newest_format();
   w.state.nodes.for_each([&](std::uint64_t id, const auto& first) {
     auto node = std::make_shared<model::Node>(*first);
     node->power.managed = true;

@@ -14,6 +14,8 @@ namespace {
 struct Tree : test::World {
   static constexpr std::uint32_t kLast = 9;
 
+  Tree() { use_newest_format(); }
+
   /// Gives them random parents in one command.
   void shuffle(std::mt19937& chance, bool whole) {
     std::vector<std::uint32_t> order = {1, 2, 3, 4, 5, 6, 7, 8, kLast};

@@ -1,4 +1,4 @@
-// simulator/test_cluster.hpp — for tests: the controller's checks, state machine and scheduler, with ideal nodes.
+// simulator/testing/cluster.hpp — for tests: the controller's checks, state machine and scheduler, with ideal nodes.
 //
 // What the nodes do follows from the state alone, so equal requests at equal times must give equal outcomes.
 #pragma once

@@ -1,9 +1,9 @@
-// simulator/test_history.hpp — for tests: a site and the requests of its users and administrators, drawn from a seed.
+// simulator/testing/history.hpp — for tests: a site and the requests of its users and administrators, drawn from a seed.
 #pragma once
 #include <random>
 
 #include "base/slurm_releases.hpp"
-#include "simulator/test_cluster.hpp"
+#include "simulator/testing/cluster.hpp"
 
 namespace flurm::simulator::test {
 
