@@ -718,12 +718,7 @@ io::Task<Result<void>> Core::reconfigure(state::audit::Origin origin) {
   Result<void> done = co_await configured;
   controller_.info_cache.clear();
   if (!done) co_return done;
-  if (controller_.config->slurmctld_params.enable_configless)
-    leader_.tell_all_nodes(
-        wire::MsgType::REQUEST_RECONFIGURE_WITH_CONFIG,
-        [files = controller_.config_files(true)](std::uint16_t version) { return codec::pack(files, version); });
-  else
-    leader_.tell_all_nodes(wire::MsgType::REQUEST_RECONFIGURE);
+  controller_.send_reconfiguration();
   leader_.schedule_soon();
   log(Level::info, "ctld.reconfigured");
   co_return done;
