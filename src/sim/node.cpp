@@ -58,6 +58,7 @@ void Node::kill() {
 }
 
 void Node::power_off() {
+  ++power_offs_;  // also ends a boot that is in progress
   if (!std::exchange(is_on_, false)) return;
   if (process_) World::the().kill(*process_, true);
   // A launch that was never acknowledged may be repeated after the boot.
@@ -66,8 +67,8 @@ void Node::power_off() {
 
 void Node::power_on() {
   World& world = World::the();
-  world.at(world.now() + world.random().between(500, 2000) * kMilli, nullptr, [this] {
-    if (std::exchange(is_on_, true)) return;
+  world.at(world.now() + world.random().between(500, 2000) * kMilli, nullptr, [this, offs = power_offs_] {
+    if (offs != power_offs_ || std::exchange(is_on_, true)) return;
     boot_time_ = io::now();
     start();
   });

@@ -92,6 +92,7 @@ class Node {
   std::map<std::uint32_t, Job> jobs_;    // on the node's disk: they outlive the daemon
   noded::EndedJobs ended_{"", TimeS{}};  // as flurmnd's own
   bool registering_ = false, is_on_ = true, has_full_spool_ = false;
+  std::uint64_t power_offs_ = 0;
   TimeS boot_time_{1};
 };
 
