@@ -296,13 +296,21 @@ io::Task<void> Server::State::send_allocation(std::shared_ptr<State> self, Conne
     auto sending = send(self, connection, std::move(header), to, by_token, std::move(reply));
     if (const bool is_sent = co_await sending; is_sent) co_return;
   }
-  std::optional<Request> release = release_request(copy);
+  const std::optional<Request> release = release_request(copy);
   if (!release || abandoned) co_return;
   log(Level::info, "rpc.allocation_unclaimed",
       {{"job_id", release->as<wire::CompleteJobAllocation>().step_id.job_id.v}, {"peer", copy.peer}});
   connection.stream.close();
-  auto releasing = handler(std::move(*release));
-  (void)co_await releasing;
+  // The fault that made the client leave may still keep this controller out of service.
+  constexpr unsigned kAttemptsMax = 600;
+  const Reply out_of_service = Reply::rc(Errc::in_standby_use_backup, copy.version);
+  for (unsigned attempt = 0; attempt < kAttemptsMax && !abandoned; ++attempt) {
+    auto releasing = handler(*release_request(copy));
+    const Reply result = co_await releasing;
+    if (result.body != out_of_service.body || draining) co_return;
+    auto pause = io::sleep(loop, 1000);
+    co_await pause;
+  }
 }
 
 namespace {
