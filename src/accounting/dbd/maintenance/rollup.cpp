@@ -81,10 +81,12 @@ Result<void> Rollup::roll(const std::string& cluster, TimeS start, TimeS end, Ti
           {{"cluster", cluster}, {"from", done.hours_until.v}, {"until", closed.v}});
     for (TimeS* each : ends) *each = std::max(*each, closed);
   }
+  // A late record can be older than the first one, and its day may never have been summed up.
+  const TimeS first = done.hours_until ? std::min(begun->first, done.hours_until) : begun->first;
   Result<void> result;
   for (const Period period : {Period::hour, Period::day, Period::month}) {
     const auto index = static_cast<std::size_t>(period);
-    const TimeS from = begin_of(period, start ? start : *ends[index] ? *ends[index] : begun->first);
+    const TimeS from = begin_of(period, start ? start : *ends[index] ? *ends[index] : first);
     const TimeS to = begin_of(period, until);
     if (from >= to) continue;
     const std::uint64_t begin = io::monotonic_us();
