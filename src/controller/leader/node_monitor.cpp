@@ -8,6 +8,7 @@
 #include "leader/absence.hpp"
 #include "translate/info.hpp"
 #include "wire/msg/daemon_control.hpp"
+#include "wire/msg/kill_job.hpp"
 #include "wire/msg/node_registration.hpp"
 
 namespace flurm::ctld {
@@ -28,6 +29,18 @@ TimeS steady_now() { return {static_cast<std::int64_t>(io::monotonic_ms() / 1000
 bool may_have_lost_jobs(const Node& node, TimeS now, std::int64_t ping_interval_s) {
   constexpr std::int64_t kClockSkewMaxS = 300;
   return !node.jobs.empty() && now - node.boot_time < kClockSkewMaxS + 2 * ping_interval_s;
+}
+
+/// A node that is DOWN is told nothing until a ping makes it register, and without SlurmdTimeout there is none.
+void abort_lost_jobs(const state::ClusterState& state, const Node& before, const Node& node, Delivery& delivery) {
+  if (before.base == NodeBase::down) return;
+  for (const auto* jobs : {&before.jobs, &before.completing_jobs})
+    for (const JobId job : *jobs) {
+      wire::KillJob message;
+      message.step_id.job_id = job;
+      message.time = state.now;
+      delivery.tell_node(node, wire::MsgType::REQUEST_ABORT_JOB, message);
+    }
 }
 
 /// With SlurmdTimeout=0, only these nodes are pinged. Source: slurm 26.05 src/slurmctld/ping_nodes.c ping_nodes().
@@ -107,6 +120,8 @@ void NodeMonitor::look() {
     const auto watch = watched_.find(static_cast<model::NodeId>(id));
     if (watch != watched_.end() && before && node && before->base == NodeBase::down && node->base != NodeBase::down)
       watch->second.is_resumed = true;
+    if (context_.config->slurmd_timeout == 0 && before && node && node->base == NodeBase::down)
+      abort_lost_jobs(*state, *before, *node, delivery_);
   });
   last_nodes_ = state->nodes;
 }
