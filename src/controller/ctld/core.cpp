@@ -639,11 +639,10 @@ io::Task<Result<void>> Core::propose_configuration(bool at_start, std::shared_pt
   command.settings.digest = configuration_digest(command, current->format);
   command.keep_updates = at_start;
   command.audit_limits = state::audit::Limits{flurm_conf_.audit_retention_s, flurm_conf_.audit_max_size_mib};
-  // Neither a failover nor a new format may undo changes that were made with scontrol.
+  // A failover must not undo changes that were made with scontrol.
   const bool is_failover = at_start && !alone() && command.settings.digest == current->settings.digest;
   if (is_failover && command.audit_limits == current->audit_trail.limits) co_return Result<void>{};
-  const bool keeps_all = is_failover || (at_start && configured_);
-  if (keeps_all) keep_partitions(command, conf::kKeepPartInfo | conf::kKeepPowerSaveSettings, *current);
+  if (is_failover) keep_partitions(command, conf::kKeepPartInfo | conf::kKeepPowerSaveSettings, *current);
   if (!at_start) keep_partitions(command, controller_.config->reconfig_flags, *current);
   state::Command audited = std::move(command);
   audited.audit_request = std::move(audit);
