@@ -2,6 +2,7 @@
 that go. And one that is left alone for good goes on by hand."""
 
 import contextlib
+import http.server
 import json
 import os
 import re
@@ -351,20 +352,25 @@ class Members(unittest.TestCase):
         self.assertIn("unknown controller", self.refused("remove", "ctl3"))
 
     def test_a_removal_that_is_repeated_at_another_controller_succeeds(self):
+        class RemovedController(http.server.BaseHTTPRequestHandler):
+            """It has forwarded the request, and learns only that it is no member."""
+
+            def do_POST(self):
+                self.rfile.read(int(self.headers["Content-Length"]))
+                body = b'{"error": "not a member", "was_member": "true"}'
+                self.wfile.write(b"HTTP/1.0 421 Misdirected\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+
         self.begin(controllers=3)
         self.wait_members("ctl1", "ctl2", "ctl3")
-        self.order("transfer-leadership", "ctl2")
-        command = [self.cluster.bin + "/flurm", "cluster", "remove", "ctl1", "--dir", self.cluster.dir]
-        with contextlib.ExitStack() as paused:
-            with frozen(self.cluster.pid("ctl2")), frozen(self.cluster.pid("ctl3")):  # ctl1 holds the request
-                removal = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-                time.sleep(1)
-                paused.enter_context(frozen(removal.pid))
-                os.kill(self.cluster.pid("ctl1"), signal.SIGTERM)
-                time.sleep(0.5)
-            self.flurm("remove", "ctl1", "--dir", self.cluster.dir)  # unless ctl1 had forwarded the request
-            self.wait_members("ctl2", "ctl3")
-        self.assertIn("ctl1 was removed", removal.communicate(timeout=60)[0])
+        kill(self.cluster.pid("ctl1"))
+        self.wait_members("ctl2", "ctl3")
+        self.order("remove", "ctl1")
+        wait_for(lambda: self.status()["members"] == ["ctl2", "ctl3"], 20, "the removal")
+        self.assertIn("unknown controller", self.refused("remove", "ctl1"))
+        port = re.search(r"HttpPort=(\d+)", self.cluster.read(self.cluster.dir + "/etc/flurm.conf"))[1]
+        with http.server.HTTPServer(("127.0.0.1", int(port)), RemovedController) as server:
+            threading.Thread(target=server.handle_request, daemon=True).start()
+            self.assertIn("ctl1 was removed", self.order("remove", "ctl1"))
 
     def test_fifteen_go_on_without_seven(self):
         names = [f"ctl{i}" for i in range(1, 16)]

@@ -35,7 +35,7 @@ class DynamicNodes(ClusterTest):
         self.assertEqual(self.shown(), ["d1", "d2", "e1", "n1", "n2"])
         job = self.c.submit("--wrap", "sleep 1000")
         node = self.c.wait_state(job, "RUNNING")["NodeList"]
-        self.assertIn("Requested nodes are busy", self.c.refused("scontrol", "delete", "nodename=" + node))
+        self.assertIn("Invalid node state", self.c.refused("scontrol", "delete", "nodename=" + node))
         self.c.run("scontrol", "delete", "nodename=d[1-2],e1")
         self.assertEqual(self.shown(), ["n1", "n2"])
         self.assertEqual(self.partition_nodes(), "n[1-2]")

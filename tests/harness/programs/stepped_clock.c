@@ -46,7 +46,9 @@ __attribute__((constructor)) static void attach(void) {
   if (!strcmp(name, "slurmctld") || !strcmp(name, "slurmdbd")) program = kSlurmDaemon;
 }
 
-static int is_time_of_day(clockid_t id) { return id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE || id == CLOCK_TAI; }
+static int is_time_of_day(clockid_t id) {
+  return id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE || id == CLOCK_TAI;
+}
 static long nanoseconds(const struct timespec* t) { return t->tv_sec * SECOND + t->tv_nsec; }
 
 static long real_ns(clockid_t id) {
@@ -115,7 +117,9 @@ static struct Waiter* waiters;
 static pthread_mutex_t waiters_lock = PTHREAD_MUTEX_INITIALIZER;
 static pid_t waker_process;
 
-static int is_due(const struct Waiter* waiter) { return waiter->moves != shared->moves && waiter->deadline <= shared->now; }
+static int is_due(const struct Waiter* waiter) {
+  return waiter->moves != shared->moves && waiter->deadline <= shared->now;
+}
 
 static void* wake_waiters(void* unused) {
   for (;;) {
@@ -157,7 +161,8 @@ static void remove_waiter(void* waiter) {
 
 int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, clockid_t id, const struct timespec* at) {
   const struct timespec deadline = real_deadline(id, at);
-  if (program != kSlurmDaemon || !is_time_of_day(id)) return REAL(pthread_cond_clockwait)(condition, mutex, id, &deadline);
+  if (program != kSlurmDaemon || !is_time_of_day(id))
+    return REAL(pthread_cond_clockwait)(condition, mutex, id, &deadline);
   struct Waiter waiter = {condition, at->tv_sec, shared->moves};
   int status;
   add_waiter(&waiter);

@@ -80,7 +80,8 @@ rpc::MakePage web_page(Controller& c, const std::string& path) {
   if (!path.starts_with("/metrics")) return fixed_page(404, "no such endpoint; see / for a list\n");
   if (c.config->metrics_type != "metrics/openmetrics")
     return fixed_page(404, "metrics are disabled; set MetricsType=metrics/openmetrics in slurm.conf\n");
-  return metrics_need_token(*c.config) ? restricted(c, metrics_page(c, path)) : metrics_page(c, path);
+  if (metrics_need_token(*c.config)) return restricted(c, metrics_page(c, path));
+  return metrics_page(c, path);
 }
 
 }  // namespace flurm::ctld

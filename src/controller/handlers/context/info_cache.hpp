@@ -60,7 +60,7 @@ class InfoRecords {
   std::mutex mutex_;
   PersistentMap<model::Job> jobs_;  // of which the records are
   PersistentMap<model::Step> steps_;
-  std::vector<Form> forms_;         // the one that was last asked for comes last
+  std::vector<Form> forms_;  // the one that was last asked for comes last
 };
 
 /// Loop thread only.

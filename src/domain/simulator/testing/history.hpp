@@ -1,4 +1,4 @@
-// simulator/testing/history.hpp — for tests: a site and the requests of its users and administrators, drawn from a seed.
+// simulator/testing/history.hpp — for tests: a site and the requests of its people, drawn from a seed.
 #pragma once
 #include <random>
 
@@ -98,7 +98,7 @@ class History {
       if (std::string_view(",?").contains(desc.dependency->back())) *desc.dependency += draw_dependency(state, client);
     }
     if (chance(10)) desc.begin_time = state.now + below(40);
-    if (chance(5)) desc.deadline = state.now + 60 * desc.time_limit + below(60);
+    if (chance(5)) desc.deadline = state.now + std::int64_t{60} * desc.time_limit + below(60);
     if (state.reservation(kReservation) && chance(30)) desc.reservation = kReservation;
     if (chance(50))
       desc.array_inx = one_of({"0-1", "0-3", "0-3%1", "1-4%2", "0,2,4%1"});
