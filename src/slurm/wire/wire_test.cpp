@@ -1,6 +1,9 @@
 // wire/wire_test.cpp — every described message at every version, under the fuzzer's values and under hostile bytes.
 #include <gtest/gtest.h>
 
+#include "codec/pack.hpp"
+#include "codec/unpack.hpp"
+#include "wire/msg/job_requests.hpp"
 #include "wire/registry.hpp"
 
 namespace flurm::wire {
@@ -64,6 +67,15 @@ TEST(Messages, dump_and_defaults_work) {
     ASSERT_TRUE(info.unpack(info.pack(message.get(), version), version));
     (void)info.dump(info.fuzz(7, version).get(), version, codec::Style::json);
   });
+}
+
+TEST(Messages, an_allocation_lookup_of_25_11_names_no_array_task) {
+  const JobAllocInfo sent{.step_id = {.job_id = JobId{12}, .step_id = 0, .step_het_comp = 0}};
+  const auto received = [&](std::uint16_t version) {
+    return codec::unpack<JobAllocInfo>(codec::pack(sent, version), version).value().step_id;
+  };
+  EXPECT_EQ(received(v25_11), StepId{.job_id = JobId{12}});
+  EXPECT_EQ(received(v26_05), sent.step_id);
 }
 
 TEST(Registry, finds_by_number) {

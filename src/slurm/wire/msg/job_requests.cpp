@@ -1,6 +1,8 @@
 // wire/msg/job_requests.cpp — fields in wire order, with the releases that have them.
 #include "wire/msg/job_requests.hpp"
 
+#include "base/slurm_releases.hpp"
+
 namespace flurm::wire {
 
 using codec::Archive;
@@ -25,6 +27,9 @@ void fields(Archive& ar, JobUser& m) {
 
 void fields(Archive& ar, JobAllocInfo& m) {
   job_or_step_id(ar, m.step_id);
+  // Clients of 25.11 send zeros beside the job ID. From 26.05 on, a step ID of 0 names task 0 of an array.
+  // Source: slurm 25.11 src/api/allocate.c slurm_het_job_lookup().
+  if (ar.fills() && ar.version() == v25_11) m.step_id = {.job_id = m.step_id.job_id};
   ar("req_cluster", m.req_cluster);
 }
 
