@@ -117,9 +117,10 @@ void fields(Archive& ar, DbdConfig& m) {
   ar("purge_jobenv", m.purge_jobenv);
   ar("serializer_params", codec::unused<std::string>(), codec::since(v26_11));
   ar("serializer_plugins", codec::unused<std::string>(), codec::since(v26_11));
-  ar("storage_loc", codec::unused<std::string>());  // slurmdbd keeps these to itself
-  ar("storage_pass_script", codec::unused<std::string>());
-  ar("storage_user", codec::unused<std::string>());
+  auto withheld = codec::unused<std::optional<std::string>>("");  // as by slurmdbd; NULL would print as "(null)"
+  ar("storage_loc", withheld);
+  ar("storage_pass_script", withheld);
+  ar("storage_user", withheld);
   ar("syslog_debug", m.syslog_debug);
   ar("track_wckey", m.track_wckey);
   ar("track_ctld", m.track_ctld);
