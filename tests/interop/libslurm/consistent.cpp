@@ -1,6 +1,9 @@
 // tests/interop/libslurm/consistent.cpp — see the header; one function per structure.
 #include "consistent.hpp"
 
+#include "codec/fuzz.hpp"
+#include "codec/pack.hpp"
+#include "mock_munge.hpp"
 #include "wire/msg/allocation.hpp"
 #include "wire/msg/assoc_mgr.hpp"
 #include "wire/msg/batch_job_launch.hpp"
@@ -13,6 +16,7 @@
 #include "wire/msg/job_info.hpp"
 #include "wire/msg/kill_job.hpp"
 #include "wire/msg/launch_tasks.hpp"
+#include "wire/msg/node_addrs.hpp"
 #include "wire/msg/node_registration.hpp"
 #include "wire/msg/persist.hpp"
 #include "wire/msg/priority.hpp"
@@ -23,11 +27,50 @@
 #include "wire/msg/stats.hpp"
 #include "wire/msg/step_create.hpp"
 #include "wire/msg/step_layout.hpp"
+#include "wire/registry.hpp"
 
 namespace flurm::interop {
 namespace {
 
 using namespace wire;
+
+/// Debian's 24.11 and 26.05 refuse accounting's lists of IDs unless they hold numbers. Those occur at every depth.
+class NumericIds final : public codec::Archive {
+ public:
+  explicit NumericIds(std::uint16_t version) : Archive(codec::Kind::dump, version) {}
+
+  void str_item(std::string& item) override {
+    const std::string_view name = name_ ? name_ : "";
+    if (!name.ends_with("id_list") && name != "qos_list" && name != "preempt_list" && name != "state_list") return;
+    const std::size_t number = item.size();
+    item = std::to_string(number);
+    if (types_.back() != "AssocRec" && types_.back() != "QosRec") return;
+    const std::string forms[] = {item, "+" + item, "-" + item, "=" + item, ""};  // all that flurmdbd sends
+    item = forms[number % std::size(forms)];
+  }
+  void begin_struct(std::string_view type) override { types_.push_back(type); }
+  void end_struct() override { types_.pop_back(); }
+
+  void u8(std::uint8_t&) override {}
+  void u16(std::uint16_t&) override {}
+  void u32(std::uint32_t&) override {}
+  void u64(std::uint64_t&) override {}
+  void boolean(bool&) override {}
+  void f64(double&) override {}
+  void f32(float&) override {}
+  void f64_text(double&) override {}
+  void time(TimeS&) override {}
+  void str(std::string&) override {}
+  void opt_str(std::optional<std::string>&) override {}
+  void bytes(std::string&) override {}
+  void raw(std::string&) override {}
+  void count(std::uint32_t&) override {}
+  void begin_list(codec::ListForm, std::uint32_t&) override {}
+  void begin_optional(bool&, std::uint8_t) override {}
+
+ private:
+  std::vector<std::string_view> types_;
+};
 
 /// The library keeps only resources whose plugin is configured: "gpu" in the test's slurm.conf.
 template <class Gres>
@@ -57,40 +100,70 @@ void fix(JobDescList& m) {
   for (JobDesc& job : m.jobs) fix(job);
 }
 
-void fix(Cred& cred) {
+/// The library refuses the ID that it uses for "nobody".
+void fix(Identity& id) {
+  if (id.uid == 99) ++id.uid;
+  if (id.gid == 99) ++id.gid;
+}
+
+void fix(Cred& cred, std::uint16_t version) {
+  fix(cred.id);
   only_gpus(cred.job_gres_list);
   only_gpus(cred.step_gres_list);
-  cred.signed_bytes = pack_cred_body(cred, v22_05);
+  cred.signed_bytes = pack_cred_body(cred, version);
 }
 
-void fix(BatchJobLaunch& m) {
+void fix(BatchJobLaunch& m, std::uint16_t version) {
   m.cred_version = 0;
-  fix(m.cred);
+  fix(m.cred, version);
 }
 
-void fix(LaunchTasks& m) {
+void fix(LaunchTasks& m, std::uint16_t version) {
+  m.step_id = m.cred.step_id;                                                   // Debian's 26.05 takes it from there
+  if (version == v23_02 && m.mpi_plugin_id == kNoVal32) m.mpi_plugin_id = 101;  // mpi/none still has a number
+  if (version >= v25_05) m.het_job_step_cnt = static_cast<std::uint32_t>(m.het_job_step_task_cnts.size());
+  m.cpt_compact_reps.resize(m.cpt_compact_array.size());
   m.cred_version = 0;
-  fix(m.cred);
+  fix(m.cred, version);
 }
 
-void fix(FileBcast& m) {
-  m.cred.signed_bytes = pack_cred_body(m.cred, v22_05);
-  if (m.cred.signature.empty()) m.cred.signature = "x";
+/// The unpacker looks up a user without a name, and verifies the expiration and the signature.
+void fix(SbcastCred& cred, std::uint16_t version) {
+  fix(cred.id);
+  cred.id.pw_name += "x";
+  cred.expiration.v |= std::int64_t{1} << 34;
+  cred.signed_bytes = pack_cred_body(cred, version);
+  cred.signature = mock_credential(cred.signed_bytes);
 }
 
-void fix(PrologLaunch& m) {
+/// Replaces random text with a credential for random addresses.
+void fix_net_cred(std::string& text, std::uint16_t version) {
+  text = mock_credential(codec::pack(codec::fuzz<NodeAddrs>(text.size(), version), version));
+}
+
+void fix(std::optional<StepLayout>& m, std::uint16_t version) {
+  if (!m) return;
+  m->cpt_compact_reps.resize(m->cpt_compact_array.size());
+  if (!m->network_alias.empty()) fix_net_cred(m->network_alias, version);
+}
+
+void fix(JobStepCreateRequest& m) {
+  if (m.launch_params) m.launch_params->cpt_compact_reps.resize(m.launch_params->cpt_compact_array.size());
+}
+
+void fix(JobStepCreateResponse& m, std::uint16_t version) {
+  fix(m.step_layout, version);
+  if (m.cred) fix(*m.cred, version);
+}
+
+void fix(PrologLaunch& m, std::uint16_t version) {
   only_gpus(m.job_gres_prep);
-  fix(m.cred);
+  fix(m.cred, version);
 }
 
-void fix(KillJob& m) {
+void fix(KillJob& m, std::uint16_t version) {
   only_gpus(m.job_gres_prep);
-  if (m.cred) fix(*m.cred);
-}
-
-/// The library refuses an empty signature.
-void fix(JobSbcastCred& m) {
-  if (m.sbcast_cred.signature.empty()) m.sbcast_cred.signature = "signed";
+  if (m.cred) fix(*m.cred, version);
 }
 
 void fix(JobAcctInfo& m) {
@@ -116,6 +189,7 @@ void fix(SlurmConf& m) {
 
 /// Lists of counts end with their only 0.
 void fix(UpdateReservation& m) {
+  if (m.core_cnt == 0) m.core_cnt = kNoVal32;  // the same to the unpacker
   for (auto* counts : {&m.node_cnts, &m.core_cnts}) {
     for (std::uint32_t& each : *counts) each |= 1;
     if (!counts->empty()) counts->back() = 0;
@@ -156,6 +230,7 @@ void fix(AssocMgrInfo& m) {
 }
 
 void fix(StatsResponse& m) {
+  m.parts_packed = 1;  // as flurmctld always sends; 26.05 assumes it
   m.rpc_queue_count.resize(m.rpc_queue_type_id.size());
   m.rpc_dump_hostlist.resize(m.rpc_dump_types.size());
 }
@@ -188,6 +263,11 @@ void fix(OptionalFederation& m) {
 
 /// Indexes of nodes are the controller's own to make.
 void fix(DbdJobStart& m) { m.node_inx.clear(); }
+
+/// For protocols before 24.05, the packer of 24.11 omits those of these fields that are false.
+void fix(AccountCond& m, std::uint16_t version) {
+  if (version == v23_02 || version == v23_11) m.with_assocs = m.with_coords = m.with_deleted = true;
+}
 
 /// Steps of the same job are merged, and those of job 0 dropped.
 void fix(JobCond& m) {
@@ -225,13 +305,16 @@ void fix(JobInfoArray& m) {
     if (!job.job_resrcs) continue;
     JobResources& res = *job.job_resrcs;
     res.nhosts = static_cast<std::uint32_t>(res.cpus.size());
+    if (!res.node_ranks.empty()) res.node_ranks.resize(res.nhosts);
     res.cpu_array_value.resize(res.cpu_array_reps.size());
   }
 }
 
 }  // namespace
 
-void make_consistent(MsgType type, void* message) {
+void make_consistent(MsgType type, void* message, std::uint16_t version) {
+  NumericIds ids(version);
+  find_message(type)->describe(ids, message);
   switch (type) {
     case MsgType::REQUEST_SUBMIT_BATCH_JOB:
     case MsgType::REQUEST_RESOURCE_ALLOCATION:
@@ -264,28 +347,38 @@ void make_consistent(MsgType type, void* message) {
     case MsgType::RESPONSE_HET_JOB_ALLOCATION:
       return fix(*static_cast<HetJobAllocation*>(message));
     case MsgType::REQUEST_BATCH_JOB_LAUNCH:
-      return fix(*static_cast<BatchJobLaunch*>(message));
+      return fix(*static_cast<BatchJobLaunch*>(message), version);
     case MsgType::REQUEST_LAUNCH_TASKS:
-      return fix(*static_cast<LaunchTasks*>(message));
+      return fix(*static_cast<LaunchTasks*>(message), version);
     case MsgType::REQUEST_REATTACH_TASKS:
-      return fix(static_cast<ReattachTasks*>(message)->cred);
+      return fix(static_cast<ReattachTasks*>(message)->cred, version);
     case MsgType::REQUEST_FILE_BCAST:
-      return fix(*static_cast<FileBcast*>(message));
+      return fix(static_cast<FileBcast*>(message)->cred, version);
+    case MsgType::REQUEST_JOB_STEP_CREATE:
+      return fix(*static_cast<JobStepCreateRequest*>(message));
+    case MsgType::RESPONSE_JOB_STEP_CREATE:
+      return fix(*static_cast<JobStepCreateResponse*>(message), version);
+    case MsgType::RESPONSE_STEP_LAYOUT:
+      return fix(static_cast<StepLayoutResponse*>(message)->step_layout, version);
+    case MsgType::RESPONSE_NODE_ALIAS_ADDRS:
+      return fix_net_cred(static_cast<NodeAddrsCred*>(message)->net_cred, version);
+    case MsgType::REQUEST_FORWARD_DATA:  // the address is required
+      return static_cast<ForwardData*>(message)->address.push_back('x');
     case MsgType::RESPONSE_JOB_STEP_STAT:
       return fix_jobacct(*static_cast<JobStepStat*>(message));
     case MsgType::REQUEST_LAUNCH_PROLOG:
-      return fix(*static_cast<PrologLaunch*>(message));
+      return fix(*static_cast<PrologLaunch*>(message), version);
     case MsgType::REQUEST_TERMINATE_JOB:
     case MsgType::REQUEST_ABORT_JOB:
     case MsgType::REQUEST_KILL_TIMELIMIT:
     case MsgType::REQUEST_KILL_PREEMPTED:
-      return fix(*static_cast<KillJob*>(message));
+      return fix(*static_cast<KillJob*>(message), version);
     case MsgType::REQUEST_STEP_COMPLETE:
       return fix_jobacct(*static_cast<StepComplete*>(message));
     case MsgType::REQUEST_COMPLETE_BATCH_SCRIPT:
       return fix_jobacct(*static_cast<CompleteBatchScript*>(message));
     case MsgType::RESPONSE_JOB_SBCAST_CRED:
-      return fix(*static_cast<JobSbcastCred*>(message));
+      return fix(static_cast<JobSbcastCred*>(message)->sbcast_cred, version);
     case MsgType::RESPONSE_JOB_INFO:
       return fix(*static_cast<JobInfoArray*>(message));
     case MsgType::MESSAGE_NODE_REGISTRATION_STATUS:  // the library's packer takes its length from a write position
@@ -293,6 +386,11 @@ void make_consistent(MsgType type, void* message) {
       return;
     case MsgType::RESPONSE_ASSOC_MGR_INFO:
       return fix(*static_cast<AssocMgrInfo*>(message));
+    case MsgType::DBD_GET_ACCOUNTS:
+    case MsgType::DBD_REMOVE_ACCOUNTS:
+      return fix(*static_cast<AccountCond*>(message), version);
+    case MsgType::DBD_MODIFY_ACCOUNTS:
+      return fix(static_cast<ModifyAccounts*>(message)->cond, version);
     case MsgType::DBD_ADD_CLUSTERS:
     case MsgType::DBD_GOT_CLUSTERS:
       return fix_each(*static_cast<ClusterList*>(message));
@@ -326,41 +424,11 @@ void make_consistent(MsgType type, void* message) {
     case MsgType::REQUEST_UPDATE_ORIGIN_DEP:  // the unpacker reverses the list
       return static_cast<DependencyResults*>(message)->depend_list.resize(1);
     case MsgType::REQUEST_PERSIST_INIT:  // the version is checked
-      static_cast<PersistInit*>(message)->version = v22_05;
+    case MsgType::REQUEST_PERSIST_INIT_TLS:
+      static_cast<PersistInit*>(message)->version = version;
       return;
     default:
       return;
-  }
-}
-
-const char* one_way_reason(MsgType type) {
-  switch (type) {
-    case MsgType::RESPONSE_JOB_INFO:
-    case MsgType::RESPONSE_NODE_INFO:
-    case MsgType::RESPONSE_PARTITION_INFO:
-    case MsgType::RESPONSE_LICENSE_INFO:
-    case MsgType::RESPONSE_JOB_STEP_INFO:
-    case MsgType::RESPONSE_RESERVATION_INFO:
-    case MsgType::RESPONSE_BURST_BUFFER_INFO:
-    case MsgType::RESPONSE_FRONT_END_INFO:
-    case MsgType::RESPONSE_ASSOC_MGR_INFO:
-    case MsgType::RESPONSE_STATS_INFO:
-      return "the packer is in slurmctld, not in the library";
-    case MsgType::RESPONSE_BATCH_SCRIPT:
-      return "the packer takes another type than the unpacker gives";
-    case MsgType::DBD_GOT_STATS:
-      return "the packer is in slurmdbd, not in the library";
-    case MsgType::DBD_SEND_MULT_MSG:
-    case MsgType::DBD_GOT_MULT_MSG:
-    case MsgType::REQUEST_CTLD_MULT_MSG:
-    case MsgType::RESPONSE_CTLD_MULT_MSG:
-      return "the packer sends what was put into its buffers, the unpacker only points to what came";
-    case MsgType::RESPONSE_SLURM_RC_MSG:
-      return "the unpacker prints the text and keeps only the code";
-    case MsgType::RESPONSE_PRIORITY_FACTORS:
-      return "the packer takes the TRES names from the controller's tables";
-    default:
-      return nullptr;
   }
 }
 

@@ -1,4 +1,4 @@
-// tests/interop/libslurm/libslurm.hpp — Debian's libslurmfull 22.05, loaded at run time, as a second opinion on bytes.
+// tests/interop/libslurm/libslurm.hpp — Debian's libslurmfull, loaded at run time, as a second opinion on bytes.
 #pragma once
 #include <cstdint>
 #include <string>
@@ -9,15 +9,19 @@ namespace flurm::interop {
 /// touch are found by what the library writes into them.
 class LibSlurm {
  public:
-  /// Loads the library with a private slurm.conf in `folder`. Ends the process with a text when that fails.
-  explicit LibSlurm(const std::string& folder);
+  /// The protocol of the library's own release. The library is in FLURM_LIBSLURM_DIR, or else the installed one.
+  static std::uint16_t release();
+
+  /// Initializes the library, once per process, with a private slurm.conf in `folder`. It will speak `version`, and
+  /// load the topology plugin `topology` unless that is empty. Ends the process with a text when that fails.
+  LibSlurm(const std::string& folder, std::uint16_t version, const std::string& topology);
 
   struct Outcome {
     bool unpacked = false;
     std::size_t left_over = 0;  // bytes the library did not consume
     std::string repacked;       // its own encoding of what it read
   };
-  /// Unpacks `body` as a message of `type` in protocol 22.05 and packs it again.
+  /// Unpacks `body` as a message of `type` and packs it again.
   Outcome round_trip(std::uint16_t type, const std::string& body, bool repack);
 
  private:
@@ -31,6 +35,7 @@ class LibSlurm {
   void (*msg_init_)(void* msg) = nullptr;
   Buffer* (*create_buf_)(char* data, std::uint32_t size) = nullptr;
   Buffer* (*init_buf_)(std::uint32_t size) = nullptr;
+  std::uint16_t version_;
   std::size_t type_at_ = 0;  // offset of msg_type in the message structure; the protocol version follows
 };
 
