@@ -198,7 +198,8 @@ io::Task<LeaderProxy::Barrier> LeaderProxy::admit(Access access) {
   if (others_.empty()) co_return Barrier::current;
   for (const io::Deadline deadline = io::Deadline::in_ms(options_.patience_ms);;) {
     if (is_withdrawn() || stopping_) co_return Barrier::withdrawn;
-    if (mode_ == ServiceMode::no_quorum && access == Access::read)
+    // A leader that has appeared since may have a quorum, even with this controller in it.
+    if (mode_ == ServiceMode::no_quorum && access == Access::read && log_.leader() == leader_of_mode_)
       co_return has_been_current_ ? Barrier::stale : Barrier::failed;
     if (deadline.left_ms() == 0) co_return Barrier::failed;
     const auto client = clients_.emplace(clients_.end(), loop_);
@@ -210,7 +211,8 @@ io::Task<LeaderProxy::Barrier> LeaderProxy::admit(Access access) {
 }
 
 void LeaderProxy::set_service_mode(ServiceMode mode) {
-  if (std::exchange(mode_, mode) == mode) return;
+  const bool has_same_leader = std::exchange(leader_of_mode_, log_.leader()) == log_.leader();
+  if (std::exchange(mode_, mode) == mode && has_same_leader) return;
   for (const io::Event& client : std::vector(clients_.begin(), clients_.end())) client.set({});
 }
 

@@ -117,6 +117,7 @@ class LeaderProxy {
   bool reading_ = false;
   std::list<io::Event> clients_;  // wait in admit()
   ServiceMode mode_ = ServiceMode::normal;
+  std::uint64_t leader_of_mode_ = 0;  // when the mode was chosen
   bool has_been_current_ = false;  // until then, the state may be as old as the last snapshot
   bool is_clock_checked_ = true;
   bool stopping_ = false;

@@ -274,6 +274,18 @@ TEST_F(ColleaguesTest, the_service_mode_decides_about_waiting_clients) {
   EXPECT_EQ(read_in(members[1]->leader_proxy, ServiceMode::no_quorum), failed) << "it has never been current";
 }
 
+TEST_F(ColleaguesTest, no_read_is_stale_once_a_leader_has_returned) {
+  LeaderProxy& follower = members[1]->leader_proxy;
+  ASSERT_TRUE(fence(2));
+  agreed.leader = 0;
+  follower.set_service_mode(ServiceMode::no_quorum);
+  agreed.leader = 1;
+  std::optional<LeaderProxy::Barrier> out;
+  io::spawn(into(follower.admit(LeaderProxy::Access::read), out));
+  turn([&] { return out.has_value(); });
+  EXPECT_EQ(out, LeaderProxy::Barrier::current);
+}
+
 TEST_F(ColleaguesTest, reads_share_rounds) {
   std::vector<std::optional<Result<void>>> out(200);
   carried = 0;
