@@ -109,7 +109,7 @@ TresIds tres_ids_of(const acct::Books& books) {
 }
 
 std::string completion_document(const state::ClusterState& state, const model::Job& job, const std::string& group,
-                                const conf::CompletionOptions& params, const TresIds& ids) {
+                                std::uint32_t priority, const conf::CompletionOptions& params, const TresIds& ids) {
   using Json = nlohmann::ordered_json;
   const model::JobRequest& r = *job.request;
   const CompletedRun run(state, job);
@@ -148,7 +148,7 @@ std::string completion_document(const state::ClusterState& state, const model::J
     out[word + "_job_id"] = job.het ? job.het->leader().v : 0;
     out[word + "_job_offset"] = job.het ? job.het->offset : 0;
   }
-  out["priority"] = job.priority;
+  out["priority"] = priority;
   text_if_any("@submit", utc_time_text(job.submit_time));
   text_if_any("@eligible", utc_time_text(eligible));
   if (eligible && job.start_time >= eligible) out["@queue_wait"] = job.start_time - eligible;

@@ -25,7 +25,7 @@ TresIds tres_ids_of(const acct::Books& books);
 /// The JSON of jobcomp/elasticsearch and jobcomp/kafka; times are UTC. `params`: JobCompParams. The script is that of
 /// the job in `state`, while it is there. Source: slurm 22.05 src/plugins/jobcomp/elasticsearch, 26.05 jobcomp/common.
 std::string completion_document(const state::ClusterState& state, const model::Job& job, const std::string& group,
-                                const conf::CompletionOptions& params, const TresIds& ids);
+                                std::uint32_t priority, const conf::CompletionOptions& params, const TresIds& ids);
 
 /// Appends all of `lines` or none, and waits until they are on disk: for worker threads. The file is opened each time,
 /// so it may be rotated without a signal. Errors: io.

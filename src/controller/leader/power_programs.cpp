@@ -19,6 +19,7 @@
 #include "io/worker.hpp"
 #include "leader/effects.hpp"
 #include "state/power.hpp"
+#include "state/shown_priority.hpp"
 #include "translate/sharing.hpp"
 #include "wire/msg/daemon_control.hpp"
 
@@ -53,6 +54,7 @@ std::string resume_json(const state::ClusterState& state, const std::vector<std:
   std::map<JobId, std::vector<std::string>> by_job;
   for (const std::string& name : names)
     for (const JobId id : state.node(name)->jobs) by_job[id].push_back(name);
+  const state::ShownPriorities priorities(state);
   std::string jobs;
   for (const auto& [id, nodes] : by_job) {
     const model::Job& job = *state.job(id);
@@ -63,7 +65,7 @@ std::string resume_json(const state::ClusterState& state, const std::vector<std:
                         jobs.empty() ? "" : ",", sharing.exclusive_word(), or_null(job.request->extra), id.v,
                         or_null(job.preferred ? job.request->prefer : job.request->features), list,
                         json_text(job.allocation->nodes), list, oversubscribe_word(shown_shared(state, job)),
-                        json_text(job.partition), job.priority, or_null(job.reservation));
+                        json_text(job.partition), priorities.of(job), or_null(job.reservation));
   }
   return fmt::format(R"({{"jobs":[{0}],"all_nodes":{1},"all_nodes_resume":{1}}})", jobs,
                      json_text(compress_hosts(names)));

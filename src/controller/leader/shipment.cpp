@@ -3,6 +3,7 @@
 
 #include "io/worker.hpp"
 #include "leader/job_completions.hpp"
+#include "state/shown_priority.hpp"
 
 namespace flurm::ctld {
 namespace {
@@ -21,10 +22,12 @@ jobcomp::Delivered deliver_documents(Shipment& shipment, const state::ClusterSta
   const std::string of_starts =
       params.topic_job_start.empty() ? config.cluster_name + "-job-start" : params.topic_job_start;
   const TresIds tres = tres_ids_of(*state.books);
+  const state::ShownPriorities priorities(state);
   std::vector<std::string> documents, topics;
   for (std::size_t bytes = 0; documents.size() < shipment.jobs.size() && bytes < kCompletionBytesAtOnce;) {
     const model::Job& job = *shipment.jobs[documents.size()];
-    bytes += documents.emplace_back(completion_document(state, job, group(job), params, tres)).size();
+    bytes +=
+        documents.emplace_back(completion_document(state, job, group(job), priorities.of(job), params, tres)).size();
     topics.push_back(tells_of_start(job) ? of_starts : of_ends);
   }
   jobcomp::Delivered delivered =

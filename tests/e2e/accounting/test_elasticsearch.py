@@ -108,6 +108,13 @@ class Elasticsearch(unittest.TestCase):
             with self.subTest(their["job_name"]):
                 self.assertEqual(their, {key: value for key, value in our.items() if key not in self.LATER})
 
+    def test_the_priority_is_that_of_multifactor(self):
+        settings = "PriorityType=priority/multifactor\nPriorityWeightJobSize=1000\n"
+        with Index() as index, indexing(index.place, settings) as c:
+            job = c.submit()
+            index.names(1)
+            self.assertEqual(index.documents[0]["priority"], int(c.job(job)["Priority"]))
+
     def test_what_accounting_knows(self):
         with Index() as index, Accounted(1, f"JobCompType=jobcomp/elasticsearch\nJobCompLoc={index.place}\n", ours=True,
                                          slurmdbd=False) as c:

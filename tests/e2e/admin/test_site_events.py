@@ -134,6 +134,7 @@ class Configuration(unittest.TestCase):
     def test_the_resume_file_has_priorities(self):
         c = self.enterContext(Configured(
             "SuspendProgram=/bin/true", "ResumeProgram={etc}/resume", "SuspendTime=3000", "SuspendTimeout=1",
+            "PriorityType=priority/multifactor", "PriorityWeightJobSize=1000",
             scripts={"resume": "cp $SLURM_RESUME_FILE kept.new; mv kept.new kept"}))
         c.run("scontrol", "update", "node=n1", "state=power_down")
         wait_for(lambda: "POWERED_DOWN" in c.node("n1")["State"], 60, "a node that is off")
