@@ -5,6 +5,7 @@ import re
 import typing
 
 from harness.histories.history import STEP_SECONDS
+from harness.histories.intended_entry import row_of
 from harness.histories.views import Fields
 
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d")
@@ -54,10 +55,19 @@ def agree(field: str, expected: str | None, seen: str | None, jobs: int) -> bool
         for one, other in zip(TIME.findall(expected), TIME.findall(seen)))
 
 
+def is_unstarted_cancelled_task(fields: Fields, row: str) -> bool:
+    """Slurm keeps a record of only some of these, and can lose the index of the last one."""
+    state = next((fields[row + key] for key in ("JobState", "State", "job_state") if row + key in fields), "")
+    nodes = fields.get(row + "NodeList", fields.get(row + "nodes"))
+    return "_" in row and state.startswith("CANCELLED") and nodes in ("", "(null)", "None assigned")
+
+
 def differences(expected: Fields, seen: Fields, jobs: int) -> list[Difference]:
     """A row that only one side has counts once. `jobs`: how many jobs and tasks there have been."""
     def counts(field: str) -> bool:
-        row = "/".join(field.split("/")[:2]) + "/"
+        row = row_of(field)
+        if field == row and is_unstarted_cancelled_task(expected if row in expected else seen, row):
+            return False
         if field == "client//errors":  # only explains an exit code
             return expected.get("client//exit") != seen.get("client//exit")
         return field == row or (row in expected and row in seen and not NOT_COMPARED.fullmatch(field))

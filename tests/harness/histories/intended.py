@@ -5,35 +5,10 @@ An entry needs a reason why FLURM's result is the better one. A fault of FLURM d
 
 import collections
 import re
-import typing
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
+from harness.histories.intended_entry import Intended, Past, row_of
 from harness.histories.recording import Observation, Recording
-from harness.histories.views import Fields
-
-
-class Past:
-    """What an entry may know of the history so far. `before` holds the expected fields before this step."""
-
-    def __init__(self) -> None:
-        self.step = ""
-        self.before: Fields = {}
-        self.now: Fields = {}
-        self.rejected: set[str] = set()
-        self.default_memory = ""
-
-
-class Intended(typing.NamedTuple):
-    """`required` maps a field that matches `fields`, and Slurm's value, to FLURM's. None means that it is absent."""
-
-    flurm: str
-    slurm: str
-    fields: str
-    required: Callable[[Past, str, str], str | None]
-
-
-def row_of(field: str) -> str:
-    return "/".join(field.split("/")[:2]) + "/"
 
 
 def without_rejected_jobs(past: Past, field: str, value: str) -> str | None:

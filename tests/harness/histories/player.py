@@ -20,6 +20,7 @@ from harness.histories.views import VIEWS, Fields
 ROUNDS, ROUND_SECONDS = 11, 2
 CLEANUP_TIMEOUT = 30
 MAX_STOPS = 14
+ONLY_SLURM = "only Slurm"
 
 
 def job_states(state: Fields) -> Fields:
@@ -83,7 +84,7 @@ class SlurmPlayer(Player):
         super().__init__(site)
         self.state: Fields = {}
         self.latest: Observation = {}
-        self.stops: list[int] = []
+        self.stops: dict[int, str] = {}
 
     def tick(self) -> bool:
         """Each second runs the schedulers and power saving once. Returns whether the state has changed."""
@@ -127,10 +128,12 @@ class SlurmPlayer(Player):
         for each in events:
             stop = max(stop, each + MARGIN_SECONDS) if each < stop + MARGIN_SECONDS else stop
         # Slurm loses or doubles the usage of a job that ends while it is adding up that of the whole leap.
-        if running and events[0] - now > 10 * MARGIN_SECONDS:
+        # FLURM skips this stop: its job may have started a step earlier, and would end there.
+        is_early = running and events[0] - now > 10 * MARGIN_SECONDS
+        if is_early:
             stop = events[0] - 40
         self.wait_for_records()
-        self.stops.append(stop)
+        self.stops[stop] = ONLY_SLURM if is_early else ""
         return stop
 
     def wait_for_records(self) -> None:
@@ -138,8 +141,8 @@ class SlurmPlayer(Player):
                  or self.move_to(min(self.clock.now + 2, self.step_end + 25)), 120, "the delivery of records")
 
     def play(self, step: str) -> Observation:
-        before, self.stops = self.state, []
-        observation = {"client": self.act(step), "stops": {str(stop): "" for stop in self.stops}}
+        before, self.stops = self.state, {}
+        observation = {"client": self.act(step), "stops": {str(stop): who for stop, who in self.stops.items()}}
         self.settle()
         changed = {name.partition("/")[0] for name, _ in before.items() ^ self.state.items()}
         further = views.further_views(step, changed)
@@ -173,7 +176,7 @@ class FlurmPlayer(Player):
             return [each for each in differences(expected[view], seen, sum(map(len, self.site.job_names.values())))
                     if not self.is_known(each)]
 
-        self.stops = sorted(map(int, expected["stops"]))
+        self.stops = sorted(int(stop) for stop, who in expected["stops"].items() if who != ONLY_SLURM)
         found = look("client", self.act(step))
         rounds, deadline = 0, time.monotonic() + CLEANUP_TIMEOUT
         for view in (view for view in VIEWS if view in expected):
