@@ -126,6 +126,21 @@ TEST(Lifetime, no_outcome_depends_on_a_snapshot_failover_restart_or_reconfigurat
   expect_to_hold(effect_of_disturbances);
 }
 
+TEST(Lifetime, a_snapshot_restores_every_index) {
+  expect_to_hold([](Recording& recorded) -> std::string {
+    Cluster cluster(recorded.site + recorded.min_job_age, recorded.initial.format);
+    for (const Request& request : recorded.requests) {
+      request(cluster);
+      cluster.step();
+      const std::size_t before = index_entries(cluster.state());
+      cluster.install_snapshot();
+      if (const std::size_t after = index_entries(cluster.state()); after != before)
+        return fmt::format("{} index entries became {}", before, after);
+    }
+    return {};
+  });
+}
+
 TEST(Lifetime, the_state_returns_to_its_size) { expect_to_hold(leftovers); }
 
 TEST(Lifetime, the_histories_find_the_faults_of_a_released_format) {

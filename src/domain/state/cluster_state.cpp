@@ -8,6 +8,7 @@
 #include "codec/dump.hpp"
 #include "state/accounting.hpp"
 #include "state/format.hpp"
+#include "state/job_indexes.hpp"
 #include "state/job_purge.hpp"
 #include "state/job_table.hpp"
 #include "state/removed_nodes.hpp"
@@ -72,18 +73,9 @@ void rebuild_indexes(ClusterState& state) {
     return true;
   });
   state.node_ids = std::move(names);
-  state.jobs.for_each([&](std::uint64_t id, const auto& job) {
-    if (job->state.pending()) {
-      state.pending.set(id, job);
-      state.pending_tasks += job->pending_count();
-      if (!job->dependencies.empty()) state.dependent.set(id, job);
-      if (!job->sched_nodes.empty()) state.planned.set(id, job);
-      if (is_timed(*job)) state.timed.set(id, job);
-    } else if (!job->state.finished()) {
-      state.active.set(id, job);
-    }
-    if (job->fed && job->fed->due) state.federation_timers.set(id, job);
-    if (!job->staged_out()) state.buffered.set(id, job);
+  state.jobs.for_each([&](std::uint64_t, const auto& job) {
+    index_job(state, job);
+    if (job->state.pending()) state.pending_tasks += job->pending_count();
     if (job->array && job->array->task != kNoVal32)
       state.array_tasks.set(std::uint64_t{job->array->array_job.v} << 32 | job->array->task,
                             std::make_shared<const JobId>(job->id));

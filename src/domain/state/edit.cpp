@@ -13,6 +13,7 @@
 #include "state/faulty_nodes.hpp"
 #include "state/format.hpp"
 #include "state/het_components.hpp"
+#include "state/job_indexes.hpp"
 #include "state/job_purge.hpp"
 #include "state/licenses.hpp"
 #include "state/lifetime_rules.hpp"
@@ -37,6 +38,8 @@ namespace node_flag = model::node_flag;
 
 /// From this format on, an expedited job that is held instead shows as REQUEUE_HOLD.
 constexpr std::uint16_t kShowsRequeueHold = 17;
+/// From this format on, gang scheduling uses a node as soon as a completing job has left it.
+constexpr std::uint16_t kResumesOnCleanedNodes = 18;
 
 constexpr std::uint64_t task_key(JobId array_job, std::uint32_t task) {
   return std::uint64_t{array_job.v} << 32 | task;
@@ -128,6 +131,8 @@ void put_job(ClusterState& state, Job job) {
   const bool was_finished = old && old->state.finished();
   if (old && (old->state != job.state || old->runs_elsewhere() != job.runs_elsewhere()))
     state.dependencies_stale = state.turns_stale = true;
+  if (state.format >= kResumesOnCleanedNodes && old && old->completing_nodes.size() != job.completing_nodes.size())
+    state.turns_stale = true;
   if (!job.state.suspended()) job.waits_turn = false;
   if (job.state.pending() && job.eligible_time && !job.accrue_time) job.accrue_time = accrues_from(state, job);
   state.tasks_without_record += job.pending_count();
@@ -145,41 +150,7 @@ void put_job(ClusterState& state, Job job) {
   count_in_totals(state, old, job);
   if (old && runs(*old) && !runs(job)) count_rest(state, *old, job.end_time ? job.end_time : state.now);
   auto shared = std::make_shared<const Job>(std::move(job));
-  if (shared->state.pending()) {
-    state.pending.set(id.v, shared);
-  } else {
-    state.pending.erase(id.v);
-  }
-  if (shared->state.pending() && !shared->dependencies.empty()) {
-    state.dependent.set(id.v, shared);
-  } else {
-    state.dependent.erase(id.v);
-  }
-  if (shared->state.pending() && !shared->sched_nodes.empty()) {
-    state.planned.set(id.v, shared);
-  } else {
-    state.planned.erase(id.v);
-  }
-  if (is_timed(*shared)) {
-    state.timed.set(id.v, shared);
-  } else {
-    state.timed.erase(id.v);
-  }
-  if (!shared->state.pending() && !shared->state.finished()) {
-    state.active.set(id.v, shared);
-  } else {
-    state.active.erase(id.v);
-  }
-  if (!shared->staged_out()) {
-    state.buffered.set(id.v, shared);
-  } else if (shared->buffer) {
-    state.buffered.erase(id.v);
-  }
-  if (shared->fed && shared->fed->due) {
-    state.federation_timers.set(id.v, shared);
-  } else if (old && old->fed) {
-    state.federation_timers.erase(id.v);
-  }
+  index_job(state, shared);
   if (shared->fed) state.unsettled.push_back(id);
   state.jobs.set(id.v, shared);
   count_in_array(state, old, shared.get());
