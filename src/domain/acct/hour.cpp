@@ -136,7 +136,7 @@ void Hour::add_down(const Event& event, TimeS start, TimeS end) {
     take(each.amounts, tres, seconds);
   }
   const bool planned = (event.state & kStateBase) == static_cast<std::uint32_t>(NodeBase::future) ||
-                       ((event.state & node_flag::cloud) && (event.state & node_flag::powered_down));
+                       (event.state & node_flag::powered_down) != 0;
   add(overlap(start, end, cluster_start_, cluster_end_) - reserved_seconds, planned);
   for (Outage& each : outages_) take(each.amounts, tres, overlap(start, end, each.start, each.end));
 }
