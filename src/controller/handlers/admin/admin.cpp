@@ -120,7 +120,8 @@ bool may_become(const model::Node& node, std::uint32_t asked) {
   using model::NodeBase;
   const bool idle_or_down = node.base == NodeBase::down || node.base == NodeBase::idle;
   if (asked == static_cast<std::uint32_t>(NodeBase::future)) return idle_or_down || node.base == NodeBase::future;
-  if (asked == static_cast<std::uint32_t>(NodeBase::idle)) return idle_or_down && !node.has(flag::invalid_reg);
+  if (asked == static_cast<std::uint32_t>(NodeBase::idle))
+    return idle_or_down && !node.has(flag::invalid_reg | flag::reboot_issued);
   if (asked & flag::reboot_cancel) return node.has(flag::reboot_requested | flag::reboot_issued);
   if (asked & flag::undrain) return !node.has(flag::invalid_reg);
   if (!(asked & flag::resume) || node.has(flag::powering_down)) return true;
