@@ -7,6 +7,7 @@
 #include "io/clock.hpp"
 #include "leader/absence.hpp"
 #include "translate/info.hpp"
+#include "translate/launch.hpp"
 #include "wire/msg/daemon_control.hpp"
 #include "wire/msg/kill_job.hpp"
 #include "wire/msg/node_registration.hpp"
@@ -31,16 +32,17 @@ bool may_have_lost_jobs(const Node& node, TimeS now, std::int64_t ping_interval_
   return !node.jobs.empty() && now - node.boot_time < kClockSkewMaxS + 2 * ping_interval_s;
 }
 
-/// A node that is DOWN is told nothing until a ping makes it register, and without SlurmdTimeout there is none.
-void abort_lost_jobs(const state::ClusterState& state, const Node& before, const Node& node, Delivery& delivery) {
-  if (before.base == NodeBase::down) return;
-  for (const auto* jobs : {&before.jobs, &before.completing_jobs})
-    for (const JobId job : *jobs) {
-      wire::KillJob message;
-      message.step_id.job_id = job;
-      message.time = state.now;
-      delivery.tell_node(node, wire::MsgType::REQUEST_ABORT_JOB, message);
-    }
+/// The state has dropped the node's jobs without waiting for it, although its daemon may respond. A silent node is
+/// cleaned up when it registers.
+bool has_abandoned_jobs(const Node& before, const Node& node) {
+  if (before.base == NodeBase::down || !is_monitored(before) || node.slurms) return false;
+  return node.asleep() || (node.base == NodeBase::down && !node.has(model::node_flag::no_respond));
+}
+
+/// A DOWN node was resumed, or marked as not responding by UNDRAIN.
+bool needs_registration(const Node& before, const Node& node) {
+  return before.base == NodeBase::down &&
+         (node.base != NodeBase::down || (node.flags & ~before.flags & model::node_flag::no_respond) != 0);
 }
 
 /// With SlurmdTimeout=0, only these nodes are pinged. Source: slurm 26.05 src/slurmctld/ping_nodes.c ping_nodes().
@@ -97,7 +99,7 @@ void NodeMonitor::start() {
   beaten_ = started_ = energy_asked_ = now;
   const auto state = context_.replica.snapshot();
   changeable_ = state->settings.features.changeable;
-  last_nodes_ = state->nodes;
+  last_state_ = state;
   timer_.start(1000, 1000);
   watched_.clear();
   state->nodes.for_each([&](std::uint64_t, const auto& node) {
@@ -116,19 +118,61 @@ void NodeMonitor::start() {
 void NodeMonitor::look() {
   if (!timer_.running()) return;
   const auto state = context_.replica.snapshot();
-  PersistentMap<Node>::diff(last_nodes_, state->nodes, [&](std::uint64_t id, const auto& before, const auto& node) {
-    const auto watch = watched_.find(static_cast<model::NodeId>(id));
-    if (watch != watched_.end() && before && node && before->base == NodeBase::down && node->base != NodeBase::down)
+  const auto last = std::exchange(last_state_, state);
+  PersistentMap<Node>::diff(last->nodes, state->nodes, [&](std::uint64_t, const auto& before, const auto& node) {
+    if (!before || !node) return;
+    if (const auto watch = watched_.find(node->id); watch != watched_.end() && needs_registration(*before, *node))
       watch->second.is_resumed = true;
-    if (context_.config->slurmd_timeout == 0 && before && node && node->base == NodeBase::down)
-      abort_lost_jobs(*state, *before, *node, delivery_);
+    if (!has_abandoned_jobs(*before, *node)) return;
+    std::vector<std::shared_ptr<const model::Job>> runs;
+    for (const auto* jobs : {&before->jobs, &before->completing_jobs})
+      for (const JobId job : *jobs) runs.push_back(last->jobs.get(job.v));
+    if (!runs.empty()) io::spawn(terminate_runs(node->id, std::move(runs)));
   });
-  last_nodes_ = state->nodes;
+}
+
+io::Task<> NodeMonitor::terminate_runs(model::NodeId id, std::vector<std::shared_ptr<const model::Job>> runs) {
+  // The node tells runs apart by their start times, so no later run may start in the same second as one of these.
+  if (std::ranges::any_of(runs, [](const auto& run) { return run->start_time >= io::now(); })) {
+    auto pause = io::sleep(context_.loop, 1000);
+    co_await pause;
+  }
+  auto turn = gate_.enter();
+  co_await turn;
+  bool responds = true;
+  for (std::size_t i = 0; i < runs.size() && responds; ++i) {
+    auto terminating = terminate_run(id, runs[i]);
+    responds = co_await terminating;
+  }
+  gate_.leave();
+  // As in Slurm, a node that responds returns to service. Without SlurmdTimeout, no ping would notice it.
+  if (responds && context_.config->slurmd_timeout == 0 && context_.config->ret2service == 2 && watched_.contains(id))
+    watched_.at(id).is_resumed = true;
+}
+
+io::Task<bool> NodeMonitor::terminate_run(model::NodeId id, std::shared_ptr<const model::Job> run) {
+  const auto state = context_.replica.snapshot();
+  const Node* node = state->node(id);
+  if (!node || !timer_.running()) co_return false;
+  if (std::ranges::binary_search(node->jobs, run->id)) co_return true;  // its next run replaces this one
+  wire::KillJob message = kill_job_message(*state, *run);
+  if (!run->state.completing()) message.job_state = static_cast<std::uint32_t>(model::JobBase::node_fail);
+  // With --no-kill the run continues on other nodes, and its tasks on this one get SIGKILL.
+  const model::Job* job = state->job(run->id);
+  const bool continues =
+      job && job->restart_count == run->restart_count && (job->state.running() || job->state.suspended());
+  const auto type = continues ? wire::MsgType::REQUEST_ABORT_JOB : wire::MsgType::REQUEST_TERMINATE_JOB;
+  auto call = delivery_.ask(*node, type, codec::pack(message, node_version(*node)));
+  const Result<rpc::Response> response = co_await call;
+  if (!response)
+    log(Level::warn, "job.abort_failed",
+        {{"job_id", run->id.v}, {"node", node->config.name}, {"error", response.error().text}});
+  co_return response.has_value();
 }
 
 void NodeMonitor::stop() {
   timer_.stop();
-  last_nodes_ = {};
+  last_state_.reset();
   silent_since_.clear();
   for (const auto& [id, watch] : watched_)
     if (watch.silent) silent_since_[id] = watch.last_heard;

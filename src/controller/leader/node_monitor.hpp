@@ -36,12 +36,16 @@ class NodeMonitor {
     TimeS asked;      // last ping
     TimeS look_again; // ask for another registration then: jobs too young to be missed stood in the last one
     bool silent = false;
-    bool is_resumed = false;  // it has left the state DOWN since the last beat
+    bool is_resumed = false;  // it is or was DOWN, and is asked to register at the next beat
   };
   void beat();
   void note_silent_nodes();
   io::Task<> ping(model::NodeId id, bool wants_registration);
   io::Task<> set_down(std::vector<model::NodeId> overdue);
+  /// Tries once; the node's next registration lists what is left. `runs`: the jobs before they lost the node.
+  io::Task<> terminate_runs(model::NodeId id, std::vector<std::shared_ptr<const model::Job>> runs);
+  /// False if the node cannot be reached.
+  io::Task<bool> terminate_run(model::NodeId id, std::shared_ptr<const model::Job> run);
   io::Task<> check_health(model::NodeId id);
   io::Task<> ask_energy(model::NodeId id);
   io::Task<> send(model::NodeId id, wire::MsgType type, std::shared_ptr<const std::string> body = nullptr);
@@ -59,7 +63,7 @@ class NodeMonitor {
   std::size_t sending_ = 0;
   bool is_setting_down_ = false;
   std::map<model::NodeId, Watch> watched_;
-  PersistentMap<model::Node> last_nodes_;
+  std::shared_ptr<const state::ClusterState> last_state_;
   std::set<model::NodeId> rebooting_;  // get a health check when they are back
   TimeS beaten_, started_, energy_asked_;
   std::vector<std::string> changeable_;           // features, as of the last call for registrations

@@ -112,6 +112,12 @@ class Arrays(unittest.TestCase):
             c.run("scontrol", "update", "nodename=n2", "state=resume")
 
 
+def set_down_unnoticed(site):
+    """flurmctld does not tell a silent node to terminate its jobs."""
+    for state in ("noresp", "down"):
+        site.run("scontrol", "update", "nodename=n1", "state=" + state, "reason=test")
+
+
 class LateFailure(unittest.TestCase):
     def test_a_prolog_that_fails_after_the_job_has_moved(self):
         c = self.enterContext(ConfiguredVariant("Prolog={etc}/prolog", nodes=2, scripts={
@@ -119,7 +125,7 @@ class LateFailure(unittest.TestCase):
         c.gate("fail")
         job = c.submit(script="sleep 600")
         c.wait_text("waiting", "\n")
-        c.run("scontrol", "update", "nodename=n1", "state=down", "reason=test")
+        set_down_unnoticed(c)
         c.wait_reason(job, "BeginTime", 60)
         c.start_now(job)
         c.wait_state(job, "RUNNING", seconds=60)
@@ -146,7 +152,7 @@ class Cleanup(unittest.TestCase):
     @unittest.skipIf(UNDER_SLURMCTLD, "slurmctld terminates jobs on a node that is set down")
     def test_a_job_that_ended_while_its_node_was_down(self):
         c = self.start()
-        c.run("scontrol", "update", "nodename=n1", "state=down", "reason=test")
+        set_down_unnoticed(c)
         c.open_gate("end")
         c.wait_log("slurmctld", "job.batch_complete")
         c.run("scontrol", "update", "nodename=n1", "state=resume")

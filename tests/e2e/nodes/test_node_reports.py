@@ -64,7 +64,8 @@ class Registration(unittest.TestCase):
         with Cluster(nodes=1) as self.c:
             running = self.c.submit("--no-requeue", script="echo $$ >pid; exec sleep 600")
             self.c.wait_text("pid", "\n")
-            self.c.run("scontrol", "update", "nodename=n1", "state=down", "reason=test")
+            for state in ("noresp", "down"):  # a silent node is not told to terminate its jobs
+                self.c.run("scontrol", "update", "nodename=n1", "state=" + state, "reason=test")
             self.c.run("scontrol", "update", "nodename=n1", "state=resume")
             wait_for(lambda: not os.path.exists("/proc/" + self.c.read("pid").strip()), 30, "the end of the stray job")
             completed = self.c.wait_end(self.c.submit())["JobId"]
