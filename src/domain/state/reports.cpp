@@ -8,6 +8,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
+#include "state/node_rules.hpp"
 #include "state/pending_rules.hpp"
 #include "state/power.hpp"
 
@@ -57,7 +58,11 @@ void add(ClusterState& state, Report report) {
                      report.job && last->job->id == report.job->id && !report.step &&
                      last->job->restart_count == report.job->restart_count;
   if (again && !report.payload) report.payload = last->payload;
-  report.number = again ? last->number : state.next_report++;
+  // Of two events in one second, slurmdbd would keep the first one's state.
+  const bool same_event = state.format >= kReportsPlannedDown && last && last->sequence == report.sequence &&
+                          last->kind == Kind::node_down && report.kind == Kind::node_down &&
+                          last->node->id == report.node->id;
+  report.number = again || same_event ? last->number : state.next_report++;
   state.step_reports += report.about_step() ? 1 : 0;
   const std::uint64_t number = report.number;
   state.reports.set(number, std::make_shared<const Report>(std::move(report)));
@@ -156,6 +161,51 @@ bool out_of_use(const Node& node) {
   if (node.power.managed && node.has(node_flag::cloud) && node.has(node_flag::powered_down)) return true;
   if (node.base == model::NodeBase::down) return true;
   return node.has(node_flag::drain | node_flag::fail) && node.jobs.empty() && node.completing_jobs.empty();
+}
+
+bool has_open_event(const Node& node) {
+  return out_of_use(node) || node.base == model::NodeBase::future ||
+         (node.power.managed && node.has(node_flag::powered_down));
+}
+
+/// Whether the open event of a node is replaced. As in Slurm, it outlasts the end of a reboot.
+bool starts_new_event(const Node& before, const Node& now) {
+  const auto becomes = [&](model::NodeBase base) { return before.base != base && now.base == base; };
+  if (before.has(node_flag::reboot_issued) && before.boot_time != now.boot_time) return false;
+  constexpr std::uint32_t kRecorded = node_flag::drain | node_flag::fail | node_flag::powered_down |
+                                      node_flag::reboot_requested | node_flag::reboot_issued;
+  return ((before.flags ^ now.flags) & kRecorded) != 0 || before.reason != now.reason ||
+         becomes(model::NodeBase::down) || becomes(model::NodeBase::future);
+}
+
+std::string event_reason(const ClusterState& state, const Node& before, const Node& now) {
+  if (now.base == model::NodeBase::future && before.base != now.base) return "Set to State=FUTURE";
+  if (!before.has(node_flag::powering_down) || !now.has(node_flag::powered_down)) return now.reason;
+  const bool is_early = state.now - before.power.since <= power_times(state, before).suspend;
+  return is_early ? "Powered down after resume" : "Powered down after SuspendTimeout";
+}
+
+/// The leader is about to act on a request, so this state needs no event of its own.
+bool is_transient(const Node& node) {
+  if (node.has(node_flag::powered_down))
+    return node.has(node_flag::power_up | node_flag::power_down) && !out_of_use(node);
+  return node.has(node_flag::reboot_requested) && !node.has(node_flag::no_respond) && out_of_use(node);
+}
+
+/// An event stays open while its node is powering down.
+void report_node_event(ClusterState& state, const Node& before, const std::shared_ptr<const Node>& now) {
+  const bool was_powering_down = before.has(node_flag::powering_down);
+  if (now->has(node_flag::powering_down) && !(was_powering_down && out_of_use(*now))) return;
+  if (!was_powering_down && is_transient(*now)) return;
+  if (has_open_event(*now)) {
+    if (has_open_event(before) && !starts_new_event(before, *now)) return;
+    auto recorded = std::make_shared<Node>(*now);
+    recorded->reason = event_reason(state, before, *now);
+    return add(state, {.kind = Kind::node_down, .node = std::move(recorded)});
+  }
+  const bool appears = before.base == model::NodeBase::unknown && !state.migration.beside_slurm();
+  if ((has_open_event(before) || was_powering_down || appears) && now->base != model::NodeBase::unknown)
+    add(state, {.kind = Kind::node_up, .node = now});
 }
 
 /// What is set while the node is out of use is reported when it returns.
@@ -265,7 +315,9 @@ void report_node(ClusterState& state, const Node& before, const std::shared_ptr<
   if (!reporting(state)) return;
   const bool out = out_of_use(*now), was_out = out_of_use(before);
   const bool appears = before.base == model::NodeBase::unknown && !state.migration.beside_slurm();
-  if (out && (!was_out || before.reason != now->reason || before.base != now->base)) {
+  if (state.format >= kReportsPlannedDown) {
+    report_node_event(state, before, now);
+  } else if (out && (!was_out || before.reason != now->reason || before.base != now->base)) {
     add(state, {.kind = Kind::node_down, .node = now});
   } else if (!out && (was_out || appears) && now->base != model::NodeBase::unknown) {
     add(state, {.kind = Kind::node_up, .node = now});
@@ -306,7 +358,8 @@ Reply apply_to(ClusterState& state, const ReportAll& command) {
   std::vector<std::shared_ptr<const Node>> nodes;
   state.nodes.for_each([&](std::uint64_t, const auto& node) {
     const bool out = node->base == model::NodeBase::down || node->has(node_flag::drain | node_flag::fail) ||
-                     (state.format >= kReportsCloudNodesAgain && out_of_use(*node));
+                     (state.format >= kReportsCloudNodesAgain && out_of_use(*node)) ||
+                     (state.format >= kReportsPlannedDown && has_open_event(*node));
     if (!node->removed && out) nodes.push_back(node);
     return true;
   });

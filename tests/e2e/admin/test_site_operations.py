@@ -111,6 +111,24 @@ class Nodes(unittest.TestCase):
         wait_for(lambda: c.node("n1")["State"] == "IDLE", 30, "the node's return")
         self.assertEqual(c.node("n1").get("ResumeAfterTime"), "None")
 
+    def test_jobs_are_terminated_when_their_node_is_set_down(self):
+        c = self.enterContext(Configured("SlurmdTimeout=3000", "ReturnToService=0", "Epilog={etc}/epilog",
+                                         scripts={"epilog": "echo epilog.$SLURM_JOB_USER >>ran"}, release="24.11"))
+        job = c.submit("-oout", script="trap 'echo term >>ran; exit' TERM; echo up >>ran; sleep 600 & wait; sleep 1")
+        c.wait_text("ran", "up")
+        c.run("scontrol", "update", "node=n1", "state=down", "reason=dead")
+        c.wait_text("ran", "epilog")
+        self.assertEqual(c.words("ran"), ["up", "term", "epilog." + c.job(job)["UserId"].partition("(")[0]])
+        self.assertIn("DUE TO NODE FAILURE", c.read("out"))
+        self.assertEqual((c.state(job), c.node("n1")["State"]), ("PENDING", "DOWN"))
+
+    def test_no_kill_does_not_shrink_a_job_that_has_not_begun(self):
+        c = self.enterContext(Configured("RebootProgram=/bin/true", "ResumeTimeout=600", nodes=2, release="24.11"))
+        job = c.submit("-N2", "--no-kill", "--reboot", user="root")
+        c.wait_state(job, "CONFIGURING")
+        c.run("scontrol", "update", "node=n2", "state=down", "reason=dead")
+        c.wait_state(job, "PENDING")
+
     def test_power_commands_without_a_suspend_time(self):
         c = self.enterContext(Configured(
             "SuspendProgram={etc}/suspend", "ResumeProgram={etc}/resume", "SuspendTime=-1", "SuspendTimeout=1", nodes=2,

@@ -14,6 +14,7 @@
 #include "state/features.hpp"
 #include "state/format.hpp"
 #include "state/lifetime_rules.hpp"
+#include "state/node_rules.hpp"
 #include "state/power.hpp"
 #include "state/reboot.hpp"
 #include "state/resize.hpp"
@@ -92,7 +93,8 @@ std::vector<JobId> lost_jobs(const ClusterState& state, const Node& node, const 
 }
 
 /// --no-kill: the job goes on with the nodes that it has left. A batch job needs the node of its script.
-bool goes_on_without(const Job& job, const std::string& node_name) {
+bool goes_on_without(const ClusterState& state, const Job& job, const std::string& node_name) {
+  if (state.format >= kRequeuesConfiguringJobs && job.state.has(model::job_flag::configuring)) return false;
   return job.request->kill_on_node_fail == 0 && job.allocation->shares.size() > 1 &&
          !(job.request->batch && job.batch_host == node_name);
 }
@@ -106,7 +108,7 @@ void fail_on_node(ClusterState& state, JobId id, const std::string& node_name) {
   const bool may_have_finished = is_unconfirmed(state, *state.job(id));
   const model::NodeId node = state.node(node_name)->id;
   tell_node_failed(state, id, node);
-  if (goes_on_without(*state.job(id), node_name)) return take_node_from_job(state, id, node);
+  if (goes_on_without(state, *state.job(id), node_name)) return take_node_from_job(state, id, node);
   edit_job(state, id, [&](Job& changed) { changed.failed_node = node_name; });
   const Job& job = *state.job(id);
   constexpr auto kEnd = Effect::End::terminate;
@@ -119,6 +121,48 @@ void fail_on_node(ClusterState& state, JobId id, const std::string& node_name) {
       edit_job(state, id, [](Job& changed) { changed.exit_code = 1; });
     end_running(state, id, JobBase::node_fail, JobReason::down_node, kEnd);
   }
+}
+
+bool is_in_maintenance(const ClusterState& state, const Node& node) {
+  return std::ranges::any_of(state.reservations, [&](const auto& reservation) {
+    return reservation->has(model::resv_flag::maint) && reservation->active(state.now) && reservation->find(node.id);
+  });
+}
+
+/// Whether a reboot that the controller has not issued sets the node DOWN.
+bool reboot_is_failure(const ClusterState& state, const Node& node, bool had_jobs) {
+  if (state.settings.return_to_service == 2) return false;
+  if (state.format < kChecksIdleReboots) return had_jobs;
+  if (node.base == NodeBase::unknown || node.base == NodeBase::future || is_in_maintenance(state, node)) return false;
+  const bool is_from_backup = node.last_response <= state.restored.backup_time;  // it misses later, planned reboots
+  return had_jobs || !(node.has(node_flag::drain) || is_from_backup);
+}
+
+void set_down_after_reboot(const ClusterState& state, Node& node) {
+  node.base = NodeBase::down;
+  if (state.format >= kChecksIdleReboots) {
+    if (node.has(node_flag::reboot_requested)) {
+      if (node.next_state != kNoVal32 && node.next_state & node_flag::undrain) node.flags &= ~node_flag::drain;
+      node.flags &= ~node_flag::reboot_requested;
+      node.next_state = kNoVal32;
+    } else if (!node.reason.empty() && !node.reason.starts_with(kNotResponding)) {
+      return;
+    }
+  }
+  set_reason(state, node, std::string(kRebooted), state.settings.slurm_user);
+}
+
+/// Applies ReturnToService to a DOWN node that has registered.
+void return_to_service(const ClusterState& state, Node& node) {
+  const bool was_silent = node.reason.starts_with(kNotResponding);
+  if (state.settings.return_to_service != 2 && !(state.settings.return_to_service == 1 && was_silent)) return;
+  const bool reboot_timed_out = node.next_state != kNoVal32 && node.reason.contains("reboot timed out");
+  if (state.format >= kKeepsNextState && reboot_timed_out && !node.has(node_flag::reboot_requested))
+    return return_from_reboot(state, node);
+  node.base = base_in_use(node);
+  if (state.format >= kForgetsResumeAfter && !node.has(node_flag::drain)) node.resume_after = {};
+  if (!node.has(node_flag::drain | node_flag::fail)) node.reason.clear();
+  restore_drain_reason(state, node);
 }
 
 }  // namespace
@@ -160,6 +204,7 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
     if (is_unconfirmed(state, *state.job(job))) return false;
     return state.format < kWaitsForNodes || state.job(job)->start_time < report.boot_time;
   });
+  const bool has_failed = rebooted && reboot_is_failure(state, *known, had_jobs);
   // A reboot ended whatever ran before it, also what this node was not the batch host of.
   std::vector<JobId> died;
   if (rebooted && known->features_wanted.empty())
@@ -215,26 +260,16 @@ Reply apply_to(ClusterState& state, const RegisterNode& report) {
       if (has_rebooted(node) && !as_before) return_from_reboot(state, node);
       return;
     }
-    if (rebooted && had_jobs && state.settings.return_to_service != 2) {
-      node.base = NodeBase::down;
-      set_reason(state, node, std::string(kRebooted), state.settings.slurm_user);
-      return;
-    }
+    if (has_failed) return set_down_after_reboot(state, node);
     if (node.base == NodeBase::unknown) node.base = base_in_use(node);
-    if (node.base == NodeBase::down) {
-      const bool was_silent = node.reason.starts_with(kNotResponding);
-      if (state.settings.return_to_service == 2 || (state.settings.return_to_service == 1 && was_silent)) {
-        node.base = base_in_use(node);
-        if (state.format >= kForgetsResumeAfter && !node.has(node_flag::drain)) node.resume_after = {};
-        if (!node.has(node_flag::drain | node_flag::fail)) node.reason.clear();
-        restore_drain_reason(state, node);
-      }
-    }
+    if (node.base == NodeBase::down) return_to_service(state, node);
   });
   for (const auto& list : {died, lost})
     for (JobId job : list)
       if (const Job& now = *state.job(job); now.state.running() || now.state.suspended())
         fail_on_node(state, job, report.name);
+  if (state.format >= kChecksIdleReboots && has_failed && state.node(id)->base == NodeBase::down)
+    take_node_down(state, id, "", state.settings.slurm_user);
   if (woke) {
     if (state.node(id)->has(node_flag::invalid_reg)) fail_jobs_on(state, id);
     name_devices(state, id);
@@ -358,6 +393,23 @@ Errc change_state(ClusterState& state, model::NodeId id, std::uint32_t asked, co
   return Errc::success;
 }
 
+/// The node already has the state and the reason that the command sets.
+bool repeats_update(const ClusterState& state, const Node& node, const UpdateNodes& command) {
+  if (state.format < kRefinesNodeUpdates || command.reason != node.reason) return false;
+  if (!command.state) return true;
+  if (*command.state == static_cast<std::uint32_t>(NodeBase::down)) return node.base == NodeBase::down;
+  return node.has(*command.state & (node_flag::drain | node_flag::fail));
+}
+
+void finish_state_change(const ClusterState& state, Node& node, std::uint32_t asked) {
+  if (node.has(node_flag::reboot_requested | node_flag::reboot_issued)) return;
+  node.next_state = kNoVal32;
+  if (!(asked & (node_flag::resume | node_flag::undrain)) || !node.jobs.empty() || node.asleep()) return;
+  if (node.last_response) node.last_response = state.now;  // a reboot before this moment is not unexpected
+  if (node.base == NodeBase::down && state.settings.return_to_service == 2)
+    node.flags |= node_flag::no_respond;  // the leader asks it to register
+}
+
 /// Devices that have files are as many as there are: their number can only become what it was, or none.
 /// Source: slurm 22.05 src/common/gres.c _node_reconfig_test().
 bool gres_may_become(const ClusterState& state, const Node& node, const std::string& gres) {
@@ -407,12 +459,15 @@ Reply apply_to(ClusterState& state, const UpdateNodes& command) {
       if (command.hostname) node.config.hostname = *command.hostname;
       if (command.features) node.config.features = node.features_active = *command.features;
       if (command.features_active) node.features_active = *command.features_active;
-      if (command.reason) set_reason(state, node, *command.reason, command.uid);
+      if (command.reason && !repeats_update(state, node, command))
+        set_reason(state, node, *command.reason, command.uid);
     });
     if (command.state) {
       const std::uint32_t before = state.node(id)->state_number();
       const Errc code = change_state(state, id, *command.state, command);
       if (code != Errc::success) reply.code = code;
+      if (code == Errc::success && state.format >= kRefinesNodeUpdates)
+        edit_node(state, id, [&](Node& node) { finish_state_change(state, node, *command.state); });
       const std::uint32_t after_s = command.resume_after_s.value_or(kInfinite32);
       if (command.resume_after_s || (state.node(id)->resume_after && state.node(id)->state_number() != before))
         edit_node(state, id,

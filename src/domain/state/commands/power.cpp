@@ -11,6 +11,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
+#include "state/node_rules.hpp"
 #include "state/reboot.hpp"
 
 namespace flurm::state {
@@ -147,6 +148,16 @@ void name_devices_of(ClusterState& state, const Node& node, const model::GresPoo
   }
 }
 
+/// ResumeProgram will run whatever the node's state, so its jobs are lost.
+void force_power_up(ClusterState& state, model::NodeId id) {
+  edit_node(state, id, [](Node& node) {
+    node.flags &= ~(node_flag::powering_up | node_flag::powering_down | node_flag::power_down);
+    node.flags |= node_flag::powered_down | node_flag::power_up;
+  });
+  for (const JobId job : std::vector<JobId>(state.node(id)->completing_jobs)) node_cleaned(state, job, id);
+  fail_jobs_on(state, id);
+}
+
 }  // namespace
 
 PowerTimes power_times(const ClusterState& state, const Node& node) {
@@ -228,6 +239,7 @@ void configure_node(const ClusterState& state, Node& node, const model::NodeConf
 
 void ask_for_power(ClusterState& state, model::NodeId id, std::uint32_t asked, std::uint32_t uid) {
   if (!(asked & node_flag::power_down)) {
+    if (state.format >= kForcesPowerUp && asked & node_flag::powered_down) return force_power_up(state, id);
     edit_node(state, id, [](Node& node) {
       // Of one that is powering up, ResumeProgram is asked once more.
       if (node.has(node_flag::powering_up))

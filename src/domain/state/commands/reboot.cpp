@@ -9,6 +9,7 @@
 #include "state/edit.hpp"
 #include "state/format.hpp"
 #include "state/lifetime_rules.hpp"
+#include "state/node_rules.hpp"
 #include "state/power.hpp"
 
 namespace flurm::state {
@@ -20,6 +21,8 @@ namespace node_flag = model::node_flag;
 
 /// "disks : reboot issued"
 void add_reason(const ClusterState& state, Node& node, std::string_view words) {
+  if (state.format >= kKeepsNextState && node.reason.contains(words))
+    return set_reason(state, node, std::string(node.reason), state.settings.slurm_user);
   const bool more = !node.reason.empty() && node.reason.find(words) == node.reason.npos;
   set_reason(state, node, more ? node.reason + " : " + std::string(words) : std::string(words),
              state.settings.slurm_user);
@@ -34,7 +37,12 @@ bool can_begin(const Node& node) {
 bool is_late(const ClusterState& state, const Node& node, TimeS now) {
   if (!node.has(node_flag::reboot_issued) || !node.reboot_asked) return false;
   const std::uint32_t for_features_s = node.features_wanted.empty() ? 0 : state.settings.features.boot_time_s;
-  return node.reboot_asked + std::int64_t{std::max(state.settings.reboot_timeout_s, for_features_s)} < now;
+  std::uint32_t timeout_s = state.settings.reboot_timeout_s;
+  if (state.format >= kKeepsNextState) {
+    timeout_s = power_times(state, node).resume;
+    if (timeout_s == kInfinite16) return false;
+  }
+  return node.reboot_asked + std::int64_t{std::max(timeout_s, for_features_s)} < now;
 }
 
 bool was_drained_for_reboot(const Node& node) {
@@ -75,10 +83,12 @@ void reboot_nodes(ClusterState& state, TimeS unheard_until) {
   for (model::NodeId id : late) {
     edit_node(state, id, [&](Node& node) {
       node.flags &= ~node_flag::reboot_issued;
-      if (state.format < kKeepsDrains || was_drained_for_reboot(node)) node.flags &= ~node_flag::drain;
+      if (state.format < kKeepsNextState) {
+        if (state.format < kKeepsDrains || was_drained_for_reboot(node)) node.flags &= ~node_flag::drain;
+        node.next_state = kNoVal32;
+      }
       node.reboot_asked = {};
       node.features_wanted.clear();
-      node.next_state = kNoVal32;
       node.base = NodeBase::down;
       add_reason(state, node, "reboot timed out");
     });
