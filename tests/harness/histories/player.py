@@ -128,7 +128,7 @@ class SlurmPlayer(Player):
         for each in events:
             stop = max(stop, each + MARGIN_SECONDS) if each < stop + MARGIN_SECONDS else stop
         # Slurm loses or doubles the usage of a job that ends while it is adding up that of the whole leap.
-        # FLURM skips this stop: its job may have started a step earlier, and would end there.
+        # FLURM stops a step before that: its job may have started a step earlier, and would end there.
         is_early = running and events[0] - now > 10 * MARGIN_SECONDS
         if is_early:
             stop = events[0] - 40
@@ -176,7 +176,7 @@ class FlurmPlayer(Player):
             return [each for each in differences(expected[view], seen, sum(map(len, self.site.job_names.values())))
                     if not self.is_known(each)]
 
-        self.stops = sorted(int(stop) for stop, who in expected["stops"].items() if who != ONLY_SLURM)
+        self.stops = sorted(int(stop) - STEP_SECONDS * (who == ONLY_SLURM) for stop, who in expected["stops"].items())
         found = look("client", self.act(step))
         rounds, deadline = 0, time.monotonic() + CLEANUP_TIMEOUT
         for view in (view for view in VIEWS if view in expected):
