@@ -6,6 +6,7 @@ import typing
 
 from harness.histories.history import STEP_SECONDS
 from harness.histories.intended_entry import row_of
+from harness.histories.node_fields import normalized
 from harness.histories.views import Fields
 
 TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d")
@@ -72,6 +73,7 @@ def differences(expected: Fields, seen: Fields, jobs: int) -> list[Difference]:
             return expected.get("client//exit") != seen.get("client//exit")
         return field == row or (row in expected and row in seen and not NOT_COMPARED.fullmatch(field))
 
+    expected, seen = normalized(expected), normalized(seen)
     return [Difference(field, expected.get(field), seen.get(field))
             for field in sorted({field for field, _ in expected.items() ^ seen.items()})
             if counts(field) and not agree(field, expected.get(field), seen.get(field), jobs)]

@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterator
 
 from harness.histories.intended_entry import Intended, Past, row_of
+from harness.histories.intended_nodes import NODES
 from harness.histories.recording import Observation, Recording
 
 
@@ -82,6 +83,7 @@ INTENDED = (
              "job/[^/]*/AllocTRES", unset_while_pending),
     Intended("shows `(null)` for any job without a QOS", "shows an empty string if the requested one never existed",
              "job/[^/]*/QOS", unset_if_empty),
+    *NODES,
 )
 
 
