@@ -44,6 +44,19 @@ daemon::AuthenticationSettings authentication_of(const Setup& setup) {
           .node_user = setup.node_user};
 }
 
+void keep_changes_of_scontrol(state::Configure& command, const state::ClusterState& current) {
+  keep_partitions(command, conf::kKeepPartInfo | conf::kKeepPowerSaveSettings, current);
+  command.settings.priority.damping = current.settings.priority.damping;
+  for (model::NodeConfig& config : command.nodes) {
+    const model::Node* node = current.node(config.name);
+    if (!node) continue;
+    const model::NodeConfig of_file = std::exchange(config, node->config);
+    if (!node->has(model::node_flag::cloud)) continue;
+    config.address = of_file.address;  // to which it returns when it powers down
+    config.hostname = of_file.hostname;
+  }
+}
+
 }  // namespace
 
 std::unique_ptr<auth::Authenticator> make_authenticator(const Setup& setup, auth::Users& users) {
@@ -642,7 +655,7 @@ io::Task<Result<void>> Core::propose_configuration(bool at_start, std::shared_pt
   // A failover must not undo changes that were made with scontrol.
   const bool is_failover = at_start && !alone() && command.settings.digest == current->settings.digest;
   if (is_failover && command.audit_limits == current->audit_trail.limits) co_return Result<void>{};
-  if (is_failover) keep_partitions(command, conf::kKeepPartInfo | conf::kKeepPowerSaveSettings, *current);
+  if (is_failover) keep_changes_of_scontrol(command, *current);
   if (!at_start) keep_partitions(command, controller_.config->reconfig_flags, *current);
   state::Command audited = std::move(command);
   audited.audit_request = std::move(audit);

@@ -118,6 +118,13 @@ class Controllers(unittest.TestCase):
             self.lead(name)
             self.assertEqual(shown(), ["debug 10:00 7", "extra infinite 7"], name)
 
+        with open(os.path.join(os.path.dirname(c.conf), "flurm.conf"), "a") as file:
+            file.write("AuditMaxSize=7\n")
+        self.kill("ctl2")
+        self.assertEqual(c.local("up").returncode, 0)
+        self.lead("ctl2")
+        self.assertEqual(shown(), ["debug 10:00 7", "extra infinite 7"])
+
         with open(c.conf, "a") as file:
             file.write("PartitionName=edited Nodes=n1\n")
         self.kill("ctl1")
