@@ -68,7 +68,7 @@ const std::map<MsgType, Route>& routes() {
       {REQUEST_KILL_JOB, {kill_job, concerned}},
       {REQUEST_KILL_JOBS, {kill_jobs, concerned}},
       {REQUEST_JOB_REQUEUE, {requeue_job, concerned}},
-      {REQUEST_SUSPEND, {suspend_job, operators, kDenied}},
+      {REQUEST_SUSPEND, {suspend_job, concerned}},
       {REQUEST_TOP_JOB, {top_job, concerned}},
       {REQUEST_UPDATE_JOB, {update_job, concerned}},
       {REQUEST_CRONTAB, {crontab, concerned}},

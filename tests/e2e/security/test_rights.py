@@ -39,7 +39,7 @@ RIGHTS = (
     ("scontrol update job={running} timelimit+=1", OPERATORS),
     ("scontrol update step={running}.0 timelimit=50", MANAGERS),
     ("scontrol notify {running} hello", DAEMONS | OWNER),
-    ("sh -c 'scontrol suspend $0 && scontrol resume $0' {running}", OPERATORS),
+    ("sh -c 'scontrol suspend $0 && scontrol resume $0' {running}", OPERATORS | {"coordinator"}),
     ("signal_step", DAEMONS | OWNER),
     ("complete_step", DAEMONS | OWNER),
     ("complete_allocation", DAEMONS | OWNER),
@@ -180,6 +180,8 @@ class OfSlurmctld(unittest.TestCase):
         for request, allowed in RIGHTS:
             if request == "report_prolog" and not self.c.ours:
                 continue  # 22.05 takes it from anybody
+            if "suspend" in request and not self.c.ours:
+                allowed = OPERATORS  # later releases add coordinators
             with self.subTest(request):
                 self.assertEqual({role for role, user in USERS.items() if self.c.allows(request, user)}, allowed)
 

@@ -5,13 +5,14 @@
 #include <algorithm>
 
 #include "handlers/access/job_targets.hpp"
+#include "state/edit.hpp"
 
 namespace flurm::ctld {
 
 bool has_right(const Controller& c, std::uint32_t uid, JobRight right, const model::Job& job) {
-  if (uid == job.request->user_id || c.is_slurm_user(uid)) return true;
+  if ((uid == job.request->user_id && right != JobRight::suspend) || c.is_slurm_user(uid)) return true;
   if (right == JobRight::speak_for) return false;
-  return c.is_operator(uid) || (right == JobRight::manage && c.coordinates(uid, job.request->account));
+  return c.is_operator(uid) || (right != JobRight::use_files && c.coordinates(uid, job.request->account));
 }
 
 bool permits(const Controller& c, const Call& call, JobRight right, const model::Job& job) {
@@ -30,6 +31,16 @@ bool permits_managing(const Controller& c, const Call& call, const state::Cluste
   if (records.empty()) return permits(c, call, JobRight::manage, *any);
   return std::ranges::all_of(
       records, [&](const state::Target& each) { return permits(c, call, JobRight::manage, *state.job(each.job)); });
+}
+
+bool permits_suspending(const Controller& c, const Call& call, const state::ClusterState& state,
+                        const state::Target& target) {
+  if (c.is_operator(call.uid)) return true;
+  const auto may_suspend = [&](JobId id) { return permits(c, call, JobRight::suspend, *state.job(id)); };
+  const std::vector<state::Target> records = by_record(state, target);
+  return !records.empty() && std::ranges::all_of(records, [&](const state::Target& each) {
+    return std::ranges::all_of(state::components_of(state, each.job), may_suspend);
+  });
 }
 
 }  // namespace flurm::ctld

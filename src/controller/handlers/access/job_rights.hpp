@@ -7,9 +7,10 @@
 
 namespace flurm::ctld {
 
-/// The job's user, SlurmUser and root have all of these rights.
+/// SlurmUser and root have all of these rights, and the job's user all but `suspend`.
 enum class JobRight : std::uint8_t {
   manage,     ///< cancel, requeue, update: also operators, and coordinators of the job's account
+  suspend,    ///< suspend, resume: the same others
   use_files,  ///< read its script, write files in its user's name: also operators
   speak_for,  ///< report the end of the job or of a step, signal a step, write into its output: nobody else
 };
@@ -22,6 +23,10 @@ bool permits(const Controller& c, const Call& call, JobRight right, const model:
 /// The sender may manage every record of the target: the tasks of one array can have different accounts.
 bool permits_managing(const Controller& c, const Call& call, const state::ClusterState& state,
                       const state::Target& target);
+
+/// The same for suspending and resuming, which includes the other components of a heterogeneous job.
+bool permits_suspending(const Controller& c, const Call& call, const state::ClusterState& state,
+                        const state::Target& target);
 
 /// ScronParameters=explicit_scancel, for a request with these KILL_* flags.
 inline bool protects_cron_job(const conf::Config& config, const model::Job& job, std::uint16_t flags,

@@ -200,6 +200,8 @@ io::Task<Answer> suspend_job(Controller& c, Call call) {
   if (names_component(named)) co_return rc_answer(call, Errc::not_whole_het_job);
   auto targets = targets_of(c, *snapshot, call, request->job_id_str, request->step_id.job_id);
   if (!targets) co_return unknown_job(call, named, targets.error());
+  if (!std::ranges::all_of(*targets, [&](const auto& each) { return permits_suspending(c, call, *snapshot, each); }))
+    co_return rc_answer(call, Errc::access_denied);
   add_ended_tasks(*snapshot, *targets);
   auto proposal = c.replica.propose(attributed(
       call.audit, state::SuspendJobs{.targets = std::move(*targets), .uid = call.uid, .resume = request->op != 0}));
