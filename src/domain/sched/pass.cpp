@@ -274,6 +274,7 @@ void Pass::start_tasks(const QueueEntry& entry) {
   model::TaskSet left = many ? tasks_left(entry) : model::TaskSet{};
   if (many && left.empty()) return;
   do {
+    if (!array_has_room(job) && answers_[entry.job].makes_way) return;  // its first task waits for preempted jobs
     if (!array_has_room(job)) return answer(entry.job, JobReason::array_task_limit);
     if (!has_licenses(entry)) return wait_for_licenses(entry);
     if (const JobReason limit = assoc_limits_.before(job, entry.partition); limit != JobReason::none)

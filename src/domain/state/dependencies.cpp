@@ -6,6 +6,7 @@
 #include "model/job_size.hpp"
 #include "state/edit.hpp"
 #include "state/federation.hpp"
+#include "state/job_history_rules.hpp"
 #include "state/mail.hpp"
 
 namespace flurm::state {
@@ -55,9 +56,12 @@ Dependency::State test(const ClusterState& state, const Job& self, const Depende
                 : job                          ? progress_of(*job)
                                                : Progress{};
   if (!is.known) return State::fulfilled;  // forgotten, or never was
+  const auto has_flag = [&](std::uint32_t flag) {
+    return state.format >= kDependsOnStateFlags && dependency.task != kInfinite32 && job && job->state.has(flag);
+  };
   switch (dependency.type) {
     case Dependency::Type::after:
-      if (is.pending) return State::unfulfilled;
+      if (is.pending || has_flag(model::job_flag::configuring)) return State::unfulfilled;
       if (!dependency.after_minutes || !job) return State::fulfilled;
       return job->start_time && state.now - job->start_time >= std::int64_t{dependency.after_minutes} * 60
                  ? State::fulfilled
@@ -71,6 +75,7 @@ Dependency::State test(const ClusterState& state, const Job& self, const Depende
     case Dependency::Type::after_any:
       return is.finished ? State::fulfilled : State::unfulfilled;
     case Dependency::Type::after_not_ok:
+      if (has_flag(model::job_flag::special_exit)) return State::fulfilled;
       return !is.finished ? State::unfulfilled : is.good ? State::failed : State::fulfilled;
     case Dependency::Type::after_correspond:
       if (self.array && self.array->task != kNoVal32)

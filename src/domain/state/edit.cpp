@@ -13,6 +13,7 @@
 #include "state/faulty_nodes.hpp"
 #include "state/format.hpp"
 #include "state/het_components.hpp"
+#include "state/job_history_rules.hpp"
 #include "state/job_indexes.hpp"
 #include "state/job_purge.hpp"
 #include "state/licenses.hpp"
@@ -484,12 +485,17 @@ void node_cleaned(ClusterState& state, JobId id, model::NodeId cleaned) {
 
 namespace {
 
+/// A suspended job has not run since its suspension.
+void end_run(Job& job, TimeS now) {
+  const bool stood_still = job.state.suspended() && job.suspend_time;
+  if (stood_still) job.suspended_s += now - job.suspend_time;
+  job.end_time = stood_still ? job.suspend_time : now;
+}
+
 void end_one(ClusterState& state, JobId id, JobBase base, model::JobReason reason, Effect::End end,
              std::uint32_t extra_flags) {
   edit_job(state, id, [&](Job& job) {
-    const bool stood_still = job.state.suspended() && job.suspend_time;
-    if (stood_still) job.suspended_s += state.now - job.suspend_time;
-    job.end_time = stood_still ? job.suspend_time : state.now;
+    end_run(job, state.now);
     job.state = {base, job_flag::completing | extra_flags};
     job.reason = reason;
     job.state_desc.clear();
@@ -572,6 +578,13 @@ void requeue_one(ClusterState& state, JobId id, Effect::End end, bool hold, std:
   mail_requeue(state, *state.job(id));
   edit_job(state, id, [&](Job& job) {
     job.end_time = state.now;
+    if (state.format >= kHoldsRequeuedSuspended) {
+      end_run(job, state.now);
+      if (job.state.suspended() && !job.waits_turn) {
+        job.priority = 0;
+        job.reason = model::JobReason::held_admin;
+      }
+    }
     job.epilog_failed = !job.failed_node.empty() && expedites(state, job);  // a node that failed counts as that
     job.state = {JobBase::pending,
                  job_flag::completing | job_flag::requeue | (job.epilog_failed ? job_flag::expediting : 0)};

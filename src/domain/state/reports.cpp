@@ -8,6 +8,7 @@
 #include "state/commands/handlers.hpp"
 #include "state/edit.hpp"
 #include "state/format.hpp"
+#include "state/job_history_rules.hpp"
 #include "state/node_rules.hpp"
 #include "state/pending_rules.hpp"
 #include "state/power.hpp"
@@ -95,6 +96,15 @@ void add_start(ClusterState& state, const Job* before, const std::shared_ptr<con
   if (keeps && now->request->batch && (!before || before->restart_count != now->restart_count))
     report.payload = now->payload;
   add(state, std::move(report));
+}
+
+/// sacct's time windows omit a job without an eligible time. Slurm's have one if they have a begin time, as after a
+/// requeue, even while they are held or dependent.
+void add_eligible_at_end(ClusterState& state, const Job& pending) {
+  if (pending.eligible_time || pending.request->begin_time < pending.submit_time) return;
+  auto job = std::make_shared<Job>(pending);
+  job->eligible_time = state.now;
+  add_start(state, &pending, job);
 }
 
 /// Accounting keeps what a job had before it changed its size as a record of its own.
@@ -281,6 +291,8 @@ void report_job(ClusterState& state, const Job* before, const std::shared_ptr<co
   if (state.format >= kReportsTaskReasons && now->array && waits(*before) && now->state.ended() &&
       before->waited_for != JobReason::none)
     add_start(state, before, std::make_shared<const Job>(*before));
+  if (state.format >= kEligibleAfterDependencies && waits(*before) && now->state.ended())
+    add_eligible_at_end(state, *before);
   if (over(*now) && (!over(*before) || ends_differ(*before, *now)))
     add(state, {.kind = Kind::job_end, .time = now->end_time, .job = now});
 }

@@ -251,5 +251,23 @@ TEST(Reports, they_are_kept_with_the_state) {
   EXPECT_EQ(w.told(), "start PENDING, start RUNNING, start.batch, n2 down fan, end.batch 0, end COMPLETED");
 }
 
+TEST(Reports, a_dependent_job_is_not_eligible_at_its_begin_time) {
+  Accounted w;
+  w.use_newest_format();
+  const JobId first = w.submit();
+  SubmitJob later = w.job();
+  later.request.begin_time = w.now + 10;
+  later.dependencies = *model::parse_dependencies("afterany:" + std::to_string(first.v));
+  const JobId runs = w.run(later).job, cancelled = w.run(later).job;
+  w.now = w.now + 500;
+  w.told();
+  const std::uint64_t start = w.state.next_report;
+  w.cancel({{.job = cancelled}});
+  EXPECT_EQ(w.state.reports.find(start)->job->eligible_time, w.now) << "otherwise sacct omits it";
+  EXPECT_EQ(w.told(), "start PENDING, end CANCELLED");
+  w.cancel({{.job = first}});
+  EXPECT_EQ(w.at(runs).eligible_time, w.now);
+}
+
 }  // namespace
 }  // namespace flurm::state::test

@@ -52,6 +52,18 @@ TEST(Requeue, exit_codes_that_start_a_job_over) {
   EXPECT_NE(w.at(held).priority, 0u);
 }
 
+TEST(Requeue, after_is_not_satisfied_by_a_run_that_may_never_be_launched) {
+  World w;
+  w.use_newest_format();
+  w.state.settings.controller_prolog = true;
+  const JobId first = w.submit(), second = w.submit_after("after:" + std::to_string(first.v));
+  w.start(first);
+  ASSERT_TRUE(w.at(first).state.has(job_flag::configuring));
+  EXPECT_EQ(w.at(second).reason, JobReason::dependency);
+  w.cancel({{.job = first}});
+  EXPECT_EQ(w.at(second).reason, JobReason::none);
+}
+
 /// A job of --requeue=expedite that runs on the first node.
 JobId expedited(World& w) {
   SubmitJob submit = w.job();

@@ -6,6 +6,13 @@
 
 namespace flurm::state {
 
+/// `partition` is null if it has been deleted, and `scale` with priority/basic.
+inline std::uint32_t shown_priority(const model::PriorityScale* scale, const model::Job& job,
+                                    const model::Partition* partition) {
+  static const model::Partition kDeleted;
+  return model::priority_of(scale, job, partition ? *partition : kDeleted);
+}
+
 /// Construction visits every node, so share one among the jobs of a state. The state must outlive it.
 class ShownPriorities {
  public:
@@ -16,8 +23,7 @@ class ShownPriorities {
   /// In the job's first partition.
   std::uint32_t of(const model::Job& job) const {
     const std::string_view names = job.partition;
-    const model::Partition* partition = state_.partition(names.substr(0, names.find(',')));
-    return partition && scale_ ? model::priority_of(&*scale_, job, *partition) : job.priority;
+    return shown_priority(scale_ ? &*scale_ : nullptr, job, state_.partition(names.substr(0, names.find(','))));
   }
 
  private:

@@ -12,6 +12,7 @@
 #include "fmt/format.h"
 #include "model/job_attributes.hpp"
 #include "state/pending_rules.hpp"
+#include "state/shown_priority.hpp"
 #include "translate/allocation.hpp"
 #include "translate/effective_size.hpp"
 #include "translate/gpu_tres.hpp"
@@ -245,7 +246,7 @@ wire::DbdJobStart job_start_record(const Report& report, const RecordContext& c)
   m.het_job_offset = job.het ? job.het->offset : kNoVal32;
   m.partition = job.partition;
   const model::Partition* partition = partition_of(c.state, job);
-  m.priority = partition ? model::priority_of(c.scale, job, *partition) : job.priority;
+  m.priority = state::shown_priority(c.scale, job, partition);
   m.qos_id = job.qos;
   constexpr std::uint64_t kUsesDefaultQos = 1U << 27;  // USE_DEFAULT_QOS
   if (!(r.bitflags & kUsesDefaultQos)) m.qos_req = r.qos;

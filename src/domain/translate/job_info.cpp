@@ -14,6 +14,7 @@
 #include "model/tres.hpp"
 #include "state/burst_buffers.hpp"
 #include "state/pending_rules.hpp"
+#include "state/shown_priority.hpp"
 #include "translate/allocation.hpp"
 #include "translate/effective_size.hpp"
 #include "translate/info.hpp"
@@ -378,7 +379,7 @@ wire::JobInfo job_info(const state::ClusterState& state, const Job& job, std::ui
   info.time_limit = tried ? model::time_limit_in(job, *tried) : job.time_limit;
   if (tried && job.time_limit == kNoVal32 && job.partition.contains(',')) info.time_limit = tried->max_time;
   const model::Partition* partition = partition_of(state, job);
-  info.priority = partition ? model::priority_of(scale, job, *partition) : job.priority;
+  info.priority = state::shown_priority(scale, job, partition);
   if (job.state.suspended() && !job.waits_turn) info.priority = 0;
   set_partition_priorities(state, info, job, scale);
   const bool lacks_qos = state.books->qos.size() != 0 && !state.books->qos.find(job.qos);  // unknown, or deleted

@@ -24,7 +24,7 @@ def as_when_it_ended(past: Past, field: str, value: str) -> str | None:
 
 
 def succeeds_beyond_partition(past: Past, field: str, value: str) -> str:
-    is_update = re.search("scontrol (update job|release)", past.step)
+    is_update = re.search("scontrol (update job|release|u?hold)", past.step)
     return "0" if is_update and "Requested partition configuration" in past.now["client//errors"] else value
 
 
@@ -69,7 +69,7 @@ INTENDED = (
     Intended("keeps the accounting record of a job that has ended", "loses who cancelled it, and adds the signal of a "
              "timeout to its exit code, if it sends the record again after a restart",
              "sacct/[^/]*/(State|ExitCode)", as_when_it_ended),
-    Intended("reports success when it updates or releases a job that already exceeds its partition",
+    Intended("reports success when it updates, holds or releases a job that already exceeds its partition",
              "makes the change, but reports an error", "client//exit", succeeds_beyond_partition),
     Intended("rejects an account as its own parent, or an unknown one", "changes nothing, and reports success",
              "client//exit", fails_for_bad_parent),

@@ -7,6 +7,7 @@
 #include "base/hostlist.hpp"
 #include "base/log_places.hpp"
 #include "base/slurm_releases.hpp"
+#include "base/words.hpp"
 #include "conf/lines.hpp"
 #include "conf/power.hpp"
 #include "conf/slurm_conf.hpp"
@@ -289,6 +290,13 @@ io::Task<Answer> update_partition(Controller& c, Call call) {
     if (must_exist && !acct::partition_qos(*snapshot->books, &command.partition))
       co_return rc_answer(call, Errc::invalid_qos);
   }
+  const auto is_qos = [&](std::string_view each) {
+    const acct::Qos* qos = snapshot->books->find_qos(conf::lower(each));
+    return qos ? !qos->deleted : conf::lower(each) == "all";
+  };
+  if (snapshot->books->qos.size() != 0)
+    for (const std::string& list : {request->allow_qos.value_or(""), request->deny_qos.value_or("")})
+      if (!std::ranges::all_of(split_names(list), is_qos)) co_return rc_answer(call, Errc::invalid_qos);
   if (request->nodes && !set_partition_nodes(*snapshot, command.partition, *request->nodes))
     co_return rc_answer(call, Errc::invalid_node_name);
   if (const std::string topology = request->topology_name.value_or("");

@@ -10,6 +10,7 @@
 #include "state/edit.hpp"
 #include "state/federation.hpp"
 #include "state/het_components.hpp"
+#include "state/job_history_rules.hpp"
 #include "state/reservations.hpp"
 #include "state/time_limit.hpp"
 
@@ -105,7 +106,7 @@ Reply submit(ClusterState& state, const SubmitJob& command, JobId id = {},
     job.priority = next_priority(state, command.request);
   }
   const bool later = command.request.begin_time > state.now;
-  if (later) {
+  if (later && (job.dependencies.empty() || state.format < kEligibleAfterDependencies)) {
     job.eligible_time = command.request.begin_time;
   } else if (job.priority != 0 && job.dependencies.empty()) {
     job.eligible_time = state.now;

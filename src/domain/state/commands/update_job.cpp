@@ -14,6 +14,7 @@
 #include "state/edit.hpp"
 #include "state/federation.hpp"
 #include "state/format.hpp"
+#include "state/job_history_rules.hpp"
 #include "state/priority.hpp"
 #include "state/reservations.hpp"
 #include "state/resize.hpp"
@@ -390,8 +391,10 @@ Errc update(ClusterState& state, JobId id, const UpdateJobs& asked, Shared& shar
       return Errc::dependency;
     if (const Errc code = shared.circles.of(state, self, dependencies); code != Errc::success) return code;
     if (auto able = check_expansion(state, dependencies, job.partition, job.qos); !able) return able.error().code;
+    const bool is_unchanged =
+        state.format >= kEligibleAfterDependencies && job.dependencies.empty() && dependencies.empty();
     job.dependencies = std::move(dependencies);
-    if (job.priority != 0) {
+    if (job.priority != 0 && !is_unchanged) {
       job.reason = job.dependencies.empty() ? JobReason::none : JobReason::dependency;
       job.eligible_time = job.dependencies.empty() ? std::max(state.now, job.request->begin_time) : TimeS{};
     }
