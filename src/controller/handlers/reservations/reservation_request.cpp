@@ -185,6 +185,12 @@ Result<void> ensure_partition(const state::ClusterState& state, Reservation& r) 
   return {};
 }
 
+/// Clients before 23.11, which send a list of counts, expect to get as many nodes as there are.
+Result<void> check_node_count(const UpdateReservation& asked, const Reservation& r) {
+  if (!asked.node_cnts.empty() || asked.node_cnt == kNoVal32 || r.nodes.size() >= asked.node_cnt) return {};
+  return fail(Errc::nodes_busy, "only {} of {} nodes are available", r.nodes.size(), asked.node_cnt);
+}
+
 /// Slurm looks at a list of nodes before it looks for cores on them.
 Result<void> choose_nodes(const state::ClusterState& state, const UpdateReservation& asked,
                           const std::vector<model::GresCount>& gres, TimeS now, Reservation& r) {
@@ -222,7 +228,8 @@ Result<void> choose_nodes(const state::ClusterState& state, const UpdateReservat
     return fail(Errc::invalid_cpu_count, "cores cannot be reserved with select/linear");
   FLURM_TRY(r.nodes, sched::choose_reserved(scheduler_view(state), wish, now));
   r.whole_nodes = whole_nodes;
-  return {};
+  const bool counts_features = r.features.contains('*');
+  return whole_nodes && !counts_features ? check_node_count(asked, r) : Result<void>();
 }
 
 /// Since 25.11 reservations can also be for the jobs of some QOS or partitions.
@@ -434,7 +441,8 @@ Result<void> change_nodes(const state::ClusterState& state, const UpdateReservat
   r.flags &= ~(flag::part_nodes | flag::all_nodes);
   std::uint32_t sum = 0;
   for (std::uint32_t count : wanted) sum += count;
-  return resize(state, sum, now, r);
+  FLURM_TRY_VOID(resize(state, sum, now, r));
+  return check_node_count(asked, r);
 }
 
 }  // namespace
