@@ -116,8 +116,12 @@ Result<std::uint32_t> possible_in(const model::JobRequest& request, std::size_t 
     const ReservationIndex own = reservations.find(name);
     if (own == kNoReservation) continue;
     const ReservationAccess access = reservations.access({.own = own, .shape = &shape, .request = &request}, now, now + 1);
-    if (access.closed == ReservationAccess::Closed::later || access.closed == ReservationAccess::Closed::maintenance)
-      return possible(request, partition, cluster, settings, placer, nullptr);
+    if (access.closed == ReservationAccess::Closed::later || access.closed == ReservationAccess::Closed::maintenance) {
+      // Its nodes can still change, even to some that the cluster does not have yet.
+      auto anywhere = possible(request, partition, cluster, settings, placer, nullptr);
+      if (!anywhere && anywhere.error().code == Errc::requested_node_config_unavailable) return 0;
+      return anywhere;
+    }
     if (access.closed != ReservationAccess::Closed::no) {
       refusal = fail(Errc::requested_node_config_unavailable, "Problem using reservation");
       continue;

@@ -135,6 +135,35 @@ TEST(Reserved, cores_are_kept_apart) {
   EXPECT_EQ(w.view.active.find(inside.v)->allocation->shares[0].cores[0], 0b0111u);
 }
 
+TEST(Reserved, a_flex_job_leaves_the_cores_of_another_reservation) {
+  World w = four_nodes();
+  model::Reservation& cores = w.reserve("cores", "n1", 0, kHour);
+  cores.whole_nodes = false;
+  cores.nodes.front().cores = {0b0111};
+  w.reserve("flex", "n2", 0, kHour).flags = flag::flex;
+  const JobId two = w.submit(job().tasks(2).nodes(1).on("n1").of(1000).within("flex"));
+  w.step();
+  EXPECT_EQ(where(w, two), "waits");
+}
+
+TEST(Reserved, a_recurring_one_lasts_until_it_is_advanced) {
+  World w = four_nodes();
+  w.reserve("nightly", "n[1-4]", -kHour, kHour).flags = flag::daily;
+  const JobId two_days = w.submit(job().nodes(1).minutes(2880));
+  w.step();
+  EXPECT_EQ(where(w, two_days), "waits");
+}
+
+TEST(Reserved, without_a_start_delay_no_job_borrows_its_nodes) {
+  World w = four_nodes();
+  w.reserve("all", "n[1-4]", 0, kHour);
+  JobSpec borrower = job().nodes(1);
+  borrower.request.warn_flags = kill_flag::job_resv;
+  const JobId id = w.submit(std::move(borrower));
+  w.step();
+  EXPECT_EQ(where(w, id), "waits");
+}
+
 TEST(Reserved, a_magnetic_one_draws_the_jobs_of_its_users) {
   World w = four_nodes();
   w.reserve("magnet", "n4", 0, 24 * kHour).flags = flag::magnetic;
@@ -227,6 +256,7 @@ TEST(Reserved, a_request_too_large_for_it_is_never_possible) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Errc::requested_node_config_unavailable);
   EXPECT_TRUE(can_ever_run(w.view, three.request, partition, w.now - 1)) << "it may change before it begins";
+  EXPECT_TRUE(can_ever_run(w.view, job().nodes(5).of(1000).within("a").request, partition, w.now - 1));
   w.reserve("later", "n2", 600, kHour).flags = flag::maint;
   EXPECT_TRUE(can_ever_run(w.view, two.request, partition, w.now));
   EXPECT_FALSE(can_ever_run(w.view, two.request, partition, w.now + 600)) << "another one has taken a node";

@@ -9,6 +9,14 @@ namespace flurm::sched {
 
 namespace flag = model::resv_flag;
 
+namespace {
+
+void bar_cores(const std::vector<Word>& cores, Barred& barred) {
+  for (std::size_t w = 0; w < cores.size(); ++w) barred.cores[w] |= cores[w];
+}
+
+}  // namespace
+
 Reservations::Reservations(const std::vector<std::shared_ptr<const model::Reservation>>& all, const Cluster& cluster,
                            TimeS now)
     : cluster_(cluster) {
@@ -18,6 +26,8 @@ Reservations::Reservations(const std::vector<std::shared_ptr<const model::Reserv
                       .nodes = Bitmap(cluster.size()),
                       .cores = {},
                       .licenses = model::licenses_of(config->licenses)};
+    // Until the leader has advanced it, nothing else would keep a job from running into the next occurrence.
+    if (config->recurring()) reserved.period.end = std::max(reserved.period.end, now + 1);
     if (!config->whole_nodes) reserved.cores.assign(cluster.size() * cluster.words(), 0);
     for (const model::ReservedNode& node : config->nodes) {
       const NodeIndex index = cluster.index_of(node.node);
@@ -39,10 +49,10 @@ ReservationIndex Reservations::find(std::string_view name) const {
 bool Reservations::concerns(const Claim& claim, ReservationIndex index) const {
   const model::Reservation& other = *all_[index].config;
   if (index == claim.own || other.nodes.empty()) return false;
-  if (claim.own != kNoReservation)
-    return model::keeps_out(config(claim.own), other) ||
-           (other.has(flag::gres) && !config(claim.own).has(flag::maint | flag::overlap));
-  return !other.tolerates(*claim.request);
+  if (claim.own == kNoReservation) return other.max_start_delay_s == 0 || !other.tolerates(*claim.request);
+  const model::Reservation& own = config(claim.own);
+  return model::keeps_out(own, other) ||
+         ((other.has(flag::gres) || !own.binds()) && !own.has(flag::maint | flag::overlap));
 }
 
 /// All of its nodes are out of bounds, not only cores.
@@ -119,7 +129,10 @@ ReservationAccess Reservations::access(const Claim& claim, TimeS from, TimeS unt
     having_say.push_back(i);
     bar_devices(config, false, out);
     if (claim.own != kNoReservation) {
-      if (!config.whole_nodes) continue;
+      if (!config.whole_nodes) {
+        if (!all_[claim.own].config->binds()) bar_cores(other.cores, barred_of(out));
+        continue;
+      }
       if (out.nodes.intersects(other.nodes)) out.overlap = true;
       out.nodes.and_not(other.nodes);
       continue;
@@ -139,8 +152,7 @@ ReservationAccess Reservations::access(const Claim& claim, TimeS from, TimeS unt
       out.nodes.and_not(other.nodes);
       continue;
     }
-    Barred& barred = barred_of(out);
-    for (std::size_t w = 0; w < other.cores.size(); ++w) barred.cores[w] |= other.cores[w];
+    bar_cores(other.cores, barred_of(out));
   }
   if (claim.own != kNoReservation && out.closed == ReservationAccess::Closed::no && out.overlap && out.nodes.none())
     out.closed = ReservationAccess::Closed::maintenance;
