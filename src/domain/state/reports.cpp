@@ -12,6 +12,7 @@
 #include "state/node_rules.hpp"
 #include "state/pending_rules.hpp"
 #include "state/power.hpp"
+#include "state/reservation_rules.hpp"
 
 namespace flurm::state {
 namespace {
@@ -262,7 +263,7 @@ void note_for_report(ClusterState& state, const Job* before, Job& now) {
 
 void report_job(ClusterState& state, const Job* before, const std::shared_ptr<const Job>& now) {
   if (before && logs_completions(state) && !now->state.has(job_flag::revoked)) note_completion(state, *before, *now);
-  if (!reporting(state)) return;
+  if (!reporting(state) || (before && keeps_reservation_in_record(state, *before, *now))) return;
   if (before && before->restart_count != now->restart_count) {
     if (!before->state.has(job_flag::requeue)) {
       Job again = *before;

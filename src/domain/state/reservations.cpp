@@ -11,7 +11,9 @@
 #include "model/licenses.hpp"
 #include "state/adoption.hpp"
 #include "state/edit.hpp"
+#include "state/pending_rules.hpp"
 #include "state/reports.hpp"
+#include "state/reservation_rules.hpp"
 #include "state/reservation_scripts.hpp"
 #include "state/site_rules.hpp"
 
@@ -127,6 +129,25 @@ std::string without(std::string_view list, std::string_view name) {
   return out;
 }
 
+void detach(const ClusterState& state, const Reservation& r, Job& job) {
+  const bool is_current = state.format >= kDetachesAllJobs;
+  const bool was_eligible = !is_deferred(state, job) || r.start <= job.last_sched_eval;
+  auto request = std::make_shared<model::JobRequest>(*job.request);
+  request->reservation = without(request->reservation, r.name);
+  const bool was_named = request->reservation.size() != job.request->reservation.size();
+  const bool held =
+      job.reason == model::JobReason::held_admin || (!is_current && job.reason == model::JobReason::held_user);
+  job.request = request;
+  if (job.reservation == r.name) job.reservation.clear();
+  if (is_current && job.state.ended() && !was_eligible) job.eligible_time = {};
+  if (!job.state.pending() || !was_named || !request->reservation.empty() || held || r.has(flag::no_hold_jobs)) return;
+  job.priority = 0;
+  job.state.flags |= model::job_flag::reservation_deleted;
+  job.reason = model::JobReason::reservation_deleted;
+  job.state_desc = "Reservation " + r.name + " was deleted";
+  if (!is_current || !was_eligible) job.eligible_time = {};
+}
+
 }  // namespace
 
 bool overlap(const std::vector<std::uint64_t>& a, const std::vector<std::uint64_t>& b) {
@@ -232,8 +253,10 @@ TimeS changed_at(const ClusterState& state, const Reservation& old, const Reserv
   const auto recorded = [](const Reservation& r) {
     return std::tie(r.users, r.groups, r.accounts, r.nodes, r.flags, r.comment);
   };
+  constexpr std::uint16_t kRecordsGroupMembers = 18;
+  const bool has_other_members = state.format >= kRecordsGroupMembers && old.user_ids != changed.user_ids;
   const bool splits = state.format >= kSplitsReservationRecords && old.active(state.now) && changed.active(state.now) &&
-                      recorded(old) != recorded(changed);
+                      (has_other_members || recorded(old) != recorded(changed));
   return splits ? state.now : old.changed_at;
 }
 
@@ -247,30 +270,21 @@ void drop_reservation(ClusterState& state, const Reservation& gone) {
       told_of_maintenance.push_back(job->id);
     return true;
   };
-  state.active.for_each(look);
-  state.pending.for_each(look);
+  const auto erase = [&] { std::erase_if(state.reservations, [&](const auto& each) { return each->name == r.name; }); };
+  if (state.format >= kDetachesAllJobs) {
+    state.jobs.for_each(look);
+    erase();  // keeps_reservation_in_record() recognizes the following edits by this
+  } else {
+    state.active.for_each(look);
+    state.pending.for_each(look);
+  }
   for (JobId id : told_of_maintenance)
     edit_job(state, id, [](Job& job) {
       job.reason = model::JobReason::none;
       job.state_desc.clear();
     });
-  for (JobId id : jobs)
-    edit_job(state, id, [&](Job& job) {
-      auto request = std::make_shared<model::JobRequest>(*job.request);
-      request->reservation = without(request->reservation, r.name);
-      const bool was_named = request->reservation.size() != job.request->reservation.size();
-      const bool held = job.reason == model::JobReason::held_admin || job.reason == model::JobReason::held_user;
-      job.request = request;
-      if (job.reservation == r.name) job.reservation.clear();
-      if (!job.state.pending() || !was_named || !request->reservation.empty() || held || r.has(flag::no_hold_jobs))
-        return;
-      job.priority = 0;
-      job.state.flags |= model::job_flag::reservation_deleted;
-      job.reason = model::JobReason::reservation_deleted;
-      job.state_desc = "Reservation " + r.name + " was deleted";
-      job.eligible_time = {};
-    });
-  std::erase_if(state.reservations, [&](const auto& each) { return each->name == r.name; });
+  for (JobId id : jobs) edit_job(state, id, [&](Job& job) { detach(state, r, job); });
+  erase();
   state.reservations_changed = state.now;
 }
 
