@@ -43,6 +43,16 @@ void count_refusal(Statistics& statistics, const Report& report, std::string_vie
   statistics.last_refusal = fmt::format("{}: {}", text_of(report), reason);
 }
 
+/// Blocks, but only once during an outage of the name service.
+auto user_name_lookup(auth::Users& users, bool& is_out) {
+  return [&users, &is_out](std::uint32_t uid) {
+    if (is_out) return users.cached_by_uid(uid).value_or(auth::User{}).name;
+    const Result<auth::User> user = users.by_uid(uid);
+    is_out = !user && auth::is_outage(user.error());
+    return user ? user->name : std::string();
+  };
+}
+
 }  // namespace
 
 struct AccountingReporter::Batch {
@@ -50,6 +60,7 @@ struct AccountingReporter::Batch {
   std::vector<std::uint64_t> db_index;  // of each one's job; 0: not known
   bool own_numbers = false;
   std::shared_ptr<const model::PriorityScale> scale;  // null without priority/multifactor
+  auth::Users* users = nullptr;
 };
 
 /// Worker: the batch as the body of DBD_SEND_MULT_MSG. What does not fit waits for the next one.
@@ -57,6 +68,7 @@ std::string AccountingReporter::words_of(const state::ClusterState& state, const
                                          const HostSet& nodes, const conf::Config& config, std::uint16_t version) {
   wire::PackedMessageList out;
   std::size_t bytes = 0;
+  bool is_name_service_out = false;
   for (std::size_t i = 0; i < batch.reports.size() && bytes < kBatchBytesMax; ++i) {
     const RecordContext context{state,
                                 tres,
@@ -66,7 +78,8 @@ std::string AccountingReporter::words_of(const state::ClusterState& state, const
                                 batch.scale.get(),
                                 batch.own_numbers,
                                 config.store_no_stdio,
-                                config.store_job_extra};
+                                config.store_job_extra,
+                                user_name_lookup(*batch.users, is_name_service_out)};
     out.list.push_back({report_message(*batch.reports[i], context, version)});
     bytes += out.list.back().bytes.size();
   }
@@ -278,6 +291,7 @@ io::Task<Result<void>> AccountingReporter::send_batch() {
     scale_of_ = std::move(of);
     batch.scale = scale_;
   }
+  batch.users = &context_.users;
   auto packing = io::on_worker(context_.loop, [state, batch, tres = tres_, nodes = nodes_,
                                                   config = context_.config, version = link_.version()] {
     return words_of(*state, batch, tres, *nodes, *config, version);

@@ -9,8 +9,10 @@
 #include "base/slurm_releases.hpp"
 #include "codec/pack.hpp"
 #include "codec/unpack.hpp"
+#include "conf/lines.hpp"
 #include "fmt/format.h"
 #include "model/job_attributes.hpp"
+#include "model/licenses.hpp"
 #include "state/pending_rules.hpp"
 #include "state/shown_priority.hpp"
 #include "translate/allocation.hpp"
@@ -389,19 +391,20 @@ wire::DbdNodeState node_record(const Report& report, const RecordContext& c) {
 
 namespace {
 
-/// The associations of a reservation's users and accounts.
-std::string assoc_list(const state::ClusterState& state, const model::Reservation& r) {
-  const auto names = [](std::string_view list) {
-    std::set<std::string, std::less<>> out;
-    for (std::string_view each : model::reservation_names(list)) out.emplace(each);
-    return out;
-  };
-  const auto users = names(r.users), accounts = names(r.accounts);
+/// The associations that share a reservation's unused time: those of its users, or else those of its accounts.
+std::string assoc_list(const RecordContext& c, const model::Reservation& r) {
+  std::set<std::string> users, accounts;
+  for (const std::string_view name : model::reservation_names(r.users)) users.emplace(name);
+  const bool is_for_users = !r.users_denied && (!r.user_ids.empty() || !users.empty());
+  if (is_for_users && c.user_name)
+    for (const std::uint32_t uid : r.user_ids) users.insert(c.user_name(uid));
+  for (const std::string& name : r.account_names) accounts.insert(conf::lower(name));
   std::string out;
-  for (const auto& [id, assoc] : state.books->assocs().rows()) {
-    const bool meant = assoc->user.empty()
-                           ? accounts.contains(assoc->account) && users.empty()
-                           : users.contains(assoc->user) && (accounts.empty() || accounts.contains(assoc->account));
+  for (const auto& [id, assoc] : c.state.books->assocs().rows()) {
+    const bool is_listed = accounts.contains(assoc->account);
+    const bool meant = assoc->user.empty() ? !is_for_users && is_listed && !r.accounts_denied
+                                           : is_for_users && users.contains(assoc->user) &&
+                                                 (accounts.empty() || is_listed != r.accounts_denied);
     if (meant) out += fmt::format("{}{}", out.empty() ? "" : ",", id);
   }
   return out;
@@ -425,10 +428,11 @@ wire::ReservationRec reservation_record(const Report& report, const RecordContex
     names.push_back(node->config.name);
     std::uint64_t cores = 0;
     for (std::uint64_t mask : reserved.cores) cores += static_cast<std::uint64_t>(__builtin_popcountll(mask));
-    cpus += r.whole_nodes || reserved.cores.empty() ? node->config.cpus : cores;
+    cpus += r.whole_nodes || reserved.cores.empty() ? node->config.cpus : cores * node->config.threads;
   }
   TresAmounts amounts{{"cpu", cpus}};
   std::ranges::copy(reserved_gres(r), std::back_inserter(amounts));
+  for (const auto& [name, count] : model::licenses_of(r.licenses)) amounts.emplace_back("license/" + name, count);
   m.tres_str = c.tres.text(amounts);
   if (report.kind == Report::Kind::reservation_gone) {
     m.time_start_prev = report.time;
@@ -438,7 +442,7 @@ wire::ReservationRec reservation_record(const Report& report, const RecordContex
   const bool just_created = report.kind == Report::Kind::reservation_new && report.sequence == r.version;
   if (just_created && r.has(model::resv_flag::force_start) && r.start < report.time) m.time_force = report.time;
   m.name = r.name;
-  m.assocs = assoc_list(c.state, r);
+  m.assocs = assoc_list(c, r);
   m.comment = r.comment;
   m.flags = r.flags;
   m.nodes = compress_hosts_sorted(names);

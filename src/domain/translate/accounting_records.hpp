@@ -45,6 +45,8 @@ struct RecordContext {
   bool own_numbers = false;                     // the controller numbers the records, as slurmdbd wants since 24.11
   bool no_stdio = false;                        // AccountingStoreFlags=no_stdio
   bool store_extra = false;                     // AccountingStoreFlags=job_extra
+  /// For the members of a reservation's groups. It may block, and returns "" for an unknown UID.
+  std::function<std::string(std::uint32_t)> user_name;
 };
 
 wire::DbdJobStart job_start_record(const state::Report& report, const RecordContext& context);
