@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <ranges>
 #include <utility>
 
 #include "base/slurm_numbers.hpp"
@@ -176,13 +177,18 @@ void Hour::add(const JobUse& job) {
     });
     for (Outage& each : outages_) take(each.amounts, job.tres, overlap(start, end, each.start, each.end));
   }
-  // A reservation is counted whole, whether jobs use it or not; who waits for it does not wait for the cluster.
-  if (job.resv_id != 0) {
-    if (seconds > 0) use_reservation(job, start, end);
-    return;
-  }
+  if (job.resv_id != 0 && seconds > 0) use_reservation(job, start, end);
   if (!registered_ || (start && start < cluster_start_)) return;
-  const TimeS from = std::max(job.eligible, cluster_start_), to = start ? std::min(start, cluster_end_) : cluster_end_;
+  TimeS from = std::max(job.eligible, cluster_start_), to = start ? std::min(start, cluster_end_) : cluster_end_;
+  if (job.resv_id != 0) {
+    // Without IGNORE_JOBS, a reservation counts as allocated, so its jobs wait for no idle resources.
+    auto records = std::views::filter(reservations_, [&](const Reserved& each) {
+      return each.id == job.resv_id && (each.flags & model::resv_flag::ignore_jobs) != 0;
+    });
+    if (records.empty()) return;
+    from = std::max(from, records.front().start);
+    if (start) to = std::min(to, records.back().end);
+  }
   if (to - from < 1) return;
   const auto waited = static_cast<std::uint64_t>(to - from) * std::max(1u, job.array_pending);
   cluster_[tres_cpu].planned += waited * job.req_cpus;
