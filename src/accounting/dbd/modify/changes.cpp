@@ -6,7 +6,10 @@
 
 #include "acct/coordinators.hpp"
 #include "acct/edit.hpp"
+#include "base/words.hpp"
+#include "dbd/common/periods.hpp"
 #include "dbd/common/select.hpp"
+#include "dbd/common/translate.hpp"
 #include "fmt/format.h"
 
 namespace flurm::dbd {
@@ -113,6 +116,30 @@ std::vector<std::string> defaults_among_others(const acct::Books& books, const s
   return refused;
 }
 
+/// Those of a cluster's associations that have jobs or usage, or will be charged for a reservation.
+std::set<std::uint32_t> numbers_in_use(store::Reader& reader, const std::string& cluster,
+                                       const std::vector<std::uint32_t>& numbers, TimeS now) {
+  using acct::Period;
+  std::set<std::uint32_t> used, open;
+  for (const std::uint32_t number : numbers)
+    (reader.has_jobs(cluster, std::span(&number, 1)) ? used : open).insert(number);
+  const TimeS rolled = std::min(now, reader.usage().rolled_until(cluster).value_or(now));
+  for (const acct::Reservation& each : reader.usage().reservations(cluster, rolled, TimeS{kInfinite32}))
+    for (const std::string_view word : split_names(each.assocs))
+      for (const std::uint32_t number : acct::numbers({std::string(word)}))
+        if (open.erase(number) != 0) used.insert(number);
+  // Earlier hours are included in days, and earlier days in months.
+  for (const auto& [period, from] : {std::pair(Period::hour, before(Period::day, rolled, 1)),
+                                     std::pair(Period::day, before(Period::month, rolled, 1)),
+                                     std::pair(Period::month, TimeS{})}) {
+    if (open.empty()) break;
+    const std::vector<std::uint32_t> wanted(open.begin(), open.end());
+    for (const auto& row : reader.usage().of_ids(cluster, store::UsageOf::associations, period, from, now, wanted))
+      if (open.erase(row.id) != 0) used.insert(row.id);
+  }
+  return used;
+}
+
 }  // namespace
 
 std::optional<Outcome> take_assocs(const Change& change, const std::set<std::uint32_t>& ids,
@@ -138,8 +165,8 @@ std::optional<Outcome> take_assocs(const Change& change, const std::set<std::uin
         if (!assoc->partition.empty()) text += " P = " + assoc->partition;
         running.push_back(std::move(text));
       }
-      for (std::uint32_t number : list)
-        if (reader.has_jobs(cluster, std::span(&number, 1))) used.insert(books.find_assoc(cluster, number)->id);
+      for (std::uint32_t number : numbers_in_use(reader, cluster, list, change.now))
+        used.insert(books.find_assoc(cluster, number)->id);
     }
   });
   if (!read) return Outcome::refused(read.error().code, read.error().text);

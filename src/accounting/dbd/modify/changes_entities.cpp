@@ -366,7 +366,15 @@ Outcome remove_users(const Change& change, const wire::UserCond& cond) {
   for (const auto& [id, each] : books.wckeys.copy()) {
     if (!going.contains(each->user)) continue;
     wckeys[each->cluster].push_back(std::to_string(each->number()));
-    books.wckeys.erase(id);
+    if (books.assocs().of_user(each->user).empty()) {
+      books.wckeys.erase(id);
+      continue;
+    }
+    acct::Wckey kept = *each;  // reports need it for the user's usage
+    kept.deleted = true;
+    kept.is_default = false;
+    kept.modified = change.now;
+    books.wckeys.set(id, std::move(kept));
   }
   for (const auto& [cluster, ids_there] : wckeys)
     change.as(wire::MsgType::DBD_REMOVE_WCKEYS).note(named(ids_there, "id_wckey"), "", cluster);

@@ -204,6 +204,14 @@ void assoc_updates(Collected& out, const acct::Books& before, const acct::Books&
   }
 }
 
+/// A controller is not told that its cluster was deleted, so the root association would keep the usage of all others.
+void root_usage_update(Collected& out, const acct::Books& before, const acct::Books& now, const std::string& cluster) {
+  const acct::Assoc *old = before.account_assoc(cluster, "root"), *root = now.account_assoc(cluster, "root");
+  if (old == nullptr || root == nullptr || old->created == root->created) return;
+  if (std::ranges::all_of(now.sub_accounts(root->id), &acct::Assoc::deleted))
+    out.of(UpdateType::remove_assoc_usage).assocs.push_back({.acct = "root", .cluster = cluster, .id = root->number()});
+}
+
 /// A controller hears of its own cluster's shares.
 void resource_updates(Collected& out, const acct::Books& before, const acct::Books& now, const std::string& cluster) {
   const auto shared = [&](const acct::Books& books, std::uint32_t id) -> const acct::Resource* {
@@ -259,6 +267,7 @@ wire::AccountingUpdate updates(const acct::Books& before, const acct::Books& now
   });
   user_updates(out, rename_updates(out, before, now), now, cluster);
   assoc_updates(out, before, now, cluster, version);
+  root_usage_update(out, before, now, cluster);
   constexpr UpdateType kWckey[] = {UpdateType::add_wckey, UpdateType::modify_wckey, UpdateType::remove_wckey};
   table_updates(before.wckeys, now.wckeys, [&](int kind, const acct::Wckey& wckey, const acct::Wckey*) {
     if (wckey.cluster == cluster) out.of(kWckey[kind]).wckeys.push_back(to_wire(wckey));
