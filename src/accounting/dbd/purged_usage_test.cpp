@@ -1,7 +1,6 @@
 // Usage that is rolled up survives purges, and whatever a controller reports afterwards.
 //
 // FLURM_SEEDS says how many histories, FLURM_SEED which is the first.
-#include <cstdlib>
 #include <map>
 #include <random>
 
@@ -14,11 +13,6 @@ namespace {
 using acct::Period;
 using store::OldRecords;
 using Totals = std::map<std::string, std::uint64_t>;
-
-std::uint64_t number_from(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
-  return text != nullptr ? std::strtoull(text, nullptr, 10) : otherwise;
-}
 
 class PurgeFixture : public SessionFixture {
  protected:
@@ -60,7 +54,11 @@ class PurgeFixture : public SessionFixture {
 };
 
 /// A controller that reports each change when it happens, and repeats itself.
-class PurgedUsage : public PurgeFixture {
+class PurgeHistory : public PurgeFixture {
+ public:
+  PurgeHistory() { end_history(); }
+  void run(std::uint64_t seed);
+
  protected:
   static constexpr std::uint32_t kLateAssoc = 99;
 
@@ -69,10 +67,12 @@ class PurgedUsage : public PurgeFixture {
 
   void begin_history(std::uint64_t seed) {
     chance_.seed(seed);
+    hours_ = seed % 1000 <= 12 ? 36 : 6;
+    last_id_ = 10;
     jobs_.clear();
     reservations_.clear();
     cluster = fmt::format("seed{}", seed);
-    now = next(Period::month, now) - up_to(30) * kHour;
+    now = next(Period::month, start + up_to(365) * kDay) - up_to(hours_ * 5 / 6) * kHour;
     connect(cluster);
     ok(DBD_REGISTER_CTLD, wire::DbdRegisterCtld{.port = 1});
     change_nodes();
@@ -81,7 +81,7 @@ class PurgedUsage : public PurgeFixture {
     rules.waits_for_rollup = true;
     for (const OldRecords kind :
          {OldRecords::jobs, OldRecords::events, OldRecords::suspensions, OldRecords::reservations})
-      if (one_in(2)) keep_hours(kind, up_to(8));
+      if (one_in(2)) keep_hours(kind, up_to(hours_ / 4));
   }
   void end_history() {
     ok(DBD_FLUSH_JOBS, wire::DbdClusterTres{.event_time = now});
@@ -205,21 +205,21 @@ class PurgedUsage : public PurgeFixture {
     wire::DbdJobStart job = new_job();
     start_job(job);
     job.assoc_id = kLateAssoc;
-    job.submit_time = job.eligible_time = job.start_time = now - up_to(40) * kHour;
+    job.submit_time = job.eligible_time = job.start_time = now - up_to(hours_ + 4) * kHour;
     run_until(job, job.start_time + 60);
   }
   /// As 0.3.0 leaves it: without a record of its purges, and about to roll up everything again.
   void forget_purges() {
     ASSERT_TRUE(storage->write([&](store::Writer& writer) -> Result<void> {
       writer.clear_marks("usage_closed:");
-      writer.stale_from(cluster, now - 50 * kHour);
+      writer.stale_from(cluster, now - hours_ * 3 / 2 * kHour);
       return {};
     }));
   }
 
  private:
   std::mt19937_64 chance_;
-  std::uint32_t last_id_ = 10;
+  std::uint32_t hours_ = 0, last_id_ = 0;
   std::vector<wire::DbdJobStart> jobs_;
   std::vector<wire::ReservationRec> reservations_;
 };
@@ -241,31 +241,29 @@ std::string first_difference(const Totals& before, const Totals& after) {
   return fmt::format("{} became {}", text(was, before.end()), text(is, after.end()));
 }
 
-TEST_F(PurgedUsage, OfAPastPeriodNeverChanges) {
-  const std::uint64_t first = number_from("FLURM_SEED", 1), count = number_from("FLURM_SEEDS", 12);
-  for (std::uint64_t seed = first; seed < first + count; ++seed) {
-    SCOPED_TRACE(fmt::format("FLURM_SEED={} FLURM_SEEDS=1", seed));
-    begin_history(seed);
+void PurgeHistory::run(std::uint64_t seed) {
+  begin_history(seed);
+  run_an_hour();
+  roll();
+  for (std::uint32_t hour = 0; hour < hours_; ++hour) {
+    const TimeS past = begin_of(Period::hour, now);
+    Totals before = totals(past);
+    ASSERT_FALSE(before.empty());
+    purge_old();
     run_an_hour();
+    EXPECT_EQ(stamp(rolled_until()), stamp(past)) << "routine records cause no work on past hours";
+    const bool repeats = one_in(4);
+    if (repeats) one_in(2) ? report_late_job() : forget_purges();
     roll();
-    for (int hour = 0; hour < 36; ++hour) {
-      const TimeS past = begin_of(Period::hour, now);
-      Totals before = totals(past);
-      ASSERT_FALSE(before.empty());
-      purge_old();
-      run_an_hour();
-      EXPECT_EQ(stamp(rolled_until()), stamp(past)) << "routine records cause no work on past hours";
-      const bool repeats = one_in(4);
-      if (repeats) one_in(2) ? report_late_job() : forget_purges();
-      roll();
-      Totals after = totals(past);
-      if (repeats)
-        for (Totals* each : {&before, &after}) drop_what_may_change(*each);
-      ASSERT_EQ(first_difference(before, after), "") << "in hour " << hour;
-    }
-    end_history();
+    Totals after = totals(past);
+    if (repeats)
+      for (Totals* each : {&before, &after}) drop_what_may_change(*each);
+    ASSERT_EQ(first_difference(before, after), "") << "in hour " << hour;
   }
+  end_history();
 }
+
+TEST(PurgedUsage, OfAPastPeriodNeverChanges) { run_seeds<PurgeHistory>(20); }
 
 using RunawayJob = PurgeFixture;
 
@@ -302,6 +300,36 @@ TEST_F(Purging, WaitsForTheRollupOfLateRecords) {
   purge_old();
   EXPECT_EQ(job_ids(), "");
   EXPECT_EQ(totals(now).at("0 " + stamp(start) + " alloc"), 600U);
+}
+
+TEST_F(Purging, KeepsTheUsageOfAUserWhoIsDeletedLater) {
+  wire::DbdJobStart job = running(1);
+  job.assoc_id = add_ann();
+  run_until(job, start + 600);
+  keep_hours(OldRecords::jobs, 1);
+  for (const int days : {0, 3, 70}) {
+    now = now + days * kDay;
+    roll();
+    purge_old();
+    ASSERT_EQ(job_ids(), "");
+    ok(DBD_REMOVE_USERS, wire::UserCond{.assoc_cond = {.user_list = Names{"ann"}}});
+    const auto lab = assocs({.acct_list = {"lab"}, .usage_end = now, .usage_start = start, .with_usage = true});
+    EXPECT_EQ(column(lab.at(0).accounting_list.value(), &wire::AccountingRec::alloc_secs), "600");
+    const wire::WckeyCond red{.name_list = {"red"}, .with_deleted = true};
+    EXPECT_EQ(column(ask<wire::WckeyList>(DBD_GET_WCKEYS, red).list, &wire::WckeyRec::user), "ann");
+    EXPECT_EQ(add_ann(), job.assoc_id);
+  }
+}
+
+using DeletedUser = SessionFixture;
+
+TEST_F(DeletedUser, KeepsAnAssociationThatAReservationNames) {
+  const std::uint32_t id = add_ann();
+  ok(DBD_ADD_RESV,
+     wire::ReservationRec{
+         .assocs = fmt::format(",1,{},", id), .id = 1, .name = "r", .time_end = now + kDay, .time_start = now + kHour});
+  ok(DBD_REMOVE_USERS, wire::UserCond{.assoc_cond = {.user_list = Names{"ann"}}});
+  EXPECT_EQ(add_ann(), id);
 }
 
 TEST_F(Purging, LeavesLaterHoursOpenForLateRecords) {

@@ -2,6 +2,7 @@
 #pragma once
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <string>
@@ -128,5 +129,24 @@ class SessionFixture : public testing::Test {
                 .now = [this] { return now; }};
   std::optional<Session> session;
 };
+
+/// Calls `Fixture::run(seed)` for FLURM_SEEDS seeds from FLURM_SEED on, until one fails. A hundred share a database.
+template <class Fixture>
+void run_seeds(std::uint64_t default_count) {
+  const auto number_from = [](const char* name, std::uint64_t otherwise) -> std::uint64_t {
+    const char* text = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
+    return text != nullptr ? std::strtoull(text, nullptr, 10) : otherwise;
+  };
+  struct Instance : Fixture {
+    void TestBody() override {}
+  };
+  const std::uint64_t first = number_from("FLURM_SEED", 1), count = number_from("FLURM_SEEDS", default_count);
+  std::unique_ptr<Instance> fixture;
+  for (std::uint64_t done = 0; done < count && !testing::Test::HasFailure(); ++done) {
+    SCOPED_TRACE(fmt::format("FLURM_SEED={} FLURM_SEEDS=1", first + done));
+    if (done % 100 == 0) fixture = std::make_unique<Instance>();
+    fixture->run(first + done);
+  }
+}
 
 }  // namespace flurm::dbd::test

@@ -22,7 +22,7 @@ class ScratchDatabase {
       place_.kind = kind == "pgsql" ? Place::Kind::pgsql : Place::Kind::mysql;
       return;
     }
-    folder_ = "/tmp/flurm-store-XXXXXX";
+    folder_ = std::filesystem::temp_directory_path() / "flurm-store-XXXXXX";
     if (!mkdtemp(folder_.data())) throw std::runtime_error("cannot make " + folder_);
     place_.path = folder_ + "/a.sqlite";
   }
