@@ -69,6 +69,8 @@ def differences(expected: Fields, seen: Fields, jobs: int) -> list[Difference]:
         row = row_of(field)
         if field == row and is_unstarted_cancelled_task(expected if row in expected else seen, row):
             return False
+        if field == row and row.startswith("sreport-used/"):  # without usage, there is no row
+            return not agree(row + "Used", expected.get(row + "Used", "0"), seen.get(row + "Used", "0"), jobs)
         if field == "client//errors":  # only explains an exit code
             return expected.get("client//exit") != seen.get("client//exit")
         return field == row or (row in expected and row in seen and not NOT_COMPARED.fullmatch(field))

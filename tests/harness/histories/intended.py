@@ -29,7 +29,8 @@ def succeeds_beyond_partition(past: Past, field: str, value: str) -> str:
 
 
 def fails_for_bad_parent(past: Past, field: str, value: str) -> str:
-    return "1" if re.search(r"modify account (\w+) set parent=(\1|nosuch)$", past.step) else value
+    move = re.search(r"modify account (\w+) set parent=(\w+)$", past.step)
+    return "1" if move and (move[1] == move[2] or f"association/{move[2]}/" not in past.now) else value
 
 
 def waits_for_begin_time(past: Past, field: str, value: str) -> str:
