@@ -428,7 +428,8 @@ wire::ReservationRec reservation_record(const Report& report, const RecordContex
     names.push_back(node->config.name);
     std::uint64_t cores = 0;
     for (std::uint64_t mask : reserved.cores) cores += static_cast<std::uint64_t>(__builtin_popcountll(mask));
-    cpus += r.whole_nodes || reserved.cores.empty() ? node->config.cpus : cores * node->config.threads;
+    const bool is_whole = r.whole_nodes || reserved.cores.empty();
+    cpus += is_whole ? node->config.cpus : cores * node->config.cpus / node->core_count();
   }
   TresAmounts amounts{{"cpu", cpus}};
   std::ranges::copy(reserved_gres(r), std::back_inserter(amounts));
