@@ -28,6 +28,7 @@ int minute_of_day() {
 }  // namespace
 
 void PowerSaver::start() {
+  absence_.elected(io::now(), kBeatLateS + 1);  // every new leader restarts the timeouts
   absence_.lead(io::now());
   timer_.start(1000, 1000);
 }

@@ -2,6 +2,7 @@
 
 import json
 import os
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -117,6 +118,19 @@ class PowerSaving(unittest.TestCase):
             self.assertEqual((1, "CONFIGURING"), (c.calls().count(("Resume", "c1")), c.state(job)))
             c.boot("c2")
             self.assertEqual(("COMPLETED", "(null)\n"), (c.wait_end(job)["JobState"], c.read("out")))
+
+    def test_an_outage_does_not_count_towards_resume_timeout(self):
+        timeout = 8
+        with Cloud(1, PATIENT + f"\nPartitionName=hasty Nodes=c1 ResumeTimeout={timeout}\n") as c:
+            job = c.submit("-wc1", "--no-requeue")
+            c.wait_call("Resume", "c1")
+            time.sleep(1)  # a program that is cut short would run again
+            kill(c.pid("flurmctld"))
+            time.sleep(timeout)
+            restarted = time.monotonic()
+            c.up()
+            self.assertEqual(c.wait_end(job)["JobState"], "NODE_FAIL")
+            self.assertGreater(time.monotonic() - restarted, timeout - 1)
 
 
 if __name__ == "__main__":
