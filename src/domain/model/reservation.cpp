@@ -6,6 +6,7 @@
 
 #include "codec/archive.hpp"
 #include "fmt/format.h"
+#include "model/reservation_overlap.hpp"
 
 namespace flurm::model {
 namespace {
@@ -46,7 +47,22 @@ bool meet(const Series& a, const Series& b) {
   return behind < a.length_s || step - behind < b.length_s;
 }
 
-bool nodes_in_common(const Reservation& a, const Reservation& b) {
+std::vector<Series> all_occurrences(const Reservation& r, TimeS now) {
+  std::vector<Series> all = series_of(r, now);
+  const Reservation::Period first = r.period(now);
+  all.push_back({first.start.v, first.end - first.start, 0});
+  return all;
+}
+
+bool any_meet(const std::vector<Series>& mine, const std::vector<Series>& theirs) {
+  return std::ranges::any_of(mine, [&](const Series& a) {
+    return std::ranges::any_of(theirs, [&](const Series& b) { return meet(a, b); });
+  });
+}
+
+bool compete_for_nodes(const Reservation& a, const Reservation& b) {
+  constexpr std::uint64_t kLayered = resv_flag::maint | resv_flag::overlap;
+  if (a.has(kLayered) || b.has(kLayered) || !b.whole_nodes) return false;
   return std::ranges::any_of(a.nodes, [&](const ReservedNode& node) { return b.find(node.node) != nullptr; });
 }
 
@@ -122,16 +138,19 @@ bool meet(const Reservation& made, const Reservation& other, TimeS now) {
     return once && one.period(now).start - std::max(now, recurring.period(now).start) > kWeekS;
   };
   if (far_off(made, other) || far_off(other, made)) return false;
-  const std::vector<Series> mine = series_of(made, now), theirs = series_of(other, now);
-  return std::ranges::any_of(mine, [&](const Series& a) {
-    return std::ranges::any_of(theirs, [&](const Series& b) { return meet(a, b); });
-  });
+  return any_meet(series_of(made, now), series_of(other, now));
+}
+
+bool ever_meet(const Reservation& made, const Reservation& other, TimeS now) {
+  return any_meet(all_occurrences(made, now), all_occurrences(other, now));
 }
 
 bool clash(const Reservation& made, const Reservation& other, TimeS now) {
-  constexpr std::uint64_t kLayered = resv_flag::maint | resv_flag::overlap;
-  if (made.has(kLayered) || other.has(kLayered) || !other.whole_nodes) return false;
-  return nodes_in_common(made, other) && meet(made, other, now);
+  return compete_for_nodes(made, other) && meet(made, other, now);
+}
+
+bool ever_clash(const Reservation& made, const Reservation& other, TimeS now) {
+  return compete_for_nodes(made, other) && ever_meet(made, other, now);
 }
 
 std::vector<std::string_view> reservation_names(std::string_view list) {

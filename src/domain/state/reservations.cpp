@@ -9,6 +9,7 @@
 
 #include "acct/account_lists.hpp"
 #include "model/licenses.hpp"
+#include "model/reservation_overlap.hpp"
 #include "state/adoption.hpp"
 #include "state/edit.hpp"
 #include "state/pending_rules.hpp"
@@ -121,6 +122,9 @@ void change(ClusterState& state, std::string_view name, F f) {
   }
 }
 
+/// The check for overlaps includes the first occurrence of a WEEKDAY or WEEKEND reservation on any day.
+constexpr std::uint16_t kChecksFirstOccurrence = 18;
+
 /// `list` without `name`.
 std::string without(std::string_view list, std::string_view name) {
   std::string out;
@@ -186,9 +190,11 @@ bool licenses_left(const ClusterState& state, const Reservation& made, TimeS now
 Errc obstacle(const ClusterState& state, const Reservation& made, const Reservation* old, TimeS now) {
   for (const ReservedNode& node : made.nodes)
     if (const model::Node* known = state.node(node.node); !known || known->removed) return Errc::invalid_node_name;
+  const auto clashes = state.format >= kChecksFirstOccurrence ? model::ever_clash : model::clash;
+  const auto meets = state.format >= kChecksFirstOccurrence ? model::ever_meet : model::meet;
   for (const auto& other : state.reservations) {
-    if (other.get() != old && model::clash(made, *other, now)) return Errc::reservation_overlap;
-    if (!made.whole_nodes && !other->whole_nodes && other.get() != old && !old && model::meet(made, *other, now))
+    if (other.get() != old && clashes(made, *other, now)) return Errc::reservation_overlap;
+    if (!made.whole_nodes && !other->whole_nodes && other.get() != old && !old && meets(made, *other, now))
       for (const ReservedNode& node : made.nodes)
         if (const ReservedNode* theirs = other->find(node.node);
             theirs && (overlap(node.cores, theirs->cores) || node.has_device_of(theirs->gres)))

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "model/reservation_overlap.hpp"
 #include "sched/timeline/reserve_gres.hpp"
 #include "sched/types/features.hpp"
 
@@ -81,7 +82,7 @@ class Chooser {
     made.end = wish_.end;
     made.flags = wish_.flags;
     for (const auto& other : view_.reservations) {
-      if (other->name == wish_.replaces || other->has(ignored) || !model::meet(made, *other, now_)) continue;
+      if (other->name == wish_.replaces || other->has(ignored) || !model::ever_meet(made, *other, now_)) continue;
       for (const model::ReservedNode& node : other->nodes) {
         const NodeIndex index = cluster_.index_of(node.node);
         if (index == kNoNode) continue;
