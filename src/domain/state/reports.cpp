@@ -108,6 +108,16 @@ void add_eligible_at_end(ClusterState& state, const Job& pending) {
   add_start(state, &pending, job);
 }
 
+/// The same for a job that could have started in an earlier occurrence of its reservation.
+void add_eligible_earlier(ClusterState& state, const Job& pending) {
+  constexpr std::int64_t kFirstPassS = 60;  // every job is eligible until the scheduler has seen it
+  if (pending.reason != JobReason::reservation || !is_deferred(state, pending) || !pending.eligible_time) return;
+  if (pending.last_sched_eval - pending.eligible_time <= kFirstPassS) return;
+  auto job = std::make_shared<Job>(pending);
+  job->reason = JobReason::none;
+  add_start(state, &pending, job);
+}
+
 /// Accounting keeps what a job had before it changed its size as a record of its own.
 void add_resized(ClusterState& state, const Job& before, const std::shared_ptr<const Job>& now) {
   const TimeS at = now->resize_time;
@@ -292,8 +302,10 @@ void report_job(ClusterState& state, const Job* before, const std::shared_ptr<co
   if (state.format >= kReportsTaskReasons && now->array && waits(*before) && now->state.ended() &&
       before->waited_for != JobReason::none)
     add_start(state, before, std::make_shared<const Job>(*before));
-  if (state.format >= kEligibleAfterDependencies && waits(*before) && now->state.ended())
+  if (state.format >= kEligibleAfterDependencies && waits(*before) && now->state.ended()) {
     add_eligible_at_end(state, *before);
+    add_eligible_earlier(state, *before);
+  }
   if (over(*now) && (!over(*before) || ends_differ(*before, *now)))
     add(state, {.kind = Kind::job_end, .time = now->end_time, .job = now});
 }
