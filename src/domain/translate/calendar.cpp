@@ -21,7 +21,7 @@ std::int64_t reservation_over_run_s(const conf::Config& config) {
 bool occurrence_is_over(const model::Reservation& r, TimeS now) {
   if (!r.recurring() || r.has(model::resv_flag::time_float)) return false;
   const bool unused = r.has(model::resv_flag::purge_comp) && r.idle_since && now - r.idle_since >= r.purge_after_s;
-  return r.end < now || (unused && r.start <= now);
+  return r.end <= now || (unused && r.start <= now);
 }
 
 bool move_to_next_occurrence(model::Reservation& r, TimeS now, TimeZone zone) {
