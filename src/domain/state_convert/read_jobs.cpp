@@ -140,6 +140,7 @@ void read_progress(const Reading& in, const slurm::Job& s, model::Job& job) {
   if (!job.state.pending()) return;
   job.end_time = {};
   job.start_awaited = s.batch_flag == 0 && s.alloc_resp_port != 0;
+  if (!job.dependencies.empty()) job.eligible_time = {};  // Slurm's field also holds the begin time
   if (!job.eligible_time && job.priority != 0 && job.dependencies.empty()) job.eligible_time = job.submit_time;
 }
 
