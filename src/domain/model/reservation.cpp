@@ -60,6 +60,16 @@ bool any_meet(const std::vector<Series>& mine, const std::vector<Series>& theirs
   });
 }
 
+/// One of them is a single maintenance, more than a week after the next occurrence of the other.
+/// Source: slurm 26.05 src/slurmctld/reservation.c _resv_time_overlap().
+bool is_distant_maintenance(const Reservation& a, const Reservation& b, TimeS now) {
+  const auto far_off = [&](const Reservation& one, const Reservation& recurring) {
+    const bool once = one.has(resv_flag::maint) && !one.recurring() && recurring.recurring();
+    return once && one.period(now).start - std::max(now, recurring.period(now).start) > kWeekS;
+  };
+  return far_off(a, b) || far_off(b, a);
+}
+
 bool compete_for_nodes(const Reservation& a, const Reservation& b) {
   constexpr std::uint64_t kLayered = resv_flag::maint | resv_flag::overlap;
   if (a.has(kLayered) || b.has(kLayered) || !b.whole_nodes) return false;
@@ -130,18 +140,12 @@ bool keeps_out(const Reservation& own, const Reservation& other) {
   return !own.has(resv_flag::overlap) || other.has(resv_flag::maint);
 }
 
-/// Maintenance once, more than a week after one that recurs, is for later.
-/// Source: slurm 26.05 src/slurmctld/reservation.c _resv_time_overlap().
 bool meet(const Reservation& made, const Reservation& other, TimeS now) {
-  const auto far_off = [&](const Reservation& one, const Reservation& recurring) {
-    const bool once = one.has(resv_flag::maint) && !one.recurring() && recurring.recurring();
-    return once && one.period(now).start - std::max(now, recurring.period(now).start) > kWeekS;
-  };
-  if (far_off(made, other) || far_off(other, made)) return false;
-  return any_meet(series_of(made, now), series_of(other, now));
+  return !is_distant_maintenance(made, other, now) && any_meet(series_of(made, now), series_of(other, now));
 }
 
 bool ever_meet(const Reservation& made, const Reservation& other, TimeS now) {
+  if (is_distant_maintenance(made, other, now)) return false;
   return any_meet(all_occurrences(made, now), all_occurrences(other, now));
 }
 
