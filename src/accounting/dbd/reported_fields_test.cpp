@@ -110,6 +110,24 @@ TEST_F(Reported, a_record_is_found_by_index_or_submit_time_or_created) {
         &wire::DbdStepComplete::job_submit_time);
 }
 
+TEST_F(Reported, suspensions_within_one_second_are_not_taken_for_repeated_records) {
+  ask<wire::DbdIdRc>(DBD_JOB_START, running(1));
+  const auto report = [&](std::uint32_t state, std::int64_t after_s) {
+    ok(DBD_JOB_SUSPEND,
+       wire::DbdJobSuspend{.job_id = 1, .job_state = state, .submit_time = start, .suspend_time = start + after_s});
+  };
+  for (int delivery = 0; delivery < 2; ++delivery) {
+    report(acct::job_suspended, 10);
+    report(acct::job_running, 30);
+    report(acct::job_suspended, 30);
+    report(acct::job_running, 30);
+    EXPECT_EQ(jobs().at(0).state, acct::job_running);
+    EXPECT_EQ(jobs().at(0).suspended, 20U);
+  }
+  report(acct::job_suspended, 30);
+  EXPECT_EQ(jobs().at(0).state, acct::job_suspended);
+}
+
 TEST_F(Reported, step_start_fields) {
   wire::DbdStepStart sent{.container = "/oci",
                           .req_cpufreq_min = 1,

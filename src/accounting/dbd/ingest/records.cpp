@@ -222,8 +222,15 @@ void record_job_suspend(Reporter& reporter, const wire::DbdJobSuspend& m) {
   if (job.state == state) return;  // told before
   // So it was with what followed: a controller that got no answer tells all of it again.
   const bool stops = state == acct::job_suspended;
-  for (const acct::Suspension& each : reporter.writer.suspensions(job.db_index))
-    if ((stops ? each.start : each.end) == m.suspend_time) return;
+  bool is_known = false;
+  TimeS latest;
+  for (const acct::Suspension& each : reporter.writer.suspensions(job.db_index)) {
+    is_known = is_known || (stops ? each.start : each.end) == m.suspend_time;
+    latest = std::max({latest, each.start, each.end});
+  }
+  // The latest second can have further changes, and applying its records again adds no time.
+  const bool may_be_new = !job.end && m.suspend_time == latest && (stops || job.state == acct::job_suspended);
+  if (is_known && !may_be_new) return;
   const std::int64_t at = m.suspend_time.v;
   job.suspended = at - job.suspended;
   job.state = state;
